@@ -61,3 +61,10 @@ void reform_return_to(struct record *r, const struct reform_old_data *old)
         .timeline = old->timeline_max, .switch_lsn = r->n_history ? UINT64_MAX : 0, .term = r->term};
     r->n_history++;
 }
+
+void reform_add_timeline(struct record *r, uint32_t timeline, uint64_t term)
+{
+    /* The fork is not known.  With the lowest position, every server on an earlier timeline is rewound, which finds it. */
+    lineage_append(r, r->timeline, (struct history_row){.timeline = timeline, .switch_lsn = 1, .term = term});
+    r->term = term;
+}

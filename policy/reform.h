@@ -56,5 +56,7 @@ struct reform_old_data {
 /* Before reform_record(): the record names those data again.  A takeover then needs the seals of all holders, so that the one with
  * the most WAL is promoted, or the seal of the primary's directory. */
 void reform_return_to(struct record *r, const struct reform_old_data *old);
+/* Before reform_record(), adds a timeline that only the lost voters knew of, so that the election prefers its WAL. */
+void reform_add_timeline(struct record *r, uint32_t timeline, uint64_t term);
 
 #endif

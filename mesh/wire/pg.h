@@ -232,6 +232,8 @@ struct pg_sample {
     lsn_t commit_wait_lsn;   /* a standby that has flushed this far does not hold it up */
     uint32_t timeline, timeline_max;
     lsn_t lsn, replay_lsn;
+    lsn_t wal_end;             /* where the files in pg_wal ended when the server was last stopped; 0: not known */
+    uint32_t wal_end_timeline; /* 0: they have not been read yet */
     uint32_t replay_age_ms; /* standby: the age of the last replayed commit, by the wall clocks; 0: not known */
     uint64_t system_id;
     member_id upstream;       /* of the receiver, MEMBER_NONE when there is none */

@@ -299,6 +299,8 @@ struct heartbeat {
     uint32_t blocked_ms; /* the primary: 1 + how long it was ready before a commit could return; 0: not known yet */
     uint8_t restored;    /* the primary: its term began with a restore */
     struct backup_runs restore_tests; /* databases */
+    lsn_t wal_end;                    /* databases that neither serve nor stream: as in struct pg_sample */
+    uint32_t wal_end_timeline;
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -139,6 +139,10 @@ static void idle(struct hand *h, enum pg_state state)
         pg_delayed_watch(h);
         pg_archive_keep_wal(h);
     }
+    if (state == STATE_RECOVERY && h->reached && pg_seal_retry_copy(h)) {
+        h->reached = false;
+        return;
+    }
     if (state == STATE_RECOVERY && (h->goal.kind == GOAL_SEAL || meaning(h) == GOAL_FOLLOW) && h->reached)
         pg_seal_calm(h);
     if (state == STATE_PRIMARY && commands_primary(h->goal.kind)) {
@@ -247,6 +251,7 @@ static void turn(struct hand *h)
     if (state == STATE_DOWN) {
         bar_by_hand(h);
         look_again(h);
+        pg_seal_read_stopped(h);
     }
     bool given_up = hand_sample(h).progress == PG_GOAL_FAILED;
     bool died = h->reached && state == STATE_DOWN &&

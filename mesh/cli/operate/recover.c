@@ -181,6 +181,8 @@ static int sign(struct recovery *r, const struct key *root, struct certificate *
     cert->proposal.record = r->base.proposal.record;
     if (r->old.system_id != 0)
         reform_return_to(&cert->proposal.record, &r->old);
+    else if (r->primary && r->primary->wal.wal_term > cert->proposal.record.term)
+        reform_add_timeline(&cert->proposal.record, r->primary->timeline, r->primary->wal.wal_term);
     if (f.epoch >= REFORM_EPOCH_MAX ||
         !reform_record(&cert->proposal.record, &r->left, r->primary ? &primary : NULL, &why))
         return output_fail(&r->x->out, EXIT_REFUSED, "could not recover the quorum", why, NULL);

@@ -20,6 +20,7 @@ struct remnant {
     bool emptied;                        /* a running voter without its vote file, which is to vote again */
     bool readmitted;                     /* it does */
     bool counted;                        /* in a sync set, with the directory that it has now */
+    bool end_unknown;                    /* Its WAL may reach beyond wal.lsn. */
     long long heard_ms;                  /* -1: never */
     unsigned long long promised, sealed; /* rounds of ballots */
     const char *postgres;
@@ -51,6 +52,7 @@ struct recovery {
     struct reform_old_data old; /* system_id is not 0 if only data from before a major upgrade are left */
     const struct remnant *most;    /* the database with the most WAL of those left, NULL: there is none */
     const struct remnant *primary; /* whose directory counts from now on, loss accepted; NULL: the record's */
+    const struct remnant *unread;  /* a reachable server whose end of WAL is unknown, or NULL */
     bool complete;                 /* the record proves that nothing acknowledged is missing */
     long long behind; /* of `most` behind the last position that the primary told, -1 not known */
 };

@@ -64,6 +64,10 @@ static void read_member(struct recovery *r, const json_t *json)
                              .timeline = m->timeline,
                              .lsn = (lsn_t)FIELD_NUMBER(json, lsn, 0),
                              .wal_term = (uint64_t)FIELD_NUMBER(json, wal_term, 0)};
+    m->end_unknown = FIELD_FLAG(json, lsn_unknown);
+    /* A server that has lost its vote file may have taken part in failovers that no survivor knows of. */
+    if (!m->whole && m->timeline > base(r)->timeline)
+        m->wal.wal_term = base(r)->term + (m->timeline - base(r)->timeline);
     m->old_system_id = strtoull(FIELD_TEXT(json, old_system_id), NULL, 16);
     m->timeline_max = (unsigned)FIELD_NUMBER(json, timeline_max, m->timeline);
     m->counted = m->database && m->wal.dir != 0 && in_a_set(base(r), &m->wal);
@@ -229,13 +233,15 @@ static int choose_data(struct recovery *r)
         const struct remnant *m = &r->all[i];
         if (m->m->member.id == base(r)->primary && m->wal.lsn)
             told = (long long)m->wal.lsn;
+        if (m->database && m->heard && m->end_unknown && (m->wal.dir != 0 || !m->whole))
+            r->unread = m;
         if (!usable(r, m))
             continue;
         seals[n++] = m->wal;
         if (r->most == NULL || sealed_cmp(&m->wal, &r->most->wal) > 0)
             r->most = m;
     }
-    r->complete = n > 0 && seals_suffice(base(r), seals, n);
+    r->complete = n > 0 && !r->unread && r->most->wal.wal_term <= base(r)->term && seals_suffice(base(r), seals, n);
     r->behind = r->most && told >= 0 ? told - (long long)r->most->wal.lsn : -1;
     if (r->behind < 0 && r->most && told >= 0)
         r->behind = 0;
@@ -285,7 +291,8 @@ static int choose_primary(struct recovery *r)
                            "which cannot be undone, run the command again with --allow-data-loss.");
     if (!r->complete && !r->loss && !r->dry)
         return output_fail(&r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
-                           r->behind > 0
+                           r->unread ? text("The end of the WAL of %s is unknown.", r->unread->m->member.name)
+                           : r->behind > 0
                                ? text("The WAL of %s ends %s before the last position that %s reported.",
                                       m->m->member.name, text_bytes(r->behind),
                                       cluster_member_name(&r->cluster, base(r)->primary))

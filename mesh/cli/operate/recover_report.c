@@ -65,7 +65,7 @@ static void wal_cells(struct table *t, const struct recovery *r, const struct re
     }
     table_cell(t, TONE_PLAIN, "%s", *m->postgres ? m->postgres : "\u2013");
     table_cell(t, TONE_PLAIN, "%u", m->timeline);
-    table_cell(t, m == r->most ? TONE_GOOD : TONE_PLAIN, "%s", text_lsn(m->wal.lsn));
+    table_cell(t, m == r->most ? TONE_GOOD : TONE_PLAIN, "%s", m->end_unknown ? "unknown" : text_lsn(m->wal.lsn));
     table_cell(t, TONE_PLAIN, "%s", m->counted ? "yes" : "\u2013");
 }
 
@@ -110,6 +110,11 @@ static void tell_loss(const struct recovery *r)
         output_tone(o, TONE_BAD, 2,
                     "Loss: only data from before the major upgrade is left. The cluster returns to that "
                     "version, and everything written since the upgrade is lost.");
+        return;
+    }
+    if (r->unread) {
+        output_tone(o, TONE_BAD, 2, "Loss: unknown, because %s has not been able to read the end of its WAL.",
+                    r->unread->m->member.name);
         return;
     }
     if (r->complete && base(r)->durability == DURABILITY_ASYNC)
@@ -166,8 +171,8 @@ void recover_report(const struct recovery *r)
                 "%s%s.",
                 (unsigned long long)b->version, (unsigned long long)b->term, name_of(r, b->primary),
                 sync_text(r), r->undecided ? "; this version may not have been accepted by a quorum" : "");
-    output_text(o, 2, "%s has the most WAL: timeline %u, %s.", r->most->m->member.name, r->most->timeline,
-                text_lsn(r->most->wal.lsn));
+    output_text(o, 2, "%s has the most WAL%s: timeline %u, %s.", r->most->m->member.name,
+                r->unread ? " that is known" : "", r->most->timeline, text_lsn(r->most->wal.lsn));
     tell_loss(r);
     tell_dead(r);
     if (r->old.system_id != 0 && voters_equal(&r->left, &b->voters))

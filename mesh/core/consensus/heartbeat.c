@@ -152,6 +152,10 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
         int64_t ms = span_to_ms(instant_elapsed_least(c->now, s->copy_paid));
         h->copy_ms = ms < 1 ? 1 : ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
     }
+    if (!h->pg.ready && !h->pg.streaming) {
+        h->wal_end = s->wal_end;
+        h->wal_end_timeline = s->wal_end_timeline;
+    }
     h->pg_version = s->version;
     snprintf(h->restart_for, sizeof h->restart_for, "%s", s->restart_for);
     snprintf(h->write_error, sizeof h->write_error, "%s", s->write_error);

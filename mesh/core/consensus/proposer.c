@@ -169,7 +169,7 @@ static bool is_spared(const struct core *c, member_id id)
 {
     int i = member_index(c, id);
     return i >= 0 && database_delay_ms(c, i) && !seal_needed(decided(c), id) &&
-           !seal_needed(base_record(c), id) && !MUTANT(DELAYED_SEALED);
+           !seal_needed(base_record(c), id) && !reform_in_force(c) && !MUTANT(DELAYED_SEALED);
 }
 
 /* Until every replay is done, a seal may still be replaced by a better one, and that message can be lost. */

@@ -104,6 +104,27 @@ static bool seal_is_usable(const struct record *base, const struct sealed_statem
     return record_is_database(base, s->sealed.id) && seal_counts(base, &s->sealed);
 }
 
+/* After "pgmesh recover", the record may be older than the last commits, so seals that satisfy it prove too little.  Tells
+ * whether a reachable server then has more WAL than `chosen`.  The record's primary is exempt, because the operator may
+ * have named it. */
+static bool passes_over_wal(const struct core *c, const struct record *base, const struct sealed *chosen)
+{
+    const struct proposer *p = &c->proposer;
+    if (!reform_in_force(c) || (chosen->id == base->primary && chosen->dir == base->primary_dir))
+        return false;
+    for (int i = 0; i < c->n_members; i++) {
+        struct sealed end;
+        const struct pg_report g = member_report(c, i);
+        member_find_wal_end(c, i, &end);
+        for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
+            end = s->sealed.id == end.id ? s->sealed : end;
+        if ((i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))) && record_is_database(base, end.id) &&
+            g.system_id == base->system_id && report_can_seal(&g) && sealed_cmp(&end, chosen) > 0)
+            return true;
+    }
+    return false;
+}
+
 /* Chooses the best server that may be promoted, and puts into `use` the seals (signed final WAL positions) that justify
  * the choice.  Only seals that are not ahead of the chosen server count, and they must prove that it has every
  * acknowledged commit.  Seals of servers that must not be promoted are included only if the proof needs them.  Returns
@@ -119,7 +140,7 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
     for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
         if (seal_is_usable(base, s) && seal_eligible(c, s) && (!chosen || seal_is_better(c, base, s, chosen)))
             chosen = s;
-    if (!chosen || (!loss && data_loss_is_too_large(c, &chosen->sealed)))
+    if (!chosen || (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
         return 0;
     for (int pass = 0; pass < 2; pass++) {
         struct sealed shown[DATABASES_MAX];

@@ -20,7 +20,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { FETCH_BYTES_MAX = 64 << 20 };
+enum { FETCH_BYTES_MAX = 64 << 20, FETCH_UNIT = 1 << 20 };
 
 bool start_repeatable(const struct core *c)
 {
@@ -183,14 +183,24 @@ bool sealing_drive(struct core *c, struct sealed_statement *own)
     return false;
 }
 
-/* Would a takeover have to wait for that member's replay, although we could have its WAL at once? */
+/* Tells whether that member has sealed, but will not be promoted however long we wait. */
+static bool is_sealed_in_vain(const struct core *c, int i)
+{
+    const struct heartbeat *h = &c->peers[i].beat;
+    return h->seal_replay == 1 + PG_REPLAY_STUCK ||
+           (ballot_cmp(h->sealed_for, decided_ballot(c)) > 0 && !database_is_willing(c, i));
+}
+
+/* Tells whether a takeover needs that member's WAL, and cannot promote that member now. */
 static bool is_source(const struct core *c, int i)
 {
     const struct heartbeat *h = &c->peers[i].beat;
     const struct record *r = decided(c);
-    return i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && h->seal_replay > 1 + PG_REPLAY_DONE &&
-           h->decided_term == r->term && h->pg.system_id == r->system_id && h->pg.timeline == c->sample.timeline &&
-           h->pg.wal_term != 0 && report_can_seal(&h->pg) && r->durability != DURABILITY_ASYNC && seal_needed(r, c->members[i].id);
+    bool needed = reform_in_force(c) || (r->durability != DURABILITY_ASYNC && seal_needed(r, c->members[i].id));
+    return i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && needed &&
+           (h->seal_replay == 1 + PG_REPLAY_RUNS || is_sealed_in_vain(c, i)) && h->decided_term == r->term &&
+           h->pg.system_id == r->system_id && h->pg.timeline == c->sample.timeline && h->pg.wal_term != 0 &&
+           report_can_seal(&h->pg);
 }
 
 void sealing_choose_source(const struct core *c, struct pg_goal *g)
@@ -206,6 +216,8 @@ void sealing_choose_source(const struct core *c, struct pg_goal *g)
         return;
     for (int i = 0; i < c->n_members; i++) {
         lsn_t end = c->peers[i].beat.pg.lsn;
+        if (end > s->lsn + FETCH_BYTES_MAX && is_sealed_in_vain(c, i)) /* The rest follows in further copies. */
+            end = (s->lsn + FETCH_BYTES_MAX) / FETCH_UNIT * FETCH_UNIT;
         bool wanted = end > s->lsn ? end - s->lsn <= FETCH_BYTES_MAX : end == c->goal.fetch_to;
         if (is_source(c, i) && wanted && end > g->fetch_to) {
             g->fetch_from = c->members[i].id;

@@ -16,8 +16,8 @@ enum reject sealing_begin(struct core *c, const struct seal *s, member_id origin
  * running the failover, and puts the statement into *own. */
 bool sealing_drive(struct core *c, struct sealed_statement *own);
 
-/* During a failover, sets g->fetch_from and g->fetch_to if another standby's WAL ends a little after ours, but that
- * standby has not replayed it.  We then copy the missing WAL instead of waiting for that standby's replay. */
+/* During a failover, sets g->fetch_from and g->fetch_to if another standby's WAL ends after ours, but that standby
+ * may not be promoted or has not replayed it.  We then copy the missing WAL, so that we can be promoted instead. */
 void sealing_choose_source(const struct core *c, struct pg_goal *g);
 
 #endif

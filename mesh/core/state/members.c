@@ -323,6 +323,21 @@ struct pg_report member_report(const struct core *c, int i)
                               .priority = may_be_promoted(c) && !newer_bar ? c->set.priority : 0};
 }
 
+bool member_find_wal_end(const struct core *c, int i, struct sealed *end)
+{
+    const struct pg_report g = member_report(c, i);
+    lsn_t read = i == c->self_index ? c->sample.wal_end : c->peers[i].beat.wal_end;
+    uint32_t timeline = i == c->self_index ? c->sample.wal_end_timeline : c->peers[i].beat.wal_end_timeline;
+    *end = (struct sealed){.id = c->members[i].id, .dir = g.dir, .timeline = g.timeline, .lsn = g.lsn};
+    if (read != 0 && (timeline > g.timeline || (timeline == g.timeline && read > g.lsn))) {
+        end->timeline = timeline;
+        end->lsn = read;
+    }
+    end->wal_term = record_term_of_timeline(decided(c), end->timeline);
+    return g.phase == PG_RECOVERY || g.phase == PG_PROMOTING || g.phase == PG_PRIMARY ||
+           (read != 0 && (g.phase == PG_DOWN || g.phase == PG_STARTING));
+}
+
 bool database_is_willing(const struct core *c, int i)
 {
     struct pg_report g = member_report(c, i);

@@ -47,6 +47,9 @@ bool seals_prove(const struct core *c, const struct record *base, const struct s
 /* Returns a server's report on its PostgreSQL.  For a peer, this comes from its last heartbeat.  For this member,
  * it is the report that we would send now. */
 struct pg_report member_report(const struct core *c, int index);
+/* Stores the end of a server's WAL in *end, and returns true.  A stopped server's report names only its last checkpoint,
+ * so if it has not read its WAL, this stores that lower bound and returns false. */
+bool member_find_wal_end(const struct core *c, int index, struct sealed *end);
 /* Tells whether our WAL receiver claims to be streaming, but has been idle for so long that it must be hung. */
 bool receiver_hangs(const struct pg_sample *s);
 /* Tells whether the server's settings and preflight checks allow a promotion, whatever its PostgreSQL is doing

@@ -51,10 +51,13 @@ static void add_data(const struct status_view *v, int i, json_t *out)
 {
     const struct core *c = v->core;
     struct pg_report g = member_report(c, i);
+    struct sealed end;
+    bool known = member_find_wal_end(c, i, &end);
+    FIELD_SET(out, lsn_unknown, json_boolean(!known && g.phase != PG_ABSENT));
     FIELD_SET(out, postgres, json_string(pg_phase_name(g.phase)));
-    FIELD_SET(out, timeline, json_integer(g.timeline));
-    FIELD_SET(out, lsn, json_integer((json_int_t)g.lsn));
-    FIELD_SET(out, wal_term, json_integer((json_int_t)g.wal_term));
+    FIELD_SET(out, timeline, json_integer(end.timeline));
+    FIELD_SET(out, lsn, json_integer((json_int_t)end.lsn));
+    FIELD_SET(out, wal_term, json_integer((json_int_t)end.wal_term));
     add_hex(out, "dir", g.dir);
     if (renewals_allow(&c->renewals, g.system_id, decided(c)->system_id)) {
         add_hex(out, "old_system_id", g.system_id);

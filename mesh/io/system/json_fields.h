@@ -48,7 +48,7 @@ struct json_keys {
     field_flag active, after, allow_data_loss, answering, blocked, certificate_lacks_app, commits_at_risk,
         commits_held, compacted, confirms, copy, current, direct, done, fails, fatal, final, follows,
         has_primary, healthy, heard, keeps_old_data, key_refused, key_rotating, knows_more, link, listening, logical, login,
-        maintenance, near, nothing_lost_proven, observe_only, ok, overdue, overruled, own_rules_differ,
+        lsn_unknown, maintenance, near, nothing_lost_proven, observe_only, ok, overdue, overruled, own_rules_differ,
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
         none_good,

@@ -28,6 +28,7 @@ enum {
     STOPPED_MS = 200,
     KILL_MS = 2000,
     CALM_MS = 5000,
+    FETCH_AGAIN_MS = 5000,
     /* How long a standby that has lost its primary polls rapidly for WAL if no election begins.  After that the primary
      * is probably just restarting, so pg_seal_calm() slows the polling to keep the log small. */
     CALM_FOLLOWING_MS = 500
@@ -190,6 +191,21 @@ void pg_seal_read_position(struct hand *h)
     h->sample.lsn = proof.end.lsn;
     h->sample.replay_lsn = control.lsn;
     pthread_mutex_unlock(&h->lock);
+}
+
+void pg_seal_read_stopped(struct hand *h)
+{
+    struct wal_end end;
+    const struct pg_sample s = hand_sample(h);
+    if (s.wal_end_timeline != 0 || s.lsn == 0)
+        return;
+    struct wal_reader *r = wal_reader_open(h->config->data_dir, s.timeline);
+    bool found = r && wal_reader_is_current(r, s.lsn - 1) && wal_end_find(r, s.lsn, 0, WAL_SEARCH_ALL, &end);
+    wal_reader_close(r);
+    hand_edit(h);
+    h->sample.wal_end = found ? end.complete : 0;
+    h->sample.wal_end_timeline = found ? end.timeline : s.timeline;
+    hand_post(h);
 }
 
 /* ---- with a session ---- */
@@ -375,9 +391,20 @@ static bool catch_up(struct hand *h, const struct pg_seal_proof *proof)
         return false;
     h->seal.fetched_for = h->goal.seq;
     enum pg_catchup result = pg_wal_catchup(h, proof->end.timeline, proof->end.complete);
+    h->seal.fetched_at = fence_now();
     if (result == PG_CATCHUP_WRITTEN)
         remember_received(h, proof->end.timeline, h->goal.fetch_to);
     return result != PG_CATCHUP_NOTHING;
+}
+
+bool pg_seal_retry_copy(struct hand *h)
+{
+    const struct pg_sample s = hand_sample(h);
+    const struct pg_seal_proof proof = {.end = {s.lsn, s.replay_lsn, s.sealed_timeline}, .replay = s.replay};
+    if (!s.sealed || h->seal.fetched_for != h->goal.seq || hand_ms_since(h->seal.fetched_at) < FETCH_AGAIN_MS)
+        return false;
+    h->seal.fetched_for = 0;
+    return catch_up(h, &proof);
 }
 
 enum pg_outcome pg_seal_standby(struct hand *h)

@@ -29,6 +29,8 @@ enum pg_outcome pg_seal_cut(struct hand *h);
 /* Stops a running standby from receiving WAL (GOAL_SEAL).  Sets h->sample.sealed as soon as the end of its WAL is
  * known.  The goal is reached when replay arrives at that position, and fails if it cannot. */
 enum pg_outcome pg_seal_standby(struct hand *h);
+/* Repeats a failed copy of another standby's WAL from time to time.  Returns true if the goal must be reached anew. */
+bool pg_seal_retry_copy(struct hand *h);
 /* Proves again before a promotion that the standby is sealed, and fills *proof.  The caller must have written a
  * configuration without a WAL source.  Returns OUTCOME_REACHED when replay is done or stuck. */
 enum pg_outcome pg_seal_prove(struct hand *h, struct pg_seal_proof *proof);
@@ -38,6 +40,8 @@ void pg_seal_report_stopped(struct hand *h);
 
 /* Reads the WAL position of a running standby from its files into h->sample, for a server that accepts no session. */
 void pg_seal_read_position(struct hand *h);
+/* Reads the end of a stopped server's WAL into h->sample.wal_end, once after each pg_process_look(). */
+void pg_seal_read_stopped(struct hand *h);
 
 /* Remembers how much WAL a streaming standby has received, because PostgreSQL forgets that at a restart. */
 void pg_seal_note_received(struct hand *h);

@@ -1,7 +1,7 @@
 /* pg_wal_catchup.h: during a failover, copies the last WAL that this standby lacks from another standby.  Both have
  * stopped receiving WAL (pg_seal.h).
  *
- * The standby that received a few bytes more may have much left to replay, or be unable to replay at all.  With those
+ * The standby that received a few bytes more may have much left to replay, or be barred from promotion.  With those
  * bytes, our standby can be promoted instead.  No WAL receiver is involved, so nothing is acknowledged to any
  * primary.  We write nothing unless every record continues our WAL and has a correct checksum. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_WAL_CATCHUP_H

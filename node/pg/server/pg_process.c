@@ -361,6 +361,7 @@ void pg_process_look(struct hand *h)
         s->lsn = s->replay_lsn = s->system_id = 0;
     }
     s->answering = s->sealed = false;
+    s->wal_end = s->wal_end_timeline = 0;
     hand_post(h);
 
     struct data_record record;

@@ -23,6 +23,7 @@ struct pg_seal_state {
     lsn_t received;
 
     uint64_t fetched_for; /* the goal for which WAL was last fetched from another standby */
+    instant fetched_at;
 };
 
 #endif

@@ -363,6 +363,22 @@ START_TEST(no_loss_is_suggested_while_a_standby_starts)
 }
 END_TEST
 
+START_TEST(an_unread_wal_or_an_unknown_timeline_leaves_the_loss_open)
+{
+    make();
+    survey(&(struct seen){TWO, BIT(DB2), 0, {0, 90, 60, 70}});
+    json_t *db2 = json_array_get(json_object_get(r.survey, "members"), DB2 - 1);
+    json_object_set_new(db2, _i ? "timeline" : "lsn_unknown", _i ? json_integer(6) : json_true());
+    ck_assert_int_eq(recover_judge(&r), EXIT_REFUSED);
+    fclose(x.out.errors);
+    ck_assert_ptr_nonnull(strstr(complained, "--allow-data-loss"));
+    ck_assert(_i || strstr(complained, "db2 is unknown"));
+    ck_assert_str_eq(r.primary->m->member.name, _i ? "db2" : "db3");
+    free(complained);
+    json_decref(r.survey);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("recover");
@@ -370,5 +386,6 @@ int main(void)
     tcase_add_loop_test(tcase, judged, 0, ROWS(rows));
     tcase_add_test(tcase, who_is_silent_and_how_much_is_missing);
     tcase_add_test(tcase, no_loss_is_suggested_while_a_standby_starts);
+    tcase_add_loop_test(tcase, an_unread_wal_or_an_unknown_timeline_leaves_the_loss_open, 0, 2);
     return suite_run(suite);
 }

@@ -82,6 +82,27 @@ START_TEST(the_last_wal_is_copied_from_a_standby_that_is_ahead_and_replays)
 }
 END_TEST
 
+START_TEST(all_wal_is_copied_from_a_sealed_standby_that_may_not_be_promoted)
+{
+    const lsn_t far = RIG_LSN + (100 << 20);
+    struct rig *r = ask_for_seal(1 + PG_REPLAY_DONE);
+    report_own_seal(r, PG_REPLAY_DONE, RIG_LSN);
+    r->beat[DB3].pg.lsn = far;
+    if (_i == 0)
+        r->beat[DB3].pg.priority = 0;
+    else
+        r->beat[DB3].pg.preflight = PREFLIGHT_DELAYED;
+    rig_beat(r, DB3);
+    ck_assert_int_eq(r->core->goal.fetch_from, MEMBER_NONE);
+    r->beat[DB3].sealed_for = r->core->disk.sealed_for;
+    rig_beat(r, DB3);
+    ck_assert_int_eq(r->core->goal.fetch_from, DB3);
+    ck_assert_uint_le(r->core->goal.fetch_to, RIG_LSN + (64 << 20));
+    report_own_seal(r, PG_REPLAY_DONE, r->core->goal.fetch_to);
+    ck_assert_uint_eq(r->core->goal.fetch_to, far);
+}
+END_TEST
+
 START_TEST(nobody_is_followed_while_a_copy_may_add_wal)
 {
     struct rig *r = ask_for_seal(1 + PG_REPLAY_RUNS);
@@ -203,6 +224,7 @@ int main(void)
     tcase_add_test(asked, an_older_proposer_is_answered_only_after_replay);
     tcase_add_test(asked, a_counted_directory_on_a_timeline_of_no_term_gives_no_seal);
     tcase_add_test(asked, the_last_wal_is_copied_from_a_standby_that_is_ahead_and_replays);
+    tcase_add_loop_test(asked, all_wal_is_copied_from_a_sealed_standby_that_may_not_be_promoted, 0, 2);
     tcase_add_test(asked, nobody_is_followed_while_a_copy_may_add_wal);
     tcase_add_loop_test(proposing, only_a_standby_that_has_replayed_is_proposed, 0, ROWS(choice_rows));
     tcase_add_test(proposing, the_seal_after_replay_replaces_the_one_before);
