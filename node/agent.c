@@ -194,10 +194,10 @@ static void on_quiet(void *arg)
     pthread_mutex_unlock(&a->gate);
 }
 
-static void on_taken(void *arg, const struct pg_sample *sample)
+static void on_taken(void *arg, const struct pg_sample *sample, bool may_scrub)
 {
     struct agent *a = arg;
-    hand_sample_taken(a->hand, sample);
+    hand_sample_taken(a->hand, sample, may_scrub);
 }
 
 static void on_sync(void *arg, const struct pg_sync_order *order)

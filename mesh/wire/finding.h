@@ -38,8 +38,9 @@ enum finding_effect {
     X(CONFLICT, 5, "conflict", 0, \
       "WAL replay is waiting for a query on this standby", "end the query, or lower max_standby_streaming_delay", "") \
     X(SLOW_DISK, 6, "slow_disk", 0, "the last test write was slow to reach the disk", "", "") \
-    X(CHECKSUM, 7, "checksum", FINDING_BARS | FINDING_WARNS_PRIMARY, \
-      "PostgreSQL has found damaged pages (checksum_failures in pg_stat_database)", "", "") \
+    X(CHECKSUM, 7, "checksum", FINDING_BARS | FINDING_DEFECT | FINDING_UNHEALTHY | FINDING_WARNS, \
+      "PostgreSQL's data files have damaged pages", "", \
+      "PostgreSQL or a scrub has found [damaged pages](../guides/maintenance.md#damaged-pages). The server is promoted only if no other can be") \
     X(NO_REWIND, 8, "no_rewind", 0, \
       "wal_log_hints and data checksums are both off, so the server cannot be rewound after a failover", "", "") \
     X(REPLAY_FAR, 9, "replay_far", 0, "a large amount of received WAL has not been replayed yet", "", "") \

@@ -267,6 +267,9 @@ struct pg_sample {
     char long_transactions[TEXT_SIZE]; /* primary: the oldest ones, for people; "": none */
     char write_error[PG_DETAIL_SIZE];  /* primary: why PostgreSQL refuses the test write; "": it does not */
     uint32_t xid_age;                  /* of the oldest transaction or multixact ID that is not frozen */
+    uint8_t scrub;                     /* enum scrub_state */
+    bool scrub_overdue;                /* A scrub has been due for a week. */
+    int64_t scrubbed_s;                /* wall clock: the end of the last complete scrub; 0: there was none */
     bool restart_here; /* a primary's: one of them went down, which only a restart as the primary brings: standbys keep what it has */
     uint32_t parameters; /* which set of the whole cluster's parameters this host has looked at (digest); 0: none */
     char parameters_apart[PG_DETAIL_SIZE]; /* where it has others: "own NAME=VALUE; altered ...; primary ...; refused NAME: REASON" */

@@ -301,6 +301,7 @@ struct heartbeat {
     struct backup_runs restore_tests; /* databases */
     lsn_t wal_end;                    /* databases that neither serve nor stream: as in struct pg_sample */
     uint32_t wal_end_timeline;
+    uint8_t scrub; /* databases: enum scrub_state */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -159,7 +159,7 @@
     X(LATER, forcing) \
     X(LATER, blocked_ms) X(LATER, restored) \
     X(ROWS, backup_run, restore_tests) \
-    X(LATER, wal_end) X(LATER, wal_end_timeline) \
+    X(LATER, wal_end) X(LATER, wal_end_timeline) X(LATER, scrub) \
     HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

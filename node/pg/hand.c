@@ -21,6 +21,7 @@
 #include "mesh/wire/wire.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_exit.h"
+#include "node/pg/scrub/pg_scrub.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/pg_act.h"
 #include "node/pg/pg_datadir_watch.h"
@@ -86,8 +87,9 @@ void hand_goal(struct hand *h, const struct pg_goal *goal)
         eventfd_write(h->nudge[HAND_NUDGE_STATUS], 1);
 }
 
-void hand_sample_taken(struct hand *h, const struct pg_sample *sample)
+void hand_sample_taken(struct hand *h, const struct pg_sample *sample, bool may_scrub)
 {
+    atomic_store(&h->has_scrub_turn, may_scrub);
     atomic_store(&h->cancels_taken, sample->cancelled_waits);
 }
 
@@ -368,7 +370,8 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
         h->sample.installed = pg_install_all(h->config->bin_dir);
         ok = (start_thread(h, pg_act_thread) && start_thread(h, pg_probe_writer) &&
               start_thread(h, pg_probe_fresh) && start_thread(h, pg_probe_status) &&
-              start_thread(h, pg_archive_thread) && start_thread(h, pg_config_watch_thread)) ||
+              start_thread(h, pg_archive_thread) && start_thread(h, pg_config_watch_thread) &&
+              start_thread(h, pg_scrub_thread)) ||
              problem_fact(err, "could not start a thread: %s", strerror(errno));
     }
     if (!ok)

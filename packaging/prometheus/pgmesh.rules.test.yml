@@ -753,6 +753,38 @@ tests:
       - expr: 'count(ALERTS{alertname="PgmeshCannotWrite", alertstate="firing"}) or vector(0)'
         eval_time: 2m
         exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshPagesDamaged fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_finding{cluster="orders",member="wit1",peer="db1",finding="checksum"}', values: '0 1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshPagesDamaged", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshPagesDamaged stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_finding{cluster="orders",member="wit1",peer="db1",finding="checksum"}', values: '0+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshPagesDamaged", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshScrubOverdue fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_scrub_overdue{cluster="orders",member="db1"}', values: '1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshScrubOverdue", alertstate="firing"}) or vector(0)'
+        eval_time: 35m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshScrubOverdue stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_scrub_overdue{cluster="orders",member="db1"}', values: '0+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshScrubOverdue", alertstate="firing"}) or vector(0)'
+        eval_time: 35m
+        exp_samples: [{labels: '{}', value: 0}]
   - name: "PgmeshWraparoundNear fires"
     interval: 1m
     input_series:

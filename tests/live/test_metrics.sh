@@ -82,6 +82,7 @@ readarray -t exceptions < <(table <<'ROWS'
 ^pg_replication_lag:                                  | tests/live/test_lag.sh
 ^pgmesh_standby_delay_seconds:                        | tests/live/test_lag.sh
 ^pgmesh_postgres_xid_age:                             | tests/live/test_hazards.sh
+^pgmesh_scrub_completed_seconds:                      | tests/live/test_scrub.sh
 ^pgmesh_http_certificate_end_seconds:                 | tests/cli/http.sh
 ^pgmesh_http_joins_total:                             | tests/cli/invite.sh
 : (Whether|1 while|Always 0)|; 1 for the current      | It is a boolean.

@@ -175,6 +175,7 @@ int command_switchover(struct inspect *x)
     notice_long_transactions(&order);
     notice_relays(&order);
     bool is_proposed = to == NULL && region == NULL;
+    bool accepts_damage = yes && to != NULL;
     if (to == NULL)
         to = region != NULL ? region_choose_target(&order, region, &code) : propose_target(&order, yes, &code);
     if (to == NULL) {
@@ -196,6 +197,10 @@ int command_switchover(struct inspect *x)
         output_notice(&x->out, sorts, versions_reindex);
     if (!is_proposed)
         restart_notice_losses(x, &order.view, target);
+    if (target != NULL && (target->findings & PREFLIGHT_CHECKSUM) && !accepts_damage &&
+        !restart_agreed(x, text("%s has damaged pages. Switch over to it anyway?", to)))
+        return refuse(&order, EXIT_REFUSED, text("cannot switch over to %s", to), finding_first(PREFLIGHT_CHECKSUM)->refusal,
+                      "\"pgmesh status\" names the remedy. To accept the damage, specify both --to and --yes.");
     if (!accept_defects(&order, target, yes))
         return refuse(&order, EXIT_REFUSED, "the switchover was not confirmed, so nothing was changed", NULL, NULL);
     return order_execute(&order, COMMAND_SWITCHOVER, "switch over to", m->member.id);

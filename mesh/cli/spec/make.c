@@ -111,9 +111,10 @@ static bool concerns(const struct plan_member *m, const char *name)
 
 /* Options that a new cluster turns on.  Their defaults stay off, so that an upgrade changes no existing cluster. */
 static const struct {
-    const char *name;
+    const char *name, *value;
     bool if_adopted; /* on an adopted server, TLS would change which of its pg_hba rules match */
-} on_when_new[] = {{"pg_tls_self_signed", false}, {"hold_commits", false}, {"switchover_on_stop", true}};
+} on_when_new[] = {{"pg_tls_self_signed", "on", false}, {"hold_commits", "on", false},
+                   {"switchover_on_stop", "on", true}, {"scrub_every", "7d", true}};
 enum { ON_WHEN_NEW = sizeof on_when_new / sizeof *on_when_new };
 
 static void node_conf_print(FILE *out, const struct plan *p, const struct plan_member *m, bool is_new)
@@ -124,7 +125,7 @@ static void node_conf_print(FILE *out, const struct plan *p, const struct plan_m
     for (size_t i = 0; is_new && m->role == ROLE_DATABASE && i < ON_WHEN_NEW; i++)
         if ((on_when_new[i].if_adopted || p->bootstrap != CONFIG_BOOTSTRAP_ADOPT) &&
             plan_value(p, m, on_when_new[i].name) == NULL)
-            set[n++] = (struct config_value){on_when_new[i].name, "on"};
+            set[n++] = (struct config_value){on_when_new[i].name, on_when_new[i].value};
     for (int i = 0; i < p->n_common; i++)
         if (!overridden(m, p->common[i].name) && concerns(m, p->common[i].name))
             set[n++] = (struct config_value){p->common[i].name, p->common[i].value};

@@ -79,6 +79,8 @@ enum answer_code switchover_barred(const struct core *c, member_id target, char 
 {
     const char *moment;
     enum answer_code why = unfit(c, target, detail, size);
+    if (why == ANSWER_NONE && (member_report(c, member_index(c, target)).preflight & PREFLIGHT_CHECKSUM))
+        return ANSWER_TARGET_UNFIT; /* Only a person can accept damaged pages, and nobody is asked here. */
     if (why == ANSWER_NONE && (why = busy(c, &moment)) != ANSWER_NONE)
         snprintf(detail, size, "%s", moment);
     return why;

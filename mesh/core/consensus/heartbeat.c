@@ -160,6 +160,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     snprintf(h->restart_for, sizeof h->restart_for, "%s", s->restart_for);
     snprintf(h->write_error, sizeof h->write_error, "%s", s->write_error);
     h->xid_age = s->xid_age;
+    h->scrub = s->scrub;
     snprintf(h->long_transactions, sizeof h->long_transactions, "%s",
              s->phase == PG_PRIMARY ? s->long_transactions : "");
     snprintf(h->collation, sizeof h->collation, "%s", s->collation);

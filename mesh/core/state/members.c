@@ -3,6 +3,7 @@
  * A member's counter is the generation of its store: it rises with every STORE, and every start stores first.  So a
  * frame from another start with a counter at or below one already heard is an echo, a twin, or a store rolled back. */
 #include "mesh/core/state/members.h"
+#include "policy/scrub.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -338,10 +339,38 @@ bool member_find_wal_end(const struct core *c, int i, struct sealed *end)
            (read != 0 && (g.phase == PG_DOWN || g.phase == PG_STARTING));
 }
 
-bool database_is_willing(const struct core *c, int i)
+bool database_may_scrub(const struct core *c)
+{
+    bool may = c->goal.kind != GOAL_SEAL && c->goal.kind != GOAL_SHUTDOWN;
+    for (const struct backup_run *run = c->backups.of; run < c->backups.of + c->backups.n; run++)
+        may = may && !(run->member == c->self && run->state == BACKUP_RUNNING);
+    for (int i = 0; i < c->n_members; i++)
+        if (i != c->self_index && peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
+            may = may && c->peers[i].beat.pg.phase != PG_BUSY &&
+                  !scrub_yields(c->sample.scrub, c->self, c->peers[i].beat.scrub, c->members[i].id);
+    return may;
+}
+
+/* Returns the findings that prevent a promotion.  Damaged pages do so only while an undamaged standby is near enough
+ * to take over instead, or on a version without scrubs, which refuses by itself. */
+static uint64_t find_bars(const struct core *c, int i) // NOLINT(misc-no-recursion)
 {
     struct pg_report g = member_report(c, i);
-    return g.priority > 0 && !(g.preflight & PREFLIGHT_BARS);
+    uint64_t bars = g.preflight & PREFLIGHT_BARS;
+    if (bars != PREFLIGHT_CHECKSUM || (i == c->self_index ? c->sample.scrub : c->peers[i].beat.scrub) == 0)
+        return bars;
+    for (int k = 0; k < c->n_members; k++) {
+        struct pg_report other = member_report(c, k);
+        if (!(other.preflight & PREFLIGHT_CHECKSUM) && other.lsn + (16 << 20) >= g.lsn &&
+            (k == c->self_index || peer_fresh(c, k, span_ms(c->set.lease_ms))) && database_bar(c, k) == BAR_NONE)
+            return bars;
+    }
+    return 0;
+}
+
+bool database_is_willing(const struct core *c, int i)
+{
+    return member_report(c, i).priority > 0 && find_bars(c, i) == 0;
 }
 
 enum promotion_bar database_bar(const struct core *c, int i)
@@ -358,7 +387,7 @@ enum promotion_bar database_bar(const struct core *c, int i)
         return BAR_NOT_STANDBY;
     if (database_delay_ms(c, i))
         return BAR_DELAYED;
-    if (g.preflight & PREFLIGHT_BARS)
+    if (find_bars(c, i) != 0)
         return BAR_FINDING;
     if (g.priority == 0)
         return BAR_NOT_CANDIDATE;

@@ -201,6 +201,12 @@ static void put_server(struct text *t, const struct view *v)
         gauge(t, "pgmesh_postgres_certificate_end_seconds",
               "Unix time at which the first of PostgreSQL's TLS certificates expires.",
               (double)(until / 1000000));
+    if (json_is_boolean(FIELD(server, scrub_overdue))) {
+        int64_t scrubbed_s = clock_parse(FIELD_TEXT(server, scrubbed_at)) / 1000000;
+        gauge(t, "pgmesh_scrub_completed_seconds", "Unix time of the last complete scrub, or 0; absent if scrubs are off or impossible.",
+              (double)scrubbed_s);
+        gauge(t, "pgmesh_scrub_overdue", "Whether a scrub has been due for a week.", FIELD_FLAG(server, scrub_overdue));
+    }
     const json_t *slot = FIELD(server, slot);
     gauge(t, "pgmesh_slot_wal_bytes",
           "Bytes of WAL retained by a replication slot; 0 unless the amount exceeds max_wal_size.",

@@ -388,9 +388,9 @@ static member_id find_target(struct http *h, const char *name, struct reply *out
     } else if (strcmp(v->primary, name) == 0 && v->serving) {
         snprintf(fact, sizeof fact, "%.40s is already the primary", name);
         refuse(out, 409, fact, NULL, NULL);
-    } else if (*view_barred(seen) != '\0') {
+    } else if (seen->findings & PREFLIGHT_BARS) {
         snprintf(fact, sizeof fact, "%.40s is not eligible for promotion", name);
-        refuse(out, 409, fact, view_barred(seen),
+        refuse(out, 409, fact, finding_first(seen->findings & PREFLIGHT_BARS)->name,
                "The member has failed a pre-flight check. Fix the problem, or choose another member.");
     } else {
         return seen->id;

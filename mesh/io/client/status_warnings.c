@@ -15,6 +15,18 @@ static bool keeps_from_streaming(const struct view_member *m, const struct findi
     return f->bit == PREFLIGHT_REPLAY_PAUSED && !m->is_primary && !view_follows(m);
 }
 
+/* A clone of a damaged primary fails, so an undamaged standby must take over first. */
+static const char *advise_clone(const struct view *v, const struct view_member *m)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    if (primary == NULL || !(primary->findings & PREFLIGHT_CHECKSUM))
+        return text("run \"pgmesh reinit %s\"", m->name);
+    for (const struct view_member *to = v->members; to < v->members + v->n; to++)
+        if (to->heard && to->streaming && to->bar == BAR_NONE && !(to->findings & PREFLIGHT_CHECKSUM))
+            return text("switch over to %s, and then run \"pgmesh reinit %s\"", to->name, to == m ? v->primary : m->name);
+    return text("%s cannot be cloned until it is repaired (docs/guides/maintenance.md#damaged-pages)", v->primary);
+}
+
 /* The member that was asked knows more of its own server. */
 const char *status_warnings_describe(const struct view *v, const struct view_member *m,
                                      const struct finding_row *f)
@@ -33,6 +45,10 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
     if (f->bit == PREFLIGHT_PARAMETER_REFUSED && refused != NULL)
         return text("PostgreSQL rejects the cluster-wide value of %s, and runs without it: %s", refused,
                     f->hint);
+    const struct view_member *primary = view_find(v, v->primary);
+    if (f->bit == PREFLIGHT_CHECKSUM ||
+        (f->bit == PREFLIGHT_CLONE_ABANDONED && primary != NULL && (primary->findings & PREFLIGHT_CHECKSUM)))
+        return text("%s: %s", f->text, advise_clone(v, m));
     if (f->bit == PREFLIGHT_CANNOT_WRITE && *FIELD_TEXT(m->json, write_error) != '\0')
         return text("%s: %s", f->text, FIELD_TEXT(m->json, write_error));
     if (keeps_from_streaming(m, f))

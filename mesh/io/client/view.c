@@ -244,7 +244,8 @@ bool view_follows(const struct view_member *m)
 
 const char *view_barred(const struct view_member *m)
 {
-    const struct finding_row *bar = finding_first(m->findings & PREFLIGHT_BARS);
+    uint64_t excused = m->bar == BAR_FINDING ? 0 : PREFLIGHT_CHECKSUM; /* No other server can take over. */
+    const struct finding_row *bar = finding_first(m->findings & PREFLIGHT_BARS & ~excused);
     return bar == NULL ? "" : bar->name;
 }
 

@@ -83,6 +83,8 @@ struct config {
     char wal_dir[FILE_PATH_SIZE];             /* "": WAL is in data_dir */
     char copy_command[FILE_PATH_SIZE];        /* "": pg_basebackup */
     uint16_t copy_rate;                       /* MB/s; 0: no limit */
+    uint32_t scrub_every_ms;                  /* 0: never */
+    uint16_t scrub_rate;                      /* MB/s */
     enum config_copy_from copy_from;
     uint8_t n_hba;
     char hba[CONFIG_HBA_MAX][CONFIG_HBA_SIZE]; /* pg_hba.conf lines, in order */

@@ -1,5 +1,6 @@
 /* station_effects.c: does what a step of the core asks for, in order. */
 #include "mesh/core/state/core_state.h"
+#include "mesh/core/state/members.h"
 #include "mesh/io/status/event_json.h"
 #include "mesh/io/storage/risk_file.h"
 #include "mesh/io/storage/store_reserve.h"
@@ -210,7 +211,7 @@ static void release_effects(struct station *s)
     while (s->writing == NULL && s->waiting.first != NULL) {
         struct queued_effect *next = effect_queue_take(&s->waiting);
         if (next->is_sample) {
-            s->hand.taken(s->hand.arg, (const struct pg_sample *)next->bytes);
+            s->hand.taken(s->hand.arg, (const struct pg_sample *)next->bytes, database_may_scrub(s->core));
         } else if (effect_is_write(&next->effect)) {
             s->writing = next;
             workers_submit(s->loop->writers, &s->write, write_in_background, s);
@@ -269,7 +270,7 @@ void station_confirm_sample(struct station *s, const struct pg_sample *sample)
     if (!s->running || s->hand.taken == NULL)
         return;
     if (s->writing == NULL)
-        s->hand.taken(s->hand.arg, sample);
+        s->hand.taken(s->hand.arg, sample, database_may_scrub(s->core));
     else
         effect_queue_add_sample(&s->waiting, sample); /* Without memory, the next sample makes up for it. */
 }

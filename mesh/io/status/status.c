@@ -12,6 +12,7 @@
 #include "mesh/io/status/status_members.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/status_text.h"
+#include "policy/scrub.h"
 
 #include <stdio.h>
 
@@ -225,6 +226,10 @@ static json_t *server_json(const struct core *c)
                   counted ? json_integer(p->connections) : json_null(), KEY(connections_max),
                   counted ? json_integer(p->connections_max) : json_null(), KEY(archive), archive, KEY(slot), slot,
                   KEY(restart_for), json_text_or_null(counted ? p->restart_for : ""));
+    static const char *const scrubs[] = {"", "off", "no_checksums", "idle", "paused", "waiting", "running"};
+    FIELD_SET(out, scrub, json_text_or_null(scrubs[p->scrub]));
+    FIELD_SET(out, scrubbed_at, time_or_null(p->scrubbed_s * 1000000));
+    FIELD_SET(out, scrub_overdue, p->scrub < SCRUB_IDLE ? json_null() : json_boolean(p->scrub_overdue));
     FIELD_SET(out, frozen, json_boolean(p->frozen));
     FIELD_SET(out, busy, json_boolean(p->busy));
     FIELD_SET(out, guard_late_ms, json_integer(p->guard_late_ms));

@@ -323,7 +323,8 @@ bool healthy(const struct status_view *v)
     }
     for (int i = 0; i < r->n_databases; i++) {
         struct sight s = see(c, r->databases[i], v->now);
-        good = good && (r->databases[i] == r->primary || record_rests(r, r->databases[i]) ||
+        good = good && !(s.beat.pg.preflight & PREFLIGHT_CHECKSUM) &&
+               (r->databases[i] == r->primary || record_rests(r, r->databases[i]) ||
                         (s.beat.pg.phase == PG_RECOVERY && (s.beat.pg.streaming || s.beat.delay_ms)));
     }
     return good;

@@ -30,7 +30,7 @@ struct json_keys {
         replay_lsn, replayed_at, restart_for, role, roster, rule, schedule, self, setting, side,
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,
-        failing, released, withdrawn,
+        failing, released, withdrawn, scrub, scrubbed_at,
         upstream, valid_until, value, verdict, verdict_rule, what, who, why, write_error, wrong, xmin_slots;
     field_number age_ms, age_s, all, archive_wait_s, asked_ms, at_us, attempt, backlog_bytes, bytes,
         cancelled_waits, connected, connecting, connections, connections_max, delay_ms, down_since_us,
@@ -51,7 +51,7 @@ struct json_keys {
         lsn_unknown, maintenance, near, nothing_lost_proven, observe_only, ok, overdue, overruled, own_rules_differ,
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
-        none_good,
+        none_good, scrub_overdue,
         acknowledged_kept, ailing, busy, frozen, supports_restore, two_persons, undecided, unset, valid, verified, vote, voter;
     field_other accepted, addresses, apart, archive, archive_command, archiver, backup, ballot, behind,
         collations, commit_library_installed, commit_sites, compaction_barred, counted, counters, course,

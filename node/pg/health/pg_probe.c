@@ -124,7 +124,10 @@ static const char PREPARE_SQL[] =
     " current_setting('max_connections') AS c, current_setting('max_worker_processes') AS w,"
     " current_setting('max_wal_senders') AS s, current_setting('max_prepared_transactions') AS p,"
     " current_setting('max_locks_per_transaction') AS l,"
-    " (SELECT coalesce(sum(checksum_failures), 0) FROM pg_stat_database) AS failures,"
+    " (SELECT (extract(epoch FROM max(checksum_last_failure)) * 1000000)::bigint FROM pg_stat_database) AS failed,"
+    " (current_setting('data_checksums'), current_setting('block_size'), current_setting('segment_size'))"
+    "  <> ('on', '8192', '1GB') AS lacks_checksums, EXISTS (SELECT FROM pg_stat_get_wal_senders() WHERE state = 'backup'"
+    "  UNION ALL SELECT FROM pg_stat_activity WHERE starts_with(application_name, 'pgBackRest')) AS copied,"
     " concat(current_setting('recovery_target'), current_setting('recovery_target_lsn'), current_setting('recovery_target_name'),"
     "  current_setting('recovery_target_time'), current_setting('recovery_target_xid')) <> '' AS target,"
     " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused,"
@@ -411,7 +414,6 @@ static void preflight(struct status *s, enum pg_phase phase)
          pg_conn_number(r, 0, "s") < control.max_wal_senders ||
          pg_conn_number(r, 0, "p") < control.max_prepared || pg_conn_number(r, 0, "l") < control.max_locks))
         bits |= PREFLIGHT_PARAMETERS;
-    bits |= pg_conn_number(r, 0, "failures") ? PREFLIGHT_CHECKSUM : 0;
     bits |= pg_conn_bool(r, 0, "target") ? PREFLIGHT_RECOVERY_TARGET : 0;
     bits |= pg_conn_bool(r, 0, "delayed") ? PREFLIGHT_DELAYED : 0;
     bits |= pg_conn_bool(r, 0, "slow") ? PREFLIGHT_RESTORE_SLOW : 0;
@@ -442,6 +444,8 @@ static void preflight(struct status *s, enum pg_phase phase)
                     : pg_conn_bool(r, 0, "unencrypted") ? PG_SSL_UNUSED
                                                         : PG_SSL_ON;
     h->sample.xid_age = (uint32_t)pg_conn_number(r, 0, "xid_age");
+    h->scrub = (struct pg_scrub_view){true, pg_conn_bool(r, 0, "lacks_checksums"), pg_conn_bool(r, 0, "copied"),
+                                      (int64_t)pg_conn_number(r, 0, "failed")};
     h->sample.certificate_until = until;
     h->sample.certificate_lacks_app = s->tls.lacks_app;
     snprintf(h->sample.slot, sizeof h->sample.slot, "%s", pg_conn_text(r, 0, "slot"));
@@ -573,6 +577,7 @@ void *pg_probe_status(void *hand)
             hand_edit(s.h);
             s.h->sample.preflight &= ~(uint64_t)PREFLIGHT_RESTART;
             s.h->sample.restart_for[0] = '\0';
+            s.h->scrub.is_known = false;
             post_if_new(&s, false);
         }
         if (pg_liveness_check(phase))

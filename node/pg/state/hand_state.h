@@ -22,7 +22,7 @@
 #include "node/pg/state/pg_clone_backoff.h"
 #include "node/pg/state/pg_restores.h"
 
-enum { HAND_THREADS = 6, HAND_GROUPS = 64, HAND_HOME_SIZE = 256 };
+enum { HAND_THREADS = 7, HAND_GROUPS = 64, HAND_HOME_SIZE = 256 };
 enum {
     HAND_NUDGE_WRITER,
     HAND_NUDGE_FRESH,
@@ -160,6 +160,12 @@ struct pg_lock_wait_state {
     instant seen;          /* when the probe last saw such a wait; never: it saw none */
 };
 
+/* What the probe has seen for the scrub (pg_scrub.h). */
+struct pg_scrub_view {
+    bool is_known, lacks_checksums, is_copied; /* `is_known` is false until the running server has answered. */
+    int64_t failed;                            /* the time of PostgreSQL's last checksum failure, or 0 */
+};
+
 struct hand {
     /* ---- Set before the threads start, and constant from then on, except that members are added to `setup`. */
     struct hand_setup setup;
@@ -200,6 +206,7 @@ struct hand {
     _Atomic pid_t postmaster;  /* 0: none; the worker sets it, others read it to know our server from a stranger's */
     _Atomic int64_t log_from;  /* where that server's part of our log begins */
     _Atomic bool closed;       /* pg_hba admits no application (pg_admission.h) */
+    _Atomic bool has_scrub_turn;
     _Atomic bool catalog_locked; /* the last new session was seen to wait for a lock */
 
     /* ---- Only the worker uses these, apart from their atomic members. */
@@ -266,6 +273,7 @@ struct hand {
     struct hand_told told;
     struct pg_version_cache version;
     struct pg_lock_wait_state lock_wait;
+    struct pg_scrub_view scrub;
 };
 
 /* ---- samples: change fields of h->sample between these two; the second posts */

@@ -368,6 +368,24 @@ groups:
           description: "Applications cannot commit, and a failover would not help. Run `pgmesh status` to see PostgreSQL's error."
           runbook: "docs/runbooks/cannot-write.md"
 
+      - alert: PgmeshPagesDamaged
+        expr: max by (cluster, peer) (pgmesh_finding{finding="checksum"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.peer }} of {{ $labels.cluster }} has damaged pages"
+          description: "Run `pgmesh status` for the remedy. The event `page_damaged` in its log names the file."
+          runbook: "docs/guides/maintenance.md"
+
+      - alert: PgmeshScrubOverdue
+        expr: pgmesh_scrub_overdue == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A scrub of {{ $labels.member }} of {{ $labels.cluster }} has been due for a week"
+          description: "Damaged pages can go unnoticed. Look for `scrub_failed` in its log, or raise `scrub_rate`."
+          runbook: "docs/guides/maintenance.md"
+
       - alert: PgmeshWraparoundNear
         expr: max by (cluster, peer) (pgmesh_finding{finding="xid_age"}) == 1
         for: 5m

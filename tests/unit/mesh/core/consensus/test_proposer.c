@@ -1,6 +1,7 @@
 /* The proposer: what promises and seals come to, what was found undecided, and how a ballot ends. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/consensus/certify.h"
+#include "policy/scrub.h"
 #include "tests/unit/support/takeover_base.h"
 
 /* ---- what the others answer -------------------------------------------------------------------------------------- */
@@ -85,6 +86,8 @@ static void switching(struct durable *d)
     d->decided.proposal.record.switchover_deadline_ms = 5000;
 }
 
+enum { SCRUBS = 1 << 20 };
+
 static const struct seal_row {
     const char *name;
     void (*disk)(struct durable *);
@@ -103,6 +106,9 @@ static const struct seal_row {
     {"both are needed, have the same WAL, and the better one is unfit", NULL, OWN | DB3_SEALS | OWN_UNFIT,
      DB3},
     {"both are needed, and both are unfit", NULL, OWN | DB3_SEALS | OWN_UNFIT | DB3_UNFIT, 0},
+    {"damaged, beside an undamaged one", NULL, OWN | DB3_SEALS | OWN_UNFIT | SCRUBS, DB3},
+    {"both are damaged", NULL, OWN | DB3_SEALS | OWN_UNFIT | DB3_UNFIT | SCRUBS, DB2},
+    {"damaged and ahead, beside an undamaged one", k2, OWN | DB3_SEALS | AHEAD | DB3_UNFIT | SCRUBS, DB2},
     {"the other is ahead and unfit, and is not needed", k2, OWN | DB3_SEALS | AHEAD | DB3_UNFIT, DB2},
     {"not the one listed sealed, but another", only_db3, OWN, 0},
     {"only the one listed sealed: it is proposed", only_db3, DB3_SEALS, DB3},
@@ -120,6 +126,7 @@ static void say_seals(struct rig *r, unsigned seals)
 {
     if (seals & RELEASED)
         rig_release(r, DB1, RIG_TERM, DB1);
+    r->pg.scrub = r->beat[DB3].scrub = seals & SCRUBS ? SCRUB_IDLE : 0; /* Without scrubs, damage always bars. */
     r->pg.preflight = seals & OWN_UNFIT ? PREFLIGHT_CHECKSUM : 0;
     if (seals & OWN)
         own_seal(r);

@@ -91,7 +91,7 @@ START_TEST(all_wal_is_copied_from_a_sealed_standby_that_may_not_be_promoted)
     if (_i == 0)
         r->beat[DB3].pg.priority = 0;
     else
-        r->beat[DB3].pg.preflight = PREFLIGHT_DELAYED;
+        r->beat[DB3].pg.preflight = _i == 1 ? PREFLIGHT_DELAYED : PREFLIGHT_CHECKSUM;
     rig_beat(r, DB3);
     ck_assert_int_eq(r->core->goal.fetch_from, MEMBER_NONE);
     r->beat[DB3].sealed_for = r->core->disk.sealed_for;
@@ -224,7 +224,7 @@ int main(void)
     tcase_add_test(asked, an_older_proposer_is_answered_only_after_replay);
     tcase_add_test(asked, a_counted_directory_on_a_timeline_of_no_term_gives_no_seal);
     tcase_add_test(asked, the_last_wal_is_copied_from_a_standby_that_is_ahead_and_replays);
-    tcase_add_loop_test(asked, all_wal_is_copied_from_a_sealed_standby_that_may_not_be_promoted, 0, 2);
+    tcase_add_loop_test(asked, all_wal_is_copied_from_a_sealed_standby_that_may_not_be_promoted, 0, 3);
     tcase_add_test(asked, nobody_is_followed_while_a_copy_may_add_wal);
     tcase_add_loop_test(proposing, only_a_standby_that_has_replayed_is_proposed, 0, ROWS(choice_rows));
     tcase_add_test(proposing, the_seal_after_replay_replaces_the_one_before);

@@ -1,6 +1,7 @@
 /* What stands behind a STORE waits until it is on disk, also where a thread of its own writes it. */
 #define _GNU_SOURCE
 #include "mesh/core/state/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/crypto/keys.h"
 #include "mesh/io/member/loop_state.h"
 #include "tests/unit/support/scratch.h"
@@ -22,9 +23,9 @@ static void look_at_store(void *arg, const struct routing *route)
     seen[n_seen++] = bytes[n - 1];
 }
 
-static void look_at_sample(void *arg, const struct pg_sample *sample)
+static void look_at_sample(void *arg, const struct pg_sample *sample, bool may_scrub)
 {
-    (void)sample;
+    (void)sample, (void)may_scrub;
     look_at_store(arg, NULL);
 }
 
@@ -62,7 +63,9 @@ static void setup(void)
     n_seen = 0;
     memset(seen, 0, sizeof seen);
     loop = (struct loop){.effects = malloc(sizeof *loop.effects), .writers = workers_open(1, 1, true)};
+    static struct core core;
     *station = (struct station){.loop = &loop,
+                                .core = &core,
                                 .running = true,
                                 .writes_later = true,
                                 .hand = {.route = look_at_store, .taken = look_at_sample}};
