@@ -44,9 +44,9 @@ expect 'db1 is still the primary' primary_is db1
 crash db1
 must 'the only standby takes over despite the damage' await 60 primary_is db2
 start db1
-must 'db1 follows' await 90 whole 1
+must 'db1 follows' await 90 says 'sync ANY 1 (db1)'
 must 'the switchover back succeeds' await 30 pgmesh_as wit1 switchover --to db1
-must 'db2 follows' await 60 is_standby db2
+must 'db2 follows' await 60 says 'sync ANY 1 (db2)'
 expect 'the damage outlasts the changes of role' await 10 says 'pages: run "pgmesh reinit db2"'
 before=$(copies db2)
 pgmesh_as wit1 reinit db2 >/dev/null
