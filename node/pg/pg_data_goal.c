@@ -93,8 +93,8 @@ enum pg_outcome pg_data_pursue(struct hand *h, enum data_want want)
     if (want == WANT_REWIND && pg_clone_waits(h, &o))
         return o;
     enum data_action verdict = run_plans(h, want);
-    bool is_outdated =
-        current.has_changed || hand_phase_now(h) == PG_BUSY || (verdict == DATA_FAIL && want > WANT_SERVER);
+    bool is_outdated = current.has_changed || hand_phase_now(h) == PG_BUSY ||
+                       (verdict == DATA_FAIL && (want > WANT_SERVER || current.record.is_torn));
     if (is_outdated && verdict != DATA_REPLACED)
         pg_process_look(h);
     switch (verdict) {

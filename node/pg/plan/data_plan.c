@@ -50,8 +50,7 @@ static bool is_copy_wanted(const struct data_goal *g)
     return g->want == WANT_REWIND || g->want == WANT_CLONE;
 }
 
-/* Forgets everything that was known about the directory's previous contents. */
-static enum data_action renew(struct data_record *r, dir_id id)
+void data_renew(struct data_record *r, dir_id id)
 {
     *r = (struct data_record){.generation = r->generation,
                               .is_created = r->is_created,
@@ -61,6 +60,11 @@ static enum data_action renew(struct data_record *r, dir_id id)
                               .owes_roles = r->owes_roles || r->job.kind == JOB_RESTORE,
                               .cutover = r->cutover,
                               .id = id};
+}
+
+static enum data_action renew(struct data_record *r, dir_id id)
+{
+    data_renew(r, id);
     return DATA_REPLACED;
 }
 
@@ -116,12 +120,9 @@ static enum data_action plan_swap(struct data_plan *p, const struct data_goal *g
     if (f->data == DATA_UNKNOWN || f->fresh == DATA_UNKNOWN)
         return fail(p, "could not examine the directories of an unfinished swap; check their volume");
     /* The volume may not be mounted yet, so the swap is given up only if there is another way to get the data. */
-    if (f->fresh == DATA_ABSENT && f->data == DATA_ABSENT)
-        return is_copy_wanted(g) || job->kind == JOB_CREATE
-                   ? end_job(p)
-                   : fail(p, "both directories of an unfinished swap are missing; mount their volume");
-    if (f->fresh == DATA_ABSENT &&
-        job->step == JOB_MOVING_OUT) {                        /* Somebody has removed the new directory. */
+    if (f->fresh == DATA_ABSENT && f->data == DATA_ABSENT && !is_copy_wanted(g))
+        return fail(p, "both directories of an unfinished swap are missing; mount their volume");
+    if (f->fresh == DATA_ABSENT && (f->data == DATA_ABSENT || job->step == JOB_MOVING_OUT)) {
         p->record.is_torn = p->record.is_torn || f->is_fixed; /* Some entries may have been moved. */
         return cancel_swap(job);
     }

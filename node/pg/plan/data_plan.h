@@ -98,6 +98,8 @@ void data_note_result(struct data_facts *facts, enum data_action action, enum da
 
 /* Returns the id under which the directory is complete, or 0 if it has none. */
 dir_id data_find_id(const struct data_record *r);
+/* Forgets everything that was known about the directory's previous contents. */
+void data_renew(struct data_record *r, dir_id id);
 bool data_is_swapping(const struct data_record *r);
 /* Tells whether an operator's command has prepared the job. */
 bool data_is_commanded(const struct data_job *job);

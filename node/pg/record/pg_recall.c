@@ -47,9 +47,8 @@ bool pg_recall_store(struct hand *h, struct data_record *r)
 void pg_recall_set_trust(struct hand *h, dir_id distrusted, bool is_promoted_by_hand)
 {
     struct data_record r = pg_record_get(h->config->state_dir);
-    report_trust(h, distrusted, is_promoted_by_hand, true); /* The core need not wait for the disk. */
+    report_trust(h, distrusted, is_promoted_by_hand, false); /* The core need not wait for the disk. */
     r.distrusted = distrusted;
     r.is_promoted_by_hand = is_promoted_by_hand;
-    if (pg_recall_store(h, &r))
-        report_trust(h, distrusted, is_promoted_by_hand, false);
+    h->is_record_unsaved = !pg_recall_store(h, &r);
 }

@@ -10,8 +10,7 @@ struct hand;
 void pg_recall_record(struct hand *h, const struct data_record *r);
 /* Writes the record.  A failure is logged, and sets h->is_record_unsaved so that the worker tries again. */
 bool pg_recall_store(struct hand *h, struct data_record *r) __attribute__((warn_unused_result));
-/* Reports and records whether the directory can be trusted.  Doubt is reported even if it cannot be recorded, but it
- * is withdrawn only once the record says so. */
+/* Reports and records whether the directory can be trusted.  The worker repeats a write that fails. */
 void pg_recall_set_trust(struct hand *h, dir_id distrusted, bool is_promoted_by_hand);
 
 #endif

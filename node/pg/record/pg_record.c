@@ -141,7 +141,10 @@ static enum pg_record_status load_record(const char *state_dir, struct data_reco
                                                      : RECORD_UNREADABLE;
     if (status != RECORD_UNREADABLE && pg_record_import(state_dir, out, is_imported))
         return status;
-    *out = (struct data_record){.is_created = true, .is_adopted = true, .has_followed = true};
+    int error = errno;
+    *out = (struct data_record){.is_created = true, .is_adopted = true};
+    out->has_followed = pg_note_read(state_dir, "followed", text, sizeof text);
+    errno = error;
     return RECORD_UNREADABLE;
 }
 

@@ -24,7 +24,7 @@ bool pg_record_write(const char *state_dir, struct data_record *r) __attribute__
 bool pg_record_is_same(const struct data_record *a, const struct data_record *b);
 
 /* Returns the record, for a caller that changes it and writes it back, or asks one thing of it.  If it is unreadable,
- * this assumes that `bootstrap` was applied already. */
+ * this assumes that nothing is to be created or adopted. */
 struct data_record pg_record_get(const char *state_dir);
 
 #endif

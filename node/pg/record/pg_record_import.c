@@ -8,6 +8,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
+#include "node/pg/plan/data_plan.h"
 #include "node/pg/record/pg_note.h"
 
 enum { NOTE_SIZE = 2 * DATA_PATH_SIZE + 96, ID_SIZE = 32 };
@@ -127,8 +128,10 @@ bool pg_record_import(const char *state_dir, struct data_record *r, bool *is_imp
     r->is_created = r->is_created || open_note(&in, "initialised");
     r->is_adopted = r->is_adopted || open_note(&in, "adopted");
     r->has_followed = r->has_followed || open_note(&in, "followed");
-    if (open_note(&in, "directory"))
-        r->id = take_number(&in, 16);
+    dir_id id = open_note(&in, "directory") ? take_number(&in, 16) : r->id;
+    if (id != r->id && r->generation != 0) /* An earlier release has cloned or rewound the server since. */
+        data_renew(r, id);
+    r->id = id;
     bool is_only_copy = open_note(&in, "keep_old") && strcmp(in.text, ONLY_COPY) == 0;
     r->is_only_copy = r->is_only_copy || is_only_copy;
     in.found = 0;
@@ -179,6 +182,7 @@ void pg_record_export(const char *state_dir, const struct data_record *r)
         !export_flag(state_dir, "adopted", r->is_adopted) ||
         !export_flag(state_dir, "followed", r->has_followed) ||
         (r->id != 0 && !export_note(state_dir, "directory", id)) ||
+        (r->is_torn && !r->is_only_copy && !export_note(state_dir, "rewinding", "torn")) ||
         (r->job.keeps_old && !export_note(state_dir, "keep_old", KEPT)))
         log_event(LOG_LEVEL_WARNING, "state_not_saved",
                   "could not write the files in \"%s\" that an earlier version of pgmesh needs: %s",

@@ -321,7 +321,12 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
     if (w->how == PG_UPGRADE_RESTORE && !pg_restore_check_source(w->restore.from, err))
         return false;
     pg_upgrade_forget(h);
-    const struct data_job other = pg_record_get(h->config->state_dir).job;
+    struct data_record record;
+    if (pg_record_read(h->config->state_dir, &record) != RECORD_READ || record.is_torn) {
+        problem_fact(err, "\"%s/" PG_RECORD_FILE "\" is damaged or unreadable", h->config->state_dir);
+        return problem_hint(err, "See docs/runbooks/troubleshooting.md.");
+    }
+    const struct data_job other = record.job;
     if (pg_upgrade_note_is_locked(h, false) || other.kind != JOB_NONE)
         return problem_fact(err, "%s is in progress on this host already; wait for it to finish",
                             other.kind == JOB_NONE || data_is_commanded(&other) ? "an upgrade or a restore"

@@ -404,10 +404,11 @@ END_TEST
 
 START_TEST(waits_for_the_volume_of_a_swap)
 {
-    const struct data_facts gone = {.data = DATA_ABSENT, .fresh = DATA_ABSENT};
-    struct data_record r = {.job = {.kind = JOB_UPGRADE, .step = JOB_MOVING_IN}};
+    const struct data_facts gone = {.data = DATA_ABSENT, .fresh = DATA_ABSENT, .is_fixed = true};
+    struct data_record r = {.job = {.kind = _i ? JOB_UPGRADE : JOB_CREATE, .step = JOB_MOVING_IN}};
+    ck_assert(plan_once(WANT_NOTHING, &r, &gone) == DATA_FAIL && data_is_swapping(&r));
     ck_assert(plan_once(WANT_SERVER, &r, &gone) == DATA_FAIL && data_is_swapping(&r));
-    ck_assert(plan_once(WANT_CLONE, &r, &gone) == DATA_STORE && r.job.kind == JOB_NONE);
+    ck_assert(plan_once(WANT_CLONE, &r, &gone) == DATA_STORE && !data_is_swapping(&r) && r.is_torn);
 }
 END_TEST
 
@@ -436,7 +437,7 @@ int main(void)
     TCase *all = suite_case(suite, "data_plan");
     tcase_add_loop_test(all, survives_every_pair_of_faults, 0, ROWS(rows));
     tcase_add_test(all, does_nothing_on_what_it_cannot_read);
-    tcase_add_test(all, waits_for_the_volume_of_a_swap);
+    tcase_add_loop_test(all, waits_for_the_volume_of_a_swap, 0, 2);
     tcase_add_test(all, leaves_a_running_command_its_directory);
     tcase_add_loop_test(all, remembers_a_cutover_that_left_the_timeline, 0, 2);
     return suite_run(suite);

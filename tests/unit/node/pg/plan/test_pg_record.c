@@ -1,5 +1,5 @@
 /* The record of the data directory on disk: damage, failed and competing writes, and the files of earlier releases. */
-// LINK: node/pg/record/pg_record*.c node/pg/record/pg_note.c
+// LINK: node/pg/record/pg_record*.c node/pg/record/pg_note.c node/pg/plan/*.c
 #define _GNU_SOURCE
 #include "node/pg/record/pg_record.h"
 
@@ -71,7 +71,7 @@ START_TEST(does_not_take_unreadable_for_absent)
     ck_assert_int_eq(pg_record_read(scratch, &r), RECORD_UNREADABLE);
     r = pg_record_get(scratch);
     ck_assert_int_eq(rmdir(scratch_path(_i ? PG_RECORD_FILE : "hand.rewinding")), 0);
-    ck_assert(r.is_adopted && !pg_record_write(scratch, &r));
+    ck_assert(r.is_adopted && !r.has_followed && !pg_record_write(scratch, &r));
     scratch_close();
 }
 END_TEST
@@ -148,12 +148,16 @@ END_TEST
 START_TEST(survives_a_downgrade)
 {
     size_t n;
-    struct data_record r = {.id = 0xab, .is_created = true, .job = {JOB_CLONE, .keeps_old = true}};
+    struct data_record r = {
+        .id = 0xab, .is_created = true, .is_torn = true, .job = {JOB_CLONE, .keeps_old = true}};
     scratch_open();
     ck_assert(pg_record_write(scratch, &r) && exists("hand.initialised") && exists("hand.keep_old"));
     ck_assert_str_eq(scratch_read("hand.directory", &n), "00000000000000ab\n");
+    /* The earlier release finds the directory torn, and clones it. */
+    ck_assert_int_eq(unlink(scratch_path("hand.rewinding")), 0);
     scratch_text("hand.directory", "00000000000000ac\n");
-    ck_assert_uint_eq(pg_record_get(scratch).id, 0xac);
+    r = pg_record_get(scratch);
+    ck_assert(r.id == 0xac && !r.is_torn && r.job.kind == JOB_NONE && r.is_created);
     scratch_close();
 }
 END_TEST
