@@ -3,6 +3,8 @@
 # tests/live/test_restore_cluster.sh.
 expect 'no target' 2 'no recovery target was specified' restore --dry-run
 expect 'a time without a zone' 2 'invalid recovery target "2020-01-01 10:00"' restore --to '2020-01-01 10:00' --dry-run
+expect 'an ambiguous zone' 2 'its zone can mean any of' restore --to '2020-01-01 10:00 IST' --dry-run
+expect 'the name of a zone' 2 '2099-01-01 09:00:00.000000+00 is in the future' restore --to ' 2099-01-01 10:00 Europe/Berlin ' --dry-run
 expect 'half a position' 2 'invalid recovery target "0/"' restore --to 0/ --dry-run
 expect 'a time in the future' 2 'is in the future' restore --to '2099-01-01 10:00+00' --dry-run
 expect 'no timeline' 2 'invalid timeline "0"' restore --to latest --timeline 0 --dry-run

@@ -273,7 +273,7 @@ bool args_since(struct inspect *x, const char *since, int64_t *from_us, int *cod
 {
     long long ms = units_ms(since, 0);
     *from_us = clock_wall_us() - ms * 1000;
-    if (ms > 0 ? *from_us > 0 : timestamp_parse(from_us, since, NULL))
+    if (ms > 0 ? *from_us > 0 : timestamp_parse_typed(from_us, since, NULL))
         return true;
     *code =
         usage(x, text("invalid time interval \"%s\"", since),

@@ -407,10 +407,13 @@ static bool check_restore(const struct plan *p, struct problem *err)
                             CONFIG_PARAMETER_SIZE - 1);
     if (p->restore_to == NULL || text_choice("latest", p->restore_to) == 0)
         return true;
-    if (!timestamp_parse(&moment, p->restore_to, &why)) {
+    if (!timestamp_parse_typed(&moment, p->restore_to, &why)) {
         problem_fact(err, "--to: %s", why.fact);
         return problem_hint(err, "%s", why.hint);
     }
+    static char printed[MOMENT_TEXT_SIZE];
+    if (strpbrk(p->restore_to, "/'\"\r\n")) /* node.conf takes neither a zone's name nor these characters. */
+        p->restore_to = timestamp_print(printed, moment);
     if (moment <= clock_wall_us())
         return true;
     problem_fact(err, "--to: \"%s\" is in the future", p->restore_to);

@@ -11,6 +11,7 @@
 #include "mesh/core/state/restore.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/util/clock.h"
+#include "mesh/io/util/text.h"
 #include "mesh/io/util/timestamp.h"
 #include "mesh/io/system/json_fields.h"
 
@@ -57,7 +58,8 @@ static bool is_position(const char *word)
 static int check_target(struct upgrade *u)
 {
     static const char example[] = "Use --to '2026-11-21 18:04:00+00', --to 0/3000148 or --to latest.";
-    static char printed[MOMENT_TEXT_SIZE];
+    static const char stray[] = " \t\r\n'\"`";
+    static char printed[MOMENT_TEXT_SIZE], trimmed[256];
     struct problem p = {0};
     int64_t us;
     const char *n = source.timeline;
@@ -65,11 +67,21 @@ static int check_target(struct upgrade *u)
         return usage(u->x, text("invalid timeline \"%s\"", n), "Specify a positive decimal number.");
     if (u->to_text == NULL)
         return usage(u->x, "no recovery target was specified", example);
-    if (strcmp(u->to_text, "latest") == 0 || is_position(u->to_text))
+    const char *typed = u->to_text, *word = typed + strspn(typed, stray);
+    int length = (int)strlen(word);
+    while (length > 0 && strchr(stray, word[length - 1]))
+        length--;
+    snprintf(trimmed, sizeof trimmed, "%.*s", length, word);
+    word = trimmed;
+    u->to_text = text_choice("latest", word) == 0 ? "latest" : word;
+    if (u->to_text != word || is_position(word))
         return EXIT_OK;
-    if (!timestamp_parse(&us, u->to_text, &p))
-        return output_fail(&u->x->out, EXIT_USAGE, text("invalid recovery target \"%s\"", u->to_text),
-                           "A time must include its time zone.", example);
+    if (!timestamp_parse_typed(&us, word, &p))
+        return output_fail(&u->x->out, EXIT_USAGE, text("invalid recovery target \"%s\"", typed),
+                           strchr(word, '/') && !strchr(word, ':')
+                               ? "A WAL position has up to eight hexadecimal digits on each side of one slash."
+                               : text("%s.", p.fact),
+                           example);
     u->to_text = timestamp_print(printed, us);
     if (us > clock_wall_us())
         return usage(u->x, text("the recovery target %s is in the future", printed), "Check its time zone.");

@@ -10,8 +10,11 @@
 
 enum { MOMENT_TEXT_SIZE = 40 };
 
-/* YYYY-MM-DD HH:MM[:SS[.FRACTION]] and Z, UTC or +HH[[:]MM], into microseconds since 1970. */
+/* Reads a time as ISO 8601, PostgreSQL's log or date(1) writes it, into microseconds since 1970.  Its zone is an offset or
+ * an abbreviation.  A time that can mean two instants is refused. */
 bool timestamp_parse(int64_t *wall_us, const char *text, struct problem *err);
+/* Also accepts a zone's name, such as Europe/Berlin.  It sets TZ for a moment, so the program must have one thread. */
+bool timestamp_parse_typed(int64_t *wall_us, const char *text, struct problem *err);
 /* "2026-11-21 18:04:00.000000+00": as PostgreSQL and its backup tools read it. */
 const char *timestamp_print(char out[static MOMENT_TEXT_SIZE], int64_t wall_us);
 
