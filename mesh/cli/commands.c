@@ -290,10 +290,10 @@ const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh readmit wit1",
      options_none, command_readmit},
-    {"restore", "--to TARGET | --undo", "restore the data to a point in time, or undo the restore",
+    {"restore", "--to TARGET [--beside] | --undo | --cancel", "restore the data to a point in time, or undo the restore",
      "Run this as root on the primary's host, or through a control_command that leads there.\n"
-     "It fetches a base backup while PostgreSQL is still running.\n"
-     "Then writes stop, the WAL archive is replayed up to the target, and the cluster resumes with the\n"
+     "It fetches a base backup and replays the WAL archive up to the target while PostgreSQL is still\n"
+     "running. Then writes stop, the data is replaced, and the cluster resumes with the\n"
      "same keys, members and settings. The standbys are re-cloned. If a step fails, the cluster keeps its\n"
      "current data. See docs/runbooks/restore.md.\n"
      "\n"
@@ -303,6 +303,7 @@ const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh restore --to '2026-11-21 18:04:00+00' --dry-run\n"
      "    pgmesh restore --to '2026-11-21 18:04:00+00' --root-key root.key\n"
+     "    pgmesh restore --to '2026-11-21 19:04:00 CET' --beside\n"
      "    pgmesh restore --undo --root-key root.key",
      options_restore, command_restore},
     {"recover", "--root-key FILE", "restore a quorum after most voters are permanently lost",

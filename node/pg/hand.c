@@ -36,6 +36,7 @@
 #include "node/pg/bootstrap/pg_roles.h"
 #include "node/pg/settings/pg_dry_run.h"
 #include "node/pg/datadir/pg_old_data.h"
+#include "node/pg/upgrade/pg_restore_beside.h"
 #include "node/pg/upgrade/pg_upgrade.h"
 #include "node/pg/upgrade/pg_upgrade_program.h"
 #include "node/pg/server/pg_version.h"
@@ -279,6 +280,7 @@ static struct pg_upgrade_wish read_wish(const char *what, json_t *restore)
                                         .forget = json_flag(restore, "check"),
                                         .restore = {.to = json_text(restore, "to"),
                                                     .from = json_text(restore, "from"),
+                                                    .beside = json_flag(restore, "beside"),
                                                     .timeline = (uint32_t)json_number(restore, "timeline", 0)}};
     struct pg_upgrade_wish w = {
         .major = atoi(what), .forget = strstr(what, "-check") != NULL, .undo = strncmp(what, "undo", 4) == 0};
@@ -310,6 +312,8 @@ bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_
         *found = json_pack("{s:i}", "exit", pg_restore_test_run(h, restore));
     else if (ok && strcmp(what, "analyze") == 0)
         ok = pg_upgrade_analyze(h, err);
+    else if (ok && strcmp(what, "remove-beside") == 0)
+        ok = pg_restore_beside_remove(h, *found = json_object(), err);
     else if (ok && strcmp(what, "kept") == 0)
         ok = pg_old_data_find(h, PG_OLD_DATA_ANY, kept, &unused, *found = json_object(), err);
     else if (ok)

@@ -10,6 +10,9 @@ expect 'a time in the future' 2 'is in the future' restore --to '2099-01-01 10:0
 expect 'no timeline' 2 'invalid timeline "0"' restore --to latest --timeline 0 --dry-run
 expect 'an empty source' 2 'the value of --from is empty' restore --to latest --from '' --dry-run
 expect 'an undo with a target' 2 '--undo cannot be used with --to' restore --undo --to latest --dry-run
+expect 'a copy of an undo' 2 'cannot be used with each other' restore --undo --beside
+expect 'a removal of nothing' 2 '--remove requires --beside' restore --remove
+expect 'a cancellation with a target' 2 'take no --to' restore --cancel --to latest
 expect 'no root key' 2 'the root key is required' restore --to latest
 
 command -v python3 >/dev/null || { echo "ok cli/$name: an earlier version # SKIP there is no python3"; return; }

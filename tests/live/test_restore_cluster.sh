@@ -59,7 +59,7 @@ done
 expect 'a dry run reaches the target' restores --to "$second" --dry-run
 expect '... and names the last transaction' grep -q 'last transaction: 2' "$work/log/restore.txt"
 expect 'a target before every backup is refused' refuses 'The oldest usable backup' --to '2020-01-01 00:00+00'
-expect 'a target beyond the archive is refused' refuses 'does not reach the recovery target' --to FF/0
+expect 'a target beyond the archive is refused' refuses 'is beyond the end of the WAL' --to FF/0
 must '... and the cluster has its data' await 60 all_have '1 2 3 4'
 expect '... and nothing else is left' is_clean db2
 expect 'a tablespace_map that leads into the present data is refused' refuses 'which is in use' --to latest --dry-run \
@@ -148,7 +148,8 @@ insert 6
 # ---- a crash during the replay ------------------------------------------------------------------------------------------
 
 was=$(primary)
-restore --to "$second" --from "$by_pgbackrest --recovery-option='restore_command=touch held; sleep 1000'" &
+hold_when_stopped='test -e ../data/postmaster.pid || { touch held; sleep 1000; }; pgbackrest --stanza=orders --pg1-path=$PWD archive-get %%f %%p'
+restore --to "$second" --from "$by_pgbackrest --recovery-option='restore_command=$hold_when_stopped'" &
 asked=$!
 must 'the WAL is being replayed' await 60 test -e "$work/$was/data.new/held"
 crash "$was"

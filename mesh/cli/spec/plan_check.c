@@ -379,7 +379,7 @@ static bool check_follow(const struct plan *p, struct problem *err)
     return problem_hint(err, "Add --set pg.restore_command=COMMAND. To follow a server, use --from 'host=HOST user=ROLE'.");
 }
 
-static bool check_restore(const struct plan *p, struct problem *err)
+static bool check_restore(struct plan *p, struct problem *err)
 {
     struct problem why = {0};
     int64_t moment;

@@ -20,6 +20,9 @@ enum {
     RESTORE_FROM,
     RESTORE_TIMELINE,
     RESTORE_UNDO,
+    RESTORE_CANCEL,
+    RESTORE_BESIDE,
+    RESTORE_REMOVE,
     RESTORE_DRY,
     RESTORE_NODE,
     RESTORE_ROOT_KEY,
@@ -34,6 +37,11 @@ const struct option_row options_restore[] = {
     [RESTORE_TIMELINE] = {"timeline", "N", "timeline to replay (default: the one that the cluster was on at "
                                            "the target time, or else the current one)"},
     [RESTORE_UNDO] = {"undo", NULL, "return to the data that the last restore set aside"},
+    [RESTORE_CANCEL] = {"cancel", NULL, "cancel a restore or an undo that has stopped writes, and resume with the "
+                                        "current data"},
+    [RESTORE_BESIDE] = {"beside", NULL, "start the restored data as a separate server next to the cluster; requires "
+                                        "no key"},
+    [RESTORE_REMOVE] = {"remove", NULL, "with --beside: stop that server and delete its data"},
     [RESTORE_DRY] = {"dry-run", NULL, "restore into a separate directory, and remove it again; requires no key"},
     [RESTORE_NODE] = {"node", "FILE", "the primary's node.conf, if it is not found automatically"},
     [RESTORE_ROOT_KEY] = {"root-key", "FILE", "root key file, needed to authorize the restore"},
@@ -46,6 +54,7 @@ const struct option_row options_restore[] = {
 
 static struct {
     const char *from, *timeline;
+    bool cancel, beside, remove;
 } source;
 
 static bool is_position(const char *word)
@@ -58,7 +67,6 @@ static bool is_position(const char *word)
 static int check_target(struct upgrade *u)
 {
     static const char example[] = "Use --to '2026-11-21 18:04:00+00', --to 0/3000148 or --to latest.";
-    static const char stray[] = " \t\r\n'\"`";
     static char printed[MOMENT_TEXT_SIZE], trimmed[256];
     struct problem p = {0};
     int64_t us;
@@ -67,21 +75,18 @@ static int check_target(struct upgrade *u)
         return usage(u->x, text("invalid timeline \"%s\"", n), "Specify a positive decimal number.");
     if (u->to_text == NULL)
         return usage(u->x, "no recovery target was specified", example);
-    const char *typed = u->to_text, *word = typed + strspn(typed, stray);
-    int length = (int)strlen(word);
-    while (length > 0 && strchr(stray, word[length - 1]))
-        length--;
-    snprintf(trimmed, sizeof trimmed, "%.*s", length, word);
-    word = trimmed;
+    snprintf(trimmed, sizeof trimmed, "%s", u->to_text);
+    const char *typed = u->to_text, *word = text_bare(trimmed);
     u->to_text = text_choice("latest", word) == 0 ? "latest" : word;
     if (u->to_text != word || is_position(word))
         return EXIT_OK;
     if (!timestamp_parse_typed(&us, word, &p))
-        return output_fail(&u->x->out, EXIT_USAGE, text("invalid recovery target \"%s\"", typed),
-                           strchr(word, '/') && !strchr(word, ':')
-                               ? "A WAL position has up to eight hexadecimal digits on each side of one slash."
-                               : text("%s.", p.fact),
-                           example);
+        return output_fail(
+            &u->x->out, EXIT_USAGE, text("invalid recovery target \"%s\"", typed),
+            strchr(word, '/') && !strchr(word, ':')
+                ? "A WAL position has up to eight hexadecimal digits on each side of one slash."
+                : text("%s.", p.fact),
+            example);
     u->to_text = timestamp_print(printed, us);
     if (us > clock_wall_us())
         return usage(u->x, text("the recovery target %s is in the future", printed), "Check its time zone.");
@@ -99,6 +104,9 @@ static bool read_options(struct upgrade *u, int *code)
         case RESTORE_FROM: source.from = value; break;
         case RESTORE_TIMELINE: source.timeline = value; break;
         case RESTORE_UNDO: u->back = true; break;
+        case RESTORE_CANCEL: source.cancel = true; break;
+        case RESTORE_BESIDE: source.beside = true; break;
+        case RESTORE_REMOVE: source.remove = true; break;
         case RESTORE_DRY: u->dry = true; break;
         case RESTORE_NODE: u->node = value; break;
         case RESTORE_ROOT_KEY: u->root.file = value; break;
@@ -108,15 +116,26 @@ static bool read_options(struct upgrade *u, int *code)
     }
     if (option == ARGS_STOP)
         return false;
+    bool targeted = u->to_text || source.from || source.timeline;
+    int modes = u->back + source.cancel + source.beside;
     if (option == ARGS_WORD)
         *code = usage(u->x, text("unexpected argument \"%s\"", value), NULL);
-    else if (u->back && (u->to_text || source.from || source.timeline))
+    else if (modes > 1 || (u->dry && (source.cancel || source.beside)))
+        *code =
+            usage(u->x, "--cancel and --beside cannot be used with each other, --undo or --dry-run", NULL);
+    else if (source.remove && !source.beside)
+        *code = usage(u->x, "--remove requires --beside", NULL);
+    else if (source.cancel || source.remove)
+        *code = targeted ? usage(u->x, "--cancel and --remove take no --to, --from or --timeline", NULL)
+                         : EXIT_OK;
+    else if (u->back && targeted)
         *code = usage(u->x, "--undo cannot be used with --to, --from or --timeline",
                       "--undo returns to the data that the last restore set aside.");
     else if (source.from && *source.from == '\0')
         *code = usage(u->x, "the value of --from is empty", "Omit --from to use pgBackRest.");
     else if (u->back || (*code = check_target(u)) == EXIT_OK)
-        *code = upgrade_check_root_key(u);
+        *code = source.beside ? EXIT_OK : upgrade_check_root_key(u);
+    u->dry = u->dry || source.beside;
     return *code == EXIT_OK;
 }
 
@@ -129,7 +148,7 @@ static int check_cluster(struct upgrade *u)
             &u->x->out, EXIT_REFUSED, "no primary accepts writes",
             "A restore within the cluster requires a running primary.",
             "If no server has usable data, restore into a new cluster. See docs/runbooks/restore.md.");
-    for (int i = 0; i < v->n; i++) {
+    for (int i = 0; i < v->n && !source.beside; i++) {
         const struct view_member *m = &v->members[i];
         if (!m->voter && (!m->is_database || m->state == MEMBER_OUTSIDE || m->state == MEMBER_REVOKED))
             continue;
@@ -148,8 +167,9 @@ static int check_cluster(struct upgrade *u)
 static int fetch_backup(struct upgrade *u)
 {
     json_t *wish =
-        json_pack("{s:s,s:s,s:I,s:b}", "to", u->to_text, "from", source.from ? source.from : "", "timeline",
-                  (json_int_t)(source.timeline ? strtol(source.timeline, NULL, 10) : 0), "check", u->dry);
+        json_pack("{s:s,s:s,s:I,s:b,s:b}", "to", u->to_text, "from", source.from ? source.from : "",
+                  "timeline", (json_int_t)(source.timeline ? strtol(source.timeline, NULL, 10) : 0), "check",
+                  u->dry, "beside", source.beside);
     char *what = json_dumps(wish, JSON_COMPACT);
     int code =
         what ? upgrade_ask_agent(u, what) : usage(u->x, "the value of --from is not valid UTF-8", NULL);
@@ -177,11 +197,18 @@ static int report_plan(struct upgrade *u)
     struct output *out = &u->x->out;
     const char *name = u->order.cluster.name, *primary = u->order.view.primary;
     if (!u->back) {
-        output_text(out, 2, "%s: restore to %s, on %s first", name, u->to_text, primary);
+        output_text(out, 2, source.beside ? "%s: restore to %s, beside %s" : "%s: restore to %s, on %s first",
+                    name, u->to_text, primary);
         if (!u->dry)
-            output_text(out, 2,
-                        "  writes stop once the base backup is fetched, and resume when the WAL is replayed");
-        warn_of_approval(u);
+            output_text(
+                out, 2,
+                "  writes stop once the base backup is fetched and replayed, until the data is replaced");
+        fflush(out->to);
+        if (view_find(&u->order.view, primary)->findings & PREFLIGHT_UNLOGGED)
+            output_notice(out, text("%s has unlogged tables, which a restore empties", primary),
+                          "To keep their rows, dump them first.");
+        if (!source.beside)
+            warn_of_approval(u);
         return EXIT_OK;
     }
     int code = upgrade_ask_agent(u, u->dry ? "undo-check" : "undo");
@@ -208,7 +235,16 @@ static int finish_dry_run(struct upgrade *u, int64_t began_us)
     upgrade_report_notices(u, false);
     if (out->json)
         output_json(out, json_incref(u->found));
-    output_text(out, 2, "The cluster was not changed (--dry-run).");
+    if (!source.beside) {
+        output_text(out, 2, "The cluster was not changed (--dry-run).");
+        return EXIT_OK;
+    }
+    output_text(out, 2,
+                "The copy is running. Connect as %s on the host of %s, and remove it when you are done:",
+                FIELD_TEXT(u->found, role), u->order.view.primary);
+    if (!out->json) /* A command must not be wrapped. */
+        fprintf(out->to, "    psql -h %s -p 5432\n    pgmesh restore --beside --remove\n",
+                FIELD_TEXT(u->found, kept));
     return EXIT_OK;
 }
 
@@ -258,10 +294,49 @@ static int run_restore(struct upgrade *u)
     return code == EXIT_OK ? finish_restore(u) : code;
 }
 
+/* The primary may have moved since the copy was started, so this host comes first. */
+static int remove_copy(struct upgrade *u)
+{
+    const struct view_member *self = view_find(&u->order.view, u->order.view.self);
+    if (self && self->is_database && u->order.client.commands.n == 0)
+        u->order.view.primary = self->name;
+    int code = upgrade_locate_primary(u);
+    if (code != EXIT_OK || (code = upgrade_ask_agent(u, "remove-beside")) != EXIT_OK)
+        return code;
+    if (u->x->out.json)
+        output_json(&u->x->out, json_incref(u->found));
+    output_tone(&u->x->out, TONE_GOOD, 2, "removed the copy in %s", FIELD_TEXT(u->found, kept));
+    return EXIT_OK;
+}
+
+static int cancel_restore(struct upgrade *u)
+{
+    struct order *o = &u->order;
+    struct output *out = &u->x->out;
+    /* A primary of an earlier version would cancel the scheduled operation instead. */
+    if (o->view.serving)
+        return output_fail(out, EXIT_REFUSED, "no restore has stopped writes", NULL,
+                           "To cancel a restore that is still being prepared, interrupt its command.");
+    o->command.kind = COMMAND_CANCEL;
+    o->quiet = true;
+    snprintf(o->command.why, sizeof o->command.why, RESTORE_CANCEL_WHY);
+    snprintf(o->deed, sizeof o->deed, "cancel the restore");
+    int code = order_give(o);
+    if (code == EXIT_OK && out->json)
+        output_json(out,
+                    json_pack("{s:s,s:s,s:b}", "cluster", o->cluster.name, "command", "restore", "done", 1));
+    if (code == EXIT_OK)
+        output_tone(out, TONE_GOOD, 2, "the restore was canceled, and %s resumes with its current data",
+                    o->view.primary);
+    return code;
+}
+
 int command_restore(struct inspect *x)
 {
     static struct upgrade u;
     int code = EXIT_OK;
     u = (struct upgrade){.x = x, .restore = true};
-    return read_options(&u, &code) ? upgrade_execute(&u, run_restore) : code;
+    if (!read_options(&u, &code))
+        return code;
+    return upgrade_execute(&u, source.cancel ? cancel_restore : source.remove ? remove_copy : run_restore);
 }

@@ -17,6 +17,7 @@
 #include "mesh/core/commands/forwarded.h"
 #include "mesh/core/commands/pending.h"
 #include "mesh/core/consensus/proposer.h"
+#include "mesh/core/state/restore.h"
 #include "mesh/core/state/right.h"
 #include "mesh/core/state/send.h"
 #include "mesh/core/commands/switchover.h"
@@ -410,9 +411,12 @@ static void execute(struct core *c, const struct command *m, member_id from)
     if (instead)
         operation_answer(c, c->failover.reply_to, &c->failover.command, false, ANSWER_ORDER_REPLACED,
                          "", "");
-    if (c->operation.phase != OPERATION_NONE || c->failover.decided || (c->failover.armed && !instead)) {
+    bool cancels = m->kind == COMMAND_CANCEL && strncmp(m->why, RESTORE_CANCEL_WHY, sizeof m->why) == 0;
+    if (!cancels && (c->operation.phase != OPERATION_NONE || c->failover.decided || (c->failover.armed && !instead))) {
         operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "",
-                         "Wait for that operation to finish, and try again.");
+                         command_is_restore(&c->operation.command)
+                             ? "Wait for the restore to finish, or cancel it with \"pgmesh restore --cancel\"."
+                             : "Wait for that operation to finish, and try again.");
         return;
     }
     if (seen(c, m->id)) {
@@ -447,9 +451,9 @@ static void execute(struct core *c, const struct command *m, member_id from)
     case COMMAND_SWITCHOVER_AT:
     case COMMAND_RESTART:
     case COMMAND_RESTART_PENDING:
-    case COMMAND_CANCEL:
     case COMMAND_REST:
     case COMMAND_REST_END: amend(c, m, from); break;
+    case COMMAND_CANCEL: (cancels ? upgrade_cancel : amend)(c, m, from); break;
     case COMMAND_UPGRADE: upgrade_begin(c, m, from); break;
     case COMMAND_START: first_start_execute(c, m, from); break;
     case COMMAND_CUTOVER: cutover_begin(c, m, from); break;

@@ -97,6 +97,21 @@ static void give_up(struct core *c, const char *why)
     c->upkeep.known = false;
 }
 
+void upgrade_cancel(struct core *c, const struct command *m, member_id from)
+{
+    const struct operation *o = &c->operation;
+    /* Once the new data are proposed, the voters may have accepted them. */
+    if (o->phase != OPERATION_UPGRADE || !command_is_restore(&o->command) || upgrade_undecided(c) ||
+        decided(c)->term != o->command.term) {
+        operation_refuse(c, from, m, ANSWER_RECORD_CHANGED,
+                         "No restore is running, or its replay has finished.",
+                         "\"pgmesh restore --undo\" returns to the data that a restore has replaced.");
+    } else {
+        give_up(c, "the restore was canceled");
+        operation_answer(c, from, m, true, ANSWER_PLAN_CANCELLED, "", "");
+    }
+}
+
 static void propose_upgrade(struct core *c)
 {
     const struct operation *o = &c->operation;

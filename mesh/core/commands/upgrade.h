@@ -6,6 +6,8 @@
 #include "mesh/core/state/core_state.h"
 
 void upgrade_begin(struct core *c, const struct command *m, member_id from);
+/* Executes "pgmesh restore --cancel". */
+void upgrade_cancel(struct core *c, const struct command *m, member_id from);
 void upgrade_drive(struct core *c);
 
 #endif

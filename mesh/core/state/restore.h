@@ -15,4 +15,7 @@ static inline bool command_is_restore(const struct command *m)
     return m->kind == COMMAND_UPGRADE && strncmp(m->why, RESTORE_WHY, strlen(RESTORE_WHY)) == 0;
 }
 
+/* With this `why`, a COMMAND_CANCEL cancels the running restore instead of the scheduled operation. */
+#define RESTORE_CANCEL_WHY RESTORE_WHY "--cancel"
+
 #endif

@@ -120,10 +120,10 @@ static bool read_offset(int *seconds, const char *text)
     return *at == '\0' && hours >= 0 && hours <= 15 && minutes <= 59;
 }
 
-static int find_offset_at(time_t instant)
+static int find_offset_at(time_t when)
 {
     struct tm t;
-    return localtime_r(&instant, &t) ? (int)t.tm_gmtoff : 0;
+    return localtime_r(&when, &t) ? (int)t.tm_gmtoff : 0;
 }
 
 /* Finds the offsets with which the clocks of a zone have shown the time `shown`, and returns their number.  The C
@@ -179,7 +179,8 @@ static const char *resolve_zone(int *offset, struct parts *p, time_t shown, bool
     if (found <= 0)
         return found < 0 ? "has an unknown time zone: " : "does not exist, because the clocks skipped it in ";
     if (p->offset[0])
-        return *offset == offsets[0] || *offset == offsets[found - 1] ? NULL : "has an offset that contradicts ";
+        return *offset == offsets[0] || *offset == offsets[found - 1] ? NULL
+                                                                      : "has an offset that contradicts ";
     *offset = offsets[0];
     return found == 1 ? NULL : "is ambiguous, because the clocks showed it twice in ";
 }
@@ -199,7 +200,8 @@ static bool parse_time(int64_t *wall_us, const char *text, bool names, struct pr
     t.tm_sec = p.second < 0 ? 0 : p.second;
     time_t shown = timegm(&t);
     if (shown < 0 || t.tm_mon != p.month - 1 || t.tm_mday != p.day)
-        return refuse_timestamp(err, text, shown < 0 ? "is before 1970" : "has a date that does not exist", "");
+        return refuse_timestamp(err, text, shown < 0 ? "is before 1970" : "has a date that does not exist",
+                                "");
     if (p.weekday >= 0 && p.weekday != t.tm_wday)
         return refuse_timestamp(err, text, "has the wrong day of the week for its date", "");
     const char *why = resolve_zone(&offset, &p, shown, names);

@@ -15,11 +15,13 @@
 #include "mesh/io/system/postmaster_pid.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/clock.h"
+#include "mesh/io/util/lsn.h"
 #include "mesh/io/util/timestamp.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_config.h"
 #include "node/pg/bootstrap/pg_restore_timeline.h"
+#include "node/pg/bootstrap/pg_restore_scan.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
@@ -119,6 +121,11 @@ static const char *name_source(const struct pg_restore_job *r)
 
 static bool fetch_backup(struct pg_restore_job *r)
 {
+    /* The running server would fail if the copy filled its disk. */
+    static const char copy[] =
+        "[ -z \"$3\" ] || [ \"$(du -sk \"$1/.\" | cut -f1)\" -lt $(($(stat -fc '%a * %S / 1024' \"$2\"))) ] ||\n"
+        "    { echo error: not enough disk space for the base backup; exit 1; }\n"
+        "cp -a -- \"$1/.\" \"$2\"";
     static char command[COMMAND_SIZE];
     const char *from = r->from;
     struct stat st;
@@ -128,8 +135,9 @@ static bool fetch_backup(struct pg_restore_job *r)
     tell(r->h, true, "restoring the base backup", "");
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", command, NULL}, .progress = show_tool};
     if (folder)
-        run = (struct pg_run){.program = "/bin/sh",
-                              .args = {"-c", "cp -a -- \"$1/.\" \"$2\"", "sh", from, r->copy.fresh, NULL}};
+        run = (struct pg_run){
+            .program = "/bin/sh",
+            .args = {"-c", copy, "sh", from, r->copy.fresh, r->timeline ? "check" : "", NULL}};
     int status = run_long(r->h);
     if (!pg_dir_mark(&r->copy, r->copy.fresh) &&
         status == 0) /* The command may have recreated the directory. */
@@ -147,6 +155,11 @@ static bool check_backup(struct pg_restore_job *r)
     struct pg_control control;
     struct problem why = {0};
     int major = pg_install_version_of(r->copy.fresh);
+    run = (struct pg_run){.program = "/bin/sh",
+                          .args = {"-c", "ls \"$1\"/base.tar*", "sh", r->copy.fresh, NULL}};
+    if (!major && run_long(r->h) == 0)
+        return fail_restore(r, "the base backup is in tar format: use a command that unpacks it, such as "
+                               "\"tar -xf DIRECTORY/base.tar -C %%d\"");
     if (!major)
         return fail_restore(r, "%s did not put a base backup into %s", name_source(r), r->copy.fresh);
     if (!pg_version_fits_backup(r->h, r->copy.fresh, &why) ||
@@ -211,7 +224,8 @@ static bool prepare_replay(struct pg_restore_job *r)
         "    exit 1\n"
         "done\n"
         "[ -z \"$5\" ] || : >\"$5\" || exit\n"
-        "rm -f standby.signal postmaster.pid && ls pg_tblspc >" SPACES " && : >recovery.signal &&\n"
+        "[ -e " SPACES " ] || ls pg_tblspc >" SPACES " || exit\n"
+        "rm -f standby.signal postmaster.pid && : >recovery.signal &&\n"
         "    echo local all all reject >pgmesh.restore.hba && cat >pgmesh.restore.conf\n";
     bool within_cluster = r->timeline != 0;
     const char *remedy = within_cluster ? "use a later backup, or restore into a new cluster"
@@ -276,6 +290,9 @@ static bool explain_replay(struct pg_restore_job *r)
         return fail_restore(
             r, "the base backup is not in the history of timeline %u: specify an earlier one with --from",
             r->timeline);
+    if (r->timeline && strstr(run.output, "FATAL:  recovery target timeline"))
+        return fail_restore(r, "timeline %u is neither in the cluster's history nor in the archive",
+                            r->timeline);
     if (strstr(run.output, "could not locate required checkpoint record"))
         return fail_restore(r, "the archive lacks the first WAL segment of the base backup");
     if (!strstr(run.output, "recovery ended before configured recovery target was reached"))
@@ -284,58 +301,52 @@ static bool explain_replay(struct pg_restore_job *r)
     last_named(commit, LAST_COMMIT);
     return fail_restore(
         r, "the archive does not reach the recovery target %s: the archived WAL ends too early%s%s%s%s",
-        r->to, file[0] ? ", after " : "", file, commit[0] ? ", and its last transaction was at " : "",
-        commit);
+        r->to[0] ? r->to : "latest", file[0] ? ", after " : "", file,
+        commit[0] ? ", and its last transaction was at " : "", commit);
 }
 
-static bool replay_wal(struct pg_restore_job *r)
+static bool replay_wal(struct pg_restore_job *r, bool promote)
 {
     char data[PG_RUN_OPTION], conf[PG_DIR_PATH + 64], hba[PG_DIR_PATH + 64], to[MOMENT_TEXT_SIZE + 32];
     char named[48];
     pg_run_data_directory(data, r->copy.fresh);
     snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", r->copy.fresh);
     snprintf(hba, sizeof hba, "--hba_file=%s/pgmesh.restore.hba", r->copy.fresh);
-    snprintf(to, sizeof to, "--recovery_target_%s=%s", r->by_position ? "lsn" : "time", r->to);
+    snprintf(to, sizeof to, "--recovery_target_%s=%s", r->by_position || r->stop[0] ? "lsn" : "time",
+             r->stop[0] ? r->stop : r->to);
     if (strcmp(r->to, PG_RESTORE_IMMEDIATE) == 0)
         snprintf(to, sizeof to, "--recovery_target=immediate");
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
     const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r->h, r->copy.fresh, conf, &run);
     /* wal_recycle is off because a discarded segment, once renamed, would pass for WAL of the new timeline. */
-    run = (struct pg_run){.program = "postgres",
-                          .progress = watch_replay,
-                          .args = {"-D",
-                                   r->copy.fresh,
-                                   data,
-                                   conf,
-                                   hba,
-                                   "--listen_addresses=",
-                                   "--unix_socket_directories=.",
-                                   "--ssl=off",
-                                   "--hot_standby=off",
-                                   "--archive_mode=off",
-                                   "--autovacuum=off",
-                                   "--max_worker_processes=0",
-                                   "--logging_collector=off",
-                                   "--log_destination=stderr",
-                                   "--log_min_messages=warning",
-                                   "--lc_messages=C",
-                                   "--wal_recycle=off",
-                                   "--recovery_target=",
-                                   "--recovery_target_lsn=",
-                                   "--recovery_target_name=",
-                                   "--recovery_target_time=",
-                                   "--recovery_target_xid=",
-                                   "--recovery_target_action=promote",
-                                   to,
-                                   timeline,
-                                   r->own_wal ? "--restore_command=false" : NULL,
-                                   "--wal_keep_size=2000000", /* Keep WAL, which may not be archived yet. */
-                                   NULL}};
+    // clang-format off
+    run = (struct pg_run){.program = "postgres", .progress = watch_replay, .args = {
+        "-D", r->copy.fresh, data, conf, hba, "--listen_addresses=", "--unix_socket_directories=.", "--ssl=off",
+        "--hot_standby=off", "--archive_mode=off", "--autovacuum=off", "--max_worker_processes=0", "--wal_recycle=off",
+        "--logging_collector=off", "--log_destination=stderr", "--log_min_messages=warning", "--lc_messages=C",
+        "--recovery_target=", "--recovery_target_lsn=", "--recovery_target_name=", "--recovery_target_time=",
+        "--recovery_target_xid=", "--recovery_target_inclusive=on",
+        promote ? "--recovery_target_action=promote" : "--recovery_target_action=shutdown",
+        promote || r->to[0] || r->stop[0] ? to : "--recovery_target=immediate"}};
+    // clang-format on
+    /* A command shares the host's memory with the running server.  pg_restore_scan() reads the last of the WAL. */
+    const char *const optional[] = {timeline, r->own_wal ? "--restore_command=false" : NULL,
+                                    r->h->wake < 0 ? "--shared_buffers=256MB" : NULL,
+                                    r->h->wake < 0 ? "--huge_pages=off" : NULL,
+                                    r->own_wal || r->keeps_wal ? "--wal_keep_size=2000000"
+                                    : promote                  ? NULL
+                                                               : "--wal_keep_size=1024"};
+    for (size_t i = 0, n = 0; i < sizeof optional / sizeof *optional; i++) {
+        while (run.args[n])
+            n++;
+        run.args[n] = optional[i];
+    }
     tell(r->h, true, r->own_wal ? "preparing the data from before the restore" : "replaying the WAL archive",
          "");
     replays_in = r->copy.fresh;
     int status = run_long(r->h);
-    bool done = status == 0 && !replays_in;
+    bool done =
+        status == 0 && (promote ? !replays_in : strstr(run.output, "shutdown at recovery target") != NULL);
     replays_in = NULL;
     return done || explain_replay(r);
 }
@@ -428,13 +439,48 @@ bool pg_restore_backup_fetch(struct pg_restore_job *r)
     return fetch_backup(r) && check_backup(r) && prepare_replay(r);
 }
 
+bool pg_restore_backup_reach(struct pg_restore_job *r)
+{
+    struct pg_control backup, reached;
+    struct pg_restore_scan scan;
+    struct problem why = {0};
+    lsn_t to = 0;
+    if (!pg_process_control_of(r->h, r->copy.fresh, &backup, &why) || !prepare_replay(r) ||
+        !replay_wal(r, false) || !pg_process_control_of(r->h, r->copy.fresh, &reached, &why))
+        return why.fact[0] && fail_restore(r, "%s", why.fact);
+    if (!lsn_parse(r->stop[0] ? r->stop : r->to, &to) && r->to_us == 0)
+        return true;
+    hand_files_as_postgres(r->h, true);
+    uint32_t timeline = r->timeline ? r->timeline : reached.timeline;
+    bool read = pg_restore_scan(r->copy.fresh, timeline, backup.redo, reached.redo, to, r->to_us, &scan);
+    hand_files_as_postgres(r->h, false);
+    if (!read)
+        return fail_restore(r, "could not read the replayed WAL in \"%s\"", r->copy.fresh);
+    if (scan.commit)
+        timestamp_print(r->commit, scan.commit_us);
+    if (!scan.statement || r->stop[0])
+        return true;
+    snprintf(r->stop, sizeof r->stop, "%X/%X", (unsigned)(scan.intact >> 32), (unsigned)scan.intact);
+    if (scan.commit > scan.intact)
+        return fail_restore(
+            r,
+            "%s was running at the recovery target, and what it drops would be unusable: choose an "
+            "earlier target (it began after WAL position %s)",
+            scan.statement, r->stop);
+    tell(r->h, true, "starting again, to stop before a DROP that had not committed at the target", "");
+    dir_id id = r->copy.wal[0] ? strtoull(strrchr(r->copy.wal, '-') + 1, NULL, 16) : 0;
+    pg_dir_discard(&r->copy);
+    return make_room(r, id) && pg_restore_backup_fetch(r);
+}
+
 bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *control)
 {
     /* In a restore within a running cluster (r->timeline != 0), repeat the checks of prepare_replay(), because the
      * server may have created a tablespace since the backup was fetched. */
-    if ((r->timeline != 0 && !prepare_replay(r)) || !replay_wal(r))
+    if ((r->timeline != 0 && !prepare_replay(r)) || !replay_wal(r, true))
         return false;
-    last_named(r->commit, LAST_COMMIT);
+    if (!r->commit[0])
+        last_named(r->commit, LAST_COMMIT);
     return finish_restore(r, control);
 }
 
@@ -442,7 +488,8 @@ static bool run_restore(struct pg_restore_job *r)
 {
     struct pg_control control;
     if (!make_room(r, r->h->goal.dir) || !pg_restore_backup_fetch(r) ||
-        !pg_restore_backup_replay(r, &control) || !put_in_place(r, true))
+        (r->to[0] && !pg_restore_backup_reach(r)) || !pg_restore_backup_replay(r, &control) ||
+        !put_in_place(r, true))
         return false;
     log_event(LOG_LEVEL_INFO, "restored",
               "restored the backup on timeline %u; time of the last transaction: %s", control.timeline,

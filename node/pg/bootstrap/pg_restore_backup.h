@@ -25,16 +25,22 @@ struct pg_restore_job {
     char to[MOMENT_TEXT_SIZE]; /* the target time or LSN, or "" for the end of the archive */
     int64_t to_us;             /* the target time in microseconds, or 0 if `to` is not a time */
     bool by_position;
-    uint32_t timeline;        /* the target timeline, or 0 for a new cluster, which takes the latest */
-    bool own_wal;             /* The source is an old data directory, which has all the WAL it needs. */
-    bool is_archive_failing;  /* The replay failed, and pgBackRest reported an error during it. */
-    char commit[64];          /* the time of the last replayed transaction, or "" if there was none */
+    bool is_archive_failing; /* The replay failed, and pgBackRest reported an error during it. */
+    char stop[24];           /* the LSN at which the replay stops instead of at `to`, or "" */
+    bool keeps_wal;    /* pg_wal has segments that are not archived yet, so the replay must remove none. */
+    uint32_t timeline; /* the target timeline, or 0 for a new cluster, which takes the latest */
+    bool own_wal;      /* The source is an old data directory, which has all the WAL it needs. */
+    char commit[64];   /* the time of the last replayed transaction, or "" if there was none */
     char why[PG_DETAIL_SIZE]; /* the error message, after a failure */
 };
 /* "pgmesh restore" calls these to fetch the base backup and to replay the archive, without replacing the data
  * directory.  *control receives the restored directory's pg_control. */
 bool pg_restore_backup_fetch(struct pg_restore_job *r);
 bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *control);
+/* Replays the archive up to the target without leaving recovery, so that pg_restore_backup_replay() has little left to do.
+ * Without a target, it stops at the end of the backup.  If the result is damaged (pg_restore_scan.h) and an earlier
+ * position has the same commits, it sets r->stop to that position and fetches the backup again. */
+bool pg_restore_backup_reach(struct pg_restore_job *r);
 /* Removes the pg_wal and tablespace links of a restored directory.  Call this before the directory is removed, or
  * the files behind the links could be removed with it. */
 void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c);

@@ -12,18 +12,20 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/procfs.h"
+#include "mesh/io/util/lsn.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/datadir/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/upgrade/pg_restore_beside.h"
 #include "node/pg/upgrade/pg_restore_choice.h"
 #include "node/pg/upgrade/pg_upgrade_end.h"
 #include "node/pg/upgrade/pg_upgrade_settings.h"
 #include "node/pg/upgrade/pg_upgrade_space.h"
 #include "node/pg/upgrade/pg_upgrade_survey.h"
 
-enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, ENVIRONMENT_SIZE = 65536 };
+enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, ENVIRONMENT_SIZE = 65536, CHECKPOINT_BYTES = 256 };
 
 /* These need no lock: they are used either by the agent's worker thread or by a command that has no such thread. */
 static struct pg_restore_job job;
@@ -56,7 +58,8 @@ static bool run_script(const char *script, uint32_t lowest, struct problem *err)
 
 /* Replays the WAL and starts a new timeline numbered at least `lowest`.  PostgreSQL chooses the first
  * timeline that has no history file in pg_wal or the archive, so we create empty ones for the lower numbers.
- * We remove them afterwards, because the archive may have real files with those names. */
+ * We remove them afterwards, because the archive may have real files with those names.  If `made` is NULL, the
+ * replay only reaches the target. */
 static bool replay(uint32_t lowest, struct pg_control *made, struct problem *err)
 {
     static const char fill[] =
@@ -72,8 +75,32 @@ static bool replay(uint32_t lowest, struct pg_control *made, struct problem *err
         "for file in \"$1\"/pg_wal/*.history; do [ -s \"$file\" ] || rm -f \"$file\"; done";
     if (!run_script(fill, lowest, err))
         return false;
-    bool ok = pg_restore_backup_replay(&job, made) || problem_fact(err, "%s", job.why);
+    bool ok = (made ? pg_restore_backup_replay(&job, made) : pg_restore_backup_reach(&job)) ||
+              problem_fact(err, "%s", job.why);
     return run_script(clear, lowest, ok ? err : NULL) && ok;
+}
+
+/* Copies the server's segments up to `last` that are not known to be archived, because recovery looks in pg_wal for what
+ * the archive lacks.  Once the server has stopped, the restored data also take over the duty to archive them. */
+static bool copy_unarchived(const char *last, bool stopped, struct problem *err)
+{
+    static const char script[] =
+        "cd \"$1/pg_wal\" && mkdir -p archive_status || exit\n"
+        "for file in \"$2\"/pg_wal/????????????????????????; do\n"
+        "    name=${file##*/} status=archive_status/${file##*/} mark=done\n"
+        "    case $name in *[!0-9A-F]*) continue ;; esac\n"
+        "    [ ! \"$name\" \\> \"$3\" ] && [ ! -e \"$2/pg_wal/$status.done\" ] || continue\n"
+        "    [ $(($(stat -fc '%a * %S >> 27' .))) -gt 0 ] ||\n"
+        "        { echo error: not enough disk space for the WAL that is not archived; exit 1; }\n"
+        "    cp \"$file\" . || [ ! -e \"$file\" ] || exit\n"
+        "    [ -z \"$4\" ] || [ ! -e \"$2/pg_wal/$status.ready\" ] || mark=ready\n"
+        "    rm -f \"$status\".* && : >\"$status.$mark\" || exit\n"
+        "done\n";
+    job.keeps_wal = stopped;
+    run = (struct pg_run){
+        .program = "/bin/sh",
+        .args = {"-c", script, "sh", job.copy.fresh, job.copy.root, last, stopped ? "yes" : "", NULL}};
+    return pg_run(job.h, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
 }
 
 /* Checks that replay reached `end`.  Without a recovery target, PostgreSQL mistakes a gap in the WAL for its end. */
@@ -117,18 +144,15 @@ static bool derive_tool(char out[static COMMAND_SIZE], const char *archive_comma
 static bool derive_command(char out[static COMMAND_SIZE], const char *archive_command, struct problem *err)
 {
     static char tool[COMMAND_SIZE];
-    char label[PG_RESTORE_LABEL_SIZE];
+    char choice[PG_RESTORE_CHOICE_SIZE];
     struct text t = {out, COMMAND_SIZE, 0};
-    if (!derive_tool(tool, archive_command, err) || !pg_restore_choose_backup(&job, tool, label, err))
+    if (!derive_tool(tool, archive_command, err) || !pg_restore_choose_backup(&job, tool, choice, err))
         return false;
     for (const char *p = tool; *p; p++)
         text_put(&t, *p == '%' ? "%%%%" : "%c", *p);
     text_put(&t, "'--pg1-path=%%d' --no-delta --no-link-all --log-level-console=detail --target-timeline=%u ",
              job.timeline);
-    if (label[0]) {
-        text_put(&t, "--set=");
-        pgbackrest_put_word(&t, label);
-    }
+    text_put(&t, "%s", choice);
     if (job.to[0])
         text_put(&t, "--type=%s '--target=%%t' ", job.by_position ? "lsn" : "time");
     text_put(&t, "restore");
@@ -194,14 +218,43 @@ static bool fetch(const struct pg_control *present, struct problem *err)
     return problem_hint(err, "Specify another backup with --from.");
 }
 
+static bool check_position(const struct pg_upgrade_archive *archive, struct problem *err)
+{
+    lsn_t target;
+    if (job.timeline != archive->timeline || !lsn_parse(job.to, &target) || target <= archive->end)
+        return true;
+    problem_fact(err, "the recovery target %s is beyond the end of the WAL, which is at %X/%X", job.to,
+                 (unsigned)(archive->end >> 32), (unsigned)archive->end);
+    return problem_hint(err, "If you meant a date, write it as in '2026-11-21 18:04:00+00'.");
+}
+
+/* Replays the WAL while the server runs, so that whatever would fail does so before writes stop.  The segment is switched
+ * again, because the fetch may have taken hours.  Only a dry run waits for the archive, which it is meant to test. */
+static bool reach_target(bool awaits_archive, struct problem *err)
+{
+    struct pg_upgrade_archive now;
+    if (!pg_upgrade_survey_restore(job.h, &now, NULL, err))
+        return false;
+    if (awaits_archive)
+        pg_upgrade_survey_await_archive(job.h, &now);
+    bool current = job.timeline == now.timeline;
+    if (current && !job.to[0])
+        snprintf(job.stop, sizeof job.stop, "%X/%X", (unsigned)(now.end >> 32), (unsigned)now.end);
+    bool had_stop = job.stop[0] != '\0';
+    if ((current && !copy_unarchived(now.segment, false, err)) || !replay(0, NULL, err))
+        return false;
+    bool fetched_again = job.stop[0] && !had_stop;
+    return !fetched_again || ((!current || copy_unarchived(now.segment, false, err)) && replay(0, NULL, err));
+}
+
 static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *found, struct problem *err)
 {
     static char command[COMMAND_SIZE];
     struct pg_upgrade_archive archive;
     struct pg_control present, made;
     struct hand *h = job.h;
-    if (!pg_process_control(h, &present, err) || !check_present(h, &job.copy, found, err) ||
-        !pg_upgrade_survey_restore(h, &archive, found, err))
+    if ((wish->beside && !pg_restore_beside_check(h, err)) || !pg_process_control(h, &present, err) ||
+        !check_present(h, &job.copy, found, err) || !pg_upgrade_survey_restore(h, &archive, found, err))
         return false;
     if (job.timeline == 0 && job.to_us != 0)
         job.timeline = pg_restores_find_timeline(h->config->data_dir, job.to_us);
@@ -209,24 +262,28 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
         job.timeline = archive.timeline;
     json_object_set_new(found, "timeline", json_integer(job.timeline));
     job.from = wish->from[0] ? wish->from : command;
-    if ((!wish->from[0] && !derive_command(command, archive.command, err)) || !fetch(&present, err))
+    if (!check_position(&archive, err) ||
+        (!wish->from[0] && !derive_command(command, archive.command, err)) || !fetch(&present, err) ||
+        !reach_target(rehearse && !wish->beside, err))
         return false;
     if (!rehearse)
         return true;
-    pg_upgrade_survey_await_archive(h, &archive);
-    bool to_end = !job.to[0] && job.timeline == archive.timeline;
-    if (!replay(0, &made, err) || (to_end && !check_end(&made, archive.end, "the archive", err)))
+    if (wish->beside)
+        job.copy.wal[0] = '\0';
+    if ((wish->beside && !pg_restore_beside_configure(h, job.copy.fresh, err)) || !replay(0, &made, err))
         return false;
     json_object_set_new(found, "last_transaction", job.commit[0] ? json_string(job.commit) : json_null());
-    return true;
+    return !wish->beside || pg_restore_beside_start(h, job.copy.fresh, found, err);
 }
 
 bool pg_restore_prepare(struct hand *h, const struct pg_restore_wish *wish, const struct pg_dir_copy *c,
-                        bool rehearse, uint32_t *timeline, struct json_t *found, struct problem *err)
+                        bool rehearse, uint32_t *timeline, char to[static MOMENT_TEXT_SIZE],
+                        struct json_t *found, struct problem *err)
 {
     inherit_environment(pg_process_server(h));
     bool ok = begin_job(h, c, wish->to, wish->timeline, err) && prepare(wish, rehearse, found, err);
     *timeline = job.to[0] ? job.timeline : wish->timeline;
+    snprintf(to, MOMENT_TEXT_SIZE, "%s", !job.to[0] ? "latest" : job.stop[0] ? job.stop : job.to);
     return ok;
 }
 
@@ -236,16 +293,20 @@ bool pg_restore_make(struct hand *h, const struct pg_dir_copy *c, const char *to
                      const struct pg_control *stopped, struct problem *err)
 {
     struct pg_control made;
+    char last[WAL_SEGMENT_NAME_SIZE];
     timeline = timeline ? timeline : stopped->timeline;
-    if (!begin_job(h, c, to, timeline, err) || !replay(h->goal.timeline, &made, err))
-        return false;
-    /* A clean shutdown archives every segment before the one that holds the shutdown checkpoint. */
-    if (!job.to[0] && timeline == stopped->timeline &&
-        !check_end(&made, stopped->lsn - stopped->lsn % stopped->segment_bytes, "the archive", err))
+    bool current = timeline == stopped->timeline;
+    /* The shutdown checkpoint is the last record, and may end in the next segment. */
+    lsn_t end = stopped->lsn + CHECKPOINT_BYTES;
+    snprintf(last, sizeof last, "%08X%08X%08X", timeline, (unsigned)(end >> 32),
+             (uint32_t)end / stopped->segment_bytes);
+    if (!begin_job(h, c, to, timeline, err) || (current && !copy_unarchived(last, true, err)) ||
+        !replay(h->goal.timeline, &made, err) ||
+        (current && !job.to[0] && !check_end(&made, stopped->lsn + 1, "the archive", err)))
         return false;
     log_event(LOG_LEVEL_INFO, "restored",
               "restored the backup on timeline %u; time of the last transaction: %s", made.timeline,
-              job.commit[0] ? job.commit : "before the backup");
+              job.commit[0] ? job.commit : "before the last checkpoint");
     return true;
 }
 
@@ -256,6 +317,35 @@ bool pg_restore_undo(struct hand *h, const struct pg_dir_copy *c, uint32_t timel
     begin_job(h, c, "latest", timeline, err);
     job.own_wal = true;
     return replay(h->goal.timeline, &made, err) && check_end(&made, end, "the WAL of the old data", err);
+}
+
+/* Recovery unlinks the files rather than truncating them, so hard links in a subdirectory of each database keep the
+ * contents.  That subdirectory has its name only while it is complete, and outlives an interrupted undo. */
+static bool move_unlogged(struct hand *h, const struct pg_dir_copy *c, bool save, struct problem *err)
+{
+    static const char script[] =
+        "saved=pgmesh.unlogged\n"
+        "for database in \"$1\"/base/[0-9]*/ \"$1\"/pg_tblspc/*/PG_\"$(cat \"$1/PG_VERSION\")\"_*/[0-9]*/; do\n"
+        "    [ -d \"$database\" ] || continue\n"
+        "    cd \"$database\"; rm -rf $saved.tmp\n"
+        "    if [ -z \"$2\" ] && [ -d $saved ]; then\n"
+        "        find $saved -type f -exec ln -f -t . {} +; sync .; mv $saved $saved.tmp; rm -r $saved.tmp\n"
+        "    elif [ -n \"$2\" ] && [ ! -d $saved ] && ls | grep -q '_init$'; then\n"
+        "        mkdir $saved.tmp\n"
+        "        ls | awk -F '[._]' '/_init$/ { unlogged[$1]; next } { of[$0] = $1 }\n"
+        "            END { for (file in of) if (of[file] in unlogged) print file }' | xargs -r ln -t $saved.tmp\n"
+        "        sync $saved.tmp; mv $saved.tmp $saved; sync .\n"
+        "    fi\n"
+        "done\n";
+    run = (struct pg_run){.program = "/bin/sh",
+                          .args = {"-ec", script, "sh", c->fresh, save ? "yes" : "", NULL}};
+    return pg_run(h, &run) == 0 ||
+           problem_fact(err, "could not keep the unlogged tables: %s", pg_run_first_error(&run));
+}
+
+bool pg_restore_save_unlogged(struct hand *h, const struct pg_dir_copy *c, struct problem *err)
+{
+    return move_unlogged(h, c, true, err);
 }
 
 bool pg_restore_undo_was_cut_short(const struct pg_dir_copy *c, uint32_t ended_on, uint32_t timeline)
@@ -270,6 +360,8 @@ bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct
 {
     char end[PG_UPGRADE_END_SIZE];
     const struct pg_data_id id = {.system_id = stopped->system_id, .data_id = h->goal.system_id};
+    if (!move_unlogged(h, c, false, err))
+        return false;
     if (!pg_upgrade_settings_carry(h, c->fresh))
         return problem_fact(err, "could not copy the settings to the new data directory: %s",
                             strerror(errno));

@@ -3,6 +3,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "mesh/io/util/lsn.h"
@@ -16,7 +17,9 @@ struct backup {
     const char *label;
     int64_t ended_us;
     uint32_t timeline;
-    lsn_t end; /* 0 if pgBackRest is too old to report it */
+    lsn_t end;      /* 0 if pgBackRest is too old to report it */
+    int repository; /* likewise */
+    json_int_t bytes;
 };
 
 /* The list is longer than the output that pg_run() keeps, so it passes through the still empty new directory. */
@@ -50,7 +53,10 @@ static bool read_backup(json_t *json, struct backup *b)
     if (!lsn_parse(end, &b->end))
         b->end = 0;
     b->ended_us = ended * 1000000;
-    return strlen(b->label) < PG_RESTORE_LABEL_SIZE && sscanf(segment, "%8x", &b->timeline) == 1;
+    json_unpack(json, "{s:{s:i}}", "database", "repo-key", &b->repository);
+    json_unpack(json, "{s:{s:I}}", "info", "size", &b->bytes);
+    size_t n = strspn(b->label, "0123456789-_FDI");
+    return b->label[n] == '\0' && n < PG_RESTORE_CHOICE_SIZE / 2 && sscanf(segment, "%8x", &b->timeline) == 1;
 }
 
 /* Like pgBackRest, this accepts only a backup that ended in an earlier second than the target. */
@@ -78,29 +84,40 @@ static bool refuse_target(const struct pg_restore_job *job, const struct backup 
     return problem_hint(err, "Choose a later target.");
 }
 
+/* The present data say nothing about this, because the mistake may have dropped most of them. */
+static bool check_room(const struct pg_restore_job *job, const struct backup *b, struct problem *err)
+{
+    struct statvfs disk;
+    if (statvfs(job->copy.fresh, &disk) < 0 || (uint64_t)b->bytes < (uint64_t)disk.f_bavail * disk.f_frsize)
+        return true;
+    return problem_fact(err, "not enough disk space for the base backup %s, which takes %lld MB", b->label,
+                        (long long)b->bytes >> 20);
+}
+
 bool pg_restore_choose_backup(const struct pg_restore_job *job, const char *pgbackrest,
-                              char label[static PG_RESTORE_LABEL_SIZE], struct problem *err)
+                              char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err)
 {
     struct backup b, oldest = {0}, chosen = {0};
-    bool any_known = false, any_abandoned = false;
+    bool any_known = false;
     json_t *info = list_backups(job, pgbackrest), *one;
     size_t i;
-    /* The list begins with the oldest backup. */
     json_array_foreach(json_object_get(json_array_get(info, 0), "backup"), i, one)
     {
         if (!read_backup(one, &b))
             continue;
         bool abandoned = wal_reader_is_abandoned(job->copy.root, job->timeline, b.timeline, b.end);
         any_known = true;
-        any_abandoned = any_abandoned || abandoned;
-        if (!abandoned && oldest.label == NULL)
+        if (!abandoned && (oldest.label == NULL || b.ended_us < oldest.ended_us))
             oldest = b;
-        if (!abandoned && precedes_target(job, &b))
+        if (!abandoned && precedes_target(job, &b) && b.ended_us >= chosen.ended_us)
             chosen = b;
     }
     /* Without a list, the restore command reports what is wrong with the repository. */
-    bool ok = chosen.label || !any_known || refuse_target(job, &oldest, err);
-    snprintf(label, PG_RESTORE_LABEL_SIZE, "%s", any_abandoned && chosen.label ? chosen.label : "");
+    bool ok = chosen.label ? check_room(job, &chosen, err) : !any_known || refuse_target(job, &oldest, err);
+    int n = chosen.repository ? snprintf(choice, PG_RESTORE_CHOICE_SIZE, "--repo=%d ", chosen.repository) : 0;
+    choice[n] = '\0';
+    if (chosen.label)
+        snprintf(choice + n, PG_RESTORE_CHOICE_SIZE - (size_t)n, "--set=%s ", chosen.label);
     json_decref(info);
     return ok;
 }

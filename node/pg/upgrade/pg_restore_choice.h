@@ -1,7 +1,7 @@
 /* pg_restore_choice.h: chooses the pgBackRest backup that a restore starts from.
  *
- * pgBackRest takes the newest backup before the target.  After an earlier restore or a failover, that backup may contain
- * WAL that the target timeline has left behind, and no replay leads from it to the target. */
+ * pgBackRest takes the newest backup before the target in the first repository that has one.  After an earlier restore or
+ * a failover, that backup may contain WAL that the target timeline has left behind. */
 #ifndef PGMESH_NODE_PG_UPGRADE_PG_RESTORE_CHOICE_H
 #define PGMESH_NODE_PG_UPGRADE_PG_RESTORE_CHOICE_H
 
@@ -9,11 +9,11 @@
 
 struct pg_restore_job;
 
-enum { PG_RESTORE_LABEL_SIZE = 64 };
+enum { PG_RESTORE_CHOICE_SIZE = 128 };
 
-/* Examines the output of `pgbackrest`, a command line to which "info" is added.  Sets `label` to the backup that must
- * be named with --set, or to "" if pgBackRest can choose.  Returns false if no backup leads to the target. */
+/* Examines the output of `pgbackrest`, a command line to which "info" is added.  Sets `choice` to the options that name
+ * the newest suitable backup of all repositories, or to "" if there is no list.  Returns false if no backup leads to the target. */
 bool pg_restore_choose_backup(const struct pg_restore_job *job, const char *pgbackrest,
-                              char label[static PG_RESTORE_LABEL_SIZE], struct problem *err);
+                              char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err);
 
 #endif

@@ -284,11 +284,10 @@ static bool fetch_backup(struct hand *h, const struct pg_upgrade_wish *w, struct
                          json_t *found, struct problem *err)
 {
     struct pg_dir_copy c;
-    snprintf(n->to, sizeof n->to, "%s", w->restore.to);
     if (!pg_upgrade_note_lock(h))
         return problem_fact(err, "could not lock the state directory: %s", strerror(errno));
     if (!make_room(h, n, &c, err) ||
-        !pg_restore_prepare(h, &w->restore, &c, w->forget, &n->timeline, found, err))
+        !pg_restore_prepare(h, &w->restore, &c, w->forget, &n->timeline, n->to, found, err))
         return false;
     /* A restore keeps PostgreSQL's system identifier, so we identify the restored data by n->id instead.  That cannot
      * equal a real system identifier, whose upper half is a Unix time. */
@@ -441,8 +440,9 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
                   "an earlier undo was interrupted, so existing base backups will not reach any later time");
     if (!replays) /* Recovery without an archive and pg_resetwal both remove WAL that is not archived. */
         pg_host_only_save_from(h->config->data_dir, c->fresh, false);
-    bool ok = replays ? pg_restore_undo(h, c, end.timeline, end.lsn, err)
-                      : wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err);
+    bool ok = (!undo || !kept.clean || kept.standby || pg_restore_save_unlogged(h, c, err)) &&
+              (replays ? pg_restore_undo(h, c, end.timeline, end.lsn, err)
+                       : wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err));
     return ok && (!undo || pg_restore_record(h, c, stopped, err));
 }
 

@@ -239,8 +239,9 @@ void pg_upgrade_survey_back(struct hand *h, const char *kept, struct json_t *fou
 bool pg_upgrade_survey_restore(struct hand *h, struct pg_upgrade_archive *out, struct json_t *found,
                                struct problem *err)
 {
-    static const char complete[] = "SET synchronous_commit = local; SELECT pg_current_xact_id();\n"
-                                   "SELECT l - '0/0' || ' ' || pg_walfile_name(l) FROM pg_switch_wal() l";
+    static const char complete[] = "SELECT pg_current_wal_insert_lsn() - '0/0' AS before \\gset\n"
+                                   "SET synchronous_commit = local; SELECT pg_current_xact_id();\n"
+                                   "SELECT :before || ' ' || pg_walfile_name(pg_switch_wal())";
     struct survey s = {.h = h, .found = found, .err = err};
     char *segment, timeline[9];
     report_names(&s, SLOTS "slot_type = 'logical'", true,
@@ -252,6 +253,11 @@ bool pg_upgrade_survey_restore(struct hand *h, struct pg_upgrade_archive *out, s
                  "Fix archiving first. Otherwise only the data that are set aside have the later WAL.");
     if (!out)
         return true;
+    if (query(&s, "template1", "SELECT 1 WHERE current_setting('archive_mode') = 'off'")[0])
+        pg_upgrade_survey_add(
+            found, false,
+            "The restore succeeds only if another program has archived the WAL that is no longer in pg_wal.",
+            "archive_mode is off");
     snprintf(out->command, sizeof out->command, "%s", query(&s, "template1", "SHOW archive_command"));
     out->end = strtoull(query(&s, "template1", complete), &segment, 10);
     snprintf(out->segment, sizeof out->segment, "%s", segment + strspn(segment, " "));

@@ -28,7 +28,7 @@ void pg_upgrade_survey_back(struct hand *h, const char *kept, struct json_t *fou
 struct pg_upgrade_archive {
     char command[CONFIG_PARAMETER_SIZE], segment[32];
     uint32_t timeline;
-    lsn_t end; /* The WAL up to here is in `segment` and earlier ones, and is on its way to the archive. */
+    lsn_t end; /* All earlier commits lie before it.  A record follows it, in `segment` or an earlier one. */
 };
 /* Adds the notices for a restore, or for the rollback of one if `out` is NULL.  For a restore it also commits
  * a transaction, switches the WAL segment and fills *out, because recovery recognizes its target only by a

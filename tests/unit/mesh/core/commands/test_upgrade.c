@@ -194,6 +194,34 @@ START_TEST(a_restore_needs_members_that_know_it)
 }
 END_TEST
 
+static const struct cancel_row {
+    const char *name, *running, *why;
+    bool proposed, cancels;
+} cancel_rows[] = {
+    {"a restore", RESTORE_WHY "--to latest", RESTORE_CANCEL_WHY, false, true},
+    {"an undo", RESTORE_WHY "--undo", RESTORE_CANCEL_WHY, false, true},
+    {"a restore that the voters may have accepted", RESTORE_WHY "--to latest", RESTORE_CANCEL_WHY, true, false},
+    {"a major upgrade", "to PostgreSQL 18", RESTORE_CANCEL_WHY, false, false},
+    {"a restore, by the command for scheduled operations", RESTORE_WHY "--to latest", "", false, false},
+};
+
+START_TEST(cancels)
+{
+    const struct cancel_row *row = &cancel_rows[_i];
+    struct rig *r = ordered();
+    snprintf(r->core->operation.command.why, sizeof r->core->operation.command.why, "%s", row->running);
+    stop(r, PG_BUSY);
+    if (row->proposed)
+        upgraded(r);
+    struct command m = rig_command(r, COMMAND_CANCEL, MEMBER_NONE);
+    snprintf(m.why, sizeof m.why, "%s", row->why);
+    rig_submit(r, &m);
+    EXPECT_INT(r->answer.id == m.id && r->answer.done, row->cancels, row);
+    EXPECT_INT(rig_said(r, "-upgrade"), row->cancels, row);
+    EXPECT_INT(r->core->goal.kind == GOAL_PRIMARY, row->cancels, row);
+}
+END_TEST
+
 START_TEST(a_failure_leaves_the_old_data_serving)
 {
     struct rig *r = ordered();
@@ -346,6 +374,7 @@ int main(void)
     tcase_add_loop_test(all, seals, 0, ROWS(seal_rows));
     tcase_add_test(all, it_takes_as_long_as_it_takes);
     tcase_add_loop_test(all, a_restore_needs_members_that_know_it, 0, 2);
+    tcase_add_loop_test(all, cancels, 0, ROWS(cancel_rows));
     tcase_add_test(all, a_failure_leaves_the_old_data_serving);
     tcase_add_test(all, data_that_are_gone_end_it);
     tcase_add_test(all, without_data_made_ready_it_goes_on);
