@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Types docs/guides/backup.md with real pgBackRest, from the set-up to a point-in-time restore.
+# Types docs/guides/backup.md with real pgBackRest, from the set-up to the restore runbook's new cluster.
 # LIMIT: 300
 # DISK: pgmesh takes a folder below /dev for one of the system.
 . "$(dirname "$0")/lib.sh"
@@ -21,6 +21,7 @@ for name in db1 db2; do at "$name" mount --bind "$work/srv" /srv; done
 find_token() { token=$(grep -os -m 1 'pgmesh-join-1-[0-9a-f]*' "$work/log/$1.txt"); } # log
 join_others() { # the log of init, its process
     must 'init prints a command for the other hosts' await 30 find_token "$1"
+    guide docs/runbooks/restore.md
     step join db2 wit1
     must 'init ends' wait "$2"
     must 'the cluster is ready' await 120 is_ready
@@ -33,6 +34,7 @@ is_archived() { [ "$(sql "$1" "SELECT last_archived_wal >= '$2' FROM pg_stat_arc
 logged init.txt at db1 pgmesh init --open-root-key --start --cluster orders --out orders \
     --member db1,database,fra,10.0.1.1 --member db2,database,ams,10.0.2.1 --member wit1,witness,lux,10.0.3.1 &
 join_others init $!
+guide docs/guides/backup.md
 sql db1 'CREATE TABLE orders AS SELECT generate_series(1, 100) AS id'
 
 step configure db1 db2
@@ -61,14 +63,15 @@ must 'the mistake is archived' await 60 is_archived "$now" "$(sql "$now" 'SELECT
 
 rule='host all all 10.0.0.0/8 scram-sha-256'
 must 'a rule is added' logged hba.txt at db1 pgmesh hba add "$rule" --key orders/operator/operator.key
+guide docs/runbooks/restore.md
 step save db1
 expect 'the parameters are saved' at db1 grep -q 'archive-push %p' parameters.before
 step stop "$(other_than "$now")" "$now"
 step stop-witness wit1
 sed "s/2026-11-21 18:04:00+00/$target/" "$GUIDE" >"$work/guide.md"
 GUIDE=$work/guide.md
-step restore db1 &
-join_others restore $!
+step new-cluster db1 &
+join_others new-cluster $!
 for name in db1 db2; do
     expect "$name has the table as it was at that time" [ "$(sql "$name" 'SELECT count(*), max(id) FROM orders')" = '200|200' ]
 done
@@ -77,6 +80,7 @@ step unset db1 db2
 expect 'the rule is cluster-wide again' [ "$(at wit1 pgmesh hba --output json | jq -r '.rules[]')" = "$rule" ]
 is_cluster_wide() { at wit1 pgmesh show --output json | jq -e '[.parameters[].hosts[].state] | length == 4 and all(. == "in force")' >/dev/null; }
 expect 'no server overrides a parameter' await 30 is_cluster_wide
+guide docs/guides/backup.md
 step schedule db1
 expect 'the restored cluster is backed up' await 90 status_says 'Last good backup: .* \(full, on db1\)'
 expect 'into the same stanza' [ "$(list_backups)" = 'full full' ]

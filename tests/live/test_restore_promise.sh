@@ -72,14 +72,14 @@ before_database=$(drop 'DATABASE shop')
 # Another session commits while the next one waits for its checkpoint.
 sql db1 'CREATE DATABASE slow'
 checkpointer=$(sql db1 "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
-on_host db1 kill -STOP "$checkpointer"
+kill -STOP "$checkpointer"
 sql db1 'DROP DATABASE slow' &
 dropping=$!
 is_waiting() { [ "$(sql db1 "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'CheckpointStart'")" = 1 ]; }
 must 'a DROP DATABASE is under way' await 20 is_waiting
 sql db1 'CREATE TABLE meanwhile ()' app
 during=$(now)
-on_host db1 kill -CONT "$checkpointer"
+kill -CONT "$checkpointer"
 wait "$dropping"
 expect 'a target within it is refused' refuses 'DROP DATABASE was running' --to "$during" "${from[@]}"
 expect 'none of this has stopped PostgreSQL' [ "$(started)" = "$before" ]

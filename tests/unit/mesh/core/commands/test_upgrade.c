@@ -200,7 +200,8 @@ static const struct cancel_row {
 } cancel_rows[] = {
     {"a restore", RESTORE_WHY "--to latest", RESTORE_CANCEL_WHY, false, true},
     {"an undo", RESTORE_WHY "--undo", RESTORE_CANCEL_WHY, false, true},
-    {"a restore that the voters may have accepted", RESTORE_WHY "--to latest", RESTORE_CANCEL_WHY, true, false},
+    {"a restore that the voters may have accepted", RESTORE_WHY "--to latest", RESTORE_CANCEL_WHY, true,
+     false},
     {"a major upgrade", "to PostgreSQL 18", RESTORE_CANCEL_WHY, false, false},
     {"a restore, by the command for scheduled operations", RESTORE_WHY "--to latest", "", false, false},
 };
