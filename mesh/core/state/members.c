@@ -342,8 +342,9 @@ bool member_find_wal_end(const struct core *c, int i, struct sealed *end)
 bool database_may_scrub(const struct core *c)
 {
     bool may = c->goal.kind != GOAL_SEAL && c->goal.kind != GOAL_SHUTDOWN;
-    for (const struct backup_run *run = c->backups.of; run < c->backups.of + c->backups.n; run++)
-        may = may && !(run->member == c->self && run->state == BACKUP_RUNNING);
+    for (int kind = 0; kind < BACKUP_KINDS; kind++)
+        for (int k = 0; k < c->backups[kind].n; k++)
+            may = may && !(c->backups[kind].of[k].member == c->self && c->backups[kind].of[k].state == BACKUP_RUNNING);
     for (int i = 0; i < c->n_members; i++)
         if (i != c->self_index && peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
             may = may && c->peers[i].beat.pg.phase != PG_BUSY &&
