@@ -319,29 +319,39 @@ judge_promises() {
     for subject in "${!PROMISE[@]}"; do demand command 20 promise_is_kept "$subject" || unset "PROMISE[$subject]"; done
 }
 
+# A backup that no longer counts is repeated without a command, after the first checkpoint of a new primary.
 backup_has_ended() {
-    evidence='a backup neither succeeds nor fails'
-    case $(field "$P" '.backup.schedules[]? | select(.name == "full") | .last_run | "\(.state) \(.attempt)"') in
-        starting* | running* | 'interrupted '[1-4]) return 1 ;;
+    evidence='a backup neither succeeds nor fails, or one that no longer counts is not repeated'
+    case $(field "$P" '.backup.schedules[]? | select(.name == "full") | "\(.last_run | "\(.state) \(.attempt)") \(.withdrawn != null)"') in
+        starting* | running*) return 1 ;;
+        'interrupted '[1-4]* | succeeded*true) sql "$P" CHECKPOINT; return 1 ;;
     esac
+}
+good_backup_ended() { field "$P" .backup.last_success.finished_at; }
+# Prints the label of the newest backup that had ended by the time that pgmesh names. A clock may have jumped since.
+find_good_backup() { # time
+    backrest_on "$P" info --output=json | jq -r --argjson by "$(date -d "$1" +%s)" '.[0].backup |
+        (map(select(.timestamp.stop <= $by + 1)) | last) // last | .label // empty'
 }
 newest_backup() { readlink "$work/repository/backup/orders/latest"; }
 restored_is_open() {
     evidence="the backup $restored_label does not recover: $(grep 'FATAL\|PANIC' "$work/log/restored.txt" 2>/dev/null | grep -v 'system is' | tail -n 1)"
     is_primary restored
 }
-restored_label=''
+restored_label='' restored_for=''
 judge_backup() {
-    local place=$work/restored told
-    [ "$backups" = 1 ] && demand backup 90 backup_has_ended && [ -n "$(field "$P" .backup.last_success.schedule)" ] || return
-    [ -n "$(newest_backup)" ] || { object backup 'a backup is said to have succeeded, and the repository has none'; return; }
-    [ "$(newest_backup)" != "$restored_label" ] || return 0
-    restored_label=$(newest_backup)
-    # The archive must carry the backup up to the present, across every change of primary since it was taken.
+    local place=$work/restored told extra ended timeline
+    [ "$backups" = 1 ] && demand backup 90 backup_has_ended && ended=$(good_backup_ended) && [ -n "$ended" ] || return
+    restored_label=$(find_good_backup "$ended")
+    [ -n "$restored_label" ] || { object backup 'a backup is said to have succeeded, and the repository has none'; return; }
+    # The archive must carry the backup up to the present, so it is restored again for each timeline, whatever began that.
+    timeline=$(sql "$P" 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')
+    [ "$restored_label $timeline" != "$restored_for" ] || return 0
+    restored_for="$restored_label $timeline"
     sql "$P" 'SELECT id FROM payments' app >"$work/expected"
     logged backrest.txt backrest_on "$P" check || { object backup "the archive takes no WAL: $(grep -m 1 ERROR "$work/log/backrest.txt")"; return; }
     install -d -o postgres "$place"
-    logged backrest.txt backrest_on "$P" restore --pg1-path="$place/data" --archive-mode=off ||
+    logged backrest.txt backrest_on "$P" restore --set="$restored_label" --pg1-path="$place/data" --archive-mode=off ||
         { object backup "$restored_label cannot be restored: $(grep -m 1 ERROR "$work/log/backrest.txt")"; return; }
     echo 'local all all trust' >"$place/pg_hba.conf"
     rm -f "$place/data/standby.signal" "$work/log/restored.txt"
@@ -350,7 +360,9 @@ judge_backup() {
     in_background restored run_restored
     if demand backup 60 restored_is_open; then
         told=$(list_missing restored payments app <"$work/expected" | wc -l)
-        [ "$told" = 0 ] || [[ $(ask "$P" status --output json) == *archive_gap* ]] || object backup "$restored_label and the archive lack $told payments"
+        extra=$(sql restored 'SELECT id FROM payments' app | list_missing "$P" payments app | wc -l)
+        [ "$told $extra" = '0 0' ] || [ "$(good_backup_ended)" != "$ended" ] ||
+            object backup "$restored_label is called good, but lacks $told of the present payments, and has $extra others"
         say "  the backup $restored_label was restored"
     fi
     as_postgres "$PG_BIN/pg_ctl" -D "$place/data" -m immediate stop >/dev/null
