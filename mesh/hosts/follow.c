@@ -3,6 +3,7 @@
 
 #include "mesh/core/state/quorum_proof.h"
 #include "mesh/hosts/mutants.h"
+#include "mesh/wire/big_endian.h"
 
 #include <assert.h>
 #include <string.h>
@@ -189,13 +190,6 @@ void follow_members_set(struct follow *f, const struct follow_members *members)
 enum { KEPT_HEAD = 38 };
 static const char kept_magic[8] = {'p', 'g', 'm', 'f', 'o', 'l', ' ', '1'};
 
-static uint8_t *number_put(uint8_t *at, uint64_t v, size_t size)
-{
-    for (size_t i = size; i-- > 0; v >>= 8)
-        at[i] = (uint8_t)v;
-    return at + size;
-}
-
 static uint64_t number_get(const uint8_t **at, size_t size)
 {
     uint64_t v = 0;
@@ -210,12 +204,12 @@ size_t follow_keep(uint8_t out[static FOLLOW_KEPT_MAX], const struct follow *f)
     size_t n = wire_put_record(record, &f->record);
     assert(KEPT_HEAD + n + HASH_SIZE <= FOLLOW_KEPT_MAX);
     memcpy(out, kept_magic, sizeof kept_magic);
-    uint8_t *at = number_put(out + sizeof kept_magic, f->ballot.round, 8);
-    at = number_put(at, f->ballot.nonce, 8);
-    at = number_put(at, f->ballot.member, 2);
-    at = number_put(at, f->route.term, 8);
-    at = number_put(at, f->route.primary, 2);
-    at = number_put(at, n, 2);
+    uint8_t *at = big_endian_put(out + sizeof kept_magic, f->ballot.round, 8);
+    at = big_endian_put(at, f->ballot.nonce, 8);
+    at = big_endian_put(at, f->ballot.member, 2);
+    at = big_endian_put(at, f->route.term, 8);
+    at = big_endian_put(at, f->route.primary, 2);
+    at = big_endian_put(at, n, 2);
     memcpy(at, record, n);
     sign_hash(at + n, out, KEPT_HEAD + n);
     return KEPT_HEAD + n + HASH_SIZE;

@@ -1,5 +1,7 @@
 #include "mesh/wire/frame.h"
 
+#include "mesh/wire/big_endian.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -21,20 +23,6 @@ _Static_assert(AT_CLUSTER + CLUSTER_ID_SIZE == AT_COUNTER, "the cluster id fits 
 _Static_assert(FRAME_BODY_MAX <= UINT16_MAX, "the length field is 16 bits");
 
 static const uint8_t magic[4] = {'p', 'g', 'm', '1'};
-
-static void store(uint8_t *to, uint64_t v, int size)
-{
-    for (int i = size - 1; i >= 0; i--, v >>= 8)
-        to[i] = (uint8_t)v;
-}
-
-static uint64_t load(const uint8_t *from, int size)
-{
-    uint64_t v = 0;
-    for (int i = 0; i < size; i++)
-        v = v << 8 | from[i];
-    return v;
-}
 
 const char *reject_name(enum reject r)
 {
@@ -58,11 +46,11 @@ static enum reject check(const uint8_t *bytes, size_t n, const struct cluster_id
         return REJECT_VERSION;
     if (bytes[AT_KIND] == 0 || bytes[AT_KIND] >= FRAME_KIND_END)
         return REJECT_KIND;
-    if (FRAME_HEADER + load(bytes + AT_LENGTH, 2) + SIGNATURE_SIZE != n)
+    if (FRAME_HEADER + big_endian_get(bytes + AT_LENGTH, 2) + SIGNATURE_SIZE != n)
         return REJECT_LENGTH;
     if (memcmp(bytes + AT_CLUSTER, cluster->b, CLUSTER_ID_SIZE) != 0)
         return REJECT_CLUSTER;
-    if (load(bytes + AT_ORIGIN, 2) == MEMBER_NONE)
+    if (big_endian_get(bytes + AT_ORIGIN, 2) == MEMBER_NONE)
         return REJECT_ORIGIN;
     return REJECT_NONE;
 }
@@ -75,14 +63,14 @@ enum reject frame_open(struct frame *f, const uint8_t *bytes, size_t n, const st
         return reject;
     f->version = bytes[AT_VERSION];
     f->kind = (enum frame_kind)bytes[AT_KIND];
-    f->origin = (member_id)load(bytes + AT_ORIGIN, 2);
-    f->addressee = (member_id)load(bytes + AT_ADDRESSEE, 2);
+    f->origin = (member_id)big_endian_get(bytes + AT_ORIGIN, 2);
+    f->addressee = (member_id)big_endian_get(bytes + AT_ADDRESSEE, 2);
     f->cluster = *cluster;
-    f->counter = load(bytes + AT_COUNTER, 8);
-    f->nonce = load(bytes + AT_NONCE, 8);
-    f->seq = load(bytes + AT_SEQ, 8);
+    f->counter = big_endian_get(bytes + AT_COUNTER, 8);
+    f->nonce = big_endian_get(bytes + AT_NONCE, 8);
+    f->seq = big_endian_get(bytes + AT_SEQ, 8);
     f->body = bytes + FRAME_HEADER;
-    f->body_len = (uint16_t)load(bytes + AT_LENGTH, 2);
+    f->body_len = (uint16_t)big_endian_get(bytes + AT_LENGTH, 2);
     return REJECT_NONE;
 }
 
@@ -104,13 +92,13 @@ size_t frame_seal(uint8_t *out, const struct frame *f, const struct secret_key *
     memcpy(out + AT_MAGIC, magic, sizeof magic);
     out[AT_VERSION] = f->version != 0 ? f->version : FRAME_VERSION_MIN;
     out[AT_KIND] = (uint8_t)f->kind;
-    store(out + AT_ORIGIN, f->origin, 2);
-    store(out + AT_ADDRESSEE, f->addressee, 2);
-    store(out + AT_LENGTH, f->body_len, 2);
+    big_endian_put(out + AT_ORIGIN, f->origin, 2);
+    big_endian_put(out + AT_ADDRESSEE, f->addressee, 2);
+    big_endian_put(out + AT_LENGTH, f->body_len, 2);
     memcpy(out + AT_CLUSTER, f->cluster.b, CLUSTER_ID_SIZE);
-    store(out + AT_COUNTER, f->counter, 8);
-    store(out + AT_NONCE, f->nonce, 8);
-    store(out + AT_SEQ, f->seq, 8);
+    big_endian_put(out + AT_COUNTER, f->counter, 8);
+    big_endian_put(out + AT_NONCE, f->nonce, 8);
+    big_endian_put(out + AT_SEQ, f->seq, 8);
     if (f->body_len > 0 && f->body != out + FRAME_HEADER)
         memmove(out + FRAME_HEADER, f->body, f->body_len);
 

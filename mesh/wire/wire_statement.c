@@ -8,6 +8,7 @@
  *          padded with NULs to their full size
  * Each kind has one length; an order for a given time has a second one.  None of our other signatures begins like this: frames begin with "pgm1", the root key's
  * signatures with "pgmesh record" and "pgmesh certificate". */
+#include "mesh/wire/big_endian.h"
 #include "mesh/wire/wire_schema.h"
 
 #include "mesh/wire/wire_text.h"
@@ -31,13 +32,6 @@ static uint8_t *lay_bytes(uint8_t *at, const void *bytes, size_t n)
     return at + n;
 }
 
-static uint8_t *lay_number(uint8_t *at, uint64_t v, size_t size)
-{
-    for (size_t i = size; i-- > 0; v >>= 8)
-        at[i] = (uint8_t)v;
-    return at + size;
-}
-
 static uint8_t *lay_text(uint8_t *at, const char *text, size_t size)
 {
     wire_text_clean((char *)at, text, size); /* as it will travel, or the signature would not hold there */
@@ -47,19 +41,19 @@ static uint8_t *lay_text(uint8_t *at, const char *text, size_t size)
 static uint8_t *lay_head(uint8_t *at, enum statement_kind kind, const struct cluster_id *cluster)
 {
     at = lay_bytes(at, head, sizeof head);
-    at = lay_number(at, STATEMENT_VERSION, 1);
-    at = lay_number(at, kind, 1);
+    at = big_endian_put(at, STATEMENT_VERSION, 1);
+    at = big_endian_put(at, kind, 1);
     return lay_bytes(at, cluster->b, CLUSTER_ID_SIZE);
 }
 
-#define LAY_NUM(field)               at = lay_number(at, x->field, sizeof x->field);
-#define LAY_ENUM(field, first, last) at = lay_number(at, x->field, 1);
-#define LAY_FLAG(field)              at = lay_number(at, x->field, 1);
+#define LAY_NUM(field)               at = big_endian_put(at, x->field, sizeof x->field);
+#define LAY_ENUM(field, first, last) at = big_endian_put(at, x->field, 1);
+#define LAY_FLAG(field)              at = big_endian_put(at, x->field, 1);
 #define LAY_BYTES(field)             at = lay_bytes(at, x->field, sizeof x->field);
 #define LAY_TEXT(field)              at = lay_text(at, x->field, sizeof x->field);
 #define LAY_SOME(field) \
     if (x->field != 0) \
-        at = lay_number(at, x->field, sizeof x->field);
+        at = big_endian_put(at, x->field, sizeof x->field);
 #define LAY_PART(schema, field)      at = lay_##schema(at, &x->field);
 #define LAY(op, ...)                 LAY_##op(__VA_ARGS__)
 

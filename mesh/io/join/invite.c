@@ -1,6 +1,8 @@
 /* invite.c: see invite.h. */
 #include "mesh/io/join/invite.h"
 
+#include "mesh/wire/big_endian.h"
+
 #include <ctype.h>
 #include <sodium.h>
 #include <string.h>
@@ -172,13 +174,6 @@ static uint8_t *put(uint8_t *at, const void *bytes, size_t n)
     return at + n;
 }
 
-static uint8_t *put_number(uint8_t *at, uint64_t number, int n)
-{
-    for (int i = n - 1; i >= 0; i--)
-        *at++ = (uint8_t)(number >> (8 * i));
-    return at;
-}
-
 static size_t ticket_bytes(uint8_t out[static WORD_MAX], const struct invite_ticket *t,
                            const struct cluster_id *cluster)
 {
@@ -187,10 +182,10 @@ static size_t ticket_bytes(uint8_t out[static WORD_MAX], const struct invite_tic
     snprintf(name, sizeof name, "%s", t->name);
     uint8_t *at = put(out, label, sizeof label);
     at = put(at, cluster->b, CLUSTER_ID_SIZE);
-    at = put_number(at, t->member, 2);
+    at = big_endian_put(at, t->member, 2);
     at = put(at, name, sizeof name);
     at = put(at, t->id, HASH_SIZE);
-    at = put_number(at, (uint64_t)t->until, 8);
+    at = big_endian_put(at, (uint64_t)t->until, 8);
     at = put(at, t->hash, HASH_SIZE);
     return (size_t)(at - out);
 }

@@ -3,7 +3,7 @@
 
 #include "mesh/io/storage/store_reserve.h"
 #include "mesh/io/util/clock.h"
-#include "mesh/io/util/file.h"
+#include "mesh/wire/big_endian.h"
 #include "mesh/wire/sign.h"
 
 #include <errno.h>
@@ -19,20 +19,6 @@ enum { HEAD = 64, AT_GENERATION = 16, AT_LENGTH = 24, AT_HASH = 32, STORE_MAX = 
 
 static const char magic[] = "pgmesh store ";
 static const char file_name[] = "store", temporary_name[] = "store.tmp", previous_name[] = "store.1";
-
-static void put_be64(uint8_t *out, uint64_t value)
-{
-    for (int i = 0; i < 8; i++)
-        out[i] = (uint8_t)(value >> (56 - 8 * i));
-}
-
-static uint64_t get_be64(const uint8_t *in)
-{
-    uint64_t value = 0;
-    for (int i = 0; i < 8; i++)
-        value = value << 8 | in[i];
-    return value;
-}
 
 static void put_format(uint8_t head[static AT_GENERATION])
 {
@@ -75,7 +61,7 @@ enum store_found store_check(const uint8_t *file, size_t size, const uint8_t **p
     if (format == 0)
         return STORE_DAMAGED;
     *why = "its length does not match its header";
-    if (get_be64(file + AT_LENGTH) != size - HEAD)
+    if (big_endian_get(file + AT_LENGTH, 8) != size - HEAD)
         return STORE_DAMAGED;
     *why = "its checksum does not match";
     if (!checksum(hash, file, file + HEAD, size - HEAD) || memcmp(hash, file + AT_HASH, HASH_SIZE) != 0)
@@ -85,7 +71,7 @@ enum store_found store_check(const uint8_t *file, size_t size, const uint8_t **p
         return STORE_NEWER;
     *payload = file + HEAD;
     *n = size - HEAD;
-    *generation = get_be64(file + AT_GENERATION);
+    *generation = big_endian_get(file + AT_GENERATION, 8);
     *why = NULL;
     return STORE_GOOD;
 }
@@ -206,8 +192,8 @@ static bool write_temporary(struct store *s, const uint8_t *bytes, size_t n)
 {
     uint8_t head[HEAD] = {0};
     put_format(head);
-    put_be64(head + AT_GENERATION, s->generation + 1);
-    put_be64(head + AT_LENGTH, n);
+    big_endian_put(head + AT_GENERATION, s->generation + 1, 8);
+    big_endian_put(head + AT_LENGTH, n, 8);
     if (!checksum(head + AT_HASH, head, bytes, n)) {
         errno = ENOMEM;
         return false;

@@ -1,6 +1,7 @@
 /* voter_history.c: state/steps (voter_history.h). */
 #include "mesh/io/storage/voter_history.h"
 
+#include "mesh/wire/big_endian.h"
 #include "policy/reform.h"
 
 #include <errno.h>
@@ -12,31 +13,16 @@
 enum { FILE_HEAD = 16, STEP_HEAD = 22, STEP_HASH = 8, STEP_ROOM = STEP_HEAD + FRAME_BODY_MAX + STEP_HASH };
 static const char magic[FILE_HEAD] = "pgmesh steps 1";
 
-static uint8_t *put_number(uint8_t *at, uint64_t v, size_t size)
-{
-    for (size_t i = size; i-- > 0; v >>= 8)
-        at[i] = (uint8_t)v;
-    return at + size;
-}
-
-static uint64_t get_number(const uint8_t *at, size_t size)
-{
-    uint64_t v = 0;
-    for (size_t i = 0; i < size; i++)
-        v = v << 8 | at[i];
-    return v;
-}
-
 /* The length and ballot of the one that begins at `at`; false: none does. */
 static bool head_read(int fd, uint64_t at, size_t *n, struct ballot *b)
 {
     uint8_t head[STEP_HEAD];
     if (pread(fd, head, sizeof head, (off_t)at) != sizeof head)
         return false;
-    *n = get_number(head, 4);
-    *b = (struct ballot){.round = get_number(head + 4, 8),
-                         .nonce = get_number(head + 12, 8),
-                         .member = (member_id)get_number(head + 20, 2)};
+    *n = big_endian_get(head, 4);
+    *b = (struct ballot){.round = big_endian_get(head + 4, 8),
+                         .nonce = big_endian_get(head + 12, 8),
+                         .member = (member_id)big_endian_get(head + 20, 2)};
     return *n > 0 && *n <= FRAME_BODY_MAX;
 }
 
@@ -105,8 +91,8 @@ static bool append_step(const struct steps *s, uint64_t at, struct ballot b, con
     int fd = file_open(s, O_WRONLY);
     bool good = out && fd >= 0;
     if (good) {
-        uint8_t *to =
-            put_number(put_number(put_number(put_number(out, n, 4), b.round, 8), b.nonce, 8), b.member, 2);
+        uint8_t *to = big_endian_put(
+            big_endian_put(big_endian_put(big_endian_put(out, n, 4), b.round, 8), b.nonce, 8), b.member, 2);
         size_t size = STEP_HEAD + n + STEP_HASH;
         memcpy(to, bytes, n);
         sign_hash(hash, out, STEP_HEAD + n);
