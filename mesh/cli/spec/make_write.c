@@ -148,21 +148,6 @@ static bool write_all(const char *out, const struct made *made, struct problem *
            keys_sealed_write(text("%s/root.key", out), &made->root, made->passphrase, false, err);
 }
 
-/* A rename is durable once the folder that holds the name is. */
-static void sync_parent(const char *path)
-{
-    char parent[FILE_PATH_SIZE];
-    snprintf(parent, sizeof parent, "%s", path);
-    char *slash = strrchr(parent, '/');
-    if (slash != NULL)
-        slash[slash == parent] = '\0';
-    int fd = open(slash == NULL ? "." : parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0) {
-        fsync(fd);
-        close(fd);
-    }
-}
-
 /* What a newcomer remembers before it ever ran: the record in force, of which it has promised nothing below. */
 static bool write_newcomer_store(const char *folder, const struct certificate *decided, struct problem *err)
 {
@@ -232,7 +217,7 @@ bool make_in_one_move(const char *out, make_files *write, const void *arg, struc
         good = problem_detail(err, "%s.", strerror(errno));
     }
     if (good)
-        sync_parent(out);
+        file_tree_sync_parent(out);
     else
         make_remove(partial);
     return good;

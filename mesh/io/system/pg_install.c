@@ -1,6 +1,8 @@
 #define _GNU_SOURCE /* memmem, strverscmp */
 #include "mesh/io/system/pg_install.h"
 
+#include "mesh/io/util/file_tree.h"
+
 #include <ctype.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -11,11 +13,9 @@
 int pg_install_version_of(const char *data_dir)
 {
     char path[FILE_PATH_SIZE], text[16] = "";
-    int fd = file_path(path, data_dir, "PG_VERSION") ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
-    if (fd >= 0)
-        close(fd);
-    int major = n > 0 ? atoi(text) : 0;
+    if (file_path(path, data_dir, "PG_VERSION"))
+        file_tree_read_start(path, text, sizeof text);
+    int major = atoi(text);
     return major > 0 ? major : 0;
 }
 

@@ -5,9 +5,9 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/datadir/pg_dir.h"
 
 /* Flushes the whole file system that holds `path`. */
@@ -47,14 +47,5 @@ bool pg_dir_sync(const struct pg_dir_copy *c)
 
 bool pg_dir_sync_parent(const char *path)
 {
-    char parent[PG_DIR_PATH];
-    snprintf(parent, sizeof parent, "%s", path);
-    char *slash = strrchr(parent, '/');
-    if (slash)
-        slash[slash == parent] = '\0';
-    int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool ok = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0)
-        close(fd);
-    return ok;
+    return file_tree_sync_parent(path);
 }

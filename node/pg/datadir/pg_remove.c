@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/file.h"
 
 enum { SEARCH_DEPTH = 5, LINKS_MAX = 40, MARK_SIZE = 64, ID_DIGITS = 16 };
@@ -41,20 +42,11 @@ static bool is_dot(const char *name)
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
 }
 
-static void read_text(const char *path, char *out, size_t size)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, out, size - 1) : 0;
-    if (fd >= 0)
-        close(fd);
-    out[n < 0 ? 0 : n] = '\0';
-}
-
 void pg_remove_read_prefix(const char *data_dir, char out[static 24])
 {
     char path[PATH_MAX], number[8] = "";
     if (join(path, data_dir, "PG_VERSION"))
-        read_text(path, number, sizeof number);
+        file_tree_read_start(path, number, sizeof number);
     number[strcspn(number, "\n")] = '\0';
     out[0] = '\0';
     if (number[0])
@@ -356,7 +348,7 @@ bool pg_remove_mark(const char *state_dir, const char *mark, const char *path)
     char file[PATH_MAX], text[MARK_SIZE] = "none\n", before[MARK_SIZE];
     if (!join(file, state_dir, mark) || (path && !describe_directory(path, text)))
         return false;
-    read_text(file, before, sizeof before);
+    file_tree_read_start(file, before, sizeof before);
     return strcmp(before, text) == 0 || file_replace(file, text, strlen(text), 0600, NULL);
 }
 
@@ -365,7 +357,7 @@ bool pg_remove_is_marked(const char *state_dir, const char *mark, const char *pa
     char file[PATH_MAX], text[MARK_SIZE], noted[MARK_SIZE];
     if (!join(file, state_dir, mark) || !describe_directory(path, text))
         return false;
-    read_text(file, noted, sizeof noted);
+    file_tree_read_start(file, noted, sizeof noted);
     return strcmp(noted, text) == 0;
 }
 

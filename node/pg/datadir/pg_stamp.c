@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_remove.h"
 
@@ -44,17 +45,6 @@ static bool read_stamp(const char *path, struct stamp *out)
     return true;
 }
 
-static bool sync_directory_of(const char *path)
-{
-    char parent[FILE_PATH_SIZE];
-    snprintf(parent, sizeof parent, "%.*s", (int)(strrchr(path, '/') - path), path);
-    int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool ok = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0)
-        close(fd);
-    return ok;
-}
-
 static bool write_stamp(const char *path, const struct stamp *s)
 {
     char text[TEXT_BYTES + 1];
@@ -66,7 +56,7 @@ static bool write_stamp(const char *path, const struct stamp *s)
         return false;
     bool ok = fstat(fd, &st) == 0 && write(fd, text, TEXT_BYTES) == TEXT_BYTES && fdatasync(fd) == 0;
     close(fd);
-    return ok && ((st.st_size > 0 && s->count > 1) || sync_directory_of(path));
+    return ok && ((st.st_size > 0 && s->count > 1) || file_tree_sync_parent(path));
 }
 
 static bool has_data(const struct hand *h)
@@ -116,7 +106,7 @@ bool pg_stamp_write(const struct hand *h, dir_id dir, bool running)
     uint64_t count = found.dir == dir && found.count > noted.count ? found.count : noted.count;
     struct stamp next = {.dir = dir, .count = count + 1, .running = running};
     hand_files_as_postgres(h, true);
-    bool ok = write_stamp(path, &next) && (noted.dir == dir || sync_directory_of(path));
+    bool ok = write_stamp(path, &next) && (noted.dir == dir || file_tree_sync_parent(path));
     hand_files_as_postgres(h, false);
     next.birth = (uint64_t)pg_remove_read_birth(path);
     return ok && write_stamp(note, &next);

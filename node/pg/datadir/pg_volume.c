@@ -6,6 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "mesh/io/util/file_tree.h"
+
 enum { NOTE_SIZE = 2 * FILE_PATH_SIZE + 2 };
 
 static bool begins_file_system(const char *path)
@@ -21,10 +23,7 @@ static bool begins_file_system(const char *path)
 static void read_note(const char *state_dir, char path[static PATH_MAX], char text[static NOTE_SIZE])
 {
     snprintf(path, PATH_MAX, "%s/hand.volume", state_dir);
-    FILE *f = fopen(path, "re");
-    text[f ? fread(text, 1, NOTE_SIZE - 1, f) : 0] = '\0';
-    if (f)
-        fclose(f);
+    file_tree_read_start(path, text, NOTE_SIZE);
 }
 
 void pg_volume_note(const char *data_dir, const char *state_dir)

@@ -1,18 +1,15 @@
 #include "node/pg/replication/pg_slots.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/pg_install.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
-#include "node/pg/server/pg_process.h"
 #include "node/pg/datadir/pg_slot_file.h"
 #include "node/pg/replication/pg_slots_named.h"
 
@@ -31,16 +28,6 @@ static bool drop_slot(struct hand *h, int slots, const char *name)
     }
     snprintf(text, sizeof text, "%.*s.tmp", PG_SLOT_NAME_SIZE - 1, name);
     return renameat(slots, name, slots, text) == 0 && fsync(slots) == 0;
-}
-
-static int data_major(struct hand *h)
-{
-    char path[FILE_PATH_SIZE], text[16] = "";
-    int fd = hand_path(path, h->config->data_dir, "PG_VERSION") ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
-    if (fd >= 0)
-        close(fd);
-    return n > 0 ? atoi(text) : 0;
 }
 
 static bool abandon_slot(struct hand *h, int slots, const char *name, bool copied)
@@ -88,7 +75,7 @@ bool pg_slots_leave(struct hand *h)
         struct pg_slot_file s;
         if (!pg_slot_file_read(dirfd(dir), d->d_name, &s) || !s.logical || s.copied)
             continue; /* Only logical slots that were created on this server matter. */
-        major = major ? major : data_major(h);
+        major = major ? major : pg_install_version_of(h->config->data_dir);
         if (major >= COPIES_SINCE && !asked)
             theirs = pg_slots_named_ask(h);
         asked = true;

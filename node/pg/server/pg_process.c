@@ -44,11 +44,7 @@ enum { KILL_WAIT_MS = 5000 };
 
 bool pg_process_sync_dir(const char *path)
 {
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool ok = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0)
-        close(fd);
-    return ok;
+    return file_tree_sync_directory(path);
 }
 
 bool pg_process_sync_tree(const char *path)

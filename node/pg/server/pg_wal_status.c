@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/file.h"
 
 static const char HEX[] = "0123456789ABCDEF";
@@ -51,10 +52,7 @@ bool wal_is_filler(const char *data_dir, uint32_t timeline)
 {
     char path[FILE_PATH_SIZE], text[sizeof WAL_FILLER_TEXT + 1] = "";
     int length = snprintf(path, sizeof path, "%s/pg_wal/%08X.history", data_dir, timeline);
-    int fd = length > 0 && length < FILE_PATH_SIZE ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : -1;
-    if (fd >= 0)
-        close(fd);
+    ssize_t n = length > 0 && length < FILE_PATH_SIZE ? file_tree_read_start(path, text, sizeof text) : -1;
     return n == (ssize_t)strlen(WAL_FILLER_TEXT) && strcmp(text, WAL_FILLER_TEXT) == 0;
 }
 
