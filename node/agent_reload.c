@@ -1,8 +1,6 @@
 #include "node/agent_reload.h"
 
-#include <errno.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 

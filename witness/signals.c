@@ -6,7 +6,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "mesh/io/config/objection.h"
 #include "mesh/io/system/reexec.h"

@@ -1,8 +1,6 @@
 /* completion.c: pgmesh completion bash|zsh: scripts for the shells, made from the table of commands. */
-#include <stdlib.h>
 #include <string.h>
 
-#include "mesh/cli/common/client.h"
 #include "mesh/cli/common/show.h"
 
 static const char members_word[] = "@"; /* stands for the names of all members */

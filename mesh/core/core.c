@@ -31,8 +31,6 @@
 #include "mesh/core/commands/schedule_run.h"
 
 #include <assert.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 size_t core_size(void)

@@ -1,7 +1,6 @@
 #include "mesh/http/guest.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 
 bool guest_open(struct guests *g, int limit)

@@ -16,7 +16,6 @@
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
 
-#include <errno.h>
 #include <getopt.h>
 #include <grp.h>
 #include <pwd.h>

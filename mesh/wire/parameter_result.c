@@ -1,7 +1,6 @@
 /* parameter_result.c: see parameter_result.h. */
 #include "mesh/wire/parameter_result.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

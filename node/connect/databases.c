@@ -4,7 +4,6 @@
 #include "node/connect/databases.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 unsigned hand_member_databases(const struct cluster *c, struct hand_member *out)
 {

@@ -8,7 +8,6 @@
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 static const struct option OPTIONS[] = {
     {"cgroup", required_argument, NULL, 'c'},   {"name", required_argument, NULL, 'n'},

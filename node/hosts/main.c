@@ -3,7 +3,6 @@
 #include "mesh/io/config/config.h"
 #include "mesh/io/crypto/keys.h"
 #include "mesh/io/service/service_user.h"
-#include "mesh/io/system/log.h"
 #include "mesh/io/system/process.h"
 #include "mesh/wire/wire_hosts.h"
 #include "node/hosts/client/host.h"

@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <string.h>
 
 #include "mesh/io/system/log.h"
 #include "node/pg/replication/pg_by_hand.h"

@@ -12,7 +12,6 @@
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
-#include "mesh/wire/wire.h"
 #include "node/routing/local_port.h"
 #include "node/routing/pg_observer.h"
 #include "node/routing/route_file.h"

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/conninfo.h"

@@ -1,7 +1,6 @@
 #define _GNU_SOURCE
 #include "mesh/cli/common/node_check.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

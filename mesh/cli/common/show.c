@@ -2,8 +2,6 @@
 #define _GNU_SOURCE
 #include "mesh/cli/common/show.h"
 
-#include <string.h>
-
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/common/status_host.h"
 

@@ -1,7 +1,6 @@
 /* doctor_roster.c: see doctor_roster.h. */
 #include "mesh/cli/doctor/doctor_roster.h"
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/roster.h"
 #include "mesh/io/cluster/roster_space.h"
 #include "mesh/io/system/json_fields.h"

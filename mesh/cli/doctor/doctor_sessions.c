@@ -2,7 +2,6 @@
  *
  * They need nothing of what a DBA may take away (docs/security/threat-model.md), but each way around costs something. */
 #define _GNU_SOURCE
-#include <stdlib.h>
 
 #include "mesh/cli/doctor/doctor.h"
 #include "mesh/io/system/json_fields.h"

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/cli/common/client.h"
 #include "mesh/cli/history/why.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/io/system/json_fields.h"

@@ -1,7 +1,6 @@
 /* past_keys.c: see past_keys.h. */
 #include "mesh/cli/history/past_keys.h"
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/key_history.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/json_fields.h"

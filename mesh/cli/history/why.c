@@ -13,9 +13,7 @@
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/system/event_fields.h"
-#include "mesh/io/cluster/roster.h"
 #include "mesh/io/util/file.h"
-#include "mesh/io/client/view.h"
 #include "mesh/io/system/json_fields.h"
 
 enum { WHY_CERTIFICATE, WHY_CLUSTER_FILE, WHY_ROSTER, WHY_REPORT };

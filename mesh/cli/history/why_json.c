@@ -1,8 +1,6 @@
 /* why_json.c: a term's dossier, for programs. */
 #define _GNU_SOURCE
-#include <string.h>
 
-#include "mesh/cli/common/client.h"
 #include "mesh/cli/history/why.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/io/system/json_fields.h"

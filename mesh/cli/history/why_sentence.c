@@ -1,10 +1,8 @@
 /* why_sentence.c: a takeover in one plain sentence, before the evidence: what happened and when, who agreed, how soon another served,
  * what was lost. */
 #define _GNU_SOURCE
-#include <string.h>
 #include <time.h>
 
-#include "mesh/cli/common/client.h"
 #include "mesh/cli/history/why.h"
 #include "mesh/io/storage/failover_cause.h"
 #include "mesh/io/system/json_fields.h"

@@ -7,7 +7,6 @@
  *   +operator-needed           the voters agreed, and too few databases were sealed (needs an operator)
  * The newest +verdict before it is the evidence on which it was considered. */
 #define _GNU_SOURCE
-#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/cli/common/client.h"

@@ -1,6 +1,5 @@
 /* init.c: pgmesh init: from a list of members to folders that are ready to start. */
 #define _GNU_SOURCE
-#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/cli/init/adopt.h"

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "mesh/cli/init/init_start.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #include "mesh/cli/spec/next_steps.h"

@@ -8,7 +8,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "mesh/cli/join/join_client.h"
 #include "mesh/cli/join/fetch.h"

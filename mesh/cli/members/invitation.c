@@ -7,8 +7,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/cli/members/enlist.h"
-#include "mesh/cli/spec/make.h"
 #include "mesh/cli/join/parcel.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/util/clock.h"

@@ -1,5 +1,4 @@
 /* member.c: pgmesh durability and pgmesh member: what changes the record's own facts. */
-#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,6 @@
 #include "mesh/io/cluster/roster_change.h"
 #include "mesh/io/service/service_user.h"
 #include "mesh/io/storage/store.h"
-#include "mesh/io/system/status_text.h"
 
 enum { ALL_ROLES = 1 << ROLE_DATABASE | 1 << ROLE_WITNESS | 1 << ROLE_OBSERVER };
 

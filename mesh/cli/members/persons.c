@@ -2,19 +2,16 @@
  *
  * A person is a member of the roster without a process (mesh/io/cluster/roster.h): name, role, key and validity under the root key's
  * signature.  Who is added or revoked is the root key's word alone; so no role, however high, makes itself another. */
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "mesh/cli/operate/parameter.h"
 #include "mesh/cli/common/problems.h"
-#include "mesh/cli/members/rekey.h"
 #include "mesh/cli/members/revocation.h"
 #include "mesh/cli/common/rootkey.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/io/util/clock.h"
-#include "mesh/io/client/command_sign.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/util/text.h"
 #include "mesh/core/state/right.h"

@@ -1,7 +1,6 @@
 /* revocation.c: see revocation.h. */
 #include "mesh/cli/members/revocation.h"
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/util/text.h"
 #include "mesh/io/system/json_fields.h"
 

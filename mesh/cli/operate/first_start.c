@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "mesh/cli/common/order.h"
-#include "mesh/io/client/answer_code.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
 

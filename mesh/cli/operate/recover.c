@@ -3,7 +3,6 @@
 #include "mesh/cli/operate/recover.h"
 
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

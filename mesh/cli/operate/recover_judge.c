@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/io/system/json_fields.h"

@@ -1,5 +1,4 @@
 /* recover_report.c: what is left, what may be lost, who must be dead, who decides from now on. */
-#include <string.h>
 
 #include "mesh/cli/operate/recover.h"
 #include "mesh/io/system/json_fields.h"

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "mesh/cli/common/show.h"
 #include "mesh/io/client/status_summary.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/system/json_fields.h"

@@ -16,7 +16,6 @@
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/cluster.h"
 #include "mesh/io/config/config_line.h"
-#include "mesh/io/config/config_table.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/system/json_fields.h"

@@ -6,13 +6,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "mesh/cli/common/node_check.h"
 #include "mesh/cli/common/output.h"
 #include "mesh/io/cluster/folder.h"
-#include "policy/quorum.h"
 
 bool make_target_free(const char *out, struct problem *err)
 {

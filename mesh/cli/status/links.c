@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-#include "mesh/cli/common/client.h"
 #include "mesh/io/system/json_fields.h"
 
 enum link_state {

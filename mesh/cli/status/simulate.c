@@ -1,10 +1,8 @@
 /* simulate.c: pgmesh simulate: what each side would do, by the policy's own rules, from what one member sees now. */
 #define _GNU_SOURCE
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "mesh/cli/common/client.h"
 #include "mesh/cli/common/show.h"
 #include "mesh/io/system/json_fields.h"
 

@@ -3,7 +3,6 @@
 
 #include "mesh/core/commands/successor.h"
 #include "mesh/core/commands/switchover.h"
-#include "mesh/core/state/members.h"
 
 /* How long to keep trying to begin the switchover.  A change of the cluster state, or another command, blocks a
  * switchover only briefly. */

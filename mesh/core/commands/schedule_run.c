@@ -2,7 +2,6 @@
 #include "mesh/core/commands/schedule_run.h"
 
 #include "mesh/core/state/members.h"
-#include "mesh/core/state/operation.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/takeover.h"
 #include "mesh/core/commands/successor.h"

@@ -8,8 +8,6 @@
 #include "mesh/core/state/right.h"
 #include "mesh/core/state/statement.h"
 
-#include <string.h>
-
 /* An operator's word covers a takeover of the term that the operator saw, and loss only where a failover was ordered. */
 static bool command_covers(const struct core *c, const struct command *m)
 {

@@ -19,7 +19,6 @@
 #include "mesh/core/state/statement.h"
 #include "mesh/core/state/vote_file.h"
 
-#include <assert.h>
 #include <string.h>
 
 /* ---- starting and stopping --------------------------------------------------------------------------------------- */

@@ -13,8 +13,6 @@
 #include "mesh/core/consensus/certify.h"
 #include "mesh/core/state/members.h"
 
-#include <string.h>
-
 void reform_hear(struct core *c, const struct roster_news *news)
 {
     if (news->reform.epoch > c->reform.epoch) {

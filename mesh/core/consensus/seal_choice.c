@@ -2,7 +2,6 @@
 
 #include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/state/members.h"
-#include "mesh/core/state/statement.h"
 
 #include <string.h>
 

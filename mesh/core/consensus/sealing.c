@@ -18,7 +18,6 @@
 #include "mesh/core/state/send.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { FETCH_BYTES_MAX = 64 << 20, FETCH_UNIT = 1 << 20 };
 

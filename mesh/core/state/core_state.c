@@ -3,8 +3,6 @@
 #include "mesh/core/state/core_state.h"
 
 #include <assert.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 /* ---- looking up ------------------------------------------------------------------------------------------------ */

@@ -8,7 +8,6 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/timestamp.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -7,8 +7,6 @@
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/client/status_summary.h"
 
-#include <string.h>
-
 enum { CHANGES_MAX = 20, EVENTS_SHOWN = 40 };
 
 /* ---- the whole ------------------------------------------------------------------------------------------------------------ */

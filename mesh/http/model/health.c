@@ -2,10 +2,7 @@
 
 #include "mesh/io/system/json_fields.h"
 
-#include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 enum {
     PRIMARY_HEARD_MS =

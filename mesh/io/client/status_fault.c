@@ -1,7 +1,5 @@
 #include "mesh/io/client/status_fault.h"
 
-#include <string.h>
-
 #include "mesh/io/client/follow_summary.h"
 #include "mesh/io/client/status_summary.h"
 #include "mesh/io/system/json_fields.h"

@@ -3,13 +3,11 @@
 #include "mesh/io/client/view.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/io/cluster/cluster.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_table.h"
-#include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/lsn.h"
 #include "policy/two_sites.h"
 

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "mesh/io/config/config_table.h"
 
-#include "mesh/io/config/config.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/suggest.h"
 

@@ -7,7 +7,6 @@
 
 #include "mesh/io/cluster/cluster.h"
 
-#include <stdio.h>
 #include <string.h>
 
 enum { HEAD = 6, BYTES_MAX = HOST_LINE_SIZE * 3 / 4 - 16 };

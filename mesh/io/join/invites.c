@@ -6,7 +6,6 @@
 #include "mesh/io/system/json.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

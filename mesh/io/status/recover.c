@@ -8,7 +8,6 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* Milliseconds since member i was heard; 0 for ourselves, -1 never. */
 static int64_t heard_ms(const struct status_view *v, int i)

@@ -4,7 +4,6 @@
 #include "mesh/core/state/commit_hold.h"
 #include "mesh/core/commands/operate.h"
 #include "mesh/core/state/core_state.h"
-#include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
 #include "mesh/core/primary/two_sites.h"
 #include "mesh/core/state/version.h"

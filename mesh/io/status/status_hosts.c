@@ -1,6 +1,5 @@
 /* status_hosts.c: application hosts by site, summed over the members that have a relay. */
 #include "mesh/core/state/core_state.h"
-#include "mesh/io/cluster/cluster.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/status/status.h"
 #include "mesh/io/system/status_text.h"

@@ -3,7 +3,6 @@
 
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/notice.h"
-#include "mesh/io/system/status_text.h"
 #include "mesh/io/system/json_fields.h"
 
 #include <jansson.h>

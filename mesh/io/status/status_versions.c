@@ -2,7 +2,6 @@
 #include "mesh/io/status/status.h"
 
 #include "mesh/core/state/core_state.h"
-#include "mesh/core/state/members.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/status_text.h"
 

@@ -1,8 +1,6 @@
 #define _GNU_SOURCE
 #include "mesh/io/system/control.h"
 
-#include "mesh/io/util/file.h"
-
 #include <errno.h>
 #include <jansson.h>
 #include <poll.h>

@@ -1,7 +1,6 @@
 #include "mesh/io/util/local_time.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 #include "mesh/io/util/timestamp.h"

@@ -14,7 +14,6 @@
 #include <malloc.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 enum { READY_PER_TURN = 64, IDLE_MS = 1000, MAP_FROM = 128 * 1024 };
 

@@ -5,7 +5,6 @@
 
 #include "mesh/io/system/log.h"
 
-#include <errno.h>
 #include <linux/filter.h>
 #include <netinet/in.h>
 #include <sys/socket.h>

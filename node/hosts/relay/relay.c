@@ -4,7 +4,6 @@
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/cluster/folder.h"
-#include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/system/process.h"

@@ -1,8 +1,6 @@
 /* report.c: see report.h. */
 #include "node/hosts/relay/report.h"
 
-#include "mesh/io/system/json.h"
-
 enum {
     SUMS_MS = 1000,  /* between two reports; the member's answer also shows that it lives */
     HOLDING_MS = 100 /* the same during a switchover */

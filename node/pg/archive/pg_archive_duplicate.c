@@ -1,9 +1,7 @@
 #define _GNU_SOURCE /* environ */
 #include "node/pg/archive/pg_archive_duplicate.h"
 
-#include <dirent.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

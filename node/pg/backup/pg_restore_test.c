@@ -10,7 +10,6 @@
 #include "node/pg/backup/pg_throttle.h"
 #include "node/pg/datadir/pg_owner.h"
 #include "node/pg/datadir/pg_remove.h"
-#include "node/pg/datadir/pg_wal_reader.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"

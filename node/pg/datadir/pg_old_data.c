@@ -1,7 +1,6 @@
 #include "node/pg/datadir/pg_old_data.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>

@@ -8,7 +8,6 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/health/pg_probe.h"
 #include "node/pg/health/pg_write_test.h"
-#include "node/pg/server/pg_process.h"
 #include "node/pg/record/pg_record.h"
 
 enum {

@@ -1,6 +1,5 @@
 #include "node/pg/health/pg_probe.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

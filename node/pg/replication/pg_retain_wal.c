@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"

@@ -1,7 +1,6 @@
 #include "node/pg/replication/pg_seal.h"
 
 #include <signal.h>
-#include <string.h>
 
 #include "mesh/io/system/log.h"
 #include "node/pg/archive/pg_archive.h"

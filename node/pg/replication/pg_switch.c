@@ -1,8 +1,5 @@
 #include "node/pg/replication/pg_switch.h"
 
-#include <stdio.h>
-
-#include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/server/pg_conn.h"

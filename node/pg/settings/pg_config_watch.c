@@ -4,11 +4,9 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "mesh/io/system/log.h"
 #include "node/pg/settings/pg_hazards.h"

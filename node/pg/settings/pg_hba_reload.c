@@ -2,7 +2,6 @@
 #include "node/pg/settings/pg_hba_reload.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "mesh/io/hba/hba_store.h"
 #include "node/pg/server/pg_conn.h"

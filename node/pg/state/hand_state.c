@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <stdarg.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/fsuid.h>
 #include <unistd.h>

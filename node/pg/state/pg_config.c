@@ -10,8 +10,6 @@
 #include "mesh/io/cluster/roster_hba.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/config/pgconf.h"
-#include "mesh/io/util/text.h"
-#include "node/pg/state/hand_setup.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/state/pg_network.h"
 #include "node/pg/state/pg_restore_filter.h"

@@ -2,9 +2,7 @@
 
 #include "mesh/io/system/procfs.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { PIDS_MAX = 8192 };
 
