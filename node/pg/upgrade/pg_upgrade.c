@@ -438,8 +438,10 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
     if (undo && !replays)
         log_event(LOG_LEVEL_WARNING, "backup_needed",
                   "an earlier undo was interrupted, so existing base backups will not reach any later time");
-    if (!replays) /* Recovery without an archive and pg_resetwal both remove WAL that is not archived. */
-        pg_host_only_save_from(h->config->data_dir, c->fresh, false);
+    /* Recovery without an archive and pg_resetwal both remove WAL that is not archived. */
+    if (!replays && !pg_host_only_save_from(h->config->data_dir, c->fresh, false))
+        return problem_fact(err,
+                            "could not save the unarchived WAL of the previous data; free some disk space");
     bool ok = (!undo || !kept.clean || kept.standby || pg_restore_save_unlogged(h, c, err)) &&
               (replays ? pg_restore_undo(h, c, end.timeline, end.lsn, err)
                        : wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err));
