@@ -17,8 +17,6 @@
 #include "mesh/io/system/mutex.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/json.h"
-#include "mesh/io/system/log.h"
-#include "mesh/wire/wire.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_exit.h"
 #include "node/pg/scrub/pg_scrub.h"

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "mesh/cli/common/inspect.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/io/util/clock.h"

@@ -1,7 +1,5 @@
 /* plan_check.c: the plan as a whole: what is refused, and what follows from the rest. */
 #define _GNU_SOURCE
-#include <ctype.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,7 +9,6 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/cluster/cluster.h"
 #include "mesh/io/util/timestamp.h"
-#include "policy/quorum.h"
 #include "policy/two_sites.h"
 #include "mesh/io/system/pg_install.h"
 
