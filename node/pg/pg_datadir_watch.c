@@ -1,5 +1,6 @@
 #include "node/pg/pg_datadir_watch.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,6 +51,20 @@ static struct pg_stamp_finding check_stamp(struct hand *h)
     return f;
 }
 
+static bool is_stamp_unsaved; /* This is used with `stamping` held. */
+
+/* A failure does not stop the server, because a full disk must not cause an outage.  The write is repeated. */
+static void write_stamp(struct hand *h, dir_id id, bool running, bool notes_volume)
+{
+    bool is_saved =
+        pg_stamp_write(h, id, running) &&
+        (!(notes_volume || is_stamp_unsaved) || pg_volume_note(h->config->data_dir, h->config->state_dir));
+    if (!is_saved && !is_stamp_unsaved)
+        log_event(LOG_LEVEL_WARNING, "state_not_saved", "could not write the stamp of the data directory: %s",
+                  strerror(errno));
+    is_stamp_unsaved = !is_saved;
+}
+
 void pg_datadir_stamp(struct hand *h)
 {
     dir_id id = find_id(h);
@@ -57,7 +72,7 @@ void pg_datadir_stamp(struct hand *h)
     struct pg_stamp_finding f = check_stamp(h);
     bool was_stopped_intact = !f.stale && !f.running;
     if (id != 0 && !f.unknown && (f.dir != id || was_stopped_intact))
-        pg_stamp_write(h, id, true);
+        write_stamp(h, id, true, false);
     pthread_mutex_unlock(&stamping);
 }
 
@@ -91,16 +106,14 @@ static void stamp_if_due(struct hand *h, struct last_stamp *last)
         return;
     pthread_mutex_lock(&stamping);
     struct pg_stamp_finding f = check_stamp(h);
-    bool has_advanced = changed || now.lsn != last->lsn;
+    bool has_advanced = changed || is_stamp_unsaved || now.lsn != last->lsn;
     bool is_stamped_running = !f.unknown && !f.stale && f.running;
     if (now.running && f.stale && f.dir == now.dir) {
         atomic_store(&replaced, true);
     } else if (!f.unknown && now.running && now.dir != 0 && has_advanced) {
-        pg_stamp_write(h, now.dir, true);
-        if (changed)
-            pg_volume_note(h->config->data_dir, h->config->state_dir);
+        write_stamp(h, now.dir, true, changed);
     } else if (is_stamped_running && !h->postmaster && !pg_process_server(h)) {
-        pg_stamp_write(h, f.dir, false);
+        write_stamp(h, f.dir, false, false);
     }
     pthread_mutex_unlock(&stamping);
     plan_rest(&now, last);

@@ -464,7 +464,8 @@ enum data_result pg_clone_make_copy(struct hand *h, struct data_run *run)
         return pg_data_fail(run, "%s", why);
     }
     attempt.failure = PG_FAILED_COPY;
-    if (h->goal.replaced && pg_evidence_find_objection(&run->facts.evidence))
-        pg_old_data_mark(h, h->goal.system_id); /* without it there is no way back to them, and all else is well */
+    if (h->goal.replaced && pg_evidence_find_objection(&run->facts.evidence) && !pg_old_data_mark(h, h->goal.system_id))
+        log_event(LOG_LEVEL_WARNING, "old_data_kept", "could not mark the previous data, so a rollback cannot use them: %s",
+                  strerror(errno));
     return offer_copy(h, run);
 }

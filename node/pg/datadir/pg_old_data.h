@@ -12,7 +12,7 @@ struct json_t;
 
 /* Marks the current data directory as replaced by the data with system identifier `next`.  Call this before the
  * directories are swapped. */
-bool pg_old_data_mark(struct hand *h, uint64_t next);
+bool pg_old_data_mark(struct hand *h, uint64_t next) __attribute__((warn_unused_result));
 /* Removes the "replaced" mark from the current data directory, which still has it after a rollback. */
 void pg_old_data_unmark(struct hand *h);
 /* Tells whether there is a DATA.old without that mark.  Nobody asked for it, so the operator must be told. */

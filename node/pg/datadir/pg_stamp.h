@@ -30,6 +30,6 @@ struct pg_stamp_finding {
 struct pg_stamp_finding pg_stamp_check(const struct hand *h);
 /* Increments the counter in pg_wal and then in state_dir.  The caller must have checked that the directory has not
  * been rolled back since it got the id `dir`. */
-bool pg_stamp_write(const struct hand *h, dir_id dir, bool running);
+bool pg_stamp_write(const struct hand *h, dir_id dir, bool running) __attribute__((warn_unused_result));
 
 #endif

@@ -26,16 +26,16 @@ static void read_note(const char *state_dir, char path[static PATH_MAX], char te
     file_tree_read_start(path, text, NOTE_SIZE);
 }
 
-void pg_volume_note(const char *data_dir, const char *state_dir)
+bool pg_volume_note(const char *data_dir, const char *state_dir)
 {
     char point[PATH_MAX], path[PATH_MAX], before[NOTE_SIZE], text[NOTE_SIZE];
     if (!realpath(data_dir, point))
-        return;
+        return false;
     while (point[0] && !begins_file_system(point))
         *strrchr(point, '/') = '\0';
     read_note(state_dir, path, before);
-    if (snprintf(text, sizeof text, "%s\n%s\n", data_dir, point) < NOTE_SIZE && strcmp(text, before) != 0)
-        file_replace(path, text, strlen(text), 0600, NULL);
+    return snprintf(text, sizeof text, "%s\n%s\n", data_dir, point) < NOTE_SIZE &&
+           (strcmp(text, before) == 0 || file_replace(path, text, strlen(text), 0600, NULL));
 }
 
 bool pg_volume_is_missing(const char *data_dir, const char *state_dir, char point[static FILE_PATH_SIZE])

@@ -10,7 +10,7 @@
 #include "mesh/io/util/file.h"
 
 /* Records in state_dir where the file system that holds the data is mounted. */
-void pg_volume_note(const char *data_dir, const char *state_dir);
+bool pg_volume_note(const char *data_dir, const char *state_dir) __attribute__((warn_unused_result));
 /* Tells whether nothing is mounted at the recorded mount point now.  `point` receives its path. */
 bool pg_volume_is_missing(const char *data_dir, const char *state_dir, char point[static FILE_PATH_SIZE]);
 
