@@ -1,5 +1,4 @@
 /* main.c: pgmesh-witness, a voter without a database: for one cluster, or for several in one process. */
-#define _GNU_SOURCE
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop.h"
 #include "mesh/io/cluster/listen_check.h"

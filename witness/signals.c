@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "witness/signals.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* aliases.c: see aliases.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/aliases.h"
 
 #include "mesh/cli/common/systemd_unit.h"

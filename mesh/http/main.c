@@ -2,7 +2,6 @@
  *
  *   parent   reads configuration and keys, binds the ports, then only dials the member's control socket (dial.h)
  *   child    becomes http_user and serves (server.h); knows keys and tokens, can open no file that matters */
-#define _GNU_SOURCE
 #include "mesh/http/model/client_cert.h"
 #include "mesh/http/model/dial.h"
 #include "mesh/http/server.h"

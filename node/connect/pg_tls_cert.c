@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* timegm */
 #include "node/connect/pg_tls_cert.h"
 
 #include <arpa/inet.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/fence/virtual_address.h"
 
 #include <arpa/inet.h>

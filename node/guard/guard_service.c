@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/guard/guard_service.h"
 
 #include "mesh/io/system/procfs.h"

@@ -1,5 +1,4 @@
 /* connection.c: the sockets and the memory of a connection, from accept() to close(). */
-#define _GNU_SOURCE
 #include "node/port/port.h"
 
 #include <errno.h>

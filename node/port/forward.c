@@ -4,7 +4,6 @@
  * receiver does not accept all of it, the rest is kept and the sender is not read until it is gone.  A long
  * stream is only peeked at, and consumed as far as it was sent, so the backlog stays in the kernel and TCP
  * slows the sender down.  A connection therefore never holds more than SHORT_BYTES in each direction. */
-#define _GNU_SOURCE
 #include "node/port/port.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* main.c: pgmesh-port, the process that carries the connections of a local port.  It needs libc only. */
-#define _GNU_SOURCE
 #include "node/port/port.h"
 
 #include <errno.h>

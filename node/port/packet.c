@@ -1,5 +1,4 @@
 /* packet.c: see packet.h. */
-#define _GNU_SOURCE
 #include "node/port/packet.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
 /* protocol.c: see protocol.h.  This is the only file of the forwarder that agents link. */
-#define _GNU_SOURCE
 #include "node/port/protocol.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* route.c: applies the agent's routes, and chooses the server for each new connection. */
-#define _GNU_SOURCE
 #include "node/port/port.h"
 
 #include <errno.h>

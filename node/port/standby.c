@@ -1,5 +1,4 @@
 /* standby.c: chooses the standby for a reader, and decides when readers leave one that no longer qualifies. */
-#define _GNU_SOURCE
 #include "node/port/port.h"
 
 #include <string.h>

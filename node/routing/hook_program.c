@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/routing/hook_program.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* local_port.c: see local_port.h. */
-#define _GNU_SOURCE
 #include "node/routing/local_port.h"
 
 #include "mesh/io/config/config_port.h"

@@ -1,5 +1,4 @@
 /* local_port_report.c: see local_port_report.h. */
-#define _GNU_SOURCE
 #include "node/routing/local_port_report.h"
 
 #include "mesh/io/system/log.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* NI_MAXHOST */
 #include "node/routing/pg_pooler.h"
 
 #include <limits.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/routing/route_hook.h"
 
 #include <errno.h>

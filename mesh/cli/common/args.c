@@ -1,5 +1,4 @@
 /* args.c: reads the arguments by the command's option table, and prints help from the same table. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/inspect.h"
 
 #include <string.h>

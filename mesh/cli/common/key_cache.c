@@ -1,5 +1,4 @@
 /* key_cache.c: see key_cache.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/key_cache.h"
 
 #include <linux/keyctl.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/cli/common/node_check.h"
 
 #include <string.h>

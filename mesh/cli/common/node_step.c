@@ -1,5 +1,4 @@
 /* node_step.c: see node_step.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/node_step.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* order.c: see order.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/order.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* secret.c: see secret.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/secret.h"
 
 #include <fcntl.h>

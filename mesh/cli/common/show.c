@@ -1,5 +1,4 @@
 /* show.c: see show.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/show.h"
 
 #include "mesh/cli/common/client.h"

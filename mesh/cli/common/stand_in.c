@@ -1,5 +1,4 @@
 /* stand_in.c: see stand_in.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/stand_in.h"
 
 #include <string.h>

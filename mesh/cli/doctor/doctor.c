@@ -1,5 +1,4 @@
 /* doctor.c: pgmesh doctor: what is not as it should be, each with what to do about it. */
-#define _GNU_SOURCE
 #include "mesh/cli/doctor/doctor.h"
 #include "mesh/cli/doctor/doctor_roster.h"
 #include "mesh/cli/doctor/doctor_commit_library.h"

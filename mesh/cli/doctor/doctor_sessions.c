@@ -1,7 +1,6 @@
 /* doctor_sessions.c: whether pgmesh's own sessions get into PostgreSQL, and what stands in their way.
  *
  * They need nothing of what a DBA may take away (docs/security/threat-model.md), but each way around costs something. */
-#define _GNU_SOURCE
 
 #include "mesh/cli/doctor/doctor.h"
 #include "mesh/io/system/json_fields.h"

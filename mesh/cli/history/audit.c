@@ -1,5 +1,4 @@
 /* audit.c: see audit.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/history/audit.h"
 #include "mesh/cli/history/past_keys.h"
 #include "mesh/io/cluster/key_history.h"

@@ -1,5 +1,4 @@
 /* history.c: pgmesh history: each term, what it cost, and how sure that is. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "mesh/cli/common/client.h"

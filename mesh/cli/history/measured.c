@@ -1,7 +1,6 @@
 /* measured.c: what the journal's events say around a term: when which phase ended, what applications saw, what was lost.
  *
  * Each member knows its own part best, the new primary most. */
-#define _GNU_SOURCE
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,5 @@
 /* report.c: pgmesh why [TERM] --report: an incident report in Markdown: what is known, measured and proven; what only people
  * know has its place to be filled in. */
-#define _GNU_SOURCE
 
 #include "mesh/cli/history/why.h"
 #include "mesh/io/system/json_fields.h"

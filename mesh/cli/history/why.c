@@ -1,5 +1,4 @@
 /* why.c: pgmesh why [TERM]: a term's dossier, for people. */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,4 @@
 /* why_json.c: a term's dossier, for programs. */
-#define _GNU_SOURCE
 
 #include "mesh/cli/history/why.h"
 #include "mesh/io/client/loss_report.h"

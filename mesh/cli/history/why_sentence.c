@@ -1,6 +1,5 @@
 /* why_sentence.c: a takeover in one plain sentence, before the evidence: what happened and when, who agreed, how soon another served,
  * what was lost. */
-#define _GNU_SOURCE
 #include <time.h>
 
 #include "mesh/cli/history/why.h"

@@ -6,7 +6,6 @@
  *   +would-takeover            paused, or it only observes (held back)
  *   +operator-needed           the voters agreed, and too few databases were sealed (needs an operator)
  * The newest +verdict before it is the evidence on which it was considered. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "mesh/cli/common/client.h"

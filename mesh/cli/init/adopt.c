@@ -1,5 +1,4 @@
 /* adopt.c: see adopt.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/init/adopt.h"
 
 #include <limits.h>

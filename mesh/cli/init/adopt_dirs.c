@@ -1,5 +1,4 @@
 /* adopt_dirs.c: see adopt_dirs.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/init/adopt_dirs.h"
 
 #include <dirent.h>

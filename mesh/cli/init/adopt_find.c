@@ -1,5 +1,4 @@
 /* adopt_find.c: see adopt_find.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/init/adopt_find.h"
 
 #include "mesh/io/system/pg_install.h"

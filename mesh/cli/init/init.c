@@ -1,5 +1,4 @@
 /* init.c: pgmesh init: from a list of members to folders that are ready to start. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "mesh/cli/init/adopt.h"

@@ -1,5 +1,4 @@
 /* init_start.c: see init_start.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/init/init_start.h"
 
 #include <unistd.h>

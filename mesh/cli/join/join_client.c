@@ -1,5 +1,4 @@
 /* join_client.c: see join_client.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/join/join_client.h"
 
 #include <errno.h>

@@ -2,7 +2,6 @@
  *
  * What comes is closed by the token, so whoever made it had the token; and its cluster's root key must be the one that the token
  * begins with.  It is judged as the daemon would judge it before it gets its name. */
-#define _GNU_SOURCE
 #include "mesh/cli/join/join.h"
 
 #include <poll.h>

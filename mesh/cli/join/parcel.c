@@ -1,5 +1,4 @@
 /* parcel.c: see parcel.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/join/parcel.h"
 
 #include <errno.h>

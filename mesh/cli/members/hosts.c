@@ -1,5 +1,4 @@
 /* hosts.c: pgmesh hosts: the application hosts that the relay on this host serves, by name. */
-#define _GNU_SOURCE
 #include "mesh/cli/members/hosts.h"
 
 #include <stdlib.h>

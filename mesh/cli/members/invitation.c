@@ -1,5 +1,4 @@
 /* invitation.c: see invitation.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/members/invitation.h"
 
 #include <stdlib.h>

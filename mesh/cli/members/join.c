@@ -1,5 +1,4 @@
 /* join.c: pgmesh join: the new host's part in becoming a member: its key is made here and never leaves. */
-#define _GNU_SOURCE
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -2,7 +2,6 @@
  *
  * A member makes its new key itself, and its secret half stays there.  What the root key signs is the public half, which
  * comes from the member's control socket, or by a file from one on another host; the member's present key vouches for it. */
-#define _GNU_SOURCE
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,4 @@
 /* root.c: pgmesh root: another root key for the cluster, another passphrase for its file. */
-#define _GNU_SOURCE
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

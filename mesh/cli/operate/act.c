@@ -1,5 +1,4 @@
 /* act.c: the commands that change something: each fills one order. */
-#define _GNU_SOURCE
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -4,7 +4,6 @@
  * host: when the mesh takes too long, the way back is ordered all the same, which the members refuse if it could lose anything; and who
  * interrupts it waits for the way back.  What applications saw is what the observers measured (status,
  * members[].outage_ms); without an observer only the order's own time is known. */
-#define _GNU_SOURCE
 #include <poll.h>
 #include <signal.h>
 #include <string.h>

@@ -1,5 +1,4 @@
 /* recover.c: pgmesh recover (recover.h). */
-#define _GNU_SOURCE
 #include "mesh/cli/operate/recover.h"
 
 #include <poll.h>

@@ -1,5 +1,4 @@
 /* restart.c: pgmesh restart: the members carry it out; this command orders it, and tells how it goes. */
-#define _GNU_SOURCE
 #include "mesh/cli/operate/restart.h"
 
 #include <poll.h>

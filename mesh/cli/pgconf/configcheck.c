@@ -1,5 +1,4 @@
 /* configcheck.c: pgmesh config check FILE..., config show FILE, config sample. */
-#define _GNU_SOURCE
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>

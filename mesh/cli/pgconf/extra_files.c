@@ -1,5 +1,4 @@
 /* extra_files.c: see extra_files.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/pgconf/extra_files.h"
 
 #include <pwd.h>

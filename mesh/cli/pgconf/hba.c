@@ -1,5 +1,4 @@
 /* hba.c: see hba.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/pgconf/hba.h"
 
 #include <dirent.h>

@@ -1,5 +1,4 @@
 /* lint.c: see lint.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/pgconf/lint.h"
 
 #include "mesh/cli/common/output.h"

@@ -1,5 +1,4 @@
 /* inherit.c: see inherit.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/spec/inherit.h"
 
 #include <ctype.h>

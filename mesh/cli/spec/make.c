@@ -1,5 +1,4 @@
 /* make.c: the part of make.h that happens in memory. */
-#define _GNU_SOURCE
 #include "mesh/cli/spec/make.h"
 
 #include <dirent.h>

@@ -1,5 +1,4 @@
 /* make_write.c: the part of make.h that touches the disk. */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>

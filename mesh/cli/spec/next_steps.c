@@ -1,5 +1,4 @@
 /* next_steps.c: see next_steps.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/spec/next_steps.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
 /* plan.c: see plan.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/spec/plan.h"
 
 #include <ctype.h>

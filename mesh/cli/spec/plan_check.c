@@ -1,5 +1,4 @@
 /* plan_check.c: the plan as a whole: what is refused, and what follows from the rest. */
-#define _GNU_SOURCE
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* start_service.c: see start_service.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/spec/start_service.h"
 
 #include <stdlib.h>

@@ -1,5 +1,4 @@
 /* voters.c: see voters.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/spec/voters.h"
 
 #include <poll.h>

@@ -1,5 +1,4 @@
 /* links.c: pgmesh links: the matrix of who hears whom. */
-#define _GNU_SOURCE
 #include "mesh/cli/status/links.h"
 
 #include <string.h>

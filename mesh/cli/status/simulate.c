@@ -1,5 +1,4 @@
 /* simulate.c: pgmesh simulate: what each side would do, by the policy's own rules, from what one member sees now. */
-#define _GNU_SOURCE
 #include <stdarg.h>
 #include <string.h>
 

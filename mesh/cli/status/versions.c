@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/cli/status/versions.h"
 
 #include <string.h>

@@ -3,7 +3,6 @@
  * On a terminal: the alternate screen, drawn anew at every interval and every SIGWINCH; q, or a signal, ends it.  Whatever
  * way it ends (SIGKILL apart), the terminal is as it was.  Into a pipe: a plain snapshot per interval, or with --output
  * json one document a line. */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>

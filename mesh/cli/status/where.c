@@ -1,5 +1,4 @@
 /* where.c: pgmesh where: the primary or the replicas, for scripts. */
-#define _GNU_SOURCE
 #include <string.h>
 
 #include "mesh/cli/common/show.h"

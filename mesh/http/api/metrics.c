@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/http/api/metrics.h"
 
 #include "mesh/http/api/failover.h"

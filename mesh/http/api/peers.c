@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/http/api/peers.h"
 
 #include "mesh/http/api/route.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/http/model/member.h"
 
 #include "mesh/http/model/dial.h"

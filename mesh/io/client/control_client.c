@@ -1,5 +1,4 @@
 /* control_client.c: see control_client.h. */
-#define _GNU_SOURCE
 #include "mesh/io/client/control_client.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* parameter_change.c: see parameter_change.h. */
-#define _GNU_SOURCE
 #include "mesh/io/client/parameter_change.h"
 #include "mesh/io/system/json_fields.h"
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/client/status_summary.h"
 
 #include "mesh/io/client/backup_summary.h"

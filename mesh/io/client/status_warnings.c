@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/client/status_warnings.h"
 
 #include <string.h>

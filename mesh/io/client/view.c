@@ -1,5 +1,4 @@
 /* view.c: see view.h. */
-#define _GNU_SOURCE
 #include "mesh/io/client/view.h"
 
 #include <stdio.h>

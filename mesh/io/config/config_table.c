@@ -1,5 +1,4 @@
 /* config_table.c: the one option table, and how it is shown to people. */
-#define _GNU_SOURCE
 #include "mesh/io/config/config_table.h"
 
 #include "mesh/io/config/config_quote.h"

@@ -1,5 +1,4 @@
 /* pgconf.c: see pgconf.h. */
-#define _GNU_SOURCE
 #include "mesh/io/config/pgconf.h"
 
 #include <ctype.h>

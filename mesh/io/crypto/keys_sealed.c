@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/crypto/keys_sealed.h"
 
 #include "mesh/io/util/file.h"

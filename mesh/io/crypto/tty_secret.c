@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/crypto/tty_secret.h"
 
 #include <errno.h>

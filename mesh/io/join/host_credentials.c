@@ -1,5 +1,4 @@
 /* host_credentials.c: see host_credentials.h. */
-#define _GNU_SOURCE
 #include "mesh/io/join/host_credentials.h"
 
 #include "mesh/io/cluster/cluster.h"

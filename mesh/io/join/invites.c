@@ -1,5 +1,4 @@
 /* invites.c: see invites.h. */
-#define _GNU_SOURCE
 #include "mesh/io/join/invites.h"
 
 #include "mesh/io/util/file.h"

@@ -1,5 +1,4 @@
 /* status_past.c: the past: what the journal holds. */
-#define _GNU_SOURCE
 #include "mesh/io/storage/failover_cause.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/io/status/status.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/status/status_phases.h"
 
 #include "mesh/io/system/json_fields.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/storage/store.h"
 
 #include "mesh/io/storage/store_reserve.h"

@@ -1,5 +1,4 @@
 /* lookup.c: see lookup.h. */
-#define _GNU_SOURCE
 #include "mesh/io/system/lookup.h"
 
 #include "mesh/io/util/clock.h"

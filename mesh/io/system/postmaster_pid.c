@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/system/postmaster_pid.h"
 
 #include <fcntl.h>

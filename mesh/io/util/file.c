@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/util/file.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* cluster.c: see cluster.h. */
-#define _GNU_SOURCE
 #include "node/hosts/client/cluster.h"
 
 #include "mesh/io/util/clock.h"

@@ -1,6 +1,5 @@
 /* sock_diag.c: see sock_diag.h.  One question, whatever the number of places: the kernel leaves out what goes to other
  * ports, and we what goes to other addresses. */
-#define _GNU_SOURCE
 #include "node/hosts/client/sock_diag.h"
 
 #include <errno.h>

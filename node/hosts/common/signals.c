@@ -1,5 +1,4 @@
 /* signals.c: see signals.h. */
-#define _GNU_SOURCE
 #include "node/hosts/common/signals.h"
 
 #include "mesh/io/system/reexec.h"

@@ -1,5 +1,4 @@
 /* cluster.c: see cluster.h. */
-#define _GNU_SOURCE
 #include "node/hosts/relay/cluster.h"
 
 #include "mesh/io/system/json.h"

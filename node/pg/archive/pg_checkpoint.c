@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/pg/archive/pg_checkpoint.h"
 
 #include <fcntl.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/pg/datadir/pg_local_files.h"
 
 #include <ctype.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* O_CLOEXEC, O_NOFOLLOW */
 #include "node/pg/datadir/pg_slot_file.h"
 
 #include <dirent.h>

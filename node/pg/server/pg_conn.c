@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* syscall */
 #include "node/pg/server/pg_conn.h"
 
 #include <linux/capability.h>

@@ -1,5 +1,4 @@
 /* pg_drain.c: see pg_drain.h. */
-#define _GNU_SOURCE /* CLOCK_BOOTTIME */
 #include "node/pg/server/pg_drain.h"
 
 #include "mesh/io/system/log.h"

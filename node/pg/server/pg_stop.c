@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* CLOCK_BOOTTIME */
 #include "node/pg/server/pg_stop.h"
 
 #include <fcntl.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/pg/settings/pg_config_watch.h"
 
 #include <dirent.h>
