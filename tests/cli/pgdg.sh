@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # its helpers are in run.sh
 # Default data directories and adoption on a host with PGDG's rpm packages, which exists only in a mount namespace.
-mkdir -p usr/pgsql-39/bin var-lib/pgsql
-install -m 755 /dev/null usr/pgsql-39/bin/postgres
+mkdir -p usr/pgsql-18/bin var-lib/pgsql
+install -m 755 /dev/null usr/pgsql-18/bin/postgres
 on_pgdg() { # arguments of pgmesh
     # shellcheck disable=SC2016
     unshare --mount --propagation private sh -ec 'mount -t overlay overlay -o "lowerdir=$PWD/usr:/usr" /usr
@@ -16,19 +16,19 @@ create() { # directory
 
 if on_pgdg --version >/dev/null; then
     create fresh
-    verdict "a new cluster gets a directory of its own beside PGDG's" [ "$(data_of fresh/db1)" = /var/lib/pgsql/39/orders ]
+    verdict "a new cluster gets a directory of its own beside PGDG's" [ "$(data_of fresh/db1)" = /var/lib/pgsql/18/orders ]
     verdict 'unless another is named' [ "$(data_of fresh/db2)" = /srv/db2 ]
 
-    mkdir -p var-lib/pgsql/39/data
-    echo 39 >var-lib/pgsql/39/data/PG_VERSION
-    : >var-lib/pgsql/39/data/postgresql.conf
+    mkdir -p var-lib/pgsql/18/data
+    echo 18 >var-lib/pgsql/18/data/PG_VERSION
+    : >var-lib/pgsql/18/data/postgresql.conf
 
     adoptable() {
         on_pgdg init --adopt /nowhere --dry-run --cluster orders --out adopted --member db1,database,fra,10.0.1.1 \
-            --member db2,database,ams,10.0.2.1 --member wit1,witness,lux,10.0.3.1 | tr -s '\n ' ' ' | grep -c '/var/lib/pgsql/39/data (stopped)'
+            --member db2,database,ams,10.0.2.1 --member wit1,witness,lux,10.0.3.1 | tr -s '\n ' ' ' | grep -c '/var/lib/pgsql/18/data (stopped)'
     }
     verdict 'a stopped server is offered for adoption' [ "$(adoptable)" = 1 ]
-    : >var-lib/pgsql/39/data/pgmesh.conf
+    : >var-lib/pgsql/18/data/pgmesh.conf
     verdict "a stopped member's server is not" [ "$(adoptable)" = 0 ]
 else
     ok "PGDG's layout # SKIP it needs root and an overlay file system"

@@ -2,7 +2,6 @@
 # HAProxy with the shipped configuration and pgmesh-http's checks: a switchover, a lost host, readers.
 # CORE
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/stalls.sh"
 live_begin route_haproxy
 command -v haproxy >/dev/null || { echo 'ok route_haproxy # SKIP there is no haproxy (packaging/install-deps.sh test)'; exit 0; }
 three_databases
@@ -41,8 +40,13 @@ open_proxied_session() { # statement
 }
 was=$(primary)
 must 'a session is open' open_proxied_session "SELECT 'kept', pg_sleep(5)"
-black_out_for 2
-expect 'HAProxy saw the primary lose its lease' grep -q "primary_$was/$was is DOWN" "$work/log/haproxy.txt"
+# Each of the other voters is cut off by itself, because the observer would relay the grants between mere sites.
+count_losses() { grep -c "primary_$was/$was is DOWN" "$work/log/haproxy.txt" || :; }
+has_lost_lease() { [ "$(count_losses)" -gt "$losses" ]; }
+losses=$(count_losses)
+for name in db1 db2 db3 wit1 wit2; do [ "$name" = "$was" ] || unplug "$name"; done
+expect 'HAProxy saw the primary lose its lease' await 10 has_lost_lease
+for name in db1 db2 db3 wit1 wit2; do [ "$name" = "$was" ] || plug "$name"; done
 expect 'the session survives the blackout' await 20 grep -q '^kept' "$work/log/session.txt"
 must 'all stand after it' await 60 settled 2
 was=$(primary)

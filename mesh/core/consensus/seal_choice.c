@@ -117,8 +117,9 @@ static bool passes_over_wal(const struct core *c, const struct record *base, con
         member_find_wal_end(c, i, &end);
         for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
             end = s->sealed.id == end.id ? s->sealed : end;
-        if ((i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))) && record_is_database(base, end.id) &&
-            g.system_id == base->system_id && report_can_seal(&g) && sealed_cmp(&end, chosen) > 0)
+        if ((i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))) &&
+            record_is_database(base, end.id) && g.system_id == base->system_id && report_can_seal(&g) &&
+            sealed_cmp(&end, chosen) > 0)
             return true;
     }
     return false;
@@ -139,7 +140,8 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
     for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
         if (seal_is_usable(base, s) && seal_eligible(c, s) && (!chosen || seal_is_better(c, base, s, chosen)))
             chosen = s;
-    if (!chosen || (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
+    if (!chosen ||
+        (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
         return 0;
     for (int pass = 0; pass < 2; pass++) {
         struct sealed shown[DATABASES_MAX];
