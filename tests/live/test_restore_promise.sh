@@ -9,6 +9,7 @@ archive=$work/archive
 install -d -o postgres -m 700 "$archive" "$work/base" "$work/space"
 live_cluster --durability async --set pg.archive_mode=on --set initdb_options=--wal-segsize=1 --set 'pg_hba=local replication postgres peer' \
     --set "pg.archive_command=test ! -e $archive/full && cp %p $archive/%f.part && mv $archive/%f.part $archive/%f" \
+    --set "pg.recovery_end_command=touch $archive/ended" --set "pg.archive_cleanup_command=touch $archive/ended" \
     --set "pg.restore_command=test -e $archive/hangs -a ! -e ../data/postmaster.pid && touch held && sleep 1000; cp $archive/%f %p"
 
 pgmesh() { pgmesh_as db1 "$@" --node "$work/mesh/db1/node.conf"; }
@@ -52,6 +53,7 @@ sql db1 'DROP TABLE orders' shop
 must 'a copy is started' step beside eval
 expect '... and the command says how to connect' said "psql -h $work/db1/data.beside"
 expect 'the copy does not archive or listen' [ "$(in_copy "SELECT current_setting('archive_mode') || current_setting('listen_addresses')")" = off ]
+expect '... or run the commands that maintain the archive' [ ! -e "$archive/ended" ]
 expect 'there is only one copy' refuses 'already exists' --to latest --beside "${from[@]}"
 must 'the table is copied' step copy-table as_postgres env "PATH=$PG_BIN:$PATH" "PGHOST=$work/db1" bash -o pipefail -c
 expect '... with all its rows' has_rows 200 orders shop
@@ -62,12 +64,27 @@ rm "$archive/full"
 # ---- statements that act before they commit
 
 sql db1 "CREATE TABLESPACE away LOCATION '$work/space'"
+while_space=$(now)
+sql db1 'CREATE TABLE later ()' app
 drop() { as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1" -c 'SELECT clock_timestamp()' -c "DROP $1"; }
 before_space=$(drop 'TABLESPACE away')
 must 'a copy is started from just before DROP TABLESPACE' restores --to "$before_space" --beside "${from[@]}"
 expect '... and the tablespace is usable' in_copy 'CREATE TABLE t (id int) TABLESPACE away'
+expect '... and no restore may share it' refuses 'which is in use' --to "$while_space" "${from[@]}"
 must '... and is removed' restores --beside --remove
-rm -rf "$work/space/"*
+must '... with the tablespace' [ -z "$(ls "$work/space")" ]
+must 'a dry run replays the tablespace' restores --to "$while_space" --dry-run "${from[@]}"
+must '... and leaves no files that a later replay would take for its own' [ -z "$(ls "$work/space")" ]
+# The location is used again while the WAL that creates the dropped tablespace is replayed.
+cat >"$work/reuse.sh" <<END
+mkdir reused 2>/dev/null && $PG_BIN/psql -h $work/db1 app -c "CREATE TABLESPACE again LOCATION '$work/space'" \\
+    -c 'CREATE TABLE reloaded TABLESPACE again AS SELECT generate_series(1, 50)' -c CHECKPOINT
+END
+expect 'a location that is in use again is refused' refuses 'which is in use' --to "$while_space" --beside \
+    --from "cp -a $work/base/. %d && echo \"restore_command = 'sh $work/reuse.sh; cp $archive/%%f %%p'\" >>%d/postgresql.auto.conf"
+must '... and the new tablespace keeps its files' test -s "$work/db1/data/$(sql db1 "SELECT pg_relation_filepath('reloaded')" app)"
+sql db1 'DROP TABLE reloaded' app
+sql db1 'DROP TABLESPACE again'
 before_database=$(drop 'DATABASE shop')
 # Another session commits while the next one waits for its checkpoint.
 sql db1 'CREATE DATABASE slow'

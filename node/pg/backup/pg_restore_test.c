@@ -145,7 +145,7 @@ static bool choose_target(struct restore_test *t, struct problem *err)
     return replayed >= end || problem_fact(err, "the standby has not replayed to the end of the backup yet");
 }
 
-/* The copy must neither compete for the standby's memory, nor run the commands that maintain the archive. */
+/* The copy must not compete for the standby's memory and disk. */
 static bool replay_archive(struct restore_test *t, struct problem *err)
 {
     static const char script[] =
@@ -156,8 +156,7 @@ static bool replay_archive(struct restore_test *t, struct problem *err)
                           .args = {"-c", script, "sh", t->job.copy.fresh, t->job.copy.root, NULL},
                           .input =
                               "\nshared_buffers = 128MB\nhuge_pages = off\nfsync = off\nmax_wal_size = 1GB\n"
-                              "wal_keep_size = 0\nrecovery_min_apply_delay = 0\nexternal_pid_file = ''\n"
-                              "archive_cleanup_command = ''\nrecovery_end_command = ''\n"};
+                              "wal_keep_size = 0\nrecovery_min_apply_delay = 0\nexternal_pid_file = ''\n"};
     if (pg_run(t->job.h, &run) != 0)
         return problem_fact(err, "%s", pg_run_first_error(&run));
     return pg_restore_backup_replay(&t->job, &made) || problem_fact(err, "%s", t->job.why);

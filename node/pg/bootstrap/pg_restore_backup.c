@@ -210,7 +210,7 @@ static bool prepare_replay(struct pg_restore_job *r)
         "done <tablespace_map\n"
         "for part in pg_wal pg_tblspc/*; do\n"
         "    [ -L \"$part\" ] || continue\n"
-        "    for other in \"$2/pg_wal\" \"$2\"/pg_tblspc/* \"$3/pg_wal\" \"$3\"/pg_tblspc/*; do\n"
+        "    for other in \"$2/pg_wal\" \"$2\"/pg_tblspc/* \"$2\".beside/pg_tblspc/* \"$3/pg_wal\" \"$3\"/pg_tblspc/*; do\n"
         "        [ \"$part\" -ef \"$other\" ] || continue\n"
         "        echo \"error: $part points to $(readlink \"$part\"), which is in use: restore it to another "
         "directory\"\n"
@@ -329,10 +329,13 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
         promote ? "--recovery_target_action=promote" : "--recovery_target_action=shutdown",
         promote || r->to[0] || r->stop[0] ? to : "--recovery_target=immediate"}};
     // clang-format on
-    /* A command shares the host's memory with the running server.  pg_restore_scan() reads the last of the WAL. */
-    const char *const optional[] = {timeline, r->own_wal ? "--restore_command=false" : NULL,
+    /* A command shares memory and the archive with the running server.  pg_restore_scan() reads the last of the WAL. */
+    const char *const optional[] = {timeline,
+                                    r->own_wal ? "--restore_command=false" : NULL,
                                     r->h->wake < 0 ? "--shared_buffers=256MB" : NULL,
                                     r->h->wake < 0 ? "--huge_pages=off" : NULL,
+                                    r->h->wake < 0 ? "--archive_cleanup_command=" : NULL,
+                                    r->h->wake < 0 ? "--recovery_end_command=" : NULL,
                                     r->own_wal || r->keeps_wal ? "--wal_keep_size=2000000"
                                     : promote                  ? NULL
                                                                : "--wal_keep_size=1024"};
@@ -353,9 +356,8 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
 
 /* ---- installing the restored directory ---- */
 
-/* Checks that the restored server shut down cleanly, and removes our temporary files.  The new timeline's history
- * file is marked as ready to archive, because archiving was off during the replay.  If the clone has a separate
- * WAL directory (r->copy.wal), the WAL is moved there. */
+/* Checks that the restored server shut down cleanly, removes our temporary files, and moves the WAL to r->copy.wal if that
+ * is set.  The new timeline's history file is marked as ready to archive, because archiving was off during the replay. */
 static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
 {
     static const char script[] =
@@ -369,6 +371,8 @@ static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
         return fail_restore(r, "%s", why.fact);
     if (!control->clean || control->standby)
         return fail_restore(r, "the restored server was not shut down cleanly");
+    if (r->h->wake < 0) /* A command's copy is never installed, and its removal needs our files. */
+        return true;
     snprintf(timeline, sizeof timeline, "%08X", control->timeline);
     run = (struct pg_run){
         .program = "/bin/sh",
@@ -389,8 +393,8 @@ static bool put_in_place(struct pg_restore_job *r, bool keep)
  *
  * If the old data directory links to the same tablespace, prepare_replay() has checked that it has no files there.  Any
  * other location may be in use by another server, so only directories created after the replay began are removed.  In a
- * restore within a cluster, the running server may have created the tablespace since that check, so nothing that it
- * links to is removed. */
+ * restore within a cluster, the running server may have created a tablespace there since that check, so nothing that it
+ * links to is removed, under any OID. */
 void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
 {
     static const char script[] =
@@ -399,7 +403,8 @@ void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
         "began=$(made_at " SPACES ")\n"
         "for space in pg_tblspc/*; do\n"
         "    [ -L \"$space\" ] && ! grep -qx \"${space##*/}\" " SPACES " || continue\n"
-        "    [ ! -e " BESIDE " ] || [ ! \"$space\" -ef \"$2/$space\" ] || continue\n"
+        "    for used in \"$2\"/pg_tblspc/*; do"
+        " [ ! -e " BESIDE " ] || [ ! \"$space\" -ef \"$used\" ] || continue 2; done\n"
         "    for made in \"$space\"/PG_*; do\n"
         "        [ -d \"$made\" ] || continue\n"
         "        [ \"$space\" -ef \"$2/$space\" ] || { [ \"$began\" -gt 0 ] && [ \"$(made_at \"$made\")\" -gt \"$began\" ]; } ||\n"
@@ -446,7 +451,8 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
     struct problem why = {0};
     lsn_t to = 0;
     if (!pg_process_control_of(r->h, r->copy.fresh, &backup, &why) || !prepare_replay(r) ||
-        !replay_wal(r, false) || !pg_process_control_of(r->h, r->copy.fresh, &reached, &why))
+        !replay_wal(r, false) || !pg_process_control_of(r->h, r->copy.fresh, &reached, &why) ||
+        (r->timeline != 0 && !prepare_replay(r))) /* The replay may have linked to a location in use. */
         return why.fact[0] && fail_restore(r, "%s", why.fact);
     if (!lsn_parse(r->stop[0] ? r->stop : r->to, &to) && r->to_us == 0)
         return true;
@@ -469,14 +475,14 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
             scan.statement, r->stop);
     tell(r->h, true, "starting again, to stop before a DROP that had not committed at the target", "");
     dir_id id = r->copy.wal[0] ? strtoull(strrchr(r->copy.wal, '-') + 1, NULL, 16) : 0;
+    pg_restore_backup_cut_links(r->h, &r->copy);
     pg_dir_discard(&r->copy);
     return make_room(r, id) && pg_restore_backup_fetch(r);
 }
 
 bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *control)
 {
-    /* In a restore within a running cluster (r->timeline != 0), repeat the checks of prepare_replay(), because the
-     * server may have created a tablespace since the backup was fetched. */
+    /* Within a running cluster, repeat the checks, because the server may have created a tablespace meanwhile. */
     if ((r->timeline != 0 && !prepare_replay(r)) || !replay_wal(r, true))
         return false;
     if (!r->commit[0])

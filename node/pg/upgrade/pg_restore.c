@@ -268,8 +268,6 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
         return false;
     if (!rehearse)
         return true;
-    if (wish->beside)
-        job.copy.wal[0] = '\0';
     if ((wish->beside && !pg_restore_beside_configure(h, job.copy.fresh, err)) || !replay(0, &made, err))
         return false;
     json_object_set_new(found, "last_transaction", job.commit[0] ? json_string(job.commit) : json_null());

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/pg/bootstrap/pg_restore_backup.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_remove.h"
 #include "node/pg/server/pg_run.h"
@@ -84,6 +85,10 @@ bool pg_restore_beside_remove(struct hand *h, json_t *found, struct problem *err
     if (pg_run(h, &run) != NOT_RUNNING)
         return problem_fact(err, "could not stop the restored copy in \"%s\"", path);
     json_object_set_new(found, "kept", json_string(path));
+    static struct pg_dir_copy copy;
+    snprintf(copy.root, sizeof copy.root, "%s", h->config->data_dir);
+    snprintf(copy.fresh, sizeof copy.fresh, "%s", path);
+    pg_restore_backup_cut_links(h, &copy);
     struct pg_used *used = pg_used_find(h->config->data_dir);
     bool ok = pg_remove_unused(used, path) ||
               problem_fact(err, "could not remove \"%s\": %s", path, strerror(errno));
