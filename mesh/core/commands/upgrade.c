@@ -84,9 +84,16 @@ void upgrade_begin(struct core *c, const struct command *m, member_id from)
     }
 }
 
+static bool is_proposing(const struct core *c)
+{
+    return c->proposer.phase != PROPOSER_IDLE && c->proposer.want.system_id == c->operation.system_id;
+}
+
 /* Abandons the upgrade.  The primary starts PostgreSQL on the old data again, in the same term. */
 static void give_up(struct core *c, const char *why)
 {
+    if (is_proposing(c)) /* Otherwise the voters would go on to accept data that are being discarded. */
+        proposer_stop(c, false);
     c->disk.dir_next = 0;
     state_store(c);
     event_emit(c, EV_UPGRADE_FAILED, .reason = why);
@@ -102,7 +109,7 @@ void upgrade_cancel(struct core *c, const struct command *m, member_id from)
     const struct operation *o = &c->operation;
     /* Once the new data are proposed, the voters may have accepted them. */
     if (o->phase != OPERATION_UPGRADE || !command_is_restore(&o->command) || upgrade_undecided(c) ||
-        decided(c)->term != o->command.term) {
+        is_proposing(c) || decided(c)->term != o->command.term) {
         operation_refuse(c, from, m, ANSWER_RECORD_CHANGED,
                          "No restore is running, or its replay has finished.",
                          "\"pgmesh restore --undo\" returns to the data that a restore has replaced.");

@@ -1,5 +1,8 @@
 /* What the guard and its anchor decide from a lease, and how the lease is read from the shared page. */
-// LINK: node/guard/guard_judge.c
+// LINK: node/guard/guard.c node/guard/guard_judge.c
+// LINK: node/guard/guard_address.c
+// LINK: node/guard/guard_anchor.c
+// LINK: node/guard/guard_log.c
 // LINK: node/fence/virtual_address.c
 // LINK: node/fence/watchdog.c
 // LINK: node/fence/fence.c
