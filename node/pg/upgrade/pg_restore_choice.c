@@ -17,8 +17,7 @@ struct backup {
     const char *label;
     int64_t ended_us;
     uint32_t timeline;
-    lsn_t end;      /* 0 if pgBackRest is too old to report it */
-    int repository; /* likewise */
+    lsn_t end; /* 0 if pgBackRest is too old to report it */
     json_int_t bytes;
 };
 
@@ -53,7 +52,6 @@ static bool read_backup(json_t *json, struct backup *b)
     if (!lsn_parse(end, &b->end))
         b->end = 0;
     b->ended_us = ended * 1000000;
-    json_unpack(json, "{s:{s:i}}", "database", "repo-key", &b->repository);
     json_unpack(json, "{s:{s:I}}", "info", "size", &b->bytes);
     size_t n = strspn(b->label, "0123456789-_FDI");
     return b->label[n] == '\0' && n < PG_RESTORE_CHOICE_SIZE / 2 && sscanf(segment, "%8x", &b->timeline) == 1;
@@ -114,10 +112,11 @@ bool pg_restore_choose_backup(const struct pg_restore_job *job, const char *pgba
     }
     /* Without a list, the restore command reports what is wrong with the repository. */
     bool ok = chosen.label ? check_room(job, &chosen, err) : !any_known || refuse_target(job, &oldest, err);
-    int n = chosen.repository ? snprintf(choice, PG_RESTORE_CHOICE_SIZE, "--repo=%d ", chosen.repository) : 0;
-    choice[n] = '\0';
+    /* pgBackRest looks for the label in every repository.  It would copy --repo into restore_command, which then
+     * would miss the WAL that only another repository has. */
+    choice[0] = '\0';
     if (chosen.label)
-        snprintf(choice + n, PG_RESTORE_CHOICE_SIZE - (size_t)n, "--set=%s ", chosen.label);
+        snprintf(choice, PG_RESTORE_CHOICE_SIZE, "--set=%s ", chosen.label);
     json_decref(info);
     return ok;
 }
