@@ -209,7 +209,7 @@ START_TEST(waits_for_its_volume)
     ck_assert_int_eq(run_shell("mv disk away; mkdir disk"), 0);
     pg_data_resume(&h);
     ck_assert(pg_dir_is_between(&h));
-    ck_assert_int_eq(run_shell("rmdir disk; mv away disk"), 0);
+    ck_assert_int_eq(run_shell("rmdir disk; mv away disk; mkdir disk/data.new/pg_wal"), 0);
     pg_data_resume(&h);
     ck_assert(holds("disk/data", "17\n") && h.dir_done == DIR_ID);
     scratch_close();
