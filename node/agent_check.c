@@ -142,7 +142,8 @@ bool agent_check_whole(const struct folder *f, int cut, struct problem *err)
     if (!agent_check_network(c, err) || !pg_conninfo_check_follow(c, err))
         return false;
     /* A cluster whose roster has lines is not new, and its servers must be replaceable whatever version they run. */
-    bool is_new = f->roster.n == 0 && c->bootstrap == CONFIG_BOOTSTRAP_INITDB && pg_install_version_of(c->data_dir) == 0;
+    bool is_new = f->roster.n == 0 && c->bootstrap == CONFIG_BOOTSTRAP_INITDB &&
+                  pg_install_version_of(c->data_dir) == 0;
     if (is_new && !c->pg_allow_untested && !pg_install_check_initdb(c->bin_dir, err))
         return false;
     struct hand_setup setup = {.config = c, .self = f->self->member.id};

@@ -15,7 +15,7 @@
 #include <sys/socket.h>
 
 enum {
-    ASK_MS = 100,     /* between two questions, unless a new connection cannot go on without one */
+    ASK_MS = 100,      /* between two questions, unless a new connection cannot go on without one */
     DENIAL_MS = 10000, /* longer than an agent can go on vouching for a former primary */
     SILENT_ROUNDS = 10
 };

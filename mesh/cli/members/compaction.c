@@ -316,9 +316,10 @@ int compaction_check_new_key(struct order *o, const char *name)
         compaction_warn_of_hosts(o, "a compacted roster");
         return EXIT_OK;
     }
-    return output_fail(&o->x->out, EXIT_REFUSED, text("cannot give %s a new key under the same name", name),
-                       text("That needs pgmesh 0.2 or later everywhere, and %s. %s", obstacle.fact, obstacle.detail),
-                       text("%s Or add a key under another name (docs/runbooks/lost-key.md).", obstacle.hint));
+    return output_fail(
+        &o->x->out, EXIT_REFUSED, text("cannot give %s a new key under the same name", name),
+        text("That needs pgmesh 0.2 or later everywhere, and %s. %s", obstacle.fact, obstacle.detail),
+        text("%s Or add a key under another name (docs/runbooks/lost-key.md).", obstacle.hint));
 }
 
 int compaction_replace_operator(struct order *o, const struct key *root, member_id replaced,

@@ -175,10 +175,12 @@ static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool
     return output_fail(
         out, EXIT_PERMISSION,
         text("the join token of site %s was created %s", k->door.site,
-             by_other ? "by another admin" : "with another operator key, or with one that was since replaced"),
+             by_other ? "by another admin"
+                      : "with another operator key, or with one that was since replaced"),
         "The token is derived from that key and is not stored. Hosts that have joined keep working.",
         text("%sCreate a new token with: pgmesh hosts key --site %s --new",
-             by_other ? text("%s can print the token. ", cluster_member_name(&k->o->cluster, k->door.who)) : "",
+             by_other ? text("%s can print the token. ", cluster_member_name(&k->o->cluster, k->door.who))
+                      : "",
              k->door.site));
 }
 

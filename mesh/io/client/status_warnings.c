@@ -22,8 +22,10 @@ static const char *advise_clone(const struct view *v, const struct view_member *
         return text("run \"pgmesh reinit %s\"", m->name);
     for (const struct view_member *to = v->members; to < v->members + v->n; to++)
         if (to->heard && to->streaming && to->bar == BAR_NONE && !(to->findings & PREFLIGHT_CHECKSUM))
-            return text("switch over to %s, and then run \"pgmesh reinit %s\"", to->name, to == m ? v->primary : m->name);
-    return text("%s cannot be cloned until it is repaired (docs/guides/maintenance.md#damaged-pages)", v->primary);
+            return text("switch over to %s, and then run \"pgmesh reinit %s\"", to->name,
+                        to == m ? v->primary : m->name);
+    return text("%s cannot be cloned until it is repaired (docs/guides/maintenance.md#damaged-pages)",
+                v->primary);
 }
 
 /* The member that was asked knows more of its own server. */

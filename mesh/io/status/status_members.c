@@ -325,7 +325,7 @@ bool healthy(const struct status_view *v)
         struct sight s = see(c, r->databases[i], v->now);
         good = good && !(s.beat.pg.preflight & PREFLIGHT_CHECKSUM) &&
                (r->databases[i] == r->primary || record_rests(r, r->databases[i]) ||
-                        (s.beat.pg.phase == PG_RECOVERY && (s.beat.pg.streaming || s.beat.delay_ms)));
+                (s.beat.pg.phase == PG_RECOVERY && (s.beat.pg.streaming || s.beat.delay_ms)));
     }
     return good;
 }

@@ -11,8 +11,10 @@ static const struct row {
     {"nothing", "", "", NULL},
     {"the primary's disk is full", "disk_full", "", "db1: the WAL disk is almost full"},
     {"a standby's bars its promotion, and is told as that", "", "disk_full", NULL},
-    {"damaged pages", "checksum", "", "damaged pages: switch over to db2, and then run \"pgmesh reinit db1\""},
-    {"a standby's", "", "checksum", "db2: PostgreSQL's data files have damaged pages: run \"pgmesh reinit db2\""},
+    {"damaged pages", "checksum", "",
+     "damaged pages: switch over to db2, and then run \"pgmesh reinit db1\""},
+    {"a standby's", "", "checksum",
+     "db2: PostgreSQL's data files have damaged pages: run \"pgmesh reinit db2\""},
     {"a standby's archive", "", "archive_late", NULL},
     {"an archive that may lose WAL", "archive_far", "", "db1: WAL archiving is so far behind"},
     {"an archive that has lost some", "archive_gap", "", "db1: WAL is missing in the archive"},
@@ -28,11 +30,11 @@ START_TEST(concerns)
 {
     static struct view v;
     const struct row *r = &rows[_i];
-    json_t *answer = json_pack("{s:s, s:s, s:[{s:s, s:s, s:s, s:b, s:[s]}, {s:s, s:s, s:s, s:b, s:s, s:[s]}]}",
-                               "self", "wit1", "primary", "db1", "members", "name", "db1", "role", "database",
-                               "state", "up", "ready", 1, "preflight", r->of_primary, "name", "db2", "role",
-                               "database", "state", "up", "streaming", 1, "postgres", pg_phase_name(PG_RECOVERY),
-                               "preflight", r->of_standby);
+    json_t *answer =
+        json_pack("{s:s, s:s, s:[{s:s, s:s, s:s, s:b, s:[s]}, {s:s, s:s, s:s, s:b, s:s, s:[s]}]}", "self",
+                  "wit1", "primary", "db1", "members", "name", "db1", "role", "database", "state", "up",
+                  "ready", 1, "preflight", r->of_primary, "name", "db2", "role", "database", "state", "up",
+                  "streaming", 1, "postgres", pg_phase_name(PG_RECOVERY), "preflight", r->of_standby);
     view_read(&v, answer);
     json_t *list = status_warnings_list(&v, false);
     EXPECT_INT(json_array_size(list), r->said != NULL, r);
