@@ -204,7 +204,7 @@ static int report_plan(struct upgrade *u)
                 out, 2,
                 "  writes stop once the base backup is fetched and replayed, until the data is replaced");
         fflush(out->to);
-        if (view_find(&u->order.view, primary)->findings & PREFLIGHT_UNLOGGED)
+        if (!source.beside && (view_find(&u->order.view, primary)->findings & PREFLIGHT_UNLOGGED))
             output_notice(out, text("%s has unlogged tables, which a restore empties", primary),
                           "To keep their rows, dump them first.");
         if (!source.beside)

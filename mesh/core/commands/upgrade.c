@@ -114,7 +114,8 @@ void upgrade_cancel(struct core *c, const struct command *m, member_id from)
                          "No restore is running, or its replay has finished.",
                          "\"pgmesh restore --undo\" returns to the data that a restore has replaced.");
     } else {
-        give_up(c, "the restore was canceled");
+        /* upgrade_drive() finds this mark once PostgreSQL has stopped. */
+        memcpy(c->operation.command.why, m->why, sizeof m->why);
         operation_answer(c, from, m, true, ANSWER_PLAN_CANCELLED, "", "");
     }
 }
@@ -154,6 +155,11 @@ void upgrade_drive(struct core *c)
         memset(&c->operation, 0, sizeof c->operation);
     } else if (upgrade_undecided(c)) {
         return; /* Wait until the voters have decided on our upgrade proposal or on a failover. */
+    } else if (strncmp(o->command.why, RESTORE_CANCEL_WHY, sizeof o->command.why) == 0 &&
+               s->phase != PG_PRIMARY && s->phase != PG_STOPPING) {
+        give_up(
+            c,
+            "the restore was canceled"); /* An interrupted shutdown would have emptied the unlogged tables. */
     } else if (told && s->progress == PG_GOAL_FAILED) {
         give_up(c, s->detail);
     } else if (s->phase == PG_ABSENT) {

@@ -129,13 +129,15 @@ static bool choose_target(struct restore_test *t, struct problem *err)
                                                          (member_id)json_number(t->order, "primary", 0));
     lsn_t end = (lsn_t)json_number(t->order, "lsn", 0);
     const char *name = primary ? ask_server(h, primary,
-                                            "SELECT left(coalesce(last_archived_wal, '-'), 24) AS value"
+                                            "SELECT coalesce(left(last_archived_wal, 24), '-') AS value"
                                             " FROM pg_stat_archiver")
                                : "";
     if (name[0] == '\0')
         return problem_fact(err, "could not ask the primary which WAL it has archived");
     uint32_t bytes = t->present.segment_bytes;
-    lsn_t target = wal_file_parse(&last, name) && !last.history ? wal_number(last.place, bytes) * bytes : 0;
+    /* Just after a promotion, the last segment of the previous timeline is not in the archive under its new name yet. */
+    bool is_current = wal_file_parse(&last, name) && last.timeline == t->job.timeline;
+    lsn_t target = is_current ? wal_number(last.place, bytes) * bytes : 0;
     lsn_t replayed =
         strtoull(ask_server(h, NULL, "SELECT pg_last_wal_replay_lsn() - '0/0' AS value"), NULL, 10);
     target = target < replayed ? target : replayed;

@@ -223,6 +223,22 @@ START_TEST(cancels)
 }
 END_TEST
 
+START_TEST(a_cancel_lets_the_shutdown_finish)
+{
+    struct rig *r = ordered();
+    snprintf(r->core->operation.command.why, sizeof r->core->operation.command.why,
+             RESTORE_WHY "--to latest");
+    stop(r, PG_STOPPING);
+    struct command m = rig_command(r, COMMAND_CANCEL, MEMBER_NONE);
+    snprintf(m.why, sizeof m.why, RESTORE_CANCEL_WHY);
+    rig_submit(r, &m);
+    rig_run(r, 50);
+    ck_assert(r->answer.id == m.id && r->answer.done && r->core->goal.kind == GOAL_UPGRADE);
+    upgraded(r);
+    ck_assert(rig_said(r, "-upgrade") && r->core->goal.kind == GOAL_PRIMARY);
+}
+END_TEST
+
 START_TEST(a_failure_leaves_the_old_data_serving)
 {
     struct rig *r = ordered();
@@ -376,6 +392,7 @@ int main(void)
     tcase_add_test(all, it_takes_as_long_as_it_takes);
     tcase_add_loop_test(all, a_restore_needs_members_that_know_it, 0, 2);
     tcase_add_loop_test(all, cancels, 0, ROWS(cancel_rows));
+    tcase_add_test(all, a_cancel_lets_the_shutdown_finish);
     tcase_add_test(all, a_failure_leaves_the_old_data_serving);
     tcase_add_test(all, data_that_are_gone_end_it);
     tcase_add_test(all, without_data_made_ready_it_goes_on);
