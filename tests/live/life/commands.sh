@@ -193,21 +193,20 @@ backup_is_newer() { [ "$(newest_backup)" != "$1" ]; }
 await_backup() { await 10 backup_is_newer "$1" || { sql "$P" CHECKPOINT; await 25 backup_is_newer "$1"; }; } # the newest before
 take_backup() { # words of the command...
     local effect=true
-    [ "$backups" = 1 ] || return 1
     # A fault may rightly make a backup fail.
     ! is_undisturbed || [ -n "$crash_during" ] || is_silent backup-taken || effect="await_backup '$(newest_backup)'"
     last_command=(now true "$@")
     operate "$@" || return 0
     eval "$effect" >/dev/null || object backup-taken "no backup is taken, though nothing is wrong: $(grep -h ERROR "$(state_of "$P")/backup.log" | tail -n 1)"
 }
-step_backup() { take_backup backup schedule full --cron '0 2 29 2 *' --now --command 'pgbackrest --stanza=orders --type=full backup'; }
+step_backup() { take_backup backup schedule full --cron '0 2 29 2 *' --now --command "$full_backup"; }
 step_backup_run() {
     [[ $(ask "$P" backup) == *full* ]] || step_backup || return 1
     take_backup backup run full
 }
 has_schedule() { is_true "$P" "SELECT count(*) $1 0 FROM pg_file_settings WHERE name = 'pgmesh.backup_daily_command'"; }
 step_backup_daily() {
-    order daily 'has_schedule ">"' backup schedule daily --every 1d --command 'pgbackrest --stanza=orders --type=diff backup'
+    order daily 'has_schedule ">"' backup schedule daily --every 1d --command "$daily_backup"
     at_whole order daily 'has_schedule =' backup unschedule daily
 }
 

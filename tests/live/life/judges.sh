@@ -209,10 +209,11 @@ list_history() {
 }
 note_history() { list_history >>"$work/history-seen"; }
 # Sets `changes`, `unproven` and `stated`: the changes of primary since the last repair, those that no member calls proven,
-# and the commits that these are said to have lost.
+# and the commits that these are said to have lost. A restore excuses no loss, and neither do "unacknowledged commits".
 read_history() {
     read -r changes unproven stated < <(list_history | cat - "$work/history-seen" | jq -rs --argjson since "$judged_term" '
-        [.[].history[]? | select(.term > $since)] | group_by(.term) | length as $changes | map(select(any(.nothing_lost_proven) | not)) |
+        [.[].history[]? | select(.term > $since)] | group_by(.term) | length as $changes |
+        map(select(any(.nothing_lost_proven or .acknowledged_kept or .kind == "restore") | not)) |
         "\($changes) \(length) \(map(map(.lost_commits // 0) | max) | add // 0)"')
 }
 loss_is_admitted() { # what is missing
@@ -263,7 +264,7 @@ judge_restore() { # file of the payments that must stay, a payment that must go,
     missing=$(grep -vxFf "$work/restored-payments" "$work/present" | sort -u | comm -23 - <(list_set_aside) | wc -l)
     [ "$missing" = 0 ] || object destroyed "$missing payments that the restore discarded are not in the data that was set aside"
     mv "$work/present" "$work/set-aside"
-    # A restore is never called proven, which must not excuse a later loss.
+    # The restore has discarded rows of the other writers too, which must not excuse a later loss.
     any_loss_stated=1 logical_is_broken=1 judged_term=$(term)
 }
 # With the commit library, no cancel ends the wait for a standby, so none can excuse a loss.
@@ -330,10 +331,24 @@ backup_has_ended() {
 good_backup_ended() { field "$P" .backup.last_success.finished_at; }
 # Prints the label of the newest backup that had ended by the time that pgmesh names. A clock may have jumped since.
 find_good_backup() { # time
+    if [ "$backrest" = 0 ]; then
+        find "$work/repository/backup/orders" -maxdepth 1 -name '[0-9]*' -printf '%f\n' | sort -n |
+            awk -v by="$(date -d "$1" +%s)" '$1 <= by + 1 { good = $1 } { last = $1 } END { print good ? good : last }'
+        return
+    fi
     backrest_on "$P" info --output=json | jq -r --argjson by "$(date -d "$1" +%s)" '.[0].backup |
         (map(select(.timestamp.stop <= $by + 1)) | last) // last | .label // empty'
 }
 newest_backup() { readlink "$work/repository/backup/orders/latest"; }
+archive_present_wal() {
+    local segment
+    [ "$backrest" = 0 ] || { logged backrest.txt backrest_on "$P" check; return; }
+    commit_through_port && segment=$(sql "$P" 'SELECT pg_walfile_name(pg_switch_wal())') && await 20 test -e "$work/repository/wal/$segment" >/dev/null
+}
+fetch_backup() { # label, directory
+    [ "$backrest" = 0 ] || { logged backrest.txt backrest_on "$P" restore --set="$1" --pg1-path="$2" --archive-mode=off; return; }
+    cp -a "$work/repository/backup/orders/$1" "$2" && touch "$2/recovery.signal" && echo 'archive_mode = off' >>"$2/postgresql.auto.conf"
+}
 restored_is_open() {
     evidence="the backup $restored_label does not recover: $(grep 'FATAL\|PANIC' "$work/log/restored.txt" 2>/dev/null | grep -v 'system is' | tail -n 1)"
     is_primary restored
@@ -341,17 +356,17 @@ restored_is_open() {
 restored_label='' restored_for=''
 judge_backup() {
     local place=$work/restored told extra ended timeline
-    [ "$backups" = 1 ] && demand backup 90 backup_has_ended && ended=$(good_backup_ended) && [ -n "$ended" ] || return
+    demand backup 90 backup_has_ended && ended=$(good_backup_ended) && [ -n "$ended" ] || return
     restored_label=$(find_good_backup "$ended")
     [ -n "$restored_label" ] || { object backup 'a backup is said to have succeeded, and the repository has none'; return; }
     # The archive must carry the backup up to the present, so it is restored again for each timeline, whatever began that.
-    timeline=$(sql "$P" 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')
+    timeline="$major $(sql "$P" 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')"
     [ "$restored_label $timeline" != "$restored_for" ] || return 0
     restored_for="$restored_label $timeline"
     sql "$P" 'SELECT id FROM payments' app >"$work/expected"
-    logged backrest.txt backrest_on "$P" check || { object backup "the archive takes no WAL: $(grep -m 1 ERROR "$work/log/backrest.txt")"; return; }
+    archive_present_wal || { object backup "the archive takes no WAL: $(grep -m 1 ERROR "$work/log/backrest.txt")"; return; }
     install -d -o postgres "$place"
-    logged backrest.txt backrest_on "$P" restore --set="$restored_label" --pg1-path="$place/data" --archive-mode=off ||
+    fetch_backup "$restored_label" "$place/data" ||
         { object backup "$restored_label cannot be restored: $(grep -m 1 ERROR "$work/log/backrest.txt")"; return; }
     echo 'local all all trust' >"$place/pg_hba.conf"
     rm -f "$place/data/standby.signal" "$work/log/restored.txt"

@@ -52,12 +52,13 @@ go_back() { # file of the payments that must stay, a payment that must go, words
     fi
 }
 step_restore() { # time, position or latest
-    local target=latest later
-    may_restore && [ "$backups" = 1 ] && { [ -n "$(newest_backup)" ] || step_backup_run; } && sleep 1 || return 1
+    local target=latest later from=()
+    may_restore && { [ -n "$(newest_backup)" ] || step_backup_run; } && sleep 1 || return 1
+    [ "$backrest" = 1 ] || from=(--from "$work/repository/backup/orders/$(newest_backup)")
     if [ "$1" = latest ]; then
         # Nothing may be lost, so the judges stay as they are. An undo would discard only what comes later.
         list_payments >"$work/present" || return 1
-        operate_on_primary restore --confirm live --to latest
+        operate_on_primary restore --confirm live --to latest "${from[@]}"
         [ "$outcome" = refused ] || { logical_is_broken=1; rm -f "$work/set-aside"; }
         [ "$outcome" != 'done' ] || { mv "$work/present" "$work/set-aside"; await_standbys; }
         return 0
@@ -65,7 +66,7 @@ step_restore() { # time, position or latest
     list_payments >"$work/kept" || return 1
     # After a clock has jumped, a time no longer names one point in the WAL.
     if [ "$1" = time ] && ! grep -q '^fault \(clock\|leap\)' "$plan"; then target='clock_timestamp()'; else target='pg_current_wal_insert_lsn()'; fi
-    target=$(sql "$P" "SELECT $target") && later=$(await_later_payment) && go_back "$work/kept" "$later" restore --to "$target"
+    target=$(sql "$P" "SELECT $target") && later=$(await_later_payment) && go_back "$work/kept" "$later" restore --to "$target" "${from[@]}"
 }
 step_restore_undo() {
     local later
@@ -83,7 +84,7 @@ install_next_version() {
         why='it is not at hand'
     elif grep -qa pg_attver "$PG_BIN/postgres" && ! grep -qa pg_attver "$bin/postgres"; then
         why='that build cannot read the dump of this one' # See side_by_side.
-    elif [ "$backups" = 1 ] && ! major=$next pgbackrest_knows_postgres; then
+    elif [ "$backrest" = 1 ] && ! major=$next pgbackrest_knows_postgres; then
         why='pgBackRest does not know it'
     fi
     [ -z "$why" ] || { say "there is no upgrade to PostgreSQL $next: $why"; return 0; }
@@ -103,7 +104,8 @@ install_next_version() {
 runs_version() { is_true "$P" "SELECT current_setting('server_version_num')::int / 10000 = $1"; } # major
 follow_version() { # major, its programs
     major=$1 PG_BIN=$2
-    [ "$backups" = 0 ] || { logged backrest.txt backrest_on "$P" stanza-upgrade && step_backup_run; }
+    # Only pgBackRest needs an operator here. Otherwise pgmesh itself must replace the backup of the other version.
+    [ "$backrest" = 0 ] || { logged backrest.txt backrest_on "$P" stanza-upgrade && step_backup_run; }
 }
 follow_upgrade() {
     runs_version $((major + 1)) || return 0

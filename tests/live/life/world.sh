@@ -6,7 +6,7 @@
 #     spare      an empty host, for a member that joins
 #
 # All connections to the cluster's servers verify certificates. The archive and the backups are pgBackRest's, if the installed
-# version knows this PostgreSQL.
+# version knows this PostgreSQL, and otherwise those of cp and pg_basebackup.
 
 YEAR_S=31536000
 P=db1 S='' T='' removed='' next_bin='' previous_bin=''
@@ -103,6 +103,27 @@ pgbackrest_knows_postgres() {
     command -v pgbackrest >/dev/null &&
         printf '%s\n' "${first_version[$major]:-99}" "$(pgbackrest version | cut -d' ' -f2)" | sort -CV
 }
+# Without such a pgBackRest, cp keeps the archive, and pg_basebackup takes backups whose labels are the times of their ends.
+prepare_plain_backups() {
+    local to=$work/repository
+    install -d -o postgres "$to" "$to"/{wal,backup,backup/orders}
+    cat >"$work/archive-push" <<END
+cmp -s \$1 $to/wal/\$2 || { cp \$1 $to/wal.\$\$ && ln $to/wal.\$\$ $to/wal/\$2 && rm $to/wal.\$\$; }
+END
+    cat >"$work/take-backup" <<END
+set -e
+cd $to/backup/orders
+bin=\$(dirname "\$(cut -d' ' -f1 "\$PGDATA/postmaster.opts")")
+"\$bin/pg_basebackup" -U pgmesh_replication -c fast -X none -N -D part.\$\$
+echo "restore_command = 'cp $to/wal/%f %p'" >>part.\$\$/postgresql.auto.conf
+label=\$(date +%s)
+mv -T part.\$\$ \$label
+ln -sfn \$label latest
+ls -d [0-9]* | head -n -2 | xargs rm -rf
+END
+    archive_command="sh $work/archive-push %p %f" full_backup="sh $work/take-backup"
+    daily_backup=$full_backup
+}
 
 # ---- the application's side --------------------------------------------------------------------------------------------
 
@@ -168,7 +189,7 @@ install_programs() {
 make_world() { # name
     local init=(--set pg.wal_level=logical --set standby_timeout=3s --set switchover_timeout=15s)
     live_begin "$1"
-    major=$(major_of "$PG_BIN") lease=2s record=$work/log/footprint.tsv load=0 backups=0
+    major=$(major_of "$PG_BIN") lease=2s record=$work/log/footprint.tsv load=0 backrest=0
     GUESTS=(web:- other-server:fra spare:ams)
     [ "$crowd" = off ] || load=1 pooler=1
     [ "$library" = off ] || { use_commit_library; history=1 history_options=(--held); }
@@ -176,9 +197,11 @@ make_world() { # name
     while read -r step fault; do [ "$step" != fault ] || ! needs_disk "$fault" || disks=1; done <"$plan"
     if pgbackrest_knows_postgres; then
         . "$LIVE_ROOT/tests/live/pgbackrest.sh"
-        backups=1 archive_command='pgbackrest --stanza=orders archive-push %p'
+        backrest=1 archive_command='pgbackrest --stanza=orders archive-push %p'
+        full_backup='pgbackrest --stanza=orders --type=full backup' daily_backup='pgbackrest --stanza=orders --type=diff backup'
     else
-        say "no pgBackRest that knows PostgreSQL $major is installed, so there are no backups"
+        say "no pgBackRest that knows PostgreSQL $major is installed, so pg_basebackup takes the backups"
+        prepare_plain_backups
     fi
     say "$(grep '^cluster' "$plan"), PostgreSQL $major"
     arena_make "$1" "${init[@]}"
@@ -186,11 +209,11 @@ make_world() { # name
     echo 'http_listen = 127.0.0.1:8008' >>"$work/mesh/app/node.conf"
     ! grep -q '^programs-replaced' "$plan" || install_programs
     ! grep -q '^upgrade' "$plan" || install_next_version
-    [ "$backups" = 0 ] || configure_backups
+    [ "$backrest" = 0 ] || configure_backups
     start_other_server
     arena_start
     find_roles
-    [ "$backups" = 0 ] || must 'the stanza is created' logged backrest.txt backrest_on "$P" stanza-create
+    [ "$backrest" = 0 ] || must 'the stanza is created' logged backrest.txt backrest_on "$P" stanza-create
     if [ "$regions" = on ]; then
         must 'two sites form a region' logged regions.txt pgmesh_as "$P" region set west fra ams
         [ "$layout" = six ] || [ "$durability" = async ] || must 'commits stay in it' logged regions.txt pgmesh_as "$P" durability near
