@@ -31,8 +31,10 @@ enum {
 struct progress {
     uint64_t data; /* identifies the data directory */
     int64_t created_s, completed_s, failed, failed_before_pass, failed_cleared;
-    uint32_t block, damaged_block, found; /* `found` counts the damaged files of this pass. */
-    char file[NAME], damaged_file[NAME];  /* "" if no pass is unfinished, or no damage is known */
+    uint32_t block, damaged_block;
+    uint32_t found,
+        unused; /* `found` counts the damaged files of this pass.  `unused` takes the place of padding. */
+    char file[NAME], damaged_file[NAME]; /* "" if no pass is unfinished, or no damage is known */
 };
 
 struct scrub {
