@@ -52,8 +52,17 @@ start db1
 expect 'and the next start removes it' await 30 not has_copy db1
 
 must 'the standby is back' await 60 settled 1
+fast_since=$SECONDS
 must 'a fast test is requested' schedule --test-every 2s --test-rate 100MB
 expect 'it proves the backup, across the switchover' await 90 status_says 'Last proven restore: [0-9]+ s ago, took [0-9]+ s \(full, on db1\)'
+http_start db2
+is_within_the_test() { # metric
+    local value
+    value=$(in_net db2 curl -s http://127.0.0.1:8008/metrics | sed -n "s/^$1{.*schedule=\"full\".*} //p")
+    [[ $value =~ ^[0-9]+$ ]] && [ "$value" -le $((SECONDS - fast_since + 2)) ]
+}
+expect 'a metric has the age of that test' await 20 is_within_the_test pgmesh_restore_test_age_seconds
+expect '... and another its duration' await 20 is_within_the_test pgmesh_restore_test_duration_seconds
 must 'the tests end' schedule
 
 good=$(last_good)

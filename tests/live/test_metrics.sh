@@ -83,6 +83,7 @@ readarray -t exceptions < <(table <<'ROWS'
 ^pgmesh_standby_delay_seconds:                        | tests/live/test_lag.sh
 ^pgmesh_postgres_xid_age:                             | tests/live/test_hazards.sh
 ^pgmesh_scrub_completed_seconds:                      | tests/live/test_scrub.sh
+^pgmesh_restore_test_(age|duration)_seconds:          | tests/live/test_backup_proven.sh
 ^pgmesh_http_certificate_end_seconds:                 | tests/cli/http.sh
 ^pgmesh_http_joins_total:                             | tests/cli/invite.sh
 : (Whether|1 while|Always 0)|; 1 for the current      | It is a boolean.

@@ -279,7 +279,7 @@ static void put_backups(struct text *t, const struct view *v)
     family(t, "pgmesh_restore_test_failing", "gauge", "Whether a schedule's last test restore failed, or none has succeeded for two intervals.");
     json_array_foreach(schedules, i, one) if (json_is_object(FIELD(one, restore_test)))
         value(t, FIELD_FLAG(FIELD(one, restore_test), overdue) ||
- FIELD_IS(FIELD(FIELD(one, restore_test), last_run), state, WORD(backup, failed)), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
+                     FIELD_IS(FIELD(FIELD(one, restore_test), last_run), state, WORD(backup, failed)), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
     gauge(t, "pgmesh_backup_none_good", "Whether backups are scheduled, but none leads to the present data.",
           FIELD_FLAG(FIELD(v->json, backup), none_good));
 }
