@@ -19,13 +19,16 @@ before=$(copies db1)
 [ "$(major_of "$PG_BIN")" = 15 ] || expect 'a rewind may use the connections that applications cannot take' \
     [ "$(sql db1 "SELECT pg_has_role('pgmesh_rewind', 'pg_use_reserved_connections', 'USAGE')")" = t ]
 
-# A log inside the data directory, and a file that waits for the archive, exist only on this host.
+# A log inside the data directory, a file that waits for the archive, a dump and root's notes exist only on this host.
 add_own_files() { # text
     as_postgres sh -c 'cd "$1" && mkdir -p log && echo "$2" | tee log/audit.log >pg_wal/0000007F.partial &&
-        touch pg_wal/archive_status/0000007F.partial.ready' sh "$work/db1/data" "$1"
+        touch pg_wal/archive_status/0000007F.partial.ready && mkdir -p dumps && { echo "$2" && seq 300000; } >dumps/app.sql' \
+        sh "$work/db1/data" "$1"
+    install -m 600 "$work/db1/data/log/audit.log" "$work/db1/data/dumps/notes"
 }
-has_saved() { [ "$(grep -rlx "$1" "$work/db1/data.saved" | sed 's|.*/||' | sort -u | wc -l)" = 2 ]; } # text
+has_saved() { [ "$(grep -rlx "$1" "$work/db1/data.saved" | sed 's|.*/||' | sort -u | wc -l)" = 4 ]; } # text
 add_own_files before-rewind
+sql db1 "ALTER SYSTEM SET work_mem = '7MB'"
 unplug db1
 sql db1 "SET synchronous_commit = local; INSERT INTO ledger VALUES (-1, 'db1', '')" app 2>/dev/null || :
 must 'another database takes over' await 30 eval '[[ $(field db2 .primary) == db[23] ]]'
@@ -41,7 +44,8 @@ start "$now"
 must 'db1 is a standby again' await 60 whole 2
 expect 'it was rewound' grep -q ' rewound ' "$work/log/db1.log"
 expect '... and not cloned' [ "$(copies db1)" = "$before" ]
-expect 'its log and its unarchived WAL were saved' has_saved before-rewind
+expect 'its log, its unarchived WAL and the other files were saved' has_saved before-rewind
+expect '... as was what ALTER SYSTEM had set' grep -rq 7MB "$work/db1/data.saved" --include postgresql.auto.conf
 expect 'every database holds the same rows' await 30 same_everywhere
 
 # These state files are from before there was a record. The first is left by a crash at the end of a rewind.
@@ -54,7 +58,7 @@ expect '... without a clone' [ "$(copies db1)" = "$before" ]
 add_own_files before-clone
 must 'db1 is re-cloned' pgmesh_as "$next" reinit db1
 must '... and follows' await 60 copied_since db1 "$before"
-expect 'its log and its unarchived WAL were saved again' has_saved before-clone
+expect 'these files were saved again' has_saved before-clone
 before=$(copies db1)
 crash db1
 printf %s "$next" >"$state/hand.rewinding"

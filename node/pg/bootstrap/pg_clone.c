@@ -417,8 +417,10 @@ static enum data_result offer_copy(struct hand *h, struct data_run *run)
 {
     bool is_finished = pg_copy_finish(h, &run->copy);
     /* The rewind has already saved the files of a torn directory. */
-    if (is_finished && !pg_evidence_find_objection(&run->facts.evidence) && !run->record.is_torn)
-        run->facts.evidence.has_unsaved = !pg_host_only_save(h->config->data_dir);
+    if (is_finished && !pg_evidence_find_objection(&run->facts.evidence) && !run->record.is_torn) {
+        bool has_logs = pg_host_only_save(h->config->data_dir, h->config->data_dir, false);
+        run->facts.evidence.has_unsaved = !pg_local_files_save_rest(h, run->copy.fresh) || !has_logs;
+    }
     if (!is_finished || !pg_data_offer(run)) {
         pg_data_fail(run, "could not replace the old data directory with the clone: %s", strerror(errno));
         pg_dir_discard(&run->copy);

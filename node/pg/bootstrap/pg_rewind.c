@@ -376,11 +376,14 @@ enum data_result pg_rewind_prepare(struct hand *h, struct data_run *run)
     /* Crash recovery ends with a checkpoint, which must not remove the WAL that pg_rewind reads next. */
     struct pg_config_state s = {.nobody = true, .dir = h->goal.dir, .last_lines = "wal_keep_size = 1TB\n"};
     run->facts.evidence.is_fixed = run->facts.is_fixed;
-    run->facts.evidence.has_unsaved = !pg_host_only_save(h->config->data_dir);
+    bool has_logs = pg_host_only_save(h->config->data_dir, h->config->data_dir, false);
+    if (!pg_local_files_save(h))
+        return pg_data_fail(run, "could not save this host's configuration files: %s", strerror(errno));
+    run->facts.evidence.has_unsaved = !pg_local_files_save_rest(h, NULL) || !has_logs;
     if (pg_evidence_find_objection(&run->facts.evidence))
         return RESULT_DONE; /* The planner clones instead, and keeps the directory. */
-    if (!pg_wal_trust_forget_role(h) || !pg_local_files_save(h))
-        return pg_data_fail(run, "could not save this host's configuration files: %s", strerror(errno));
+    if (!pg_wal_trust_forget_role(h))
+        return pg_data_fail(run, "could not prepare the rewind: %s", strerror(errno));
     bool prepared = pg_config_write_all(h, &s, &why);
     hand_edit(h);
     h->conf.last_lines = NULL;

@@ -11,6 +11,7 @@
 
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/file_tree.h"
+#include "node/pg/keep/pg_host_only.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
 
@@ -162,16 +163,17 @@ static bool copy_entry(struct copy *c, int from, int to, const char *name, int d
 }
 
 /* Replaces the host-specific entries of `to` with those of `from`. All of them are removed first, so that no
- * file of the other host remains. */
+ * file of the other host remains.  Directories are copied last, so that they cannot take the room of postgresql.conf. */
 static bool exchange_entries(struct copy *c, int from, int to)
 {
     bool ok = true;
-    for (int pass = 0; pass < 2; pass++) {
+    for (int pass = 0; pass < 3; pass++) {
         int fd = openat(pass ? from : to, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
         ok = ok && dir;
         for (struct dirent *d; ok && (d = readdir(dir));)
-            if (is_own(pass ? from : to, from, d->d_name))
+            if ((pass == 0 || (pass == 2) == (d->d_type == DT_DIR)) &&
+                is_own(pass ? from : to, from, d->d_name))
                 ok = pass ? copy_entry(c, from, to, d->d_name, 0) : file_tree_remove(to, d->d_name);
         int error = errno;
         if (dir)
@@ -201,7 +203,7 @@ static bool copy_own(struct hand *h, const char *from, const char *to)
 /* ---- plain files --------------------------------------------------------------------------------------- */
 
 /* Replaces a link, or a file of another user, with a regular file that PostgreSQL's user owns and that has
- * the same contents.  One that cannot be read is removed. */
+ * the same contents.  One that cannot be read or copied is removed; it has been saved. */
 static void replace_file(int at, const char *name)
 {
     struct stat s;
@@ -210,10 +212,10 @@ static void replace_file(int at, const char *name)
     int out = unlinkat(at, name, 0) == 0 && small
                   ? openat(at, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600)
                   : -1;
-    if (out >= 0) {
-        file_tree_copy_file(in, out);
+    if (out >= 0 && !file_tree_copy_file(in, out))
+        unlinkat(at, name, 0);
+    if (out >= 0)
         close(out);
-    }
     if (in >= 0)
         close(in);
 }
@@ -248,6 +250,18 @@ bool pg_local_files_save(struct hand *h)
            (!h->drop || chown(fresh, h->uid, h->gid) == 0) && copy_own(h, h->config->data_dir, fresh) &&
            pg_process_sync_tree(fresh) && pg_process_remove_tree(aside) && rename(fresh, aside) == 0 &&
            pg_process_sync_dir(h->config->state_dir);
+}
+
+static bool is_users(int at, const char *name)
+{
+    return is_own(at, at, name);
+}
+
+bool pg_local_files_save_rest(struct hand *h, const char *successor)
+{
+    char aside[FILE_PATH_SIZE];
+    return hand_path(aside, h->config->state_dir, "own") &&
+           pg_host_only_save_others(h->config->data_dir, successor ? successor : aside, is_users);
 }
 
 bool pg_local_files_restore(struct hand *h, const char *dir)

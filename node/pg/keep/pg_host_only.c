@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,6 +97,12 @@ static bool copy_file(struct saving *s, int from, int to, const char *name, uint
     return ok;
 }
 
+static void count_lost(struct saving *s)
+{
+    s->lost++;
+    s->error = errno;
+}
+
 /* Saves a regular file in the subdirectory `part`.  A hard link would not do, because pg_rewind writes in place. */
 static void save_file(struct saving *s, int from, const char *name, const char *part, bool may_move)
 {
@@ -106,13 +113,11 @@ static void save_file(struct saving *s, int from, const char *name, const char *
     bool ok = open_folder(s);
     int to =
         ok && (mkdirat(s->fd, part, 0700) == 0 || errno == EEXIST) ? openat(s->fd, part, FOLDER_FLAGS) : -1;
-    if (to >= 0 &&
-        ((may_move && renameat(from, name, to, name) == 0) || copy_file(s, from, to, name, bytes))) {
+    if (to >= 0 && ((may_move && renameat2(from, name, to, name, RENAME_NOREPLACE) == 0) ||
+                    copy_file(s, from, to, name, bytes)))
         s->saved++;
-    } else {
-        s->lost++;
-        s->error = errno;
-    }
+    else
+        count_lost(s);
     if (to >= 0)
         close(to);
 }
@@ -139,16 +144,23 @@ static void save_logs(struct saving *s, int data, const char *path)
         close(fd);
 }
 
+static bool read_start(int data, const char *name, char text[static FILE_PATH_SIZE])
+{
+    int fd = openat(data, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0)
+        return false;
+    ssize_t n = read(fd, text, FILE_PATH_SIZE - 1);
+    close(fd);
+    text[n < 0 ? 0 : n] = '\0';
+    return n > 0;
+}
+
 /* Returns the log_directory that the server last used, relative to the data directory, or NULL if it lies outside or
  * holds PostgreSQL's own files too.  The file current_logfiles has lines such as "stderr log/postgresql.log". */
 static const char *find_log_directory(int data, const char *data_dir, char line[static FILE_PATH_SIZE])
 {
-    int fd = openat(data, "current_logfiles", O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    if (fd < 0)
+    if (!read_start(data, "current_logfiles", line))
         return NULL;
-    ssize_t n = read(fd, line, FILE_PATH_SIZE - 1);
-    close(fd);
-    line[n < 0 ? 0 : n] = '\0';
     line[strcspn(line, "\n")] = '\0';
     char *path = strchr(line, ' '), *slash = strrchr(line, '/');
     if (!path || !slash || slash <= ++path)
@@ -182,17 +194,63 @@ static void save_unarchived(struct saving *s, int data, bool may_move)
         close(wal);
 }
 
-bool pg_host_only_save(const char *data_dir)
+/* Saves the regular files at or below `name` that the directory `carried`, which may be -1, does not have. */
+static void save_missing(struct saving *s, int at, int carried, const char *name, const char *part)
 {
-    return pg_host_only_save_from(data_dir, data_dir, false);
+    char inner[NAME_MAX + 1];
+    struct stat copy;
+    struct dirent **names = NULL;
+    int fd = openat(at, name, FOLDER_FLAGS);
+    if (fd < 0) {
+        if (fstatat(carried, name, &copy, AT_SYMLINK_NOFOLLOW) < 0)
+            save_file(s, at, name, part, true);
+        return;
+    }
+    int other = openat(carried, name, FOLDER_FLAGS);
+    bool fits = snprintf(inner, sizeof inner, "%s_%s", part, name) < (int)sizeof inner;
+    int n = fits ? scandirat(fd, ".", &names, NULL, alphasort) : -1;
+    if (n < 0)
+        count_lost(s);
+    for (; n-- > 0; free(names[n]))
+        if (strcmp(names[n]->d_name, ".") != 0 && strcmp(names[n]->d_name, "..") != 0)
+            save_missing(s, fd, other, names[n]->d_name, inner);
+    free(names);
+    close(fd);
+    if (other >= 0)
+        close(other);
 }
 
-bool pg_host_only_save_from(const char *data_dir, const char *from, bool moves_wal)
+static int begin_saving(struct saving *s, const char *data_dir, const char *from)
+{
+    *s = (struct saving){.fd = -1};
+    snprintf(s->base, sizeof s->base, "%s.saved", data_dir);
+    return open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+}
+
+static bool end_saving(struct saving *s, int data, const char *what)
+{
+    close(data);
+    if (s->saved && syncfs(s->fd) < 0) {
+        s->error = errno;
+        s->lost += s->saved;
+    } else if (s->saved) {
+        log_event(LOG_LEVEL_INFO, "files_saved", "saved %u %s in %s", s->saved, what, s->folder);
+    }
+    if (s->lost)
+        log_event(LOG_LEVEL_WARNING, "files_not_saved", "could not save %u %s in %s: %s", s->lost, what,
+                  s->base, strerror(s->error));
+    if (s->fd >= 0) {
+        close(s->fd);
+        rmdir(s->folder); /* This succeeds only if nothing was saved. */
+    }
+    return s->lost == 0;
+}
+
+bool pg_host_only_save(const char *data_dir, const char *from, bool moves_wal)
 {
     char line[FILE_PATH_SIZE];
-    struct saving s = {.fd = -1};
-    snprintf(s.base, sizeof s.base, "%s.saved", data_dir);
-    int data = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct saving s;
+    int data = begin_saving(&s, data_dir, from);
     if (data < 0)
         return errno == ENOENT;
     const char *configured = find_log_directory(data, data_dir, line);
@@ -201,21 +259,30 @@ bool pg_host_only_save_from(const char *data_dir, const char *from, bool moves_w
     save_logs(&s, data, "log");
     save_logs(&s, data, "pg_log");
     save_unarchived(&s, data, moves_wal);
-    close(data);
-    if (s.saved && syncfs(s.fd) < 0) {
-        s.error = errno;
-        s.lost += s.saved;
-    } else if (s.saved) {
-        log_event(LOG_LEVEL_INFO, "files_saved", "saved %u log files and unarchived WAL files in %s", s.saved,
-                  s.folder);
-    }
-    if (s.lost)
-        log_event(LOG_LEVEL_WARNING, "files_not_saved",
-                  "could not save %u log files and unarchived WAL files in %s: %s", s.lost, s.base,
-                  strerror(s.error));
-    if (s.fd >= 0) {
-        close(s.fd);
-        rmdir(s.folder); /* This succeeds only if nothing was saved. */
-    }
-    return s.lost == 0;
+    return end_saving(&s, data, "log files and unarchived WAL files");
+}
+
+bool pg_host_only_save_others(const char *data_dir, const char *carried, bool (*is_users)(int, const char *))
+{
+    static const char AUTO_CONF[] = "postgresql.auto.conf";
+    char text[FILE_PATH_SIZE];
+    struct saving s;
+    struct dirent **names = NULL;
+    int data = begin_saving(&s, data_dir, data_dir);
+    if (data < 0)
+        return errno == ENOENT;
+    /* What ALTER SYSTEM has set is not replicated, and the other server's file replaces it. */
+    if (read_start(data, AUTO_CONF, text) && strchr(text, '='))
+        save_file(&s, data, AUTO_CONF, "files", false);
+    int other = open(carried, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int n = scandirat(data, ".", &names, NULL, alphasort);
+    if (n < 0)
+        count_lost(&s);
+    for (; n-- > 0; free(names[n]))
+        if (is_users(data, names[n]->d_name))
+            save_missing(&s, data, other, names[n]->d_name, "files");
+    free(names);
+    if (other >= 0)
+        close(other);
+    return end_saving(&s, data, "other files of this host");
 }

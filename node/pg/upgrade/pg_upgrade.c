@@ -31,6 +31,7 @@
 #include "node/pg/upgrade/pg_upgrade_space.h"
 #include "node/pg/upgrade/pg_upgrade_survey.h"
 #include "node/pg/record/pg_record.h"
+#include "node/pg/datadir/pg_local_files.h"
 
 enum { CHECKSUMS_DEFAULT = 18, KILL_WAIT_MS = 5000 };
 
@@ -439,7 +440,7 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
         log_event(LOG_LEVEL_WARNING, "backup_needed",
                   "an earlier undo was interrupted, so existing base backups will not reach any later time");
     /* Recovery without an archive and pg_resetwal both remove WAL that is not archived. */
-    if (!replays && !pg_host_only_save_from(h->config->data_dir, c->fresh, false))
+    if (!replays && !pg_host_only_save(h->config->data_dir, c->fresh, false))
         return problem_fact(err,
                             "could not save the unarchived WAL of the previous data; free some disk space");
     bool ok = (!undo || !kept.clean || kept.standby || pg_restore_save_unlogged(h, c, err)) &&
@@ -556,8 +557,10 @@ enum data_result pg_upgrade_check_made(struct hand *h, struct data_run *run)
     run->facts.evidence = (struct pg_evidence){
         n.how == PG_UPGRADE_LINK ? HOLDING_CARRIED : HOLDING_SUPERSEDED, .is_fixed = c->fixed};
     bool is_kept = pg_evidence_find_objection(&run->facts.evidence) != NULL;
-    if (!is_kept)
-        pg_host_only_save_from(h->config->data_dir, h->config->data_dir, true);
+    if (!is_kept) {
+        bool has_logs = pg_host_only_save(h->config->data_dir, h->config->data_dir, true);
+        run->facts.evidence.has_unsaved = !pg_local_files_save_rest(h, c->fresh) || !has_logs;
+    }
     if ((is_kept && !pg_old_data_mark(h, n.system_id)) || !pg_data_offer(run))
         return pg_data_fail(run, "could not move the new data into place: %s", strerror(errno));
     return RESULT_DONE;
