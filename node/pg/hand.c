@@ -17,6 +17,7 @@
 #include "mesh/io/system/mutex.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/json.h"
+#include "mesh/io/system/workers.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_exit.h"
 #include "node/pg/scrub/pg_scrub.h"
@@ -230,11 +231,7 @@ static bool find_user(struct hand *h, struct problem *err)
 
 static bool start_thread(struct hand *h, void *(*body)(void *))
 {
-    pthread_attr_t attr;
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, STACK_BYTES);
-    bool ok = pthread_create(&h->threads[h->n_threads], &attr, body, h) == 0;
-    pthread_attr_destroy(&attr);
+    bool ok = workers_start_joinable(&h->threads[h->n_threads], body, h, STACK_BYTES);
     h->n_threads += ok;
     return ok;
 }

@@ -3,6 +3,7 @@
 
 #include "mesh/io/config/config_port.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/workers.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/cluster/address_book.h"
 #include "mesh/io/join/host_query.h"
@@ -501,16 +502,6 @@ static void stop_leftover_forwarder(const struct config *c)
         unlink(metrics);
 }
 
-static int start_thread(struct local_port *p)
-{
-    pthread_attr_t attr;
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, STACK_BYTES);
-    int error = pthread_create(&p->thread, &attr, run_thread, p);
-    pthread_attr_destroy(&attr);
-    return error;
-}
-
 static void free_port(struct local_port *p)
 {
     for (int i = 0; i < p->n_servers; i++)
@@ -549,10 +540,9 @@ bool local_port_open(struct local_port **port, const struct local_port_setup *se
     local_port_update_members(p);
     if (port_listeners_parse(&p->listeners, c, err)) {
         *port = p; /* before the thread starts: its callback asks the owner for the port */
-        int error = p->wake < 0 ? EMFILE : start_thread(p);
-        if (error == 0)
+        if (p->wake >= 0 && workers_start_joinable(&p->thread, run_thread, p, STACK_BYTES))
             return true;
-        problem_fact(err, "could not start a thread: %s", strerror(error));
+        problem_fact(err, "could not start a thread: %s", strerror(p->wake < 0 ? EMFILE : errno));
     }
     *port = NULL;
     free_port(p);

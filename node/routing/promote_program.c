@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/workers.h"
 #include "node/routing/hook_program.h"
 
 enum { OUTPUT_SIZE = 4096, STACK_BYTES = 256 * 1024, WHY_SIZE = 160 };
@@ -157,18 +158,14 @@ struct promote_program *promote_program_open(const struct folder *f, struct prob
 /* Under the lock.  The former run has ended. */
 static bool begin_run(struct promote_program *p, uint64_t term)
 {
-    pthread_attr_t attr;
     uint64_t count;
     if (p->has_thread)
         pthread_join(p->thread, NULL);
     if (read(p->cancel, &count, sizeof count) < 0 && errno != EAGAIN) /* meant for the one before */
         return false;
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, STACK_BYTES);
     p->term = term;
     p->answered = false;
-    p->runs = p->has_thread = pthread_create(&p->thread, &attr, run_hook, p) == 0;
-    pthread_attr_destroy(&attr);
+    p->runs = p->has_thread = workers_start_joinable(&p->thread, run_hook, p, STACK_BYTES);
     return p->runs;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/workers.h"
 #include "node/routing/hook_program.h"
 
 enum { OUTPUT_SIZE = 4096, QUEUE_MAX = 32, STACK_BYTES = 256 * 1024 };
@@ -140,13 +141,9 @@ struct route_hook *route_hook_open(const struct folder *f, void (*quiet)(void *a
     if (!f->config.hook[0])
         return h;
     route_hook_members(h);
-    pthread_attr_t attr;
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, STACK_BYTES);
     bool ok = hook_program_user(&f->config, &h->user, err) && hook_program_fit("hook", f->config.hook, &h->user, err) &&
-              (pthread_create(&h->thread, &attr, run, h) == 0 ||
+              (workers_start_joinable(&h->thread, run, h, STACK_BYTES) ||
                problem_fact(err, "could not start a thread: %s", strerror(errno)));
-    pthread_attr_destroy(&attr);
     if (!ok) {
         free(h);
         return NULL;

@@ -9,6 +9,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "mesh/io/system/workers.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
@@ -462,15 +463,11 @@ struct route_pgbouncer *route_pgbouncer_open(const struct route_pgbouncer_setup 
                                    .left = instant_never(),
                                    .wake = p->wake};
     bool ok = pooler_databases_read(&p->databases, setup->config->route_pgbouncer_databases, err);
-    pthread_attr_t attr;
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, STACK_BYTES);
     if (ok) {
         recall(p);
-        p->running = p->wake >= 0 && pthread_create(&p->thread, &attr, run, p) == 0;
+        p->running = p->wake >= 0 && workers_start_joinable(&p->thread, run, p, STACK_BYTES);
         ok = p->running || problem_fact(err, "could not start a thread: %s", strerror(errno));
     }
-    pthread_attr_destroy(&attr);
     if (!ok)
         route_pgbouncer_close(&p);
     return p;

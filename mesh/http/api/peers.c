@@ -1,13 +1,13 @@
 #include "mesh/http/api/peers.h"
 
 #include "mesh/http/api/route.h"
+#include "mesh/io/system/workers.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/text.h"
 
 #include <curl/curl.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -244,8 +244,6 @@ static void *poll_peers(void *arg)
 
 bool peers_start(struct others *others)
 {
-    pthread_t thread;
-    sigset_t all, before;
     if (others->n == 0)
         return true;
     others->asking = calloc(1, sizeof *others->asking);
@@ -253,13 +251,7 @@ bool peers_start(struct others *others)
         return false;
     pthread_mutex_init(&others->asking->lock, NULL);
     pthread_cond_init(&others->asking->wanted, NULL);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before); /* signals are for the loop */
-    bool good = pthread_create(&thread, NULL, poll_peers, others) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (good)
-        pthread_detach(thread);
-    return good;
+    return workers_start_without_signals(poll_peers, others, 0);
 }
 
 /* ---- telling -------------------------------------------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "mesh/http/model/hook.h"
 
+#include "mesh/io/system/workers.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
@@ -8,7 +9,6 @@
 #include <curl/curl.h>
 #include <limits.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -428,20 +428,15 @@ bool hook_start(struct hooks *hooks)
 {
     static struct hook_queue queue = {.lock = PTHREAD_MUTEX_INITIALIZER};
     pthread_condattr_t clock;
-    pthread_t thread;
-    sigset_t all, before;
     if (hooks->n == 0)
         return true;
     pthread_condattr_init(&clock);
     pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
     pthread_cond_init(&queue.more, &clock);
     hooks->queue = &queue;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
     bool good = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
     for (int i = 0; i < hooks->n && good; i++)
-        good = pthread_create(&thread, NULL, run, hooks) == 0 && pthread_detach(thread) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+        good = workers_start_without_signals(run, hooks, 0);
     return good;
 }
 

@@ -3,6 +3,7 @@
 #include "mesh/io/cluster/address_book.h"
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/workers.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/text.h"
 
@@ -279,7 +280,6 @@ static void finish_write(struct address_book *b, instant now)
 
 void address_book_save(struct address_book *b, instant now)
 {
-    pthread_attr_t attr;
     if (b->write && pthread_tryjoin_np(b->write->thread, NULL) == 0)
         finish_write(b, now);
     bool rests = !instant_is_never(b->write_failed) &&
@@ -287,15 +287,12 @@ void address_book_save(struct address_book *b, instant now)
     struct address_write *w = b->changed && !b->write && !rests ? prepare_write(b) : NULL;
     if (w == NULL)
         return;
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, STACK_BYTES);
-    if (pthread_create(&w->thread, &attr, write_file, w) == 0) {
+    if (workers_start_joinable(&w->thread, write_file, w, STACK_BYTES)) {
         b->write = w;
         b->changed = false;
     } else {
         free(w);
     }
-    pthread_attr_destroy(&attr);
 }
 
 void address_book_close(struct address_book **book)

@@ -1,13 +1,12 @@
 /* lookup.c: see lookup.h. */
 #include "mesh/io/system/lookup.h"
 
+#include "mesh/io/system/workers.h"
 #include "mesh/io/util/clock.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>
 #include <poll.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -89,29 +88,13 @@ static void *resolve(void *arg)
     return NULL;
 }
 
-static bool start_thread(struct lookup *l)
-{
-    pthread_t thread;
-    pthread_attr_t attr;
-    sigset_t all, before;
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, STACK_BYTES);
-    pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    bool started = pthread_create(&thread, &attr, resolve, l) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_attr_destroy(&attr);
-    return started;
-}
-
 struct lookup *lookup_begin(const char *name)
 {
     struct lookup *l = atomic_fetch_add(&running, 1) < LOOKUP_THREADS_MAX ? calloc(1, sizeof *l) : NULL;
     if (l) {
         snprintf(l->name, sizeof l->name, "%s", name);
         atomic_store(&l->holders, 2);
-        if (start_thread(l))
+        if (workers_start_without_signals(resolve, l, STACK_BYTES))
             return l;
     }
     free(l);

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <sched.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <time.h>
@@ -94,6 +95,31 @@ bool workers_start_thread(void *(*run)(void *), void *arg, bool is_urgent)
     pthread_attr_destroy(&attr);
     errno = error;
     return error == 0;
+}
+
+bool workers_start_joinable(pthread_t *thread, void *(*run)(void *), void *arg, size_t stack_bytes)
+{
+    pthread_attr_t attr;
+    pthread_attr_init(&attr);
+    if (stack_bytes > 0)
+        pthread_attr_setstacksize(&attr, stack_bytes);
+    int error = pthread_create(thread, &attr, run, arg);
+    pthread_attr_destroy(&attr);
+    errno = error;
+    return error == 0;
+}
+
+bool workers_start_without_signals(void *(*run)(void *), void *arg, size_t stack_bytes)
+{
+    pthread_t thread;
+    sigset_t all, before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    bool has_started = workers_start_joinable(&thread, run, arg, stack_bytes);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (has_started)
+        pthread_detach(thread);
+    return has_started;
 }
 
 static bool add_thread(struct workers *w)

@@ -6,7 +6,9 @@
 #ifndef PGMESH_MESH_IO_SYSTEM_WORKERS_H
 #define PGMESH_MESH_IO_SYSTEM_WORKERS_H
 
+#include <pthread.h>
 #include <stdbool.h>
+#include <stddef.h>
 
 typedef void job_function(void *arg);
 struct job {
@@ -34,5 +36,9 @@ bool job_finish(struct job *job);
 
 /* Starts a detached thread with a small stack. */
 bool workers_start_thread(void *(*run)(void *), void *arg, bool is_urgent);
+/* Starts a thread that the caller joins.  A stack size of 0 means the default.  Sets errno on failure. */
+bool workers_start_joinable(pthread_t *thread, void *(*run)(void *), void *arg, size_t stack_bytes);
+/* Starts a detached thread that blocks all signals, so that they reach the event loop. */
+bool workers_start_without_signals(void *(*run)(void *), void *arg, size_t stack_bytes);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "mesh/io/system/workers.h"
 #include "node/pg/health/pg_disk_test.h"
 #include "node/pg/health/pg_liveness.h"
 #include "node/pg/health/pg_work_meter.h"
@@ -145,16 +146,6 @@ static void *test_disks(void *watch)
     return NULL;
 }
 
-static bool start_thread(struct pg_work_watch *w, pthread_t *thread, void *(*body)(void *))
-{
-    pthread_attr_t attributes;
-    pthread_attr_init(&attributes);
-    pthread_attr_setstacksize(&attributes, STACK_BYTES);
-    bool started = pthread_create(thread, &attributes, body, w) == 0;
-    pthread_attr_destroy(&attributes);
-    return started;
-}
-
 static void free_watch(struct pg_work_watch *w, bool has_tester)
 {
     pg_disk_test_end(&w->test);
@@ -171,8 +162,8 @@ struct pg_work_watch *pg_work_watch_start(struct hand *h)
         return NULL;
     w->h = h;
     pg_disk_test_init(&w->test, h->config->data_dir);
-    bool has_tester = start_thread(w, &w->tester, test_disks);
-    if (has_tester && start_thread(w, &w->watcher, watch_work))
+    bool has_tester = workers_start_joinable(&w->tester, test_disks, w, STACK_BYTES);
+    if (has_tester && workers_start_joinable(&w->watcher, watch_work, w, STACK_BYTES))
         return w;
     free_watch(w, has_tester);
     return NULL;
