@@ -22,9 +22,8 @@ static bool starts_with(const char *text, const char *prefix)
 static char *read_generated(char path[static FILE_PATH_SIZE], const char *data_dir, const char *name,
                             struct problem *err)
 {
-    size_t n;
     snprintf(path, FILE_PATH_SIZE, "%s/%s", data_dir, name);
-    return file_read(path, FILE_ANYBODYS, GENERATED_MAX, &n, err);
+    return file_read(path, FILE_ANYBODYS, GENERATED_MAX, NULL, err);
 }
 
 /* ---- any configuration file ----------------------------------------------------------------------------- */

@@ -95,10 +95,9 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
 
 static bool read_client_ca(const struct config *c, struct server_options *o, struct problem *err)
 {
-    size_t n;
     if (c->http_client_ca[0] == '\0')
         return true;
-    o->client_ca = file_read(c->http_client_ca, FILE_TEXT, FILE_TEXT_MAX, &n, err);
+    o->client_ca = file_read(c->http_client_ca, FILE_TEXT, FILE_TEXT_MAX, NULL, err);
     if (o->client_ca == NULL)
         return false;
     o->http->client_certificates = true;
@@ -110,7 +109,6 @@ static bool read_client_ca(const struct config *c, struct server_options *o, str
 
 static bool read_tls(const struct config *c, struct server_options *o, struct problem *err)
 {
-    size_t n;
     if (c->http_tls_cert[0] == '\0' && c->http_client_ca[0] != '\0') {
         problem_fact(err, "%s: http_client_ca requires TLS", c->file);
         return problem_hint(err, "Set http_tls_cert and http_tls_key as well.");
@@ -122,9 +120,9 @@ static bool read_tls(const struct config *c, struct server_options *o, struct pr
         return problem_hint(err, "TLS needs both. Set both options, or remove both to serve plain HTTP.");
     }
     o->http->tls = true;
-    o->tls_cert = file_read(c->http_tls_cert, FILE_TEXT, FILE_TEXT_MAX, &n, err);
+    o->tls_cert = file_read(c->http_tls_cert, FILE_TEXT, FILE_TEXT_MAX, NULL, err);
     o->tls_key = o->tls_cert != NULL
-                     ? file_read(c->http_tls_key, FILE_TEXT | FILE_SECRET, FILE_TEXT_MAX, &n, err)
+                     ? file_read(c->http_tls_key, FILE_TEXT | FILE_SECRET, FILE_TEXT_MAX, NULL, err)
                      : NULL;
     const char *why = o->tls_key != NULL ? client_cert_pair(o->tls_cert, o->tls_key) : NULL;
     if (why != NULL) {

@@ -11,10 +11,9 @@ static const char TERM_FILE[] = "route.term";
 uint64_t route_file_term(const struct config *c)
 {
     char path[FILE_PATH_SIZE];
-    size_t n;
     if (!file_path(path, c->state_dir, TERM_FILE))
         return 0;
-    char *text = file_read(path, FILE_TEXT, 64, &n, NULL);
+    char *text = file_read(path, FILE_TEXT, 64, NULL, NULL);
     uint64_t term = text ? strtoull(text, NULL, 10) : 0;
     free(text);
     return term;

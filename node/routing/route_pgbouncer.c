@@ -421,8 +421,7 @@ static void *run(void *arg)
 
 static void recall(struct route_pgbouncer *p)
 {
-    size_t n;
-    char *text = file_read(p->setup.config->route_pgbouncer_file, FILE_TEXT, POOLER_DATABASES_SIZE, &n, NULL);
+    char *text = file_read(p->setup.config->route_pgbouncer_file, FILE_TEXT, POOLER_DATABASES_SIZE, NULL, NULL);
     p->term = text ? pooler_databases_term(text) : 0;
     free(text);
     if (!read_marker(p))

@@ -73,11 +73,10 @@ bool peers_parse(const char *text, const char *path, struct others *others, stru
 
 bool peers_read(const char *path, struct others *others, struct problem *err)
 {
-    size_t n;
     others->n = 0;
     if (path[0] == '\0')
         return true;
-    char *text = file_read(path, FILE_SECRET | FILE_TEXT, OTHERS_FILE_MAX, &n, err);
+    char *text = file_read(path, FILE_SECRET | FILE_TEXT, OTHERS_FILE_MAX, NULL, err);
     bool good = text != NULL && peers_parse(text, path, others, err);
     free(text);
     return good;

@@ -98,11 +98,10 @@ bool hook_parse(const char *text, const char *path, struct hooks *hooks, struct 
 
 bool hook_read(const char *path, struct hooks *hooks, struct problem *err)
 {
-    size_t n;
     hooks->n = 0;
     if (path[0] == '\0')
         return true;
-    char *text = file_read(path, FILE_SECRET | FILE_TEXT, 64 * 1024, &n, err);
+    char *text = file_read(path, FILE_SECRET | FILE_TEXT, 64 * 1024, NULL, err);
     bool good = text != NULL && hook_parse(text, path, hooks, err);
     free(text);
     return good;

@@ -93,11 +93,10 @@ bool token_parse(const char *text, const char *path, struct tokens *tokens, stru
 
 bool token_read(const char *path, struct tokens *tokens, struct problem *err)
 {
-    size_t n;
     memset(tokens, 0, sizeof *tokens);
     if (path[0] == '\0')
         return true;
-    char *text = file_read(path, FILE_SECRET | FILE_TEXT, 64 * 1024, &n, err);
+    char *text = file_read(path, FILE_SECRET | FILE_TEXT, 64 * 1024, NULL, err);
     bool good = text != NULL && token_parse(text, path, tokens, err);
     free(text);
     return good;

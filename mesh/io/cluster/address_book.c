@@ -224,13 +224,12 @@ static void read_line(struct address_book *b, char *line)
 struct address_book *address_book_open(const char *state_dir)
 {
     struct problem ignored;
-    size_t n = 0;
     struct address_book *b = calloc(1, sizeof *b);
     if (b == NULL || asprintf(&b->path, "%s/addresses", state_dir) < 0) {
         free(b);
         return NULL;
     }
-    char *text = file_read(b->path, FILE_TEXT | FILE_ITSELF | FILE_SERVICES, FILE_TEXT_MAX, &n, &ignored);
+    char *text = file_read(b->path, FILE_TEXT | FILE_ITSELF | FILE_SERVICES, FILE_TEXT_MAX, NULL, &ignored);
     if (text && strncmp(text, heading, strlen(heading)) == 0)
         for (char *line = text + strlen(heading), *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
             *end = '\0';

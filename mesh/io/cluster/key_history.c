@@ -31,14 +31,13 @@ static bool has_key(const struct member *m, const uint8_t key[static KEY_SIZE])
 
 static char *read_file(char path[static FILE_PATH_SIZE], const char *state_dir, struct problem *err)
 {
-    size_t n;
     if (!file_path(path, state_dir, "roster" KEY_HISTORY_SUFFIX)) {
         problem_fact(err, "the path of the state directory is too long");
         return NULL;
     }
     if (access(path, F_OK) != 0 && errno == ENOENT)
         return strdup("");
-    return file_read(path, FILE_TEXT | FILE_ITSELF | FILE_SERVICES, KEY_HISTORY_MAX, &n, err);
+    return file_read(path, FILE_TEXT | FILE_ITSELF | FILE_SERVICES, KEY_HISTORY_MAX, NULL, err);
 }
 
 char *key_history_read(const char *state_dir)

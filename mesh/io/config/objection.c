@@ -6,9 +6,8 @@
 bool objection_check_none(const char *state_dir, struct problem *why)
 {
     char path[FILE_PATH_SIZE];
-    size_t n;
     char *objection = file_path(path, state_dir, "reload.objection")
-                          ? file_read(path, FILE_PUBLIC, FILE_TEXT_MAX, &n, NULL)
+                          ? file_read(path, FILE_PUBLIC, FILE_TEXT_MAX, NULL, NULL)
                           : NULL;
     bool good = objection == NULL || problem_fact(why, "%s", objection);
     free(objection);

@@ -28,9 +28,8 @@ static bool find_path(char path[static FILE_PATH_SIZE], const char *state_dir,
 char *hba_store_read(const char *state_dir, const uint8_t hash[static HASH_SIZE])
 {
     char path[FILE_PATH_SIZE];
-    size_t n;
     char *rules = find_path(path, state_dir, hash)
-                      ? file_read(path, FILE_ITSELF | FILE_SERVICES, HBA_LIST_SIZE - 1, &n, NULL)
+                      ? file_read(path, FILE_ITSELF | FILE_SERVICES, HBA_LIST_SIZE - 1, NULL, NULL)
                       : NULL;
     if (rules != NULL && roster_hba_has_hash(rules, hash))
         return rules;

@@ -174,7 +174,6 @@ bool station_start(struct station *s, struct problem *err)
 {
     const struct config *c = &s->folder->config;
     int number = (int)(s - s->loop->stations);
-    size_t n;
     s->running = s->writes_later = s->risks_unsaved = false;
     s->recoverer = 0;
     s->worst_save_us = 0;
@@ -182,7 +181,7 @@ bool station_start(struct station *s, struct problem *err)
     s->errands = (struct errands){.job.mark = number, .owner = s, .state_dir = c->state_dir};
     s->past = (struct station_past){.write.mark = number, .flush.mark = number, .read.mark = number};
     s->past.unflushed_since = instant_never();
-    s->cluster_text = file_read(c->cluster_file, FILE_TEXT, FILE_TEXT_MAX, &n, NULL);
+    s->cluster_text = file_read(c->cluster_file, FILE_TEXT, FILE_TEXT_MAX, NULL, NULL);
     s->store = (struct store){.dir_fd = -1, .lock_fd = -1};
     s->journal = (struct journal){.fd = -1};
     memset(s->awaited, 0, sizeof s->awaited);

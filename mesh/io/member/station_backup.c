@@ -68,12 +68,11 @@ void station_start_backups(struct station *s)
 {
     for (enum backup_kind kind = 0; kind < BACKUP_KINDS; kind++) {
         struct station_backups *b = &s->backups[kind];
-        size_t n;
         *b = (struct station_backups){.station = s, .kind = kind, .active = -1};
         b->save.mark = b->call.job.mark = s->write.mark;
         b->tended = b->roster_since = b->leads_since = b->active_since = b->unfit_since = instant_never();
         char *text = file_path(b->path, s->folder->config.state_dir, kind ? "restore_tests" : "backups")
-                         ? file_read(b->path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, &n, NULL)
+                         ? file_read(b->path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, NULL, NULL)
                          : NULL;
         if (text != NULL)
             backup_ledger_parse(&b->runs, text);

@@ -164,7 +164,8 @@ char *file_read(const char *path, int rules, size_t max, size_t *n, struct probl
         errno = why;
         return NULL;
     }
-    char *text = read_open(fd, path, rules, max, n, err);
+    size_t unused;
+    char *text = read_open(fd, path, rules, max, n ? n : &unused, err);
     int why = errno;
     close(fd);
     errno = why;

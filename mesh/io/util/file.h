@@ -23,7 +23,7 @@ enum file_rule {
 };
 
 /* The file's n bytes and a NUL after them, to be freed by the caller; NULL and a problem when the file breaks a rule,
- * or is longer than max; errno is 0 when it is not the system that refused. */
+ * or is longer than max; errno is 0 when it is not the system that refused.  `n` may be NULL. */
 char *file_read(const char *path, int rules, size_t max, size_t *n, struct problem *err);
 
 /* How many bytes the byte-order mark takes with which Windows' programs begin a text in UTF-8; 0: there is none. */

@@ -182,10 +182,9 @@ static const char OWN_SQL[] =
  * retains all WAL from the last restartpoint on, up to max_slot_wal_keep_size. */
 static void hold_wal(struct archive *a, bool wanted)
 {
-    enum pg_conn_trouble trouble;
     if (a->holds == wanted)
         return;
-    PGconn *c = pg_conn_open(a->h, PG_CONN_WALSENDER, NULL, ASK_MS, false, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(a->h, PG_CONN_WALSENDER, NULL, ASK_MS, false, NULL, NULL, 0);
     if (c && pg_conn_command(a->h, c,
                              wanted ? "CREATE_REPLICATION_SLOT " SLOT " PHYSICAL RESERVE_WAL"
                                     : "DROP_REPLICATION_SLOT " SLOT,
@@ -223,8 +222,7 @@ static const char PRIMARY_SQL[] =
  * archive. */
 static bool ask_primary(struct archive *a, const struct hand_member *up, struct archived *out)
 {
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(a->h, PG_CONN_REWIND, up, ASK_MS, false, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(a->h, PG_CONN_REWIND, up, ASK_MS, false, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(a->h, c, PRIMARY_SQL, ASK_MS, false) : NULL;
     bool told = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1 && pg_conn_bool(r, 0, "archives");
     memset(out, 0, sizeof *out);
@@ -465,8 +463,7 @@ static void lead_archiver(struct archive *a)
 
 static bool ask_own(struct archive *a)
 {
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(a->h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(a->h, PG_CONN_LOCAL, NULL, ASK_MS, false, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(a->h, c, OWN_SQL, ASK_MS, false) : NULL;
     a->known = PQresultStatus(r) == PGRES_TUPLES_OK;
     a->archives = a->known && pg_conn_bool(r, 0, "archives");

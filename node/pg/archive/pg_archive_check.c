@@ -144,12 +144,11 @@ void pg_archive_check_watch(struct hand *h, bool archives)
     static struct problem told;
     static int every_ms;
     struct problem why = {0};
-    enum pg_conn_trouble trouble;
     if (!archives)
         atomic_store(&h->archive_unusable, false);
     if (!archives || hand_ms_since(checked) < every_ms)
         return;
-    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, "SHOW archive_command", ASK_MS, false) : NULL;
     PQfinish(c);
     checked = fence_now();

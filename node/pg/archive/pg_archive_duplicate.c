@@ -39,8 +39,7 @@ char *pg_archive_done_by(struct hand *h, const struct hand_member *former)
         "%'), '') AS done FROM pg_ls_dir('pg_wal/archive_status', true, false) s"
         " WHERE right(s, 5) = '.done' HAVING pg_is_in_recovery()"
         " AND '" WAL_ARCHIVED_NONE "' NOT IN (SELECT pg_ls_dir('pg_wal', true, false))";
-    enum pg_conn_trouble trouble;
-    PGconn *c = former ? pg_conn_open(h, PG_CONN_REWIND, former, ASK_MS, false, &trouble, NULL, 0) : NULL;
+    PGconn *c = former ? pg_conn_open(h, PG_CONN_REWIND, former, ASK_MS, false, NULL, NULL, 0) : NULL;
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
     bool told = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1;
     char *done = told ? strdup(pg_conn_text(r, 0, "done")) : NULL;
@@ -149,8 +148,7 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
         " THEN last_failed_wal END AS refused FROM pg_stat_archiver";
     static struct pgbackrest tool; /* used only by the archive thread */
     struct text t = {out->command, sizeof out->command, 0};
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
     bool told = PQresultStatus(r) == PGRES_TUPLES_OK;
     const char *get = pg_restore_filter_skip(pg_conn_text(r, 0, "get"));

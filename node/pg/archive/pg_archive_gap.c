@@ -101,10 +101,9 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
  * pg_stat_archiver survives a clean shutdown, and may show more progress than it last reported to us as the primary. */
 static uint64_t ask_archived(struct hand *h, const struct hand_member *former, uint32_t segment_bytes)
 {
-    enum pg_conn_trouble trouble;
     struct wal_file file;
     char name[WAL_NAME_SIZE];
-    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, former, ASK_MS, false, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, former, ASK_MS, false, NULL, NULL, 0);
     PGresult *r =
         c ? pg_conn_query(h, c, "SELECT last_archived_wal AS last FROM pg_stat_archiver", ASK_MS, false)
           : NULL;

@@ -39,14 +39,13 @@ void pg_checkpoint_request_first(struct hand *h)
 {
     static uint64_t requested_in; /* Only the worker thread uses these two. */
     static instant retry_at;
-    enum pg_conn_trouble trouble;
     if (requested_in == h->goal.term || hand_ms_since(h->phase_since) < DELAY_MS ||
         !instant_due_any(fence_now(), retry_at))
         return;
     requested_in = h->goal.term;
     if (pg_checkpoint_read_timeline(h) >= h->goal.timeline)
         return;
-    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, CONNECT_MS, true, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, CONNECT_MS, true, NULL, NULL, 0);
     /* We disconnect without waiting for the result.  The server runs CHECKPOINT before it notices that. */
     if (!c || !PQsendQuery(c, "CHECKPOINT") || PQflush(c) != 0) {
         requested_in = 0;

@@ -112,13 +112,12 @@ static bool is_here(const struct wal_folder *wal, const char *name)
 uint64_t pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const struct hand_member *source,
                       bool archived_it, const struct wal_range *range)
 {
-    enum pg_conn_trouble trouble;
     struct fetch f = {.h = h, .wal = wal, .phase = hand_phase_now(h), .segment_bytes = range->segment_bytes};
     struct wal_file file;
     uint64_t whole_from = range->to, last = UINT64_MAX;
     int n = 0;
     bool good = true;
-    f.c = pg_conn_open(h, PG_CONN_REWIND, source, CONNECT_MS, false, &trouble, NULL, 0);
+    f.c = pg_conn_open(h, PG_CONN_REWIND, source, CONNECT_MS, false, NULL, NULL, 0);
     PGresult *r = f.c ? list_files(&f, range) : NULL;
     int rows = PQresultStatus(r) == PGRES_TUPLES_OK ? PQntuples(r) : 0;
     for (int i = 0; i < rows && good; i++) {

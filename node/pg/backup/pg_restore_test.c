@@ -73,8 +73,7 @@ static bool create_dir(struct restore_test *t, struct problem *err)
 static const char *ask_server(struct hand *h, const struct hand_member *m, const char *sql)
 {
     static char value[PG_RESTORE_COMMAND_SIZE];
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(h, m ? PG_CONN_REWIND : PG_CONN_SUPERUSER, m, ASK_MS, false, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, m ? PG_CONN_REWIND : PG_CONN_SUPERUSER, m, ASK_MS, false, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, m ? ASK_MS : MEASURE_MS, false) : NULL;
     snprintf(value, sizeof value, "%s", pg_conn_text(r, 0, "value"));
     PQclear(r);

@@ -129,10 +129,9 @@ bool pg_clone_check_has_spaces(struct hand *h)
  * clone must relocate them, and needs an SQL session to list them on the source. */
 static bool ask_walsender(struct hand *h, const struct hand_member *from, struct pg_source *out)
 {
-    enum pg_conn_trouble trouble;
     PGconn *c = pg_clone_check_has_spaces(h)
                     ? NULL
-                    : pg_conn_open(h, PG_CONN_UPSTREAM, from, CONNECT_MS, true, &trouble, NULL, 0);
+                    : pg_conn_open(h, PG_CONN_UPSTREAM, from, CONNECT_MS, true, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, "IDENTIFY_SYSTEM", ASK_MS, true) : NULL;
     out->system_id = pg_conn_number(r, 0, "systemid");
     out->major = c ? PQserverVersion(c) / 10000 : 0;
@@ -193,8 +192,7 @@ static const char READ_SQL[] =
 
 bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size)
 {
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, CONNECT_MS, true, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, CONNECT_MS, true, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, READ_SQL, COUNT_MS, true) : NULL;
     const char *where = PQresultErrorField(r, PG_DIAG_SOURCE_FUNCTION),
                *what = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);

@@ -196,12 +196,10 @@ static bool build_directory(struct relink *r, struct pg_dir_copy *copy, struct p
 bool pg_clone_relink(struct hand *h, const struct hand_member *primary, struct pg_dir_copy *copy,
                      struct problem *why)
 {
-    enum pg_conn_trouble trouble;
     struct relink r = {.h = h};
     if (pg_dir_is_fixed(h))
         return problem_fact(why, "its data directory cannot be renamed");
-    r.primary =
-        pg_conn_open(h, PG_CONN_REWIND, primary, CONNECT_MS, true, &trouble, why->fact, sizeof why->fact);
+    r.primary = pg_conn_open(h, PG_CONN_REWIND, primary, CONNECT_MS, true, NULL, why->fact, sizeof why->fact);
     if (!r.primary)
         return false;
     char *buffer = malloc(PIECE_BYTES);

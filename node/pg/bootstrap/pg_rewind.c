@@ -116,8 +116,7 @@ static bool ask_source(struct hand *h, const struct hand_member *from, struct so
     static const char sql[] =
         "SELECT pg_is_in_recovery() AS recovery, timeline_id, (SELECT sum((pg_stat_file('pg_wal/' || f, true)).size)"
         " FROM pg_ls_dir('pg_wal') f) AS wal_bytes FROM pg_control_checkpoint()";
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, SOURCE_MS, true, &trouble, why, size);
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, SOURCE_MS, true, NULL, why, size);
     if (!c)
         return false;
     PGresult *r = pg_conn_query(h, c, sql, CHECKPOINT_MS, true);
@@ -134,9 +133,8 @@ static bool ask_source(struct hand *h, const struct hand_member *from, struct so
 /* Runs a CHECKPOINT on the source, so that pg_rewind finds the current timeline in its pg_control. */
 static bool checkpoint_source(struct hand *h, const struct hand_member *from, char *why, size_t size)
 {
-    enum pg_conn_trouble trouble;
     hand_progress(h, PG_GOAL_RUNNING, "waiting to rewind from %s: it is writing a checkpoint", from->name);
-    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, SOURCE_MS, true, &trouble, why, size);
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, SOURCE_MS, true, NULL, why, size);
     bool done = c && pg_conn_command(h, c, "CHECKPOINT", CHECKPOINT_MS, true);
     if (c && !done)
         snprintf(why, size, "CHECKPOINT failed");

@@ -275,8 +275,7 @@ static bool make_by(struct hand *h, PGconn *c, const char *end, struct problem *
 PGconn *pg_roles_connect(struct hand *h, struct problem *err)
 {
     char why[200];
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, LOGIN_MS, true, &trouble, why, sizeof why);
+    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, LOGIN_MS, true, NULL, why, sizeof why);
     if (!c)
         problem_fact(err, "could not create roles: %s", why);
     return c;

@@ -101,9 +101,8 @@ static void compare_histories(struct hand *h, PGconn *source, uint32_t theirs, s
 bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const struct pg_control *control,
                       struct pg_fork *out, char *why, size_t why_size)
 {
-    enum pg_conn_trouble trouble;
     *out = (struct pg_fork){.timeline = newest_timeline(h, control)};
-    PGconn *c = pg_conn_open(h, PG_CONN_UPSTREAM, source, SOURCE_MS, true, &trouble, why, why_size);
+    PGconn *c = pg_conn_open(h, PG_CONN_UPSTREAM, source, SOURCE_MS, true, NULL, why, why_size);
     if (!c)
         return false;
     PGresult *id = pg_conn_query(h, c, "IDENTIFY_SYSTEM", SOURCE_MS, true);

@@ -122,10 +122,9 @@ static enum wal_match compare_with(struct comparison *c, const PGresult *identit
 
 enum wal_match pg_wal_compare(struct hand *h, const struct hand_member *primary, lsn_t limit, int timeout_ms)
 {
-    enum pg_conn_trouble trouble;
     enum wal_match match = WAL_UNANSWERED;
     struct comparison c = {.h = h, .timeout_ms = timeout_ms};
-    c.conn = pg_conn_open(h, PG_CONN_UPSTREAM, primary, timeout_ms, true, &trouble, NULL, 0);
+    c.conn = pg_conn_open(h, PG_CONN_UPSTREAM, primary, timeout_ms, true, NULL, NULL, 0);
     if (!c.conn)
         return WAL_UNANSWERED;
     const char *standby = PQparameterStatus(c.conn, "in_hot_standby");

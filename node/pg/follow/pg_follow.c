@@ -294,9 +294,8 @@ static bool read_position(struct follower *f)
 {
     struct hand *h = f->h;
     char why[PG_DETAIL_SIZE / 2] = "no answer";
-    enum pg_conn_trouble trouble = PG_CONN_OK;
     if (!f->session)
-        f->session = pg_conn_open(h, PG_CONN_SPARE, NULL, ASK_MS, false, &trouble, why, sizeof why);
+        f->session = pg_conn_open(h, PG_CONN_SPARE, NULL, ASK_MS, false, NULL, why, sizeof why);
     PGresult *id = f->session ? pg_conn_query(h, f->session, "IDENTIFY_SYSTEM", ASK_MS, false) : NULL;
     PGresult *r = id ? pg_conn_query(h, f->session, POSITION_SQL, ASK_MS, false) : NULL;
     if (PQresultStatus(id) == PGRES_TUPLES_OK && PQresultStatus(r) == PGRES_TUPLES_OK) {

@@ -149,14 +149,13 @@ static char *read_place(char *text, uint64_t *inode, off_t *offset)
 void pg_cancel_log_open(struct hand *h, struct pg_cancel_log *log)
 {
     char path[FILE_PATH_SIZE];
-    size_t n;
     uint64_t inode;
     off_t offset;
     *log = (struct pg_cancel_log){.own.fd = -1, .collected.fd = -1};
     if (hand_path(path, h->config->state_dir, "postgresql.log"))
         open_file(h, &log->own, path, false);
     char *saved = hand_path(path, h->config->state_dir, OFFSETS)
-                      ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, &n, NULL)
+                      ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, NULL, NULL)
                       : NULL;
     /* Without saved offsets, skip the existing log and count only what is written from now on. */
     if (!saved) {

@@ -223,9 +223,8 @@ static lsn_t halt_replay(struct hand *h, PGconn *c)
  * operator had paused replay, we pause it again after the restart. */
 static void restart_without(struct hand *h, struct pg_control *control, const struct pg_fork *fork)
 {
-    enum pg_conn_trouble trouble;
     uint64_t bytes;
-    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, NULL, NULL, 0);
     PGresult *r = pg_conn_query(h, c, "SELECT pg_is_wal_replay_paused() AS paused", ASK_MS, true);
     bool asked = PQresultStatus(r) == PGRES_TUPLES_OK, paused = pg_conn_bool(r, 0, "paused");
     PQclear(r);
@@ -249,8 +248,7 @@ static void restart_without(struct hand *h, struct pg_control *control, const st
 
 static void pause_again(struct hand *h)
 {
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, NULL, NULL, 0);
     h->delayed.pause_again = !(c && pg_conn_command(h, c, "SELECT pg_wal_replay_pause()", ASK_MS, true));
     PQfinish(c);
 }

@@ -61,11 +61,10 @@ static bool stream_once(struct hand *h, PGconn *c, const char *slot, lsn_t from)
 
 static bool set_slot(struct hand *h, lsn_t from, bool again)
 {
-    enum pg_conn_trouble trouble;
     char slot[PG_APPLICATION_SIZE], sql[PG_APPLICATION_SIZE + 32];
     const struct hand_member *up = hand_member(h, h->goal.upstream);
     PGconn *c =
-        up && up->pg.host[0] ? pg_conn_open(h, PG_CONN_UPSTREAM, up, ASK_MS, true, &trouble, NULL, 0) : NULL;
+        up && up->pg.host[0] ? pg_conn_open(h, PG_CONN_UPSTREAM, up, ASK_MS, true, NULL, NULL, 0) : NULL;
     if (!c)
         return false;
     pg_config_slot(slot, h->setup.self);

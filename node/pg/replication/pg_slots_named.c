@@ -78,8 +78,7 @@ static void create_slot(struct hand *h, const char *name, bool anew)
 static void advance_slot(struct hand *h, const char *name, lsn_t to)
 {
     char sql[NAME_BYTES + 96];
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, NULL, NULL, 0);
     snprintf(sql, sizeof sql, "SELECT pg_replication_slot_advance('%s', '%X/%X')", name, (unsigned)(to >> 32),
              (unsigned)to);
     if (c)
@@ -109,9 +108,8 @@ static void keep_physical(struct hand *h, const PGresult *ours, const PGresult *
 
 PGresult *pg_slots_named_ask(struct hand *h)
 {
-    enum pg_conn_trouble trouble;
     const struct hand_member *up = hand_member(h, h->goal.upstream);
-    PGconn *c = up ? pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, &trouble, NULL, 0) : NULL;
+    PGconn *c = up ? pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, NULL, NULL, 0) : NULL;
     PGresult *r = c ? pg_conn_query(h, c, SLOTS_SQL, ASK_MS, true) : NULL;
     PQfinish(c);
     if (PQresultStatus(r) == PGRES_TUPLES_OK)
@@ -205,7 +203,6 @@ static PGresult *ask_successor(struct hand *h, PGconn *to)
 
 void pg_slots_named_wait(struct hand *h, instant began)
 {
-    enum pg_conn_trouble trouble;
     char names[NAMES_BYTES] = "";
     int lacking = 0, own = 0;
     int64_t until_ms = (int64_t)h->config->core.switchover_timeout_ms / 2;
@@ -217,7 +214,7 @@ void pg_slots_named_wait(struct hand *h, instant began)
         own = known ? count_own(slots) : own;
         lacking = known ? list_lacking(slots, NULL, names, sizeof names) : 0;
         if (lacking > 0 && m && !to)
-            to = pg_conn_open(h, PG_CONN_REWIND, m, ASK_MS, true, &trouble, NULL, 0);
+            to = pg_conn_open(h, PG_CONN_REWIND, m, ASK_MS, true, NULL, NULL, 0);
         if (lacking > 0 && to)
             copies = ask_successor(h, to);
         if (PQresultStatus(copies) == PGRES_TUPLES_OK)

@@ -56,7 +56,6 @@ static enum startup_wait ask_startup_wait(struct hand *h)
 static bool ask_primary(struct hand *h, lsn_t at, uint64_t segment_bytes, struct pg_stall_facts *f)
 {
     char sql[640];
-    enum pg_conn_trouble trouble;
     const struct hand_member *up = hand_member(h, h->goal.upstream);
     if (!up || segment_bytes == 0)
         return false;
@@ -69,7 +68,7 @@ static bool ask_primary(struct hand *h, lsn_t at, uint64_t segment_bytes, struct
         "  AND left(f, 24) NOT IN (TABLE files)) AS gone",
         (unsigned)(at >> 32), (unsigned)((uint32_t)at / segment_bytes), (unsigned)(at >> 32), (unsigned)at,
         (unsigned)hand_sample(h).timeline);
-    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
     bool ahead = pg_conn_bool(r, 0, "ahead");
     f->gone = pg_conn_bool(r, 0, "gone");

@@ -53,8 +53,7 @@ static bool set_names(struct change *c, bool nobody, const struct sync_set *set)
 static bool fresh_session_shows(struct change *c, const char *names)
 {
     char why[TEXT_SIZE];
-    enum pg_conn_trouble trouble;
-    PGconn *fresh = pg_conn_open(c->h, PG_CONN_DUTY, NULL, ASK_MS, true, &trouble, why, sizeof why);
+    PGconn *fresh = pg_conn_open(c->h, PG_CONN_DUTY, NULL, ASK_MS, true, NULL, why, sizeof why);
     PGresult *r = fresh ? pg_conn_query(c->h, fresh, "SHOW synchronous_standby_names", ASK_MS, true) : NULL;
     bool seen = r && strcmp(pg_conn_text(r, 0, "synchronous_standby_names"), names) == 0;
     PQclear(r);
@@ -101,8 +100,7 @@ static bool waits_for_standby(struct change *c, int pid)
  * message of our own. */
 static bool commit_waits(struct change *c)
 {
-    enum pg_conn_trouble trouble;
-    PGconn *own = pg_conn_open(c->h, PG_CONN_DUTY, NULL, ASK_MS, true, &trouble, NULL, 0);
+    PGconn *own = pg_conn_open(c->h, PG_CONN_DUTY, NULL, ASK_MS, true, NULL, NULL, 0);
     bool seen = false;
     if (own && pg_conn_command(c->h, own, "SET synchronous_commit = on", ASK_MS, true)) {
         while (!seen && in_time(c) &&

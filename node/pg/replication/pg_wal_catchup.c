@@ -52,9 +52,7 @@ static bool fetch_piece(struct catchup *c, PGconn *source, lsn_t at, size_t n)
 
 static bool fetch_wal(struct catchup *c, const struct hand_member *source)
 {
-    enum pg_conn_trouble trouble;
-    PGconn *conn =
-        pg_conn_open(c->h, PG_CONN_REWIND, source, CONNECT_MS, true, &trouble, c->why, sizeof c->why);
+    PGconn *conn = pg_conn_open(c->h, PG_CONN_REWIND, source, CONNECT_MS, true, NULL, c->why, sizeof c->why);
     bool complete = conn != NULL;
     for (lsn_t at = c->from; complete && at < c->to; at += count_bytes(c, at, PIECE_BYTES))
         complete = fetch_piece(c, conn, at, count_bytes(c, at, PIECE_BYTES));

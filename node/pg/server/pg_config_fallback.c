@@ -84,9 +84,8 @@ static uint64_t digest_files(const struct pg_config_state *own)
 static char *read_accepted(struct hand *h)
 {
     char path[FILE_PATH_SIZE];
-    size_t n;
     return hand_path(path, h->config->state_dir, ACCEPTED)
-               ? file_read(path, FILE_TEXT | FILE_ITSELF, SIZE_MAX, &n, NULL)
+               ? file_read(path, FILE_TEXT | FILE_ITSELF, SIZE_MAX, NULL, NULL)
                : NULL;
 }
 

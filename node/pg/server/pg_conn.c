@@ -307,7 +307,8 @@ PGconn *pg_conn_finish(struct hand *h, PGconn *begun, int timeout_ms, bool worke
 {
     struct attempt a;
     PGconn *c = finish(h, begun, timeout_ms, worker, &a);
-    *trouble = a.trouble;
+    if (trouble)
+        *trouble = a.trouble;
     if (why && !c)
         snprintf(why, why_size, "%s", a.why);
     return c;
@@ -391,7 +392,7 @@ static PGconn *log_in_here(struct hand *h, enum pg_conn_kind kind, int timeout_m
 PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to, int timeout_ms,
                      bool worker, enum pg_conn_trouble *trouble, char *why, size_t why_size)
 {
-    struct attempt a, other;
+    struct attempt a;
     bool duty = kind == PG_CONN_DUTY || kind == PG_CONN_PROBE;
     PGconn *c = to ? log_in(h, kind, to, timeout_ms, worker, &a) : log_in_here(h, kind, timeout_ms, worker, &a);
     if (c && duty && !pg_conn_may(h, c, timeout_ms, worker)) {
@@ -405,13 +406,13 @@ PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_m
         c = NULL;
     }
     if (!c && a.trouble == PG_CONN_REFUSED && (duty || kind == PG_CONN_SUPERUSER || kind == PG_CONN_WALSENDER))
-        c = pg_conn_open(h, duty ? PG_CONN_SUPERUSER : PG_CONN_SPARE, NULL, timeout_ms, worker,
-                         &other.trouble, NULL, 0);
+        c = pg_conn_open(h, duty ? PG_CONN_SUPERUSER : PG_CONN_SPARE, NULL, timeout_ms, worker, NULL, NULL, 0);
     if (c && to && !is_of_our_cluster(h, c, kind, timeout_ms, worker, &a)) {
         PQfinish(c);
         c = NULL;
     }
-    *trouble = c ? PG_CONN_OK : a.trouble;
+    if (trouble)
+        *trouble = c ? PG_CONN_OK : a.trouble;
     if (why && !c)
         snprintf(why, why_size, "%s", a.why);
     return c;

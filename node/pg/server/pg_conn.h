@@ -51,7 +51,7 @@ bool pg_conn_is_disk_stalled(struct hand *h);
  * while its disk is stalled; the second takes that for a failure.  Only the worker begins one with our own server. */
 PGconn *pg_conn_begin(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to);
 /* NULL, with *trouble and a text, when there is none within the time; the one that was begun is gone then.  `worker`: a new
- * goal interrupts it. */
+ * goal interrupts it.  `trouble` and `why` may be NULL. */
 PGconn *pg_conn_finish(struct hand *h, PGconn *begun, int timeout_ms, bool worker, enum pg_conn_trouble *trouble,
                        char *why, size_t why_size);
 /* Both at once; and in database template1 where there is no "postgres", or it takes no connections. */

@@ -23,10 +23,9 @@ static void drop_if_broken(void **kept)
 
 void *pg_conn_cache_control(struct hand *h)
 {
-    enum pg_conn_trouble trouble;
     drop_if_broken(&h->control);
     if (!h->control)
-        h->control = pg_conn_open(h, PG_CONN_DUTY, NULL, OPEN_MS, true, &trouble, NULL, 0);
+        h->control = pg_conn_open(h, PG_CONN_DUTY, NULL, OPEN_MS, true, NULL, NULL, 0);
     return h->control;
 }
 

@@ -326,8 +326,7 @@ static bool sync_file_systems(struct hand *h)
 
 static bool run_checkpoint(struct hand *h)
 {
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(h, PG_CONN_DUTY, NULL, CONNECT_MS, false, &trouble, NULL, 0);
+    PGconn *c = pg_conn_open(h, PG_CONN_DUTY, NULL, CONNECT_MS, false, NULL, NULL, 0);
     bool done = c && pg_conn_command(h, c, "CHECKPOINT", CHECKPOINT_MS, false);
     PQfinish(c);
     return done;

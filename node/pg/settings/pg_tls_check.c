@@ -182,9 +182,8 @@ static bool check_peers(struct hand *h, struct problem *err)
             begun[i] = pg_conn_begin(h, PG_CONN_UPSTREAM, &h->setup.members[i]);
     for (unsigned i = 0; i < n; i++) {
         const struct hand_member *m = &h->setup.members[i];
-        enum pg_conn_trouble trouble;
         char why[300] = "";
-        PGconn *c = begun[i] ? pg_conn_finish(h, begun[i], PEER_MS, false, &trouble, why, sizeof why) : NULL;
+        PGconn *c = begun[i] ? pg_conn_finish(h, begun[i], PEER_MS, false, NULL, why, sizeof why) : NULL;
         PQfinish(c);
         if (c || !good || !is_of_tls(why))
             continue;

@@ -38,10 +38,9 @@ bool pg_config_file_write(struct hand *h, const char *folder, const char *name, 
 char *pg_config_read_file(struct hand *h, const char *name, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
-    size_t n;
     hand_files_as_postgres(h, true);
     char *text = hand_path(path, h->config->data_dir, "%s", name)
-                     ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, &n, err)
+                     ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, NULL, err)
                      : NULL;
     hand_files_as_postgres(h, false);
     return text;

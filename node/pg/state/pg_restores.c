@@ -12,10 +12,9 @@
 static char *read_file(const char *data_dir)
 {
     char path[FILE_PATH_SIZE];
-    size_t n;
     errno = ENAMETOOLONG;
     return file_path(path, data_dir, PG_RESTORES_FILE)
-               ? file_read(path, FILE_TEXT | FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, &n, NULL)
+               ? file_read(path, FILE_TEXT | FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL)
                : NULL;
 }
 

@@ -32,11 +32,10 @@ enum { CONNECT_MS = 2000, CHECKPOINTS_MS = 5000, ASK_MS = 1000, EXPIRY_S = 3600 
 
 static PGconn *connect_standby(struct hand *h, unsigned i)
 {
-    enum pg_conn_trouble trouble;
     const struct hand_member *m = &h->setup.members[i];
     if (m->id == h->setup.self || !m->pg.host[0] || (atomic_load(&h->members_removed) >> i & 1))
         return NULL;
-    return pg_conn_open(h, PG_CONN_REWIND, m, CONNECT_MS, true, &trouble, NULL, 0);
+    return pg_conn_open(h, PG_CONN_REWIND, m, CONNECT_MS, true, NULL, NULL, 0);
 }
 
 void pg_upgrade_bundle_announce(struct hand *h)
@@ -93,10 +92,9 @@ static bool read_carried(struct hand *h, struct pg_upgrade_program *t, const cha
                          struct pg_bundle_relations *carried, struct problem *why)
 {
     char path[64];
-    size_t n = 0;
     snprintf(path, sizeof path, "%s/" PG_UPGRADE_CARRIED, t->work);
     hand_files_as_postgres(h, true);
-    char *text = file_read(path, FILE_TEXT | FILE_ANYBODYS, 1 << 30, &n, NULL);
+    char *text = file_read(path, FILE_TEXT | FILE_ANYBODYS, 1 << 30, NULL, NULL);
     hand_files_as_postgres(h, false);
     bool ok = text && pg_bundle_read_relations(text, carried);
     free(text);
