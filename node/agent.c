@@ -468,18 +468,6 @@ static bool open_observer(struct agent *a, struct loop_hand *calls, struct probl
     return a->observer != NULL;
 }
 
-static bool take_signals(struct agent *a)
-{
-    sigset_t set;
-    sigemptyset(&set);
-    for (const int *s = (const int[]){SIGTERM, SIGINT, SIGHUP, 0}; *s; s++)
-        sigaddset(&set, *s);
-    pthread_sigmask(SIG_BLOCK, &set, NULL);
-    signal(SIGPIPE, SIG_IGN);
-    a->signals = signalfd(-1, &set, SFD_CLOEXEC);
-    return a->signals >= 0;
-}
-
 int agent_run(struct folder *f, const char *config_path)
 {
     static struct agent a;
@@ -487,7 +475,9 @@ int agent_run(struct folder *f, const char *config_path)
     struct loop_options options = {.n = 1, .folders = {f}};
     a = (struct agent){.folder = f, .config_path = config_path, .guard = -1, .address = -1};
     a.backup[BACKUP_TEST] = (struct pg_backup_runner){.kind = BACKUP_TEST, .config = realpath(config_path, NULL)};
-    bool heard = take_signals(&a) && agent_reload_open(&a.reload, &f->config, config_path);
+    sigset_t signals = process_block_signals();
+    a.signals = signalfd(-1, &signals, SFD_CLOEXEC);
+    bool heard = a.signals >= 0 && agent_reload_open(&a.reload, &f->config, config_path);
     log_open("pgmesh-node", f->config.log_level, f->config.log_format);
     log_as(f->cluster.name, f->config.member);
     if (!heard) {

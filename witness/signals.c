@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/io/config/objection.h"
+#include "mesh/io/system/process.h"
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/log.h"
@@ -22,23 +23,13 @@ static struct {
     char *const *argv;
     const char *state_dir;
     pthread_t thread;
+    sigset_t signals;
     bool again;
 } watched;
 
-static void fill_signals(sigset_t *set)
-{
-    sigemptyset(set);
-    sigaddset(set, SIGTERM);
-    sigaddset(set, SIGINT);
-    sigaddset(set, SIGHUP);
-}
-
 void signals_block(void)
 {
-    sigset_t set;
-    fill_signals(&set);
-    pthread_sigmask(SIG_BLOCK, &set, NULL);
-    signal(SIGPIPE, SIG_IGN);
+    watched.signals = process_block_signals();
 }
 
 /* Could a witness start with the files as they are now?  What speaks against it is logged. */
@@ -69,12 +60,10 @@ static bool check_files(void)
 
 static void *watch_signals(void *arg)
 {
-    sigset_t set;
     int number = 0;
     (void)arg;
-    fill_signals(&set);
     do {
-        while (sigwait(&set, &number) != 0) {
+        while (sigwait(&watched.signals, &number) != 0) {
         }
     } while (number == SIGHUP && !check_files());
     watched.again = number == SIGHUP;

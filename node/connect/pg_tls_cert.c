@@ -1,6 +1,5 @@
 #include "node/connect/pg_tls_cert.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
@@ -9,6 +8,7 @@
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 #include <string.h>
+#include "mesh/io/util/address.h"
 #include <time.h>
 
 /* Nobody is there to type a passphrase. */
@@ -162,8 +162,7 @@ static void list_names(const X509 *cert, char *names, unsigned size)
 /* libpq compares an address in figures with the host names, too, and with the common name. */
 bool pg_tls_cert_is_for(const char *path, const char *host, char *names, unsigned names_size)
 {
-    struct in6_addr any;
-    bool figures = inet_pton(AF_INET, host, &any) == 1 || inet_pton(AF_INET6, host, &any) == 1;
+    bool figures = address_is_ip(host);
     unsigned flags =
         X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | (figures ? X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT : 0);
     X509 *cert = read_certificates(path, NULL, NULL);

@@ -3,6 +3,7 @@
 #include "node/routing/local_port_sockets.h"
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/reexec.h"
 
 #include <arpa/inet.h>
@@ -26,24 +27,13 @@ static bool make_unix_address(struct sockaddr_un *to, const char *directory, con
     return n > 0 && (size_t)n < sizeof to->sun_path;
 }
 
-static int connect_unix(const struct sockaddr_un *to, int type)
-{
-    int fd = socket(AF_UNIX, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0 || connect(fd, (const struct sockaddr *)to, sizeof *to) == 0)
-        return fd;
-    int error = errno;
-    close(fd);
-    errno = error;
-    return -1;
-}
-
 /* Removes a socket file that nothing listens on.  Any other file stays, and makes bind() fail. */
 static void remove_stale_socket(const struct sockaddr_un *at, int type)
 {
     struct stat st;
     if (lstat(at->sun_path, &st) != 0 || !S_ISSOCK(st.st_mode) || st.st_uid != geteuid())
         return;
-    int fd = connect_unix(at, type);
+    int fd = port_owner_connect(at->sun_path, type);
     if (fd >= 0)
         close(fd);
     else if (errno == ECONNREFUSED)
@@ -251,7 +241,7 @@ int port_forwarder_connect(const struct config *c)
     errno = ENAMETOOLONG;
     if (!make_unix_address(&control, c->state_dir, "port.sock"))
         return -1;
-    int link = connect_unix(&control, SOCK_SEQPACKET);
+    int link = port_owner_connect(control.sun_path, SOCK_SEQPACKET);
     if (link >= 0)
         send_socket_file(link, control.sun_path);
     return link;
@@ -299,7 +289,7 @@ static int spawn_forwarder(void)
     const char *path = getenv("PGMESH_PORT_SOCKET");
     if (!path || !make_unix_address(&spawner, path, ""))
         return fork_forwarder();
-    int fd = connect_unix(&spawner, SOCK_SEQPACKET);
+    int fd = port_owner_connect(spawner.sun_path, SOCK_SEQPACKET);
     if (fd >= 0)
         return fd;
     log_event(

@@ -3,28 +3,10 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
+#include "mesh/io/system/port_owner.h"
 #include <unistd.h>
 
 /* ---- the privileged half -------------------------------------------------------------------------------------------- */
-
-/* Never waits: a member whose queue is full is one that does not answer. */
-static int dial(const char *path)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    if (strlen(path) >= sizeof address.sun_path) {
-        errno = ENAMETOOLONG;
-        return -1;
-    }
-    strcpy(address.sun_path, path);
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address) == 0)
-        return fd;
-    int error = errno;
-    close(fd);
-    errno = error;
-    return -1;
-}
 
 static bool hand_over(int channel, int fd, unsigned char error)
 {
@@ -55,7 +37,8 @@ bool dial_serve(int channel, const char *socket_path, const volatile int *stop)
             continue;
         if (got != 1)
             return true;
-        int fd = dial(socket_path);
+        /* Never waits: a member whose queue is full is one that does not answer. */
+        int fd = port_owner_connect(socket_path, SOCK_STREAM);
         bool sent = hand_over(channel, fd, fd >= 0 ? 0 : (unsigned char)errno);
         if (fd >= 0)
             close(fd);

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
+#include "mesh/io/system/port_owner.h"
 #include <unistd.h>
 
 enum { READ_SIZE = 16 * 1024 };
@@ -94,14 +94,9 @@ enum control_got control_client_receive(struct control_client *c, json_t **answe
 /* A member that listens takes a connection at once, or has too many that wait. */
 static bool connect_to(struct control_client *c, const char *path, int epoll, void *mark)
 {
-    struct sockaddr_un at = {.sun_family = AF_UNIX};
     struct epoll_event e = {.events = EPOLLIN, .data.ptr = mark};
-    if (strlen(path) >= sizeof at.sun_path)
-        return false;
-    strcpy(at.sun_path, path);
-    c->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    return c->fd >= 0 && connect(c->fd, (const struct sockaddr *)&at, sizeof at) == 0 &&
-           epoll_ctl(epoll, EPOLL_CTL_ADD, c->fd, &e) == 0;
+    c->fd = port_owner_connect(path, SOCK_STREAM);
+    return c->fd >= 0 && epoll_ctl(epoll, EPOLL_CTL_ADD, c->fd, &e) == 0;
 }
 
 /* Requests are short, and nothing else is on its way: the socket takes all of it or is broken. */

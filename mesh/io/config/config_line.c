@@ -4,6 +4,7 @@
 #include "mesh/io/util/text.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -160,4 +161,14 @@ const char *config_path_unseen(const char *folder, const char *path)
             n = (size_t)(s - path) + strcspn(s, "/");
         }
     return unseen && !in_use(folder, path, n) ? unseen : NULL;
+}
+
+bool config_line_next_entry(const char **at, char *out, size_t size)
+{
+    static const char separators[] = ", \t";
+    *at += strspn(*at, separators);
+    size_t n = strcspn(*at, separators);
+    snprintf(out, size, "%.*s", (int)n, *at);
+    *at += n;
+    return n > 0;
 }

@@ -38,4 +38,8 @@ const char *config_path_odd(const char *folder, const char *path);
 /* What nobody sees in the path (text_unseen()); NULL: there is nothing, or the file or folder of that name is in use. */
 const char *config_path_unseen(const char *folder, const char *path);
 
+/* Copies the next entry of a list that is separated by commas or blanks, such as listen_addresses, and moves *at behind
+ * it.  Returns false at the end of the list. */
+bool config_line_next_entry(const char **at, char *out, size_t size);
+
 #endif

@@ -1,19 +1,8 @@
 /* config_port.c: see config_port.h. */
 #include "mesh/io/config/config_port.h"
 
-#include <arpa/inet.h>
+#include "mesh/io/config/config_line.h"
 #include <string.h>
-
-/* Copies the next entry of local_port_listen, and moves *at behind it. */
-static bool next_entry(const char **at, char out[static CONFIG_PARAMETER_SIZE])
-{
-    static const char separators[] = ", \t";
-    *at += strspn(*at, separators);
-    size_t n = strcspn(*at, separators);
-    snprintf(out, CONFIG_PARAMETER_SIZE, "%.*s", (int)n, *at);
-    *at += n;
-    return n > 0;
-}
 
 static bool is_any(const char *entry)
 {
@@ -28,7 +17,6 @@ static bool is_localhost(const char *entry)
 bool config_check_ports(const struct config *c, struct problem *err)
 {
     char entry[CONFIG_PARAMETER_SIZE];
-    struct in6_addr parsed;
     int addresses = 0, directories = 0;
     bool any = false;
     if (c->local_port == 0 && c->local_port_replicas == 0)
@@ -37,9 +25,8 @@ bool config_check_ports(const struct config *c, struct problem *err)
         problem_fact(err, "local_port and local_port_replicas are both %u", c->local_port);
         return problem_hint(err, "Use different ports, such as 5432 and 5433.");
     }
-    for (const char *at = c->local_port_listen; next_entry(&at, entry);) {
-        bool is_address = is_any(entry) || is_localhost(entry) || inet_pton(AF_INET, entry, &parsed) == 1 ||
-                          inet_pton(AF_INET6, entry, &parsed) == 1;
+    for (const char *at = c->local_port_listen; config_line_next_entry(&at, entry, sizeof entry);) {
+        bool is_address = is_any(entry) || is_localhost(entry) || address_is_ip(entry);
         if (!is_address && entry[0] != '/') {
             problem_fact(err, "invalid entry \"%s\" in local_port_listen", entry);
             return problem_hint(err,
@@ -57,8 +44,8 @@ bool config_check_ports(const struct config *c, struct problem *err)
 static bool listen_lists_overlap(const char *list, const char *other_list)
 {
     char a[CONFIG_PARAMETER_SIZE], b[CONFIG_PARAMETER_SIZE];
-    while (next_entry(&list, a))
-        for (const char *at = other_list; next_entry(&at, b);)
+    while (config_line_next_entry(&list, a, sizeof a))
+        for (const char *at = other_list; config_line_next_entry(&at, b, sizeof b);)
             if (strcmp(a, b) == 0 || (is_localhost(a) && is_localhost(b)) ||
                 (a[0] != '/' && b[0] != '/' && (is_any(a) || is_any(b))))
                 return true;

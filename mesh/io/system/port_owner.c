@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* struct ucred */
 #include "mesh/io/system/port_owner.h"
 
+#include "mesh/io/config/config_line.h"
 #include "mesh/io/system/procfs.h"
 
 #include <arpa/inet.h>
@@ -26,20 +27,30 @@ pid_t port_owner_behind(int fd)
     return peer.pid > 0 ? peer.pid : LISTENER_HIDDEN;
 }
 
-pid_t port_owner_at(const char *path)
+int port_owner_connect(const char *path, int type)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
-    if (strlen(path) >= sizeof to.sun_path)
-        return 0;
+    if (strlen(path) >= sizeof to.sun_path) {
+        errno = ENAMETOOLONG;
+        return -1;
+    }
     memcpy(to.sun_path, path, strlen(path) + 1);
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    pid_t who = 0;
-    if (fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0)
-        who = port_owner_behind(fd);
-    else if (fd >= 0 && errno == EAGAIN) /* its queue is full: somebody is there */
-        who = LISTENER_HIDDEN;
-    if (fd >= 0)
-        close(fd);
+    int fd = socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0 || connect(fd, (struct sockaddr *)&to, sizeof to) == 0)
+        return fd;
+    int error = errno;
+    close(fd);
+    errno = error;
+    return -1;
+}
+
+pid_t port_owner_at(const char *path)
+{
+    int fd = port_owner_connect(path, SOCK_STREAM);
+    if (fd < 0)
+        return errno == EAGAIN ? LISTENER_HIDDEN : 0; /* its queue is full: somebody is there */
+    pid_t who = port_owner_behind(fd);
+    close(fd);
     return who;
 }
 
@@ -182,11 +193,8 @@ static pid_t holder_of_port(const char *hex, uint16_t port)
 bool port_owner_takes(const char *listen_addresses, uint16_t port, pid_t *who)
 {
     char word[128], hex[33] = "";
-    for (const char *p = listen_addresses; *p;) {
-        size_t blank = strspn(p, ", \t"), n = strcspn(p + blank, ", \t");
-        snprintf(word, sizeof word, "%.*s", (int)n, p + blank);
-        p += blank + n;
-        if (n == 0 || !word_is_taken(word, port, hex))
+    for (const char *p = listen_addresses; config_line_next_entry(&p, word, sizeof word);) {
+        if (!word_is_taken(word, port, hex))
             continue;
         *who = holder_of_port(hex, port);
         return true;

@@ -8,6 +8,9 @@
 
 enum { LISTENER_NAME_SIZE = 160, LISTENER_HIDDEN = -1 };
 
+/* Connects a nonblocking Unix socket of that type.  Returns -1 with errno on failure, which is EAGAIN if the listener's
+ * queue is full. */
+int port_owner_connect(const char *path, int type);
 /* Who called listen() on the Unix socket that `fd` is connected to.  0: `fd` is not connected to one.  LISTENER_HIDDEN: the
  * process is in a container, where its number says nothing here. */
 pid_t port_owner_behind(int fd);

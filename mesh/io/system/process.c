@@ -44,6 +44,18 @@ int process_end(const char *program, int status)
     return status == 0 ? 1 : status;
 }
 
+sigset_t process_block_signals(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGTERM);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGHUP);
+    pthread_sigmask(SIG_BLOCK, &set, NULL);
+    signal(SIGPIPE, SIG_IGN);
+    return set;
+}
+
 void process_no_core(void)
 {
     if (core.lowered || getrlimit(RLIMIT_CORE, &core.former) != 0)

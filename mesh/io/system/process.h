@@ -3,6 +3,7 @@
 #ifndef PGMESH_MESH_IO_SYSTEM_PROCESS_H
 #define PGMESH_MESH_IO_SYSTEM_PROCESS_H
 
+#include <signal.h>
 #include <stdbool.h>
 
 /* First in main(): standard input, output and errors that are closed are opened on /dev/null so that reading and writing fail.
@@ -25,6 +26,9 @@ void process_no_core(void);
 bool process_harden(bool realtime);
 /* In a child, between fork and exec: undoes what is inherited (oom_score_adj, RLIMIT_CORE).  Async-signal-safe. */
 void process_child(void);
+
+/* Blocks SIGTERM, SIGINT and SIGHUP, and returns that set for signalfd() or sigwait().  Also ignores SIGPIPE. */
+sigset_t process_block_signals(void);
 
 /* systemd's notify protocol: "READY=1", "WATCHDOG=1", "MAINPID=...", "STATUS=...".  Does nothing without NOTIFY_SOCKET. */
 void process_notify(const char *message);

@@ -3,6 +3,7 @@
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/process.h"
+#include "mesh/io/util/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,6 +24,21 @@ extern char **environ;
 enum { LOOK_MS = 1000 }; /* how often `stop` is asked, whatever wakes us */
 
 /* ---- the child: only what may be called between fork and exec -------------------------------------------------------- */
+
+bool run_expand_command(char *out, size_t size, const char *command, const char *letters,
+                        const char *const *values)
+{
+    struct text t = {out, size, 0};
+    for (const char *p = command; *p; p++) {
+        const char *letter = p[0] == '%' && p[1] ? strchr(letters, p[1]) : NULL;
+        if (letter)
+            text_put(&t, "%s", values[letter - letters]);
+        else
+            text_put(&t, "%c", *p);
+        p += letter || (p[0] == '%' && p[1] == '%');
+    }
+    return text_length(&t) > 0;
+}
 
 void run_become(const struct run_user *u, mode_t mask, int held)
 {

@@ -57,6 +57,11 @@ struct run {
 /* true: it ended by itself with status 0.  From any thread. */
 bool run_program(struct run *r);
 
+/* Copies `command`, replacing %% with % and each % that is followed by one of `letters` with the value at that letter's
+ * position.  Returns false if the result is empty or does not fit. */
+bool run_expand_command(char *out, size_t size, const char *command, const char *letters,
+                        const char *const *values);
+
 /* In a child, between fork and exec, whatever is to be executed: no root, no priority, no signal blocked but `held` (0: none). */
 void run_become(const struct run_user *user, mode_t mask, int held);
 

@@ -9,6 +9,7 @@
 
 #include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/run.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
@@ -79,24 +80,6 @@ void pg_archive_duplicate_restore(struct hand *h)
 
 /* ---- what the archive has ------------------------------------------------------------------------------ */
 
-/* Expands restore_command as PostgreSQL does: %f and %r become the file's name, %p the destination, and %% a
- * percent sign. */
-static bool expand_command(char out[static COMMAND_SIZE], const char *command, const char *name)
-{
-    struct text t = {out, COMMAND_SIZE, 0};
-    for (const char *p = command; *p; p++) {
-        int next = *p == '%' ? p[1] : '\0';
-        if (next == 'f' || next == 'r')
-            text_put(&t, "%s", name);
-        else if (next == 'p')
-            text_put(&t, "%s", FETCHED);
-        else
-            text_put(&t, "%c", *p);
-        p += next == 'f' || next == 'r' || next == 'p' || next == '%';
-    }
-    return text_length(&t) > 0;
-}
-
 static bool is_same(const char *one, const char *other)
 {
     static char a[BLOCK], b[BLOCK]; /* used only by the archive thread */
@@ -122,7 +105,9 @@ enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *restor
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run; /* used only by the archive thread */
     char command[COMMAND_SIZE], fetched[FILE_PATH_SIZE], here[FILE_PATH_SIZE];
-    if (!*restore_command || !expand_command(command, restore_command, name) ||
+    /* Expands restore_command as PostgreSQL does: %f and %r become the file's name, and %p the destination. */
+    const char *const values[] = {name, name, FETCHED};
+    if (!run_expand_command(command, sizeof command, restore_command, "frp", values) ||
         !hand_path(fetched, h->config->data_dir, FETCHED) ||
         !hand_path(here, h->config->data_dir, "pg_wal/%s", name))
         return ARCHIVE_NO_ANSWER;

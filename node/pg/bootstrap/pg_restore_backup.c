@@ -14,6 +14,7 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/postmaster_pid.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/run.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/timestamp.h"
@@ -97,23 +98,6 @@ static int show_tool(struct hand *h, const char *line)
     return 0;
 }
 
-/* Expands the command r->from: %d becomes the new directory, %t the recovery target, and %% a percent sign. */
-static bool expand_command(char out[static COMMAND_SIZE], const struct pg_restore_job *r)
-{
-    struct text t = {out, COMMAND_SIZE, 0};
-    for (const char *p = r->from; *p; p++) {
-        int next = *p == '%' ? p[1] : '\0';
-        if (next == 'd')
-            text_put(&t, "%s", r->copy.fresh);
-        else if (next == 't')
-            text_put(&t, "%s", r->to);
-        else
-            text_put(&t, "%c", *p);
-        p += next == 'd' || next == 't' || next == '%';
-    }
-    return text_length(&t) > 0;
-}
-
 static const char *name_source(const struct pg_restore_job *r)
 {
     return r->timeline ? "the restore command" : "restore_from";
@@ -130,7 +114,9 @@ static bool fetch_backup(struct pg_restore_job *r)
     const char *from = r->from;
     struct stat st;
     bool folder = from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode);
-    if (!folder && !expand_command(command, r))
+    const char *const values[] = {r->copy.fresh,
+                                  r->to}; /* %d is the new directory, and %t the recovery target. */
+    if (!folder && !run_expand_command(command, sizeof command, from, "dt", values))
         return fail_restore(r, "%s is too long", name_source(r));
     tell(r->h, true, "restoring the base backup", "");
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", command, NULL}, .progress = show_tool};

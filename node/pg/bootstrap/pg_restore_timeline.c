@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "mesh/io/system/log.h"
-#include "mesh/io/util/text.h"
+#include "mesh/io/system/run.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
@@ -27,24 +27,6 @@ static bool ask_setting(struct hand *h, const char *folder, const char *conf, co
     return ok;
 }
 
-static bool expand_command(char out[static COMMAND_SIZE], const char *command, uint32_t timeline)
-{
-    struct text t = {out, COMMAND_SIZE, 0};
-    for (const char *p = command; *p; p++) {
-        int next = *p == '%' ? p[1] : '\0';
-        if (next == 'f')
-            text_put(&t, "%08X.history", timeline);
-        else if (next == 'p')
-            text_put(&t, FETCHED);
-        else if (next == 'r')
-            text_put(&t, "%024d", 0);
-        else
-            text_put(&t, "%c", *p);
-        p += next == 'f' || next == 'p' || next == 'r' || next == '%';
-    }
-    return text_length(&t) > 0;
-}
-
 /* Fetches the history file of `timeline` from the archive.  Returns HISTORY_OF_UPGRADE if it has the upgrade mark
  * and does not list `own`, the backup's timeline, as an ancestor.  Each ancestor's line begins with its number. */
 static enum history fetch_history(struct hand *h, const char *folder, const char *command, uint32_t timeline,
@@ -54,9 +36,11 @@ static enum history fetch_history(struct hand *h, const char *folder, const char
         "rm -f " FETCHED " && sh -c \"$1\" && [ -f " FETCHED " ] || exit 1\n"
         "grep -qxF \"$2\" " FETCHED " && ! grep -q \"^$3[[:space:]]\" " FETCHED " || exit 0\nexit 2\n";
     static const char *const environment[] = {NULL};
-    char expanded[COMMAND_SIZE], ancestor[16];
+    char expanded[COMMAND_SIZE], ancestor[16], name[32];
     snprintf(ancestor, sizeof ancestor, "%u", own);
-    if (!expand_command(expanded, command, timeline))
+    snprintf(name, sizeof name, "%08X.history", timeline);
+    const char *const values[] = {name, FETCHED, "000000000000000000000000"};
+    if (!run_expand_command(expanded, sizeof expanded, command, "fpr", values))
         return HISTORY_ABSENT;
     *run = (struct pg_run){.program = "/bin/sh",
                            .folder = folder,

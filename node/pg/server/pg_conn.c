@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "mesh/io/system/pg_install.h"
@@ -462,14 +461,13 @@ PGconn *pg_conn_open_former(struct hand *h, pid_t server, int timeout_ms, struct
 enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms)
 {
     static const unsigned char request[] = {0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f};
-    struct sockaddr_un to = {.sun_family = AF_UNIX};
     struct pg_link_wait wait = within(h, timeout_ms, false);
     enum pg_conn_knock said = PG_KNOCK_UNSURE;
-    char byte = 0;
-    int n = snprintf(to.sun_path, sizeof to.sun_path, "%s/.s.PGSQL.%u", h->config->socket_dir, h->config->pg_port);
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && n < (int)sizeof to.sun_path && connect(fd, (struct sockaddr *)&to, sizeof to) == 0 &&
-        port_owner_behind(fd) == h->postmaster && send(fd, request, sizeof request, MSG_NOSIGNAL) == sizeof request) {
+    char byte = 0, path[FILE_PATH_SIZE];
+    bool fits = hand_path(path, h->config->socket_dir, ".s.PGSQL.%u", h->config->pg_port);
+    int fd = fits ? port_owner_connect(path, SOCK_STREAM) : -1;
+    if (fd >= 0 && port_owner_behind(fd) == h->postmaster &&
+        send(fd, request, sizeof request, MSG_NOSIGNAL) == sizeof request) {
         if (!pg_link_await(fd, POLLIN, &wait))
             said = PG_KNOCK_SILENT;
         else if (recv(fd, &byte, 1, 0) == 1 && (byte == 'N' || byte == 'S'))

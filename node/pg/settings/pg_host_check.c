@@ -1,7 +1,6 @@
 #define _GNU_SOURCE /* O_TMPFILE */
 #include "node/pg/settings/pg_host_check.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/config/config_line.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/cluster/listen_check.h"
@@ -21,14 +21,10 @@
 /* Checks that each entry of listen_addresses belongs to this host. */
 static bool check_addresses(const char *list, struct problem *err)
 {
-    for (const char *p = list; *p;) {
-        char host[ADDRESS_HOST_SIZE];
-        size_t blank = strspn(p, ", \t"), n = strcspn(p + blank, ", \t");
-        snprintf(host, sizeof host, "%.*s", (int)n, p + blank);
-        p += blank + n;
-        if (n > 0 && strcmp(host, "*") != 0 && !listen_check_address(host, "pg_listen", err))
+    char host[ADDRESS_HOST_SIZE];
+    while (config_line_next_entry(&list, host, sizeof host))
+        if (strcmp(host, "*") != 0 && !listen_check_address(host, "pg_listen", err))
             return false;
-    }
     return true;
 }
 
@@ -53,18 +49,11 @@ static bool check_port(struct hand *h, struct problem *err)
 static bool answers_at(const char *list, const char *host)
 {
     char word[ADDRESS_HOST_SIZE];
-    struct in6_addr any;
-    for (const char *p = list; *p;) {
-        size_t blank = strspn(p, ", \t"), n = strcspn(p + blank, ", \t");
-        snprintf(word, sizeof word, "%.*s", (int)n, p + blank);
-        p += blank + n;
-        if (n == 0)
-            continue;
-        bool figures = inet_pton(AF_INET, word, &any) == 1 || inet_pton(AF_INET6, word, &any) == 1;
+    while (config_line_next_entry(&list, word, sizeof word)) {
         bool local =
             strcmp(word, "localhost") == 0 && strcmp(host, "127.0.0.1") != 0 && strcmp(host, "::1") != 0;
         bool wildcard = strcmp(word, "0.0.0.0") == 0 || strcmp(word, "::") == 0;
-        if (wildcard || strcmp(word, host) == 0 || (!figures && !local))
+        if (wildcard || strcmp(word, host) == 0 || (!address_is_ip(word) && !local))
             return true;
     }
     return false;
@@ -76,10 +65,8 @@ static bool check_reach_at(struct hand *h, const struct address *at, const char 
                            struct problem *err)
 {
     const struct config *c = h->config;
-    struct in6_addr any;
     pid_t who = 0;
-    if ((inet_pton(AF_INET, at->host, &any) != 1 && inet_pton(AF_INET6, at->host, &any) != 1) ||
-        !listen_check_address(at->host, "pg", NULL))
+    if (!address_is_ip(at->host) || !listen_check_address(at->host, "pg", NULL))
         return true;
     bool port = at->port == c->pg_port;
     if ((port && answers_at(c->pg_listen, at->host)) ||
