@@ -190,7 +190,7 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
               c->sample.phase != PG_PROMOTING))
         g->kind = GOAL_PRIMARY;
     else
-        g->kind = GOAL_PROMOTE;
+        g->kind = syncset_precedes_promotion(c) ? GOAL_KEEP : GOAL_PROMOTE;
 }
 
 /* A copy needs a primary that is writable under its lease, not one that applications may use already: a strict cluster

@@ -497,9 +497,33 @@ static void change_set(struct core *c)
         c->upkeep.backwards = false;
 }
 
+/* Only PostgreSQL's checkpointer releases the commits that wait for a set which was given up, and after a promotion it is busy.
+ * A takeover needs our seal whether the set lists only us or nobody, so emptying it early closes no way out. */
+bool syncset_precedes_promotion(const struct core *c)
+{
+    const struct record *r = decided(c);
+    const struct release *last = &c->disk.release;
+    bool is_handover = c->disk.has_release && last->term + 1 == r->term && last->successor != MEMBER_NONE;
+    if (c->sample.phase != PG_RECOVERY || c->goal.kind == GOAL_PROMOTE || c->disk.served_term == r->term ||
+        c->hold.failing || !may_go_alone(c) || r->joint || r->sync[0].n != 1 || !directory_is_listed(c, r) ||
+        is_handover || ms_since(c, c->hold.began) > c->set.promote_timeout_ms / 4)
+        return false;
+    for (int i = 0; i < c->n_members; i++)
+        if (i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.pg.phase == PG_RECOVERY)
+            return false;
+    return true;
+}
+
 void syncset_drive(struct core *c)
 {
     const struct record *r = decided(c);
+    if (lease_held(c) && !c->disk.has_own && syncset_precedes_promotion(c)) {
+        struct record alone = *r;
+        alone.version++;
+        alone.sync[0] = (struct sync_set){0};
+        if (propose_change(c, &alone))
+            event_emit(c, EV_SYNC_EMPTY);
+    }
     if (!lease_held(c) || c->sample.phase != PG_PRIMARY || c->sample.frozen || !c->sample.answering)
         return;
     /* A checkpoint may be long, and what was announced so far is nothing. */

@@ -19,5 +19,7 @@ void syncset_sampled(struct core *c);
 struct sync_set syncset_setting(const struct core *c, const struct record *r);
 /* Tells whether no change of the sync set is in progress or due. */
 bool syncset_is_settled(const struct core *c);
+/* Tells whether a standby that was elected must first have its set emptied, because no other standby is in sight. */
+bool syncset_precedes_promotion(const struct core *c);
 
 #endif

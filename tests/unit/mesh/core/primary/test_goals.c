@@ -492,6 +492,42 @@ START_TEST(an_accepted_takeover_changes_nothing_until_it_is_decided)
 }
 END_TEST
 
+static void strict_only_db2(struct durable *d)
+{
+    strict(d), only_db2(d);
+}
+static const struct elected_row {
+    const char *name;
+    void (*disk)(struct durable *);
+    bool has_standby, has_votes;
+    int ms; /* until the promotion has begun */
+    unsigned n_listed;
+} elected_rows[] = {
+    {"alone: the set is emptied first", only_db2, false, true, 300, 0},
+    {"a standby is in sight", only_db2, true, true, 300, 1},
+    {"strict keeps its set", strict_only_db2, false, true, 300, 1},
+    {"the set lists another standby", NULL, false, true, 300, 2},
+    {"a change that is not decided delays it only for a while", only_db2, false, false, 16000, 1},
+};
+
+START_TEST(an_elected_standby_is_promoted_with_the_set_that_it_can_serve)
+{
+    const struct elected_row *row = &elected_rows[_i];
+    struct rig *r = rig_running_with(DB2, row->disk);
+    r->alive &= ~(row->has_standby ? 0 : 1U << (DB3 - 1));
+    rig_silence(r);
+    rig_decide(r, rig_takeover(r, 20, DB2));
+    r->accepted = r->core->disk.decided.proposal;
+    r->voting = row->has_votes ? 1U << (W1 - 1) | 1U << (W2 - 1) : 0;
+    r->asked_seq = 0;
+    for (int ms = 0; ms < row->ms && r->core->goal.kind != GOAL_PROMOTE; ms += 50)
+        rig_wait(r, 50);
+    EXPECT_INT(r->core->goal.kind, GOAL_PROMOTE, row);
+    EXPECT_INT(r->core->goal.sync.n, row->n_listed, row);
+    EXPECT_INT(decided(r->core)->sync[0].n, row->n_listed, row);
+}
+END_TEST
+
 START_TEST(the_route_waits_for_ready)
 {
     struct rig *r = rig_running(W1);
@@ -529,6 +565,7 @@ int main(void)
     tcase_add_test(tcase, data_without_an_id_get_a_new_one);
     tcase = suite_case(suite, "decided");
     tcase_add_test(tcase, an_accepted_takeover_changes_nothing_until_it_is_decided);
+    tcase_add_loop_test(tcase, an_elected_standby_is_promoted_with_the_set_that_it_can_serve, 0, ROWS(elected_rows));
     tcase_add_test(tcase, the_route_waits_for_ready);
     return suite_run(suite);
 }
