@@ -125,7 +125,7 @@ static lsn_t write_record(struct change *c)
 {
     PGresult *r =
         pg_conn_query(c->h, pg_conn_cache_control(c->h),
-                      "SELECT pg_logical_emit_message(true, 'pgmesh', 'in force') AS at", ASK_MS, true);
+                      "SELECT pg_logical_emit_message(true, 'pgmesh', 'in force') AS at", ORDER_MS, true);
     lsn_t at = PQresultStatus(r) == PGRES_TUPLES_OK ? pg_conn_lsn(r, 0, "at") : 0;
     PQclear(r);
     return at;
