@@ -117,8 +117,9 @@ void pg_disk_test_serve(struct pg_disk_test *t)
     while (!t->must_end) {
         if (t->must_release) {
             t->must_release = false;
-            memset(t->results, 0, sizeof t->results);
-            t->slow_ms = t->usual_ms = 0;
+            /* The rest goes on, because a primary on a slow disk is late again after each answer. */
+            for (int disk = 0; disk < PG_WORK_DISKS; disk++)
+                t->results[disk] = (struct pg_disk_result){.device = t->results[disk].device};
             /* Closing a file without a name frees its block, which may wait for the disk like a test. */
             t->began = fence_now();
             t->results[DISK_WAL].is_tested = true;

@@ -48,7 +48,7 @@ void pg_disk_test_destroy(struct pg_disk_test *t);
 bool pg_disk_test_is_resting(struct pg_disk_test *t, int64_t most_ms, instant now);
 /* Requests one test of each disk, to begin when no other is under way. */
 void pg_disk_test_request(struct pg_disk_test *t);
-/* Closes the files and forgets the results, so that the directory can be replaced or its volume unmounted. */
+/* Closes the files and forgets the last test, so that the directory can be replaced or its volume unmounted. */
 void pg_disk_test_release(struct pg_disk_test *t);
 /* Takes a pause of this process, which has just ended, out of the times. */
 void pg_disk_test_discount(struct pg_disk_test *t, int64_t paused_ms, instant now);

@@ -97,6 +97,7 @@ START_TEST(a_disk_stalls_fails_and_recovers)
     ck_assert_int_eq(rmdir(data_dir), 0);
     pg_disk_test_release(&test);
     AWAIT(fcntl(flushed_fd, F_GETFD) < 0);
+    ck_assert(pg_disk_test_is_resting(&test, 1000, test.ended));
     ck_assert_uint_eq(run_test(0), 0);
 
     pg_disk_test_end(&test);
