@@ -30,7 +30,8 @@ def conditions: [
     ["busy", "# busy clients on half a processor"],
     ["storm", "# clients reconnect on half a processor"],
     ["oom", "one backend killed"],
-    ["cut", "the primary's cable pulled for up to # s"]];
+    ["cut", "the primary's cable pulled for up to # s"],
+    ["flush_cut", "the same for up to 70 s, while all flushes take # ms"]];
 def condition_order: (.rung | split(":")) as [$kind, $argument] | [(conditions | map(.[0]) | index($kind)), ($argument | tonumber)];
 def condition_name: condition_order as [$at, $argument] | conditions[$at][1] | sub("#"; $argument | tostring);
 

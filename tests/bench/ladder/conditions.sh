@@ -55,6 +55,7 @@ restore_disk_alone() { "${tool}_start_standby" "${others[0]}"; }
 delay_flushes() { slow_flushes "$@" && sleep "$SPELL_S" && mend_disks "${@:2}"; } # milliseconds, host...
 impose_flush() { delay_flushes "$1" "$leader"; }
 impose_flush_all() { delay_flushes "$1" "${MEMBERS[@]}"; }
+impose_flush_cut() { slow_flushes "$1" "${MEMBERS[@]}" && sleep 3 && impose_cut 70 && mend_disks "${MEMBERS[@]}"; }
 
 # ---- jobs on throttled disks ----
 

@@ -84,7 +84,7 @@ patroni_is_whole() { find_leader; }
 patroni_forget() { :; }
 # A call to etcd may fail only after a long outage has ended, and Patroni acts in its next cycle.
 patroni_reaction_s() {
-    if [[ $1 =~ ^(pause|blackout|disk|cut) ]] && [ "$2" -ge 8 ]; then echo $((loop_wait + 1)); else echo 1; fi
+    if [[ $1 =~ ^(pause|blackout|disk|cut|flush_cut) ]] && [ "$2" -ge 8 ]; then echo $((loop_wait + 1)); else echo 1; fi
 }
 patroni_stop_standby() { kill -TERM "${PID[$1]}" && await 60 not kill -0 "${PID[$1]}" 2>/dev/null; }
 patroni_start_standby() { run_as_postgres "$1" patroni patroni.yml; }
