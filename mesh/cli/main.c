@@ -1,6 +1,7 @@
 /* main.c: reads the command line of pgmesh, and runs the command that it names. */
 #include "mesh/cli/aliases.h"
 #include "mesh/cli/commands.h"
+#include "mesh/cli/common/order.h"
 #include "mesh/io/system/process.h"
 
 #include <string.h>
@@ -105,7 +106,9 @@ static int run(int argc, char **argv)
         return unknown_command(&x, argv[x.at]);
     x.command = command;
     x.at++;
-    return command->run(&x);
+    code = command->run(&x);
+    order_close(x.order);
+    return code;
 }
 
 int main(int argc, char **argv)

@@ -10,6 +10,7 @@
 #include "mesh/io/util/text.h"
 
 struct inspect;
+struct order;
 
 /* One option; `value` NULL: a flag.  The table ends with a row whose name is NULL. */
 struct option_row {
@@ -33,6 +34,7 @@ struct inspect {
     const char *key, *key_passphrase; /* --key, --key-passphrase-file, or NULL (secret.h) */
     const char *avoided_command;      /* part of a control_command that is not to be used, or NULL */
     unsigned timeout_ms;              /* for a member's answer */
+    struct order *order;              /* the one that is open, or NULL; it is closed when the command ends */
     int argc, at;
     char **argv;
     bool words_only; /* "--" was seen */

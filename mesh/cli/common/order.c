@@ -75,15 +75,21 @@ static int load_key(struct order *o)
         "\"pgmesh operator list\" shows who may run commands.");
 }
 
+int order_refresh(struct order *o)
+{
+    json_decref(o->status);
+    int code = client_ask(&o->client, json_pack("{s:s}", "command", "status"), &o->status);
+    if (code == EXIT_OK)
+        view_read(&o->view, o->status);
+    return code;
+}
+
 static int look(struct order *o)
 {
     char id[2 * CLUSTER_ID_SIZE + 1];
-    json_decref(o->status);
-    o->status = NULL;
-    int code = client_ask(&o->client, json_pack("{s:s}", "command", "status"), &o->status);
+    int code = order_refresh(o);
     if (code != EXIT_OK)
         return code;
-    view_read(&o->view, o->status);
     hex_put(id, o->cluster.id.b, sizeof o->cluster.id.b);
     if (strcmp(id, FIELD_TEXT(o->status, cluster_id)) == 0)
         return o->roster.n ? EXIT_OK : client_roster(&o->client, &o->roster, &o->cluster);
@@ -96,6 +102,8 @@ static int look(struct order *o)
 
 int order_look(struct order *o, struct inspect *x)
 {
+    order_close(x->order);
+    x->order = o;
     *o = (struct order){.x = x};
     if (x->from != NULL)
         return usage(x, "this command needs a running member, but --from reads saved output",
@@ -103,11 +111,7 @@ int order_look(struct order *o, struct inspect *x)
     int code = client_open(&o->client, x);
     if (code == EXIT_OK)
         code = load_cluster(o);
-    if (code == EXIT_OK)
-        code = look(o);
-    if (code != EXIT_OK)
-        order_close(o);
-    return code;
+    return code == EXIT_OK ? look(o) : code;
 }
 
 int order_unlock(struct order *o)
@@ -127,13 +131,13 @@ bool order_has_key(const struct order *o)
 int order_open(struct order *o, struct inspect *x)
 {
     int code = order_look(o, x);
-    if (code == EXIT_OK && (code = order_unlock(o)) != EXIT_OK)
-        order_close(o);
-    return code;
+    return code == EXIT_OK ? order_unlock(o) : code;
 }
 
 void order_close(struct order *o)
 {
+    if (o == NULL)
+        return;
     keys_wipe(&o->key, sizeof o->key);
     json_decref(o->status);
     json_decref(o->progress);
@@ -288,7 +292,5 @@ int order_execute(struct order *o, enum command_kind kind, const char *deed, mem
     o->command.target = target;
     snprintf(o->deed, sizeof o->deed, "%s%s%s", deed, target == MEMBER_NONE ? "" : " ",
              target == MEMBER_NONE ? "" : cluster_member_name(&o->cluster, target));
-    int code = order_give(o);
-    order_close(o);
-    return code;
+    return order_give(o);
 }

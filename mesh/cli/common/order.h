@@ -33,7 +33,8 @@ struct order {
     bool trying; /* a refusal is not told either: the caller judges `final` */
 };
 
-/* Finds member, cluster file and key, and looks at the cluster.  Not EXIT_OK: complained, nothing to close. */
+/* Finds member, cluster file and key, and looks at the cluster.  Not EXIT_OK: complained.
+ * The order stays open until another one is opened or the command ends, so it must be static. */
 int order_open(struct order *o, struct inspect *x);
 /* The same without a key: for what the root key signs, and to check the arguments before a passphrase is asked for. */
 int order_look(struct order *o, struct inspect *x);
@@ -41,7 +42,10 @@ int order_look(struct order *o, struct inspect *x);
 int order_unlock(struct order *o);
 /* Tells whether an operator key is specified, or is in its default place. */
 bool order_has_key(const struct order *o);
+/* Wipes the key, and releases the member's answers.  `o` may be NULL. */
 void order_close(struct order *o);
+/* Asks for the status again, which replaces `status` and `view`. */
+int order_refresh(struct order *o);
 /* The member of that name that can be meant; NULL: *code, complained.  `database`: no other will do. */
 const struct cluster_member *order_target(struct order *o, const char *name, bool database, int *code);
 /* Signs, sends, tells how it goes, and returns the exit code. */
@@ -50,7 +54,7 @@ int order_give(struct order *o);
 int order_tell_refusal(struct order *o);
 /* Signs the command, which stands with its first signature, as the second person; once. */
 int order_approve(struct order *o);
-/* order_give() with kind and target, and "DEED TARGET" for complaints; closes it. */
+/* order_give() with kind and target, and "DEED TARGET" for complaints. */
 int order_execute(struct order *o, enum command_kind kind, const char *deed, member_id target);
 
 #endif

@@ -45,13 +45,9 @@ static int refuse_cutover(struct cutover *c, const char *fact, const char *detai
 static int refresh_view(struct cutover *c)
 {
     struct order *o = &c->order;
-    json_decref(o->status);
-    o->status = NULL;
-    int code = client_ask(&o->client, json_pack("{s:s}", "command", "status"), &o->status);
-    if (code == EXIT_OK) {
-        view_read(&o->view, o->status);
+    int code = order_refresh(o);
+    if (code == EXIT_OK)
         c->first = view_find(&o->view, o->view.primary);
-    }
     return code;
 }
 
@@ -369,10 +365,9 @@ int command_cutover(struct inspect *x)
         return code;
     c.first = view_find(&c.order.view, c.order.view.primary);
     if (c.stop != NULL && follow_summary_is(c.first, FOLLOW_ARCHIVE))
-        code = usage(x, "--stop cannot be used while the cluster replays WAL from an archive",
+        return usage(x, "--stop cannot be used while the cluster replays WAL from an archive",
                      "Stop the source first.");
-    else if ((code = check_cluster(&c)) == EXIT_OK)
-        code = c.dry_run ? report_dry_run(&c) : run_cutover(&c);
-    order_close(&c.order);
-    return code;
+    if ((code = check_cluster(&c)) != EXIT_OK)
+        return code;
+    return c.dry_run ? report_dry_run(&c) : run_cutover(&c);
 }

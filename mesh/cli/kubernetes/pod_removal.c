@@ -63,12 +63,9 @@ int pod_removal_prepare(struct order *o, struct inspect *x, const struct pod_rem
     output_text(&x->out, 2, "checking whether %s can be removed", r->name);
     fflush(x->out.to);
     int code = order_look(o, x);
-    if (code != EXIT_OK)
+    if (code != EXIT_OK || order_target(o, r->name, false, &code) == NULL)
         return code;
-    if (order_target(o, r->name, false, &code) != NULL && !check_values(o, r, &of_folder, &err))
-        code = output_problem(&x->out, EXIT_REFUSED, &err);
-    order_close(o);
-    return code;
+    return check_values(o, r, &of_folder, &err) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &err);
 }
 
 static int deploy_values(const struct order *o, const struct pod_removal *r)
@@ -100,9 +97,5 @@ static int deploy_values(const struct order *o, const struct pod_removal *r)
 int pod_removal_finish(struct order *o, struct inspect *x, const struct pod_removal *r)
 {
     int code = order_look(o, x);
-    if (code != EXIT_OK)
-        return code;
-    code = deploy_values(o, r);
-    order_close(o);
-    return code;
+    return code == EXIT_OK ? deploy_values(o, r) : code;
 }

@@ -209,9 +209,8 @@ int compaction_run(struct inspect *x, const struct rootkey *file, const char *vo
     static struct proof proof;
     struct key root = {0};
     int code = order_look(&order, x);
-    if (code != EXIT_OK)
-        return code;
-    code = require_versions(&order);
+    if (code == EXIT_OK)
+        code = require_versions(&order);
     if (code == EXIT_OK)
         code = find_record(&order, &proof, voters);
     if (code == EXIT_OK)
@@ -228,7 +227,6 @@ int compaction_run(struct inspect *x, const struct rootkey *file, const char *vo
     if (code == EXIT_OK)
         report_compaction(&order);
     keys_wipe(&root, sizeof root);
-    order_close(&order);
     return code;
 }
 

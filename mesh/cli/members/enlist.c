@@ -416,11 +416,7 @@ int enlist_member(struct order *o, struct enlist *e)
     if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&x->out, EXIT_USAGE, &err);
     int code = order_look(o, x);
-    if (code != EXIT_OK)
-        return code;
-    code = enlist_run(o, e);
-    order_close(o);
-    return code;
+    return code == EXIT_OK ? enlist_run(o, e) : code;
 }
 
 /* ---- revocation -------------------------------------------------------------------------------------------------------- */
@@ -437,6 +433,5 @@ int enlist_revoke(struct order *o, struct inspect *x, const char *name, const st
         output_text(&x->out, 2, "the member's certificate is revoked%s",
                     revocation_is_everywhere(pending) ? ": every member refuses its key" : "");
     json_decref(pending);
-    order_close(o);
     return code;
 }

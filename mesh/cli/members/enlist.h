@@ -25,7 +25,7 @@ struct enlist {
 
 /* enlist_member() for an open order and a checked plan. */
 int enlist_run(struct order *o, struct enlist *e);
-/* Both open and close the order, complain, and return the exit code. */
+/* Both open the order, complain, and return the exit code. */
 int enlist_member(struct order *o, struct enlist *e);
 int enlist_revoke(struct order *o, struct inspect *x, const char *name, const struct rootkey *root_key);
 

@@ -252,10 +252,8 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
     if (code != EXIT_OK)
         return code;
     cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
-    if ((code = check_request(&order, a)) == EXIT_OK && (code = order_unlock(&order)) == EXIT_OK)
-        code = check_person(&order);
-    if (code == EXIT_OK)
-        code = a->remove ? remove_site(&order, a->site) : print_key(&order, a);
-    order_close(&order);
-    return code;
+    if ((code = check_request(&order, a)) != EXIT_OK || (code = order_unlock(&order)) != EXIT_OK ||
+        (code = check_person(&order)) != EXIT_OK)
+        return code;
+    return a->remove ? remove_site(&order, a->site) : print_key(&order, a);
 }

@@ -233,20 +233,20 @@ int invitation_withdraw(struct order *o, struct inspect *x, const char *name, co
     struct key root;
     json_t *answer = NULL;
     int code = order_look(o, x);
+    if (code != EXIT_OK || (code = find_waiting(o, name, id)) != EXIT_OK ||
+        (code = rootkey_of(o, root_key, &root)) != EXIT_OK)
+        return code;
+    code = client_ask(&o->client, recall_request(o, id, &root), &answer);
+    keys_wipe(&root, sizeof root);
+    json_decref(answer);
     if (code != EXIT_OK)
         return code;
-    if ((code = find_waiting(o, name, id)) == EXIT_OK && (code = rootkey_of(o, root_key, &root)) == EXIT_OK) {
-        code = client_ask(&o->client, recall_request(o, id, &root), &answer);
-        keys_wipe(&root, sizeof root);
-    }
-    json_decref(answer);
-    if (code == EXIT_OK && x->out.json)
+    if (x->out.json)
         output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member",
                                        "member", name));
-    if (code == EXIT_OK) {
-        output_tone(&x->out, TONE_GOOD, 2, "the token of %s is no longer valid", name);
-        output_text(&x->out, 2, "The invited host is still a member. To remove it: pgmesh member remove %s --root-key FILE", name);
-    }
-    order_close(o);
-    return code;
+    output_tone(&x->out, TONE_GOOD, 2, "the token of %s is no longer valid", name);
+    output_text(&x->out, 2,
+                "The invited host is still a member. To remove it: pgmesh member remove %s --root-key FILE",
+                name);
+    return EXIT_OK;
 }

@@ -116,11 +116,7 @@ static int on_member(struct inspect *x, const char *name, enum command_kind kind
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, name, false, &code);
-    if (m == NULL) {
-        order_close(&order);
-        return code;
-    }
-    return order_execute(&order, kind, deed, m->member.id);
+    return m == NULL ? code : order_execute(&order, kind, deed, m->member.id);
 }
 
 /* Only a person at a terminal is asked, so that scripts keep working. */
@@ -136,7 +132,6 @@ static int warn_of_cost(struct inspect *x, const char *name, bool leaves, bool y
                       text("If the host of %s is lost, use \"pgmesh member replace %s\" to replace it "
                            "with a new host.",
                            name, name));
-    order_close(&order);
     if (cost == NULL || yes || x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?"))
         return EXIT_OK;
     return output_fail(&x->out, EXIT_REFUSED, "nothing was changed", NULL, NULL);
@@ -344,13 +339,11 @@ static int add_pod(struct order *o, struct enlist *e, const char *spec)
     if (code != EXIT_OK)
         return code;
     if (!plan_pod(o, e, &err))
-        code = output_problem(&x->out, EXIT_USAGE, &err);
-    else if (e->chart != NULL && !helm_check(&o->cluster, e->chart, &err)) /* now, because adding a member cannot be undone */
-        code = output_problem(&x->out, EXIT_REFUSED, &err);
-    else
-        code = enlist_run(o, e);
-    order_close(o);
-    return code;
+        return output_problem(&x->out, EXIT_USAGE, &err);
+    if (e->chart != NULL &&
+        !helm_check(&o->cluster, e->chart, &err)) /* now, because adding a member cannot be undone */
+        return output_problem(&x->out, EXIT_REFUSED, &err);
+    return enlist_run(o, e);
 }
 
 /* Does the record in force name the member, as a voter or a database?  If it cannot be told: yes. */
@@ -379,7 +372,6 @@ static int take_out(struct inspect *x, const char *name)
         output_tone(&x->out, TONE_FAINT, 2, "%s is neither a voter nor a database server in the cluster "
                                             "state, so the cluster state needs no change",
                     name);
-    order_close(&order);
     return code;
 }
 

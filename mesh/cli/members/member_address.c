@@ -95,10 +95,7 @@ int member_address_change(struct order *o, struct inspect *x, const char *name, 
                           &(struct text){line, sizeof line, 0});
     if (code == EXIT_OK)
         code = client_roster_add(&o->client, line);
-    if (code == EXIT_OK)
-        code = report_address(o, name);
-    order_close(o);
-    return code;
+    return code == EXIT_OK ? report_address(o, name) : code;
 }
 
 /* The lock of the state directory keeps the member from running meanwhile, and so from overwriting the change. */

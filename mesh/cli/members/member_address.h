@@ -4,7 +4,7 @@
 
 #include "mesh/cli/common/rootkey.h"
 
-/* `addresses`: as behind the site in a member's description.  Opens and closes the order, complains, and returns the exit code. */
+/* `addresses`: as behind the site in a member's description.  Opens the order, complains, and returns the exit code. */
 int member_address_change(struct order *o, struct inspect *x, const char *name, const char *addresses,
                           const struct rootkey *root_key);
 /* Stores new addresses in the roster of the stopped member that --config names.  `words` has n pairs of a name and its addresses. */

@@ -134,6 +134,5 @@ int person_renew(struct inspect *x, const struct person *p)
         output_text(&x->out, 2, "the key of %s is valid until %.10s", p->name,
                     clock_print(until, m.until * 1000000));
     keys_wipe(&root, sizeof root);
-    order_close(&order);
     return code;
 }

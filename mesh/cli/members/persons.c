@@ -259,7 +259,6 @@ static int add(struct inspect *x, const struct person *p)
             unlink(p->out);
     }
     keys_wipe(&root, sizeof root);
-    order_close(&order);
     return code;
 }
 
@@ -295,33 +294,29 @@ static int remove_person(struct inspect *x, const struct person *p)
         return code;
     const struct cluster_member *m = cluster_find(&order.cluster, p->name);
     if (m == NULL || !role_is_person(m->member.role))
-        code =
-            output_fail(&x->out, EXIT_UNKNOWN,
-                        text("\"%s\" is not an operator of cluster %s", p->name, order.cluster.name),
-                        m != NULL ? "The name belongs to a database server, a witness or an observer." : NULL,
-                        m != NULL ? "Use \"pgmesh member remove\" instead."
-                                  : "\"pgmesh operator list\" lists the operators.");
+        return output_fail(&x->out, EXIT_UNKNOWN,
+                           text("\"%s\" is not an operator of cluster %s", p->name, order.cluster.name),
+                           m != NULL ? "The name belongs to a database server, a witness or an observer."
+                                     : NULL,
+                           m != NULL ? "Use \"pgmesh member remove\" instead."
+                                     : "\"pgmesh operator list\" lists the operators.");
     json_t *pending = NULL;
-    if (code == EXIT_OK)
-        code = rootkey_revoke(&order, &p->root, m->member.id);
-    if (code == EXIT_OK)
-        code = revocation_confirm(&order, p->name, &pending);
-    if (code == EXIT_OK) {
-        if (x->out.json)
-            output_json(&x->out, json_pack("{s:s,s:s,s:s,s:b,s:O}", "cluster", order.cluster.name, "command",
-                                           "operator", "name", p->name, "revoked", 1, "pending_on", pending));
-        output_text(&x->out, 2, "the key of %s is revoked%s", p->name,
-                    revocation_is_everywhere(pending) ? ": members no longer accept its commands" : "");
-        tell_parameters_of(&order, &m->member);
-        if (admins_of(&order.cluster, m->member.id) == 0)
-            output_notice(
-                &x->out,
-                "no operator with the admin role is left: durability, votes and members cannot be changed",
-                "Add one with the root key: pgmesh operator add NAME --role admin.");
-    }
+    if ((code = rootkey_revoke(&order, &p->root, m->member.id)) != EXIT_OK ||
+        (code = revocation_confirm(&order, p->name, &pending)) != EXIT_OK)
+        return code;
+    if (x->out.json)
+        output_json(&x->out, json_pack("{s:s,s:s,s:s,s:b,s:O}", "cluster", order.cluster.name, "command",
+                                       "operator", "name", p->name, "revoked", 1, "pending_on", pending));
+    output_text(&x->out, 2, "the key of %s is revoked%s", p->name,
+                revocation_is_everywhere(pending) ? ": members no longer accept its commands" : "");
+    tell_parameters_of(&order, &m->member);
+    if (admins_of(&order.cluster, m->member.id) == 0)
+        output_notice(
+            &x->out,
+            "no operator with the admin role is left: durability, votes and members cannot be changed",
+            "Add one with the root key: pgmesh operator add NAME --role admin.");
     json_decref(pending);
-    order_close(&order);
-    return code;
+    return EXIT_OK;
 }
 
 /* The rule of two: from the second admin on, always, or never. */
@@ -340,24 +335,23 @@ static int set_two_persons(struct inspect *x, const struct person *p)
         return code;
     int admins = admins_of(&order.cluster, MEMBER_NONE);
     if (when == TWO_PERSONS_ON && admins < 2)
-        code = output_fail(
+        return output_fail(
             &x->out, EXIT_REFUSED, "two-person approval requires at least two admins",
             text("There %s %d admin%s.", admins == 1 ? "is" : "are", admins, admins == 1 ? "" : "s"),
             "Add another admin first: pgmesh operator add NAME --role admin.");
-    if (code == EXIT_OK && (code = rootkey_of(&order, &p->root, &root)) == EXIT_OK) {
+    if ((code = rootkey_of(&order, &p->root, &root)) == EXIT_OK) {
         roster_sign_two_persons(line, &order.cluster, when, order.roster.version + 1, &root);
-        if ((code = rootkey_tell_of_person(&order, line, &root)) == EXIT_OK)
-            code = ask_persons(&order, &answer);
+        code = rootkey_tell_of_person(&order, line, &root);
     }
-    if (code == EXIT_OK && x->out.json)
-        output_json(&x->out, json_incref(answer));
-    if (code == EXIT_OK)
-        output_text(&x->out, 2, "destructive commands require %s",
-                    FIELD_FLAG(answer, two_persons) ? "two admins" : "one admin");
-    json_decref(answer);
     keys_wipe(&root, sizeof root);
-    order_close(&order);
-    return code;
+    if (code != EXIT_OK || (code = ask_persons(&order, &answer)) != EXIT_OK)
+        return code;
+    if (x->out.json)
+        output_json(&x->out, json_incref(answer));
+    output_text(&x->out, 2, "destructive commands require %s",
+                FIELD_FLAG(answer, two_persons) ? "two admins" : "one admin");
+    json_decref(answer);
+    return EXIT_OK;
 }
 
 int command_operator(struct inspect *x)
@@ -511,12 +505,8 @@ int command_approve(struct inspect *x)
         return usage(x,
                      number == NULL ? "no command was specified" : text("unexpected argument \"%s\"", value),
                      "Specify the number of the command to approve, as shown by \"pgmesh pending\".");
-    if ((code = order_look(&order, x)) != EXIT_OK)
+    if ((code = order_look(&order, x)) != EXIT_OK || parameter_approve_number(&order, number, &code))
         return code;
-    if (parameter_approve_number(&order, number, &code)) {
-        order_close(&order);
-        return code;
-    }
     struct command *m = &order.command;
     if ((code = ask_persons(&order, &answer)) == EXIT_OK && !find_order(answer, number, m))
         code = output_fail(&x->out, EXIT_UNKNOWN, text("no command \"%s\" is waiting for approval", number),
@@ -525,16 +515,12 @@ int command_approve(struct inspect *x)
                            "\"pgmesh pending\" lists the commands that await approval. You may have to run"
                            " the original command again.");
     json_decref(answer);
-    if (code == EXIT_OK && (code = order_unlock(&order)) == EXIT_OK)
-        code = check_order(&order, m);
-    if (code == EXIT_OK) {
-        const char *target = m->target == MEMBER_NONE ? "" : cluster_member_name(&order.cluster, m->target);
-        snprintf(order.deed, sizeof order.deed, "%s %s", right_deed_of(m), target);
-        output_tone(&x->out, TONE_FAINT, 2, "%s requests: %s %s%s",
-                    cluster_member_name(&order.cluster, m->who), right_deed_of(m), target,
-                    m->allow_data_loss ? ", data may be lost" : "");
-        code = order_approve(&order);
-    }
-    order_close(&order);
-    return code;
+    if (code != EXIT_OK || (code = order_unlock(&order)) != EXIT_OK ||
+        (code = check_order(&order, m)) != EXIT_OK)
+        return code;
+    const char *target = m->target == MEMBER_NONE ? "" : cluster_member_name(&order.cluster, m->target);
+    snprintf(order.deed, sizeof order.deed, "%s %s", right_deed_of(m), target);
+    output_tone(&x->out, TONE_FAINT, 2, "%s requests: %s %s%s", cluster_member_name(&order.cluster, m->who),
+                right_deed_of(m), target, m->allow_data_loss ? ", data may be lost" : "");
+    return order_approve(&order);
 }

@@ -223,14 +223,12 @@ static int submit_renewal(struct order *o, const struct rekey *r, const uint8_t 
     struct cluster_member m = *cluster_find(&o->cluster, r->name);
     bool displaces = key != NULL && m.member.n_former == KEYS_FORMER_MAX;
     code = compaction_make_room(o, &root, displaces ? COMPACTION_FOR_KEY : COMPACTION_FOR_LINE);
-    if (code != EXIT_OK) {
-        keys_wipe(&root, sizeof root);
-        return code;
+    if (code == EXIT_OK) {
+        renewed(&m, o, key, r->valid_s, &root);
+        roster_sign_member(line, &o->cluster, &m, o->roster.version + 1, &root);
     }
-    renewed(&m, o, key, r->valid_s, &root);
-    roster_sign_member(line, &o->cluster, &m, o->roster.version + 1, &root);
     keys_wipe(&root, sizeof root);
-    return client_roster_add(&o->client, line);
+    return code == EXIT_OK ? client_roster_add(&o->client, line) : code;
 }
 
 /* Until the member itself has retired the former key; it does so by itself whether anybody waits or not. */
@@ -270,16 +268,11 @@ int rekey_rotate(struct order *o, struct inspect *x, const struct rekey *r)
     if (r->request)
         return write_request(x, r);
     int code = order_look(o, x);
-    if (code != EXIT_OK)
+    if (code != EXIT_OK || target(o, r->name, &code) == NULL || (code = order_unlock(o)) != EXIT_OK)
         return code;
-    if (target(o, r->name, &code) != NULL && (code = order_unlock(o)) == EXIT_OK)
-        code = get_request(o, r, &q);
-    if (code == EXIT_OK)
-        code = submit_renewal(o, r, q.key);
-    if (code == EXIT_OK)
-        code = await_turn(o, r->name);
-    order_close(o);
-    return code;
+    if ((code = get_request(o, r, &q)) != EXIT_OK || (code = submit_renewal(o, r, q.key)) != EXIT_OK)
+        return code;
+    return await_turn(o, r->name);
 }
 
 int rekey_renew(struct order *o, struct inspect *x, const struct rekey *r)
@@ -290,13 +283,11 @@ int rekey_renew(struct order *o, struct inspect *x, const struct rekey *r)
     const struct cluster_member *m = cluster_find(&o->cluster, r->name);
     if (m == NULL || !role_is_person(m->member.role) || m->member.revoked)
         target(o, r->name, &code);
-    if (code == EXIT_OK)
-        code = submit_renewal(o, r, NULL);
-    if (code == EXIT_OK && x->out.json)
+    if (code != EXIT_OK || (code = submit_renewal(o, r, NULL)) != EXIT_OK)
+        return code;
+    if (x->out.json)
         output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member",
                                        "member", r->name));
-    if (code == EXIT_OK)
-        output_tone(&x->out, TONE_GOOD, 2, "%s has a new certificate", r->name);
-    order_close(o);
-    return code;
+    output_tone(&x->out, TONE_GOOD, 2, "%s has a new certificate", r->name);
+    return EXIT_OK;
 }

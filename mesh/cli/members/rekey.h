@@ -14,7 +14,7 @@ struct rekey {
     const char *sign;    /* sign what that file asks for */
     int64_t valid_s;     /* the new certificate's; 0: without an end; -1: as the present one */
 };
-/* Both open and close the order, complain, and return the exit code. */
+/* Both open the order, complain, and return the exit code. */
 int rekey_rotate(struct order *o, struct inspect *x, const struct rekey *r);
 int rekey_renew(struct order *o, struct inspect *x, const struct rekey *r);
 

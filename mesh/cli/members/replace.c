@@ -366,6 +366,5 @@ int replace_member(struct order *o, struct enlist *e, const char *name, const ch
     static struct key root;
     code = replace(o, e, name, addresses, &root);
     keys_wipe(&root, sizeof root);
-    order_close(o);
     return code;
 }

@@ -8,7 +8,7 @@
 
 #include "mesh/cli/members/enlist.h"
 
-/* Opens and closes the order, and returns the exit code.  With `addresses` NULL, the new host has those of the old one. */
+/* Opens the order, and returns the exit code.  With `addresses` NULL, the new host has those of the old one. */
 int replace_member(struct order *o, struct enlist *e, const char *name, const char *addresses);
 
 #endif

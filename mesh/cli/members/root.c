@@ -169,15 +169,11 @@ static int rotate(struct root *r)
     if (r->new == NULL)
         return usage(r->x, "no file was specified for the new key", "Specify one with --new FILE.");
     int code = order_open(&order, r->x);
-    if (code != EXIT_OK)
+    if (code != EXIT_OK || (code = rootkey_of(&order, &r->present, &present)) != EXIT_OK)
         return code;
-    code = rootkey_of(&order, &r->present, &present);
-    if (code == EXIT_OK) {
-        if ((code = compaction_make_room(&order, &present, COMPACTION_FOR_ROOT)) == EXIT_OK)
-            code = hand_over(r, &order, &present);
-        keys_wipe(&present, sizeof present);
-    }
-    order_close(&order);
+    if ((code = compaction_make_room(&order, &present, COMPACTION_FOR_ROOT)) == EXIT_OK)
+        code = hand_over(r, &order, &present);
+    keys_wipe(&present, sizeof present);
     return code;
 }
 

@@ -38,14 +38,6 @@ const struct option_row options_reason[] = {
 
 static struct order order;
 
-static int refuse(struct order *o, enum exit_code code, const char *fact, const char *detail,
-                  const char *hint)
-{
-    output_fail(&o->x->out, code, fact, detail, hint);
-    order_close(o);
-    return code;
-}
-
 /* What can be seen from here already; the members judge again. */
 static int check_takeover(struct order *o, const struct cluster_member *to, const char *what, bool loss)
 {
@@ -136,10 +128,9 @@ static int switchover_at(struct inspect *x, const char *to, const char *at)
     const struct cluster_member *m = to == NULL ? NULL : order_target(&order, to, true, &code);
     snprintf(order.deed, sizeof order.deed, "schedule a switchover");
     restart_notice_losses(x, &order.view, to == NULL ? NULL : view_find(&order.view, to));
-    if (code == EXIT_OK)
-        code = restart_plan(&order, COMMAND_SWITCHOVER_AT, m == NULL ? MEMBER_NONE : m->member.id, at);
-    order_close(&order);
-    return code;
+    if (code != EXIT_OK)
+        return code;
+    return restart_plan(&order, COMMAND_SWITCHOVER_AT, m == NULL ? MEMBER_NONE : m->member.id, at);
 }
 
 int command_switchover(struct inspect *x)
@@ -177,19 +168,15 @@ int command_switchover(struct inspect *x)
     bool accepts_damage = yes && to != NULL;
     if (to == NULL)
         to = region != NULL ? region_choose_target(&order, region, &code) : propose_target(&order, yes, &code);
-    if (to == NULL) {
-        order_close(&order);
+    const struct cluster_member *m = to == NULL ? NULL : order_target(&order, to, true, &code);
+    if (m == NULL)
         return code;
-    }
-    const struct cluster_member *m = order_target(&order, to, true, &code);
-    if (m != NULL && *order.view.primary == '\0')
-        return refuse(&order, EXIT_NO_PRIMARY, text("cannot switch over to %s", to),
-                      "There is no primary to switch from.",
-                      text("Use \"pgmesh failover --to %s\" instead.", to));
-    if (m == NULL || (code = check_takeover(&order, m, "switch over", false)) != EXIT_OK) {
-        order_close(&order);
+    if (*order.view.primary == '\0')
+        return output_fail(&x->out, EXIT_NO_PRIMARY, text("cannot switch over to %s", to),
+                           "There is no primary to switch from.",
+                           text("Use \"pgmesh failover --to %s\" instead.", to));
+    if ((code = check_takeover(&order, m, "switch over", false)) != EXIT_OK)
         return code;
-    }
     const struct view_member *target = view_find(&order.view, m->member.name);
     const char *sorts = target == NULL ? NULL : versions_sort_differently(&order.view, target);
     if (sorts != NULL)
@@ -198,10 +185,13 @@ int command_switchover(struct inspect *x)
         restart_notice_losses(x, &order.view, target);
     if (target != NULL && (target->findings & PREFLIGHT_CHECKSUM) && !accepts_damage &&
         !restart_agreed(x, text("%s has damaged pages. Switch over to it anyway?", to)))
-        return refuse(&order, EXIT_REFUSED, text("cannot switch over to %s", to), finding_first(PREFLIGHT_CHECKSUM)->refusal,
-                      "\"pgmesh status\" names the remedy. To accept the damage, specify both --to and --yes.");
+        return output_fail(
+            &x->out, EXIT_REFUSED, text("cannot switch over to %s", to),
+            finding_first(PREFLIGHT_CHECKSUM)->refusal,
+            "\"pgmesh status\" names the remedy. To accept the damage, specify both --to and --yes.");
     if (!accept_defects(&order, target, yes))
-        return refuse(&order, EXIT_REFUSED, "the switchover was not confirmed, so nothing was changed", NULL, NULL);
+        return output_fail(&x->out, EXIT_REFUSED, "the switchover was not confirmed, so nothing was changed",
+                           NULL, NULL);
     return order_execute(&order, COMMAND_SWITCHOVER, "switch over to", m->member.id);
 }
 
@@ -267,10 +257,8 @@ int command_failover(struct inspect *x)
         f.to = region_choose_target(&order, f.region, &code);
     const struct cluster_member *m = f.to == NULL ? NULL : order_target(&order, f.to, true, &code);
     if (m == NULL || (code = check_typed(&order, &f)) != EXIT_OK ||
-        (code = check_takeover(&order, m, "fail over", f.loss)) != EXIT_OK) {
-        order_close(&order);
+        (code = check_takeover(&order, m, "fail over", f.loss)) != EXIT_OK)
         return code;
-    }
     order.command.allow_data_loss = f.loss;
     return order_execute(&order, COMMAND_FAILOVER, "fail over to", m->member.id);
 }
@@ -328,24 +316,22 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, name, kind == COMMAND_REINIT, &code);
-    if (m != NULL && kind == COMMAND_REINIT && strcmp(order.view.primary, name) == 0)
-        return refuse(&order, EXIT_REFUSED, text("cannot re-clone %s", name),
-                      "That member is the primary, and holds the cluster's current data.",
-                      "Switch over to another database server first.");
-    const struct view_member *seen = m == NULL ? NULL : view_find(&order.view, name);
+    if (m == NULL)
+        return code;
+    if (kind == COMMAND_REINIT && strcmp(order.view.primary, name) == 0)
+        return output_fail(&x->out, EXIT_REFUSED, text("cannot re-clone %s", name),
+                           "That member is the primary, and holds the cluster's current data.",
+                           "Switch over to another database server first.");
+    const struct view_member *seen = view_find(&order.view, name);
     if (seen != NULL && kind == COMMAND_READMIT && seen->state == MEMBER_SILENT && seen->votes)
-        return refuse(
-            &order, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
+        return output_fail(
+            &x->out, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
             text("Start the member first. If its host is lost, run \"pgmesh member replace %s\".", name));
     if (seen != NULL && kind == COMMAND_READMIT && seen->votes)
-        return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it has not lost its vote", name),
-                      "The member's vote file was intact when last reported. There is no need to "
-                      "readmit it, and doing so would keep it from voting for several seconds.",
-                      NULL);
-    if (m == NULL) {
-        order_close(&order);
-        return code;
-    }
+        return output_fail(&x->out, EXIT_REFUSED, text("cannot readmit %s: it has not lost its vote", name),
+                           "The member's vote file was intact when last reported. There is no need to "
+                           "readmit it, and doing so would keep it from voting for several seconds.",
+                           NULL);
     return order_execute(&order, kind, kind == COMMAND_REINIT ? "re-clone" : "readmit", m->member.id);
 }
 

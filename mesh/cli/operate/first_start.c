@@ -22,16 +22,6 @@ const struct option_row options_start[] = {
 static const char service_hint[] = "To start a member's service, use systemctl start pgmesh-node@MEMBER "
                                    "(pgmesh-witness@, pgmesh-observer@).";
 
-static int refresh_view(struct order *o)
-{
-    json_decref(o->status);
-    o->status = NULL;
-    int code = client_ask(&o->client, json_pack("{s:s}", "command", "status"), &o->status);
-    if (code == EXIT_OK)
-        view_read(&o->view, o->status);
-    return code;
-}
-
 static bool takes_part(const struct view_member *m)
 {
     return m->voter || m->is_database;
@@ -58,9 +48,7 @@ static bool is_decidable(struct order *o, struct inspect *x)
     bool missing = false;
     for (int i = 0; i < o->view.n; i++)
         missing = missing || is_missing(&o->view.members[i]);
-    bool started = *FIELD_TEXT(o->status, system_id) != '\0';
-    order_close(o);
-    return started || !missing;
+    return *FIELD_TEXT(o->status, system_id) != '\0' || !missing;
 }
 
 /* The wall clock counts as well: a machine that has slept must not start a cluster that has run and lost its data since. */
@@ -114,7 +102,7 @@ static int check_cluster(struct order *o)
                 "has no data yet.",
                 "Start every database server and voter, and repeat the command.");
         poll(NULL, 0, POLL_MS);
-        int code = refresh_view(o);
+        int code = order_refresh(o);
         if (code != EXIT_OK)
             return code;
     }
@@ -195,10 +183,8 @@ int command_start(struct inspect *x)
         output_notice(&x->out,
                       "\"pgmesh start\" does not start services: the members must already be running",
                       service_hint);
-    if (code != EXIT_OK)
+    if (code != EXIT_OK || (code = check_cluster(&order)) != EXIT_OK ||
+        (code = order_unlock(&order)) != EXIT_OK)
         return code;
-    if ((code = check_cluster(&order)) == EXIT_OK && (code = order_unlock(&order)) == EXIT_OK)
-        code = start_all(&order, adopts);
-    order_close(&order);
-    return code;
+    return start_all(&order, adopts);
 }

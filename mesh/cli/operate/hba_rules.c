@@ -591,9 +591,5 @@ int command_hba(struct inspect *x)
         return code;
     if (r.verb == VERB_SHOW)
         return (code = client_open(&order.client, x)) == EXIT_OK ? show_rules(&order.client) : code;
-    if ((code = order_look(&order, x)) != EXIT_OK)
-        return code;
-    code = change_rules(&order, &r);
-    order_close(&order);
-    return code;
+    return (code = order_look(&order, x)) == EXIT_OK ? change_rules(&order, &r) : code;
 }

@@ -285,7 +285,6 @@ static int change_parameters(struct inspect *x, bool set)
     if ((!set || (code = check_values(x)) == EXIT_OK) && (code = parameter_unlock(&order)) == EXIT_OK &&
         (code = parameter_submit_change(&order, &change, &answer)) == EXIT_OK)
         code = finish_change(&order, answer, set);
-    order_close(&order);
     return code;
 }
 

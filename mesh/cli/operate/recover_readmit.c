@@ -36,7 +36,6 @@ static void give_votes(struct recovery *r, const struct key *root)
         if (r->all[i].emptied)
             good = r->all[i].readmitted = give_vote(&o, &admins, &r->all[i].m->member);
     stand_in_end(&admins, &o, EXIT_OK);
-    order_close(&o);
 }
 
 void recover_readmit(struct recovery *r, const struct key *root)

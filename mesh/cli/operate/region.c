@@ -171,7 +171,6 @@ int command_region(struct inspect *x)
         code = change_region(&order, words[1], words + 2, n - 2);
     if (code == EXIT_OK)
         print_regions(&order);
-    order_close(&order);
     return code;
 }
 
@@ -181,27 +180,26 @@ int region_keep_near(struct inspect *x, bool near)
     if (code != EXIT_OK)
         return code;
     if (near && order.view.sites_wanted == 2)
-        code = output_fail(
+        return output_fail(
             &x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
             "Durability is set to \"sites 2\", which requires each commit to be stored in two sites.",
             "Run \"pgmesh durability sites 1\" first.");
-    else if (near && order.view.durability == DURABILITY_ASYNC)
-        code = output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
+    if (near && order.view.durability == DURABILITY_ASYNC)
+        return output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
                            "Durability is async, so there are no synchronous standbys.",
                            "Run \"pgmesh durability sync\" first.");
-    else if ((code = check_members(&order, !near)) == EXIT_OK && near != order.cluster.regions.near)
+    if ((code = check_members(&order, !near)) == EXIT_OK && near != order.cluster.regions.near)
         code = store_setting(&order, PARAMETER_NEAR, near ? "on" : NULL);
-    if (code == EXIT_OK && x->out.json)
+    if (code != EXIT_OK)
+        return code;
+    if (x->out.json)
         output_json(&x->out, json_pack("{s:s, s:s, s:b, s:b}", "cluster", order.cluster.name, "command",
                                        "durability", "ok", 1, "near", near));
-    if (code == EXIT_OK)
-        output_text(
-            &x->out, 2,
-            near
-                ? "synchronous standbys are chosen in the primary's region, as long as it has enough standbys"
-                : "synchronous standbys are chosen in any region");
-    order_close(&order);
-    return code;
+    output_text(
+        &x->out, 2,
+        near ? "synchronous standbys are chosen in the primary's region, as long as it has enough standbys"
+             : "synchronous standbys are chosen in any region");
+    return EXIT_OK;
 }
 
 /* ---- --region ---------------------------------------------------------------------------------------------------------------- */

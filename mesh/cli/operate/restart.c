@@ -90,7 +90,6 @@ int restart_cancel(struct order *o, struct inspect *x)
     int code = order_look(o, x);
     if (code == EXIT_OK && (code = check_known(o)) == EXIT_OK)
         return order_execute(o, COMMAND_CANCEL, "cancel the scheduled operation", MEMBER_NONE);
-    order_close(o);
     return code;
 }
 
@@ -335,7 +334,5 @@ int command_restart(struct inspect *x)
         return restart_cancel(&order, x);
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
-    code = request_restart(x, name, pending, at, yes);
-    order_close(&order);
-    return code;
+    return request_restart(x, name, pending, at, yes);
 }

@@ -4,7 +4,7 @@
 
 #include "mesh/cli/common/order.h"
 
-/* Gives an order that the record keeps, `at` a time as typed, or NULL for now; says when it is carried out.  Closes the order. */
+/* Gives an order that the record keeps, `at` a time as typed, or NULL for now; says when it is carried out. */
 int restart_plan(struct order *o, enum command_kind kind, member_id target, const char *at);
 /* Calls off what is planned. */
 int restart_cancel(struct order *o, struct inspect *x);
