@@ -146,14 +146,10 @@ static int members(struct inspect *x)
 
 int completion_print(struct inspect *x, const struct command_row *commands, int commands_n)
 {
-    const char *word = NULL, *more;
-    int code = EXIT_OK, got = args_next(x, &word, &code);
-    if (got == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_read(x, 1, NULL, &code))
         return code;
-    if (got == ARGS_WORD && (got = args_next(x, &more, &code)) == ARGS_STOP)
-        return code;
-    if (got == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", more), NULL);
+    const char *word = x->words[0];
     if (word != NULL && strcmp(word, "members") == 0)
         return members(x);
     if (word == NULL || (strcmp(word, "bash") != 0 && strcmp(word, "zsh") != 0))

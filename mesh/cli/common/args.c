@@ -1,6 +1,7 @@
 /* args.c: reads the arguments by the command's option table, and prints help from the same table. */
 #include "mesh/cli/common/inspect.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "mesh/io/util/clock.h"
@@ -220,6 +221,8 @@ int args_next(struct inspect *x, const char **value, int *code)
         const char *arg = x->argv[x->at];
         if (x->words_only || !is_option(arg)) {
             *value = arg;
+            if (x->n_words <= ARGS_WORDS_MAX)
+                x->words[x->n_words++] = x->argv[x->at];
             x->at++;
             return ARGS_WORD;
         }
@@ -235,8 +238,11 @@ int args_next(struct inspect *x, const char **value, int *code)
         if (option_read(x, &row, &given, code) == ARGS_STOP)
             return ARGS_STOP;
         if (row_find(x->command->options, row->name, strlen(row->name)) == row) {
+            int option = (int)(row - x->command->options);
+            assert(option < ARGS_OPTIONS_MAX);
+            x->given[option] = given != NULL ? given : "";
             *value = given;
-            return (int)(row - x->command->options);
+            return option;
         }
         if (!common(x, row, given, code))
             return ARGS_STOP;
@@ -244,14 +250,33 @@ int args_next(struct inspect *x, const char **value, int *code)
     return ARGS_END;
 }
 
-bool args_none(struct inspect *x, int *code)
+bool args_collect(struct inspect *x, int max_words, int *code)
 {
     const char *value;
-    int got = args_next(x, &value, code);
-    if (got == ARGS_WORD)
-        *code = usage(x, text("unexpected argument \"%s\"", value),
-                      text("\"%s\" takes no arguments.", x->command->name));
-    return got == ARGS_END;
+    int got = ARGS_WORD;
+    assert(max_words <= ARGS_WORDS_MAX);
+    while (got != ARGS_END && got != ARGS_STOP && x->n_words <= max_words)
+        got = args_next(x, &value, code);
+    return got != ARGS_STOP;
+}
+
+bool args_read(struct inspect *x, int max_words, const char *detail, int *code)
+{
+    if (!args_collect(x, max_words, code))
+        return false;
+    if (x->n_words > max_words)
+        *code = usage(x, text("unexpected argument \"%s\"", x->words[max_words]), detail);
+    return x->n_words <= max_words;
+}
+
+bool args_none(struct inspect *x, int *code)
+{
+    return args_read(x, 0, text("\"%s\" takes no arguments.", x->command->name), code);
+}
+
+bool args_match(const struct inspect *x, const char *verb, int n)
+{
+    return x->n_words == n && strcmp(x->words[0], verb) == 0;
 }
 
 bool args_common(struct inspect *x, int *code)

@@ -25,6 +25,8 @@ struct command_row {
     int (*run)(struct inspect *x);
 };
 
+enum { ARGS_OPTIONS_MAX = 32, ARGS_WORDS_MAX = 160 };
+
 struct inspect {
     struct output out;
     const struct command_row *command;
@@ -38,6 +40,11 @@ struct inspect {
     int argc, at;
     char **argv;
     bool words_only; /* "--" was seen */
+    /* What has been read so far.  `given` has the last value of each option of the command, by its row: "" for a
+     * flag, and NULL if the option is absent. */
+    const char *given[ARGS_OPTIONS_MAX];
+    char *words[ARGS_WORDS_MAX + 1];
+    int n_words;
 };
 
 /* Walks through the arguments: the row of an option of the command (and its value), or ARGS_WORD with the word in
@@ -45,8 +52,15 @@ struct inspect {
  * Common options are taken care of inside. */
 enum { ARGS_END = -1, ARGS_WORD = -2, ARGS_STOP = -3 };
 int args_next(struct inspect *x, const char **value, int *code);
-/* Reads everything for a command without options and words of its own; false: return *code. */
+/* Reads the options into `given`, and the other arguments into `words`.  It stops after the first word beyond
+ * `max_words`, which the caller must refuse.  false: return *code. */
+bool args_collect(struct inspect *x, int max_words, int *code);
+/* The same, but it refuses that word itself, with `detail`, which may be NULL. */
+bool args_read(struct inspect *x, int max_words, const char *detail, int *code);
+/* args_read() for a command that takes no words; false: return *code. */
 bool args_none(struct inspect *x, int *code);
+/* Tells whether the first word is `verb`, and there are n words in all. */
+bool args_match(const struct inspect *x, const char *verb, int n);
 /* What --since said, as wall-clock time: a span of time up to now, or a moment.  false: return *code. */
 bool args_since(struct inspect *x, const char *since, int64_t *from_us, int *code);
 /* A common option ahead of the command's name; false: return *code. */

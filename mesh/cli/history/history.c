@@ -69,10 +69,8 @@ static void notice_missing(struct inspect *x, const char *self, unsigned long lo
 int command_history(struct inspect *x)
 {
     static struct client client;
-    const char *value, *since = NULL;
+    const char *value;
     int64_t from_us = 0;
-    bool orders = false;
-    struct orders_files files = {0};
     int option;
     static const struct column columns[] = {
         {"TERM", 0, true},        {"AT", 2, false},   {"KIND", 1, false},
@@ -82,21 +80,16 @@ int command_history(struct inspect *x)
     struct table t;
     size_t i;
     int code = EXIT_OK;
-    while ((option = args_next(x, &value, &code)) >= 0) {
-        orders = orders || option == HISTORY_ORDERS;
-        if (option == HISTORY_VERIFY)
-            files.orders = value;
-        if (option == HISTORY_CLUSTER_FILE)
-            files.cluster = value;
-        if (option == HISTORY_ROSTER)
-            files.roster = value;
-        if (option == HISTORY_SINCE && !args_since(x, since = value, &from_us, &code))
+    while ((option = args_next(x, &value, &code)) >= 0)
+        if (option == HISTORY_SINCE && !args_since(x, value, &from_us, &code))
             return code;
-    }
-    if (option == ARGS_STOP)
+    if (option == ARGS_STOP || !args_none(x, &code))
         return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), "\"history\" takes no arguments.");
+    const char *since = x->given[HISTORY_SINCE];
+    bool orders = x->given[HISTORY_ORDERS];
+    const struct orders_files files = {.orders = x->given[HISTORY_VERIFY],
+                                       .cluster = x->given[HISTORY_CLUSTER_FILE],
+                                       .roster = x->given[HISTORY_ROSTER]};
     if (since != NULL && !orders)
         return usage(x, "--since works only with --orders", NULL);
     if (files.orders != NULL && (!orders || since != NULL))

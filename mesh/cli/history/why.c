@@ -461,31 +461,20 @@ static int from_member(struct why *w)
 int command_why(struct inspect *x)
 {
     static struct why w;
-    const char *value;
-    int code = EXIT_OK, option;
-    w = (struct why){.x = x};
-    while ((option = args_next(x, &value, &code)) >= 0 || option == ARGS_WORD) {
-        if (option == WHY_CERTIFICATE)
-            w.certificate = value;
-        else if (option == WHY_CLUSTER_FILE)
-            w.cluster_file = value;
-        else if (option == WHY_ROSTER)
-            w.roster_file = value;
-        else if (option == WHY_REPORT)
-            w.report = true;
-        else if (w.term == NULL)
-            w.term = value;
-        else
-            return usage(x, text("unexpected argument \"%s\"", value), "Specify at most one term.");
-    }
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_read(x, 1, "Specify at most one term.", &code))
         return code;
+    w = (struct why){.x = x,
+                     .term = x->words[0],
+                     .certificate = x->given[WHY_CERTIFICATE],
+                     .cluster_file = x->given[WHY_CLUSTER_FILE],
+                     .roster_file = x->given[WHY_ROSTER]};
     code = w.certificate != NULL ? from_file(&w) : from_member(&w);
     if (code == EXIT_OK) {
         code = w.dossier.valid ? EXIT_OK : EXIT_REFUSED;
         if (x->out.json)
             why_json(&w);
-        else if (w.report)
+        else if (x->given[WHY_REPORT])
             why_report(&w);
         else
             print_text(&w);

@@ -11,7 +11,6 @@ enum { WHY_BEFORE_MAX = 16 };
 struct why {
     struct inspect *x;
     const char *term, *certificate, *cluster_file, *roster_file;
-    bool report;
     struct cluster cluster; /* as its file has it, and the roster's lines in it */
     struct roster roster;
     json_t *key_history; /* NULL: there is none */

@@ -135,15 +135,11 @@ static json_t *request_make(int64_t from_us)
 int command_why_not(struct inspect *x)
 {
     static struct client client;
-    const char *value, *since = "7d";
     json_t *answer;
-    int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) >= 0)
-        since = value;
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_none(x, &code))
         return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), "\"why-not\" takes no arguments.");
+    const char *since = x->given[WHY_NOT_SINCE] ? x->given[WHY_NOT_SINCE] : "7d";
     int64_t from_us;
     if (!args_since(x, since, &from_us, &code))
         return code;

@@ -33,7 +33,7 @@ const struct option_row options_cutover[] = {
 struct cutover {
     struct order order;
     const char *stop, *patroni;
-    bool vouched, loss, dry_run;
+    bool loss;
     const struct view_member *first;
 };
 
@@ -144,7 +144,7 @@ static int check_manager(struct cutover *c)
 {
     int code = EXIT_OK;
     const json_t *f = follow_summary_find(c->first);
-    if (c->patroni == NULL && (c->vouched || !FIELD_FLAG(f, patroni)))
+    if (c->patroni == NULL && (c->order.x->given[CUTOVER_PAUSED] || !FIELD_FLAG(f, patroni)))
         return EXIT_OK;
     if (c->patroni == NULL)
         return refuse_cutover(c, "the source is managed by Patroni",
@@ -348,26 +348,17 @@ static int report_dry_run(struct cutover *c)
 int command_cutover(struct inspect *x)
 {
     static struct cutover c;
-    const char *value = NULL;
-    int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) >= 0) {
-        c.stop = option == CUTOVER_STOP ? value : c.stop;
-        c.patroni = option == CUTOVER_PATRONI ? value : c.patroni;
-        c.vouched |= option == CUTOVER_PAUSED;
-        c.loss |= option == CUTOVER_LOSS;
-        c.dry_run |= option == CUTOVER_DRY_RUN;
-    }
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_read(x, 0, NULL, &code) || (code = order_look(&c.order, x)) != EXIT_OK)
         return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), NULL);
-    if ((code = order_look(&c.order, x)) != EXIT_OK)
-        return code;
+    c.stop = x->given[CUTOVER_STOP];
+    c.patroni = x->given[CUTOVER_PATRONI];
+    c.loss = x->given[CUTOVER_LOSS];
     c.first = view_find(&c.order.view, c.order.view.primary);
     if (c.stop != NULL && follow_summary_is(c.first, FOLLOW_ARCHIVE))
         return usage(x, "--stop cannot be used while the cluster replays WAL from an archive",
                      "Stop the source first.");
     if ((code = check_cluster(&c)) != EXIT_OK)
         return code;
-    return c.dry_run ? report_dry_run(&c) : run_cutover(&c);
+    return x->given[CUTOVER_DRY_RUN] ? report_dry_run(&c) : run_cutover(&c);
 }

@@ -159,47 +159,39 @@ static int forget_relay(struct inspect *x)
 
 /* ---- the command ---------------------------------------------------------------------------------------------------- */
 
-static bool take_option(struct hosts_asked *a, int option, const char *value)
+/* --local-port is short for --set local_port=PORT. */
+static bool add_setting(struct hosts_asked *a, int option, const char *value)
 {
     static char local_port[128];
-    switch (option) {
-    case HOSTS_SITE: a->site = value; return true;
-    case HOSTS_STATE: a->state = value; return true;
-    case HOSTS_AFTER: a->after = value; return true;
-    case HOSTS_NEW: a->new_key = true; return true;
-    case HOSTS_REVOKE_FORMER: a->revoke_former = true; return true;
-    case HOSTS_REMOVE: a->remove = true; return true;
-    case HOSTS_OUT: a->out = value; return true;
-    case HOSTS_LOCAL_PORT:
+    if (a->n_set == HOSTS_SET_MAX)
+        return false;
+    if (option == HOSTS_LOCAL_PORT)
         snprintf(local_port, sizeof local_port, "local_port=%s", value);
-        value = local_port;
-        /* fall through */
-    case HOSTS_SET:
-        if (a->n_set == HOSTS_SET_MAX)
-            return false;
-        a->set[a->n_set++] = value;
-        return true;
-    }
-    return false;
+    a->set[a->n_set++] = option == HOSTS_LOCAL_PORT ? local_port : value;
+    return true;
 }
 
 int command_hosts(struct inspect *x)
 {
     static struct hosts_asked a;
-    const char *word[3], *value;
-    int code = EXIT_OK, n = 0, option, line = 0;
-    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && n < 2)) {
-        if (option == ARGS_WORD) {
-            line = x->at - 1;
-            word[n++] = value;
-        } else if (!take_option(&a, option, value))
+    const char *value;
+    int code = EXIT_OK, option;
+    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && x->n_words <= 2))
+        if ((option == HOSTS_SET || option == HOSTS_LOCAL_PORT) && !add_setting(&a, option, value))
             return usage(x, "too many options", NULL);
-    }
     if (option == ARGS_STOP)
         return code;
-    bool key = n == 1 && strcmp(word[0], "key") == 0, join = n == 2 && strcmp(word[0], "join") == 0,
-         forget = n == 2 && strcmp(word[0], "relay") == 0 && strcmp(word[1], "off") == 0;
-    if (option == ARGS_WORD || (n > 0 && !key && !join && !forget))
+    a.site = x->given[HOSTS_SITE];
+    a.state = x->given[HOSTS_STATE];
+    a.after = x->given[HOSTS_AFTER];
+    a.out = x->given[HOSTS_OUT];
+    a.new_key = x->given[HOSTS_NEW];
+    a.revoke_former = x->given[HOSTS_REVOKE_FORMER];
+    a.remove = x->given[HOSTS_REMOVE];
+    int n = x->n_words;
+    bool key = args_match(x, "key", 1), join = args_match(x, "join", 2),
+         forget = args_match(x, "relay", 2) && strcmp(x->words[1], "off") == 0;
+    if (n > 0 && !key && !join && !forget)
         return usage(x, "invalid arguments",
                      "Use \"hosts\", \"hosts key --site SITE\", \"hosts relay off\" or, on an application "
                      "host, \"hosts join TOKEN\".");
@@ -209,6 +201,6 @@ int command_hosts(struct inspect *x)
                      "\"pgmesh hosts --help\" shows which options belong to each subcommand.");
     return forget ? forget_relay(x)
            : key  ? hosts_key(x, &a)
-           : join ? hosts_join(x, &a, x->argv[line])
+           : join ? hosts_join(x, &a, x->words[1])
                   : list_hosts(x, &a);
 }

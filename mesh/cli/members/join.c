@@ -127,26 +127,18 @@ static int complete(struct inspect *x, const char *path, const char *folder)
 
 int command_join(struct inspect *x)
 {
-    const char *value, *path = NULL, *request = NULL, *folder = NULL;
-    char *word = NULL;
-    struct join token = {0};
-    int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && word == NULL))
-        switch (option) {
-        case ARGS_WORD: word = x->argv[x->at - 1]; break;
-        case JOIN_KEY: path = value; break;
-        case JOIN_REQUEST: request = value; break;
-        case JOIN_FOLDER: folder = value; break;
-        case JOIN_FROM: token.from = value; break;
-        case JOIN_TOKEN_FILE: token.token_file = value; break;
-        case JOIN_CA_FILE: token.ca_file = value; break;
-        case JOIN_OUT: token.out = value; break;
-        case JOIN_START: token.start = true; break;
-        case JOIN_MEMBER: token.member = value; break;
-        }
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_collect(x, 1, &code))
         return code;
-    if (option == ARGS_WORD)
+    const char *path = x->given[JOIN_KEY], *request = x->given[JOIN_REQUEST], *folder = x->given[JOIN_FOLDER];
+    char *word = x->words[0];
+    struct join token = {.from = x->given[JOIN_FROM],
+                         .token_file = x->given[JOIN_TOKEN_FILE],
+                         .ca_file = x->given[JOIN_CA_FILE],
+                         .out = x->given[JOIN_OUT],
+                         .start = x->given[JOIN_START],
+                         .member = x->given[JOIN_MEMBER]};
+    if (x->n_words > 1)
         return usage(x, "too many command-line arguments",
                      "TOKEN@ADDRESS must be a single argument."); /* it may be half a token */
     if (word != NULL && (path || request || folder || token.from || token.token_file || token.ca_file))

@@ -61,31 +61,18 @@ static int invitation_give(struct order *o, struct enlist *e)
     return code;
 }
 
-/* Up to WORDS_MAX words and no options; -1: return *code. */
-static int words(struct inspect *x, const char *word[static WORDS_MAX], int *code)
-{
-    const char *value = NULL;
-    int n = 0, option;
-    while ((option = args_next(x, &value, code)) == ARGS_WORD && n < WORDS_MAX)
-        word[n++] = value;
-    if (option == ARGS_END)
-        return n;
-    if (option == ARGS_WORD)
-        *code = usage(x, text("unexpected argument \"%s\"", value), NULL);
-    return -1;
-}
-
 int command_durability(struct inspect *x)
 {
     static const struct {
         const char *word;
         enum command_kind kind;
     } levels[] = {{"async", COMMAND_ASYNC}, {"sync", COMMAND_SYNC}, {"strict", COMMAND_STRICT}};
-    const char *word[WORDS_MAX];
-    int code = EXIT_OK, n = words(x, word, &code);
-    if (n < 0)
+    int code = EXIT_OK;
+    if (!args_read(x, WORDS_MAX, NULL, &code))
         return code;
-    if (n == 2 && strcmp(word[0], "sites") == 0 && (strcmp(word[1], "1") == 0 || strcmp(word[1], "2") == 0)) {
+    char *const *word = x->words;
+    int n = x->n_words;
+    if (args_match(x, "sites", 2) && (strcmp(word[1], "1") == 0 || strcmp(word[1], "2") == 0)) {
         bool two = word[1][0] == '2';
         if ((code = order_open(&order, x)) != EXIT_OK)
             return code;
@@ -418,18 +405,8 @@ static bool take_days(int64_t *valid_s, const char *value, struct problem *err)
         err, "Specify a number of days from 1 to 36500, or a time with a unit, such as 12h.");
 }
 
-/* What the options said. */
-struct asked {
-    struct enlist enlist;
-    struct rekey rekey;
-    bool list, yes, offline;
-    const char *withdraw;
-};
-
-static bool take(struct asked *a, int option, const char *value, struct problem *err)
+static bool take(struct enlist *e, struct rekey *r, int option, const char *value, struct problem *err)
 {
-    struct enlist *e = &a->enlist;
-    struct rekey *r = &a->rekey;
     switch (option) {
     case MEMBER_OUT: e->plan.out = value; return true;
     case MEMBER_ROOT_KEY: e->root_key.file = r->root.file = value; return true;
@@ -441,29 +418,25 @@ static bool take(struct asked *a, int option, const char *value, struct problem 
     case MEMBER_SIGN: e->sign = r->sign = value; return true;
     case MEMBER_VALID: return invitation_valid(&e->invitation, value, err);
     case MEMBER_TOKEN_FILE: e->invitation.token_file = value; return true;
-    case MEMBER_LIST: a->list = true; return true;
-    case MEMBER_WITHDRAW: a->withdraw = value; return true;
-    case MEMBER_OFFLINE: a->offline = true; return true;
-    case MEMBER_YES: a->yes = true; return true;
     case MEMBER_START: e->start = true; return true;
     case MEMBER_KUBERNETES: e->kubernetes = value; return true;
     case MEMBER_CHART: e->chart = value; return true;
     case MEMBER_NO_VOTE: e->no_vote = true; return true;
     case MEMBER_NO_VOTE_FILE: e->plan.no_vote_file = true; return true;
     }
-    return false;
+    return true;
 }
 
 /* "invite SPEC", or one of its options instead. */
-static int invite(struct inspect *x, struct asked *a, const char *spec)
+static int invite(struct inspect *x, struct enlist *e, const char *spec)
 {
-    struct enlist *e = &a->enlist;
-    if ((spec != NULL) + a->list + (a->withdraw != NULL) != 1)
+    const char *list = x->given[MEMBER_LIST], *withdraw = x->given[MEMBER_WITHDRAW];
+    if ((spec != NULL) + (list != NULL) + (withdraw != NULL) != 1)
         return usage(x, "exactly one of SPEC, --list and --withdraw NAME is required", NULL);
-    if (a->list)
+    if (list)
         return invitation_list(&order, x);
-    if (a->withdraw != NULL)
-        return invitation_withdraw(&order, x, a->withdraw, &e->root_key);
+    if (withdraw != NULL)
+        return invitation_withdraw(&order, x, withdraw, &e->root_key);
     if (e->invitation.valid_s == 0)
         e->invitation.valid_s = INVITATION_VALID_S;
     return add(x, e, spec);
@@ -471,56 +444,58 @@ static int invite(struct inspect *x, struct asked *a, const char *spec)
 
 int command_member(struct inspect *x)
 {
-    static struct asked a;
+    static struct enlist e;
+    struct rekey rekey = {.valid_s = -1};
     struct problem problem = {0};
-    const char *word[OFFLINE_WORDS_MAX], *value;
-    int code = EXIT_OK, n = 0, option;
-    a.rekey.valid_s = -1;
-    plan_begin(&a.enlist.plan);
-    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && n < OFFLINE_WORDS_MAX)) {
-        if (option == ARGS_WORD)
-            word[n++] = value;
-        else if (!take(&a, option, value, &problem))
+    const char *const *word = (const char *const *)x->words, *value;
+    int code = EXIT_OK, option;
+    plan_begin(&e.plan);
+    while ((option = args_next(x, &value, &code)) >= 0 ||
+           (option == ARGS_WORD && x->n_words <= OFFLINE_WORDS_MAX))
+        if (!take(&e, &rekey, option, value, &problem))
             return output_problem(&x->out, EXIT_USAGE, &problem);
-    }
     if (option == ARGS_STOP)
         return code;
+    int n = x->n_words;
+    bool offline = x->given[MEMBER_OFFLINE], yes = x->given[MEMBER_YES];
     order.x = x;
-    if (option == ARGS_WORD || (n > WORDS_MAX && !a.offline))
-        return usage(x, text("unexpected argument \"%s\"", a.offline ? value : word[WORDS_MAX]), NULL);
-    if (a.offline)
+    if (option == ARGS_WORD || (n > WORDS_MAX && !offline))
+        return usage(x, text("unexpected argument \"%s\"", offline ? value : word[WORDS_MAX]), NULL);
+    if (offline)
         return n >= 3 && n % 2 == 1 && strcmp(word[0], "address") == 0
-                   ? member_address_offline(&order, x, word + 1, (size_t)n / 2, &a.enlist.root_key)
-                   : usage(x, "--offline works only with \"member address MEMBER ADDRESS [MEMBER ADDRESS]...\"", NULL);
-    a.rekey.name = n == 2 ? word[1] : NULL;
-    if (a.enlist.kubernetes != NULL && n == 2 && strcmp(word[0], "add") == 0 && !a.enlist.invitation.valid_s)
-        return add_pod(&order, &a.enlist, word[1]);
-    if (a.enlist.kubernetes != NULL && n == 2 && strcmp(word[0], "remove") == 0)
-        return remove_pod(x, &a.enlist, word[1], a.yes);
-    if (a.enlist.kubernetes != NULL || a.enlist.chart != NULL)
+                   ? member_address_offline(&order, x, word + 1, (size_t)n / 2, &e.root_key)
+                   : usage(x,
+                           "--offline works only with \"member address MEMBER ADDRESS [MEMBER ADDRESS]...\"",
+                           NULL);
+    rekey.name = n == 2 ? word[1] : NULL;
+    if (e.kubernetes != NULL && args_match(x, "add", 2) && !e.invitation.valid_s)
+        return add_pod(&order, &e, word[1]);
+    if (e.kubernetes != NULL && args_match(x, "remove", 2))
+        return remove_pod(x, &e, word[1], yes);
+    if (e.kubernetes != NULL || e.chart != NULL)
         return usage(x, "--kubernetes works only with \"member add SPEC\" and \"member remove MEMBER\", "
                         "and --chart only with --kubernetes", NULL);
     if ((n == 1 || n == 2) && strcmp(word[0], "invite") == 0)
-        return invite(x, &a, a.rekey.name);
-    if (a.list || a.withdraw || a.enlist.invitation.valid_s || a.enlist.invitation.token_file)
+        return invite(x, &e, rekey.name);
+    if (x->given[MEMBER_LIST] || x->given[MEMBER_WITHDRAW] || e.invitation.valid_s || e.invitation.token_file)
         return usage(x, "--valid, --token-file, --list and --withdraw work only with \"member invite\"",
                      NULL);
-    if (n == 2 && strcmp(word[0], "add") == 0)
-        return add(x, &a.enlist, word[1]);
-    if (n == 3 && strcmp(word[0], "vote") == 0)
-        return vote(x, word[1], word[2], a.yes);
-    if (n == 3 && strcmp(word[0], "maintenance") == 0)
+    if (args_match(x, "add", 2))
+        return add(x, &e, word[1]);
+    if (args_match(x, "vote", 3))
+        return vote(x, word[1], word[2], yes);
+    if (args_match(x, "maintenance", 3))
         return maintenance(x, word[1], word[2]);
-    if (n == 2 && strcmp(word[0], "remove") == 0)
-        return removal(x, word[1], &a.enlist.root_key, a.yes);
+    if (args_match(x, "remove", 2))
+        return removal(x, word[1], &e.root_key, yes);
     if (n >= 2 && strcmp(word[0], "replace") == 0)
-        return replace_member(&order, &a.enlist, word[1], n == 3 ? word[2] : NULL);
-    if (n == 2 && strcmp(word[0], "rotate") == 0)
-        return rekey_rotate(&order, x, &a.rekey);
-    if (n == 3 && strcmp(word[0], "address") == 0)
-        return member_address_change(&order, x, word[1], word[2], &a.enlist.root_key);
-    if (n == 2 && strcmp(word[0], "renew") == 0)
-        return rekey_renew(&order, x, &a.rekey);
+        return replace_member(&order, &e, word[1], n == 3 ? word[2] : NULL);
+    if (args_match(x, "rotate", 2))
+        return rekey_rotate(&order, x, &rekey);
+    if (args_match(x, "address", 3))
+        return member_address_change(&order, x, word[1], word[2], &e.root_key);
+    if (args_match(x, "renew", 2))
+        return rekey_renew(&order, x, &rekey);
     return usage(
         x, n == 0 ? "a subcommand is required" : "invalid arguments",
         "Use \"member add SPEC\", \"member invite SPEC\", \"member vote MEMBER on|off\", \"member rotate "

@@ -356,44 +356,36 @@ static int set_two_persons(struct inspect *x, const struct person *p)
 
 int command_operator(struct inspect *x)
 {
-    struct person p = {0};
-    const char *word[WORDS_MAX], *value;
-    int code = EXIT_OK, n = 0, option;
-    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && n < WORDS_MAX))
-        switch (option) {
-        case ARGS_WORD: word[n++] = value; break;
-        case PERSON_ROLE: p.role = value; break;
-        case PERSON_ROOT_KEY: p.root.file = value; break;
-        case PERSON_PASSPHRASE: p.root.passphrase_file = value; break;
-        case PERSON_OUT: p.out = value; break;
-        case PERSON_PUBLIC: p.public = value; break;
-        case PERSON_VALID: p.valid = value; break;
-        case PERSON_PLAIN: p.plain = true; break;
-        case PERSON_NO_TWO_PERSONS: p.no_two_persons = true; break;
-        case PERSON_NEW_PASSPHRASE: p.new_passphrase = value; break;
-        }
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_collect(x, WORDS_MAX, &code))
         return code;
-    order.x = x;
-    p.name = n == 2 ? word[1] : NULL;
-    if (p.no_two_persons && (n != 2 || strcmp(word[0], "add") != 0 || p.role == NULL || text_choice("admin", p.role) != 0))
+    const struct person p = {.root = {x->given[PERSON_ROOT_KEY], x->given[PERSON_PASSPHRASE]},
+                             .name = x->words[1],
+                             .role = x->given[PERSON_ROLE],
+                             .out = x->given[PERSON_OUT],
+                             .public = x->given[PERSON_PUBLIC],
+                             .valid = x->given[PERSON_VALID],
+                             .new_passphrase = x->given[PERSON_NEW_PASSPHRASE],
+                             .plain = x->given[PERSON_PLAIN],
+                             .no_two_persons = x->given[PERSON_NO_TWO_PERSONS]};
+    if (p.no_two_persons && (!args_match(x, "add", 2) || p.role == NULL || text_choice("admin", p.role) != 0))
         return usage(x, "--no-two-persons works only with \"operator add NAME --role admin\"", NULL);
-    if (n == 1 && strcmp(word[0], "key") == 0)
+    if (args_match(x, "key", 1))
         return make_key(x, &p);
-    if (n == 1 && strcmp(word[0], "passphrase") == 0)
+    if (args_match(x, "passphrase", 1))
         return change_passphrase(x, &p);
-    if (n == 1 && strcmp(word[0], "list") == 0)
+    if (args_match(x, "list", 1))
         return list(x);
-    if (n == 2 && strcmp(word[0], "add") == 0)
+    if (args_match(x, "add", 2))
         return add(x, &p);
-    if (n == 2 && strcmp(word[0], "renew") == 0)
+    if (args_match(x, "renew", 2))
         return person_renew(x, &p);
-    if (n == 2 && strcmp(word[0], "remove") == 0)
+    if (args_match(x, "remove", 2))
         return remove_person(x, &p);
-    if (n == 2 && strcmp(word[0], "two-persons") == 0)
+    if (args_match(x, "two-persons", 2))
         return set_two_persons(x, &p);
     return usage(
-        x, n == 0 ? "a subcommand is required" : "invalid arguments",
+        x, x->n_words == 0 ? "a subcommand is required" : "invalid arguments",
         "Use \"operator list\", \"operator key\", \"operator passphrase\", \"operator add NAME\", "
         "\"operator renew NAME\", \"operator remove NAME\" or \"operator two-persons auto|on|off\".");
 }
@@ -494,16 +486,15 @@ static int check_order(struct order *o, const struct command *m)
 
 int command_approve(struct inspect *x)
 {
-    const char *value = NULL, *number = NULL;
     json_t *answer = NULL;
-    int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) == ARGS_WORD && number == NULL)
-        number = value;
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_collect(x, 1, &code))
         return code;
-    if (option == ARGS_WORD || number == NULL || *number == '\0')
+    const char *number = x->words[0];
+    if (x->n_words != 1 || *number == '\0')
         return usage(x,
-                     number == NULL ? "no command was specified" : text("unexpected argument \"%s\"", value),
+                     number == NULL ? "no command was specified"
+                                    : text("unexpected argument \"%s\"", x->words[x->n_words - 1]),
                      "Specify the number of the command to approve, as shown by \"pgmesh pending\".");
     if ((code = order_look(&order, x)) != EXIT_OK || parameter_approve_number(&order, number, &code))
         return code;

@@ -28,7 +28,7 @@ const struct option_row options_root[] = {
 struct root {
     struct inspect *x;
     struct rootkey present;
-    const char *new, *new_passphrase_file, *voters;
+    const char *new;
     bool no_passphrase;
 };
 static struct order order;
@@ -40,7 +40,7 @@ static int write_key(const struct root *r, const char *path, const struct key *k
 {
     struct passphrase p;
     struct problem err = {0};
-    bool good = r->no_passphrase || secret_new(r->x, path, r->new_passphrase_file, &p, &err);
+    bool good = r->no_passphrase || secret_new(r->x, path, r->x->given[ROOT_NEW_PASSPHRASE_FILE], &p, &err);
     good = good && keys_sealed_write(path, k, r->no_passphrase ? NULL : &p, replace, &err);
     keys_wipe(&p, sizeof p);
     return good ? EXIT_OK : output_problem(&r->x->out, EXIT_REFUSED, &err);
@@ -179,28 +179,19 @@ static int rotate(struct root *r)
 
 int command_root(struct inspect *x)
 {
-    struct root r = {.x = x};
-    const char *value, *word = NULL;
-    int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && word == NULL))
-        switch (option) {
-        case ARGS_WORD: word = value; break;
-        case ROOT_KEY: r.present.file = value; break;
-        case ROOT_PASSPHRASE_FILE: r.present.passphrase_file = value; break;
-        case ROOT_NEW: r.new = value; break;
-        case ROOT_NEW_PASSPHRASE_FILE: r.new_passphrase_file = value; break;
-        case ROOT_NO_PASSPHRASE: r.no_passphrase = true; break;
-        case ROOT_VOTERS: r.voters = value; break;
-        }
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_read(x, 1, NULL, &code))
         return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), NULL);
-    if (word && strcmp(word, "rotate") == 0)
+    const char *word = x->words[0];
+    struct root r = {.x = x,
+                     .present = {x->given[ROOT_KEY], x->given[ROOT_PASSPHRASE_FILE]},
+                     .new = x->given[ROOT_NEW],
+                     .no_passphrase = x->given[ROOT_NO_PASSPHRASE]};
+    if (args_match(x, "rotate", 1))
         return rotate(&r);
-    if (word && strcmp(word, "compact") == 0)
-        return compaction_run(x, &r.present, r.voters);
-    if (word && strcmp(word, "passphrase") == 0)
+    if (args_match(x, "compact", 1))
+        return compaction_run(x, &r.present, x->given[ROOT_VOTERS]);
+    if (args_match(x, "passphrase", 1))
         return passphrase(&r);
     return usage(x, word ? text("unknown subcommand \"%s\"", word) : "a subcommand is required",
                  "Use \"root rotate\", \"root compact\" or \"root passphrase\".");

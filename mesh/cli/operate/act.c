@@ -135,21 +135,11 @@ static int switchover_at(struct inspect *x, const char *to, const char *at)
 
 int command_switchover(struct inspect *x)
 {
-    const char *value, *to = NULL, *region = NULL, *at = NULL;
-    bool cancel = false, yes = false;
-    int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) >= 0)
-        switch (option) {
-        case TO_TO: to = value; break;
-        case TO_REGION: region = value; break;
-        case TO_AT: at = value; break;
-        case TO_CANCEL: cancel = true; break;
-        case TO_YES: yes = true; break;
-        }
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_read(x, 0, "Specify the standby with --to MEMBER.", &code))
         return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), "Specify the standby with --to MEMBER.");
+    const char *to = x->given[TO_TO], *region = x->given[TO_REGION], *at = x->given[TO_AT];
+    bool cancel = x->given[TO_CANCEL], yes = x->given[TO_YES];
     if (region != NULL && (to != NULL || at != NULL || cancel))
         return usage(x, "--region cannot be used with --to, --at or --cancel", NULL);
     if (cancel && (to != NULL || at != NULL))
@@ -197,50 +187,33 @@ int command_switchover(struct inspect *x)
 
 /* ---- failover ----------------------------------------------------------------------------------------------------- */
 
-struct failover {
-    const char *to, *region, *cluster, *term;
-    bool loss;
-};
-
-/* false: return *code. */
-static bool read_failover(struct inspect *x, struct failover *f, int *code)
+static int check_failover_options(struct inspect *x)
 {
-    const char *value;
-    int option;
-    while ((option = args_next(x, &value, code)) >= 0)
-        switch (option) {
-        case FAILOVER_TO: f->to = value; break;
-        case FAILOVER_REGION: f->region = value; break;
-        case FAILOVER_LOSS: f->loss = true; break;
-        case FAILOVER_CLUSTER: f->cluster = value; break;
-        case FAILOVER_TERM: f->term = value; break;
-        }
-    if (option == ARGS_STOP)
-        return false;
-    if (f->to != NULL && f->region != NULL)
-        *code = usage(x, "--region cannot be used with --to", NULL);
-    else if (option == ARGS_WORD || (f->to == NULL && f->region == NULL))
-        *code = usage(
-            x, option == ARGS_WORD ? text("unexpected argument \"%s\"", value) : "no target was specified",
+    const char *const *given = x->given;
+    if (given[FAILOVER_TO] && given[FAILOVER_REGION])
+        return usage(x, "--region cannot be used with --to", NULL);
+    if (x->n_words > 0 || (!given[FAILOVER_TO] && !given[FAILOVER_REGION]))
+        return usage(
+            x, x->n_words > 0 ? text("unexpected argument \"%s\"", x->words[0]) : "no target was specified",
             "Specify the database server with --to MEMBER.");
-    else if (f->loss && (f->cluster == NULL || f->term == NULL))
-        *code = usage(
+    if (given[FAILOVER_LOSS] && (!given[FAILOVER_CLUSTER] || !given[FAILOVER_TERM]))
+        return usage(
             x, "--allow-data-loss requires the cluster name and the term",
             "Data loss cannot be undone. Confirm the cluster and its current term with --cluster NAME and "
             "--term N. \"pgmesh status\" shows both.");
-    return *code == EXIT_OK;
+    return EXIT_OK;
 }
 
-static int check_typed(struct order *o, const struct failover *f)
+static int check_typed(struct order *o, const char *cluster, const char *term)
 {
     char *end;
-    if (f->cluster != NULL && strcmp(f->cluster, o->cluster.name) != 0)
+    if (cluster != NULL && strcmp(cluster, o->cluster.name) != 0)
         return output_fail(&o->x->out, EXIT_OTHER_CLUSTER,
-                           text("this is cluster %s, not %s", o->cluster.name, f->cluster),
-                           "Nothing was done.", "Check \"pgmesh status\" and the --config option.");
-    if (f->term != NULL && (strtoull(f->term, &end, 10) != o->view.term || *end != '\0'))
+                           text("this is cluster %s, not %s", o->cluster.name, cluster), "Nothing was done.",
+                           "Check \"pgmesh status\" and the --config option.");
+    if (term != NULL && (strtoull(term, &end, 10) != o->view.term || *end != '\0'))
         return output_fail(&o->x->out, EXIT_STALE,
-                           text("the current term is %llu, not %s", o->view.term, f->term),
+                           text("the current term is %llu, not %s", o->view.term, term),
                            "The primary has changed in the meantime, or the number is mistyped. Nothing "
                            "was done.",
                            "Check \"pgmesh status\" again before you decide.");
@@ -249,17 +222,18 @@ static int check_typed(struct order *o, const struct failover *f)
 
 int command_failover(struct inspect *x)
 {
-    struct failover f = {0};
     int code = EXIT_OK;
-    if (!read_failover(x, &f, &code) || (code = order_look(&order, x)) != EXIT_OK)
+    if (!args_collect(x, 0, &code) || (code = check_failover_options(x)) != EXIT_OK ||
+        (code = order_look(&order, x)) != EXIT_OK)
         return code;
-    if (f.region != NULL)
-        f.to = region_choose_target(&order, f.region, &code);
-    const struct cluster_member *m = f.to == NULL ? NULL : order_target(&order, f.to, true, &code);
-    if (m == NULL || (code = check_typed(&order, &f)) != EXIT_OK ||
-        (code = check_takeover(&order, m, "fail over", f.loss)) != EXIT_OK)
+    const char *region = x->given[FAILOVER_REGION];
+    const char *to = region != NULL ? region_choose_target(&order, region, &code) : x->given[FAILOVER_TO];
+    const struct cluster_member *m = to == NULL ? NULL : order_target(&order, to, true, &code);
+    order.command.allow_data_loss = x->given[FAILOVER_LOSS];
+    if (m == NULL ||
+        (code = check_typed(&order, x->given[FAILOVER_CLUSTER], x->given[FAILOVER_TERM])) != EXIT_OK ||
+        (code = check_takeover(&order, m, "fail over", order.command.allow_data_loss)) != EXIT_OK)
         return code;
-    order.command.allow_data_loss = f.loss;
     return order_execute(&order, COMMAND_FAILOVER, "fail over to", m->member.id);
 }
 
@@ -267,18 +241,11 @@ int command_failover(struct inspect *x)
 
 int command_pause(struct inspect *x)
 {
-    const char *value, *reason = "";
-    int code = EXIT_OK, option;
-    bool permanent = false;
-    while ((option = args_next(x, &value, &code)) >= 0)
-        if (option == REASON_PERMANENT)
-            permanent = true;
-        else
-            reason = value;
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_read(x, 0, "Specify a reason with --reason 'TEXT'.", &code))
         return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), "Specify a reason with --reason 'TEXT'.");
+    const char *reason = x->given[REASON_REASON] ? x->given[REASON_REASON] : "";
+    bool permanent = x->given[REASON_PERMANENT];
     if (permanent && *reason != '\0')
         return usage(x, "--permanent and --reason cannot be used together", NULL);
     if (strcmp(reason, PAUSE_PERMANENT) == 0)
@@ -304,15 +271,13 @@ int command_resume(struct inspect *x)
 /* readmit MEMBER, reinit MEMBER */
 static int command_on_member(struct inspect *x, enum command_kind kind)
 {
-    const char *value = NULL, *name = NULL;
-    int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) == ARGS_WORD && name == NULL)
-        name = value;
-    if (option == ARGS_STOP)
+    static const char one_member[] = "Specify exactly one member.";
+    int code = EXIT_OK;
+    if (!args_read(x, 1, one_member, &code))
         return code;
-    if (option == ARGS_WORD || name == NULL)
-        return usage(x, name == NULL ? "no member was specified" : text("unexpected argument \"%s\"", value),
-                     "Specify exactly one member.");
+    const char *name = x->words[0];
+    if (name == NULL)
+        return usage(x, "no member was specified", one_member);
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, name, kind == COMMAND_REINIT, &code);

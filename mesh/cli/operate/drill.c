@@ -32,7 +32,6 @@ enum { LOOK_MS = 100, OBSERVERS_MS = 3000, SETTLE_S = 60, CALM_MS = 1000 };
 
 struct drill {
     struct inspect *x;
-    const char *to;
     bool one_way, even_degraded;
     int settle_ms;
     char home[NAME_SIZE], away[NAME_SIZE], cluster[64];
@@ -82,7 +81,7 @@ static int begin(struct drill *d)
     view_estimate(&v, &e);
     json_decref(d->findings);
     enum readiness r = readiness_judge(&v, &e, &d->findings);
-    const char *away = d->to != NULL ? d->to : e.who != NULL ? e.who->name : "";
+    const char *away = d->x->given[DRILL_TO] ? d->x->given[DRILL_TO] : e.who != NULL ? e.who->name : "";
     snprintf(d->home, sizeof d->home, "%s", v.primary);
     snprintf(d->away, sizeof d->away, "%s", away);
     snprintf(d->cluster, sizeof d->cluster, "%s", v.cluster);
@@ -323,21 +322,14 @@ int command_drill(struct inspect *x)
     const char *value;
     int code = EXIT_OK, option;
     d = (struct drill){.x = x, .settle_ms = SETTLE_S * 1000, .legs = json_array()};
-    while ((option = args_next(x, &value, &code)) >= 0) {
-        if (option == DRILL_TO)
-            d.to = value;
-        else if (option == DRILL_ONE_WAY)
-            d.one_way = true;
-        else if (option == DRILL_DEGRADED)
-            d.even_degraded = true;
-        else if (!take_settle(&d, value))
+    while ((option = args_next(x, &value, &code)) >= 0)
+        if (option == DRILL_SETTLE && !take_settle(&d, value))
             return usage(x, text("invalid timeout \"%s\"", value),
                          "Specify seconds, or a time with a unit, such as 2min. The maximum is one day.");
-    }
-    if (option == ARGS_STOP)
+    if (option == ARGS_STOP || !args_read(x, 0, "Specify the standby with --to MEMBER.", &code))
         return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), "Specify the standby with --to MEMBER.");
+    d.one_way = x->given[DRILL_ONE_WAY];
+    d.even_degraded = x->given[DRILL_DEGRADED];
     code = begin(&d);
     if (code == EXIT_OK)
         code = carry_out(&d);

@@ -162,20 +162,14 @@ int command_start(struct inspect *x)
 {
     static struct order order;
     const char *value = NULL;
-    bool adopts = false;
     int code = EXIT_OK, option;
     long long wait_ms = 0;
-    while ((option = args_next(x, &value, &code)) >= 0) {
-        if (option == START_ADOPT)
-            adopts = true;
-        else if ((wait_ms = units_ms(value, QUANTITY_S)) <= 0 || wait_ms > QUANTITY_H)
+    while ((option = args_next(x, &value, &code)) >= 0)
+        if (option == START_WAIT && ((wait_ms = units_ms(value, QUANTITY_S)) <= 0 || wait_ms > QUANTITY_H))
             return usage(x, text("--wait: invalid value \"%s\"", value),
                          "Specify a time of at most 1h, such as 10min.");
-    }
-    if (option == ARGS_STOP)
+    if (option == ARGS_STOP || !args_read(x, 0, service_hint, &code))
         return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), service_hint);
     if (wait_ms > 0 && (code = await_members(&order, x, wait_ms)) != EXIT_OK)
         return code;
     code = order_look(&order, x);
@@ -186,5 +180,5 @@ int command_start(struct inspect *x)
     if (code != EXIT_OK || (code = check_cluster(&order)) != EXIT_OK ||
         (code = order_unlock(&order)) != EXIT_OK)
         return code;
-    return start_all(&order, adopts);
+    return start_all(&order, x->given[START_ADOPT]);
 }

@@ -31,10 +31,8 @@ enum { WORDS_MAX = 128, UPLOAD_PIECE = 32 * 1024, SEEK_MS = 100, SEEK_TIMES = 10
 
 struct request {
     enum verb verb;
-    const char *words[WORDS_MAX], *before;
+    const char *words[WORDS_MAX];
     int n_words;
-    bool dry_run;
-    struct rootkey root;
 };
 
 static struct order order;
@@ -107,10 +105,10 @@ static int append_rules(struct inspect *x, struct text *list, const char *source
 
 static int add_rules(struct inspect *x, const struct request *r, const char *old, struct text *list)
 {
-    int before = r->before != NULL ? read_number(old, r->before) : count_rules(old) + 1, code = EXIT_OK;
-    const char *rest = old;
+    const char *place = x->given[OPTION_BEFORE], *rest = old;
+    int before = place != NULL ? read_number(old, place) : count_rules(old) + 1, code = EXIT_OK;
     if (before == 0)
-        return refuse_unknown(x, r->before);
+        return refuse_unknown(x, place);
     for (int i = 1; i < before; i++)
         rest += strcspn(rest, "\n") + 1;
     text_put(list, "%.*s", (int)(rest - old), old);
@@ -441,11 +439,12 @@ static int report_waiting(struct order *o, const json_t *answer)
                          text("Another admin must run: pgmesh approve %s", FIELD_TEXT(waiting, number)));
 }
 
-static int submit_rules(struct order *o, const struct rootkey *root, const char *old, const char *rules)
+static int submit_rules(struct order *o, const char *old, const char *rules)
 {
+    const struct rootkey root = {o->x->given[OPTION_ROOT_KEY], o->x->given[OPTION_PASSPHRASE_FILE]};
     bool whole;
     json_t *answer = NULL;
-    int code = root->file != NULL ? parameter_unlock_root(o, root) : parameter_unlock(o);
+    int code = root.file != NULL ? parameter_unlock_root(o, &root) : parameter_unlock(o);
     if (code != EXIT_OK)
         return code;
     if (strcmp(read_stored(o, &whole), old) != 0)
@@ -488,13 +487,13 @@ static int change_rules(struct order *o, const struct request *r)
     int code = build_list(o->x, r, old, &list);
     if (code != EXIT_OK || (code = check_versions(o)) != EXIT_OK)
         return code;
-    if (whole && strcmp(old, rules) == 0 && !r->dry_run)
+    if (whole && strcmp(old, rules) == 0 && !o->x->given[OPTION_DRY_RUN])
         return show_rules(&o->client);
     if ((code = check_with_server(o, rules)) != EXIT_OK)
         return code;
     print_changes(&o->x->out, old, rules);
-    if (!r->dry_run)
-        return submit_rules(o, &r->root, old, rules);
+    if (!o->x->given[OPTION_DRY_RUN])
+        return submit_rules(o, old, rules);
     report_dry_run(o, rules);
     return EXIT_OK;
 }
@@ -552,7 +551,7 @@ static int read_verb(struct inspect *x, struct request *r, const char *word)
 
 static int check_request(struct inspect *x, const struct request *r)
 {
-    if (r->before != NULL && r->verb != VERB_ADD)
+    if (x->given[OPTION_BEFORE] && r->verb != VERB_ADD)
         return usage(x, "--before can only be used with add", NULL);
     if (r->verb == VERB_SHOW)
         return r->n_words == 0 ? EXIT_OK : usage(x, text("unexpected argument \"%s\"", r->words[0]), NULL);
@@ -571,21 +570,15 @@ int command_hba(struct inspect *x)
     while (code == EXIT_OK && (option = args_next(x, &value, &code)) != ARGS_END) {
         if (option == ARGS_STOP)
             return code;
-        if (option == OPTION_BEFORE)
-            r.before = value;
-        else if (option == OPTION_DRY_RUN)
-            r.dry_run = true;
-        else if (option == OPTION_ROOT_KEY)
-            r.root.file = value;
-        else if (option == OPTION_PASSPHRASE_FILE)
-            r.root.passphrase_file = value;
-        else if (!has_verb)
+        if (option != ARGS_WORD)
+            continue;
+        if (!has_verb)
             code = read_verb(x, &r, value);
         else if (r.n_words < WORDS_MAX)
             r.words[r.n_words++] = value;
         else
             code = usage(x, "too many arguments", NULL);
-        has_verb = has_verb || option == ARGS_WORD;
+        has_verb = true;
     }
     if (code != EXIT_OK || (code = check_request(x, &r)) != EXIT_OK)
         return code;

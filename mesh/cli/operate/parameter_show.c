@@ -213,16 +213,16 @@ static void print_all(struct inspect *x, const json_t *answer)
                     FIELD_TEXT(one, number));
 }
 
-static int print_some(struct inspect *x, const json_t *answer, const char *const *names, int n)
+static int print_some(struct inspect *x, const json_t *answer)
 {
     int code = EXIT_OK;
-    for (int i = 0; i < n; i++) {
-        const json_t *one = parameter_named(FIELD(answer, parameters), names[i]);
+    for (int i = 0; i < x->n_words; i++) {
+        const json_t *one = parameter_named(FIELD(answer, parameters), x->words[i]);
         if (one == NULL) {
-            code =
-                output_fail(&x->out, EXIT_UNKNOWN, text("\"%s\" is not set for the whole cluster", names[i]),
-                            "Each host has its own value, or PostgreSQL's default.",
-                            "\"pgmesh show\" lists the cluster-wide parameters.");
+            code = output_fail(&x->out, EXIT_UNKNOWN,
+                               text("\"%s\" is not set for the whole cluster", x->words[i]),
+                               "Each host has its own value, or PostgreSQL's default.",
+                               "\"pgmesh show\" lists the cluster-wide parameters.");
             continue;
         }
         output_text(&x->out, 2, "%s = %s", FIELD_TEXT(one, name), FIELD_TEXT(one, value));
@@ -234,14 +234,11 @@ static int print_some(struct inspect *x, const json_t *answer, const char *const
 int command_show(struct inspect *x)
 {
     static struct client client;
-    const char *names[WORDS_MAX], *value;
     json_t *answer = NULL;
-    int code = EXIT_OK, n = 0, option;
-    while ((option = args_next(x, &value, &code)) == ARGS_WORD && n < WORDS_MAX)
-        names[n++] = value;
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_collect(x, WORDS_MAX, &code))
         return code;
-    if (option == ARGS_WORD)
+    if (x->n_words > WORDS_MAX)
         return usage(x, "too many names", NULL);
     if ((code = client_open(&client, x)) != EXIT_OK || (code = parameter_ask(&client, &answer)) != EXIT_OK)
         return code;
@@ -249,10 +246,10 @@ int command_show(struct inspect *x)
         output_json(&x->out, answer);
         return EXIT_OK;
     }
-    if (n == 0)
+    if (x->n_words == 0)
         print_all(x, answer);
     else
-        code = print_some(x, answer, names, n);
+        code = print_some(x, answer);
     json_decref(answer);
     return code;
 }

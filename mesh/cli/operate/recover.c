@@ -41,6 +41,8 @@ const struct option_row options_recover[] = {
 static const char *read_names(char *room, size_t size, const char *list)
 {
     size_t n = 0;
+    if (list == NULL)
+        return NULL;
     for (; *list != '\0' && n + 1 < size; list += text_blank(list) ? text_blank(list) : 1)
         if (!text_blank(list))
             room[n++] = *list;
@@ -52,25 +54,17 @@ static const char *read_names(char *room, size_t size, const char *list)
 static bool read_options(struct recovery *r, int *code)
 {
     static char voters[MEMBERS_MAX * NAME_SIZE], fenced[MEMBERS_MAX * NAME_SIZE];
-    const char *value;
-    int option;
-    while ((option = args_next(r->x, &value, code)) >= 0) {
-        switch (option) {
-        case RECOVER_ROOT_KEY: r->root.file = value; break;
-        case RECOVER_PASSPHRASE: r->root.passphrase_file = value; break;
-        case RECOVER_VOTERS: r->voters = read_names(voters, sizeof voters, value); break;
-        case RECOVER_FENCED: r->fenced = read_names(fenced, sizeof fenced, value); break;
-        case RECOVER_CONFIRM: r->confirm = value; break;
-        case RECOVER_LOSS: r->loss = true; break;
-        case RECOVER_TO: r->to = value; break;
-        default: r->dry = true;
-        }
-    }
-    if (option == ARGS_STOP)
+    const char *const *given = r->x->given;
+    if (!args_read(r->x, 0, NULL, code))
         return false;
-    if (option == ARGS_WORD)
-        *code = usage(r->x, text("unexpected argument \"%s\"", value), NULL);
-    else if (r->to && !r->loss)
+    r->root = (struct rootkey){given[RECOVER_ROOT_KEY], given[RECOVER_PASSPHRASE]};
+    r->voters = read_names(voters, sizeof voters, given[RECOVER_VOTERS]);
+    r->fenced = read_names(fenced, sizeof fenced, given[RECOVER_FENCED]);
+    r->confirm = given[RECOVER_CONFIRM];
+    r->loss = given[RECOVER_LOSS];
+    r->to = given[RECOVER_TO];
+    r->dry = given[RECOVER_DRY];
+    if (r->to && !r->loss)
         *code = usage(r->x, "--to requires --allow-data-loss",
                       "--to chooses which server's data to keep "
                       "when commits may be lost.");

@@ -154,16 +154,15 @@ static int change_region(struct order *o, const char *region, const char *const 
 
 int command_region(struct inspect *x)
 {
-    const char *words[WORDS_MAX], *value = NULL;
-    int code = EXIT_OK, option, n = 0;
-    while ((option = args_next(x, &value, &code)) == ARGS_WORD && n < WORDS_MAX)
-        words[n++] = value;
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_collect(x, WORDS_MAX, &code))
         return code;
-    if (option == ARGS_WORD)
+    const char *const *words = (const char *const *)x->words;
+    int n = x->n_words;
+    if (n > WORDS_MAX)
         return usage(x, "too many sites", text("Regions can list at most %d sites.", REGION_SITES_MAX));
-    bool lists = n == 0 || (n == 1 && strcmp(words[0], "list") == 0);
-    if (!lists && !(n > 2 && strcmp(words[0], "set") == 0) && !(n == 2 && strcmp(words[0], "remove") == 0))
+    bool lists = n == 0 || args_match(x, "list", 1);
+    if (!lists && !(n > 2 && strcmp(words[0], "set") == 0) && !args_match(x, "remove", 2))
         return usage(x, "invalid arguments", "Specify list, set NAME SITE... or remove NAME.");
     if ((code = check_names(x, words + 1, n - 1)) != EXIT_OK || (code = order_look(&order, x)) != EXIT_OK)
         return code;

@@ -309,22 +309,11 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
 
 int command_restart(struct inspect *x)
 {
-    const char *value, *name = NULL, *at = NULL;
-    bool pending = false, cancel = false, yes = false;
-    int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && name == NULL))
-        switch (option) {
-        case RESTART_PENDING: pending = true; break;
-        case RESTART_AT: at = value; break;
-        case RESTART_CANCEL: cancel = true; break;
-        case RESTART_YES: yes = true; break;
-        default: name = value; break;
-        }
-    if (option == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_read(x, 1, "Specify one member, or none to restart all database servers.", &code))
         return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value),
-                     "Specify one member, or none to restart all database servers.");
+    const char *name = x->words[0], *at = x->given[RESTART_AT];
+    bool pending = x->given[RESTART_PENDING], cancel = x->given[RESTART_CANCEL], yes = x->given[RESTART_YES];
     if ((pending && name != NULL) || (cancel && (pending || name != NULL || at != NULL)))
         return usage(x,
                      cancel ? "--cancel cannot be used with other arguments"

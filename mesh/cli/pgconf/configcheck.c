@@ -333,15 +333,11 @@ static int show(struct inspect *x)
 {
     static struct config config;
     struct problem problem = {0};
-    const char *file = NULL, *more;
-    int code = EXIT_OK, got = args_next(x, &file, &code);
-    if (got == ARGS_WORD)
-        got = args_next(x, &more, &code);
-    if (got == ARGS_STOP)
+    int code = EXIT_OK;
+    if (!args_collect(x, 2, &code))
         return code;
-    if (file == NULL)
-        file = x->config;
-    if (file == NULL || got == ARGS_WORD)
+    const char *file = x->n_words > 1 ? x->words[1] : x->config;
+    if (file == NULL || x->n_words > 2)
         return usage(x, file == NULL ? "no file was specified" : "\"config show\" takes exactly one file",
                      "Use \"config show FILE\".");
     if (!config_load(file, &config, &problem)) {
@@ -362,14 +358,10 @@ static int show(struct inspect *x)
 
 static int sample(struct inspect *x)
 {
-    const char *value;
-    int code = EXIT_OK, got = args_next(x, &value, &code);
-    if (got == ARGS_STOP)
-        return code;
-    if (got == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), "\"config sample\" takes no arguments.");
-    config_print_sample(x->out.to, NULL, 0);
-    return EXIT_OK;
+    int code = EXIT_OK;
+    if (args_read(x, 1, "\"config sample\" takes no arguments.", &code))
+        config_print_sample(x->out.to, NULL, 0);
+    return code;
 }
 
 int command_config(struct inspect *x)

@@ -284,14 +284,13 @@ static int mean(struct simulation *m, const char *word)
 int command_simulate(struct inspect *x)
 {
     static struct simulation m;
-    const char *words[MEMBERS_MAX + 1], *value;
-    int code = EXIT_OK, option, n = 0;
+    char *const *words = x->words;
+    int code = EXIT_OK;
     json_t *answer;
     m = (struct simulation){.x = x};
-    while ((option = args_next(x, &value, &code)) == ARGS_WORD && n <= MEMBERS_MAX)
-        words[n++] = value;
-    if (option == ARGS_STOP)
+    if (!args_collect(x, MEMBERS_MAX + 1, &code))
         return code;
+    int n = x->n_words;
     m.cut = n > 0 && strcmp(words[0], "cut") == 0;
     if (n < 2 || (!m.cut && strcmp(words[0], "lose") != 0))
         return usage(x,
@@ -302,7 +301,7 @@ int command_simulate(struct inspect *x)
     if ((code = view_ask(x, &m.view, &answer)) != EXIT_OK)
         return code;
     m.targets = json_array();
-    for (int i = 1; i < n && code == EXIT_OK; i++)
+    for (int i = 1; i < n && i <= MEMBERS_MAX && code == EXIT_OK; i++)
         code = mean(&m, words[i]);
     if (code == EXIT_OK) {
         run(&m);

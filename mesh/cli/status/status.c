@@ -127,11 +127,7 @@ void status_print(struct output *o, const struct view *v)
 
 /* ---- the command ---------------------------------------------------------------------------------------------------- */
 
-static int status_code(const struct view *v)
-{
-    return v->serving ? EXIT_OK : EXIT_NO_PRIMARY;
-}
-
+enum { STATUS_FOR_LEAVE };
 const struct option_row options_status[] = {
     {"for-leave", NULL, "print one line for \"pgmesh-member leave\"; its format may change"}, {NULL, NULL, NULL}};
 
@@ -151,22 +147,15 @@ int command_status(struct inspect *x)
     struct view_estimate e;
     json_t *answer = NULL;
     int code = EXIT_OK;
-    const char *word;
-    int got;
-    bool for_leave = false;
-    while ((got = args_next(x, &word, &code)) >= 0)
-        for_leave = true;
-    if (got == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", word), "\"status\" takes no arguments.");
-    if (got == ARGS_STOP || (code = view_ask_any(x, &v, &answer)) != EXIT_OK)
+    if (!args_none(x, &code) || (code = view_ask_any(x, &v, &answer)) != EXIT_OK)
         return code;
-    if (for_leave) {
+    if (x->given[STATUS_FOR_LEAVE]) {
         print_for_leave(&x->out, &v);
         json_decref(answer);
         return EXIT_OK;
     }
     view_estimate(&v, &e);
-    code = status_code(&v);
+    code = v.serving ? EXIT_OK : EXIT_NO_PRIMARY;
     if (x->out.json) {
         if (!status_host_is(&v))
             json_object_set_new(answer, "if_primary_died", view_estimate_json(&e));

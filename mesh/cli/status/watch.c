@@ -290,11 +290,7 @@ int command_watch(struct inspect *x)
                 x, text("\"%s\" is not a valid %s", value, option == WATCH_INTERVAL ? "interval" : "count"),
                 option == WATCH_INTERVAL ? "Specify 0.1 to 3600 seconds, or a time with a unit."
                                          : "Specify a positive number.");
-    if (option == ARGS_STOP)
-        return code;
-    if (option == ARGS_WORD)
-        return usage(x, text("unexpected argument \"%s\"", value), "\"watch\" takes no arguments.");
-    if ((code = client_open(&w.client, x)) != EXIT_OK)
+    if (option == ARGS_STOP || !args_none(x, &code) || (code = client_open(&w.client, x)) != EXIT_OK)
         return code;
     w.screen = !x->out.json && isatty(STDIN_FILENO) && isatty(fileno(x->out.to));
     if (!w.screen)

@@ -21,44 +21,24 @@ struct question {
     enum conninfo_format format;
 };
 
-static bool read_format(struct inspect *x, const char *value, struct question *q, int *code)
+static int take_option(struct inspect *x, struct question *q, int option, const char *value)
 {
-    int format = text_choice("conninfo|uri|host|env|json", value);
-    q->json = format == 4;
-    q->format = q->json ? CONNINFO_KEYWORDS : (enum conninfo_format)format;
-    if (format >= 0)
-        return true;
-    *code = usage(x, text("invalid format \"%s\"", value), "Valid formats are conninfo, uri, host, env and "
-                                                         "json.");
-    return false;
-}
-
-static bool read_question(struct inspect *x, struct question *q, int *code)
-{
-    const char *value;
-    for (int got; (got = args_next(x, &value, code)) != ARGS_END;) {
-        if (got == ARGS_STOP)
-            return false;
-        if (got == ARGS_WORD) {
-            *code = usage(x, text("unexpected argument \"%s\"", value), "\"where\" takes no arguments.");
-            return false;
-        }
-        if (got == WHERE_ROLE) {
-            int role = text_choice("primary|master|leader|replica|standby|secondary", value);
-            q->replica = role >= 3;
-            if (role < 0) {
-                *code = usage(x, text("invalid role \"%s\"", value), "Valid roles are primary and replica.");
-                return false;
-            }
-        } else if (got == WHERE_FORMAT && !read_format(x, value, q, code)) {
-            return false;
-        } else if (got == WHERE_ALL) {
-            q->all = true;
-        }
+    if (option == WHERE_ROLE) {
+        int role = text_choice("primary|master|leader|replica|standby|secondary", value);
+        q->replica = role >= 3;
+        if (role < 0)
+            return usage(x, text("invalid role \"%s\"", value), "Valid roles are primary and replica.");
+    } else if (option == WHERE_FORMAT) {
+        int format = text_choice("conninfo|uri|host|env|json", value);
+        q->json = format == 4;
+        q->format = q->json ? CONNINFO_KEYWORDS : (enum conninfo_format)format;
+        if (format < 0)
+            return usage(x, text("invalid format \"%s\"", value),
+                         "Valid formats are conninfo, uri, host, env and json.");
+    } else {
+        q->all = true;
     }
-    if (q->replica && q->all)
-        *code = usage(x, "\"--all\" cannot be used with \"--role replica\"", NULL);
-    return !(q->replica && q->all);
+    return EXIT_OK;
 }
 
 struct answer_list {
@@ -138,8 +118,16 @@ int command_where(struct inspect *x)
     struct answer_list l = {0};
     char out[CONNINFO_SIZE];
     json_t *answer;
-    int code = EXIT_OK;
-    if (!read_question(x, &q, &code) || (code = view_ask_any(x, &v, &answer)) != EXIT_OK)
+    const char *value;
+    int code = EXIT_OK, option;
+    while ((option = args_next(x, &value, &code)) >= 0)
+        if ((code = take_option(x, &q, option, value)) != EXIT_OK)
+            return code;
+    if (option == ARGS_STOP || !args_none(x, &code))
+        return code;
+    if (q.replica && q.all)
+        return usage(x, "\"--all\" cannot be used with \"--role replica\"", NULL);
+    if ((code = view_ask_any(x, &v, &answer)) != EXIT_OK)
         return code;
     gather(&l, &v, &q);
     if (l.n == 0) {
