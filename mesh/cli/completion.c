@@ -136,11 +136,10 @@ static void zsh(FILE *to, const struct command_row *commands, int commands_n)
 static int members(struct inspect *x)
 {
     static struct view v;
-    json_t *answer;
+    json_auto_t *answer = NULL;
     int code = view_ask_any(x, &v, &answer);
     for (int i = 0; code == EXIT_OK && i < v.n; i++)
         fprintf(x->out.to, "%s\n", v.members[i].name);
-    json_decref(answer);
     return code;
 }
 

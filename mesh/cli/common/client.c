@@ -456,16 +456,14 @@ static int converse(struct client *c, int fd, const json_t *request, bool is_ord
     bool done = false, sent = send_line(fd, request, until);
     if (sent) {
         while (!done && read_line(fd, &r, &n, until, &why)) {
-            json_t *answer = json_loads(r.bytes, 0, NULL);
+            json_auto_t *answer = json_loads(r.bytes, 0, NULL);
             memmove(r.bytes, r.bytes + n, r.used - n);
             r.used -= n;
             if (!json_is_object(answer)) {
-                json_decref(answer);
                 why = "The reply is not a JSON object.";
                 break;
             }
             done = take(arg, answer);
-            json_decref(answer);
         }
     }
     free(r.bytes);
@@ -484,26 +482,21 @@ static int converse(struct client *c, int fd, const json_t *request, bool is_ord
                        "See the member's log, or wait longer with --timeout SECONDS.");
 }
 
-int client_stream(struct client *c, json_t *request, bool is_order, unsigned timeout_ms, client_take *take,
+int client_stream(struct client *c, json_t *given, bool is_order, unsigned timeout_ms, client_take *take,
                   void *arg)
 {
-    if (c->recorded != NULL) {
-        int code = recorded_answer(c, request, take, arg);
-        json_decref(request);
-        return code;
-    }
+    json_auto_t *request = given;
+    if (c->recorded != NULL)
+        return recorded_answer(c, request, take, arg);
     int fd = dial_any(c);
-    if (fd < 0) {
-        json_decref(request);
+    if (fd < 0)
         return no_contact(c);
-    }
     if (c->x->timeout_ms > 0)
         timeout_ms = c->x->timeout_ms;
     fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
     int code = converse(c, fd, request, is_order, clock_ms() + timeout_ms, take, arg);
     close(fd);
     control_command_end(&c->commands);
-    json_decref(request);
     return code;
 }
 
@@ -565,9 +558,7 @@ int client_ask(struct client *c, json_t *request, json_t **answer)
     int code = client_ask_any(c, request, answer);
     if (code == EXIT_OK)
         code = client_refused(c->x, *answer);
-    if (code != EXIT_OK) {
-        json_decref(*answer);
-        *answer = NULL;
-    }
+    if (code != EXIT_OK)
+        json_decrefp(answer);
     return code;
 }

@@ -10,7 +10,7 @@
 int client_roster(struct client *c, struct roster *roster, struct cluster *cluster)
 {
     struct problem problem = {0};
-    json_t *got = NULL;
+    json_auto_t *got = NULL;
     int news = 0;
     if (c->recorded != NULL)
         return EXIT_OK;
@@ -19,16 +19,13 @@ int client_roster(struct client *c, struct roster *roster, struct cluster *clust
     if (code == EXIT_OK && *lines != '\0' &&
         !roster_merge(roster, cluster, lines, strlen(lines), "the member's roster", &news, &problem))
         code = output_problem(&c->x->out, EXIT_REFUSED, &problem);
-    json_decref(got);
     return code;
 }
 
 int client_roster_add(struct client *c, const char *lines)
 {
-    json_t *answer = NULL;
-    int code = client_ask(c, json_pack("{s:s,s:s}", "command", "roster", "line", lines), &answer);
-    json_decref(answer);
-    return code;
+    json_auto_t *answer = NULL;
+    return client_ask(c, json_pack("{s:s,s:s}", "command", "roster", "line", lines), &answer);
 }
 
 int client_roster_await(struct client *c, json_t **answer)

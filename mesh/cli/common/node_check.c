@@ -39,7 +39,7 @@ static enum node_answer run_check(const char *file, const char *option, const ch
                     .errors = {.at = (char[256]){0}, .size = 256}};
     node_check_find_program(path);
     bool good = run_program(&r);
-    json_t *said = json_loadb(answer, r.output.n, 0, NULL);
+    json_auto_t *said = json_loadb(answer, r.output.n, 0, NULL);
     if (said == NULL) {
         problem_fact(p, "could not run pgmesh-node");
         problem_hint(p, "Check that the package containing pgmesh-node is installed on this host.");
@@ -49,7 +49,6 @@ static enum node_answer run_check(const char *file, const char *option, const ch
     copy_renamed(p->fact, sizeof p->fact, FIELD_TEXT(said, message), file, shown);
     copy_renamed(p->detail, sizeof p->detail, FIELD_TEXT(said, detail), file, shown);
     copy_renamed(p->hint, sizeof p->hint, FIELD_TEXT(said, hint), file, shown);
-    json_decref(said);
     return good ? NODE_GOOD : r.status == NOT_JUDGED ? NODE_UNKNOWN : NODE_BAD;
 }
 

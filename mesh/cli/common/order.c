@@ -235,11 +235,10 @@ static int tell(struct order *o)
                              *detail == '\0' ? NULL : detail, *hint == '\0' ? NULL : hint);
     if (o->quiet)
         return EXIT_OK;
-    if (o->x->out.json)
-        output_json(&o->x->out,
-                    json_pack("{s:s,s:s,s:I,s:b,s:s?,s:s,s:s?,s:O}", "cluster", o->cluster.name, "command",
-                              o->x->command->name, "term", (json_int_t)o->command.term, "done", 1, "code",
-                              reason, "text", FIELD_TEXT(o->final, text), "detail", *detail == '\0' ? NULL : detail, "progress", o->progress));
+    output_json(&o->x->out, json_pack("{s:s,s:s,s:I,s:b,s:s?,s:s,s:s?,s:O}", "cluster", o->cluster.name,
+                                      "command", o->x->command->name, "term", (json_int_t)o->command.term,
+                                      "done", 1, "code", reason, "text", FIELD_TEXT(o->final, text), "detail",
+                                      *detail == '\0' ? NULL : detail, "progress", o->progress));
     output_tone(&o->x->out, TONE_GOOD, 2, "%s", *sentence == '\0' ? "done" : sentence);
     if (*detail != '\0')
         output_text(&o->x->out, 2, "%s", detail);

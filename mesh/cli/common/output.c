@@ -243,8 +243,10 @@ json_t *output_string(const char *s)
 
 void output_json(struct output *o, json_t *document)
 {
-    json_dumpf(document, o->to, JSON_INDENT(2) | JSON_ENSURE_ASCII);
-    fputc('\n', o->to);
+    if (o->json) {
+        json_dumpf(document, o->to, JSON_INDENT(2) | JSON_ENSURE_ASCII);
+        fputc('\n', o->to);
+    }
     json_decref(document);
 }
 
@@ -290,10 +292,9 @@ int output_refuse(struct output *o, enum exit_code code, const char *reason, con
     put_complaint(o, "pgmesh: ", fact);
     put_complaint(o, "DETAIL: ", detail);
     put_complaint(o, "HINT: ", hint);
-    if (o->json)
-        output_json(o, json_pack("{s:{s:s,s:i,s:s*,s:o,s:o,s:o}}", "error", "code", exit_code_name(code),
-                                 "exit", code, "reason", reason, "message", output_string(fact), "detail",
-                                 output_string(detail), "hint", output_string(hint)));
+    output_json(o, json_pack("{s:{s:s,s:i,s:s*,s:o,s:o,s:o}}", "error", "code", exit_code_name(code), "exit",
+                             code, "reason", reason, "message", output_string(fact), "detail",
+                             output_string(detail), "hint", output_string(hint)));
     return code;
 }
 
@@ -393,16 +394,17 @@ static void table_row(const struct output *o, const struct table *t, const int *
     fputc('\n', o->to);
 }
 
-void table_print(struct output *o, const struct table *t)
+void table_print(struct output *o, struct table *t)
 {
     int width[COLUMNS_MAX];
-    if (o->json)
-        return;
     assert(t->n_cells % t->n_columns == 0);
-    table_fit(o, t, width);
-    table_row(o, t, width, NULL);
-    for (int i = 0; i < t->n_cells; i += t->n_columns)
-        table_row(o, t, width, &t->cells[i]);
+    if (!o->json) {
+        table_fit(o, t, width);
+        table_row(o, t, width, NULL);
+        for (int i = 0; i < t->n_cells; i += t->n_columns)
+            table_row(o, t, width, &t->cells[i]);
+    }
+    table_close(t);
 }
 
 /* ---- words ------------------------------------------------------------------------------------------------- */

@@ -59,7 +59,7 @@ void output_field(struct output *o, const char *label, const char *format, ...)
 void output_blank(struct output *o);
 /* A JSON string of a text that may be no UTF-8 (an argument, a path, a file's content): what is none becomes '?'.  NULL: null. */
 json_t *output_string(const char *s);
-/* Prints the document with sorted keys where order carries nothing; takes the reference. */
+/* Prints the document with sorted keys where order carries nothing; takes the reference.  Nothing in text mode. */
 void output_json(struct output *o, json_t *document);
 
 /* PostgreSQL's manner: fact, DETAIL, HINT (either may be NULL); returns `code` for the caller to return. */
@@ -92,7 +92,8 @@ void table_open(struct table *t, const struct column *columns, int n_columns);
 /* The next cell, left to right, top to bottom. */
 void table_cell(struct table *t, enum tone tone, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-void table_print(struct output *o, const struct table *t);
+/* Prints the table, except in JSON mode, and closes it. */
+void table_print(struct output *o, struct table *t);
 void table_close(struct table *t);
 
 /* What to say of a word that is none of them: "It could be db1 or db2." when it begins several, "Perhaps \"db1\" was

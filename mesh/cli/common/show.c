@@ -21,8 +21,7 @@ int view_ask(struct inspect *x, struct view *v, json_t **answer)
     int code = view_ask_any(x, v, answer);
     if (code != EXIT_OK || !status_host_is(v))
         return code;
-    json_decref(*answer);
-    *answer = NULL;
+    json_decrefp(answer);
     return output_fail(
         &x->out, EXIT_REFUSED, "this command is not available on an application host", NULL,
         "Run this command on a member. Only \"pgmesh where\" and \"pgmesh status\" work here.");

@@ -28,10 +28,9 @@ static int submit(struct stand_in *s, struct order *o, bool revoke)
     int code = client_roster_add(&o->client, lines);
     if (code == EXIT_OK)
         code = client_roster(&o->client, &o->roster, &o->cluster);
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if (code == EXIT_OK)
         code = client_roster_await(&o->client, &answer);
-    json_decref(answer);
     return code;
 }
 

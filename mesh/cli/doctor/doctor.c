@@ -494,13 +494,11 @@ int command_doctor(struct inspect *x)
         doctor_sessions(&d, recorded);
     }
     code = d.counts[FINDING_BAD] + d.counts[FINDING_WARN] > 0 ? EXIT_REFUSED : EXIT_OK;
-    if (x->out.json)
-        output_json(&x->out,
-                    json_pack("{s:s?,s:b,s:i,s:i,s:O}", "cluster", d.status == NULL ? NULL : d.view.cluster,
-                              "ok", code == EXIT_OK, "warnings", d.counts[FINDING_WARN], "bad",
-                              d.counts[FINDING_BAD], "checks", d.checks));
-    else
-        areas_print(&d);
+    output_json(&x->out,
+                json_pack("{s:s?,s:b,s:i,s:i,s:O}", "cluster", d.status == NULL ? NULL : d.view.cluster, "ok",
+                          code == EXIT_OK, "warnings", d.counts[FINDING_WARN], "bad", d.counts[FINDING_BAD],
+                          "checks", d.checks));
+    areas_print(&d);
     json_decref(d.checks);
     json_decref(d.status);
     return code;

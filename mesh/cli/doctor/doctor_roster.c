@@ -58,7 +58,7 @@ static void check_first_compaction(struct doctor *d, const json_t *answer)
 
 void doctor_roster(struct doctor *d)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if (client_ask_any(&d->client, json_pack("{s:s}", "command", "roster"), &answer) != EXIT_OK)
         return;
     const json_t *limits = FIELD(answer, limits);
@@ -72,5 +72,4 @@ void doctor_roster(struct doctor *d)
     for (size_t i = 0; i < json_array_size(limits); i++)
         check_limit(d, json_array_get(limits, i));
     check_first_compaction(d, answer);
-    json_decref(answer);
 }

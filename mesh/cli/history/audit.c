@@ -19,20 +19,19 @@
 /* Persons and keys that came after the cluster file, so that the document and that file are enough for a proof. */
 static int ask_roster(struct client *client, json_t **roster)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if (client->recorded != NULL) {
         *roster = json_incref(FIELD(client->recorded, roster));
         return EXIT_OK;
     }
     int code = client_ask_any(client, json_pack("{s:s}", "command", "roster"), &answer);
     *roster = json_text_or_null(FIELD_TEXT(answer, roster));
-    json_decref(answer);
     return code;
 }
 
 static int export_orders(struct inspect *x, struct client *client, const json_t *answer, const char *since)
 {
-    json_t *roster = NULL;
+    json_auto_t *roster = NULL;
     int code = ask_roster(client, &roster);
     if (code == EXIT_OK)
         output_json(&x->out,
@@ -40,7 +39,6 @@ static int export_orders(struct inspect *x, struct client *client, const json_t 
                               "cluster_id", json_string_value(FIELD(answer, cluster_id)), "self",
                               FIELD_TEXT(answer, self), "since", since, "orders", FIELD(answer, events),
                               "roster", roster, "key_history", past_keys_fetch(client)));
-    json_decref(roster);
     return code;
 }
 
@@ -60,12 +58,11 @@ static void print_orders(struct inspect *x, const json_t *list)
         table_cell(&t, TONE_PLAIN, "%s", FIELD_TEXT(one, text));
     }
     table_print(&x->out, &t);
-    table_close(&t);
 }
 
 int audit_show(struct inspect *x, struct client *client, const char *since, int64_t from_us)
 {
-    json_t *answer;
+    json_auto_t *answer = NULL;
     int code = client_ask(client,
                           json_pack("{s:s,s:I,s:b,s:[s,s,s,s,s,s,s]}", "command", "events", "since",
                                     (json_int_t)from_us, "signed", (int)x->out.json, "names", "+order",
@@ -80,7 +77,6 @@ int audit_show(struct inspect *x, struct client *client, const char *since, int6
         output_text(&x->out, 2, "The journal of %s contains no commands.", FIELD_TEXT(answer, self));
     else
         print_orders(x, list);
-    json_decref(answer);
     return code;
 }
 
@@ -169,9 +165,8 @@ static int take_roster(struct proving *v, const json_t *document)
                     : roster_merge(&v->roster, &v->now, read != NULL ? read : lines, n,
                                    file != NULL ? file : "the roster in the saved file", &news, &problem);
     free(read);
-    json_t *history = past_keys_find(file, document);
+    json_auto_t *history = past_keys_find(file, document);
     key_history_load(&v->now, &v->cluster, &v->roster, json_string_value(history));
-    json_decref(history);
     return good ? EXIT_OK : output_problem(&v->x->out, EXIT_REFUSED, &problem);
 }
 
@@ -219,7 +214,7 @@ static int prove_text(struct proving *v, const char *json, size_t n)
                            NULL);
     while (at < n && code == EXIT_OK) {
         json_error_t error;
-        json_t *document = json_loadb(json + at, n - at, JSON_DISABLE_EOF_CHECK, &error);
+        json_auto_t *document = json_loadb(json + at, n - at, JSON_DISABLE_EOF_CHECK, &error);
         if (document == NULL)
             return output_fail(
                 &v->x->out, EXIT_REFUSED, text("file \"%s\" is truncated or damaged", v->files->orders),
@@ -229,7 +224,6 @@ static int prove_text(struct proving *v, const char *json, size_t n)
         line += count_lines(json + at, (size_t)error.position);
         at += (size_t)error.position;
         code = prove_document(v, document, line);
-        json_decref(document);
         size_t gap = strspn(json + at, space);
         line += count_lines(json + at, gap);
         at += gap;
@@ -259,10 +253,9 @@ static int tell_proven(struct proving *v)
 {
     size_t i;
     json_t *one;
-    if (v->x->out.json)
-        output_json(&v->x->out, json_pack("{s:s,s:b,s:O}", "cluster", v->cluster.name, "valid",
-                                          (int)(v->wrong == 0), "orders", v->list));
-    else if (v->n == 0)
+    output_json(&v->x->out, json_pack("{s:s,s:b,s:O}", "cluster", v->cluster.name, "valid",
+                                      (int)(v->wrong == 0), "orders", v->list));
+    if (v->n == 0)
         output_text(&v->x->out, 2,
                     "There is nothing to verify: no commands were run in the exported period.");
     json_array_foreach(v->list, i, one) print_proof(&v->x->out, one);

@@ -76,7 +76,8 @@ int command_history(struct inspect *x)
         {"TERM", 0, true},        {"AT", 2, false},   {"KIND", 1, false},
         {"PRIMARY", 0, false},    {"TL", 7, true},    {"OUTAGE (RTO)", 3, true},
         {"LOST (RPO)", 4, false}, {"READY", 6, true}, {"REASON", 5, false}};
-    json_t *answer, *list, *one;
+    json_auto_t *answer = NULL;
+    json_t *list, *one;
     struct table t;
     size_t i;
     int code = EXIT_OK;
@@ -105,15 +106,13 @@ int command_history(struct inspect *x)
         return audit_show(x, &client, since, from_us);
     if ((code = client_ask(&client, json_pack("{s:s}", "command", "history"), &answer)) != EXIT_OK)
         return code;
-    if (x->out.json) {
-        output_json(&x->out, answer);
+    output_json(&x->out, json_incref(answer));
+    if (x->out.json)
         return EXIT_OK;
-    }
     list = FIELD(answer, history);
     table_open(&t, columns, 9);
     json_array_foreach(list, i, one) row(&t, one);
     table_print(&x->out, &t);
-    table_close(&t);
     json_array_foreach(list, i, one)
     {
         const json_t *next = json_array_get(list, i + 1);
@@ -124,6 +123,5 @@ int command_history(struct inspect *x)
         notice_missing(x, FIELD_TEXT(answer, self), term_of(one) + 1,
                        next == NULL ? term_of(answer) : term_of(next) - 1);
     }
-    json_decref(answer);
     return EXIT_OK;
 }

@@ -133,10 +133,9 @@ const char *why_lost(const struct why *w, const struct why_measured *m)
     bool allowed = p->why.has_command && p->why.command.allow_data_loss;
     if (m->proven)
         return "no acknowledged commit was lost (proven by the seals)";
-    json_t *report = w->answer ? json_copy(w->answer) : json_object();
+    json_auto_t *report = w->answer ? json_copy(w->answer) : json_object();
     json_object_set_new(report, "gap_bytes", json_integer(m->gap_bytes));
     const char *clause = loss_report_clause(report);
-    json_decref(report);
     return allowed ? text("an operator accepted data loss; %s", clause) : clause;
 }
 

@@ -24,11 +24,9 @@ json_t *past_keys_find(const char *roster_file, const json_t *document)
 
 json_t *past_keys_fetch(struct client *client)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if (client->recorded != NULL)
         return past_keys_find(NULL, client->recorded);
     client_ask_any(client, json_pack("{s:s, s:b}", "command", "roster", "key_history", 1), &answer);
-    json_t *history = past_keys_find(NULL, answer);
-    json_decref(answer);
-    return history;
+    return past_keys_find(NULL, answer);
 }

@@ -252,7 +252,6 @@ static void print_events(const struct why *w)
         output_blank(&w->x->out);
         table_print(&w->x->out, &t);
     }
-    table_close(&t);
 }
 
 static void print_text(const struct why *w)
@@ -408,31 +407,25 @@ static void complete_cause(json_t *answer)
 static int from_member(struct why *w)
 {
     static struct client client;
-    json_t *request = json_pack("{s:s}", "command", "why");
     char *end = NULL;
     errno = 0;
     unsigned long long term = w->term == NULL ? 0 : strtoull(w->term, &end, 10);
-    json_object_set_new(request, "term", w->term == NULL ? json_null() : json_integer((json_int_t)term));
     if (w->term != NULL &&
-        (*w->term < '0' || *w->term > '9' || *end != '\0' || term == 0 || errno != 0 || term > INT64_MAX)) {
-        json_decref(request);
+        (*w->term < '0' || *w->term > '9' || *end != '\0' || term == 0 || errno != 0 || term > INT64_MAX))
         return usage(w->x, text("invalid term \"%s\"", w->term),
                      "A term is a positive number. \"pgmesh history\" lists the terms.");
-    }
     int code = client_open(&client, w->x);
     if (code == EXIT_OK)
         code = load_cluster(w, w->cluster_file != NULL ? w->cluster_file : client.cluster_file);
-    if (code != EXIT_OK) {
-        json_decref(request);
+    if (code != EXIT_OK)
         return code;
-    }
     if (term == 1) { /* nobody voted on it: the cluster file has it, and the root's word for it */
-        json_decref(request);
         w->dossier.certificate.proposal.record = w->cluster.first;
         dossier_verify(&w->dossier, NULL, 0, &w->cluster);
         return EXIT_OK;
     }
-    code = client_ask_any(&client, request, &w->answer);
+    json_t *wanted = w->term == NULL ? json_null() : json_integer((json_int_t)term);
+    code = client_ask_any(&client, json_pack("{s:s,s:o}", "command", "why", "term", wanted), &w->answer);
     event_fields_complete(FIELD(w->answer, events));
     complete_cause(w->answer);
     if (code == EXIT_OK)

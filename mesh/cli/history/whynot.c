@@ -135,7 +135,7 @@ static json_t *request_make(int64_t from_us)
 int command_why_not(struct inspect *x)
 {
     static struct client client;
-    json_t *answer;
+    json_auto_t *answer = NULL;
     int code = EXIT_OK;
     if (!args_none(x, &code))
         return code;
@@ -146,14 +146,10 @@ int command_why_not(struct inspect *x)
     if ((code = client_open(&client, x)) != EXIT_OK ||
         (code = client_ask(&client, request_make(from_us), &answer)) != EXIT_OK)
         return code;
-    json_t *items = stories(FIELD(answer, events));
+    json_auto_t *items = stories(FIELD(answer, events));
     const char *self = *FIELD_TEXT(answer, self) == '\0' ? "the member queried" : FIELD_TEXT(answer, self);
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:s,s:s,s:s,s:O}", "cluster", FIELD_TEXT(answer, cluster), "self",
-                                       self, "since", since, "considered", items));
-    else
-        print(x, self, text(units_ms(since, 0) > 0 ? "in the last %s" : "since %s", since), items);
-    json_decref(items);
-    json_decref(answer);
+    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:O}", "cluster", FIELD_TEXT(answer, cluster), "self", self,
+                                   "since", since, "considered", items));
+    print(x, self, text(units_ms(since, 0) > 0 ? "in the last %s" : "since %s", since), items);
     return EXIT_OK;
 }

@@ -57,7 +57,6 @@ void adopt_tell(struct output *out, const struct adoption *a)
         table_cell(&t, TONE_PLAIN, "%s", show_value(c->then));
     }
     table_print(out, &t);
-    table_close(&t);
     output_blank(out);
     for (int i = 0; i < a->n_notes; i++)
         output_text(out, 2, "- %s", a->notes[i]);

@@ -132,11 +132,8 @@ static int judge_patroni(struct cutover *c, const json_t *cluster)
 static int check_pause(struct cutover *c)
 {
     int code = EXIT_OK;
-    json_t *cluster = ask_patroni(c, "cluster", &code);
-    if (cluster != NULL)
-        code = judge_patroni(c, cluster);
-    json_decref(cluster);
-    return code;
+    json_auto_t *cluster = ask_patroni(c, "cluster", &code);
+    return cluster != NULL ? judge_patroni(c, cluster) : code;
 }
 
 /* Patroni takes a second to answer /patroni once PostgreSQL is down, so this is not repeated after the stop. */
@@ -150,12 +147,11 @@ static int check_manager(struct cutover *c)
         return refuse_cutover(c, "the source is managed by Patroni",
                               "Unless it is paused, Patroni restarts or replaces a primary that stops.",
                               "Run \"patronictl pause --wait\", and add --patroni http://HOST:8008.");
-    json_t *node = ask_patroni(c, "patroni", &code);
+    json_auto_t *node = ask_patroni(c, "patroni", &code);
     if (node != NULL && strcmp(FIELD_TEXT(node, database_system_identifier), FIELD_TEXT(f, system_id)) != 0)
         code = refuse_cutover(c, text("the Patroni at %s does not manage the source", c->patroni),
                               "The system identifier that Patroni reports differs from that of the source.",
                               "Give --patroni the URL of the Patroni that runs on the source server.");
-    json_decref(node);
     return code == EXIT_OK ? check_pause(c) : code;
 }
 
@@ -338,9 +334,8 @@ static int run_cutover(struct cutover *c)
 static int report_dry_run(struct cutover *c)
 {
     struct output *out = &c->order.x->out;
-    if (out->json)
-        output_json(out, json_pack("{s:s,s:s,s:b,s:b}", "cluster", c->order.cluster.name, "command",
-                                   "cutover", "done", 0, "dry_run", 1));
+    output_json(out, json_pack("{s:s,s:s,s:b,s:b}", "cluster", c->order.cluster.name, "command", "cutover",
+                               "done", 0, "dry_run", 1));
     output_tone(out, TONE_GOOD, 2, "ready for the cutover; %s", describe_first(c));
     return EXIT_OK;
 }

@@ -316,7 +316,6 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
         table_cell(&t, TONE_PLAIN, "%s/%s", p->out, m->name);
     }
     table_print(&x->out, &t);
-    table_close(&t);
     output_blank(&x->out);
     if (in->adoption.from.name[0] != '\0')
         adopt_tell(&x->out, &in->adoption);

@@ -93,14 +93,12 @@ static json_t *list_waiting(const struct door *d)
     json_t *waiting = json_array();
     for (int i = 0; i < d->n; i++) {
         const struct door_guest *g = &d->guests[i];
+        if (g->gone)
+            continue;
         json_t *addresses = json_array();
         for (int a = 0; a < g->n_addresses; a++)
             json_array_append_new(addresses, json_string(g->addresses[a].host));
-        json_t *one = json_pack("{s:s,s:o}", "name", g->name, "addresses", addresses);
-        if (g->gone)
-            json_decref(one);
-        else
-            json_array_append_new(waiting, one);
+        json_array_append_new(waiting, json_pack("{s:s,s:o}", "name", g->name, "addresses", addresses));
     }
     return json_pack("{s:s,s:o}", "cluster", d->cluster, "waiting", waiting);
 }
@@ -237,13 +235,11 @@ static void serve_one(struct door *d, struct output *out)
     getnameinfo((struct sockaddr *)&peer, size, from, sizeof from, NULL, 0, NI_NUMERICHOST);
     limit_time(fd, SO_RCVTIMEO, REQUEST_S);
     limit_time(fd, SO_SNDTIMEO, ANSWER_S);
-    json_t *request = read_request(fd);
+    json_auto_t *request = read_request(fd);
     if (request != NULL) {
-        json_t *answer = join_server_answer(d, request, from, out);
+        json_auto_t *answer = join_server_answer(d, request, from, out);
         send_answer(fd, answer);
-        json_decref(answer);
     }
-    json_decref(request);
     close(fd);
 }
 

@@ -128,9 +128,8 @@ static int fetch_folder(struct joining *g)
     int status = ask(g, &text_of, &err);
     if (status <= 0)
         return output_problem(&g->x->out, EXIT_NO_CONTACT, &err);
-    json_t *answer = json_loads(text_of, JSON_REJECT_DUPLICATES, NULL);
+    json_auto_t *answer = json_loads(text_of, JSON_REJECT_DUPLICATES, NULL);
     int code = status == 200 ? open_answer(g, answer) : refused(g, status, answer);
-    json_decref(answer);
     free(text_of);
     return code;
 }
@@ -171,9 +170,8 @@ static int write_folder(struct joining *g)
 
 static void print_json(struct joining *g)
 {
-    if (g->x->out.json)
-        output_json(&g->x->out, json_pack("{s:s,s:s,s:s,s:s,s:s}", "command", "join", "cluster", g->cluster,
-                                          "member", g->member, "folder", g->out, "root", g->root));
+    output_json(&g->x->out, json_pack("{s:s,s:s,s:s,s:s,s:s}", "command", "join", "cluster", g->cluster,
+                                      "member", g->member, "folder", g->out, "root", g->root));
 }
 
 static void tell(struct joining *g)
@@ -273,13 +271,12 @@ static int ask_door(struct joining *g, const struct address *at, const uint8_t t
     invite_prove(proof, &g->token, taker, g->member, done);
     hex_put(hex[0], proof, HASH_SIZE);
     hex_put(hex[1], taker, HASH_SIZE);
-    json_t *request = json_pack("{s:s,s:s}", "proof", hex[0], "taker", hex[1]);
+    json_auto_t *request = json_pack("{s:s,s:s}", "proof", hex[0], "taker", hex[1]);
     if (g->member[0] != '\0')
         json_object_set_new(request, "member", json_string(g->member));
     if (done)
         json_object_set_new(request, "done", json_true());
     *answer = join_client_call(at, request, g->x->timeout_ms ? g->x->timeout_ms : TRIES_MS, &err);
-    json_decref(request);
     if (*answer == NULL)
         return output_problem(&g->x->out, EXIT_NO_CONTACT, &err);
     const char *error = FIELD_TEXT(*answer, error);

@@ -28,7 +28,7 @@ struct proof {
 static int fetch_steps(struct order *o, struct ballot above, struct hosts_news *news)
 {
     static uint8_t bytes[HOSTS_MESSAGE_MAX];
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     json_t *request =
         json_pack("{s:s, s:{s:I, s:s, s:i}}", "command", "follow", "ballot", "round", (json_int_t)above.round,
                   "nonce", text("%016llx", (unsigned long long)above.nonce), "member", above.member);
@@ -40,7 +40,6 @@ static int fetch_steps(struct order *o, struct ballot above, struct hosts_news *
         code = output_fail(&o->x->out, EXIT_REFUSED,
                            "could not read the history of voter changes from the member", NULL,
                            "Check that the member runs the same pgmesh version as this command.");
-    json_decref(answer);
     return code;
 }
 
@@ -151,7 +150,7 @@ static int submit_snapshot(struct order *o)
 /* Asks the member whether all members can read a snapshot.  If not, *obstacle says why. */
 static int check_versions(struct order *o, struct problem *obstacle)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = client_ask(&o->client, json_pack("{s:s}", "command", "roster"), &answer);
     const json_t *barred = FIELD(answer, compaction_barred);
     if (code == EXIT_OK && barred == NULL) {
@@ -162,7 +161,6 @@ static int check_versions(struct order *o, struct problem *obstacle)
         problem_detail(obstacle, "%s", FIELD_TEXT(barred, detail));
         problem_hint(obstacle, "%s", FIELD_TEXT(barred, hint));
     }
-    json_decref(answer);
     return code;
 }
 
@@ -193,11 +191,10 @@ static void report_compaction(struct order *o)
     const struct compaction *k = &compaction;
     struct output *out = &o->x->out;
     size_t free_bytes = roster_space_free(&o->roster, &o->cluster);
-    if (out->json)
-        output_json(out, json_pack("{s:s, s:s, s:{s:i, s:i, s:i, s:i}, s:I}", "cluster", o->cluster.name,
-                                   "command", "root", "freed", "members", k->members, "operators",
-                                   k->operators, "parameters", k->parameters, "sites", k->sites, "free_bytes",
-                                   (json_int_t)free_bytes));
+    output_json(out,
+                json_pack("{s:s, s:s, s:{s:i, s:i, s:i, s:i}, s:I}", "cluster", o->cluster.name, "command",
+                          "root", "freed", "members", k->members, "operators", k->operators, "parameters",
+                          k->parameters, "sites", k->sites, "free_bytes", (json_int_t)free_bytes));
     output_tone(out, TONE_GOOD, 2, "the roster is compacted, and has %zu bytes free", free_bytes);
     output_text(out, 2, "roster entries freed: members %d, operators %d, parameters %d, sites %d", k->members,
                 k->operators, k->parameters, k->sites);

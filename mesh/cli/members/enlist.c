@@ -233,14 +233,13 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     struct newcomer from = {.decided = &decided, .roster_text = roster, .elsewhere = e->sign != NULL};
     uint8_t key[KEY_SIZE];
     struct problem err = {0};
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     char *pass = NULL, *cluster_text = NULL;
     made->cluster = o->cluster;
     int at = made->cluster.n;
     int code = client_ask(&o->client, json_pack("{s:s,s:b}", "command", "roster", "record", 1), &answer);
     if (code == EXIT_OK)
         code = read_record(o, answer, &decided);
-    json_decref(answer);
     if (code != EXIT_OK)
         return code;
     if (e->sign && !rekey_read_join(e->sign, key, &err))
@@ -427,11 +426,10 @@ int enlist_revoke(struct order *o, struct inspect *x, const char *name, const st
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(o, name, false, &code);
-    json_t *pending = NULL;
+    json_auto_t *pending = NULL;
     if (m != NULL && (code = rootkey_revoke(o, root_key, m->member.id)) == EXIT_OK &&
         (code = revocation_confirm(o, name, &pending)) == EXIT_OK)
         output_text(&x->out, 2, "the member's certificate is revoked%s",
                     revocation_is_everywhere(pending) ? ": every member refuses its key" : "");
-    json_decref(pending);
     return code;
 }

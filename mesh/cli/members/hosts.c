@@ -67,17 +67,13 @@ static void print_table(struct output *o, const json_t *hosts)
         table_cell(&t, TONE_PLAIN, "%s ago", text_duration(FIELD_NUMBER(one, heard_ms, 0)));
     }
     table_print(o, &t);
-    table_close(&t);
 }
 
-static int tell_hosts(struct inspect *x, const struct hosts_asked *a, json_t *answer)
+static void tell_hosts(struct inspect *x, const struct hosts_asked *a, json_t *answer)
 {
     const json_t *hosts = FIELD(answer, hosts);
     long long next = FIELD_NUMBER(answer, next, 0);
-    if (x->out.json) {
-        output_json(&x->out, answer);
-        return EXIT_OK;
-    }
+    output_json(&x->out, json_incref(answer));
     if (json_array_size(hosts) == 0)
         output_text(&x->out, 2, "This relay has no %shosts%s%s%s.", a->after ? "further " : "",
                     a->site ? text(" of %s", a->site) : "", a->state ? " in state " : "",
@@ -88,8 +84,6 @@ static int tell_hosts(struct inspect *x, const struct hosts_asked *a, json_t *an
         output_text(&x->out, 2, "To list more hosts: pgmesh hosts%s%s --after %lld",
                     a->site ? text(" --site %s", a->site) : "", a->state ? text(" --state %s", a->state) : "",
                     next);
-    json_decref(answer);
-    return EXIT_OK;
 }
 
 /* The relay's socket is beside that of its member. */
@@ -110,7 +104,7 @@ static int find_relay(struct client *c, struct inspect *x)
 static int list_hosts(struct inspect *x, const struct hosts_asked *a)
 {
     static struct client client;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     char *end;
     long after = a->after ? strtol(a->after, &end, 10) : 0;
     if (a->after && (*a->after < '0' || *a->after > '9' || *end != '\0' || strlen(a->after) > 9))
@@ -133,8 +127,10 @@ static int list_hosts(struct inspect *x, const struct hosts_asked *a)
             "Application hosts can be listed only by the relay to which they are connected.",
             "Run this on a witness or observer host where pgmesh-relay@MEMBER runs. \"pgmesh status\" shows "
             "the totals of all relays.");
-    return code == EXIT_OK ? tell_hosts(x, a, answer)
-                           : client_ask(&client, json_pack("{s:s}", "command", "hosts"), &answer);
+    if (code != EXIT_OK)
+        return client_ask(&client, json_pack("{s:s}", "command", "hosts"), &answer);
+    tell_hosts(x, a, answer);
+    return EXIT_OK;
 }
 
 /* ---- a relay that will not come back --------------------------------------------------------------------------------- */
@@ -150,10 +146,7 @@ static int forget_relay(struct inspect *x)
         return code;
     output_tone(&x->out, TONE_GOOD, 2, "Application hosts are no longer directed to %s.",
                 FIELD_TEXT(answer, relay));
-    if (x->out.json)
-        output_json(&x->out, answer);
-    else
-        json_decref(answer);
+    output_json(&x->out, answer);
     return EXIT_OK;
 }
 

@@ -401,7 +401,7 @@ static int await_port(struct joining *j)
     bool listening = false, failed = false;
     j->x->out.quiet = true;
     for (unsigned waited = 0; !listening && !failed && waited < WAIT_MS; waited += LOOK_MS) {
-        json_t *answer = NULL;
+        json_auto_t *answer = NULL;
         c = (struct client){.x = j->x, .answering = -1, .n_sockets = 1};
         snprintf(c.sockets[0], CLIENT_PATH, "%s", j->control);
         if (client_ask(&c, json_pack("{s:s}", "command", "status"), &answer) == EXIT_OK) {
@@ -413,7 +413,6 @@ static int await_port(struct joining *j)
                 problem_detail(&why, "This host has joined the cluster, and keeps trying to open the port.");
                 problem_hint(&why, "%s", FIELD_TEXT(port, hint));
             }
-            json_decref(answer);
         }
         if (!listening)
             poll(NULL, 0, LOOK_MS);
@@ -437,19 +436,18 @@ static void report_join(const struct joining *j)
     struct output *out = &j->x->out;
     if (j->has_socket)
         output_notice(out, CONFIG_PORT_SOCKET_WARNING, CONFIG_PORT_SOCKET_HINT);
-    if (out->json)
-        output_json(out, json_pack("{s:s, s:s, s:s, s:s, s:b}", "command", "hosts", "cluster", j->door.name,
-                                   "site", j->door.site, "folder", j->folder, "changed", (int)j->changed));
-    else if (j->changed)
+    output_json(out, json_pack("{s:s, s:s, s:s, s:s, s:b}", "command", "hosts", "cluster", j->door.name,
+                               "site", j->door.site, "folder", j->folder, "changed", (int)j->changed));
+    if (j->changed)
         output_tone(out, TONE_GOOD, 2,
                     "This host has joined cluster %s as an application host in site %s. Its "
                     "configuration is in \"%s\".",
                     j->door.name, j->door.site, j->folder);
     else
         output_text(out, 2, "Nothing has changed: this host has already joined cluster %s.", j->door.name);
-    if (!out->json && j->local_port != 0)
+    if (j->local_port != 0)
         output_text(out, 2, "Applications reach the primary through port %u of this host.", j->local_port);
-    if (!out->json && j->changed && !j->installed)
+    if (j->changed && !j->installed)
         output_text(out, 2,
                     "Start pgmesh-hosts with this configuration, or send it SIGHUP if it is running.");
 }

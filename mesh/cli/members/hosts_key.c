@@ -108,10 +108,8 @@ static int print_line(struct site_key *k, const struct relay_line *relays, int n
 static int tell_revoked(struct site_key *k)
 {
     struct output *out = &k->o->x->out;
-    if (out->json)
-        output_json(out,
-                    json_pack("{s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster", k->o->cluster.name,
-                              "site", k->door.site, "number", (json_int_t)k->door.number, "former_key", 0));
+    output_json(out, json_pack("{s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster", k->o->cluster.name,
+                               "site", k->door.site, "number", (json_int_t)k->door.number, "former_key", 0));
     output_tone(out, TONE_GOOD, 2,
                 "Only the current join token is now valid for the application hosts of site %s.",
                 k->door.site);
@@ -222,20 +220,16 @@ static int print_key(struct order *o, const struct hosts_asked *a)
 static int remove_site(struct order *o, const char *site)
 {
     struct site_key k = {.o = o};
-    json_t *pending = NULL;
+    json_auto_t *pending = NULL;
     find_door(&k, site);
     k.door.n_keys = 0;
     int code = tell_members(&k);
-    if (code == EXIT_OK)
-        code = revocation_confirm(o, text("site %s", site), &pending);
-    if (code == EXIT_OK && o->x->out.json)
-        output_json(&o->x->out,
-                    json_pack("{s:s, s:s, s:s, s:b, s:O}", "command", "hosts", "cluster", o->cluster.name,
-                              "site", site, "revoked", 1, "pending_on", pending));
-    if (code == EXIT_OK)
-        output_tone(&o->x->out, TONE_GOOD, 2, "The join tokens of site %s are revoked.", site);
-    json_decref(pending);
-    return code;
+    if (code != EXIT_OK || (code = revocation_confirm(o, text("site %s", site), &pending)) != EXIT_OK)
+        return code;
+    output_json(&o->x->out, json_pack("{s:s, s:s, s:s, s:b, s:O}", "command", "hosts", "cluster",
+                                      o->cluster.name, "site", site, "revoked", 1, "pending_on", pending));
+    output_tone(&o->x->out, TONE_GOOD, 2, "The join tokens of site %s are revoked.", site);
+    return EXIT_OK;
 }
 
 int hosts_key(struct inspect *x, const struct hosts_asked *a)

@@ -78,7 +78,7 @@ int invitation_leave(struct order *o, struct invitation *v, const char *folder,
 {
     struct problem err = {0};
     const struct invite_ticket *t = &v->ticket;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     char *base64 = close_up(o, v, folder, m, root, &err);
     if (base64 == NULL || (v->token_file != NULL && !write_token(v, &err))) {
         free(base64);
@@ -94,7 +94,6 @@ int invitation_leave(struct order *o, struct invitation *v, const char *folder,
         snprintf(v->keeper, sizeof v->keeper, "%s", FIELD_TEXT(answer, member));
     else if (v->token_file != NULL)
         unlink(v->token_file);
-    json_decref(answer);
     free(base64);
     return code;
 }
@@ -110,11 +109,10 @@ static json_t *recall_request(const struct order *o, const uint8_t id[static HAS
 
 void invitation_undo(struct order *o, const struct invitation *v, const struct key *root)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if (v->keeper[0] == '\0')
         return;
     client_ask_any(&o->client, recall_request(o, v->ticket.id, root), &answer);
-    json_decref(answer);
     if (v->token_file != NULL)
         unlink(v->token_file);
 }
@@ -182,7 +180,6 @@ static void print_list(struct inspect *x, const json_t *answer)
         table_print(&x->out, &t);
     else
         output_text(&x->out, 0, "There are no invitations on %s.", FIELD_TEXT(answer, member));
-    table_close(&t);
 }
 
 int invitation_list(struct order *o, struct inspect *x)
@@ -193,12 +190,8 @@ int invitation_list(struct order *o, struct inspect *x)
         code = client_ask(&o->client, json_pack("{s:s}", "command", "invite"), &answer);
     if (code != EXIT_OK)
         return code;
-    if (x->out.json) {
-        output_json(&x->out, answer);
-        return EXIT_OK;
-    }
     print_list(x, answer);
-    json_decref(answer);
+    output_json(&x->out, answer);
     return EXIT_OK;
 }
 
@@ -231,19 +224,17 @@ int invitation_withdraw(struct order *o, struct inspect *x, const char *name, co
 {
     uint8_t id[HASH_SIZE];
     struct key root;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = order_look(o, x);
     if (code != EXIT_OK || (code = find_waiting(o, name, id)) != EXIT_OK ||
         (code = rootkey_of(o, root_key, &root)) != EXIT_OK)
         return code;
     code = client_ask(&o->client, recall_request(o, id, &root), &answer);
     keys_wipe(&root, sizeof root);
-    json_decref(answer);
     if (code != EXIT_OK)
         return code;
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member",
-                                       "member", name));
+    output_json(&x->out,
+                json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member", "member", name));
     output_tone(&x->out, TONE_GOOD, 2, "the token of %s is no longer valid", name);
     output_text(&x->out, 2,
                 "The invited host is still a member. To remove it: pgmesh member remove %s --root-key FILE",

@@ -47,8 +47,7 @@ static int make_request(struct inspect *x, const char *path, const char *request
     keys_wipe(&key, sizeof key);
     if (!good)
         return refuse(x, &err);
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:s,s:s,s:s}", "command", "join", "key", hex, "request", request));
+    output_json(&x->out, json_pack("{s:s,s:s,s:s}", "command", "join", "key", hex, "request", request));
     output_tone(&x->out, TONE_GOOD, 2,
                 "the key is in \"%s\" and must stay on this host; the signing request is in \"%s\"", path,
                 request);
@@ -113,9 +112,8 @@ static int complete(struct inspect *x, const char *path, const char *folder)
         return refuse(x, &err);
     unlink(path);
     hex_put(root, c.root, KEY_SIZE);
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s,s:s}", "command", "join", "cluster", c.name,
-                                       "member", m->member.name, "folder", folder, "root", root));
+    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s,s:s}", "command", "join", "cluster", c.name, "member",
+                                   m->member.name, "folder", folder, "root", root));
     output_tone(&x->out, TONE_GOOD, 2, "member directory \"%s\" is ready for %s (%s) in cluster %s", folder,
                 m->member.name, cluster_role_name(m->member.role), c.name);
     output_text(&x->out, 2,

@@ -140,13 +140,12 @@ static int vote(struct inspect *x, const char *name, const char *how, bool yes)
 static bool is_in_set(struct inspect *x, const char *name)
 {
     static struct view v;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     bool in = true;
     if (view_ask(x, &v, &answer) == EXIT_OK)
         for (int i = 0; i < v.n; i++)
             if (strcmp(v.members[i].name, name) == 0)
                 in = v.members[i].in_sync;
-    json_decref(answer);
     return in;
 }
 
@@ -337,12 +336,11 @@ static int add_pod(struct order *o, struct enlist *e, const char *spec)
 static bool in_record(struct order *o, member_id id)
 {
     static struct certificate cert;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if (client_ask_any(&o->client, json_pack("{s:s,s:b}", "command", "roster", "record", 1), &answer) !=
         EXIT_OK)
         return true;
     bool known = status_read_certificate(&cert, answer);
-    json_decref(answer);
     return !known || record_voter(&cert.proposal.record, id) != NULL ||
            record_is_database(&cert.proposal.record, id);
 }

@@ -32,9 +32,8 @@ static int addresses_read(struct inspect *x, struct cluster_member *m, const cha
 static int report_address(struct order *o, const char *name)
 {
     struct output *out = &o->x->out;
-    if (out->json)
-        output_json(
-            out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member", "member", name));
+    output_json(out,
+                json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member", "member", name));
     output_tone(out, TONE_GOOD, 2, "the new addresses of %s are being sent to all members", name);
     output_text(out, 2,
                 "The new addresses take effect when the pgmesh services are reloaded. Reload the "
@@ -140,14 +139,14 @@ int member_address_offline(struct order *o, struct inspect *x, const char *const
     text_put(&lines, "\n");
     if (code == EXIT_OK && !store_offline(x->config, room, &err))
         code = output_problem(&x->out, EXIT_REFUSED, &err);
-    if (code == EXIT_OK && x->out.json)
+    if (code == EXIT_OK) {
         output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", f->cluster.name, "command", "member",
                                        "member", f->config.member));
-    if (code == EXIT_OK)
         output_text(
             &x->out, 2,
             "%s has stored the new addresses. Do the same on every other member's host, and then start the members.",
             f->config.member);
+    }
     folder_close(&f);
     return code;
 }

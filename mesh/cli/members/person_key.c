@@ -94,7 +94,7 @@ static int replace_key(struct order *o, const struct person *p, struct cluster_m
                        const struct key *root)
 {
     member_id replaced = m->member.id;
-    json_t *pending = NULL;
+    json_auto_t *pending = NULL;
     int code = person_fill(o, p, m);
     if (code != EXIT_OK)
         return code;
@@ -104,7 +104,6 @@ static int replace_key(struct order *o, const struct person *p, struct cluster_m
         code = revocation_confirm(o, p->name, &pending);
     else if (p->out != NULL && rootkey_was_refused(o, code) && cluster_member(&o->cluster, replaced))
         unlink(p->out);
-    json_decref(pending);
     return code;
 }
 
@@ -124,15 +123,16 @@ int person_renew(struct inspect *x, const struct person *p)
         code = rootkey_of(&order, &p->root, &root);
     if (code == EXIT_OK)
         code = new_key ? replace_key(&order, p, &m, &root) : extend_key(&order, &m, &root);
-    if (code == EXIT_OK && x->out.json)
-        output_json(&x->out,
-                    json_pack("{s:s,s:s,s:s,s:I,s:b}", "cluster", order.cluster.name, "command", "operator",
-                              "name", p->name, "until", (json_int_t)m.until, "new_key", (int)new_key));
-    if (code == EXIT_OK && new_key)
+    keys_wipe(&root, sizeof root);
+    if (code != EXIT_OK)
+        return code;
+    output_json(&x->out,
+                json_pack("{s:s,s:s,s:s,s:I,s:b}", "cluster", order.cluster.name, "command", "operator",
+                          "name", p->name, "until", (json_int_t)m.until, "new_key", (int)new_key));
+    if (new_key)
         output_text(&x->out, 2, "%s has a new key, and the previous one is revoked", p->name);
-    if (code == EXIT_OK && m.until != 0)
+    if (m.until != 0)
         output_text(&x->out, 2, "the key of %s is valid until %.10s", p->name,
                     clock_print(until, m.until * 1000000));
-    keys_wipe(&root, sizeof root);
-    return code;
+    return EXIT_OK;
 }

@@ -66,9 +66,7 @@ static int make_key(struct inspect *x, const struct person *p)
     if (!person_make_key(x, p, public, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
     hex_put(hex, public, KEY_SIZE);
-    if (x->out.json)
-        output_json(&x->out,
-                    json_pack("{s:s,s:s,s:b}", "key", p->out, "public", hex, "passphrase", !p->plain));
+    output_json(&x->out, json_pack("{s:s,s:s,s:b}", "key", p->out, "public", hex, "passphrase", !p->plain));
     output_text(&x->out, 2, "created key file \"%s\"; the public key is", p->out);
     output_text(&x->out, 2, "%s", hex);
     return EXIT_OK;
@@ -91,8 +89,7 @@ static int change_passphrase(struct inspect *x, const struct person *p)
     keys_wipe(&passphrase, sizeof passphrase);
     if (!good)
         return output_problem(&x->out, EXIT_REFUSED, &err);
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:s,s:b}", "key", path, "passphrase", !p->plain));
+    output_json(&x->out, json_pack("{s:s,s:b}", "key", path, "passphrase", !p->plain));
     output_tone(&x->out, TONE_GOOD, 2, "\"%s\" is %s", path,
                 p->plain ? "unencrypted, and protected only by its file permissions"
                          : "encrypted with the new passphrase");
@@ -129,7 +126,6 @@ static void print_persons(struct inspect *x, const json_t *answer)
         table_cell(&t, TONE_PLAIN, "%.10s", until == 0 ? "–" : clock_print(when, until * 1000000));
     }
     table_print(&x->out, &t);
-    table_close(&t);
     output_blank(&x->out);
     output_text(
         &x->out, 2,
@@ -146,12 +142,8 @@ static int list(struct inspect *x)
     int code = client_open(&order.client, x);
     if (code != EXIT_OK || (code = ask_persons(&order, &answer)) != EXIT_OK)
         return code;
-    if (x->out.json) {
-        output_json(&x->out, answer);
-        return EXIT_OK;
-    }
     print_persons(x, answer);
-    json_decref(answer);
+    output_json(&x->out, answer);
     return EXIT_OK;
 }
 
@@ -190,21 +182,19 @@ static int check_person(struct order *o, const struct person *p, struct member *
 
 static void tell_added(struct order *o, const struct person *p, const struct cluster_member *m)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     struct output *out = &o->x->out;
     bool two = ask_persons(o, &answer) == EXIT_OK && FIELD_FLAG(answer, two_persons);
     char hex[2 * KEY_SIZE + 1];
     hex_put(hex, m->member.key, KEY_SIZE);
-    if (out->json)
-        output_json(out, json_pack("{s:s,s:s,s:s,s:s,s:s,s:s?,s:b}", "cluster", o->cluster.name, "command",
-                                   "operator", "name", p->name, "role", p->role, "public", hex, "key", p->out,
-                                   "two_persons", two));
+    output_json(out, json_pack("{s:s,s:s,s:s,s:s,s:s,s:s?,s:b}", "cluster", o->cluster.name, "command",
+                               "operator", "name", p->name, "role", p->role, "public", hex, "key", p->out,
+                               "two_persons", two));
     output_text(out, 2, "%s is %s of cluster %s", p->name, right_role_name(m->member.role), o->cluster.name);
     if (p->out != NULL)
         output_text(out, 2, "the key is in \"%s\"", p->out);
     if (two)
         output_text(out, 2, "destructive commands now require two admins");
-    json_decref(answer);
 }
 
 /* This comes before the question for the root key's passphrase, so that Ctrl-C still changes nothing. */
@@ -300,13 +290,12 @@ static int remove_person(struct inspect *x, const struct person *p)
                                      : NULL,
                            m != NULL ? "Use \"pgmesh member remove\" instead."
                                      : "\"pgmesh operator list\" lists the operators.");
-    json_t *pending = NULL;
+    json_auto_t *pending = NULL;
     if ((code = rootkey_revoke(&order, &p->root, m->member.id)) != EXIT_OK ||
         (code = revocation_confirm(&order, p->name, &pending)) != EXIT_OK)
         return code;
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:s,s:s,s:s,s:b,s:O}", "cluster", order.cluster.name, "command",
-                                       "operator", "name", p->name, "revoked", 1, "pending_on", pending));
+    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:b,s:O}", "cluster", order.cluster.name, "command",
+                                   "operator", "name", p->name, "revoked", 1, "pending_on", pending));
     output_text(&x->out, 2, "the key of %s is revoked%s", p->name,
                 revocation_is_everywhere(pending) ? ": members no longer accept its commands" : "");
     tell_parameters_of(&order, &m->member);
@@ -315,7 +304,6 @@ static int remove_person(struct inspect *x, const struct person *p)
             &x->out,
             "no operator with the admin role is left: durability, votes and members cannot be changed",
             "Add one with the root key: pgmesh operator add NAME --role admin.");
-    json_decref(pending);
     return EXIT_OK;
 }
 
@@ -326,7 +314,7 @@ static int set_two_persons(struct inspect *x, const struct person *p)
     static const enum two_persons choices[] = {TWO_PERSONS_AUTO, TWO_PERSONS_ON, TWO_PERSONS_OFF};
     int choice = text_choice("auto|on|off", p->name);
     struct key root = {0};
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if (choice < 0)
         return usage(x, text("invalid value \"%s\"", p->name), "Valid values are auto, on and off.");
     enum two_persons when = choices[choice];
@@ -346,11 +334,9 @@ static int set_two_persons(struct inspect *x, const struct person *p)
     keys_wipe(&root, sizeof root);
     if (code != EXIT_OK || (code = ask_persons(&order, &answer)) != EXIT_OK)
         return code;
-    if (x->out.json)
-        output_json(&x->out, json_incref(answer));
+    output_json(&x->out, json_incref(answer));
     output_text(&x->out, 2, "destructive commands require %s",
                 FIELD_FLAG(answer, two_persons) ? "two admins" : "one admin");
-    json_decref(answer);
     return EXIT_OK;
 }
 
@@ -408,10 +394,6 @@ int command_pending(struct inspect *x)
         return code;
     json_t *parameters = parameter_waiting(&order.client);
     json_object_set_new(answer, "parameters", parameters);
-    if (x->out.json) {
-        output_json(&x->out, answer);
-        return EXIT_OK;
-    }
     if (json_array_size(FIELD(answer, pending)) + json_array_size(parameters) == 0)
         output_text(&x->out, 0, "No command is waiting for approval.");
     table_open(&t, columns, 5);
@@ -436,8 +418,7 @@ int command_pending(struct inspect *x)
     }
     if (t.n_cells > 0)
         table_print(&x->out, &t);
-    table_close(&t);
-    json_decref(answer);
+    output_json(&x->out, answer);
     return EXIT_OK;
 }
 
@@ -486,7 +467,7 @@ static int check_order(struct order *o, const struct command *m)
 
 int command_approve(struct inspect *x)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = EXIT_OK;
     if (!args_collect(x, 1, &code))
         return code;
@@ -505,7 +486,6 @@ int command_approve(struct inspect *x)
                            "minutes, or when the cluster state changes.",
                            "\"pgmesh pending\" lists the commands that await approval. You may have to run"
                            " the original command again.");
-    json_decref(answer);
     if (code != EXIT_OK || (code = order_unlock(&order)) != EXIT_OK ||
         (code = check_order(&order, m)) != EXIT_OK)
         return code;

@@ -32,7 +32,7 @@ int64_t rekey_until(int64_t valid_s)
 
 static int ask_member(struct client *c, const char *name, struct request *q)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = client_ask(c, json_pack("{s:s}", "command", "key"), &answer);
     const char *who = FIELD_TEXT(answer, member);
     if (code == EXIT_OK && strcmp(who, name) != 0)
@@ -48,7 +48,6 @@ static int ask_member(struct client *c, const char *name, struct request *q)
         code = output_fail(&c->x->out, EXIT_REFUSED, "the member's reply is invalid", NULL,
                            "Check that the member runs the same pgmesh version as this command.");
     snprintf(q->name, sizeof q->name, "%s", name);
-    json_decref(answer);
     return code;
 }
 
@@ -139,9 +138,8 @@ static int write_request(struct inspect *x, const struct rekey *r)
     hex_put(key, q.key, KEY_SIZE);
     if (!write_request_file(r->request, "rotate", &q, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s}", "command", "member", "member", r->name, "key",
-                                       key, "request", r->request));
+    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s}", "command", "member", "member", r->name, "key", key,
+                                   "request", r->request));
     output_text(&x->out, 2, "%s has created its new key; the signing request is in \"%s\" and is not secret",
                 r->name, r->request);
     output_text(&x->out, 2, "Copy the request to the host with the root key, and run there: pgmesh member "
@@ -249,9 +247,8 @@ static int await_turn(struct order *o, const char *name)
     }
     if (code != EXIT_OK)
         return code;
-    if (out->json)
-        output_json(out, json_pack("{s:s,s:s,s:s,s:I,s:b}", "cluster", o->cluster.name, "command", "member",
-                                   "member", name, "version", (json_int_t)o->roster.version, "done", turned));
+    output_json(out, json_pack("{s:s,s:s,s:s,s:I,s:b}", "cluster", o->cluster.name, "command", "member",
+                               "member", name, "version", (json_int_t)o->roster.version, "done", turned));
     if (turned)
         output_tone(out, TONE_GOOD, 2, "%s uses its new key; the previous one is refused everywhere", name);
     else
@@ -285,9 +282,8 @@ int rekey_renew(struct order *o, struct inspect *x, const struct rekey *r)
         target(o, r->name, &code);
     if (code != EXIT_OK || (code = submit_renewal(o, r, NULL)) != EXIT_OK)
         return code;
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member",
-                                       "member", r->name));
+    output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member", "member",
+                                   r->name));
     output_tone(&x->out, TONE_GOOD, 2, "%s has a new certificate", r->name);
     return EXIT_OK;
 }

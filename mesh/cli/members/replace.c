@@ -31,12 +31,11 @@ static struct stand_in stand_in;
 static int read_record(struct order *o, struct record *record)
 {
     static struct certificate cert;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = client_ask(&o->client, json_pack("{s:s,s:b}", "command", "roster", "record", 1), &answer);
     if (code == EXIT_OK && !status_read_certificate(&cert, answer))
         code = output_fail(&o->x->out, EXIT_REFUSED, "the member did not report its cluster state", NULL,
                            "Check that the member runs the same pgmesh version as this command.");
-    json_decref(answer);
     *record = cert.proposal.record;
     return code;
 }

@@ -52,11 +52,10 @@ static int report_behind(struct order *o, const char *name, const json_t *behind
 
 int revocation_confirm(struct order *o, const char *name, json_t **pending)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     *pending = NULL;
     int code = client_roster_await(&o->client, &answer);
     if (code == EXIT_OK)
         code = report_behind(o, name, FIELD(answer, behind), pending);
-    json_decref(answer);
     return code;
 }

@@ -55,14 +55,14 @@ static int passphrase(struct root *r)
         return code;
     code = write_key(r, r->present.file, &root, true);
     keys_wipe(&root, sizeof root);
-    if (code == EXIT_OK && r->x->out.json)
-        output_json(&r->x->out, json_pack("{s:s,s:s,s:b,s:b}", "command", "root", "file", r->present.file,
-                                          "passphrase", !r->no_passphrase, "had_passphrase", sealed));
-    if (code == EXIT_OK)
-        output_tone(&r->x->out, TONE_GOOD, 2, "\"%s\" is %s", r->present.file,
-                    r->no_passphrase ? "unencrypted, and protected only by its file permissions"
-                                     : "encrypted with the new passphrase");
-    return code;
+    if (code != EXIT_OK)
+        return code;
+    output_json(&r->x->out, json_pack("{s:s,s:s,s:b,s:b}", "command", "root", "file", r->present.file,
+                                      "passphrase", !r->no_passphrase, "had_passphrase", sealed));
+    output_tone(&r->x->out, TONE_GOOD, 2, "\"%s\" is %s", r->present.file,
+                r->no_passphrase ? "unencrypted, and protected only by its file permissions"
+                                 : "encrypted with the new passphrase");
+    return EXIT_OK;
 }
 
 /* ---- rotation ------------------------------------------------------------------------------------------------------- */
@@ -111,15 +111,13 @@ static char *lines_of(const struct order *o, const struct key *present, const st
 static void tell(struct root *r, const struct order *o)
 {
     struct output *out = &r->x->out;
-    json_t *members = json_array();
+    json_auto_t *members = json_array();
     for (int i = 0; i < o->cluster.n; i++)
         json_array_append_new(members, json_pack("{s:s,s:s,s:b}", "name", o->cluster.members[i].member.name,
                                                  "role", cluster_role_name(o->cluster.members[i].member.role),
                                                  "revoked", (int)o->cluster.members[i].member.revoked));
-    if (out->json)
-        output_json(out,
-                    json_pack("{s:s,s:s,s:s,s:I,s:O}", "cluster", o->cluster.name, "command", "root", "file",
-                              r->new, "version", (json_int_t)o->roster.version, "members", members));
+    output_json(out, json_pack("{s:s,s:s,s:s,s:I,s:O}", "cluster", o->cluster.name, "command", "root", "file",
+                               r->new, "version", (json_int_t)o->roster.version, "members", members));
     output_tone(out, TONE_GOOD, 2,
                 "cluster %s has a new root key, in \"%s\"; these entries were signed again with the new "
                 "key:", o->cluster.name, r->new);
@@ -136,7 +134,6 @@ static void tell(struct root *r, const struct order *o)
     output_text(out, 2,
                 "Keep the new key offline. Anything that the previous key signs from now on is refused. "
                 "Destroy the previous key once \"pgmesh members\" shows that all members are up.");
-    json_decref(members);
 }
 
 static int hand_over(struct root *r, struct order *o, const struct key *present)

@@ -66,13 +66,12 @@ static int begin(struct drill *d)
 {
     static struct view v;
     struct view_estimate e = {0};
-    json_t *answer;
+    json_auto_t *answer = NULL;
     int code = view_ask(d->x, &v, &answer);
     if (code != EXIT_OK)
         return code;
     const json_t *planned = FIELD(answer, planned);
     if (json_is_object(planned) && FIELD_IS(planned, state, WORD(planned, goes))) {
-        json_decref(answer);
         return output_fail(&d->x->out, EXIT_REFUSED,
                            "cannot start the drill: a scheduled operation is in progress",
                            "The drill and the scheduled operation would both change the primary.",
@@ -86,9 +85,6 @@ static int begin(struct drill *d)
     snprintf(d->away, sizeof d->away, "%s", away);
     snprintf(d->cluster, sizeof d->cluster, "%s", v.cluster);
     bool refused = r == READY_NOT || (r == READY_DEGRADED && !d->even_degraded);
-    if (!refused)
-        restart_notice_losses(d->x, &v, view_find(&v, away));
-    json_decref(answer);
     if (refused)
         return output_fail(&d->x->out, EXIT_REFUSED,
                            text("cannot start the drill: the cluster is %s",
@@ -97,6 +93,7 @@ static int begin(struct drill *d)
                            r == READY_NOT
                                ? "Run \"pgmesh ready\" for details."
                                : "Run \"pgmesh ready\" for details, or use --even-degraded to start anyway.");
+    restart_notice_losses(d->x, &v, view_find(&v, away));
     return EXIT_OK;
 }
 
@@ -137,11 +134,10 @@ static bool settle(struct drill *d, const char *primary, long long *took_ms)
     struct view_estimate e;
     long long since = clock_ms(), calm = -1;
     for (;; poll(NULL, 0, LOOK_MS)) {
-        json_t *answer;
+        json_auto_t *answer = NULL;
         enum readiness r = look(d, &v, &e, &answer);
         bool good = answer != NULL && strcmp(v.primary, primary) == 0 &&
                     (r == READY || (r == READY_DEGRADED && d->even_degraded));
-        json_decref(answer);
         calm = !good ? -1 : calm < 0 ? clock_ms() : calm;
         *took_ms = (good ? calm : clock_ms()) - since;
         if (good && clock_ms() - calm >= CALM_MS)
@@ -302,9 +298,8 @@ static int carry_out(struct drill *d)
         return code;
     if (!settled)
         return not_ready(d, last);
-    if (d->x->out.json)
-        output_json(&d->x->out, json_pack("{s:s,s:s,s:s,s:b,s:O}", "cluster", d->cluster, "command", "drill",
-                                          "primary", last, "done", 1, "legs", d->legs));
+    output_json(&d->x->out, json_pack("{s:s,s:s,s:s,s:b,s:O}", "cluster", d->cluster, "command", "drill",
+                                      "primary", last, "done", 1, "legs", d->legs));
     output_tone(&d->x->out, TONE_GOOD, 2, "the drill is done: %s is the primary", last);
     return EXIT_OK;
 }

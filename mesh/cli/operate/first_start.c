@@ -141,18 +141,16 @@ static int start_one(struct order *o, const struct view_member *m, bool adopts)
 
 static int start_all(struct order *o, bool adopts)
 {
-    json_t *started = json_object();
+    json_auto_t *started = json_object();
     int code = EXIT_OK;
     for (const struct view_member *m; code == EXIT_OK && (m = find_next(&o->view, started)) != NULL;) {
         json_object_set_new(started, m->name, json_true());
         code = start_one(o, m, adopts);
     }
-    json_decref(started);
     if (code != EXIT_OK)
         return code;
-    if (o->x->out.json)
-        output_json(&o->x->out,
-                    json_pack("{s:s,s:s,s:b}", "cluster", o->cluster.name, "command", "start", "done", 1));
+    output_json(&o->x->out,
+                json_pack("{s:s,s:s,s:b}", "cluster", o->cluster.name, "command", "start", "done", 1));
     output_tone(&o->x->out, TONE_GOOD, 2, "cluster %s is starting; \"pgmesh status\" shows the progress",
                 o->cluster.name);
     return EXIT_OK;

@@ -173,7 +173,7 @@ static int build_list(struct inspect *x, const struct request *r, const char *ol
 
 static int check_versions(struct order *o)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = parameter_ask(&o->client, &answer);
     if (code != EXIT_OK)
         return code;
@@ -182,7 +182,6 @@ static int check_versions(struct order *o)
         code = output_fail(&o->x->out, EXIT_REFUSED,
                            text("%s runs an older pgmesh that does not support \"hba\"", older), NULL,
                            "Upgrade pgmesh on that member first.");
-    json_decref(answer);
     return code;
 }
 
@@ -246,8 +245,6 @@ static void report_dry_run(struct order *o, const char *rules)
     char rule[HBA_RULE_SIZE];
     struct text_lines lines = {.next = rules, .end = rules + strlen(rules)};
     output_text(&o->x->out, 0, "Nothing was changed (dry run).");
-    if (!o->x->out.json)
-        return;
     json_t *list = json_array();
     while (hba_rule_next(&lines, rule))
         json_array_append_new(list, output_string(rule));
@@ -263,13 +260,12 @@ static bool read_rules(char rules[static HBA_LIST_SIZE], struct order *o, const 
 {
     uint8_t hash[HASH_SIZE];
     char hex[2 * HASH_SIZE + 1];
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if (!roster_hba_find_list(hash, p))
         return roster_hba_read(rules, p);
     hex_put(hex, hash, HASH_SIZE);
     client_ask(&o->client, json_pack("{s:s, s:s}", "command", "rules", "hash", hex), &answer);
     snprintf(rules, HBA_LIST_SIZE, "%s", FIELD_TEXT(answer, text));
-    json_decref(answer);
     if (roster_hba_has_hash(rules, hash))
         return true;
     rules[0] = '\0';
@@ -295,14 +291,13 @@ static int upload_list(struct order *o, const char *rules)
     roster_hba_find_list(hash, &parts);
     hex_put(hex, hash, HASH_SIZE);
     for (size_t at = 0, n; code == EXIT_OK && at < length; at += n) {
-        json_t *answer = NULL;
+        json_auto_t *answer = NULL;
         n = length - at <= UPLOAD_PIECE ? length - at
                                         : UPLOAD_PIECE + strcspn(rules + at + UPLOAD_PIECE, "\n");
         code = client_ask(&o->client,
                           json_pack("{s:s, s:s, s:I, s:I, s:s%}", "command", "rules", "hash", hex, "offset",
                                     (json_int_t)at, "length", (json_int_t)length, "text", rules + at, n),
                           &answer);
-        json_decref(answer);
     }
     return code;
 }
@@ -392,11 +387,10 @@ static int await_copy(struct order *o, const uint8_t hash[static HASH_SIZE])
     char hex[2 * HASH_SIZE + 1];
     hex_put(hex, hash, HASH_SIZE);
     for (int i = 0; i < SEEK_TIMES; i++) {
-        json_t *answer = NULL;
+        json_auto_t *answer = NULL;
         json_t *ask = json_pack("{s:s, s:s, s:b}", "command", "rules", "hash", hex, "seek", 1);
         int code = client_ask(&o->client, ask, &answer);
         bool copied = FIELD_FLAG(answer, copy);
-        json_decref(answer);
         if (code != EXIT_OK || copied)
             return code;
         poll(NULL, 0, SEEK_MS);
@@ -443,7 +437,7 @@ static int submit_rules(struct order *o, const char *old, const char *rules)
 {
     const struct rootkey root = {o->x->given[OPTION_ROOT_KEY], o->x->given[OPTION_PASSPHRASE_FILE]};
     bool whole;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = root.file != NULL ? parameter_unlock_root(o, &root) : parameter_unlock(o);
     if (code != EXIT_OK)
         return code;
@@ -452,13 +446,12 @@ static int submit_rules(struct order *o, const char *old, const char *rules)
     if ((code = fit_change(o, old, rules, whole)) == EXIT_OK &&
         (code = parameter_submit_change(o, &change, &answer)) == EXIT_OK)
         code = change.waits ? report_waiting(o, answer) : judge_change(o, answer, rules);
-    json_decref(answer);
     return code;
 }
 
 static int show_rules(struct client *c)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = parameter_ask(c, &answer);
     if (code != EXIT_OK)
         return code;
@@ -469,7 +462,6 @@ static int show_rules(struct client *c)
             &c->x->out, EXIT_REFUSED,
             text("%s runs an older pgmesh that does not support \"hba\"", FIELD_TEXT(answer, self)), NULL,
             "Upgrade pgmesh on that member first.");
-    json_decref(answer);
     return code;
 }
 
@@ -521,7 +513,7 @@ int hba_approve(struct order *o, uint64_t version)
     char *rules = new_rules;
     uint8_t hash[HASH_SIZE];
     bool whole;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     roster_hba_waiting(&parts, &o->roster, version);
     bool known = parts.n > 0 && read_rules(rules, o, &parts);
     if (!known && roster_hba_find_list(hash, &parts))
@@ -534,7 +526,6 @@ int hba_approve(struct order *o, uint64_t version)
     int code = parameter_submit(o, sign_approval(o, version), &answer);
     if (code == EXIT_OK)
         code = judge_change(o, answer, rules);
-    json_decref(answer);
     return code;
 }
 

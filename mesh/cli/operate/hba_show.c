@@ -115,7 +115,6 @@ static void print_hosts(struct output *out, const json_t *all)
             table_cell(&t, TONE_FAINT, "%s", own == 0 ? "none" : "?");
     }
     table_print(out, &t);
-    table_close(&t);
 }
 
 static void print_own_rules(struct output *out, const json_t *all)
@@ -138,14 +137,12 @@ static void print_own_rules(struct output *out, const json_t *all)
 
 void hba_show(struct inspect *x, const json_t *answer)
 {
-    json_t *all = describe_all(answer);
-    if (x->out.json) {
-        output_json(&x->out, all);
+    json_auto_t *all = describe_all(answer);
+    output_json(&x->out, json_incref(all));
+    if (x->out.json)
         return;
-    }
     print_rules(&x->out, FIELD(all, rules));
     output_blank(&x->out);
     print_hosts(&x->out, all);
     print_own_rules(&x->out, all);
-    json_decref(all);
 }

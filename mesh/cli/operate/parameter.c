@@ -247,24 +247,18 @@ static void report_change(struct order *o, json_t *answer, bool set)
                     "one at a time.");
 }
 
-/* Takes the reference to `answer`. */
 static int finish_change(struct order *o, json_t *answer, bool set)
 {
     const char *reason, *refused = parameter_change_find_refused(&change, answer, &reason);
-    int code = change.waits ? EXIT_WAITS : EXIT_OK;
-    if (refused != NULL) {
-        code =
-            parameter_take_back(o, &change, text("PostgreSQL rejects %s on every host: %s", refused, reason));
-    } else {
-        report_change(o, answer, set);
-        if (change.waits)
-            tell_waiting(o->x, answer);
-    }
-    if (o->x->out.json && code == EXIT_OK)
-        output_json(&o->x->out, answer);
+    if (refused != NULL)
+        return parameter_take_back(o, &change,
+                                   text("PostgreSQL rejects %s on every host: %s", refused, reason));
+    report_change(o, answer, set);
+    if (change.waits)
+        tell_waiting(o->x, answer);
     else
-        json_decref(answer);
-    return code;
+        output_json(&o->x->out, json_incref(answer));
+    return change.waits ? EXIT_WAITS : EXIT_OK;
 }
 
 static int change_parameters(struct inspect *x, bool set)
@@ -281,7 +275,7 @@ static int change_parameters(struct inspect *x, bool set)
                      set ? "Use pgmesh set NAME=VALUE..." : "Use pgmesh unset NAME...");
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if ((!set || (code = check_values(x)) == EXIT_OK) && (code = parameter_unlock(&order)) == EXIT_OK &&
         (code = parameter_submit_change(&order, &change, &answer)) == EXIT_OK)
         code = finish_change(&order, answer, set);
@@ -305,7 +299,7 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     char line[ROSTER_LINE_SIZE], own[PARAMETER_NUMBER_SIZE];
     const struct roster_line *found = NULL;
     struct parameter_line p;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     for (int i = 0; i < o->roster.n && found == NULL; i++) {
         parameter_number(own, &o->roster.line[i]);
         if (o->roster.line[i].kind == ROSTER_WAITING && strcmp(own, number) == 0)
@@ -338,11 +332,8 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
 
 json_t *parameter_waiting(struct client *c)
 {
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     if (client_ask_any(c, json_pack("{s:s}", "command", "parameters"), &answer) != EXIT_OK)
         return json_array();
-    json_t *waiting = FIELD(answer, waiting);
-    waiting = waiting ? json_incref(waiting) : json_array();
-    json_decref(answer);
-    return waiting;
+    return FIELD(answer, waiting) ? json_incref(FIELD(answer, waiting)) : json_array();
 }

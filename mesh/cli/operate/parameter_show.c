@@ -69,12 +69,13 @@ static json_t *host_state(const json_t *status, const json_t *host, const char *
 
 int parameter_ask(struct client *c, json_t **answer)
 {
-    json_t *status = NULL, *one, *host;
+    json_auto_t *status = NULL;
+    json_t *one, *host;
     size_t i, k;
     int code = client_ask(c, json_pack("{s:s}", "command", "parameters"), answer);
     if (code == EXIT_OK &&
         (code = client_ask(c, json_pack("{s:s}", "command", "status"), &status)) != EXIT_OK)
-        json_decref(*answer);
+        json_decrefp(answer);
     if (code != EXIT_OK)
         return code;
     json_array_foreach(FIELD(*answer, parameters), i, one)
@@ -84,7 +85,6 @@ int parameter_ask(struct client *c, json_t **answer)
             json_array_append_new(hosts, host_state(status, host, FIELD_TEXT(one, name)));
         json_object_set_new(one, "hosts", hosts);
     }
-    json_decref(status);
     return EXIT_OK;
 }
 
@@ -201,7 +201,6 @@ static void print_all(struct inspect *x, const json_t *answer)
         output_text(&x->out, 0,
                     "No parameter is set for the whole cluster. Set one with \"pgmesh set "
                     "NAME=VALUE\".");
-    table_close(&t);
     if (restart)
         output_text(&x->out, 0,
                     "Run \"pgmesh restart --pending\" to restart the servers that require it, "
@@ -234,7 +233,7 @@ static int print_some(struct inspect *x, const json_t *answer)
 int command_show(struct inspect *x)
 {
     static struct client client;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = EXIT_OK;
     if (!args_collect(x, WORDS_MAX, &code))
         return code;
@@ -242,14 +241,11 @@ int command_show(struct inspect *x)
         return usage(x, "too many names", NULL);
     if ((code = client_open(&client, x)) != EXIT_OK || (code = parameter_ask(&client, &answer)) != EXIT_OK)
         return code;
-    if (x->out.json) {
-        output_json(&x->out, answer);
-        return EXIT_OK;
-    }
-    if (x->n_words == 0)
+    if (x->out.json)
+        output_json(&x->out, json_incref(answer));
+    else if (x->n_words == 0)
         print_all(x, answer);
     else
         code = print_some(x, answer);
-    json_decref(answer);
     return code;
 }

@@ -67,7 +67,6 @@ static int await_servers(struct order *o, json_t **answer)
         json_decref(*answer);
         poll(NULL, 0, LOOK_MS);
     }
-    *answer = NULL;
     return code;
 }
 
@@ -105,7 +104,7 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
 {
     struct output *out = &o->x->out;
     struct parameter_signer signer = signer_of(o);
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     char fact[512];
     snprintf(fact, sizeof fact, "%s", message);
     out->quiet = true;
@@ -113,7 +112,6 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
     if (code == EXIT_OK)
         code = parameter_submit(o, parameter_change_undo(c, &o->roster, &signer), &answer);
     out->quiet = false;
-    json_decref(answer);
     if (code != EXIT_OK)
         return output_fail(out, code, fact,
                            "pgmesh could not restore the previous cluster-wide setting, so the rejected one"

@@ -188,19 +188,17 @@ static int submit(struct recovery *r, const struct certificate *cert, const char
 {
     static uint8_t bytes[FRAME_BODY_MAX];
     static char hex[2 * FRAME_BODY_MAX + 1];
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     hex_put(hex, bytes, wire_put_decided(bytes, cert));
-    int code = client_ask(
-        &r->client, json_pack("{s:s,s:s,s:s}", "command", "recover", "line", line, "record", hex), &answer);
-    json_decref(answer);
-    return code;
+    return client_ask(&r->client,
+                      json_pack("{s:s,s:s,s:s}", "command", "recover", "line", line, "record", hex), &answer);
 }
 
 /* Somebody is primary, and writable: the takeover that follows by itself.  *status is then a new reference. */
 static int await_primary(struct recovery *r, uint64_t term, json_t **status, struct view *v)
 {
     for (int i = 0; i < SERVES_TRIES; i++) {
-        *status = NULL;
+        json_decrefp(status);
         r->x->out.quiet = true;
         int code = client_ask(&r->client, json_pack("{s:s}", "command", "status"), status);
         r->x->out.quiet = false;
@@ -209,7 +207,6 @@ static int await_primary(struct recovery *r, uint64_t term, json_t **status, str
             if (v->serving && v->term > term)
                 return EXIT_OK;
         }
-        json_decref(*status);
         poll(NULL, 0, SERVES_MS);
     }
     return output_fail(&r->x->out, EXIT_NO_PRIMARY,
@@ -223,7 +220,7 @@ static int reform_voters(struct recovery *r, const struct key *root)
     static struct certificate cert;
     static struct view v;
     char line[ROSTER_LINE_SIZE];
-    json_t *status;
+    json_auto_t *status = NULL;
     int code = confirm(r);
     if (code != EXIT_OK || (code = sign(r, root, &cert, line)) != EXIT_OK ||
         (code = submit(r, &cert, line)) != EXIT_OK)
@@ -234,14 +231,10 @@ static int reform_voters(struct recovery *r, const struct key *root)
         return code;
     output_tone(&r->x->out, TONE_GOOD, 2, "%s is primary of term %llu", v.primary, v.term);
     recover_readmit(r, root);
-    if (r->x->out.json) {
-        json_t *out = recover_json(r);
-        json_object_set_new(out, "done", json_true());
-        json_object_set_new(out, "new_term", json_integer((json_int_t)v.term));
-        json_object_set_new(out, "new_primary", json_string(v.primary));
-        output_json(&r->x->out, out);
-    }
-    json_decref(status);
+    json_t *out = recover_json(r);
+    json_object_update_new(
+        out, json_pack("{s:b,s:I,s:s}", "done", 1, "new_term", (json_int_t)v.term, "new_primary", v.primary));
+    output_json(&r->x->out, out);
     return EXIT_OK;
 }
 
@@ -253,8 +246,7 @@ static int recover(struct recovery *r)
         return code;
     recover_report(r);
     if (r->dry) {
-        if (r->x->out.json)
-            output_json(&r->x->out, recover_json(r));
+        output_json(&r->x->out, recover_json(r));
         output_blank(&r->x->out);
         output_text(&r->x->out, 2, "Nothing was done (--dry-run).");
         return EXIT_OK;

@@ -96,7 +96,6 @@ static void members_table(struct recovery const *r)
         wal_cells(&t, r, m);
     }
     table_print(&((struct recovery *)r)->x->out, &t);
-    table_close(&t);
 }
 
 /* ---- sentences ------------------------------------------------------------------------------------------------------------ */

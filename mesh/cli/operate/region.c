@@ -87,13 +87,10 @@ static void print_regions(struct order *o)
 {
     static const struct column columns[] = {
         {"REGION", 0, false}, {"SITES", 0, false}, {"MEMBERS", 0, false}, {"", 0, false}};
-    json_t *list = list_regions(o);
+    json_auto_t *list = list_regions(o);
     struct table table;
-    if (o->x->out.json) {
-        output_json(&o->x->out, json_pack("{s:s, s:b, s:o}", "cluster", o->cluster.name, "near",
-                                          o->cluster.regions.near, "regions", list));
-        return;
-    }
+    output_json(&o->x->out, json_pack("{s:s, s:b, s:O}", "cluster", o->cluster.name, "near",
+                                      o->cluster.regions.near, "regions", list));
     table_open(&table, columns, 4);
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *region = json_array_get(list, i);
@@ -103,7 +100,6 @@ static void print_regions(struct order *o)
         table_cell(&table, TONE_PLAIN, "%s", FIELD_FLAG(region, has_primary) ? "has the primary" : "");
     }
     table_print(&o->x->out, &table);
-    json_decref(list);
 }
 
 /* ---- changes --------------------------------------------------------------------------------------------------------------- */
@@ -191,9 +187,8 @@ int region_keep_near(struct inspect *x, bool near)
         code = store_setting(&order, PARAMETER_NEAR, near ? "on" : NULL);
     if (code != EXIT_OK)
         return code;
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:s, s:s, s:b, s:b}", "cluster", order.cluster.name, "command",
-                                       "durability", "ok", 1, "near", near));
+    output_json(&x->out, json_pack("{s:s, s:s, s:b, s:b}", "cluster", order.cluster.name, "command",
+                                   "durability", "ok", 1, "near", near));
     output_text(
         &x->out, 2,
         near ? "synchronous standbys are chosen in the primary's region, as long as it has enough standbys"

@@ -71,10 +71,9 @@ int restart_plan(struct order *o, enum command_kind kind, member_id target, cons
         return code;
     char stamp[CLOCK_TEXT_SIZE];
     local_time_print(when, o->command.when);
-    if (o->x->out.json)
-        output_json(&o->x->out,
-                    json_pack("{s:s,s:s,s:b,s:s}", "cluster", o->cluster.name, "command", o->x->command->name,
-                              "done", 1, "at", clock_print(stamp, (int64_t)o->command.when * 1000000)));
+    output_json(&o->x->out,
+                json_pack("{s:s,s:s,s:b,s:s}", "cluster", o->cluster.name, "command", o->x->command->name,
+                          "done", 1, "at", clock_print(stamp, (int64_t)o->command.when * 1000000)));
     output_tone(&o->x->out, TONE_GOOD, 2, "scheduled for %s, in %s", when,
                 text_duration((long long)o->command.when * 1000 - clock_wall_us() / 1000));
     output_text(&o->x->out, 2,
@@ -177,9 +176,8 @@ static int tell_end(struct order *o, struct follow *f, const struct view *v)
                            NULL);
     tell_turn(o, f, "");
     add_unseen(o, f, v);
-    if (o->x->out.json)
-        output_json(&o->x->out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", o->cluster.name, "command",
-                                          "restart", "done", 1, "primary", v->primary, "restarted", f->done));
+    output_json(&o->x->out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", o->cluster.name, "command",
+                                      "restart", "done", 1, "primary", v->primary, "restarted", f->done));
     output_tone(&o->x->out, TONE_GOOD, 2, "restarted: %s; %s is the primary",
                 summary_names(f->done, "nothing"), v->primary);
     return EXIT_OK;
@@ -194,7 +192,7 @@ static int await_restart(struct order *o)
     long long heard = clock_ms();
     int code = -1;
     for (; code < 0; poll(NULL, 0, LOOK_MS)) {
-        json_t *answer;
+        json_auto_t *answer = NULL;
         o->x->out.quiet = clock_ms() - heard < SILENT_MS;
         int asked = view_ask(o->x, &v, &answer);
         bool quiet = o->x->out.quiet;
@@ -224,7 +222,6 @@ static int await_restart(struct order *o)
             keep_left(&f, FIELD(planned, left));
         } else if (f.seen && has_settled(o, &f, &v))
             code = tell_end(o, &f, &v);
-        json_decref(answer);
     }
     json_decref(f.left);
     json_decref(f.done);
@@ -277,9 +274,8 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
     }
     if (pending && at == NULL && !is_pending(&order.view)) {
         output_tone(&x->out, TONE_GOOD, 2, "no changed parameter requires a restart");
-        if (x->out.json)
-            output_json(&x->out, json_pack("{s:s,s:s,s:b,s:[]}", "cluster", order.cluster.name, "command",
-                                           "restart", "done", 1, "restarted"));
+        output_json(&x->out, json_pack("{s:s,s:s,s:b,s:[]}", "cluster", order.cluster.name, "command",
+                                       "restart", "done", 1, "restarted"));
         return EXIT_OK;
     }
     const struct view_member *primary = view_find(&order.view, order.view.primary);

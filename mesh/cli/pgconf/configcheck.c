@@ -137,14 +137,13 @@ static json_t *result_json(const char *file, const struct folder *f, const struc
 static bool check_foreign(struct inspect *x, const char *file, json_t *results)
 {
     struct problem problem = {0};
-    json_t *notices = parse_check_is_hba(file) ? json_array() : lint_file(file, &problem);
+    json_auto_t *notices = parse_check_is_hba(file) ? json_array() : lint_file(file, &problem);
     enum node_answer answer = notices == NULL          ? NODE_BAD
                               : any_objection(notices) ? NODE_GOOD
                                                        : parse_check_file(file, &problem);
     if (answer == NODE_UNKNOWN)
         output_notice(&x->out, text("%s: not validated by PostgreSQL: %s", file, problem.fact), NULL);
     if (answer == NODE_BAD) {
-        json_decref(notices);
         json_array_append_new(results, result_json(file, NULL, &problem, NULL));
         if (!x->out.json)
             output_problem(&x->out, EXIT_REFUSED, &problem);
@@ -155,7 +154,7 @@ static bool check_foreign(struct inspect *x, const char *file, json_t *results)
     if (good)
         output_text(&x->out, 2, "%s: no problems found", file);
     json_array_append_new(
-        results, json_pack("{s:o,s:b,s:o}", "file", output_string(file), "ok", good, "notices", notices));
+        results, json_pack("{s:o,s:b,s:O}", "file", output_string(file), "ok", good, "notices", notices));
     return good;
 }
 
@@ -263,14 +262,12 @@ static int check(struct inspect *x)
         free(files);
         return got == ARGS_STOP ? code : usage(x, "no file was specified", "Use \"config check FILE...\".");
     }
-    json_t *results = json_array();
+    json_auto_t *results = json_array();
     keys_begin();
     for (int i = 0; i < n; i++)
         bad += !check_one(x, files[i], results);
     free(files);
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:b,s:O}", "ok", bad == 0, "files", results));
-    json_decref(results);
+    output_json(&x->out, json_pack("{s:b,s:O}", "ok", bad == 0, "files", results));
     return bad == 0 ? EXIT_OK : EXIT_REFUSED;
 }
 
@@ -326,7 +323,6 @@ static void options_print(struct inspect *x, const json_t *options)
         table_cell(&t, TONE_FAINT, "%s", FIELD_TEXT(one, help));
     }
     table_print(&x->out, &t);
-    table_close(&t);
 }
 
 static int show(struct inspect *x)
@@ -345,12 +341,9 @@ static int show(struct inspect *x)
         explain_folder(file, &problem);
         return output_problem(&x->out, EXIT_REFUSED, &problem);
     }
-    json_t *options = options_json(&config);
-    if (x->out.json)
-        output_json(&x->out, json_pack("{s:o,s:O}", "file", output_string(file), "options", options));
-    else
-        options_print(x, options);
-    json_decref(options);
+    json_auto_t *options = options_json(&config);
+    output_json(&x->out, json_pack("{s:o,s:O}", "file", output_string(file), "options", options));
+    options_print(x, options);
     return EXIT_OK;
 }
 

@@ -183,7 +183,6 @@ static void matrix(struct output *o, const struct view *v)
             cell(&t, v, shown[i], shown[k]);
     }
     table_print(o, &t);
-    table_close(&t);
 }
 
 int links_print(struct output *o, const struct view *v)
@@ -222,20 +221,16 @@ static json_t *links_json(const struct view *v)
 int command_links(struct inspect *x)
 {
     static struct view v;
-    json_t *answer;
+    json_auto_t *answer = NULL;
     int code = EXIT_OK;
     if (!args_none(x, &code) || (code = view_ask(x, &v, &answer)) != EXIT_OK)
         return code;
-    if (x->out.json) {
-        output_json(&x->out, links_json(&v));
-    } else {
-        output_text(
-            &x->out, 2,
-            "cluster %s · round trip in ms · ✗ down, ✗~ relayed by others, ← one way only, ? not known to %s",
-            v.cluster, v.self);
-        output_blank(&x->out);
-        links_print(&x->out, &v);
-    }
-    json_decref(answer);
+    output_json(&x->out, links_json(&v));
+    output_text(
+        &x->out, 2,
+        "cluster %s · round trip in ms · ✗ down, ✗~ relayed by others, ← one way only, ? not known to %s",
+        v.cluster, v.self);
+    output_blank(&x->out);
+    links_print(&x->out, &v);
     return EXIT_OK;
 }

@@ -108,15 +108,12 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
              text("commits wait for only %lld of the %lld required synchronous standbys", v->sync_k, wanted));
     if (v->joint)
         find(list, "the set of synchronous standbys is being changed");
-    json_t *versions = versions_findings(v);
+    json_auto_t *versions = versions_findings(v);
     json_array_extend(list, versions);
-    json_decref(versions);
     judge_best(v, e, list);
-    json_t *troubles = links_troubles(v, false), *worries = status_warnings_list(v, false);
+    json_auto_t *troubles = links_troubles(v, false), *worries = status_warnings_list(v, false);
     json_array_extend(list, worries);
     json_array_extend(list, troubles);
-    json_decref(worries);
-    json_decref(troubles);
     return json_array_size(list) > 0 ? READY_DEGRADED : READY;
 }
 
@@ -163,7 +160,6 @@ static void candidates_text(struct inspect *x, const struct view *v, const struc
         table_cell(&t, TONE_PLAIN, "%s", why != NULL ? why : fate);
     }
     table_print(&x->out, &t);
-    table_close(&t);
 }
 
 static void ready_text(struct inspect *x, const struct view *v, const struct view_estimate *e,
@@ -189,24 +185,19 @@ int command_ready(struct inspect *x)
 {
     static struct view v;
     struct view_estimate e;
-    json_t *answer, *findings;
+    json_auto_t *answer = NULL, *findings = NULL;
     int code = EXIT_OK;
     if (!args_none(x, &code) || (code = view_ask(x, &v, &answer)) != EXIT_OK)
         return code;
     view_estimate(&v, &e);
     enum readiness r = readiness_judge(&v, &e, &findings);
-    json_t *notes = status_warnings_list(&v, true);
+    json_auto_t *notes = status_warnings_list(&v, true);
     add_untold(&v, e.who, true, notes);
-    if (x->out.json)
-        output_json(&x->out,
-                    json_pack("{s:s,s:I,s:s?,s:s,s:i,s:o,s:O,s:O,s:o}", "cluster", v.cluster, "term",
-                              (json_int_t)v.term, "primary", *v.primary == '\0' ? NULL : v.primary, "state",
-                              readiness_name(r), "exit", (int)r, "if_primary_died", view_estimate_json(&e),
-                              "findings", findings, "notes", notes, "candidates", candidates_json(&v, &e)));
-    else
-        ready_text(x, &v, &e, r, findings, notes);
-    json_decref(notes);
-    json_decref(findings);
-    json_decref(answer);
+    output_json(&x->out,
+                json_pack("{s:s,s:I,s:s?,s:s,s:i,s:o,s:O,s:O,s:o}", "cluster", v.cluster, "term",
+                          (json_int_t)v.term, "primary", *v.primary == '\0' ? NULL : v.primary, "state",
+                          readiness_name(r), "exit", (int)r, "if_primary_died", view_estimate_json(&e),
+                          "findings", findings, "notes", notes, "candidates", candidates_json(&v, &e)));
+    ready_text(x, &v, &e, r, findings, notes);
     return (int)r;
 }

@@ -286,7 +286,7 @@ int command_simulate(struct inspect *x)
     static struct simulation m;
     char *const *words = x->words;
     int code = EXIT_OK;
-    json_t *answer;
+    json_auto_t *answer = NULL;
     m = (struct simulation){.x = x};
     if (!args_collect(x, MEMBERS_MAX + 1, &code))
         return code;
@@ -305,13 +305,10 @@ int command_simulate(struct inspect *x)
         code = mean(&m, words[i]);
     if (code == EXIT_OK) {
         run(&m);
-        if (x->out.json)
-            print_json(&m);
-        else
-            print(&m);
+        print_json(&m);
+        print(&m);
     }
     json_decref(m.targets);
     json_decref(m.sides);
-    json_decref(answer);
     return code;
 }

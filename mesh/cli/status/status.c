@@ -88,7 +88,6 @@ static void table_of_members(struct output *o, const struct view *v)
         if (v->members[i].role != ROLE_OPERATOR)
             member_row(&t, v, &v->members[i]);
     table_print(o, &t);
-    table_close(&t);
 }
 
 static void print_hosts(struct output *o, const struct view *v)
@@ -145,29 +144,23 @@ int command_status(struct inspect *x)
 {
     static struct view v;
     struct view_estimate e;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = EXIT_OK;
     if (!args_none(x, &code) || (code = view_ask_any(x, &v, &answer)) != EXIT_OK)
         return code;
     if (x->given[STATUS_FOR_LEAVE]) {
         print_for_leave(&x->out, &v);
-        json_decref(answer);
         return EXIT_OK;
     }
     view_estimate(&v, &e);
-    code = v.serving ? EXIT_OK : EXIT_NO_PRIMARY;
-    if (x->out.json) {
-        if (!status_host_is(&v))
-            json_object_set_new(answer, "if_primary_died", view_estimate_json(&e));
-        output_json(&x->out, answer);
-        return code;
-    }
-    if (status_host_is(&v))
+    if (status_host_is(&v)) {
         status_host_print(&x->out, &v);
-    else
+    } else {
         status_print(&x->out, &v);
-    json_decref(answer);
-    return code;
+        json_object_set_new(answer, "if_primary_died", view_estimate_json(&e));
+    }
+    output_json(&x->out, json_incref(answer));
+    return v.serving ? EXIT_OK : EXIT_NO_PRIMARY;
 }
 
 /* ---- members -------------------------------------------------------------------------------------------------------- */
@@ -236,23 +229,20 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
 int command_members(struct inspect *x)
 {
     static struct view v;
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     int code = EXIT_OK;
     if (!args_none(x, &code) || (code = view_ask(x, &v, &answer)) != EXIT_OK)
         return code;
-    if (x->out.json) /* with what --from wants, to tell the same of a file */
-        output_json(&x->out, json_pack("{s:s,s:I,s:s?,s:O?,s:O?,s:O?,s:O?,s:O?,s:O?,s:O?}", "cluster", v.cluster, "term",
-                                       (json_int_t)v.term, "primary", *v.primary == '\0' ? NULL : v.primary, "members",
-                                       FIELD(answer, members), "hosts",
-                                       FIELD(answer, hosts), "self", FIELD(answer, self),
-                                       "durability", FIELD(answer, durability), "sync",
-                                       FIELD(answer, sync), "joint", FIELD(answer, joint),
-                                       "voters", FIELD(answer, voters)));
-    for (int i = 0; i < v.n_all && !x->out.json; i++)
+    /* with what --from wants, to tell the same of a file */
+    output_json(&x->out,
+                json_pack("{s:s,s:I,s:s?,s:O?,s:O?,s:O?,s:O?,s:O?,s:O?,s:O?}", "cluster", v.cluster, "term",
+                          (json_int_t)v.term, "primary", *v.primary == '\0' ? NULL : v.primary, "members",
+                          FIELD(answer, members), "hosts", FIELD(answer, hosts), "self", FIELD(answer, self),
+                          "durability", FIELD(answer, durability), "sync", FIELD(answer, sync), "joint",
+                          FIELD(answer, joint), "voters", FIELD(answer, voters)));
+    for (int i = 0; i < v.n_all; i++)
         if (v.members[i].role != ROLE_OPERATOR)
             member_text(x, &v, &v.members[i]);
-    if (!x->out.json)
-        print_hosts(&x->out, &v);
-    json_decref(answer);
+    print_hosts(&x->out, &v);
     return EXIT_OK;
 }

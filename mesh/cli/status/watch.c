@@ -155,7 +155,7 @@ static char *look(struct watch *w)
     struct output own = w->x->out;
     char *drawn = NULL, now[32];
     size_t n;
-    json_t *answer;
+    json_auto_t *answer = NULL;
     time_t seconds = time(NULL);
     FILE *memory = open_memstream(&drawn, &n);
     if (memory == NULL)
@@ -172,7 +172,6 @@ static char *look(struct watch *w)
         else
             print_member(w, &v);
         w->code = v.serving ? EXIT_OK : EXIT_NO_PRIMARY;
-        json_decref(answer);
     }
     fclose(memory);
     w->x->out = own;
@@ -236,7 +235,7 @@ static int on_screen(struct watch *w)
 
 static bool snapshot(struct watch *w)
 {
-    json_t *answer;
+    json_auto_t *answer = NULL;
     FILE *to = w->x->out.to;
     if (!w->x->out.json) {
         char *drawn = look(w);
@@ -246,7 +245,6 @@ static bool snapshot(struct watch *w)
                EXIT_OK) {
         json_dumpf(answer, to, JSON_COMPACT | JSON_ENSURE_ASCII);
         fputc('\n', to);
-        json_decref(answer);
     } else {
         w->client.answering = -1;
     }

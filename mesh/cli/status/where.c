@@ -117,7 +117,7 @@ int command_where(struct inspect *x)
     struct question q = {.format = CONNINFO_KEYWORDS};
     struct answer_list l = {0};
     char out[CONNINFO_SIZE];
-    json_t *answer;
+    json_auto_t *answer = NULL;
     const char *value;
     int code = EXIT_OK, option;
     while ((option = args_next(x, &value, &code)) >= 0)
@@ -140,6 +140,5 @@ int command_where(struct inspect *x)
         else
             fputs(out, x->out.to);
     }
-    json_decref(answer);
     return code;
 }

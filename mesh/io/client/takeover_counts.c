@@ -100,9 +100,8 @@ struct takeover_counts takeover_counts_load(const char *state_dir)
 bool takeover_counts_save(const struct takeover_counts *c, const char *state_dir, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
-    json_t *object = takeover_counts_json(c);
+    json_auto_t *object = takeover_counts_json(c);
     char *text = json_dumps(object, JSON_COMPACT);
-    json_decref(object);
     bool good = text != NULL && file_path(path, state_dir, "counts")
                     ? file_replace(path, text, strlen(text), 0600, err)
                     : problem_fact(err, "could not save the failover counters");

@@ -29,9 +29,8 @@ void journal_rollup_count(struct past **past, const struct status_view *v, struc
 {
     struct problem problem = {.fact = ""};
     if (*past == NULL) {
-        json_t *request = json_pack("{s:s}", KEY(command), "history");
+        json_auto_t *request = json_pack("{s:s}", KEY(command), "history");
         *past = request != NULL ? status_past_begin(v, request) : NULL;
-        json_decref(request);
     }
     json_t *answer = *past != NULL ? status_past_go(*past, v) : NULL;
     if (*past != NULL && answer == NULL)

@@ -29,9 +29,8 @@ static json_t *event_json(const struct journal_line *line)
     json_t *event = json_pack("{s:o, s:I, s:I, s:s, s:o}", KEY(at), when_json(line->at_us), KEY(at_us),
                               (json_int_t)line->at_us, KEY(term), (json_int_t)line->term, KEY(name), line->name,
                               KEY(text), status_text_of(line->text, line->text_len));
-    json_t *notes = journal_line_notes(line);
+    json_auto_t *notes = journal_line_notes(line);
     json_object_update_missing(event, notes);
-    json_decref(notes);
     return event;
 }
 
@@ -134,19 +133,17 @@ static void see_released(struct released *r, const struct journal_line *line)
 {
     if (line->kind != JOURNAL_EVENT || strcmp(line->name, "+released") != 0)
         return;
-    json_t *fields = journal_line_fields(line);
+    json_auto_t *fields = journal_line_fields(line);
     r->term = line->term;
     r->planned = FIELD(fields, ordered_by) != NULL;
-    json_decref(fields);
 }
 
 static void see_cause(json_t *causes, const struct journal_line *line)
 {
     if (line->kind != JOURNAL_EVENT || !failover_cause_takes(line->name))
         return;
-    json_t *fields = journal_line_fields(line);
+    json_auto_t *fields = journal_line_fields(line);
     failover_cause_collect(causes, line->name, fields);
-    json_decref(fields);
 }
 
 struct telling {
@@ -230,21 +227,19 @@ static void tell_event(struct telling *t, const struct journal_line *line)
         FIELD_SET(t->last, kind, json_string(WORD(takeover, restore)));
     if (!gap && !outage)
         return;
-    json_t *fields = journal_line_fields(line);
+    json_auto_t *fields = journal_line_fields(line);
     if (gap && FIELD(fields, gap_bytes) != NULL)
         json_object_set(t->last, "gap_bytes", FIELD(fields, gap_bytes));
     if (outage)
         tell_outage(t->last, t->term, fields);
-    json_decref(fields);
 }
 
 /* What is learned about a failover may be journaled long after it, even in a later term. */
 static void add_to_loss_report(json_t *failover, const struct journal_line *line)
 {
-    json_t *fields = journal_line_fields(line);
+    json_auto_t *fields = journal_line_fields(line);
     if (FIELD_NUMBER(fields, term, -1) == FIELD_NUMBER(failover, term, 0))
         loss_report_add(failover, line->name, fields);
-    json_decref(fields);
 }
 
 static bool tell(void *arg, const struct journal_line *line)

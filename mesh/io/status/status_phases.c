@@ -9,13 +9,11 @@ static bool says_lost(const struct journal_line *line)
 {
     if (strcmp(line->name, "+verdict") != 0)
         return false;
-    json_t *fields = journal_line_fields(line);
+    json_auto_t *fields = journal_line_fields(line);
     const char *verdict = FIELD_TEXT(fields, verdict);
-    bool lost = strcmp(verdict, verdict_name(VERDICT_GONE)) == 0 ||
-                strcmp(verdict, verdict_name(VERDICT_RELEASED)) == 0 ||
-                strcmp(verdict, verdict_name(VERDICT_UNFENCED)) == 0;
-    json_decref(fields);
-    return lost;
+    return strcmp(verdict, verdict_name(VERDICT_GONE)) == 0 ||
+           strcmp(verdict, verdict_name(VERDICT_RELEASED)) == 0 ||
+           strcmp(verdict, verdict_name(VERDICT_UNFENCED)) == 0;
 }
 
 void status_phases_see(struct status_phases *p, const struct journal_line *line, uint64_t term)
