@@ -122,6 +122,15 @@ int order_unlock(struct order *o)
     return code;
 }
 
+int order_unlock_admin(struct order *o, const char *detail, const char *hint)
+{
+    int code = order_unlock(o);
+    if (code != EXIT_OK || o->who->member.role == ROLE_ADMIN)
+        return code;
+    return output_fail(&o->x->out, EXIT_PERMISSION,
+                       text("permission denied: %s is not an admin", o->who->member.name), detail, hint);
+}
+
 bool order_has_key(const struct order *o)
 {
     const char *path = secret_path(o->x, o->client.key_file);

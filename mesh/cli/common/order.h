@@ -40,6 +40,8 @@ int order_open(struct order *o, struct inspect *x);
 int order_look(struct order *o, struct inspect *x);
 /* Loads the key, unless that has been done.  order_give() calls it. */
 int order_unlock(struct order *o);
+/* The same, and refuses with this detail and hint unless the key is an admin's. */
+int order_unlock_admin(struct order *o, const char *detail, const char *hint);
 /* Tells whether an operator key is specified, or is in its default place. */
 bool order_has_key(const struct order *o);
 /* Wipes the key, and releases the member's answers.  `o` may be NULL. */

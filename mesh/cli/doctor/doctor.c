@@ -323,16 +323,6 @@ static void layout_members(struct doctor *d, const struct view *all)
                    "Add a member with the role observer on a host where applications run.");
 }
 
-static void check_layout(struct doctor *d)
-{
-    static struct view all;
-    all = d->view;
-    for (int i = 0; i < all.n; i++)
-        all.members[i].votes = all.members[i].voter;
-    layout_members(d, &all);
-    layout_sites(d, &all);
-}
-
 /* ---- the command ----------------------------------------------------------------------------------------------------------- */
 
 /* The folder of a member is beside its socket: on its host, as root, nobody has to name it. */
@@ -397,7 +387,8 @@ static void gather(struct doctor *d)
         return;
     }
     check_member(d);
-    check_layout(d);
+    layout_members(d, &d->view);
+    layout_sites(d, &d->view);
 }
 
 static void areas_print(struct doctor *d)

@@ -76,16 +76,11 @@ static void odd_paths(struct doctor *d)
     }
 }
 
-static void passwords_misread(struct doctor *d)
+void doctor_files(struct doctor *d)
 {
     struct problem p = {0};
     if (passfile_is_misread(d->config.pg_pass_file, &p))
         doctor_say(d, "files", FINDING_WARN, p.fact, p.hint);
-}
-
-void doctor_files(struct doctor *d)
-{
-    passwords_misread(d);
     odd_paths(d);
     bool database = *d->config.data_dir != '\0';
     secret(d, "the member's key", d->config.key_file, 077);

@@ -34,10 +34,7 @@ static void check_limit(struct doctor *d, const json_t *gauge)
 
 static long long find_usage(const json_t *limits, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(limits); i++)
-        if (strcmp(FIELD_TEXT(json_array_get(limits, i), name), name) == 0)
-            return FIELD_NUMBER(json_array_get(limits, i), used, 0);
-    return 0;
+    return FIELD_NUMBER(view_find_named(limits, name), used, 0);
 }
 
 /* Commands compact the roster when they need to, but the first time every member must be running and upgraded. */

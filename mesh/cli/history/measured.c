@@ -48,11 +48,6 @@ static void before_decision(struct why_measured *m, const char *name, long long 
         m->sealed_us = at;
 }
 
-static void copy_name(char out[static NAME_SIZE], const json_t *fields, const char *key)
-{
-    snprintf(out, NAME_SIZE, "%s", json_text(fields, key));
-}
-
 static void after_decision(struct why_measured *m, const json_t *event, unsigned long long term)
 {
     const json_t *fields = FIELD(event, fields);
@@ -64,7 +59,7 @@ static void after_decision(struct why_measured *m, const json_t *event, unsigned
         m->ready_us = at;
     if (strcmp(name, "+follower") == 0 && m->follower_us < 0) {
         m->follower_us = at;
-        copy_name(m->follower, fields, KEY(follower));
+        snprintf(m->follower, sizeof m->follower, "%s", FIELD_TEXT(fields, follower));
     }
     if (strcmp(name, "+gap") == 0)
         m->gap_bytes = FIELD_NUMBER(fields, gap_bytes, m->gap_bytes);
@@ -74,12 +69,13 @@ static void after_decision(struct why_measured *m, const json_t *event, unsigned
     if (strcmp(name, "+outage") == 0 && (unsigned long long)FIELD_NUMBER(fields, term, 0) == term &&
         ms > m->outage_ms) {
         m->outage_ms = ms;
-        copy_name(m->observer, fields, KEY(observer));
+        snprintf(m->observer, sizeof m->observer, "%s", FIELD_TEXT(fields, observer));
     }
 }
 
-void why_measure(const struct why *w, struct why_measured *m)
+void why_measure(struct why *w)
 {
+    struct why_measured *m = &w->measured;
     const json_t *events = FIELD(w->answer, events);
     size_t i;
     json_t *one;

@@ -121,10 +121,9 @@ void why_report(const struct why *w)
 {
     const struct proposal *p = &w->dossier.certificate.proposal;
     FILE *to = w->x->out.to;
-    struct why_measured m;
+    const struct why_measured *m = &w->measured;
     struct line sentence;
-    why_measure(w, &m);
-    why_sentence(w, &m, &sentence);
+    why_sentence(w, m, &sentence);
     fprintf(to, "# Incident: %s of cluster %s, term %llu\n\n", why_kind(w), w->cluster.name,
             (unsigned long long)p->record.term);
     if (sentence.n > 0)
@@ -132,7 +131,7 @@ void why_report(const struct why *w)
     why_explain_pause(w, &sentence);
     if (sentence.n > 0)
         fprintf(to, "%s\n\n", sentence.s);
-    summary(w, &m);
+    summary(w, m);
     fputs("\n## Cause\n\n*(to be filled in: what happened to the old primary, and how that is "
           "known)*\n\n## Resolution\n\n*(to be filled in: any manual steps, and what should change)*\n",
           to);
@@ -140,8 +139,8 @@ void why_report(const struct why *w)
         voters(w);
         data(w);
     }
-    if (m.decided_us >= 0)
-        timeline(w, &m);
+    if (m->decided_us >= 0)
+        timeline(w, m);
     fprintf(to,
             "\nThe certificate was checked offline against the cluster file. `pgmesh why %llu --output json` "
             "prints the certificate.\n",

@@ -37,10 +37,8 @@ const struct option_row options_why[] = {
 
 static void print_sentence(const struct why *w)
 {
-    struct why_measured m;
     struct line l;
-    why_measure(w, &m);
-    why_sentence(w, &m, &l);
+    why_sentence(w, &w->measured, &l);
     if (l.n == 0)
         return;
     output_tone(&w->x->out, TONE_STRONG, 0, "%s", l.s);
@@ -51,7 +49,7 @@ static void print_head(const struct why *w)
 {
     const struct dossier *d = &w->dossier;
     const struct record *r = &d->certificate.proposal.record;
-    const char *at = w->answer == NULL ? "" : FIELD_TEXT(w->answer, at);
+    const char *at = FIELD_TEXT(w->answer, at);
     bool takeover = dossier_takes_over(d);
     output_tone(&w->x->out, takeover ? TONE_PLAIN : TONE_STRONG, 2, "%s · term %s%llu%s%s · %s%s%s",
                 why_kind(w), takeover ? text("%llu → ", (unsigned long long)r->term - 1) : "",
@@ -211,22 +209,21 @@ static void print_proof(const struct why *w)
 /* What it cost, and how long each step took. */
 static void print_times(const struct why *w)
 {
-    struct why_measured m;
+    const struct why_measured *m = &w->measured;
     struct line l;
-    why_measure(w, &m);
-    if (m.outage_ms >= 0)
+    if (m->outage_ms >= 0)
         output_field(&w->x->out, "cost", "there was no primary for %.2f s, as measured by %s · %s",
-                     (double)m.outage_ms / 1000, m.observer, why_lost(w, &m));
+                     (double)m->outage_ms / 1000, m->observer, why_lost(w, m));
     else
-        output_field(&w->x->out, "cost", "the outage was not measured · %s", why_lost(w, &m));
+        output_field(&w->x->out, "cost", "the outage was not measured · %s", why_lost(w, m));
     if (FIELD_FLAG(w->answer, commits_held))
         output_field(&w->x->out, "commits", "the previous primary had the commit library, so canceling a "
                                             "commit did not make it succeed or become visible");
-    why_phases(&m, &l);
+    why_phases(m, &l);
     if (l.n > 0)
         output_field(&w->x->out, "seconds", "%s", l.s);
-    if (m.follower_us >= 0)
-        output_field(&w->x->out, "after", "%s was the first standby to stream from %s", m.follower,
+    if (m->follower_us >= 0)
+        output_field(&w->x->out, "after", "%s was the first standby to stream from %s", m->follower,
                      why_name(w, w->dossier.certificate.proposal.record.primary));
 }
 
@@ -464,6 +461,7 @@ int command_why(struct inspect *x)
                      .roster_file = x->given[WHY_ROSTER]};
     code = w.certificate != NULL ? from_file(&w) : from_member(&w);
     if (code == EXIT_OK) {
+        why_measure(&w);
         code = w.dossier.valid ? EXIT_OK : EXIT_REFUSED;
         if (x->out.json)
             why_json(&w);

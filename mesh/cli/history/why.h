@@ -7,6 +7,16 @@
 #include "mesh/cli/common/inspect.h"
 #include "mesh/io/cluster/roster.h"
 
+/* What was measured; microseconds of wall clock, -1 where the journal does not tell. */
+struct why_measured {
+    long long decided_us, verdict_us, asked_us, sealed_us, ready_us, follower_us;
+    long long outage_ms; /* as an observer saw it */
+    long long blocked_ms; /* the part of it in which the new primary was ready, but no commit could return */
+    char observer[NAME_SIZE], follower[NAME_SIZE];
+    long long gap_bytes; /* of the former primary's WAL, last heard of beyond */
+    bool proven;         /* the seals prove that no acknowledged commit is missing */
+};
+
 enum { WHY_BEFORE_MAX = 16 };
 struct why {
     struct inspect *x;
@@ -15,6 +25,7 @@ struct why {
     struct roster roster;
     json_t *key_history; /* NULL: there is none */
     struct dossier dossier;
+    struct why_measured measured;
     const char *
         before; /* in hex, what proves who was the primary and who the voters were before, one after the other */
     json_t *answer; /* NULL when there is nothing but the certificate of the cluster file */
@@ -38,16 +49,8 @@ const char *why_kind(const struct why *w);
 /* Why the server of seal i was not chosen, for people. Another server must have been chosen. */
 const char *why_skipped(const struct why *w, int i);
 
-/* What was measured; microseconds of wall clock, -1 where the journal does not tell. */
-struct why_measured {
-    long long decided_us, verdict_us, asked_us, sealed_us, ready_us, follower_us;
-    long long outage_ms; /* as an observer saw it */
-    long long blocked_ms; /* the part of it in which the new primary was ready, but no commit could return */
-    char observer[NAME_SIZE], follower[NAME_SIZE];
-    long long gap_bytes; /* of the former primary's WAL, last heard of beyond */
-    bool proven;         /* the seals prove that no acknowledged commit is missing */
-};
-void why_measure(const struct why *w, struct why_measured *m);
+/* Fills w->measured, which all that follows needs. */
+void why_measure(struct why *w);
 /* Does the event belong to the story of this term: from shortly before the silence until all is well again? */
 bool why_story(const struct why *w, const json_t *event);
 /* "nothing acknowledged (proven)": what was lost. */

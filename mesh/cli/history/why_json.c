@@ -64,19 +64,18 @@ static json_t *span_json(long long from_us, long long to_us)
 
 static json_t *measured_json(const struct why *w)
 {
-    struct why_measured m;
-    why_measure(w, &m);
+    const struct why_measured *m = &w->measured;
     if (!dossier_takes_over(&w->dossier))
         return json_null();
-    json_t *phases = json_pack("{s:o,s:o,s:o,s:o,s:o}", "ask_ms", span_json(m.verdict_us, m.asked_us),
-                               "seal_ms", span_json(m.asked_us, m.sealed_us), "decide_ms",
-                               span_json(m.sealed_us >= m.asked_us ? m.sealed_us : m.asked_us, m.decided_us),
-                               "promote_ms", span_json(m.decided_us, m.ready_us), "first_follower_ms",
-                               span_json(m.decided_us, m.follower_us));
-    json_t *out = json_pack("{s:o,s:s?,s:b,s:o,s:o}", "outage_ms",
-                     m.outage_ms < 0 ? json_null() : json_integer(m.outage_ms), "observer",
-                     m.outage_ms < 0 ? NULL : m.observer, "nothing_lost_proven", m.proven, "gap_bytes",
-                     m.gap_bytes < 0 ? json_null() : json_integer(m.gap_bytes), "phases", phases);
+    json_t *phases = json_pack(
+        "{s:o,s:o,s:o,s:o,s:o}", "ask_ms", span_json(m->verdict_us, m->asked_us), "seal_ms",
+        span_json(m->asked_us, m->sealed_us), "decide_ms",
+        span_json(m->sealed_us >= m->asked_us ? m->sealed_us : m->asked_us, m->decided_us), "promote_ms",
+        span_json(m->decided_us, m->ready_us), "first_follower_ms", span_json(m->decided_us, m->follower_us));
+    json_t *out = json_pack(
+        "{s:o,s:s?,s:b,s:o,s:o}", "outage_ms", m->outage_ms < 0 ? json_null() : json_integer(m->outage_ms),
+        "observer", m->outage_ms < 0 ? NULL : m->observer, "nothing_lost_proven", m->proven, "gap_bytes",
+        m->gap_bytes < 0 ? json_null() : json_integer(m->gap_bytes), "phases", phases);
     loss_report_copy(out, w->answer);
     return out;
 }
@@ -115,10 +114,8 @@ void why_json(const struct why *w)
         json_object_set(j, "at_us", FIELD(w->answer, at_us));
     if (FIELD(w->answer, self) != NULL)
         json_object_set(j, "self", FIELD(w->answer, self));
-    struct why_measured m;
     struct line sentence;
-    why_measure(w, &m);
-    why_sentence(w, &m, &sentence);
+    why_sentence(w, &w->measured, &sentence);
     json_object_set_new(j, "sentence", sentence.n == 0 ? json_null() : json_string(sentence.s));
     json_t *cause = dossier_takes_over(d) ? FIELD(w->answer, cause) : NULL;
     json_object_set(j, "cause", cause == NULL ? json_null() : cause);

@@ -92,13 +92,6 @@ void why_explain_pause(const struct why *w, struct line *l)
                  most_ms);
 }
 
-static const char *lost_text(const struct why *w, const struct why_measured *m)
-{
-    if (m->proven)
-        return "nothing was lost";
-    return why_lost(w, m);
-}
-
 void why_sentence(const struct why *w, const struct why_measured *m, struct line *l)
 {
     const struct dossier *d = &w->dossier;
@@ -114,5 +107,5 @@ void why_sentence(const struct why *w, const struct why_measured *m, struct line
         line_add(l, " after %s", text_duration(m->outage_ms - m->blocked_ms));
     if (m->blocked_ms > 0)
         line_add(l, ", and commits then waited for %s", text_duration(m->blocked_ms));
-    line_add(l, "; %s.", lost_text(w, m));
+    line_add(l, "; %s.", m->proven ? "nothing was lost" : why_lost(w, m));
 }

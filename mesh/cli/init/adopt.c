@@ -3,7 +3,6 @@
 
 #include <limits.h>
 #include <pwd.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -39,9 +38,8 @@ static bool is_wanted(const struct adopt_found *f, const char *wanted)
 
 static const char *list_names(const struct adopt_found *found, int n)
 {
-    char names[600];
+    char names[600] = "";
     size_t used = 0;
-    names[0] = '\0';
     for (int i = 0; i < n && used < sizeof names; i++)
         used += (size_t)snprintf(names + used, sizeof names - used, "%s%s%s", i ? ", " : "", found[i].name,
                                  found[i].pid ? "" : " (stopped)");
@@ -102,17 +100,6 @@ bool adopt_choose_planned(struct adoption *a, const struct plan *p)
 }
 
 /* ---- what is told --------------------------------------------------------------------------------------------------- */
-
-static void add_note(struct adoption *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void add_note(struct adoption *a, const char *format, ...)
-{
-    va_list args;
-    if (a->n_notes == ADOPT_NOTES_MAX)
-        return;
-    va_start(args, format);
-    vsnprintf(a->notes[a->n_notes++], sizeof a->notes[0], format, args);
-    va_end(args);
-}
 
 static void add_change(struct adoption *a, const char *name, const char *now, const char *then, bool chosen)
 {
@@ -268,10 +255,10 @@ static bool take_certificate(struct reading *r, enum beside_kind kind, const cha
         return put_common(r, option, path, err);
     if (!extra_files_read(&r->p->beside, kind, path, err))
         return false;
-    add_note(r->a,
-             "%s is copied to the other database servers. When you renew it, also update "
-             "/etc/pgmesh/MEMBER/%s on those servers.",
-             path, beside_rows[kind].file);
+    adopt_add_note(r->a,
+                   "%s is copied to the other database servers. When you renew it, also update "
+                   "/etc/pgmesh/MEMBER/%s on those servers.",
+                   path, beside_rows[kind].file);
     return put_own(r->primary, option, path, err) && put_common(r, option, beside_rows[kind].file, err);
 }
 
@@ -367,11 +354,12 @@ static bool take_access(struct reading *r, enum beside_kind kind, const char *pa
         lines = end_hba(lines, &n);
     extra_files_set(&r->p->beside, kind, lines, n);
     if (kind == BESIDE_HBA)
-        add_note(r->a,
-                 "%s is no longer read once pgmesh manages the server. Edit /etc/pgmesh/MEMBER/%s on each "
-                 "database server instead, and reload "
-                 "the service.",
-                 path, beside_rows[kind].file);
+        adopt_add_note(
+            r->a,
+            "%s is no longer read once pgmesh manages the server. Edit /etc/pgmesh/MEMBER/%s on each "
+            "database server instead, and reload "
+            "the service.",
+            path, beside_rows[kind].file);
     return put_common(r, beside_rows[kind].option, beside_rows[kind].file, err);
 }
 
@@ -418,12 +406,12 @@ static bool take_data(struct reading *r, struct problem *err)
         bool here = listen_check_is_assigned(m->mesh[0].host);
         char beside[FILE_PATH_SIZE];
         pg_install_data_dir(beside, version, r->p->cluster);
-        if (!put_own(m, "data_dir", here ? text("%s", beside) : f->data, err))
+        if (!put_own(m, "data_dir", here ? beside : f->data, err))
             return false;
         shared = shared || !here;
     }
     if (shared)
-        add_note(
+        adopt_add_note(
             r->a,
             "The other database servers also use the directory %s. It must be empty or absent on their hosts%s.",
             f->data,
@@ -494,16 +482,17 @@ static void note_files(struct reading *r)
     for (int i = 0; goes_with_data(r, r->a->from.conf) && i < r->conf.n; i++) {
         const struct pgconf_setting *s = &r->conf.settings[i];
         if (s->line > 0 && strcmp(s->file, before) != 0 && !goes_with_data(r, s->file))
-            add_note(r->a, "%s is included by %s, so it must exist on every database server.", s->file,
-                     r->a->from.conf);
+            adopt_add_note(r->a, "%s is included by %s, so it must exist on every database server.", s->file,
+                           r->a->from.conf);
         before = s->file;
     }
     for (int i = 0; i < r->automatic.n; i++) {
         const struct pgconf_setting *s = &r->automatic.settings[i];
         if (extra_files_find(text("pg.%s", s->name)) != BESIDE_COUNT && s->value[0] == '/' &&
             !extra_files_is_everywhere(s->value))
-            add_note(r->a, "ALTER SYSTEM has set %s to %s. That file must exist on every database server.",
-                     s->name, s->value);
+            adopt_add_note(r->a,
+                           "ALTER SYSTEM has set %s to %s. That file must exist on every database server.",
+                           s->name, s->value);
     }
 }
 
@@ -513,16 +502,18 @@ static void note_host(struct reading *r)
     const char *collector = in_force(r, "logging_collector"),
                *libraries = in_force(r, "shared_preload_libraries");
     if (collector == NULL || !pgconf_is_same_value(collector, "on"))
-        add_note(a, "PostgreSQL's log will be /var/lib/pgmesh/%s/postgresql.log%s.", r->primary->name,
-                 a->from.debian ? ", which is a link to its current log in /var/log/postgresql" : "");
+        adopt_add_note(a, "PostgreSQL's log will be /var/lib/pgmesh/%s/postgresql.log%s.", r->primary->name,
+                       a->from.debian ? ", which is a link to its current log in /var/log/postgresql" : "");
     if (libraries != NULL && libraries[0] != '\0')
-        add_note(a, "Every database server needs the packages for shared_preload_libraries: %s.", libraries);
+        adopt_add_note(a, "Every database server needs the packages for shared_preload_libraries: %s.",
+                       libraries);
     if (a->from.debian)
-        add_note(a,
-                 "Debian's service will no longer start %s at boot. \"pgmesh-member add\" disables that "
-                 "automatic start, and shows "
-                 "how to undo that.",
-                 a->from.name);
+        adopt_add_note(
+            a,
+            "Debian's service will no longer start %s at boot. \"pgmesh-member add\" disables that "
+            "automatic start, and shows "
+            "how to undo that.",
+            a->from.name);
 }
 
 static bool take_all(struct reading *r, struct problem *err)
@@ -544,7 +535,7 @@ static bool take_all(struct reading *r, struct problem *err)
     const char *tls =
         adopt_tls_note(r->p, r->primary, f->data, in_force(r, "ssl"), in_force(r, "ssl_cert_file"));
     if (tls != NULL)
-        add_note(r->a, "%s", tls);
+        adopt_add_note(r->a, "%s", tls);
     return true;
 }
 

@@ -31,6 +31,8 @@ bool adopt_choose_planned(struct adoption *a, const struct plan *p);
 /* Its settings and files become the plan's, where the plan does not say otherwise. */
 bool adopt_take(struct adoption *a, struct plan *p, struct problem *err);
 
+/* Does nothing if there are too many notes already. */
+void adopt_add_note(struct adoption *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void adopt_tell(struct output *out, const struct adoption *a);
 json_t *adopt_json(const struct adoption *a);
 

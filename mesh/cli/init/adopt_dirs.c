@@ -116,22 +116,22 @@ static void read_tool_environment(struct tool_environment *out, const struct pla
 
 static void note_pgbackrest(struct adoption *a, const struct plan *p, const struct pgbackrest *tool)
 {
-    if (a->n_notes < ADOPT_NOTES_MAX)
-        snprintf(
-            a->notes[a->n_notes++], sizeof a->notes[0],
-            "WAL is archived with pgBackRest. Before the other database servers join, install it on "
-            "their hosts, copy %.100s, and give them the same repository. Backups that cron runs on this "
-            "host fail "
-            "after a failover: use \"pgmesh backup schedule\" (docs/guides/backup.md).",
-            tool->config);
-    for (int i = 0; tool->pg_path[0] != '\0' && i < p->n_members && a->n_notes < ADOPT_NOTES_MAX; i++) {
+    adopt_add_note(
+        a,
+        "WAL is archived with pgBackRest. Before the other database servers join, install it on "
+        "their hosts, copy %.100s, and give them the same repository. Backups that cron runs on this "
+        "host fail "
+        "after a failover: use \"pgmesh backup schedule\" (docs/guides/backup.md).",
+        tool->config);
+    for (int i = 0; tool->pg_path[0] != '\0' && i < p->n_members; i++) {
         const struct plan_member *m = &p->members[i];
         const char *data = m->role == ROLE_DATABASE ? plan_value(p, m, "data_dir") : NULL;
         if (data != NULL && strcmp(data, a->from.data) != 0 && strcmp(data, tool->pg_path) != 0)
-            snprintf(a->notes[a->n_notes++], sizeof a->notes[0],
-                     "%s uses a different data directory. Set pg1-path=%.200s in pgBackRest's configuration "
-                     "on that host.",
-                     m->name, data);
+            adopt_add_note(
+                a,
+                "%s uses a different data directory. Set pg1-path=%.200s in pgBackRest's configuration "
+                "on that host.",
+                m->name, data);
     }
 }
 
@@ -193,11 +193,10 @@ static void find_folders(struct adoption *a, struct plan *p, const struct pgconf
     struct text list = {shown, sizeof shown, 0};
     for (const char *line = lines; *line; line += strcspn(line, "\n") + 1)
         text_put(&list, "%s%.*s", line == lines ? "" : ", ", (int)strcspn(line, "\n"), line);
-    if (a->n_notes < ADOPT_NOTES_MAX)
-        snprintf(a->notes[a->n_notes++], sizeof a->notes[0],
-                 "PostgreSQL writes to %s. Create each of these directories on every database server, "
-                 "writable by PostgreSQL's user. The systemd service is allowed to write there.",
-                 shown);
+    adopt_add_note(a,
+                   "PostgreSQL writes to %s. Create each of these directories on every database server, "
+                   "writable by PostgreSQL's user. The systemd service is allowed to write there.",
+                   shown);
     extra_files_set(&p->beside, BESIDE_WRITABLE, lines, strlen(lines));
 }
 

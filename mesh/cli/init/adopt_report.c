@@ -1,10 +1,21 @@
 /* adopt_report.c: the part of adopt.h that speaks. */
 #include "mesh/cli/init/adopt.h"
 
+#include <stdarg.h>
 #include <stdlib.h>
 
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/config/hba_rule.h"
+
+void adopt_add_note(struct adoption *a, const char *format, ...)
+{
+    va_list args;
+    if (a->n_notes == ADOPT_NOTES_MAX)
+        return;
+    va_start(args, format);
+    vsnprintf(a->notes[a->n_notes++], sizeof a->notes[0], format, args);
+    va_end(args);
+}
 
 void adopt_note_logins(struct adoption *a, const char *hba_path, const char *user)
 {
@@ -21,11 +32,11 @@ void adopt_note_logins(struct adoption *a, const char *hba_path, const char *use
     for (int seen = 0, listed = 0; !login.decides && hba_rule_next_login(&lines, user, rule, &login);
          seen++) {
         bool kept = login.peer && (login.map[0] == '\0' || (seen == 0 && login.decides));
-        if (kept || listed > LISTED_MAX || a->n_notes == ADOPT_NOTES_MAX)
+        if (kept || listed > LISTED_MAX)
             continue;
         listed++;
-        snprintf(
-            a->notes[a->n_notes++], sizeof a->notes[0],
+        adopt_add_note(
+            a,
             "The pg_hba rule \"%.160s\"%s will no longer apply to role %s, because pgmesh's rule \"local all %s "
             "peer\" comes first. Scripts that log in as that role on the socket must run as user %s, or connect "
             "over TCP.",

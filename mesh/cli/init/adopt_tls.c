@@ -30,9 +30,7 @@ static enum match ask_openssl(const char *cert, const char *option, const char *
 /* libpq compares a numeric address with the certificate's host names, too. */
 static enum match match_host(const char *cert, const char *host)
 {
-    struct in6_addr any;
-    bool numeric = inet_pton(AF_INET, host, &any) == 1 || inet_pton(AF_INET6, host, &any) == 1;
-    if (numeric && ask_openssl(cert, "-checkip", host) == MATCH_YES)
+    if (address_is_ip(host) && ask_openssl(cert, "-checkip", host) == MATCH_YES)
         return MATCH_YES;
     return ask_openssl(cert, "-checkhost", host);
 }

@@ -107,27 +107,18 @@ static json_t *send_bundle(struct door *d, struct door_guest *g, const uint8_t t
                            const char *from, struct output *out)
 {
     struct problem err = {0};
-    size_t n = 0;
-    uint8_t *parcel = parcel_pack(g->folder, &n, &err), *closed = malloc(INVITE_CLOSED_MAX);
-    char *base64 = malloc(INVITE_BASE64_SIZE);
-    json_t *answer = NULL;
-    if (parcel != NULL && closed != NULL && base64 != NULL) {
-        invite_close(closed, &d->token, parcel, n);
-        base64_put(base64, INVITE_BASE64_SIZE, closed, n + INVITE_CLOSING);
-        answer = json_pack("{s:s,s:s}", "member", g->name, "closed", base64);
+    uint8_t hash[HASH_SIZE];
+    char *base64 = parcel_seal(g->folder, &d->token, hash, &err);
+    if (base64 != NULL) {
+        json_t *answer = json_pack("{s:s,s:s}", "member", g->name, "closed", base64);
+        free(base64);
         if (!g->given || memcmp(g->taker, taker, HASH_SIZE) !=
                              0) /* a request that was heard may come again from elsewhere */
             snprintf(g->from, sizeof g->from, "%s", from);
         g->given = true;
         memcpy(g->taker, taker, HASH_SIZE);
-    }
-    if (parcel != NULL)
-        keys_wipe(parcel, n);
-    free(parcel);
-    free(closed);
-    free(base64);
-    if (answer != NULL)
         return answer;
+    }
     const char *why = err.fact[0] != '\0' ? err.fact : "out of memory";
     output_notice(out, text("could not send the member directory to %s: %s", g->name, why),
                   "Press Ctrl-C to stop waiting and see how to copy the remaining directories.");

@@ -195,10 +195,9 @@ static void tell(struct joining *g)
 static int start(struct joining *g)
 {
     int code = start_member(g->x, g->out, g->member, false);
-    if (code != EXIT_OK)
-        return code;
-    output_tone(&g->x->out, TONE_GOOD, 2, "%s is started, and will start at every boot", g->member);
-    return EXIT_OK;
+    if (code == EXIT_OK)
+        output_tone(&g->x->out, TONE_GOOD, 2, "%s is started, and will start at every boot", g->member);
+    return code;
 }
 
 int join_by_token(struct inspect *x, const struct join *j)

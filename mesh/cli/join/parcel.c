@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/output.h"
+#include "mesh/io/crypto/base64.h"
 #include "mesh/io/util/file.h"
 
 static const char heading[] = "pgmesh-parcel 1\n";
@@ -81,6 +82,21 @@ uint8_t *parcel_pack(const char *folder, size_t *n, struct problem *err)
         to = NULL;
     }
     return to;
+}
+
+char *parcel_seal(const char *folder, const struct invite_token *token, uint8_t hash[static HASH_SIZE],
+                  struct problem *err)
+{
+    static uint8_t closed[INVITE_CLOSED_MAX];
+    size_t n = 0;
+    uint8_t *parcel = parcel_pack(folder, &n, err);
+    if (parcel == NULL)
+        return NULL;
+    invite_close(closed, token, parcel, n);
+    keys_wipe(parcel, n);
+    free(parcel);
+    sign_hash(hash, closed, n + INVITE_CLOSING);
+    return base64_encode(closed, n + INVITE_CLOSING);
 }
 
 /* The head of the next file, if it is this one's; its size, else -1. */

@@ -24,11 +24,6 @@
 
 enum { SPREAD_TRIES = 25, SPREAD_MS = 200 };
 
-static int problem(struct inspect *x, const struct problem *p)
-{
-    return output_problem(&x->out, EXIT_REFUSED, p);
-}
-
 /* ---- a new member --------------------------------------------------------------------------------------------------- */
 
 static int check_new(struct order *o, const struct plan_member *m, member_id replaces)
@@ -243,7 +238,7 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     if (code != EXIT_OK)
         return code;
     if (e->sign && !rekey_read_join(e->sign, key, &err))
-        return problem(o->x, &err);
+        return output_problem(&o->x->out, EXIT_REFUSED, &err);
     member_fill(made, m, e->sign ? key : NULL, e->valid_s, root);
     sign_lines(line, o, &made->cluster.members[at], e->replaces, root);
     if ((code = rootkey_check_line(o, line)) != EXIT_OK)
@@ -263,7 +258,7 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     free(pass);
     free(cluster_text);
     if (!good)
-        return problem(o->x, &err);
+        return output_problem(&o->x->out, EXIT_REFUSED, &err);
     tell_hba_file(&o->x->out, e);
     tell_certificate(&o->x->out, e);
     tell_secrets(&o->x->out, e);
@@ -365,7 +360,9 @@ static int bring_in(struct order *o, struct enlist *e, const struct cluster_memb
                     (begun == NULL || memcmp(key.public, begun->member.key, KEY_SIZE) == 0 ||
                      problem_fact(&err, "\"%s\" is not the key of %s", file, m->name));
         keys_wipe(&key, sizeof key);
-        code = !good ? problem(o->x, &err) : e->deliver != NULL ? e->deliver(o, e) : hand_over(o, e);
+        code = !good                ? output_problem(&o->x->out, EXIT_REFUSED, &err)
+               : e->deliver != NULL ? e->deliver(o, e)
+                                    : hand_over(o, e);
     }
     /* The roster has got its line meanwhile. */
     if (code == EXIT_OK && (begun = cluster_find(&o->cluster, m->name)) == NULL &&
@@ -389,7 +386,7 @@ int enlist_run(struct order *o, struct enlist *e)
     if (code == EXIT_OK &&
         (!make_target_free(e->plan.out, &err) || !plan_place_data(&e->plan, &e->plan.members[0], &err) ||
          !inherit_check_data(&e->like, &e->plan, &o->cluster, &err)))
-        code = problem(o->x, &err);
+        code = output_problem(&o->x->out, EXIT_REFUSED, &err);
     if (code == EXIT_OK && e->root_signs == NULL)
         code = order_unlock(o);
     if (code == EXIT_OK)

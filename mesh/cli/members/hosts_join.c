@@ -337,46 +337,48 @@ static int start_service(struct joining *j)
              j->folder));
 }
 
-/* Has a relay let us in, and told who the members are? */
-static bool is_let_in(struct client *c)
+/* Returns the status of this host's service, or NULL while it does not answer. */
+static json_t *ask_service(const struct joining *j)
 {
-    json_t *answer = NULL, *one;
+    static struct client c;
+    json_t *answer;
+    c = (struct client){.x = j->x, .answering = -1, .n_sockets = 1};
+    snprintf(c.sockets[0], CLIENT_PATH, "%s", j->control);
+    j->x->out.quiet = true;
+    client_ask(&c, json_pack("{s:s}", "command", "status"), &answer);
+    j->x->out.quiet = false;
+    return answer;
+}
+
+/* Has a relay let us in, and told who the members are? */
+static bool is_let_in(const struct joining *j)
+{
+    json_auto_t *answer = ask_service(j);
+    json_t *one;
     size_t i;
     bool up = false;
-    if (client_ask(c, json_pack("{s:s}", "command", "status"), &answer) != EXIT_OK)
-        return false;
     json_array_foreach(FIELD(FIELD(answer, host), relays), i, one) up =
         up || FIELD_IS(one, state, WORD(relay, up));
-    up = up && json_array_size(FIELD(answer, members)) > 0;
-    json_decref(answer);
-    return up;
+    return up && json_array_size(FIELD(answer, members)) > 0;
 }
 
 static int await_relay(struct joining *j)
 {
-    static struct client c;
     char names[512] = "", at[ADDRESS_TEXT_SIZE];
     unsigned most = j->x->timeout_ms ? j->x->timeout_ms : WAIT_MS;
-    bool up = false;
-    j->x->out.quiet = true;
-    for (unsigned waited = 0; !up && waited < most; waited += LOOK_MS) {
-        c = (struct client){.x = j->x, .answering = -1, .n_sockets = 1};
-        snprintf(c.sockets[0], CLIENT_PATH, "%s", j->control);
-        up = is_let_in(&c);
-        if (!up)
-            poll(NULL, 0, LOOK_MS);
+    for (unsigned waited = 0; waited < most; waited += LOOK_MS) {
+        if (is_let_in(j))
+            return EXIT_OK;
+        poll(NULL, 0, LOOK_MS);
     }
-    j->x->out.quiet = false;
     for (int i = 0; i < j->door.n_relays; i++)
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i ? ", " : "",
                  address_print(at, &j->door.relays[i].at));
-    return up ? EXIT_OK
-              : output_fail(
-                    &j->x->out, EXIT_NO_CONTACT, "no relay has accepted this host yet",
-                    text("The service keeps trying these relays: %s.", names),
-                    text("Check that the token is current (\"pgmesh hosts key --site %s\" prints it), and "
-                         "that no firewall blocks the relay.",
-                         j->door.site));
+    return output_fail(&j->x->out, EXIT_NO_CONTACT, "no relay has accepted this host yet",
+                       text("The service keeps trying these relays: %s.", names),
+                       text("Check that the token is current (\"pgmesh hosts key --site %s\" prints it), and "
+                            "that no firewall blocks the relay.",
+                            j->door.site));
 }
 
 /* Whom "pgmesh where" asks on this host, if nobody has said so yet. */
@@ -395,30 +397,20 @@ static void name_socket(const struct joining *j)
 /* The service keeps trying a port that is taken, so this is where the operator hears of it. */
 static int await_port(struct joining *j)
 {
-    static struct client c;
-    struct problem why = {.fact = "the local port is not listening yet",
-                          .hint = "See \"journalctl -u pgmesh-hosts\"."};
-    bool listening = false, failed = false;
-    j->x->out.quiet = true;
-    for (unsigned waited = 0; !listening && !failed && waited < WAIT_MS; waited += LOOK_MS) {
-        json_auto_t *answer = NULL;
-        c = (struct client){.x = j->x, .answering = -1, .n_sockets = 1};
-        snprintf(c.sockets[0], CLIENT_PATH, "%s", j->control);
-        if (client_ask(&c, json_pack("{s:s}", "command", "status"), &answer) == EXIT_OK) {
-            const json_t *port = FIELD(FIELD(answer, host), local_port);
-            listening = FIELD_FLAG(port, listening);
-            failed = FIELD_TEXT(port, error)[0] != '\0';
-            if (failed) {
-                problem_fact(&why, "%s", FIELD_TEXT(port, error));
-                problem_detail(&why, "This host has joined the cluster, and keeps trying to open the port.");
-                problem_hint(&why, "%s", FIELD_TEXT(port, hint));
-            }
-        }
-        if (!listening)
-            poll(NULL, 0, LOOK_MS);
+    for (unsigned waited = 0; waited < WAIT_MS; waited += LOOK_MS) {
+        json_auto_t *answer = ask_service(j);
+        const json_t *port = FIELD(FIELD(answer, host), local_port);
+        const char *error = FIELD_TEXT(port, error), *hint = FIELD_TEXT(port, hint);
+        if (FIELD_FLAG(port, listening))
+            return EXIT_OK;
+        if (*error != '\0')
+            return output_fail(&j->x->out, EXIT_REFUSED, error,
+                               "This host has joined the cluster, and keeps trying to open the port.",
+                               *hint != '\0' ? hint : NULL);
+        poll(NULL, 0, LOOK_MS);
     }
-    j->x->out.quiet = false;
-    return listening ? EXIT_OK : output_problem(&j->x->out, EXIT_REFUSED, &why);
+    return output_fail(&j->x->out, EXIT_REFUSED, "the local port is not listening yet", NULL,
+                       "See \"journalctl -u pgmesh-hosts\".");
 }
 
 static int install_service(struct joining *j)

@@ -116,16 +116,6 @@ static int tell_revoked(struct site_key *k)
     return EXIT_OK;
 }
 
-static int check_person(struct order *o)
-{
-    if (o->who->member.role == ROLE_ADMIN)
-        return EXIT_OK;
-    return output_fail(&o->x->out, EXIT_PERMISSION,
-                       text("permission denied: %s is not an admin", o->who->member.name),
-                       "Only an admin can manage the join tokens of application hosts.",
-                       "\"pgmesh operator list\" shows each operator's role.");
-}
-
 static bool has_site(const struct cluster *c, const char *site)
 {
     for (int i = 0; i < c->n; i++)
@@ -246,8 +236,9 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
     if (code != EXIT_OK)
         return code;
     cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
-    if ((code = check_request(&order, a)) != EXIT_OK || (code = order_unlock(&order)) != EXIT_OK ||
-        (code = check_person(&order)) != EXIT_OK)
+    if ((code = check_request(&order, a)) != EXIT_OK ||
+        (code = order_unlock_admin(&order, "Only an admin can manage the join tokens of application hosts.",
+                                   "\"pgmesh operator list\" shows each operator's role.")) != EXIT_OK)
         return code;
     return a->remove ? remove_site(&order, a->site) : print_key(&order, a);
 }

@@ -36,30 +36,17 @@ static char *close_up(struct order *o, struct invitation *v, const char *folder,
                       const struct cluster_member *m, const struct key *root, struct problem *err)
 {
     struct invite_ticket *t = &v->ticket;
-    uint8_t claim[HASH_SIZE], *closed = malloc(INVITE_CLOSED_MAX);
-    char *base64 = malloc(INVITE_BASE64_SIZE);
-    size_t n = 0;
-    uint8_t *parcel = parcel_pack(folder, &n, err);
-    if (parcel == NULL || closed == NULL || base64 == NULL) {
-        free(base64);
-        base64 = NULL;
-    } else {
-        invite_token_make(&v->token, o->cluster.root);
-        invite_claim(claim, &v->token);
-        memset(t, 0, sizeof *t);
-        t->member = m->member.id;
-        snprintf(t->name, sizeof t->name, "%s", m->member.name);
-        t->until = (int64_t)time(NULL) + v->valid_s;
-        invite_id(t->id, claim);
-        invite_close(closed, &v->token, parcel, n);
-        sign_hash(t->hash, closed, n + INVITE_CLOSING);
-        invite_ticket_sign(t, &o->cluster.id, root);
-        base64_put(base64, INVITE_BASE64_SIZE, closed, n + INVITE_CLOSING);
-        keys_wipe(claim, sizeof claim);
-        keys_wipe(parcel, n);
-    }
-    free(parcel);
-    free(closed);
+    uint8_t claim[HASH_SIZE];
+    memset(t, 0, sizeof *t);
+    invite_token_make(&v->token, o->cluster.root);
+    char *base64 = parcel_seal(folder, &v->token, t->hash, err);
+    invite_claim(claim, &v->token);
+    t->member = m->member.id;
+    snprintf(t->name, sizeof t->name, "%s", m->member.name);
+    t->until = (int64_t)time(NULL) + v->valid_s;
+    invite_id(t->id, claim);
+    invite_ticket_sign(t, &o->cluster.id, root);
+    keys_wipe(claim, sizeof claim);
     return base64;
 }
 

@@ -29,11 +29,6 @@ const struct option_row options_join[] = {
     {NULL, NULL, NULL},
 };
 
-static int refuse(struct inspect *x, const struct problem *p)
-{
-    return output_problem(&x->out, EXIT_REFUSED, p);
-}
-
 static int make_request(struct inspect *x, const char *path, const char *request)
 {
     struct key key;
@@ -46,7 +41,7 @@ static int make_request(struct inspect *x, const char *path, const char *request
     keys_wipe(seed, sizeof seed);
     keys_wipe(&key, sizeof key);
     if (!good)
-        return refuse(x, &err);
+        return output_problem(&x->out, EXIT_REFUSED, &err);
     output_json(&x->out, json_pack("{s:s,s:s,s:s}", "command", "join", "key", hex, "request", request));
     output_tone(&x->out, TONE_GOOD, 2,
                 "the key is in \"%s\" and must stay on this host; the signing request is in \"%s\"", path,
@@ -109,7 +104,7 @@ static int complete(struct inspect *x, const char *path, const char *folder)
                 keys_write(text("%s/member.key", folder), key.secret.b, &err);
     keys_wipe(&key, sizeof key);
     if (!good)
-        return refuse(x, &err);
+        return output_problem(&x->out, EXIT_REFUSED, &err);
     unlink(path);
     hex_put(root, c.root, KEY_SIZE);
     output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s,s:s}", "command", "join", "cluster", c.name, "member",

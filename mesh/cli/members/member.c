@@ -141,12 +141,8 @@ static bool is_in_set(struct inspect *x, const char *name)
 {
     static struct view v;
     json_auto_t *answer = NULL;
-    bool in = true;
-    if (view_ask(x, &v, &answer) == EXIT_OK)
-        for (int i = 0; i < v.n; i++)
-            if (strcmp(v.members[i].name, name) == 0)
-                in = v.members[i].in_sync;
-    return in;
+    const struct view_member *m = view_ask(x, &v, &answer) == EXIT_OK ? view_find(&v, name) : NULL;
+    return m == NULL || m - v.members >= v.n || m->in_sync;
 }
 
 /* Its host may be switched off once no commit waits for it, which is a moment after the order. */

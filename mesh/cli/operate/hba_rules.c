@@ -171,6 +171,13 @@ static int build_list(struct inspect *x, const struct request *r, const char *ol
 
 /* ---- checks before the key is needed ------------------------------------------------------------------------- */
 
+static int refuse_older(struct inspect *x, const char *member)
+{
+    return output_fail(&x->out, EXIT_REFUSED,
+                       text("%s runs an older pgmesh that does not support \"hba\"", member), NULL,
+                       "Upgrade pgmesh on that member first.");
+}
+
 static int check_versions(struct order *o)
 {
     json_auto_t *answer = NULL;
@@ -178,11 +185,7 @@ static int check_versions(struct order *o)
     if (code != EXIT_OK)
         return code;
     const char *older = FIELD(answer, hba) == NULL ? FIELD_TEXT(answer, self) : hba_find_older(answer);
-    if (older != NULL)
-        code = output_fail(&o->x->out, EXIT_REFUSED,
-                           text("%s runs an older pgmesh that does not support \"hba\"", older), NULL,
-                           "Upgrade pgmesh on that member first.");
-    return code;
+    return older != NULL ? refuse_older(o->x, older) : EXIT_OK;
 }
 
 static int check_with_server(struct order *o, const char *rules)
@@ -455,14 +458,10 @@ static int show_rules(struct client *c)
     int code = parameter_ask(c, &answer);
     if (code != EXIT_OK)
         return code;
-    if (FIELD(answer, hba) != NULL)
-        hba_show(c->x, answer);
-    else
-        code = output_fail(
-            &c->x->out, EXIT_REFUSED,
-            text("%s runs an older pgmesh that does not support \"hba\"", FIELD_TEXT(answer, self)), NULL,
-            "Upgrade pgmesh on that member first.");
-    return code;
+    if (FIELD(answer, hba) == NULL)
+        return refuse_older(c->x, FIELD_TEXT(answer, self));
+    hba_show(c->x, answer);
+    return EXIT_OK;
 }
 
 static int change_rules(struct order *o, const struct request *r)

@@ -28,14 +28,9 @@ static int refresh_roster(struct order *o)
 
 int parameter_unlock(struct order *o)
 {
-    int code = order_unlock(o);
-    if (code != EXIT_OK)
-        return code;
-    if (o->who->member.role != ROLE_ADMIN)
-        return output_fail(
-            &o->x->out, EXIT_PERMISSION, text("permission denied: %s is not an admin", o->who->member.name),
-            "Only an admin can change cluster-wide settings.", "\"pgmesh operator list\" shows the roles.");
-    return refresh_roster(o);
+    int code = order_unlock_admin(o, "Only an admin can change cluster-wide settings.",
+                                  "\"pgmesh operator list\" shows the roles.");
+    return code == EXIT_OK ? refresh_roster(o) : code;
 }
 
 int parameter_unlock_root(struct order *o, const struct rootkey *root)

@@ -14,13 +14,9 @@ static struct order order;
 static int store_setting(struct order *o, const char *name, const char *value)
 {
     char line[ROSTER_LINE_SIZE];
-    int code = order_unlock(o);
+    int code = order_unlock_admin(o, NULL, "\"pgmesh operator list\" shows the roles.");
     if (code != EXIT_OK)
         return code;
-    if (o->who->member.role != ROLE_ADMIN)
-        return output_fail(&o->x->out, EXIT_PERMISSION,
-                           text("permission denied: %s is not an admin", o->who->member.name), NULL,
-                           "\"pgmesh operator list\" shows the roles.");
     parameter_sign(line, &o->cluster, o->who->member.id, name, value, false, parameters_version(&o->roster),
                    &o->key);
     return client_roster_add(&o->client, line);
@@ -50,20 +46,16 @@ static int check_members(struct order *o, bool undoes)
 
 static void add_once(json_t *list, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(list); i++)
-        if (strcmp(json_string_value(json_array_get(list, i)), name) == 0)
-            return;
-    json_array_append_new(list, json_string(name));
+    if (!view_is_listed(list, name))
+        json_array_append_new(list, json_string(name));
 }
 
 static json_t *find_region(json_t *list, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(list); i++)
-        if (strcmp(FIELD_TEXT(json_array_get(list, i), name), name) == 0)
-            return json_array_get(list, i);
-    json_t *region = json_pack("{s:s, s:[], s:[], s:b}", "name", name, "sites", "members", "has_primary", 0);
-    json_array_append_new(list, region);
-    return region;
+    if (view_find_named(list, name) == NULL)
+        json_array_append_new(
+            list, json_pack("{s:s, s:[], s:[], s:b}", "name", name, "sites", "members", "has_primary", 0));
+    return view_find_named(list, name);
 }
 
 static json_t *list_regions(const struct order *o)

@@ -160,10 +160,8 @@ static void add_unseen(const struct order *o, struct follow *f, const struct vie
 {
     for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
         const struct view_member *was = view_find(&o->view, m->name);
-        bool is_known = false;
-        for (size_t i = 0; i < json_array_size(f->done); i++)
-            is_known = is_known || strcmp(json_string_value(json_array_get(f->done, i)), m->name) == 0;
-        if (!is_known && was != NULL && was->pending_restart && m->heard && !m->pending_restart)
+        if (!view_is_listed(f->done, m->name) && was != NULL && was->pending_restart && m->heard &&
+            !m->pending_restart)
             json_array_append_new(f->done, json_string(m->name));
     }
 }

@@ -67,29 +67,23 @@ static void notice_passwords(json_t *list, const struct config *c)
                                               "message", output_string(p.fact), "hint", p.hint, "fatal", 0));
 }
 
+static bool any_has(const json_t *notices, const char *flag, bool value)
+{
+    for (size_t i = 0; i < json_array_size(notices); i++)
+        if (json_flag(json_array_get(notices, i), flag) == value)
+            return true;
+    return false;
+}
+
 static bool any_fatal(const json_t *notices)
 {
-    size_t i;
-    json_t *one;
-    json_array_foreach((json_t *)notices, i, one)
-    {
-        if (FIELD_FLAG(one, fatal))
-            return true;
-    }
-    return false;
+    return any_has(notices, KEY(fatal), true);
 }
 
 /* Is there a line that should be changed? */
 static bool any_objection(const json_t *notices)
 {
-    size_t i;
-    json_t *one;
-    json_array_foreach((json_t *)notices, i, one)
-    {
-        if (!FIELD_FLAG(one, overruled))
-            return true;
-    }
-    return false;
+    return any_has(notices, KEY(overruled), false);
 }
 
 static void tell_notices(struct inspect *x, const char *file, const json_t *notices)

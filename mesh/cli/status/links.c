@@ -37,22 +37,9 @@ static const char *link_state_name(enum link_state state)
     return "?";
 }
 
-static const json_t *told(const struct view_member *a, const struct view_member *b)
-{
-    const json_t *list = FIELD(a->json, hears);
-    size_t i;
-    json_t *one;
-    json_array_foreach((json_t *)list, i, one)
-    {
-        if (strcmp(FIELD_TEXT(one, name), b->name) == 0)
-            return one;
-    }
-    return NULL;
-}
-
 static struct link one_side(const struct view *v, const struct view_member *a, const struct view_member *b)
 {
-    const json_t *j = told(a, b);
+    const json_t *j = view_find_named(FIELD(a->json, hears), b->name);
     long long limit = v->lease_ms > 0 ? v->lease_ms : 600;
     struct link l = {.state = LINK_UNKNOWN, .rtt_us = -1, .age_ms = -1};
     bool heard = a->is_self || (a->heard_ms >= 0 && a->heard_ms <= limit);
@@ -84,8 +71,6 @@ static const char *trouble(const struct view_member *a, const struct view_member
     const char *ways = ab.state == LINK_SILENT || ba.state == LINK_SILENT
                            ? "and no other member forwards their messages"
                            : "but other members forward their messages";
-    if (ab.state == LINK_DIRECT && ba.one_way)
-        return NULL;
     if (ab.one_way || ba.one_way) {
         const struct view_member *deaf = ab.one_way ? b : a, *other = ab.one_way ? a : b;
         bool relayed = (ab.one_way ? ba : ab).state == LINK_RELAYED;
@@ -148,21 +133,16 @@ static void cell(struct table *t, const struct view *v, const struct view_member
     const char *rtt = l.rtt_us < 0      ? "+"
                       : l.rtt_us < 9950 ? text("%.1f", (double)l.rtt_us / 1000)
                                         : text("%.0f", (double)l.rtt_us / 1000);
-    if (a == b) {
+    if (a == b)
         table_cell(t, TONE_FAINT, "·");
-        return;
-    }
-    switch (l.state) {
-    case LINK_UNKNOWN: table_cell(t, TONE_FAINT, "?"); return;
-    case LINK_SILENT: table_cell(t, TONE_BAD, "✗"); return;
-    case LINK_RELAYED: table_cell(t, TONE_WARN, "✗~"); return;
-    case LINK_DIRECT:
-        if (l.one_way)
-            table_cell(t, TONE_WARN, "←");
-        else
-            table_cell(t, TONE_PLAIN, "%s", rtt);
-        return;
-    }
+    else if (l.state == LINK_UNKNOWN)
+        table_cell(t, TONE_FAINT, "?");
+    else if (l.state == LINK_SILENT)
+        table_cell(t, TONE_BAD, "✗");
+    else if (l.state == LINK_RELAYED || l.one_way)
+        table_cell(t, TONE_WARN, "%s", l.one_way ? "←" : "✗~");
+    else
+        table_cell(t, TONE_PLAIN, "%s", rtt);
 }
 
 static void matrix(struct output *o, const struct view *v)
@@ -185,18 +165,16 @@ static void matrix(struct output *o, const struct view *v)
     table_print(o, &t);
 }
 
-int links_print(struct output *o, const struct view *v)
+void links_print(struct output *o, const struct view *v)
 {
     json_t *troubles = links_troubles(v, true), *one;
     size_t i;
-    int n = (int)json_array_size(troubles);
     matrix(o, v);
     output_blank(o);
-    if (n == 0)
+    if (json_array_size(troubles) == 0)
         output_tone(o, TONE_GOOD, 2, "  Every member has a working direct link to every other.");
     json_array_foreach(troubles, i, one) output_tone(o, TONE_WARN, 4, "  %s", json_string_value(one));
     json_decref(troubles);
-    return n;
 }
 
 static json_t *links_json(const struct view *v)

@@ -10,16 +10,24 @@
 #include "mesh/io/util/lsn.h"
 #include "policy/two_sites.h"
 
-bool view_is_listed(const json_t *list, const struct view_member *m)
+bool view_is_listed(const json_t *list, const char *name)
 {
     size_t i;
     json_t *one;
     json_array_foreach((json_t *)list, i, one)
     {
-        if (json_is_string(one) && strcmp(json_string_value(one), m->name) == 0)
+        if (json_is_string(one) && strcmp(json_string_value(one), name) == 0)
             return true;
     }
     return false;
+}
+
+json_t *view_find_named(const json_t *list, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(FIELD_TEXT(json_array_get(list, i), name), name) == 0)
+            return json_array_get(list, i);
+    return NULL;
 }
 
 long long view_lsn(const char *text)
@@ -108,7 +116,7 @@ static void member_read(struct view_member *m, const json_t *j, const struct vie
     m->quarantine_ms = FIELD_NUMBER(j, quarantine_ms, 0);
     m->rotating = FIELD_FLAG(j, key_rotating);
     m->expires_us = clock_parse(FIELD_TEXT(j, valid_until));
-    m->voter = view_is_listed(FIELD(v->json, voters), m);
+    m->voter = view_is_listed(FIELD(v->json, voters), m->name);
     m->streaming = FIELD_FLAG(j, streaming);
     m->ready = FIELD_FLAG(j, ready);
     m->preflight = FIELD(j, preflight);
@@ -118,8 +126,8 @@ static void member_read(struct view_member *m, const json_t *j, const struct vie
     m->is_self = strcmp(m->name, v->self) == 0;
     m->is_database = m->role == ROLE_DATABASE;
     m->heard = m->is_self || m->state == MEMBER_UP || m->state == MEMBER_LATE;
-    m->in_sync = view_is_listed(FIELD(sync, members), m) ||
-                 view_is_listed(FIELD(FIELD(v->json, joint), members), m);
+    m->in_sync = view_is_listed(FIELD(sync, members), m->name) ||
+                 view_is_listed(FIELD(FIELD(v->json, joint), members), m->name);
     m->pg_version = FIELD_NUMBER(j, server_version_num, 0);
     m->collation = FIELD_TEXT(j, collation_version);
     m->confirms = !json_is_false(FIELD(j, confirms));
@@ -271,7 +279,7 @@ static bool set_waits(const struct view *v, const char *key)
     int streaming = 0;
     for (int i = 0; i < v->n; i++)
         streaming += v->members[i].heard && view_may_stream(&v->members[i]) &&
-                     view_is_listed(FIELD(set, members), &v->members[i]);
+                     view_is_listed(FIELD(set, members), v->members[i].name);
     return streaming < FIELD_NUMBER(set, k, 0);
 }
 

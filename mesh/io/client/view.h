@@ -67,8 +67,10 @@ struct view {
 };
 void view_read(struct view *v, const json_t *answer);
 const struct view_member *view_find(const struct view *v, const char *name);
-/* Is the member's name in the list? */
-bool view_is_listed(const json_t *list, const struct view_member *m);
+/* Is the name in the list? */
+bool view_is_listed(const json_t *list, const char *name);
+/* Returns the first object in the list that has this "name", or NULL. */
+json_t *view_find_named(const json_t *list, const char *name);
 /* What a standby is not for, or when, as its owner has it: "delayed 1h · no readers"; "": it is like any other. */
 enum { VIEW_PURPOSE_SIZE = 64 };
 void view_purpose(char out[static VIEW_PURPOSE_SIZE], const struct view_member *m);

@@ -40,7 +40,7 @@ static void set_read(const struct view *v, const char *key, struct sync_set *set
     const json_t *j = json_object_get(v->json, key);
     memset(set, 0, sizeof *set);
     for (int i = 0; i < v->n; i++)
-        if (view_is_listed(FIELD(j, members), &v->members[i]))
+        if (view_is_listed(FIELD(j, members), v->members[i].name))
             sync_set_add(set, v->members[i].id, 1);
     set->k = (uint8_t)FIELD_NUMBER(j, k, 0);
 }
@@ -302,11 +302,7 @@ bool view_quorum(const struct view *v)
 
 static long long find_round_trip_ms(const struct view_member *from, const struct view_member *to)
 {
-    const json_t *hears = FIELD(from->json, hears);
-    for (size_t i = 0; i < json_array_size(hears); i++)
-        if (strcmp(FIELD_TEXT(json_array_get(hears, i), name), to->name) == 0)
-            return FIELD_NUMBER(json_array_get(hears, i), rtt_us, 0) / 1000;
-    return 0;
+    return FIELD_NUMBER(view_find_named(FIELD(from->json, hears), to->name), rtt_us, 0) / 1000;
 }
 
 /* The members within the result are a quorum, and enough to be sealed. */

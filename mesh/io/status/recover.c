@@ -40,9 +40,7 @@ static const char *name_of(const struct status_view *v, member_id id)
 
 static void add_hex(json_t *out, const char *key, uint64_t value)
 {
-    char text[20];
-    snprintf(text, sizeof text, "%016llx", (unsigned long long)value);
-    json_object_set_new(out, key, json_string(text));
+    json_object_set_new(out, key, json_sprintf("%016llx", (unsigned long long)value));
 }
 
 /* Its data directory, by its own word; of ourselves at first hand. */

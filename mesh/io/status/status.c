@@ -101,15 +101,15 @@ static void add_record(json_t *out, const struct status_view *v)
 {
     const struct record *r = decided(v->core);
     json_t *voters = json_array();
-    char system_id[24];
     for (int i = 0; i < r->voters.n; i++)
         json_array_append_new(voters, name_json(v->cluster, r->voters.v[i].id));
     FIELD_SET(out, term, json_integer((json_int_t)r->term));
     FIELD_SET(out, version, json_integer((json_int_t)r->version));
     FIELD_SET(out, primary, name_json(v->cluster, r->primary));
     FIELD_SET(out, timeline, json_integer(r->timeline));
-    snprintf(system_id, sizeof system_id, "%llu", (unsigned long long)r->system_id); /* JSON has no such numbers */
-    FIELD_SET(out, system_id, r->system_id ? json_string(system_id) : json_null());
+    /* JSON has no such numbers */
+    FIELD_SET(out, system_id,
+              r->system_id ? json_sprintf("%llu", (unsigned long long)r->system_id) : json_null());
     FIELD_SET(out, durability, json_string(durability_words[r->durability]));
     FIELD_SET(out, commits_held, json_boolean(commit_hold_covers(v->core, r)));
     FIELD_SET(out, sync, sync_json(v->cluster, &r->sync[0]));
@@ -161,9 +161,7 @@ static void add_care(json_t *out, const struct status_view *v)
 static void add_route(json_t *out, const struct status_view *v)
 {
     const struct routing *r = &v->core->route;
-    json_t *replicas = json_array();
-    for (int i = 0; i < r->n_replicas; i++)
-        json_array_append_new(replicas, name_json(v->cluster, r->replicas[i]));
+    json_t *replicas = names_json(v->cluster, r->replicas, r->n_replicas);
     FIELD_SET(out, route,
               json_pack("{s:I, s:o, s:o, s:o}", KEY(term), (json_int_t)r->term, KEY(primary),
                         name_json(v->cluster, r->primary), KEY(successor),
@@ -188,15 +186,14 @@ static json_t *time_or_null(int64_t at_us)
 /* Which server that is, and since when. */
 static void add_identity(json_t *out, const struct pg_sample *p, bool runs)
 {
-    char id[24];
-    snprintf(id, sizeof id, "%llu", (unsigned long long)p->system_id);
     FIELD_SET(out, version, runs && p->version ? json_integer(p->version) : json_null());
     FIELD_SET(out, pending_restart, json_boolean(runs && p->restart_for[0]));
     FIELD_SET(out, started_at, time_or_null(runs ? p->started_us : 0));
     FIELD_SET(out, replayed_at, time_or_null(runs ? p->replayed_us : 0));
     FIELD_SET(out, certificate_until, time_or_null(runs ? p->certificate_until * 1000000 : 0));
     FIELD_SET(out, certificate_lacks_app, json_boolean(runs && p->certificate_lacks_app));
-    FIELD_SET(out, system_identifier, p->system_id ? json_string(id) : json_null());
+    FIELD_SET(out, system_identifier,
+              p->system_id ? json_sprintf("%llu", (unsigned long long)p->system_id) : json_null());
 }
 
 static json_t *archive_json(const struct pg_sample *p)

@@ -25,8 +25,9 @@ static json_t *preflight_json(uint64_t findings)
     return list;
 }
 
-static bool is_replaced(const struct cluster *cluster, const struct cluster_member *m)
+bool is_replaced(const struct cluster *cluster, member_id id)
 {
+    const struct cluster_member *m = cluster_member(cluster, id);
     return m != NULL && m->member.revoked && cluster_find(cluster, m->member.name) != m;
 }
 
@@ -34,16 +35,17 @@ static bool is_replaced(const struct cluster *cluster, const struct cluster_memb
 json_t *name_json(const struct cluster *cluster, member_id id)
 {
     const char *name = cluster_member_name(cluster, id);
-    return id == MEMBER_NONE                                   ? json_null()
-           : is_replaced(cluster, cluster_member(cluster, id)) ? json_sprintf("%s~%u", name, (unsigned)id)
-                                                               : json_string(name);
+    return id == MEMBER_NONE          ? json_null()
+           : is_replaced(cluster, id) ? json_sprintf("%s~%u", name, (unsigned)id)
+                                      : json_string(name);
 }
 
 static bool is_listed(const struct status_view *v, const struct cluster_member *m)
 {
     const struct record *r = decided(v->core);
-    return !role_is_person(m->member.role) && (!is_replaced(v->cluster, m) || record_voter(r, m->member.id) ||
-                                               record_is_database(r, m->member.id));
+    return !role_is_person(m->member.role) &&
+           (!is_replaced(v->cluster, m->member.id) || record_voter(r, m->member.id) ||
+            record_is_database(r, m->member.id));
 }
 
 static json_t *addresses_json(const struct cluster_member *m)
@@ -185,7 +187,8 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     bool lag_is_known = h->pg.phase == PG_RECOVERY && s->presence != MEMBER_SILENT;
     FIELD_SET(out, lag_ms, lag_is_known ? json_integer(h->pg.lag_ms) : json_null());
     FIELD_SET(out, streaming, json_boolean(h->pg.streaming));
-    FIELD_SET(out, upstream, json_string(member_name(c, h->pg.upstream)));
+    FIELD_SET(out, upstream,
+              h->pg.upstream == MEMBER_NONE ? json_null() : json_string(member_name(c, h->pg.upstream)));
     FIELD_SET(out, ready, json_boolean(h->pg.ready));
     FIELD_SET(out, priority, json_integer(h->pg.priority));
     FIELD_SET(out, promotion_bar, json_string(promotion_bar_rows[s->bar].name));
@@ -230,8 +233,6 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     FIELD_SET(out, connections, counted ? json_integer(h->connections) : json_null());
     FIELD_SET(out, connections_max, counted ? json_integer(h->connections_max) : json_null());
     FIELD_SET(out, archive_wait_s, h->archive_late ? json_integer(h->archive_late - 1) : json_null());
-    if (h->pg.upstream == MEMBER_NONE)
-        FIELD_SET(out, upstream, json_null());
 }
 
 /* "outside": a database that was taken out of the record, or has no place in it yet. */

@@ -1,6 +1,7 @@
 /* status_past.c: the past: what the journal holds. */
 #include "mesh/io/storage/failover_cause.h"
 #include "mesh/io/client/loss_report.h"
+#include "mesh/io/client/view.h"
 #include "mesh/io/status/status.h"
 
 #include "mesh/core/state/core_state.h"
@@ -45,20 +46,6 @@ struct gathering {
     json_t *list;
 };
 
-static bool named(const json_t *names, const char *name)
-{
-    size_t i;
-    json_t *one;
-    if (!json_is_array(names))
-        return true;
-    json_array_foreach((json_t *)names, i, one)
-    {
-        if (json_is_string(one) && strcmp(json_string_value(one), name) == 0)
-            return true;
-    }
-    return false;
-}
-
 static json_t *event_with_order(const struct journal_line *line, const char *order)
 {
     json_t *event = event_json(line);
@@ -72,7 +59,7 @@ static void gather_event(struct gathering *g, const struct journal_line *line)
     /* A takeover begins under the term that it ends, so that term's last events belong to the story. */
     if (line->at_us <= g->since_us || (g->term && line->term != g->term && line->term + 1 != g->term))
         return;
-    if (!named(g->names, line->name))
+    if (json_is_array(g->names) && !view_is_listed(g->names, line->name))
         return;
     if (json_array_size(g->list) == EVENTS_MAX)
         json_array_remove(g->list, 0);
