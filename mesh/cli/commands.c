@@ -2,8 +2,6 @@
 #include "mesh/cli/commands.h"
 
 #include "mesh/cli/common/client.h"
-#include "mesh/cli/init/cutover.h"
-#include "mesh/cli/operate/first_start.h"
 #include "mesh/cli/upgrade/upgrade.h"
 
 static int command_completion(struct inspect *x);

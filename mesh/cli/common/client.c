@@ -3,7 +3,6 @@
 #include "mesh/cli/common/client.h"
 
 #include "mesh/cli/common/node_step.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/systemd_unit.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_line.h"

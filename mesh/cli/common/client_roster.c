@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "mesh/cli/common/client.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/roster.h"
 #include "mesh/io/system/json_fields.h"
 

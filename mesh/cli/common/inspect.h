@@ -102,6 +102,8 @@ int command_hosts(struct inspect *x);
 int command_pending(struct inspect *x);
 int command_approve(struct inspect *x);
 int command_init(struct inspect *x);
+int command_start(struct inspect *x);
+int command_cutover(struct inspect *x);
 int command_config(struct inspect *x);
 int command_set(struct inspect *x);
 int command_unset(struct inspect *x);
@@ -112,6 +114,6 @@ extern const struct option_row options_hba[];
 extern const struct option_row options_recover[], options_upgrade[], options_member[], options_common[], options_none[],
     options_failover[], options_to[], options_reason[], options_init[], options_why[], options_why_not[],
     options_status[], options_history[], options_watch[], options_drill[], options_backup[], options_where[], options_root[], options_operator[],
-    options_join[], options_restart[], options_hosts[];
+    options_join[], options_restart[], options_hosts[], options_start[], options_cutover[];
 
 #endif

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/key_cache.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/core/state/right.h"
 #include "mesh/io/client/answer_code.h"

@@ -303,6 +303,12 @@ int output_fail(struct output *o, enum exit_code code, const char *fact, const c
     return output_refuse(o, code, NULL, fact, detail, hint);
 }
 
+int output_problem(struct output *o, enum exit_code code, const struct problem *p)
+{
+    return output_fail(o, code, p->fact, p->detail[0] == '\0' ? NULL : p->detail,
+                       p->hint[0] == '\0' ? NULL : p->hint);
+}
+
 void output_notice(struct output *o, const char *fact, const char *hint)
 {
     put_complaint(o, "NOTICE: ", fact);

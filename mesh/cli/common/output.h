@@ -18,6 +18,7 @@
 
 #include "mesh/io/util/suggest.h"
 #include "mesh/io/util/format.h"
+#include "mesh/io/util/problem.h"
 
 /* Exit codes of the program.  "make docs" copies each comment, with the name in JSON, into the manual. */
 enum exit_code {
@@ -68,6 +69,8 @@ int output_fail(struct output *o, enum exit_code code, const char *fact, const c
 /* The same for an order that a member refused: `reason` is the member's own code (mesh/io/client/answer_code.h), or NULL. */
 int output_refuse(struct output *o, enum exit_code code, const char *reason, const char *fact,
                   const char *detail, const char *hint);
+/* The same for a problem that mesh/io found. */
+int output_problem(struct output *o, enum exit_code code, const struct problem *p);
 /* A NOTICE on standard error: worth knowing, stops nothing. */
 void output_notice(struct output *o, const char *fact, const char *hint);
 

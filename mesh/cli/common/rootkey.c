@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/cluster/roster_change.h"

@@ -1,8 +1,5 @@
 /* doctor.c: pgmesh doctor: what is not as it should be, each with what to do about it. */
 #include "mesh/cli/doctor/doctor.h"
-#include "mesh/cli/doctor/doctor_roster.h"
-#include "mesh/cli/doctor/doctor_commit_library.h"
-#include "mesh/cli/doctor/doctor_tls.h"
 
 #include <errno.h>
 #include <fcntl.h>

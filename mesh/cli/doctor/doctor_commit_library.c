@@ -1,4 +1,5 @@
-#include "mesh/cli/doctor/doctor_commit_library.h"
+/* doctor_commit_library.c: names the database servers that run without the commit library. */
+#include "mesh/cli/doctor/doctor.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
-/* doctor_roster.c: see doctor_roster.h. */
-#include "mesh/cli/doctor/doctor_roster.h"
+/* doctor_roster.c: warns before the roster is full. */
+#include "mesh/cli/doctor/doctor.h"
 
 #include "mesh/io/cluster/roster.h"
 #include "mesh/io/cluster/roster_space.h"

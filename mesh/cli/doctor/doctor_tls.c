@@ -1,5 +1,5 @@
-/* doctor_tls.c: see doctor_tls.h. */
-#include "mesh/cli/doctor/doctor_tls.h"
+/* doctor_tls.c: says where replication is not encrypted. */
+#include "mesh/cli/doctor/doctor.h"
 
 #include <string.h>
 

@@ -4,7 +4,6 @@
 #include "mesh/io/cluster/key_history.h"
 
 #include "mesh/cli/history/audit_verify.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/cluster/roster.h"

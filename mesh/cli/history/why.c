@@ -10,7 +10,6 @@
 #include "mesh/io/cluster/key_history.h"
 
 #include "mesh/cli/common/client.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/system/event_fields.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/json_fields.h"

@@ -9,8 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/cli/init/adopt_dirs.h"
-#include "mesh/cli/init/adopt_tls.h"
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/pg_install.h"

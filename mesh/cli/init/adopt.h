@@ -7,6 +7,7 @@
 #include "mesh/cli/init/adopt_find.h"
 #include "mesh/cli/common/output.h"
 #include "mesh/cli/spec/plan.h"
+#include "mesh/io/config/pgconf.h"
 
 enum { ADOPT_CHANGES_MAX = 64, ADOPT_NOTES_MAX = 16, ADOPT_SHOWN = 96 };
 
@@ -38,5 +39,16 @@ json_t *adopt_json(const struct adoption *a);
 
 /* Adds a note for each rule in that pg_hba.conf which pgmesh's own rule for the superuser `user` (NULL: postgres) hides. */
 void adopt_note_logins(struct adoption *a, const char *hba_path, const char *user);
+
+/* Returns a note for the adoption's report, or NULL.  `ssl` and `cert` are the values of ssl and ssl_cert_file, or
+ * NULL where they are not set. */
+const char *adopt_tls_note(const struct plan *p, const struct plan_member *primary, const char *data_dir,
+                           const char *ssl, const char *cert);
+
+/* `automatic` counts more than `conf`. */
+bool adopt_find_dirs(struct adoption *a, struct plan *p, const struct pgconf *conf,
+                     const struct pgconf *automatic, struct problem *err);
+/* The folders outside of those that the service may write into anyway, one a line, to which a command's words lead. */
+void adopt_find_command_dirs(FILE *out, const char *command);
 
 #endif

@@ -1,5 +1,6 @@
-/* adopt_dirs.c: see adopt_dirs.h. */
-#include "mesh/cli/init/adopt_dirs.h"
+/* adopt_dirs.c: what PostgreSQL's own service allowed and that of pgmesh must be told: folders to write into, and the environment of
+ * PostgreSQL and its commands.  Both become files beside node.conf, which pgmesh-member and the service read. */
+#include "mesh/cli/init/adopt.h"
 
 #include <dirent.h>
 #include <stdlib.h>

@@ -1,7 +1,6 @@
-/* adopt_tls.c: see adopt_tls.h. */
-#include "mesh/cli/init/adopt_tls.h"
+/* adopt_tls.c: for which of the other servers the certificate of an adopted server is not valid. */
+#include "mesh/cli/init/adopt.h"
 
-#include <arpa/inet.h>
 #include <string.h>
 
 #include "mesh/cli/common/output.h"

@@ -1,7 +1,8 @@
-/* cutover.c: everything that can be checked is checked while the source still takes writes.  The proof that it has stopped is the first
+/* cutover.c: "pgmesh cutover": a cluster that follows a foreign primary takes its place.
+ *
+ * Everything that can be checked is checked while the source still takes writes.  The proof that it has stopped is the first
  * primary's (node/pg/follow/pg_cutover.h), which is not asked until it reports one; so an interrupted command leaves nothing armed.
  * The proof counts only if this command saw the source run, because a port that was closed before may hide a running server. */
-#include "mesh/cli/init/cutover.h"
 
 #include <poll.h>
 #include <string.h>

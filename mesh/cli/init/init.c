@@ -9,7 +9,6 @@
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/next_steps.h"
 #include "mesh/cli/spec/start_service.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/io/system/json_fields.h"
 

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include "mesh/cli/spec/next_steps.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/spec/start_service.h"
 #include "mesh/io/cluster/listen_check.h"
 

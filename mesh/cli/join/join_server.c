@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "mesh/cli/join/join_server.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>

@@ -12,7 +12,6 @@
 #include "mesh/cli/join/fetch.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/join/parcel.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/cli/spec/start_service.h"
 #include "mesh/io/cluster/folder.h"

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/kubernetes/chart_values.h"
 #include "mesh/cli/kubernetes/helm.h"
 #include "mesh/cli/kubernetes/pods.h"

@@ -1,7 +1,6 @@
 /* compaction.c: see compaction.h. */
 #include "mesh/cli/members/compaction.h"
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/core/state/quorum_proof.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/cluster/roster_snapshot.h"

@@ -12,7 +12,6 @@
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/next_steps.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/stand_in.h"
 #include "mesh/cli/members/rekey.h"
 #include "mesh/cli/members/revocation.h"

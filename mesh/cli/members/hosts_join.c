@@ -20,7 +20,6 @@
 
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/spec/make.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/config/config.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/config/config_port.h"

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "mesh/cli/join/parcel.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/join/invites.h"

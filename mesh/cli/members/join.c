@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include "mesh/cli/join/join.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/members/rekey.h"
 #include "mesh/io/util/file.h"
 

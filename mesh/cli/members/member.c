@@ -10,7 +10,6 @@
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/members/enlist.h"
 #include "mesh/cli/spec/make.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/members/member_address.h"
 #include "mesh/cli/members/rekey.h"
 #include "mesh/cli/operate/region.h"

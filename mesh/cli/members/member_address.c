@@ -4,7 +4,6 @@
 
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/address_check.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/roster_change.h"
 #include "mesh/io/service/service_user.h"
 #include "mesh/io/storage/store.h"

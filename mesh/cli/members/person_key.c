@@ -1,7 +1,6 @@
 /* person_key.c: see person_key.h. */
 #include "mesh/cli/members/person_key.h"
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/cli/members/compaction.h"
 #include "mesh/cli/members/rekey.h"

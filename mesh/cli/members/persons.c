@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "mesh/cli/operate/parameter.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/members/revocation.h"
 #include "mesh/cli/common/rootkey.h"
 #include "mesh/cli/common/secret.h"

@@ -8,7 +8,6 @@
 #include <unistd.h>
 #include <time.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/members/rekey.h"
 #include "mesh/io/util/file.h"
 #include "mesh/cli/members/compaction.h"

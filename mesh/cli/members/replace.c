@@ -6,7 +6,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/stand_in.h"
 #include "mesh/cli/members/compaction.h"
 #include "mesh/cli/spec/address_check.h"

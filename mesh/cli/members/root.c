@@ -3,7 +3,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/rootkey.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/io/cluster/roster_parameters.h"

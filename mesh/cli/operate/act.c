@@ -7,7 +7,7 @@
 #include "mesh/cli/operate/region.h"
 #include "mesh/cli/operate/restart.h"
 #include "mesh/cli/status/versions.h"
-#include "mesh/io/client/status_relays.h"
+#include "mesh/io/client/status_warnings.h"
 #include "mesh/io/system/json_fields.h"
 
 enum { TO_TO, TO_REGION, TO_AT, TO_CANCEL, TO_YES };

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "mesh/cli/common/order.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/show.h"
 #include "mesh/io/backup/backup_ledger.h"
 #include "mesh/io/client/backup_summary.h"

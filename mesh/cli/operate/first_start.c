@@ -1,6 +1,5 @@
-/* first_start.c: sends one signed command to each member that waits for the first start.  The members decide whether the
+/* first_start.c: "pgmesh start" sends one signed command to each member that waits for the first start.  The members decide whether the
  * cluster is new (mesh/core/commands/first_start.h). */
-#include "mesh/cli/operate/first_start.h"
 
 #include <poll.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/operate/parameter.h"
 #include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/hba.h"

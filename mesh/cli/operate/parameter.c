@@ -10,7 +10,6 @@
 #include "mesh/cli/operate/hba_rules.h"
 #include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/lint.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/roster_hba.h"

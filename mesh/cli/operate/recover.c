@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/crypto/tty_secret.h"
 #include "mesh/io/client/view.h"
 

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/show.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/local_time.h"

@@ -12,7 +12,6 @@
 #include "mesh/cli/pgconf/passfile.h"
 #include "mesh/io/service/service_user.h"
 #include "mesh/io/config/pgconf.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/cluster.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/cluster/folder.h"

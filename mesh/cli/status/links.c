@@ -1,8 +1,6 @@
 /* links.c: pgmesh links: the matrix of who hears whom. */
 #include "mesh/cli/status/links.h"
 
-#include <string.h>
-
 #include "mesh/io/system/json_fields.h"
 
 enum link_state {

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/upgrade/upgrade.h"
 #include "mesh/core/state/restore.h"
 #include "mesh/io/cluster/roster_parameters.h"

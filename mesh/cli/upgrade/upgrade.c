@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "mesh/cli/init/adopt_find.h"
-#include "mesh/cli/common/problems.h"
 #include "mesh/io/client/answer_code.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/util/clock.h"

@@ -1,5 +1,4 @@
 /* upgrade_plan.c: tells the operator what "pgmesh upgrade" is about to do. */
-#include "mesh/cli/common/problems.h"
 #include "mesh/cli/upgrade/upgrade.h"
 
 enum { MB = 1 << 20, COPY_MB_S = 100 };

@@ -21,4 +21,7 @@ const char *status_warnings_explain_wait(const struct view *v, const struct view
 /* Returns a clause about a primary that is frozen or is giving up, or NULL. */
 const char *status_warnings_describe_primary(const struct view *v);
 
+/* Appends a sentence for each fault.  With `notes`, those that can wait; without, those that cannot. */
+void status_relays_warn(json_t *list, const struct view *v, bool notes);
+
 #endif

@@ -5,12 +5,16 @@
 #include "mesh/core/consensus/heartbeat.h"
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
-#include "mesh/io/status/status_follow.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/wire/parameter_result.h"
+#include "mesh/wire/wire.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
 
 enum { LATE_MIN_MS = 250, SEEN_MS = 5000 };
 
@@ -244,6 +248,25 @@ static enum member_state judge_state(const struct core *c, const struct cluster_
                                                                                               : s->presence;
 }
 
+/* Adds the field "following" if the database server follows a foreign primary. */
+static void add_following(json_t *member, const struct heartbeat *h)
+{
+    char system_id[24];
+    unsigned state = h->follow_state, flags = h->follow_flags;
+    const char *source = h->follow_source;
+    uint64_t lag = h->follow_lag;
+    if (state == FOLLOW_NONE)
+        return;
+    bool measured = (state == FOLLOW_STREAMING || state == FOLLOW_COMPLETE) && lag <= INT64_MAX;
+    snprintf(system_id, sizeof system_id, "%" PRIu64, h->pg.system_id);
+    FIELD_SET(member, following,
+              json_pack("{s:s,s:o,s:o,s:s?,s:b,s:b}", KEY(state), follow_state_name(state), KEY(source),
+                        *source ? status_text(source) : json_null(), KEY(lag_bytes),
+                        measured ? json_integer((json_int_t)lag) : json_null(), KEY(system_id),
+                        *system_id == '0' ? NULL : system_id, KEY(patroni), (flags & FOLLOW_PATRONI) != 0,
+                        KEY(blocked), (flags & FOLLOW_BARRED) != 0));
+}
+
 static void add_start_id(json_t *out, const struct core *c, member_id id)
 {
     int index = member_index(c, id);
@@ -287,7 +310,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
     if (v->transport && m->member.id != c->self)
         FIELD_SET(out, link, json_boolean(transport_link_up(v->transport, m->member.id) >= 0));
     FIELD_SET(out, preflight, preflight_json(s.beat.pg.preflight));
-    status_follow_add(out, &s.beat);
+    add_following(out, &s.beat);
     if (m->member.role == ROLE_DATABASE)
         add_database(out, c, &s, record_is_database(decided(c), m->member.id) ? primary_lsn : 0);
     else if (m->member.role == ROLE_OBSERVER)

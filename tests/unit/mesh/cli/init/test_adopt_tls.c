@@ -1,7 +1,7 @@
 /* What an adoption says about the server's certificate, with certificates that openssl makes. */
 // LINK: mesh/cli/init/adopt_tls.c mesh/cli/pgconf/extra_files.c
 #define _GNU_SOURCE
-#include "mesh/cli/init/adopt_tls.h"
+#include "mesh/cli/init/adopt.h"
 #include "mesh/io/util/format.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
