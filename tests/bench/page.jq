@@ -22,7 +22,7 @@ def human: if . < 100 then "\(round) ms" elif . < 10000 then (. / 10 | round | t
 # Each series begins with a line that names the machine and the commit. A peer's figures do not depend on the commit.
 def own_commits: reduce .[] as $line ({}; if $line.machine then .now = $line.commit
         elif ($line.system // "" | startswith("pgmesh")) then .all += [.now // "unknown"] else . end) | .all // [] | unique;
-def hardware: [.[].machine | select(.memory_gib != null) | "\(.cpus) × \(.model), \(.memory_gib) GiB, Linux \(.kernel)"] | unique;
+def hardware: [.[].machine | select(.memory_gib != null) | "\(.cpus) × \(.model), \(.memory_gib) GiB, Linux \(.kernel | sub("-.*"; ""))"] | unique;
 
 def machine: own_commits as $commits | hardware as $hardware | [.[] | select(.machine)] as $m | if $m == [] then "The machine was not recorded." else
     def said($k): [$m[].machine[$k] | select(. != null and . != "")] | unique;
