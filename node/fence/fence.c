@@ -25,11 +25,16 @@ static int64_t now_ms(void)
     return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
-static bool write_text(const char *dir, const char *file, const char *text)
+static int open_cgroup_file(const struct fence *f, const char *file, int flags)
 {
     char path[FENCE_PATH + 32];
-    snprintf(path, sizeof path, "%s/%s", dir, file);
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    snprintf(path, sizeof path, "%s/%s", f->cgroup, file);
+    return open(path, flags | O_CLOEXEC);
+}
+
+static bool write_text(const struct fence *f, const char *file, const char *text)
+{
+    int fd = open_cgroup_file(f, file, O_WRONLY);
     if (fd < 0)
         return false;
     bool ok = write(fd, text, strlen(text)) == (ssize_t)strlen(text);
@@ -87,7 +92,7 @@ static bool make_child(struct fence *f, const char *parent, const char *name, ch
     bool ok = n > 0 && (size_t)n < sizeof f->cgroup && (mkdir(f->cgroup, 0755) == 0 || errno == EEXIST);
     if (ok) {
         /* A kernel without the freezer (before 5.2), or a directory that is no cgroup, is as good as none. */
-        ok = write_text(f->cgroup, "cgroup.freeze", "0");
+        ok = write_text(f, "cgroup.freeze", "0");
         int fd = fence_entry_fd(f);
         ok = ok && fd >= 0;
         if (fd >= 0)
@@ -137,41 +142,19 @@ void fence_close(struct fence *f)
 
 int fence_entry_fd(const struct fence *f)
 {
-    if (!f->cgroup[0])
-        return -1;
-    char path[FENCE_PATH + 32];
-    snprintf(path, sizeof path, "%s/cgroup.procs", f->cgroup);
-    return open(path, O_WRONLY | O_CLOEXEC);
+    return f->cgroup[0] ? open_cgroup_file(f, "cgroup.procs", O_WRONLY) : -1;
 }
 
 /* ---- the cgroup ----------------------------------------------------------------------------------------------- */
 
-/* The value of "key N" in cgroup.events, or -1. */
-static int cgroup_event(const struct fence *f, const char *key)
-{
-    char path[FENCE_PATH + 32], text[256];
-    snprintf(path, sizeof path, "%s/cgroup.events", f->cgroup);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return -1;
-    ssize_t n = read(fd, text, sizeof text - 1);
-    close(fd);
-    if (n < 0)
-        return -1;
-    text[n] = '\0';
-    const char *at = strstr(text, key);
-    return at ? atoi(at + strlen(key)) : -1;
-}
-
-/* Waits for a change of cgroup.events until the key has the value. */
+/* Waits for a change of cgroup.events until "key N" has the value.  With a `wait_ms` of 0, it looks once. */
 static bool cgroup_await(const struct fence *f, const char *key, int value, int wait_ms)
 {
-    char path[FENCE_PATH + 32], text[256];
-    snprintf(path, sizeof path, "%s/cgroup.events", f->cgroup);
+    char text[256];
     int64_t end = now_ms() + wait_ms;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = open_cgroup_file(f, "cgroup.events", O_RDONLY);
     if (fd < 0)
-        return cgroup_event(f, key) == value;
+        return false;
     bool reached = false;
     for (;;) {
         ssize_t n = pread(fd, text, sizeof text - 1, 0);
@@ -216,10 +199,11 @@ struct ladder_process {
     bool root;   /* a postgres whose parent is not one: the postmaster, or an orphan */
     bool stopped;
 };
-struct ladder {
+/* The guard is one thread; in the agent only the hand's worker fences. */
+static struct {
     int n;
     struct ladder_process p[LADDER_MAX];
-};
+} ladder;
 
 static bool runs_postgres(pid_t pid, const struct stat *data_dir)
 {
@@ -240,36 +224,36 @@ static bool read_stat(pid_t pid, struct ladder_process *p)
     return true;
 }
 
-static struct ladder_process *ladder_find(struct ladder *l, pid_t pid)
+static struct ladder_process *ladder_find(pid_t pid)
 {
-    for (int i = 0; i < l->n; i++)
-        if (l->p[i].pid == pid)
-            return &l->p[i];
+    for (int i = 0; i < ladder.n; i++)
+        if (ladder.p[i].pid == pid)
+            return &ladder.p[i];
     return NULL;
 }
 
 /* Everything of this PostgreSQL that lives; returns how many. */
-static int ladder_scan(const struct fence *f, struct ladder *l)
+static int ladder_scan(const struct fence *f)
 {
     struct stat data_dir;
-    l->n = 0;
+    ladder.n = 0;
     DIR *proc = procfs_identify(f->data_dir, &data_dir) ? opendir("/proc") : NULL;
     if (!proc)
         return 0;
-    for (struct dirent *d; (d = readdir(proc)) && l->n < LADDER_MAX;) {
+    for (struct dirent *d; (d = readdir(proc)) && ladder.n < LADDER_MAX;) {
         pid_t pid = atoi(d->d_name);
-        if (pid <= 1 || !read_stat(pid, &l->p[l->n]))
+        if (pid <= 1 || !read_stat(pid, &ladder.p[ladder.n]))
             continue;
-        l->p[l->n].inside = runs_postgres(pid, &data_dir);
-        l->n++;
+        ladder.p[ladder.n].inside = runs_postgres(pid, &data_dir);
+        ladder.n++;
     }
     closedir(proc);
     int inside = 0;
     for (bool grew = true; grew;) { /* what they started (archive_command and the like) is theirs */
         grew = false;
         inside = 0;
-        for (int i = 0; i < l->n; i++) {
-            struct ladder_process *p = &l->p[i], *parent = ladder_find(l, p->parent);
+        for (int i = 0; i < ladder.n; i++) {
+            struct ladder_process *p = &ladder.p[i], *parent = ladder_find(p->parent);
             bool below = parent && parent->inside;
             if (!p->inside && below)
                 p->inside = grew = true;
@@ -280,50 +264,41 @@ static int ladder_scan(const struct fence *f, struct ladder *l)
     return inside;
 }
 
-static void ladder_signal(const struct ladder *l, int signal, bool roots, bool others)
+static void ladder_signal(int signal, bool roots, bool others)
 {
-    for (int i = 0; i < l->n; i++)
-        if (l->p[i].inside && (l->p[i].root ? roots : others))
-            kill(l->p[i].pid, signal);
+    for (int i = 0; i < ladder.n; i++)
+        if (ladder.p[i].inside && (ladder.p[i].root ? roots : others))
+            kill(ladder.p[i].pid, signal);
 }
 
-static bool ladder_all_stopped(const struct ladder *l)
+static bool ladder_all_stopped(void)
 {
-    for (int i = 0; i < l->n; i++)
-        if (l->p[i].inside && !l->p[i].stopped)
+    for (int i = 0; i < ladder.n; i++)
+        if (ladder.p[i].inside && !ladder.p[i].stopped)
             return false;
     return true;
 }
 
-/* The guard is one thread; in the agent only the hand's worker fences. */
-static struct ladder *ladder_room(void)
-{
-    static struct ladder room;
-    return &room;
-}
-
 static bool ladder_freeze(const struct fence *f)
 {
-    struct ladder *l = ladder_room();
     for (int i = 0; i < 20; i++) { /* a fork that raced with us is caught in the next round */
-        if (ladder_scan(f, l) == 0 || ladder_all_stopped(l))
+        if (ladder_scan(f) == 0 || ladder_all_stopped())
             return true;
-        ladder_signal(l, SIGSTOP, true, false);
-        ladder_signal(l, SIGSTOP, false, true);
+        ladder_signal(SIGSTOP, true, false);
+        ladder_signal(SIGSTOP, false, true);
     }
-    return ladder_scan(f, l) == 0 || ladder_all_stopped(l);
+    return ladder_scan(f) == 0 || ladder_all_stopped();
 }
 
 static bool ladder_kill(const struct fence *f, int wait_ms)
 {
-    struct ladder *l = ladder_room();
     int64_t end = now_ms() + wait_ms;
-    while (ladder_scan(f, l) > 0) {
-        ladder_signal(l, SIGSTOP, true, false); /* it must not start another child meanwhile */
-        ladder_signal(l, SIGKILL, false, true);
-        ladder_signal(l, SIGKILL, true, false);
+    while (ladder_scan(f) > 0) {
+        ladder_signal(SIGSTOP, true, false); /* it must not start another child meanwhile */
+        ladder_signal(SIGKILL, false, true);
+        ladder_signal(SIGKILL, true, false);
         if (now_ms() >= end)
-            return ladder_scan(f, l) == 0;
+            return ladder_scan(f) == 0;
         poll(NULL, 0, 1); /* /proc offers nothing to wait on */
     }
     return true;
@@ -333,25 +308,23 @@ static bool ladder_kill(const struct fence *f, int wait_ms)
 
 bool fence_freeze(const struct fence *f)
 {
-    return f->cgroup[0] ? write_text(f->cgroup, "cgroup.freeze", "1") : ladder_freeze(f);
+    return f->cgroup[0] ? write_text(f, "cgroup.freeze", "1") : ladder_freeze(f);
 }
 
 bool fence_is_frozen(const struct fence *f)
 {
     if (f->cgroup[0])
-        return cgroup_event(f, "frozen ") == 1;
-    struct ladder *l = ladder_room();
-    return ladder_scan(f, l) > 0 && ladder_all_stopped(l);
+        return cgroup_await(f, "frozen ", 1, 0);
+    return ladder_scan(f) > 0 && ladder_all_stopped();
 }
 
 bool fence_thaw(const struct fence *f)
 {
     if (f->cgroup[0])
-        return write_text(f->cgroup, "cgroup.freeze", "0");
-    struct ladder *l = ladder_room();
-    ladder_scan(f, l);
-    ladder_signal(l, SIGCONT, false, true);
-    ladder_signal(l, SIGCONT, true, false);
+        return write_text(f, "cgroup.freeze", "0");
+    ladder_scan(f);
+    ladder_signal(SIGCONT, false, true);
+    ladder_signal(SIGCONT, true, false);
     return true;
 }
 
@@ -361,11 +334,11 @@ bool fence_kill(const struct fence *f, int wait_ms)
         return ladder_kill(f, wait_ms);
     int64_t end = now_ms() + wait_ms;
     do { /* again: without cgroup.kill a fork may slip through */
-        if (!write_text(f->cgroup, "cgroup.kill", "1"))
+        if (!write_text(f, "cgroup.kill", "1"))
             cgroup_kill_each(f);
         int64_t left = end - now_ms();
         if (cgroup_await(f, "populated ", 0, left < 0 ? 0 : left > 100 ? 100 : (int)left)) {
-            write_text(f->cgroup, "cgroup.freeze", "0"); /* the next start must not find itself frozen */
+            write_text(f, "cgroup.freeze", "0"); /* the next start must not find itself frozen */
             return true;
         }
     } while (now_ms() < end);
@@ -387,14 +360,14 @@ bool fence_kill_started(const struct fence *f, int postmaster, int wait_ms)
 bool fence_is_empty(const struct fence *f)
 {
     if (f->cgroup[0])
-        return cgroup_event(f, "populated ") == 0 || (access(f->cgroup, F_OK) < 0 && errno == ENOENT);
-    return ladder_scan(f, ladder_room()) == 0;
+        return cgroup_await(f, "populated ", 0, 0) || (access(f->cgroup, F_OK) < 0 && errno == ENOENT);
+    return ladder_scan(f) == 0;
 }
 
 bool fence_has(const struct fence *f, pid_t pid)
 {
     if (!f->cgroup[0]) {
-        struct ladder_process *p = ladder_scan(f, ladder_room()) > 0 ? ladder_find(ladder_room(), pid) : NULL;
+        struct ladder_process *p = ladder_scan(f) > 0 ? ladder_find(pid) : NULL;
         return p && p->inside;
     }
     FILE *procs = cgroup_procs(f);
@@ -412,11 +385,10 @@ int fence_list(const struct fence *f, pid_t *pids, int max)
 {
     int n = 0;
     if (!f->cgroup[0]) {
-        const struct ladder *l = ladder_room();
-        ladder_scan(f, ladder_room());
-        for (int i = 0; i < l->n && n < max; i++)
-            if (l->p[i].inside)
-                pids[n++] = l->p[i].pid;
+        ladder_scan(f);
+        for (int i = 0; i < ladder.n && n < max; i++)
+            if (ladder.p[i].inside)
+                pids[n++] = ladder.p[i].pid;
         return n;
     }
     FILE *procs = cgroup_procs(f);

@@ -324,8 +324,7 @@ static void destroy_socket(int fd, const struct inet_diag_msg *m)
     struct socket_request r = {
         .head = {.nlmsg_len = sizeof r, .nlmsg_type = SOCK_DESTROY, .nlmsg_flags = NLM_F_REQUEST},
         .about = {.sdiag_family = m->idiag_family, .sdiag_protocol = IPPROTO_TCP, .id = m->id}};
-    if (send(fd, &r, sizeof r, 0) < 0)
-        return;
+    send(fd, &r, sizeof r, 0);
 }
 
 void virtual_address_disconnect(const struct virtual_address *a)

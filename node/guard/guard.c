@@ -521,8 +521,7 @@ int guard_run(const struct guard_options *o)
     /* Nothing may serve when nobody watches the deadline. */
     bool dead = fence_kill(&g.fence, 5000);
     if (g.agent) {
-        kill(g.agent, SIGKILL);
-        waitpid(g.agent, NULL, 0);
+        end_child(g.agent);
         dead = fence_kill(&g.fence, 5000) && dead; /* what it may have started last */
     }
     if (g.watchdog >= 0 && !watchdog_close(g.watchdog, dead))
