@@ -121,16 +121,12 @@ static bool zap_receive(struct transport_hub *hub, struct zap_request *r)
     int more = 1;
     *r = (struct zap_request){0};
     zmq_msg_init(&msg);
-    for (int part = 0; more; part++) {
-        if (zmq_msg_recv(&msg, hub->zap, ZMQ_DONTWAIT) < 0) {
-            zmq_msg_close(&msg);
-            return false;
-        }
+    for (int part = 0; more && zmq_msg_recv(&msg, hub->zap, ZMQ_DONTWAIT) >= 0; part++) {
         zap_part(r, part, zmq_msg_data(&msg), zmq_msg_size(&msg));
         more = zmq_msg_more(&msg);
     }
     zmq_msg_close(&msg);
-    return true;
+    return !more;
 }
 
 static void zap_reply(struct transport_hub *hub, const struct zap_request *r, const char *status,
@@ -194,7 +190,7 @@ bool transport_hub_serve(struct transport_hub *hub)
 static bool router_options(const struct transport *t, struct problem *err)
 {
     char domain[DOMAIN_SIZE];
-    int n = snprintf(domain, sizeof domain, "%d", t->number), one = 1, backlog = 512, enforce = 1;
+    int n = snprintf(domain, sizeof domain, "%d", t->number), one = 1, backlog = 512;
     bool good = link_options(t->router, &t->identity) &&
                 zmq_setsockopt(t->router, ZMQ_CURVE_SERVER, &one, sizeof one) == 0 &&
                 zmq_setsockopt(t->router, ZMQ_ZAP_DOMAIN, domain, (size_t)n) == 0 &&
@@ -202,9 +198,8 @@ static bool router_options(const struct transport *t, struct problem *err)
                 zmq_setsockopt(t->router, ZMQ_BACKLOG, &backlog, sizeof backlog) == 0;
 #ifdef ZMQ_ZAP_ENFORCE_DOMAIN
     /* A second lock: a libzmq without this option still asks our handler, since the domain is not empty. */
-    zmq_setsockopt(t->router, ZMQ_ZAP_ENFORCE_DOMAIN, &enforce, sizeof enforce);
+    zmq_setsockopt(t->router, ZMQ_ZAP_ENFORCE_DOMAIN, &one, sizeof one);
 #endif
-    (void)enforce;
     return good || problem_fact(err, "could not set up the mesh socket: %s", zmq_strerror(errno));
 }
 
@@ -235,8 +230,7 @@ static bool router_bind(struct transport *t, const struct transport_options *o, 
                     "to this host, as with NAT, set \"listen\" in node.conf to a local address.");
         }
         size_t n = ENDPOINT_SIZE;
-        if (zmq_getsockopt(t->router, ZMQ_LAST_ENDPOINT, t->bound[i], &n) == 0)
-            t->ports[i] = (uint16_t)atoi(strrchr(t->bound[i], ':') + 1);
+        zmq_getsockopt(t->router, ZMQ_LAST_ENDPOINT, t->bound[i], &n);
     }
     return true;
 }
@@ -250,39 +244,30 @@ static bool poll_begin(struct transport *t, struct problem *err)
     return true;
 }
 
-static bool add_peer(struct transport *t, const struct transport_peer *known, struct problem *err)
+bool transport_add(struct transport *t, const struct transport_peer *peer, struct problem *err)
 {
-    struct peer *p = &t->peers[t->n_peers];
-    p->tokens = t->burst;
-    if (!transport_set_keys(p, known, err))
+    if (t->n_peers == MEMBERS_MAX)
+        return problem_fact(err, "too many members");
+    t->peers[t->n_peers] = (struct peer){.tokens = t->burst};
+    if (!transport_set_keys(&t->peers[t->n_peers], peer, err))
         return false;
     t->n_peers++;
     return true;
 }
 
-bool transport_add(struct transport *t, const struct transport_peer *peer, struct problem *err)
-{
-    if (t->n_peers == MEMBERS_MAX)
-        return problem_fact(err, "too many members");
-    memset(&t->peers[t->n_peers], 0, sizeof t->peers[0]);
-    return add_peer(t, peer, err);
-}
-
 void transport_drop(struct transport *t, member_id id)
 {
-    for (int i = 0; i < t->n_peers; i++) {
-        if (t->peers[i].known.id != id)
-            continue;
-        for (int j = 0; j < ADDRESSES_MAX; j++)
-            link_close(&t->peers[i].links[j], &t->identity);
-        transport_names_forget(t, &t->peers[i]);
-        if (t->renewal.active && t->renewal.peer == id) {
-            link_close(&t->renewal.link, &t->identity);
-            t->renewal.active = false;
-        }
-        t->peers[i] = t->peers[--t->n_peers];
+    struct peer *p = transport_peer_of(t, id);
+    if (p == NULL)
         return;
+    for (int i = 0; i < ADDRESSES_MAX; i++)
+        link_close(&p->links[i], &t->identity);
+    transport_names_forget(t, p);
+    if (t->renewal.active && t->renewal.peer == id) {
+        link_close(&t->renewal.link, &t->identity);
+        t->renewal.active = false;
     }
+    *p = t->peers[--t->n_peers];
 }
 
 struct transport *transport_open(struct transport_hub *hub, const struct transport_options *o,
@@ -297,6 +282,7 @@ struct transport *transport_open(struct transport_hub *hub, const struct transpo
         problem_fact(err, "too many clusters in one process");
         return NULL;
     }
+    zmq_msg_init(&t->packet);
     t->hub = hub;
     t->number = number;
     t->rate = o->frames_per_s ? o->frames_per_s : RATE_DEFAULT;
@@ -308,7 +294,7 @@ struct transport *transport_open(struct transport_hub *hub, const struct transpo
     if (!good)
         problem_fact(err, "the member's key is invalid");
     for (int i = 0; good && i < o->n_peers; i++)
-        good = add_peer(t, &o->peers[i], err);
+        good = transport_add(t, &o->peers[i], err);
     hub->clusters[number] = t;
     t->router = good ? zmq_socket(hub->context, ZMQ_ROUTER) : NULL;
     if (t->router == NULL || !router_options(t, err) || !router_bind(t, o, err) || !poll_begin(t, err))
@@ -321,14 +307,9 @@ void transport_close(struct transport **at)
     struct transport *t = *at;
     if (t == NULL)
         return;
-    for (int i = 0; i < t->n_peers; i++)
-        for (int j = 0; j < ADDRESSES_MAX; j++)
-            link_close(&t->peers[i].links[j], &t->identity);
-    for (int i = 0; i < t->n_peers; i++)
-        transport_names_forget(t, &t->peers[i]);
-    link_close(&t->renewal.link, &t->identity);
-    if (t->packet_open)
-        zmq_msg_close(&t->packet);
+    while (t->n_peers > 0)
+        transport_drop(t, t->peers[0].known.id);
+    zmq_msg_close(&t->packet);
     if (t->router)
         zmq_close(t->router);
     t->hub->clusters[t->number] = NULL;
@@ -351,7 +332,8 @@ bool transport_unsure(const struct transport *t)
 
 uint16_t transport_port(const struct transport *t, int i)
 {
-    return t->ports[i];
+    const char *colon = strrchr(t->bound[i], ':');
+    return colon ? (uint16_t)atoi(colon + 1) : 0;
 }
 
 /* ---- receiving ------------------------------------------------------------------------------------------------------ */
@@ -506,10 +488,8 @@ static enum transport_got from_links(struct transport *t, instant now, struct pa
 
 enum transport_got transport_receive(struct transport *t, instant now, struct packet *out)
 {
-    if (t->packet_open)
-        zmq_msg_close(&t->packet);
+    zmq_msg_close(&t->packet);
     zmq_msg_init(&t->packet);
-    t->packet_open = true;
     enum transport_got got = from_router(t, now, out);
     if (got == TRANSPORT_NOTHING)
         got = from_links(t, now, out);

@@ -64,13 +64,11 @@ struct transport {
     char bound[ADDRESSES_MAX][ENDPOINT_SIZE];
     struct renewal renewal;
     bool has_names;
-    uint16_t ports[ADDRESSES_MAX];
     int n_peers;
     struct peer peers[MEMBERS_MAX];
     double rate, burst;
     instant tended;
     zmq_msg_t packet;
-    bool packet_open;
     bool unsure; /* what was sent may have hidden the sign of something that came */
     struct transport_counters counters;
 };
