@@ -4,7 +4,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 told=$({
     # A call can span lines, and can choose between two names.
-    grep -rhzoE '(log_event|log_problem)\([^";]*"[+-]?[a-z][a-z_-]*"( : "[a-z_-]+")?' mesh node witness --include=*.c | tr '\0' '\n'
+    grep -rhzoE '(log_event|log_problem|station_report)\([^";]*"[+-]?[a-z][a-z_-]*"( : "[a-z_-]+")?' mesh node witness --include=*.c | tr '\0' '\n'
     grep -oE 'X\([A-Z_]+, "[+-][a-z-]*"' mesh/core/state/event_table.h
 } | grep -oE '"[^"]*"' | tr -d '"' | sort -u)
 status=0

@@ -84,26 +84,27 @@ static void notify(struct loop *l, instant now)
     process_notify("WATCHDOG=1");
 }
 
+/* The other clusters are served meanwhile. */
+static void retry_later(struct loop *l, int i, const struct problem *problem)
+{
+    log_problem(LOG_LEVEL_ERROR, "restart-failed", problem);
+    timer_heap_set(&l->agenda, i, instant_add(clock_now(), span_ms(RETRY_MS)));
+}
+
 static bool open_stations(struct loop *l, const struct loop_options *o, struct problem *err)
 {
-    for (int i = 0; i < o->n; i++) {
-        struct station *s = &l->stations[i];
-        s->loop = l;
-        s->folder = o->folders[i];
-        s->hand = o->hands[i];
-        s->store = (struct store){.dir_fd = -1, .lock_fd = -1};
-        s->journal = (struct journal){.fd = -1};
-    }
     for (l->n = 0; l->n < o->n; l->n++) {
         struct station *s = &l->stations[l->n];
+        s->loop = l;
+        s->folder = o->folders[l->n];
+        s->hand = o->hands[l->n];
         notify(l, clock_now()); /* hundreds take seconds, and systemd watches through a reload */
         log_as(s->folder->cluster.name, s->folder->config.member);
         if (begin(l, l->n, err))
             continue;
         if (o->n == 1)
             return false;
-        log_problem(LOG_LEVEL_ERROR, "restart-failed", err); /* the others are served; it is tried again */
-        timer_heap_set(&l->agenda, l->n, instant_add(clock_now(), span_ms(RETRY_MS)));
+        retry_later(l, l->n, err);
     }
     l->left = l->n;
     return true;
@@ -305,15 +306,6 @@ static void put_away(struct loop *l, int i)
     l->end = s->end;
 }
 
-static void begin_anew(struct loop *l, int i)
-{
-    struct problem problem;
-    if (begin(l, i, &problem))
-        return;
-    log_problem(LOG_LEVEL_ERROR, "restart-failed", &problem);
-    timer_heap_set(&l->agenda, i, instant_add(clock_now(), span_ms(RETRY_MS)));
-}
-
 static void tend_departure(struct loop *l, struct station *s)
 {
     if (s->core->departure.phase == DEPARTURE_NONE)
@@ -335,7 +327,9 @@ static void serve(struct loop *l, int i)
         return;
     }
     if (!s->running) {
-        begin_anew(l, i);
+        struct problem problem;
+        if (!begin(l, i, &problem))
+            retry_later(l, i, &problem);
         return;
     }
     station_resume(s);
@@ -358,15 +352,6 @@ static void serve(struct loop *l, int i)
         put_away(l, i);
 }
 
-static void turn(struct loop *l, instant now)
-{
-    for (int due; (due = timer_heap_take(&l->agenda, now)) >= 0;)
-        call(l, due);
-    for (int i = 0; i < l->n_called; i++)
-        serve(l, l->called[i]);
-    l->n_called = 0;
-}
-
 static void run_turn(struct loop *l)
 {
     instant before = clock_now();
@@ -376,7 +361,11 @@ static void run_turn(struct loop *l)
     measure(l, instant_add(before, wait), now);
     if (l->hub_more)
         l->hub_more = transport_hub_serve(l->hub);
-    turn(l, now);
+    for (int due; (due = timer_heap_take(&l->agenda, now)) >= 0;)
+        call(l, due);
+    for (int i = 0; i < l->n_called; i++)
+        serve(l, l->called[i]);
+    l->n_called = 0;
     notify(l, now);
 }
 

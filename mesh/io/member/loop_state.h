@@ -7,6 +7,7 @@
 #include "mesh/io/member/station_backup.h"
 #include "mesh/io/util/timer_heap.h"
 #include "mesh/io/system/control.h"
+#include "mesh/io/system/log.h"
 #include "mesh/io/system/workers.h"
 #include "mesh/io/storage/effect_queue.h"
 #include "mesh/io/storage/errands.h"
@@ -134,7 +135,6 @@ struct station {
 enum { ENTROPY_KEPT = 128 };
 struct loop {
     int n;
-    bool realtime;
     int epoll; /* all descriptors: what a turn costs does not grow with the clusters that are quiet */
     struct transport_hub *hub;
     bool hub_more;
@@ -178,12 +178,16 @@ void station_tick(struct station *s, instant now);
 void station_control(struct station *s, instant now);
 /* The next instant at which something is due. */
 instant station_wake(const struct station *s);
-/* One event into the core, and what comes of it. */
-void station_step(struct station *s, struct event *e);
-/* The same, but follow-up work waits for the next step. */
+/* One event into the core, and its effects.  Follow-up work waits for the next step. */
 void station_take_event(struct station *s, struct event *e);
-/* The roster's line for our own relay, or NULL. */
-const struct roster_line *station_find_relay(const struct station *s);
+/* Reads the roster's line for our own relay.  Returns false if there is none. */
+struct relay_line;
+bool station_read_relay(const struct station *s, struct relay_line *out);
+/* True once in so many milliseconds, and then *last is `now`. */
+bool station_is_due(instant *last, int every_ms, instant now);
+/* Writes an event to the log and to the journal. */
+void station_report(struct station *s, enum log_level level, uint64_t term, const char *name, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
 /* For the log, of what others can make happen as often as they like: true once a minute, and then *told is `now`. */
 bool station_may_tell(instant *told, instant now);
 

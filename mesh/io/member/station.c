@@ -9,7 +9,6 @@
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/status/recover.h"
 #include "mesh/io/status/status.h"
-#include "mesh/io/system/status_text.h"
 #include "mesh/io/cluster/listen_check.h"
 
 #include <jansson.h>
@@ -53,7 +52,8 @@ static void step_finish(struct station *s, instant now)
     }
 }
 
-void station_step(struct station *s, struct event *e)
+/* One event into the core, and what comes of it. */
+static void station_step(struct station *s, struct event *e)
 {
     station_take_event(s, e);
     step_finish(s, e->now);

@@ -10,11 +10,9 @@
 #include "mesh/io/status/recover.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
-#include "mesh/io/system/status_text.h"
 #include "mesh/io/util/clock.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct roster_task {
     struct roster_change change;

@@ -7,14 +7,33 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/member/loop_state.h"
 
+#include <stdarg.h>
+
 enum { TELL_AGAIN_MS = 60000 };
+
+bool station_is_due(instant *last, int every_ms, instant now)
+{
+    if (!instant_is_never(*last) && instant_elapsed_least(now, *last).ns < span_ms(every_ms).ns)
+        return false;
+    *last = now;
+    return true;
+}
 
 bool station_may_tell(instant *told, instant now)
 {
-    if (!instant_is_never(*told) && instant_elapsed_least(now, *told).ns < span_ms(TELL_AGAIN_MS).ns)
-        return false;
-    *told = now;
-    return true;
+    return station_is_due(told, TELL_AGAIN_MS, now);
+}
+
+void station_report(struct station *s, enum log_level level, uint64_t term, const char *name,
+                    const char *format, ...)
+{
+    char text[TEXT_SIZE * 3];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    log_event(level, name, "%s", text);
+    journal_event(&s->journal, term, name, text);
 }
 
 /* The kernel is asked once for many steps. */

@@ -9,7 +9,6 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/member/loop_state.h"
-#include "mesh/io/status/status.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/route.h"
 #include "mesh/wire/wire_hosts.h"

@@ -37,7 +37,6 @@ static bool sign_relay(const struct station *s, const json_t *request,
                        char signed_line[static ROSTER_LINE_SIZE], struct problem *err)
 {
     const struct folder *f = s->folder;
-    const struct roster_line *line = station_find_relay(s);
     struct relay_line known = {.listens = false};
     struct address at;
     uint8_t key[KEY_SIZE] = {0};
@@ -51,8 +50,7 @@ static bool sign_relay(const struct station *s, const json_t *request,
     }
     if (!read_request(request, address_any_name(f->self->mesh, f->self->n_mesh), &listens, &at, key, err))
         return false;
-    if (line != NULL)
-        relay_line_read(&known, line->text);
+    station_read_relay(s, &known);
     bool same = known.listens == listens &&
                 (!listens || (address_equal(&known.at, &at) && memcmp(known.key, key, KEY_SIZE) == 0));
     if (!same)
@@ -105,9 +103,8 @@ static void tell_core(struct station *s, const struct host_sites *hosts, instant
 
 static bool has_relay(const struct station *s)
 {
-    const struct roster_line *line = station_find_relay(s);
     struct relay_line relay;
-    return line != NULL && relay_line_read(&relay, line->text) && relay.listens;
+    return station_read_relay(s, &relay) && relay.listens;
 }
 
 /* The relay is judged again and again, because the roster may list it or withdraw it while it is silent. */

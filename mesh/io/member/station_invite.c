@@ -14,7 +14,6 @@
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/system/status_text.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,20 +22,6 @@ enum { TEND_MS = 5000 };
 static int64_t wall_s(void)
 {
     return clock_wall_us() / 1000000;
-}
-
-static void journal_and_log_event(struct station *s, enum log_level level, const char *name,
-                                  const char *format, ...) __attribute__((format(printf, 4, 5)));
-static void journal_and_log_event(struct station *s, enum log_level level, const char *name,
-                                  const char *format, ...)
-{
-    char text[JOURNAL_TEXT_SIZE];
-    va_list args;
-    va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    log_event(level, name, "%s", text);
-    journal_event(&s->journal, s->core->disk.decided.proposal.record.term, name, text);
 }
 
 void station_invites_start(struct station *s)
@@ -91,10 +76,11 @@ static void expire_invites(struct errand *e)
 
 static void end_expiry(struct errand *e)
 {
+    struct station *s = e->owner;
     const struct invite_task *t = e->data;
     for (int i = 0, n = adopt_invites(e) ? t->n_expired : 0; i < n; i++)
-        journal_and_log_event(e->owner, LOG_LEVEL_INFO, "invite-ended",
-                              "the join token of %s expired without being used", t->expired[i].name);
+        station_report(s, LOG_LEVEL_INFO, decided(s->core)->term, "invite-ended",
+                       "the join token of %s expired without being used", t->expired[i].name);
 }
 
 void station_tend_invites(struct station *s, instant now)
@@ -169,9 +155,9 @@ static void end_deposit(struct errand *e)
         e->answer = refusal("refused", &e->problem);
         return;
     }
-    journal_and_log_event(s, LOG_LEVEL_INFO, "invited",
-                          "%s was invited, and can join with its token until %s", t->ticket.name,
-                          clock_print(when, t->ticket.until * 1000000));
+    station_report(s, LOG_LEVEL_INFO, decided(s->core)->term, "invited",
+                   "%s was invited, and can join with its token until %s", t->ticket.name,
+                   clock_print(when, t->ticket.until * 1000000));
     e->answer = json_pack("{s:b, s:s}", "done", 1, "member", s->folder->config.member);
 }
 
@@ -200,12 +186,13 @@ static void store_recall(struct errand *e)
 
 static void end_recall(struct errand *e)
 {
+    struct station *s = e->owner;
     if (!adopt_invites(e))
         return;
     const struct invite *i = ((struct invite_task *)e->data)->invite;
     if (i != NULL)
-        journal_and_log_event(e->owner, LOG_LEVEL_INFO, "invite-recalled",
-                              "the invitation of %s was withdrawn, and its join token is no longer valid", i->ticket.name);
+        station_report(s, LOG_LEVEL_INFO, decided(s->core)->term, "invite-recalled",
+                       "the invitation of %s was withdrawn, and its join token is no longer valid", i->ticket.name);
     e->answer = i ? json_pack("{s:b, s:s}", "done", 1, "name", i->ticket.name) : refusal("refused", &e->problem);
 }
 
@@ -221,8 +208,8 @@ static bool is_revoked(const struct station *s, const struct invite *i)
 
 static json_t *given(struct station *s, const struct invite *i, const char *base64)
 {
-    journal_and_log_event(s, LOG_LEVEL_INFO, "invite-taken",
-                          "the join token of %s was used from %s to fetch the member's files", i->ticket.name, i->from);
+    station_report(s, LOG_LEVEL_INFO, decided(s->core)->term, "invite-taken",
+                   "the join token of %s was used from %s to fetch the member's files", i->ticket.name, i->from);
     return json_pack("{s:s, s:s, s:s}", "cluster", s->folder->cluster.name, "name", i->ticket.name, "closed",
                      base64);
 }
@@ -275,11 +262,10 @@ static json_t *answer_claim(struct station *s, const struct invite_task *t, stru
         return refusal("ended", &problem);
     case INVITE_USED:
         if (station_may_tell(&s->invite_told_at, clock_now()))
-            journal_and_log_event(
-                s, LOG_LEVEL_WARNING, "invite-reused",
-                "host %s tried to use the join token of %s, which host %s had already used: the token may "
-                "have been stolen",
-                t->from, i->ticket.name, i->from);
+            station_report(s, LOG_LEVEL_WARNING, decided(s->core)->term, "invite-reused",
+                           "host %s tried to use the join token of %s, which host %s had already used: the token may "
+                           "have been stolen",
+                           t->from, i->ticket.name, i->from);
         problem_fact(&problem, "the token has already been used");
         return refusal("used", &problem);
     case INVITE_GONE: break;

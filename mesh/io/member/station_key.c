@@ -2,11 +2,10 @@
 #include "mesh/core/state/members.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/member/loop_state.h"
-#include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
-#include "mesh/io/system/status_text.h"
 #include "mesh/io/util/clock.h"
 
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -142,13 +141,12 @@ static bool begin_retiring(struct errand *e)
 {
     const struct station *s = e->owner;
     const struct folder *f = s->folder;
-    const struct roster_line *known = station_find_relay(s);
     member_id id = f->self->member.id;
     struct relay_line relay;
     char lines[2 * ROSTER_LINE_SIZE] = "", *end = lines;
     if (!uses_named_key(f) || !member_rotates(&f->self->member))
         return false;
-    if (known != NULL && relay_line_read(&relay, known->text)) {
+    if (station_read_relay(s, &relay)) {
         relay_sign(lines, &f->cluster, &f->roster, id, relay.listens ? &relay.at : NULL, relay.key, &f->key);
         end += strcspn(lines, "\n");
         *end++ = '\n';

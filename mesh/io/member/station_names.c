@@ -20,14 +20,6 @@ enum {
     TURNS_WHILE_UP = 10 /* beside a working link, the stated address is tried in one of so many turns */
 };
 
-static bool is_due(instant *last, int every_ms, instant now)
-{
-    if (!instant_is_never(*last) && instant_elapsed_least(now, *last).ns < span_ms(every_ms).ns)
-        return false;
-    *last = now;
-    return true;
-}
-
 static void restart_turns(struct address_entry *e, instant now)
 {
     e->turn = 0;
@@ -82,7 +74,7 @@ static bool tend_own(struct station *s, struct address_entry *e, instant now)
     const struct folder *f = s->folder;
     int every_ms = e->settled ? 0 : e->stated[0] || e->found.n ? LOOKUP_SELDOM_MS : LOOKUP_SOON_MS;
     bool waited = e->lookup != NULL, news = refresh_entry(s, f->self, e, every_ms, now);
-    if (!is_due(&e->turn_began, OWN_MS, now) && !(waited && e->lookup == NULL))
+    if (!station_is_due(&e->turn_began, OWN_MS, now) && !(waited && e->lookup == NULL))
         return news;
     if (own_address_choose(f, e)) {
         log_statement(f->self, e);
@@ -116,7 +108,7 @@ static bool tend_peer(struct station *s, const struct cluster_member *m, struct 
                   ip);
         restart_turns(e, now);
     }
-    e->turn += is_due(&e->turn_began, TURN_MS, now);
+    e->turn += station_is_due(&e->turn_began, TURN_MS, now);
     /* An address from the name server may be a proxy that passes the handshake on and later cuts the link.  The
      * stated one is therefore preferred even to a link that works. */
     const char *trial = NULL;
@@ -151,7 +143,7 @@ void station_tend_names(struct station *s, instant now)
     if (s->names_roster != f->roster.digest)
         address_book_use_all(f->addresses, &f->cluster);
     s->names_roster = f->roster.digest;
-    if (f->addresses == NULL || f->addresses->n == 0 || !is_due(&s->names_at, TEND_MS, now))
+    if (f->addresses == NULL || f->addresses->n == 0 || !station_is_due(&s->names_at, TEND_MS, now))
         return;
     for (struct address_entry *e = f->addresses->first; e; e = e->next) {
         const struct cluster_member *m = cluster_member(&f->cluster, e->member);

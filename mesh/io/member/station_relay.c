@@ -3,42 +3,33 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop_state.h"
 
-#include <stdio.h>
-
-static void report_event(struct station *s, const char *name, const char *text)
-{
-    log_event(LOG_LEVEL_INFO, name, "%s", text);
-    journal_event(&s->journal, 0, name, text);
-}
-
 static void tell_relay(struct station *s, const struct roster_line *line)
 {
     struct relay_line relay;
-    char text[TEXT_SIZE + ADDRESS_TEXT_SIZE], at[ADDRESS_TEXT_SIZE];
+    char at[ADDRESS_TEXT_SIZE];
     if (!relay_line_read(&relay, line->text))
         return;
     const char *name = cluster_member_name(&s->folder->cluster, relay.member);
     if (relay.listens)
-        snprintf(text, sizeof text, "application hosts can connect to %s at %s", name,
-                 address_print(at, &relay.at));
+        station_report(s, LOG_LEVEL_INFO, 0, "+relay", "application hosts can connect to %s at %s", name,
+                       address_print(at, &relay.at));
     else
-        snprintf(text, sizeof text, "%s no longer has a relay for application hosts", name);
-    report_event(s, relay.listens ? "+relay" : "-relay", text);
+        station_report(s, LOG_LEVEL_INFO, 0, "-relay", "%s no longer has a relay for application hosts",
+                       name);
 }
 
 static void tell_door(struct station *s, const struct roster_line *line)
 {
     struct door_line door;
-    char text[TEXT_SIZE * 3];
     if (!door_line_read(&door, line->text))
         return;
     const char *who =
         door.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, door.who);
-    snprintf(text, sizeof text, "%s changed the key for the application hosts of %s: %s", who, door.site,
-             door.n_keys == 0   ? "no key is valid now"
-             : door.n_keys == 1 ? "only the current key is valid"
-                                : "the new key and the previous one are both valid");
-    report_event(s, "+door", text);
+    station_report(s, LOG_LEVEL_INFO, 0, "+door", "%s changed the key for the application hosts of %s: %s",
+                   who, door.site,
+                   door.n_keys == 0   ? "no key is valid now"
+                   : door.n_keys == 1 ? "only the current key is valid"
+                                      : "the new key and the previous one are both valid");
 }
 
 void station_tell_hosts(struct station *s, const struct roster_line *line)
@@ -49,11 +40,11 @@ void station_tell_hosts(struct station *s, const struct roster_line *line)
         tell_door(s, line);
 }
 
-const struct roster_line *station_find_relay(const struct station *s)
+bool station_read_relay(const struct station *s, struct relay_line *out)
 {
     const struct folder *f = s->folder;
     for (int i = 0; i < f->roster.n; i++)
         if (f->roster.line[i].kind == ROSTER_RELAY && f->roster.line[i].id == f->self->member.id)
-            return &f->roster.line[i];
-    return NULL;
+            return relay_line_read(out, f->roster.line[i].text);
+    return false;
 }

@@ -9,7 +9,6 @@
 #include "mesh/io/cluster/roster_space.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/core/state/members.h"
-#include "mesh/io/cluster/key_history.h"
 #include "mesh/io/cluster/roster_snapshot.h"
 
 #include <stdlib.h>
@@ -56,18 +55,14 @@ void station_news(const struct station *s, struct roster_news *news, char text[s
     news->turning = member_rotates(&f->self->member) || !transport_listens_anew(s->transport);
 }
 
-static void news_step(struct station *s, struct roster_news *news, char room[static ROSTER_MAX])
-{
-    station_news(s, news, room);
-    station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news});
-}
-
 void station_tell_roster(struct station *s)
 {
     struct roster_news *news = calloc(1, sizeof *news);
     char *room = malloc(ROSTER_MAX);
-    if (news && room)
-        news_step(s, news, room);
+    if (news && room) {
+        station_news(s, news, room);
+        station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news});
+    }
     free(news);
     free(room);
 }
@@ -108,7 +103,6 @@ static void tell_lines(struct station *s, const struct roster *before)
     for (int i = 0; i < f->roster.n; i++) {
         const struct roster_line *l = &f->roster.line[i];
         struct parameter_line p;
-        char text[TEXT_SIZE * 3];
         bool known = false;
         for (int k = 0; k < before->n && !known; k++)
             known = strcmp(before->line[k].text, l->text) == 0;
@@ -117,14 +111,13 @@ static void tell_lines(struct station *s, const struct roster *before)
         if (known || !roster_is_parameter(l->kind) || !parameter_line_read(&p, l->text))
             continue;
         const char *who = p.who == MEMBER_NONE ? "the root key" : cluster_member_name(&f->cluster, p.who);
-        snprintf(text, sizeof text, "%s %s parameter %s for the whole cluster%s%s", who,
-                 l->kind == ROSTER_WAITING ? (p.has_value ? "requests to set" : "requests to unset")
-                 : p.has_value             ? "sets"
-                                           : "unsets",
-                 p.is.name, p.second == MEMBER_NONE ? "" : "; approved by ",
-                 p.second == MEMBER_NONE ? "" : cluster_member_name(&f->cluster, p.second));
-        log_event(LOG_LEVEL_INFO, "+parameter", "%s", text);
-        journal_event(&s->journal, s->core->disk.decided.proposal.record.term, "+parameter", text);
+        station_report(s, LOG_LEVEL_INFO, decided(s->core)->term, "+parameter",
+                       "%s %s parameter %s for the whole cluster%s%s", who,
+                       l->kind == ROSTER_WAITING ? (p.has_value ? "requests to set" : "requests to unset")
+                       : p.has_value             ? "sets"
+                                                 : "unsets",
+                       p.is.name, p.second == MEMBER_NONE ? "" : "; approved by ",
+                       p.second == MEMBER_NONE ? "" : cluster_member_name(&f->cluster, p.second));
     }
 }
 
