@@ -56,14 +56,9 @@ static void voter_drop(struct record *r, member_id id)
 
 static void database_drop(struct record *r, member_id id)
 {
-    unsigned i = 0;
-    while (i < r->n_databases && r->databases[i] != id)
-        i++;
-    if (i == r->n_databases)
+    if (!record_is_database(r, id))
         return;
-    for (r->n_databases--; i < r->n_databases; i++)
-        r->databases[i] = r->databases[i + 1];
-    r->databases[i] = MEMBER_NONE;
+    schedule_drop_id(r->databases, &r->n_databases, id);
     if (r->switchover_from != id && r->switchover_to != id)
         return;
     r->switchover_from = r->switchover_to = MEMBER_NONE; /* left over: none is under way */
@@ -341,10 +336,10 @@ static enum answer_code done_answer(enum command_kind kind)
     case COMMAND_SITES_ONE: return ANSWER_SITES_ONE;
     case COMMAND_SWITCHOVER_AT:
     case COMMAND_RESTART:
-    case COMMAND_RESTART_PENDING:
-    case COMMAND_CANCEL:
-    case COMMAND_REST:
-    case COMMAND_REST_END: return schedule_done_answer(kind);
+    case COMMAND_RESTART_PENDING: return ANSWER_PLANNED;
+    case COMMAND_CANCEL: return ANSWER_PLAN_CANCELLED;
+    case COMMAND_REST: return ANSWER_MAINTENANCE_BEGUN;
+    case COMMAND_REST_END: return ANSWER_MAINTENANCE_ENDED;
     case COMMAND_SWITCHOVER:
     case COMMAND_FAILOVER:
     case COMMAND_PAUSE:

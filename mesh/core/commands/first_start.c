@@ -8,6 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
+static const char STARTED[] = "reports that the cluster was started before";
+static const char STARTED_HINT[] =
+    "\"pgmesh start\" is only for a new cluster. If a voter has lost its vote file, run \"pgmesh "
+    "readmit MEMBER\". If most voters have lost their vote files, use \"pgmesh recover\".";
+
 struct refusal {
     char detail[TEXT_SIZE * 2];
     const char *hint;
@@ -48,10 +53,7 @@ static enum answer_code check_member(const struct core *c, int i, bool adopts, s
                       "is not reachable, and may have the cluster's data",
                       "Start every database server and voter, and repeat the command.");
     if (!knows_only_first_record(c, i))
-        return refuse(
-            r, ANSWER_STARTED_BEFORE, m->name, "reports that the cluster was started before",
-            "\"pgmesh start\" is only for a new cluster. If a voter has lost its vote file, run \"pgmesh "
-            "readmit MEMBER\". If most voters have lost their vote files, use \"pgmesh recover\".");
+        return refuse(r, ANSWER_STARTED_BEFORE, m->name, STARTED, STARTED_HINT);
     if (database && phase == PG_NONE)
         return refuse(r, ANSWER_START_INCOMPLETE, m->name, "has not examined its data directory yet",
                       "Repeat the command.");
@@ -74,10 +76,7 @@ static enum answer_code check_command(const struct core *c, const struct command
     const char *name = member_name(c, c->self);
     uint64_t nonce = 0;
     if (!first_start_is_awaited(c, c->self_index, &nonce))
-        return refuse(
-            r, ANSWER_STARTED_BEFORE, name, "reports that the cluster was started before",
-            "\"pgmesh start\" is only for a new cluster. If a voter has lost its vote file, run \"pgmesh "
-            "readmit MEMBER\". If most voters have lost their vote files, use \"pgmesh recover\".");
+        return refuse(r, ANSWER_STARTED_BEFORE, name, STARTED, STARTED_HINT);
     snprintf(plain, sizeof plain, "%016llx", (unsigned long long)nonce);
     snprintf(adopting, sizeof adopting, "%016llx adopt", (unsigned long long)nonce);
     bool adopts = strcmp(m->why, adopting) == 0;

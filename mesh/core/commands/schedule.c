@@ -88,7 +88,7 @@ bool schedule_is_ordered_by(enum command_kind kind)
     return is_scheduled(kind) || kind == COMMAND_CANCEL || kind == COMMAND_REST || kind == COMMAND_REST_END;
 }
 
-static void drop_id(member_id *ids, uint8_t *n, member_id id)
+void schedule_drop_id(member_id *ids, uint8_t *n, member_id id)
 {
     unsigned kept = 0;
     for (unsigned i = 0; i < *n; i++)
@@ -100,13 +100,13 @@ static void drop_id(member_id *ids, uint8_t *n, member_id id)
 
 void schedule_end_rest(struct record *r, member_id id)
 {
-    drop_id(r->care.resting, &r->care.n_resting, id);
+    schedule_drop_id(r->care.resting, &r->care.n_resting, id);
     record_settle_care(r);
 }
 
 void schedule_forget_member(struct record *r, member_id id)
 {
-    drop_id(r->care.work.left, &r->care.work.n_left, id);
+    schedule_drop_id(r->care.work.left, &r->care.work.n_left, id);
     if (r->care.work.turn == id)
         r->care.work.turn = MEMBER_NONE;
     schedule_end_rest(r, id);
@@ -130,7 +130,7 @@ void schedule_amend(const struct core *c, const struct command *m, struct record
     } else if (m->kind == COMMAND_REST && !record_rests(r, m->target) && care->n_resting < RESTING_MAX) {
         care->resting[care->n_resting++] = m->target;
     } else if (m->kind == COMMAND_REST_END) {
-        drop_id(care->resting, &care->n_resting, m->target);
+        schedule_drop_id(care->resting, &care->n_resting, m->target);
     }
     record_settle_care(r);
 }
@@ -222,14 +222,6 @@ enum answer_code schedule_barred(const struct core *c, const struct command *m, 
         return ANSWER_ORDER_NOT_KNOWN;
     }
     return is_scheduled(m->kind) ? plan_barred(c, m, detail, size, hint) : rest_barred(c, m, hint);
-}
-
-enum answer_code schedule_done_answer(enum command_kind kind)
-{
-    return kind == COMMAND_CANCEL     ? ANSWER_PLAN_CANCELLED
-           : kind == COMMAND_REST     ? ANSWER_MAINTENANCE_BEGUN
-           : kind == COMMAND_REST_END ? ANSWER_MAINTENANCE_ENDED
-                                      : ANSWER_PLANNED;
 }
 
 /* Warns if the cluster would lack a quorum or a standby to promote without the members in maintenance mode, whose hosts

@@ -20,7 +20,6 @@ bool schedule_is_fulfilled(const struct core *c, const struct command *m);
 /* Returns why the command is refused, or ANSWER_NONE. */
 enum answer_code schedule_barred(const struct core *c, const struct command *m, char *detail, size_t size,
                                  const char **hint);
-enum answer_code schedule_done_answer(enum command_kind kind);
 /* Returns a warning for the operator who has just put a member into maintenance mode, or "" if the cluster
  * keeps both its quorum and a standby to fail over to. */
 const char *schedule_warning(const struct core *c, enum command_kind kind);
@@ -36,5 +35,7 @@ const char *schedule_lacks(const struct core *c, char *out, size_t size);
 bool schedule_can_spare(const struct core *c, member_id id);
 /* Tells whether the cluster has enough other standbys for schedule_can_spare() ever to become true. */
 bool schedule_could_spare(const struct core *c, member_id id);
+/* Removes `id` from a list of *n members, and clears the place that becomes free. */
+void schedule_drop_id(member_id *ids, uint8_t *n, member_id id);
 
 #endif

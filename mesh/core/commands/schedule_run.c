@@ -9,7 +9,6 @@
 #include "mesh/core/commands/schedule.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* How long a restarted server that reports an error may take to recover, before the restart counts as
  * failed. */
@@ -231,11 +230,7 @@ static void take_turn(struct core *c, const struct work *k)
 static void end_turn(struct core *c, const struct work *k)
 {
     struct work next = *k;
-    next.n_left = 0;
-    for (unsigned i = 0; i < k->n_left; i++)
-        if (k->left[i] != k->turn)
-            next.left[next.n_left++] = k->left[i];
-    memset(next.left + next.n_left, 0, sizeof next.left - next.n_left * sizeof next.left[0]);
+    schedule_drop_id(next.left, &next.n_left, k->turn);
     next.turn = MEMBER_NONE;
     propose_work(c, &next);
 }
