@@ -2,7 +2,6 @@
 #define _GNU_SOURCE /* copy_file_range */
 #include "mesh/io/util/file_tree.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -12,6 +11,22 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file.h"
+
+void file_close(int fd)
+{
+    int error = errno;
+    if (fd >= 0)
+        close(fd);
+    errno = error;
+}
+
+void file_close_directory(DIR *dir)
+{
+    int error = errno;
+    if (dir)
+        closedir(dir);
+    errno = error;
+}
 
 bool file_tree_copy_file(int from, int to)
 {
@@ -61,8 +76,7 @@ ssize_t file_tree_read_start(const char *path, char *out, size_t size)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t n = fd >= 0 ? read(fd, out, size - 1) : -1;
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     out[n < 0 ? 0 : n] = '\0';
     return n;
 }
@@ -71,8 +85,7 @@ bool file_tree_sync_directory(const char *path)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool ok = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     return ok;
 }
 

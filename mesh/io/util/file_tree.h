@@ -6,8 +6,13 @@
 #ifndef PGMESH_MESH_IO_UTIL_FILE_TREE_H
 #define PGMESH_MESH_IO_UTIL_FILE_TREE_H
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <sys/types.h>
+
+/* These accept -1 and NULL, and leave errno unchanged, so that they can be called after a failure. */
+void file_close(int fd);
+void file_close_directory(DIR *dir);
 
 /* Copies the rest of the file `from` to `to`, without flushing it.  Returns false with errno on failure. */
 bool file_tree_copy_file(int from, int to);

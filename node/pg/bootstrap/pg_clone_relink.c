@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/bootstrap/pg_bundle.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
@@ -186,10 +187,8 @@ static bool build_directory(struct relink *r, struct pg_dir_copy *copy, struct p
         ok = problem_fact(why, "could not create the new data directory: %s", strerror(errno));
     }
     hand_files_as_postgres(h, false);
-    if (r->old >= 0)
-        close(r->old);
-    if (r->fresh >= 0)
-        close(r->fresh);
+    file_close(r->old);
+    file_close(r->fresh);
     return ok;
 }
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir_parts.h"
 #include "node/pg/datadir/pg_owner.h"
@@ -252,8 +253,7 @@ static void remove_linked(const struct pg_used *used, const char *link, const ch
         if (path[0] && (own_part(place) || pg_remove_read_birth(path) >= since))
             pg_remove_unused(used, path);
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     if (place && own_part(place) && !pg_used_includes(used, place))
         rmdir(place);
     free(place);
@@ -277,8 +277,7 @@ static bool remove_server(const struct pg_used *used, const char *path, int64_t 
         join_path(link, spaces, d->d_name);
         remove_linked(used, link, version, since);
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return pg_remove_unused(used, path);
 }
 
@@ -343,9 +342,7 @@ static bool make_path(struct hand *h, const char *path)
         *slash = '/';
     }
     ok = ok && faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) == 0;
-    int error = errno;
     hand_files_as_postgres(h, false);
-    errno = error;
     return ok;
 }
 

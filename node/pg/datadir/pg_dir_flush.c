@@ -15,8 +15,7 @@ static bool sync_file_system(const char *path)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool ok = fd >= 0 && syncfs(fd) == 0;
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     return ok;
 }
 
@@ -31,8 +30,7 @@ bool pg_dir_sync_server(const char *data_dir)
         snprintf(link, sizeof link, "%s/%s", spaces, d->d_name);
         ok = d->d_name[0] == '.' || sync_file_system(link) || errno == ENOENT || errno == ENOTDIR;
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return ok;
 }
 

@@ -42,8 +42,7 @@ static uint32_t newest_timeline(struct hand *h, const struct pg_control *control
         uint32_t one = (uint32_t)strtoul(id, NULL, 16);
         newest = one > newest ? one : newest;
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return newest;
 }
 
@@ -82,14 +81,9 @@ static void find_fork(struct pg_fork *out, const char *our_history, uint32_t the
 static void compare_histories(struct hand *h, PGconn *source, uint32_t theirs, struct pg_fork *out)
 {
     char sql[64], path[FILE_PATH_SIZE], *ours = calloc(1, HISTORY_BYTES + 1);
-    int fd = ours && hand_path(path, h->config->data_dir, "pg_wal/%08X.history", out->timeline)
-                 ? open(path, O_RDONLY | O_CLOEXEC)
-                 : -1;
-    /* A truncated history lacks the newest timelines and would mislead, so it is discarded below. */
-    ssize_t n = fd >= 0 ? read(fd, ours, HISTORY_BYTES) : 0;
-    if (fd >= 0)
-        close(fd);
-    if (ours && (n < 0 || n == HISTORY_BYTES))
+    /* A truncated history lacks the newest timelines and would mislead, so it is discarded. */
+    if (ours && hand_path(path, h->config->data_dir, "pg_wal/%08X.history", out->timeline) &&
+        file_tree_read_start(path, ours, HISTORY_BYTES + 1) == HISTORY_BYTES)
         ours[0] = '\0';
     snprintf(sql, sizeof sql, "TIMELINE_HISTORY %u", theirs);
     PGresult *r = pg_conn_query(h, source, sql, SOURCE_MS, true);
@@ -249,8 +243,7 @@ static bool copy_file(const char *from, const char *to)
     int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     int out = in >= 0 ? open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
     bool ok = out >= 0 && file_tree_copy_file(in, out);
-    if (in >= 0)
-        close(in);
+    file_close(in);
     return out >= 0 && close(out) == 0 && ok;
 }
 
@@ -305,15 +298,12 @@ static bool kept_before(const char *base, const char *head, const struct pg_fork
     DIR *dir = opendir(base);
     for (struct dirent *d; dir && !found && (d = readdir(dir));) {
         snprintf(path, sizeof path, "%s/%.40s/summary.txt", base, d->d_name);
-        FILE *f = d->d_name[0] != '.' ? fopen(path, "re") : NULL;
-        found = f && fgets(line, sizeof line, f) && strncmp(line, head, strlen(head)) == 0;
-        if (f)
-            fclose(f);
+        found = d->d_name[0] != '.' && file_tree_read_start(path, line, sizeof line) > 0 &&
+                strncmp(line, head, strlen(head)) == 0;
         snprintf(path, sizeof path, "%s/%.40s", base, d->d_name);
         found = found && holds_chain(path, fork, end);
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return found;
 }
 

@@ -109,14 +109,10 @@ static bool copy_file(struct copy *c, int from, int to, const char *name, const 
     int in = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     int out = in >= 0 ? openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
     bool ok = out >= 0 && file_tree_copy_file(in, out) && fchmod(out, mode_for_us(c, s)) == 0;
-    int error = errno;
-    if (out >= 0)
-        close(out);
-    if (in >= 0)
-        close(in);
-    errno = error;
+    file_close(out);
+    file_close(in);
     /* An unreadable file is skipped, because PostgreSQL could not have used it either. */
-    return ok || (in < 0 && error == EACCES);
+    return ok || (in < 0 && errno == EACCES);
 }
 
 static bool copy_entry(struct copy *c, int from, int to, const char *name, int depth);
@@ -131,15 +127,12 @@ static bool copy_folder(struct copy *c, int from, int to, const char *name, cons
         ok = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 ||
              copy_entry(c, in, out, d->d_name, depth + 1);
     ok = ok && dir && fchmod(out, mode_for_us(c, s)) == 0;
-    int error = errno;
-    if (out >= 0)
-        close(out);
+    file_close(out);
     if (dir)
-        closedir(dir);
-    else if (in >= 0)
-        close(in);
-    errno = error;
-    return ok || (in < 0 && error == EACCES);
+        file_close_directory(dir);
+    else
+        file_close(in);
+    return ok || (in < 0 && errno == EACCES);
 }
 
 /* Copies a file, link or directory.  Special files, and anything too large or too deep, are skipped. */
@@ -175,10 +168,7 @@ static bool exchange_entries(struct copy *c, int from, int to)
             if ((pass == 0 || (pass == 2) == (d->d_type == DT_DIR)) &&
                 is_own(pass ? from : to, from, d->d_name))
                 ok = pass ? copy_entry(c, from, to, d->d_name, 0) : file_tree_remove(to, d->d_name);
-        int error = errno;
-        if (dir)
-            closedir(dir);
-        errno = error;
+        file_close_directory(dir);
     }
     return ok;
 }
@@ -190,13 +180,9 @@ static bool copy_own(struct hand *h, const char *from, const char *to)
         out = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     hand_files_as_postgres(h, true);
     bool ok = in >= 0 && out >= 0 && exchange_entries(&c, in, out);
-    int error = errno;
     hand_files_as_postgres(h, false);
-    if (in >= 0)
-        close(in);
-    if (out >= 0)
-        close(out);
-    errno = error;
+    file_close(in);
+    file_close(out);
     return ok;
 }
 
@@ -214,10 +200,8 @@ static void replace_file(int at, const char *name)
                   : -1;
     if (out >= 0 && !file_tree_copy_file(in, out))
         unlinkat(at, name, 0);
-    if (out >= 0)
-        close(out);
-    if (in >= 0)
-        close(in);
+    file_close(out);
+    file_close(in);
 }
 
 static void make_plain(const struct copy *c, int at, const char *name, int depth)
@@ -235,8 +219,7 @@ static void make_plain(const struct copy *c, int at, const char *name, int depth
     for (struct dirent *d; dir && (d = readdir(dir));)
         if (strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0)
             make_plain(c, fd, d->d_name, depth + 1);
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
 }
 
 /* ---- saving and restoring ------------------------------------------------------------------------------ */
@@ -282,8 +265,7 @@ void pg_local_files_make_plain(struct hand *h)
         if (is_own(fd, fd, d->d_name))
             make_plain(&c, fd, d->d_name, 0);
     hand_files_as_postgres(h, false);
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
 }
 
 void pg_local_files_forget(struct hand *h)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/pg_install.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
 
@@ -30,14 +31,11 @@ bool pg_old_data_mark(struct hand *h, uint64_t next)
 
 static bool was_replaced_by(const char *folder, uint64_t system_id)
 {
-    char path[PG_DIR_PATH + 32];
+    char path[PG_DIR_PATH + 32], text[32];
     uint64_t next = 0;
     snprintf(path, sizeof path, "%s/" MARK, folder);
-    FILE *f = fopen(path, "re");
-    bool ok = f && fscanf(f, "%" SCNu64, &next) == 1 && next == system_id;
-    if (f)
-        fclose(f);
-    return ok;
+    file_tree_read_start(path, text, sizeof text);
+    return sscanf(text, "%" SCNu64, &next) == 1 && next == system_id;
 }
 
 void pg_old_data_unmark(struct hand *h)
@@ -70,8 +68,7 @@ bool pg_old_data_has_unmarked(struct hand *h)
         snprintf(path, sizeof path, "%s/" MARK, d->d_name);
         found = is_kept_name(d->d_name, slash + 1) && faccessat(dirfd(dir), path, F_OK, 0) < 0;
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     free(parent);
     return found;
 }

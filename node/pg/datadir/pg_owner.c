@@ -9,17 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 
 enum { LINKS_MAX = 40 };
-
-static void close_quietly(int fd)
-{
-    int error = errno;
-    if (fd >= 0)
-        close(fd);
-    errno = error;
-}
 
 /* Replaces `path` with the target of the link `fd`, followed by `rest`. */
 static bool insert_target(int fd, char path[static PATH_MAX], const char *rest)
@@ -53,7 +46,7 @@ static int open_path(const char *whole, bool *trusted)
         int next = openat(at, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
         bool ok = next >= 0 && fstat(next, &st) == 0;
         if (ok && !S_ISLNK(st.st_mode)) {
-            close_quietly(at);
+            file_close(at);
             at = next;
             continue;
         }
@@ -62,9 +55,9 @@ static int open_path(const char *whole, bool *trusted)
             ok = false;
         }
         ok = ok && insert_target(next, path, p);
-        close_quietly(next);
+        file_close(next);
         if (!ok) {
-            close_quietly(at);
+            file_close(at);
             return -1;
         }
         *trusted = *trusted && st.st_uid == 0;
@@ -85,7 +78,7 @@ static bool take_open(const struct hand *h, int fd, bool trusted)
         ok = false;
     }
     ok = ok && (!h->drop || !trusted || fchownat(fd, "", h->uid, h->gid, AT_EMPTY_PATH) == 0);
-    close_quietly(fd);
+    file_close(fd);
     return ok;
 }
 
@@ -107,11 +100,9 @@ bool pg_owner_make_dir(const struct hand *h, const char *path)
         return false;
     hand_files_as_postgres(h, !trusted);
     bool made = mkdirat(at, name, 0700) == 0 || errno == EEXIST;
-    int error = errno;
     hand_files_as_postgres(h, false);
-    errno = error;
     made = made && take_open(h, openat(at, name, O_PATH | O_NOFOLLOW | O_CLOEXEC), trusted);
-    close_quietly(at);
+    file_close(at);
     return made;
 }
 
@@ -126,9 +117,7 @@ bool pg_owner_set_mode(const struct hand *h, const char *path)
     hand_files_as_postgres(h, true);
     bool shared = fstatat(fd, "PG_VERSION", &st, 0) == 0 && (st.st_mode & S_IRGRP);
     bool ok = fchmod(fd, shared ? 0750 : 0700) == 0;
-    int error = errno;
     hand_files_as_postgres(h, false);
-    close(fd);
-    errno = error;
+    file_close(fd);
     return ok;
 }

@@ -164,8 +164,7 @@ static void add_links(struct pg_used *used, const char *directory, int depth)
         else if (!is_link(path) || add_whole(used, path))
             add_links(used, path, depth - 1);
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
 }
 
 /* Adds this server's directory in the tablespace at `link`, whose name begins with `prefix`.  The directories of
@@ -180,8 +179,7 @@ static void add_tablespace(struct pg_used *used, const char *link, const char *p
         if (strncmp(d->d_name, prefix, strlen(prefix)) == 0 && join(path, link, d->d_name) &&
             add_whole(used, path))
             add_links(used, path, SEARCH_DEPTH);
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
 }
 
 static void add_server(struct pg_used *used, const char *data_dir)
@@ -194,8 +192,7 @@ static void add_server(struct pg_used *used, const char *data_dir)
     for (struct dirent *d; dir && (d = readdir(dir));)
         if (!is_dot(d->d_name) && join(link, spaces, d->d_name))
             add_tablespace(used, link, prefix[0] ? prefix : "PG_");
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
 }
 
 /* Adds the directories that are kept for the operator: DATA.old, DATA.old.2 and so on. */
@@ -212,8 +209,7 @@ static void add_kept(struct pg_used *used, char *real)
         if (rest[strspn(rest, ".0123456789")] == '\0' && join(path, real, d->d_name))
             add_server(used, path);
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
 }
 
 struct pg_used *pg_used_find(const char *data_dir)
@@ -300,12 +296,10 @@ static bool remove_at(const struct pg_used *used, int at, const char *name, dev_
     bool ok = true;
     for (struct dirent *d; dir && ok && (d = readdir(dir));)
         ok = is_dot(d->d_name) || remove_at(used, fd, d->d_name, device);
-    int error = errno;
     if (dir)
-        closedir(dir);
-    else if (fd >= 0)
-        close(fd);
-    errno = error;
+        file_close_directory(dir);
+    else
+        file_close(fd);
     return ok && unlinkat(at, name, AT_REMOVEDIR) == 0;
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/file_tree.h"
 
 /* The start of pg_replslot/NAME/state: ReplicationSlotOnDisk in PostgreSQL's slot.c, versions 15 to 18. */
 struct layout {
@@ -37,8 +38,7 @@ bool pg_slot_file_read(int slots, const char *name, struct pg_slot_file *out)
     snprintf(path, sizeof path, "%.*s/state", PG_SLOT_NAME_SIZE - 1, name);
     int fd = openat(slots, path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     bool whole = fd >= 0 && read(fd, &s, sizeof s) >= (ssize_t)offsetof(struct layout, positions);
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     *out = (struct pg_slot_file){
         .logical = s.database != 0, .copied = s.copied != 0, .lasts = s.persistency == 0};
     return whole;
@@ -55,7 +55,6 @@ struct pg_slot_files pg_slot_files_count(const char *data_dir)
             n.all++;
             n.logical += s.logical;
         }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return n;
 }

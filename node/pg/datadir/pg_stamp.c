@@ -68,8 +68,7 @@ static bool has_data(const struct hand *h)
     DIR *dir = hand_path(path, h->config->data_dir, "pg_wal") ? opendir(path) : NULL;
     for (struct dirent *d; dir && !found && (d = readdir(dir));)
         found = strspn(d->d_name, "0123456789ABCDEF") == SEGMENT_NAME;
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return found;
 }
 

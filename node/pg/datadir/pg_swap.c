@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir_parts.h"
 #include "node/pg/datadir/pg_owner.h"
@@ -86,12 +87,8 @@ static bool move_entries(const char *from, const char *to)
     for (struct dirent *d; into >= 0 && ok && (d = readdir(dir));)
         ok = stays(d->d_name) || renameat(dirfd(dir), d->d_name, into, d->d_name) == 0;
     ok = ok && into >= 0 && fsync(into) == 0 && fsync(dirfd(dir)) == 0;
-    int error = errno;
-    if (into >= 0)
-        close(into);
-    if (dir)
-        closedir(dir);
-    errno = error;
+    file_close(into);
+    file_close_directory(dir);
     return ok;
 }
 
@@ -152,10 +149,7 @@ bool pg_dir_disable_old(struct hand *h)
     hand_files_as_postgres(h, true);
     bool ok = (dir >= 0 && renameat(dir, "global/pg_control", dir, "global/pg_control.old") == 0) ||
               errno == ENOENT;
-    int error = errno;
     hand_files_as_postgres(h, false);
-    if (dir >= 0)
-        close(dir);
-    errno = error;
+    file_close(dir);
     return ok;
 }

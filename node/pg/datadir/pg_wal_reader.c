@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
+
 enum {
     SHORT_HEADER = 24,
     LONG_HEADER = 40, /* the header size of a segment's first page */
@@ -63,8 +65,7 @@ static bool open_segment(struct wal_reader *r, uint32_t timeline, lsn_t at)
         r->failed = r->failed || errno != ENOENT;
         return false;
     }
-    if (r->file >= 0)
-        close(r->file);
+    file_close(r->file);
     r->file = fd;
     r->file_timeline = timeline;
     r->file_segment = at / r->segment_bytes;
@@ -477,9 +478,7 @@ void wal_reader_close(struct wal_reader *r)
 {
     if (!r)
         return;
-    if (r->file >= 0)
-        close(r->file);
-    if (r->dir >= 0)
-        close(r->dir);
+    file_close(r->file);
+    file_close(r->dir);
     free(r);
 }

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 
 enum { CHUNK_BYTES = 32 * 1024, CHUNKS_PER_TURN = 512, SAVE_EVERY_MS = 30000 };
@@ -47,8 +48,7 @@ static bool read_on(struct pg_cancel_log *log, struct pg_followed_log *f)
 
 static void close_file(struct pg_followed_log *f)
 {
-    if (f->fd >= 0)
-        close(f->fd);
+    file_close(f->fd);
     *f = (struct pg_followed_log){.fd = -1};
 }
 
@@ -57,15 +57,12 @@ static void close_file(struct pg_followed_log *f)
 static bool open_file(struct hand *h, struct pg_followed_log *f, const char *path, bool collected)
 {
     struct stat st;
-    if (collected)
-        hand_files_as_postgres(h, true);
+    hand_files_as_postgres(h, collected);
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     bool missing = fd < 0 && errno == ENOENT;
-    if (collected)
-        hand_files_as_postgres(h, false);
+    hand_files_as_postgres(h, false);
     if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
-        if (fd >= 0)
-            close(fd);
+        file_close(fd);
         return missing && !collected; /* postgresql.log is missing until the server's first start. */
     }
     *f = (struct pg_followed_log){.fd = fd, .inode = st.st_ino};
@@ -105,8 +102,7 @@ static void find_collected(struct hand *h, char path[static FILE_PATH_SIZE])
                  ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
                  : -1;
     ssize_t n = fd >= 0 ? read(fd, line, sizeof line - 1) : -1;
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     line[n > 0 ? n : 0] = '\0';
     line[strcspn(line, "\n")] = '\0';
     const char *name = strchr(line, ' ');

@@ -87,10 +87,8 @@ static bool copy_file(struct saving *s, int from, int to, const char *name, uint
     int out = in >= 0 ? openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
     bool ok = out >= 0 && file_tree_copy_file(in, out);
     int error = errno;
-    if (in >= 0)
-        close(in);
-    if (out >= 0)
-        close(out);
+    file_close(in);
+    file_close(out);
     if (out >= 0 && !ok)
         unlinkat(to, name, 0);
     errno = error;
@@ -118,8 +116,7 @@ static void save_file(struct saving *s, int from, const char *name, const char *
         s->saved++;
     else
         count_lost(s);
-    if (to >= 0)
-        close(to);
+    file_close(to);
 }
 
 /* Saves the files of a log directory, in descending order of their names, which usually puts the newest first. */
@@ -140,8 +137,7 @@ static void save_logs(struct saving *s, int data, const char *path)
     for (int n = fd >= 0 ? scandirat(fd, ".", &names, NULL, alphasort) : 0; n-- > 0; free(names[n]))
         save_file(s, fd, names[n]->d_name, part, true);
     free(names);
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
 }
 
 static bool read_start(int data, const char *name, char text[static FILE_PATH_SIZE])
@@ -190,8 +186,7 @@ static void save_unarchived(struct saving *s, int data, bool may_move)
         save_file(s, wal, name, "pg_wal", may_move);
     }
     free(names);
-    if (wal >= 0)
-        close(wal);
+    file_close(wal);
 }
 
 /* Saves the regular files at or below `name` that the directory `carried`, which may be -1, does not have. */
@@ -216,8 +211,7 @@ static void save_missing(struct saving *s, int at, int carried, const char *name
             save_missing(s, fd, other, names[n]->d_name, inner);
     free(names);
     close(fd);
-    if (other >= 0)
-        close(other);
+    file_close(other);
 }
 
 static int begin_saving(struct saving *s, const char *data_dir, const char *from)
@@ -282,7 +276,6 @@ bool pg_host_only_save_others(const char *data_dir, const char *carried, bool (*
         if (is_users(data, names[n]->d_name))
             save_missing(&s, data, other, names[n]->d_name, "files");
     free(names);
-    if (other >= 0)
-        close(other);
+    file_close(other);
     return end_saving(&s, data, "other files of this host");
 }
