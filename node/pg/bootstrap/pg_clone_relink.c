@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/bootstrap/pg_bundle.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
@@ -71,8 +72,7 @@ static bool check_position(struct hand *h, const struct pg_bundle_header *b, str
         own.timeline == b->timeline && own.redo == b->end && own.lsn <= b->end + CHECKPOINT_BYTES;
     if (!own.standby || own.in_backup || !is_at_end)
         return problem_fact(why, "its last checkpoint is at %X/%X, but the primary stopped at %X/%X",
-                            (unsigned)(own.redo >> 32), (unsigned)own.redo, (unsigned)(b->end >> 32),
-                            (unsigned)b->end);
+                            LSN_ARGS(own.redo), LSN_ARGS(b->end));
     return true;
 }
 

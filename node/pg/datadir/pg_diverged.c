@@ -122,7 +122,7 @@ static void collect_statistics(struct hand *h, uint32_t timeline, lsn_t start)
     char wal[FILE_PATH_SIZE], from[32], number[16];
     if (!hand_path(wal, h->config->data_dir, "pg_wal"))
         return;
-    snprintf(from, sizeof from, "%X/%X", (unsigned)(start >> 32), (unsigned)start);
+    snprintf(from, sizeof from, "%X/%X", LSN_ARGS(start));
     snprintf(number, sizeof number, "%u", timeline);
     run = (struct pg_run){.program = "pg_waldump",
                           .args = {"-p", wal, "-t", number, "-s", from, "--stats=record", NULL}};
@@ -134,7 +134,7 @@ bool pg_diverged_has_record(struct hand *h, uint32_t timeline, lsn_t at)
     char wal[FILE_PATH_SIZE], from[32], number[16];
     if (!hand_path(wal, h->config->data_dir, "pg_wal"))
         return true;
-    snprintf(from, sizeof from, "%X/%X", (unsigned)(at >> 32), (unsigned)at);
+    snprintf(from, sizeof from, "%X/%X", LSN_ARGS(at));
     snprintf(number, sizeof number, "%u", timeline);
     run = (struct pg_run){.program = "pg_waldump",
                           .steady = true,
@@ -348,10 +348,9 @@ static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, ui
 {
     char folder[FILE_PATH_SIZE + 48] = "", base[FILE_PATH_SIZE + 16], head[HEAD_SIZE];
     char first[SEGMENT_NAME + 1], last[SEGMENT_NAME + 1];
-    const unsigned high = (unsigned)(fork->at >> 32), low = (unsigned)fork->at;
     snprintf(base, sizeof base, "%s.diverged", h->config->data_dir);
     snprintf(head, sizeof head, "timeline %u, left at %X/%X, ended at %X/%X: %" PRIu64 " bytes; ",
-             fork->timeline, high, low, (unsigned)(end >> 32), (unsigned)end, end - fork->at);
+             fork->timeline, LSN_ARGS(fork->at), LSN_ARGS(end), end - fork->at);
     if (kept_before(base, head, fork, end))
         return true;
     collect_statistics(h, fork->timeline, fork->at > fork->began ? fork->at : fork->began);
@@ -362,7 +361,7 @@ static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, ui
     if (copied < 0 || is_incomplete || !write_summary(folder, head, copied)) {
         log_event(LOG_LEVEL_WARNING, "diverged_not_kept",
                   "could not save the diverged WAL of timeline %u past %X/%X (%" PRIu64 " bytes) in %s: %s",
-                  fork->timeline, high, low, end - fork->at, base,
+                  fork->timeline, LSN_ARGS(fork->at), end - fork->at, base,
                   is_incomplete ? "the copy cannot be read to its end" : strerror(errno));
         if (folder[0])
             pg_process_remove_tree(folder);
@@ -370,7 +369,7 @@ static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, ui
     }
     log_event(LOG_LEVEL_WARNING, "diverged",
               "saved the diverged WAL of timeline %u past %X/%X (%" PRIu64 " bytes) in %s", fork->timeline,
-              high, low, end - fork->at, folder);
+              LSN_ARGS(fork->at), end - fork->at, folder);
     return true;
 }
 
@@ -387,8 +386,7 @@ uint64_t pg_diverged_save(struct hand *h, const struct pg_control *control, cons
             LOG_LEVEL_WARNING, "diverged_not_kept",
             "could not save the diverged WAL of timeline %u past %X/%X: it cannot be read beyond %X/%X, so "
             "the number of commits in it is unknown",
-            fork->timeline, (unsigned)(fork->at >> 32), (unsigned)fork->at, (unsigned)(end >> 32),
-            (unsigned)end);
+            fork->timeline, LSN_ARGS(fork->at), LSN_ARGS(end));
     return end - fork->at;
 }
 

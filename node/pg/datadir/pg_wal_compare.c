@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/io/util/lsn.h"
 #include "node/pg/datadir/pg_wal_end.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
@@ -67,8 +68,8 @@ static PGresult *await_result(struct comparison *c)
 static enum wal_match compare_stream(struct comparison *c, uint32_t timeline)
 {
     char command[80];
-    snprintf(command, sizeof command, "START_REPLICATION PHYSICAL %X/%X TIMELINE %u", (unsigned)(c->at >> 32),
-             (unsigned)c->at, timeline);
+    snprintf(command, sizeof command, "START_REPLICATION PHYSICAL %X/%X TIMELINE %u", LSN_ARGS(c->at),
+             timeline);
     PGresult *r = PQsendQuery(c->conn, command) ? await_result(c) : NULL;
     if (PQresultStatus(r) != PGRES_COPY_BOTH)
         return judge_end(c, r);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/datadir/pg_wal_end.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -15,8 +16,7 @@
 
 enum { NOTE_SIZE = 64 };
 
-#define ROLE_NOTE     "wal"
-#define LSN_ARGS(lsn) (unsigned)((lsn) >> 32), (unsigned)(lsn)
+#define ROLE_NOTE "wal"
 
 /* ---- the server's last known role ---- */
 

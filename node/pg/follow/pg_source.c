@@ -268,8 +268,7 @@ bool pg_source_lacks_wal(struct hand *h, struct source *s, uint32_t timeline, ls
 {
     char command[80], *data = NULL;
     struct pg_link_wait wait = make_deadline(h);
-    snprintf(command, sizeof command, "START_REPLICATION %X/%X TIMELINE %u", (unsigned)(lsn >> 32),
-             (unsigned)lsn, timeline);
+    snprintf(command, sizeof command, "START_REPLICATION %X/%X TIMELINE %u", LSN_ARGS(lsn), timeline);
     PGresult *r = s->link && PQsendQuery(s->link, command) ? await_result(s->link, &wait) : NULL;
     if (PQresultStatus(r) == PGRES_COPY_BOTH) {
         int n;

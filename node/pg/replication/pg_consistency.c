@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/io/system/procfs.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/datadir/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/pg_config.h"
@@ -52,12 +53,10 @@ static bool replay_is_idle(struct hand *h)
 static lsn_t read_backup_label(struct hand *h)
 {
     static const char KEY[] = "START WAL LOCATION: ";
-    char *label = pg_config_read_file(h, "backup_label", NULL), *slash;
+    char *label = pg_config_read_file(h, "backup_label", NULL);
     lsn_t redo = 0;
-    if (label && strncmp(label, KEY, strlen(KEY)) == 0) {
-        lsn_t high = strtoull(label + strlen(KEY), &slash, 16);
-        redo = *slash == '/' ? high << 32 | strtoull(slash + 1, NULL, 16) : 0;
-    }
+    if (label && strncmp(label, KEY, strlen(KEY)) == 0)
+        lsn_parse(label + strlen(KEY), &redo);
     free(label);
     return redo;
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/datadir/pg_diverged.h"
@@ -170,15 +171,15 @@ static bool drop_past(struct hand *h, const struct pg_fork *fork, uint32_t segme
 /* Removes the WAL past the fork.  That WAL must have been saved, and PostgreSQL must be stopped. */
 static void finish_drop(struct hand *h, const struct pg_fork *fork, uint32_t segment_bytes)
 {
-    unsigned high = (unsigned)(fork->at >> 32), low = (unsigned)fork->at;
     if (!drop_past(h, fork, segment_bytes)) {
         log_event(LOG_LEVEL_WARNING, "unreplayed_left",
-                  "could not remove the WAL past the timeline fork at %X/%X: %s", high, low, strerror(errno));
+                  "could not remove the WAL past the timeline fork at %X/%X: %s", LSN_ARGS(fork->at),
+                  strerror(errno));
         return;
     }
     log_event(LOG_LEVEL_INFO, "unreplayed_dropped",
               "discarded unreplayed WAL past the timeline fork at %X/%X; the standby keeps its replay delay",
-              high, low);
+              LSN_ARGS(fork->at));
     h->delayed.joined_term = h->goal.term;
 }
 
@@ -240,7 +241,7 @@ static void restart_without(struct hand *h, struct pg_control *control, const st
         LOG_LEVEL_INFO, "unreplayed",
         "the cluster switched timelines at %X/%X: restarting PostgreSQL to discard unreplayed WAL past that "
         "position",
-        (unsigned)(fork->at >> 32), (unsigned)fork->at);
+        LSN_ARGS(fork->at));
     h->delayed.pause_again = paused;
     if (pg_process_kill(h, KILL_WAIT_MS) && pg_process_control(h, control, NULL) && control->lsn <= fork->at)
         finish_drop(h, fork, control->segment_bytes);

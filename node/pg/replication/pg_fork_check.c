@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/datadir/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -69,8 +70,7 @@ bool pg_fork_check_primary(struct hand *h, uint32_t timeline)
     /* The failure is reported first, or the core would take the kill for a crash and start the server again. */
     hand_fail(
         h, "timeline %u forked at %X/%X, before WAL position %X/%X, which this server had already replayed",
-        timeline, (unsigned)(s.fork >> 32), (unsigned)s.fork, (unsigned)(s.required >> 32),
-        (unsigned)s.required);
+        timeline, LSN_ARGS(s.fork), LSN_ARGS(s.required));
     pg_process_kill(h, KILL_MS);
     format_note(text, h->goal.dir, &s);
     if (!pg_process_note(h, NOTE,

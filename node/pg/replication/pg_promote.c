@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/util/lsn.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/replication/pg_fork_check.h"
 #include "node/pg/replication/pg_seal.h"
@@ -103,8 +104,7 @@ static enum pg_outcome check_replay(struct hand *h, const struct pg_seal_proof *
     if (proof->replay == PG_REPLAY_STUCK && proof->replayed < h->goal.certified)
         return hand_fail(
             h, "replay ends at %X/%X, before WAL position %X/%X, which this server reported in its election",
-            (unsigned)(proof->replayed >> 32), (unsigned)proof->replayed, (unsigned)(h->goal.certified >> 32),
-            (unsigned)h->goal.certified);
+            LSN_ARGS(proof->replayed), LSN_ARGS(h->goal.certified));
     const struct pg_shortfall expected = {.opened = h->goal.timeline,
                                           .parent = proof->end.timeline,
                                           .required = proof->replayed,

@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/replication/pg_delayed.h"
 #include "node/pg/replication/pg_fork_check.h"
@@ -32,8 +33,6 @@ enum {
      * is probably just restarting, so pg_seal_calm() slows the polling to keep the log small. */
     CALM_FOLLOWING_MS = 500
 };
-
-#define LSN_ARGS(lsn) (unsigned)((lsn) >> 32), (unsigned)(lsn)
 
 /* ---- the end of the WAL ---- */
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
@@ -79,8 +80,7 @@ static void advance_slot(struct hand *h, const char *name, lsn_t to)
 {
     char sql[NAME_BYTES + 96];
     PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, NULL, NULL, 0);
-    snprintf(sql, sizeof sql, "SELECT pg_replication_slot_advance('%s', '%X/%X')", name, (unsigned)(to >> 32),
-             (unsigned)to);
+    snprintf(sql, sizeof sql, "SELECT pg_replication_slot_advance('%s', '%X/%X')", name, LSN_ARGS(to));
     if (c)
         pg_conn_command(h, c, sql, ASK_MS, true);
     PQfinish(c);

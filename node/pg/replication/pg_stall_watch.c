@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/replication/pg_consistency.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
@@ -66,7 +67,7 @@ static bool ask_primary(struct hand *h, lsn_t at, uint64_t segment_bytes, struct
         " SELECT pg_current_wal_lsn() > '%X/%X' AS ahead, NOT EXISTS (SELECT FROM files WHERE length(f) = 24)"
         " OR EXISTS (SELECT FROM files WHERE f LIKE '%%.partial' AND left(f, 8) > '%08X'"
         "  AND left(f, 24) NOT IN (TABLE files)) AS gone",
-        (unsigned)(at >> 32), (unsigned)((uint32_t)at / segment_bytes), (unsigned)(at >> 32), (unsigned)at,
+        (unsigned)(at >> 32), (unsigned)((uint32_t)at / segment_bytes), LSN_ARGS(at),
         (unsigned)hand_sample(h).timeline);
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
@@ -134,7 +135,7 @@ static void explain(struct hand *h, const struct pg_stall_facts *f, const char *
     const char *why = !f->gone      ? cause
                       : f->restores ? "neither its primary nor the archive has that WAL"
                                     : "its primary no longer has that WAL";
-    snprintf(detail, sizeof detail, STANDS "%X/%X: %s", (unsigned)(at >> 32), (unsigned)at,
+    snprintf(detail, sizeof detail, STANDS "%X/%X: %s", LSN_ARGS(at),
              why[0] ? why : "see the PostgreSQL log");
     if (!h->stall.told)
         log_event(LOG_LEVEL_WARNING, "replay_stalled", "%s", detail);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/datadir/pg_wal_end.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
@@ -64,8 +65,7 @@ static bool check_wal(struct catchup *c)
 {
     wal_reader_set_overlay(c->reader, c->bytes, c->from, c->to);
     lsn_t readable = wal_reader_walk(c->reader, c->from, c->to);
-    snprintf(c->why, sizeof c->why, "that server's WAL is unreadable at %X/%X", (unsigned)(readable >> 32),
-             (unsigned)readable);
+    snprintf(c->why, sizeof c->why, "that server's WAL is unreadable at %X/%X", LSN_ARGS(readable));
     return wal_end_is_reached(c->reader, readable, c->to);
 }
 
