@@ -86,12 +86,11 @@ void pg_data_resume(struct hand *h)
 
 enum pg_outcome pg_data_pursue(struct hand *h, enum data_want want)
 {
-    enum pg_outcome o;
     if (want == WANT_REWIND && !pg_clone_source(h))
         return hand_fail(
             h, "cannot rewind the data directory: no other database server is available as the source");
-    if (want == WANT_REWIND && pg_clone_waits(h, &o))
-        return o;
+    if (want == WANT_REWIND && pg_clone_waits(h))
+        return OUTCOME_AGAIN;
     enum data_action verdict = run_plans(h, want);
     bool is_outdated = current.has_changed || hand_phase_now(h) == PG_BUSY ||
                        (verdict == DATA_FAIL && (want > WANT_SERVER || current.record.is_torn));

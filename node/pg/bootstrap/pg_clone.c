@@ -143,7 +143,7 @@ void pg_clone_report_done(struct hand *h, const struct data_run *run)
         pg_clone_forget_reinit(h);
 }
 
-bool pg_clone_waits(struct hand *h, enum pg_outcome *o)
+bool pg_clone_waits(struct hand *h)
 {
     int s = pg_clone_backoff_wait(&h->patience, h->goal.term, fence_now());
     if (s == 0)
@@ -154,7 +154,6 @@ bool pg_clone_waits(struct hand *h, enum pg_outcome *o)
     else
         hand_progress(h, PG_GOAL_RUNNING, "waiting to retry: %s", h->patience.cause);
     hand_wait(h, -1, 0, WAIT_MS);
-    *o = OUTCOME_AGAIN;
     return true;
 }
 
@@ -233,9 +232,7 @@ static int run_command(struct hand *h, const struct hand_member *from, const str
                            .progress = show_line,
                            .environment = environment,
                            .args = {"-c", config->copy_command, NULL}};
-    int status = pg_run(h, &tool);
-    pg_clone_take_back_passwords(h);
-    return status;
+    return pg_run(h, &tool);
 }
 
 /* After a major upgrade, every backup holds the data from before it. */
@@ -264,15 +261,12 @@ static int run_basebackup(struct hand *h, const struct hand_member *from, const 
     struct text source = {info, sizeof info, 0};
     put_source(&source, h, from, pg_network_address(h, from));
     tool = (struct pg_run){.progress = show_percent};
-    int status = pg_copy_fetch(h, c, s, info, &tool);
-    pg_clone_take_back_passwords(h);
-    return status;
+    return pg_copy_fetch(h, c, s, info, &tool);
 }
 
 enum data_result pg_clone_examine(struct hand *h, struct data_run *run)
 {
     char why[PG_SOURCE_WHY];
-    enum pg_outcome o;
     if (run->facts.results[DATA_EXAMINE_FORK] != RESULT_NOT_TRIED) {
         if (run->facts.results[DATA_REWIND] == RESULT_NOT_TRIED)
             log_event(LOG_LEVEL_INFO, "rewind_skipped", "taking a base backup instead of a rewind: %s", run->why);
@@ -286,7 +280,7 @@ enum data_result pg_clone_examine(struct hand *h, struct data_run *run)
     if (pg_process_foreign(h))
         return pg_data_fail(run, "a PostgreSQL server not started by pgmesh is using the data directory");
     pg_clone_backoff_order(&h->patience, h->goal.copy_orders);
-    if (pg_clone_waits(h, &o))
+    if (pg_clone_waits(h))
         return RESULT_LATER;
     attempt.backs_off = true;
     bool answers = pg_clone_check_ask(h, attempt.from, NULL, &attempt.source, why, sizeof why);
@@ -381,35 +375,31 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
         return false;
     }
     int status = (own ? run_command : run_basebackup)(h, from, s, c);
+    pg_clone_take_back_passwords(h);
+    *what = own || s->standby ? PG_FAILED_ASIDE : pg_clone_backoff_classify(tool.output);
     if (own && !pg_dir_mark(c, c->fresh) && status == 0) { /* it may have made the directory anew */
-        *what = PG_FAILED_ASIDE;
         snprintf(why, size, "could not record the directory that copy_command has made: %s", strerror(errno));
         return false;
     }
     if (status != 0) {
-        *what = own || s->standby ? PG_FAILED_ASIDE : pg_clone_backoff_classify(tool.output);
         snprintf(why, size, "%s: %s", own ? "copy_command" : "pg_basebackup", pg_run_first_error(&tool));
         return false;
     }
     int major = own ? pg_install_version_of(c->fresh) : 0;
     backup_outdated = major && s->major && major != s->major;
     if (backup_outdated) {
-        *what = PG_FAILED_ASIDE;
         snprintf(why, size,
                  "copy_command: the backup is from PostgreSQL %d, so the next attempt uses pg_basebackup",
                  major);
         return false;
     }
     if (own && s->system_id && !is_of_cluster(h, c, s->system_id)) {
-        *what = PG_FAILED_ASIDE;
         snprintf(why, size, "copy_command did not produce a data directory that belongs to this cluster");
         return false;
     }
     backup_outdated = own && predates_restore(h, c, s->system_id);
-    if (backup_outdated) {
-        *what = PG_FAILED_ASIDE;
+    if (backup_outdated)
         snprintf(why, size, "copy_command: the backup predates a restore, so the next attempt uses pg_basebackup");
-    }
     return !backup_outdated;
 }
 

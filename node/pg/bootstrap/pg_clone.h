@@ -26,8 +26,8 @@ void pg_clone_back_off(struct hand *h, const struct data_run *run);
 
 /* ---- what a rewind needs as well ---- */
 
-/* Is it too early to try again?  Then it has waited for a moment, and says what to report. */
-bool pg_clone_waits(struct hand *h, enum pg_outcome *o);
+/* Is it too early to try again?  Then it has waited for a moment, and has reported why. */
+bool pg_clone_waits(struct hand *h);
 /* Whom to copy; NULL: there is nobody. */
 const struct hand_member *pg_clone_source(struct hand *h);
 /* PostgreSQL's programs run as its user and cannot read our pg.pass: a copy for them, and its end. */

@@ -142,7 +142,7 @@ static bool is_entry(const struct dirent *d)
 }
 
 /* Tells whether a directory is missing, or holds nothing but lost+found and our own temporary directories. */
-static bool is_empty(const char *path)
+bool pg_dir_is_empty_at(const char *path)
 {
     bool empty = true;
     DIR *dir = opendir(path);
@@ -161,7 +161,7 @@ static bool is_vacant(const char *path)
     struct stat s;
     if (lstat(path, &s) < 0)
         return true;
-    return S_ISDIR(s.st_mode) && s.st_nlink <= 2 && !is_mount(path) && is_empty(path);
+    return S_ISDIR(s.st_mode) && s.st_nlink <= 2 && !is_mount(path) && pg_dir_is_empty_at(path);
 }
 
 bool pg_dir_find_foreign(struct hand *h, char out[static PG_DIR_PATH])
@@ -184,19 +184,14 @@ bool pg_dir_mark_inherited(struct hand *h)
            pg_remove_mark(h->config->state_dir, MARK_NEW, path);
 }
 
-bool pg_dir_is_empty_at(const char *path)
-{
-    return is_empty(path);
-}
-
 bool pg_dir_is_empty(struct hand *h)
 {
-    return is_empty(h->config->data_dir);
+    return pg_dir_is_empty_at(h->config->data_dir);
 }
 
 bool pg_dir_is_begun(const struct pg_dir_copy *c)
 {
-    return !is_empty(c->fresh);
+    return !pg_dir_is_empty_at(c->fresh);
 }
 
 bool pg_dir_is_fixed(struct hand *h)
@@ -384,7 +379,7 @@ static bool choose_place(struct hand *h, const struct pg_dir_copy *c, char out[s
     snprintf(out, PG_DIR_PATH, "%s", base);
     if (access(base, F_OK) < 0 && !make_path(h, base))
         return false;
-    if (is_empty(base) && !is_mount(base) && !is_used(c, base) && make_path(h, base))
+    if (pg_dir_is_empty_at(base) && !is_mount(base) && !is_used(c, base) && make_path(h, base))
         return true;
     snprintf(out, PG_DIR_PATH, "%.*s" PLACE "%016" PRIx64, FILE_PATH_SIZE, base, id);
     return ((how & PG_DIR_AGAIN) || pg_dir_remove_unused(c, out)) && make_folder(h, out);

@@ -390,12 +390,11 @@ uint64_t pg_diverged_save(struct hand *h, const struct pg_control *control, cons
     return end - fork->at;
 }
 
-bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
-                      uint64_t *bytes)
+bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
 {
     /* The standby's own data, which have not been replayed past the fork, are the base. */
     struct pg_evidence e = {.holding = fork->same_cluster ? HOLDING_OURS : HOLDING_FOREIGN,
                             .base = control->lsn <= fork->at ? BASE_SHARED : BASE_UNKNOWN};
-    *bytes = pg_diverged_save(h, control, fork, &e);
+    pg_diverged_save(h, control, fork, &e);
     return pg_evidence_find_objection(&e) == NULL;
 }

@@ -47,7 +47,6 @@ uint64_t pg_diverged_save(struct hand *h, const struct pg_control *control, cons
                           struct pg_evidence *e);
 
 /* Saves the WAL that a standby has received past the fork.  If this returns false, that WAL must not be overwritten. */
-bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
-                      uint64_t *bytes);
+bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const struct pg_fork *fork);
 
 #endif

@@ -29,19 +29,17 @@ struct stamp {
 static bool read_stamp(const char *path, struct stamp *out)
 {
     char text[TEXT_BYTES + 1] = "";
-    struct stamp s;
     *out = (struct stamp){0};
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0)
         return errno == ENOENT;
     ssize_t n = read(fd, text, TEXT_BYTES);
     close(fd);
-    uint64_t *const fields[FIELDS] = {&s.dir, &s.count, &s.birth, &s.running};
+    uint64_t *const fields[FIELDS] = {&out->dir, &out->count, &out->birth, &out->running};
     if (n != TEXT_BYTES)
         return n >= 0;
     for (size_t i = 0; i < FIELDS; i++)
         *fields[i] = strtoull(text + i * FIELD_SIZE, NULL, 16);
-    *out = s;
     return true;
 }
 

@@ -329,21 +329,22 @@ uint32_t wal_reader_find_timeline(const struct wal_reader *r, lsn_t end)
     return r->timelines[i].id;
 }
 
-static int open_wal_directory(const char *data_dir)
+/* Does read_history() in the pg_wal of `data_dir`.  If that cannot be opened, the timeline has no ancestors. */
+static int read_history_of(const char *data_dir, uint32_t timeline,
+                           struct wal_timeline out[static WAL_TIMELINES_MAX])
 {
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/pg_wal", data_dir);
-    return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int n = read_history(dir, timeline, out);
+    file_close(dir);
+    return n;
 }
 
 lsn_t wal_reader_find_fork(const char *data_dir, uint32_t timeline)
 {
     struct wal_timeline history[WAL_TIMELINES_MAX];
-    int dir = open_wal_directory(data_dir);
-    if (dir < 0)
-        return 0;
-    int n = read_history(dir, timeline, history);
-    close(dir);
+    int n = read_history_of(data_dir, timeline, history);
     return history[n - 1].begin;
 }
 
@@ -352,11 +353,7 @@ bool wal_reader_is_abandoned(const char *data_dir, uint32_t target, uint32_t tim
     struct wal_timeline history[WAL_TIMELINES_MAX];
     if (timeline >= target)
         return timeline > target;
-    int dir = open_wal_directory(data_dir);
-    if (dir < 0)
-        return false;
-    int n = read_history(dir, target, history);
-    close(dir);
+    int n = read_history_of(data_dir, target, history);
     for (int i = 0; i + 1 < n; i++)
         if (history[i].id == timeline)
             return lsn > history[i + 1].begin;

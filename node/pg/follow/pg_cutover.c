@@ -67,8 +67,7 @@ static lsn_t find_shutdown_checkpoint(const struct follower *f, lsn_t end)
             wal_reader_check_crc(r, start, &header) && !r->failed)
             found = start;
     }
-    if (r)
-        wal_reader_close(r);
+    wal_reader_close(r);
     return found;
 }
 

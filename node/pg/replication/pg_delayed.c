@@ -187,12 +187,11 @@ void pg_delayed_drop(struct hand *h)
 {
     struct pg_control control;
     struct pg_fork fork;
-    uint64_t bytes;
     if (!h->goal.delayed || !ask_upstream(h, &control, &fork))
         return;
     if (!has_diverged(h, &control, &fork))
         h->delayed.joined_term = h->goal.term;
-    else if (control.lsn <= fork.at && pg_diverged_keep(h, &control, &fork, &bytes))
+    else if (control.lsn <= fork.at && pg_diverged_keep(h, &control, &fork))
         finish_drop(h, &fork, control.segment_bytes);
 }
 
@@ -224,14 +223,13 @@ static lsn_t halt_replay(struct hand *h, PGconn *c)
  * operator had paused replay, we pause it again after the restart. */
 static void restart_without(struct hand *h, struct pg_control *control, const struct pg_fork *fork)
 {
-    uint64_t bytes;
     PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, NULL, NULL, 0);
     PGresult *r = pg_conn_query(h, c, "SELECT pg_is_wal_replay_paused() AS paused", ASK_MS, true);
     bool asked = PQresultStatus(r) == PGRES_TUPLES_OK, paused = pg_conn_bool(r, 0, "paused");
     PQclear(r);
     lsn_t at =
         asked && pg_conn_command(h, c, "SELECT pg_wal_replay_pause()", ASK_MS, true) ? halt_replay(h, c) : 0;
-    bool may = at && at <= fork->at && pg_diverged_keep(h, control, fork, &bytes);
+    bool may = at && at <= fork->at && pg_diverged_keep(h, control, fork);
     if (asked && !may && !paused)
         pg_conn_command(h, c, "SELECT pg_wal_replay_resume()", ASK_MS, true);
     PQfinish(c);
