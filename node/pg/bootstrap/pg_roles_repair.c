@@ -104,9 +104,7 @@ void pg_roles_repair(struct hand *h)
     struct problem why = {0};
 
     /* A standby that disconnects may mean that a role's password was changed, which is_locked_out() cannot see. */
-    pthread_mutex_lock(&h->lock);
-    unsigned standbys = h->sample.n_standbys;
-    pthread_mutex_unlock(&h->lock);
+    unsigned standbys = hand_sample(h).n_standbys;
     if (standbys < h->roles.standbys)
         atomic_store(&h->refused_news, true);
     h->roles.standbys = standbys;

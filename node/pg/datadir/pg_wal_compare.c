@@ -95,14 +95,10 @@ static enum wal_match compare_stream(struct comparison *c, uint32_t timeline)
 /* Opens our WAL, and chooses the records to compare.  Leaves c->to at 0 if there is no intact record. */
 static void read_own_wal(struct comparison *c, lsn_t limit)
 {
-    struct hand *h = c->h;
-    pthread_mutex_lock(&h->lock);
-    const uint32_t known = h->sample.timeline;
-    const lsn_t near = h->sample.lsn;
-    c->system_id = h->sample.system_id;
-    pthread_mutex_unlock(&h->lock);
-    c->reader = wal_reader_open(h->config->data_dir, known);
-    lsn_t last = c->reader ? wal_end_find_last_record(c->reader, near, limit) : 0;
+    const struct pg_sample s = hand_sample(c->h);
+    c->system_id = s.system_id;
+    c->reader = wal_reader_open(c->h->config->data_dir, s.timeline);
+    lsn_t last = c->reader ? wal_end_find_last_record(c->reader, s.lsn, limit) : 0;
     if (last == 0)
         return;
     struct wal_header header;

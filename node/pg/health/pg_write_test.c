@@ -68,8 +68,5 @@ void pg_write_test_forget(struct hand *h)
 
 bool pg_write_test_fails(struct hand *h)
 {
-    hand_edit(h);
-    bool fails = h->sample.write_error[0] != '\0';
-    pthread_mutex_unlock(&h->lock);
-    return fails;
+    return hand_sample(h).write_error[0] != '\0';
 }

@@ -85,10 +85,8 @@ bool pg_retain_wal(struct hand *h, lsn_t from)
 
 void pg_retain_wal_of_leaf(struct hand *h)
 {
-    pthread_mutex_lock(&h->lock);
-    bool cascades = h->goal.feeder != MEMBER_NONE && h->sample.upstream == h->goal.feeder;
-    lsn_t received = h->sample.lsn;
-    pthread_mutex_unlock(&h->lock);
+    const struct pg_sample s = hand_sample(h);
+    bool cascades = h->goal.feeder != MEMBER_NONE && s.upstream == h->goal.feeder;
     if (cascades)
-        set_slot(h, received, true);
+        set_slot(h, s.lsn, true);
 }

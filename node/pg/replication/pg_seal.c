@@ -127,11 +127,8 @@ static void report_seal(struct hand *h, const struct pg_seal_proof *proof)
 
 static enum pg_outcome restart_sealed(struct hand *h, const char *why)
 {
-    hand_edit(h);
-    uint32_t timeline = h->sample.timeline;
-    lsn_t received = h->sample.lsn;
-    pthread_mutex_unlock(&h->lock);
-    remember_received(h, timeline, received);
+    const struct pg_sample s = hand_sample(h);
+    remember_received(h, s.timeline, s.lsn);
     h->seal.restarted = true;
     log_event(LOG_LEVEL_WARNING, "seal_restart",
               "restarting PostgreSQL to stop it from receiving WAL during "
@@ -443,14 +440,11 @@ enum pg_outcome pg_seal_standby(struct hand *h)
  * if we already know it, because a server that has just started reports that of its last restart point. */
 void pg_seal_note_received(struct hand *h)
 {
-    pthread_mutex_lock(&h->lock);
-    bool runs = h->sample.phase == PG_RECOVERY && !h->sample.sealed;
-    bool streams = h->sample.upstream != MEMBER_NONE;
-    uint32_t timeline = h->sample.timeline;
-    lsn_t received = h->sample.lsn;
-    pthread_mutex_unlock(&h->lock);
-    if (h->goal.kind == GOAL_FOLLOW && runs && (streams || timeline == h->seal.timeline))
-        remember_received(h, timeline, received);
+    const struct pg_sample s = hand_sample(h);
+    bool runs = s.phase == PG_RECOVERY && !s.sealed;
+    bool streams = s.upstream != MEMBER_NONE;
+    if (h->goal.kind == GOAL_FOLLOW && runs && (streams || s.timeline == h->seal.timeline))
+        remember_received(h, s.timeline, s.lsn);
 }
 
 void pg_seal_note_start(struct hand *h, bool sealed)

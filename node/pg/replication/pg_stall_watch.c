@@ -195,16 +195,14 @@ void pg_stall_watch(struct hand *h)
 {
     struct pg_stall *s = &h->stall;
     char cause[CAUSE_SIZE];
-    pthread_mutex_lock(&h->lock);
-    lsn_t replayed = h->sample.replay_lsn;
-    bool reached = h->sample.progress == PG_GOAL_REACHED;
-    pthread_mutex_unlock(&h->lock);
+    const struct pg_sample seen = hand_sample(h);
+    lsn_t replayed = seen.replay_lsn;
     if (replayed != s->replayed || replayed == 0 || h->upstream.refuses ||
         hand_ms_since(h->phase_since) < hand_ms_since(s->since)) {
         start_over(h, replayed);
         return;
     }
-    if (!reached || hand_ms_since(s->since) < LOOK_MS)
+    if (seen.progress != PG_GOAL_REACHED || hand_ms_since(s->since) < LOOK_MS)
         return;
     enum startup_wait wait = ask_startup_wait(h);
     s->idle += wait != WAIT_OTHER;

@@ -121,10 +121,7 @@ static int clamp_ms(int64_t ms, int least, int most)
 
 static bool streams_from(struct hand *h, member_id source)
 {
-    pthread_mutex_lock(&h->lock);
-    bool streams = h->sample.upstream == source;
-    pthread_mutex_unlock(&h->lock);
-    return streams;
+    return hand_sample(h).upstream == source;
 }
 
 static void report_divergence(struct hand *h, const struct hand_member *primary)
@@ -194,9 +191,7 @@ bool pg_upstream_may_stream(struct hand *h)
 /* Finds out why a standby gets no WAL, or cannot replay it. */
 static void explain_starvation(struct hand *h)
 {
-    pthread_mutex_lock(&h->lock);
-    bool streams = h->sample.upstream != MEMBER_NONE;
-    pthread_mutex_unlock(&h->lock);
+    bool streams = hand_sample(h).upstream != MEMBER_NONE;
     if (streams)
         clear_refusal(h);
     if (streams || hand_ms_since(h->phase_since) < KNOCK_EVERY_MS)
