@@ -1,5 +1,5 @@
 /* status_links.c: who hears whom, as far as this member knows: at first hand for itself, from their heartbeats for others. */
-#include "mesh/io/status/status_members.h"
+#include "mesh/io/status/status.h"
 
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/notice.h"
@@ -14,13 +14,19 @@ static json_t *heard_json(const struct status_view *v, member_id who, int64_t ag
                      rtt_us > 1 ? json_integer(rtt_us) : json_null());
 }
 
+/* Its name now stands for its successor. */
+static bool is_replaced(const struct status_view *v, member_id id)
+{
+    const struct cluster_member *m = cluster_member(v->cluster, id);
+    return m != NULL && m->member.revoked && cluster_find(v->cluster, m->member.name) != m;
+}
+
 static void own_hears(json_t *list, const struct status_view *v)
 {
     const struct core *c = v->core;
     for (int i = 0; i < c->n_members; i++) {
         const struct peer *p = &c->peers[i];
-        if (i == c->self_index || role_is_person(c->members[i].role) ||
-            is_replaced(v->cluster, c->members[i].id))
+        if (i == c->self_index || role_is_person(c->members[i].role) || is_replaced(v, c->members[i].id))
             continue;
         int64_t age = p->heard ? span_to_us(instant_elapsed_most(v->now, p->at)) : -1;
         json_array_append_new(list, heard_json(v, c->members[i].id, age, notice_rtt_us(c, i)));
@@ -33,7 +39,7 @@ static void peer_hears(json_t *list, const struct status_view *v, const struct p
     int64_t age = span_to_us(instant_elapsed_most(v->now, p->at));
     for (int i = 0; i < p->beat.n_heard; i++) {
         const struct heard *h = &p->beat.heard[i];
-        if (member_of(v->core, h->who) == NULL || is_replaced(v->cluster, h->who))
+        if (member_of(v->core, h->who) == NULL || is_replaced(v, h->who))
             continue;
         json_array_append_new(
             list, heard_json(v, h->who, h->seq ? (int64_t)h->dwell_us + age : -1, h->seq ? h->rtt_us : 0));

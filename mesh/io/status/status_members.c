@@ -29,7 +29,7 @@ static json_t *preflight_json(uint64_t findings)
     return list;
 }
 
-bool is_replaced(const struct cluster *cluster, member_id id)
+static bool is_replaced(const struct cluster *cluster, member_id id)
 {
     const struct cluster_member *m = cluster_member(cluster, id);
     return m != NULL && m->member.revoked && cluster_find(cluster, m->member.name) != m;

@@ -11,8 +11,6 @@ bool healthy(const struct status_view *v);
 
 /* A member's name as clients see it; null for MEMBER_NONE. */
 struct json_t *name_json(const struct cluster *cluster, member_id id);
-/* Tells whether the member's name now stands for its successor. */
-bool is_replaced(const struct cluster *cluster, member_id id);
 /* What this member holds of the primary. */
 enum verdict own_verdict(const struct core *c);
 

@@ -1,5 +1,4 @@
 #include "mesh/io/util/file.h"
-#include "mesh/io/util/file_tree.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -195,6 +194,22 @@ bool file_write_all(int fd, const void *bytes, size_t n)
     return true;
 }
 
+static bool sync_folder_of(const char *path)
+{
+    char folder[FILE_PATH_SIZE];
+    snprintf(folder, sizeof folder, "%s", path);
+    char *slash = strrchr(folder, '/');
+    if (slash == folder)
+        slash++;
+    if (slash)
+        *slash = '\0';
+    int fd = open(slash ? folder : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool good = fd >= 0 && fsync(fd) == 0;
+    if (fd >= 0)
+        close(fd);
+    return good;
+}
+
 static bool replace(const char *path, const void *bytes, size_t n, mode_t mode, bool sync,
                     struct problem *err)
 {
@@ -212,7 +227,7 @@ static bool replace(const char *path, const void *bytes, size_t n, mode_t mode, 
         unlink(temporary);
         return problem_fact(err, "could not write \"%s\": %s", path, strerror(why));
     }
-    if (sync && !file_tree_sync_parent(path))
+    if (sync && !sync_folder_of(path))
         return problem_fact(err, "could not sync the directory of \"%s\": %s", path, strerror(errno));
     return true;
 }
@@ -231,6 +246,6 @@ bool file_rename(const char *from, const char *to, struct problem *err)
 {
     if (rename(from, to) != 0)
         return problem_fact(err, "could not rename \"%s\" to \"%s\": %s", from, to, strerror(errno));
-    return file_tree_sync_parent(to) ||
+    return sync_folder_of(to) ||
            problem_fact(err, "could not sync the directory of \"%s\": %s", to, strerror(errno));
 }
