@@ -23,6 +23,7 @@ enum {
     DISK_SHARE = 20,
     SAVE_MS = 10000,
     HOLD_S = 10,
+    IDLE_BYTES = 320,
     WEEK_S = 604800
 };
 
@@ -32,8 +33,7 @@ struct progress {
     uint64_t data; /* identifies the data directory */
     int64_t created_s, completed_s, failed, failed_before_pass, failed_cleared;
     uint32_t block, damaged_block;
-    uint32_t found,
-        unused; /* `found` counts the damaged files of this pass.  `unused` takes the place of padding. */
+    uint32_t found, checksum;            /* `found` counts the damaged files of this pass. */
     char file[NAME], damaged_file[NAME]; /* "" if no pass is unfinished, or no damage is known */
 };
 
@@ -99,10 +99,21 @@ static bool has_healed(struct scrub *s, const char *file, uint32_t block)
     return n == 0 || (n == 1 && is_valid(s->pages[CHUNK], file, block));
 }
 
+/* A damaged file could otherwise end a pass early, or report damage that does not exist. */
+static uint32_t sum_progress(struct progress p)
+{
+    uint32_t sum = 1;
+    p.checksum = 0;
+    for (size_t i = 0; i < sizeof p; i++)
+        sum = (sum ^ ((uint8_t *)&p)[i]) * 16777619;
+    return sum;
+}
+
 static void save_progress(struct scrub *s)
 {
     char path[FILE_PATH_SIZE];
     struct problem why = {0};
+    s->now.checksum = sum_progress(s->now);
     if (memcmp(&s->now, &s->saved, sizeof s->now) == 0 ||
         !hand_path(path, s->h->config->state_dir, "hand.scrub"))
         return;
@@ -159,14 +170,16 @@ static bool advance(struct scrub *s, int64_t wait_ms)
 }
 
 /* A valid page can look damaged while it is written.  A crash or a clone can also leave it torn on disk, until the
- * first checkpoint after the start.  Returns false if either may explain the page that was just read again. */
+ * first checkpoint after the start.  An idle cluster makes none, but then its WAL ends with the last checkpoint.
+ * Returns false if either may explain the page that was just read again. */
 static bool is_proven(struct scrub *s, const uint32_t *first)
 {
     struct pg_control c;
     const uint32_t *again = s->pages[CHUNK];
     lsn_t lsn = (lsn_t)again[0] << 32 | again[1];
     if (!pg_process_control(s->h, &c, NULL) || !c.checksums ||
-        c.checkpoint_s <= hand_sample(s->h).started_us / 1000000)
+        (c.checkpoint_s <= hand_sample(s->h).started_us / 1000000 &&
+         hand_sample(s->h).lsn - c.redo > IDLE_BYTES))
         return false;
     return (lsn < c.redo || lsn > hand_sample(s->h).lsn) &&
            (first[0] == ~0U || memcmp(first, again, PAGE) == 0);
@@ -278,6 +291,8 @@ void *pg_scrub_thread(void *hand)
     s.h = hand;
     if (pg_process_noted(s.h, "scrub", stored, sizeof stored))
         memcpy(&s.now, stored, sizeof s.now);
+    if (s.now.checksum != sum_progress(s.now))
+        s.now = (struct progress){0};
     s.now.file[NAME - 1] = s.now.damaged_file[NAME - 1] = '\0';
     s.saved = s.now;
     for (unsigned turn = 0; !hand_ends(s.h); turn++) {
