@@ -6,7 +6,7 @@ live_begin backup_schedule
 member db1 database fra
 member db2 database ams
 member wit1 witness lux
-live_cluster
+live_cluster --set pg.archive_mode=on --set "pg.archive_command=test ! -e $work/no-archive"
 install -d -o postgres "$work/backups"
 runs=$work/backups/runs
 
@@ -41,6 +41,15 @@ must 'the agent is reloaded meanwhile' "$LIVE_BIN/pgmesh-guard" --reload "$(guar
 must 'and replaced' await 30 has_other_agent "$second" "$agent"
 must 'the backup succeeds' finish a
 expect 'status gives its age' status_says "Last good backup: [0-9]+ s ago \(a, on $second\)"
+
+touch "$work/no-archive"
+sql "$first" 'CREATE TABLE t (); SELECT pg_switch_wal()' >/dev/null
+touch -d '-11 minutes' "$work/$first"/data/pg_wal/archive_status/*.ready
+expect 'it is not good while archiving keeps failing' await 20 status_says 'counts: WAL archiving is more than ten minutes behind'
+expect 'nor is any other' status_says 'Last good backup: none'
+rm "$work/no-archive"
+sql "$first" 'SELECT pg_reload_conf()' >/dev/null
+expect 'and is good again afterwards' await 70 status_says "Last good backup: [0-9]+ s ago"
 
 must 'another schedule is set' schedule b
 must 'its command starts on the primary' await 30 has_begun b "$first"

@@ -203,13 +203,12 @@ static int plan_change(struct order *o, enum action action, struct backup_schedu
 
 static int sign_change(struct order *o, const struct config_parameter *p, bool set)
 {
+    const char *why = "Backup schedules are restricted because they run a program on the database servers.";
     struct roster_line line = {.kind = ROSTER_WAITING};
     char number[PARAMETER_NUMBER_SIZE];
     if (o->who->member.role != ROLE_ADMIN)
         return output_fail(&o->x->out, EXIT_PERMISSION,
-                           text("permission denied: %s is not an admin", o->who->member.name),
-                           "Backup schedules are restricted because they run a program on the "
-                           "database servers.",
+                           text("permission denied: %s is not an admin", o->who->member.name), why,
                            "\"pgmesh operator list\" shows the roles.");
     cluster_judge_persons(&o->cluster, clock_wall_us() / 1000000);
     bool waits = parameters_take_two(&o->cluster);
@@ -220,9 +219,7 @@ static int sign_change(struct order *o, const struct config_parameter *p, bool s
         return code;
     parameter_number(number, &line);
     return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
-                         "the backup schedule needs approval by a second admin",
-                         "Backup schedules are restricted because they run a program on the database "
-                         "servers.",
+                         "the backup schedule needs approval by a second admin", why,
                          text("Another admin must run: pgmesh approve %s", number));
 }
 

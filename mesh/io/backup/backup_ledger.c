@@ -181,9 +181,9 @@ enum backup_verdict backup_ledger_judge(const struct backup_run *run, const stru
 bool backup_ledger_is_owed(const struct backup_run *run, const struct backup_run *test, uint64_t term)
 {
     bool is_repeated = run->tested != 0 && test->success.finished_at < run->success.finished_at;
-    if (run->verdict == BACKUP_UNRESTORABLE && run->serial == run->success.serial && !is_repeated)
-        return true;
-    return run->verdict != BACKUP_GOOD && run->term < term;
+    bool is_curable = run->verdict == BACKUP_GAP || (run->verdict == BACKUP_UNRESTORABLE && !is_repeated);
+    return (is_curable && run->serial == run->success.serial) ||
+           (run->verdict != BACKUP_GOOD && run->term < term);
 }
 
 const char *backup_ledger_explain(enum backup_verdict verdict)

@@ -6,9 +6,10 @@
 #include "mesh/io/util/units.h"
 #include "mesh/wire/wire_text.h"
 
-#define PREFIX "pgmesh.backup_"
-#define SUFFIX "_command"
-#define TEST   " #test="
+#define PREFIX     "pgmesh.backup_"
+#define SUFFIX     "_command"
+#define TEST       " #test="
+#define USE_SCRIPT "Put the command in a script on every database server, and schedule that script."
 
 enum { EVERY_MAX_DAYS = 366, TEST_RATE_MB = 16, TEST_RATE_MAX_MB = 10240 };
 
@@ -51,8 +52,7 @@ bool backup_schedule_set_command(struct backup_schedule *s, const char *command,
         return problem_fact(err, "the backup command is empty");
     if (n >= sizeof s->command || !wire_text_valid(command, n) || strstr(command, TEST) != NULL) {
         problem_fact(err, "the backup command is too long, or is not a single line of text");
-        return problem_hint(err, "Put the command in a script on every database server, and schedule that "
-                                 "script.");
+        return problem_hint(err, USE_SCRIPT);
     }
     memcpy(s->command, command, n + 1);
     return true;
@@ -98,8 +98,7 @@ bool backup_schedule_write(const struct backup_schedule *s, struct config_parame
     if (n < (int)sizeof out->value)
         return true;
     problem_fact(err, "the backup command is %d bytes too long", n - (int)sizeof out->value + 1);
-    return problem_hint(err, "Put the command in a script on every database server, and schedule that "
-                             "script.");
+    return problem_hint(err, USE_SCRIPT);
 }
 
 /* Reads "KEY=VALUE;" and moves past it. */

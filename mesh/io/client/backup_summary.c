@@ -14,7 +14,7 @@ static const char *describe_seconds(long long s)
 const char *backup_summary_describe_last(const struct view *v)
 {
     const json_t *backup = FIELD(v->json, backup), *last = FIELD(backup, last_success);
-    if (!json_is_object(last))
+    if (!json_is_object(last) || FIELD_FLAG(backup, none_good))
         return FIELD_FLAG(backup, none_good) ? "none" : json_is_object(backup) ? "none yet" : "";
     return text("%s ago (%s, on %s)", describe_seconds(FIELD_NUMBER(last, age_s, 0)),
                 FIELD_TEXT(last, schedule), FIELD_TEXT(last, member));

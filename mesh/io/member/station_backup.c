@@ -16,6 +16,7 @@ enum {
     LISTEN_MS = 2000,    /* a new primary first learns what the others know */
     SPREAD_MS = 2000,    /* the standbys confirm a new roster within this time */
     SAMPLE_AGE_MS = 600, /* the WAL position in a sample of a server that answers is no older than this */
+    ARCHIVE_KNOWN_MS = 8000,
     PRIMARY_STOPS_MS = 3000,
     PRIMARY_LOST_MS = 12000,
     STANDBY_STOPS_MS = 60000,
@@ -70,7 +71,8 @@ void station_start_backups(struct station *s)
         struct station_backups *b = &s->backups[kind];
         *b = (struct station_backups){.station = s, .kind = kind, .active = -1};
         b->save.mark = b->call.job.mark = s->write.mark;
-        b->tended = b->roster_since = b->leads_since = b->active_since = b->unfit_since = instant_never();
+        b->tended = b->archive_since = b->roster_since = b->leads_since = b->active_since = b->unfit_since =
+            instant_never();
         char *text = file_path(b->path, s->folder->config.state_dir, kind ? "restore_tests" : "backups")
                          ? file_read(b->path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, NULL, NULL)
                          : NULL;
@@ -104,18 +106,26 @@ static void update_ledgers(struct station *s)
     struct station_backups *b = &s->backups[BACKUP_TAKE], *tests = &s->backups[BACKUP_TEST];
     const struct core *c = s->core;
     bool has_gap = (c->sample.preflight & PREFLIGHT_ARCHIVE_GAP) != 0;
+    /* A physical slot may feed an archive, as Barman's does.  A server that has just started reports its archive late. */
+    bool lacks_archive = c->sample.archive_wait_s == EVIDENCE_NEVER && !s->folder->config.slots[0];
+    track_condition(&b->archive_since, is_leading(c) && lacks_archive == b->lacks_archive, c->sampled);
+    b->lacks_archive = lacks_archive;
+    bool is_known = has_lasted(b->archive_since, c->sampled, ARCHIVE_KNOWN_MS);
     merge_ledger(s, b);
     merge_ledger(s, tests);
     for (int i = 0; i < b->runs.n; i++) {
         struct backup_run *run = &b->runs.of[i];
         enum backup_verdict verdict =
             backup_ledger_judge(run, &tests->runs.of[i], decided(c), has_gap && is_leading(c));
+        if (verdict == BACKUP_GOOD && is_known && lacks_archive)
+            run->verdict = verdict = BACKUP_GAP;
         if (is_leading(c) && verdict != BACKUP_NONE && verdict != run->verdict) {
             run->verdict = (uint8_t)verdict;
             log_event(LOG_LEVEL_WARNING, "backup_interrupted", "backup \"%s\" no longer counts: %s",
                       b->schedules.of[i].name, backup_ledger_explain(verdict));
         }
-        b->schedules.of[i].is_owed = backup_ledger_is_owed(run, &tests->runs.of[i], decided(c)->term);
+        b->schedules.of[i].is_owed = backup_ledger_is_owed(run, &tests->runs.of[i], decided(c)->term) &&
+                                     (verdict != BACKUP_GAP || (is_known && !lacks_archive));
         tests->schedules.of[i].is_held = verdict != BACKUP_GOOD;
     }
 }
@@ -295,6 +305,8 @@ static void judge_own_run(struct station *s, struct station_backups *b, instant 
     /* A success is recorded with a WAL position, which must have been read after the backup ended. */
     if (fit && (failed || has_lasted(b->succeeded_since, c->sampled, SAMPLE_AGE_MS))) {
         finish_run(s, b, &result);
+    } else if (b->kind == BACKUP_TEST && !b->schedules.of[b->active].valid) {
+        interrupt_run(s, b, b->active, "test restores are no longer scheduled");
     } else if (failed || must_yield ||
                has_lasted(b->unfit_since, now, run->on_primary ? PRIMARY_STOPS_MS : STANDBY_STOPS_MS)) {
         interrupt_run(s, b, b->active,

@@ -40,6 +40,8 @@ struct station_backups {
     instant tended;
     uint64_t term;
     uint64_t postponed_in; /* the last term in which a postponed run was logged */
+    bool lacks_archive;    /* This primary's WAL is not archived, */
+    instant archive_since; /* and since when that has been so, or not so. */
     instant leads_since;   /* as the ready primary of `term`; never: it is not */
     instant active_since;  /* when the active run was first seen */
     uint64_t active_serial;

@@ -65,6 +65,18 @@ static json_t *describe_test(const struct core *c, const struct backup_schedule 
                      KEY(last_success), describe_success(c, &s, &run->success, now));
 }
 
+/* Returns why the archive does not reach the present at the moment, or NULL.  The backup itself still counts as taken. */
+static const char *explain_archive(const struct core *c, enum backup_verdict verdict)
+{
+    int primary = member_index(c, decided(c)->primary);
+    uint32_t wait_s = primary == c->self_index ? c->sample.archive_wait_s
+                      : primary >= 0           ? c->peers[primary].beat.archive_late - 1
+                                               : EVIDENCE_NEVER;
+    if (wait_s == EVIDENCE_NEVER)
+        return verdict == BACKUP_GAP ? "later WAL is not archived" : NULL;
+    return verdict == BACKUP_GOOD && wait_s >= 600 ? "WAL archiving is more than ten minutes behind" : NULL;
+}
+
 json_t *status_backup_describe(const struct core *c, const struct backup_schedules *schedules,
                                const struct backup_runs *all, const struct backup_runs *tests, uint64_t now)
 {
@@ -73,13 +85,15 @@ json_t *status_backup_describe(const struct core *c, const struct backup_schedul
     struct backup_runs runs = *all;
     json_t *list = json_array();
     int newest = 0;
-    bool is_expected = false;
+    bool is_expected = false, has_good = false;
     for (int i = 0; i < schedules->n; i++) {
         const struct backup_schedule *s = &schedules->of[i];
         struct backup_run *run = &runs.of[i];
-        const char *flaw = backup_ledger_explain(backup_ledger_judge(run, &tests->of[i], decided(c), false));
-        if (flaw != NULL)
+        enum backup_verdict verdict = backup_ledger_judge(run, &tests->of[i], decided(c), false);
+        const char *flaw = explain_archive(c, verdict);
+        if (flaw == NULL && (flaw = backup_ledger_explain(verdict)) != NULL)
             run->success = (struct backup_success){0};
+        has_good = has_good || (flaw == NULL && verdict == BACKUP_GOOD);
         bool is_overdue = backup_ledger_is_overdue(&runs, schedules, i, now);
         is_expected = is_expected || flaw != NULL || is_overdue;
         if (run->success.finished_at > runs.of[newest].success.finished_at)
@@ -98,6 +112,6 @@ json_t *status_backup_describe(const struct core *c, const struct backup_schedul
     const struct backup_success *last = &runs.of[newest].success;
     return json_pack("{s:o, s:b, s:o, s:o}", KEY(last_success),
                      describe_success(c, &schedules->of[newest], last, now), KEY(none_good),
-                     (int)(last->serial == 0 && is_expected), KEY(schedules), list, KEY(unsupported),
+                     (int)(!has_good && is_expected), KEY(schedules), list, KEY(unsupported),
                      list_unsupported(c));
 }
