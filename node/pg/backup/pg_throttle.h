@@ -19,6 +19,7 @@ struct pg_throttle {
     uint64_t rate;    /* in bytes per second */
     uint64_t reserve; /* With fewer free bytes, the programs are killed and `is_full` is set. */
     _Atomic bool is_full, is_over;
+    int64_t slowest_us, resumed_s; /* the longest recent wait for the disk, and the end of the last pause */
     pthread_t thread;
 };
 
