@@ -9,6 +9,7 @@
 #include "mesh/io/backup/backup_schedule.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/postmaster_pid.h"
+#include "node/pg/bootstrap/pg_restore_confine.h"
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_hba_gate.h"
 
@@ -260,6 +261,8 @@ bool query_answer(const char *query, int n_arguments, char *const *arguments, st
         {"remaining-hba", 1, print_remaining_hba},           /* DATA_DIR */
         {"remaining-ident", 1, print_remaining_ident},       /* DATA_DIR */
     };
+    if (strcmp(query, "confine") == 0 && n_arguments == 1)
+        return pg_restore_confine(arguments[0], err);
     for (size_t i = 0; i < sizeof queries / sizeof *queries; i++)
         if (strcmp(queries[i].name, query) == 0 && queries[i].n_arguments == n_arguments) {
             struct pgconf c = {0};

@@ -1,6 +1,6 @@
 /* query.h: "pgmesh-node --query", which reads and edits PostgreSQL's configuration files for pgmesh-member.
  *
- * Only "disable" and "enable" change files.  The other queries print their answer to standard output. */
+ * Only "disable", "enable" and "confine" change files.  The others print their answer to standard output. */
 #ifndef PGMESH_NODE_QUERY_H
 #define PGMESH_NODE_QUERY_H
 

@@ -159,6 +159,8 @@ enum finding_effect {
       "its previous data directory was kept, because it may hold data that the cluster lacks", \
       "see \"old_data_kept\" in its log, and remove that directory when you no longer need it", \
       "A clone has kept the previous data directory as [`DATA.old`](files.md#next-to-the-data-directory)") \
+    X(RESTORED_COPY, 60, "restored_copy", FINDING_WARNS | FINDING_CAN_WAIT, \
+      "a restored copy is kept next to its data", "run \"pgmesh restore --beside --remove\" there when you are done", "") \
     X(UNTESTED, 59, "untested_postgresql", FINDING_WARNS_PRIMARY | FINDING_CAN_WAIT, \
       "its major version of PostgreSQL is newer than its pgmesh was tested with", "upgrade pgmesh", "") \
     /* Add new rows above this line. */

@@ -29,6 +29,7 @@
 #include "node/pg/replication/pg_slots.h"
 #include "node/pg/replication/pg_slots_named.h"
 #include "node/pg/replication/pg_sync.h"
+#include "node/pg/upgrade/pg_restore_beside.h"
 #include "node/pg/upgrade/pg_upgrade_bundle.h"
 #include "node/pg/replication/pg_upstream.h"
 #include "node/pg/pg_data_goal.h"
@@ -177,6 +178,7 @@ static void idle(struct hand *h, enum pg_state state)
         pg_retain_wal_of_leaf(h);
         pg_contents_check(h);
         hand_set_finding(h, PREFLIGHT_OLD_DATA_KEPT, pg_old_data_has_unmarked(h));
+        hand_set_finding(h, PREFLIGHT_RESTORED_COPY, !pg_restore_beside_check(h, NULL));
         pg_upgrade_bundle_expire(h);
         if (state == STATE_RECOVERY)
             pg_upgrade_bundle_offer_keeping(h);

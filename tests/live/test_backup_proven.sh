@@ -46,6 +46,10 @@ expect 'which ends the test' await 20 not has_tool db2
 expect 'and removes its copy' await 20 not has_copy db2
 
 must 'the test is repeated on the new standby' await 60 is_fetching db1
+must 'tests are no longer wanted' schedule
+expect 'which ends the running one' await 10 grep -q 'test restores are no longer scheduled' "$work/log/db1.log"
+must 'and removes its copy' await 20 not has_copy db1
+must 'they are wanted again' eval 'schedule --test-every 2s --test-rate 1MB && await 60 is_fetching db1'
 must 'the tests are unscheduled' eval 'crash db1 && logged schedule.txt pgmesh_as db2 backup schedule full --cron "0 2 29 2 *" --command "sh $work/backup"'
 expect 'a crash leaves the copy' has_copy db1
 start db1
@@ -55,6 +59,7 @@ must 'the standby is back' await 60 settled 1
 fast_since=$SECONDS
 must 'a fast test is requested' schedule --test-every 2s --test-rate 100MB
 expect 'it proves the backup, across the switchover' await 90 status_says 'Last proven restore: [0-9]+ s ago, took [0-9]+ s \(full, on db1\)'
+expect 'and the archive of the previous timeline' await 60 grep -q 'recovery target: 0/' "$work/mesh/db1/state/restore_test.log"
 http_start db2
 is_within_the_test() { # metric
     local value

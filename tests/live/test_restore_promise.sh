@@ -54,6 +54,7 @@ must 'a copy is started' step beside eval
 expect '... and the command says how to connect' said "psql -h $work/db1/data.beside"
 expect 'the copy does not archive or listen' [ "$(in_copy "SELECT current_setting('archive_mode') || current_setting('listen_addresses')")" = off ]
 expect '... or run the commands that maintain the archive' [ ! -e "$archive/ended" ]
+expect 'status reminds of it' await 30 eval 'pgmesh_as db1 status | grep "a restored copy is kept" >/dev/null'
 expect 'there is only one copy' refuses 'already exists' --to latest --beside "${from[@]}"
 must 'the table is copied' step copy-table as_postgres env "PATH=$PG_BIN:$PATH" "PGHOST=$work/db1" bash -o pipefail -c
 expect '... with all its rows' has_rows 200 orders shop
@@ -66,23 +67,30 @@ rm "$archive/full"
 sql db1 "CREATE TABLESPACE away LOCATION '$work/space'"
 while_space=$(now)
 sql db1 'CREATE TABLE later ()' app
+sql db1 'CREATE TABLE spaced TABLESPACE away AS SELECT generate_series(1, 10)'
+with_table=$(now)
+sql db1 'DROP TABLE spaced'
 drop() { as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1" -c 'SELECT clock_timestamp()' -c "DROP $1"; }
 before_space=$(drop 'TABLESPACE away')
 must 'a copy is started from just before DROP TABLESPACE' restores --to "$before_space" --beside "${from[@]}"
 expect '... and the tablespace is usable' in_copy 'CREATE TABLE t (id int) TABLESPACE away'
-expect '... and no restore may share it' refuses 'which is in use' --to "$while_space" "${from[@]}"
-must '... and is removed' restores --beside --remove
-must '... with the tablespace' [ -z "$(ls "$work/space")" ]
+expect '... inside the copy' [ -z "$(ls "$work/space")" ]
+must 'the copy is removed' restores --beside --remove
 must 'a dry run replays the tablespace' restores --to "$while_space" --dry-run "${from[@]}"
-must '... and leaves no files that a later replay would take for its own' [ -z "$(ls "$work/space")" ]
+must '... and leaves no files there' [ -z "$(ls "$work/space")" ]
 # The location is used again while the WAL that creates the dropped tablespace is replayed.
 cat >"$work/reuse.sh" <<END
 mkdir reused 2>/dev/null && $PG_BIN/psql -h $work/db1 app -c "CREATE TABLESPACE again LOCATION '$work/space'" \\
     -c 'CREATE TABLE reloaded TABLESPACE again AS SELECT generate_series(1, 50)' -c CHECKPOINT
 END
-expect 'a location that is in use again is refused' refuses 'which is in use' --to "$while_space" --beside \
+expect 'a restore refuses a location that is in use again' refuses 'which is in use' --to "$while_space" \
     --from "cp -a $work/base/. %d && echo \"restore_command = 'sh $work/reuse.sh; cp $archive/%%f %%p'\" >>%d/postgresql.auto.conf"
 must '... and the new tablespace keeps its files' test -s "$work/db1/data/$(sql db1 "SELECT pg_relation_filepath('reloaded')" app)"
+in_use=$(find "$work/space")
+must 'a copy needs no such location' restores --to "$with_table" --beside "${from[@]}"
+expect '... has the dropped table' [ "$(in_copy 'SELECT count(*) FROM spaced')" = 10 ]
+expect '... and has written nothing there' [ "$(find "$work/space")" = "$in_use" ]
+must '... and is removed' restores --beside --remove
 sql db1 'DROP TABLE reloaded' app
 sql db1 'DROP TABLESPACE again'
 before_database=$(drop 'DATABASE shop')

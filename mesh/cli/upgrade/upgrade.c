@@ -160,10 +160,9 @@ int upgrade_locate_primary(struct upgrade *u)
 
 static bool has_version(const struct view_member *m, const char *list, int major)
 {
-    size_t i;
-    json_t *one;
-    json_array_foreach(json_object_get(m->json, list), i,
-                       one) if (json_integer_value(one) == major) return true;
+    for (size_t i = 0; i < json_array_size(json_object_get(m->json, list)); i++)
+        if (json_integer_value(json_array_get(json_object_get(m->json, list), i)) == major)
+            return true;
     return false;
 }
 
@@ -216,7 +215,6 @@ static void note_missing_library(struct upgrade *u, int major)
                   "after", true));
 }
 
-/* Each database will run it. */
 static int check_hosts(struct upgrade *u, int major)
 {
     const char *lacking = list_lacking(&u->order.view, KEY(pg_installed), major);

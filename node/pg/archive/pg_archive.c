@@ -222,8 +222,7 @@ static const char PRIMARY_SQL[] =
  * archive. */
 static bool ask_primary(struct archive *a, const struct hand_member *up, struct archived *out)
 {
-    PGconn *c = pg_conn_open(a->h, PG_CONN_REWIND, up, ASK_MS, false, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(a->h, c, PRIMARY_SQL, ASK_MS, false) : NULL;
+    PGresult *r = pg_archive_ask(a->h, up, PRIMARY_SQL);
     bool told = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1 && pg_conn_bool(r, 0, "archives");
     memset(out, 0, sizeof *out);
     if (told) {
@@ -233,7 +232,6 @@ static bool ask_primary(struct archive *a, const struct hand_member *up, struct 
         snprintf(out->said.histories, sizeof out->said.histories, "%s", pg_conn_text(r, 0, "histories"));
     }
     PQclear(r);
-    PQfinish(c);
     return told;
 }
 
@@ -463,8 +461,7 @@ static void lead_archiver(struct archive *a)
 
 static bool ask_own(struct archive *a)
 {
-    PGconn *c = pg_conn_open(a->h, PG_CONN_LOCAL, NULL, ASK_MS, false, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(a->h, c, OWN_SQL, ASK_MS, false) : NULL;
+    PGresult *r = pg_archive_ask(a->h, NULL, OWN_SQL);
     a->known = PQresultStatus(r) == PGRES_TUPLES_OK;
     a->archives = a->known && pg_conn_bool(r, 0, "archives");
     a->any = a->known && pg_conn_bool(r, 0, "any");
@@ -473,7 +470,6 @@ static bool ask_own(struct archive *a)
     a->kept_bytes = pg_conn_number(r, 0, "kept");
     a->known = a->known && a->segment_bytes > 0;
     PQclear(r);
-    PQfinish(c);
     return a->known;
 }
 

@@ -7,18 +7,12 @@
 
 #include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/system/log.h"
+#include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 
-enum {
-    ASK_MS = 1000,
-    TEST_MS = 3000,
-    LIST_MS = 30000,
-    WATCH_LIST_MS = 10000,
-    WATCH_MS = 60000,
-    WATCH_FAILED_MS = 10000
-};
+enum { TEST_MS = 3000, LIST_MS = 30000, WATCH_LIST_MS = 10000, WATCH_MS = 60000, WATCH_FAILED_MS = 10000 };
 
 struct archive_check {
     struct hand *h;
@@ -148,9 +142,7 @@ void pg_archive_check_watch(struct hand *h, bool archives)
         atomic_store(&h->archive_unusable, false);
     if (!archives || hand_ms_since(checked) < every_ms)
         return;
-    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(h, c, "SHOW archive_command", ASK_MS, false) : NULL;
-    PQfinish(c);
+    PGresult *r = pg_archive_ask(h, NULL, "SHOW archive_command");
     checked = fence_now();
     every_ms = WATCH_FAILED_MS;
     if (PQresultStatus(r) == PGRES_TUPLES_OK) {

@@ -30,6 +30,14 @@ enum {
 
 #define FETCHED "pg_wal/pgmesh-from-archive"
 
+PGresult *pg_archive_ask(struct hand *h, const struct hand_member *m, const char *sql)
+{
+    PGconn *c = pg_conn_open(h, m ? PG_CONN_REWIND : PG_CONN_LOCAL, m, ASK_MS, false, NULL, NULL, 0);
+    PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
+    PQfinish(c);
+    return r;
+}
+
 /* ---- what the former primary has archived -------------------------------------------------------------- */
 
 char *pg_archive_done_by(struct hand *h, const struct hand_member *former)
@@ -40,12 +48,10 @@ char *pg_archive_done_by(struct hand *h, const struct hand_member *former)
         "%'), '') AS done FROM pg_ls_dir('pg_wal/archive_status', true, false) s"
         " WHERE right(s, 5) = '.done' HAVING pg_is_in_recovery()"
         " AND '" WAL_ARCHIVED_NONE "' NOT IN (SELECT pg_ls_dir('pg_wal', true, false))";
-    PGconn *c = former ? pg_conn_open(h, PG_CONN_REWIND, former, ASK_MS, false, NULL, NULL, 0) : NULL;
-    PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
+    PGresult *r = former ? pg_archive_ask(h, former, sql) : NULL;
     bool told = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1;
     char *done = told ? strdup(pg_conn_text(r, 0, "done")) : NULL;
     PQclear(r);
-    PQfinish(c);
     return done;
 }
 
@@ -92,10 +98,8 @@ static bool is_same(const char *one, const char *other)
         if (n <= 0 || n != m || memcmp(a, b, (size_t)n) != 0)
             break;
     }
-    if (in >= 0)
-        close(in);
-    if (with >= 0)
-        close(with);
+    close(in);
+    close(with);
     return n == 0 && m == 0;
 }
 
@@ -133,8 +137,7 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
         " THEN last_failed_wal END AS refused FROM pg_stat_archiver";
     static struct pgbackrest tool; /* used only by the archive thread */
     struct text t = {out->command, sizeof out->command, 0};
-    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
+    PGresult *r = pg_archive_ask(h, NULL, sql);
     bool told = PQresultStatus(r) == PGRES_TUPLES_OK;
     const char *get = pg_restore_filter_skip(pg_conn_text(r, 0, "get"));
     if (!get[0] && pgbackrest_inspect(&tool, pg_conn_text(r, 0, "push"), (const char *const *)environ) &&
@@ -145,7 +148,6 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
     snprintf(out->last, sizeof out->last, "%s", pg_conn_text(r, 0, "last"));
     snprintf(out->refused, sizeof out->refused, "%s", pg_conn_text(r, 0, "refused"));
     PQclear(r);
-    PQfinish(c);
     return told;
 }
 

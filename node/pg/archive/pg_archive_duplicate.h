@@ -11,6 +11,10 @@
 
 struct hand;
 struct hand_member;
+struct pg_result;
+
+/* Runs a short query on the member `m`, or on our server if that is NULL.  The caller clears the result. */
+struct pg_result *pg_archive_ask(struct hand *h, const struct hand_member *m, const char *sql);
 
 /* Returns the files that the former primary has marked as archived, as a text for wal_is_done_in(), which the
  * caller frees.  Returns NULL if that server does not answer, is not a standby yet, or was cloned since. */

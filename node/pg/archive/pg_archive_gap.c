@@ -11,10 +11,11 @@
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/archive/pg_wal_fetch.h"
 #include "node/pg/server/pg_wal_status.h"
 
-enum { LOOK_MS = 10000, TELL_MS = 15000, ASK_MS = 1000, TOLD_S = 7 * 86400 };
+enum { LOOK_MS = 10000, TELL_MS = 15000, TOLD_S = 7 * 86400 };
 
 struct gap {
     uint32_t timeline;
@@ -103,17 +104,13 @@ static uint64_t ask_archived(struct hand *h, const struct hand_member *former, u
 {
     struct wal_file file;
     char name[WAL_NAME_SIZE];
-    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, former, ASK_MS, false, NULL, NULL, 0);
-    PGresult *r =
-        c ? pg_conn_query(h, c, "SELECT last_archived_wal AS last FROM pg_stat_archiver", ASK_MS, false)
-          : NULL;
+    PGresult *r = pg_archive_ask(h, former, "SELECT last_archived_wal AS last FROM pg_stat_archiver");
     const char *last = pg_conn_text(r, 0, "last");
     /* A name with a suffix, such as SEGMENT.partial, shows only that the segments before it are archived. */
     snprintf(name, sizeof name, "%s", last);
     bool known = wal_file_parse(&file, name) && !file.history, whole = last[strlen(name)] == '\0';
     uint64_t end = known ? wal_number(file.place, segment_bytes) + whole : 0;
     PQclear(r);
-    PQfinish(c);
     return end;
 }
 

@@ -41,12 +41,6 @@ static int open_state_file(const struct pg_backup_runner *r, const struct hand *
     return open(path, flags | O_CLOEXEC | O_NOFOLLOW, 0600);
 }
 
-static void close_file(int fd)
-{
-    if (fd >= 0)
-        close(fd);
-}
-
 static void save_run(const struct pg_backup_runner *r, const struct hand *h)
 {
     char path[FILE_PATH_SIZE], text[sizeof r->run + 16];
@@ -59,14 +53,12 @@ static void load_run(struct pg_backup_runner *r, const struct hand *h)
 {
     char text[sizeof r->run + 16] = "", *end;
     int fd = open_state_file(r, h, "run", O_RDONLY);
+    long group = read(fd, text, sizeof text - 1) > 0 ? strtol(text, &end, 10) : 0;
+    close(fd);
     r->loaded = true;
-    if (fd >= 0 && read(fd, text, sizeof text - 1) > 0) {
-        long group = strtol(text, &end, 10);
-        r->group = group > 1 && *end == ' ' ? (pid_t)group : 0;
-        if (r->group != 0)
-            snprintf(r->run, sizeof r->run, "%.*s", (int)strcspn(end + 1, "\n"), end + 1);
-    }
-    close_file(fd);
+    r->group = group > 1 && *end == ' ' ? (pid_t)group : 0;
+    if (r->group != 0)
+        snprintf(r->run, sizeof r->run, "%.*s", (int)strcspn(end + 1, "\n"), end + 1);
 }
 
 static void read_error(const struct pg_backup_runner *r, const struct hand *h, struct backup_result *result)
@@ -75,7 +67,7 @@ static void read_error(const struct pg_backup_runner *r, const struct hand *h, s
     int fd = open_state_file(r, h, "log", O_RDONLY);
     off_t size = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
     ssize_t n = size > 0 ? pread(fd, text, LOG_END, size > LOG_END ? size - LOG_END : 0) : 0;
-    close_file(fd);
+    close(fd);
     while (n > 0 && text[n - 1] == '\n')
         n--;
     text[n > 0 ? n : 0] = '\0';
@@ -94,7 +86,7 @@ static void read_status(struct pg_backup_runner *r, const struct hand *h, struct
     int fd = open_state_file(r, h, "status", O_RDONLY);
     bool alive = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0;
     bool exited = fd >= 0 && read(fd, text, sizeof text - 1) > 0 && strchr(text, '\n') && fstat(fd, &st) == 0;
-    close_file(fd);
+    close(fd);
     if (!alive)
         r->group = 0;
     result->state = alive ? BACKUP_COMMAND_RUNS : BACKUP_COMMAND_ABSENT;
@@ -203,8 +195,8 @@ static bool start_command(struct pg_backup_runner *r, const struct hand *h, cons
         r->group = r->child = pid;
         r->stopping_ms = 0;
     }
-    close_file(log);
-    close_file(status);
+    close(log);
+    close(status);
     free(test);
     errno = error;
     return pid > 0;

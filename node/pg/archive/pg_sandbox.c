@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_log.h"
 
@@ -90,18 +91,10 @@ bool pg_sandbox_find(const char *log, bool (*read_only)(const char *folder),
  * one. */
 static bool find_service(char name[static FILE_PATH_SIZE])
 {
-    char line[FILE_PATH_SIZE];
-    bool found = false;
-    FILE *f = fopen("/proc/self/cgroup", "re");
-    while (f && !found && fgets(line, sizeof line, f)) {
-        char *end = strstr(line, ".service"), *slash = end ? memrchr(line, '/', (size_t)(end - line)) : NULL;
-        found = slash != NULL;
-        if (found)
-            snprintf(name, FILE_PATH_SIZE, "%.*s", (int)(end - slash - 1), slash + 1);
-    }
-    if (f)
-        fclose(f);
-    return found;
+    char text[8192];
+    file_tree_read_start("/proc/self/cgroup", text, sizeof text);
+    char *end = strstr(text, ".service"), *slash = end ? memrchr(text, '/', (size_t)(end - text)) : NULL;
+    return slash && snprintf(name, FILE_PATH_SIZE, "%.*s", (int)(end - slash - 1), slash + 1) > 0;
 }
 
 void pg_sandbox_watch(struct hand *h)

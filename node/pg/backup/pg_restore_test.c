@@ -106,7 +106,7 @@ static bool fetch_backup(struct restore_test *t, struct problem *err)
         if (!pg_restore_derive_command(r, t->command, archive, err))
             return false;
         size_t n = strlen(t->command);
-        snprintf(t->command + n, sizeof t->command - n, " --process-max=1 '--tablespace-map-all=%%d.spaces'");
+        snprintf(t->command + n, sizeof t->command - n, " --process-max=1 --buffer-size=65536");
         r->from = t->command;
         r->to_us = 0;
     }
@@ -118,32 +118,27 @@ static bool fetch_backup(struct restore_test *t, struct problem *err)
     return !t->is_disproved || problem_fact(err, "the base backup belongs to another database system");
 }
 
-/* The target is the start of the last archived segment, or the end of the backup if that is later.  It never lies beyond
- * what the standby has replayed, because the copy must not create a tablespace that the standby is about to create. */
+/* The target is the start of the segment before the first one that is not archived, or the end of the backup if that is
+ * later.  pg_stat_archiver would not do, because a new primary has archived nothing yet. */
 static bool choose_target(struct restore_test *t, struct problem *err)
 {
+    static const char sql[] =
+        "SELECT min(right(f, 16) COLLATE \"C\") AS value FROM (SELECT pg_walfile_name(pg_current_wal_insert_lsn())"
+        " UNION ALL (SELECT pg_ls_dir('pg_wal', true, false) EXCEPT SELECT replace(s, '.done', '')"
+        " FROM pg_ls_dir('pg_wal/archive_status', true, false) s)) x(f) WHERE f ~ '^[0-9A-F]{24}$'";
     struct hand *h = t->job.h;
-    struct wal_file last = {0};
     const struct hand_member *primary = hand_member_find(h->setup.members, h->setup.n_members,
                                                          (member_id)json_number(t->order, "primary", 0));
-    lsn_t end = (lsn_t)json_number(t->order, "lsn", 0);
-    const char *name = primary ? ask_server(h, primary,
-                                            "SELECT coalesce(left(last_archived_wal, 24), '-') AS value"
-                                            " FROM pg_stat_archiver")
-                               : "";
-    if (name[0] == '\0')
+    uint64_t open = primary ? strtoull(ask_server(h, primary, sql), NULL, 16) : 0;
+    if (open == 0)
         return problem_fact(err, "could not ask the primary which WAL it has archived");
-    uint32_t bytes = t->present.segment_bytes;
-    /* Just after a promotion, the last segment of the previous timeline is not in the archive under its new name yet. */
-    bool is_current = wal_file_parse(&last, name) && last.timeline == t->job.timeline;
-    lsn_t target = is_current ? wal_number(last.place, bytes) * bytes : 0;
-    lsn_t replayed =
-        strtoull(ask_server(h, NULL, "SELECT pg_last_wal_replay_lsn() - '0/0' AS value"), NULL, 10);
-    target = target < replayed ? target : replayed;
+    lsn_t target = (wal_number(open, t->present.segment_bytes) - 1) * t->present.segment_bytes;
     t->job.by_position = true;
-    snprintf(t->job.to, sizeof t->job.to, target > end ? "%X/%X" : PG_RESTORE_IMMEDIATE,
+    snprintf(t->job.to, sizeof t->job.to,
+             target > (lsn_t)json_number(t->order, "lsn", 0) ? "%X/%X" : PG_RESTORE_IMMEDIATE,
              (unsigned)(target >> 32), (unsigned)target);
-    return replayed >= end || problem_fact(err, "the standby has not replayed to the end of the backup yet");
+    printf("recovery target: %s\n", t->job.to);
+    return true;
 }
 
 /* The copy must not compete for the standby's memory and disk. */
@@ -195,10 +190,10 @@ int pg_restore_test_run(struct hand *h, const struct json_t *order)
     static struct restore_test t;
     struct problem why = {0};
     uint64_t rate = (uint64_t)json_number(order, "rate", 0) << 20;
-    h->postmaster =
-        pg_process_server(h); /* Sessions are opened only with a server that is known to be ours. */
+    h->postmaster = pg_process_server(h); /* Sessions are opened only with our own server. */
     t.order = order;
-    t.job = (struct pg_restore_job){.h = h, .timeline = (uint32_t)json_number(order, "timeline", 0)};
+    t.job = (struct pg_restore_job){
+        .h = h, .is_copy = true, .timeline = (uint32_t)json_number(order, "timeline", 0)};
     t.throttle = (struct pg_throttle){.h = h, .dir = t.dir, .rate = rate};
     bool ok = find_paths(&t, &why) && remove_copy(&t, &why) && (rate == 0 || run_test(&t, &why));
     bool is_interrupted = hand_ends(h);

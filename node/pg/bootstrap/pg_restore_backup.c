@@ -114,8 +114,7 @@ static bool fetch_backup(struct pg_restore_job *r)
     const char *from = r->from;
     struct stat st;
     bool folder = from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode);
-    const char *const values[] = {r->copy.fresh,
-                                  r->to}; /* %d is the new directory, and %t the recovery target. */
+    const char *const values[] = {r->copy.fresh, r->to};
     if (!folder && !run_expand_command(command, sizeof command, from, "dt", values))
         return fail_restore(r, "%s is too long", name_source(r));
     tell(r->h, true, "restoring the base backup", "");
@@ -125,8 +124,7 @@ static bool fetch_backup(struct pg_restore_job *r)
             .program = "/bin/sh",
             .args = {"-c", copy, "sh", from, r->copy.fresh, r->timeline ? "check" : "", NULL}};
     int status = run_long(r->h);
-    if (!pg_dir_mark(&r->copy, r->copy.fresh) &&
-        status == 0) /* The command may have recreated the directory. */
+    if (!pg_dir_mark(&r->copy, r->copy.fresh) && status == 0) /* The command may have recreated it. */
         return fail_restore(r, "could not record the directory that %s has made: %s", name_source(r),
                             strerror(errno));
     return status == 0 ||
@@ -185,8 +183,8 @@ static char *write_text(struct pg_restore_job *r)
 
 /* Writes recovery.signal and the configuration for the replay.  Fails if the replay could write into the current data
  * or into the backup itself: through a link, through tablespace_map, from which PostgreSQL recreates the links, or by
- * replaying the creation of a tablespace that is in use.  The last check is skipped when an old data directory is
- * replayed (r->own_wal), because its WAL creates no such tablespace. */
+ * replaying the creation of a tablespace that is in use.  The last check is skipped for an old data directory,
+ * whose WAL creates no such tablespace, and for a copy that keeps its tablespaces to itself. */
 static bool prepare_replay(struct pg_restore_job *r)
 {
     static const char script[] =
@@ -194,26 +192,28 @@ static bool prepare_replay(struct pg_restore_job *r)
         "[ ! -e tablespace_map ] || while read oid place; do\n"
         "    ln -sfn -- \"$place\" \"pg_tblspc/$oid\" || exit\n"
         "done <tablespace_map\n"
+        "[ -e " SPACES " ] || ls pg_tblspc >" SPACES " || exit\n"
         "for part in pg_wal pg_tblspc/*; do\n"
-        "    [ -L \"$part\" ] || continue\n"
+        "    place=$(readlink \"$part\") || continue\n"
+        "    case $place in \"$1\"" PG_RESTORE_SPACES "/*) rm $part && mv \"$place\" $part || exit ;; esac\n"
         "    for other in \"$2/pg_wal\" \"$2\"/pg_tblspc/* \"$2\".beside/pg_tblspc/* \"$3/pg_wal\" \"$3\"/pg_tblspc/*; do\n"
         "        [ \"$part\" -ef \"$other\" ] || continue\n"
-        "        echo \"error: $part points to $(readlink \"$part\"), which is in use: restore it to another "
-        "directory\"\n"
+        "        echo \"error: $part points to $place, which is in use: restore it to another directory\"\n"
         "        exit 1\n"
         "    done\n"
         "done\n"
         "[ -z \"$4\" ] || for other in \"$2\"/pg_tblspc/*/PG_*; do\n"
         "    space=${other%/*}\n"
         "    [ -e \"$other\" ] && [ ! -L \"pg_tblspc/${space##*/}\" ] || continue\n"
-        "    echo \"error: tablespace $(readlink \"$space\") is newer than the backup: $4\"\n"
+        "    grep -qx ${space##*/} " SPACES
+        " && why='in use: move it with --from' || why=\"newer than the backup: $4\"\n"
+        "    echo \"error: tablespace $(readlink \"$space\") is $why\"\n"
         "    exit 1\n"
         "done\n"
-        "[ -z \"$5\" ] || : >\"$5\" || exit\n"
-        "[ -e " SPACES " ] || ls pg_tblspc >" SPACES " || exit\n"
+        "[ -z \"$5\" ] || : >\"$5\" || exit; rmdir \"$1\"" PG_RESTORE_SPACES " 2>/dev/null\n"
         "rm -f standby.signal postmaster.pid && : >recovery.signal &&\n"
         "    echo local all all reject >pgmesh.restore.hba && cat >pgmesh.restore.conf\n";
-    bool within_cluster = r->timeline != 0;
+    bool within_cluster = r->timeline != 0, is_safe = r->own_wal || (r->is_copy && !r->is_dry_run);
     const char *remedy = within_cluster ? "use a later backup, or restore into a new cluster"
                                         : "move its contents to another directory";
     char *conf = write_text(r);
@@ -221,7 +221,7 @@ static bool prepare_replay(struct pg_restore_job *r)
         return false;
     run = (struct pg_run){.program = "/bin/sh",
                           .args = {"-c", script, "sh", r->copy.fresh, r->copy.root, r->from,
-                                   r->own_wal ? "" : remedy, within_cluster ? BESIDE : "", NULL},
+                                   is_safe ? "" : remedy, within_cluster ? BESIDE : "", NULL},
                           .input = conf};
     bool good = run_long(r->h) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
     free(conf);
@@ -293,8 +293,8 @@ static bool explain_replay(struct pg_restore_job *r)
 
 static bool replay_wal(struct pg_restore_job *r, bool promote)
 {
-    char data[PG_RUN_OPTION], conf[PG_DIR_PATH + 64], hba[PG_DIR_PATH + 64], to[MOMENT_TEXT_SIZE + 32];
-    char named[48];
+    char data[PG_RUN_OPTION], conf[PG_DIR_PATH + 64], hba[PG_DIR_PATH + 64], to[MOMENT_TEXT_SIZE + 32],
+        named[48];
     pg_run_data_directory(data, r->copy.fresh);
     snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", r->copy.fresh);
     snprintf(hba, sizeof hba, "--hba_file=%s/pgmesh.restore.hba", r->copy.fresh);
@@ -304,6 +304,9 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
         snprintf(to, sizeof to, "--recovery_target=immediate");
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
     const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r->h, r->copy.fresh, conf, &run);
+    const char *fetch = r->own_wal ? "--restore_command=false" : NULL;
+    if (r->is_copy && !(fetch = pg_restore_timeline_confine(r->h, r->copy.fresh, conf, &run)))
+        return fail_restore(r, "%s", pg_run_first_error(&run));
     /* wal_recycle is off because a discarded segment, once renamed, would pass for WAL of the new timeline. */
     // clang-format off
     run = (struct pg_run){.program = "postgres", .progress = watch_replay, .args = {
@@ -314,18 +317,12 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
         "--recovery_target_xid=", "--recovery_target_inclusive=on",
         promote ? "--recovery_target_action=promote" : "--recovery_target_action=shutdown",
         promote || r->to[0] || r->stop[0] ? to : "--recovery_target=immediate"}};
+    /* pg_restore_scan() reads the last of the WAL.  The last four are for a command, which runs beside the server. */
+    const char *keep = r->own_wal || r->keeps_wal ? "--wal_keep_size=2000000" : promote ? NULL : "--wal_keep_size=1024";
+    const char *const optional[] = {timeline, fetch, keep, r->is_copy ? "--allow_in_place_tablespaces=on" : NULL,
+        "--shared_buffers=256MB", "--huge_pages=off", "--archive_cleanup_command=", "--recovery_end_command="};
     // clang-format on
-    /* A command shares memory and the archive with the running server.  pg_restore_scan() reads the last of the WAL. */
-    const char *const optional[] = {timeline,
-                                    r->own_wal ? "--restore_command=false" : NULL,
-                                    r->h->wake < 0 ? "--shared_buffers=256MB" : NULL,
-                                    r->h->wake < 0 ? "--huge_pages=off" : NULL,
-                                    r->h->wake < 0 ? "--archive_cleanup_command=" : NULL,
-                                    r->h->wake < 0 ? "--recovery_end_command=" : NULL,
-                                    r->own_wal || r->keeps_wal ? "--wal_keep_size=2000000"
-                                    : promote                  ? NULL
-                                                               : "--wal_keep_size=1024"};
-    for (size_t i = 0, n = 0; i < sizeof optional / sizeof *optional; i++) {
+    for (size_t i = 0, n = 0; i < sizeof optional / sizeof *optional - (r->h->wake < 0 ? 0 : 4); i++) {
         while (run.args[n])
             n++;
         run.args[n] = optional[i];
@@ -357,7 +354,7 @@ static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
         return fail_restore(r, "%s", why.fact);
     if (!control->clean || control->standby)
         return fail_restore(r, "the restored server was not shut down cleanly");
-    if (r->h->wake < 0) /* A command's copy is never installed, and its removal needs our files. */
+    if (r->is_copy) /* Its removal needs our files. */
         return true;
     snprintf(timeline, sizeof timeline, "%08X", control->timeline);
     run = (struct pg_run){
@@ -384,7 +381,7 @@ static bool put_in_place(struct pg_restore_job *r, bool keep)
 void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
 {
     static const char script[] =
-        "cd \"$1\" && [ -e " SPACES " ] || exit 0\n"
+        "rm -rf \"$1\"" PG_RESTORE_SPACES "; cd \"$1\" && [ -e " SPACES " ] || exit 0\n"
         "made_at() { LC_ALL=C stat -c %.6W \"$1\" | tr -d .; }\n" /* prints 0 if the time is unknown */
         "began=$(made_at " SPACES ")\n"
         "for space in pg_tblspc/*; do\n"
@@ -398,17 +395,16 @@ void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
         "        rm -rf \"$made\"\n"
         "    done\n"
         "done\n";
-    const char *fresh = c->fresh;
     char path[PG_DIR_PATH + 300];
     struct stat st;
     bool interrupted = run.interrupted;
-    run = (struct pg_run){.program = "/bin/sh", .args = {"-c", script, "sh", fresh, c->root, NULL}};
+    run = (struct pg_run){.program = "/bin/sh", .args = {"-c", script, "sh", c->fresh, c->root, NULL}};
     pg_run(h, &run);
     run.interrupted = interrupted;
-    snprintf(path, sizeof path, "%s/pg_wal", fresh);
+    snprintf(path, sizeof path, "%s/pg_wal", c->fresh);
     if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
         unlink(path);
-    snprintf(path, sizeof path, "%s/pg_tblspc", fresh);
+    snprintf(path, sizeof path, "%s/pg_tblspc", c->fresh);
     DIR *dir = opendir(path);
     for (struct dirent *d; dir && (d = readdir(dir));)
         unlinkat(dirfd(dir), d->d_name, 0); /* This fails for a directory, which stays. */

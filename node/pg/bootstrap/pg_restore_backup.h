@@ -17,6 +17,8 @@ struct hand;
 struct pg_control;
 
 #define PG_RESTORE_IMMEDIATE "immediate" /* as a target: the end of the backup */
+#define PG_RESTORE_SPACES \
+    ".pgmesh-spaces" /* A copy's tablespaces are fetched to its path with this suffix. */
 
 struct pg_restore_job {
     struct hand *h;
@@ -30,7 +32,9 @@ struct pg_restore_job {
     bool keeps_wal;    /* pg_wal has segments that are not archived yet, so the replay must remove none. */
     uint32_t timeline; /* the target timeline, or 0 for a new cluster, which takes the latest */
     bool own_wal;      /* The source is an old data directory, which has all the WAL it needs. */
-    char commit[64];   /* the time of the last replayed transaction, or "" if there was none */
+    bool is_copy; /* The result never replaces the data, so the replay is confined (pg_restore_confine.h). */
+    bool is_dry_run;          /* A copy that must fail where the real restore would. */
+    char commit[64];          /* the time of the last replayed transaction, or "" if there was none */
     char why[PG_DETAIL_SIZE]; /* the error message, after a failure */
 };
 /* "pgmesh restore" calls these to fetch the base backup and to replay the archive, without replacing the data

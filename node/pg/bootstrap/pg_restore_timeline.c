@@ -1,9 +1,13 @@
 #include "node/pg/bootstrap/pg_restore_timeline.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
@@ -11,7 +15,10 @@
 
 enum { TIMELINES_MAX = 10000, COMMAND_SIZE = 4096, FETCH_MS = 120000 };
 enum history { HISTORY_ABSENT, HISTORY_OF_UPGRADE, HISTORY_ORDINARY };
-#define FETCHED "pgmesh.restore.history"
+#define FETCHED     "pgmesh.restore.history"
+#define PROGRAM     "pgmesh.restore.node"
+#define CONFINE     "./" PROGRAM " --query confine"
+#define CONFINE_ALL "for f in pg_wal/0*; do [ ! -f $f ] || " CONFINE " $f; done"
 
 /* Reads the setting `name` with "postgres -C" into run->output.  Returns false on failure or if it is empty. */
 static bool ask_setting(struct hand *h, const char *folder, const char *conf, const char *name,
@@ -51,6 +58,35 @@ static enum history fetch_history(struct hand *h, const char *folder, const char
                            .args = {"-c", script, "sh", expanded, PG_RESTORE_UPGRADE_MARK, ancestor, NULL}};
     int status = pg_run(h, run);
     return status == 0 ? HISTORY_ORDINARY : status == 2 ? HISTORY_OF_UPGRADE : HISTORY_ABSENT;
+}
+
+/* PostgreSQL's user may be unable to reach this program where it is, and then gets a copy. */
+static void lend_program(struct hand *h, const char *folder)
+{
+    char self[FILE_PATH_SIZE] = "", path[FILE_PATH_SIZE];
+    size_t n = 0;
+    reexec_find_sibling(self, "pgmesh-node");
+    char *program = file_read(self, FILE_ANYBODYS, 1 << 30, &n, NULL);
+    hand_files_as_postgres(h, true);
+    if (program && file_path(path, folder, PROGRAM) &&
+        (symlink(self, path) < 0 || faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) < 0) && errno != EEXIST)
+        file_replace_at_once(path, program, n, 0700, NULL);
+    hand_files_as_postgres(h, false);
+    free(program);
+}
+
+const char *pg_restore_timeline_confine(struct hand *h, const char *folder, const char *conf,
+                                        struct pg_run *run)
+{
+    static char option[PG_RUN_KEEP + 128];
+    lend_program(h, folder);
+    /* PostgreSQL takes a lower exit status for the end of the archive. */
+    bool is_set = ask_setting(h, folder, conf, "restore_command", run);
+    snprintf(option, sizeof option,
+             is_set ? "--restore_command=(%s\n) && { " CONFINE " %%p || exit 126; }" : "--restore_command=",
+             run->output);
+    *run = (struct pg_run){.program = "/bin/sh", .folder = folder, .args = {"-ec", CONFINE_ALL, NULL}};
+    return pg_run(h, run) == 0 ? option : NULL;
 }
 
 const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const char *conf,

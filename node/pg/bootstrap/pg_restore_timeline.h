@@ -17,5 +17,8 @@ struct pg_run;
  * that names the configuration file.  Only the worker thread calls this. */
 const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const char *conf,
                                        struct pg_run *run);
+/* Applies pg_restore_confine() to the WAL in `folder`.  Returns an option that applies it to the WAL that is fetched, or NULL. */
+const char *pg_restore_timeline_confine(struct hand *h, const char *folder, const char *conf,
+                                        struct pg_run *run);
 
 #endif

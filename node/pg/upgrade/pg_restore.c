@@ -125,45 +125,32 @@ static void inherit_environment(pid_t server)
             putenv(entry);
 }
 
-/* Builds the beginning of a pgBackRest command line, with the repository and the stanza of archive_command. */
-static bool derive_tool(char out[static COMMAND_SIZE], const char *archive_command, struct problem *err)
+/* Builds a "pgbackrest restore" command from archive_command.  Its options override any in pgbackrest.conf
+ * that could make it write into a directory that is in use. */
+bool pg_restore_derive_command(const struct pg_restore_job *r, char out[static PG_RESTORE_COMMAND_SIZE],
+                               const char *archive_command, struct problem *err)
 {
-    static struct pgbackrest tool;
+    static struct pgbackrest found;
+    static char tool[COMMAND_SIZE];
+    char choice[PG_RESTORE_CHOICE_SIZE];
     struct text t = {out, COMMAND_SIZE, 0};
-    if (!pgbackrest_inspect(&tool, archive_command, (const char *const *)environ) ||
-        !pgbackrest_put_command(&t, &tool)) {
+    if (!pgbackrest_inspect(&found, archive_command, (const char *const *)environ) ||
+        !pgbackrest_put_command(&(struct text){tool, sizeof tool, 0}, &found)) {
         problem_fact(err,
                      "could not tell where the backups are, because archive_command does not run pgBackRest");
         return problem_hint(err, "Specify the base backup with --from. See docs/runbooks/restore.md.");
     }
-    return true;
-}
-
-/* Builds a "pgbackrest restore" command from archive_command.  Its options override any in pgbackrest.conf
- * that could make it write into a directory that is in use. */
-static bool derive_command(char out[static COMMAND_SIZE], const char *archive_command, struct problem *err)
-{
-    static char tool[COMMAND_SIZE];
-    char choice[PG_RESTORE_CHOICE_SIZE];
-    struct text t = {out, COMMAND_SIZE, 0};
-    if (!derive_tool(tool, archive_command, err) || !pg_restore_choose_backup(&job, tool, choice, err))
+    if (!pg_restore_choose_backup(r, tool, choice, err))
         return false;
     for (const char *p = tool; *p; p++)
         text_put(&t, *p == '%' ? "%%%%" : "%c", *p);
     text_put(&t, "'--pg1-path=%%d' --no-delta --no-link-all --log-level-console=detail --target-timeline=%u ",
-             job.timeline);
-    text_put(&t, "%s", choice);
-    if (job.to[0])
-        text_put(&t, "--type=%s '--target=%%t' ", job.by_position ? "lsn" : "time");
+             r->timeline);
+    text_put(&t, "%s%s", choice, r->is_copy ? "'--tablespace-map-all=%d" PG_RESTORE_SPACES "' " : "");
+    if (r->to[0])
+        text_put(&t, "--type=%s '--target=%%t' ", r->by_position ? "lsn" : "time");
     text_put(&t, "restore");
     return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
-}
-
-bool pg_restore_derive_command(const struct pg_restore_job *r, char out[static PG_RESTORE_COMMAND_SIZE],
-                               const char *archive_command, struct problem *err)
-{
-    job = *r;
-    return derive_command(out, archive_command, err);
 }
 
 static bool names_new_directory(const char *command)
@@ -230,12 +217,12 @@ static bool check_position(const struct pg_upgrade_archive *archive, struct prob
 
 /* Replays the WAL while the server runs, so that whatever would fail does so before writes stop.  The segment is switched
  * again, because the fetch may have taken hours.  Only a dry run waits for the archive, which it is meant to test. */
-static bool reach_target(bool awaits_archive, struct problem *err)
+static bool reach_target(struct problem *err)
 {
     struct pg_upgrade_archive now;
     if (!pg_upgrade_survey_restore(job.h, &now, NULL, err))
         return false;
-    if (awaits_archive)
+    if (job.is_dry_run)
         pg_upgrade_survey_await_archive(job.h, &now);
     bool current = job.timeline == now.timeline;
     if (current && !job.to[0])
@@ -253,6 +240,8 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
     struct pg_upgrade_archive archive;
     struct pg_control present, made;
     struct hand *h = job.h;
+    job.is_copy = rehearse;
+    job.is_dry_run = rehearse && !wish->beside;
     if ((wish->beside && !pg_restore_beside_check(h, err)) || !pg_process_control(h, &present, err) ||
         !check_present(h, &job.copy, found, err) || !pg_upgrade_survey_restore(h, &archive, found, err))
         return false;
@@ -263,8 +252,8 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
     json_object_set_new(found, "timeline", json_integer(job.timeline));
     job.from = wish->from[0] ? wish->from : command;
     if (!check_position(&archive, err) ||
-        (!wish->from[0] && !derive_command(command, archive.command, err)) || !fetch(&present, err) ||
-        !reach_target(rehearse && !wish->beside, err))
+        (!wish->from[0] && !pg_restore_derive_command(&job, command, archive.command, err)) ||
+        !fetch(&present, err) || !reach_target(err))
         return false;
     if (!rehearse)
         return true;
@@ -319,7 +308,7 @@ bool pg_restore_undo(struct hand *h, const struct pg_dir_copy *c, uint32_t timel
 
 /* Recovery unlinks the files rather than truncating them, so hard links in a subdirectory of each database keep the
  * contents.  That subdirectory has its name only while it is complete, and outlives an interrupted undo. */
-static bool move_unlogged(struct hand *h, const struct pg_dir_copy *c, bool save, struct problem *err)
+bool pg_restore_move_unlogged(struct hand *h, const struct pg_dir_copy *c, bool save, struct problem *err)
 {
     static const char script[] =
         "saved=pgmesh.unlogged\n"
@@ -341,11 +330,6 @@ static bool move_unlogged(struct hand *h, const struct pg_dir_copy *c, bool save
            problem_fact(err, "could not keep the unlogged tables: %s", pg_run_first_error(&run));
 }
 
-bool pg_restore_save_unlogged(struct hand *h, const struct pg_dir_copy *c, struct problem *err)
-{
-    return move_unlogged(h, c, true, err);
-}
-
 bool pg_restore_undo_was_cut_short(const struct pg_dir_copy *c, uint32_t ended_on, uint32_t timeline)
 {
     char path[PG_DIR_PATH + 32];
@@ -358,18 +342,16 @@ bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct
 {
     char end[PG_UPGRADE_END_SIZE];
     const struct pg_data_id id = {.system_id = stopped->system_id, .data_id = h->goal.system_id};
-    if (!move_unlogged(h, c, false, err))
+    if (!pg_restore_move_unlogged(h, c, false, err))
         return false;
     if (!pg_upgrade_settings_carry(h, c->fresh))
         return problem_fact(err, "could not copy the settings to the new data directory: %s",
                             strerror(errno));
     /* Remove any files left by an interrupted undo.  Otherwise pg_restore_undo_was_cut_short() would take every later
      * undo to this directory for an interrupted one. */
-    run = (struct pg_run){.program = "/bin/sh",
-                          .steady = true,
-                          .args = {"-c", "rm -f \"$1\"/pgmesh.restore.*", "sh", c->fresh, NULL}};
-    if (pg_run(h, &run) != 0)
-        return problem_fact(err, "%s", pg_run_first_error(&run));
+    job = (struct pg_restore_job){.h = h, .copy = *c};
+    if (!run_script("rm -f \"$1\"/pgmesh.restore.*", 0, err))
+        return false;
     hand_files_as_postgres(h, true);
     bool ok =
         pg_restores_write(c->fresh, id, c->root, stopped->timeline, pg_upgrade_end_format(end, stopped));

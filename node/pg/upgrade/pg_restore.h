@@ -42,8 +42,8 @@ bool pg_restore_undo(struct hand *h, const struct pg_dir_copy *c, uint32_t timel
  * which that directory was set aside, and `timeline` is its current one.  An interrupted undo may have begun a timeline
  * that was never archived, and whose number the cluster has used since. */
 bool pg_restore_undo_was_cut_short(const struct pg_dir_copy *c, uint32_t ended_on, uint32_t timeline);
-/* Saves the unlogged relations of a primary's cleanly stopped directory from recovery.  pg_restore_record() puts them back. */
-bool pg_restore_save_unlogged(struct hand *h, const struct pg_dir_copy *c, struct problem *err);
+/* Saves the unlogged relations of a primary's cleanly stopped directory from recovery, or puts them back. */
+bool pg_restore_move_unlogged(struct hand *h, const struct pg_dir_copy *c, bool save, struct problem *err);
 /* Copies this host's settings to the new data directory, and writes its pgmesh.restores file (pg_restores.h).  That
  * file gives the restored data their own identifier, and records where the WAL of the replaced data ended. */
 bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct pg_control *stopped,

@@ -49,7 +49,8 @@ bool pg_restore_beside_configure(struct hand *h, const char *fresh, struct probl
         "listen_addresses = ''\nport = 5432\nunix_socket_directories = '.'\nssl = off\ncluster_name = 'beside'\n"
         "archive_mode = off\narchive_command = ''\nsynchronous_standby_names = ''\nexternal_pid_file = ''\n"
         "ident_file = '/dev/null'\nmax_worker_processes = 0\nmax_logical_replication_workers = 0\nautovacuum = off\n"
-        "shared_buffers = 256MB\nhuge_pages = off\nlogging_collector = off\nlog_destination = 'stderr'\n";
+        "shared_buffers = 256MB\nhuge_pages = off\nlogging_collector = off\nlog_destination = 'stderr'\n"
+        "allow_in_place_tablespaces = on\n";
     run = (struct pg_run){
         .program = "/bin/sh", .input = settings, .args = {"-ec", script, "sh", fresh, path, NULL}};
     return pg_run(h, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));

@@ -27,6 +27,7 @@ static json_t *list_backups(const struct pg_restore_job *job, const char *pgback
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run;
     char path[PG_DIR_PATH + 32];
+    dprintf(STDOUT_FILENO, "#asking the repository for its backups\n"); /* "pgmesh restore" prints this. */
     snprintf(path, sizeof path, "%s/pgmesh.restore.info", job->copy.fresh);
     run = (struct pg_run){.program = "/bin/sh",
                           .environment = nothing_more,

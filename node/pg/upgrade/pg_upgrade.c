@@ -175,19 +175,12 @@ static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const
     int n = 0;
     snprintf(program, sizeof program, "%s/initdb", t->new_bin);
     snprintf(segment, sizeof segment, "--wal-segsize=%ld", bytes > 0 ? bytes >> 20 : 16);
-    *run = (struct pg_run){.program = program};
-    const char *const fixed[] = {"-D",
-                                 c->fresh,
-                                 "-U",
-                                 h->config->user,
-                                 "--auth-local=peer",
-                                 "--auth-host=scram-sha-256",
-                                 "--no-sync",
-                                 "--encoding=UTF8",
-                                 "--locale=C",
-                                 segment};
-    for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
-        run->args[n++] = fixed[i];
+    *run = (struct pg_run){.program = program,
+                           .args = {"-D", c->fresh, "-U", h->config->user, "--auth-local=peer",
+                                    "--auth-host=scram-sha-256", "--no-sync", "--encoding=UTF8", "--locale=C",
+                                    segment}};
+    while (run->args[n])
+        n++;
     if (checksums > 0)
         run->args[n++] = "--data-checksums";
     else if (t->to >= CHECKSUMS_DEFAULT)
@@ -443,7 +436,7 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
     if (!replays && !pg_host_only_save(h->config->data_dir, c->fresh, false))
         return problem_fact(err,
                             "could not save the unarchived WAL of the previous data; free some disk space");
-    bool ok = (!undo || !kept.clean || kept.standby || pg_restore_save_unlogged(h, c, err)) &&
+    bool ok = (!undo || !kept.clean || kept.standby || pg_restore_move_unlogged(h, c, true, err)) &&
               (replays ? pg_restore_undo(h, c, end.timeline, end.lsn, err)
                        : wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err));
     return ok && (!undo || pg_restore_record(h, c, stopped, err));

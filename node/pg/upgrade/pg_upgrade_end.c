@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "node/pg/datadir/pg_dir.h"
@@ -21,14 +20,13 @@ const char *pg_upgrade_end_format(char out[static PG_UPGRADE_END_SIZE], const st
 
 static void read_history(const char *path, const char *prefix, struct pg_upgrade_end *end)
 {
-    char line[256], *at;
+    char line[256];
     FILE *f = fopen(path, "re");
     while (f && end->lsn == 0 && fgets(line, sizeof line, f)) {
-        if (strncmp(line, prefix, strlen(prefix)) != 0)
-            continue;
-        end->timeline = (uint32_t)strtoul(line + strlen(prefix), &at, 10);
-        lsn_t high = strncmp(at, " at ", 4) == 0 ? strtoull(at + 4, &at, 16) : 0;
-        end->lsn = *at == '/' ? high << 32 | strtoull(at + 1, NULL, 16) : 0;
+        unsigned high, low;
+        if (strncmp(line, prefix, strlen(prefix)) == 0 &&
+            sscanf(line + strlen(prefix), "%u at %X/%X", &end->timeline, &high, &low) == 3)
+            end->lsn = (lsn_t)high << 32 | low;
     }
     if (f)
         fclose(f);
@@ -53,19 +51,14 @@ struct pg_upgrade_end pg_upgrade_end_read(const struct hand *h, uint64_t system_
 static bool has_record(struct hand *h, const char *kept, struct pg_upgrade_end end)
 {
     char wal[PG_DIR_PATH + 8], timeline[16], lsn[32];
-    struct pg_run *run = calloc(1, sizeof *run);
-    if (!run)
-        return false;
     snprintf(wal, sizeof wal, "%s/pg_wal", kept);
     snprintf(timeline, sizeof timeline, "%u", (unsigned)end.timeline);
     snprintf(lsn, sizeof lsn, "%X/%X", (unsigned)(end.lsn >> 32), (unsigned)end.lsn);
-    *run = (struct pg_run){.program = "pg_waldump",
-                           .data_dir = kept,
-                           .steady = true,
-                           .args = {"-p", wal, "-t", timeline, "-s", lsn, "-n", "1", NULL}};
-    bool found = pg_run(h, run) == 0 && strstr(run->output, "CHECKPOINT_SHUTDOWN");
-    free(run);
-    return found;
+    struct pg_run run = {.program = "pg_waldump",
+                         .data_dir = kept,
+                         .steady = true,
+                         .args = {"-p", wal, "-t", timeline, "-s", lsn, "-n", "1", NULL}};
+    return pg_run(h, &run) == 0 && strstr(run.output, "CHECKPOINT_SHUTDOWN");
 }
 
 bool pg_upgrade_end_check(struct hand *h, const char *kept, const char *deed, bool *verified,

@@ -22,26 +22,18 @@ static int open_log(const char *path)
 
 /* ---- saving the logs ----------------------------------------------------------------------------------- */
 
-static void write_log(const char *folder, const char *name, const char *text, size_t n)
-{
-    char path[FILE_PATH_SIZE];
-    if (hand_path(path, folder, "%s", name))
-        file_replace_at_once(path, text, n, 0600, NULL);
-}
-
 /* Copies at most the last `most` bytes of the file `from` into `folder`.  Returns the number of bytes copied. */
 static size_t keep_tail(struct hand *h, const char *from, const char *folder, size_t most)
 {
-    char *text = malloc(most);
+    char path[FILE_PATH_SIZE], *text = malloc(most);
     hand_files_as_postgres(h, true);
     int fd = open_log(from);
     hand_files_as_postgres(h, false);
     off_t length = fd >= 0 && text ? lseek(fd, 0, SEEK_END) : 0;
     ssize_t n = length > 0 ? pread(fd, text, most, length > (off_t)most ? length - (off_t)most : 0) : 0;
-    if (n > 0)
-        write_log(folder, strrchr(from, '/') + 1, text, (size_t)n);
-    if (fd >= 0)
-        close(fd);
+    if (n > 0 && file_path(path, folder, strrchr(from, '/') + 1))
+        file_replace_at_once(path, text, (size_t)n, 0600, NULL);
+    close(fd);
     free(text);
     return n > 0 ? (size_t)n : 0;
 }
@@ -54,8 +46,8 @@ void pg_upgrade_logs_keep(struct hand *h, const char *fresh, const char *work, c
     size_t total = 0;
     bool room = hand_path(folder, h->config->state_dir, PG_UPGRADE_LOGS) && pg_process_remove_tree(folder) &&
                 mkdir(folder, 0700) == 0;
-    if (room)
-        write_log(folder, "output.log", output, strlen(output));
+    if (room && file_path(path, folder, "output.log"))
+        file_replace_at_once(path, output, strlen(output), 0600, NULL);
     for (size_t i = 0; room && i < sizeof places / sizeof *places; i++) {
         glob_t found = {0};
         snprintf(path, sizeof path, "%s/%s", places[i][0], places[i][1]);
@@ -160,8 +152,7 @@ static void read_list(const char *path, char out[static REASON_SIZE])
 {
     int fd = open_log(path);
     ssize_t n = fd >= 0 ? read(fd, out, REASON_SIZE - 1) : 0;
-    if (fd >= 0)
-        close(fd);
+    close(fd);
     out[n < 0 ? 0 : n] = '\0';
     pg_upgrade_logs_clean(out);
 }

@@ -117,15 +117,13 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsign
 /* Creates the work directory, and in it a pg_hba file for pg_upgrade's servers that allows only local peer logins. */
 bool pg_upgrade_open_work(struct hand *h, struct pg_upgrade_program *t, struct pg_trial_folder *work)
 {
-    char path[64];
+    char path[64], rule[] = "local all all peer\n";
     if (!pg_dry_run_dir_make(h, work))
         return false;
     snprintf(t->work, sizeof t->work, "%s", work->path);
     snprintf(path, sizeof path, "%s/hba", t->work);
     hand_files_as_postgres(h, true);
-    FILE *f = fopen(path, "we");
-    bool ok = f && fprintf(f, "local all all peer\n") > 0;
-    ok = f && fclose(f) == 0 && ok;
+    bool ok = file_replace_at_once(path, rule, strlen(rule), 0600, NULL);
     hand_files_as_postgres(h, false);
     int cause = errno;
     if (!ok)
@@ -147,22 +145,16 @@ bool pg_upgrade_call(struct hand *h, struct pg_upgrade_program *t, const char *f
 {
     static char program[FILE_PATH_SIZE + 16], jobs[8];
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    int n = 0;
     cores = cores > (long)t->jobs_max ? (long)t->jobs_max : cores;
     snprintf(program, sizeof program, "%s/pg_upgrade", t->new_bin);
     snprintf(jobs, sizeof jobs, "%ld", cores < 1 ? 1 : cores > JOBS_MAX ? JOBS_MAX : cores);
-    *run = (struct pg_run){
-        .program = program, .folder = t->work, .in_fence = !check, .progress = check ? NULL : show_line};
-    const char *const fixed[] = {"-b",      t->old_bin,     "-B", t->new_bin,      "-d", h->config->data_dir,
-                                 "-D",      fresh,          "-U", h->config->user, "-s", t->work,
-                                 "-o",      t->old_options, "-O", t->new_options,  "-j", jobs,
-                                 "--retain"};
-    for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
-        run->args[n++] = fixed[i];
-    if (check)
-        run->args[n++] = "--check";
-    if (link)
-        run->args[n++] = "--link";
+    const char *mode = link ? "--link" : NULL;
+    // clang-format off
+    *run = (struct pg_run){.program = program, .folder = t->work, .in_fence = !check, .progress = check ? NULL : show_line,
+        .args = {"-b", t->old_bin, "-B", t->new_bin, "-d", h->config->data_dir, "-D", fresh, "-U", h->config->user,
+                 "-s", t->work, "-o", t->old_options, "-O", t->new_options, "-j", jobs, "--retain",
+                 check ? "--check" : mode, check ? mode : NULL}};
+    // clang-format on
     bool ok = pg_run(h, run) == 0;
     snprintf(t->output, sizeof t->output, "%s", run->output);
     hand_files_as_postgres(h, true);
@@ -178,17 +170,12 @@ static bool run_vacuumdb(struct hand *h, const char *mode, const char *filter, s
     /* Commits must not wait for a synchronous standby, because there may be none yet. */
     static const char *const patient[] = {"PGOPTIONS=-c synchronous_commit=local -c statement_timeout=0",
                                           NULL};
-    struct pg_run *run = calloc(1, sizeof *run);
-    if (!run)
-        return problem_fact(err, "out of memory");
     snprintf(port, sizeof port, "%u", (unsigned)h->config->pg_port);
-    *run = (struct pg_run){.program = "vacuumdb",
-                           .environment = patient,
-                           .args = {"--all", "-h", h->config->socket_dir, "-p", port, "-U", h->config->user,
-                                    "--no-password", mode, filter, NULL}};
-    bool ok = pg_run(h, run) == 0 || problem_fact(err, "vacuumdb: %s", pg_run_first_error(run));
-    free(run);
-    return ok;
+    struct pg_run run = {.program = "vacuumdb",
+                         .environment = patient,
+                         .args = {"--all", "-h", h->config->socket_dir, "-p", port, "-U", h->config->user,
+                                  "--no-password", mode, filter, NULL}};
+    return pg_run(h, &run) == 0 || problem_fact(err, "vacuumdb: %s", pg_run_first_error(&run));
 }
 
 /* Collects planner statistics after an upgrade.  From PostgreSQL 18 on, pg_upgrade preserves statistics, which

@@ -44,10 +44,9 @@ static bool add_folder(struct disks *d, const char *place, const char *folder)
         i++;
     if (i == PG_DIR_SPACES + 1)
         return false;
-    if (i == d->n) {
-        d->of[d->n++] = (struct disk){.dev = s.st_dev};
-        snprintf(d->of[i].path, PG_DIR_PATH, "%s", place);
-    }
+    if (i == d->n)
+        snprintf(d->of[d->n++].path, PG_DIR_PATH, "%s", place);
+    d->of[i].dev = s.st_dev;
     bytes_found = 0;
     nftw(folder, count_bytes, 32, FTW_PHYS);
     d->of[i].need += bytes_found;
