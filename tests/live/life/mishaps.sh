@@ -75,6 +75,19 @@ step_wal_damaged() {
     printf 'damaged!' | dd of="$work/$name/data/pg_wal/$segment" bs=1 seek="$offset" conv=notrunc,nocreat status=none
     boot "${MEMBERS[@]}"
 }
+step_page_damaged() {
+    local name=${!1} file
+    sql "$P" 'DROP TABLE IF EXISTS cold; CREATE TABLE cold AS SELECT generate_series(1, 5000); CHECKPOINT' &&
+        file=$(sql "$P" "SELECT pg_relation_filepath('cold')") && sql "$P" CHECKPOINT && sleep 1 && sql "$name" CHECKPOINT || return 1
+    stop_service "$name"
+    printf 'damaged!' | dd of="$work/$name/data/$file" bs=1 seek=$((5 * 8192 + 4000)) conv=notrunc,nocreat status=none
+    echo 'scrub_every = 1s' >>"$work/mesh/$name/node.conf"
+    boot "$name"
+    within 90 eval 'sql "$P" CHECKPOINT; sql "$name" CHECKPOINT; sleep 1; [[ $(ask "$P" status | xargs) == *"pgmesh reinit $name"* ]]' >/dev/null 2>&1 ||
+        object scrub "status does not name the damaged page of $name"
+    sed -i '/^scrub_every = 1s$/d' "$work/mesh/$name/node.conf"
+    step_reinit "$1"
+}
 step_wal_held() {
     local name
     for name in $(hosts_of standbys); do in_net "$P" iptables -A OUTPUT -p tcp --sport 5432 -d "${ADDRESS[$name]}" -j DROP; done

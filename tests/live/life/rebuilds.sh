@@ -68,6 +68,29 @@ step_restore() { # time, position or latest
     if [ "$1" = time ] && ! grep -q '^fault \(clock\|leap\)' "$plan"; then target='clock_timestamp()'; else target='pg_current_wal_insert_lsn()'; fi
     target=$(sql "$P" "SELECT $target") && later=$(await_later_payment) && go_back "$work/kept" "$later" restore --to "$target" "${from[@]}"
 }
+step_restore_beside() {
+    local from=() missing
+    [ -n "$(newest_backup)" ] || step_backup_run || return 1
+    [ "$backrest" = 1 ] || from=(--from "$work/repository/backup/orders/$(newest_backup)")
+    list_payments >"$work/kept-beside" || return 1
+    if operate_on_primary restore --beside --to latest "${from[@]}" && is_undisturbed; then
+        missing=$(as_postgres "$PG_BIN/psql" -XAtq -h "$work/$P/data.beside" -p 5432 -c 'SELECT id FROM payments' app | grep -cvxFf - "$work/kept-beside")
+        [ "$missing" = 0 ] || object restore "the copy lacks $missing payments from before its target"
+    fi
+    [ ! -e "$work/$P/data.beside" ] || operate_on_primary restore --beside --remove
+}
+# The last replay waits in recovery_end_command, so the cancel cannot come too late. Nothing may be lost, so the judges stay as they are.
+step_restore_cancel() {
+    local source='pgbackrest --stanza=orders --pg1-path=%d restore' asked hold
+    may_restore && is_undisturbed && { [ -n "$(newest_backup)" ] || step_backup_run; } || return 1
+    [ "$backrest" = 1 ] || source="cp -a $work/repository/backup/orders/$(newest_backup)/. %d"
+    hold="echo \"recovery_end_command = 'touch held; sleep 1000'\" >>%d/postgresql.auto.conf"
+    operate_on_primary restore --confirm live --to latest --from "$source && $hold" >/dev/null &
+    asked=$!
+    within 90 eval '[ -e "$work/$P/data.new/held" ] || ! kill -0 "$asked" 2>/dev/null' >/dev/null
+    [ ! -e "$work/$P/data.new/held" ] || operate restore --cancel || object restore 'a restore could not be canceled'
+    ! wait "$asked" || object restore 'a canceled restore exited with 0'
+}
 step_restore_undo() {
     local later
     [ -e "$work/set-aside" ] || step_restore time
