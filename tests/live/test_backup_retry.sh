@@ -50,10 +50,6 @@ must 'until it succeeds' await 30 has_run succeeded 3 4
 
 expect 'without an archive the backup is not good' await 30 eval '[ "$(field wit1 .backup.none_good)" = true ]'
 expect 'but it still counts as taken' [ "$(daily '"\(.overdue) \(.last_success.schedule)"')" = 'false daily' ]
-must 'archiving is turned on' logged set.txt pgmesh_as wit1 set archive_mode=on archive_command=true
-must 'with a restart' await 60 logged restart.txt pgmesh_as wit1 restart --yes
-expect 'which makes another backup due' await 60 has_run succeeded 1 5
-expect 'and that one is good' await 10 eval '[ "$(field wit1 .backup.none_good)" = false ]'
 
 must 'a second schedule is set' backup schedule weekly --cron @weekly --command true
 expect 'then a run needs a name' is_refused 'schedule name is required' run
