@@ -23,7 +23,6 @@ enum {
     DISK_SHARE = 20,
     SAVE_MS = 10000,
     HOLD_S = 10,
-    IDLE_BYTES = 320,
     WEEK_S = 604800
 };
 
@@ -170,16 +169,14 @@ static bool advance(struct scrub *s, int64_t wait_ms)
 }
 
 /* A valid page can look damaged while it is written.  A crash or a clone can also leave it torn on disk, until the
- * first checkpoint after the start.  An idle cluster makes none, but then its WAL ends with the last checkpoint.
- * Returns false if either may explain the page that was just read again. */
+ * first checkpoint after the start.  Returns false if either may explain the page that was just read again. */
 static bool is_proven(struct scrub *s, const uint32_t *first)
 {
     struct pg_control c;
     const uint32_t *again = s->pages[CHUNK];
     lsn_t lsn = (lsn_t)again[0] << 32 | again[1];
     if (!pg_process_control(s->h, &c, NULL) || !c.checksums ||
-        (c.checkpoint_s <= hand_sample(s->h).started_us / 1000000 &&
-         hand_sample(s->h).lsn - c.redo > IDLE_BYTES))
+        c.checkpoint_s <= hand_sample(s->h).started_us / 1000000)
         return false;
     return (lsn < c.redo || lsn > hand_sample(s->h).lsn) &&
            (first[0] == ~0U || memcmp(first, again, PAGE) == 0);
