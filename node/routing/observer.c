@@ -249,7 +249,7 @@ struct observer *observer_open(const struct observer_setup *setup, struct proble
                                            .arg = o};
     const struct local_port_setup port = {
         .folder = setup->folder, .cluster = setup->folder->cluster.id, .changed = on_port_changed, .arg = o};
-    bool ok = local_port_open(&o->port, &port, err) && route_pgbouncer_open_configured(&o->pooler, &pooler, err);
+    bool ok = local_port_open(&o->port, &port, err) && route_pgbouncer_open(&o->pooler, &pooler, err);
     if (ok) {
         o->running = o->wake >= 0 && pthread_create(&o->thread, NULL, run, o) == 0;
         ok = o->running || problem_fact(err, "could not start a thread: %s", strerror(errno));

@@ -122,9 +122,7 @@ void pg_pooler_hang_up(struct pg_pooler *p)
 static PGresult *ask(struct pg_pooler *p, const char *command, struct problem *err)
 {
     for (;;) {
-        bool fresh = p->console == NULL;
-        if (fresh && take_spare(p))
-            fresh = false;
+        bool fresh = !p->console && !take_spare(p);
         if (fresh && !(p->console = dial(p, err)))
             return NULL;
         PGresult *r = pg_link_query(p->console, command, soon());

@@ -445,13 +445,15 @@ bool route_pgbouncer_check(const struct config *c, struct problem *err)
     return pooler_databases_read(&databases, c->route_pgbouncer_databases, err);
 }
 
-struct route_pgbouncer *route_pgbouncer_open(const struct route_pgbouncer_setup *setup, struct problem *err)
+bool route_pgbouncer_open(struct route_pgbouncer **pooler, const struct route_pgbouncer_setup *setup,
+                          struct problem *err)
 {
+    *pooler = NULL;
+    if (!setup->config->route_pgbouncer[0])
+        return true;
     struct route_pgbouncer *p = calloc(1, sizeof *p);
-    if (!p) {
-        problem_fact(err, "out of memory");
-        return NULL;
-    }
+    if (!p)
+        return problem_fact(err, "out of memory");
     p->setup = *setup;
     pthread_mutex_init(&p->lock, NULL);
     p->changed = instant_never();
@@ -469,14 +471,8 @@ struct route_pgbouncer *route_pgbouncer_open(const struct route_pgbouncer_setup 
     }
     if (!ok)
         route_pgbouncer_close(&p);
-    return p;
-}
-
-bool route_pgbouncer_open_configured(struct route_pgbouncer **p, const struct route_pgbouncer_setup *setup,
-                                     struct problem *err)
-{
-    *p = NULL;
-    return !setup->config->route_pgbouncer[0] || (*p = route_pgbouncer_open(setup, err)) != NULL;
+    *pooler = p;
+    return ok;
 }
 
 void route_pgbouncer_route(struct route_pgbouncer *p, const struct routing *r)

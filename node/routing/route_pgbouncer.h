@@ -28,10 +28,9 @@ struct route_pgbouncer_setup {
     void (*told)(void *arg, enum pooler_state s); /* on its thread, whenever the state changes */
     void *arg;
 };
-struct route_pgbouncer *route_pgbouncer_open(const struct route_pgbouncer_setup *setup, struct problem *err);
-/* Opens it only if the configuration names a PgBouncer; otherwise *p is NULL, which the functions below accept. */
-bool route_pgbouncer_open_configured(struct route_pgbouncer **p, const struct route_pgbouncer_setup *setup,
-                                     struct problem *err);
+/* Opens it only if the configuration names a PgBouncer; otherwise *pooler is NULL, which the functions below accept. */
+bool route_pgbouncer_open(struct route_pgbouncer **pooler, const struct route_pgbouncer_setup *setup,
+                          struct problem *err);
 /* From the loop; does not block. */
 void route_pgbouncer_route(struct route_pgbouncer *p, const struct routing *r);
 /* Ends a pause of its own first. */

@@ -51,7 +51,7 @@ static bool open_pooler(struct routes *r, struct problem *err)
                                                  .members = r->members,
                                                  .told = on_pooler,
                                                  .arg = r};
-    return route_pgbouncer_open_configured(&r->pooler, &pooler, err);
+    return route_pgbouncer_open(&r->pooler, &pooler, err);
 }
 
 struct routes *routes_open(const struct folder *f, int bell, struct problem *err)

@@ -76,10 +76,7 @@ static void report_state(struct follower *f, enum follow_state state, const char
         s->timeline_max = s->timeline_max > s->timeline ? s->timeline_max : s->timeline;
         s->lsn = s->replay_lsn = f->local.replayed;
     }
-    if (changed)
-        hand_post(h);
-    else
-        pthread_mutex_unlock(&h->lock);
+    hand_post_if(h, changed);
 }
 
 static void postpone_retry(struct follower *f, int64_t ms)

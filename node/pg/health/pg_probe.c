@@ -494,10 +494,7 @@ static void count_cancels(struct status *s)
     h->sample.cancelled_waits = s->cancels.count;
     h->sample.cancels_unknown = unknown;
     h->sample.commit_library.held = s->cancels.held;
-    if (changed)
-        hand_post(h);
-    else
-        pthread_mutex_unlock(&h->lock);
+    hand_post_if(h, changed);
     s->cancels_untold += more;
     if (!s->cancels_untold || hand_ms_since(s->cancels_told) < CANCELS_TOLD_EVERY_MS)
         return;

@@ -113,10 +113,7 @@ static bool report(struct pg_work_watch *w, enum pg_late late)
                    atomic_load(&h->setup.page->frozen);
     h->sample.disk_test_ms = test_ms;
     h->sample.busy = w->is_busy;
-    if (is_news)
-        hand_post(h);
-    else
-        pthread_mutex_unlock(&h->lock);
+    hand_post_if(h, is_news);
     return is_news;
 }
 

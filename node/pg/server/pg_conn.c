@@ -223,10 +223,7 @@ static void look_for_halt(struct hand *h)
     hand_edit(h);
     bool before = h->sample.halted;
     h->sample.halted = pg_sigstop_note(&h->halt, halted && h->sample.phase == PG_PRIMARY);
-    if (h->sample.halted != before || !h->writer_ok)
-        hand_post(h);
-    else
-        pthread_mutex_unlock(&h->lock);
+    hand_post_if(h, h->sample.halted != before || !h->writer_ok);
 }
 
 /* In short turns, so that the end of the hand is noticed; the worker's also ends with a new goal. */

@@ -10,7 +10,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -61,13 +60,6 @@ struct drain {
     int n, n_rolled_back;
     struct session sessions[SESSIONS_MAX];
 };
-
-static int64_t read_boot_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 /* Returns the state of the process as in proc(5), or 0 if it is no child of the postmaster any more. */
 static char read_process_state(const struct hand *h, pid_t pid, struct procfs_stat *stat)
@@ -197,7 +189,7 @@ static void end_idle_sessions(struct drain *d)
 
 static int count_sessions(const struct drain *d, enum standing standing)
 {
-    int64_t now_ms = read_boot_ms();
+    int64_t now_ms = fence_now().boot_ns / 1000000;
     int n = 0;
     for (const struct session *s = d->sessions; s < d->sessions + d->n; s++)
         n += s->standing == standing && (standing != STANDING_LOGIN || now_ms - s->started_ms < LOGIN_MS);

@@ -5,7 +5,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
@@ -101,15 +100,15 @@ static struct left press(struct hand *h)
 }
 
 /* How long the command has run that this process has begun; -1: there is none. */
-static int64_t command_ms(const pid_t *pids, int n, pid_t parent)
+static int64_t command_ms(struct hand *h, pid_t parent)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now);
+    static pid_t pids[LEFT_MAX]; /* the worker's alone */
+    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    int64_t now_ms = fence_now().boot_ns / 1000000;
     for (int i = 0; i < n; i++) {
         struct procfs_stat s;
         if (procfs_read_stat(pids[i], &s) && s.parent == parent)
-            return now.tv_sec * 1000 + now.tv_nsec / 1000000 -
-                   (int64_t)(s.start_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK));
+            return now_ms - (int64_t)(s.start_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK));
     }
     return -1;
 }
@@ -236,27 +235,22 @@ static bool successor_has_all(const struct hand *h, int64_t ms)
 
 /* ---- the stop ----------------------------------------------------------------------------------------------------------- */
 
-static bool runs_checkpointer(struct hand *h)
+/* Returns the server's process with that title, or 0. */
+static pid_t find_process(struct hand *h, const char *name)
 {
     static pid_t pids[LEFT_MAX]; /* the worker's alone */
     struct left one;
     int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
     for (int i = 0; i < n; i++)
-        if (look_at(pids[i], &one) && is_called(one.title, "checkpointer"))
-            return true;
-    return false;
+        if (look_at(pids[i], &one) && is_called(one.title, name))
+            return one.pid;
+    return 0;
 }
 
-/* The same of the archiver's. */
 static int64_t archive_command_ms(struct hand *h)
 {
-    static pid_t pids[LEFT_MAX]; /* the worker's alone */
-    struct left one;
-    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
-    for (int i = 0; i < n; i++)
-        if (look_at(pids[i], &one) && is_called(one.title, "archiver"))
-            return command_ms(pids, n, one.pid);
-    return -1;
+    pid_t archiver = find_process(h, "archiver");
+    return archiver ? command_ms(h, archiver) : -1;
 }
 
 int64_t pg_stop_await_archive(struct hand *h)
@@ -277,8 +271,8 @@ int64_t pg_stop_await_archive(struct hand *h)
 static bool is_shut_down(struct hand *h)
 {
     struct pg_control control;
-    if (instant_is_never(stop.done_at) && !runs_checkpointer(h) && pg_process_control(h, &control, NULL) &&
-        control.clean)
+    if (instant_is_never(stop.done_at) && !find_process(h, "checkpointer") &&
+        pg_process_control(h, &control, NULL) && control.clean)
         stop.done_at = fence_now();
     return !instant_is_never(stop.done_at);
 }
@@ -287,17 +281,12 @@ static bool is_shut_down(struct hand *h)
  * that refuses what it has would refuse it for ever.  After a SIGTERM the archiver ends its file, and begins no other. */
 static bool archives_last_file(struct hand *h)
 {
-    static pid_t pids[LEFT_MAX]; /* the worker's alone */
-    struct left one;
-    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
-    for (int i = 0; i < n; i++)
-        if (look_at(pids[i], &one) && is_called(one.title, "archiver")) {
-            kill(one.pid, SIGTERM);
-            stop.archived_at = fence_now();
-            return hand_ms_since(stop.done_at) < REST_MS + COMMAND_MS &&
-                   command_ms(pids, n, one.pid) < COMMAND_MS;
-        }
-    return hand_ms_since(stop.archived_at) < REST_MS; /* the postmaster follows by itself */
+    pid_t archiver = find_process(h, "archiver");
+    if (!archiver)
+        return hand_ms_since(stop.archived_at) < REST_MS; /* the postmaster follows by itself */
+    kill(archiver, SIGTERM);
+    stop.archived_at = fence_now();
+    return hand_ms_since(stop.done_at) < REST_MS + COMMAND_MS && command_ms(h, archiver) < COMMAND_MS;
 }
 
 /* What is left then: an archive_command that hangs (the new primary archives what this one has not), receivers that nobody needs. */

@@ -20,10 +20,7 @@ static void set_state(struct hand *h, enum commit_library_state state)
     hand_edit(h);
     bool changed = h->sample.commit_library.state != state;
     h->sample.commit_library.state = (uint8_t)state;
-    if (changed)
-        hand_post(h);
-    else
-        pthread_mutex_unlock(&h->lock);
+    hand_post_if(h, changed);
 }
 
 void pg_commit_library_observe(struct hand *h, bool loaded)

@@ -57,10 +57,7 @@ static void publish(struct hand *h, unsigned found, bool primary)
     uint32_t was = h->sample.drift, is = find_drift(w);
     h->sample.drift = is;
     h->sample.sync_drifts += counts;
-    if (counts || is != was)
-        hand_post(h);
-    else
-        pthread_mutex_unlock(&h->lock);
+    hand_post_if(h, counts || is != was);
     if (is & ~was & DRIFT_RELOAD)
         log_event(LOG_LEVEL_ERROR, "reload_void",
                   "PostgreSQL does not apply the settings that pgmesh writes; see the PostgreSQL log");

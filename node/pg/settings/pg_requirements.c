@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/settings/pg_host_check.h"
 #include "node/pg/server/pg_run.h"
@@ -39,18 +40,20 @@ static unsigned long long read_meminfo(const char *name)
     return found;
 }
 
+/* Returns 0 if the file cannot be read. */
+static unsigned long long read_number(const char *path)
+{
+    char text[32];
+    file_tree_read_start(path, text, sizeof text);
+    return strtoull(text, NULL, 10);
+}
+
 /* Returns the largest mapping that the kernel allows, in MB, or 0 if unknown.  That is memory plus swap, or
  * CommitLimit with vm.overcommit_memory = 2. */
 static unsigned long long map_limit(void)
 {
-    int strict = 0;
-    FILE *f = fopen("/proc/sys/vm/overcommit_memory", "re");
-    if (f && fscanf(f, "%d", &strict) != 1)
-        strict = 0;
-    if (f)
-        fclose(f);
-    return (strict == 2 ? read_meminfo("CommitLimit")
-                        : read_meminfo("MemTotal") + read_meminfo("SwapTotal")) /
+    bool is_strict = read_number("/proc/sys/vm/overcommit_memory") == 2;
+    return (is_strict ? read_meminfo("CommitLimit") : read_meminfo("MemTotal") + read_meminfo("SwapTotal")) /
            1024;
 }
 
@@ -92,17 +95,13 @@ bool pg_requirements_check_trial(struct hand *h, const char *folder, struct pg_r
  * with huge_pages = on. */
 static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
-    unsigned long long there = read_meminfo("HugePages_Total"), more = 0, wanted;
+    unsigned long long there = read_meminfo("HugePages_Total"), wanted;
     if (!pg_requirements_ask(h, folder, "huge_pages", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
         !pg_requirements_ask(h, folder, "huge_page_size", r) || strcmp(pg_run_last_line(r), "0") != 0 ||
         !pg_requirements_ask(h, folder, "shared_memory_size_in_huge_pages", r))
         return true;
     wanted = strtoull(pg_run_last_line(r), NULL, 10);
-    FILE *f = fopen("/proc/sys/vm/nr_overcommit_hugepages", "re");
-    if (f && fscanf(f, "%llu", &more) != 1)
-        more = 0;
-    if (f)
-        fclose(f);
+    unsigned long long more = read_number("/proc/sys/vm/nr_overcommit_hugepages");
     if (wanted <= there + more)
         return true;
     problem_fact(err, "huge_pages is on and PostgreSQL would need %llu huge pages, but this host has %llu",

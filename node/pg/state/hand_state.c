@@ -157,10 +157,7 @@ void hand_set_finding(struct hand *h, uint64_t finding, bool found)
     uint64_t before = h->findings;
     h->findings = found ? before | finding : before & ~finding;
     h->sample.preflight = (h->sample.preflight & ~before) | h->findings;
-    if (h->findings != before)
-        hand_post(h);
-    else
-        pthread_mutex_unlock(&h->lock);
+    hand_post_if(h, h->findings != before);
 }
 
 bool hand_has_finding(struct hand *h, uint64_t finding)

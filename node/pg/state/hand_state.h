@@ -322,6 +322,15 @@ int64_t hand_ms_since(instant t);
  * then no danger to a root's agent. */
 void hand_files_as_postgres(const struct hand *h, bool on);
 
+/* Ends an edit, and posts the sample only if it has changed. */
+static inline void hand_post_if(struct hand *h, bool has_changed)
+{
+    if (has_changed)
+        hand_post(h);
+    else
+        pthread_mutex_unlock(&h->lock);
+}
+
 /* The directory whose version PostgreSQL's programs have. */
 static inline const char *hand_version_dir(const struct hand *h)
 {

@@ -213,8 +213,8 @@ static struct route_pgbouncer *open_route(const struct route_pgbouncer_setup *se
     scratch_text("users", "\"pgmesh_route\" \"x\"\n\"guest\" \"x\"\n");
     open_servers();
     write_ini(line, "");
-    struct route_pgbouncer *p = route_pgbouncer_open(setup, why);
-    if (!p)
+    struct route_pgbouncer *p;
+    if (!route_pgbouncer_open(&p, setup, why))
         return NULL;
     route_pgbouncer_route(p, &(struct routing){.term = 1, .primary = DB1});
     while (access(scratch_path("routes.ini"), F_OK) != 0)
