@@ -207,7 +207,8 @@ static enum MHD_Result give_order(struct exchange *x, instant now)
 static enum MHD_Result reply_now(struct exchange *x, instant now)
 {
     x->request.now = now;
-    x->route->answer(x->server->http, &x->request, x->route, &x->reply);
+    x->request.check = x->route->check;
+    x->route->answer(x->server->http, &x->request, &x->reply);
     return send_reply(x, now);
 }
 

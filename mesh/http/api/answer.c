@@ -37,9 +37,9 @@ EMBED(answer_style_text, "page.css");
 EMBED(answer_script_text, "page.js");
 EMBED(answer_openapi_text, "openapi.json");
 
-void answer_openapi(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void answer_openapi(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)h, (void)r, (void)route;
+    (void)h, (void)r;
     static const char mark[] = "@VERSION@";
     static char *document;
     const char *at = strstr(answer_openapi_text, mark);
@@ -50,24 +50,24 @@ void answer_openapi(struct http *h, const struct request *r, const struct route 
     *out = (struct reply){.status = 200, .text = document != NULL ? document : answer_openapi_text};
 }
 
-void answer_style(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void answer_style(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)h, (void)r, (void)route;
+    (void)h, (void)r;
     *out = (struct reply){.status = 200, .text = answer_style_text, .type = "text/css; charset=utf-8"};
 }
 
-void answer_script(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void answer_script(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)h, (void)r, (void)route;
+    (void)h, (void)r;
     *out = (struct reply){.status = 200, .text = answer_script_text, .type = "text/javascript; charset=utf-8"};
 }
 
-void answer_root(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void answer_root(struct http *h, const struct request *r, struct reply *out)
 {
     if (r->wants_html && r->method != METHOD_OPTIONS)
         *out = (struct reply){.status = 200, .text = answer_page_text, .type = "text/html; charset=utf-8"};
     else if (!r->fresh)
         answer_stale(h, out);
     else
-        patroni_health(h, r, route, out);
+        patroni_health(h, r, out);
 }

@@ -109,12 +109,11 @@ static json_t *last_json(const json_t *row)
                      json_number_or_null(takeover_took_ms(row)));
 }
 
-void failover_status(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void failover_status(struct http *h, const struct request *r, struct reply *out)
 {
     const struct view *v = &h->snapshot.view;
     int64_t wall_us = clock_wall_us();
     json_t *primary, *standbys = databases_json(h, wall_us, &primary);
-    (void)route;
     out->status = 200;
     out->json = json_pack(
         "{s:s, s:s, s:s, s:I, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:I}", "state",
@@ -125,23 +124,23 @@ void failover_status(struct http *h, const struct request *r, const struct route
         (json_int_t)snapshot_age_ms(&h->snapshot, r->now));
 }
 
-void failover_health(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void failover_health(struct http *h, const struct request *r, struct reply *out)
 {
     const struct view *v = &h->snapshot.view;
     int64_t wall_us = clock_wall_us();
     json_t *primary, *standbys = databases_json(h, wall_us, &primary);
-    (void)r, (void)route;
+    (void)r;
     out->status = v->serving ? 200 : 503;
     out->json = json_pack("{s:b, s:b, s:s, s:o, s:o}", "healthy", (int)v->healthy, "serving", (int)v->serving,
                           "state", health_state_name(failover_state(h, wall_us)), "primary", primary,
                           "standbys", standbys);
 }
 
-void failover_metrics(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void failover_metrics(struct http *h, const struct request *r, struct reply *out)
 {
     const struct takeover_counts *counts = &h->snapshot.counts;
     const struct takeover_histogram *took = &counts->of[TAKEOVER_TOOK];
-    (void)r, (void)route;
+    (void)r;
     out->status = 200;
     out->json = json_pack("{s:s, s:I, s:I, s:I, s:I, s:o, s:I, s:o}", "state",
                           health_state_name(failover_state(h, clock_wall_us())), "failovers",
@@ -152,24 +151,23 @@ void failover_metrics(struct http *h, const struct request *r, const struct rout
                           "durationsKnown", (json_int_t)took->n, "lastFailover", last_json(failover_last(h)));
 }
 
-void failover_history(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void failover_history(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)r, (void)route;
+    (void)r;
     out->status = 200;
     out->json = json_pack("{s:O}", "history", h->snapshot.history);
 }
 
-void failover_events(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void failover_events(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)r, (void)route;
+    (void)r;
     out->status = 200;
     out->json = json_pack("{s:O}", "events", h->snapshot.events);
 }
 
 /* The member's own answer, with our age; what commands are signed on is nobody's business here. */
-void failover_member(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void failover_member(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)route;
     out->status = 200;
     out->json = json_copy(h->snapshot.status);
     json_object_del(out->json, "ballot");

@@ -6,6 +6,7 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
 
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -110,52 +111,29 @@ static void put_takeovers(struct text *t, const struct takeover_counts *c)
 
 /* ---- databases ----------------------------------------------------------------------------------------------------------- */
 
-typedef bool member_number(const struct view *v, const struct view_member *m, double *number);
+enum standby_measure { LAG_SECONDS, LAG_BYTES, DELAY_SECONDS, CONFIRMS, TAKES_READERS, IS_HEALTHY };
 
-static bool lag_seconds(const struct view *v, const struct view_member *m, double *number)
+/* Returns NAN if the value is not known. */
+static double measure_standby(const struct view *v, const struct view_member *m, enum standby_measure what)
 {
-    (void)v;
-    *number = (double)m->lag_ms / 1000;
-    return m->lag_ms >= 0;
-}
-static bool lag_bytes(const struct view *v, const struct view_member *m, double *number)
-{
-    (void)v;
-    *number = (double)m->lag_bytes;
-    return m->lag_bytes >= 0;
-}
-static bool delay_seconds(const struct view *v, const struct view_member *m, double *number)
-{
-    (void)v;
-    *number = (double)m->delay_ms / 1000;
-    return true;
-}
-static bool confirms(const struct view *v, const struct view_member *m, double *number)
-{
-    (void)v;
-    *number = m->confirms;
-    return true;
-}
-static bool takes_readers(const struct view *v, const struct view_member *m, double *number)
-{
-    (void)v;
-    *number = m->takes_readers;
-    return true;
-}
-static bool is_healthy(const struct view *v, const struct view_member *m, double *number)
-{
-    *number = health_database(v, m);
-    return true;
+    switch (what) {
+    case LAG_SECONDS: return m->lag_ms >= 0 ? (double)m->lag_ms / 1000 : (double)NAN;
+    case LAG_BYTES: return m->lag_bytes >= 0 ? (double)m->lag_bytes : (double)NAN;
+    case DELAY_SECONDS: return (double)m->delay_ms / 1000;
+    case CONFIRMS: return m->confirms;
+    case TAKES_READERS: return m->takes_readers;
+    case IS_HEALTHY: return health_database(v, m);
+    }
+    return (double)NAN;
 }
 
 static void standbys(struct text *t, const struct view *v, const char *name, const char *help,
-                     member_number *of)
+                     enum standby_measure what)
 {
-    double number;
     family(t, name, "gauge", help);
-    for (int i = 0; i < v->n; i++)
-        if (v->members[i].is_database && !v->members[i].is_primary && of(v, &v->members[i], &number))
-            value(t, number, "", "standby=\"%s\"", v->members[i].name);
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (m->is_database && !m->is_primary && !isnan(measure_standby(v, m, what)))
+            value(t, measure_standby(v, m, what), "", "standby=\"%s\"", m->name);
 }
 
 static void put_server(struct text *t, const struct view *v)
@@ -238,15 +216,15 @@ static void put_databases(struct text *t, const struct view *v)
     put_server(t, v);
     put_findings(t, v);
     standbys(t, v, "pg_replication_lag", "Lag of a standby in seconds; 0 when it has caught up.",
-             lag_seconds);
-    standbys(t, v, "pgmesh_replication_lag_bytes", "Lag of a standby in bytes of WAL.", lag_bytes);
+             LAG_SECONDS);
+    standbys(t, v, "pgmesh_replication_lag_bytes", "Lag of a standby in bytes of WAL.", LAG_BYTES);
     standbys(t, v, "pgmesh_standby_delay_seconds", "Configured replay delay of a standby.",
-             delay_seconds);
-    standbys(t, v, "pgmesh_standby_confirms", "Whether a standby is allowed to be a synchronous standby.", confirms);
+             DELAY_SECONDS);
+    standbys(t, v, "pgmesh_standby_confirms", "Whether a standby is allowed to be a synchronous standby.", CONFIRMS);
     standbys(t, v, "pgmesh_standby_readers", "Whether read-only connections may be routed to a standby.",
-             takes_readers);
+             TAKES_READERS);
     gauge(t, "failover_primary_healthy", "Whether a primary is in service, even if PostgreSQL refuses writes.", v->serving);
-    standbys(t, v, "failover_standby_healthy", "Whether a standby is streaming.", is_healthy);
+    standbys(t, v, "failover_standby_healthy", "Whether a standby is streaming.", IS_HEALTHY);
 }
 
 static const json_t *find_proven(const json_t *schedule)
@@ -525,9 +503,8 @@ static char *metrics_text(struct http *h, instant now, int64_t wall_us)
     return out;
 }
 
-void metrics_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void metrics_answer(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)route;
     *out = (struct reply){.status = 200,
                           .own = metrics_text(h, r->now, clock_wall_us()),
                           .type = "text/plain; version=0.0.4; charset=utf-8"};

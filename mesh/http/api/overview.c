@@ -109,25 +109,18 @@ static json_t *members_json(const struct view *v)
 
 /* ---- the past ------------------------------------------------------------------------------------------------------------- */
 
-static json_t *copy_of(const json_t *row, const char *key)
-{
-    json_t *value = json_object_get(row, key);
-    return value != NULL ? json_incref(value) : json_null();
-}
-
 static json_t *change_json(const json_t *row)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:s, s:s}", "at", copy_of(row, KEY(at)), "term",
-                     copy_of(row, KEY(term)), "kind", copy_of(row, KEY(kind)), "from",
-                     copy_of(row, KEY(from)), "to", copy_of(row, KEY(primary)), "reason",
-                     copy_of(row, KEY(reason)), "outage", summary_outage(row), "lost", summary_lost(row),
-                     "ready", summary_ready(row));
+    return json_pack("{s:O?, s:O?, s:O?, s:O?, s:O?, s:O?, s:s, s:s, s:s}", "at", FIELD(row, at), "term",
+                     FIELD(row, term), "kind", FIELD(row, kind), "from", FIELD(row, from), "to",
+                     FIELD(row, primary), "reason", FIELD(row, reason), "outage", summary_outage(row), "lost",
+                     summary_lost(row), "ready", summary_ready(row));
 }
 
 static json_t *event_json(const json_t *event)
 {
-    return json_pack("{s:o, s:o, s:o}", "at", copy_of(event, KEY(at)), "name", copy_of(event, KEY(name)),
-                     "text", json_string(json_message(event)));
+    return json_pack("{s:O?, s:O?, s:o}", "at", FIELD(event, at), "name", FIELD(event, name), "text",
+                     json_string(json_message(event)));
 }
 
 /* Newest first. */
@@ -142,10 +135,9 @@ static json_t *list_newest(const json_t *rows, size_t most, json_t *(*tell)(cons
 
 /* ---- documents ------------------------------------------------------------------------------------------------------------ */
 
-void overview_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void overview_answer(struct http *h, const struct request *r, struct reply *out)
 {
     const struct snapshot *s = &h->snapshot;
-    (void)route;
     out->status = 200;
     out->json = headline_json(&s->view);
     json_object_set_new(out->json, "cluster", json_text_or_null(s->view.cluster));
@@ -159,9 +151,9 @@ void overview_answer(struct http *h, const struct request *r, const struct route
     json_object_set_new(out->json, "events", list_newest(s->events, EVENTS_SHOWN, event_json));
 }
 
-void overview_course(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void overview_course(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)r, (void)route;
+    (void)r;
     out->status = 200;
     out->json = last_hour_json(&h->course, clock_wall_us());
 }

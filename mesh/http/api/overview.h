@@ -5,8 +5,8 @@
 #include "mesh/http/api/route.h"
 
 /* /overview: the cluster as our member sees it now.  It is also what other pgmesh-http ask for. */
-void overview_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out);
+void overview_answer(struct http *h, const struct request *r, struct reply *out);
 /* /course: the last hour; also while our member does not answer. */
-void overview_course(struct http *h, const struct request *r, const struct route *route, struct reply *out);
+void overview_course(struct http *h, const struct request *r, struct reply *out);
 
 #endif

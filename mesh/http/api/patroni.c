@@ -181,18 +181,17 @@ static json_t *member_json(struct http *h, instant now)
     return out;
 }
 
-void patroni_member(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void patroni_member(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)route;
     out->status = 200;
     out->json = member_json(h, r->now);
 }
 
-void patroni_health(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void patroni_health(struct http *h, const struct request *r, struct reply *out)
 {
     const struct view *v = &h->snapshot.view;
-    bool good = health_good(route->check, v, snapshot_lease_left_ms(&h->snapshot, r->now), &r->limits) &&
-                (r->tags == NULL || health_of_primary(route->check) || patroni_has_tags(v, v->self, r->tags));
+    bool good = health_good(r->check, v, snapshot_lease_left_ms(&h->snapshot, r->now), &r->limits) &&
+                (r->tags == NULL || health_of_primary(r->check) || patroni_has_tags(v, v->self, r->tags));
     out->status = good ? 200 : 503;
     out->json = member_json(h, r->now);
 }
@@ -276,11 +275,10 @@ static json_t *database_json(const struct http *h, const struct view_member *m)
     return out;
 }
 
-void patroni_cluster(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void patroni_cluster(struct http *h, const struct request *r, struct reply *out)
 {
     const struct view *v = &h->snapshot.view;
     json_t *members = json_array(), *voters = json_array();
-    (void)route;
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
         if (m->is_database)
@@ -303,11 +301,11 @@ void patroni_cluster(struct http *h, const struct request *r, const struct route
 }
 
 /* [timeline, LSN at which it begins, reason, time, new leader] */
-void patroni_history(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void patroni_history(struct http *h, const struct request *r, struct reply *out)
 {
     size_t i;
     json_t *row;
-    (void)r, (void)route;
+    (void)r;
     out->status = 200;
     out->json = json_array();
     json_array_foreach(h->snapshot.history, i, row)

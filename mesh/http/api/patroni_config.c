@@ -30,9 +30,9 @@ static json_t *settings_json(const struct view *v, const json_t *told)
     return out;
 }
 
-void settings_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void settings_answer(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)r, (void)route;
+    (void)r;
     if (h->snapshot.parameters == NULL) {
         answer_error(out, 503, "no_contact", "the member does not support cluster-wide parameters",
                      "The member runs an older pgmesh version.", NULL);

@@ -344,11 +344,10 @@ static json_t *gather_replies(const struct others *others, const char *own_id, b
     return clusters;
 }
 
-void peers_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void peers_answer(struct http *h, const struct request *r, struct reply *out)
 {
     char id[2 * CLUSTER_ID_SIZE + 1];
     json_t *own;
-    (void)route;
     hex_put(id, h->cluster->id.b, CLUSTER_ID_SIZE);
     json_t *clusters = gather_replies(&h->others, id, !r->fresh, &own);
     out->status = 200;

@@ -46,7 +46,7 @@ void peers_add_members(struct others *others, const struct config *config, const
 bool peers_start(struct others *others);
 
 /* /clusters */
-void peers_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out);
+void peers_answer(struct http *h, const struct request *r, struct reply *out);
 
 /* Of two overviews of one cluster the one that knows more: the newer term, then more voters heard.  Pure. */
 bool peers_knows_more(const struct json_t *a, const struct json_t *b);

@@ -33,6 +33,7 @@ enum freshness {
 
 struct request {
     unsigned method; /* one of enum method */
+    enum health_check check; /* the route's */
     struct health_limits limits;
     struct json_t *tags; /* that a health check asks for, by name; NULL: none */
     bool wants_html;
@@ -52,9 +53,7 @@ struct reply {
     const char *type; /* NULL: JSON */
 };
 
-struct route;
-typedef void route_answer(struct http *h, const struct request *r, const struct route *route,
-                          struct reply *out);
+typedef void route_answer(struct http *h, const struct request *r, struct reply *out);
 /* Begins what takes its time; the reply comes by order.h, patroni_config.h or join.h.  true: under way; false: `out` says why not. */
 typedef bool route_order(struct http *h, const struct request *r, struct reply *out);
 

@@ -31,7 +31,7 @@ static char *page_with(const char *key, const char *value)
         json_pack("{s:s, s:s, s:o}", "cluster", "orders", "self", "db2", key, json_loads(value, 0, NULL));
     h.snapshot.status = status;
     view_read(&h.snapshot.view, status);
-    metrics_answer(&h, &q, NULL, &out);
+    metrics_answer(&h, &q, &out);
     json_decref(status);
     return out.own;
 }
@@ -122,7 +122,7 @@ START_TEST(failovers_are_left_out_until_they_are_known)
     static struct http h = {.cluster = &cluster, .config = &config};
     struct request q = {.now = instant_never()};
     struct reply out = {0};
-    metrics_answer(&h, &q, NULL, &out);
+    metrics_answer(&h, &q, &out);
     ck_assert(strstr(out.own, "\nfailover_state{") != NULL);
     ck_assert(strstr(out.own, "failover_total") == NULL);
     ck_assert(strstr(out.own, "pgmesh_handovers_total") == NULL);
@@ -132,7 +132,7 @@ START_TEST(failovers_are_left_out_until_they_are_known)
     h.snapshot.counts.failovers = 4;
     h.snapshot.counts.of[TAKEOVER_TOOK] =
         (struct takeover_histogram){.within = {[4] = 3}, .n = 4, .sum_ms = 6500};
-    metrics_answer(&h, &q, NULL, &out);
+    metrics_answer(&h, &q, &out);
     ck_assert(strstr(out.own, "\nfailover_total{cluster=\"orders\",member=\"db2\"} 4\n") != NULL);
     ck_assert(strstr(out.own, "\npg_failover_time_bucket{cluster=\"orders\",member=\"db2\",le=\"2\"} 3\n") !=
               NULL);

@@ -68,7 +68,7 @@ static json_t *told(route_answer *answer)
 {
     static const struct request request = {.limits = {.lag_bytes = -1, .lag_ms = -1}};
     struct reply reply = {0};
-    answer(&http, &request, NULL, &reply);
+    answer(&http, &request, &reply);
     ck_assert_uint_eq(reply.status, 200);
     return reply.json;
 }
@@ -234,10 +234,11 @@ START_TEST(tags_narrow_readers_only)
     } rows[] = {{HEALTH_PRIMARY, "db1", 200}, {HEALTH_READ_ONLY, "db1", 503}, {HEALTH_REPLICA, "db2", 200}};
     json_t *wanted = json_pack("{s:s}", "site", "ams");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct request request = {.limits = {.lag_bytes = -1, .lag_ms = -1}, .tags = wanted};
+        struct request request = {
+            .limits = {.lag_bytes = -1, .lag_ms = -1}, .tags = wanted, .check = rows[i].check};
         struct reply reply = {0};
         see_as(rows[i].self);
-        patroni_health(&http, &request, &(struct route){.check = rows[i].check}, &reply);
+        patroni_health(&http, &request, &reply);
         ck_assert_uint_eq(reply.status, rows[i].status);
         json_decref(reply.json);
         forget();
