@@ -3,6 +3,7 @@
 #include "mesh/io/cluster/cluster.h"
 
 #include "mesh/io/util/file.h"
+#include "mesh/wire/big_endian.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -104,19 +105,6 @@ bool cluster_judge_persons(struct cluster *c, int64_t wall_s)
 
 /* ---- signatures -------------------------------------------------------------------------------------------------- */
 
-static uint8_t *put_bytes(uint8_t *out, const void *bytes, size_t n)
-{
-    memcpy(out, bytes, n);
-    return out + n;
-}
-
-static uint8_t *put_be(uint8_t *out, uint64_t value, int bytes)
-{
-    for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8)
-        *out++ = (uint8_t)(value >> shift);
-    return out;
-}
-
 static uint8_t *put_name(uint8_t *out, const char *name)
 {
     memset(out, 0, NAME_SIZE);
@@ -129,15 +117,15 @@ enum { CERTIFICATE_BYTES_MAX = 256 };
 static size_t certificate_bytes(uint8_t out[static CERTIFICATE_BYTES_MAX], const struct cluster_id *id,
                                 const struct cluster_member *m)
 {
-    uint8_t *p = put_bytes(out, certificate_prefix, strlen(certificate_prefix) + 1);
-    p = put_bytes(p, id->b, sizeof id->b);
-    p = put_be(p, m->member.id, 2);
+    uint8_t *p = mempcpy(out, certificate_prefix, strlen(certificate_prefix) + 1);
+    p = mempcpy(p, id->b, sizeof id->b);
+    p = big_endian_put(p, m->member.id, 2);
     p = put_name(p, m->member.name);
     *p++ = (uint8_t)m->member.role;
     p = put_name(p, m->member.site);
-    p = put_bytes(p, m->member.key, KEY_SIZE);
-    p = put_be(p, (uint64_t)m->from, 8);
-    p = put_be(p, (uint64_t)m->until, 8);
+    p = mempcpy(p, m->member.key, KEY_SIZE);
+    p = big_endian_put(p, (uint64_t)m->from, 8);
+    p = big_endian_put(p, (uint64_t)m->until, 8);
     return (size_t)(p - out);
 }
 
@@ -157,10 +145,10 @@ static size_t request_bytes(uint8_t out[static CERTIFICATE_BYTES_MAX], const str
                             const char *name, const uint8_t next[static KEY_SIZE])
 {
     static const char prefix[] = "pgmesh request v1";
-    uint8_t *p = put_bytes(out, prefix, sizeof prefix);
-    p = put_bytes(p, id->b, sizeof id->b);
+    uint8_t *p = mempcpy(out, prefix, sizeof prefix);
+    p = mempcpy(p, id->b, sizeof id->b);
     p = put_name(p, name);
-    return (size_t)(put_bytes(p, next, KEY_SIZE) - out);
+    return (size_t)((uint8_t *)mempcpy(p, next, KEY_SIZE) - out);
 }
 
 void cluster_request_sign(uint8_t signature[static SIGNATURE_SIZE], const struct cluster_id *id,
@@ -302,7 +290,7 @@ bool cluster_addresses_fit(const struct address *pg, int n_pg, const struct addr
     return n <= CLUSTER_ADDRESSES_TEXT;
 }
 
-static bool key_known(const struct member *m, const uint8_t key[static KEY_SIZE])
+bool cluster_member_has_key(const struct member *m, const uint8_t key[static KEY_SIZE])
 {
     bool known = memcmp(m->key, key, KEY_SIZE) == 0;
     for (int i = 0; i < m->n_former; i++)
@@ -323,7 +311,7 @@ static bool renew_member(struct reading *r, struct cluster_member *known, struct
         return bad(r, "the member ID is already in use", known->member.name);
     if (known->member.revoked && !same_key)
         return bad(r, "a revoked member cannot get a new key", known->member.name);
-    if (!same_key && key_known(&known->member, m->member.key))
+    if (!same_key && cluster_member_has_key(&known->member, m->member.key))
         return bad(r, "the member has used this key before", known->member.name);
     m->member.revoked = known->member.revoked;
     *known = *m;
@@ -348,7 +336,7 @@ static bool add_member(struct reading *r, struct cluster_member *m)
         if (same && r->later)
             known = other;
         else if (same || (strcmp(other->member.name, m->member.name) == 0 && !replaces) ||
-                 key_known(&other->member, m->member.key))
+                 cluster_member_has_key(&other->member, m->member.key))
             return bad(r, "duplicate member ID, name or key", NULL);
     }
     if (known)

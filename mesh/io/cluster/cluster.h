@@ -93,6 +93,9 @@ bool cluster_request_holds(const uint8_t signature[static SIGNATURE_SIZE], const
                            const char *name, const uint8_t next[static KEY_SIZE],
                            const uint8_t key[static KEY_SIZE]);
 
+/* Tells whether `key` is the member's current key or one of its former ones. */
+bool cluster_member_has_key(const struct member *m, const uint8_t key[static KEY_SIZE]);
+
 /* NULL when there is none.  A member that was replaced shares its name with its successor; this finds the newest. */
 const struct cluster_member *cluster_find(const struct cluster *c, const char *name);
 const struct cluster_member *cluster_member(const struct cluster *c, member_id id);

@@ -19,14 +19,6 @@ static const uint8_t *get_key(const struct member *m, int i)
     return i == 0 ? m->key : m->former[i - 1].key;
 }
 
-static bool has_key(const struct member *m, const uint8_t key[static KEY_SIZE])
-{
-    for (int i = 0; i <= m->n_former; i++)
-        if (memcmp(get_key(m, i), key, KEY_SIZE) == 0)
-            return true;
-    return false;
-}
-
 /* ---- reading and writing the history file ---- */
 
 static char *read_file(char path[static FILE_PATH_SIZE], const char *state_dir, struct problem *err)
@@ -54,7 +46,7 @@ char *key_history_read(const char *state_dir)
 static bool loses_key(const struct member *m, const struct cluster *after)
 {
     const struct cluster_member *next = cluster_member(after, m->id);
-    return next == NULL || !has_key(&next->member, get_key(m, m->n_former));
+    return next == NULL || !cluster_member_has_key(&next->member, get_key(m, m->n_former));
 }
 
 static void put_line(char line[static ROSTER_LINE_SIZE], const struct roster *r,
@@ -109,7 +101,7 @@ bool key_history_check_new(const struct cluster *before, const struct cluster *a
         if (text != NULL && strstr(text, hex) != NULL)
             reused = m;
         for (int k = 0; k < before->n; k++)
-            if (has_key(&before->members[k].member, m->key))
+            if (cluster_member_has_key(&before->members[k].member, m->key))
                 reused = m;
     }
     free(text);
@@ -233,7 +225,7 @@ static bool was_in_use(const struct cluster *c, member_id id, const uint8_t key[
     const struct cluster_member *now = cluster_member(c, id);
     if (now == NULL && round > c->attested.ballot.round)
         return false;
-    if (now != NULL && (now->member.n_former < KEYS_FORMER_MAX || has_key(&now->member, key) ||
+    if (now != NULL && (now->member.n_former < KEYS_FORMER_MAX || cluster_member_has_key(&now->member, key) ||
                         round > now->member.former[KEYS_FORMER_MAX - 1].round))
         return false;
     for (size_t i = 0; i < c->n_past; i++)

@@ -113,6 +113,8 @@ const uint8_t *roster_first_root(const struct roster *r, const struct cluster *c
 /* The version of that kind of line about the member; 0 without one. */
 uint64_t roster_version(const struct roster *r, enum roster_kind kind, member_id id);
 
+/* Returns the text that follows a roster line's version and signature, or "" if there is none. */
+const char *roster_find_words(const char *line);
 /* The bytes under a line's signature. */
 size_t roster_signed_bytes(uint8_t out[static ROSTER_SIGNED_MAX], const struct cluster *c, uint64_t version,
                            const char *words);

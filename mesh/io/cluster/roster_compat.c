@@ -45,14 +45,6 @@ static bool brings_first_name(const struct cluster *c, const char *words)
                      mesh, address_parse_list(mesh, ADDRESSES_MAX, at + 6, strcspn(at + 6, " "), false));
 }
 
-/* Returns the text that follows a roster line's version and signature, or "" if there is none. */
-static const char *words_of(const char *line)
-{
-    const char *at = strchr(line, ' ');
-    at = at ? strchr(at + 1, ' ') : NULL;
-    return at ? at + 1 : "";
-}
-
 static bool is_replacement(const struct cluster *c, const char *words)
 {
     char name[NAME_SIZE];
@@ -68,7 +60,7 @@ uint8_t roster_reads_of(const struct cluster *c, const char *lines)
     for (size_t n; *lines; lines += n + (lines[n] == '\n')) {
         n = strcspn(lines, "\n");
         snprintf(line, sizeof line, "%.*s", (int)n, lines);
-        const char *words = words_of(line);
+        const char *words = roster_find_words(line);
         uint8_t own = strncmp(words, "relay ", 6) == 0 || strncmp(words, "door ", 5) == 0 ? ROSTER_READS_HOSTS
                       : strncmp(words, "data ", 5) == 0                                   ? ROSTER_READS_DATA
                       : strncmp(words, "parameter ", 10) == 0 || strncmp(words, "waiting ", 8) == 0

@@ -1,12 +1,21 @@
 /* roster_sign.c: writes and signs new roster lines. */
 #include "mesh/io/cluster/roster.h"
 
+#include "mesh/wire/big_endian.h"
+
 #include <stdio.h>
 #include <string.h>
 
 static const char prefix[] = "pgmesh roster v1";
 _Static_assert(sizeof prefix + CLUSTER_ID_SIZE + 8 + ROSTER_LINE_SIZE <= ROSTER_SIGNED_MAX,
                "room for all of it");
+
+const char *roster_find_words(const char *line)
+{
+    const char *at = strchr(line, ' ');
+    at = at ? strchr(at + 1, ' ') : NULL;
+    return at ? at + 1 : "";
+}
 
 size_t roster_signed_bytes(uint8_t out[static ROSTER_SIGNED_MAX], const struct cluster *c, uint64_t version,
                            const char *words)
@@ -16,9 +25,7 @@ size_t roster_signed_bytes(uint8_t out[static ROSTER_SIGNED_MAX], const struct c
     memcpy(p, prefix, sizeof prefix);
     p += sizeof prefix;
     memcpy(p, c->id.b, sizeof c->id.b);
-    p += sizeof c->id.b;
-    for (int shift = 56; shift >= 0; shift -= 8)
-        *p++ = (uint8_t)(version >> shift);
+    p = big_endian_put(p + sizeof c->id.b, version, 8);
     memcpy(p, words, n);
     return (size_t)(p - out) + n;
 }

@@ -13,13 +13,6 @@ enum { HASH_DIGITS = 2 * HASH_SIZE, WORDS_MAX = ROSTER_LINE_SIZE - 2 * SIGNATURE
 
 /* ---- parsing and formatting a snapshot line ---- */
 
-static const char *find_words(const char *text)
-{
-    const char *at = strchr(text, ' ');
-    at = at ? strchr(at + 1, ' ') : NULL;
-    return at ? at + 1 : "";
-}
-
 /* Reads a number and skips its separator.  snapshot_read() validates the syntax afterwards. */
 static uint64_t read_number(const char **at, int base)
 {
@@ -48,7 +41,7 @@ static bool read_attestation(struct attestation *a, const char **at)
 bool snapshot_read(struct snapshot *s, const char *text)
 {
     static const char kind[] = "snapshot ";
-    const char *words = find_words(text);
+    const char *words = roster_find_words(text);
     char again[ROSTER_LINE_SIZE];
     memset(s, 0, sizeof *s);
     if (strncmp(words, kind, strlen(kind)) != 0)
@@ -187,7 +180,7 @@ static bool is_forgotten(const struct roster *r, member_id id)
 
 static uint64_t read_epoch(const struct roster_line *line)
 {
-    const char *epoch = strchr(find_words(line->text), ' '); /* It follows the word "reform". */
+    const char *epoch = strchr(roster_find_words(line->text), ' '); /* It follows the word "reform". */
     return epoch ? strtoull(epoch, NULL, 10) : 0;
 }
 
