@@ -38,32 +38,6 @@ size_t core_size(void)
     return sizeof(struct core);
 }
 
-void core_settings_default(struct core_settings *s)
-{
-    *s = (struct core_settings){
-        .lease_ms = 600,
-        .fence_ms = 100,
-        .boot_grace_ms = 5000,
-        .unfenced_max_ms = 6000,
-        .stagger_ms = 40,
-        .seal_wait_ms = 40,
-        .promote_timeout_ms = 60000,
-        .start_timeout_ms = 300000,
-        .answer_timeout_ms = 3000,
-        .standby_timeout_ms = 1000,
-        .switchover_timeout_ms = 10000,
-        .sync_standbys = 1,
-        .priority = 100,
-        .candidate = true,
-        .confirms = true,
-        .readers = true,
-        .max_loss_kb = MAX_LOSS_ANY,
-        .observe_only = false,
-        .on_crash = ON_CRASH_AUTO,
-        .replica_lag_kb = 16384,
-    };
-}
-
 /* ---- a decision ------------------------------------------------------------------------------------------------ */
 
 /* The certificate goes into the journal; the one whose ballot it was tells everybody. */

@@ -6,6 +6,7 @@
 #include "policy/quorum.h"
 
 #include "tests/sim/sim.h"
+#include "tests/unit/support/core_defaults.h"
 
 static void member_make(struct world *w, struct core_setup *s, int at, enum role role, const char *name,
                         int number, int site)

@@ -111,7 +111,6 @@ struct core_settings {
     enum on_crash on_crash;
     uint32_t replica_lag_kb; /* a standby whose replay is further behind is no replica for readers */
 };
-void core_settings_default(struct core_settings *s);
 
 struct core_setup {
     struct cluster_id cluster;

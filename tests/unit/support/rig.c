@@ -2,6 +2,7 @@
 #include "tests/unit/support/rig.h"
 
 #include "mesh/core/core.h"
+#include "tests/unit/support/core_defaults.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -5,6 +5,7 @@
 #include "mesh/io/cluster/folder.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
+#include "tests/unit/support/core_defaults.h"
 
 static struct config config;
 static struct problem problem;
