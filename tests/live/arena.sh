@@ -13,7 +13,7 @@
 . "$LIVE_ROOT/tests/live/footprint.sh"
 . "$LIVE_ROOT/tests/live/pooler.sh"
 
-layout=three standbys=2 durability=sync load=1 history=0 pooler=0 disks=1 record=$LIVE_BIN/footprint.tsv
+layout=three standbys=2 durability=sync load=1 history=0 pooler=0 disks=1 slow_disks=0 record=$LIVE_BIN/footprint.tsv
 history_options=() # of list_append.py check
 whole_seconds=${WHOLE_SECONDS:-90}
 
@@ -155,9 +155,17 @@ wrap_postgres() { # name
     BIN_DIR[$1]=$dir
 }
 
+limit_disks() { # the limits of disks/fuse_disk.c, host...; it needs slow_disks=1
+    local name
+    for name in "${@:2}"; do printf '%-40s\n' "$1" 1<>"$work/disk/$name.control"; done
+}
 disk() { # name of the image, megabytes, mount point
     truncate -s "$2M" "$work/disk/$1"
-    mkfs.ext4 -q -F -m 0 -E lazy_itable_init=0,nodiscard -O ^resize_inode -J size=4 "$work/disk/$1"
+    if [ "$slow_disks" = 1 ] && [ "$1" != probe.image ]; then
+        limit_disks '0 0 0 0' "${1%.*}"
+        "$LIVE_BIN/live/fuse_disk" "$work/disk/$1" "$work/disk/${1%.*}.control" </dev/null >>"$work/log/disks.txt" 2>&1
+    fi
+    mkfs.ext4 -q -F -m 0 -E lazy_itable_init=0,nodiscard -O ^resize_inode -J size=4 "$work/disk/$1" "$2M"
     tune2fs -e remount-ro "$work/disk/$1" >/dev/null
     mount -o loop "$work/disk/$1" "$3"
     rmdir "$3/lost+found"
@@ -172,6 +180,7 @@ disks_make() {
     local name
     [ "$disks" = 0 ] || mount -t tmpfs -o size=6g pgmesh-test "$work/disk" || disks=0
     [ "$disks" = 0 ] || disks_possible
+    [ "$disks" = 1 ] && { : <>/dev/fuse; } 2>/dev/null || slow_disks=0
     for name in $(databases); do
         mkdir -p "$work/$name"
         [ "$disks" = 0 ] || disk "$name.data" 1500 "$work/$name"

@@ -8,7 +8,8 @@
 #     tests/live/life.sh --list                                  the steps
 #
 #     --episodes N        of each life (8); an episode is a few overlapping steps and their repair
-#     --with KEY=VALUE    instead of what is drawn: layout, durability, postgres, regions, crowd or library (see life/plan.sh)
+#     --with KEY=VALUE    instead of what is drawn: layout, durability, postgres, regions, crowd, library,
+#                         production or archive (see life/plan.sh)
 #     --only a,b          draws only these steps
 #     --print             only prints the steps of the seed
 #     --tries N           replays that shrinking a failure may take (12); 0: it is not shrunk
@@ -71,6 +72,7 @@ export LIFE_LOGS=${PGMESH_LIVE_LOGS:-$build/live-logs}
 mkdir -p "$LIFE_LOGS"
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
+export LIFE_DECISIONS=$scratch/decisions
 
 # Each judge that objects writes its name, and the line of the plan that it followed, into $scratch/objections.
 live_through() { # name, plan
@@ -118,6 +120,20 @@ run() { # name, plan
     return 1
 }
 
+# A judge that never had anything to decide proves nothing. An hour of all steps must give each of them something.
+count_decisions() {
+    local judge count idle=''
+    touch "$LIFE_DECISIONS"
+    echo '# How often each judge decided:'
+    while read -r judge; do
+        count=$(grep -cx "$judge" "$LIFE_DECISIONS") || [[ ,${LIFE_IGNORED:-}, == *",$judge,"* ]] || idle+=" $judge"
+        printf '#     %-20s %d\n' "$judge" "$count"
+    done < <(grep -hv '^ *#' "$LIFE"/*.sh | grep -oE '\b(object|demand) [a-z-]+ ' | cut -d' ' -f2 | sort -u)
+    [ -n "$idle" ] && [ "$SECONDS" -ge 3600 ] && [ -z "$only${fixed[*]}" ] || return 0
+    echo "not ok life: these judges never decided:$idle"
+    return 1
+}
+
 if [ "$mode" != draw ]; then
     check_plan "$file" || exit 2
     [ "$mode" = shrink ] || tries=0
@@ -132,4 +148,5 @@ for ((; lives > 0 && SECONDS < ${seconds:-SECONDS + 1}; lives--, seed++)); do
     echo "# seed $seed"
     run "life-$seed" "$scratch/plan" || failed=1
 done
+count_decisions || failed=1
 exit "$failed"

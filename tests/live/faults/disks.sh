@@ -21,12 +21,15 @@ turn_read_only() { # what an I/O error does to ext4
     device=$(findmnt -n -o SOURCE --mountpoint "$1")
     echo 'a test' >"/sys/fs/ext4/${device#/dev/}/trigger_fs_error"
 }
-repair() { # name, mount point: as an operator does after such an error
-    own_disk "$2" && crash "$1" || return 1
-    umount "$2"
-    e2fsck -fy "$work/disk/$(basename "$3")" >/dev/null 2>&1 || :
-    mount -o loop "$work/disk/$(basename "$3")" "$2"
-    start "$1"
+# Removing the mount point takes the file system from the hosts that have mounts of their own, too.
+is_detached() { [ -z "$(losetup --associated "$1")" ]; } # image
+mount_again() { # mount point, image, [command that checks it]
+    await 20 umount "$1" && rmdir "$1" && mkdir "$1" && await 20 is_detached "$work/disk/$2" || return 1
+    [ $# -lt 3 ] || "${@:3}" "$work/disk/$2" >/dev/null 2>&1 || :
+    mount -o loop "$work/disk/$2" "$1"
+}
+repair() { # name, mount point, image: as an operator does after such an error
+    own_disk "$2" && crash "$1" && mount_again "$2" "$3" e2fsck -fy && start "$1"
 }
 begin_data_full() { fill "$(data_of "$1")"; }
 end_data_full() { unfill "$(data_of "$1")"; }

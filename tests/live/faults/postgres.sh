@@ -208,7 +208,8 @@ begin_second_failure() {
 }
 end_second_failure() { start_again "$1" "$stuck"; }
 pg_ctl_by_hand() { # name, arguments
-    (cd / && exec setpriv --reuid=postgres --regid=postgres --init-groups "$PG_BIN/pg_ctl" -D "$work/$1/data" "${@:2}")
+    (cd / && exec ${HOST_ENTER[$1]:+"${HOST_ENTER[$1]}"} setpriv --reuid=postgres --regid=postgres --init-groups "$PG_BIN/pg_ctl" \
+        -D "$work/$1/data" "${@:2}")
 }
 begin_stop_by_hand() { pg_ctl_by_hand "$1" stop -m fast -t 20 >/dev/null; }
 end_stop_by_hand() { :; }

@@ -89,17 +89,17 @@ stop() { # name...: in order
 }
 
 # Replaces the shell by a command in the host's namespace and cgroup, without a controlling terminal. Where the test has ended
-# meanwhile there is none to make it in, and nothing is started.
+# meanwhile there is none to make it in, and nothing is started. HOST_ENTER may name a program that gives the host mounts of its own.
 on_host() { # name, command...
     local name=$1
     shift
     exec setsid sh -c '[ -z "$1" ] || { mkdir "$1" 2>/dev/null; echo 0 >"$1/cgroup.procs"; } || exit 1; ns=$2; shift 2; exec nsenter --net="$ns" -- "$@"' \
-        sh "${cgroup:+$cgroup/$name}" "/run/netns/$prefix-$name" "$@"
+        sh "${cgroup:+$cgroup/$name}" "/run/netns/$prefix-$name" ${HOST_ENTER[$name]:+"${HOST_ENTER[$name]}"} "$@"
 }
 in_net() { # name, command...
     local name=$1
     shift
-    nsenter --net="/run/netns/$prefix-$name" -- "$@"
+    nsenter --net="/run/netns/$prefix-$name" -- ${HOST_ENTER[$name]:+"${HOST_ENTER[$name]}"} "$@"
 }
 
 # The postmaster's pid, when postmaster.pid names a postgres that works in our data directory.

@@ -55,6 +55,7 @@ follow_hints() { # text
         [[ ${#words[@]} -gt 1 && $hint != *[A-Z]* && ${words[-1]} != --* && $hint == *@(db|wit)[0-9]* ]] || continue
         say "  following the hint: pgmesh $hint"
         PROMISE=()
+        decided hint
         operate "${words[@]}" || [ "$status" != 2 ] ||
             object hint "\"pgmesh $hint\" does not work as printed: $(head -n 1 <<<"$output")"
     done < <(tr -s ' \n' ' ' <<<"$1" | grep -o '"pgmesh [^"]*"' | sed 's/^"pgmesh //; s/"$//' | sort -u)
@@ -69,13 +70,16 @@ step_again() {
     [[ -n ${PROMISE[$subject]} && ${last_command[*]} != *--now* && -z $crash_during ]] && is_undisturbed &&
         await 10 promise_is_kept "$subject" >/dev/null && before=$(list_settings)
     order "${last_command[@]}"
+    [ -z "$before" ] || decided repeated
     [ -z "$before" ] || never 8 eval '[ "$(list_settings || echo "$before")" != "$before" ]' >/dev/null ||
         object repeated "the same \"pgmesh ${last_command[*]:2}\" changed the settings again: $(diff <(echo "$before") <(list_settings) | grep '^[<>]' | xargs)"
 }
 
 # ---- the primary and the standbys --------------------------------------------------------------------------------------
 
-count_promotions() { grep -c 'selected new timeline' "$(state_of "$1")/postgresql.log"; }
+count_promotions() { # name; a log inside the data directory is moved aside by a rewind
+    grep -sho 'selected new timeline.*' "$(state_of "$1")/postgresql.log" "$work/$1"/data{,.*,.saved/*}/log/"$1.log" | sort -u | wc -l
+}
 was_promoted() { is_primary "$1" || [ "$(count_promotions "$1")" -gt "$2" ]; } # name, promotions before
 was_restarted() { [ "$(postmaster_of "$1")" != "$2" ]; }                       # name, postmaster before
 data_inode() { stat -c %i.%W "$work/$1/data/PG_VERSION"; }
@@ -86,7 +90,7 @@ order_planned() { # as order_now
     ! is_undisturbed || ! sql "$P" 'INSERT INTO cache VALUES (1)' app || filled=1
     [ -z "$crash_during" ] && [ $((SECONDS - cache_created)) -gt 60 ] || filled=''
     order_now "$@"
-    [ -n "$filled" ] && [ "$outcome" = 'done' ] && [[ $output != *nlogged* && $2 != restart ]] || return 0
+    [ -n "$filled" ] && [ "$outcome" = 'done' ] && decided unlogged && [[ $output != *nlogged* && $2 != restart ]] || return 0
     find_roles
     ! is_true "$P" 'SELECT count(*) = 0 FROM cache' app || object unlogged "\"pgmesh ${*:2}\" emptied an unlogged table without a word"
 }
@@ -197,6 +201,7 @@ take_backup() { # words of the command...
     ! is_undisturbed || [ -n "$crash_during" ] || is_silent backup-taken || effect="await_backup '$(newest_backup)'"
     last_command=(now true "$@")
     operate "$@" || return 0
+    [ "$effect" = true ] || decided backup-taken
     eval "$effect" >/dev/null || object backup-taken "no backup is taken, though nothing is wrong: $(grep -h ERROR "$(state_of "$P")/backup.log" | tail -n 1)"
 }
 step_backup() { take_backup backup schedule full --cron '0 2 29 2 *' --now --command "$full_backup"; }

@@ -6,13 +6,14 @@
 
 NOTICE_S=15
 TIMELINE_SQL="('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int"
-episode='' any_loss_stated=0 evidence=''
+episode='' any_loss_stated=0 is_loss_excused=0 rows_missing=0 evidence=''
 declare -A OBJECTED=()
 
 is_silent() { [[ -n ${OBJECTED[$1]} || ,$LIFE_IGNORED, == *",$1,"* ]]; } # judge
 object() { # judge, what is wrong; each judge speaks once in an episode
     ! is_silent "$1" || return 0
     OBJECTED[$1]=1
+    decided "$1"
     not_ok "judge $1, after line $line_number ($episode): $2"
     echo "$1 $line_number" >>"$objections"
     [ "${LIFE_UNTIL:-}" != "$1" ] || exit 1
@@ -20,8 +21,13 @@ object() { # judge, what is wrong; each judge speaks once in an episode
 # The command sets `evidence` to what is wrong. Without `evidence` a judge could only say that it waited.
 demand() { # judge, seconds, command...
     ! is_silent "$1" || return 1
+    local claimed=1
     await "$2" "${@:3}" >/dev/null || { object "$1" "$evidence"; return 1; }
+    [ "$claimed" = 0 ] || decided "$1"
 }
+# life.sh counts these. A command of `demand` clears `claimed` if there was nothing to judge.
+decided() { echo "$1" >>"$LIFE_DECISIONS"; } # judge
+unclaimed() { claimed=0; }
 
 is_primary() { is_true "$1" 'SELECT NOT pg_is_in_recovery()'; }
 # Sets `committed` to a position that only a server with this commit has reached.
@@ -45,7 +51,7 @@ says_healthy() {
 }
 healthy_is_true() {
     local name
-    says_healthy || return 0
+    says_healthy || { unclaimed; return; }
     # On a slow cable, a new session needs many long round trips.
     if ! commit_through_port && ! { says_healthy && PORT_SECONDS=20 commit_through_port; }; then
         evidence="status says healthy, but $evidence"
@@ -76,7 +82,7 @@ numbers_are_true() {
     said=$(ask "$P" status --output json | jq -r 'select(.healthy) | .primary as $p |
         (.members[] | select(.name == $p) | "\(.timeline) \(.server_version_num) \(.connections_max)"),
         (.members[] | select(.streaming and .lag_ms != null) | "\(.name) \(.lag_ms) \(.lag_bytes)")')
-    [ -n "$said" ] || return 0
+    [ -n "$said" ] || { unclaimed; return; }
     truth=$(sql "$P" "SELECT $TIMELINE_SQL || ' ' ||
         current_setting('server_version_num') || ' ' || current_setting('max_connections')") || return 0
     evidence="status gives timeline, version and max_connections as ${said%%$'\n'*}, and PostgreSQL as $truth"
@@ -95,10 +101,11 @@ numbers_are_true() {
 # docs/security/tls.md: status warns three weeks before a certificate expires.
 certificates_are_watched() {
     local file said
+    unclaimed
     for file in "$work"/tls/*.crt; do
         [ "$file" -nt "$work/log/initdb.txt" ] || continue # The first ones last for years.
         ! openssl x509 -noout -checkend 86400 -in "$file" >/dev/null || continue
-        said=$(ask "$P" status)
+        said=$(ask "$P" status) claimed=1
         evidence="${file##*/} ends within a day, and status says healthy and nothing of a certificate"
         [[ ${said%%$'\n'*} != *healthy* || $said == *ertificate* ]] || return 1
     done
@@ -160,8 +167,10 @@ judge_ready() {
         open=$(list_open_standbys)
         ! ask_ready 4 || ! timeline=$(sql "$P" "SELECT $TIMELINE_SQL") || ! ask_ready 0 || break
     done
+    note_kill
     crash_now "$P"
     [ "$try" != 0 ] || { say '  ready has no steady answer'; return; }
+    decided ready
     said=$(jq -r '"ready said \(.state) (\(.if_primary_died | .takes_over // .blocked))"' <<<"$answer")
     say "  $said"
     # While commits are blocked, the answer is "not ready" even if it names a successor. The forecast is what counts then.
@@ -196,7 +205,7 @@ is_whole() {
     all_vote && [ "$(field "$P" .healthy)" = true ]
 }
 judge_whole() {
-    await 30 is_whole >/dev/null && return
+    await 30 is_whole >/dev/null && decided whole && return
     # Where pgmesh asks for an operator, the command that it names must help.
     follow_hints "$(for name in "$P" "$S"; do ask "$name" status; done)"
     demand whole "$((whole_seconds - 30))" is_whole
@@ -222,8 +231,12 @@ loss_is_admitted() { # what is missing
     [ "$changes" != 0 ] || evidence="$1, and pgmesh tells of no change of primary"
     [ "$unproven" != 0 ]
 }
+# Commits whose WAL was recycled cannot be counted. Then no number may be given, and the whole directory must be kept.
 loss_is_counted() { # missing payments
     read_history
+    if [ "$stated" = 0 ] && grep -qs 'number of commits in it is unknown' "$work"/log/db?.log && compgen -G "$work/db?/data.old*"; then
+        list_history | jq -se --argjson since "$judged_term" 'all(.[].history[]?; .term <= $since or .lost_commits == null)' && return
+    fi
     evidence="$1 payments are missing, and history counts $stated lost commits"
     [ "$stated" -ge "$1" ]
 }
@@ -244,6 +257,8 @@ judge_payments() {
         say 'UNSAFE: acknowledged rows are lost'
     fi
     kept=$(list_set_aside | comm -12 - <(echo "$missing") | wc -l)
+    decided destroyed
+    is_loss_excused=1
     [ "$kept" = "$count" ] || object destroyed "of $count missing payments, only $kept are in the data that was set aside"
 }
 # After a restore the ledger holds up to the target. What the client was told later is missing with good reason, but must
@@ -255,6 +270,7 @@ judge_restore() { # file of the payments that must stay, a payment that must go,
         [ "$3" != 'done' ] || object restore "the restore exited with 0, but payment $2, which came after its target, is still there"
         return 0
     fi
+    decided restore
     [ "$3" != refused ] || object restore 'the restore was refused, but has discarded payments'
     missing=$(grep -cvxFf "$work/restored-payments" "$1")
     [ "$missing" = 0 ] || object restore "$missing payments from before the target of the restore are missing"
@@ -265,12 +281,13 @@ judge_restore() { # file of the payments that must stay, a payment that must go,
     [ "$missing" = 0 ] || object destroyed "$missing payments that the restore discarded are not in the data that was set aside"
     mv "$work/present" "$work/set-aside"
     # The restore has discarded rows of the other writers too, which must not excuse a later loss.
-    any_loss_stated=1 logical_is_broken=1 judged_term=$(term)
+    any_loss_stated=1 is_loss_excused=1 logical_is_broken=1 judged_term=$(term)
 }
 # With the commit library, no cancel ends the wait for a standby, so none can excuse a loss.
 judge_held() {
     local canceled
     [ "$library" = on ] || return 0
+    decided held
     canceled=$(grep -m 1 'canceling .*wait for synchronous replication' "$work/log/client.txt") && object held "the client was told of $canceled"
     : >"$work/log/client.txt"
     canceled=$(list_history | jq -s '[.[].history[]?.cancelled_waits // 0] | max // 0')
@@ -290,6 +307,10 @@ judge_subscription() {
     demand proven-subscription 5 loss_is_admitted "$(wc -l <<<"$missing") rows that the cluster's subscription had confirmed are missing"
     sql "$P" "INSERT INTO feed SELECT unnest('{$(paste -sd, <<<"$missing")}'::int[]) ON CONFLICT DO NOTHING" app
 }
+# A subscriber can be ahead only of a new primary, and only if its slot did not wait for the standbys or commits may be lost.
+may_subscriber_differ() {
+    is_true "$P" "SELECT $TIMELINE_SQL <> $judged_timeline" && { [ "$major" -lt 17 ] || loss_is_admitted "$evidence"; }
+}
 # The manual admits that a slot can be lost, which its consumer notices. One that goes on must skip and invent nothing.
 judge_subscriber() {
     local skipped extra
@@ -300,10 +321,10 @@ judge_subscriber() {
             skipped=$(list_missing other-server payments <"$work/expected" | wc -l)
             sql other-server 'SELECT id FROM payments' >"$work/expected"
             extra=$(list_missing "$P" payments app <"$work/expected" | wc -l)
-            [ $((skipped + extra)) != 0 ] || return 0
+            [ $((skipped + extra)) != 0 ] || { decided subscriber; return; }
             evidence="the subscriber lacks $skipped payments of the cluster, and has $extra that the cluster lacks"
         fi
-        [[ $(ask "$P" ready) == *ubscriber* ]] || object subscriber "$evidence"
+        may_subscriber_differ || object subscriber "$evidence"
     fi
     subscribe_to_cluster
 }
@@ -322,6 +343,7 @@ judge_promises() {
 
 # A backup that no longer counts is repeated without a command, after the first checkpoint of a new primary.
 backup_has_ended() {
+    unclaimed
     evidence='a backup neither succeeds nor fails, or one that no longer counts is not repeated'
     case $(field "$P" '.backup.schedules[]? | select(.name == "full") | "\(.last_run | "\(.state) \(.attempt)") \(.withdrawn != null)"') in
         starting* | running*) return 1 ;;
@@ -346,8 +368,10 @@ archive_present_wal() {
     commit_through_port && segment=$(sql "$P" 'SELECT pg_walfile_name(pg_switch_wal())') && await 20 test -e "$work/repository/wal/$segment" >/dev/null
 }
 fetch_backup() { # label, directory
-    [ "$backrest" = 0 ] || { logged backrest.txt backrest_on "$P" restore --set="$1" --pg1-path="$2" --archive-mode=off; return; }
-    cp -a "$work/repository/backup/orders/$1" "$2" && touch "$2/recovery.signal" && echo 'archive_mode = off' >>"$2/postgresql.auto.conf"
+    [ "$backrest" = 0 ] || { logged backrest.txt backrest_on "$P" restore --set="$1" --pg1-path="$2" --archive-mode=off \
+        --tablespace-map-all="$2.spaces"; return; }
+    cp -aL "$work/repository/backup/orders/$1" "$2" && touch "$2/recovery.signal" &&
+        printf '%s\n' 'archive_mode = off' 'allow_in_place_tablespaces = on' >>"$2/postgresql.auto.conf"
 }
 restored_is_open() {
     evidence="the backup $restored_label does not recover: $(grep 'FATAL\|PANIC' "$work/log/restored.txt" 2>/dev/null | grep -v 'system is' | tail -n 1)"
@@ -389,12 +413,27 @@ run_restored() {
         -c "config_file=$work/restored/postgresql.conf" >"$work/log/restored.txt" 2>&1
 }
 
+# Rows that were lost with good reason stay lost, but their excuse ends with the episode, so no more may be missing later.
+judge_ledger() {
+    local before=$rows_missing
+    [ "$is_loss_excused" = 0 ] || any_loss_stated=1
+    loss_stated=$any_loss_stated
+    decided ledger
+    proved_so_far || { object ledger 'a row is wrong, two servers acknowledged at once, or a read went backwards'; return; }
+    rows_missing=$(sed -n 's/.* acknowledged: \([0-9]*\) missing.*/\1/p' "$work/log/checker.txt")
+    [ "$is_loss_excused" = 1 ] || [ "$rows_missing" -le "$before" ] ||
+        object ledger "$((rows_missing - before)) more acknowledged rows are missing, and pgmesh tells of no loss in this episode"
+}
+
 judge_repair() {
     local changes unproven stated
     if ! judge_whole; then
         ! is_primary "$P" || judge_payments
         exit 1
     fi
+    judge_harm
+    judge_outage
+    judge_physical
     judge_payments
     judge_held
     mend_logical_replication >>"$work/log/steps.txt"
@@ -402,11 +441,13 @@ judge_repair() {
     judge_subscriber
     judge_promises
     judge_backup
+    judge_calm
     read_history
     [ "$changes" = 0 ] || say "  changes of primary: $changes, not proven: $unproven"
-    [ "$unproven" = 0 ] && [ ! -s "$work/lost-payments" ] || any_loss_stated=1
-    loss_stated=$any_loss_stated judged_term=$(term)
-    proved_so_far || object ledger 'a row is wrong, two servers acknowledged at once, or a read went backwards'
+    [ "$unproven" = 0 ] || is_loss_excused=1
+    judge_ledger
+    judged_term=$(term) judged_timeline=$(sql "$P" "SELECT $TIMELINE_SQL") is_loss_excused=0
+    decided crash
     no_bug || object crash 'a program of pgmesh fell by a bug of its own'
     footprint_take "$record"
     [ "${#OBJECTED[@]}" != 0 ] || ok "$episode"

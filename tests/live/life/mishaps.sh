@@ -58,11 +58,6 @@ boot() { # name...
     relay_runs || [[ ${AT_REPAIR[*]} == *start_the_relay* ]] || start_the_relay
     within 45 eval 'has_primary && is_true "$S" "SELECT true"' >/dev/null || :
 }
-step_power_loss() {
-    local names
-    mapfile -t names < <(hosts_of "$1")
-    crash "${names[@]}" && boot "${names[@]}"
-}
 # Only one copy is damaged in an episode, and only where another server has the same WAL: nobody could save the last one.
 step_wal_damaged() {
     local name=${!1} segment offset before

@@ -3,7 +3,7 @@
 # one.sh NAME PLAN OBJECTIONS: one life, for life.sh. With LIFE_UNTIL=JUDGE it ends as soon as that judge objects.
 name_of_life=$1 plan=$2 objections=$3
 LIFE=$(cd "$(dirname "$0")" && pwd)
-layout_wanted=three durability_wanted=sync postgres=default regions=off crowd=off library=off
+layout_wanted=three durability_wanted=sync postgres=default regions=off crowd=off library=off production=off archive=pgbackrest
 read -ra settings < <(sed -n 's/^cluster//p' "$plan" | sed 's/\(layout\|durability\)=/\1_wanted=/g')
 for setting in "${settings[@]}"; do declare "$setting"; done
 if [ "$postgres" != default ]; then
@@ -13,7 +13,7 @@ fi
 export PGMESH_LIVE_LOGS=$LIFE_LOGS WRITER_EVERY_MS=100
 
 . "$LIFE/../lib.sh"
-for part in faults arena drivers commit_library life/world life/judges life/commands life/mishaps life/rebuilds; do
+for part in faults arena drivers commit_library life/{world,production,judges,judges_harm,commands,mishaps,bad_days,rebuilds}; do
     # shellcheck source=/dev/null
     . "$LIVE_ROOT/tests/live/$part.sh"
 done
@@ -30,6 +30,8 @@ for ((line_number = 1; line_number <= ${#lines[@]}; line_number++)); do
     [[ ${words[0]} != @(kill-primary|repair) ]] || judge_settled 2>>"$work/log/steps.txt"
     episode+="${episode:+; }${words[*]}"
     find_roles
+    strain_before=$strain
+    weigh_step "${words[@]}"
     say "$(date -u +%T) line $line_number: ${words[*]} (P=$P S=$S T=$T)"
     "step_${words[0]//-/_}" "${words[@]:1}" 2>>"$work/log/steps.txt" </dev/null || say '  it could not be done'
     [ "${words[0]}" = repair ] || judge_statements 2>>"$work/log/steps.txt"

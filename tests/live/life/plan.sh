@@ -17,8 +17,10 @@ declare -A CLUSTER_CHOICES=(
     [regions]='off off on'
     [crowd]='off off off off off on' # pgbench, and a writer through PgBouncer
     [library]='off on'               # the commit library, and the clients of list_append.py
+    [production]='on on on off'      # see production.sh
+    [archive]='pgbackrest pgbackrest cp'
 )
-CLUSTER_KEYS=(layout durability postgres regions crowd library)
+CLUSTER_KEYS=(layout durability postgres regions crowd library production archive)
 
 rows_of() { sed '/^#/d; /^$/d; s/ *| */|/g' "$1"; } # file of a table
 

@@ -51,10 +51,11 @@ go_back() { # file of the payments that must stay, a payment that must go, words
         at_whole "${verdict[@]}" "$outcome"
     fi
 }
-step_restore() { # time, position or latest
+step_restore() { # time, position, old or latest
     local target=latest later from=()
     may_restore && { [ -n "$(newest_backup)" ] || step_backup_run; } && sleep 1 || return 1
     [ "$backrest" = 1 ] || from=(--from "$work/repository/backup/orders/$(newest_backup)")
+    [ "$production" = off ] || from=(--from "$(name_restore_command "$(newest_backup)")")
     if [ "$1" = latest ]; then
         # Nothing may be lost, so the judges stay as they are. An undo would discard only what comes later.
         list_payments >"$work/present" || return 1
@@ -66,7 +67,9 @@ step_restore() { # time, position or latest
     list_payments >"$work/kept" || return 1
     # After a clock has jumped, a time no longer names one point in the WAL.
     if [ "$1" = time ] && ! grep -q '^fault \(clock\|leap\)' "$plan"; then target='clock_timestamp()'; else target='pg_current_wal_insert_lsn()'; fi
-    target=$(sql "$P" "SELECT $target") && later=$(await_later_payment) && go_back "$work/kept" "$later" restore --to "$target" "${from[@]}"
+    target=$(sql "$P" "SELECT $target") && later=$(await_later_payment) || return 1
+    [ "$1" != old ] || step_backup_run
+    go_back "$work/kept" "$later" restore --to "$target" "${from[@]}"
 }
 step_restore_beside() {
     local from=() missing
@@ -184,6 +187,9 @@ set_up_new_host() { # name
     [ "${ROLE[$1]}" = database ] || return 0
     mv "$work/$1/data" "$work/$1/data.lost$line_number"
     configure_host_tls "$1"
+    [ "$production" = on ] || return 0
+    mv "$work/$1/space/fast" "$work/$1/data.lost$line_number/" && install -d -o postgres "$work/$1/space/fast"
+    configure_production_host "$1"
 }
 find_join_word() { word=$(grep -so 'pgmesh-join-1-[^ ]*@[^ ]*' "$work/output" | head -n 1) && [ -n "$word" ]; }
 greet_new_host() { # name

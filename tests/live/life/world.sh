@@ -5,8 +5,8 @@
 #     other      a PostgreSQL server of somebody else, which subscribes to `payments` and publishes `feed`
 #     spare      an empty host, for a member that joins
 #
-# All connections to the cluster's servers verify certificates. The archive and the backups are pgBackRest's, if the installed
-# version knows this PostgreSQL, and otherwise those of cp and pg_basebackup.
+# All connections to the cluster's servers verify certificates. The archive and the backups are pgBackRest's, or those of cp
+# and pg_basebackup, which also serve where the installed pgBackRest does not know this PostgreSQL.
 
 YEAR_S=31536000
 P=db1 S='' T='' removed='' next_bin='' previous_bin=''
@@ -114,14 +114,15 @@ END
 set -e
 cd $to/backup/orders
 bin=\$(dirname "\$(cut -d' ' -f1 "\$PGDATA/postmaster.opts")")
-"\$bin/pg_basebackup" -U pgmesh_replication -c fast -X none -N -D part.\$\$
+for link in "\$PGDATA"/pg_tblspc/*; do [ ! -L "\$link" ] || set -- "\$@" -T "\$(readlink "\$link")=$to/space.\$\$.\${link##*/}"; done
+"\$bin/pg_basebackup" -U pgmesh_replication -c fast -X none -N -D part.\$\$ "\$@"
 echo "restore_command = 'cp $to/wal/%f %p'" >>part.\$\$/postgresql.auto.conf
 label=\$(date +%s)
 mv -T part.\$\$ \$label
 ln -sfn \$label latest
 ls -d [0-9]* | head -n -2 | xargs rm -rf
 END
-    archive_command="sh $work/archive-push %p %f" full_backup="sh $work/take-backup"
+    archive_command="sh $work/archive-push %p %f" restore_command="cp $to/wal/%f %p" full_backup="sh $work/take-backup"
     daily_backup=$full_backup
 }
 
@@ -195,9 +196,14 @@ make_world() { # name
     [ "$library" = off ] || { use_commit_library; history=1 history_options=(--held); }
     disks=0
     while read -r step fault; do [ "$step" != fault ] || ! needs_disk "$fault" || disks=1; done <"$plan"
-    if pgbackrest_knows_postgres; then
+    ! grep -qE '^(power-loss|disks-)' "$plan" || disks=1
+    ! grep -q '^disks-slow' "$plan" || slow_disks=1
+    if [ "$archive" = cp ]; then
+        prepare_plain_backups
+    elif pgbackrest_knows_postgres; then
         . "$LIVE_ROOT/tests/live/pgbackrest.sh"
         backrest=1 archive_command='pgbackrest --stanza=orders archive-push %p'
+        restore_command='pgbackrest --stanza=orders archive-get %f %p'
         full_backup='pgbackrest --stanza=orders --type=full backup' daily_backup='pgbackrest --stanza=orders --type=diff backup'
     else
         say "no pgBackRest that knows PostgreSQL $major is installed, so pg_basebackup takes the backups"
@@ -206,6 +212,7 @@ make_world() { # name
     say "$(grep '^cluster' "$plan"), PostgreSQL $major"
     arena_make "$1" "${init[@]}"
     configure_tls
+    [ "$production" = off ] || configure_production
     echo 'http_listen = 127.0.0.1:8008' >>"$work/mesh/app/node.conf"
     ! grep -q '^programs-replaced' "$plan" || install_programs
     ! grep -q '^upgrade' "$plan" || install_next_version
@@ -218,7 +225,8 @@ make_world() { # name
         must 'two sites form a region' logged regions.txt pgmesh_as "$P" region set west fra ams
         [ "$layout" = six ] || [ "$durability" = async ] || must 'commits stay in it' logged regions.txt pgmesh_as "$P" durability near
     fi
-    sql "$P" 'ALTER ROLE app REPLICATION; CREATE TABLE feed (id int PRIMARY KEY); SET ROLE app;
+    sql "$P" 'CREATE EXTENSION amcheck; CREATE EXTENSION pageinspect; ALTER ROLE app REPLICATION;
+        CREATE TABLE feed (id int PRIMARY KEY); SET ROLE app;
         CREATE TABLE payments (id int PRIMARY KEY, note text); CREATE TABLE probes (x int); CREATE UNLOGGED TABLE cache (x int);
         CREATE PUBLICATION payments FOR TABLE payments' app
     cache_created=$SECONDS
@@ -228,5 +236,7 @@ make_world() { # name
     [ -n "$cgroup" ] || WRITER_PIDS+=($!)
     must 'the other server subscribes' subscribe_to_cluster
     start_application
-    judged_term=$(term)
+    [ "$production" = off ] || start_production
+    seat_bystander
+    judged_term=$(term) judged_timeline=$(sql "$P" "SELECT $TIMELINE_SQL")
 }

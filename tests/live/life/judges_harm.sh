@@ -1,0 +1,123 @@
+# shellcheck shell=bash disable=SC2154 # The variables belong to lib.sh, arena.sh, one.sh, world.sh and judges.sh.
+# judges_harm.sh: the judges of what an episode has cost: sessions, time without writes, pages, and the cluster's calm.
+
+# ---- sessions ----------------------------------------------------------------------------------------------------------
+
+# No number of these steps is a reason to end a session on the primary.
+HARMLESS='@(wait*|repair|again|hba*|backup*|region*|?(un)set work_mem*|set search_path*|durability*|reload*|pause|switchover-later|site-key'
+HARMLESS+='|second-admin|root-key*|member-address*|add-witness*|relay-stopped|clients-cancel|long-transaction|bulk-load|subscription-weak'
+HARMLESS+='|programs-replaced*|by-hand*)'
+# Nor is one of these, or a fault after which faults.txt expects the same primary. Two of them can cost the quorum.
+WEAKENING='@(@(reinit|restart|maintenance|vote-off|power-loss|service-restart|typo|ran-alone|replay-paused|replace|remove-standby) @(S|T|wit?)*'
+WEAKENING+='|member-key*|join-witness|option*|disks-stall*|disks-slow*|blackout)'
+strain=0 bystander_at='' bystanders=0
+
+# Adds to `strain`. From 2 on, the episode may have required the end of a session.
+weigh_step() { # words of the step...
+    # shellcheck disable=SC2053 # They are patterns.
+    if [[ $* == $HARMLESS ]]; then
+        return
+    elif [[ $* == $WEAKENING ]] || [[ $1 == fault && $layout == three && $(fault_field "$2" 2) == same* ]]; then
+        strain=$((strain + 1))
+    else
+        strain=2
+    fi
+}
+has_bystander() { is_true "$bystander_at" "SELECT count(*) = 1 FROM pg_stat_activity WHERE application_name = 'bystander $bystanders'"; }
+# The session is idle, and uses the local socket, so that only the server can end it.
+seat_bystander() {
+    [ "$bystander_at" != "$P" ] || ! has_bystander || return 0
+    bystander_at=$P bystanders=$((bystanders + 1))
+    run_in_background other-server bystander.txt setpriv --reuid=postgres --regid=postgres --init-groups \
+        sh -c 'cd / && sleep 86400 | "$@"' sh "$PG_BIN/psql" -Xq "host=$work/$P user=postgres application_name='bystander $bystanders'"
+    await 10 has_bystander >/dev/null || bystander_at=''
+}
+judge_harm() {
+    evidence="a session on $bystander_at was ended, although nothing required that"
+    [ "$strain" -ge 2 ] || [ -z "$bystander_at" ] || demand harm 5 has_bystander
+    strain=0
+    seat_bystander
+}
+
+# ---- the outage --------------------------------------------------------------------------------------------------------
+
+OUTAGE_SLACK_MS=1000
+killed_at='' killed_term=''
+# Only after harmless steps do the observer and the writer have the same view of the cluster.
+note_kill() { [ "$strain_before" != 0 ] || [[ $episode == *@(relay-stopped|by-hand)* ]] || killed_term=$(term) killed_at=$(clock); }
+outage_agrees() { # milliseconds that the writer saw
+    local said
+    said=$(list_history | jq -s --argjson term "$((killed_term + 1))" '[.[].history[]? | select(.term >= $term).outage_ms] | max')
+    evidence="history gives the outage as $said ms, and the writer waited for $1 ms"
+    [ "$said" != null ] && [ "$said" -le $(($1 * 5 / 4 + OUTAGE_SLACK_MS)) ] && [ "$said" -ge $(($1 * 3 / 4 - OUTAGE_SLACK_MS)) ]
+}
+judge_outage() {
+    local seen
+    if [ -n "$killed_at" ] && [ "$(term)" = $((killed_term + 1)) ] && seen=$(outage "$killed_at" $((killed_at + 500000))); then
+        demand outage "$NOTICE_S" outage_agrees "${seen%%.*}"
+    fi
+    killed_at=''
+}
+
+# ---- pages -------------------------------------------------------------------------------------------------------------
+
+OURS="relnamespace = 'public'::regnamespace AND relpersistence = 'p'"
+AMCHECK_SQL="SELECT 'no index' FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE $OURS AND relkind = 'i' AND amname = 'btree'
+        HAVING count(bt_index_check(c.oid, true)) = 0;
+    SELECT relname || ': ' || msg FROM pg_class, verify_heapam(oid, check_toast => true) WHERE $OURS AND relkind = 'r'"
+passes_amcheck() { # server
+    local said
+    said=$(SQL_SECONDS=60 sql "$1" "$AMCHECK_SQL" app 2>&1) && [ -z "$said" ] && return
+    evidence="amcheck fails on $1: ${said%%$'\n'*}"
+    return 1
+}
+# Prints the name, the position and a digest of each page. The digest leaves out what is not WAL-logged, such as hint bits.
+list_pages() { # server
+    SQL_SECONDS=60 sql "$1" "SELECT relname || '/' || n, (page_header(page)).lsn - '0/0',
+            (SELECT md5(string_agg(concat_ws(',', lp, lp_flags, t_xmin, t_data), ';' ORDER BY lp)) FROM heap_page_items(page))
+        FROM pg_class, generate_series(0, pg_relation_size(oid) / 8192 - 1) n, get_raw_page(oid::regclass::text, n::int) page
+        WHERE $OURS AND relkind = 'r'" app
+}
+# Writes go on, so a standby's page must lie between two readings of the primary's, and equal one that has its position.
+pages_match() { # standby
+    local wrong
+    evidence="the pages of $1 cannot be compared"
+    list_pages "$P" >"$work/pages.before" && commit_through_port &&
+        within 10 is_true "$1" "SELECT pg_last_wal_replay_lsn() >= '$committed'" >/dev/null &&
+        list_pages "$1" >"$work/pages.standby" && list_pages "$P" >"$work/pages.after" || return 1
+    wrong=$(awk -F'|' 'FNR == 1 { file++ } { at[file, $1] = $2; sum[file, $1] = $3 }
+        file == 3 && (1, $1) in at && !((2, $1) in at && at[1, $1] <= at[2, $1] && at[2, $1] <= $2 &&
+            (at[2, $1] != $2 || sum[2, $1] == $3)) { print $1 }' "$work"/pages.{before,standby,after})
+    evidence="$(wc -l <<<"$wrong") pages of $1 differ from the primary's, such as ${wrong%%$'\n'*}"
+    [ -z "$wrong" ]
+}
+# A query on a standby can be canceled by a conflict, so each check may be repeated for a moment.
+judge_physical() {
+    local name
+    for name in "$P" $(hosts_of standbys); do
+        demand physical 5 passes_amcheck "$name" && { [ "$name" = "$P" ] || demand physical 5 pages_match "$name"; } || return
+    done
+}
+
+# ---- calm --------------------------------------------------------------------------------------------------------------
+
+# Some findings are true of a repaired cluster. Each is excused only while PostgreSQL or the disk confirms it.
+is_true_of_cluster() { # finding
+    case $1 in
+        *async*) is_true "$P" "SELECT current_setting('synchronous_standby_names') = ''" ;;
+        *logical*slot*) is_true "$P" "SELECT count(*) > 0 FROM pg_replication_slots s WHERE slot_type = 'logical' AND
+            NOT coalesce((to_jsonb(s)->>'failover')::bool, false)" ;;
+        *) return 1 ;;
+    esac
+}
+is_calm() {
+    local answer finding
+    answer=$(ask "$P" ready --output json) && return
+    evidence='a repaired cluster is not ready'
+    [[ $answer == *'"state": "degraded"'* ]] || return 1
+    while read -r finding; do
+        evidence="a repaired cluster is not ready: $finding"
+        is_true_of_cluster "$finding" || return 1
+    done < <(jq -r '.findings[]' <<<"$answer")
+}
+judge_calm() { demand calm 60 is_calm; }
