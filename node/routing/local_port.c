@@ -7,6 +7,7 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/cluster/address_book.h"
 #include "mesh/io/join/host_query.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/routing/local_port_report.h"
 #include "node/routing/local_port_sockets.h"
 
@@ -507,10 +508,8 @@ static void free_port(struct local_port *p)
     for (int i = 0; i < p->n_servers; i++)
         lookup_end(&p->servers[i].lookup);
     port_listeners_close(&p->listeners);
-    if (p->link >= 0)
-        close(p->link);
-    if (p->wake >= 0)
-        close(p->wake);
+    file_close(p->link);
+    file_close(p->wake);
     pthread_mutex_destroy(&p->lock);
     free(p);
 }

@@ -5,6 +5,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/reexec.h"
+#include "mesh/io/util/file_tree.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -198,8 +199,7 @@ bool port_listeners_bind(struct port_listeners *l, struct problem *err)
 void port_listeners_close(struct port_listeners *l)
 {
     for (int i = 0; i < l->n; i++)
-        if (l->of[i].fd >= 0)
-            close(l->of[i].fd);
+        file_close(l->of[i].fd);
     l->n = 0;
 }
 
@@ -317,8 +317,7 @@ int port_forwarder_start(const struct config *c, struct problem *err)
     if (link < 0)
         problem_fact(err, "could not start pgmesh-port with socket \"%s\": %s", control.sun_path,
                      strerror(errno));
-    if (input >= 0)
-        close(input);
+    file_close(input);
     port_close_fds(&fds);
     return link;
 }

@@ -11,6 +11,7 @@
 #include "mesh/cli/spec/next_steps.h"
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
+#include "mesh/io/util/file_tree.h"
 
 #define WAIT "30min"
 enum { PASSPHRASE_FD = 3 };
@@ -58,12 +59,9 @@ static pid_t spawn_starter(const struct made *made)
     pid_t pid = ready ? fork() : -1;
     if (pid == 0)
         become_starter(program, text("%s/operator/pgmesh.conf", out), log, ends[0]);
-    int error = errno;
-    close(ends[0]);
-    close(ends[1]);
-    if (log >= 0)
-        close(log);
-    errno = error;
+    file_close(ends[0]);
+    file_close(ends[1]);
+    file_close(log);
     return pid;
 }
 

@@ -7,6 +7,7 @@
 #include "mesh/io/join/host_query.h"
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -194,9 +195,7 @@ static int open_socket(const struct address *at)
     }
     if (bind(fd, (const struct sockaddr *)&address, size) == 0)
         return fd;
-    int error = errno;
-    close(fd);
-    errno = error;
+    file_close(fd);
     return -1;
 }
 

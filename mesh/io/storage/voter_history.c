@@ -1,6 +1,7 @@
 /* voter_history.c: state/steps (voter_history.h). */
 #include "mesh/io/storage/voter_history.h"
 
+#include "mesh/io/util/file_tree.h"
 #include "mesh/wire/big_endian.h"
 #include "policy/reform.h"
 
@@ -100,8 +101,7 @@ static bool append_step(const struct steps *s, uint64_t at, struct ballot b, con
         good = ftruncate(fd, (off_t)at) == 0 && pwrite(fd, out, size, (off_t)at) == (ssize_t)size &&
                fdatasync(fd) == 0;
     }
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     free(out);
     return good;
 }
@@ -138,8 +138,7 @@ void step_cache_load(struct step_cache *cache, const struct steps *s)
         step_cache_add(cache, room + STEP_HEAD, n);
         at += STEP_HEAD + n + STEP_HASH;
     }
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     free(room);
 }
 

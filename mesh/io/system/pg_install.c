@@ -88,8 +88,7 @@ static int read_version(const char *folder)
         if (found && found < block + BLOCK)
             major = (int)strtol(found + strlen(before), NULL, 10);
     }
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     return major;
 }
 

@@ -3,6 +3,7 @@
 
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/system/procfs.h"
+#include "mesh/io/util/file_tree.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -38,9 +39,7 @@ int port_owner_connect(const char *path, int type)
     int fd = socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0 || connect(fd, (struct sockaddr *)&to, sizeof to) == 0)
         return fd;
-    int error = errno;
-    close(fd);
-    errno = error;
+    file_close(fd);
     return -1;
 }
 
@@ -143,8 +142,7 @@ static bool holds_socket(const char *pid, const char *socket)
         target[n < 0 ? 0 : n] = '\0';
         found = strcmp(target, socket) == 0;
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return found;
 }
 
@@ -185,8 +183,7 @@ static pid_t holder_of_port(const char *hex, uint16_t port)
     for (struct dirent *d; dir && !found && (d = readdir(dir));)
         if (isdigit((unsigned char)d->d_name[0]) && holds_socket(d->d_name, socket))
             found = (pid_t)atoi(d->d_name);
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return found ? first_holder(found, socket) : LISTENER_HIDDEN;
 }
 

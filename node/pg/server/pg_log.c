@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_log_level.h"
 
@@ -76,10 +77,8 @@ void pg_log_trim(struct hand *h)
     if (from >= 0 && ftruncate(from, 0) == 0) /* Truncate even if there was no space for the copy. */
         log_event(LOG_LEVEL_INFO, "log_trimmed", "rotated state/postgresql.log at %lld MB",
                   (long long)st.st_size >> 20);
-    if (from >= 0)
-        close(from);
-    if (to >= 0)
-        close(to);
+    file_close(from);
+    file_close(to);
 }
 
 /* ---- why a start failed ---- */
@@ -127,8 +126,7 @@ static void read_end(const char *path, off_t from, char text[static PG_LOG_NEWES
     from = end - from >= PG_LOG_NEWEST ? end - PG_LOG_NEWEST + 1 : from;
     ssize_t n = end >= 0 ? pread(fd, text, PG_LOG_NEWEST - 1, from) : 0;
     text[n < 0 ? 0 : n] = '\0';
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
 }
 
 /* Finds the logging collector's file in current_logfiles, which has lines like "stderr

@@ -98,8 +98,7 @@ static bool make_empty(const struct wal_folder *w, const char *path)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     bool good = fd >= 0 && (w->uid == (uid_t)-1 || fchown(fd, w->uid, w->gid) == 0);
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     return good;
 }
 
@@ -163,8 +162,7 @@ uint64_t wal_last_backup(const struct wal_folder *w)
         if (wal_file_parse(&file, d->d_name) && file.place > last)
             last = file.place;
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return last;
 }
 
@@ -183,7 +181,6 @@ uint32_t wal_waiting(const struct wal_folder *w, int64_t *since)
         if (*since == 0 || s.st_mtim.tv_sec < *since)
             *since = s.st_mtim.tv_sec;
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return n;
 }

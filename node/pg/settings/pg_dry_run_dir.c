@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
 
@@ -27,8 +28,7 @@ static bool is_empty(const char *path)
     DIR *dir = opendir(path);
     while (dir && n < 3 && readdir(dir))
         n++;
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return n < 3; /* Every directory contains "." and "..". */
 }
 
@@ -49,12 +49,10 @@ static void remove_left(const struct hand *h)
         if (fd >= 0 && fstat(fd, &st) == 0 && st.st_uid == owner && flock(fd, LOCK_EX | LOCK_NB) == 0 &&
             !is_empty(path))
             pg_process_remove_tree(path);
-        if (fd >= 0)
-            close(fd);
+        file_close(fd);
         hand_files_as_postgres(h, false);
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
 }
 
 bool pg_dry_run_dir_make(struct hand *h, struct pg_trial_folder *out)
@@ -76,7 +74,6 @@ bool pg_dry_run_dir_make(struct hand *h, struct pg_trial_folder *out)
 void pg_dry_run_dir_remove(struct pg_trial_folder *folder)
 {
     pg_process_remove_tree(folder->path);
-    if (folder->lock >= 0)
-        close(folder->lock);
+    file_close(folder->lock);
     folder->lock = -1;
 }

@@ -12,6 +12,7 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
@@ -104,8 +105,7 @@ bool pg_host_check_may_write(struct hand *h, const char *folder)
     hand_files_as_postgres(h, true);
     int fd = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600), error = errno;
     hand_files_as_postgres(h, false);
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     errno = error;
     /* These errors mean only that the file system lacks O_TMPFILE. */
     return fd >= 0 || error == EOPNOTSUPP || error == EISDIR;
@@ -139,8 +139,7 @@ static bool check_parent(struct hand *h, const char *folder, struct problem *err
         int fd = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
         error = fd < 0 ? errno : 0;
         hand_files_as_postgres(h, false);
-        if (fd >= 0)
-            close(fd);
+        file_close(fd);
         missing = missing || error == ENOENT;
     } while (error == ENOENT && parent[1]);
     if (!error && !(missing ? pg_host_check_may_write(h, parent) : access(parent, W_OK) == 0))

@@ -142,8 +142,7 @@ static unsigned count_prepared(const char *data_dir)
     DIR *dir = file_path(path, data_dir, "pg_twophase") ? opendir(path) : NULL;
     for (struct dirent *d; dir && (d = readdir(dir));)
         n += d->d_name[0] != '.';
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return n;
 }
 

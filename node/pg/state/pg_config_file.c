@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/io/config/pgconf.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 
 enum { STRIP_TRIES = 5 };
@@ -27,8 +28,7 @@ bool pg_config_file_write(struct hand *h, const char *folder, const char *name, 
     bool ok = fd >= 0 && file_write_all(fd, text, n);
     if (fd >= 0 && h->drop)
         ok = fchown(fd, h->uid, h->gid) == 0 && ok;
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     ok = ok && rename(tmp, path) == 0;
     if (!ok)
         problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
@@ -75,8 +75,7 @@ bool pg_config_replace_auto(struct hand *h, const char *text, const struct stat 
         ok = problem_fact(err, "could not write \"%s\": another process keeps changing it", path);
     else if (!ok || rename(next, path) < 0)
         ok = problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     unlink(next);
     return ok;
 }

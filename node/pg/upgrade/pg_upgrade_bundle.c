@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/bootstrap/pg_bundle.h"
 #include "node/pg/bootstrap/pg_clone_check.h"
@@ -215,10 +216,8 @@ static bool write_bundle(struct hand *h, const struct pg_bundle_relations *carri
     ok = b.out && fclose(b.out) == 0 && ok;
     int error = errno;
     hand_files_as_postgres(h, false);
-    if (b.old >= 0)
-        close(b.old);
-    if (b.fresh >= 0)
-        close(b.fresh);
+    file_close(b.old);
+    file_close(b.fresh);
     errno = error;
     return ok;
 }
@@ -288,8 +287,7 @@ void pg_upgrade_bundle_offer_keeping(struct hand *h)
         int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0640);
         if (fd >= 0 && ftruncate(fd, size) < 0)
             unlink(path);
-        if (fd >= 0)
-            close(fd);
+        file_close(fd);
     }
     hand_files_as_postgres(h, false);
 }

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/datadir/pg_dir.h"
 
 /* A file system on which the copy of the data needs `need` bytes. */
@@ -64,8 +65,7 @@ static bool add_space(struct disks *d, const char *place, int major)
         if (strncmp(e->d_name, version, strlen(version)) == 0)
             ok = snprintf(path, sizeof path, "%s/%s", place, e->d_name) < PG_DIR_PATH &&
                  add_folder(d, place, path);
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return ok && dir;
 }
 
@@ -91,8 +91,7 @@ static bool add_spaces(struct disks *d, const char *root, int major, struct prob
             ok = problem_fact(err, "could not read the tablespace in \"%s\"", place);
         }
     }
-    if (dir)
-        closedir(dir);
+    file_close_directory(dir);
     return ok;
 }
 
