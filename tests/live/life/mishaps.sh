@@ -78,6 +78,7 @@ step_page_damaged() {
     printf 'damaged!' | dd of="$work/$name/data/$file" bs=1 seek=$((5 * 8192 + 4000)) conv=notrunc,nocreat status=none
     echo 'scrub_every = 1s' >>"$work/mesh/$name/node.conf"
     boot "$name"
+    decided scrub
     within 90 eval 'sql "$P" CHECKPOINT; sql "$name" CHECKPOINT; sleep 1; [[ $(ask "$P" status | xargs) == *"pgmesh reinit $name"* ]]' >/dev/null 2>&1 ||
         object scrub "status does not name the damaged page of $name"
     sed -i '/^scrub_every = 1s$/d' "$work/mesh/$name/node.conf"

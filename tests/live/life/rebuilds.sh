@@ -87,6 +87,7 @@ step_restore_cancel() {
     local source='pgbackrest --stanza=orders --pg1-path=%d restore' asked hold
     may_restore && is_undisturbed && { [ -n "$(newest_backup)" ] || step_backup_run; } || return 1
     [ "$backrest" = 1 ] || source="cp -a $work/repository/backup/orders/$(newest_backup)/. %d"
+    [ "$production" = off ] || source=$(name_restore_command "$(newest_backup)")
     hold="echo \"recovery_end_command = 'touch held; sleep 1000'\" >>%d/postgresql.auto.conf"
     operate_on_primary restore --confirm live --to latest --from "$source && $hold" >/dev/null &
     asked=$!
