@@ -510,7 +510,7 @@ $(B)/man/made: $(PROGRAMS) $(wildcard packaging/man/*) packaging/deb/changelog M
 
 # ---- packages -------------------------------------------------------------------------------------------------
 
-.PHONY: deb rpm portable arm64 arm64-test repo release release-test packages-check packages-test story-test ansible-test
+.PHONY: deb rpm portable arm64 arm64-test repo release release-test packages-check packages-test story-test ansible-test ansible-story-test
 deb: ## Debian packages, in build/deb/
 	$(Q)packaging/install-deps.sh package
 	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
@@ -558,9 +558,14 @@ story-test: ## the manual's pages, typed one after another on one cluster of boo
 	$(Q)packaging/install-deps.sh repo
 	+$(Q)$(MAKE) --no-print-directory live-build
 	$(Q)tests/packages/test-story.sh
-ansible-test: ## the Ansible role makes and upgrades a cluster on three hosts that boot Debian
+ansible-test: ## the Ansible role makes a production cluster on hosts that boot Debian
 	$(Q)packaging/install-deps.sh ansible
+	+$(Q)$(MAKE) --no-print-directory live-build
 	$(Q)tests/packages/test-ansible.sh
+ansible-story-test: ## the Ansible role edits a cluster under writes: settings, certificates, hosts and an upgrade
+	$(Q)packaging/install-deps.sh ansible
+	+$(Q)$(MAKE) --no-print-directory live-build
+	$(Q)tests/packages/test-ansible-story.sh
 
 .PHONY: container container-test kube-test
 container: ## the image for databases and witnesses, for podman or docker to build, in build/container/

@@ -24,7 +24,7 @@ packaging=("${packagers[@]}" lintian rpmlint man-db patchelf)
 repository=(apt-utils createrepo-c gnupg rpm)
 # What runs programs for that processor here; the compiler is in a root of its own (packaging/arm64.sh).
 arm64=(mmdebstrap qemu-user)
-ansible=(ansible ansible-lint openssh-client)
+ansible=(ansible ansible-lint openssh-client openssl python3-cryptography)
 container=(podman crun netavark docker-compose python3-yaml)
 # What builds pgBackRest for the images of PostgreSQL 16 and later.
 pgbackrest=(debhelper dpkg-dev gcc libbz2-dev liblz4-dev libpq-dev libssh2-1-dev libssl-dev libxml-checker-perl libxml2-dev libyaml-dev

@@ -1,20 +1,18 @@
 ---
-# An example: two databases and a witness, in three sites. docs/deploy/ansible.md describes the variables.
+# An example: two database servers, a witness and an application host. docs/deploy/ansible.md describes the variables.
 pgmesh:
   hosts:
-    db1:
-      ansible_host: 10.0.1.1
-      pgmesh_site: fra
-    db2:
-      ansible_host: 10.0.2.1
-      pgmesh_site: ams
-    wit1:
-      ansible_host: 10.0.3.1
-      pgmesh_site: lux
-      pgmesh_role: witness
+    db1: {ansible_host: 10.0.1.1, pgmesh_site: fra}
+    db2: {ansible_host: 10.0.2.1, pgmesh_site: ams}
+    wit1: {ansible_host: 10.0.3.1, pgmesh_site: lux, pgmesh_role: witness, pgmesh_relay: true}
+    app1: {ansible_host: 10.0.1.9, pgmesh_site: fra, pgmesh_role: application}
   vars:
     pgmesh_cluster: orders
-    # This rule goes into each server's node.conf, where "pgmesh hba remove" cannot remove it. For
-    # cluster-wide rules, delete it here and run "pgmesh hba add" after the play.
-    pgmesh_settings:
-      - pg_hba=host all all 10.0.0.0/8 scram-sha-256
+    pgmesh_keys: ~/pgmesh/orders
+    pgmesh_tls: true
+    pgmesh_dashboard: true
+    pgmesh_backup: {repo1-path: /srv/backup/pgbackrest}
+    pgmesh_parameters: {max_connections: 200, work_mem: 16MB}
+    pgmesh_hba: [hostssl app app 10.0.0.0/8 scram-sha-256]
+    pgmesh_users: {app: "{{ app_password }}"}
+    pgmesh_databases: {app: app}

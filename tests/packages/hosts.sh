@@ -8,6 +8,7 @@ require_isolation "$@"
 prefix=pgmp$$
 declare -A INIT=() # of each host that runs: its first process, seen from here
 writer='' token='' edit=''
+also_installed='' also_offered=() # Further packages that every host has, separated by commas, and those that apt can install there.
 
 say() { printf '# %s\n' "$*"; }
 await() { # seconds, command...
@@ -31,7 +32,8 @@ possible() {
 
 prepare() { # [folder of the packages in /debs, folder of those in /next]
     local base name
-    base=$(root host systemd,systemd-sysv,dbus,iproute2,procps,jq,curl,openssh-server,openssh-client,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5 postgresql postgresql-client needrestart unattended-upgrades pgbackrest) ||
+    base=$(root host "systemd,systemd-sysv,dbus,iproute2,procps,jq,curl,openssh-server,openssh-client,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5${also_installed:+,$also_installed}" \
+        postgresql postgresql-client needrestart unattended-upgrades pgbackrest "${also_offered[@]}") ||
         { skip booted "no Debian 12 root can be made: apt's sources cannot be reached"; exit 0; }
     scratch=$(mktemp -d "$work/booted.XXXXXX")
     cgroup=$(cgroup_mount)/$prefix

@@ -3,7 +3,7 @@ galaxy_info:
   role_name: pgmesh
   namespace: pgmesh
   author: pgmesh contributors
-  description: A PostgreSQL cluster under pgmesh, on Debian
+  description: A PostgreSQL cluster under pgmesh, with TLS, backups and application hosts
   license: PostgreSQL
   min_ansible_version: "2.14"
   platforms:

@@ -12,13 +12,13 @@
   ansible.builtin.assert:
     that: not (ansible_play_hosts | map('extract', hostvars, 'pgmesh_exists') | map('bool') is any)
     fail_msg: >-
-      The cluster exists on {{ ansible_play_hosts | select('in', pgmesh_members) | join(', ') }}, and not on
-      {{ ansible_play_hosts | reject('in', pgmesh_members) | join(', ') }}. To add a host to an existing cluster, use
+      The cluster exists on {{ ansible_play_hosts | select('in', pgmesh_existing) | join(', ') }}, and not on
+      {{ ansible_play_hosts | reject('in', pgmesh_existing) | join(', ') }}. To add a host to an existing cluster, set pgmesh_keys, or use
       "pgmesh member add ... --start". If the first run of the playbook failed, remove /etc/pgmesh/MEMBER and /var/lib/pgmesh/MEMBER on every host,
       and /root/{{ pgmesh_cluster }} on {{ groups[pgmesh_group] | first }}.
     quiet: true
   vars:
-    pgmesh_members: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('pgmesh_exists') | map(attribute='inventory_hostname') | list }}"
+    pgmesh_existing: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('pgmesh_exists') | map(attribute='inventory_hostname') | list }}"
 
 - name: Check that there is a passphrase for the keys
   ansible.builtin.assert:

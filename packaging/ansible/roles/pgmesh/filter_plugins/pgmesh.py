@@ -1,0 +1,138 @@
+"""Filters for the formats of pgmesh. They only transform text."""
+
+import ipaddress
+import re
+from typing import Any
+
+from ansible.errors import AnsibleFilterError  # type: ignore
+
+BEGIN = "# BEGIN settings from Ansible; the next play overwrites changes up to END"
+END = "# END settings from Ansible"
+BLOCK = re.compile("^%s\n.*?^%s\n" % (BEGIN, END), re.MULTILINE | re.DOTALL)
+
+
+def split_setting(setting: str) -> tuple[str, str]:
+    name, sign, value = (part.strip() for part in setting.partition("="))
+    if not sign or "\n" in value:
+        raise AnsibleFilterError('A setting must be one line of the form OPTION=VALUE, unlike "%s".' % name)
+    if len(value) > 1 and value[0] == value[-1] == "'":
+        value = value[1:-1].replace("''", "'")
+    return name, value
+
+
+def split_spec(text: str) -> list[str]:
+    """Splits the fields of a --member option, in which a quoted value can contain commas."""
+    return [field.strip() for field in re.findall(r"(?:'[^']*'|[^,])+", text)]
+
+
+def strip_settings(conf: str) -> str:
+    return BLOCK.sub("", conf)
+
+
+def apply_settings(conf: str, settings: list[str], member_options: str) -> str:
+    """Returns node.conf with the settings in a block at its end. Of two settings of one option, the later one counts.
+
+    An option can appear only once, so other lines that set it are dropped. The member's own options take precedence, as in
+    "pgmesh init". pg_hba is the exception to both rules, because it can be repeated.
+    """
+    own = {field.partition("=")[0].strip() for field in split_spec(member_options) if "=" in field}
+    if "data" in own:
+        own.add("data_dir")
+    pairs = [split_setting(setting) for setting in settings]
+    single = {name: value for name, value in pairs if name != "pg_hba" and name not in own}
+    wanted = list(single.items()) + [pair for pair in pairs if pair[0] == "pg_hba"]
+    lines = [line for line in strip_settings(conf).splitlines() if line.partition("=")[0].strip() not in single]
+    if wanted:
+        lines += [BEGIN] + ["%s = '%s'" % (name, value.replace("'", "''")) for name, value in wanted] + [END]
+    return "\n".join(lines) + "\n"
+
+
+def share_settings(lists: list[list[str]]) -> list[str]:
+    """Returns the --set options for the settings that all lists have, because some of them also shape the cluster file."""
+    shared = [setting for setting in lists[0] if all(setting in other for other in lists)] if lists else []
+    return ["--set=" + setting for setting in shared if split_setting(setting)[0] != "pg_hba"]
+
+
+def list_addresses(text: str) -> list[str]:
+    """Returns the host names and IP addresses, without ports, in the fields that follow the site in a --member option."""
+    found = []
+    for field in split_spec(text):
+        address = re.sub("^(pg|app)=", "", field)
+        if "=" in address:
+            continue
+        with_port = re.fullmatch(r"\[(.*)\](?::\d+)?|([^:]*):\d+", address)
+        found.append((with_port.group(1) or with_port.group(2)) if with_port else address)
+    return found
+
+
+def format_alt_name(name: str) -> str:
+    try:
+        return "IP:%s" % ipaddress.ip_address(name)
+    except ValueError:
+        return "DNS:" + name
+
+
+def format_value(value: object) -> str:
+    """YAML reads on and off as booleans, also as the names of options."""
+    if isinstance(value, bool):
+        return "on" if value else "off"
+    return str(value)
+
+
+def compare_parameters(wanted: dict[str, object], shown: list[dict[str, Any]]) -> dict[str, list[str]]:
+    """Returns the arguments of "pgmesh set" and "pgmesh unset" that lead from the shown parameters to the wanted ones."""
+    present = {parameter["name"].lower(): parameter["value"] for parameter in shown}
+    changes: dict[str, list[str]] = {"set": [], "unset": []}
+    for name, value in wanted.items():
+        if value is None:
+            changes["unset"] += [name] if name.lower() in present else []
+            continue
+        setting = "%s=%s" % (name, format_value(value))
+        if present.get(name.lower()) != split_setting(setting)[1]:
+            changes["set"].append(setting)
+    return changes
+
+
+def format_options(options: dict[object, object]) -> list[str]:
+    return ["--%s=%s" % (format_value(name), format_value(value)) for name, value in options.items()]
+
+
+def list_repository_paths(options: dict[str, Any]) -> list[str]:
+    """Returns the directories of those pgBackRest repositories that are in the file system."""
+    return [
+        path
+        for name, path in options.items()
+        if re.fullmatch(r"repo\d+-path", name) and options.get(name[:-4] + "type", "posix") in ("posix", "cifs")
+    ]
+
+
+def describe_hosts(hosts: list[str], hostvars: Any) -> list[dict[str, str]]:
+    """Returns what the inventory says about each host, whether or not it takes part in the play."""
+    described = []
+    for host in hosts:
+        variables = hostvars[host]
+        known = variables.get("pgmesh_host", {})
+        described.append(
+            {
+                "host": host,
+                "name": known.get("name") or variables.get("pgmesh_name", host.split(".")[0]),
+                "role": known.get("role") or variables.get("pgmesh_role", "database"),
+            }
+        )
+    return described
+
+
+class FilterModule:
+    def filters(self) -> dict[str, object]:
+        functions = (
+            apply_settings,
+            compare_parameters,
+            describe_hosts,
+            format_alt_name,
+            format_options,
+            list_addresses,
+            list_repository_paths,
+            share_settings,
+            strip_settings,
+        )
+        return {"pgmesh_" + function.__name__: function for function in functions}

@@ -1,0 +1,48 @@
+---
+- name: Join this host with the token of its site
+  vars:
+    # One host of each site asks for the token.
+    pgmesh_speaker: "{{ (pgmesh_hosts | selectattr('role', 'eq', 'application') | selectattr('site', 'eq', pgmesh_site) | first).host }}"
+    pgmesh_token: "{{ hostvars[pgmesh_speaker].pgmesh_first_token if 'rc' in hostvars[pgmesh_speaker].pgmesh_first_token
+      else hostvars[pgmesh_speaker].pgmesh_site_token }}"
+  block:
+    - name: Ask for the token of the site
+      pgmesh_command:
+        arguments: [hosts, key, "--site={{ pgmesh_site }}", --output=json]
+        config: "{{ pgmesh_dir }}/pgmesh.conf"
+        secret: "{{ pgmesh_passphrase }}"
+      delegate_to: localhost
+      become: false
+      throttle: 1
+      register: pgmesh_site_token
+      changed_when: false
+      failed_when: false # A later task tells why, without the token.
+      no_log: true
+      when: inventory_hostname == pgmesh_speaker
+
+    - name: Create the first token of a site that has no member
+      pgmesh_command:
+        arguments: [hosts, key, "--site={{ pgmesh_site }}", --new, --output=json]
+        config: "{{ pgmesh_dir }}/pgmesh.conf"
+        secret: "{{ pgmesh_passphrase }}"
+      delegate_to: localhost
+      become: false
+      throttle: 1
+      register: pgmesh_first_token
+      failed_when: false
+      no_log: true
+      when: "'no member of the cluster is in site' in pgmesh_site_token.msg | default('')"
+
+    - name: Check that there is a token
+      ansible.builtin.assert:
+        that: pgmesh_token.rc == 0
+        fail_msg: "{{ pgmesh_token.msg | default('The site has no token.') }}"
+        quiet: true
+
+    - name: Join the cluster, and open the local port
+      pgmesh_command:
+        arguments: "{{ ['hosts', 'join', '-', '--local-port=' ~ pgmesh_local_port, '--output=json']
+          + pgmesh_host_settings | map('regex_replace', '^', '--set=') | list }}"
+        secret: "{{ pgmesh_token.json.line }}"
+      register: pgmesh_host_joined
+      changed_when: pgmesh_host_joined.json.changed | default(false)

@@ -1,0 +1,41 @@
+---
+- name: Change node.conf
+  vars:
+    pgmesh_listen: "{{ pgmesh_address | pgmesh_list_addresses | first | regex_replace('^(.*:.*)$', '[\\1]') }}"
+    pgmesh_certificate: [pg.ssl=on, "pg.ssl_cert_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.crt", "pg.ssl_key_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.key"]
+    pgmesh_implied: "{{ pgmesh_certificate * (pgmesh_has_tls and pgmesh_role == 'database')
+      + ['pg_tls=verify-full', 'pg_tls_ca=' ~ pgmesh_tls_dir ~ '/ca.crt'] * (pgmesh_has_tls and pgmesh_verifies)
+      + ['http_listen=' ~ pgmesh_listen ~ ':8008,127.0.0.1:8008'] * (pgmesh_dashboard | bool) }}"
+    pgmesh_wanted: "{{ pgmesh_conf | pgmesh_apply_settings(pgmesh_implied + pgmesh_settings, pgmesh_member_options) }}"
+  when: pgmesh_wanted != pgmesh_conf
+  block:
+    - name: Write the new node.conf beside the old one
+      ansible.builtin.copy:
+        content: "{{ pgmesh_wanted }}"
+        dest: "{{ pgmesh_etc }}/node.conf.new"
+        mode: "0600"
+      no_log: true
+
+    # This is one step on the host, so that an interrupted play cannot leave a file that the member has not accepted.
+    - name: Check the new node.conf, install it and reload the member
+      ansible.builtin.shell:
+        chdir: "{{ pgmesh_etc }}"
+        cmd: |
+          set -e
+          trap '' HUP
+          trap 'rm -f node.conf.new' EXIT
+          reload() { ! systemctl is-active --quiet "$1" || systemctl reload "$1"; }
+          chown --reference=node.conf node.conf.new
+          chmod --reference=node.conf node.conf.new
+          pgmesh config check "$PWD/node.conf.new"
+          cp -p node.conf node.conf.before
+          mv node.conf.new node.conf
+          for unit in {{ pgmesh_unit }} pgmesh-relay@{{ pgmesh_name }} pgmesh-http@{{ pgmesh_name }}; do
+              reload "$unit" && continue
+              journalctl --no-pager --lines=10 --unit="$unit" >&2
+              mv node.conf.before node.conf
+              reload {{ pgmesh_unit }}
+              exit 1
+          done
+      throttle: 1
+      changed_when: true

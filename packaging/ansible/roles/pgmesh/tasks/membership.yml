@@ -1,0 +1,51 @@
+---
+- name: Find out whether this member is unfinished
+  ansible.builtin.set_fact:
+    pgmesh_unfinished: "{{ ['adding', 'replacing'] | select('in', pgmesh_notes) | list if pgmesh_is_member else [] }}"
+  vars:
+    pgmesh_notes: "{{ query('ansible.builtin.fileglob', pgmesh_dir ~ '/' ~ pgmesh_name ~ '.*') | map('splitext') | map('last') | map('trim', '.') | list }}"
+
+- name: Give the new member its place and its vote
+  ansible.builtin.include_tasks: admit.yml
+  when: pgmesh_unfinished | length > 0
+
+- name: Remove the members that pgmesh_remove names
+  when: pgmesh_to_remove | length > 0
+  block:
+    # A new standby may have to clone the data before the cluster can spare the old one.
+    - name: Remove the member and revoke its key, but leave its data
+      pgmesh_command:
+        arguments: "{{ ['member', 'remove', item, '--yes'] + pgmesh_root_key }}"
+        config: "{{ pgmesh_dir }}/pgmesh.conf"
+        secret: "{{ pgmesh_passphrase }}"
+      loop: "{{ pgmesh_to_remove | select('in', pgmesh_known) | list }}"
+      delegate_to: localhost
+      become: false
+      run_once: true
+      register: pgmesh_removed
+      until: pgmesh_removed.rc == 0 or not ansible_play_hosts | map('extract', hostvars, 'pgmesh_unfinished') is any
+      retries: "{{ pgmesh_wait | int // 10 + 1 }}"
+      delay: 10
+
+    - name: Remove the way to that member from pgmesh.conf
+      ansible.builtin.lineinfile:
+        path: "{{ pgmesh_dir }}/pgmesh.conf"
+        search_string: " /etc/pgmesh/{{ item }}/node.conf"
+        state: absent
+      loop: "{{ pgmesh_to_remove }}"
+      delegate_to: localhost
+      become: false
+      run_once: true
+
+    # The new member may have been refused a vote for as long as the old one had its own.
+    - name: Offer the new member a vote again
+      ansible.builtin.include_tasks: admit.yml
+      when: pgmesh_unfinished == ['adding']
+
+- name: Note that the member is finished
+  ansible.builtin.file:
+    path: "{{ pgmesh_dir }}/{{ pgmesh_name }}.{{ item }}"
+    state: absent
+  loop: "{{ pgmesh_unfinished }}"
+  delegate_to: localhost
+  become: false

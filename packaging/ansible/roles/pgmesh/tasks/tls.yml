@@ -1,0 +1,101 @@
+---
+- name: Read the authorities that this host trusts
+  ansible.builtin.slurp:
+    src: "{{ pgmesh_tls_dir }}/ca.crt"
+  register: pgmesh_trusted
+  failed_when: false
+  when: pgmesh_role != 'witness'
+
+- name: Generate a certificate authority
+  when: not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept
+  delegate_to: localhost
+  become: false
+  run_once: true
+  block:
+    - name: Check that the cluster has none yet
+      ansible.builtin.assert:
+        that:
+          - ansible_play_hosts | map('extract', hostvars, 'pgmesh_trusted') | selectattr('content', 'defined') | list | length == 0
+          - pgmesh_has_all_servers
+        fail_msg: >-
+          {{ pgmesh_dir }} has no ca.crt. The role generates an authority only if all database servers take part, and no host trusts one yet.
+          Put ca.crt and ca.key back, or set pgmesh_tls_ca.
+        quiet: true
+
+    - name: Generate the authority's key
+      community.crypto.openssl_privatekey:
+        path: "{{ pgmesh_dir }}/ca.key"
+        type: ECC
+        curve: secp256r1
+        passphrase: "{{ pgmesh_passphrase }}"
+        cipher: auto
+        regenerate: never
+        mode: "0600"
+
+    - name: Describe the authority
+      community.crypto.openssl_csr_pipe:
+        privatekey_path: "{{ pgmesh_dir }}/ca.key"
+        privatekey_passphrase: "{{ pgmesh_passphrase }}"
+        common_name: pgmesh cluster {{ pgmesh_cluster }}
+        use_common_name_for_san: false
+        basic_constraints: ["CA:TRUE", "pathlen:0"]
+        basic_constraints_critical: true
+        key_usage: [keyCertSign, cRLSign]
+        key_usage_critical: true
+      register: pgmesh_ca_request
+
+    - name: Sign the authority's certificate
+      community.crypto.x509_certificate:
+        path: "{{ pgmesh_dir }}/ca.crt"
+        csr_content: "{{ pgmesh_ca_request.csr }}"
+        privatekey_path: "{{ pgmesh_dir }}/ca.key"
+        privatekey_passphrase: "{{ pgmesh_passphrase }}"
+        provider: selfsigned
+        selfsigned_not_before: -1d
+        selfsigned_not_after: +7300d
+        mode: "0644"
+
+- name: Install the authority and the certificate
+  when: pgmesh_role != 'witness'
+  vars:
+    pgmesh_ca_file: "{{ [playbook_dir, pgmesh_tls_ca | expanduser] | path_join if pgmesh_tls_ca else pgmesh_dir ~ '/ca.crt' }}"
+    pgmesh_old_authorities: "{{ pgmesh_trusted.content | default('') | b64decode | community.crypto.split_pem | map('trim') | list }}"
+    pgmesh_new_authorities: "{{ lookup('ansible.builtin.file', pgmesh_ca_file) | community.crypto.split_pem | map('trim') | list }}"
+  block:
+    - name: Check that the hosts will still trust each other
+      ansible.builtin.assert:
+        that: pgmesh_old_authorities in [[], pgmesh_new_authorities]
+          or (pgmesh_old_authorities | intersect(pgmesh_new_authorities) | length > 0 and pgmesh_has_all_servers)
+        fail_msg: >-
+          {{ pgmesh_ca_file }} has other authorities than this host trusts. To change the authority, first run the playbook on all hosts
+          with a file that contains the new certificate, followed by the old one.
+        quiet: true
+
+    - name: Create the directory for TLS
+      ansible.builtin.file:
+        path: "{{ pgmesh_tls_dir }}"
+        state: directory
+        mode: "0755"
+
+    - name: Install the authority's certificate
+      ansible.builtin.copy:
+        src: "{{ pgmesh_ca_file }}"
+        dest: "{{ pgmesh_tls_dir }}/ca.crt"
+        mode: "0644"
+
+    - name: Issue the server's certificate
+      ansible.builtin.include_tasks: certificate.yml
+      when: pgmesh_role == 'database' and not pgmesh_tls_cert
+
+    - name: Install the certificate and key that you supply, and keep the former ones
+      ansible.builtin.copy:
+        src: "{{ [playbook_dir, item.file | expanduser] | path_join }}"
+        dest: "{{ pgmesh_tls_dir }}/{{ pgmesh_name }}.{{ item.suffix }}"
+        owner: postgres
+        mode: "{{ item.mode }}"
+        backup: true
+      loop:
+        - {file: "{{ pgmesh_tls_key }}", suffix: key, mode: "0600"}
+        - {file: "{{ pgmesh_tls_cert }}", suffix: crt, mode: "0644"}
+      diff: false
+      when: pgmesh_role == 'database' and pgmesh_tls_cert | length > 0

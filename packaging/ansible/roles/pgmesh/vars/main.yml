@@ -1,0 +1,27 @@
+---
+# Names for what several task files need. None of them is meant to be set by the user.
+pgmesh_has_keys: "{{ pgmesh_keys | length > 0 }}"
+pgmesh_dir: "{{ [playbook_dir, pgmesh_keys | expanduser] | path_join }}"
+pgmesh_root_key: ["--root-key={{ pgmesh_dir }}/root.key", "--passphrase-file=fd:0"]
+
+pgmesh_is_member: "{{ pgmesh_role != 'application' }}"
+pgmesh_is_el: "{{ ansible_facts.os_family == 'RedHat' }}"
+pgmesh_uses_sudo: "{{ ansible_facts.env.SUDO_USER | default('root') != 'root' }}"
+pgmesh_etc: /etc/pgmesh/{{ pgmesh_name }}
+pgmesh_unit: pgmesh-{{ 'node' if pgmesh_role == 'database' else pgmesh_role }}@{{ pgmesh_name }}
+pgmesh_tls_dir: /etc/ssl/pgmesh/{{ pgmesh_cluster }}
+
+# The hosts that take part in this play, as main.yml describes them. Unreachable hosts and those outside --limit are not among them.
+pgmesh_hosts: "{{ ansible_play_hosts | map('extract', hostvars, 'pgmesh_host') | list }}"
+pgmesh_members: "{{ pgmesh_hosts | rejectattr('role', 'eq', 'application') | list }}"
+pgmesh_servers: "{{ pgmesh_hosts | selectattr('role', 'eq', 'database') | list }}"
+pgmesh_listed: "{{ groups[pgmesh_group] | pgmesh_describe_hosts(hostvars) }}"
+pgmesh_absent: "{{ pgmesh_listed | rejectattr('host', 'in', ansible_play_hosts) | rejectattr('role', 'eq', 'application') | list }}"
+pgmesh_has_all_servers: "{{ pgmesh_absent | selectattr('role', 'eq', 'database') | list | length == 0 }}"
+
+pgmesh_to_replace: "{{ pgmesh_replace.split(',') | select | list if pgmesh_replace is string else pgmesh_replace }}"
+pgmesh_to_remove: "{{ pgmesh_remove.split(',') | select | list if pgmesh_remove is string else pgmesh_remove }}"
+pgmesh_known: "{{ pgmesh_status.json.members | rejectattr('state', 'eq', 'revoked') | map(attribute='name') | list }}"
+pgmesh_pgbackrest: [runuser, -u, postgres, --, pgbackrest, "--stanza={{ pgmesh_cluster }}"]
+pgmesh_pending: "{{ (pgmesh_status.json.members | selectattr('pending_restart', 'defined') | selectattr('pending_restart')
+  | map(attribute='restart_for') | join(',')).split(',') | map('trim') | select | unique | list }}"

@@ -1,0 +1,130 @@
+# shellcheck shell=bash
+# ansible.sh: a laptop that runs the role of packaging/ansible against booted hosts. To be sourced after lib.sh and hosts.sh.
+# shellcheck disable=SC2154,SC2034
+
+passphrase='correct horse battery staple'
+next=$(sed -n 's/^VERSION *:= *//p' Makefile).1
+also_installed=python3-apt,sudo
+also_offered=(python3-cryptography python3-psycopg2 acl)
+login=root
+chapters=0
+export PYTHONDONTWRITEBYTECODE=1
+
+# The later version has the same programs, which saves a second build.
+make_later_version() {
+    local file tree=$work/ansible-next/tree
+    rm -rf "$work/ansible-next"
+    mkdir "$work/ansible-next"
+    for file in "$work"/deb/pgmesh*.deb; do
+        [[ $file != *-dbgsym_* ]] || continue
+        dpkg-deb --raw-extract "$file" "$tree"
+        sed -i -E "s/^Version: .*/Version: $next/; s/(pgmesh-common \(= )[^)]*/\1$next/" "$tree/DEBIAN/control"
+        dpkg-deb -Znone --build "$tree" "$work/ansible-next" >/dev/null
+        rm -r "$tree"
+    done
+}
+
+# The laptop has the package pgmesh, a key for ssh and a vault. It is on the hosts' network, but is not booted.
+set_up() {
+    local why
+    why=$(possible) || { skip ansible "$why"; exit 0; }
+    [ "${PACKAGES_BUILT:-0}" = 1 ] || must 'the packages are built' quietly packaging/deb/build.sh "$work/deb"
+    make_later_version
+    prepare "$work/deb" "$work/ansible-next"
+    laptop=$scratch/home keys=$scratch/home/pgmesh/orders
+    mkdir "$laptop"
+    dpkg-deb --extract "$(deb "$work/deb" pgmesh)" "$laptop"
+    install -m 600 "$scratch/base/root/.ssh/id_ed25519" "$laptop/key"
+    : >"$laptop/ansible.cfg"
+    echo 'opens the vault' >"$laptop/vault-password"
+    printf 'pgmesh_passphrase: %s\napp_password: change me\n' "$passphrase" >"$laptop/secrets.yml"
+    must 'the secrets are in a vault' quietly on_laptop ansible-vault encrypt secrets.yml 2>&1
+}
+
+boot_host() { # name
+    ip -n "$prefix-net" link set "h-$1" up
+    must "$1 boots" boot "$1"
+    touch "$scratch/$1/root/var/lib/apt/lists" # It cannot ask Debian for newer ones.
+    [ "$login" = root ] || on "$1" sh -c "id $login >/dev/null 2>&1 || { useradd -m $login && cp -R /root/.ssh ~$login/ &&
+        chown -R $login: ~$login/.ssh && echo '$login ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/$login &&
+        echo \"127.0.1.1 $1\" >>/etc/hosts && rm /root/.ssh/authorized_keys; }"
+}
+
+on_laptop() { # command...
+    nsenter --net="/run/netns/$prefix-laptop" -- env -C "$laptop" HOME="$laptop" PATH="$laptop/usr/bin:$PATH" LC_ALL=C.UTF-8 \
+        ANSIBLE_HOST_KEY_CHECKING=False ANSIBLE_NOCOLOR=1 ANSIBLE_PIPELINING=True ANSIBLE_VAULT_PASSWORD_FILE=vault-password \
+        ANSIBLE_SSH_ARGS='-o ControlMaster=auto -o ControlPersist=20s -o UserKnownHostsFile=/dev/null' "$@" </dev/null | cat
+}
+
+play() { # name, options of ansible-playbook...
+    local name=$1 sockets status=0 began=$SECONDS
+    sockets=$(mktemp -d) # The path of a socket must be short.
+    on_laptop env ANSIBLE_SSH_CONTROL_PATH_DIR="$sockets" ansible-playbook -vvv -i inventory.yml --user "$login" --private-key key \
+        -e @secrets.yml -e pgmesh_wait=90 -e pgmesh_packages="$(realpath --relative-to=packaging/ansible "$work/deb")" "${@:2}" \
+        "$PWD/packaging/ansible/site.yml" >"$scratch/$name.txt" 2>&1 || status=$?
+    rm -r "$sockets"
+    say "the play \"$name\" took $((SECONDS - began)) s"
+    return "$status"
+}
+played() { # The same, and it must go well.
+    play "$@" || { grep -A 40 -E '^(fatal|failed|ERROR)' "$scratch/$1.txt" | cut -c 1-400 | head -n 60 | sed 's/^/# /'; return 1; }
+}
+failure() { sed -n '/^\(fatal\|failed\|ERROR\)/,$p' "$scratch/$1.txt" | tr -s ' \n' ' '; } # play
+says() { grep -qF -- "$2" "$scratch/$1.txt"; }                                              # play, words
+refuses() { # name, words, options of ansible-playbook...
+    ! play "$1" "${@:3}" && [[ $(failure "$1") = *"$2"* ]] && return
+    failure "$1" | cut -c 1-1500 | sed 's/^/# /'
+    return 1
+}
+changes_nothing() { # play
+    says "$1" 'PLAY RECAP' && empty "$(awk '/^TASK/ { task = $0 } /^changed:/ { print task, $2 }' "$scratch/$1.txt")"
+}
+edit_inventory() { sed -i "$@" "$laptop/inventory.yml"; } # arguments of sed
+
+version_of() { on "$1" dpkg-query -W -f='${Version}' "${2:-pgmesh-common}"; } # name, [package]
+has_member() { on "$1" test -e "/etc/pgmesh/$1/node.conf"; }                  # name
+is_ready() { on "${1:-db1}" pgmesh ready >"$scratch/ready.txt" 2>&1; }
+on_primary() { sql "$(primary wit1)" "$@"; }
+has_backup() { status wit1 | jq -e '.backup.last_success != null' >/dev/null; }
+
+# With -vvv, Ansible prints the arguments of every module, and every command line.
+find_secrets() {
+    local name pattern="$passphrase|change me|pgmesh-join-[0-9]+-[0-9a-f]+|pgmh1-[A-Za-z0-9_-]{20}|PRIVATE KEY|:pgmesh_rewind:"
+    grep -lE -- "$pattern" "$scratch"/*.txt
+    for name in "${!INIT[@]}"; do
+        on "$name" sh -c 'journalctl --no-pager --all | grep -E -- "$1"; grep -rlsE -- "$1" /var/log /root/.ansible /home/*/.ansible /tmp
+            find /run /tmp /root /home -name member.key -o -name pg.pass -o -name "pgmesh-init*"' sh "$pattern"
+    done
+    [ ! -d "$keys" ] || find "$keys" -name member.key -o -name pg.pass
+}
+find_keys_on_hosts() {
+    local name
+    for name in "${!INIT[@]}"; do
+        find "$scratch/$name/upper" -name root.key -o -name operator.key -o -name ca.key
+    done
+}
+
+# ---- the application -----------------------------------------------------------------------------------------------------
+
+as_application() { PGPASSWORD='change me' nsenter --net="/run/netns/$prefix-app1" -- "$@"; }
+ask() { # query: through the local port, with the server's certificate verified
+    as_application psql -XAtqc "$1" "host=localhost connect_timeout=30 user=app dbname=app sslmode=verify-full
+        sslrootcert=$scratch/app1/root/etc/ssl/pgmesh/orders/ca.crt"
+}
+is_writing() { await 60 more_acks "$(acks)"; }
+check_ledger() {
+    PGPASSWORD='change me' nsenter --net="/run/netns/$prefix-app1" -- "${PGMESH_BUILD:-$builddir/default}/live/checker" check \
+        --conninfo "host=${ADDRESS[$(primary wit1)]} user=app dbname=app" "$scratch"/chapter-*.acks | sed 's/^/# /'
+}
+under_writes() { # function
+    chapters=$((chapters + 1))
+    PGSSLMODE=require must "$1: the application writes" writer_start --every-ms 50 --probe-ms 100 --connect-ms 10000 \
+        --first-id "${chapters}000000" "${further_servers[@]}"
+    "$1"
+    must "$1: the application still writes" is_writing
+    writer_stop
+    say "its longest silence: $(longest_silence) ms"
+    mv "$scratch/writer.acks" "$scratch/chapter-$chapters.acks"
+    must "$1: no acknowledged row is missing, and no two servers acknowledged at once" check_ledger
+}
+further_servers=()
