@@ -277,6 +277,7 @@ struct pg_sample {
     uint8_t ssl;                     /* enum pg_ssl */
     uint32_t archive_files;                /* that wait for the archive of a primary */
     uint32_t archive_wait_s; /* for so long the first of them; EVIDENCE_NEVER: there is no archive */
+    bool archives_nothing;   /* The primary has answered that archiving is off. */
     uint64_t archive_bytes;  /* that wait */
     uint64_t archive_kept_bytes; /* of these a standby keeps so much at most; 0: without a limit, or not known */
     char archive_lacks[2][PG_SEGMENT_SIZE]; /* first and last segment that is missing in the archive; "" */

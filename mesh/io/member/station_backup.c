@@ -107,7 +107,7 @@ static void update_ledgers(struct station *s)
     const struct core *c = s->core;
     bool has_gap = (c->sample.preflight & PREFLIGHT_ARCHIVE_GAP) != 0;
     /* A physical slot may feed an archive, as Barman's does.  A server that has just started reports its archive late. */
-    bool lacks_archive = c->sample.archive_wait_s == EVIDENCE_NEVER && !s->folder->config.slots[0];
+    bool lacks_archive = c->sample.archives_nothing && !s->folder->config.slots[0];
     track_condition(&b->archive_since, is_leading(c) && lacks_archive == b->lacks_archive, c->sampled);
     b->lacks_archive = lacks_archive;
     bool is_known = has_lasted(b->archive_since, c->sampled, ARCHIVE_KNOWN_MS);

@@ -498,6 +498,7 @@ static void watch_backlog(struct archive *a, bool primary)
     hand_edit(h);
     h->sample.archive_files = n;
     h->sample.archive_wait_s = !primary || !a->any ? EVIDENCE_NEVER : (uint32_t)wait_s;
+    h->sample.archives_nothing = primary && a->known && !a->any;
     h->sample.archive_bytes = (uint64_t)n * a->segment_bytes;
     h->sample.archive_kept_bytes = a->kept_bytes;
     pthread_mutex_unlock(&h->lock);
