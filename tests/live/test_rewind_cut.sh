@@ -22,11 +22,12 @@ before=$(copies db1)
 # A log inside the data directory, a file that waits for the archive, a dump and root's notes exist only on this host.
 add_own_files() { # text
     as_postgres sh -c 'cd "$1" && mkdir -p log && echo "$2" | tee log/audit.log >pg_wal/0000007F.partial &&
-        touch pg_wal/archive_status/0000007F.partial.ready && mkdir -p dumps && { echo "$2" && seq 300000; } >dumps/app.sql' \
+        touch pg_wal/archive_status/0000007F.partial.ready && mkdir -p dumps pg_dumps log/old &&
+        { echo "$2" && seq 300000; } | tee pg_dumps/PG_16.sql log/old/first.log >dumps/app.sql' \
         sh "$work/db1/data" "$1"
     install -m 600 "$work/db1/data/log/audit.log" "$work/db1/data/dumps/notes"
 }
-has_saved() { [ "$(grep -rlx "$1" "$work/db1/data.saved" | sed 's|.*/||' | sort -u | wc -l)" = 4 ]; } # text
+has_saved() { [ "$(grep -rlx "$1" "$work/db1/data.saved" | sed 's|.*/||' | sort -u | wc -l)" = 6 ]; } # text
 add_own_files before-rewind
 sql db1 "ALTER SYSTEM SET work_mem = '7MB'"
 unplug db1

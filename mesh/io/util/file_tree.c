@@ -74,7 +74,7 @@ bool file_tree_remove(int at, const char *name)
 
 ssize_t file_tree_read_start(const char *path, char *out, size_t size)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     ssize_t n = fd >= 0 ? read(fd, out, size - 1) : -1;
     file_close(fd);
     out[n < 0 ? 0 : n] = '\0';

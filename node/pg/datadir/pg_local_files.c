@@ -26,28 +26,8 @@ enum { FILE_MAX = 1024 * 1024, TOTAL_MAX = 8 * 1024 * 1024, DEPTH_MAX = 4, SEARC
  * pg_server.key do. */
 static bool is_servers(const char *name)
 {
-    static const char *const names[] = {"base",
-                                        "global",
-                                        "PG_VERSION",
-                                        "postgresql.auto.conf",
-                                        "backup_label",
-                                        "backup_label.old",
-                                        "backup_manifest",
-                                        "tablespace_map",
-                                        "tablespace_map.old",
-                                        "current_logfiles",
-                                        "standby.signal",
-                                        "recovery.signal",
-                                        "log",
-                                        "lost+found",
-                                        "pg_upgrade_output.d",
-                                        ".",
-                                        ".."};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (strcmp(name, names[i]) == 0)
-            return true;
-    return (strncmp(name, "pg_", 3) == 0 && !strchr(name, '.')) || strncmp(name, "pgmesh", 6) == 0 ||
-           strncmp(name, "pgsql_tmp", 9) == 0 || strncmp(name, "postmaster.", 11) == 0;
+    return pg_host_only_is_servers(name) || strcmp(name, "log") == 0 ||
+           (strncmp(name, "pg_", 3) == 0 && !strchr(name, '.'));
 }
 
 /* Tells whether the entry is the server's log directory, in the form of a symbolic link. */
@@ -235,16 +215,11 @@ bool pg_local_files_save(struct hand *h)
            pg_process_sync_dir(h->config->state_dir);
 }
 
-static bool is_users(int at, const char *name)
-{
-    return is_own(at, at, name);
-}
-
 bool pg_local_files_save_rest(struct hand *h, const char *successor)
 {
     char aside[FILE_PATH_SIZE];
     return hand_path(aside, h->config->state_dir, "own") &&
-           pg_host_only_save_others(h->config->data_dir, successor ? successor : aside, is_users);
+           pg_host_only_save_others(h->config->data_dir, successor ? successor : aside);
 }
 
 bool pg_local_files_restore(struct hand *h, const char *dir)

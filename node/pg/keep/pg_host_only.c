@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* scandirat */
 #include "node/pg/keep/pg_host_only.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -21,6 +22,7 @@
 enum {
     SHARE = 4,
     DEPTH = 3,
+    SMALL_BYTES = 64 * 1024,
     /* The agent may be root, so it follows no link that PostgreSQL's user could have made. */
     FOLDER_FLAGS = O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW
 };
@@ -33,6 +35,7 @@ struct saving {
     int error;
 };
 
+/* Counts the WAL in DATA.saved/TIME/pg_wal, which each attempt copies anew.  Renamed files have taken no space. */
 static uint64_t count_bytes(int at, const char *name, int depth)
 {
     struct stat s;
@@ -42,7 +45,7 @@ static uint64_t count_bytes(int at, const char *name, int depth)
     int fd = depth > 0 ? openat(at, name, FOLDER_FLAGS) : -1;
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     for (struct dirent *d; dir && (d = readdir(dir));)
-        if (d->d_name[0] != '.')
+        if (d->d_name[0] != '.' && (depth != DEPTH - 1 || strcmp(d->d_name, "pg_wal") == 0))
             bytes += count_bytes(fd, d->d_name, depth - 1);
     if (dir)
         closedir(dir);
@@ -60,29 +63,28 @@ static bool open_folder(struct saving *s)
     if (s->fd >= 0)
         return true;
     time_t now = time(NULL);
-    strftime(name, sizeof name, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &t));
-    if ((mkdir(s->base, 0700) < 0 && errno != EEXIST) || statvfs(s->base, &disk) < 0)
-        return false;
-    uint64_t used = count_bytes(AT_FDCWD, s->base, DEPTH);
-    uint64_t limit = ((uint64_t)disk.f_bavail * disk.f_frsize + used) / SHARE;
-    s->room_bytes = limit > used ? limit - used : 0;
-    snprintf(s->folder, sizeof s->folder, "%s/%s", s->base, name);
-    for (int i = 2; mkdir(s->folder, 0700) < 0; i++) {
-        if (errno != EEXIST)
-            return false;
-        snprintf(s->folder, sizeof s->folder, "%s/%s-%d", s->base, name, i);
+    size_t length = strftime(name, sizeof name, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &t));
+    int base = mkdir(s->base, 0700) == 0 || errno == EEXIST ? open(s->base, FOLDER_FLAGS) : -1;
+    if (base >= 0 && fstatvfs(base, &disk) == 0) {
+        uint64_t used = count_bytes(base, ".", DEPTH);
+        uint64_t limit = ((uint64_t)disk.f_bavail * disk.f_frsize + used) / SHARE;
+        s->room_bytes = limit > used ? limit - used : 0;
+        for (int i = 2; mkdirat(base, name, 0700) < 0 && errno == EEXIST; i++)
+            snprintf(name + length, sizeof name - length, "-%d", i);
+        snprintf(s->folder, sizeof s->folder, "%s/%s", s->base, name);
+        s->fd = openat(base, name, FOLDER_FLAGS);
     }
-    s->fd = open(s->folder, FOLDER_FLAGS);
+    file_close(base);
     return s->fd >= 0;
 }
 
 static bool copy_file(struct saving *s, int from, int to, const char *name, uint64_t bytes)
 {
-    if (bytes > s->room_bytes) {
+    if (bytes > s->room_bytes && bytes > SMALL_BYTES) {
         errno = ENOSPC;
         return false;
     }
-    s->room_bytes -= bytes;
+    s->room_bytes -= bytes < s->room_bytes ? bytes : s->room_bytes;
     int in = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     int out = in >= 0 ? openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
     bool ok = out >= 0 && file_tree_copy_file(in, out);
@@ -189,19 +191,33 @@ static void save_unarchived(struct saving *s, int data, bool may_move)
     file_close(wal);
 }
 
-/* Saves the regular files at or below `name` that the directory `carried`, which may be -1, does not have. */
+bool pg_host_only_is_servers(const char *name)
+{
+    static const char names[] =
+        "/./../base/global/PG_VERSION/postgresql.auto.conf/backup_label/backup_label.old/backup_manifest"
+        "/tablespace_map/tablespace_map.old/current_logfiles/standby.signal/recovery.signal/lost+found"
+        "/pg_commit_ts/pg_dynshmem/pg_logical/pg_multixact/pg_notify/pg_replslot/pg_serial/pg_snapshots/pg_stat"
+        "/pg_stat_tmp/pg_subtrans/pg_tblspc/pg_twophase/pg_upgrade_output.d/pg_wal/pg_xact/";
+    char wanted[NAME_MAX + 3];
+    snprintf(wanted, sizeof wanted, "/%s/", name);
+    return strstr(names, wanted) || strncmp(name, "pgmesh", 6) == 0 || strncmp(name, "pgsql_tmp", 9) == 0 ||
+           strncmp(name, "postmaster.", 11) == 0;
+}
+
+/* Saves the regular files at or below `name` that the directory `carried`, which may be -1, lacks or has in another size.
+ * A directory such as PG_15_202209061 belongs to a tablespace. */
 static void save_missing(struct saving *s, int at, int carried, const char *name, const char *part)
 {
     char inner[NAME_MAX + 1];
-    struct stat copy;
+    struct stat own, copy;
     struct dirent **names = NULL;
-    int fd = openat(at, name, FOLDER_FLAGS);
-    if (fd < 0) {
-        if (fstatat(carried, name, &copy, AT_SYMLINK_NOFOLLOW) < 0)
-            save_file(s, at, name, part, true);
+    if (fstatat(at, name, &own, AT_SYMLINK_NOFOLLOW) < 0)
         return;
-    }
-    int other = openat(carried, name, FOLDER_FLAGS);
+    if (fstatat(carried, name, &copy, AT_SYMLINK_NOFOLLOW) < 0 || copy.st_size != own.st_size)
+        save_file(s, at, name, part, true);
+    if (!S_ISDIR(own.st_mode) || (strncmp(name, "PG_", 3) == 0 && isdigit((unsigned char)name[3])))
+        return;
+    int fd = openat(at, name, FOLDER_FLAGS), other = openat(carried, name, FOLDER_FLAGS);
     bool fits = snprintf(inner, sizeof inner, "%s_%s", part, name) < (int)sizeof inner;
     int n = fits ? scandirat(fd, ".", &names, NULL, alphasort) : -1;
     if (n < 0)
@@ -210,7 +226,7 @@ static void save_missing(struct saving *s, int at, int carried, const char *name
         if (strcmp(names[n]->d_name, ".") != 0 && strcmp(names[n]->d_name, "..") != 0)
             save_missing(s, fd, other, names[n]->d_name, inner);
     free(names);
-    close(fd);
+    file_close(fd);
     file_close(other);
 }
 
@@ -256,7 +272,7 @@ bool pg_host_only_save(const char *data_dir, const char *from, bool moves_wal)
     return end_saving(&s, data, "log files and unarchived WAL files");
 }
 
-bool pg_host_only_save_others(const char *data_dir, const char *carried, bool (*is_users)(int, const char *))
+bool pg_host_only_save_others(const char *data_dir, const char *carried)
 {
     static const char AUTO_CONF[] = "postgresql.auto.conf";
     char text[FILE_PATH_SIZE];
@@ -273,7 +289,7 @@ bool pg_host_only_save_others(const char *data_dir, const char *carried, bool (*
     if (n < 0)
         count_lost(&s);
     for (; n-- > 0; free(names[n]))
-        if (is_users(data, names[n]->d_name))
+        if (!pg_host_only_is_servers(names[n]->d_name))
             save_missing(&s, data, other, names[n]->d_name, "files");
     free(names);
     file_close(other);

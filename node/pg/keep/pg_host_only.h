@@ -12,7 +12,9 @@
  * that nothing will read again.  Returns false, and logs a warning, if anything could not be saved. */
 bool pg_host_only_save(const char *data_dir, const char *from, bool moves_wal)
     __attribute__((warn_unused_result));
-/* Does the same for the files of the user's entries in the data directory, except those that `carried` has too. */
-bool pg_host_only_save_others(const char *data_dir, const char *carried, bool (*is_users)(int, const char *));
+/* Does the same for every other file that is not PostgreSQL's, except those that the directory `carried` has too. */
+bool pg_host_only_save_others(const char *data_dir, const char *carried) __attribute__((warn_unused_result));
+/* Tells whether a name at the top of a data directory is known to belong to PostgreSQL, pgmesh or the file system. */
+bool pg_host_only_is_servers(const char *name);
 
 #endif
