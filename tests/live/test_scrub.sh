@@ -53,7 +53,7 @@ pgmesh_as wit1 reinit db2 >/dev/null
 must 'db2 is cloned' await 60 copied_since db2 "$before"
 expect 'the remedy makes the cluster healthy' await 20 is_healthy
 
-must 'the standby stops' stop db2
+crash db2
 sed -i 's/^scrub_every = .*/scrub_every = 0ms/' "$work/mesh/db2/node.conf"
 printf x | dd of="$work/mesh/db2/state/hand.scrub" bs=1 seek=192 conv=notrunc status=none
 start db2
