@@ -15,6 +15,8 @@ p=$(primary)
 must 'db3 is a standby' eval '[ "$p" != db3 ]'
 requested() { checkpoints_requested "$p"; }
 segment() { sql "$p" 'SELECT pg_walfile_name(pg_current_wal_lsn())'; }
+# For a moment after a restart, the primary still reports what the previous agent has said.
+is_back() { is_standby db3 && whole 2; }
 failures() { grep -c 'goal_failed' "$work/log/$1.log" || :; }
 
 # No room for a second copy.
@@ -30,7 +32,7 @@ expect 'and status says so' await 20 admits_old_data
 expect 'the primary has paid nothing' eval '[ "$(requested)|$(segment)" = "$before|$wal" ]'
 crash db3
 start db3
-must 'db3 returns from a power loss' await 60 whole 2
+must 'db3 returns from a power loss' await 60 is_back
 expect 'status still says that it has its old data' await 20 admits_old_data
 mount -o remount,size=800m "$work/db3"
 clones() { grep -c 'cloned the data directory' "$work/log/db3.log" || :; }
@@ -39,7 +41,7 @@ pgmesh_as "$p" reinit db3 >/dev/null
 must 'with enough room it is cloned' await 60 eval '[ "$(clones)" -gt "$before" ] && whole 2'
 crash db3
 start db3
-must 'db3 returns again' await 60 whole 2
+must 'db3 returns again' await 60 is_back
 expect 'the warning is gone for good' never 2 admits_old_data
 
 # Without a primary the clone cannot begin, and the order is only in the member's memory.
@@ -51,7 +53,7 @@ must 'a re-clone is ordered' pgmesh_as db3 reinit db3
 must 'the order is recorded' await 10 test -e "$work/mesh/db3/state/hand.reinit"
 crash db3
 start "$p" db3
-must 'both return' await 60 whole 2
+must 'both return' await 60 is_back
 expect 'status says that this re-clone did not happen' await 20 admits_old_data
 must 'failover is resumed' pgmesh_as "$p" resume
 
