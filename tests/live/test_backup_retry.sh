@@ -49,7 +49,8 @@ set_clock $((day + 28))
 must 'until it succeeds' await 30 has_run succeeded 3 4
 
 expect 'without an archive the backup is not good' await 30 eval '[ "$(field wit1 .backup.none_good)" = true ]'
-expect 'but it still counts as taken' [ "$(daily '"\(.overdue) \(.last_success.schedule)"')" = 'false daily' ]
+# The time of its end comes from a process that does not see the shifted clock, so "overdue" says nothing here.
+expect 'but it still counts as taken' [ "$(daily .last_success.schedule)" = daily ]
 
 must 'a second schedule is set' backup schedule weekly --cron @weekly --command true
 expect 'then a run needs a name' is_refused 'schedule name is required' run
