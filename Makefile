@@ -118,7 +118,7 @@ CCACHE ?= $(shell command -v ccache)
 export CCACHE_NOHASHDIR := 1
 
 # -I. and nothing but: an include names its ring.
-COMPILE = $(CCACHE) $(CC) -std=gnu11 $(CFLAGS) -fPIE -fno-omit-frame-pointer $(WARNINGS) $(HARDEN) $(SANITIZE) $(CPPFLAGS) $(if $(NEXT),-DPGMESH_PROTOCOL_NEXT) -I. -MMD -MP
+COMPILE = $(CCACHE) $(CC) -std=gnu11 -D_GNU_SOURCE= $(CFLAGS) -fPIE -fno-omit-frame-pointer $(WARNINGS) $(HARDEN) $(SANITIZE) $(CPPFLAGS) $(if $(NEXT),-DPGMESH_PROTOCOL_NEXT) -I. -MMD -MP
 LINK    = $(CC) $(CFLAGS) -fPIE -pie $(SANITIZE) -Wl,-z,relro -Wl,-z,now -Wl,--as-needed $(LDFLAGS)
 
 TELLS_VERSION := -DPGMESH_VERSION='"$(VERSION)"'

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/agent_check.h"
 
 #include <errno.h>

@@ -2,7 +2,6 @@
  *
  *   database   checks its configuration, becomes pgmesh-guard (same process), which starts `pgmesh-node --agent`
  *   observer   has no PostgreSQL to fence and runs the agent at once */
-#define _GNU_SOURCE /* environ */
 #include <errno.h>
 #include <getopt.h>
 #include <jansson.h>

@@ -1,5 +1,4 @@
 /* query.c: see query.h. */
-#define _GNU_SOURCE
 #include "node/query.h"
 
 #include <stdlib.h>

@@ -91,4 +91,10 @@ static inline instant instant_max(instant a, instant b)
                      a.raw_ns > b.raw_ns ? a.raw_ns : b.raw_ns};
 }
 
+/* The next of two deadlines, either of which may be "never". */
+static inline instant instant_sooner(instant a, instant b)
+{
+    return instant_is_never(a) ? b : instant_is_never(b) ? a : instant_min(a, b);
+}
+
 #endif

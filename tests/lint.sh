@@ -113,7 +113,7 @@ lint() { # files...
 
     # Of the headers that a source includes, only new ones are judged.
     printf -v headers '|%s' "${headers[@]//./\\.}"
-    export JUDGED="/(${headers#|})\$" FLAGS="-std=gnu11 -I. -DPGMESH_VERSION=\"lint\" ${LINT_CFLAGS:-}"
+    export JUDGED="/(${headers#|})\$" FLAGS="-std=gnu11 -D_GNU_SOURCE= -I. -DPGMESH_VERSION=\"lint\" ${LINT_CFLAGS:-}"
     export LINT_CACHE=${LINT_CACHE:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/pgmesh-lint}
     export LINT_STEPS=$((${LINT_DEEP:-0} ? 225000 : 15000))
     export -f tidy check_scripts

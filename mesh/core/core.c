@@ -354,19 +354,14 @@ void core_step(struct core *c, const struct event *e, struct effects *out)
     core_check(c);
 }
 
-static instant earlier(instant a, instant b)
-{
-    return instant_is_never(b) ? a : instant_is_never(a) ? b : instant_min(a, b);
-}
-
 instant core_deadline(const struct core *c)
 {
     instant at = pace_due(c);
     if (grant_runs(&c->grant, c->now))
-        at = earlier(at, c->grant.until);
+        at = instant_sooner(at, c->grant.until);
     if (lease_held(c))
-        at = earlier(at, c->hold.until);
-    return earlier(at, takeover_deadline(c));
+        at = instant_sooner(at, c->hold.until);
+    return instant_sooner(at, takeover_deadline(c));
 }
 
 void core_check(const struct core *c)

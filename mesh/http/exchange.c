@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/http/exchange.h"
 
 #include "mesh/http/api/answer.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/http/server.h"
 
 #include "mesh/http/api/answer.h"
@@ -466,11 +465,6 @@ static int wait_ms(struct server *s, instant wake)
     return (int)ms;
 }
 
-static instant sooner(instant a, instant b)
-{
-    return instant_is_never(a) ? b : instant_is_never(b) ? a : instant_min(a, b);
-}
-
 /* One turn; false: it is over. */
 static bool turn(struct server *s, const struct server_options *o, int epoll)
 {
@@ -478,7 +472,7 @@ static bool turn(struct server *s, const struct server_options *o, int epoll)
     struct http *h = s->http;
     instant now = clock_now();
     instant wake = snapshot_tend(&h->snapshot, now);
-    wake = sooner(wake, sooner(member_wake(h->line), order_tend(h, now)));
+    wake = instant_sooner(wake, instant_sooner(member_wake(h->line), order_tend(h, now)));
     guest_sweep(&s->guests, now);
     resume_late(s, now);
     MHD_run(s->daemon);

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* memfd_create */
 #include "node/connect/pg_link.h"
 
 #include <poll.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* memfd_create */
 #include "node/fence/fence_page.h"
 
 #include <poll.h>

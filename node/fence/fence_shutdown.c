@@ -1,5 +1,4 @@
 /* fence_shutdown.c: see fence_shutdown.h. */
-#define _GNU_SOURCE /* accept4 */
 #include "node/fence/fence_shutdown.h"
 
 #include <dirent.h>

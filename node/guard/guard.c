@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* SCHED_RESET_ON_FORK */
 #include "node/guard/guard.h"
 
 #include "mesh/io/system/process.h"
@@ -413,11 +412,6 @@ static void on_signals(struct guard *g)
         }
 }
 
-static instant sooner(instant a, instant b)
-{
-    return instant_is_never(a) ? b : instant_is_never(b) ? a : instant_min(a, b);
-}
-
 static void feed(struct guard *g)
 {
     bool fed = watchdog_feed(g->watchdog);
@@ -463,11 +457,11 @@ static void live(struct guard *g)
             guard_log("%s did not stop in time", g->agent ? "the agent" : "PostgreSQL");
             break;
         }
-        next = sooner(sooner(next, g->address_due),
-                      sooner(g->agent_due, g->stopping ? g->stop_by : instant_never()));
+        next = instant_sooner(instant_sooner(next, g->address_due),
+                              instant_sooner(g->agent_due, g->stopping ? g->stop_by : instant_never()));
         if (g->watchdog >= 0) {
             feed(g);
-            next = sooner(next, instant_add(now, span_ms(WATCHDOG_TICK_MS)));
+            next = instant_sooner(next, instant_add(now, span_ms(WATCHDOG_TICK_MS)));
         }
         set_timer(g, next);
         struct pollfd p[4] = {{.fd = g->signals, .events = POLLIN},

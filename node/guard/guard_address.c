@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* close_range */
 #include "node/guard/guard_address.h"
 
 #include "node/guard/guard_anchor.h"

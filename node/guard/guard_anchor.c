@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* pipe2, close_range */
 #include "node/guard/guard_anchor.h"
 
 #include "mesh/io/system/process.h"

@@ -1,5 +1,4 @@
 /* main.c: pgmesh-hosts: an application host that follows clusters of which it is no member, or the relay that such hosts connect to. */
-#define _GNU_SOURCE
 #include "mesh/io/config/config.h"
 #include "mesh/io/crypto/keys.h"
 #include "mesh/io/service/service_user.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* group lists */
 #include "node/pg/hand.h"
 
 #include <errno.h>

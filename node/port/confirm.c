@@ -6,7 +6,6 @@
  *
  * A member that has never answered is behind a firewall that drops UDP, or is too old to answer.  Its silence says nothing,
  * so the last known primary gets the session.  No write is at risk, because a former primary is fenced or read-only. */
-#define _GNU_SOURCE
 #include "node/port/port.h"
 
 #include <string.h>

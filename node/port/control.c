@@ -1,5 +1,4 @@
 /* control.c: the forwarder's side of the conversation with its agent, which may come and go. */
-#define _GNU_SOURCE
 #include "node/port/port.h"
 
 #include <string.h>

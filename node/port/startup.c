@@ -3,7 +3,6 @@
  * Exactly one packet is read from the client: its startup packet, a request for encryption, or a TLS
  * ClientHello.  None of them can contain a statement, so the packet may be offered to one server after
  * another.  Whatever the client sent behind it stays unread until a server has answered. */
-#define _GNU_SOURCE
 #include "node/port/port.h"
 
 #include <errno.h>

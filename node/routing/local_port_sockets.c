@@ -1,5 +1,4 @@
 /* local_port_sockets.c: see local_port_sockets.h. */
-#define _GNU_SOURCE
 #include "node/routing/local_port_sockets.h"
 
 #include "mesh/io/system/log.h"

@@ -1,5 +1,4 @@
 /* client.c: see client.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/client.h"
 
 #include "mesh/cli/common/node_step.h"

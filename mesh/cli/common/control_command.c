@@ -1,5 +1,4 @@
 /* control_command.c: see control_command.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/control_command.h"
 
 #include <errno.h>

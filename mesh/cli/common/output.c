@@ -1,5 +1,4 @@
 /* output.c: see output.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/common/output.h"
 
 #include <assert.h>

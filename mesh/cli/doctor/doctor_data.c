@@ -1,5 +1,4 @@
 /* doctor_data.c: what lies beside the data directory and is the operator's to delete. */
-#define _GNU_SOURCE
 #include <dirent.h>
 #include <ftw.h>
 #include <string.h>

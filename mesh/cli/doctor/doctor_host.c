@@ -1,7 +1,6 @@
 /* doctor_host.c: what can only be seen on a member's own host: files, disks, PostgreSQL's settings.
  *
  * The inspector does not link libpq: PostgreSQL is asked through its own psql, as the user that runs it. */
-#define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>

@@ -1,5 +1,4 @@
 /* init_kubernetes.c: see init_kubernetes.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/init/init_kubernetes.h"
 
 #include <errno.h>

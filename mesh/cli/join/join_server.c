@@ -1,5 +1,4 @@
 /* join_server.c: see join_server.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/join/join_server.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* chart_values.c: see chart_values.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/kubernetes/chart_values.h"
 
 #include <stdlib.h>

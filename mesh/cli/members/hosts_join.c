@@ -5,7 +5,6 @@
  *                             state       -> /var/lib/pgmesh/hosts/CLUSTER, the service's own
  *
  * Given again, the same line changes nothing, so that Ansible and cloud-init may repeat it. */
-#define _GNU_SOURCE
 #include "mesh/cli/members/hosts.h"
 
 #include <ctype.h>

@@ -1,7 +1,6 @@
 /* hosts_key.c: pgmesh hosts key: the line by which all application hosts of a site join; another key for them.
  *
  * The key is derived from the admin's own (roster_site_keys.h), so the line can be printed again, and is kept nowhere. */
-#define _GNU_SOURCE
 #include "mesh/cli/members/hosts.h"
 #include "mesh/cli/members/revocation.h"
 

@@ -1,5 +1,4 @@
 /* hba_rules.c: see hba_rules.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/operate/hba_rules.h"
 
 #include <poll.h>

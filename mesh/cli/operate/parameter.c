@@ -1,5 +1,4 @@
 /* parameter.c: pgmesh set, pgmesh unset. */
-#define _GNU_SOURCE
 #include "mesh/cli/operate/parameter.h"
 
 #include <stdlib.h>

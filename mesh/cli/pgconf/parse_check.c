@@ -1,5 +1,4 @@
 /* parse_check.c: see parse_check.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/pgconf/parse_check.h"
 
 #include <ctype.h>

@@ -1,5 +1,4 @@
 /* server_check.c: see server_check.h. */
-#define _GNU_SOURCE
 #include "mesh/cli/pgconf/server_check.h"
 
 #include <errno.h>

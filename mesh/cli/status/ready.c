@@ -1,5 +1,4 @@
 /* ready.c: pgmesh ready: if the primary died now. */
-#define _GNU_SOURCE
 #include "mesh/cli/status/ready.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
 /* status.c: pgmesh status and pgmesh members. */
-#define _GNU_SOURCE
 #include <stdlib.h>
 #include <string.h>
 

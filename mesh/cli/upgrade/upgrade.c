@@ -3,7 +3,6 @@
  * On the primary's host, pgmesh-node makes an empty cluster of the new version beside the data and asks pg_upgrade;
  * the root key allows data of that system identifier; then one order is given, and the members do the rest by themselves: whoever ends
  * this program ends no upgrade. */
-#define _GNU_SOURCE
 #include "mesh/cli/upgrade/upgrade.h"
 
 #include <errno.h>

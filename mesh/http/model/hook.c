@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/http/model/hook.h"
 
 #include "mesh/io/system/workers.h"

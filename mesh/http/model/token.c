@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/http/model/token.h"
 
 #include "mesh/io/cluster/cluster.h"

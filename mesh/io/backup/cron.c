@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/backup/cron.h"
 
 #include <ctype.h>

@@ -1,5 +1,4 @@
 /* address_book.c: see address_book.h. */
-#define _GNU_SOURCE
 #include "mesh/io/cluster/address_book.h"
 
 #include "mesh/io/system/log.h"

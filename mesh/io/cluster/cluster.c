@@ -1,5 +1,4 @@
 /* cluster.c: the cluster file, and what its signatures cover. */
-#define _GNU_SOURCE
 #include "mesh/io/cluster/cluster.h"
 
 #include "mesh/io/util/file.h"

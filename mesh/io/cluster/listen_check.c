@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/cluster/listen_check.h"
 
 #include "mesh/io/system/control.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/cluster/roster.h"
 #include "mesh/io/cluster/roster_snapshot.h"
 

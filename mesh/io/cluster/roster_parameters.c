@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/cluster/roster_parameters.h"
 
 #include "mesh/io/cluster/roster_site_keys.h"

@@ -1,5 +1,4 @@
 /* roster_site_keys.c: see roster_site_keys.h. */
-#define _GNU_SOURCE
 #include "mesh/io/cluster/roster_site_keys.h"
 
 #include <stdio.h>

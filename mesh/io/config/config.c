@@ -1,5 +1,4 @@
 /* config.c: node.conf read by the option table (config_table.c). */
-#define _GNU_SOURCE
 #include "mesh/io/config/config.h"
 
 #include "mesh/io/config/config_line.h"

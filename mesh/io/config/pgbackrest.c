@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/config/pgbackrest.h"
 
 #include <ctype.h>

@@ -1,5 +1,4 @@
 /* loop.c: waiting, and the order of a turn. */
-#define _GNU_SOURCE
 #include "mesh/io/member/loop.h"
 
 #include "mesh/core/state/core_state.h"

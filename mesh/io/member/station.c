@@ -23,11 +23,6 @@ enum {
     APPROVAL_S = 900 /* how old an order may be when its second signature comes */
 };
 
-static instant earlier(instant a, instant b)
-{
-    return instant_is_never(a) ? b : instant_is_never(b) ? a : instant_min(a, b);
-}
-
 /* ---- a step ------------------------------------------------------------------------------------------------------------- */
 
 /* Somebody is far behind, and the core has let go of the step that it needs. */
@@ -404,8 +399,8 @@ void station_control(struct station *s, instant now)
 
 instant station_wake(const struct station *s)
 {
-    instant due = earlier(earlier(core_deadline(s->core), s->tend), s->control_wake);
-    return earlier(due, station_past_wake(s));
+    instant due = instant_sooner(instant_sooner(core_deadline(s->core), s->tend), s->control_wake);
+    return instant_sooner(due, station_past_wake(s));
 }
 
 /* ---- requests ----------------------------------------------------------------------------------------------------------- */

@@ -1,6 +1,5 @@
 /* station_query.c: answers the datagrams of application hosts (host_query.h), so that they need no relay to find
  * the primary.  The member keeps nothing about who asks, and spends a bounded time on them in each turn. */
-#define _GNU_SOURCE
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/cluster/roster_site_keys.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/service/service_user.h"
 
 #include <errno.h>

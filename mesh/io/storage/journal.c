@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/storage/journal.h"
 
 #include "mesh/io/system/event_fields.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/system/control.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/system/log.h"
 
 #include "mesh/io/system/workers.h"

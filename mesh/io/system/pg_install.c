@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* memmem, strverscmp */
 #include "mesh/io/system/pg_install.h"
 
 #include "mesh/io/util/file_tree.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* struct ucred */
 #include "mesh/io/system/port_owner.h"
 
 #include "mesh/io/config/config_line.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/system/process.h"
 
 #include "mesh/io/system/log.h"

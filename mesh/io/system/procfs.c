@@ -1,5 +1,4 @@
 /* procfs.c: see procfs.h. */
-#define _GNU_SOURCE /* statx */
 #include "mesh/io/system/procfs.h"
 
 #include <fcntl.h>

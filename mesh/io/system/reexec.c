@@ -1,5 +1,4 @@
 /* reexec.c: see reexec.h. */
-#define _GNU_SOURCE
 #include "mesh/io/system/reexec.h"
 
 #include "mesh/io/system/log.h"

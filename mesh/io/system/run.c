@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* pipe2, close_range, execvpe, setgroups */
 #include "mesh/io/system/run.h"
 
 #include "mesh/io/util/clock.h"

@@ -1,5 +1,4 @@
 /* workers.c: see workers.h. */
-#define _GNU_SOURCE
 #include "mesh/io/system/workers.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* roster_parts.c: see roster_parts.h. */
-#define _GNU_SOURCE
 #include "mesh/io/transport/roster_parts.h"
 
 #include "mesh/io/cluster/roster.h"

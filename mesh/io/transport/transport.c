@@ -1,5 +1,4 @@
 /* transport.c: sockets, links, and who may connect. */
-#define _GNU_SOURCE
 #include "mesh/io/transport/transport.h"
 
 #include "mesh/wire/frame.h"

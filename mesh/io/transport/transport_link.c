@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "mesh/io/transport/transport_link.h"
 
 #include "mesh/wire/frame.h"

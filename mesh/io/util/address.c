@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* memrchr */
 #include "mesh/io/util/address.h"
 
 #include <arpa/inet.h>

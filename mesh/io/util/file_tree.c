@@ -1,5 +1,4 @@
 /* file_tree.c: see file_tree.h. */
-#define _GNU_SOURCE /* copy_file_range */
 #include "mesh/io/util/file_tree.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* timegm */
 #include "mesh/io/util/timestamp.h"
 
 #include <ctype.h>

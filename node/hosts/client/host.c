@@ -1,5 +1,4 @@
 /* host.c: see host.h.  A turn: wait; take all that has come; then judge what is due. */
-#define _GNU_SOURCE
 #include "node/hosts/client/host.h"
 
 #include "mesh/io/config/config_port.h"

@@ -1,5 +1,4 @@
 /* reachability.c: see reachability.h.  Questions and answers travel over the actor's pipe as pointers; whoever takes one frees it. */
-#define _GNU_SOURCE
 #include "node/hosts/client/reachability.h"
 
 #include "node/hosts/client/sock_diag.h"

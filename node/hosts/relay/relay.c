@@ -1,5 +1,4 @@
 /* relay.c: see relay.h.  A turn: wait; take all that has come, a bounded number of each kind; then judge what is due. */
-#define _GNU_SOURCE
 #include "node/hosts/relay/relay.h"
 
 #include "mesh/io/util/clock.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/pg/archive/pg_archive_check.h"
 
 #include <stdlib.h>

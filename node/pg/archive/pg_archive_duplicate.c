@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* environ */
 #include "node/pg/archive/pg_archive_duplicate.h"
 
 #include <fcntl.h>

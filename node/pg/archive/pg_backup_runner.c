@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/pg/archive/pg_backup_runner.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* memrchr */
 #include "node/pg/archive/pg_sandbox.h"
 
 #include <errno.h>

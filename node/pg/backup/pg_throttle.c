@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* sync_file_range */
 #include "node/pg/backup/pg_throttle.h"
 
 #include <dirent.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* fopencookie */
 #include "node/pg/bootstrap/pg_clone_relink.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* pg_dir_flush.c: flushes a data directory, whose parts may lie on several file systems (node/pg/datadir/pg_dir.h). */
-#define _GNU_SOURCE /* syncfs */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

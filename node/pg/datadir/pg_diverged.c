@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* memmem */
 #include "node/pg/datadir/pg_diverged.h"
 
 #include <dirent.h>

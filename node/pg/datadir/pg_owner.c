@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* O_PATH, AT_EMPTY_PATH */
 #include "node/pg/datadir/pg_owner.h"
 
 #include <errno.h>

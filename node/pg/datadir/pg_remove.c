@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* statx */
 #include "node/pg/datadir/pg_remove.h"
 
 #include <dirent.h>

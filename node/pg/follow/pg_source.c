@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* strcasestr */
 #include "node/pg/follow/pg_source.h"
 
 #include <errno.h>

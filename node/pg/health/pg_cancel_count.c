@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* memmem, strcasestr */
 #include "node/pg/health/pg_cancel_count.h"
 
 #include <string.h>

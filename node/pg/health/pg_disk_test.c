@@ -1,5 +1,4 @@
 /* pg_disk_test.c: see pg_disk_test.h. */
-#define _GNU_SOURCE /* O_TMPFILE */
 #include "node/pg/health/pg_disk_test.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* scandirat */
 #include "node/pg/keep/pg_host_only.h"
 
 #include <ctype.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/pg/scrub/pg_scrub.h"
 
 #include <dirent.h>

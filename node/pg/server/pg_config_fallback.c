@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* asprintf */
 #include "node/pg/server/pg_config_fallback.h"
 
 #include <stdlib.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* asprintf */
 #include "node/pg/state/pg_config.h"
 
 #include <errno.h>

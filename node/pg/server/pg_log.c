@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* strchrnul */
 #include "node/pg/server/pg_log.h"
 
 #include <fcntl.h>

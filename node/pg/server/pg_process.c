@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* close_range, syncfs, strptime, timegm */
 #include "node/pg/server/pg_process.h"
 
 #include <dirent.h>

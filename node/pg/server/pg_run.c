@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* environ */
 #include "node/pg/server/pg_run.h"
 
 #include <stdio.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* memmem */
 #include "node/pg/settings/pg_dry_run.h"
 
 #include <dirent.h>

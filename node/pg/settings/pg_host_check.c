@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* O_TMPFILE */
 #include "node/pg/settings/pg_host_check.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* strcasestr */
 #include "node/pg/state/pg_config.h"
 
 #include <limits.h>

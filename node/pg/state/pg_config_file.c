@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* asprintf */
 #include "node/pg/state/pg_config_file.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* strchrnul */
 #include "node/pg/state/pg_stall.h"
 
 #include <stdio.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* environ */
 #include "node/pg/upgrade/pg_restore.h"
 
 #include <errno.h>

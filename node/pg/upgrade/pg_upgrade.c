@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node/pg/upgrade/pg_upgrade.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE /* nftw */
 #include "node/pg/upgrade/pg_upgrade_space.h"
 
 #include <dirent.h>
