@@ -371,9 +371,10 @@ def write_alerts(_: str) -> str:
         fields = dict(re.findall(r'^ +(for|summary|description|runbook): "?(.*?)"?$', rule[2], re.MULTILINE))
         severity = find_all(r"severity: (\w+)", rule[2], f"severity of {rule[1]}")[0][1]
         expression = find_all(r"expr: [>|]?(.*?)\n {8}\w", rule[2], f"expression of {rule[1]}")[0][1]
-        text = format_annotation(f"{fields['summary']}. {fields['description']}")
-        when = f"when the condition below has held for {format_duration(fields['for'])}" if "for" in fields else "as soon as the condition below holds"
-        facts = f"Severity: {severity}. The alert fires {when}."
+        text = format_annotation(f"{fields['summary']}. {fields['description']}").replace(" of _CLUSTER_", "")
+        facts = f"Severity: {severity}."
+        if "for" in fields:
+            facts += f" Delay: {format_duration(fields['for'])}."
         if "runbook" in fields:
             facts += f" See {format_text(fields['runbook'])}."
         code = "".join(f"    {line.strip()}\n" for line in expression.strip().split("\n"))
@@ -382,6 +383,20 @@ def write_alerts(_: str) -> str:
 
 
 # ---- HTTP ----
+
+
+def format_requests(rows: list[list[str]]) -> str:
+    """Returns a table of requests. The statuses that all of them can return are named once, above the table."""
+    heads = ["Request", "Purpose", "Parameters or body"]
+    statuses = [row[3].split(", ") for row in rows]
+    common = [status for status in statuses[0] if all(status in each for each in statuses)]
+    if len(rows) == 1 or len(common) < 2:
+        return format_table([*heads, "Statuses"], rows)
+    lead = f"Each request can return the statuses {', '.join(common[:-1])} and {common[-1]}.\n\n"
+    others = [", ".join(status for status in each if status not in common) for each in statuses]
+    if not any(others):
+        return lead + format_table(heads, [row[:3] for row in rows])
+    return lead + format_table([*heads, "Other statuses"], [[*row[:3], other] for row, other in zip(rows, others)])
 
 
 def write_http(_: str) -> str:
@@ -420,8 +435,7 @@ def write_http(_: str) -> str:
     if aliases:
         raise SourceError(f"an alias leads to no request: {', '.join(aliases)}")
     titles = {"health": "Health checks", "orders": "Commands"}
-    heads = ["Request", "Purpose", "Parameters or body", "Statuses"]
-    parts = [f"## {titles.get(tag, tag.capitalize())}\n\n{format_table(heads, rows)}" for tag, rows in groups.items()]
+    parts = [f"## {titles.get(tag, tag.capitalize())}\n\n{format_requests(rows)}" for tag, rows in groups.items()]
     meanings = ([status, join_alternatives(texts)] for status, texts in sorted(statuses.items()))
     return "\n".join([*parts, "## Status codes\n\n" + format_table(["Status", "Possible causes"], meanings)])
 
