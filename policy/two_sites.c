@@ -1,4 +1,4 @@
-/* two_sites.c: see spread.h. */
+/* two_sites.c: see two_sites.h. */
 #include "policy/two_sites.h"
 
 #include <string.h>

@@ -73,7 +73,7 @@ static void tell_decision(struct core *c)
     d->fresh = false;
     if (decided(c)->term != before->term) {
         hold_reset(c, is_primary(c));
-        syncset_reset(c);
+        memset(&c->upkeep, 0, sizeof c->upkeep);
     } else if (is_primary(c)) {
         hold_voters(c, &before->voters, &d->own);
         if (!record_databases_equal(before, decided(c)))
@@ -317,7 +317,8 @@ static void react(struct core *c)
 static void take_packet(struct core *c, const struct event *e)
 {
     int losses = c->vouching.losses;
-    reject_count(c, packet(c, e));
+    enum reject why = packet(c, e);
+    c->rejected[why]++;
     if (c->vouching.losses !=
         losses) /* our store is lost, or older than others know it: what we were proposing is of before */
         proposer_stop(c, true);

@@ -206,22 +206,15 @@ static bool durability_barred(const struct core *c, const struct command *m, str
 
 static bool sites_barred(const struct core *c, const struct command *m, struct bar *b)
 {
-    bool heard = false;
-    const struct member *unread = two_sites_unread_by(c, &heard);
     if (m->kind == COMMAND_SITES_ONE)
         return false;
     if (decided(c)->durability == DURABILITY_ASYNC)
         return bars(b, ANSWER_SITES_ASYNC,
                     "Commits can be required to reach two sites only in sync or strict mode. Run \"pgmesh "
                     "durability sync\" first.");
-    if (unread != NULL) {
-        snprintf(b->detail, sizeof b->detail, "%s %s.", unread->name,
-                 heard ? "runs an older pgmesh version that does not support this command"
-                       : "has been unreachable since the primary's agent started, so its version is unknown");
-        return bars(b, ANSWER_SITES_UNKNOWN,
-                    "Upgrade or start that member first. If it is permanently lost, use \"pgmesh member "
-                    "remove\".");
-    }
+    const char *hint = two_sites_explain_unread(c, b->detail, sizeof b->detail);
+    if (hint != NULL)
+        return bars(b, ANSWER_SITES_UNKNOWN, hint);
     return !syncset_streaming_elsewhere(c, MEMBER_NONE) && bars(b, ANSWER_NO_STANDBY_ELSEWHERE,
                                                    "\"pgmesh status\" shows the state of each standby.");
 }
@@ -322,36 +315,23 @@ static const char *awaited(const struct core *c, const struct command *m)
     return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is in progress" : NULL;
 }
 
-static enum answer_code done_answer(enum command_kind kind)
-{
-    switch (kind) {
-    case COMMAND_ASYNC: return ANSWER_DURABILITY_ASYNC;
-    case COMMAND_SYNC: return ANSWER_DURABILITY_SYNC;
-    case COMMAND_STRICT: return ANSWER_DURABILITY_STRICT;
-    case COMMAND_DATABASE_ADD: return ANSWER_DATABASE_ADDED;
-    case COMMAND_VOTE_GIVE: return ANSWER_VOTE_GIVEN;
-    case COMMAND_VOTE_TAKE: return ANSWER_VOTE_TAKEN;
-    case COMMAND_MEMBER_REMOVE: return ANSWER_MEMBER_REMOVED;
-    case COMMAND_SITES_TWO: return ANSWER_SITES_TWO;
-    case COMMAND_SITES_ONE: return ANSWER_SITES_ONE;
-    case COMMAND_SWITCHOVER_AT:
-    case COMMAND_RESTART:
-    case COMMAND_RESTART_PENDING: return ANSWER_PLANNED;
-    case COMMAND_CANCEL: return ANSWER_PLAN_CANCELLED;
-    case COMMAND_REST: return ANSWER_MAINTENANCE_BEGUN;
-    case COMMAND_REST_END: return ANSWER_MAINTENANCE_ENDED;
-    case COMMAND_SWITCHOVER:
-    case COMMAND_FAILOVER:
-    case COMMAND_PAUSE:
-    case COMMAND_RESUME:
-    case COMMAND_READMIT:
-    case COMMAND_REINIT:
-    case COMMAND_START:
-    case COMMAND_CUTOVER:
-    case COMMAND_UPGRADE: break;
-    }
-    return ANSWER_OTHER;
-}
+static const enum answer_code done_answers[COMMAND_LAST + 1] = {
+    [COMMAND_ASYNC] = ANSWER_DURABILITY_ASYNC,
+    [COMMAND_SYNC] = ANSWER_DURABILITY_SYNC,
+    [COMMAND_STRICT] = ANSWER_DURABILITY_STRICT,
+    [COMMAND_DATABASE_ADD] = ANSWER_DATABASE_ADDED,
+    [COMMAND_VOTE_GIVE] = ANSWER_VOTE_GIVEN,
+    [COMMAND_VOTE_TAKE] = ANSWER_VOTE_TAKEN,
+    [COMMAND_MEMBER_REMOVE] = ANSWER_MEMBER_REMOVED,
+    [COMMAND_SITES_TWO] = ANSWER_SITES_TWO,
+    [COMMAND_SITES_ONE] = ANSWER_SITES_ONE,
+    [COMMAND_SWITCHOVER_AT] = ANSWER_PLANNED,
+    [COMMAND_RESTART] = ANSWER_PLANNED,
+    [COMMAND_RESTART_PENDING] = ANSWER_PLANNED,
+    [COMMAND_CANCEL] = ANSWER_PLAN_CANCELLED,
+    [COMMAND_REST] = ANSWER_MAINTENANCE_BEGUN,
+    [COMMAND_REST_END] = ANSWER_MAINTENANCE_ENDED,
+};
 
 /* A vote whose owner has lost its store counts for every quorum and is never given: its admission follows at once. */
 static void amend_done(struct core *c, const struct command *m, const char *detail)
@@ -359,7 +339,7 @@ static void amend_done(struct core *c, const struct command *m, const char *deta
     if (m->kind == COMMAND_VOTE_GIVE && lost(c, member_index(c, m->target)))
         operation_readmit(c);
     else
-        operation_finish(c, true, done_answer(m->kind), detail, "");
+        operation_finish(c, true, done_answers[m->kind], detail, "");
 }
 
 void amend(struct core *c, const struct command *m, member_id from)

@@ -12,12 +12,6 @@ enum { ANSWER_MS = 50000, LSN_SIZE = sizeof "FFFFFFFF/FFFFFFFF" };
 static const char STATUS_HINT[] = "Check \"pgmesh status\" and the log of the server that is to become the "
                                   "primary, then run the command again.";
 
-static const char *format_position(char out[static LSN_SIZE], const struct core *c)
-{
-    snprintf(out, LSN_SIZE, "%X/%X", (unsigned)(c->sample.lsn >> 32), (unsigned)c->sample.lsn);
-    return out;
-}
-
 /* Looks for another server that still replicates from the source, or has received more of its WAL, and describes
  * that objection in `out`.  Our own server may merely be cut off from the source, and promoting it would then lose
  * WAL or leave two primaries. */
@@ -81,7 +75,8 @@ void cutover_drive(struct core *c)
     char detail[TEXT_SIZE * 2], lsn[LSN_SIZE];
     if (f->cut_over && !c->cutover.told) {
         c->cutover.told = true;
-        event_emit(c, f->proven ? EV_CUTOVER : EV_CUTOVER_UNPROVEN, .lsn = format_position(lsn, c));
+        snprintf(lsn, sizeof lsn, "%X/%X", (unsigned)(c->sample.lsn >> 32), (unsigned)c->sample.lsn);
+        event_emit(c, f->proven ? EV_CUTOVER : EV_CUTOVER_UNPROVEN, .lsn = lsn);
     }
     if (!c->cutover.pending)
         return;

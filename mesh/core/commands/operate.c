@@ -22,7 +22,6 @@
 #include "mesh/core/state/send.h"
 #include "mesh/core/commands/switchover.h"
 #include "mesh/core/commands/upgrade.h"
-#include "policy/quorum.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -58,17 +57,14 @@ static bool propose_pause(struct core *c, const struct command *m)
     return propose_ordered(c, &want);
 }
 
+static bool keeps_pause(const struct core *c, int i)
+{
+    return i == c->self_index || (c->peers[i].heard && c->peers[i].beat.roster_reads >= ROSTER_READS_SNAPSHOT);
+}
+
 bool operate_quorum_keeps_pause(const struct core *c)
 {
-    const struct voters *voters = &decided(c)->voters;
-    uint32_t have = 0;
-    for (int v = 0; v < voters->n; v++) {
-        int i = member_index(c, voters->v[v].id);
-        if (i == c->self_index ||
-            (i >= 0 && c->peers[i].heard && c->peers[i].beat.roster_reads >= ROSTER_READS_SNAPSHOT))
-            have |= 1u << v;
-    }
-    return quorum_reached(voters, have);
+    return members_form_quorum(c, keeps_pause);
 }
 
 static void pause_begin(struct core *c, const struct command *m, member_id from)
@@ -394,19 +390,20 @@ static bool seen(struct core *c, uint64_t id)
     return false;
 }
 
-static void stale(struct core *c, const struct command *m, member_id from)
+static bool refuse_if_stale(struct core *c, const struct command *m, member_id from)
 {
+    if (ballot_cmp(m->base, decided_ballot(c)) == 0 && m->term == decided(c)->term)
+        return false;
     operation_refuse(c, from, m, ANSWER_RECORD_CHANGED,
                      "The cluster state changed after this command was issued.",
                      "Check \"pgmesh status\" and try again.");
+    return true;
 }
 
 static void execute(struct core *c, const struct command *m, member_id from)
 {
-    if (ballot_cmp(m->base, decided_ballot(c)) != 0 || m->term != decided(c)->term) {
-        stale(c, m, from);
+    if (refuse_if_stale(c, m, from))
         return;
-    }
     bool instead = c->failover.armed && m->kind == COMMAND_FAILOVER && m->allow_data_loss;
     if (instead)
         operation_answer(c, c->failover.reply_to, &c->failover.command, false, ANSWER_ORDER_REPLACED,
@@ -482,10 +479,8 @@ static void not_allowed(struct core *c, const struct command *m, member_id from,
 static void await_second(struct core *c, const struct command *m, member_id from)
 {
     char detail[TEXT_SIZE * 2], hint[TEXT_SIZE * 2];
-    if (ballot_cmp(m->base, decided_ballot(c)) != 0 || m->term != decided(c)->term) {
-        stale(c, m, from);
+    if (refuse_if_stale(c, m, from))
         return;
-    }
     pending_begin(c, m);
     right_describe(c, m, detail, sizeof detail);
     snprintf(hint, sizeof hint, "Within %d minutes, another admin must run: pgmesh approve %08x",
@@ -561,17 +556,12 @@ void operate_drive(struct core *c)
     forwarded_drive(c);
     drive_failover(c);
     cutover_drive(c);
-    switch (c->operation.phase) {
-    case OPERATION_NONE:
-    case OPERATION_CHECKPOINT:
-    case OPERATION_RECORD:
-    case OPERATION_POOLERS:
-    case OPERATION_STOP:
-    case OPERATION_HANDOVER:
-    case OPERATION_RELEASED:
-    case OPERATION_UNDO: switchover_drive(c); break;
-    case OPERATION_WAIT_RECORD: drive_record(c); break;
-    case OPERATION_AMEND: amend_drive(c); break;
-    case OPERATION_UPGRADE: upgrade_drive(c); break;
-    }
+    if (c->operation.phase == OPERATION_WAIT_RECORD)
+        drive_record(c);
+    else if (c->operation.phase == OPERATION_AMEND)
+        amend_drive(c);
+    else if (c->operation.phase == OPERATION_UPGRADE)
+        upgrade_drive(c);
+    else
+        switchover_drive(c);
 }

@@ -205,20 +205,14 @@ static enum answer_code rest_barred(const struct core *c, const struct command *
 enum answer_code schedule_barred(const struct core *c, const struct command *m, char *detail, size_t size,
                                  const char **hint)
 {
-    bool heard = false;
-    /* All members must support scheduled operations.  These need the same protocol version as the rule that commits
-     * reach two sites, so we reuse that rule's version check. */
-    const struct member *unread = two_sites_unread_by(c, &heard);
     *hint = "";
     detail[0] = '\0';
     if (m->kind == COMMAND_CANCEL || m->kind == COMMAND_REST_END)
         return ANSWER_NONE;
+    /* Scheduled operations need the same protocol version as the rule that commits reach two sites. */
+    const char *unread = two_sites_explain_unread(c, detail, size);
     if (unread != NULL) {
-        snprintf(detail, size, "%s %s.", unread->name,
-                 heard ? "runs an older pgmesh version that does not support this command"
-                       : "has been unreachable since the primary's agent started, so its version is unknown");
-        *hint = "Upgrade or start that member first. If it is permanently lost, use \"pgmesh member "
-                "remove\".";
+        *hint = unread;
         return ANSWER_ORDER_NOT_KNOWN;
     }
     return is_scheduled(m->kind) ? plan_barred(c, m, detail, size, hint) : rest_barred(c, m, hint);

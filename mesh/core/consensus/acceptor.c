@@ -122,17 +122,11 @@ static bool recent(const struct core *c, const struct frame *f, const struct hea
 {
     if (f->origin == c->self)
         return true;
-    for (int i = 0; i < h->n_heard; i++) {
-        const struct heard *e = &h->heard[i];
-        if (e->who != c->self)
-            continue;
-        if (e->nonce != (uint32_t)c->nonce || e->seq == 0 || e->seq > c->speech.seq ||
-            c->speech.seq - e->seq >= SENT_RING)
-            return false;
-        return instant_elapsed_most(c->now, c->speech.sent_at[e->seq % SENT_RING]).ns <=
-               span_ms(h->request_ms).ns;
-    }
-    return false;
+    const struct heard *e = heard_find(h, c->self);
+    if (!e || e->nonce != (uint32_t)c->nonce || e->seq == 0 || e->seq > c->speech.seq ||
+        c->speech.seq - e->seq >= SENT_RING)
+        return false;
+    return instant_elapsed_most(c->now, c->speech.sent_at[e->seq % SENT_RING]).ns <= span_ms(h->request_ms).ns;
 }
 
 static bool grantable(const struct core *c, member_id holder, uint64_t term)
@@ -503,7 +497,7 @@ enum reject on_accepted(struct core *c, const struct accepted *a)
     if (ballot_cmp(a->ballot, decided_ballot(c)) <= 0 ||
         ballot_epoch(a->ballot) != ballot_epoch(decided_ballot(c)))
         return REJECT_STALE;
-    if (a->who != c->self && !accepted_holds(c, a, true))
+    if (a->who != c->self && !accepted_holds(c, a))
         return REJECT_STATEMENT;
     struct tally *t = tally_for(c, a);
     if (!t)

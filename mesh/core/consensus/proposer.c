@@ -13,7 +13,6 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
 #include "mesh/core/consensus/seal_choice.h"
-#include "mesh/core/consensus/seal_shortage.h"
 #include "mesh/core/consensus/sealing.h"
 #include "mesh/core/state/send.h"
 #include "mesh/core/state/statement.h"
@@ -186,7 +185,7 @@ static void send_seal(struct core *c)
     struct seal m = {.ballot = c->proposer.ballot, .term = decided(c)->term};
     for (int i = 0; i < decided(c)->n_databases; i++) {
         member_id to = decided(c)->databases[i];
-        if ((sealed_by(&c->proposer, to) && !again) || is_spared(c, to))
+        if ((seal_find(&c->proposer, to) && !again) || is_spared(c, to))
             continue;
         if (to == c->self)
             seal_myself(c, &m);

@@ -8,12 +8,12 @@
 /* How long an election waits for a switchover's target to state its final WAL position, in units of seal_wait. */
 enum { SUCCESSOR_WAITS = 25 };
 
-bool sealed_by(const struct proposer *p, member_id id)
+const struct sealed_statement *seal_find(const struct proposer *p, member_id id)
 {
     for (int i = 0; i < p->n_seals; i++)
         if (p->seals[i].sealed.id == id)
-            return true;
-    return false;
+            return &p->seals[i];
+    return NULL;
 }
 
 /* Tells whether the server has yet to replay WAL that it received before the election.  Older pgmesh versions, which do
@@ -25,7 +25,8 @@ bool seal_is_unfinished(const struct core *c, const struct sealed_statement *s)
     return s->backlog_bytes != 0 && (i == c->self_index || c->peers[i].beat.seal_replay != 0);
 }
 
-bool seal_is_stuck(const struct core *c, member_id id)
+/* Tells whether the server reports that its replay cannot continue. */
+static bool seal_is_stuck(const struct core *c, member_id id)
 {
     if (id == c->self)
         return c->sample.sealed && c->sample.replay == PG_REPLAY_STUCK;
@@ -55,11 +56,8 @@ struct sealed seal_find_fork(const struct core *c, const struct sealed_statement
 /* Tells whether the server has stated its final WAL position, and has replayed that far or found that it cannot. */
 static bool has_finished(const struct core *c, member_id id)
 {
-    const struct proposer *p = &c->proposer;
-    for (int i = 0; i < p->n_seals; i++)
-        if (p->seals[i].sealed.id == id)
-            return !seal_is_unfinished(c, &p->seals[i]) || seal_is_stuck(c, id);
-    return false;
+    const struct sealed_statement *s = seal_find(&c->proposer, id);
+    return s != NULL && (!seal_is_unfinished(c, s) || seal_is_stuck(c, id));
 }
 
 static bool seal_eligible(const struct core *c, const struct sealed_statement *s)
@@ -162,7 +160,9 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
     return 0;
 }
 
-member_id seals_barred(const struct core *c, const struct record *base)
+/* Returns the server that blocks a failover although enough servers have stated their final WAL positions: it has the
+ * most WAL, but may not be promoted.  Returns MEMBER_NONE if there is none. */
+static member_id seals_barred(const struct core *c, const struct record *base)
 {
     const struct proposer *p = &c->proposer;
     struct sealed s[DATABASES_MAX];
@@ -170,7 +170,7 @@ member_id seals_barred(const struct core *c, const struct record *base)
     const struct sealed_statement *best = NULL;
     for (int i = 0; i < p->n_seals; i++) {
         const struct sealed_statement *one = &p->seals[i];
-        if (!record_is_database(base, one->sealed.id) || !seal_counts(base, &one->sealed))
+        if (!seal_is_usable(base, one))
             continue;
         s[n++] = one->sealed;
         if (best == NULL || seal_is_better(c, base, one, best))
@@ -180,7 +180,11 @@ member_id seals_barred(const struct core *c, const struct record *base)
                                                                                  : MEMBER_NONE;
 }
 
-bool seals_are_expected(const struct core *c, const struct record *base, member_id *slow, uint64_t *backlog)
+/* Tells whether a failover can be proven to lose no commit once all reachable servers have stated their final WAL
+ * positions.  Sets *slow to an awaited server that has much WAL to replay, and *backlog to that amount, or *slow to
+ * MEMBER_NONE. */
+static bool seals_are_expected(const struct core *c, const struct record *base, member_id *slow,
+                               uint64_t *backlog)
 {
     enum { BACKLOG_BYTES = 1 << 20 };
     const struct proposer *p = &c->proposer;
@@ -194,7 +198,7 @@ bool seals_are_expected(const struct core *c, const struct record *base, member_
         bool self = i == c->self_index;
         const struct pg_report g = member_report(c, i);
         bool runs = g.phase == PG_RECOVERY || g.phase == PG_STARTING || g.phase == PG_DOWN;
-        if (sealed_by(p, c->members[i].id) || !runs || !(self || peer_fresh(c, i, span_ms(c->set.lease_ms))))
+        if (seal_find(p, c->members[i].id) || !runs || !(self || peer_fresh(c, i, span_ms(c->set.lease_ms))))
             continue;
         all[n++] = (struct sealed){.id = c->members[i].id, .dir = g.dir};
         if (g.phase == PG_RECOVERY && g.lsn > g.replay_lsn + BACKLOG_BYTES && (self || !h->delay_ms)) {
@@ -273,4 +277,68 @@ bool seals_are_complete(const struct core *c)
         all = all && (i == c->self_index || !database_eligible(c, i) || !is_awaited(c, i) ||
                       has_finished(c, c->members[i].id));
     return all || instant_due_any(c->now, instant_add(p->enough, span_ms(c->set.seal_wait_ms)));
+}
+
+/* ---- why nobody can be promoted ------------------------------------------------------------------------ */
+
+enum { RESTART_MS = 8000 };
+
+/* The seal that is furthest ahead has not been replayed.  Returns whether that explains the wait. */
+static bool tell_replay(struct core *c, member_id ahead)
+{
+    struct proposer *p = &c->proposer;
+    const struct sealed_statement *s = seal_find(p, ahead);
+    if (s == NULL || !seal_is_unfinished(c, s))
+        return false;
+    if (seal_is_stuck(c, ahead)) {
+        p->told_short = true;
+        event_emit(c, EV_WAL_UNREADABLE, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes,
+                   .primary = member_name(c, decided(c)->primary));
+    } else if (!p->told_replay) {
+        p->told_replay = true;
+        event_emit(c, EV_REPLAY_AWAITED, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes);
+    }
+    return true;
+}
+
+/* Returns whether it is too early to ask for an operator, because the missing seals are of reachable servers.  One may
+ * have to be restarted first, and one of an older version seals only after its replay. */
+static bool await_seals(struct core *c, const struct record *base)
+{
+    struct proposer *p = &c->proposer;
+    member_id slow = MEMBER_NONE;
+    uint64_t backlog = 0;
+    if (!seals_are_expected(c, base, &slow, &backlog))
+        return false;
+    if (slow == MEMBER_NONE)
+        return instant_elapsed_most(c->now, p->started).ns < span_ms(RESTART_MS).ns;
+    if (!p->told_replay) {
+        p->told_replay = true;
+        event_emit(c, EV_REPLAY_AWAITED, .member = member_name(c, slow), .backlog_bytes = backlog);
+    }
+    return true;
+}
+
+void seal_shortage_tell(struct core *c, const struct record *base)
+{
+    struct proposer *p = &c->proposer;
+    if (p->told_short ||
+        instant_elapsed_most(c->now, p->started).ns < span_ms(2 * (int64_t)c->set.lease_ms).ns)
+        return;
+    member_id recovering = members_find_recovering(c);
+    if (recovering != MEMBER_NONE) {
+        if (!p->told_replay)
+            event_emit(c, EV_RECOVERY_AWAITED, .member = member_name(c, recovering));
+        p->told_replay = true;
+        return;
+    }
+    member_id barred = seals_barred(c, base);
+    if (tell_replay(c, barred) || (barred == MEMBER_NONE && await_seals(c, base)))
+        return;
+    p->told_short = true;
+    if (barred != MEMBER_NONE)
+        event_emit(c, EV_NEEDS_CANDIDATE, .barred = member_name(c, barred),
+                   .primary = member_name(c, decided(c)->primary));
+    else
+        event_emit(c, EV_NEEDS_SEALS, .sealed = (uint64_t)p->n_seals);
 }

@@ -6,28 +6,23 @@
 
 #include "mesh/core/state/core_state.h"
 
-/* Tells whether the server has sealed for the current ballot. */
-bool sealed_by(const struct proposer *p, member_id id);
+/* Returns the server's seal for the current ballot, or NULL. */
+const struct sealed_statement *seal_find(const struct proposer *p, member_id id);
 /* Puts the seals for a takeover from the cluster state `base` into `use`, which has room for DATABASES_MAX, and
  * returns their number.  Sets *best to the index in `use` of the server to promote.  Returns 0 if no server may be
  * promoted. */
 int seals_choose(const struct core *c, const struct record *base, struct sealed_statement *use, int *best);
-/* Returns the server that blocks a failover although enough servers have stated their final WAL positions: it has the
- * most WAL, but may not be promoted.  Returns MEMBER_NONE if there is none. */
-member_id seals_barred(const struct core *c, const struct record *base);
 /* Tells whether the server has not yet replayed up to the final WAL position that it states in `s`. */
 bool seal_is_unfinished(const struct core *c, const struct sealed_statement *s);
-/* Tells whether the server reports that its replay cannot continue. */
-bool seal_is_stuck(const struct core *c, member_id id);
 /* Returns where the new timeline would begin if this server were promoted.  That is the final WAL position in `s`, or
  * where replay stopped if an operator gives up WAL that cannot be read. */
 struct sealed seal_find_fork(const struct core *c, const struct sealed_statement *s);
-/* Tells whether a failover can be proven to lose no commit once all reachable servers have stated their final WAL
- * positions.  Sets *slow to an awaited server that has much WAL to replay, and *backlog to that amount, or *slow to
- * MEMBER_NONE. */
-bool seals_are_expected(const struct core *c, const struct record *base, member_id *slow, uint64_t *backlog);
 /* Tells whether to choose the new primary now, because all servers worth waiting for have stated their final WAL
  * positions or the time is up. */
 bool seals_are_complete(const struct core *c);
+
+/* Says why an election that has its votes cannot promote anybody, and whether an operator is needed.  Never
+ * suggests a loss of data while a server that would prevent it is recovering. */
+void seal_shortage_tell(struct core *c, const struct record *base);
 
 #endif

@@ -15,22 +15,13 @@
 
 #include <string.h>
 
-static bool quorum_agrees(const struct core *c)
+static bool agrees(const struct core *c, int i)
 {
-    const struct record *r = decided(c);
-    uint32_t have = 0;
-    for (int i = 0; i < r->voters.n; i++) {
-        int m = member_index(c, r->voters.v[i].id);
-        if (m == c->self_index) {
-            if (may_vote(c) && !in_quarantine(c))
-                have |= 1u << i;
-        } else if (m >= 0 && peer_fresh(c, m, span_ms(c->set.lease_ms / 2))) {
-            const struct heartbeat *h = &c->peers[m].beat;
-            if (h->votes && h->decided_term == r->term && verdict_promises(h->verdict, r->durability))
-                have |= 1u << i;
-        }
-    }
-    return quorum_reached(&r->voters, have);
+    const struct heartbeat *h = &c->peers[i].beat;
+    if (i == c->self_index)
+        return may_vote(c) && !in_quarantine(c);
+    return peer_fresh(c, i, span_ms(c->set.lease_ms / 2)) && h->votes && h->decided_term == decided(c)->term &&
+           verdict_promises(h->verdict, decided(c)->durability);
 }
 
 /* Fit to be promoted: a standby on the record's history; or a stopped one, which the seal will start.  This is wider than
@@ -233,18 +224,11 @@ bool takeover_expected(const struct core *c)
     return data_loss_find_standby(c) != MEMBER_NONE && takeover_possible(c);
 }
 
-static bool quorum_may_promise(const struct core *c)
+static bool may_promise(const struct core *c, int i)
 {
-    const struct voters *v = &decided(c)->voters;
-    uint32_t have = 0;
-    for (int i = 0; i < v->n; i++) {
-        int m = member_index(c, v->v[i].id);
-        bool may = m == c->self_index ? may_vote(c) && !in_quarantine(c)
-                                      : m >= 0 && peer_fresh(c, m, span_ms(c->set.lease_ms)) &&
-                                            c->peers[m].beat.votes && !c->peers[m].beat.quarantine_ms;
-        have |= may ? 1u << i : 0;
-    }
-    return quorum_reached(v, have);
+    if (i == c->self_index)
+        return may_vote(c) && !in_quarantine(c);
+    return peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.votes && !c->peers[i].beat.quarantine_ms;
 }
 
 enum answer_code takeover_waits(const struct core *c, member_id target)
@@ -252,7 +236,7 @@ enum answer_code takeover_waits(const struct core *c, member_id target)
     int i = member_index(c, target);
     if (i >= 0 && c->peers[i].beat.quarantine_ms)
         return ANSWER_TARGET_STARTED;
-    if (!quorum_may_promise(c))
+    if (!members_form_quorum(c, may_promise))
         return ANSWER_VOTERS_STARTED;
     return others_suffice(c, 0) ? ANSWER_NONE : ANSWER_STANDBYS_STARTED;
 }
@@ -298,9 +282,9 @@ void takeover_consider(struct core *c)
 {
     const struct record *r = decided(c);
     deafness_observe(c);
-    bool would = c->role == ROLE_DATABASE && verdict_promises(c->judged.verdict, r->durability) && may_vote(c);
-    bool agree = c->role == ROLE_DATABASE && verdict_promises(c->judged.verdict, r->durability) && quorum_agrees(c);
-    notice_considered(c, would, agree);
+    bool accuses = c->role == ROLE_DATABASE && verdict_promises(c->judged.verdict, r->durability);
+    bool agree = accuses && members_form_quorum(c, agrees);
+    notice_considered(c, accuses && may_vote(c), agree);
     if (!agree) {
         c->quorum_since = instant_never();
         return;

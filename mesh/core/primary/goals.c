@@ -160,7 +160,7 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
     g->reported = c->hold.standbys;
     g->replaceable = r->durability == DURABILITY_ASYNC ? r->n_databases > 1 : r->sync[0].n != 0;
     g->distrust = c->hold.failing == CONTENT_PRIMARY_IS_SHORT && own;
-    g->checkpoint = operation_wants_checkpoint(c);
+    g->checkpoint = c->operation.phase == OPERATION_CHECKPOINT;
     g->successor = g->checkpoint ? operation_successor(c) : MEMBER_NONE;
     for (int i = 0; i < r->n_databases; i++)
         if (r->databases[i] != c->self)
@@ -383,10 +383,11 @@ static bool is_newly_begun(const struct core *c, const struct record *r)
            (i == c->self_index || (c->peers[i].heard && !c->peers[i].beat.lost));
 }
 
-static void goal_update(struct core *c)
+void goals_drive(struct core *c)
 {
     const struct record *r = acting(c);
     struct pg_goal g = {.dir = c->disk.dir, .system_id = r->system_id};
+    restart_note(c);
     if (c->role != ROLE_DATABASE)
         return;
     if (c->vouching.twin)
@@ -427,10 +428,4 @@ static void goal_update(struct core *c)
     struct effect *e = effect_add(c, EFFECT_GOAL);
     e->goal = g;
     e->at_once = g.kind == GOAL_DOWN && !upgrade_undecided(c); /* Clients must not hang on a server whose disk has stalled. */
-}
-
-void goals_drive(struct core *c)
-{
-    restart_note(c);
-    goal_update(c);
 }

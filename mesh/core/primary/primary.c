@@ -296,28 +296,22 @@ static bool overtaken(const struct core *c)
     return ballot_cmp(top, decided_ballot(c)) > 0 && !MUTANT(SEALED_FOREVER);
 }
 
+static bool is_level(const struct core *c, int i)
+{
+    const struct heartbeat *h = &c->peers[i].beat;
+    if (i == c->self_index)
+        return may_vote(c) && ballot_cmp(c->disk.accepted.ballot, decided_ballot(c)) == 0;
+    return c->peers[i].heard && h->votes && h->grant_term == decided(c)->term && h->grant_holder == c->self &&
+           h->grant_nonce == c->nonce && (ballot_cmp(h->accepted, decided_ballot(c)) == 0 || MUTANT(READ_STALE));
+}
+
 /* Read through a quorum: in answer to this start a quorum states a grant for this term, our own vote included, and that it
  * has accepted nothing above the record that we know as decided.  A record decided before would show in one of them. */
 static void record_read(struct core *c)
 {
-    const struct record *r = decided(c);
-    uint32_t have = 0;
     if (c->hold.confirmed || !c->vouching.done || (c->disk.has_own && !MUTANT(READ_STALE)))
         return;
-    for (int i = 0; i < r->voters.n; i++) {
-        int m = member_index(c, r->voters.v[i].id);
-        const struct heartbeat *h = m < 0 ? NULL : &c->peers[m].beat;
-        bool level = false;
-        if (m == c->self_index)
-            level = may_vote(c) && ballot_cmp(c->disk.accepted.ballot, decided_ballot(c)) == 0;
-        else if (h && c->peers[m].heard)
-            level = h->votes && h->grant_term == r->term && h->grant_holder == c->self &&
-                    h->grant_nonce == c->nonce &&
-                    (ballot_cmp(h->accepted, decided_ballot(c)) == 0 || MUTANT(READ_STALE));
-        if (level)
-            have |= 1u << i;
-    }
-    c->hold.confirmed = quorum_reached(&r->voters, have);
+    c->hold.confirmed = members_form_quorum(c, is_level);
 }
 
 /* Reads the record through a quorum after a restart where its own word (record_read) does not do; finishes a change of ours that is still undecided; raises the

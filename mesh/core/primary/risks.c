@@ -11,11 +11,6 @@ static bool adds_kind(struct commit_risk before, struct commit_risk now)
     return (now.drift & ~before.drift) != 0 || (now.cancelled > 0 && before.cancelled == 0);
 }
 
-static bool is_same_risk(struct commit_risk a, struct commit_risk b)
-{
-    return a.drift == b.drift && a.cancelled == b.cancelled;
-}
-
 /* Returns the reasons why a failover might now lose commits, for storing on disk.  DRIFT_SYNC_NAMES means that
  * synchronous_standby_names was changed outside pgmesh, and that the recorded set of synchronous standbys is still
  * invalid or no commit has been seen to wait for a standby since. */
@@ -40,7 +35,7 @@ void risks_store(struct core *c)
     struct commit_risk open = find_open_risk(c);
     bool had_risk = s->stored.drift != 0 || s->stored.cancelled != 0;
     bool is_urgent = s->changed || adds_kind(s->stored, open) || (had_risk && s->stored_term != r->term);
-    bool is_due = !is_same_risk(s->stored, open) &&
+    bool is_due = (s->stored.drift != open.drift || s->stored.cancelled != open.cancelled) &&
                   instant_due_any(c->now, instant_add(s->stored_at, span_ms(STORE_EVERY_MS)));
     if (!is_urgent && !is_due)
         return;

@@ -152,11 +152,6 @@ void syncset_sampled(struct core *c)
     }
 }
 
-void syncset_reset(struct core *c)
-{
-    memset(&c->upkeep, 0, sizeof c->upkeep);
-}
-
 void syncset_databases(struct core *c)
 {
     struct upkeep *u = &c->upkeep;

@@ -5,8 +5,6 @@
 #include "mesh/core/state/core_state.h"
 
 void syncset_drive(struct core *c);
-/* Resets this module's state when a new term begins. */
-void syncset_reset(struct core *c);
 /* Called when the list of database servers in the cluster state has changed in content or order. */
 void syncset_databases(struct core *c);
 /* Counts the streaming standbys, other than `but`, that may acknowledge commits. */

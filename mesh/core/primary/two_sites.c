@@ -8,6 +8,7 @@
 #include "mesh/core/state/version.h"
 #include "policy/two_sites.h"
 
+#include <stdio.h>
 #include <string.h>
 
 bool two_sites_same_site(const struct core *c, member_id a, member_id b)
@@ -76,21 +77,21 @@ void two_sites_tell(struct core *c)
     if (missing == c->upkeep.one_site)
         return;
     c->upkeep.one_site = missing;
-    const struct member *self = member_of(c, c->self);
-    if (missing)
-        event_emit(c, EV_ONE_SITE, .site = self->site);
-    else
-        event_emit(c, EV_TWO_SITES, .site = self->site);
+    event_emit(c, missing ? EV_ONE_SITE : EV_TWO_SITES, .site = c->members[c->self_index].site);
 }
 
 /* ---- compatibility --------------------------------------------------------------------------------------------- */
 
-const struct member *two_sites_unread_by(const struct core *c, bool *heard)
+const char *two_sites_explain_unread(const struct core *c, char *detail, size_t size)
 {
-    for (int i = 0; i < c->n_members; i++)
-        if (version_read_by(c, i) < FRAME_VERSION_SITES) {
-            *heard = c->peers[i].heard;
-            return &c->members[i];
-        }
+    for (int i = 0; i < c->n_members; i++) {
+        if (version_read_by(c, i) >= FRAME_VERSION_SITES)
+            continue;
+        snprintf(detail, size, "%s %s.", c->members[i].name,
+                 c->peers[i].heard
+                     ? "runs an older pgmesh version that does not support this command"
+                     : "has been unreachable since the primary's agent started, so its version is unknown");
+        return "Upgrade or start that member first. If it is permanently lost, use \"pgmesh member remove\".";
+    }
     return NULL;
 }

@@ -20,9 +20,8 @@ bool two_sites_in_force(const struct core *c);
 /* Emits an event when commits fall back to one site despite the rule, and another when that ends. */
 void two_sites_tell(struct core *c);
 
-/* Returns the first member that is not known to understand a cluster state with the two-site rule, or NULL if all
- * do.  Scheduled operations need the same protocol version, and use this check too.  *heard tells whether we have
- * heard from the returned member. */
-const struct member *two_sites_unread_by(const struct core *c, bool *heard);
+/* If a member is not known to understand a cluster state with the two-site rule, describes it in `detail` and
+ * returns a hint.  Otherwise returns NULL.  Scheduled operations need the same protocol version. */
+const char *two_sites_explain_unread(const struct core *c, char *detail, size_t size);
 
 #endif

@@ -45,6 +45,12 @@ uint32_t mask_core(const struct core *c)
     return mask;
 }
 
+uint32_t count_ms_since(const struct core *c, instant then)
+{
+    int64_t ms = span_to_ms(instant_elapsed_least(c->now, then));
+    return ms < 0 ? 0 : ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
+}
+
 span beat_interval(const struct core *c)
 {
     return span_us((int64_t)c->set.lease_ms * 1000 / BEATS_PER_LEASE);
@@ -195,11 +201,6 @@ void event_add(struct core *c, enum event_code code, const struct event_values *
     e->len = wire_put_command(bytes, m);
     assert(e->len <= STATEMENT_MAX);
     c->out->used += e->len;
-}
-
-void reject_count(struct core *c, enum reject r)
-{
-    c->rejected[r]++;
 }
 
 uint8_t *body_find_room(struct core *c)

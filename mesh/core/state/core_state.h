@@ -423,7 +423,7 @@ struct core {
     int self_index;
     enum role role;
     struct secret_key secret;
-    int n_members; /* only a snapshot of the roster changes their positions (roster_forget.c) */
+    int n_members; /* only a snapshot of the roster changes their positions (roster.c) */
     struct member members[MEMBERS_MAX];
     struct roster_state roster;
     struct reform reform; /* the newest that the root has signed */
@@ -510,6 +510,7 @@ bool may_join(const struct core *c);
 bool in_quarantine(const struct core *c);
 /* For how much longer, 0: it is over. */
 uint32_t quarantine_ms(const struct core *c);
+uint32_t count_ms_since(const struct core *c, instant then); /* from 0 to INT32_MAX */
 span beat_interval(const struct core *c);
 /* The decided term was given up by this member; it is never asked for again. */
 bool term_is_released(const struct core *c);
@@ -534,7 +535,6 @@ void state_store(struct core *c);
 /* `m`: the command that the event is about, which goes along as it was signed; or NULL. */
 void event_add(struct core *c, enum event_code code, const struct event_values *values,
                const struct command *m);
-void reject_count(struct core *c, enum reject r);
 /* Where the next n bytes go; the arena's owner raises `used`. */
 uint8_t *arena_find_room(struct core *c, size_t n);
 /* Where the body of the next frame goes: write it there, then send it. */

@@ -65,20 +65,30 @@ void members_keep(struct core *c)
     state_store(c);
 }
 
+bool members_form_quorum(const struct core *c, bool (*counts)(const struct core *c, int index))
+{
+    const struct voters *voters = &decided(c)->voters;
+    uint32_t have = 0;
+    for (int v = 0; v < voters->n; v++) {
+        int i = member_index(c, voters->v[v].id);
+        if (i >= 0 && counts(c, i))
+            have |= 1u << v;
+    }
+    return quorum_reached(voters, have);
+}
+
+static bool can_vouch(const struct core *c, int i)
+{
+    return i == c->self_index || (c->peers[i].heard && !c->peers[i].beat.lost);
+}
+
 /* A store that was rolled back looks like any other to its owner; the others know better.  So nobody votes in a new
  * start before a quorum, itself included, was heard to know nothing newer of it. */
 void members_vouch(struct core *c)
 {
-    const struct voters *v = &decided(c)->voters;
-    uint32_t have = 0;
     if (c->vouching.done)
         return;
-    for (int i = 0; i < v->n; i++) {
-        int m = member_index(c, v->v[i].id);
-        if (m == c->self_index || (m >= 0 && c->peers[m].heard && !c->peers[m].beat.lost))
-            have |= 1u << i;
-    }
-    c->vouching.done = quorum_reached(v, have);
+    c->vouching.done = members_form_quorum(c, can_vouch);
     if (c->vouching.done)
         c->speech.beat_now = true;
 }
@@ -130,32 +140,23 @@ const struct heard *heard_find(const struct heartbeat *h, member_id who)
     return NULL;
 }
 
-/* Tells whether a quorum without us, heard since our loss and answering us, has decided our record and accepted nothing
- * above it.  A record from one member alone may be older than an admission that we have since been given, and forgotten. */
-static bool record_is_current(const struct core *c)
+/* Tells whether another voter, heard since our loss and answering us, has decided our record and accepted nothing above it.
+ * That takes a quorum, because one member's record may be older than an admission that we have since been given, and forgotten. */
+static bool confirms_record(const struct core *c, int i)
 {
-    const struct record *r = decided(c);
-    uint32_t have = 0;
-    for (int i = 0; i < r->voters.n; i++) {
-        int m = member_index(c, r->voters.v[i].id);
-        if (m < 0 || m == c->self_index || !c->peers[m].heard)
-            continue;
-        const struct heartbeat *h = &c->peers[m].beat;
-        const struct heard *us = heard_find(h, c->self);
-        bool level =
-            ballot_cmp(h->decided, decided_ballot(c)) == 0 && ballot_cmp(h->accepted, decided_ballot(c)) == 0;
-        /* A loss that is noticed while we run keeps the nonce, but raises the counter. */
-        bool since_loss = us && us->nonce == (uint32_t)c->nonce && us->counter >= c->vouching.start_counter;
-        if (h->votes && level && since_loss)
-            have |= 1u << i;
-    }
-    return quorum_reached(&r->voters, have);
+    const struct heartbeat *h = &c->peers[i].beat;
+    const struct heard *us = heard_find(h, c->self);
+    bool level =
+        ballot_cmp(h->decided, decided_ballot(c)) == 0 && ballot_cmp(h->accepted, decided_ballot(c)) == 0;
+    /* A loss that is noticed while we run keeps the nonce, but raises the counter. */
+    bool since_loss = us && us->nonce == (uint32_t)c->nonce && us->counter >= c->vouching.start_counter;
+    return i != c->self_index && c->peers[i].heard && h->votes && level && since_loss;
 }
 
 void members_find_epoch(struct core *c)
 {
     const struct voter *v = record_voter(decided(c), c->self);
-    if (!c->disk.lost || c->disk.epoch != EPOCH_UNKNOWN || !v || !record_is_current(c))
+    if (!c->disk.lost || c->disk.epoch != EPOCH_UNKNOWN || !v || !members_form_quorum(c, confirms_record))
         return;
     c->disk.epoch = v->epoch;
     state_store(c);
@@ -166,7 +167,7 @@ static bool store_is_renewable(const struct core *c)
     const struct record *r = decided(c);
     bool started = decided_ballot(c).round != 0; /* Until then, only "pgmesh start" creates a store. */
     return c->disk.lost && !c->vouching.twin && started && !reform_awaited(c) && r->voters.n == 1 &&
-           !record_voter(r, c->self) && (record_is_current(c) || MUTANT(RENEWED_ON_OLD_RECORD));
+           !record_voter(r, c->self) && (members_form_quorum(c, confirms_record) || MUTANT(RENEWED_ON_OLD_RECORD));
 }
 
 void members_renew_store(struct core *c)

@@ -11,6 +11,8 @@
 enum reject members_incarnation(struct core *c, const struct frame *f);
 void members_recall(struct core *c);
 void members_keep(struct core *c);
+/* Tells whether the voters of the decided cluster state for which `counts` is true are a quorum. */
+bool members_form_quorum(const struct core *c, bool (*counts)(const struct core *c, int index));
 /* Sets c->vouching.done once we have heard from a quorum, ourselves included, that knows of no newer version of
  * our vote file.  Until then we must not vote, because the file may have been rolled back. */
 void members_vouch(struct core *c);

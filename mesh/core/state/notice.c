@@ -95,12 +95,6 @@ static void note_unblocked(struct core *c, uint32_t ms)
         event_emit(c, EV_UNBLOCKED, .blocked_ms = ms, .term = decided(c)->term);
 }
 
-static uint32_t count_ms_since(const struct core *c, instant then)
-{
-    int64_t ms = span_to_ms(instant_elapsed_least(c->now, then));
-    return ms < 0 ? 0 : ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
-}
-
 void notice_commits(struct core *c)
 {
     struct notice *n = &c->notice;
@@ -242,41 +236,30 @@ void notice_considered(struct core *c, bool would, bool agree)
     n->considered = instant_never();
 }
 
-struct nack_words {
+static const struct {
     const char *name, *clause;
+} nack_words[] = {
+    [0] = {"?", "?"},
+    [NACK_BALLOT] = {"newer_ballot", "it has already voted in a newer election"},
+    [NACK_GRANT] = {"grant_runs", "the lease that it granted to the primary has not expired"},
+    [NACK_VERDICT] = {"verdict", "it does not consider the primary lost"},
+    [NACK_QUARANTINE] = {"quarantine", "it started too recently"},
+    [NACK_NOT_VOTING] = {"not_voting", "it is not allowed to vote at present"},
+    [NACK_ILLEGAL] = {"illegal_record", "the proposed change to the cluster state is not valid"},
+    [NACK_CANNOT_SEAL] = {"cannot_seal", "it has no data directory, and so no WAL position to report"},
+    [NACK_SEALS] = {"not_sealed", "the votes and WAL positions do not justify the failover"},
+    [NACK_NO_RECORD] = {"no_record", "it has not received the latest cluster state"},
 };
-
-static struct nack_words nack_words(enum nack_reason r)
-{
-    switch (r) {
-    case NACK_BALLOT:
-        return (struct nack_words){"newer_ballot", "it has already voted in a newer election"};
-    case NACK_GRANT:
-        return (struct nack_words){"grant_runs", "the lease that it granted to the primary has not expired"};
-    case NACK_VERDICT: return (struct nack_words){"verdict", "it does not consider the primary lost"};
-    case NACK_QUARANTINE: return (struct nack_words){"quarantine", "it started too recently"};
-    case NACK_NOT_VOTING: return (struct nack_words){"not_voting", "it is not allowed to vote at present"};
-    case NACK_ILLEGAL:
-        return (struct nack_words){"illegal_record", "the proposed change to the cluster state is not valid"};
-    case NACK_CANNOT_SEAL:
-        return (struct nack_words){"cannot_seal", "it has no data directory, and so no WAL position to "
-                                                  "report"};
-    case NACK_SEALS:
-        return (struct nack_words){"not_sealed", "the votes and WAL positions do not justify the failover"};
-    case NACK_NO_RECORD: return (struct nack_words){"no_record", "it has not received the latest cluster state"};
-    case NACK_END: break;
-    }
-    return (struct nack_words){"?", "?"};
-}
+_Static_assert(sizeof nack_words / sizeof *nack_words == NACK_END, "every reason has words");
 
 const char *nack_name(enum nack_reason r)
 {
-    return nack_words(r).name;
+    return nack_words[r < NACK_END ? r : 0].name;
 }
 
 const char *nack_clause(enum nack_reason r)
 {
-    return nack_words(r).clause;
+    return nack_words[r < NACK_END ? r : 0].clause;
 }
 
 /* ---- after a takeover ----------------------------------------------------------------------------------------------- */

@@ -81,11 +81,6 @@ void operation_readmit(struct core *c)
 
 /* ---- what the operation asks of other modules ------------------------------------------------------------------ */
 
-bool operation_wants_checkpoint(const struct core *c)
-{
-    return c->operation.phase == OPERATION_CHECKPOINT;
-}
-
 bool operation_wants_stop(const struct core *c)
 {
     return c->operation.phase == OPERATION_STOP || c->operation.phase == OPERATION_HANDOVER;

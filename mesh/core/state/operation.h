@@ -21,9 +21,7 @@ void operation_deliver(struct core *c, const struct answer *a, enum answer_code 
 /* Sends the final answer to the operator without ending the operation. */
 void operation_answer(struct core *c, member_id to, const struct command *m, bool done, enum answer_code code,
                       const char *detail, const char *hint);
-/* These tell whether the operation now needs a checkpoint, or a clean shutdown of PostgreSQL.  A switchover needs both,
- * in that order. */
-bool operation_wants_checkpoint(const struct core *c);
+/* Tells whether the operation now needs a clean shutdown of PostgreSQL. */
 bool operation_wants_stop(const struct core *c);
 /* Tells whether the primary's PostgreSQL is being restarted in place, without a new term. */
 bool operation_restarts(const struct core *c);

@@ -9,6 +9,43 @@
 
 /* ---- the table ---------------------------------------------------------------------------------------------------------- */
 
+static const struct command_row {
+    const char *deed; /* as it is typed */
+    enum role least;
+} rows[] = {
+    [0] = {"?", ROLE_ADMIN},
+    [COMMAND_SWITCHOVER] = {"switchover", ROLE_OPERATOR},
+    [COMMAND_FAILOVER] = {"failover", ROLE_OPERATOR},
+    [COMMAND_PAUSE] = {"pause", ROLE_OPERATOR},
+    [COMMAND_RESUME] = {"resume", ROLE_OPERATOR},
+    [COMMAND_READMIT] = {"readmit", ROLE_ADMIN},
+    [COMMAND_REINIT] = {"reinit", ROLE_OPERATOR},
+    [COMMAND_ASYNC] = {"durability async", ROLE_ADMIN},
+    [COMMAND_SYNC] = {"durability sync", ROLE_ADMIN},
+    [COMMAND_STRICT] = {"durability strict", ROLE_ADMIN},
+    [COMMAND_DATABASE_ADD] = {"member add", ROLE_ADMIN},
+    [COMMAND_VOTE_GIVE] = {"member vote on", ROLE_ADMIN},
+    [COMMAND_VOTE_TAKE] = {"member vote off", ROLE_ADMIN},
+    [COMMAND_MEMBER_REMOVE] = {"member remove", ROLE_ADMIN},
+    [COMMAND_SITES_TWO] = {"durability sites 2", ROLE_ADMIN},
+    [COMMAND_SITES_ONE] = {"durability sites 1", ROLE_ADMIN},
+    [COMMAND_UPGRADE] = {"upgrade", ROLE_ADMIN},
+    [COMMAND_START] = {"start", ROLE_ADMIN},
+    [COMMAND_CUTOVER] = {"cutover", ROLE_ADMIN},
+    [COMMAND_SWITCHOVER_AT] = {"switchover --at", ROLE_OPERATOR},
+    [COMMAND_RESTART] = {"restart", ROLE_OPERATOR},
+    [COMMAND_RESTART_PENDING] = {"restart --pending", ROLE_OPERATOR},
+    [COMMAND_CANCEL] = {"cancel what is planned", ROLE_OPERATOR},
+    [COMMAND_REST] = {"maintenance on", ROLE_OPERATOR},
+    [COMMAND_REST_END] = {"maintenance off", ROLE_OPERATOR},
+};
+_Static_assert(sizeof rows / sizeof *rows == COMMAND_LAST + 1, "every command has a row");
+
+static const struct command_row *find_row(const struct command *m)
+{
+    return &rows[m->kind <= COMMAND_LAST ? m->kind : 0];
+}
+
 bool right_is_permanent_pause(const struct command *m)
 {
     return m->kind == COMMAND_PAUSE && strncmp(m->why, PAUSE_PERMANENT, sizeof m->why) == 0;
@@ -16,33 +53,8 @@ bool right_is_permanent_pause(const struct command *m)
 
 enum role right_role(const struct command *m)
 {
-    switch (m->kind) {
-    case COMMAND_FAILOVER: return m->allow_data_loss ? ROLE_ADMIN : ROLE_OPERATOR;
-    case COMMAND_PAUSE: return right_is_permanent_pause(m) ? ROLE_ADMIN : ROLE_OPERATOR;
-    case COMMAND_SWITCHOVER:
-    case COMMAND_RESUME:
-    case COMMAND_REINIT:
-    case COMMAND_SWITCHOVER_AT:
-    case COMMAND_RESTART:
-    case COMMAND_RESTART_PENDING:
-    case COMMAND_CANCEL:
-    case COMMAND_REST:
-    case COMMAND_REST_END: return ROLE_OPERATOR;
-    case COMMAND_READMIT:
-    case COMMAND_ASYNC:
-    case COMMAND_SYNC:
-    case COMMAND_STRICT:
-    case COMMAND_DATABASE_ADD:
-    case COMMAND_VOTE_GIVE:
-    case COMMAND_VOTE_TAKE:
-    case COMMAND_MEMBER_REMOVE:
-    case COMMAND_SITES_TWO:
-    case COMMAND_SITES_ONE:
-    case COMMAND_START:
-    case COMMAND_CUTOVER:
-    case COMMAND_UPGRADE: break;
-    }
-    return ROLE_ADMIN;
+    bool accepts_loss = m->kind == COMMAND_FAILOVER && m->allow_data_loss;
+    return accepts_loss || right_is_permanent_pause(m) ? ROLE_ADMIN : find_row(m)->least;
 }
 
 bool right_reaches(enum role has, enum role least)
@@ -56,42 +68,11 @@ bool right_destroys(const struct command *m)
            right_is_permanent_pause(m);
 }
 
-const char *right_deed(enum command_kind kind)
-{
-    switch (kind) {
-    case COMMAND_SWITCHOVER: return "switchover";
-    case COMMAND_FAILOVER: return "failover";
-    case COMMAND_PAUSE: return "pause";
-    case COMMAND_RESUME: return "resume";
-    case COMMAND_READMIT: return "readmit";
-    case COMMAND_REINIT: return "reinit";
-    case COMMAND_ASYNC: return "durability async";
-    case COMMAND_SYNC: return "durability sync";
-    case COMMAND_STRICT: return "durability strict";
-    case COMMAND_DATABASE_ADD: return "member add";
-    case COMMAND_VOTE_GIVE: return "member vote on";
-    case COMMAND_VOTE_TAKE: return "member vote off";
-    case COMMAND_MEMBER_REMOVE: return "member remove";
-    case COMMAND_SITES_TWO: return "durability sites 2";
-    case COMMAND_SITES_ONE: return "durability sites 1";
-    case COMMAND_UPGRADE: return "upgrade";
-    case COMMAND_START: return "start";
-    case COMMAND_CUTOVER: return "cutover";
-    case COMMAND_SWITCHOVER_AT: return "switchover --at";
-    case COMMAND_RESTART: return "restart";
-    case COMMAND_RESTART_PENDING: return "restart --pending";
-    case COMMAND_CANCEL: return "cancel what is planned";
-    case COMMAND_REST: return "maintenance on";
-    case COMMAND_REST_END: return "maintenance off";
-    }
-    return "?";
-}
-
 const char *right_deed_of(const struct command *m)
 {
     if (command_is_restore(m))
         return "restore";
-    return right_is_permanent_pause(m) ? "pause --permanent" : right_deed(m->kind);
+    return right_is_permanent_pause(m) ? "pause --permanent" : find_row(m)->deed;
 }
 
 const char *right_role_name(enum role r)

@@ -17,9 +17,7 @@
 enum role right_role(const struct command *m);
 bool right_reaches(enum role has, enum role least);
 bool right_destroys(const struct command *m);
-/* "switchover", "member remove": as it is typed. */
-const char *right_deed(enum command_kind kind);
-/* The same, with an option that makes it another command. */
+/* "switchover", "member remove": as it is typed, with any option that makes it another command. */
 const char *right_deed_of(const struct command *m);
 bool right_is_permanent_pause(const struct command *m);
 /* "an admin" and the like, for sentences. */

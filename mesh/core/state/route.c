@@ -8,8 +8,7 @@
 
 #include <string.h>
 
-/* Is the decided record's primary ready in that term, as far as is known here? */
-static bool primary_ready(const struct core *c)
+bool route_ready(const struct core *c)
 {
     const struct record *r = decided(c);
     int i = member_index(c, r->primary);
@@ -17,11 +16,6 @@ static bool primary_ready(const struct core *c)
         return c->hold.ready;
     return i >= 0 && peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)) && c->peers[i].beat.pg.ready &&
            c->peers[i].beat.decided_term == r->term;
-}
-
-bool route_ready(const struct core *c)
-{
-    return primary_ready(c);
 }
 
 static bool was_replica(const struct routing *r, member_id id)
@@ -78,7 +72,7 @@ void route_drive(struct core *c)
 {
     const struct record *r = decided(c);
     struct routing now = c->route;
-    bool ready = primary_ready(c);
+    bool ready = route_ready(c);
     routing_follow(&now, r, ready);
     now.upgrading = is_upgrading(c, ready);
     if (now.term)

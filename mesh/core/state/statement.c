@@ -45,11 +45,10 @@ bool sealed_holds(const struct core *c, const struct sealed_statement *s, bool f
                            sealed_bytes(bytes, &c->cluster, s), s->signature);
 }
 
-bool accepted_holds(const struct core *c, const struct accepted *a, bool fresh)
+bool accepted_holds(const struct core *c, const struct accepted *a)
 {
     uint8_t bytes[STATEMENT_MAX];
-    return statement_holds(c, a->who, fresh ? FRESH : a->ballot.round, bytes,
-                           accepted_bytes(bytes, &c->cluster, a), a->signature);
+    return statement_holds(c, a->who, FRESH, bytes, accepted_bytes(bytes, &c->cluster, a), a->signature);
 }
 
 bool release_holds(const struct core *c, const struct release *r)

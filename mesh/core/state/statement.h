@@ -13,7 +13,7 @@ bool command_holds(const struct core *c, const struct command *m);
  * not be signed by a retired key. */
 bool promise_holds(const struct core *c, const struct promise *p, bool fresh);
 bool sealed_holds(const struct core *c, const struct sealed_statement *s, bool fresh);
-bool accepted_holds(const struct core *c, const struct accepted *a, bool fresh);
+bool accepted_holds(const struct core *c, const struct accepted *a);
 bool release_holds(const struct core *c, const struct release *r);
 
 #endif

@@ -37,8 +37,6 @@ void version_drive(struct core *c)
     c->speech.version = version_spoken(c);
     if (before == 0 || before == c->speech.version)
         return;
-    if (c->speech.version > before)
-        event_emit(c, EV_PROTOCOL_RAISED, .version = c->speech.version);
-    else
-        event_emit(c, EV_PROTOCOL_LOWERED, .version = c->speech.version);
+    event_emit(c, c->speech.version > before ? EV_PROTOCOL_RAISED : EV_PROTOCOL_LOWERED,
+               .version = c->speech.version);
 }

@@ -3,12 +3,6 @@
 
 enum { TEST_EVERY_MS = 400, REMEMBER_MS = 2 * TEST_EVERY_MS };
 
-static uint32_t count_ms(const struct core *c, instant since)
-{
-    int64_t ms = span_to_ms(instant_elapsed_least(c->now, since));
-    return ms < 0 ? 0 : (uint32_t)(ms < INT32_MAX ? ms : INT32_MAX);
-}
-
 /* Copies the newest counter that we have heard from each member into our vote file, so that we can later tell a member
  * whose counter has decreased that its own vote file was rolled back. */
 static void keep_generations(struct core *c)
@@ -92,7 +86,7 @@ void vote_file_note_stored(struct core *c, const struct vote_summary *stored)
         c->speech.beat_now = true;
     f->heartbeat_owed = false;
     f->stored = *stored;
-    f->took_ms = count_ms(c, f->since);
+    f->took_ms = count_ms_since(c, f->since);
     f->since = c->now;
 }
 
@@ -111,7 +105,7 @@ bool vote_file_is_settled(const struct core *c)
 void vote_file_test(struct core *c)
 {
     if (!c->vote_file.stores_later || vote_file_is_pending(c) ||
-        count_ms(c, c->vote_file.since) < TEST_EVERY_MS)
+        count_ms_since(c, c->vote_file.since) < TEST_EVERY_MS)
         return;
     c->disk.counter--; /* A new generation would make every other voter write too. */
     state_store(c);
@@ -119,7 +113,7 @@ void vote_file_test(struct core *c)
 
 uint32_t vote_file_measure_write(const struct core *c)
 {
-    uint32_t since_ms = count_ms(c, c->vote_file.since);
+    uint32_t since_ms = count_ms_since(c, c->vote_file.since);
     uint32_t ms = since_ms < REMEMBER_MS ? c->vote_file.took_ms : 0;
     return vote_file_is_pending(c) && since_ms > ms ? since_ms : ms;
 }
