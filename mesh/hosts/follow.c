@@ -190,14 +190,6 @@ void follow_members_set(struct follow *f, const struct follow_members *members)
 enum { KEPT_HEAD = 38 };
 static const char kept_magic[8] = {'p', 'g', 'm', 'f', 'o', 'l', ' ', '1'};
 
-static uint64_t number_get(const uint8_t **at, size_t size)
-{
-    uint64_t v = 0;
-    for (size_t i = 0; i < size; i++)
-        v = v << 8 | *(*at)++;
-    return v;
-}
-
 size_t follow_keep(uint8_t out[static FOLLOW_KEPT_MAX], const struct follow *f)
 {
     uint8_t record[FRAME_BODY_MAX];
@@ -225,21 +217,16 @@ bool follow_recall(struct follow *f, const uint8_t *bytes, size_t n)
     sign_hash(hash, bytes, n - HASH_SIZE);
     if (memcmp(hash, bytes + n - HASH_SIZE, HASH_SIZE) != 0)
         return false;
-    const uint8_t *at = bytes + sizeof kept_magic;
-    struct ballot b;
-    b.round = number_get(&at, 8);
-    b.nonce = number_get(&at, 8);
-    b.member = (member_id)number_get(&at, 2);
-    uint64_t term = number_get(&at, 8);
-    member_id primary = (member_id)number_get(&at, 2);
-    size_t len = number_get(&at, 2);
-    if (len != n - KEPT_HEAD - HASH_SIZE || !wire_get_record(&r, at, len) || !record_valid(&r, &why) ||
-        memcmp(r.nonce, f->record.nonce, sizeof r.nonce) != 0)
+    size_t len = big_endian_get(bytes + 36, 2);
+    if (len != n - KEPT_HEAD - HASH_SIZE || !wire_get_record(&r, bytes + KEPT_HEAD, len) ||
+        !record_valid(&r, &why) || memcmp(r.nonce, f->record.nonce, sizeof r.nonce) != 0)
         return false;
-    f->ballot = b;
+    f->ballot = (struct ballot){.round = big_endian_get(bytes + 8, 8),
+                                .nonce = big_endian_get(bytes + 16, 8),
+                                .member = (member_id)big_endian_get(bytes + 24, 2)};
     f->record = r;
-    f->route.term = term;
-    f->route.primary = primary;
+    f->route.term = big_endian_get(bytes + 26, 8);
+    f->route.primary = (member_id)big_endian_get(bytes + 34, 2);
     route_renew(f);
     return true;
 }

@@ -6,6 +6,7 @@
  * heartbeat of another version says besides (LATER, WORDS, ROWS, REST). */
 #include "mesh/wire/wire_schema.h"
 
+#include "mesh/wire/big_endian.h"
 #include "mesh/wire/wire_text.h"
 
 #include <string.h>
@@ -51,12 +52,9 @@ static bool get_big_endian(struct reader *r, uint64_t *v, size_t size, uint64_t 
 {
     if (left(r) < size)
         return false;
-    uint64_t sum = 0;
-    for (size_t i = 0; i < size; i++)
-        sum = sum << 8 | r->at[i];
+    *v = big_endian_get(r->at, size);
     r->at += size;
-    *v = sum;
-    return sum > shorter_max;
+    return *v > shorter_max;
 }
 
 static bool get_unsigned(struct reader *r, uint64_t *v, uint64_t max)

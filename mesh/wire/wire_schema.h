@@ -266,54 +266,34 @@
 
 // clang-format on
 
-/* How many values a list has on the wire; how many elements an array. */
-#define VALUES_NUM          1
-#define VALUES_ENUM         1
-#define VALUES_FLAG         1
-#define VALUES_BYTES        1
-#define VALUES_TEXT         1
-#define VALUES_BLOB         1
-#define VALUES_PART         1
-#define VALUES_PAIR         2
-#define VALUES_LIST         1
-#define VALUES_NUMS         1
-#define VALUES_MAYBE        1
-#define VALUES_LATER        1
-#define VALUES_WORDS        1
-#define VALUES_ROWS         1
-#define VALUES_LOW          1
-#define VALUES_HIGH         1
-#define VALUES_ABSENT       0
-#define VALUES_REST         0
-#define VALUES_SOME         0
-#define VALUES_TAIL         0
-#define FIELD_ONE(op, ...)  +VALUES_##op
-#define FIELD_COUNT(FIELDS) (0 FIELDS(FIELD_ONE))
-/* Of them, those that may be missing; may a tail, or more, follow? */
-#define LATER_NUM           0
-#define LATER_ENUM          0
-#define LATER_FLAG          0
-#define LATER_BYTES         0
-#define LATER_TEXT          0
-#define LATER_BLOB          0
-#define LATER_PART          0
-#define LATER_PAIR          0
-#define LATER_LIST          0
-#define LATER_NUMS          0
-#define LATER_MAYBE         0
-#define LATER_LATER         1
-#define LATER_WORDS         1
-#define LATER_ROWS          1
-#define LATER_LOW           0
-#define LATER_HIGH          1
-#define LATER_ABSENT        0
-#define LATER_REST          0x100
-#define LATER_SOME          0x10000
-#define LATER_TAIL          0x10000
-#define LATER_ONE(op, ...)  +LATER_##op
-#define LATER_COUNT(FIELDS) ((0 FIELDS(LATER_ONE)) & 0xff)
-#define MORE_COUNT(FIELDS)  (((0 FIELDS(LATER_ONE)) >> 8 & 1) * REST_MAX + ((0 FIELDS(LATER_ONE)) >> 16))
+/* A sum over a list counts three things, each in digits of its own: the values that every writer sends, those that an
+ * older one leaves out, and those that may follow. */
+enum { ALWAYS = 1, MAY_LACK = 1000, MAY_FOLLOW = 1000 * MAY_LACK };
 enum { REST_MAX = 64, REST_DEPTH = 3 };
+#define VALUES_NUM          ALWAYS
+#define VALUES_ENUM         ALWAYS
+#define VALUES_FLAG         ALWAYS
+#define VALUES_BYTES        ALWAYS
+#define VALUES_TEXT         ALWAYS
+#define VALUES_BLOB         ALWAYS
+#define VALUES_PART         ALWAYS
+#define VALUES_PAIR         (2 * ALWAYS)
+#define VALUES_LIST         ALWAYS
+#define VALUES_NUMS         ALWAYS
+#define VALUES_MAYBE        ALWAYS
+#define VALUES_LATER        MAY_LACK
+#define VALUES_WORDS        MAY_LACK
+#define VALUES_ROWS         MAY_LACK
+#define VALUES_LOW          ALWAYS
+#define VALUES_HIGH         MAY_LACK
+#define VALUES_ABSENT       0
+#define VALUES_REST         (REST_MAX * MAY_FOLLOW)
+#define VALUES_SOME         MAY_FOLLOW
+#define VALUES_TAIL         MAY_FOLLOW
+#define FIELD_ONE(op, ...)  +VALUES_##op
+#define LATER_COUNT(FIELDS) ((0 FIELDS(FIELD_ONE)) % MAY_FOLLOW / MAY_LACK)
+#define FIELD_COUNT(FIELDS) ((0 FIELDS(FIELD_ONE)) % MAY_LACK + LATER_COUNT(FIELDS))
+#define MORE_COUNT(FIELDS)  ((0 FIELDS(FIELD_ONE)) / MAY_FOLLOW)
 #define ROOM(array) (sizeof(array) / sizeof(array)[0])
 
 #endif
