@@ -101,7 +101,7 @@ static bool read_client_ca(const struct config *c, struct server_options *o, str
     if (o->client_ca == NULL)
         return false;
     o->http->client_certificates = true;
-    if (client_cert_authorities(o->client_ca))
+    if (client_cert_find_first_expiry(o->client_ca) != 0)
         return true;
     problem_fact(err, "file \"%s\" does not contain a CA certificate", c->http_client_ca);
     return problem_hint(err, "The file must be in PEM format: -----BEGIN CERTIFICATE-----");
@@ -196,8 +196,6 @@ static bool check_ports(const struct config *c, struct problem *err)
 static bool listen_all(struct server_options *o, struct problem *err)
 {
     const struct config *c = o->http->config;
-    if (!check_ports(c, err))
-        return false;
     for (int i = 0; i < c->n_http_listen; i++) {
         int fd = server_listen(&c->http_listen[i], err);
         if (fd < 0)
@@ -212,8 +210,6 @@ static bool listen_all(struct server_options *o, struct problem *err)
 /* Its port may be in use by ourselves. */
 static bool check_addresses(const struct config *c, struct problem *err)
 {
-    if (!check_ports(c, err))
-        return false;
     for (int i = 0; i < c->n_http_listen; i++)
         if (!listen_check_address(c->http_listen[i].host, "http_listen", err))
             return false;
@@ -356,7 +352,8 @@ int main(int argc, char **argv)
     keys_begin();
     if (a.token != NULL)
         return process_end(program, token_make(a.token, &why) ? 0 : cannot(&a, &why));
-    if (!read_all(a.config, &options, &why) || !find_user(http.config, &uid, &gid, &why))
+    if (!read_all(a.config, &options, &why) || !find_user(http.config, &uid, &gid, &why) ||
+        !check_ports(http.config, &why))
         return cannot(&a, &why);
     if (a.check && !check_addresses(http.config, &why))
         return cannot(&a, &why);

@@ -14,7 +14,8 @@ static json_t *when_or_null(int64_t at_us)
 
 /* ---- what the history says -------------------------------------------------------------------------------------------- */
 
-const json_t *failover_last(const struct http *h)
+/* The newest row of the history that is a failover, a switchover or a handover; NULL: there is none. */
+static const json_t *failover_last(const struct http *h)
 {
     const json_t *last = NULL;
     size_t i;

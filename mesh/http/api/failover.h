@@ -8,7 +8,4 @@ route_answer failover_status, failover_metrics, failover_health, failover_histor
 
 enum health_state failover_state(const struct http *h, int64_t wall_us);
 
-/* The newest row of the history that is a failover, a switchover or a handover; NULL: there is none. */
-const struct json_t *failover_last(const struct http *h);
-
 #endif

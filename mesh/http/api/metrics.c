@@ -469,43 +469,34 @@ static void put_http(struct text *t, const struct http *h)
             (double)h->watch.unanswered);
 }
 
-/* The text, to be freed; NULL: no memory. */
-static char *metrics_text(struct http *h, instant now, int64_t wall_us)
+void metrics_answer(struct http *h, const struct request *r, struct reply *out)
 {
-    char *out = NULL;
     size_t n = 0;
     const struct view *v = &h->snapshot.view;
-    struct text t = {.out = open_memstream(&out, &n)};
+    *out = (struct reply){.status = 200, .type = "text/plain; version=0.0.4; charset=utf-8"};
+    struct text t = {.out = open_memstream(&out->own, &n)};
     if (t.out == NULL)
-        return NULL;
+        return;
     snprintf(t.labels, sizeof t.labels, "cluster=\"%s\",member=\"%s\"", h->cluster->name, h->config->member);
     gauge(&t, "pgmesh_up", "Whether the member responds to pgmesh-http; if not, the member's other metrics "
                            "are absent.",
           h->snapshot.status != NULL);
     family(&t, "pgmesh_build_info", "gauge", "Version of pgmesh-http.");
     value(&t, 1, "", "version=\"%s\"", PGMESH_VERSION);
-    put_state(&t, h, wall_us);
+    put_state(&t, h, clock_wall_us());
     if (h->snapshot.history_known)
         put_takeovers(&t, &h->snapshot.counts);
     if (h->snapshot.status != NULL) {
         put_databases(&t, v);
         put_backups(&t, v);
-        put_lease(&t, h, now);
+        put_lease(&t, h, r->now);
         put_cluster(&t, v);
         put_peers(&t, v);
         put_hosts(&t, v);
         put_round_trips(&t, v);
         put_frames(&t, v);
-        patroni_put_metrics(t.out, h, now);
+        patroni_put_metrics(t.out, h, r->now);
     }
     put_http(&t, h);
     fclose(t.out);
-    return out;
-}
-
-void metrics_answer(struct http *h, const struct request *r, struct reply *out)
-{
-    *out = (struct reply){.status = 200,
-                          .own = metrics_text(h, r->now, clock_wall_us()),
-                          .type = "text/plain; version=0.0.4; charset=utf-8"};
 }

@@ -217,17 +217,12 @@ static void add_positions(json_t *out, const struct view *v, const struct view_m
     const struct view_member *primary = view_find(v, v->primary);
     const char *replayed = FIELD_TEXT(m->json, replay_lsn);
     long long at = view_lsn(replayed);
-    if (m->is_primary) {
-        json_object_set_new(out, "lsn", json_text_or_null(m->lsn_text));
-        return;
-    }
     bool known = m->heard && primary != NULL && primary->lsn >= 0 && at >= 0;
     json_object_set_new(out, "lag", lag_json(m->heard ? m->lag_bytes : -1));
     json_object_set_new(out, "receive_lag", lag_json(m->heard ? m->lag_bytes : -1));
     json_object_set_new(out, "receive_lsn", json_text_or_null(m->lsn_text));
     json_object_set_new(out, "replay_lag", lag_json(!known ? -1 : primary->lsn > at ? primary->lsn - at : 0));
     json_object_set_new(out, "replay_lsn", json_text_or_null(replayed));
-    json_object_set_new(out, "lsn", json_text_or_null(m->lsn_text));
 }
 
 /* What operators have ordered for later; NULL: nothing of that kind. */
@@ -270,7 +265,9 @@ static json_t *database_json(const struct http *h, const struct view_member *m)
         json_object_set_new(out, "port", json_integer(a.port));
         json_object_set_new(out, "api_url", api_url(h, a.host));
     }
-    add_positions(out, v, m);
+    if (!m->is_primary)
+        add_positions(out, v, m);
+    json_object_set_new(out, "lsn", json_text_or_null(m->lsn_text));
     add_restart(out, v, m);
     return out;
 }

@@ -2,6 +2,7 @@
 
 #include "mesh/http/api/route.h"
 #include "mesh/io/system/workers.h"
+#include "mesh/io/util/clock.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/text.h"
@@ -115,9 +116,7 @@ struct question {
 
 static time_t now_s(void)
 {
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return t.tv_sec;
+    return (time_t)(clock_ms() / 1000);
 }
 
 static size_t take_piece(char *bytes, size_t size, size_t n, void *arg)
@@ -314,20 +313,15 @@ static void shorten_clusters(json_t *clusters)
         json_object_del(FIELD(one, overview), rest[k]);
 }
 
-static void request_polling(struct others_asking *a, bool members)
-{
-    a->until = now_s() + OTHERS_WANTED_S;
-    a->members = members;
-    pthread_cond_signal(&a->wanted);
-}
-
 static json_t *gather_replies(const struct others *others, const char *own_id, bool silent, json_t **own)
 {
     json_t *clusters = json_array(), *ours = json_array();
     struct others_asking *a = others->asking;
     if (a != NULL) {
         pthread_mutex_lock(&a->lock);
-        request_polling(a, silent);
+        a->until = now_s() + OTHERS_WANTED_S;
+        a->members = silent;
+        pthread_cond_signal(&a->wanted);
         for (int i = 0; i < others->n; i++) {
             json_t *word = word_json(&others->of[i], &a->of[i]);
             bool is_ours = strcmp(cluster_of(word), own_id) == 0;

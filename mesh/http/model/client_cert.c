@@ -65,11 +65,6 @@ int64_t client_cert_find_first_expiry(const char *chain)
     return first;
 }
 
-bool client_cert_authorities(const char *pem)
-{
-    return client_cert_find_first_expiry(pem) != 0;
-}
-
 const char *client_cert_pair(const char *chain, const char *key)
 {
     gnutls_datum_t cert = {(unsigned char *)(uintptr_t)chain, (unsigned)strlen(chain)};

@@ -20,8 +20,6 @@ enum client_cert {
 
 /* `session`: libmicrohttpd's handle of the TLS connection.  `why` says what is wrong with one that is refused. */
 enum client_cert client_cert_look(void *session, char name[static NAME_SIZE], const char **why);
-/* Are these authorities, as PEM, at least one of them? */
-bool client_cert_authorities(const char *pem);
 /* Can a server use them: a chain and the key of its first certificate, as PEM?  NULL, or what is wrong. */
 const char *client_cert_pair(const char *chain, const char *key);
 /* The earliest expiry in this chain, as PEM, in Unix time; 0 if no certificate can be read. */

@@ -1,6 +1,7 @@
 #include "mesh/http/model/hook.h"
 
 #include "mesh/io/system/workers.h"
+#include "mesh/io/util/clock.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
@@ -110,9 +111,7 @@ bool hook_read(const char *path, struct hooks *hooks, struct problem *err)
 
 static time_t now_s(void)
 {
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return t.tv_sec;
+    return (time_t)(clock_ms() / 1000);
 }
 
 static void clear(struct post *p)

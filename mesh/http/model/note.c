@@ -8,32 +8,21 @@
 #include <stdio.h>
 #include <string.h>
 
+static const struct {
+    const char *name, *severity;
+} kinds[] = {
+    [NOTE_PRIMARY_CHANGED] = {"primary_changed", "warning"},
+    [NOTE_PRIMARY_DOWN] = {"primary_down", "critical"},
+    [NOTE_QUORUM_LOST] = {"quorum_lost", "critical"},
+    [NOTE_NO_TAKEOVER] = {"no_takeover", "warning"},
+    [NOTE_PAUSED] = {"paused", "info"},
+    [NOTE_EVENT] = {"event", "warning"},
+};
+_Static_assert(sizeof kinds / sizeof *kinds == NOTE_KINDS, "every kind has a row");
+
 const char *note_kind_name(enum note_kind kind)
 {
-    switch (kind) {
-    case NOTE_PRIMARY_CHANGED: return "primary_changed";
-    case NOTE_PRIMARY_DOWN: return "primary_down";
-    case NOTE_QUORUM_LOST: return "quorum_lost";
-    case NOTE_NO_TAKEOVER: return "no_takeover";
-    case NOTE_PAUSED: return "paused";
-    case NOTE_EVENT: return "event";
-    case NOTE_KINDS: break;
-    }
-    return "?";
-}
-
-static const char *severity_of(enum note_kind kind)
-{
-    switch (kind) {
-    case NOTE_PRIMARY_DOWN:
-    case NOTE_QUORUM_LOST: return "critical";
-    case NOTE_PRIMARY_CHANGED:
-    case NOTE_NO_TAKEOVER:
-    case NOTE_EVENT: return "warning";
-    case NOTE_PAUSED:
-    case NOTE_KINDS: break;
-    }
-    return "info";
+    return kind < NOTE_KINDS ? kinds[kind].name : "?";
 }
 
 /* ---- what a look brings ------------------------------------------------------------------------------------------------ */
@@ -54,7 +43,7 @@ static void add(struct looking *l, enum note_kind kind, bool over, const char *f
     va_list args;
     *n = (struct note){.kind = kind,
                        .over = over,
-                       .severity = severity_of(kind),
+                       .severity = kinds[kind].severity,
                        .at_us = l->wall_us,
                        .term = l->view->term};
     va_start(args, format);
@@ -168,7 +157,7 @@ bool note_event(const json_t *event, const char *cluster, const char *member, st
             continue;
         *out = (struct note){.kind = NOTE_EVENT,
                              .severity =
-                                 strcmp(name, "+split-found") == 0 ? "critical" : severity_of(NOTE_EVENT),
+                                 strcmp(name, "+split-found") == 0 ? "critical" : kinds[NOTE_EVENT].severity,
                              .at_us = FIELD_NUMBER(event, at_us, 0),
                              .term = (uint64_t)FIELD_NUMBER(event, term, 0)};
         snprintf(out->key, sizeof out->key, "pgmesh/%s/%s/%s/%llu", cluster, member, name,
