@@ -16,7 +16,6 @@
 #include "mesh/io/system/mutex.h"
 #include "mesh/io/system/process.h"
 #include "mesh/io/system/reexec.h"
-#include "node/agent_check.h"
 #include "node/agent_reload.h"
 #include "node/guard/guard.h"
 #include "node/pg/archive/pg_backup_runner.h"
@@ -26,7 +25,6 @@
 #include "node/pg/state/pg_config.h"
 #include "node/routing/promote_program.h"
 #include "node/routing/route_hook.h"
-#include "node/routing/route_pgbouncer.h"
 
 enum { DEPART_MS = 25000 };
 enum { RELEASE_MS = 300, STOP_TICK_MS = 20, STOP_MS = 60000, LEAVE_MS = 1000, HOOK_TICK_MS = 50 };

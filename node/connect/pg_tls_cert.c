@@ -37,10 +37,10 @@ static X509 *read_certificates(const char *path, STACK_OF(X509) * chain, struct 
     return first;
 }
 
-static int64_t seconds_of(const ASN1_TIME *t)
+static int64_t end_of(const X509 *cert)
 {
     struct tm tm;
-    return ASN1_TIME_to_tm(t, &tm) ? (int64_t)timegm(&tm) : 0;
+    return ASN1_TIME_to_tm(X509_get0_notAfter(cert), &tm) ? (int64_t)timegm(&tm) : 0;
 }
 
 bool pg_tls_cert_read(struct pg_tls_cert *out, const char *path, struct problem *err)
@@ -53,14 +53,9 @@ bool pg_tls_cert_read(struct pg_tls_cert *out, const char *path, struct problem 
         X509_NAME_get_text_by_NID(X509_get_subject_name(cert), NID_commonName, out->name, sizeof out->name);
     if (n <= 0 || n >= (int)sizeof out->name - 1 || (int)strlen(out->name) != n)
         out->name[0] = '\0';
-    out->until = seconds_of(X509_get0_notAfter(cert));
+    out->until = end_of(cert);
     X509_free(cert);
     return true;
-}
-
-static int64_t end_of(const X509 *cert)
-{
-    return seconds_of(X509_get0_notAfter(cert));
 }
 
 static void append_file(STACK_OF(X509) * all, const char *path)

@@ -115,7 +115,7 @@ static void *run(void *arg)
         h->running = false;
         remove_at(h, 0);
         h->gates -= gating(q.event);
-        if (!gating(q.event) || h->gates)
+        if (!gating(q.event) || h->gates || !h->quiet)
             continue;
         pthread_mutex_unlock(&h->lock);
         h->quiet(h->arg);

@@ -31,7 +31,7 @@ struct route_hook;
 /* Is the program fit to be run: a regular file that nobody but root and those two users can change, a user that exists?
  * true as well when none is configured. */
 bool route_hook_check(const struct config *c, struct problem *err);
-/* `quiet` is called on the hook's thread whenever the last gating event has ended.  The folder must outlive it.
+/* `quiet`, unless NULL, is called on the hook's thread whenever the last gating event has ended.  The folder must outlive it.
  * Without a configured program every call below does nothing. */
 struct route_hook *route_hook_open(const struct folder *f, void (*quiet)(void *arg), void *arg,
                                    struct problem *err);

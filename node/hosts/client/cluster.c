@@ -379,11 +379,8 @@ static void on_request(void *arg, control_client client, struct json_t *request,
 void followed_drive(struct followed *f, instant now)
 {
     instant members = ask_members(f, now); /* first, because an answer may change the routes */
-    const instant others[] = {routes_drive(f->routes, now), control_serve(f->control, now)};
-    f->wake = members;
-    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
-        if (!instant_is_never(others[i]))
-            f->wake = instant_is_never(f->wake) ? others[i] : instant_min(f->wake, others[i]);
+    instant routes = routes_drive(f->routes, now);
+    f->wake = instant_sooner(instant_sooner(members, routes), control_serve(f->control, now));
 }
 
 /* ---- life ------------------------------------------------------------------------------------------------------------------ */

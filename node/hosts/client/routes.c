@@ -32,11 +32,6 @@ bool routes_check(const struct config *c, struct problem *err)
     return route_hook_check(c, err) && route_pgbouncer_check(c, err);
 }
 
-static void on_quiet(void *arg)
-{
-    (void)arg; /* no event of a host holds anything up */
-}
-
 static void on_pooler(void *arg, enum pooler_state state)
 {
     struct routes *r = arg;
@@ -65,7 +60,7 @@ struct routes *routes_open(const struct folder *f, int bell, struct problem *err
     r->bell = bell;
     r->now.term = route_file_term(&f->config); /* of nobody yet: only a term as high is believed */
     routes_members(r);
-    if (!(r->hook = route_hook_open(f, on_quiet, r, err)) || !open_pooler(r, err))
+    if (!(r->hook = route_hook_open(f, NULL, NULL, err)) || !open_pooler(r, err))
         routes_close(&r);
     return r;
 }

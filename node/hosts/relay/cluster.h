@@ -66,4 +66,7 @@ void served_fill(const struct served *s, struct ballot above, struct hosts_news 
 struct ballot served_ballot(const struct served *s);
 void served_close(struct served *s);
 
+/* Sends a report if one is due. */
+void report_hosts(struct served *of, int epoll, instant now);
+
 #endif

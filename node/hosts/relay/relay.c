@@ -10,7 +10,6 @@
 #include "node/hosts/relay/conn_limit.h"
 #include "node/hosts/relay/auth.h"
 #include "node/hosts/relay/list.h"
-#include "node/hosts/relay/report.h"
 #include "node/hosts/common/signals.h"
 #include "node/hosts/relay/cluster.h"
 
