@@ -235,25 +235,32 @@ static bool ask_primary(struct archive *a, const struct hand_member *up, struct 
     return told;
 }
 
-static void find_first(void *arg, const struct wal_file *f)
+struct survey {
+    const struct wal_folder *wal;
+    uint64_t first; /* the position of the oldest segment, or UINT64_MAX */
+    bool waits;     /* Some segment is ready to be archived. */
+};
+
+static void survey_file(void *arg, const struct wal_file *f)
 {
-    uint64_t *first = arg;
-    if (!f->history && f->place < *first)
-        *first = f->place;
+    struct survey *s = arg;
+    s->first = !f->history && f->place < s->first ? f->place : s->first;
+    s->waits = s->waits || (!f->history && wal_status(s->wal, f->name) == WAL_STATUS_READY);
 }
 
-static uint64_t first_here(const struct wal_folder *wal)
+static struct survey survey_segments(struct hand *h)
 {
-    uint64_t first = UINT64_MAX;
-    wal_each(wal, find_first, &first);
-    return first;
+    struct wal_folder wal = pg_archive_wal_folder(h);
+    struct survey s = {.wal = &wal, .first = UINT64_MAX};
+    wal_each(&wal, survey_file, &s);
+    return (struct survey){.first = s.first, .waits = s.waits};
 }
 
 /* Fetches from the primary the unarchived WAL that is older than our oldest segment.  A clone lacks that WAL,
  * which would be lost with the primary.  At most as much is fetched as a slot would retain. */
 static void fetch_older(struct archive *a, const struct hand_member *up, uint64_t open, uint64_t end)
 {
-    uint64_t kept = a->kept_bytes / a->segment_bytes, first = first_here(&a->wal);
+    uint64_t kept = a->kept_bytes / a->segment_bytes, first = survey_segments(a->h).first;
     struct wal_range range = {wal_number(open, a->segment_bytes), wal_number(end, a->segment_bytes),
                               a->segment_bytes};
     if (a->kept_bytes && range.to - range.from + KEPT_MARGIN > kept)
@@ -338,7 +345,7 @@ bool pg_archive_doubt(struct hand *h)
         (m.changed[WAL_STATUS_NONE] > 0 && !pg_process_sync_dir(path)))
         return false;
     if (!m.e.reelected && last.said.timeline == timeline)
-        pg_archive_gap_note(h, timeline, pg_archive_rule_find_gap(&last.said, first_here(&wal)));
+        pg_archive_gap_note(h, timeline, pg_archive_rule_find_gap(&last.said, survey_segments(h).first));
     else if (!m.e.reelected)
         log_event(LOG_LEVEL_WARNING, "archive_unverified",
                   "the previous primary did not report how far it had archived: if its archiving was behind, "
@@ -348,23 +355,9 @@ bool pg_archive_doubt(struct hand *h)
 
 /* ---- a former primary, as a standby -------------------------------------------------------------------- */
 
-struct search {
-    const struct wal_folder *wal;
-    bool found;
-};
-
-static void find_ready(void *arg, const struct wal_file *f)
-{
-    struct search *s = arg;
-    s->found = s->found || (!f->history && wal_status(s->wal, f->name) == WAL_STATUS_READY);
-}
-
 bool pg_archive_waits(struct hand *h)
 {
-    struct wal_folder wal = pg_archive_wal_folder(h);
-    struct search s = {.wal = &wal};
-    wal_each(&wal, find_ready, &s);
-    return s.found;
+    return survey_segments(h).waits;
 }
 
 void pg_archive_keep_wal(struct hand *h)

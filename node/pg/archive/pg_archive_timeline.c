@@ -15,7 +15,7 @@
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
 
-enum { FETCH_MS = 10000, TIMELINES_MAX = 64, SEGMENT_NAME_LENGTH = 24 };
+enum { FETCH_MS = 10000, TIMELINES_MAX = 64 };
 
 /* Returns the newest timeline in the archive, or `own` if there is none above it.  Like PostgreSQL, it stops
  * at the first missing history file. */
@@ -33,12 +33,10 @@ static uint32_t find_newest(struct hand *h, const char *command, uint32_t own)
 
 void pg_archive_timeline_look(struct hand *h, bool primary)
 {
-    pthread_mutex_lock(&h->lock);
-    uint32_t own = h->sample.timeline, newest = own;
-    bool may_restore = h->sample.preflight & PREFLIGHT_RESTORE_SLOW;
-    pthread_mutex_unlock(&h->lock);
+    const struct pg_sample s = hand_sample(h);
+    uint32_t own = s.timeline, newest = own;
     struct archive_reader reader;
-    if (may_restore && own != 0 && pg_archive_duplicate_find_reader(h, &reader))
+    if ((s.preflight & PREFLIGHT_RESTORE_SLOW) && own != 0 && pg_archive_duplicate_find_reader(h, &reader))
         newest = find_newest(h, reader.command, own);
     if (newest > own && newest > atomic_load(&h->archive_timeline))
         atomic_store(&h->archive_timeline, newest);
@@ -143,22 +141,19 @@ void pg_archive_timeline_set_aside(struct hand *h)
 
 bool pg_archive_timeline_set_aside_segments(struct hand *h)
 {
-    char path[FILE_PATH_SIZE], aside[FILE_PATH_SIZE], newest[SEGMENT_NAME_LENGTH + 1];
+    char path[FILE_PATH_SIZE], aside[FILE_PATH_SIZE];
+    struct wal_file f;
     if (h->goal.timeline == 0)
         return true;
     DIR *wal = hand_path(path, h->config->data_dir, "%s", "pg_wal") ? opendir(path) : NULL;
     if (wal == NULL)
         return false;
-    snprintf(newest, sizeof newest, "%08XFFFFFFFFFFFFFFFF", (unsigned)h->goal.timeline);
     bool done = true;
-    for (const struct dirent *entry; done && (entry = readdir(wal)) != NULL;) {
-        const char *name = entry->d_name;
-        if (strspn(name, "0123456789ABCDEF") == SEGMENT_NAME_LENGTH && name[SEGMENT_NAME_LENGTH] == '\0' &&
-            strcmp(name, newest) > 0)
-            done = hand_path(path, h->config->data_dir, "pg_wal/%s", name) &&
-                   hand_path(aside, h->config->data_dir, "pg_wal/%s.foreign", name) &&
+    for (const struct dirent *entry; done && (entry = readdir(wal)) != NULL;)
+        if (wal_file_parse(&f, entry->d_name) && !f.history && f.timeline > h->goal.timeline)
+            done = hand_path(path, h->config->data_dir, "pg_wal/%s", f.name) &&
+                   hand_path(aside, h->config->data_dir, "pg_wal/%s.foreign", f.name) &&
                    rename(path, aside) == 0;
-    }
     done = done && fsync(dirfd(wal)) == 0;
     closedir(wal);
     return done;

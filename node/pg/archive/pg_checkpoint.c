@@ -11,22 +11,13 @@ enum {
     CONNECT_MS = 500
 };
 
-/* The beginning of PostgreSQL's ControlFileData, which has not changed since version 11. */
-struct control_start {
-    uint64_t system_id;
-    uint32_t control_version, catalog_version, state;
-    int64_t time;
-    uint64_t checkpoint, redo;
-    uint32_t timeline, previous_timeline;
-};
-
 uint32_t pg_checkpoint_read_timeline(const struct hand *h)
 {
     char path[FILE_PATH_SIZE];
-    struct control_start control;
+    uint32_t words[14]; /* Since version 11, checkPointCopy.ThisTimeLineID is at byte 48 of pg_control. */
     bool whole = hand_path(path, h->config->data_dir, "global/pg_control") &&
-                 file_tree_read_start(path, (char *)&control, sizeof control) == sizeof control - 1;
-    return whole ? control.timeline : 0;
+                 file_tree_read_start(path, (char *)words, sizeof words) == sizeof words - 1;
+    return whole ? words[48 / sizeof *words] : 0;
 }
 
 /* Tells whether commits may be waiting for a sync set that is about to be given up. */

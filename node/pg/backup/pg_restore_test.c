@@ -127,8 +127,7 @@ static bool choose_target(struct restore_test *t, struct problem *err)
         " UNION ALL (SELECT pg_ls_dir('pg_wal', true, false) EXCEPT SELECT replace(s, '.done', '')"
         " FROM pg_ls_dir('pg_wal/archive_status', true, false) s)) x(f) WHERE f ~ '^[0-9A-F]{24}$'";
     struct hand *h = t->job.h;
-    const struct hand_member *primary = hand_member_find(h->setup.members, h->setup.n_members,
-                                                         (member_id)json_number(t->order, "primary", 0));
+    const struct hand_member *primary = hand_member(h, (member_id)json_number(t->order, "primary", 0));
     uint64_t open = primary ? strtoull(ask_server(h, primary, sql), NULL, 16) : 0;
     if (open == 0)
         return problem_fact(err, "could not ask the primary which WAL it has archived");
@@ -141,18 +140,18 @@ static bool choose_target(struct restore_test *t, struct problem *err)
     return true;
 }
 
-/* The copy must not compete for the standby's memory and disk. */
+/* The copy must not compete for the standby's disk. */
 static bool replay_archive(struct restore_test *t, struct problem *err)
 {
     static const char script[] =
         "cp -p \"$2\"/pg_wal/*.history \"$1/pg_wal\" 2>/dev/null; cat >>\"$1/postgresql.auto.conf\"";
     static struct pg_run run;
     struct pg_control made;
-    run = (struct pg_run){.program = "/bin/sh",
-                          .args = {"-c", script, "sh", t->job.copy.fresh, t->job.copy.root, NULL},
-                          .input =
-                              "\nshared_buffers = 128MB\nhuge_pages = off\nfsync = off\nmax_wal_size = 1GB\n"
-                              "wal_keep_size = 0\nrecovery_min_apply_delay = 0\nexternal_pid_file = ''\n"};
+    run =
+        (struct pg_run){.program = "/bin/sh",
+                        .args = {"-c", script, "sh", t->job.copy.fresh, t->job.copy.root, NULL},
+                        .input = "\nfsync = off\nmax_wal_size = 1GB\n"
+                                 "wal_keep_size = 0\nrecovery_min_apply_delay = 0\nexternal_pid_file = ''\n"};
     if (pg_run(t->job.h, &run) != 0)
         return problem_fact(err, "%s", pg_run_first_error(&run));
     return pg_restore_backup_replay(&t->job, &made) || problem_fact(err, "%s", t->job.why);

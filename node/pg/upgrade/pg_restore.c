@@ -107,9 +107,8 @@ static bool check_end(const struct pg_control *made, lsn_t end, const char *what
 {
     lsn_t fork = wal_reader_find_fork(job.copy.fresh, made->timeline);
     return fork >= end ||
-           problem_fact(err, "%s ends at %X/%X, before WAL position %X/%X%s%s", what, (unsigned)(fork >> 32),
-                        (unsigned)fork, (unsigned)(end >> 32), (unsigned)end,
-                        job.commit[0] ? ", and its last transaction was at " : "", job.commit);
+           problem_fact(err, "%s ends at %X/%X, before WAL position %X/%X%s%s", what, LSN_ARGS(fork),
+                        LSN_ARGS(end), job.commit[0] ? ", and its last transaction was at " : "", job.commit);
 }
 
 /* ---- preparing, while the server runs ------------------------------------------------------------------ */
@@ -199,8 +198,7 @@ static bool fetch(const struct pg_control *present, struct problem *err)
     if (!wal_reader_is_abandoned(job.copy.root, job.timeline, backup.timeline, backup.lsn))
         return true;
     problem_fact(err, "the base backup is not in the history of timeline %u", job.timeline);
-    problem_detail(err, "It was taken at %X/%X on timeline %u.", (unsigned)(backup.lsn >> 32),
-                   (unsigned)backup.lsn, backup.timeline);
+    problem_detail(err, "It was taken at %X/%X on timeline %u.", LSN_ARGS(backup.lsn), backup.timeline);
     return problem_hint(err, "Specify another backup with --from.");
 }
 
@@ -210,7 +208,7 @@ static bool check_position(const struct pg_upgrade_archive *archive, struct prob
     if (job.timeline != archive->timeline || !lsn_parse(job.to, &target) || target <= archive->end)
         return true;
     problem_fact(err, "the recovery target %s is beyond the end of the WAL, which is at %X/%X", job.to,
-                 (unsigned)(archive->end >> 32), (unsigned)archive->end);
+                 LSN_ARGS(archive->end));
     return problem_hint(err, "If you meant a date, write it as in '2026-11-21 18:04:00+00'.");
 }
 
@@ -225,7 +223,7 @@ static bool reach_target(struct problem *err)
         pg_upgrade_survey_await_archive(job.h, &now);
     bool current = job.timeline == now.timeline;
     if (current && !job.to[0])
-        snprintf(job.stop, sizeof job.stop, "%X/%X", (unsigned)(now.end >> 32), (unsigned)now.end);
+        snprintf(job.stop, sizeof job.stop, "%X/%X", LSN_ARGS(now.end));
     bool had_stop = job.stop[0] != '\0';
     if ((current && !copy_unarchived(now.segment, false, err)) || !replay(0, NULL, err))
         return false;
