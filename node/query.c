@@ -260,8 +260,8 @@ bool query_answer(const char *query, int n_arguments, char *const *arguments, st
         {"remaining-hba", 1, print_remaining_hba},           /* DATA_DIR */
         {"remaining-ident", 1, print_remaining_ident},       /* DATA_DIR */
     };
-    if (strcmp(query, "confine") == 0 && n_arguments == 1)
-        return pg_restore_confine(arguments[0], err);
+    if (strcmp(query, "confine") == 0 && n_arguments == 2)
+        return pg_restore_confine(arguments[0], strcmp(arguments[1], "1") == 0, err);
     for (size_t i = 0; i < sizeof queries / sizeof *queries; i++)
         if (strcmp(queries[i].name, query) == 0 && queries[i].n_arguments == n_arguments) {
             struct pgconf c = {0};

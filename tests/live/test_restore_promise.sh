@@ -91,8 +91,13 @@ must 'a copy needs no such location' restores --to "$with_table" --beside "${fro
 expect '... has the dropped table' [ "$(in_copy 'SELECT count(*) FROM spaced')" = 10 ]
 expect '... and has written nothing there' [ "$(find "$work/space")" = "$in_use" ]
 must '... and is removed' restores --beside --remove
+theirs=$(echo "$work"/space/PG_*)
 sql db1 'DROP TABLE reloaded' app
 sql db1 'DROP TABLESPACE again'
+install -d -o postgres -m 700 "$theirs"
+expect "a dry run refuses another server's location" refuses "in $work/space, which is in use" --to "$with_table" --dry-run "${from[@]}"
+must '... and so does the restore' refuses "in $work/space, which is in use" --to "$with_table" "${from[@]}"
+must '... before it has written there' rmdir "$theirs"
 before_database=$(drop 'DATABASE shop')
 # Another session commits while the next one waits for its checkpoint.
 sql db1 'CREATE DATABASE slow'

@@ -304,8 +304,8 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
         snprintf(to, sizeof to, "--recovery_target=immediate");
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
     const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r->h, r->copy.fresh, conf, &run);
-    const char *fetch = r->own_wal ? "--restore_command=false" : NULL;
-    if (r->is_copy && !(fetch = pg_restore_timeline_confine(r->h, r->copy.fresh, conf, &run)))
+    const char *fetch = r->own_wal ? "--restore_command=false" : pg_restore_timeline_confine(r, conf, &run);
+    if (!fetch)
         return fail_restore(r, "%s", pg_run_first_error(&run));
     /* wal_recycle is off because a discarded segment, once renamed, would pass for WAL of the new timeline. */
     // clang-format off
@@ -448,7 +448,7 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
         timestamp_print(r->commit, scan.commit_us);
     if (!scan.statement || r->stop[0])
         return true;
-    snprintf(r->stop, sizeof r->stop, "%X/%X", (unsigned)(scan.intact >> 32), (unsigned)scan.intact);
+    snprintf(r->stop, sizeof r->stop, "%X/%X", LSN_ARGS(scan.intact));
     if (scan.commit > scan.intact)
         return fail_restore(
             r,

@@ -15,10 +15,9 @@
 
 enum { TIMELINES_MAX = 10000, COMMAND_SIZE = 4096, FETCH_MS = 120000 };
 enum history { HISTORY_ABSENT, HISTORY_OF_UPGRADE, HISTORY_ORDINARY };
-#define FETCHED     "pgmesh.restore.history"
-#define PROGRAM     "pgmesh.restore.node"
-#define CONFINE     "./" PROGRAM " --query confine"
-#define CONFINE_ALL "for f in pg_wal/0*; do [ ! -f $f ] || " CONFINE " $f; done"
+#define FETCHED "pgmesh.restore.history"
+#define PROGRAM "pgmesh.restore.node"
+#define SCRIPT  "pgmesh.restore.sh"
 
 /* Reads the setting `name` with "postgres -C" into run->output.  Returns false on failure or if it is empty. */
 static bool ask_setting(struct hand *h, const char *folder, const char *conf, const char *name,
@@ -75,18 +74,35 @@ static void lend_program(struct hand *h, const char *folder)
     free(program);
 }
 
-const char *pg_restore_timeline_confine(struct hand *h, const char *folder, const char *conf,
-                                        struct pg_run *run)
+const char *pg_restore_timeline_confine(const struct pg_restore_job *r, const char *conf, struct pg_run *run)
 {
+    /* A record from before the backup is not replayed, and a location that the restored data link to is their own. */
+    static const char script[] =
+        "copy=$1 checks=$2; shift 2\n"
+        "for file; do\n"
+        "    [ -f \"$file\" ] || continue\n"
+        "    made=$(./" PROGRAM " --query confine \"$file\" $copy)\n"
+        "    [ -z \"$made\" ] || [ $checks = 0 ] || printf '%s\\n' \"$made\" | while read -r at place; do\n"
+        "        start=$(sed -n '1s|.*: \\(.*\\)/\\(.*\\) (.*|(0x\\1<<32)+0x\\2|p' backup_label* 2>/dev/null || :)\n"
+        "        for own in pg_tblspc/*; do [ ! \"$own\" -ef \"$place\" ] || continue 2; done\n"
+        "        [ $at -ge $((${start:-0})) ] && ls -d \"$place/PG_$(cat PG_VERSION)\"_* >/dev/null 2>&1 || continue\n"
+        "        echo \"error: the WAL creates a tablespace in $place, which is in use: use a later backup or another host\" >&2\n"
+        "        exit 1\n"
+        "    done\n"
+        "done\n";
     static char option[PG_RUN_KEEP + 128];
-    lend_program(h, folder);
+    char check[64], all[128];
+    snprintf(check, sizeof check, "sh -e " SCRIPT " %d %d", r->is_copy, !r->is_copy || r->is_dry_run);
+    snprintf(all, sizeof all, "cat >" SCRIPT " && %s pg_wal/0*", check);
+    lend_program(r->h, r->copy.fresh);
     /* PostgreSQL takes a lower exit status for the end of the archive. */
-    bool is_set = ask_setting(h, folder, conf, "restore_command", run);
+    bool is_set = ask_setting(r->h, r->copy.fresh, conf, "restore_command", run);
     snprintf(option, sizeof option,
-             is_set ? "--restore_command=(%s\n) && { " CONFINE " %%p || exit 126; }" : "--restore_command=",
-             run->output);
-    *run = (struct pg_run){.program = "/bin/sh", .folder = folder, .args = {"-ec", CONFINE_ALL, NULL}};
-    return pg_run(h, run) == 0 ? option : NULL;
+             is_set ? "--restore_command=(%s\n) && { %s %%p || exit 126; }" : "--restore_command=",
+             run->output, check);
+    *run =
+        (struct pg_run){.program = "/bin/sh", .folder = r->copy.fresh, .input = script, .args = {"-c", all}};
+    return pg_run(r->h, run) == 0 ? option : NULL;
 }
 
 const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const char *conf,

@@ -5,7 +5,8 @@
 #ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_RESTORE_TIMELINE_H
 #define PGMESH_NODE_PG_BOOTSTRAP_PG_RESTORE_TIMELINE_H
 
-struct hand;
+#include "node/pg/bootstrap/pg_restore_backup.h"
+
 struct pg_run;
 
 /* The first line in the history file of the first timeline after an upgrade.  PostgreSQL copies it into the
@@ -17,8 +18,8 @@ struct pg_run;
  * that names the configuration file.  Only the worker thread calls this. */
 const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const char *conf,
                                        struct pg_run *run);
-/* Applies pg_restore_confine() to the WAL in `folder`.  Returns an option that applies it to the WAL that is fetched, or NULL. */
-const char *pg_restore_timeline_confine(struct hand *h, const char *folder, const char *conf,
-                                        struct pg_run *run);
+/* Confines the WAL of a copy.  Any other replay, and a dry run, fails on a segment that creates a tablespace where some server
+ * has one.  This treats the WAL in pg_wal, and returns an option that treats the WAL that is fetched, or NULL. */
+const char *pg_restore_timeline_confine(const struct pg_restore_job *r, const char *conf, struct pg_run *run);
 
 #endif

@@ -76,7 +76,7 @@ static bool confine(const uint8_t *from, uint8_t *to)
     size_t n;
     int fd = mkstemp(path);
     ck_assert(file_write_all(fd, from, SEGMENT));
-    bool ok = pg_restore_confine(path, NULL);
+    bool ok = pg_restore_confine(path, true, NULL);
     ck_assert(pread(fd, to, SEGMENT, 0) == SEGMENT &&
               memcmp(to, from, SEGMENT) == 0); /* as a link would see it */
     char *bytes = file_read(path, FILE_ANYBODYS, SEGMENT, &n, NULL);
