@@ -17,8 +17,8 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/workers.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/state/pg_exit.h"
 #include "node/pg/scrub/pg_scrub.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/pg_act.h"
@@ -392,9 +392,8 @@ void hand_close(struct hand **hand)
     for (int i = 0; i < h->n_threads; i++)
         pthread_join(h->threads[i], NULL);
     pg_conn_cache_forget(h);
-    if (h->postmaster_fd >= 0)
-        close(h->postmaster_fd);
-    pg_exit_forget(h);
+    file_close(h->postmaster_fd);
+    file_close(h->pid_file);
     close(h->wake);
     close(h->end);
     for (int i = 0; i < HAND_NUDGES; i++)

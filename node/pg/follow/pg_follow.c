@@ -23,7 +23,6 @@
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/state/pg_config_file.h"
 #include "node/pg/jobs/pg_data.h"
 #include "node/pg/record/pg_record.h"
 

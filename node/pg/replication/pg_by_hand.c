@@ -17,7 +17,7 @@ void pg_by_hand_observe(struct hand *h, pid_t postmaster)
     /* pgmesh leaves phase PG_RECOVERY before it promotes a server, so in that phase someone else has promoted it. */
     bool foreign = h->sample.phase == PG_RECOVERY;
     if (foreign) {
-        h->by_hand.seen = postmaster;
+        h->seen_promoted = postmaster;
         atomic_store(&h->interrupt, true);
     }
     pthread_mutex_unlock(&h->lock);
@@ -32,7 +32,7 @@ void pg_by_hand_review(struct hand *h)
     char *text = pg_config_read_file(h, "pgmesh.conf", NULL);
     if (text && strstr(text, "\nprimary_conninfo = 'user=pgmesh_replication ") &&
         strstr(text, "\nsynchronous_standby_names = 'ANY 1 (\"" PG_NOBODY))
-        h->by_hand.seen = h->postmaster;
+        h->seen_promoted = h->postmaster;
     free(text);
 }
 
@@ -50,7 +50,7 @@ static void fence_promoted(struct hand *h)
 
 void pg_by_hand_fence(struct hand *h)
 {
-    pid_t seen = atomic_exchange(&h->by_hand.seen, 0);
+    pid_t seen = atomic_exchange(&h->seen_promoted, 0);
     if (seen && (seen == h->postmaster || !h->postmaster))
         fence_promoted(h);
     if (!hand_sample(h).promoted_by_hand)

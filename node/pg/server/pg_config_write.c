@@ -11,7 +11,6 @@
 #include "mesh/io/config/hba_rule.h"
 #include "mesh/io/system/pg_install.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/state/pg_config_file.h"
 #include "node/pg/state/pg_hba_gate.h"
 #include "node/pg/server/pg_config_fallback.h"
 #include "node/connect/pg_tls.h"

@@ -10,7 +10,6 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/server/pg_log_level.h"
 
 /* A log that links to /var/log is rotated by the system, so we truncate it only at a much larger size. */
 enum { LOG_MAX_BYTES = 16 << 20, LINKED_MAX_BYTES = 256 << 20 };
@@ -82,6 +81,50 @@ void pg_log_trim(struct hand *h)
 
 /* ---- why a start failed ---- */
 
+/* Messages are classified by how they begin, with lc_messages = C. */
+static bool begins_with(const char *message, const char *const *beginnings)
+{
+    for (; *beginnings; beginnings++)
+        if (strncmp(message, *beginnings, strlen(*beginnings)) == 0)
+            return true;
+    return false;
+}
+
+bool pg_log_is_routine(const char *message)
+{
+    static const char *const beginnings[] = {"starting PostgreSQL", "listening on ", "redirecting log output",
+                                             "skipping missing configuration file", "database system ",
+                                             "startup process (PID", "shutting down", "terminating any other",
+                                             /* These report an unused pg_hba rule, which is no error. */
+                                             "hostssl record cannot match", "hostgssenc record cannot match",
+                                             NULL};
+    return begins_with(message, beginnings);
+}
+
+/* Tells whether a FATAL message ends only one session or a standby's stream, and not the server. */
+static bool ends_only_session(const char *message)
+{
+    static const char *const beginnings[] = {"the database system is ",
+                                             "connection to client lost",
+                                             "terminating ",
+                                             "could not connect to the primary",
+                                             "could not start WAL streaming",
+                                             "could not receive data from WAL stream",
+                                             "could not send data to WAL stream",
+                                             "no pg_hba.conf entry",
+                                             "sorry, too many clients",
+                                             NULL};
+    return begins_with(message, beginnings);
+}
+
+bool pg_log_is_summary(const char *message)
+{
+    static const char *const beginnings[] = {"could not load pg_hba.conf", "could not load /",
+                                             "could not create any ", NULL};
+    const char *errors = strstr(message, "contains errors");
+    return begins_with(message, beginnings) || (errors && errors < strchrnul(message, '\n'));
+}
+
 /* Returns the message of a log line, whatever log_line_prefix precedes it, or NULL if the line has another
  * severity. */
 static const char *message_of(const char *line, const char *severity)
@@ -97,9 +140,9 @@ void pg_log_find_cause(const char *text, char *out, size_t size)
         const char *log = message_of(line, "LOG:  "), *stop = message_of(line, "FATAL:  ");
         log = log ? log : message_of(line, "WARNING:  ");
         stop = stop ? stop : message_of(line, "PANIC:  ");
-        if (stop && !pg_log_level_to_session(stop))
+        if (stop && !ends_only_session(stop))
             fatal = stop;
-        else if (log && !first && !pg_log_level_as_usual(log))
+        else if (log && !first && !pg_log_is_routine(log))
             first = log;
         const char *signal = log ? strstr(log, "was terminated by signal") : NULL;
         if (signal && signal < strchrnul(log, '\n') && !killed)
@@ -110,7 +153,7 @@ void pg_log_find_cause(const char *text, char *out, size_t size)
     if (!fatal)
         return;
     int n = (int)strcspn(fatal, "\n");
-    if (first && pg_log_level_as_summary(fatal))
+    if (first && pg_log_is_summary(fatal))
         snprintf(out, size, "%.*s (%.*s)", (int)strcspn(first, "\n"), first, n, fatal);
     else
         snprintf(out, size, "%.*s", n, fatal);

@@ -18,6 +18,10 @@ void pg_log_trim(struct hand *h);
 void pg_log_read_cause(struct hand *h, char *out, size_t size);
 /* Like pg_log_read_cause(), but searches `text`, the log output of one server. */
 void pg_log_find_cause(const char *text, char *out, size_t size);
+/* Tells whether a LOG message is routine in any start or stop, and so does not explain a failure. */
+bool pg_log_is_routine(const char *message);
+/* Tells whether a FATAL message only sums up earlier LOG or WARNING lines, which have the real cause. */
+bool pg_log_is_summary(const char *message);
 
 enum { PG_LOG_NEWEST = 1 << 16 };
 /* Reads the end of PostgreSQL's log, from the logging collector's file if `collected`, and otherwise from the

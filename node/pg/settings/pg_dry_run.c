@@ -12,7 +12,7 @@
 #include "node/pg/settings/pg_requirements.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
-#include "node/pg/server/pg_log_level.h"
+#include "node/pg/server/pg_log.h"
 #include "node/pg/settings/pg_tls_check.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
 #include "node/pg/server/pg_version.h"
@@ -33,7 +33,7 @@ static const char *copy_line(char out[static LINE_SIZE], const char *from)
 static const char *first_of(const char *output, const char *severity)
 {
     for (const char *line = output; line && *line;) {
-        if (strncmp(line, severity, strlen(severity)) == 0 && !pg_log_level_as_usual(line + strlen(severity)))
+        if (strncmp(line, severity, strlen(severity)) == 0 && !pg_log_is_routine(line + strlen(severity)))
             return line + strlen(severity);
         line = strchr(line, '\n');
         line = line ? line + 1 : NULL;
@@ -196,7 +196,7 @@ bool pg_dry_run_judge(const struct config *c, const char *folder, const char *ou
         }
         return true;
     }
-    bool summary = fatal && pg_log_level_as_summary(fatal);
+    bool summary = fatal && pg_log_is_summary(fatal);
     const char *cause = fatal && !(summary && log && log < fatal) ? fatal : log;
     if (!cause) /* Conflicting settings are reported before logging begins. */
         cause = first_of(output, "postgres: ");

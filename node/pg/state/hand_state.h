@@ -16,7 +16,6 @@
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_drift.h"
 #include "node/pg/state/pg_sigstop.h"
-#include "node/pg/state/pg_seal_state.h"
 #include "node/pg/state/pg_stall.h"
 #include "node/pg/state/pg_step.h"
 #include "node/pg/state/pg_clone_backoff.h"
@@ -67,9 +66,22 @@ struct pg_files {
     bool replaced;   /* pgmesh.conf has an earlier copy in their place */
 };
 
-/* A standby that was promoted outside pgmesh (pg_by_hand.h). */
-struct pg_by_hand {
-    _Atomic pid_t seen; /* the postmaster that the probe found promoted; 0: none */
+/* What the worker remembers between attempts to seal a standby (pg_seal.h). */
+struct pg_seal_state {
+    /* These four describe the running server. */
+    bool started_sealed;  /* The server has had no primary_conninfo or restore_command since its start. */
+    bool sessionless;     /* The last attempt got no SQL session, and read the files instead. */
+    instant silent_since; /* when queries began to fail, or "never" if the last succeeded */
+    lsn_t stuck_at;       /* the position that replay was found unable to pass, or 0 */
+
+    /* The remaining fields survive a restart of PostgreSQL, which forgets how much WAL it had received. */
+    bool restarted; /* The server was stopped in order to seal it, and has not followed a primary since. */
+    dir_id dir;
+    uint32_t timeline;
+    lsn_t received;
+
+    uint64_t fetched_for; /* the goal for which WAL was last fetched from another standby */
+    instant fetched_at;
 };
 
 /* What is known of the contents of our WAL (pg_wal_trust.h, pg_upstream.h). */
@@ -204,6 +216,7 @@ struct hand {
     _Atomic bool refused_news; /* PostgreSQL refused what our roles may do: they want to be put right */
     _Atomic bool socket_gone;  /* PostgreSQL's socket is not to be had: we ask over TCP */
     _Atomic pid_t postmaster;  /* 0: none; the worker sets it, others read it to know our server from a stranger's */
+    _Atomic pid_t seen_promoted; /* The postmaster that was found promoted outside pgmesh, or 0 (pg_by_hand.h). */
     _Atomic int64_t log_from;  /* where that server's part of our log begins */
     _Atomic bool closed;       /* pg_hba admits no application (pg_admission.h) */
     _Atomic bool has_scrub_turn;
@@ -211,7 +224,7 @@ struct hand {
 
     /* ---- Only the worker uses these, apart from their atomic members. */
     int postmaster_fd;           /* pidfd */
-    int pid_file;                /* A primary's postmaster.pid, or -1 (pg_exit.h). */
+    int pid_file;                /* A primary's postmaster.pid, or -1. */
     bool started_primary;        /* without standby.signal */
     char preload[640];         /* an option for the next start alone (pg_commit_library.h); "": none */
     void *control, *walsender; /* kept connections (PGconn): SQL, and the replication protocol */
@@ -227,7 +240,6 @@ struct hand {
     uint64_t promote_asked; /* goal term for which pg_promote was called */
     instant adopted_at;  /* when the server that we take over was told to stop; never: none was */
     struct pg_act_state act;
-    struct pg_by_hand by_hand;
     struct pg_content content;
     struct pg_delayed_state delayed;
     struct pg_files files;

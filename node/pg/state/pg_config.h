@@ -138,6 +138,9 @@ bool pg_config_strip_guarded(struct hand *h, unsigned set, struct problem *err);
 bool pg_config_replace_auto(struct hand *h, const char *text, const struct stat *read, struct problem *err);
 /* Reads a file of the data directory as PostgreSQL's user.  The caller frees the text.  Returns NULL on failure. */
 char *pg_config_read_file(struct hand *h, const char *name, struct problem *err);
+/* Atomically replaces `folder`/`name` with a file that contains `text` and belongs to PostgreSQL's user. */
+bool pg_config_file_write(struct hand *h, const char *folder, const char *name, const char *text, size_t n,
+                          struct problem *err);
 /* Replaces one of pgmesh's files in the data directory. */
 bool pg_config_put_file(struct hand *h, const char *name, const char *text, struct problem *err);
 /* Do both describe one file with unchanged contents? */

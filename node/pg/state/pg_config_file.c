@@ -1,5 +1,4 @@
-#include "node/pg/state/pg_config_file.h"
-
+/* pg_config_file.c: reads the user's configuration files, and replaces single files (pg_config.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Why PostgreSQL did not start: one sentence out of what it wrote, as it really writes it. */
-// LINK: node/pg/server/pg_log.c node/pg/server/pg_log_level.c
+// LINK: node/pg/server/pg_log.c
 #include "node/pg/server/pg_log.h"
 #include "node/pg/state/hand_state.h"
 #include "tests/unit/support/suite.h"
