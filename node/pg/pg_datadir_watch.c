@@ -227,15 +227,9 @@ void pg_datadir_end(pthread_t stamper)
     pthread_join(stamper, NULL);
 }
 
-static bool has_control_file(const struct hand *h)
-{
-    char path[FILE_PATH_SIZE];
-    return hand_path(path, h->config->data_dir, "global/pg_control") && access(path, F_OK) == 0;
-}
-
 void pg_datadir_check_volume(struct hand *h)
 {
-    report_volume(h, !has_control_file(h));
+    report_volume(h, !pg_process_has_file(h, "global/pg_control"));
 }
 
 /* Checks periodically whether data have appeared, and resumes an interrupted directory swap or upgrade.  Returns true
@@ -251,7 +245,7 @@ static bool look_for_data(struct hand *h, enum pg_phase before)
         pg_data_resume(h);
         resume_due = pg_dir_is_empty(h);
     }
-    if (before == PG_ABSENT ? has_control_file(h) : resumes)
+    if (before == PG_ABSENT ? pg_process_has_file(h, "global/pg_control") : resumes)
         pg_process_find(h);
     report_volume(h, hand_phase_now(h) == PG_ABSENT);
     return hand_phase_now(h) != before;

@@ -27,6 +27,15 @@ void file_close_directory(DIR *dir)
     errno = error;
 }
 
+DIR *file_tree_open_directory(int at, const char *name, int flags)
+{
+    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    if (!dir)
+        file_close(fd);
+    return dir;
+}
+
 bool file_tree_copy_file(int from, int to)
 {
     char block[16384];
@@ -52,17 +61,12 @@ static bool remove_entry(int at, const char *name, const struct stat *parent)
         errno = EBUSY;
         return false;
     }
-    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    DIR *dir = file_tree_open_directory(at, name, O_NOFOLLOW);
     bool ok = true;
     for (struct dirent *d; dir && ok && (d = readdir(dir));)
-        ok = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 || remove_entry(fd, d->d_name, &st);
-    int error = errno;
-    if (dir)
-        closedir(dir);
-    else if (fd >= 0)
-        close(fd);
-    errno = error;
+        ok = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 ||
+             remove_entry(dirfd(dir), d->d_name, &st);
+    file_close_directory(dir);
     return ok && unlinkat(at, name, AT_REMOVEDIR) == 0;
 }
 
@@ -71,13 +75,22 @@ bool file_tree_remove(int at, const char *name)
     return remove_entry(at, name, NULL);
 }
 
-ssize_t file_tree_read_start(const char *path, char *out, size_t size)
+static ssize_t read_and_close(int fd, char *out, size_t size)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     ssize_t n = fd >= 0 ? read(fd, out, size - 1) : -1;
     file_close(fd);
     out[n < 0 ? 0 : n] = '\0';
     return n;
+}
+
+ssize_t file_tree_read_start(const char *path, char *out, size_t size)
+{
+    return read_and_close(open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), out, size);
+}
+
+ssize_t file_tree_read_start_at(int at, const char *name, char *out, size_t size)
+{
+    return read_and_close(openat(at, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW), out, size);
 }
 
 bool file_tree_sync_directory(const char *path)

@@ -14,6 +14,9 @@
 void file_close(int fd);
 void file_close_directory(DIR *dir);
 
+/* Opens the directory `name` in `at` for reading.  `flags` is 0 or O_NOFOLLOW.  Returns NULL with errno on failure. */
+DIR *file_tree_open_directory(int at, const char *name, int flags);
+
 /* Copies the rest of the file `from` to `to`, without flushing it.  Returns false with errno on failure. */
 bool file_tree_copy_file(int from, int to);
 
@@ -23,6 +26,8 @@ bool file_tree_remove(int at, const char *name);
 
 /* Reads at most size - 1 bytes and appends a NUL.  Returns their number, or -1 with `out` empty. */
 ssize_t file_tree_read_start(const char *path, char *out, size_t size);
+/* Does the same for `name` in the directory `at`, but refuses a symbolic link. */
+ssize_t file_tree_read_start_at(int at, const char *name, char *out, size_t size);
 
 /* Returns false with errno on failure. */
 bool file_tree_sync_directory(const char *path);

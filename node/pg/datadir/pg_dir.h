@@ -79,6 +79,8 @@ bool pg_dir_is_begun(const struct pg_dir_copy *c);
 /* Sets the clone's mode, and moves into it the tablespaces that belong inside.  Returns false with errno on
  * failure. */
 bool pg_dir_settle(const struct hand *h, const struct pg_dir_copy *c);
+/* Flushes the whole file system that holds the directory `path`, which is faster than flushing file by file. */
+bool pg_dir_sync_file_system(const char *path);
 /* Flushes the whole clone to disk, on all its file systems. */
 bool pg_dir_sync(const struct pg_dir_copy *c);
 /* Flushes a data directory to disk, with its WAL and its tablespaces. */

@@ -9,8 +9,7 @@
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/datadir/pg_dir.h"
 
-/* Flushes the whole file system that holds `path`. */
-static bool sync_file_system(const char *path)
+bool pg_dir_sync_file_system(const char *path)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool ok = fd >= 0 && syncfs(fd) == 0;
@@ -23,11 +22,11 @@ bool pg_dir_sync_server(const char *data_dir)
     char wal[PG_DIR_PATH + 16], spaces[PG_DIR_PATH + 16], link[PATH_MAX];
     snprintf(wal, sizeof wal, "%s/pg_wal", data_dir);
     snprintf(spaces, sizeof spaces, "%s/pg_tblspc", data_dir);
-    bool ok = sync_file_system(data_dir) && (sync_file_system(wal) || errno == ENOENT);
+    bool ok = pg_dir_sync_file_system(data_dir) && (pg_dir_sync_file_system(wal) || errno == ENOENT);
     DIR *dir = opendir(spaces);
     for (struct dirent *d; dir && ok && (d = readdir(dir));) {
         snprintf(link, sizeof link, "%s/%s", spaces, d->d_name);
-        ok = d->d_name[0] == '.' || sync_file_system(link) || errno == ENOENT || errno == ENOTDIR;
+        ok = d->d_name[0] == '.' || pg_dir_sync_file_system(link) || errno == ENOENT || errno == ENOTDIR;
     }
     file_close_directory(dir);
     return ok;
@@ -36,9 +35,9 @@ bool pg_dir_sync_server(const char *data_dir)
 /* Flushes the clone.  We also follow its tablespace links, as pg_upgrade writes into some that `c` does not list. */
 bool pg_dir_sync(const struct pg_dir_copy *c)
 {
-    bool ok = pg_dir_sync_server(c->fresh) && (!c->wal[0] || sync_file_system(c->wal));
+    bool ok = pg_dir_sync_server(c->fresh) && (!c->wal[0] || pg_dir_sync_file_system(c->wal));
     for (int i = 0; ok && i < c->n_spaces; i++)
-        ok = c->inner[i].location[0] || sync_file_system(c->spaces[i]);
+        ok = c->inner[i].location[0] || pg_dir_sync_file_system(c->spaces[i]);
     return ok;
 }
 

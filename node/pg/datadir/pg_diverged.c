@@ -14,6 +14,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/file_tree.h"
+#include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_wal_end.h"
 #include "node/pg/datadir/pg_wal_trust.h"
 #include "node/pg/state/hand_state.h"
@@ -115,30 +116,24 @@ bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const st
 
 /* ---- where our WAL ends -------------------------------------------------------------------------------- */
 
-/* Runs pg_waldump from `start`.  Its statistics stay in `run` for the summary. */
-static void collect_statistics(struct hand *h, uint32_t timeline, lsn_t start)
+/* Runs pg_waldump from `start`, and returns its exit status.  Its output stays in `run`. */
+static int run_waldump(struct hand *h, uint32_t timeline, lsn_t start, const char *option, bool steady)
 {
     char wal[FILE_PATH_SIZE], from[32], number[16];
     if (!hand_path(wal, h->config->data_dir, "pg_wal"))
-        return;
+        return -1;
     snprintf(from, sizeof from, "%X/%X", LSN_ARGS(start));
     snprintf(number, sizeof number, "%u", timeline);
     run = (struct pg_run){.program = "pg_waldump",
-                          .args = {"-p", wal, "-t", number, "-s", from, "--stats=record", NULL}};
-    pg_run(h, &run);
+                          .steady = steady,
+                          .args = {"-p", wal, "-t", number, "-s", from, option, NULL}};
+    return pg_run(h, &run);
 }
 
 bool pg_diverged_has_record(struct hand *h, uint32_t timeline, lsn_t at)
 {
-    char wal[FILE_PATH_SIZE], from[32], number[16];
-    if (!hand_path(wal, h->config->data_dir, "pg_wal"))
-        return true;
-    snprintf(from, sizeof from, "%X/%X", LSN_ARGS(at));
-    snprintf(number, sizeof number, "%u", timeline);
-    run = (struct pg_run){.program = "pg_waldump",
-                          .steady = true,
-                          .args = {"-p", wal, "-t", number, "-s", from, "-n", "1", NULL}};
-    return pg_run(h, &run) != 1 || !strstr(run.output, "could not find a valid record");
+    return run_waldump(h, timeline, at, "-n1", true) != 1 ||
+           !strstr(run.output, "could not find a valid record");
 }
 
 /* ---- how much was lost --------------------------------------------------------------------------------- */
@@ -333,13 +328,13 @@ static bool write_summary(const char *folder, const char *head, int segments)
 {
     char path[FILE_PATH_SIZE + 80];
     snprintf(path, sizeof path, "%s/summary.txt", folder);
-    if (!pg_process_sync_tree(folder))
+    if (!pg_dir_sync_file_system(folder))
         return false;
     FILE *f = fopen(path, "we");
     bool ok = f && fprintf(f, "%s%d segments kept\n\n%s\n", head, segments, run.output) > 0;
     if (f)
         ok = fclose(f) == 0 && ok;
-    return ok && pg_process_sync_tree(folder);
+    return ok && pg_dir_sync_file_system(folder);
 }
 
 /* Copies the WAL from the fork to `end` into DATA.diverged, and reads it back. */
@@ -352,7 +347,8 @@ static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, ui
              fork->timeline, LSN_ARGS(fork->at), LSN_ARGS(end), end - fork->at);
     if (kept_before(base, head, fork, end))
         return true;
-    collect_statistics(h, fork->timeline, fork->at > fork->began ? fork->at : fork->began);
+    /* The statistics are for the summary. */
+    run_waldump(h, fork->timeline, fork->at > fork->began ? fork->at : fork->began, "--stats=record", false);
     segment_name(first, fork->ancestor, fork->at, segment_bytes);
     segment_name(last, fork->timeline, end, segment_bytes);
     int copied = make_folder(base, folder, sizeof folder) ? copy_segments(h, folder, first, last) : -1;

@@ -11,6 +11,7 @@
 
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/file_tree.h"
+#include "node/pg/datadir/pg_dir.h"
 #include "node/pg/keep/pg_host_only.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
@@ -99,20 +100,16 @@ static bool copy_entry(struct copy *c, int from, int to, const char *name, int d
 
 static bool copy_folder(struct copy *c, int from, int to, const char *name, const struct stat *s, int depth)
 {
-    int in = openat(from, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    bool ok = in >= 0 && mkdirat(to, name, 0700) == 0;
+    DIR *dir = file_tree_open_directory(from, name, O_NOFOLLOW);
+    bool ok = dir && mkdirat(to, name, 0700) == 0;
     int out = ok ? openat(to, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW) : -1;
-    DIR *dir = out >= 0 ? fdopendir(in) : NULL;
-    for (struct dirent *d; dir && ok && (d = readdir(dir));)
+    for (struct dirent *d; out >= 0 && ok && (d = readdir(dir));)
         ok = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 ||
-             copy_entry(c, in, out, d->d_name, depth + 1);
-    ok = ok && dir && fchmod(out, mode_for_us(c, s)) == 0;
+             copy_entry(c, dirfd(dir), out, d->d_name, depth + 1);
+    ok = ok && out >= 0 && fchmod(out, mode_for_us(c, s)) == 0;
     file_close(out);
-    if (dir)
-        file_close_directory(dir);
-    else
-        file_close(in);
-    return ok || (in < 0 && errno == EACCES);
+    file_close_directory(dir);
+    return ok || (!dir && errno == EACCES);
 }
 
 /* Copies a file, link or directory.  Special files, and anything too large or too deep, are skipped. */
@@ -141,8 +138,7 @@ static bool exchange_entries(struct copy *c, int from, int to)
 {
     bool ok = true;
     for (int pass = 0; pass < 3; pass++) {
-        int fd = openat(pass ? from : to, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+        DIR *dir = file_tree_open_directory(pass ? from : to, ".", 0);
         ok = ok && dir;
         for (struct dirent *d; ok && (d = readdir(dir));)
             if ((pass == 0 || (pass == 2) == (d->d_type == DT_DIR)) &&
@@ -194,11 +190,10 @@ static void make_plain(const struct copy *c, int at, const char *name, int depth
         replace_file(at, name);
     if (!S_ISDIR(s.st_mode) || depth >= DEPTH_MAX)
         return;
-    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    DIR *dir = file_tree_open_directory(at, name, O_NOFOLLOW);
     for (struct dirent *d; dir && (d = readdir(dir));)
         if (strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0)
-            make_plain(c, fd, d->d_name, depth + 1);
+            make_plain(c, dirfd(dir), d->d_name, depth + 1);
     file_close_directory(dir);
 }
 
@@ -211,7 +206,7 @@ bool pg_local_files_save(struct hand *h)
         return false;
     return pg_process_remove_tree(fresh) && mkdir(fresh, 0700) == 0 &&
            (!h->drop || chown(fresh, h->uid, h->gid) == 0) && copy_own(h, h->config->data_dir, fresh) &&
-           pg_process_sync_tree(fresh) && pg_process_remove_tree(aside) && rename(fresh, aside) == 0 &&
+           pg_dir_sync_file_system(fresh) && pg_process_remove_tree(aside) && rename(fresh, aside) == 0 &&
            pg_process_sync_dir(h->config->state_dir);
 }
 
@@ -233,12 +228,11 @@ bool pg_local_files_restore(struct hand *h, const char *dir)
 void pg_local_files_make_plain(struct hand *h)
 {
     struct copy c = {.uid = h->uid};
-    int fd = open(h->config->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    DIR *dir = opendir(h->config->data_dir);
     hand_files_as_postgres(h, true);
     for (struct dirent *d; dir && (d = readdir(dir));)
-        if (is_own(fd, fd, d->d_name))
-            make_plain(&c, fd, d->d_name, 0);
+        if (is_own(dirfd(dir), dirfd(dir), d->d_name))
+            make_plain(&c, dirfd(dir), d->d_name, 0);
     hand_files_as_postgres(h, false);
     file_close_directory(dir);
 }

@@ -26,7 +26,7 @@ bool pg_old_data_mark(struct hand *h, uint64_t next)
     bool ok = f && fprintf(f, "%" PRIu64 "\n", next) > 0;
     ok = f && fclose(f) == 0 && ok;
     hand_files_as_postgres(h, false);
-    return ok && pg_process_sync_tree(h->config->data_dir);
+    return ok && pg_dir_sync_file_system(h->config->data_dir);
 }
 
 static bool was_replaced_by(const char *folder, uint64_t system_id)

@@ -290,15 +290,11 @@ static bool remove_at(const struct pg_used *used, int at, const char *name, dev_
         errno = EBUSY;
         return false;
     }
-    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    DIR *dir = file_tree_open_directory(at, name, O_NOFOLLOW);
     bool ok = true;
     for (struct dirent *d; dir && ok && (d = readdir(dir));)
-        ok = is_dot(d->d_name) || remove_at(used, fd, d->d_name, device);
-    if (dir)
-        file_close_directory(dir);
-    else
-        file_close(fd);
+        ok = is_dot(d->d_name) || remove_at(used, dirfd(dir), d->d_name, device);
+    file_close_directory(dir);
     return ok && unlinkat(at, name, AT_REMOVEDIR) == 0;
 }
 

@@ -30,14 +30,10 @@ static bool read_stamp(const char *path, struct stamp *out)
 {
     char text[TEXT_BYTES + 1] = "";
     *out = (struct stamp){0};
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    if (fd < 0)
-        return errno == ENOENT;
-    ssize_t n = read(fd, text, TEXT_BYTES);
-    close(fd);
+    ssize_t n = file_tree_read_start_at(AT_FDCWD, path, text, sizeof text);
     uint64_t *const fields[FIELDS] = {&out->dir, &out->count, &out->birth, &out->running};
     if (n != TEXT_BYTES)
-        return n >= 0;
+        return n >= 0 || errno == ENOENT;
     for (size_t i = 0; i < FIELDS; i++)
         *fields[i] = strtoull(text + i * FIELD_SIZE, NULL, 16);
     return true;

@@ -315,8 +315,8 @@ static int read_history(int dir, uint32_t timeline, struct wal_timeline out[stat
     }
     if (f)
         fclose(f);
-    else if (fd >= 0)
-        close(fd);
+    else
+        file_close(fd);
     out[n++] = (struct wal_timeline){.id = timeline, .begin = begin};
     return n;
 }
@@ -415,8 +415,7 @@ static void read_sizes(struct wal_reader *r, const char *name)
 static uint32_t list_segments(struct wal_reader *r)
 {
     uint32_t newest = 0;
-    int fd = openat(r->dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    DIR *dir = file_tree_open_directory(r->dir, ".", 0);
     for (struct dirent *d; dir && (d = readdir(dir));) {
         char id[9];
         if (strspn(d->d_name, "0123456789ABCDEF") != SEGMENT_NAME_LENGTH || d->d_name[SEGMENT_NAME_LENGTH])
@@ -427,10 +426,7 @@ static uint32_t list_segments(struct wal_reader *r)
         if (!r->page_bytes)
             read_sizes(r, d->d_name);
     }
-    if (dir)
-        closedir(dir);
-    else if (fd >= 0)
-        close(fd);
+    file_close_directory(dir);
     return newest;
 }
 

@@ -107,12 +107,6 @@ void pg_wal_trust_keep(struct hand *h)
 
 /* ---- before a start ---- */
 
-static bool is_base_backup(struct hand *h)
-{
-    char path[FILE_PATH_SIZE];
-    return hand_path(path, h->config->data_dir, "backup_label") && access(path, F_OK) == 0;
-}
-
 /* Checks that crash recovery will reach all the WAL that this primary had flushed, and distrusts the directory if
  * not.  Intact records after an unreadable one also suggest damage, but a power failure can leave unflushed writes in
  * the same state.  They therefore cause distrust only if another server can take over. */
@@ -148,7 +142,7 @@ bool pg_wal_trust_ran_alone(struct hand *h, const struct pg_control *control)
 {
     const struct wal_role role = read_role(h);
     return !role.primary && role.dir == h->dir_done && control->timeline <= role.timeline &&
-           !control->standby && !is_base_backup(h);
+           !control->standby && !pg_process_has_file(h, "backup_label");
 }
 
 lsn_t pg_wal_trust_recall_flushed(struct hand *h, uint32_t timeline)
@@ -170,7 +164,7 @@ static void examine(struct hand *h)
     h->content.wrote_timeline = was_primary ? role.timeline : 0;
     if (was_primary && role.timeline != h->goal.timeline && h->goal.upstream != MEMBER_NONE)
         return; /* This former primary's WAL will be compared with the new primary's instead. */
-    if (!pg_process_control(h, &control, NULL) || control.standby || is_base_backup(h))
+    if (!pg_process_control(h, &control, NULL) || control.standby || pg_process_has_file(h, "backup_label"))
         return;
     if (pg_wal_trust_ran_alone(h, &control)) {
         distrust(h, "this standby was started as a primary outside pgmesh");

@@ -41,12 +41,6 @@ enum {
 
 static struct follower follower;
 
-static bool has_file(const struct hand *h, const char *name)
-{
-    char path[FILE_PATH_SIZE];
-    return hand_path(path, h->config->data_dir, "%s", name) && access(path, F_OK) == 0;
-}
-
 /* Publishes our state in h->sample.  This runs at every tick, so it wakes the consensus core only on a change. */
 static void report_state(struct follower *f, enum follow_state state, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -247,7 +241,7 @@ static void start_standby(struct follower *f)
         pg_process_signal_file(h, true, &why) && pg_cutover_abandon(h) && pg_config_write_all(h, &s, &why);
     pg_commit_library_prepare(h);
     f->lines_written = f->lines_written && pg_process_start(h, false, &why);
-    f->patroni = has_file(h, "patroni.dynamic.json");
+    f->patroni = pg_process_has_file(h, "patroni.dynamic.json");
     f->moved = fence_now();
     if (!f->lines_written)
         report_state(f, FOLLOW_WAITING, "%s", why.fact);
@@ -513,7 +507,7 @@ static void handle_stopped(struct follower *f, bool decided)
         report_state(f, FOLLOW_WAITING, "could not move the copy into place; check the volume and state_dir");
         return;
     }
-    bool ours = f->copy == COPY_NOT_NEEDED && has_file(h, PG_RESTORE_STANDBY_MARK);
+    bool ours = f->copy == COPY_NOT_NEEDED && pg_process_has_file(h, PG_RESTORE_STANDBY_MARK);
     if (ours && !pg_process_has_signal_file(h) && pg_process_control(h, &control, NULL) && !control.standby) {
         judge_promotion(f);
         return;
@@ -547,10 +541,10 @@ void pg_follow_resume(struct hand *h)
         h->config->bootstrap == CONFIG_BOOTSTRAP_FOLLOW && !pg_record_get(h->config->state_dir).has_followed;
     if (f->active)
         report_state(f, FOLLOW_WAITING, "waiting for the cluster to start");
-    if (!f->active || !has_file(h, PG_RESTORE_STANDBY_MARK))
+    if (!f->active || !pg_process_has_file(h, PG_RESTORE_STANDBY_MARK))
         return;
-    f->patroni = has_file(h, "patroni.dynamic.json");
-    bool requested = has_file(h, "promote") || !pg_process_has_signal_file(h);
+    f->patroni = pg_process_has_file(h, "patroni.dynamic.json");
+    bool requested = pg_process_has_file(h, "promote") || !pg_process_has_signal_file(h);
     if (!requested) /* An earlier agent may have died just before it requested the promotion. */
         pg_cutover_abandon(h);
     f->promoting = h->postmaster && requested && pg_record_get(h->config->state_dir).cutover.is_set;
@@ -575,7 +569,7 @@ bool pg_follow_step(struct hand *h)
     if (decided && !waits) { /* The cluster has accepted our data, or an operator requested a clone. */
         if (finish_following(f, false))
             return true;
-    } else if (h->postmaster && !has_file(h, PG_RESTORE_STANDBY_MARK)) {
+    } else if (h->postmaster && !pg_process_has_file(h, PG_RESTORE_STANDBY_MARK)) {
         finish_following(f, false); /* The state files were lost after the cutover. */
     } else if (!h->postmaster) {
         handle_stopped(f, decided);
@@ -586,7 +580,7 @@ bool pg_follow_step(struct hand *h)
     } else if (!f->promoting) {
         follow_source(f);
     }
-    if (f->active && hand_phase_now(h) != PG_BUSY && has_file(h, PG_RESTORE_STANDBY_MARK))
+    if (f->active && hand_phase_now(h) != PG_BUSY && pg_process_has_file(h, PG_RESTORE_STANDBY_MARK))
         hand_phase(h, PG_BUSY);
     if (f->active)
         hand_wait(h, h->postmaster_fd, POLLIN, f->promoting ? QUICK_MS : TICK_MS);

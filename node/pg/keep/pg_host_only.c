@@ -41,15 +41,11 @@ static uint64_t count_bytes(int at, const char *name, int depth)
     if (fstatat(at, name, &s, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(s.st_mode))
         return (uint64_t)s.st_size;
     uint64_t bytes = 0;
-    int fd = depth > 0 ? openat(at, name, FOLDER_FLAGS) : -1;
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    DIR *dir = depth > 0 ? file_tree_open_directory(at, name, O_NOFOLLOW) : NULL;
     for (struct dirent *d; dir && (d = readdir(dir));)
         if (d->d_name[0] != '.' && (depth != DEPTH - 1 || strcmp(d->d_name, "pg_wal") == 0))
-            bytes += count_bytes(fd, d->d_name, depth - 1);
-    if (dir)
-        closedir(dir);
-    else if (fd >= 0)
-        close(fd);
+            bytes += count_bytes(dirfd(dir), d->d_name, depth - 1);
+    file_close_directory(dir);
     return bytes;
 }
 
@@ -141,22 +137,11 @@ static void save_logs(struct saving *s, int data, const char *path)
     file_close(fd);
 }
 
-static bool read_start(int data, const char *name, char text[static FILE_PATH_SIZE])
-{
-    int fd = openat(data, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    if (fd < 0)
-        return false;
-    ssize_t n = read(fd, text, FILE_PATH_SIZE - 1);
-    close(fd);
-    text[n < 0 ? 0 : n] = '\0';
-    return n > 0;
-}
-
 /* Returns the log_directory that the server last used, relative to the data directory, or NULL if it lies outside or
  * holds PostgreSQL's own files too.  The file current_logfiles has lines such as "stderr log/postgresql.log". */
 static const char *find_log_directory(int data, const char *data_dir, char line[static FILE_PATH_SIZE])
 {
-    if (!read_start(data, "current_logfiles", line))
+    if (file_tree_read_start_at(data, "current_logfiles", line, FILE_PATH_SIZE) <= 0)
         return NULL;
     line[strcspn(line, "\n")] = '\0';
     char *path = strchr(line, ' '), *slash = strrchr(line, '/');
@@ -281,7 +266,7 @@ bool pg_host_only_save_others(const char *data_dir, const char *carried)
     if (data < 0)
         return errno == ENOENT;
     /* What ALTER SYSTEM has set is not replicated, and the other server's file replaces it. */
-    if (read_start(data, AUTO_CONF, text) && strchr(text, '='))
+    if (file_tree_read_start_at(data, AUTO_CONF, text, sizeof text) > 0 && strchr(text, '='))
         save_file(&s, data, AUTO_CONF, "files", false);
     int other = open(carried, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int n = scandirat(data, ".", &names, NULL, alphasort);

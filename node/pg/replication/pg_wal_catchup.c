@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/datadir/pg_wal_end.h"
 #include "node/pg/server/pg_conn.h"
@@ -83,8 +84,8 @@ static int open_segment(const struct catchup *c, const char *name)
                 fsync(fd) == 0 && linkat(dir, temporary, dir, name, 0) == 0 && fsync(dir) == 0;
     int cause = errno;
     unlinkat(dir, temporary, 0);
-    if (!made && fd >= 0)
-        close(fd);
+    if (!made)
+        file_close(fd);
     errno = cause;
     return made ? fd : -1;
 }
@@ -103,8 +104,7 @@ static bool write_wal(struct catchup *c)
                   fdatasync(fd) == 0;
         if (!written)
             snprintf(c->why, sizeof c->why, "could not write segment %s: %s", name, strerror(errno));
-        if (fd >= 0)
-            close(fd);
+        file_close(fd);
     }
     hand_files_as_postgres(c->h, false);
     return written;

@@ -45,15 +45,6 @@ bool pg_process_sync_dir(const char *path)
     return file_tree_sync_directory(path);
 }
 
-bool pg_process_sync_tree(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool ok = fd >= 0 && syncfs(fd) == 0;
-    if (fd >= 0)
-        close(fd);
-    return ok;
-}
-
 bool pg_process_remove_tree(const char *path)
 {
     return file_tree_remove(AT_FDCWD, path);
@@ -69,10 +60,15 @@ bool pg_process_noted(struct hand *h, const char *name, char *text, size_t size)
     return pg_note_read(h->config->state_dir, name, text, size);
 }
 
-bool pg_process_has_signal_file(struct hand *h)
+bool pg_process_has_file(const struct hand *h, const char *name)
 {
     char path[FILE_PATH_SIZE];
-    return hand_path(path, h->config->data_dir, "standby.signal") && access(path, F_OK) == 0;
+    return hand_path(path, h->config->data_dir, "%s", name) && access(path, F_OK) == 0;
+}
+
+bool pg_process_has_signal_file(struct hand *h)
+{
+    return pg_process_has_file(h, "standby.signal");
 }
 
 bool pg_process_signal_file(struct hand *h, bool present, struct problem *err)
@@ -84,8 +80,7 @@ bool pg_process_signal_file(struct hand *h, bool present, struct problem *err)
     if (ok && present) {
         int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
         ok = fd >= 0 && (!h->drop || fchown(fd, h->uid, h->gid) == 0) && fsync(fd) == 0;
-        if (fd >= 0)
-            close(fd);
+        file_close(fd);
     } else if (ok) {
         ok = unlink(path) == 0 || errno == ENOENT;
     }
@@ -94,24 +89,16 @@ bool pg_process_signal_file(struct hand *h, bool present, struct problem *err)
            problem_fact(err, "could not %s \"%s\": %s", present ? "write" : "remove", path, strerror(errno));
 }
 
-static bool history_id(const char *name, uint32_t *id)
-{
-    if (strlen(name) != 16 || strcmp(name + 8, ".history") != 0 || strspn(name, "0123456789ABCDEF") != 8)
-        return false;
-    *id = (uint32_t)strtoul(name, NULL, 16);
-    return true;
-}
-
 uint32_t pg_process_timeline_max(struct hand *h)
 {
     char path[FILE_PATH_SIZE];
-    uint32_t top = 0, id;
+    struct wal_file file;
+    uint32_t top = 0;
     DIR *dir = hand_path(path, h->config->data_dir, "pg_wal") ? opendir(path) : NULL;
     for (struct dirent *d; dir && (d = readdir(dir));)
-        if (history_id(d->d_name, &id) && id > top)
-            top = id;
-    if (dir)
-        closedir(dir);
+        if (wal_file_parse(&file, d->d_name) && file.history && file.timeline > top)
+            top = file.timeline;
+    file_close_directory(dir);
     return top;
 }
 
@@ -452,17 +439,10 @@ static pid_t fork_postmaster(struct hand *h, int fence_fd, int log_fd)
  * process of its user bears the number in the first. */
 static void stale_socket(struct hand *h)
 {
-    char path[FILE_PATH_SIZE], name[64], text[FILE_PATH_SIZE + 64];
-    snprintf(name, sizeof name, ".s.PGSQL.%u.lock", (unsigned)h->config->pg_port);
-    if (pg_process_server(h) || !hand_path(path, h->config->socket_dir, "%s", name))
+    char path[FILE_PATH_SIZE], text[FILE_PATH_SIZE + 64];
+    if (pg_process_server(h) || !hand_path(path, h->config->socket_dir, ".s.PGSQL.%u.lock", (unsigned)h->config->pg_port) ||
+        file_tree_read_start_at(AT_FDCWD, path, text, sizeof text) <= 0)
         return;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    ssize_t n = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
-    if (fd >= 0)
-        close(fd);
-    if (n <= 0)
-        return;
-    text[n] = '\0';
     char *dir = text + strcspn(text, "\n");
     dir += *dir == '\n';
     dir[strcspn(dir, "\n")] = '\0';
@@ -500,10 +480,8 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     /* The child enters the cgroup by itself, but a kill that came before it did would find the cgroup empty and miss it. */
     if (fence_fd >= 0 && pid > 0)
         dprintf(fence_fd, "%d", (int)pid);
-    if (fence_fd >= 0)
-        close(fence_fd);
-    if (log_fd >= 0)
-        close(log_fd);
+    file_close(fence_fd);
+    file_close(log_fd);
     if (pid < 0)
         return problem_fact(err, "could not fork: %s", strerror(failure));
     h->postmaster = pid;

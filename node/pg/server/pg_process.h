@@ -58,6 +58,8 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err);
 /* standby.signal there (durably), or not. */
 bool pg_process_signal_file(struct hand *h, bool present, struct problem *err);
 bool pg_process_has_signal_file(struct hand *h);
+/* Tells whether the data directory has a file of that name. */
+bool pg_process_has_file(const struct hand *h, const char *name);
 /* Re-read the configuration. */
 void pg_process_reload(struct hand *h);
 
@@ -66,9 +68,7 @@ bool pg_process_ended(struct hand *h);
 /* Fences: every process, at once.  true when none is left (phase DOWN), false: some remain (phase STOPPING). */
 bool pg_process_kill(struct hand *h, int wait_ms);
 
-/* Syncs a directory; the whole file system below a new tree, at once (PostgreSQL's programs sync file by file). */
 bool pg_process_sync_dir(const char *path);
-bool pg_process_sync_tree(const char *path);
 /* Removes a tree, or moves it: never follows a symbolic link out of it. */
 bool pg_process_remove_tree(const char *path);
 

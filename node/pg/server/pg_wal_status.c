@@ -139,13 +139,9 @@ bool wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct 
 
 static bool describes_clone(DIR *dir, const char *history_file)
 {
-    char text[1024] = "";
-    int fd = openat(dirfd(dir), history_file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    if (fd < 0)
-        return false;
-    ssize_t n = read(fd, text, sizeof text - 1);
-    close(fd);
-    return n > 0 && strstr(text, "\nLABEL: " WAL_CLONE_LABEL "\n") != NULL;
+    char text[1024];
+    return file_tree_read_start_at(dirfd(dir), history_file, text, sizeof text) > 0 &&
+           strstr(text, "\nLABEL: " WAL_CLONE_LABEL "\n") != NULL;
 }
 
 uint64_t wal_last_backup(const struct wal_folder *w)

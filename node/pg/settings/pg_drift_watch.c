@@ -8,6 +8,7 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/server/pg_config_fallback.h"
 #include "mesh/io/config/pgconf.h"
+#include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -309,13 +310,14 @@ void pg_drift_review(struct hand *h)
 static bool sync_file_systems(struct hand *h)
 {
     char path[FILE_PATH_SIZE];
-    bool ok = pg_process_sync_tree(h->config->data_dir) && hand_path(path, h->config->data_dir, "pg_wal") &&
-              pg_process_sync_tree(path) && hand_path(path, h->config->data_dir, "pg_tblspc");
+    bool ok = pg_dir_sync_file_system(h->config->data_dir) &&
+              hand_path(path, h->config->data_dir, "pg_wal") && pg_dir_sync_file_system(path) &&
+              hand_path(path, h->config->data_dir, "pg_tblspc");
     DIR *dir = ok ? opendir(path) : NULL;
     for (struct dirent *d; ok && dir && (d = readdir(dir));)
         if (d->d_name[0] >= '0' && d->d_name[0] <= '9')
-            ok =
-                hand_path(path, h->config->data_dir, "pg_tblspc/%s", d->d_name) && pg_process_sync_tree(path);
+            ok = hand_path(path, h->config->data_dir, "pg_tblspc/%s", d->d_name) &&
+                 pg_dir_sync_file_system(path);
     if (dir)
         closedir(dir);
     return ok && dir;

@@ -45,7 +45,7 @@ static bool give_control_back(struct hand *h)
         !hand_path(place, h->config->data_dir, "global/pg_control") || access(place, F_OK) == 0)
         return true;
     /* The rename must be durable before the job is forgotten. */
-    return rename(away, place) == 0 ? pg_process_sync_tree(h->config->data_dir) : errno == ENOENT;
+    return rename(away, place) == 0 ? pg_dir_sync_file_system(h->config->data_dir) : errno == ENOENT;
 }
 
 /* Kills the servers that pg_upgrade started.  They are in sessions of their own, so they survive when it is killed. */

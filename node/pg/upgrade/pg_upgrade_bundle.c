@@ -169,8 +169,7 @@ static bool put_directory(struct bundle *b, const char *folder)
     char path[FILE_PATH_SIZE];
     struct stat s;
     struct dirent *d;
-    int fd = openat(b->fresh, folder[0] ? folder : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    DIR *dir = file_tree_open_directory(b->fresh, folder[0] ? folder : ".", 0);
     bool ok = dir != NULL;
     while (ok && (errno = 0, d = readdir(dir))) {
         if (is_left_out(d->d_name))
@@ -185,13 +184,8 @@ static bool put_directory(struct bundle *b, const char *folder)
         else if (ok && S_ISREG(s.st_mode))
             ok = put_file(b, path, &s);
     }
-    int error = errno;
-    if (dir)
-        closedir(dir);
-    else if (fd >= 0)
-        close(fd);
-    errno = error;
-    return ok && error == 0;
+    file_close_directory(dir);
+    return ok && errno == 0;
 }
 
 /* Writes the bundle file into `fresh`.  If `reason` is not empty, the file has only the header and that text, which

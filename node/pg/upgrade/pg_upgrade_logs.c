@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -148,15 +149,6 @@ static char *find_reason(char *output)
     return reason + strspn(reason, "\n ");
 }
 
-static void read_list(const char *path, char out[static REASON_SIZE])
-{
-    int fd = open_log(path);
-    ssize_t n = fd >= 0 ? read(fd, out, REASON_SIZE - 1) : 0;
-    close(fd);
-    out[n < 0 ? 0 : n] = '\0';
-    pg_upgrade_logs_clean(out);
-}
-
 /* Copies to `out` the first path below pg_upgrade_output.d that `reason` mentions, or "" if there is none. */
 static void find_file(const char *reason, char out[static PG_DIR_PATH])
 {
@@ -186,7 +178,8 @@ void pg_upgrade_logs_explain(char *output, struct problem *err)
     snprintf(words, sizeof words, "%.*s", (int)(stop ? (size_t)(stop - reason) : strlen(reason)), reason);
     pg_upgrade_logs_clean(words);
     problem_fact(err, "pg_upgrade reports a problem: %s", words[0] ? words : "no reason was given");
-    read_list(file, list);
+    file_tree_read_start_at(AT_FDCWD, file, list, sizeof list);
+    pg_upgrade_logs_clean(list);
     if (list[0] || stop)
         problem_detail(err, "%s", list[0] ? list : stop + 2);
 }

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_local_files.h"
+#include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
@@ -10,7 +11,7 @@
 static struct config config;
 static struct hand hand;
 
-/* Of node/pg/server/pg_process.c, which would bring all of the hand along. */
+/* Of pg_process.c and pg_dir_flush.c, which would bring all of the hand along. */
 bool pg_process_remove_tree(const char *path)
 {
     return path != NULL;
@@ -21,7 +22,7 @@ bool pg_process_sync_dir(const char *path)
     return path != NULL;
 }
 
-bool pg_process_sync_tree(const char *path)
+bool pg_dir_sync_file_system(const char *path)
 {
     return path != NULL;
 }

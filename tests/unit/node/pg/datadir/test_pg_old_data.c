@@ -34,7 +34,7 @@ bool pg_process_control(struct hand *h, struct pg_control *out, struct problem *
 {
     return pg_process_control_of(h, h->config->data_dir, out, err);
 }
-bool pg_process_sync_tree(const char *path)
+bool pg_dir_sync_file_system(const char *path)
 {
     return path != NULL;
 }
