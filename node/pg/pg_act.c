@@ -196,12 +196,7 @@ static void idle(struct hand *h, enum pg_state state)
 
 static void failed(struct hand *h)
 {
-    h->act.failures++;
-    int64_t pause = RETRY_MS;
-    for (int i = 1; i < h->act.failures && pause < RETRY_MAX_MS; i++)
-        pause *= 2;
-    if (pause > RETRY_MAX_MS)
-        pause = RETRY_MAX_MS;
+    int pause = pg_backoff_double(RETRY_MS, h->act.failures++, RETRY_MAX_MS);
     /* A primary's goal is given up: the core decides what comes next. */
     h->act.retry_at = commands_primary(h->goal.kind) ? instant_never() : instant_add(fence_now(), span_ms(pause));
 }
@@ -311,6 +306,6 @@ void *pg_act_thread(void *hand)
             pthread_mutex_unlock(&h->lock);
         }
     }
-    pg_datadir_end(stamper);
+    pthread_join(stamper, NULL);
     return NULL;
 }

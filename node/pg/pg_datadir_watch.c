@@ -89,12 +89,9 @@ static struct pg_stamp_finding check_stamp(struct hand *h)
     struct pg_stamp_finding f = pg_stamp_check(h);
     hand_edit(h);
     bool known = f.dir != 0 && h->sample.rolled_back == f.dir;
-    if (f.stale && !known) {
+    if (f.stale)
         h->sample.rolled_back = f.dir;
-        hand_post(h);
-    } else {
-        pthread_mutex_unlock(&h->lock);
-    }
+    hand_post_if(h, f.stale && !known);
     f.stale = f.stale || known;
     return f;
 }
@@ -220,11 +217,6 @@ pthread_t pg_datadir_begin(struct hand *h)
     /* We cannot run without the thread that writes the stamps, or a data directory that was replaced by an older copy
      * would go unnoticed.  The guard process starts a new agent. */
     abort();
-}
-
-void pg_datadir_end(pthread_t stamper)
-{
-    pthread_join(stamper, NULL);
 }
 
 void pg_datadir_check_volume(struct hand *h)

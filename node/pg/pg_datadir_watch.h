@@ -11,10 +11,9 @@
 
 struct hand;
 
-/* These start and stop the thread that writes the stamps while the server runs, so that the worker thread never waits
- * for their fsync.  The worker calls them when it starts and when it exits. */
+/* Starts the thread that writes the stamps while the server runs, so that the worker thread never waits for their
+ * fsync.  The worker calls this when it starts, and joins that thread when it exits. */
 pthread_t pg_datadir_begin(struct hand *h);
-void pg_datadir_end(pthread_t stamper);
 /* Checks the data directory before each of the worker's steps.  Returns false if no step may be taken now. */
 bool pg_datadir_check(struct hand *h);
 /* Increments the data directory's counter (the stamp).  The worker calls this just before it starts PostgreSQL. */

@@ -49,11 +49,7 @@ enum {
  * before the server answers. */
 static bool crash_held(const struct hand *h)
 {
-    int64_t hold = CRASH_HOLD_MS;
-    for (int i = 1; i < h->stillborn && hold < CRASH_HOLD_MAX_MS; i++)
-        hold *= 2;
-    if (hold > CRASH_HOLD_MAX_MS)
-        hold = CRASH_HOLD_MAX_MS;
+    int hold = pg_backoff_double(CRASH_HOLD_MS, h->stillborn - 1, CRASH_HOLD_MAX_MS);
     return hand_ms_since(h->act.crashed_at) < hold;
 }
 

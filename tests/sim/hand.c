@@ -234,7 +234,8 @@ void hand_work(struct world *w, int i)
     if (commands_primary && (has_failed || (p->phase == PG_DOWN && p->progress == PG_GOAL_REACHED)))
         return;
     bool is_on_timeline = p->goal.timeline == 0 || timeline_now(w, p) == p->goal.timeline;
-    enum pg_step step = pg_step_choose(&p->goal, find_standing(p));
+    const struct pg_standing standing = find_standing(p);
+    enum pg_step step = pg_step_for(pg_step_find_meaning(&p->goal, standing), pg_step_find_state(standing));
     switch (step) {
     case STEP_UNSET:
     case STEP_COUNT:

@@ -224,16 +224,6 @@ static const char GRANTS[] =
     " WITH INHERIT TRUE'; END IF;\n"
     "END $$;\n";
 
-/* What we run is written in PL/pgSQL, which some drop from their databases: then it is there for our transaction only. */
-static bool lacks_language(struct hand *h, PGconn *c)
-{
-    static const char sql[] = "SELECT NOT EXISTS (SELECT FROM pg_language WHERE lanname = 'plpgsql') AS lacks";
-    PGresult *r = pg_conn_query(h, c, sql, LOGIN_MS, true);
-    bool lacks = pg_conn_bool(r, 0, "lacks");
-    PQclear(r);
-    return lacks;
-}
-
 static bool write_sql(struct hand *h, PGconn *c, const char *end, struct text *sql, struct problem *err)
 {
     static const struct {
@@ -243,7 +233,9 @@ static bool write_sql(struct hand *h, PGconn *c, const char *end, struct text *s
                  {"pgmesh_rewind", "NOREPLICATION"},
                  {"pgmesh_observer", "NOREPLICATION"}};
     char password[PASSWORD_SIZE];
-    bool ok = true, lacks = lacks_language(h, c);
+    /* What we run is written in PL/pgSQL, which some drop from their databases: then it is there for our transaction only. */
+    bool lacks = pg_conn_is_true(h, c, "SELECT NOT EXISTS (SELECT FROM pg_language WHERE lanname = 'plpgsql')", LOGIN_MS);
+    bool ok = true;
     /* somebody's open transaction may hold one of our roles: the worker has other things to do than to wait for it.  And what
      * people have an event trigger do about GRANT is not for us: 15 and 16 have no event_triggers = off. */
     text_put(sql, "BEGIN;\nSET LOCAL lock_timeout = '1s';\nSET LOCAL session_replication_role = replica;\n%s",
@@ -258,8 +250,7 @@ static bool write_sql(struct hand *h, PGconn *c, const char *end, struct text *s
     return ok;
 }
 
-/* `end`: COMMIT or ROLLBACK. */
-static bool make_by(struct hand *h, PGconn *c, const char *end, struct problem *err)
+bool pg_roles_make(struct hand *h, PGconn *c, const char *end, struct problem *err)
 {
     char why[200] = "timed out waiting for a response", room[SQL_SIZE];
     struct text sql = {room, sizeof room, 0};
@@ -281,19 +272,6 @@ PGconn *pg_roles_connect(struct hand *h, struct problem *err)
     return c;
 }
 
-bool pg_roles_make(struct hand *h, PGconn *c, struct problem *err)
-{
-    return make_by(h, c, "COMMIT", err);
-}
-
-static bool make(struct hand *h, struct problem *err)
-{
-    PGconn *c = pg_roles_connect(h, err);
-    bool ok = c && pg_roles_make(h, c, err);
-    PQfinish(c);
-    return ok;
-}
-
 bool pg_roles_try(struct hand *h, struct problem *err)
 {
     /* A standby takes no roles but its primary's. */
@@ -301,7 +279,7 @@ bool pg_roles_try(struct hand *h, struct problem *err)
     struct problem why = {0};
     PGconn *c = former ? pg_conn_open_former(h, former, LOGIN_MS, &why) : NULL;
     if (c)
-        make_by(h, c, "ROLLBACK", &why);
+        pg_roles_make(h, c, "ROLLBACK", &why);
     PQfinish(c);
     if (!why.fact[0])
         return true;
@@ -330,7 +308,10 @@ bool pg_roles_ensure(struct hand *h, struct problem *err)
         return true;
     r.owes_roles = false;
     r.is_adopted = r.is_adopted || pg_process_adopts(h);
-    if (!make(h, err) || (pg_process_adopts(h) && !note_adopted(h)) || !pg_record_write(h->config->state_dir, &r))
+    PGconn *c = pg_roles_connect(h, err);
+    bool made = c && pg_roles_make(h, c, "COMMIT", err);
+    PQfinish(c);
+    if (!made || (pg_process_adopts(h) && !note_adopted(h)) || !pg_record_write(h->config->state_dir, &r))
         return false;
     h->roles.term = h->goal.term;
     return true;

@@ -36,8 +36,9 @@ bool pg_roles_ensure(struct hand *h, struct problem *err);
 
 /* Opens the superuser's session that pg_roles_make() needs, or returns NULL. */
 PGconn *pg_roles_connect(struct hand *h, struct problem *err);
-/* Creates the roles that are missing, and gives all of them their attributes, passwords and privileges. */
-bool pg_roles_make(struct hand *h, PGconn *c, struct problem *err);
+/* Creates the roles that are missing, and gives all of them their attributes, passwords and privileges.  `end` is
+ * "COMMIT" or "ROLLBACK". */
+bool pg_roles_make(struct hand *h, PGconn *c, const char *end, struct problem *err);
 /* Reads a role's password from pg.pass.  It is empty for a role that logs in with a certificate. */
 enum { PG_ROLES_PASSWORD_SIZE = 256 };
 bool pg_roles_read_password(struct hand *h, const char *role, char out[static PG_ROLES_PASSWORD_SIZE],

@@ -78,7 +78,7 @@ static bool repair_and_log(struct hand *h, struct problem *err)
     if (!c)
         return false;
     PGresult *before = pg_conn_query(h, c, DESCRIBE_SQL, ASK_MS, true);
-    bool made = pg_roles_make(h, c, err);
+    bool made = pg_roles_make(h, c, "COMMIT", err);
     PGresult *after = made ? pg_conn_query(h, c, DESCRIBE_SQL, ASK_MS, true) : NULL;
     if (PQresultStatus(before) == PGRES_TUPLES_OK && PQresultStatus(after) == PGRES_TUPLES_OK)
         for (int row = 0; row < PQntuples(before); row++)
@@ -93,10 +93,7 @@ static bool repair_and_log(struct hand *h, struct problem *err)
  * nothing else would show this before the next failover. */
 static bool is_locked_out(struct hand *h)
 {
-    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h), LOCKED_OUT_SQL, CHECK_MS, true);
-    bool locked_out = pg_conn_bool(r, 0, "locked_out");
-    PQclear(r);
-    return locked_out;
+    return pg_conn_is_true(h, pg_conn_cache_control(h), LOCKED_OUT_SQL, CHECK_MS);
 }
 
 void pg_roles_repair(struct hand *h)

@@ -301,7 +301,6 @@ static bool read_position(struct follower *f)
                                               .prepared = (uint32_t)pg_conn_number(r, 0, "p"),
                                               .locks = (uint32_t)pg_conn_number(r, 0, "l"),
                                               .timeline = (uint32_t)pg_conn_number(id, 0, "timeline"),
-                                              .received_on = (uint32_t)pg_conn_number(r, 0, "received_on"),
                                               .received = pg_conn_lsn(r, 0, "received"),
                                               .replayed = pg_conn_lsn(r, 0, "replayed")};
         snprintf(f->local.replayed_at, sizeof f->local.replayed_at, "%s", pg_conn_text(r, 0, "replayed_at"));

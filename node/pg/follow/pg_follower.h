@@ -9,7 +9,7 @@
 struct follower_position {
     bool known, in_recovery, streaming, paused, shares_archive;
     uint32_t connections, worker_processes, wal_senders, prepared, locks; /* max_connections and so on */
-    uint32_t timeline, received_on;
+    uint32_t timeline;
     lsn_t received, replayed;
     char replayed_at[40]; /* the time of the last replayed transaction, or "" if there is none */
 };

@@ -54,9 +54,9 @@ bool pg_data_offer(struct data_run *run)
 /* The record has forgotten the previous contents of the directory, and so does the agent. */
 static void forget_contents(struct hand *h)
 {
-    hand_forget_conf(h);
     pg_local_files_forget(h);
     hand_edit(h);
+    h->conf_known = false;
     h->sample.distrusted = h->sample.diverged_term = 0;
     h->sample.promoted_by_hand = false;
     hand_post(h);

@@ -14,14 +14,11 @@ static void report_trust(struct hand *h, dir_id distrusted, bool is_promoted_by_
     hand_edit(h);
     distrusted = only_adds && !distrusted ? s->distrusted : distrusted;
     is_promoted_by_hand = is_promoted_by_hand || (only_adds && s->promoted_by_hand);
-    if (s->distrusted == distrusted && s->promoted_by_hand == is_promoted_by_hand) {
-        pthread_mutex_unlock(&h->lock);
-        return;
-    }
+    bool has_changed = s->distrusted != distrusted || s->promoted_by_hand != is_promoted_by_hand;
     s->diverged_term = s->distrusted == distrusted ? s->diverged_term : 0;
     s->distrusted = distrusted;
     s->promoted_by_hand = is_promoted_by_hand;
-    hand_post(h);
+    hand_post_if(h, has_changed);
 }
 
 void pg_recall_record(struct hand *h, const struct data_record *r)

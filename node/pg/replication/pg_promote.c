@@ -124,7 +124,7 @@ static enum pg_outcome prepare_promotion(struct hand *h)
         return hand_fail(h, "%s", why.fact);
     pg_process_reload(h);
     pg_admission_close(h); /* Reject applications now; pg_promote_signal() ends any that slip in. */
-    enum pg_outcome o = pg_seal_prove(h, &proof);
+    enum pg_outcome o = pg_seal_prove(h, false, &proof);
     if (o != OUTCOME_REACHED)
         return o;
     uint32_t timeline = proof.replay == PG_REPLAY_DONE ? proof.end.timeline : proof.timeline;

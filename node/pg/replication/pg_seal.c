@@ -9,6 +9,7 @@
 #include "node/pg/replication/pg_fork_check.h"
 #include "node/pg/replication/pg_seal_view.h"
 #include "node/pg/replication/pg_wal_catchup.h"
+#include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/plan/pg_stream.h"
@@ -345,17 +346,12 @@ static enum pg_outcome prove_in_session(struct hand *h, bool report_early, struc
     return o == OUTCOME_REACHED && proof->replayed > proof->end.lsn ? OUTCOME_AGAIN : o;
 }
 
-static enum pg_outcome prove(struct hand *h, bool report_early, struct pg_seal_proof *proof)
+enum pg_outcome pg_seal_prove(struct hand *h, bool report_early, struct pg_seal_proof *proof)
 {
     bool answered = false;
     bool hopeless = h->seal.sessionless && h->goal.kind == GOAL_PROMOTE;
     enum pg_outcome o = hopeless ? OUTCOME_LATER : prove_in_session(h, report_early, proof, &answered);
     return answered ? o : prove_without_session(h, proof);
-}
-
-enum pg_outcome pg_seal_prove(struct hand *h, struct pg_seal_proof *proof)
-{
-    return prove(h, false, proof);
 }
 
 /* ---- the goal ---- */
@@ -407,10 +403,10 @@ enum pg_outcome pg_seal_standby(struct hand *h)
     struct pg_seal_proof proof = {0};
     struct pg_shortfall shortfall;
     bool was_stuck = h->seal.stuck_at != 0;
-    pg_seal_view_prepare(h);
+    pg_conn_cache_begin_walsender(h); /* pg_seal_view_identify() will need it. */
     enum pg_outcome o = pg_seal_cut(h);
     bool fell_short = pg_fork_check_find(h, &shortfall);
-    if (o != OUTCOME_AGAIN || (o = prove(h, !fell_short, &proof)) != OUTCOME_REACHED)
+    if (o != OUTCOME_AGAIN || (o = pg_seal_prove(h, !fell_short, &proof)) != OUTCOME_REACHED)
         return o;
     if (fell_short && proof.end.timeline == shortfall.opened) {
         proof.replay = PG_REPLAY_STUCK;

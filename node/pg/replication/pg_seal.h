@@ -31,9 +31,9 @@ enum pg_outcome pg_seal_cut(struct hand *h);
 enum pg_outcome pg_seal_standby(struct hand *h);
 /* Repeats a failed copy of another standby's WAL from time to time.  Returns true if the goal must be reached anew. */
 bool pg_seal_retry_copy(struct hand *h);
-/* Proves again before a promotion that the standby is sealed, and fills *proof.  The caller must have written a
- * configuration without a WAL source.  Returns OUTCOME_REACHED when replay is done or stuck. */
-enum pg_outcome pg_seal_prove(struct hand *h, struct pg_seal_proof *proof);
+/* Proves that the standby is sealed, and fills *proof.  The caller must have written a configuration without a WAL
+ * source.  Returns OUTCOME_REACHED when replay is done or stuck.  `report_early` reports the seal before that. */
+enum pg_outcome pg_seal_prove(struct hand *h, bool report_early, struct pg_seal_proof *proof);
 /* Reads the end of the WAL from pg_wal and reports it, if a standby that we restarted without a WAL source is slow to
  * start, or fails to start. */
 void pg_seal_report_stopped(struct hand *h);

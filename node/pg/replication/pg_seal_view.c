@@ -73,11 +73,6 @@ static void terminate_sessions(struct hand *h, const char *condition, const char
     PQclear(r);
 }
 
-void pg_seal_view_prepare(struct hand *h)
-{
-    pg_conn_cache_begin_walsender(h);
-}
-
 bool pg_seal_view_identify(struct hand *h, uint32_t *timeline)
 {
     struct pg_control control = {0};

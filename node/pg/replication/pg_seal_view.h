@@ -25,8 +25,6 @@ struct pg_seal_view {
     lsn_t received, replayed;
 };
 
-/* Begins the replication connection that pg_seal_view_identify() will need. */
-void pg_seal_view_prepare(struct hand *h);
 /* Queries the standby and fills *v.  Returns false if there is no session, or the query fails or waits for a lock. */
 bool pg_seal_view_read(struct hand *h, struct pg_seal_view *v);
 /* Finds the timeline that is being replayed, and stores the system identifier in h->sample. */

@@ -81,8 +81,7 @@ static void advance_slot(struct hand *h, const char *name, lsn_t to)
     char sql[NAME_BYTES + 96];
     PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, NULL, NULL, 0);
     snprintf(sql, sizeof sql, "SELECT pg_replication_slot_advance('%s', '%X/%X')", name, LSN_ARGS(to));
-    if (c)
-        pg_conn_command(h, c, sql, ASK_MS, true);
+    pg_conn_command(h, c, sql, ASK_MS, true);
     PQfinish(c);
 }
 
@@ -240,14 +239,8 @@ void pg_slots_named_wait(struct hand *h, instant began)
  * is logical (node/pg/state/pg_config.c). */
 static bool copies_slots(struct hand *h, PGconn *control)
 {
-    PGresult *r =
-        PQserverVersion(control) >= FAILOVER_SINCE
-            ? pg_conn_query(h, control, "SELECT current_setting('sync_replication_slots') = 'on' AS yes",
-                            ASK_MS, true)
-            : NULL;
-    bool yes = PQresultStatus(r) == PGRES_TUPLES_OK && pg_conn_bool(r, 0, "yes");
-    PQclear(r);
-    return yes;
+    return PQserverVersion(control) >= FAILOVER_SINCE &&
+           pg_conn_is_true(h, control, "SELECT current_setting('sync_replication_slots') = 'on'", ASK_MS);
 }
 
 void pg_slots_named_keep(struct hand *h)

@@ -25,18 +25,13 @@ enum {
 
 /* ---- following ------------------------------------------------------------------------------------------------------- */
 
-/* Of a server that an earlier agent started it is not known whether it keeps more WAL than usual. */
-static bool must_keep_wal(struct hand *h)
-{
-    return !h->conf_known && pg_archive_waits(h);
-}
-
 enum pg_outcome pg_switch_follow(struct hand *h)
 {
     struct problem why = {0};
     struct pg_config_state s = {.nobody = true,
                                 .delay_ms = pg_delayed_wanted_ms(h),
-                                .keeps_wal = must_keep_wal(h),
+                                /* An earlier agent may have made the server keep more WAL than usual. */
+                                .keeps_wal = !h->conf_known && pg_archive_waits(h),
                                 .dir = h->goal.dir,
                                 .feeder = hand_member(h, h->goal.feeder),
                                 .upstream = hand_member(h, h->goal.upstream)};
@@ -99,10 +94,8 @@ static void get_ready(struct hand *h)
         h->checkpointed = fence_now();
     } while (++n < CHECKPOINTS_MAX && hand_ms_since(one) > CHECKPOINT_LONG_MS &&
              hand_ms_since(began) < enough_ms);
-    PGresult *r = pg_conn_query(h, h->control, SEGMENT_SQL, ASK_MS, true);
-    if (r && PQntuples(r) == 1 && pg_conn_bool(r, 0, "long"))
+    if (pg_conn_is_true(h, h->control, SEGMENT_SQL, ASK_MS))
         pg_conn_command(h, h->control, "SELECT pg_switch_wal()", ASK_MS, true);
-    PQclear(r);
     if (pg_stop_await_archive(h) > CHECKPOINT_LONG_MS &&
         pg_conn_command(h, h->control, "CHECKPOINT", CHECKPOINT_MS, true))
         h->checkpointed = fence_now();

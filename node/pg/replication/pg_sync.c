@@ -16,18 +16,12 @@ struct change {
     struct hand *h;
     struct pg_sync_order order;
     instant by;
-    char why[PG_DETAIL_SIZE];
+    struct problem why;
     bool superseded;
     pid_t senders[SENDERS_MAX]; /* that had not confirmed at the first look, and were not ended */
     int n_senders;
     bool senders_known;
 };
-
-static bool give_up(struct change *c, const char *why)
-{
-    snprintf(c->why, sizeof c->why, "%.250s", why);
-    return false;
-}
 
 /* The worker notices a crash only when it is back from here. */
 static bool in_time(const struct change *c)
@@ -39,22 +33,20 @@ static bool in_time(const struct change *c)
 static bool set_names(struct change *c, bool nobody, const struct sync_set *set)
 {
     struct pg_config_state s = c->h->conf;
-    struct problem why = {0};
     s.nobody = nobody;
     s.sync = *set;
     s.sealed = false;
     s.upstream = NULL;
-    if (!pg_config_write(c->h, &s, &why))
-        return give_up(c, why.fact);
+    if (!pg_config_write(c->h, &s, &c->why))
+        return false;
     pg_process_reload(c->h);
     return true;
 }
 
 static bool fresh_session_shows(struct change *c, const char *names)
 {
-    char why[TEXT_SIZE];
-    PGconn *fresh = pg_conn_open(c->h, PG_CONN_DUTY, NULL, ASK_MS, true, NULL, why, sizeof why);
-    PGresult *r = fresh ? pg_conn_query(c->h, fresh, "SHOW synchronous_standby_names", ASK_MS, true) : NULL;
+    PGconn *fresh = pg_conn_open(c->h, PG_CONN_DUTY, NULL, ASK_MS, true, NULL, NULL, 0);
+    PGresult *r = pg_conn_query(c->h, fresh, "SHOW synchronous_standby_names", ASK_MS, true);
     bool seen = r && strcmp(pg_conn_text(r, 0, "synchronous_standby_names"), names) == 0;
     PQclear(r);
     PQfinish(fresh);
@@ -75,14 +67,14 @@ static bool fresh_session_sees(struct change *c)
 {
     char names[PG_NAMES_SIZE];
     if (!pg_config_names(names, &c->h->conf, c->h->setup.members, c->h->setup.n_members))
-        return give_up(c, "a synchronous standby is not a known member");
+        return problem_fact(&c->why, "a synchronous standby is not a known member");
     while (in_time(c)) {
         if (fresh_session_shows(c, names))
             return true;
         if (!hand_wait(c->h, -1, 0, POLL_MS))
             break;
     }
-    return give_up(c, "a new session does not see the new synchronous_standby_names");
+    return problem_fact(&c->why, "a new session does not see the new synchronous_standby_names");
 }
 
 static bool waits_for_standby(struct change *c, int pid)
@@ -90,10 +82,7 @@ static bool waits_for_standby(struct change *c, int pid)
     char sql[128];
     snprintf(sql, sizeof sql, "SELECT wait_event = 'SyncRep' AS waits FROM pg_stat_activity WHERE pid = %d",
              pid);
-    PGresult *r = pg_conn_query(c->h, pg_conn_cache_control(c->h), sql, ASK_MS, true);
-    bool waits = pg_conn_bool(r, 0, "waits");
-    PQclear(r);
-    return waits;
+    return pg_conn_is_true(c->h, pg_conn_cache_control(c->h), sql, ASK_MS);
 }
 
 /* Commits again and again until one is seen to wait.  The waiting session is left to its fate: its commit is an empty
@@ -118,15 +107,14 @@ static bool commit_waits(struct change *c)
         }
     }
     PQfinish(own);
-    return seen || give_up(c, "a test commit did not wait for a standby");
+    return seen || problem_fact(&c->why, "a test commit did not wait for a standby");
 }
 
-static lsn_t write_record(struct change *c)
+/* Returns 0 if there is no answer. */
+static lsn_t ask_position(struct hand *h, const char *sql, int timeout_ms)
 {
-    PGresult *r =
-        pg_conn_query(c->h, pg_conn_cache_control(c->h),
-                      "SELECT pg_logical_emit_message(true, 'pgmesh', 'in force') AS at", ORDER_MS, true);
-    lsn_t at = PQresultStatus(r) == PGRES_TUPLES_OK ? pg_conn_lsn(r, 0, "at") : 0;
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h), sql, timeout_ms, true);
+    lsn_t at = pg_conn_lsn(r, 0, "at");
     PQclear(r);
     return at;
 }
@@ -218,7 +206,7 @@ static bool everyone_confirmed(struct change *c, lsn_t at)
         if (!hand_wait(c->h, -1, 0, POLL_MS))
             break;
     }
-    return give_up(c, "a WAL sender process has neither reported progress nor exited");
+    return problem_fact(&c->why, "a WAL sender process has neither reported progress nor exited");
 }
 
 /* The whole order; *lsn is where it had come into force. */
@@ -231,15 +219,12 @@ static bool bring_into_force(struct change *c, lsn_t *lsn)
     bool proven = is_in_force_already(c);
     if (!set_names(c, false, &c->order.set) || !(proven || fresh_session_sees(c)))
         return false;
-    if (!proven && (at = write_record(c)) == 0)
-        return give_up(c, "could not write a WAL record");
+    if (!proven && (at = ask_position(h, "SELECT pg_logical_emit_message(true, 'pgmesh', 'in force') AS at", ORDER_MS)) == 0)
+        return problem_fact(&c->why, "could not write a WAL record");
     if (!proven && !everyone_confirmed(c, at))
         return false;
-    PGresult *r =
-        pg_conn_query(h, pg_conn_cache_control(h), "SELECT pg_current_wal_insert_lsn() AS at", ASK_MS, true);
-    *lsn = pg_conn_lsn(r, 0, "at");
-    PQclear(r);
-    return *lsn != 0 || give_up(c, "PostgreSQL does not answer");
+    *lsn = ask_position(h, "SELECT pg_current_wal_insert_lsn() AS at", ASK_MS);
+    return *lsn != 0 || problem_fact(&c->why, "PostgreSQL does not answer");
 }
 
 static void say(struct hand *h, const struct pg_sync_order *order, enum pg_progress progress, lsn_t lsn)
@@ -272,9 +257,9 @@ bool pg_sync_work(struct hand *h)
     }
     if (c.superseded)
         return true;
-    if (hand_told_failed(&told, GOAL_PRIMARY, c.why, fence_now(), &times))
+    if (hand_told_failed(&told, GOAL_PRIMARY, c.why.fact, fence_now(), &times))
         log_event(LOG_LEVEL_WARNING, "sync_failed",
-                  "could not yet confirm that synchronous_standby_names is in effect: %s", c.why);
+                  "could not yet confirm that synchronous_standby_names is in effect: %.250s", c.why.fact);
     atomic_store(&h->refused_news, true); /* perhaps a right of our roles is missing */
     say(h, &c.order, PG_GOAL_FAILED, 0);
     return true;

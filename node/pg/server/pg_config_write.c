@@ -127,7 +127,9 @@ static struct pg_drift expect_settings(struct hand *h, const struct pg_config_st
                                               [GUARDED_RESTART_AFTER_CRASH] = "off",
                                               [GUARDED_PRIMARY_CONNINFO] = conninfo,
                                               [GUARDED_RESTORE_COMMAND] = s->sealed ? "" : NULL}};
+    bool copies_slots = pg_config_copies_slots(h->config, s);
     pthread_mutex_lock(&h->lock);
+    h->sample.copies_slots = copies_slots; /* The core chooses no feeder for such a standby. */
     struct pg_drift before = h->drift.expected;
     if (h->postmaster)
         pg_drift_expect(&h->drift.expected, &wanted);
@@ -135,15 +137,6 @@ static struct pg_drift expect_settings(struct hand *h, const struct pg_config_st
         pg_drift_start(&h->drift.expected, &wanted);
     pthread_mutex_unlock(&h->lock);
     return before;
-}
-
-/* The core chooses no feeder for such a standby. */
-static void note_slot_copying(struct hand *h, const struct pg_config_state *s)
-{
-    bool copies = pg_config_copies_slots(h->config, s);
-    pthread_mutex_lock(&h->lock);
-    h->sample.copies_slots = copies;
-    pthread_mutex_unlock(&h->lock);
 }
 
 /* With `before`, the probe is told what to expect, and *before is what it expected until then.  That is done here because
@@ -160,10 +153,8 @@ static bool write_conf(struct hand *h, const char *folder, const struct pg_confi
         with_own.included = instead;
         with_own.inlined = true;
     }
-    if (before) {
+    if (before)
         *before = expect_settings(h, &with_own);
-        note_slot_copying(h, &with_own);
-    }
     char *room = provide_certificate(h, folder, &with_own, err) ? make_room(instead, 0, &size, err) : NULL;
     size_t n = room ? pg_config_text(room, size, h->config, h->setup.self, &with_own, h->setup.members,
                                      h->setup.n_members)

@@ -321,9 +321,7 @@ static bool wants_another_database(const struct attempt *a)
 static bool is_of_our_cluster(struct hand *h, PGconn *c, enum pg_conn_kind kind, int timeout_ms, bool worker,
                               struct attempt *a)
 {
-    hand_edit(h);
-    uint64_t ours = h->sample.system_id;
-    pthread_mutex_unlock(&h->lock);
+    uint64_t ours = hand_sample(h).system_id;
     PGresult *r = pg_conn_query(h, c,
                                 kind == PG_CONN_UPSTREAM ? "IDENTIFY_SYSTEM"
                                                          : "SELECT system_identifier AS systemid FROM pg_control_system()",
@@ -496,6 +494,14 @@ bool pg_conn_command(struct hand *h, PGconn *c, const char *sql, int timeout_ms,
     ExecStatusType s = PQresultStatus(r);
     PQclear(r);
     return s == PGRES_COMMAND_OK || s == PGRES_TUPLES_OK;
+}
+
+bool pg_conn_is_true(struct hand *h, PGconn *c, const char *sql, int timeout_ms)
+{
+    PGresult *r = pg_conn_query(h, c, sql, timeout_ms, true);
+    bool is_true = PQntuples(r) > 0 && PQgetvalue(r, 0, 0)[0] == 't';
+    PQclear(r);
+    return is_true;
 }
 
 const char *pg_conn_text(const PGresult *r, int row, const char *column)

@@ -78,6 +78,8 @@ bool pg_conn_may(struct hand *h, PGconn *c, int timeout_ms, bool worker);
 enum pg_conn_trouble pg_conn_result(struct hand *h, const PGresult *r, char *why, size_t why_size);
 /* pg_conn_query() for a command whose result is only yes or no. */
 bool pg_conn_command(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker);
+/* Runs the worker's query for a single Boolean.  Returns false if there is no answer. */
+bool pg_conn_is_true(struct hand *h, PGconn *c, const char *sql, int timeout_ms);
 
 /* Fields of a result: text, number, LSN ("" and NULL are 0). */
 const char *pg_conn_text(const PGresult *r, int row, const char *column);

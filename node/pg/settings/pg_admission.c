@@ -99,7 +99,6 @@ static void end_sessions(struct hand *h)
  * applications. */
 static bool close_present_file(struct hand *h)
 {
-    struct problem ignored = {0};
     char *present = pg_config_read_file(h, HBA, NULL);
     size_t size = present ? strlen(present) + GATE_ROOM : 0;
     char *text = present ? realloc(present, size) : NULL;
@@ -108,7 +107,7 @@ static bool close_present_file(struct hand *h)
         return false;
     }
     pg_hba_open(text);
-    bool ok = pg_hba_close(text, size) != 0 && pg_config_put_file(h, HBA, text, &ignored);
+    bool ok = pg_hba_close(text, size) != 0 && pg_config_put_file(h, HBA, text, NULL);
     free(text);
     return ok;
 }

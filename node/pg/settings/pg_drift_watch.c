@@ -228,19 +228,15 @@ static bool check_owners_files(struct hand *h)
     return pg_config_fallback_check(h);
 }
 
-static char *read_own_conf(struct hand *h)
-{
-    return pg_config_read_file(h, "pgmesh.conf", NULL);
-}
-
 /* A standby's pgmesh.conf repeats the user's restore_command, and would hide a new value, so this updates the copy.
  * The server is reloaded only if the copy changes, because the user may not want other edits applied yet. */
 static void refresh_restore_command(struct hand *h)
 {
     if (!h->conf.upstream || h->conf.sealed || h->files.verdict != FILES_ACCEPTED)
         return;
-    char *before = read_own_conf(h);
-    char *after = before && pg_config_write(h, &h->conf, NULL) ? read_own_conf(h) : NULL;
+    char *before = pg_config_read_file(h, "pgmesh.conf", NULL);
+    char *after =
+        before && pg_config_write(h, &h->conf, NULL) ? pg_config_read_file(h, "pgmesh.conf", NULL) : NULL;
     if (after && strcmp(before, after) != 0)
         pg_process_reload(h);
     free(before);

@@ -315,10 +315,9 @@ static bool write_configuration(struct hand *h, const char *folder, const struct
 static bool start_server(struct hand *h, const char *folder, enum pg_trial_place where, struct pg_run *run,
                          struct problem *err)
 {
-    struct problem unused;
     /* If we lack the memory to test another host's configuration, let it pass, because that host may have more. */
     bool elsewhere = where == TRIAL_ELSEWHERE;
-    if (!pg_requirements_check_trial(h, folder, run, elsewhere ? &unused : err))
+    if (!pg_requirements_check_trial(h, folder, run, elsewhere ? NULL : err))
         return elsewhere;
     char file[FILE_PATH_SIZE + 32], hba[FILE_PATH_SIZE + 32], ident[FILE_PATH_SIZE + 32],
         socket[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];

@@ -104,9 +104,8 @@ int64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w, const char *cert, c
     hand_files_as_postgres(h, true);
     if (take_renewed(h, w, &f) || w->until == 0)
         find_first_expiry(c, w, &f);
-    struct problem unused = {0};
     if (c->pg_tls == CONFIG_TLS_VERIFY && w->until != 0)
-        w->lacks_app = !pg_tls_check_applications(h, f.cert, &unused);
+        w->lacks_app = !pg_tls_check_applications(h, f.cert, NULL);
     hand_files_as_postgres(h, false);
     if (ends_soon(w->until) && w->told_until != w->until) {
         log_event(LOG_LEVEL_WARNING, "certificate_ends",

@@ -247,13 +247,6 @@ void hand_progress(struct hand *h, enum pg_progress progress, const char *fmt, .
     hand_post(h);
 }
 
-void hand_forget_conf(struct hand *h)
-{
-    pthread_mutex_lock(&h->lock);
-    h->conf_known = false;
-    pthread_mutex_unlock(&h->lock);
-}
-
 void hand_files_as_postgres(const struct hand *h, bool on)
 {
     if (!h->drop)

@@ -309,9 +309,6 @@ bool hand_has_finding(struct hand *h, uint64_t finding);
 struct pg_sample hand_sample(struct hand *h);
 enum pg_phase hand_phase_now(struct hand *h);
 
-/* The data directory was replaced, so h->conf no longer describes it.  For the worker only. */
-void hand_forget_conf(struct hand *h);
-
 /* Reports a failure of the goal under way. */
 enum pg_outcome hand_fail(struct hand *h, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* At the point of use: is the order still in time and does the guard hold a deadline of its term?

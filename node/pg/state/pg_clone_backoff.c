@@ -5,7 +5,7 @@
 
 enum { FIRST_S = 5, AGAIN_S = 10 };
 
-static int double_wait(int first, int times, int most)
+int pg_backoff_double(int first, int times, int most)
 {
     int s = first;
     for (int i = 0; i < times && s < most; i++)
@@ -44,8 +44,8 @@ void pg_clone_backoff_failed(struct pg_patience *p, uint64_t term, instant now, 
         p->looks += p->looks == 0;
         pause = PG_PATIENCE_REACH_S;
         break;
-    case PG_FAILED_LOOK: pause = double_wait(FIRST_S, p->looks++, PG_PATIENCE_LOOK_S); break;
-    case PG_FAILED_ASIDE: pause = double_wait(FIRST_S, p->asides++, PG_PATIENCE_COPY_S); break;
+    case PG_FAILED_LOOK: pause = pg_backoff_double(FIRST_S, p->looks++, PG_PATIENCE_LOOK_S); break;
+    case PG_FAILED_ASIDE: pause = pg_backoff_double(FIRST_S, p->asides++, PG_PATIENCE_COPY_S); break;
     case PG_FAILED_COPY:
     case PG_FAILED_LINK:
         p->link_broke = what == PG_FAILED_LINK && p->copies == 0;

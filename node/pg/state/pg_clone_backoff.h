@@ -38,6 +38,8 @@ struct pg_patience { /* all zeros if nothing has failed */
     char cause[200];
 };
 
+/* Returns `first` doubled so many times, but not more than `most`.  Other retries use this too. */
+int pg_backoff_double(int first, int times, int most);
 /* Tells from the output of pg_basebackup or pg_rewind why it failed. */
 enum pg_failure pg_clone_backoff_classify(const char *output);
 void pg_clone_backoff_failed(struct pg_patience *p, uint64_t term, instant now, enum pg_failure what,

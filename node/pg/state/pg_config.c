@@ -84,8 +84,27 @@ static void put_parameter(struct text *t, const struct config *c, const struct c
  * nothing. */
 enum { FIRST_WITH_FAILOVER_SLOTS = 17 };
 
+/* As node.conf has it, else as it is set for the whole cluster; NULL: neither does. */
+static const struct config_parameter *find_parameter(const struct config *c, const struct pg_config_state *s,
+                                                     const char *name)
+{
+    for (unsigned i = 0; i < c->n_parameters; i++)
+        if (strcasecmp(c->parameters[i].name, name) == 0)
+            return &c->parameters[i];
+    return parameters_find(s->cluster, name);
+}
+
+/* As the user has it; "": nowhere. */
 static void find_setting(char out[static CONFIG_PARAMETER_SIZE], const struct config *c,
-                         const struct pg_config_state *s, const char *name);
+                         const struct pg_config_state *s, const char *name)
+{
+    out[0] = '\0';
+    pgconf_find_in_text(out, CONFIG_PARAMETER_SIZE, s->included, name);
+    const struct config_parameter *set = find_parameter(c, s, name);
+    if (set)
+        snprintf(out, CONFIG_PARAMETER_SIZE, "%s", set->value);
+    pgconf_find_in_text(out, CONFIG_PARAMETER_SIZE, s->altered, name);
+}
 
 bool pg_config_decodes(const struct config *c, const struct pg_config_state *s)
 {
@@ -234,28 +253,6 @@ bool pg_config_least(char *out, size_t size, const struct pg_config_state *s, en
 {
     snprintf(out, size, "%s=%u", LEAST[which], s->least[which]);
     return s->least[which] > 0;
-}
-
-/* As node.conf has it, else as it is set for the whole cluster; NULL: neither does. */
-static const struct config_parameter *find_parameter(const struct config *c, const struct pg_config_state *s,
-                                                     const char *name)
-{
-    for (unsigned i = 0; i < c->n_parameters; i++)
-        if (strcasecmp(c->parameters[i].name, name) == 0)
-            return &c->parameters[i];
-    return parameters_find(s->cluster, name);
-}
-
-/* As the user has it; "": nowhere. */
-static void find_setting(char out[static CONFIG_PARAMETER_SIZE], const struct config *c,
-                         const struct pg_config_state *s, const char *name)
-{
-    out[0] = '\0';
-    pgconf_find_in_text(out, CONFIG_PARAMETER_SIZE, s->included, name);
-    const struct config_parameter *set = find_parameter(c, s, name);
-    if (set)
-        snprintf(out, CONFIG_PARAMETER_SIZE, "%s", set->value);
-    pgconf_find_in_text(out, CONFIG_PARAMETER_SIZE, s->altered, name);
 }
 
 enum pg_config_own pg_config_own(char out[static CONFIG_PARAMETER_SIZE], const struct config *c,

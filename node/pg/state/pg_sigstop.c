@@ -26,24 +26,17 @@ bool pg_sigstop_note(struct pg_halt *s, bool halted)
     return s->looks >= PG_HALT_LOOKS;
 }
 
-/* Returns the state of a process as in proc(5), or 0 if it is gone. */
-static char state_of(pid_t pid)
-{
-    struct procfs_stat s = {0};
-    procfs_read_stat(pid, &s);
-    return s.state;
-}
-
 bool pg_sigstop_look(const struct fence *f)
 {
     pid_t *pids = f->cgroup[0] ? malloc(sizeof *pids * PIDS_MAX) : NULL;
     int n = pids ? fence_list(f, pids, PIDS_MAX) : 0, halted = 0;
     bool all = n < PIDS_MAX;
     for (int i = 0; all && i < n; i++) {
-        char state = state_of(pids[i]);
-        if (state == '\0' || state == 'Z' || state == 'X')
+        struct procfs_stat s = {0}; /* A process that is gone has no state. */
+        procfs_read_stat(pids[i], &s);
+        if (s.state == '\0' || s.state == 'Z' || s.state == 'X')
             continue;
-        all = state == 'T';
+        all = s.state == 'T';
         halted += all;
     }
     free(pids);

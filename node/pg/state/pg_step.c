@@ -42,25 +42,6 @@ static const enum pg_step TABLE[GOAL_COUNT][STATE_COUNT] = {
     [GOAL_UPGRADE]  = { FAIL,   UPGRADE, KILL,    WAIT,    FAIL,    WAIT,    STOP,    STOP,  WAIT, FAIL  },
 };
 // clang-format on
-#undef REST
-#undef DONE
-#undef FAIL
-#undef WAIT
-#undef KILL
-#undef INITDB
-#undef ADOPT
-#undef START_P
-#undef START_S
-#undef START_X
-#undef PRIMARY
-#undef PROMOTE
-#undef IS_ONE
-#undef FOLLOW
-#undef SEAL
-#undef REWIND
-#undef CLONE
-#undef STOP
-#undef UPGRADE
 
 enum pg_step pg_step_for(enum pg_goal_kind goal, enum pg_state state)
 {
@@ -90,11 +71,6 @@ enum pg_goal_kind pg_step_find_meaning(const struct pg_goal *goal, struct pg_sta
         return GOAL_SHUTDOWN;
     bool is_copied = (goal->kind == GOAL_REWIND || goal->kind == GOAL_CLONE) && goal->dir && s.dir == goal->dir;
     return is_copied ? GOAL_FOLLOW : goal->kind;
-}
-
-enum pg_step pg_step_choose(const struct pg_goal *goal, struct pg_standing s)
-{
-    return pg_step_for(pg_step_find_meaning(goal, s), pg_step_find_state(s));
 }
 
 /* sync and not_after are read at their point of use from the newest goal; a change of theirs interrupts nothing. */

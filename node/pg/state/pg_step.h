@@ -65,7 +65,6 @@ struct pg_standing {
 enum pg_state pg_step_find_state(struct pg_standing s);
 /* Returns what the goal means now.  A clone or rewind is never made twice for one id, and then means "follow". */
 enum pg_goal_kind pg_step_find_meaning(const struct pg_goal *goal, struct pg_standing s);
-enum pg_step pg_step_choose(const struct pg_goal *goal, struct pg_standing s);
 
 /* Do two goals ask for the same (whatever their seq)? */
 bool pg_step_same(const struct pg_goal *a, const struct pg_goal *b);
