@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -27,7 +28,6 @@
 #include "node/pg/server/pg_drain.h"
 #include "node/pg/server/pg_environment.h"
 #include "node/pg/server/pg_log.h"
-#include "node/pg/process/pg_origin.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_version.h"
 #include "node/pg/plan/data_plan.h"
@@ -35,7 +35,7 @@
 #include "node/pg/record/pg_record.h"
 #include "node/pg/record/pg_recall.h"
 
-enum { KILL_WAIT_MS = 5000 };
+enum { KILL_WAIT_MS = 5000, NOTE_SIZE = 64 };
 #define DAMAGED_TEXT PG_RECORD_FILE " in state_dir is damaged: see docs/runbooks/troubleshooting.md"
 
 /* ---- files ------------------------------------------------------------------------------------------------------ */
@@ -202,11 +202,43 @@ bool pg_process_is_ready(struct hand *h)
            postmaster_pid_read(h->config->data_dir, &file) && file.ready;
 }
 
+/* Returns the text of hand.postmaster for that process.  Older releases recognize their postmaster by that file alone.
+ * The start time is included because a process ID can be used again. */
+static const char *format_note(char text[static NOTE_SIZE], pid_t pid)
+{
+    struct procfs_stat s;
+    uint64_t ticks = procfs_read_stat(pid, &s) ? s.start_ticks : 0;
+    snprintf(text, NOTE_SIZE, "%d %" PRIu64 "\n", (int)pid, ticks);
+    return text;
+}
+
+static bool is_under_guard(const struct fence *fence, pid_t pid)
+{
+    struct procfs_stat s;
+    if (fence->cgroup[0])
+        return fence_has(fence, pid);
+    /* A guard that is process 1 of a container also inherits a server that somebody started by hand. */
+    return getppid() != 1 && procfs_read_stat(pid, &s) && s.parent == getppid();
+}
+
+/* Tells whether the process has the command line that the agent gives a postmaster, and runs under our guard.
+ * The command line rules out the temporary servers of an upgrade or a restore, which run under the guard too. */
+static bool is_started_by_agent(const struct fence *fence, pid_t pid)
+{
+    char wanted[FENCE_PATH + 32], line[4096];
+    snprintf(wanted, sizeof wanted, "config_file=%s/pgmesh.conf", fence->data_dir);
+    size_t n = procfs_read(pid, "cmdline", line, sizeof line);
+    for (size_t i = 0; i < n; i += strlen(line + i) + 1)
+        if (strcmp(line + i, wanted) == 0)
+            return is_under_guard(fence, pid);
+    return false;
+}
+
 static bool is_ours(struct hand *h, pid_t pid)
 {
-    char noted[PG_ORIGIN_NOTE_SIZE], text[PG_ORIGIN_NOTE_SIZE];
-    return pg_origin_is_agent(&h->setup.fence, pid) || (pg_process_noted(h, "postmaster", noted, sizeof noted) &&
-                                                        strcmp(noted, pg_origin_format_note(text, pid)) == 0);
+    char noted[NOTE_SIZE], text[NOTE_SIZE];
+    return is_started_by_agent(&h->setup.fence, pid) ||
+           (pg_process_noted(h, "postmaster", noted, sizeof noted) && strcmp(noted, format_note(text, pid)) == 0);
 }
 
 pid_t pg_process_foreign(struct hand *h)
@@ -452,7 +484,7 @@ static void stale_socket(struct hand *h)
 
 bool pg_process_start(struct hand *h, bool primary, struct problem *err)
 {
-    char path[FILE_PATH_SIZE], text[PG_ORIGIN_NOTE_SIZE], other[LISTENER_NAME_SIZE];
+    char path[FILE_PATH_SIZE], text[NOTE_SIZE], other[LISTENER_NAME_SIZE];
     if (!pg_version_fits(h, err))
         return false;
     if (port_owner_bars(h->config->socket_dir, h->config->pg_listen, h->config->pg_port, other))
@@ -487,7 +519,7 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     h->postmaster = pid;
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     h->started_primary = primary;
-    if (!pg_process_note(h, "postmaster", pg_origin_format_note(text, pid)))
+    if (!pg_process_note(h, "postmaster", format_note(text, pid)))
         log_event(LOG_LEVEL_WARNING, "postgres", "could not write \"%s/hand.postmaster\"", h->config->state_dir);
     hand_phase(h, PG_STARTING);
     return true;
