@@ -1,7 +1,6 @@
 #include "node/pg/pg_act.h"
 
 #include <poll.h>
-#include <signal.h>
 
 #include "mesh/io/system/log.h"
 #include "node/pg/replication/pg_by_hand.h"

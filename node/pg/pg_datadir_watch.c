@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"

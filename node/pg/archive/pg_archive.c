@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/archive/pg_archive_check.h"
 #include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/state/hand_state.h"
@@ -342,7 +343,7 @@ bool pg_archive_doubt(struct hand *h)
                               .answer = &last.said}};
     /* The directory is flushed, or a power failure would bring the false marks back. */
     if (!mark_files(&m) || !hand_path(path, wal.data_dir, "pg_wal/archive_status") ||
-        (m.changed[WAL_STATUS_NONE] > 0 && !pg_process_sync_dir(path)))
+        (m.changed[WAL_STATUS_NONE] > 0 && !file_tree_sync_directory(path)))
         return false;
     if (!m.e.reelected && last.said.timeline == timeline)
         pg_archive_gap_note(h, timeline, pg_archive_rule_find_gap(&last.said, survey_segments(h).first));

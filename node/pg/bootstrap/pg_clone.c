@@ -10,7 +10,6 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/archive/pg_archive.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/keep/pg_host_only.h"
 #include "node/pg/datadir/pg_local_files.h"

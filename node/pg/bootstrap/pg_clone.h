@@ -6,10 +6,7 @@
 #ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_CLONE_H
 #define PGMESH_NODE_PG_BOOTSTRAP_PG_CLONE_H
 
-#include "node/pg/state/pg_step.h"
 #include "node/pg/jobs/pg_data.h"
-
-struct hand;
 
 struct hand_member;
 

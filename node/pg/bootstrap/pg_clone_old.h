@@ -4,7 +4,6 @@
 
 #include "node/pg/jobs/pg_data.h"
 
-struct hand;
 struct hand_member;
 struct pg_control;
 

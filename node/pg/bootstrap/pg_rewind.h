@@ -13,8 +13,6 @@
 #include "node/pg/state/pg_step.h"
 #include "node/pg/jobs/pg_data.h"
 
-struct hand;
-
 /* Reports where the WAL of a crashed former primary ends, and waits briefly for the consensus core to request a rewind.
  * The core would otherwise learn that position only after all that WAL was replayed.  Returns true if a new target
  * state (h->goal) has arrived. */

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/pg_install.h"

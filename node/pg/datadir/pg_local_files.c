@@ -207,7 +207,7 @@ bool pg_local_files_save(struct hand *h)
     return pg_process_remove_tree(fresh) && mkdir(fresh, 0700) == 0 &&
            (!h->drop || chown(fresh, h->uid, h->gid) == 0) && copy_own(h, h->config->data_dir, fresh) &&
            pg_dir_sync_file_system(fresh) && pg_process_remove_tree(aside) && rename(fresh, aside) == 0 &&
-           pg_process_sync_dir(h->config->state_dir);
+           file_tree_sync_directory(h->config->state_dir);
 }
 
 bool pg_local_files_save_rest(struct hand *h, const char *successor)

@@ -12,7 +12,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/util/file.h"
 #include "mesh/io/util/text.h"
 #include "mesh/wire/sign.h"
 #include "node/pg/record/pg_note.h"

@@ -8,7 +8,6 @@
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_BY_HAND_H
 #define PGMESH_NODE_PG_REPLICATION_PG_BY_HAND_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct hand;

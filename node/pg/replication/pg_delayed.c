@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
@@ -165,7 +166,7 @@ static bool drop_past(struct hand *h, const struct pg_fork *fork, uint32_t segme
     errno = d.error;
     return d.error == 0 && segment_path(h, path, fork->ancestor, place) &&
            clear_from(path, (uint32_t)(fork->at % segment_bytes), segment_bytes) &&
-           hand_path(path, h->config->data_dir, "pg_wal") && pg_process_sync_dir(path);
+           hand_path(path, h->config->data_dir, "pg_wal") && file_tree_sync_directory(path);
 }
 
 /* Removes the WAL past the fork.  That WAL must have been saved, and PostgreSQL must be stopped. */

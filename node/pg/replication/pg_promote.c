@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/replication/pg_fork_check.h"
@@ -50,8 +51,7 @@ static bool write_filler(struct hand *h, const char *path)
     bool ok = fd >= 0 && (!h->drop || fchown(fd, h->uid, h->gid) == 0) &&
               write(fd, WAL_FILLER_TEXT, strlen(WAL_FILLER_TEXT)) == (ssize_t)strlen(WAL_FILLER_TEXT) &&
               fsync(fd) == 0;
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     return ok;
 }
 
@@ -69,7 +69,7 @@ bool pg_promote_fill_history(struct hand *h, uint32_t from, uint32_t to, struct 
         if (!history_path(h, path, id) || (link(one, path) != 0 && errno != EEXIST))
             return problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
     unlink(one);
-    return hand_path(path, h->config->data_dir, "pg_wal") && pg_process_sync_dir(path);
+    return hand_path(path, h->config->data_dir, "pg_wal") && file_tree_sync_directory(path);
 }
 
 /* ---- before the promotion ---- */

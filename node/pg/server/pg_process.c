@@ -40,11 +40,6 @@ enum { KILL_WAIT_MS = 5000, NOTE_SIZE = 64 };
 
 /* ---- files ------------------------------------------------------------------------------------------------------ */
 
-bool pg_process_sync_dir(const char *path)
-{
-    return file_tree_sync_directory(path);
-}
-
 bool pg_process_remove_tree(const char *path)
 {
     return file_tree_remove(AT_FDCWD, path);
@@ -84,7 +79,7 @@ bool pg_process_signal_file(struct hand *h, bool present, struct problem *err)
     } else if (ok) {
         ok = unlink(path) == 0 || errno == ENOENT;
     }
-    ok = ok && pg_process_sync_dir(h->config->data_dir);
+    ok = ok && file_tree_sync_directory(h->config->data_dir);
     return ok ||
            problem_fact(err, "could not %s \"%s\": %s", present ? "write" : "remove", path, strerror(errno));
 }

@@ -68,7 +68,6 @@ bool pg_process_ended(struct hand *h);
 /* Fences: every process, at once.  true when none is left (phase DOWN), false: some remain (phase STOPPING). */
 bool pg_process_kill(struct hand *h, int wait_ms);
 
-bool pg_process_sync_dir(const char *path);
 /* Removes a tree, or moves it: never follows a symbolic link out of it. */
 bool pg_process_remove_tree(const char *path);
 

@@ -1,6 +1,5 @@
 #include "node/pg/server/pg_stop.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>

@@ -23,7 +23,6 @@
 #include "node/pg/upgrade/pg_upgrade_bundle.h"
 #include "node/pg/upgrade/pg_upgrade_end.h"
 #include "node/pg/upgrade/pg_upgrade_logs.h"
-#include "node/pg/upgrade/pg_upgrade_note.h"
 #include "node/pg/upgrade/pg_upgrade_program.h"
 #include "node/pg/upgrade/pg_upgrade_server.h"
 #include "node/pg/upgrade/pg_upgrade_settings.h"

@@ -19,9 +19,6 @@
 #include "node/pg/upgrade/pg_upgrade_note.h"
 #include "node/pg/jobs/pg_data.h"
 
-struct hand;
-struct json_t;
-
 struct pg_upgrade_wish {
     enum pg_upgrade_how how;
     int major;        /* the version to upgrade to; 0 in a rollback, which takes the old data's version */

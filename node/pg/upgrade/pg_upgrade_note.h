@@ -3,8 +3,6 @@
 #ifndef PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_NOTE_H
 #define PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_NOTE_H
 
-#include <sys/types.h>
-
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/plan/data_record.h"
 

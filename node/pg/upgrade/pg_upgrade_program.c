@@ -10,7 +10,6 @@
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/settings/pg_requirements.h"
-#include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
 #include "node/pg/upgrade/pg_upgrade_logs.h"
 

@@ -9,7 +9,6 @@
 #include "node/pg/server/pg_run.h"
 #include "node/pg/upgrade/pg_upgrade_writes.h"
 
-struct hand;
 struct pg_trial_folder;
 
 /* PG_UPGRADE_FIRST_WITH_ORIGINS is the first major version that has max_active_replication_origins. */

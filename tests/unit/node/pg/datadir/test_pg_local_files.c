@@ -17,11 +17,6 @@ bool pg_process_remove_tree(const char *path)
     return path != NULL;
 }
 
-bool pg_process_sync_dir(const char *path)
-{
-    return path != NULL;
-}
-
 bool pg_dir_sync_file_system(const char *path)
 {
     return path != NULL;
