@@ -35,7 +35,13 @@ int usage(struct inspect *x, const char *fact, const char *detail)
     return output_fail(&x->out, EXIT_USAGE, fact, detail, hint);
 }
 
-static const struct option_row *row_find(const struct option_row *rows, const char *name, size_t n);
+static const struct option_row *row_find(const struct option_row *rows, const char *name, size_t n)
+{
+    for (; rows->name != NULL; rows++)
+        if (strlen(rows->name) == n && memcmp(rows->name, name, n) == 0)
+            return rows;
+    return NULL;
+}
 
 /* Leaves out the options that `overriding`, if not NULL, gives another meaning. */
 static void help_options(struct output *o, const char *title, const struct option_row *rows,
@@ -93,14 +99,6 @@ static void help_command(struct inspect *x, const struct command_row *command)
     help_options(&o, "Common options:", options_common, command->options);
 }
 
-static const struct option_row *row_find(const struct option_row *rows, const char *name, size_t n)
-{
-    for (; rows->name != NULL; rows++)
-        if (strlen(rows->name) == n && memcmp(rows->name, name, n) == 0)
-            return rows;
-    return NULL;
-}
-
 static int unknown_option(struct inspect *x, const char *name, size_t n)
 {
     const char *names[64];
@@ -154,33 +152,35 @@ static bool common(struct inspect *x, const struct option_row *row, const char *
     return true;
 }
 
-/* Splits "--name=value" or "--name value"; ARGS_STOP on a complaint, else 0 with *row and *value. */
-static int option_read(struct inspect *x, const struct option_row **row, const char **value, int *code)
+/* An option of the command takes precedence over a common one. */
+static const struct option_row *option_find(const struct inspect *x, const char *name, size_t n)
 {
-    const char *name = x->argv[x->at] + 2;
+    const struct option_row *own = x->command == NULL ? NULL : row_find(x->command->options, name, n);
+    return own != NULL ? own : row_find(options_common, name, n);
+}
+
+/* Splits "--name=value" or "--name value", and returns an exit code. */
+static int option_read(struct inspect *x, const struct option_row **row, const char **value)
+{
+    const char *arg = x->argv[x->at];
+    if (arg[1] != '-')
+        return usage(x, text("unknown option \"%s\"", arg), "Options start with two dashes.");
+    const char *name = arg + 2;
     size_t n = strcspn(name, "=");
-    *row = row_find(x->command == NULL ? options_none : x->command->options, name, n);
+    *row = option_find(x, name, n);
     if (*row == NULL)
-        *row = row_find(options_common, name, n);
-    if (*row == NULL) {
-        *code = unknown_option(x, name, n);
-        return ARGS_STOP;
-    }
+        return unknown_option(x, name, n);
     x->at++;
     *value = name[n] == '=' ? name + n + 1 : NULL;
-    if ((*row)->value == NULL && *value != NULL) {
-        *code = usage(x, text("option \"--%s\" does not take a value", (*row)->name), NULL);
-        return ARGS_STOP;
-    }
+    if ((*row)->value == NULL && *value != NULL)
+        return usage(x, text("option \"--%s\" does not take a value", (*row)->name), NULL);
     if ((*row)->value != NULL && *value == NULL) {
-        if (x->at >= x->argc) {
-            *code = usage(x, text("option \"--%s\" requires a value", (*row)->name),
-                          text("Use --%s %s.", (*row)->name, (*row)->value));
-            return ARGS_STOP;
-        }
+        if (x->at >= x->argc)
+            return usage(x, text("option \"--%s\" requires a value", (*row)->name),
+                         text("Use --%s %s.", (*row)->name, (*row)->value));
         *value = x->argv[x->at++];
     }
-    return 0;
+    return EXIT_OK;
 }
 
 static bool is_option(const char *arg)
@@ -194,9 +194,7 @@ static void put_dashes(struct inspect *x)
     const char *arg = x->argv[x->at], *name = arg;
     while (strncmp(name, "\u2010", 2) == 0 && (unsigned char)name[2] >= 0x90 && (unsigned char)name[2] <= 0x95)
         name += 3; /* U+2010 to U+2015 */
-    size_t n = strcspn(name, "=");
-    if (name > arg && (row_find(x->command == NULL ? options_none : x->command->options, name, n) ||
-                       row_find(options_common, name, n)))
+    if (name > arg && option_find(x, name, strcspn(name, "=")) != NULL)
         x->argv[x->at] = strdup(text("--%s", name));
 }
 
@@ -213,8 +211,8 @@ static void spell_out(struct inspect *x)
 
 int args_next(struct inspect *x, const char **value, int *code)
 {
-    const struct option_row *row;
-    const char *given;
+    const struct option_row *row = NULL;
+    const char *given = NULL;
     while (x->at < x->argc) {
         if (!x->words_only)
             spell_out(x);
@@ -231,11 +229,7 @@ int args_next(struct inspect *x, const char **value, int *code)
             x->at++;
             continue;
         }
-        if (arg[1] != '-') {
-            *code = usage(x, text("unknown option \"%s\"", arg), "Options start with two dashes.");
-            return ARGS_STOP;
-        }
-        if (option_read(x, &row, &given, code) == ARGS_STOP)
+        if ((*code = option_read(x, &row, &given)) != EXIT_OK)
             return ARGS_STOP;
         if (row_find(x->command->options, row->name, strlen(row->name)) == row) {
             int option = (int)(row - x->command->options);
@@ -281,15 +275,11 @@ bool args_match(const struct inspect *x, const char *verb, int n)
 
 bool args_common(struct inspect *x, int *code)
 {
-    const struct option_row *row;
-    const char *value;
+    const struct option_row *row = NULL;
+    const char *value = NULL;
     spell_out(x);
-    if (x->argv[x->at][1] != '-') {
-        *code =
-            usage(x, text("unknown option \"%s\"", x->argv[x->at]), "Options start with two dashes.");
-        return false;
-    }
-    return option_read(x, &row, &value, code) != ARGS_STOP && common(x, row, value, code);
+    *code = option_read(x, &row, &value);
+    return *code == EXIT_OK && common(x, row, value, code);
 }
 
 bool args_since(struct inspect *x, const char *since, int64_t *from_us, int *code)

@@ -506,12 +506,10 @@ const struct option_row options_control[] = {
 int command_control(struct inspect *x)
 {
     static struct client c;
-    const char *value, *prepare = NULL;
-    int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) >= 0)
-        prepare = value;
-    if (option != ARGS_END)
-        return option == ARGS_WORD ? usage(x, text("unexpected argument \"%s\"", value), NULL) : code;
+    int code = EXIT_OK;
+    if (!args_read(x, 0, NULL, &code))
+        return code;
+    const char *prepare = x->given[0];
     if (x->from != NULL || x->out.json)
         return usage(x, "\"control\" cannot be used with --from or --output json", NULL);
     if ((code = client_open(&c, x)) != EXIT_OK)

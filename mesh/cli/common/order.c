@@ -147,10 +147,9 @@ void order_close(struct order *o)
     if (o == NULL)
         return;
     keys_wipe(&o->key, sizeof o->key);
-    json_decref(o->status);
-    json_decref(o->progress);
-    json_decref(o->final);
-    o->status = o->progress = o->final = NULL;
+    json_decrefp(&o->status);
+    json_decrefp(&o->progress);
+    json_decrefp(&o->final);
 }
 
 const struct cluster_member *order_target(struct order *o, const char *name, bool database, int *code)
@@ -203,9 +202,8 @@ static int send_once(struct order *o)
         request = command_sign_approval(&o->command, &o->cluster, o->approver, o->approver_key);
     }
     json_decref(o->progress);
-    json_decref(o->final);
+    json_decrefp(&o->final);
     o->progress = json_array();
-    o->final = NULL;
     if (request == NULL)
         return output_fail(&o->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
     return client_stream(&o->client, request, true, ORDER_TIMEOUT_MS, take_answer, o);

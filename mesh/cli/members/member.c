@@ -60,34 +60,31 @@ static int invitation_give(struct order *o, struct enlist *e)
     return code;
 }
 
+static int change_durability(struct inspect *x, enum command_kind kind, const char *deed)
+{
+    int code = order_open(&order, x);
+    return code == EXIT_OK ? order_execute(&order, kind, deed, MEMBER_NONE) : code;
+}
+
 int command_durability(struct inspect *x)
 {
-    static const struct {
-        const char *word;
-        enum command_kind kind;
-    } levels[] = {{"async", COMMAND_ASYNC}, {"sync", COMMAND_SYNC}, {"strict", COMMAND_STRICT}};
+    static const enum command_kind levels[] = {COMMAND_ASYNC, COMMAND_SYNC, COMMAND_STRICT};
+    static const char *const deeds[] = {"set durability to async", "set durability to sync",
+                                        "set durability to strict"};
     int code = EXIT_OK;
     if (!args_read(x, WORDS_MAX, NULL, &code))
         return code;
     char *const *word = x->words;
     int n = x->n_words;
-    if (args_match(x, "sites", 2) && (strcmp(word[1], "1") == 0 || strcmp(word[1], "2") == 0)) {
-        bool two = word[1][0] == '2';
-        if ((code = order_open(&order, x)) != EXIT_OK)
-            return code;
-        return order_execute(&order, two ? COMMAND_SITES_TWO : COMMAND_SITES_ONE,
-                             two ? "require commits in two sites" : "allow commits in one site", MEMBER_NONE);
-    }
+    if (args_match(x, "sites", 2) && strcmp(word[1], "1") == 0)
+        return change_durability(x, COMMAND_SITES_ONE, "allow commits in one site");
+    if (args_match(x, "sites", 2) && strcmp(word[1], "2") == 0)
+        return change_durability(x, COMMAND_SITES_TWO, "require commits in two sites");
     if (n == 1 && text_choice("near|any", word[0]) >= 0)
         return region_keep_near(x, text_choice("near", word[0]) == 0);
-    for (size_t i = 0; n == 1 && i < sizeof levels / sizeof *levels; i++) {
-        if (text_choice(levels[i].word, word[0]) != 0)
-            continue;
-        if ((code = order_open(&order, x)) != EXIT_OK)
-            return code;
-        return order_execute(&order, levels[i].kind, text("set durability to %s", levels[i].word),
-                             MEMBER_NONE);
-    }
+    int level = n == 1 ? text_choice("async|sync|strict", word[0]) : -1;
+    if (level >= 0)
+        return change_durability(x, levels[level], deeds[level]);
     if (n > 0 && strcmp(word[0], "sites") == 0)
         return usage(x, "the number of sites must be 1 or 2", "Use \"pgmesh durability sites 1\" or "
                                                               "\"pgmesh durability sites 2\".");

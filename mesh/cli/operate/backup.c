@@ -79,7 +79,6 @@ static void print_schedules(struct output *out, const struct view *v, const json
     for (size_t i = 0; i < json_array_size(schedules); i++)
         add_row(&t, json_array_get(schedules, i));
     table_print(out, &t);
-    table_close(&t);
     if (*backup_summary_describe_test(v) != '\0')
         output_text(out, 2, "Last proven restore: %s", backup_summary_describe_test(v));
     backup_summary_list_warnings(v, print_warning, out);
@@ -97,22 +96,19 @@ static int check_member_version(struct inspect *x, const struct view *v)
 static int list_schedules(struct inspect *x)
 {
     static struct view v;
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     int code = view_ask(x, &v, &status);
-    if (code != EXIT_OK)
+    if (code != EXIT_OK || (code = check_member_version(x, &v)) != EXIT_OK)
         return code;
     json_t *backup = FIELD(status, backup);
-    code = check_member_version(x, &v);
-    if (code == EXIT_OK && x->out.json)
-        output_json(&x->out, json_is_object(backup) ? json_incref(backup)
-                                                    : json_pack("{s:n, s:[], s:[]}", KEY(last_success),
-                                                                "schedules", "unsupported"));
-    else if (code == EXIT_OK && json_is_object(backup))
+    if (json_is_object(backup)) {
+        output_json(&x->out, json_incref(backup));
         print_schedules(&x->out, &v, FIELD(backup, schedules));
-    else if (code == EXIT_OK)
+    } else {
+        output_json(&x->out, json_pack("{s:n, s:[], s:[]}", KEY(last_success), "schedules", "unsupported"));
         output_text(&x->out, 0, "No backup is scheduled. See \"pgmesh backup --help\".");
-    json_decref(status);
-    return code;
+    }
+    return EXIT_OK;
 }
 
 /* ---- changing ------------------------------------------------------------------------------------------------------ */
@@ -254,39 +250,29 @@ static int submit_change(struct order *o, enum action action, struct backup_sche
 }
 
 /* `name` is NULL for the only schedule. */
-static int change_schedule(struct inspect *x, enum action action, const char *name, const char *const *given)
+static int change_schedule(struct inspect *x, enum action action, const char *name)
 {
     struct backup_schedule s = {.valid = true};
     struct problem problem = {0};
     if ((name != NULL && !backup_schedule_set_name(&s, name, &problem)) ||
-        (action == ACTION_SCHEDULE && !read_options(&s, given, &problem)))
+        (action == ACTION_SCHEDULE && !read_options(&s, x->given, &problem)))
         return output_problem(&x->out, EXIT_USAGE, &problem);
     int code = order_look(&order, x);
-    if (code != EXIT_OK)
-        return code;
-    code = submit_change(&order, action, &s);
-    order_close(&order);
+    if (code == EXIT_OK)
+        code = submit_change(&order, action, &s);
     return code == EXIT_OK ? list_schedules(x) : code;
 }
 
 int command_backup(struct inspect *x)
 {
-    const char *given[OPTIONS] = {NULL}, *words[2] = {"list", NULL}, *value = NULL;
-    int code = EXIT_OK, n = 0;
+    char *const *words = x->words;
+    int code = EXIT_OK;
+    if (!args_read(x, 2, "Put the command and the cron expression in quotes.", &code))
+        return code;
+    int n = x->n_words, action = n == 0 ? ACTION_LIST : text_choice("list|schedule|unschedule|run", words[0]);
     bool has_options = false;
-    for (int option = args_next(x, &value, &code); option != ARGS_END; option = args_next(x, &value, &code)) {
-        if (option == ARGS_STOP)
-            return code;
-        if (option == ARGS_WORD && n == 2)
-            return usage(x, text("unexpected argument \"%s\"", value),
-                         "Put the command and the cron expression in quotes.");
-        if (option == ARGS_WORD)
-            words[n++] = value;
-        else
-            given[option] = option == OPTION_NOW ? "" : value;
-        has_options = has_options || option != ARGS_WORD;
-    }
-    int action = text_choice("list|schedule|unschedule|run", words[0]);
+    for (int i = 0; i < OPTIONS; i++)
+        has_options = has_options || x->given[i] != NULL;
     if (action < 0)
         return usage(x, text("unknown action \"%s\"", words[0]), "Use list, schedule, unschedule or run.");
     if (action != ACTION_SCHEDULE && has_options)
@@ -299,5 +285,5 @@ int command_backup(struct inspect *x)
         return n == 2 ? usage(x, text("unexpected argument \"%s\"", words[1]), NULL) : list_schedules(x);
     if (n < 2 && action != ACTION_RUN)
         return usage(x, "no schedule name was specified", "Choose a name such as \"full\" or \"daily\".");
-    return change_schedule(x, (enum action)action, words[1], given);
+    return change_schedule(x, (enum action)action, words[1]);
 }

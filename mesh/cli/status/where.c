@@ -35,8 +35,6 @@ static int take_option(struct inspect *x, struct question *q, int option, const 
         if (format < 0)
             return usage(x, text("invalid format \"%s\"", value),
                          "Valid formats are conninfo, uri, host, env and json.");
-    } else {
-        q->all = true;
     }
     return EXIT_OK;
 }
@@ -65,15 +63,13 @@ static bool is_in_own_region(const struct view *v, const struct view_member *m)
 static void gather(struct answer_list *l, const struct view *v, const struct question *q)
 {
     const json_t *replicas = FIELD(FIELD(v->json, route), replicas);
-    json_t *one;
-    size_t i;
     if (!v->serving && !q->replica)
         return;
     if (!q->replica)
         add(l, view_find(v, v->primary));
     for (int anywhere = 0; q->replica && l->n == 0 && anywhere <= 1; anywhere++)
-        json_array_foreach((json_t *)replicas, i, one)
-        {
+        for (size_t i = 0; i < json_array_size(replicas); i++) {
+            const json_t *one = json_array_get(replicas, i);
             const struct view_member *m = json_is_string(one) ? view_find(v, json_string_value(one)) : NULL;
             if (m != NULL && (anywhere || is_in_own_region(v, m)))
                 add(l, m);
@@ -125,20 +121,18 @@ int command_where(struct inspect *x)
             return code;
     if (option == ARGS_STOP || !args_none(x, &code))
         return code;
+    q.all = x->given[WHERE_ALL];
     if (q.replica && q.all)
         return usage(x, "\"--all\" cannot be used with \"--role replica\"", NULL);
     if ((code = view_ask_any(x, &v, &answer)) != EXIT_OK)
         return code;
     gather(&l, &v, &q);
-    if (l.n == 0) {
-        code = none(x, &v, &q);
-    } else {
-        conninfo_print(out, q.format, q.replica ? CONNINFO_PREFER_STANDBY : CONNINFO_READ_WRITE, l.hosts,
-                       l.n);
-        if (q.json || x->out.json)
-            print_json(x, &v, &l, &q, out);
-        else
-            fputs(out, x->out.to);
-    }
-    return code;
+    if (l.n == 0)
+        return none(x, &v, &q);
+    conninfo_print(out, q.format, q.replica ? CONNINFO_PREFER_STANDBY : CONNINFO_READ_WRITE, l.hosts, l.n);
+    if (q.json || x->out.json)
+        print_json(x, &v, &l, &q, out);
+    else
+        fputs(out, x->out.to);
+    return EXIT_OK;
 }

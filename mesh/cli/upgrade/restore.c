@@ -95,31 +95,23 @@ static int check_target(struct upgrade *u)
 /* false: return *code. */
 static bool read_options(struct upgrade *u, int *code)
 {
-    const char *value;
-    int option;
-    while ((option = args_next(u->x, &value, code)) >= 0) {
-        switch (option) {
-        case RESTORE_TO: u->to_text = value; break;
-        case RESTORE_FROM: source.from = value; break;
-        case RESTORE_TIMELINE: source.timeline = value; break;
-        case RESTORE_UNDO: u->back = true; break;
-        case RESTORE_CANCEL: source.cancel = true; break;
-        case RESTORE_BESIDE: source.beside = true; break;
-        case RESTORE_REMOVE: source.remove = true; break;
-        case RESTORE_DRY: u->dry = true; break;
-        case RESTORE_NODE: u->node = value; break;
-        case RESTORE_ROOT_KEY: u->root.file = value; break;
-        case RESTORE_PASSPHRASE: u->root.passphrase_file = value; break;
-        default: u->confirm = value;
-        }
-    }
-    if (option == ARGS_STOP)
+    const char *const *given = u->x->given;
+    if (!args_read(u->x, 0, NULL, code))
         return false;
+    u->to_text = given[RESTORE_TO];
+    source.from = given[RESTORE_FROM];
+    source.timeline = given[RESTORE_TIMELINE];
+    u->back = given[RESTORE_UNDO];
+    source.cancel = given[RESTORE_CANCEL];
+    source.beside = given[RESTORE_BESIDE];
+    source.remove = given[RESTORE_REMOVE];
+    u->dry = given[RESTORE_DRY];
+    u->node = given[RESTORE_NODE];
+    u->root = (struct rootkey){given[RESTORE_ROOT_KEY], given[RESTORE_PASSPHRASE]};
+    u->confirm = given[RESTORE_CONFIRM];
     bool targeted = u->to_text || source.from || source.timeline;
     int modes = u->back + source.cancel + source.beside;
-    if (option == ARGS_WORD)
-        *code = usage(u->x, text("unexpected argument \"%s\"", value), NULL);
-    else if (modes > 1 || (u->dry && (source.cancel || source.beside)))
+    if (modes > 1 || (u->dry && (source.cancel || source.beside)))
         *code =
             usage(u->x, "--cancel and --beside cannot be used with each other, --undo or --dry-run", NULL);
     else if (source.remove && !source.beside)
@@ -165,7 +157,7 @@ static int check_cluster(struct upgrade *u)
 
 static int fetch_backup(struct upgrade *u)
 {
-    json_t *wish =
+    json_auto_t *wish =
         json_pack("{s:s,s:s,s:I,s:b,s:b}", "to", u->to_text, "from", source.from ? source.from : "",
                   "timeline", (json_int_t)(source.timeline ? strtol(source.timeline, NULL, 10) : 0), "check",
                   u->dry, "beside", source.beside);
@@ -173,7 +165,6 @@ static int fetch_backup(struct upgrade *u)
     int code =
         what ? upgrade_ask_agent(u, what) : usage(u->x, "the value of --from is not valid UTF-8", NULL);
     free(what);
-    json_decref(wish);
     return code;
 }
 
@@ -232,8 +223,7 @@ static int finish_dry_run(struct upgrade *u, int64_t began_us)
         output_text(out, 2, "  last transaction: %s", *last ? last : "before the backup");
     }
     upgrade_report_notices(u, false);
-    if (out->json)
-        output_json(out, json_incref(u->found));
+    output_json(out, json_incref(u->found));
     if (!source.beside) {
         output_text(out, 2, "The cluster was not changed (--dry-run).");
         return EXIT_OK;
@@ -256,9 +246,8 @@ static int finish_restore(struct upgrade *u)
     output_text(out, 2, "  the replaced data is in %s",
                 *kept ? kept : "a directory beside the data directory");
     upgrade_report_notices(u, true);
-    if (out->json)
-        output_json(out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", u->order.cluster.name, "command",
-                                   "restore", "done", 1, "replaced_data", kept, "found", u->found));
+    output_json(out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", u->order.cluster.name, "command",
+                               "restore", "done", 1, "replaced_data", kept, "found", u->found));
     output_blank(out);
     output_text(out, 2, "Next:");
     output_text(out, 4, "  pgmesh status            shows the standbys being cloned");
@@ -302,8 +291,7 @@ static int remove_copy(struct upgrade *u)
     int code = upgrade_locate_primary(u);
     if (code != EXIT_OK || (code = upgrade_ask_agent(u, "remove-beside")) != EXIT_OK)
         return code;
-    if (u->x->out.json)
-        output_json(&u->x->out, json_incref(u->found));
+    output_json(&u->x->out, json_incref(u->found));
     output_tone(&u->x->out, TONE_GOOD, 2, "removed the copy in %s", FIELD_TEXT(u->found, kept));
     return EXIT_OK;
 }
@@ -321,13 +309,12 @@ static int cancel_restore(struct upgrade *u)
     snprintf(o->command.why, sizeof o->command.why, RESTORE_CANCEL_WHY);
     snprintf(o->deed, sizeof o->deed, "cancel the restore");
     int code = order_give(o);
-    if (code == EXIT_OK && out->json)
-        output_json(out,
-                    json_pack("{s:s,s:s,s:b}", "cluster", o->cluster.name, "command", "restore", "done", 1));
-    if (code == EXIT_OK)
-        output_tone(out, TONE_GOOD, 2, "the restore was canceled, and %s resumes with its current data",
-                    o->view.primary);
-    return code;
+    if (code != EXIT_OK)
+        return code;
+    output_json(out, json_pack("{s:s,s:s,s:b}", "cluster", o->cluster.name, "command", "restore", "done", 1));
+    output_tone(out, TONE_GOOD, 2, "the restore was canceled, and %s resumes with its current data",
+                o->view.primary);
+    return EXIT_OK;
 }
 
 int command_restore(struct inspect *x)

@@ -72,7 +72,8 @@ static int read_version(struct upgrade *u)
                  INSTALLED_OLDEST),
             "\"pgmesh upgrade --back\" returns to the data from before the last upgrade.");
     struct problem untested = {0};
-    if (!u->allow_untested && !pg_install_check_tested((int)to, "add --allow-untested", &untested))
+    if (!u->x->given[UPGRADE_UNTESTED] &&
+        !pg_install_check_tested((int)to, "add --allow-untested", &untested))
         return output_problem(&u->x->out, EXIT_REFUSED, &untested);
     u->to = (int)to;
     return EXIT_OK;
@@ -95,27 +96,18 @@ int upgrade_check_root_key(const struct upgrade *u)
 /* false: return *code. */
 static bool read_options(struct upgrade *u, int *code)
 {
-    const char *value;
-    int option;
-    while ((option = args_next(u->x, &value, code)) >= 0) {
-        switch (option) {
-        case UPGRADE_TO: u->to_text = value; break;
-        case UPGRADE_LINK: u->link = true; break;
-        case UPGRADE_NO_ROLLBACK: u->no_rollback = true; break;
-        case UPGRADE_UNTESTED: u->allow_untested = true; break;
-        case UPGRADE_BACK: u->back = true; break;
-        case UPGRADE_DRY: u->dry = true; break;
-        case UPGRADE_NODE: u->node = value; break;
-        case UPGRADE_ROOT_KEY: u->root.file = value; break;
-        case UPGRADE_PASSPHRASE: u->root.passphrase_file = value; break;
-        default: u->confirm = value;
-        }
-    }
-    if (option == ARGS_STOP)
+    const char *const *given = u->x->given;
+    if (!args_read(u->x, 0, NULL, code))
         return false;
-    if (option == ARGS_WORD)
-        *code = usage(u->x, text("unexpected argument \"%s\"", value), NULL);
-    else if (u->back && (u->to_text != NULL || u->link))
+    u->to_text = given[UPGRADE_TO];
+    u->link = given[UPGRADE_LINK];
+    u->no_rollback = given[UPGRADE_NO_ROLLBACK];
+    u->back = given[UPGRADE_BACK];
+    u->dry = given[UPGRADE_DRY];
+    u->node = given[UPGRADE_NODE];
+    u->root = (struct rootkey){given[UPGRADE_ROOT_KEY], given[UPGRADE_PASSPHRASE]};
+    u->confirm = given[UPGRADE_CONFIRM];
+    if (u->back && (u->to_text != NULL || u->link))
         *code = usage(u->x, text("--back cannot be used with %s", u->link ? "--link" : "--to"),
                       "--back returns to the version and the data from before the last upgrade.");
     else if (u->no_rollback && !u->link)
@@ -229,8 +221,7 @@ static int check_hosts(struct upgrade *u, int major)
 int upgrade_ask_agent(struct upgrade *u, const char *what)
 {
     struct problem p = {0};
-    json_decref(u->found);
-    u->found = NULL;
+    json_decrefp(&u->found);
     fflush(u->x->out.to);
     if (node_step_run(&u->step, what, &u->found, &p))
         return EXIT_OK;
@@ -329,13 +320,11 @@ int upgrade_confirm(struct upgrade *u, const char *loss)
 static int await_authorization(struct order *o)
 {
     for (int i = 0; i < SPREAD_TRIES; i++) {
-        json_t *answer = NULL, *member;
-        size_t k;
+        json_auto_t *answer = NULL;
         bool waiting = false;
         int code = client_ask(&o->client, json_pack("{s:s}", "command", "roster"), &answer);
-        json_array_foreach(FIELD(answer, behind), k, member) waiting =
-            waiting || json_is_true(FIELD(member, reachable));
-        json_decref(answer);
+        for (size_t k = 0; k < json_array_size(FIELD(answer, behind)); k++)
+            waiting = waiting || FIELD_FLAG(json_array_get(FIELD(answer, behind), k), reachable);
         if (code != EXIT_OK || !waiting)
             return code;
         poll(NULL, 0, LOOK_MS);
@@ -390,21 +379,15 @@ static int submit_upgrade(struct upgrade *u)
 /* Why the old data went on; "": they did not. */
 static const char *find_failure(struct upgrade *u)
 {
-    static char why[1024];
-    json_t *answer = NULL, *event;
-    size_t i;
-    why[0] = '\0';
+    json_auto_t *answer = NULL;
     u->x->out.quiet = true;
-    int code = client_ask(&u->order.client,
-                          json_pack("{s:s,s:I,s:[s]}", "command", "events", "since", (json_int_t)u->from_us,
-                                    "names", "-upgrade"),
-                          &answer);
+    client_ask(&u->order.client,
+               json_pack("{s:s,s:I,s:[s]}", "command", "events", "since", (json_int_t)u->from_us, "names",
+                         "-upgrade"),
+               &answer);
     u->x->out.quiet = false;
-    if (code == EXIT_OK)
-        json_array_foreach(FIELD(answer, events), i, event)
-            snprintf(why, sizeof why, "%s", json_message(event));
-    json_decref(answer);
-    return why;
+    const json_t *events = FIELD(answer, events);
+    return text("%s", json_message(json_array_get(events, json_array_size(events) - 1)));
 }
 
 /* Until somebody serves the new data, or the old ones again.  The member may be silent for a while. */
@@ -415,7 +398,7 @@ static int await_upgrade(struct upgrade *u)
     const char *wanted = FIELD_TEXT(u->found, system_id);
     for (int silent = 0;; poll(NULL, 0, LOOK_MS)) {
         static struct view v;
-        json_t *status = NULL;
+        json_auto_t *status = NULL;
         u->x->out.quiet = true;
         int code = client_ask(&u->order.client, json_pack("{s:s}", "command", "status"), &status);
         u->x->out.quiet = false;
@@ -429,7 +412,7 @@ static int await_upgrade(struct upgrade *u)
             view_read(&v, status);
             const struct view_member *self = view_find(&v, v.self);
             const char *now = self ? self->trouble : "";
-            if (*now && strcmp(now, last) != 0 && !u->x->out.json)
+            if (*now && strcmp(now, last) != 0)
                 output_tone(&u->x->out, TONE_FAINT, 2, "%s%s",
                             strncmp(now, "is ", 3) == 0 ? "PostgreSQL " : "", now);
             snprintf(last, sizeof last, "%s", now);
@@ -438,7 +421,6 @@ static int await_upgrade(struct upgrade *u)
             /* A primary that crashed has forgotten the order, and logs no failure. */
             bool dropped = v.serving && strcmp(FIELD_TEXT(status, system_id), wanted) != 0 &&
                            (v.term > term || FIELD_IS(status, goal, pg_goal_name(GOAL_PRIMARY)));
-            json_decref(status);
             if (done)
                 return EXIT_OK;
             const char *why = find_failure(u);
@@ -460,11 +442,9 @@ static int await_upgrade(struct upgrade *u)
 const char *upgrade_find_kept(struct upgrade *u)
 {
     struct problem unused;
-    json_t *found = NULL;
+    json_auto_t *found = NULL;
     node_step_run(&u->step, "kept", &found, &unused);
-    const char *path = text("%s", FIELD_TEXT(found, kept));
-    json_decref(found);
-    return path;
+    return text("%s", FIELD_TEXT(found, kept));
 }
 
 /* The data directory keeps its path, which often names the old version. */
@@ -484,7 +464,7 @@ static int finish_upgrade(struct upgrade *u)
 {
     struct output *out = &u->x->out;
     struct problem p = {0};
-    json_t *unused = NULL;
+    json_auto_t *unused = NULL;
     int to = (int)FIELD_NUMBER(u->found, to, 0);
     output_tone(out, TONE_GOOD, 2, "%s accepts writes on PostgreSQL %d", u->order.view.primary, to);
     upgrade_report_notices(u, true);
@@ -495,11 +475,9 @@ static int finish_upgrade(struct upgrade *u)
             output_notice(
                 out, text("the planner statistics are incomplete: %s", p.fact),
                 "Queries may be slow until you run, as PostgreSQL's user: vacuumdb --all --analyze-only");
-        json_decref(unused);
     }
-    if (out->json)
-        output_json(out, json_pack("{s:s,s:s,s:b,s:O}", "cluster", u->order.cluster.name, "command",
-                                   "upgrade", "done", 1, "found", u->found));
+    output_json(out, json_pack("{s:s,s:s,s:b,s:O}", "cluster", u->order.cluster.name, "command", "upgrade",
+                               "done", 1, "found", u->found));
     output_blank(out);
     output_text(out, 2, "Next:");
     output_text(out, 4, "  pgmesh status            shows the standbys being relinked or cloned");
@@ -532,8 +510,7 @@ static int run_upgrade(struct upgrade *u)
     upgrade_report_plan(u);
     upgrade_report_notices(u, false);
     if (u->dry) {
-        if (u->x->out.json)
-            output_json(&u->x->out, json_incref(u->found));
+        output_json(&u->x->out, json_incref(u->found));
         output_text(&u->x->out, 2, "Nothing was done (--dry-run).");
         return EXIT_OK;
     }
@@ -553,7 +530,6 @@ int upgrade_execute(struct upgrade *u, int (*run)(struct upgrade *u))
     code = run(u);
     keys_wipe(&u->root_key, sizeof u->root_key);
     json_decref(u->found);
-    order_close(&u->order);
     return code;
 }
 

@@ -10,7 +10,7 @@ struct upgrade {
     struct inspect *x;
     const char *to_text; /* as typed */
     int to;
-    bool link, no_rollback, allow_untested, back, dry, restore;
+    bool link, no_rollback, back, dry, restore;
     const char *node, *confirm;
     struct rootkey root;
     struct key root_key;
