@@ -85,11 +85,10 @@ int order_refresh(struct order *o)
 
 static int look(struct order *o)
 {
-    char id[2 * CLUSTER_ID_SIZE + 1];
     int code = order_refresh(o);
     if (code != EXIT_OK)
         return code;
-    hex_put(id, o->cluster.id.b, sizeof o->cluster.id.b);
+    const char *id = text_hex(o->cluster.id.b, sizeof o->cluster.id.b);
     if (strcmp(id, FIELD_TEXT(o->status, cluster_id)) == 0)
         return o->roster.n ? EXIT_OK : client_roster(&o->client, &o->roster, &o->cluster);
     return output_fail(&o->x->out, EXIT_OTHER_CLUSTER, "the member and the key belong to different clusters",

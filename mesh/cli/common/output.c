@@ -8,6 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "mesh/io/crypto/keys.h"
 #include "mesh/io/util/text.h"
 
 enum {
@@ -69,6 +70,14 @@ int text_cells(const char *s)
     for (; *s != '\0'; s++)
         cells += ((unsigned char)*s & 0xC0) != 0x80;
     return cells;
+}
+
+const char *text_hex(const void *bytes, size_t n)
+{
+    char hex[TEXT_ROOM];
+    assert(2 * n < sizeof hex);
+    hex_put(hex, bytes, n);
+    return text("%s", hex);
 }
 
 /* The signs that this program writes itself, and how a terminal without UTF-8 gets them. */
@@ -316,18 +325,10 @@ void output_notice(struct output *o, const char *fact, const char *hint)
 
 /* ---- tables ------------------------------------------------------------------------------------------------- */
 
-void table_open(struct table *t, const struct column *columns, int n_columns)
+struct table table_open(const struct column *columns, int n_columns)
 {
     assert(n_columns > 0 && n_columns <= COLUMNS_MAX);
-    *t = (struct table){.columns = columns, .n_columns = n_columns};
-}
-
-void table_close(struct table *t)
-{
-    for (int i = 0; i < t->n_cells; i++)
-        free(t->cells[i].text);
-    free(t->cells);
-    *t = (struct table){0};
+    return (struct table){.columns = columns, .n_columns = n_columns};
 }
 
 void table_cell(struct table *t, enum tone tone, const char *format, ...)
@@ -409,7 +410,10 @@ void table_print(struct output *o, struct table *t)
         for (int i = 0; i < t->n_cells; i += t->n_columns)
             table_row(o, t, width, &t->cells[i]);
     }
-    table_close(t);
+    for (int i = 0; i < t->n_cells; i++)
+        free(t->cells[i].text);
+    free(t->cells);
+    *t = (struct table){0};
 }
 
 /* ---- words ------------------------------------------------------------------------------------------------- */

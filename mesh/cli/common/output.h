@@ -48,6 +48,8 @@ void output_begin(struct output *o, FILE *to, FILE *errors);
 
 /* How many terminal cells a UTF-8 text takes (every character of ours takes one). */
 int text_cells(const char *s);
+/* Returns the bytes in hex, in one of the buffers of text().  These are never wiped, so it is not for secrets. */
+const char *text_hex(const void *bytes, size_t n);
 
 /* One paragraph, wrapped; further lines start `hang` cells to the right.  Nothing in JSON mode. */
 void output_text(struct output *o, int hang, const char *format, ...) __attribute__((format(printf, 3, 4)));
@@ -91,13 +93,12 @@ struct table {
     int n_cells, room; /* row by row */
     struct cell *cells;
 };
-void table_open(struct table *t, const struct column *columns, int n_columns);
+struct table table_open(const struct column *columns, int n_columns);
 /* The next cell, left to right, top to bottom. */
 void table_cell(struct table *t, enum tone tone, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Prints the table, except in JSON mode, and closes it. */
 void table_print(struct output *o, struct table *t);
-void table_close(struct table *t);
 
 /* What to say of a word that is none of them: "It could be db1 or db2." when it begins several, "Perhaps \"db1\" was
  * meant." when one is near, else NULL. */

@@ -45,10 +45,9 @@ static void print_orders(struct inspect *x, const json_t *list)
 {
     static const struct column columns[] = {
         {"AT", 0, false}, {"TERM", 1, true}, {"EVENT", 0, false}, {"", 0, false}};
-    struct table t;
     size_t i;
     json_t *one;
-    table_open(&t, columns, 4);
+    struct table t = table_open(columns, 4);
     json_array_foreach(list, i, one)
     {
         table_cell(&t, TONE_PLAIN, "%.19sZ", FIELD_TEXT(one, at));
@@ -171,10 +170,9 @@ static int take_roster(struct proving *v, const json_t *document)
 
 static int prove_document(struct proving *v, const json_t *document, int line)
 {
-    char id[2 * CLUSTER_ID_SIZE + 1];
     const char *theirs = FIELD_TEXT(document, cluster_id);
     const json_t *orders = FIELD(document, orders);
-    hex_put(id, v->cluster.id.b, CLUSTER_ID_SIZE);
+    const char *id = text_hex(v->cluster.id.b, CLUSTER_ID_SIZE);
     if (!json_is_array(orders))
         return output_fail(&v->x->out, EXIT_REFUSED,
                            text("file \"%s\" contains no commands", v->files->orders),

@@ -78,7 +78,6 @@ int command_history(struct inspect *x)
         {"LOST (RPO)", 4, false}, {"READY", 6, true}, {"REASON", 5, false}};
     json_auto_t *answer = NULL;
     json_t *list, *one;
-    struct table t;
     size_t i;
     int code = EXIT_OK;
     while ((option = args_next(x, &value, &code)) >= 0)
@@ -110,7 +109,7 @@ int command_history(struct inspect *x)
     if (x->out.json)
         return EXIT_OK;
     list = FIELD(answer, history);
-    table_open(&t, columns, 9);
+    struct table t = table_open(columns, 9);
     json_array_foreach(list, i, one) row(&t, one);
     table_print(&x->out, &t);
     json_array_foreach(list, i, one)

@@ -232,10 +232,9 @@ static void print_events(const struct why *w)
     static const struct column columns[] = {{"SECONDS", 0, true}, {"EVENT", 0, false}, {"", 0, false}};
     const json_t *events = FIELD(w->answer, events);
     long long decided = FIELD_NUMBER(w->answer, at_us, -1);
-    struct table t;
     size_t i;
     json_t *one;
-    table_open(&t, columns, 3);
+    struct table t = table_open(columns, 3);
     json_array_foreach((json_t *)events, i, one)
     {
         if (!why_story(w, one))

@@ -54,13 +54,12 @@ void adopt_tell(struct output *out, const struct adoption *a)
 {
     static const struct column columns[] = {
         {"PARAMETER", 0, false}, {"NOW", 0, false}, {"UNDER PGMESH", 0, false}};
-    struct table t;
     output_text(out, 2, "%s is adopted in place, from %s. Parameters copied to every database server: %d.",
                 a->from.name, a->from.data, a->n_parameters);
     output_blank(out);
     output_text(out, 2, "These settings will change:");
     output_blank(out);
-    table_open(&t, columns, 3);
+    struct table t = table_open(columns, 3);
     for (int i = 0; i < a->n_changes; i++) {
         const struct adopt_change *c = &a->changes[i];
         table_cell(&t, c->chosen ? TONE_WARN : TONE_PLAIN, "%s", c->name);

@@ -220,10 +220,8 @@ static const char *address_text(const struct address *a)
 static void print_json(struct inspect *x, const struct init *in, const struct made *made)
 {
     const struct plan *p = &in->plan;
-    char id[2 * CLUSTER_ID_SIZE + 1];
     const struct cluster *c = &made->cluster;
     json_t *members = json_array(), *notices = json_array();
-    hex_put(id, c->id.b, sizeof c->id.b);
     for (int i = 0; i < p->n_members; i++) {
         const struct cluster_member *m = &c->members[i];
         json_t *addresses = json_array();
@@ -243,14 +241,16 @@ static void print_json(struct inspect *x, const struct init *in, const struct ma
         json_array_append_new(
             notices, json_pack("{s:s,s:s}", "message", p->notices[i].fact, "hint", p->notices[i].hint));
     output_json(&x->out,
-                json_pack("{s:s,s:s,s:s,s:s,s:s,s:i,s:s,s:i,s:s,s:i,s:b,s:b,s:o,s:o,s:b,s:o*}", "cluster", c->name,
-                          "cluster_id", id, "folder", p->out, "operator", p->operator_name, "durability",
-                          durability_words[p->durability], "commit_sites", p->commit_sites == 2 ? 2 : 1, "rule",
+                json_pack("{s:s,s:s,s:s,s:s,s:s,s:i,s:s,s:i,s:s,s:i,s:b,s:b,s:o,s:o,s:b,s:o*}", "cluster",
+                          c->name, "cluster_id", text_hex(c->id.b, sizeof c->id.b), "folder", p->out,
+                          "operator", p->operator_name, "durability", durability_words[p->durability],
+                          "commit_sites", p->commit_sites == 2 ? 2 : 1, "rule",
                           c->first.voters.rule == RULE_SITES ? "sites" : "majority", "voters",
                           c->first.voters.n, "primary", p->primary, "lease_ms_max", (int)p->lease_ms_max,
                           "passphrase", made->passphrase != NULL, "operator_passphrase",
-                          made->operator_passphrase != NULL, "members", members, "notices", notices, "dry_run", in->dry_run,
-                          "adopted", in->adoption.from.name[0] ? adopt_json(&in->adoption) : NULL));
+                          made->operator_passphrase != NULL, "members", members, "notices", notices,
+                          "dry_run", in->dry_run, "adopted",
+                          in->adoption.from.name[0] ? adopt_json(&in->adoption) : NULL));
 }
 
 /* A server that is adopted is stopped when its own member starts: last, so that the others are there by then. */
@@ -298,13 +298,12 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
     const struct plan *p = &in->plan;
     static const struct column columns[] = {{"MEMBER", 0, false}, {"ROLE", 2, false},    {"SITE", 3, false},
                                             {"VOTE", 4, false},   {"ADDRESS", 1, false}, {"DIR", 0, false}};
-    struct table t;
     const struct voters *v = &made->cluster.first.voters;
     output_text(&x->out, 2, "cluster %s %s \"%s\": %d members, %d voters, quorum rule %s, first primary %s",
                 p->cluster, in->dry_run ? "would be created in" : "created in", p->out, p->n_members, v->n,
                 v->rule == RULE_SITES ? "sites" : "majority", p->primary);
     output_blank(&x->out);
-    table_open(&t, columns, 6);
+    struct table t = table_open(columns, 6);
     for (int i = 0; i < p->n_members; i++) {
         const struct plan_member *m = &p->members[i];
         table_cell(&t, TONE_STRONG, "%s", m->name);

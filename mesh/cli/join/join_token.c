@@ -264,12 +264,10 @@ static int ask_door(struct joining *g, const struct address *at, const uint8_t t
                     bool done, json_t **answer)
 {
     uint8_t proof[HASH_SIZE];
-    char hex[2][2 * HASH_SIZE + 1];
     struct problem err = {0};
     invite_prove(proof, &g->token, taker, g->member, done);
-    hex_put(hex[0], proof, HASH_SIZE);
-    hex_put(hex[1], taker, HASH_SIZE);
-    json_auto_t *request = json_pack("{s:s,s:s}", "proof", hex[0], "taker", hex[1]);
+    json_auto_t *request = json_pack("{s:o,s:o}", "proof", json_hex_string(proof, HASH_SIZE), "taker",
+                                     json_hex_string(taker, HASH_SIZE));
     if (g->member[0] != '\0')
         json_object_set_new(request, "member", json_string(g->member));
     if (done)

@@ -50,10 +50,9 @@ static void print_table(struct output *o, const json_t *hosts)
                                             {"PRIMARY", 0, false},
                                             {"POOLER", 2, false},
                                             {"HEARD", 3, false}};
-    struct table t;
     json_t *one;
     size_t i;
-    table_open(&t, columns, sizeof columns / sizeof *columns);
+    struct table t = table_open(columns, sizeof columns / sizeof *columns);
     json_array_foreach((json_t *)hosts, i, one)
     {
         const char *state = FIELD_TEXT(one, state), *pooler = FIELD_TEXT(one, pooler);

@@ -23,13 +23,6 @@ bool invitation_valid(struct invitation *v, const char *value, struct problem *e
 
 /* ---- made, and left with a member ------------------------------------------------------------------------------------ */
 
-static const char *hex_text(const void *bytes, size_t n)
-{
-    char hex[2 * SIGNATURE_SIZE + 1];
-    hex_put(hex, bytes, n);
-    return text("%s", hex);
-}
-
 /* The closed folder in base64, and its ticket. */
 static char *close_up(struct order *o, struct invitation *v, const char *folder,
                       const struct cluster_member *m, const struct key *root, struct problem *err)
@@ -73,8 +66,8 @@ int invitation_leave(struct order *o, struct invitation *v, const char *folder,
     int code = client_ask(&o->client,
                           json_pack("{s:s, s:{s:i, s:s, s:s, s:I, s:s, s:s}}", "command", "invite", "deposit",
                                     "member", (int)t->member, "name", t->name, "id",
-                                    hex_text(t->id, HASH_SIZE), "until", (json_int_t)t->until, "ticket",
-                                    hex_text(t->signature, SIGNATURE_SIZE), "closed", base64),
+                                    text_hex(t->id, HASH_SIZE), "until", (json_int_t)t->until, "ticket",
+                                    text_hex(t->signature, SIGNATURE_SIZE), "closed", base64),
                           &answer);
     if (code == EXIT_OK)
         snprintf(v->keeper, sizeof v->keeper, "%s", FIELD_TEXT(answer, member));
@@ -89,8 +82,8 @@ static json_t *recall_request(const struct order *o, const uint8_t id[static HAS
 {
     uint8_t word[SIGNATURE_SIZE];
     invite_recall_sign(word, &o->cluster.id, id, root);
-    return json_pack("{s:s, s:{s:s, s:s}}", "command", "invite", "recall", "id", hex_text(id, HASH_SIZE),
-                     "word", hex_text(word, SIGNATURE_SIZE));
+    return json_pack("{s:s, s:{s:s, s:s}}", "command", "invite", "recall", "id", text_hex(id, HASH_SIZE),
+                     "word", text_hex(word, SIGNATURE_SIZE));
 }
 
 void invitation_undo(struct order *o, const struct invitation *v, const struct key *root)
@@ -115,7 +108,7 @@ void invitation_tell(struct order *o, struct invitation *v)
     if (out->json) {
         output_json(out, json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:s?}", "cluster", o->cluster.name, "command",
                                    "member", "member", v->ticket.name, "invited_at", v->keeper, "until",
-                                   until, "id", hex_text(v->ticket.id, HASH_SIZE), "token",
+                                   until, "id", text_hex(v->ticket.id, HASH_SIZE), "token",
                                    v->token_file ? NULL : token));
     } else {
         output_text(out, 2, "%s is a member of cluster %s; its host can download the member directory from "
@@ -148,10 +141,9 @@ static void print_list(struct inspect *x, const json_t *answer)
     static const struct column columns[] = {{"MEMBER", 0, false}, {"TOKEN", 0, false},
                                             {"UNTIL", 1, false},  {"USED AT", 2, false},
                                             {"FROM", 1, false},   {"REUSE ATTEMPTS", 1, true}};
-    struct table t;
     size_t i;
     json_t *one;
-    table_open(&t, columns, 6);
+    struct table t = table_open(columns, 6);
     json_array_foreach(FIELD(answer, invitations), i, one)
     {
         long long reused = FIELD_NUMBER(one, reused, 0);

@@ -33,10 +33,9 @@ static int make_request(struct inspect *x, const char *path, const char *request
     struct key key;
     struct problem err = {0};
     uint8_t seed[32];
-    char hex[2 * KEY_SIZE + 1];
     keys_generate(&key, seed);
     bool good = keys_write(path, seed, &err) && rekey_write_join(request, &key, &err);
-    hex_put(hex, key.public, KEY_SIZE);
+    const char *hex = text_hex(key.public, KEY_SIZE);
     keys_wipe(seed, sizeof seed);
     keys_wipe(&key, sizeof key);
     if (!good)
@@ -95,7 +94,6 @@ static int complete(struct inspect *x, const char *path, const char *folder)
     static struct cluster c;
     struct key key;
     struct problem err = {0};
-    char root[2 * KEY_SIZE + 1];
     if (!keys_read(path, &key, &err))
         return output_problem(&x->out, EXIT_PERMISSION, &err);
     const struct cluster_member *m = certified(folder, &key, &c, &err);
@@ -105,7 +103,7 @@ static int complete(struct inspect *x, const char *path, const char *folder)
     if (!good)
         return output_problem(&x->out, EXIT_REFUSED, &err);
     unlink(path);
-    hex_put(root, c.root, KEY_SIZE);
+    const char *root = text_hex(c.root, KEY_SIZE);
     output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s,s:s}", "command", "join", "cluster", c.name, "member",
                                    m->member.name, "folder", folder, "root", root));
     output_tone(&x->out, TONE_GOOD, 2, "member directory \"%s\" is ready for %s (%s) in cluster %s", folder,

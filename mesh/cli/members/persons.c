@@ -59,12 +59,11 @@ static int make_key(struct inspect *x, const struct person *p)
 {
     struct problem err = {0};
     uint8_t public[KEY_SIZE];
-    char hex[2 * KEY_SIZE + 1];
     if (p->out == NULL)
         return usage(x, "no file was specified", "Specify where to create the key with --out FILE.");
     if (!person_make_key(x, p, public, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
-    hex_put(hex, public, KEY_SIZE);
+    const char *hex = text_hex(public, KEY_SIZE);
     output_json(&x->out, json_pack("{s:s,s:s,s:b}", "key", p->out, "public", hex, "passphrase", !p->plain));
     output_text(&x->out, 2, "created key file \"%s\"; the public key is", p->out);
     output_text(&x->out, 2, "%s", hex);
@@ -111,10 +110,9 @@ static void print_persons(struct inspect *x, const json_t *answer)
 {
     static const struct column columns[] = {
         {"NAME", 0, false}, {"ROLE", 0, false}, {"KEY", 0, false}, {"UNTIL", 1, false}};
-    struct table t;
     size_t i;
     json_t *one;
-    table_open(&t, columns, 4);
+    struct table t = table_open(columns, 4);
     json_array_foreach(FIELD(answer, persons), i, one)
     {
         char when[CLOCK_TEXT_SIZE];
@@ -184,8 +182,7 @@ static void tell_added(struct order *o, const struct person *p, const struct clu
     json_auto_t *answer = NULL;
     struct output *out = &o->x->out;
     bool two = ask_persons(o, &answer) == EXIT_OK && FIELD_FLAG(answer, two_persons);
-    char hex[2 * KEY_SIZE + 1];
-    hex_put(hex, m->member.key, KEY_SIZE);
+    const char *hex = text_hex(m->member.key, KEY_SIZE);
     output_json(out, json_pack("{s:s,s:s,s:s,s:s,s:s,s:s?,s:b}", "cluster", o->cluster.name, "command",
                                "operator", "name", p->name, "role", p->role, "public", hex, "key", p->out,
                                "two_persons", two));
@@ -385,7 +382,6 @@ int command_pending(struct inspect *x)
                                             {"EXPIRES IN", 1, true},
                                             {"REASON", 2, false}};
     json_t *answer, *one;
-    struct table t;
     size_t i;
     int code = EXIT_OK;
     if (!args_none(x, &code) || (code = client_open(&order.client, x)) != EXIT_OK ||
@@ -395,7 +391,7 @@ int command_pending(struct inspect *x)
     json_object_set_new(answer, "parameters", parameters);
     if (json_array_size(FIELD(answer, pending)) + json_array_size(parameters) == 0)
         output_text(&x->out, 0, "No command is waiting for approval.");
-    table_open(&t, columns, 5);
+    struct table t = table_open(columns, 5);
     json_array_foreach(FIELD(answer, pending), i, one)
     {
         table_cell(&t, TONE_STRONG, "%s", FIELD_TEXT(one, number));

@@ -90,7 +90,6 @@ static bool read_request(const char *path, const char *wanted, struct request *q
 static bool write_request_file(const char *path, const char *kind, const struct request *q,
                                struct problem *err)
 {
-    char key[2 * KEY_SIZE + 1], proof[2 * SIGNATURE_SIZE + 1];
     /* The path may name a key by mistake, so only an earlier request is replaced. */
     size_t n = 0;
     char *old = file_read(path, FILE_ANYBODYS, FILE_TEXT_MAX, &n, NULL);
@@ -98,8 +97,7 @@ static bool write_request_file(const char *path, const char *kind, const struct 
     free(old);
     if (!replaceable)
         return problem_fact(err, "file \"%s\" already exists, and is not a request", path);
-    hex_put(key, q->key, KEY_SIZE);
-    hex_put(proof, q->proof, SIGNATURE_SIZE);
+    const char *key = text_hex(q->key, KEY_SIZE), *proof = text_hex(q->proof, SIGNATURE_SIZE);
     const char *lines = text("%s\n%s %s %s %s\n", heading, kind, q->name, key, proof);
     return file_replace(path, lines, strlen(lines), 0644, err);
 }
@@ -128,17 +126,15 @@ static int write_request(struct inspect *x, const struct rekey *r)
     struct client client;
     struct request q;
     struct problem err = {0};
-    char key[2 * KEY_SIZE + 1];
     int code = client_open(&client, x);
     if (code == EXIT_OK)
         code = ask_member(&client, r->name, &q);
     if (code != EXIT_OK)
         return code;
-    hex_put(key, q.key, KEY_SIZE);
     if (!write_request_file(r->request, "rotate", &q, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
-    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s}", "command", "member", "member", r->name, "key", key,
-                                   "request", r->request));
+    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s}", "command", "member", "member", r->name, "key",
+                                   text_hex(q.key, KEY_SIZE), "request", r->request));
     output_text(&x->out, 2, "%s has created its new key; the signing request is in \"%s\" and is not secret",
                 r->name, r->request);
     output_text(&x->out, 2, "Copy the request to the host with the root key, and run there: pgmesh member "

@@ -74,8 +74,7 @@ static void print_schedules(struct output *out, const struct view *v, const json
     static const struct column columns[] = {{"SCHEDULE", 0, false},     {"WHEN", 2, false},
                                             {"ON", 3, false},           {"LAST RUN", 0, false},
                                             {"LAST SUCCESS", 0, false}, {"NEXT", 1, false}};
-    struct table t;
-    table_open(&t, columns, 6);
+    struct table t = table_open(columns, 6);
     for (size_t i = 0; i < json_array_size(schedules); i++)
         add_row(&t, json_array_get(schedules, i));
     table_print(out, &t);

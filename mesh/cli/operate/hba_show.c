@@ -101,8 +101,7 @@ static void print_hosts(struct output *out, const json_t *all)
         {"SERVER", 0, false}, {"CLUSTER RULES", 0, false}, {"OWN RULES", 0, false}};
     const json_t *hosts = FIELD(all, hosts);
     enum tone own_tone = FIELD_FLAG(all, own_rules_differ) ? TONE_WARN : TONE_PLAIN;
-    struct table t;
-    table_open(&t, columns, 3);
+    struct table t = table_open(columns, 3);
     for (size_t i = 0; i < json_array_size(hosts); i++) {
         const json_t *host = json_array_get(hosts, i);
         long long own = FIELD_NUMBER(host, own_rules, -1);

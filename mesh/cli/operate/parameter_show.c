@@ -178,11 +178,10 @@ static void print_all(struct inspect *x, const json_t *answer)
                                             {"CLUSTER", 0, false},
                                             {"OVERRIDDEN ON", 0, false},
                                             {"RESTART PENDING", 0, false}};
-    struct table t;
     size_t i;
     json_t *one;
     bool restart = false;
-    table_open(&t, columns, 4);
+    struct table t = table_open(columns, 4);
     json_array_foreach(FIELD(answer, parameters), i, one)
     {
         char room[2][LIST_SIZE];

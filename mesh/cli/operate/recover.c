@@ -7,6 +7,7 @@
 
 #include "mesh/io/crypto/tty_secret.h"
 #include "mesh/io/client/view.h"
+#include "mesh/io/system/status_text.h"
 
 enum { SERVES_TRIES = 60, SERVES_MS = 500 };
 enum {
@@ -185,12 +186,10 @@ static int sign(struct recovery *r, const struct key *root, struct certificate *
 
 static int submit(struct recovery *r, const struct certificate *cert, const char *line)
 {
-    static uint8_t bytes[FRAME_BODY_MAX];
-    static char hex[2 * FRAME_BODY_MAX + 1];
     json_auto_t *answer = NULL;
-    hex_put(hex, bytes, wire_put_decided(bytes, cert));
-    return client_ask(&r->client,
-                      json_pack("{s:s,s:s,s:s}", "command", "recover", "line", line, "record", hex), &answer);
+    json_t *request =
+        json_pack("{s:s,s:s,s:o}", "command", "recover", "line", line, "record", status_certificate(cert));
+    return client_ask(&r->client, request, &answer);
 }
 
 /* Somebody is primary, and writable: the takeover that follows by itself.  *status is then a new reference. */

@@ -75,10 +75,9 @@ static void read_member(struct recovery *r, const json_t *json)
 
 static int read_survey(struct recovery *r)
 {
-    char id[2 * CLUSTER_ID_SIZE + 1];
     size_t i;
     json_t *member;
-    hex_put(id, r->cluster.id.b, sizeof r->cluster.id.b);
+    const char *id = text_hex(r->cluster.id.b, sizeof r->cluster.id.b);
     if (strcmp(id, FIELD_TEXT(r->survey, cluster_id)) != 0)
         return output_fail(&r->x->out, EXIT_OTHER_CLUSTER, "the member that this command connected to "
                                                            "belongs to another cluster",

@@ -74,8 +74,7 @@ static void members_table(struct recovery const *r)
         {"MEMBER", 0, false},  {"HEARD", 0, false},  {"VOTER", 1, false},    {"VOTE FILE", 1, false},
         {"PROMISED", 4, true}, {"SEALED", 4, true},  {"POSTGRES", 2, false}, {"TL", 2, true},
         {"LSN", 0, false},     {"SYNC", 3, false}};
-    struct table t;
-    table_open(&t, columns, (int)(sizeof columns / sizeof *columns));
+    struct table t = table_open(columns, (int)(sizeof columns / sizeof *columns));
     for (int i = 0; i < r->n; i++) {
         const struct remnant *m = &r->all[i];
         if (m->m->member.role == ROLE_OBSERVER)

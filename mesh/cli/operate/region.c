@@ -80,10 +80,9 @@ static void print_regions(struct order *o)
     static const struct column columns[] = {
         {"REGION", 0, false}, {"SITES", 0, false}, {"MEMBERS", 0, false}, {"", 0, false}};
     json_auto_t *list = list_regions(o);
-    struct table table;
     output_json(&o->x->out, json_pack("{s:s, s:b, s:O}", "cluster", o->cluster.name, "near",
                                       o->cluster.regions.near, "regions", list));
-    table_open(&table, columns, 4);
+    struct table table = table_open(columns, 4);
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *region = json_array_get(list, i);
         table_cell(&table, TONE_PLAIN, "%s", FIELD_TEXT(region, name));

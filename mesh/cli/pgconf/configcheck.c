@@ -303,10 +303,9 @@ static void options_print(struct inspect *x, const json_t *options)
 {
     static const struct column columns[] = {
         {"OPTION", 0, false}, {"VALUE", 0, false}, {"", 1, false}, {"", 2, false}};
-    struct table t;
     size_t i;
     json_t *one;
-    table_open(&t, columns, 4);
+    struct table t = table_open(columns, 4);
     json_array_foreach((json_t *)options, i, one)
     {
         bool set = FIELD_FLAG(one, set);

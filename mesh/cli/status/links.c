@@ -148,13 +148,12 @@ static void matrix(struct output *o, const struct view *v)
     struct column columns[MEMBERS_MAX + 1] = {{"RECEIVER", 0, false}};
     const struct view_member *shown[MEMBERS_MAX];
     int n = 0;
-    struct table t;
     for (int i = 0; i < v->n; i++)
         if (link_counts(&v->members[i]))
             shown[n++] = &v->members[i];
     for (int i = 0; i < n; i++)
         columns[i + 1] = (struct column){shown[i]->name, i + 1, true};
-    table_open(&t, columns, n + 1);
+    struct table t = table_open(columns, n + 1);
     for (int i = 0; i < n; i++) {
         table_cell(&t, TONE_STRONG, "%s", shown[i]->name);
         for (int k = 0; k < n; k++)

@@ -145,8 +145,7 @@ static void candidates_text(struct inspect *x, const struct view *v, const struc
 {
     static const struct column columns[] = {
         {"CANDIDATE", 0, false}, {"SITE", 2, false}, {"LAG", 1, true}, {"", 0, false}};
-    struct table t;
-    table_open(&t, columns, 4);
+    struct table t = table_open(columns, 4);
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
         if (!m->is_database || m->is_primary)

@@ -81,8 +81,7 @@ static void table_of_members(struct output *o, const struct view *v)
                                             {"STATE", 0, false},  {"POSTGRES", 0, false}, {"TL", 7, true},
                                             {"LSN", 6, false},    {"LAG", 1, false},      {"VOTE", 5, false},
                                             {"HEARD", 2, false}};
-    struct table t;
-    table_open(&t, columns, 10);
+    struct table t = table_open(columns, 10);
     for (int i = 0; i < v->n_all; i++)
         if (v->members[i].role != ROLE_OPERATOR)
             member_row(&t, v, &v->members[i]);

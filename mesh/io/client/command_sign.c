@@ -46,13 +46,7 @@ static json_t *submission(const struct command *m, const struct cluster *c, memb
                       .body = frame + FRAME_HEADER};
     f.body_len = (uint16_t)wire_put_command(frame + FRAME_HEADER, m);
     size_t n = frame_seal(frame, &f, &key->secret);
-    char *hex = malloc(2 * n + 1);
-    if (hex == NULL)
-        return NULL;
-    hex_put(hex, frame, n);
-    json_t *request = json_pack("{s:s,s:s}", "command", "submit", "frame", hex);
-    free(hex);
-    return request;
+    return json_pack("{s:s,s:o}", "command", "submit", "frame", json_hex_string(frame, n));
 }
 
 json_t *command_sign_request(struct command *m, const struct cluster *c, const struct cluster_member *who,

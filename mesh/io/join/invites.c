@@ -36,13 +36,6 @@ static struct invite *find(struct invites *v, const uint8_t id[static HASH_SIZE]
 
 /* ---- files ------------------------------------------------------------------------------------------------------------ */
 
-static json_t *hex_json(const void *bytes, size_t n)
-{
-    char hex[2 * SIGNATURE_SIZE + 1];
-    hex_put(hex, bytes, n);
-    return json_string(hex);
-}
-
 static bool parse(struct invite *i, const json_t *json)
 {
     struct invite_ticket *t = &i->ticket;
@@ -84,13 +77,14 @@ static bool write_file(const struct invites *v, const struct invite *i, const ch
 {
     const struct invite_ticket *t = &i->ticket;
     char path[FILE_PATH_SIZE];
-    json_t *json = json_pack("{s:i, s:s, s:i, s:s, s:I, s:o, s:o, s:o}", "format", 1, "state",
-                             state_names[i->state], "member", (int)t->member, "name", t->name, "until",
-                             (json_int_t)t->until, "id", hex_json(t->id, HASH_SIZE), "hash",
-                             hex_json(t->hash, HASH_SIZE), "ticket", hex_json(t->signature, SIGNATURE_SIZE));
+    json_t *json =
+        json_pack("{s:i, s:s, s:i, s:s, s:I, s:o, s:o, s:o}", "format", 1, "state", state_names[i->state],
+                  "member", (int)t->member, "name", t->name, "until", (json_int_t)t->until, "id",
+                  json_hex_string(t->id, HASH_SIZE), "hash", json_hex_string(t->hash, HASH_SIZE), "ticket",
+                  json_hex_string(t->signature, SIGNATURE_SIZE));
     if (i->state == INVITE_TAKEN) {
         json_object_set_new(json, "taken", json_integer((json_int_t)i->taken));
-        json_object_set_new(json, "taker", hex_json(i->taker, HASH_SIZE));
+        json_object_set_new(json, "taker", json_hex_string(i->taker, HASH_SIZE));
         json_object_set_new(json, "from", json_string(i->from));
     }
     if (base64 != NULL)

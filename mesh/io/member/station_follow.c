@@ -136,13 +136,13 @@ static json_t *answer_now(const struct station *s, const struct follower *w)
 {
     struct hosts_news *news = calloc(1, sizeof *news);
     uint8_t *bytes = malloc(HOSTS_MESSAGE_MAX);
-    char *hex = malloc(2 * HOSTS_MESSAGE_MAX + 1), digest[17];
+    char digest[17];
     json_t *out = NULL;
-    if (news && bytes && hex) {
+    if (news && bytes) {
         station_fill_news(s, w->ballot, news);
-        hex_put(hex, bytes, wire_put_hosts_news(bytes, news));
+        json_t *hex = json_hex_string(bytes, wire_put_hosts_news(bytes, news));
         snprintf(digest, sizeof digest, "%016llx", (unsigned long long)digest_now(s));
-        out = json_pack("{s:s, s:s, s:b}", "digest", digest, "news", hex, "more", (int)news->more);
+        out = json_pack("{s:s, s:o, s:b}", "digest", digest, "news", hex, "more", (int)news->more);
         if (out && (!w->has_roster || w->roster != s->folder->roster.digest) &&
             !add_members(out, s->folder, s->cluster_text)) {
             json_decref(out);
@@ -151,7 +151,6 @@ static json_t *answer_now(const struct station *s, const struct follower *w)
     }
     free(news);
     free(bytes);
-    free(hex);
     return out ? out : json_pack("{s:s}", "error", "out of memory");
 }
 

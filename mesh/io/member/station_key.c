@@ -2,10 +2,10 @@
 #include "mesh/core/state/members.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/member/loop_state.h"
+#include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/clock.h"
 
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -59,14 +59,13 @@ static void end_making(struct errand *e)
 {
     const struct folder *f = ((struct station *)e->owner)->folder;
     const struct key_task *t = e->data;
-    char public[2 * KEY_SIZE + 1], signature[2 * SIGNATURE_SIZE + 1];
     uint8_t proof[SIGNATURE_SIZE];
     if (!e->has_run || !t->is_good)
         return;
     cluster_request_sign(proof, &f->cluster.id, f->config.member, t->next.public, &f->key);
-    hex_put(public, t->next.public, KEY_SIZE);
-    hex_put(signature, proof, sizeof proof);
-    e->answer = json_pack("{s:s, s:s, s:s}", "member", f->config.member, "key", public, "proof", signature);
+    e->answer =
+        json_pack("{s:s, s:o, s:o}", "member", f->config.member, "key",
+                  json_hex_string(t->next.public, KEY_SIZE), "proof", json_hex_string(proof, sizeof proof));
 }
 
 const struct errand_kind STATION_MAKE_KEY = {CONTROL_CLIENTS_MAX, begin_making, make_key, end_making};

@@ -236,14 +236,13 @@ static json_t *server_json(const struct core *c)
 json_t *status_json(const struct status_view *v)
 {
     const struct core *c = v->core;
-    char id[2 * CLUSTER_ID_SIZE + 1], epoch[2 * 8 + 1];
+    char epoch[2 * 8 + 1];
     json_t *out = json_object();
     struct ballot b = decided_ballot(c);
     const struct cluster_member *self = cluster_member(v->cluster, c->self);
 
-    hex_put(id, v->cluster->id.b, CLUSTER_ID_SIZE);
     FIELD_SET(out, cluster, json_string(v->cluster->name));
-    FIELD_SET(out, cluster_id, json_string(id));
+    FIELD_SET(out, cluster_id, json_hex_string(v->cluster->id.b, CLUSTER_ID_SIZE));
     FIELD_SET(out, self, name_json(v->cluster, c->self));
     add_record(out, v);
     snprintf(epoch, sizeof epoch, "%016llx", (unsigned long long)b.nonce);

@@ -538,10 +538,8 @@ static json_t *begin_story(struct past *p, const struct status_view *v)
 static json_t *whole_events(const struct past *p, const struct status_view *v)
 {
     json_t *out = of_member(v, "events", p->events.list);
-    char id[2 * CLUSTER_ID_SIZE + 1];
-    hex_put(id, v->cluster->id.b, CLUSTER_ID_SIZE);
     if (p->events.orders)
-        FIELD_SET(out, cluster_id, json_string(id));
+        FIELD_SET(out, cluster_id, json_hex_string(v->cluster->id.b, CLUSTER_ID_SIZE));
     return out;
 }
 

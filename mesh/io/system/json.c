@@ -2,6 +2,7 @@
 
 #include "mesh/io/crypto/keys.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 const char *json_text(const json_t *object, const char *key)
@@ -44,4 +45,15 @@ json_t *json_text_or_null(const char *text)
 json_t *json_number_or_null(long long number)
 {
     return number < 0 ? json_null() : json_integer(number);
+}
+
+json_t *json_hex_string(const void *bytes, size_t n)
+{
+    char *hex = malloc(2 * n + 1);
+    if (hex == NULL)
+        return NULL;
+    hex_put(hex, bytes, n);
+    json_t *string = json_string(hex);
+    free(hex);
+    return string;
 }

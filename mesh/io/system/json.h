@@ -17,5 +17,7 @@ bool json_hex(const json_t *object, const char *key, void *bytes, size_t n);
 /* New references; null for "", for NULL, and for what is not UTF-8 (a client may have sent it, or it was cut within a letter). */
 json_t *json_text_or_null(const char *text);
 json_t *json_number_or_null(long long number); /* null when it is below 0: not known */
+/* Returns a new string with the bytes in hex, or NULL if memory is short. */
+json_t *json_hex_string(const void *bytes, size_t n);
 
 #endif

@@ -34,14 +34,8 @@ json_t *status_text(const char *text)
 json_t *status_certificate(const struct certificate *c)
 {
     uint8_t *bytes = malloc(FRAME_BODY_MAX);
-    char *hex = malloc(2 * FRAME_BODY_MAX + 1);
-    json_t *out = NULL;
-    if (bytes && hex) {
-        hex_put(hex, bytes, wire_put_decided(bytes, c));
-        out = json_string(hex);
-    }
+    json_t *out = bytes ? json_hex_string(bytes, wire_put_decided(bytes, c)) : NULL;
     free(bytes);
-    free(hex);
     return out ? out : json_null();
 }
 

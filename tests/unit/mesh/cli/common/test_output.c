@@ -121,16 +121,14 @@ static const struct column columns[] = {
 
 static void members_table(int width)
 {
-    struct table t;
     o.width = width;
-    table_open(&t, columns, 4);
+    struct table t = table_open(columns, 4);
     const char *rows[][4] = {{"db1", "fra", "–", "the first of them"},
                              {"witness-of-the-third-site", "lux", "12 kB", "–"}};
     for (int i = 0; i < 2; i++)
         for (int k = 0; k < 4; k++)
             table_cell(&t, TONE_PLAIN, "%s", rows[i][k]);
     table_print(&o, &t);
-    table_close(&t);
     lines_fit(shown(), width);
 }
 
@@ -160,12 +158,10 @@ END_TEST
 
 START_TEST(colour_only_where_asked_for)
 {
-    struct table t;
     o.colour = true;
-    table_open(&t, columns, 1);
+    struct table t = table_open(columns, 1);
     table_cell(&t, TONE_BAD, "down");
     table_print(&o, &t);
-    table_close(&t);
     ck_assert_str_eq(shown(), "  \033[2mMEMBER\033[0m\n  \033[31mdown\033[0m\n");
 }
 END_TEST
