@@ -19,7 +19,6 @@ struct status_view {
 };
 
 struct json_t *status_json(const struct status_view *v); /* {"command":"status"} */
-void status_add_versions(struct json_t *status, const struct status_view *v); /* to its members */
 /* {"command":"persons"}: who may order what, and the orders that wait for a second person. */
 struct json_t *status_persons(const struct status_view *v);
 /* {"command":"parameters"}: those of PostgreSQL that are set for the whole cluster. */
@@ -28,8 +27,6 @@ struct json_t *status_parameters(const struct status_view *v, const struct roste
 /* {"command":"status"}, hosts: application hosts by site, as members with a relay tell. */
 struct json_t *status_hosts(const struct status_view *v);
 struct json_t *status_relays(const struct status_view *v);
-/* {"command":"status"}, members[].hears: of whom that member has heard how long ago; empty: it is not heard itself. */
-struct json_t *status_hears(const struct status_view *v, member_id id);
 /* What the journal holds, which may be 8 MB of it, read piece by piece:
  *     {"command":"history"}     with the counts of the terms that have left the journal (takeover_counts.h)
  *     {"command":"why","term":T}          0, or none: the last failover
