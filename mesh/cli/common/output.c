@@ -226,6 +226,12 @@ void output_field(struct output *o, const char *label, const char *format, ...)
     put_wrapped(o, o->to, TONE_PLAIN, INDENT + LABEL + 1, INDENT + LABEL + 1, buffer);
 }
 
+void output_list(struct output *o, enum tone tone, const json_t *sentences)
+{
+    for (size_t i = 0; i < json_array_size(sentences); i++)
+        output_tone(o, tone, 4, "  %s", json_string_value(json_array_get(sentences, i)));
+}
+
 void output_blank(struct output *o)
 {
     if (!o->json)

@@ -58,6 +58,8 @@ void output_tone(struct output *o, enum tone tone, int hang, const char *format,
 /* "  label  paragraph", the paragraph hanging beside its label. */
 void output_field(struct output *o, const char *label, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Prints each string of the array as an indented paragraph. */
+void output_list(struct output *o, enum tone tone, const json_t *sentences);
 void output_blank(struct output *o);
 /* A JSON string of a text that may be no UTF-8 (an argument, a path, a file's content): what is none becomes '?'.  NULL: null. */
 json_t *output_string(const char *s);

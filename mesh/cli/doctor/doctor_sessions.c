@@ -5,11 +5,6 @@
 #include "mesh/cli/doctor/doctor.h"
 #include "mesh/io/system/json_fields.h"
 
-static void report_finding(struct doctor *d, enum finding level, const char *fact, const char *hint)
-{
-    doctor_say(d, "sessions", level, fact, hint);
-}
-
 static void check_roles(struct doctor *d, const json_t *lame)
 {
     size_t i;
@@ -17,8 +12,9 @@ static void check_roles(struct doctor *d, const json_t *lame)
     json_array_foreach((json_t *)lame, i, one)
     {
         const char *name = json_is_string(one) ? json_string_value(one) : "?";
-        report_finding(
-            d, FINDING_WARN, text("role %s cannot log in, or lacks privileges that pgmesh granted", name),
+        doctor_say(
+            d, "sessions", FINDING_WARN,
+            text("role %s cannot log in, or lacks privileges that pgmesh granted", name),
             "pgmesh repairs its roles whenever a server becomes the primary. Look for roles_failed in the "
             "primary's log.");
     }
@@ -39,18 +35,17 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
     long long used = FIELD_NUMBER(s, used, 0), most = FIELD_NUMBER(s, most, 0);
     check_roles(d, FIELD(s, lame));
     if (!FIELD_FLAG(s, postgres))
-        report_finding(
-            d, FINDING_WARN, "there is no database \"postgres\" that accepts connections",
-            "pgmesh connects to template1 instead, which makes CREATE DATABASE fail. Re-create the "
-            "database: CREATE DATABASE postgres TEMPLATE template0.");
+        doctor_say(d, "sessions", FINDING_WARN, "there is no database \"postgres\" that accepts connections",
+                   "pgmesh connects to template1 instead, which makes CREATE DATABASE fail. Re-create the "
+                   "database: CREATE DATABASE postgres TEMPLATE template0.");
     if (FIELD_FLAG(s, login))
-        report_finding(d, FINDING_NOTE, "an event trigger runs at each login",
-                       "Make sure that the trigger does not write data on a standby, or logins there "
-                       "will fail.");
+        doctor_say(d, "sessions", FINDING_NOTE, "an event trigger runs at each login",
+                   "Make sure that the trigger does not write data on a standby, or logins there "
+                   "will fail.");
     if (most > 0 && used * 10 >= most * 9)
-        report_finding(d, FINDING_WARN, text("%lld of %lld connections are in use", used, most),
-                       "Keep the total size of all connection pools below max_connections, because they all "
-                       "reconnect at once after a failover.");
+        doctor_say(d, "sessions", FINDING_WARN, text("%lld of %lld connections are in use", used, most),
+                   "Keep the total size of all connection pools below max_connections, because they all "
+                   "reconnect at once after a failover.");
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
-        report_finding(d, FINDING_GOOD, "the database roles that pgmesh uses can log in", NULL);
+        doctor_say(d, "sessions", FINDING_GOOD, "the database roles that pgmesh uses can log in", NULL);
 }

@@ -51,8 +51,7 @@ static void end(struct story *s, const char *outcome, const char *text_at_end)
             json_object_set_new(s->open, "text", json_string(text_at_end));
         json_array_append(s->items, s->open);
     }
-    json_decref(s->open);
-    s->open = NULL;
+    json_decrefp(&s->open);
 }
 
 static void tell(struct story *s, const json_t *event)

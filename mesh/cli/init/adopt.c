@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "mesh/cli/pgconf/hba.h"
-#include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/util/text.h"
 #include "mesh/io/cluster/listen_check.h"

@@ -115,39 +115,24 @@ const struct option_row options_init[] = {
 };
 // clang-format on
 
-static bool wrong_choice(const char *option, const char *value, const char *choices, struct problem *err)
+/* Takes an option whose row lists its values.  `listed` names them for people. */
+static bool take_choice(struct plan *p, int option, const char *value, const char *listed,
+                        struct problem *err)
 {
-    problem_fact(err, "--%s: invalid value \"%s\"", option, value);
-    return problem_detail(err, "Valid values are %s.", choices);
-}
-
-static bool take_durability(struct plan *p, const char *value, struct problem *err)
-{
-    int durability = text_choice("async|sync|strict", value);
-    p->durability = (enum durability)durability;
-    return durability >= 0 || wrong_choice("durability", value, "async, sync and strict", err);
-}
-
-static bool take_sites(struct plan *p, const char *value, struct problem *err)
-{
-    int sites = text_choice("1|2", value);
-    p->commit_sites = sites == 1 ? 2 : 0;
-    return sites >= 0 || wrong_choice("sites", value, "1 and 2", err);
-}
-
-static bool take_rule(struct plan *p, const char *value, struct problem *err)
-{
-    int rule = text_choice("auto|majority|sites", value);
-    p->rule_given = rule > 0;
-    p->rule = rule == 2 ? RULE_SITES : RULE_MAJORITY;
-    return rule >= 0 || wrong_choice("rule", value, "auto, majority and sites", err);
-}
-
-static bool take_bootstrap(struct plan *p, const char *value, struct problem *err)
-{
-    int bootstrap = text_choice("initdb|adopt|restore|follow", value);
-    p->bootstrap = (enum config_bootstrap)bootstrap;
-    return bootstrap >= 0 || wrong_choice("bootstrap", value, "initdb, adopt, restore and follow", err);
+    int choice = text_choice(options_init[option].value, value);
+    if (choice < 0) {
+        problem_fact(err, "--%s: invalid value \"%s\"", options_init[option].name, value);
+        return problem_detail(err, "Valid values are %s.", listed);
+    }
+    switch (option) {
+    case INIT_DURABILITY: p->durability = (enum durability)choice; break;
+    case INIT_SITES: p->commit_sites = choice == 1 ? 2 : 0; break;
+    case INIT_BOOTSTRAP: p->bootstrap = (enum config_bootstrap)choice; break;
+    case INIT_RULE:
+        p->rule_given = choice > 0;
+        p->rule = choice == 2 ? RULE_SITES : RULE_MAJORITY;
+    }
+    return true;
 }
 
 static bool take_lease_max(struct plan *p, const char *value, struct problem *err)
@@ -184,10 +169,10 @@ static bool take(struct init *in, int option, const char *value, struct problem 
     case INIT_OUT: p->out = value; return true;
     case INIT_MEMBER: return plan_member_add(p, value, text("--member %.60s", value), err);
     case INIT_MEMBERS: return plan_members_file(p, value, err);
-    case INIT_DURABILITY: return take_durability(p, value, err);
-    case INIT_SITES: return take_sites(p, value, err);
-    case INIT_RULE: return take_rule(p, value, err);
-    case INIT_BOOTSTRAP: return take_bootstrap(p, value, err);
+    case INIT_DURABILITY: return take_choice(p, option, value, "async, sync and strict", err);
+    case INIT_SITES: return take_choice(p, option, value, "1 and 2", err);
+    case INIT_RULE: return take_choice(p, option, value, "auto, majority and sites", err);
+    case INIT_BOOTSTRAP: return take_choice(p, option, value, "initdb, adopt, restore and follow", err);
     case INIT_ADOPT: in->adopts = true; return true;
     case INIT_DRY_RUN: in->dry_run = true; return true;
     case INIT_START: in->start = true; return true;

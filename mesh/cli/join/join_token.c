@@ -315,13 +315,13 @@ int join_by_token(struct inspect *x, const struct join *j)
 static int choose_member(struct joining *g, const json_t *answer)
 {
     char names[300] = "";
-    size_t i, a, used = 0;
+    struct text list = {names, sizeof names, 0};
+    size_t i, a;
     json_t *one, *address;
     json_array_foreach(FIELD(answer, waiting), i, one)
     {
         const char *name = FIELD_TEXT(one, name);
-        used += used < sizeof names ? (size_t)snprintf(names + used, sizeof names - used, "%s%s", used ? ", " : "", name)
-                                    : 0;
+        text_put(&list, "%s%s", list.used ? ", " : "", name);
         json_array_foreach(FIELD(one, addresses), a, address)
         {
             if (g->j->member == NULL && json_is_string(address) && g->member[0] == '\0' &&

@@ -352,11 +352,10 @@ static json_t *ask_service(const struct joining *j)
 static bool is_let_in(const struct joining *j)
 {
     json_auto_t *answer = ask_service(j);
-    json_t *one;
-    size_t i;
+    const json_t *relays = FIELD(FIELD(answer, host), relays);
     bool up = false;
-    json_array_foreach(FIELD(FIELD(answer, host), relays), i, one) up =
-        up || FIELD_IS(one, state, WORD(relay, up));
+    for (size_t i = 0; i < json_array_size(relays); i++)
+        up = up || FIELD_IS(json_array_get(relays, i), state, WORD(relay, up));
     return up && json_array_size(FIELD(answer, members)) > 0;
 }
 

@@ -176,26 +176,23 @@ int invitation_list(struct order *o, struct inspect *x)
 /* Its id, where it waits. */
 static int find_waiting(struct order *o, const char *name, uint8_t id[static HASH_SIZE])
 {
-    json_t *answer = NULL, *one;
-    size_t i;
-    bool found = false;
+    json_auto_t *answer = NULL;
     int code = client_ask(&o->client, json_pack("{s:s}", "command", "invite"), &answer);
-    json_array_foreach(FIELD(answer, invitations), i, one)
-    {
-        found =
-            found || (strcmp(FIELD_TEXT(one, name), name) == 0 &&
-                      FIELD_IS(one, state, WORD(invitation, waiting)) && json_hex(one, KEY(id), id, HASH_SIZE));
+    if (code != EXIT_OK)
+        return code;
+    for (size_t i = 0; i < json_array_size(FIELD(answer, invitations)); i++) {
+        const json_t *one = json_array_get(FIELD(answer, invitations), i);
+        if (strcmp(FIELD_TEXT(one, name), name) == 0 && FIELD_IS(one, state, WORD(invitation, waiting)) &&
+            json_hex(one, KEY(id), id, HASH_SIZE))
+            return EXIT_OK;
     }
-    if (code == EXIT_OK && !found)
-        code = output_fail(
-            &o->x->out, EXIT_UNKNOWN,
-            text("there is no unused invitation for \"%s\" on %s", name, FIELD_TEXT(answer, member)),
-            "An invitation is stored only on the member on which it was created.",
-            "\"pgmesh member invite --list\" lists the invitations on this member. If the token has been "
-            "used, the host has already joined; to remove it, run \"pgmesh member remove NAME --root-key "
-            "FILE\".");
-    json_decref(answer);
-    return code;
+    return output_fail(
+        &o->x->out, EXIT_UNKNOWN,
+        text("there is no unused invitation for \"%s\" on %s", name, FIELD_TEXT(answer, member)),
+        "An invitation is stored only on the member on which it was created.",
+        "\"pgmesh member invite --list\" lists the invitations on this member. If the token has been "
+        "used, the host has already joined; to remove it, run \"pgmesh member remove NAME --root-key "
+        "FILE\".");
 }
 
 int invitation_withdraw(struct order *o, struct inspect *x, const char *name, const struct rootkey *root_key)

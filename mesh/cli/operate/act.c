@@ -80,19 +80,18 @@ static void notice_long_transactions(struct order *o)
                       "The switchover waits at most two seconds for running transactions, and then aborts them.");
 }
 
-/* Who would take over now, if the person agrees; NULL: return *code. */
 static void notice_relays(struct order *o)
 {
-    json_t *list = json_array(), *one;
-    size_t i;
+    json_auto_t *list = json_array();
     status_relays_warn(list, &o->view, false);
     status_relays_warn(list, &o->view, true);
-    json_array_foreach(list, i, one) output_notice(
-        &o->x->out, json_string_value(one),
-        "A host that reaches no relay follows a switchover later, and only if it reaches the members.");
-    json_decref(list);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        output_notice(
+            &o->x->out, json_string_value(json_array_get(list, i)),
+            "A host that reaches no relay follows a switchover later, and only if it reaches the members.");
 }
 
+/* Who would take over now, if the person agrees; NULL: return *code. */
 static const char *propose_target(struct order *o, bool yes, int *code)
 {
     static char to[NAME_SIZE];

@@ -337,8 +337,7 @@ static bool check_one(struct inspect *x, const char *file, json_t *results)
         notice_passwords(notices, &f->config);
     if (f != NULL && !any_fatal(notices) && !check_start(x, file, f, &problem)) {
         folder_close(&f);
-        json_decref(notices);
-        notices = NULL;
+        json_decrefp(&notices);
     }
     bool good = f != NULL && !any_fatal(notices);
     if (f == NULL) {

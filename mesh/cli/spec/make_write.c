@@ -131,8 +131,9 @@ static bool write_operator(const char *out, const struct made *made, struct prob
     return good;
 }
 
-static bool write_all(const char *out, const struct made *made, struct problem *err)
+static bool write_all(const char *out, const void *arg, struct problem *err)
 {
+    const struct made *made = arg;
     struct passwords passwords;
     uint8_t random[PASSWORD_BYTES];
     bool good = true;
@@ -144,7 +145,8 @@ static bool write_all(const char *out, const struct made *made, struct problem *
         good = write_member(out, made, i, &passwords, err);
     keys_wipe(&passwords, sizeof passwords);
     return good && write_operator(out, made, err) &&
-           keys_sealed_write(text("%s/root.key", out), &made->root, made->passphrase, false, err);
+           keys_sealed_write(text("%s/root.key", out), &made->root, made->passphrase, false, err) &&
+           (made->complete == NULL || made->complete(out, made, err));
 }
 
 /* What a newcomer remembers before it ever ran: the record in force, of which it has promised nothing below. */
@@ -184,13 +186,21 @@ static bool write_secrets(const char *out, const struct made *made, int at, cons
             file_replace(text("%s/pg.pass", out), from->pass, from->pass_len, 0600, err));
 }
 
-static bool write_newcomer(const char *out, const struct made *made, int at, const struct newcomer *from,
-                           struct problem *err)
+struct one {
+    const struct made *made;
+    int at;
+    const struct newcomer *from;
+};
+
+static bool write_newcomer(const char *out, const void *arg, struct problem *err)
 {
+    const struct one *one = arg;
+    const struct made *made = one->made;
+    const struct newcomer *from = one->from;
     const char *state = text("%s/state", out);
     return file_replace(text("%s/cluster", out), from->cluster_text, from->cluster_len, 0644, err) &&
            file_replace(text("%s/node.conf", out), made->node_conf[0], made->node_conf_len[0], 0644, err) &&
-           write_secrets(out, made, at, from, err) && folder_make(state, 0700, err) &&
+           write_secrets(out, made, one->at, from, err) && folder_make(state, 0700, err) &&
            (made->plan->no_vote_file || write_newcomer_store(state, from->decided, err)) &&
            file_replace(text("%s/roster", state), from->roster_text, from->roster_len, 0644, err);
 }
@@ -222,31 +232,13 @@ bool make_in_one_move(const char *out, make_files *write, const void *arg, struc
     return good;
 }
 
-static bool whole(const char *partial, const void *arg, struct problem *err)
-{
-    const struct made *made = arg;
-    return write_all(partial, made, err) && (made->complete == NULL || made->complete(partial, made, err));
-}
-
 bool make_write(const struct made *made, const struct plan *p, struct problem *err)
 {
-    return make_in_one_move(p->out, whole, made, err);
-}
-
-struct one {
-    const struct made *made;
-    int at;
-    const struct newcomer *from;
-};
-
-static bool one(const char *partial, const void *arg, struct problem *err)
-{
-    const struct one *o = arg;
-    return write_newcomer(partial, o->made, o->at, o->from, err);
+    return make_in_one_move(p->out, write_all, made, err);
 }
 
 bool make_write_one(const struct made *made, const struct plan *p, int at, const struct newcomer *from,
                     struct problem *err)
 {
-    return make_in_one_move(p->out, one, &(struct one){made, at, from}, err);
+    return make_in_one_move(p->out, write_newcomer, &(struct one){made, at, from}, err);
 }

@@ -72,8 +72,7 @@ static void tell_price(struct output *out, const struct view *v, const struct vi
 /* As the member that is asked sees it; false: it does not answer, or does not hear that one. */
 static bool find_member(struct order *o, const char *name, const struct view_member **m)
 {
-    json_decref(o->status);
-    o->status = NULL;
+    json_decrefp(&o->status);
     if (client_ask_any(&o->client, json_pack("{s:s}", "command", "status"), &o->status) != EXIT_OK)
         return false;
     view_read(&o->view, o->status);

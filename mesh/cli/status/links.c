@@ -164,14 +164,12 @@ static void matrix(struct output *o, const struct view *v)
 
 void links_print(struct output *o, const struct view *v)
 {
-    json_t *troubles = links_troubles(v, true), *one;
-    size_t i;
+    json_auto_t *troubles = links_troubles(v, true);
     matrix(o, v);
     output_blank(o);
     if (json_array_size(troubles) == 0)
         output_tone(o, TONE_GOOD, 2, "  Every member has a working direct link to every other.");
-    json_array_foreach(troubles, i, one) output_tone(o, TONE_WARN, 4, "  %s", json_string_value(one));
-    json_decref(troubles);
+    output_list(o, TONE_WARN, troubles);
 }
 
 static json_t *links_json(const struct view *v)
@@ -186,8 +184,8 @@ static json_t *links_json(const struct view *v)
             json_array_append_new(list,
                                   json_pack("{s:s,s:s,s:s,s:b,s:o,s:o}", "member", a->name, "hears", b->name,
                                             "state", link_state_name(l.state), "one_way", l.one_way, "age_ms",
-                                            l.age_ms < 0 ? json_null() : json_integer(l.age_ms), "rtt_us",
-                                            l.rtt_us < 0 ? json_null() : json_integer(l.rtt_us)));
+                                            json_number_or_null(l.age_ms), "rtt_us",
+                                            json_number_or_null(l.rtt_us)));
         }
     return json_pack("{s:s,s:s,s:o,s:o}", "cluster", v->cluster, "self", v->self, "links", list, "troubles",
                      links_troubles(v, true));

@@ -1,9 +1,6 @@
 /* ready.c: pgmesh ready: if the primary died now. */
 #include "mesh/cli/status/ready.h"
 
-#include <string.h>
-
-#include "mesh/cli/common/client.h"
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/cli/status/links.h"
 #include "mesh/cli/status/versions.h"
@@ -136,7 +133,7 @@ static json_t *candidates_json(const struct view *v, const struct view_estimate 
         json_array_append_new(list, json_pack("{s:s,s:b,s:b,s:s?,s:o}", "name", m->name, "fit",
                                               view_unfit(v, m, view_up(v)) == NULL, "takes_over", m == e->who,
                                               "why_not", reason(v, m, e), "lag_bytes",
-                                              m->lag_bytes < 0 ? json_null() : json_integer(m->lag_bytes)));
+                                              json_number_or_null(m->lag_bytes)));
     }
     return list;
 }
@@ -165,18 +162,14 @@ static void ready_text(struct inspect *x, const struct view *v, const struct vie
 {
     static const char *const heads[] = {"ready", "degraded", "NOT READY"};
     static const enum tone tones[] = {TONE_GOOD, TONE_WARN, TONE_BAD};
-    size_t i;
-    json_t *one;
     output_tone(&x->out, tones[r], 2, "%s · cluster %s · term %llu · %s", heads[r], v->cluster, v->term,
                 view_estimate_text(v, e));
     output_blank(&x->out);
     candidates_text(x, v, e);
     if (json_array_size(findings) + json_array_size(notes) > 0)
         output_blank(&x->out);
-    json_array_foreach((json_t *)findings, i, one)
-        output_tone(&x->out, tones[r], 4, "  %s", json_string_value(one));
-    json_array_foreach((json_t *)notes, i, one)
-        output_tone(&x->out, TONE_PLAIN, 4, "  %s", json_string_value(one));
+    output_list(&x->out, tones[r], findings);
+    output_list(&x->out, TONE_PLAIN, notes);
 }
 
 int command_ready(struct inspect *x)

@@ -44,12 +44,10 @@ static const char *joined(const json_t *list)
 static void step(json_t *steps, const char *format, ...) __attribute__((format(printf, 2, 3)));
 static void step(json_t *steps, const char *format, ...)
 {
-    char sentence[600];
     va_list args;
     va_start(args, format);
-    vsnprintf(sentence, sizeof sentence, format, args);
+    json_array_append_new(steps, json_vsprintf(format, args));
     va_end(args);
-    json_array_append_new(steps, json_string(sentence));
 }
 
 /* ---- one side ------------------------------------------------------------------------------------------------------- */
@@ -248,7 +246,7 @@ static void print_json(struct simulation *m)
                           *m->view.primary == '\0' ? NULL : m->view.primary, "self", m->view.self, "event",
                           m->cut ? "cut" : "lose", "targets", m->targets, "sides", m->sides, "writes",
                           m->writes, "interruption_ms",
-                          m->interruption_ms < 0 ? json_null() : json_integer(m->interruption_ms)));
+                          json_number_or_null(m->interruption_ms)));
 }
 
 /* ---- what is meant -------------------------------------------------------------------------------------------------- */

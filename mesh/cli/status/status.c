@@ -1,8 +1,6 @@
 /* status.c: pgmesh status and pgmesh members. */
-#include <stdlib.h>
 #include <string.h>
 
-#include "mesh/cli/common/client.h"
 #include "mesh/cli/common/show.h"
 #include "mesh/cli/common/status_host.h"
 #include "mesh/io/client/follow_summary.h"

@@ -104,8 +104,7 @@ static void signals(void)
 
 static void events(struct watch *w, struct output *o)
 {
-    json_t *answer, *one;
-    size_t i;
+    json_auto_t *answer = NULL;
     json_t *request = json_pack("{s:s,s:I}", "command", "events", "since",
                                 (json_int_t)((long long)(time(NULL) - EVENTS_BACK_S) * 1000000));
     if (client_ask(&w->client, request, &answer) != EXIT_OK)
@@ -113,26 +112,21 @@ static void events(struct watch *w, struct output *o)
     json_t *list = FIELD(answer, events);
     size_t n = json_array_size(list), from = n > EVENTS_SHOWN ? n - EVENTS_SHOWN : 0;
     output_blank(o);
-    json_array_foreach(list, i, one)
-    {
+    for (size_t i = from; i < n; i++) {
+        const json_t *one = json_array_get(list, i);
         const char *at = FIELD_TEXT(one, at);
-        if (i >= from)
-            output_tone(o, TONE_FAINT, 4, "  %.8s %s %s", strlen(at) > 19 ? at + 11 : at,
-                        FIELD_TEXT(one, name), json_message(one));
+        output_tone(o, TONE_FAINT, 4, "  %.8s %s %s", strlen(at) > 19 ? at + 11 : at, FIELD_TEXT(one, name),
+                    json_message(one));
     }
-    json_decref(answer);
 }
 
 static void findings(struct output *o, const struct view *v)
 {
     struct view_estimate e;
-    json_t *list, *one;
-    size_t i;
+    json_auto_t *list = NULL;
     view_estimate(v, &e);
     enum readiness r = readiness_judge(v, &e, &list);
-    json_array_foreach(list, i, one)
-        output_tone(o, r == READY_NOT ? TONE_BAD : TONE_WARN, 4, "  %s", json_string_value(one));
-    json_decref(list);
+    output_list(o, r == READY_NOT ? TONE_BAD : TONE_WARN, list);
 }
 
 static void print_member(struct watch *w, const struct view *v)

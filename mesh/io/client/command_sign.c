@@ -2,7 +2,6 @@
 
 #include "mesh/io/system/json_fields.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 

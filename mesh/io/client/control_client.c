@@ -132,8 +132,7 @@ enum control_got control_client_read(struct control_client *c, json_t **answer)
         c->asked = false;
         return CONTROL_ANSWER;
     }
-    json_decref(*answer);
-    *answer = NULL;
+    json_decrefp(answer);
     control_client_close(c);
     return CONTROL_BROKEN;
 }

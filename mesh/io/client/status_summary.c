@@ -60,16 +60,15 @@ const char *summary_names(const json_t *list, const char *empty)
 /* After a failover the recorded set still lists the new primary, which cannot confirm its own commits. */
 static const char *name_standbys(const struct view *v, const json_t *set)
 {
-    json_t *standbys = json_array(), *name;
+    json_auto_t *standbys = json_array();
+    json_t *name;
     size_t i;
     json_array_foreach((json_t *)FIELD(set, members), i, name)
     {
         if (!v->primary || !json_is_string(name) || strcmp(json_string_value(name), v->primary) != 0)
             json_array_append(standbys, name);
     }
-    const char *names = summary_names(standbys, "nobody");
-    json_decref(standbys);
-    return names;
+    return summary_names(standbys, "nobody");
 }
 
 const char *summary_sync(const struct view *v)
@@ -102,10 +101,9 @@ enum tone summary_hosts_tone(const struct view_hosts *h)
 
 static void tell_concerns(const struct view *v, bool notes, summary_line *line, void *arg)
 {
-    json_t *list = status_warnings_list(v, notes), *one;
-    size_t i;
-    json_array_foreach(list, i, one) line(arg, notes ? TONE_PLAIN : TONE_WARN, json_string_value(one));
-    json_decref(list);
+    json_auto_t *list = status_warnings_list(v, notes);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        line(arg, notes ? TONE_PLAIN : TONE_WARN, json_string_value(json_array_get(list, i)));
 }
 
 static void tell_planned(const struct view *v, summary_line *line, void *arg)

@@ -12,10 +12,8 @@
 
 bool view_is_listed(const json_t *list, const char *name)
 {
-    size_t i;
-    json_t *one;
-    json_array_foreach((json_t *)list, i, one)
-    {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *one = json_array_get(list, i);
         if (json_is_string(one) && strcmp(json_string_value(one), name) == 0)
             return true;
     }
@@ -47,10 +45,8 @@ static void trouble_read(const struct view *v, struct view_member *m)
 static uint64_t findings_read(const json_t *names)
 {
     uint64_t findings = 0;
-    size_t i;
-    json_t *one;
-    json_array_foreach((json_t *)names, i, one)
-    {
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const json_t *one = json_array_get(names, i);
         if (json_is_string(one))
             findings |= finding_parse(json_string_value(one));
     }

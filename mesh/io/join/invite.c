@@ -168,25 +168,19 @@ bool invite_open(uint8_t *bytes, size_t *n, const struct invite_token *t, const 
 
 /* ---- the root key's word ------------------------------------------------------------------------------------------------ */
 
-static uint8_t *put(uint8_t *at, const void *bytes, size_t n)
-{
-    memcpy(at, bytes, n);
-    return at + n;
-}
-
 static size_t ticket_bytes(uint8_t out[static WORD_MAX], const struct invite_ticket *t,
                            const struct cluster_id *cluster)
 {
     static const char label[] = "pgmesh invite v1";
     char name[NAME_SIZE] = {0};
     snprintf(name, sizeof name, "%s", t->name);
-    uint8_t *at = put(out, label, sizeof label);
-    at = put(at, cluster->b, CLUSTER_ID_SIZE);
+    uint8_t *at = mempcpy(out, label, sizeof label);
+    at = mempcpy(at, cluster->b, CLUSTER_ID_SIZE);
     at = big_endian_put(at, t->member, 2);
-    at = put(at, name, sizeof name);
-    at = put(at, t->id, HASH_SIZE);
+    at = mempcpy(at, name, sizeof name);
+    at = mempcpy(at, t->id, HASH_SIZE);
     at = big_endian_put(at, (uint64_t)t->until, 8);
-    at = put(at, t->hash, HASH_SIZE);
+    at = mempcpy(at, t->hash, HASH_SIZE);
     return (size_t)(at - out);
 }
 
@@ -194,9 +188,10 @@ static size_t recall_bytes(uint8_t out[static WORD_MAX], const struct cluster_id
                            const uint8_t id[static HASH_SIZE])
 {
     static const char label[] = "pgmesh recall v1";
-    uint8_t *at = put(out, label, sizeof label);
-    at = put(at, cluster->b, CLUSTER_ID_SIZE);
-    return (size_t)(put(at, id, HASH_SIZE) - out);
+    uint8_t *at = mempcpy(out, label, sizeof label);
+    at = mempcpy(at, cluster->b, CLUSTER_ID_SIZE);
+    at = mempcpy(at, id, HASH_SIZE);
+    return (size_t)(at - out);
 }
 
 void invite_ticket_sign(struct invite_ticket *t, const struct cluster_id *cluster, const struct key *root)

@@ -9,7 +9,6 @@
 #include "mesh/io/system/process.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>

@@ -211,8 +211,7 @@ void station_stop(struct station *s)
     s->cluster_text = NULL;
     transport_close(&s->transport);
     control_close(&s->control);
-    json_decref(s->kept);
-    s->kept = NULL;
+    json_decrefp(&s->kept);
     if (s->core)
         keys_wipe(s->core, core_size());
     free(s->core);

@@ -4,7 +4,6 @@
  * given the address that the member states in its signed heartbeat.  While all links work, no peer's name is looked
  * up. */
 #include "mesh/core/state/core_state.h"
-#include "mesh/core/state/members.h"
 #include "mesh/io/cluster/own_address.h"
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/system/log.h"

@@ -2,7 +2,6 @@
  *
  * A reader works on a copy of what the member knew when it began, so that a lease waits for no reader. */
 #include "mesh/io/member/loop_state.h"
-#include "mesh/core/core.h"
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/status/status.h"
 #include "mesh/io/status/status_hba.h"
@@ -174,8 +173,7 @@ static bool asks_for(const json_t *request, const char *command)
 
 static void forget_question(struct question *q)
 {
-    json_decref(q->request);
-    q->request = NULL;
+    json_decrefp(&q->request);
 }
 
 static void begin_reading(struct station *s, struct question *q, instant now)

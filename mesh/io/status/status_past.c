@@ -232,6 +232,7 @@ static void add_to_loss_report(json_t *failover, const struct journal_line *line
 static bool tell(void *arg, const struct journal_line *line)
 {
     struct telling *t = arg;
+    status_phases_see(&t->phases, line, t->term);
     see_released(&t->released, line);
     see_cause(t->causes, line);
     if (line->kind == JOURNAL_DECIDED && line->term > t->term && read_certificate(&t->cert, t->bytes, line))
@@ -242,13 +243,6 @@ static bool tell(void *arg, const struct journal_line *line)
         for (size_t i = 0; i < json_array_size(t->list); i++)
             add_to_loss_report(json_array_get(t->list, i), line);
     return true;
-}
-
-static bool tell_all(void *arg, const struct journal_line *line)
-{
-    struct telling *t = arg;
-    status_phases_see(&t->phases, line, t->term);
-    return tell(t, line);
 }
 
 /* ---- why -------------------------------------------------------------------------------------------------------------- */
@@ -502,7 +496,7 @@ static json_t *whole_history(const struct status_view *v, json_t *list)
 static json_t *read_history(struct past *p, const struct status_view *v)
 {
     bool leaving = journal_reading_leaving(&p->reading);
-    bool more = journal_reading_go(&p->reading, JOURNAL_DECIDED | JOURNAL_EVENT, tell_all, &p->telling);
+    bool more = journal_reading_go(&p->reading, JOURNAL_DECIDED | JOURNAL_EVENT, tell, &p->telling);
     if (leaving)
         p->leaving = p->telling.term;
     for (size_t i = 0; !more && i < json_array_size(p->telling.unordered); i++)

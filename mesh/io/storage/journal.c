@@ -216,13 +216,12 @@ void journal_event(struct journal *j, uint64_t term, const char *name, const cha
 void journal_event_with_fields(struct journal *j, uint64_t term, const char *name, const char *text,
                                const char *message, json_t *fields)
 {
-    json_t *notes = json_pack("{s:O*}", "fields", json_object_size(fields) > 0 ? fields : NULL);
+    json_auto_t *notes = json_pack("{s:O*}", "fields", json_object_size(fields) > 0 ? fields : NULL);
     if (strcmp(message, text) != 0)
         json_object_set_new(notes, "message", json_string(message));
     char *dumped = json_object_size(notes) > 0 ? json_dumps(notes, JSON_COMPACT) : NULL;
     write_event(j, term, name, text, dumped);
     free(dumped);
-    json_decref(notes);
 }
 
 json_t *journal_line_notes(const struct journal_line *line)
@@ -236,9 +235,8 @@ json_t *journal_line_notes(const struct journal_line *line)
 
 json_t *journal_line_fields(const struct journal_line *line)
 {
-    json_t *notes = journal_line_notes(line), *fields = json_incref(json_object_get(notes, "fields"));
-    json_decref(notes);
-    return fields;
+    json_auto_t *notes = journal_line_notes(line);
+    return json_incref(json_object_get(notes, "fields"));
 }
 
 bool journal_visit_recent(const struct journal *j, int64_t since_us, journal_visit *visit, void *arg)

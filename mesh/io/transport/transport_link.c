@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
-#include <zmq.h>
 
 #ifndef TCP_RTO_MIN_US
 #define TCP_RTO_MIN_US 45 /* Linux 6.15 */
