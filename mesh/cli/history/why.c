@@ -6,7 +6,6 @@
 #include "mesh/cli/history/why.h"
 #include "mesh/io/storage/failover_cause.h"
 #include "mesh/io/client/loss_report.h"
-#include "mesh/cli/history/past_keys.h"
 #include "mesh/io/cluster/key_history.h"
 
 #include "mesh/cli/common/client.h"
@@ -359,7 +358,7 @@ static int load_roster(struct why *w, struct client *client)
     if (code != EXIT_OK)
         return code;
     bool asks = w->roster_file == NULL && client != NULL && client->recorded == NULL;
-    w->key_history = asks ? past_keys_fetch(client) : past_keys_find(w->roster_file, w->answer);
+    w->key_history = asks ? client_fetch_past_keys(client) : client_find_past_keys(w->roster_file, w->answer);
     key_history_load(&w->cluster, &file, &w->roster, json_string_value(w->key_history));
     return EXIT_OK;
 }

@@ -1,5 +1,7 @@
-#include "mesh/io/status/journal_rollup.h"
+/* journal_rollup.c: counts the terms of journal.2 before it is removed. */
+#include "mesh/io/status/status.h"
 
+#include "mesh/io/storage/journal.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/log.h"

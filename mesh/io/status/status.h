@@ -41,5 +41,8 @@ struct json_t *status_past_go(struct past *p, const struct status_view *v);
 /* Of a whole history: the newest term that goes with journal.2; 0: none. */
 uint64_t status_past_leaving(const struct past *p);
 void status_past_end(struct past **p);
+/* Counts the terms of journal.2 (takeover_counts.h) before it is removed.  Each call reads one piece of the journal, while
+ * journal->leaving.  *past is the reading between two calls, NULL before the first; whoever stops midway gives it to status_past_end(). */
+void journal_rollup_count(struct past **past, const struct status_view *v, struct journal *journal);
 
 #endif
