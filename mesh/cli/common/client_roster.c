@@ -7,6 +7,7 @@
 #include "mesh/io/cluster/key_history.h"
 #include "mesh/io/cluster/roster.h"
 #include "mesh/io/system/json_fields.h"
+#include "mesh/io/util/file.h"
 
 int client_roster(struct client *c, struct roster *roster, struct cluster *cluster)
 {

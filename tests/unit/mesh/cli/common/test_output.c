@@ -2,6 +2,7 @@
 // LINK: mesh/cli/common/output.c
 #define _GNU_SOURCE
 #include "mesh/cli/common/output.h"
+#include "mesh/io/util/text.h"
 #include "tests/unit/support/suite.h"
 
 #include <stdlib.h>
