@@ -1,4 +1,4 @@
-/* client_roster.c: reads a member's roster and past keys, adds to it, and waits until the other members have it (client.h). */
+/* client_roster.c: reads a member's roster and past keys, adds to the roster, and waits until the others have it (client.h). */
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>

@@ -231,11 +231,9 @@ static void print_events(const struct why *w)
     static const struct column columns[] = {{"SECONDS", 0, true}, {"EVENT", 0, false}, {"", 0, false}};
     const json_t *events = FIELD(w->answer, events);
     long long decided = FIELD_NUMBER(w->answer, at_us, -1);
-    size_t i;
-    json_t *one;
     struct table t = table_open(columns, 3);
-    json_array_foreach((json_t *)events, i, one)
-    {
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *one = json_array_get(events, i);
         if (!why_story(w, one))
             continue;
         table_cell(&t, TONE_PLAIN, "%+.3f", (double)(FIELD_NUMBER(one, at_us, -1) - decided) / 1e6);

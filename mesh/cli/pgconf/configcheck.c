@@ -202,10 +202,8 @@ static bool any_objection(const json_t *notices)
 
 static void tell_notices(struct inspect *x, const char *file, const json_t *notices)
 {
-    size_t i;
-    json_t *one;
-    json_array_foreach((json_t *)notices, i, one)
-    {
+    for (size_t i = 0; i < json_array_size(notices); i++) {
+        const json_t *one = json_array_get(notices, i);
         long long line = FIELD_NUMBER(one, line, 0);
         const char *included = FIELD_TEXT(one, file), *in = included[0] != '\0' ? included : file;
         const char *place = line > 0 ? text("%s:%lld", in, line) : in;
@@ -417,11 +415,9 @@ static void options_print(struct inspect *x, const json_t *options)
 {
     static const struct column columns[] = {
         {"OPTION", 0, false}, {"VALUE", 0, false}, {"", 1, false}, {"", 2, false}};
-    size_t i;
-    json_t *one;
     struct table t = table_open(columns, 4);
-    json_array_foreach((json_t *)options, i, one)
-    {
+    for (size_t i = 0; i < json_array_size(options); i++) {
+        const json_t *one = json_array_get(options, i);
         bool set = FIELD_FLAG(one, set);
         table_cell(&t, set ? TONE_STRONG : TONE_PLAIN, "%s", FIELD_TEXT(one, name));
         table_cell(&t, TONE_PLAIN, "%s", *FIELD_TEXT(one, value) == '\0' ? "–" : FIELD_TEXT(one, value));
