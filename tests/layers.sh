@@ -33,7 +33,7 @@ fence   node/fence node/guard
 port    node/port
 preload node/preload
 routing node/connect node/routing
-agent   node/pg/plan node/pg/state node/pg/record node/pg/server node/pg/keep node/pg/datadir node/pg/jobs node/pg/archive node/pg/settings node/pg/bootstrap
+agent   node/pg/plan node/pg/process node/pg/state node/pg/record node/pg/server node/pg/keep node/pg/datadir node/pg/jobs node/pg/archive node/pg/settings node/pg/bootstrap
 agent   node/pg/replication node/pg/health node/pg/scrub node/pg/upgrade node/pg/backup node/pg/follow node/pg node
 hosts   node/hosts/common node/hosts/client node/hosts/relay node/hosts
 witness witness'

@@ -2,14 +2,11 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "mesh/io/system/workers.h"
@@ -17,6 +14,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
 #include "node/routing/pg_pooler.h"
+#include "node/routing/tcp_probe.h"
 
 enum {
     GRACE_MS = 60,        /* for clients in flight to notice by themselves that their server is gone */
@@ -252,42 +250,6 @@ static void note_dropped(struct route_pgbouncer *p, const struct routing *to)
         if (!skip && p->n_dropped < MEMBERS_MAX)
             p->dropped[p->n_dropped++] = id;
     }
-}
-
-enum { PROBE_MS = 1200 }; /* long enough for one lost SYN to be repeated */
-
-static bool probe_address(const struct addrinfo *a, int wake)
-{
-    int fd = socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return false;
-    int error = connect(fd, a->ai_addr, a->ai_addrlen) == 0 ? 0 : errno;
-    if (error == EINPROGRESS) {
-        struct pollfd fds[] = {{.fd = fd, .events = POLLOUT}, {.fd = wake, .events = POLLIN}};
-        socklen_t size = sizeof error;
-        if (poll(fds, 2, PROBE_MS) == 0)
-            error = ETIMEDOUT;
-        else
-            getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
-    }
-    close(fd);
-    return error == ETIMEDOUT || error == EHOSTUNREACH || error == ENETUNREACH;
-}
-
-/* True if no address of the host accepts or refuses a connection, each within about a second.  False as
- * well if that cannot be found out, or as soon as the descriptor `wake` becomes readable. */
-static bool tcp_probe_is_unreachable(const struct address *at, int wake)
-{
-    char port[8];
-    struct addrinfo *found = NULL, hints = {.ai_flags = AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
-    snprintf(port, sizeof port, "%u", at->port);
-    if (getaddrinfo(at->host, port, &hints, &found) != 0)
-        return false;
-    bool unreachable = true;
-    for (const struct addrinfo *a = found; a && unreachable; a = a->ai_next)
-        unreachable = probe_address(a, wake);
-    freeaddrinfo(found);
-    return unreachable;
 }
 
 /* Readers of a standby that only lags may finish.  Those of a lost one would hang for many minutes. */

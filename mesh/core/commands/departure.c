@@ -1,6 +1,7 @@
 /* departure.c: see departure.h. */
 #include "mesh/core/commands/departure.h"
 
+#include "mesh/core/commands/successor.h"
 #include "mesh/core/commands/switchover.h"
 
 /* How long to keep trying to begin the switchover.  A change of the cluster state, or another command, blocks a

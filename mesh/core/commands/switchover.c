@@ -13,7 +13,6 @@
 #include "mesh/core/primary/primary.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/takeover.h"
-#include "policy/candidate.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -85,33 +84,6 @@ enum answer_code switchover_barred(const struct core *c, member_id target, char 
     if (why == ANSWER_NONE && (why = busy(c, &moment)) != ANSWER_NONE)
         snprintf(detail, size, "%s", moment);
     return why;
-}
-
-/* Describes a standby for candidate_cmp().  Its WAL position is left out, because a switchover sends the
- * successor all the WAL before it is promoted. */
-static struct candidate describe_candidate(const struct core *c, int i)
-{
-    const struct pg_report *report = &c->peers[i].beat.pg;
-    return (struct candidate){.sealed.id = c->members[i].id,
-                              .defects = finding_count_defects(report->preflight),
-                              .remote = member_is_remote(c, c->members[i].id, c->self),
-                              .priority = report->priority,
-                              .synchronous = sync_set_find(&decided(c)->sync[0], c->members[i].id) != NULL};
-}
-
-member_id successor_choose(const struct core *c)
-{
-    struct candidate best = {.sealed.id = MEMBER_NONE};
-    char detail[TEXT_SIZE * 2];
-    for (int i = 0; i < c->n_members; i++) {
-        if (c->members[i].role != ROLE_DATABASE ||
-            switchover_barred(c, c->members[i].id, detail, sizeof detail) != ANSWER_NONE)
-            continue;
-        struct candidate other = describe_candidate(c, i);
-        if (best.sealed.id == MEMBER_NONE || candidate_cmp(&other, &best, NULL) < 0)
-            best = other;
-    }
-    return best.sealed.id;
 }
 
 unsigned switchover_find_losses(const struct core *c, member_id target)

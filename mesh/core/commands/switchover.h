@@ -18,7 +18,4 @@ void switchover_restart(struct core *c, const struct command *m);
  * the cluster state. */
 void switchover_drive(struct core *c);
 
-/* Returns the best standby to switch over to, or MEMBER_NONE if none qualifies. */
-member_id successor_choose(const struct core *c);
-
 #endif

@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -23,11 +22,13 @@
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_exit.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_drain.h"
 #include "node/pg/server/pg_environment.h"
 #include "node/pg/server/pg_log.h"
+#include "node/pg/process/pg_origin.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_version.h"
 #include "node/pg/plan/data_plan.h"
@@ -35,7 +36,7 @@
 #include "node/pg/record/pg_record.h"
 #include "node/pg/record/pg_recall.h"
 
-enum { KILL_WAIT_MS = 5000, NOTE_SIZE = 64 };
+enum { KILL_WAIT_MS = 5000 };
 #define DAMAGED_TEXT PG_RECORD_FILE " in state_dir is damaged: see docs/runbooks/troubleshooting.md"
 
 /* ---- files ------------------------------------------------------------------------------------------------------ */
@@ -197,43 +198,11 @@ bool pg_process_is_ready(struct hand *h)
            postmaster_pid_read(h->config->data_dir, &file) && file.ready;
 }
 
-/* Returns the text of hand.postmaster for that process.  Older releases recognize their postmaster by that file alone.
- * The start time is included because a process ID can be used again. */
-static const char *format_note(char text[static NOTE_SIZE], pid_t pid)
-{
-    struct procfs_stat s;
-    uint64_t ticks = procfs_read_stat(pid, &s) ? s.start_ticks : 0;
-    snprintf(text, NOTE_SIZE, "%d %" PRIu64 "\n", (int)pid, ticks);
-    return text;
-}
-
-static bool is_under_guard(const struct fence *fence, pid_t pid)
-{
-    struct procfs_stat s;
-    if (fence->cgroup[0])
-        return fence_has(fence, pid);
-    /* A guard that is process 1 of a container also inherits a server that somebody started by hand. */
-    return getppid() != 1 && procfs_read_stat(pid, &s) && s.parent == getppid();
-}
-
-/* Tells whether the process has the command line that the agent gives a postmaster, and runs under our guard.
- * The command line rules out the temporary servers of an upgrade or a restore, which run under the guard too. */
-static bool is_started_by_agent(const struct fence *fence, pid_t pid)
-{
-    char wanted[FENCE_PATH + 32], line[4096];
-    snprintf(wanted, sizeof wanted, "config_file=%s/pgmesh.conf", fence->data_dir);
-    size_t n = procfs_read(pid, "cmdline", line, sizeof line);
-    for (size_t i = 0; i < n; i += strlen(line + i) + 1)
-        if (strcmp(line + i, wanted) == 0)
-            return is_under_guard(fence, pid);
-    return false;
-}
-
 static bool is_ours(struct hand *h, pid_t pid)
 {
-    char noted[NOTE_SIZE], text[NOTE_SIZE];
-    return is_started_by_agent(&h->setup.fence, pid) ||
-           (pg_process_noted(h, "postmaster", noted, sizeof noted) && strcmp(noted, format_note(text, pid)) == 0);
+    char noted[PG_ORIGIN_NOTE_SIZE], text[PG_ORIGIN_NOTE_SIZE];
+    return pg_origin_is_agent(&h->setup.fence, pid) || (pg_process_noted(h, "postmaster", noted, sizeof noted) &&
+                                                        strcmp(noted, pg_origin_format_note(text, pid)) == 0);
 }
 
 pid_t pg_process_foreign(struct hand *h)
@@ -479,7 +448,7 @@ static void stale_socket(struct hand *h)
 
 bool pg_process_start(struct hand *h, bool primary, struct problem *err)
 {
-    char path[FILE_PATH_SIZE], text[NOTE_SIZE], other[LISTENER_NAME_SIZE];
+    char path[FILE_PATH_SIZE], text[PG_ORIGIN_NOTE_SIZE], other[LISTENER_NAME_SIZE];
     if (!pg_version_fits(h, err))
         return false;
     if (port_owner_bars(h->config->socket_dir, h->config->pg_listen, h->config->pg_port, other))
@@ -514,7 +483,7 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     h->postmaster = pid;
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     h->started_primary = primary;
-    if (!pg_process_note(h, "postmaster", format_note(text, pid)))
+    if (!pg_process_note(h, "postmaster", pg_origin_format_note(text, pid)))
         log_event(LOG_LEVEL_WARNING, "postgres", "could not write \"%s/hand.postmaster\"", h->config->state_dir);
     hand_phase(h, PG_STARTING);
     return true;
@@ -532,8 +501,8 @@ void pg_process_reload(struct hand *h)
 static void buried(struct hand *h)
 {
     file_close(h->postmaster_fd);
-    file_close(h->pid_file);
-    h->postmaster_fd = h->pid_file = -1;
+    h->postmaster_fd = -1;
+    pg_exit_forget(h);
     h->ended = h->ended || h->postmaster;
     h->barred = false;
     h->postmaster = 0;
@@ -546,17 +515,6 @@ static void buried(struct hand *h)
     pg_process_look(h);
 }
 
-/* Tells whether a primary has exited because one of its processes crashed.  PostgreSQL's log would say so, but its
- * language and destination are the user's.  We therefore keep postmaster.pid open while the primary runs.  A postmaster
- * that is killed leaves the file behind, and one that is asked to stop writes that into the file before it removes it. */
-static bool has_child_crashed(const struct hand *h)
-{
-    struct stat file;
-    struct postmaster_pid last;
-    return postmaster_pid_read_from(h->pid_file, &last) && !last.stopping && fstat(h->pid_file, &file) == 0 &&
-           file.st_nlink == 0;
-}
-
 bool pg_process_ended(struct hand *h)
 {
     if (!h->postmaster)
@@ -564,11 +522,10 @@ bool pg_process_ended(struct hand *h)
     struct pollfd p = {.fd = h->postmaster_fd, .events = POLLIN};
     bool over = h->postmaster_fd >= 0 ? poll(&p, 1, 0) > 0 : kill(h->postmaster, 0) < 0;
     if (!over) {
-        if (h->pid_file < 0 && hand_phase_now(h) == PG_PRIMARY)
-            h->pid_file = postmaster_pid_open(h->config->data_dir);
+        pg_exit_watch(h);
         return false;
     }
-    bool by_child = has_child_crashed(h); /* This must be read before anything is killed or removed. */
+    bool by_child = pg_exit_blames_child(h);
     hand_edit(h);
     h->sample.child_crashed = by_child;
     pthread_mutex_unlock(&h->lock);
