@@ -6,31 +6,6 @@
 
 #include <string.h>
 
-/* The commands are listed by task.  Returns the heading of the group that this command opens, or NULL. */
-static const char *find_heading(const char *command)
-{
-    static const struct {
-        const char *first, *heading;
-    } groups[] = {
-        {"status", "Monitor the cluster:"},  {"switchover", "Do planned maintenance:"},
-        {"show", "Change settings:"},        {"doctor", "Investigate a problem:"},
-        {"failover", "Repair the cluster:"}, {"init", "Create, extend or upgrade a cluster:"},
-        {"operator", "Manage access:"},      {"completion", "Set up the shell:"},
-    };
-    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
-        if (strcmp(groups[i].first, command) == 0)
-            return groups[i].heading;
-    return NULL;
-}
-
-static const struct command_row *find_command(const char *name)
-{
-    for (int i = 0; i < commands_count; i++)
-        if (strcmp(commands[i].name, name) == 0)
-            return &commands[i];
-    return NULL;
-}
-
 static int help(struct inspect *x)
 {
     struct output *o = &x->out;
@@ -38,7 +13,7 @@ static int help(struct inspect *x)
     output_blank(o);
     output_text(o, 0, "usage: pgmesh COMMAND [OPTIONS]");
     for (int i = 0; i < commands_count; i++) {
-        const char *heading = find_heading(commands[i].name);
+        const char *heading = commands_find_heading(commands[i].name);
         if (heading != NULL) {
             output_blank(o);
             output_text(o, 0, "%s", heading);
@@ -108,14 +83,14 @@ static int run(int argc, char **argv)
             return help(&x);
     }
     if (x.at < argc && strcmp(argv[x.at], "help") == 0 && x.at + 1 < argc) {
-        const char *topic = find_command(argv[x.at + 1]) == NULL ? aliases_topic(argv[x.at + 1]) : NULL;
+        const char *topic = commands_find(argv[x.at + 1]) == NULL ? aliases_topic(argv[x.at + 1]) : NULL;
         if (aliases_tell(&x.out, argv[x.at + 1]))
             return EXIT_OK;
         if (topic != NULL) {
             output_text(&x.out, 0, "%s", topic);
             return EXIT_OK;
         }
-        const char *ours = find_command(argv[x.at + 1]) == NULL ? aliases_command(argv[x.at + 1]) : NULL;
+        const char *ours = commands_find(argv[x.at + 1]) == NULL ? aliases_command(argv[x.at + 1]) : NULL;
         argv[x.at] = ours != NULL ? (char *)ours : argv[x.at + 1];
         argv[x.at + 1] = option;
     }
@@ -125,7 +100,7 @@ static int run(int argc, char **argv)
     }
     if (strcmp(argv[x.at], "version") == 0)
         return print_version(&x.out);
-    const struct command_row *command = find_command(argv[x.at]);
+    const struct command_row *command = commands_find(argv[x.at]);
     if (command == NULL)
         return unknown_command(&x, argv[x.at]);
     x.command = command;

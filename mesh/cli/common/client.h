@@ -55,10 +55,6 @@ int client_roster(struct client *c, struct roster *roster, struct cluster *clust
 int client_roster_add(struct client *c, const char *lines);
 /* Waits up to ten seconds until all reachable members have the same roster.  *answer is the last reply to "roster". */
 int client_roster_await(struct client *c, json_t **answer);
-/* Both return the keys that have left the roster (key_history.h) as a new JSON string, or NULL if there is no history. */
-json_t *client_fetch_past_keys(struct client *client);
-/* A roster that the user names is trusted more than the document, so then only the file next to it is read. */
-json_t *client_find_past_keys(const char *roster_file, const json_t *document);
 
 /* pgmesh control: the far end of a control_command. */
 int command_control(struct inspect *x);

@@ -1,13 +1,10 @@
-/* client_roster.c: reads a member's roster and past keys, adds to the roster, and waits until the others have it (client.h). */
+/* client_roster.c: reads a member's roster, adds to it, and waits until the other members have it (client.h). */
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/cli/common/client.h"
-#include "mesh/io/cluster/key_history.h"
 #include "mesh/io/cluster/roster.h"
 #include "mesh/io/system/json_fields.h"
-#include "mesh/io/util/file.h"
 
 int client_roster(struct client *c, struct roster *roster, struct cluster *cluster)
 {
@@ -52,28 +49,4 @@ int client_roster_await(struct client *c, json_t **answer)
         poll(NULL, 0, PAUSE_MS);
     }
     return EXIT_OK;
-}
-
-json_t *client_find_past_keys(const char *roster_file, const json_t *document)
-{
-    struct problem ignored;
-    size_t n;
-    if (roster_file == NULL) {
-        json_t *saved = FIELD(document, key_history);
-        return json_is_string(saved) ? json_incref(saved) : NULL;
-    }
-    char *lines =
-        file_read(text("%s" KEY_HISTORY_SUFFIX, roster_file), FILE_TEXT, KEY_HISTORY_MAX, &n, &ignored);
-    json_t *history = lines != NULL ? json_string(lines) : NULL;
-    free(lines);
-    return history;
-}
-
-json_t *client_fetch_past_keys(struct client *client)
-{
-    json_auto_t *answer = NULL;
-    if (client->recorded != NULL)
-        return client_find_past_keys(NULL, client->recorded);
-    client_ask_any(client, json_pack("{s:s, s:b}", "command", "roster", "key_history", 1), &answer);
-    return client_find_past_keys(NULL, answer);
 }

@@ -9,6 +9,7 @@
 #include "mesh/cli/common/key_cache.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/core/state/right.h"
+#include "mesh/io/client/answer_code.h"
 #include "mesh/io/client/command_sign.h"
 #include "mesh/io/system/json_fields.h"
 

@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "mesh/io/util/suggest.h"
 #include "mesh/io/util/format.h"
 #include "mesh/io/util/problem.h"
 
@@ -69,7 +70,7 @@ void output_json(struct output *o, json_t *document);
 /* PostgreSQL's manner: fact, DETAIL, HINT (either may be NULL); returns `code` for the caller to return. */
 int output_fail(struct output *o, enum exit_code code, const char *fact, const char *detail,
                 const char *hint);
-/* The same for an order that a member refused: `reason` is the member's own code (mesh/wire/answer.h), or NULL. */
+/* The same for an order that a member refused: `reason` is the member's own code (mesh/io/client/answer_code.h), or NULL. */
 int output_refuse(struct output *o, enum exit_code code, const char *reason, const char *fact,
                   const char *detail, const char *hint);
 /* The same for a problem that mesh/io found. */

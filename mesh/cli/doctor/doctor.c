@@ -2,6 +2,7 @@
 #include "mesh/cli/doctor/doctor.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
 #include <string.h>
@@ -169,70 +170,6 @@ static void check_certificates(struct doctor *d)
                        "The rotation finishes when every voter knows the new key. An unreachable voter "
                        "delays it.");
     }
-}
-
-/* Any server can become the primary, so each of them must offer TLS. */
-static void check_tls(struct doctor *d)
-{
-    char off[512] = "";
-    struct text names = {off, sizeof off, 0};
-    const char *unused = NULL;
-    int databases = 0, on = 0;
-    for (int i = 0; i < d->view.n; i++) {
-        const struct view_member *m = &d->view.members[i];
-        const char *tls = FIELD_TEXT(m->json, tls);
-        if (!m->is_database || m->state == MEMBER_REVOKED)
-            continue;
-        databases++;
-        on += strcmp(tls, WORD(tls, on)) == 0;
-        if (strcmp(tls, WORD(tls, off)) == 0)
-            text_put(&names, "%s%s", names.used > 0 ? ", " : "", m->name);
-        if (strcmp(tls, WORD(tls, unused)) == 0)
-            unused = m->name;
-    }
-    if (databases < 2)
-        return;
-    if (names.used > 0)
-        doctor_say(d, "member", FINDING_NOTE, text("replication from %s is not encrypted: ssl is off", off),
-                   "Run \"pgmesh set ssl=on\", and then restart each standby. A server without a certificate "
-                   "creates a self-signed one (docs/security/tls.md).");
-    else if (unused != NULL)
-        doctor_say(d, "member", FINDING_NOTE,
-                   text("replication from %s is not encrypted: a standby is connected without TLS", unused),
-                   "A standby starts using TLS when it reconnects. Run \"pgmesh restart MEMBER\" for each "
-                   "standby.");
-    else if (on == databases)
-        doctor_say(d, "member", FINDING_GOOD, "replication is encrypted", NULL);
-}
-
-/* Any server can become the primary, so one without the library is a surprise where the others have it. */
-static void check_commit_library(struct doctor *d)
-{
-    char list[MEMBERS_MAX * (NAME_SIZE + 2)] = "";
-    struct text lacking = {list, sizeof list, 0};
-    int loaded = 0, reported = 0;
-    for (int i = 0; i < d->view.n; i++) {
-        const struct view_member *m = &d->view.members[i];
-        const char *state = FIELD_TEXT(m->json, commit_library);
-        if (!m->is_database || m->state == MEMBER_REVOKED || m->state == MEMBER_NEVER)
-            continue;
-        reported += *state != '\0';
-        if (strcmp(state, WORD(library, loaded)) == 0)
-            loaded++;
-        else
-            text_put(&lacking, "%s%s", lacking.used > 0 ? ", " : "", m->name);
-    }
-    if (reported == 0 || d->view.durability == DURABILITY_ASYNC)
-        return;
-    if (lacking.used == 0) {
-        doctor_say(d, "member", FINDING_GOOD, "every database server has loaded the commit library", NULL);
-        return;
-    }
-    doctor_say(
-        d, "member", loaded > 0 ? FINDING_WARN : FINDING_NOTE,
-        text("the commit library is not loaded on %s, where a canceled commit can succeed and be lost", list),
-        "Install the package pgmesh-pgMAJOR, set hold_commits = on, and run \"pgmesh restart\" "
-        "(docs/guides/replication.md).");
 }
 
 /* On its own host the member asked says so itself, in doctor_sessions(). */
@@ -520,8 +457,8 @@ int command_doctor(struct inspect *x)
         doctor_roster(&d);
     }
     if (d.status != NULL) {
-        check_tls(&d);
-        check_commit_library(&d);
+        doctor_tls(&d);
+        doctor_commit_library(&d);
     }
     if (x->from == NULL)
         check_clock(&d);

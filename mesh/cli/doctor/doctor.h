@@ -30,8 +30,10 @@ extern const struct doctor_level doctor_levels[];
 /* `hint` may be NULL. */
 void doctor_say(struct doctor *d, const char *area, enum finding level, const char *fact, const char *hint);
 
-/* It needs a member that has answered. */
+/* Each needs a member that has answered. */
 void doctor_roster(struct doctor *d);
+void doctor_tls(struct doctor *d);
+void doctor_commit_library(struct doctor *d);
 
 /* Each takes for granted that d->host. */
 void doctor_files(struct doctor *d);

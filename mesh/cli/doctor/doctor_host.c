@@ -356,6 +356,8 @@ static void archive(struct doctor *d, const json_t *a)
 static void settings_data(struct doctor *d, const json_t *a)
 {
     const json_t *overrides = FIELD(a, overrides);
+    size_t i;
+    json_t *one;
     if (is(a, "fsync", "off"))
         say(d, FINDING_BAD, "fsync is off",
             "With this setting off, a crash of the host can corrupt the "
@@ -367,8 +369,8 @@ static void settings_data(struct doctor *d, const json_t *a)
         say(d, FINDING_WARN, text("synchronous_commit is %s", setting(a, "synchronous_commit")),
             "Commits do not wait for a standby, so a failover can lose the most recent ones. Set this "
             "parameter to on.");
-    for (size_t i = 0; i < json_array_size(overrides); i++) {
-        const json_t *one = json_array_get(overrides, i);
+    json_array_foreach((json_t *)overrides, i, one)
+    {
         const char *role = FIELD_TEXT(one, role), *database = FIELD_TEXT(one, database);
         const char *value = FIELD_TEXT(one, setting);
         value += strcspn(value, "=");

@@ -7,8 +7,10 @@
 
 static void check_roles(struct doctor *d, const json_t *lame)
 {
-    for (size_t i = 0; i < json_array_size(lame); i++) {
-        const json_t *one = json_array_get(lame, i);
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)lame, i, one)
+    {
         const char *name = json_is_string(one) ? json_string_value(one) : "?";
         doctor_say(
             d, "sessions", FINDING_WARN,

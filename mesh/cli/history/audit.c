@@ -1,5 +1,6 @@
 /* audit.c: see audit.h. */
 #include "mesh/cli/history/audit.h"
+#include "mesh/cli/history/past_keys.h"
 #include "mesh/io/cluster/key_history.h"
 
 #include "mesh/cli/history/audit_verify.h"
@@ -36,7 +37,7 @@ static int export_orders(struct inspect *x, struct client *client, const json_t 
                     json_pack("{s:s,s:s?,s:s,s:s?,s:O,s:O?,s:o*}", "cluster", FIELD_TEXT(answer, cluster),
                               "cluster_id", json_string_value(FIELD(answer, cluster_id)), "self",
                               FIELD_TEXT(answer, self), "since", since, "orders", FIELD(answer, events),
-                              "roster", roster, "key_history", client_fetch_past_keys(client)));
+                              "roster", roster, "key_history", past_keys_fetch(client)));
     return code;
 }
 
@@ -162,7 +163,7 @@ static int take_roster(struct proving *v, const json_t *document)
                     : roster_merge(&v->roster, &v->now, read != NULL ? read : lines, n,
                                    file != NULL ? file : "the roster in the saved file", &news, &problem);
     free(read);
-    json_auto_t *history = client_find_past_keys(file, document);
+    json_auto_t *history = past_keys_find(file, document);
     key_history_load(&v->now, &v->cluster, &v->roster, json_string_value(history));
     return good ? EXIT_OK : output_problem(&v->x->out, EXIT_REFUSED, &problem);
 }

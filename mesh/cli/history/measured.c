@@ -77,6 +77,8 @@ void why_measure(struct why *w)
 {
     struct why_measured *m = &w->measured;
     const json_t *events = FIELD(w->answer, events);
+    size_t i;
+    json_t *one;
     *m = (struct why_measured){.verdict_us = -1,
                                .asked_us = -1,
                                .sealed_us = -1,
@@ -88,8 +90,8 @@ void why_measure(struct why *w)
     m->decided_us = FIELD_NUMBER(w->answer, at_us, -1);
     m->proven = dossier_takes_over(&w->dossier) && w->dossier.valid && w->dossier.seals_enough &&
                 seals_prove_no_loss(&w->dossier.certificate.proposal) && !loss_report_has_caveat(w->answer);
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *one = json_array_get(events, i);
+    json_array_foreach((json_t *)events, i, one)
+    {
         const char *name = FIELD_TEXT(one, name);
         bool ends_outage = strcmp(name, "+outage") == 0 || strcmp(name, "+unblocked") == 0;
         if (!why_story(w, one) && !ends_outage) /* Commits can be blocked for any length of time. */

@@ -100,12 +100,14 @@ static void timeline(const struct why *w, const struct why_measured *m)
 {
     const json_t *events = FIELD(w->answer, events);
     FILE *to = w->x->out.to;
+    size_t i;
+    json_t *one;
     fprintf(to,
             "\n## Timeline\n\nThe events are from the journal of %s. Times are in seconds, relative to the "
             "election.\n\n| s | event | |\n|---:|---|---|\n",
             *FIELD_TEXT(w->answer, self) == '\0' ? "the member queried" : FIELD_TEXT(w->answer, self));
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *one = json_array_get(events, i);
+    json_array_foreach((json_t *)events, i, one)
+    {
         if (!why_story(w, one))
             continue;
         fprintf(to, "| %+.3f | `%s` | ", (double)(FIELD_NUMBER(one, at_us, -1) - m->decided_us) / 1e6,

@@ -6,6 +6,7 @@
 #include "mesh/cli/history/why.h"
 #include "mesh/io/storage/failover_cause.h"
 #include "mesh/io/client/loss_report.h"
+#include "mesh/cli/history/past_keys.h"
 #include "mesh/io/cluster/key_history.h"
 
 #include "mesh/cli/common/client.h"
@@ -231,9 +232,11 @@ static void print_events(const struct why *w)
     static const struct column columns[] = {{"SECONDS", 0, true}, {"EVENT", 0, false}, {"", 0, false}};
     const json_t *events = FIELD(w->answer, events);
     long long decided = FIELD_NUMBER(w->answer, at_us, -1);
+    size_t i;
+    json_t *one;
     struct table t = table_open(columns, 3);
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *one = json_array_get(events, i);
+    json_array_foreach((json_t *)events, i, one)
+    {
         if (!why_story(w, one))
             continue;
         table_cell(&t, TONE_PLAIN, "%+.3f", (double)(FIELD_NUMBER(one, at_us, -1) - decided) / 1e6);
@@ -356,7 +359,7 @@ static int load_roster(struct why *w, struct client *client)
     if (code != EXIT_OK)
         return code;
     bool asks = w->roster_file == NULL && client != NULL && client->recorded == NULL;
-    w->key_history = asks ? client_fetch_past_keys(client) : client_find_past_keys(w->roster_file, w->answer);
+    w->key_history = asks ? past_keys_fetch(client) : past_keys_find(w->roster_file, w->answer);
     key_history_load(&w->cluster, &file, &w->roster, json_string_value(w->key_history));
     return EXIT_OK;
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "mesh/cli/join/join_client.h"
+#include "mesh/cli/join/fetch.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/join/parcel.h"
 #include "mesh/cli/common/secret.h"
@@ -16,12 +17,9 @@
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/cluster/listen_check.h"
-#include "mesh/io/system/run.h"
 #include "mesh/io/util/text.h"
 
 enum { TRIES_MS = 30000, PAUSE_MS = 1000, ANSWER_S = 15, URL_MAX = 1000, ROLES_ALL = -1 };
-enum { FETCH_MAX = 1024 * 1024, FETCH_BODY_MAX = 4096, FETCH_IMPOSSIBLE = -1 };
-enum { ARGUMENTS_MAX = 24, NOT_FOUND = 127 };
 
 struct joining {
     struct inspect *x;
@@ -52,86 +50,6 @@ static int get_token(struct joining *g)
 
 /* ---- asked for -------------------------------------------------------------------------------------------------------- */
 
-/* The answer's body, then a line with its status. */
-static int judge_curl(const struct run *r, const char *url, struct problem *err)
-{
-    char *last = strrchr(r->output.at, '\n');
-    int code = last != NULL ? atoi(last + 1) : 0;
-    if (r->status == NOT_FOUND) {
-        problem_fact(err, "the program curl is not installed");
-        problem_hint(
-            err,
-            "Install it (apt-get install curl), or create this host's member directory with \"pgmesh member "
-            "add\" and copy it to this host.");
-        return FETCH_IMPOSSIBLE;
-    }
-    if (r->status != 0 || r->output.lost > 0 || code < 100) {
-        problem_fact(err, "could not connect to %s", url);
-        if (r->errors.n > 0)
-            problem_detail(err, "%.*s", (int)strcspn(r->errors.at, "\n"), r->errors.at);
-        problem_hint(
-            err,
-            "pgmesh-http must be running on the host of the member that stores the invitation, and "
-            "must listen on an address that this host can reach (http_listen).");
-        return 0;
-    }
-    *last = '\0';
-    return code;
-}
-
-/* Sends `body`, which is shorter than FETCH_BODY_MAX, as JSON.  Returns the answer's status, with its body in *answer (heap, NUL behind
- * it).  0 and a problem: there was no answer; FETCH_IMPOSSIBLE and a problem: another try is of no use.
- *
- * TLS is curl's business, so pgmesh needs no HTTP library.  Nothing secret is among the arguments: the body goes in by a pipe.
- * curl's own configuration is not read (-q), redirections are not followed, and nothing but HTTP is spoken.  A member is a host of
- * the same cluster: a company's proxy in root's environment does not lead to it, and must not see the claim. */
-static int fetch_post(const char *url, const char *ca_file, const char *body, char **answer,
-                      struct problem *err)
-{
-    char most[16], said[FETCH_BODY_MAX];
-    const char *args[ARGUMENTS_MAX] = {"-q",
-                                       "-sS",
-                                       "-g",
-                                       "--proto",
-                                       "=http,https",
-                                       "--noproxy",
-                                       "*",
-                                       "-H",
-                                       "Content-Type: application/json",
-                                       "--data-binary",
-                                       "@-",
-                                       "-w",
-                                       "\n%{http_code}",
-                                       "--max-time",
-                                       most};
-    int n = 15;
-    snprintf(most, sizeof most, "%d", ANSWER_S);
-    if (ca_file != NULL) {
-        args[n++] = "--cacert";
-        args[n++] = ca_file;
-    }
-    args[n++] = "--";
-    args[n++] = url;
-    char *text = malloc(FETCH_MAX);
-    *answer = NULL;
-    if (text == NULL) {
-        problem_fact(err, "out of memory");
-        return 0;
-    }
-    struct run r = {.program = "curl",
-                    .args = args,
-                    .input = body,
-                    .output = {.at = text, .size = FETCH_MAX},
-                    .errors = {.at = said, .size = sizeof said}};
-    run_program(&r);
-    int code = judge_curl(&r, url, err);
-    if (code <= 0)
-        free(text);
-    else
-        *answer = text;
-    return code;
-}
-
 /* The same number each time: who asks again after a broken connection is known to be the same. */
 static void request_print(char body[static FETCH_BODY_MAX], const struct invite_token *t)
 {
@@ -153,12 +71,14 @@ static int ask(const struct joining *g, char **answer, struct problem *err)
     char body[FETCH_BODY_MAX], url[URL_MAX + 8];
     size_t n = strlen(g->j->from);
     snprintf(url, sizeof url, "%s%sjoin", g->j->from, g->j->from[n - 1] == '/' ? "" : "/");
+    struct fetch f = {.url = url, .ca_file = g->j->ca_file, .timeout_s = ANSWER_S};
     unsigned most = g->x->timeout_ms != 0 ? g->x->timeout_ms : TRIES_MS;
     int status = 0;
     request_print(body, &g->token);
     for (unsigned waited = 0;; waited += PAUSE_MS) {
         free(*answer);
-        status = fetch_post(url, g->j->ca_file, body, answer, err);
+        *answer = NULL;
+        status = fetch_post(&f, body, answer, err);
         if ((status != 0 && status != 429 && status != 503) || waited + PAUSE_MS > most)
             break;
         poll(NULL, 0, PAUSE_MS);

@@ -16,7 +16,7 @@
 #include "mesh/cli/members/rekey.h"
 #include "mesh/cli/members/revocation.h"
 #include "mesh/cli/spec/voters.h"
-#include "mesh/io/client/command_sign.h"
+#include "mesh/io/client/answer_code.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/system/status_text.h"

@@ -50,9 +50,11 @@ static void print_table(struct output *o, const json_t *hosts)
                                             {"PRIMARY", 0, false},
                                             {"POOLER", 2, false},
                                             {"HEARD", 3, false}};
+    json_t *one;
+    size_t i;
     struct table t = table_open(columns, sizeof columns / sizeof *columns);
-    for (size_t i = 0; i < json_array_size(hosts); i++) {
-        const json_t *one = json_array_get(hosts, i);
+    json_array_foreach((json_t *)hosts, i, one)
+    {
         const char *state = FIELD_TEXT(one, state), *pooler = FIELD_TEXT(one, pooler);
         bool bad =
             strcmp(state, WORD(contact, stalled)) == 0 || strcmp(state, WORD(contact, connecting)) == 0;

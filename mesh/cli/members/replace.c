@@ -11,7 +11,7 @@
 #include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/voters.h"
-#include "mesh/io/client/command_sign.h"
+#include "mesh/io/client/answer_code.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/io/system/json_fields.h"

@@ -12,7 +12,7 @@
 #include "mesh/cli/common/order.h"
 #include "mesh/cli/operate/restart.h"
 #include "mesh/cli/status/ready.h"
-#include "mesh/io/client/command_sign.h"
+#include "mesh/io/client/answer_code.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/crypto/tty_secret.h"
 #include "mesh/io/system/json_fields.h"

@@ -1,6 +1,4 @@
 /* configcheck.c: pgmesh config check FILE..., config show FILE, config sample. */
-#include <ctype.h>
-#include <fnmatch.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,10 +7,9 @@
 
 #include "mesh/cli/common/node_check.h"
 #include "mesh/cli/common/client.h"
-#include "mesh/cli/pgconf/hba.h"
 #include "mesh/cli/pgconf/lint.h"
+#include "mesh/cli/pgconf/parse_check.h"
 #include "mesh/cli/pgconf/passfile.h"
-#include "mesh/cli/pgconf/server_check.h"
 #include "mesh/io/service/service_user.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/cluster/cluster.h"
@@ -20,118 +17,6 @@
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/system/json_fields.h"
-
-/* ---- whether PostgreSQL would accept a postgresql.conf or pg_hba.conf -------------------------------------------- */
-
-static bool is_hba(const char *file)
-{
-    return fnmatch("*_hba*.conf", basename(file), 0) == 0;
-}
-
-static bool is_settings(const char *file)
-{
-    const char *name = basename(file);
-    return fnmatch("postgresql*.conf", name, 0) == 0 ||
-           (fnmatch("*conf.d/*.conf", file, 0) == 0 && strcmp(name, "pg_ident.conf") != 0);
-}
-
-/* Keeps the detail and the hint. */
-static void add_place(struct problem *p, const char *file, int line)
-{
-    struct problem bare = *p;
-    problem_fact_at(p, file, line, "%s", bare.fact);
-    memcpy(p->detail, bare.detail, sizeof p->detail);
-    memcpy(p->hint, bare.hint, sizeof p->hint);
-}
-
-/* Returns 0 for a rule that comes from an included file. */
-static int find_line(const char *file, const char *wanted)
-{
-    char rule[HBA_RULE_SIZE];
-    size_t n = 0;
-    int number = 0;
-    char *text = file_read(file, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, &n, NULL);
-    if (text == NULL)
-        return 0;
-    struct text_lines lines = {.next = text, .end = text + n};
-    while (number == 0 && hba_rule_next(&lines, rule))
-        number = strcmp(rule, wanted) == 0 ? lines.number : 0;
-    free(text);
-    return number;
-}
-
-static enum node_answer check_hba(const char *file, struct problem *p)
-{
-    char rule[HBA_RULE_SIZE];
-    size_t n;
-    char *text = hba_read(file, &n, p);
-    if (text == NULL)
-        return NODE_BAD;
-    struct text_lines lines = {.next = text, .end = text + n};
-    enum node_answer is = NODE_GOOD;
-    while (is == NODE_GOOD && hba_rule_next(&lines, rule))
-        is = hba_rule_check(rule, p) ? NODE_GOOD : NODE_BAD;
-    if (is == NODE_GOOD)
-        is = server_check_rules(text, 0, rule, p);
-    if (is == NODE_BAD)
-        add_place(p, file, find_line(file, rule));
-    free(text);
-    return is;
-}
-
-/* Without quotes, PostgreSQL takes only a word or a number. */
-static bool needs_quotes(const char *line)
-{
-    const char *name = line + strspn(line, " \t"), *value = name + strcspn(name, " \t='#\n");
-    value += strspn(value, " \t=");
-    size_t n = *value == '\'' ? 0 : strcspn(value, " \t\r\n#");
-    for (size_t i = 0; i < n; i++) {
-        unsigned char c = (unsigned char)value[i];
-        if (!isalnum(c) && c < 0x80 && strchr(i == 0 ? "_.+-" : "_.+-:/", c) == NULL)
-            return true;
-    }
-    return false;
-}
-
-/* The values reach PostgreSQL in quotes, so it would not notice that the file lacks them. */
-static bool check_quotes(const char *file, struct problem *p)
-{
-    size_t n = 0;
-    char *text = file_read(file, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, &n, p);
-    if (text == NULL)
-        return false;
-    struct text_lines lines = {.next = text, .end = text + n};
-    bool good = true;
-    while (good && text_lines_next(&lines))
-        good = !needs_quotes(lines.line);
-    free(text);
-    if (good)
-        return true;
-    problem_fact_at(p, file, lines.number, "syntax error in the value");
-    return problem_hint(p, "Put the value in single quotes.");
-}
-
-static enum node_answer check_settings(const char *file, struct problem *p)
-{
-    struct pgconf all = {.is_copy = true};
-    const struct pgconf_setting *bad;
-    enum node_answer is = NODE_BAD;
-    if (pgconf_read(&all, file, p) && check_quotes(file, p) &&
-        (is = server_check_settings(&all, &bad, p)) == NODE_BAD) {
-        p->detail[0] = '\0'; /* it names the temporary node.conf */
-        add_place(p, bad != NULL ? bad->file : file, bad != NULL ? bad->line : 0);
-    }
-    pgconf_close(&all);
-    return is;
-}
-
-/* NODE_BAD comes with "FILE:LINE: message".  A file of any other kind is good. */
-static enum node_answer check_syntax(const char *file, struct problem *p)
-{
-    if (is_hba(file))
-        return check_hba(file, p);
-    return is_settings(file) ? check_settings(file, p) : NODE_GOOD;
-}
 
 /* ---- check -------------------------------------------------------------------------------------------------------- */
 
@@ -202,8 +87,10 @@ static bool any_objection(const json_t *notices)
 
 static void tell_notices(struct inspect *x, const char *file, const json_t *notices)
 {
-    for (size_t i = 0; i < json_array_size(notices); i++) {
-        const json_t *one = json_array_get(notices, i);
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)notices, i, one)
+    {
         long long line = FIELD_NUMBER(one, line, 0);
         const char *included = FIELD_TEXT(one, file), *in = included[0] != '\0' ? included : file;
         const char *place = line > 0 ? text("%s:%lld", in, line) : in;
@@ -243,10 +130,10 @@ static json_t *result_json(const char *file, const struct folder *f, const struc
 static bool check_foreign(struct inspect *x, const char *file, json_t *results)
 {
     struct problem problem = {0};
-    json_auto_t *notices = is_hba(file) ? json_array() : lint_file(file, &problem);
+    json_auto_t *notices = parse_check_is_hba(file) ? json_array() : lint_file(file, &problem);
     enum node_answer answer = notices == NULL          ? NODE_BAD
                               : any_objection(notices) ? NODE_GOOD
-                                                       : check_syntax(file, &problem);
+                                                       : parse_check_file(file, &problem);
     if (answer == NODE_UNKNOWN)
         output_notice(&x->out, text("%s: not validated by PostgreSQL: %s", file, problem.fact), NULL);
     if (answer == NODE_BAD) {
@@ -324,7 +211,7 @@ static bool check_start(struct inspect *x, const char *file, const struct folder
 static bool check_one(struct inspect *x, const char *file, json_t *results)
 {
     struct problem problem = {0};
-    if (lint_foreign(file) || is_hba(file))
+    if (lint_foreign(file) || parse_check_is_hba(file))
         return check_foreign(x, file, results);
     struct folder *f =
         service_user_open_folder(file, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER | 1u << ROLE_WITNESS, &problem);
@@ -415,9 +302,11 @@ static void options_print(struct inspect *x, const json_t *options)
 {
     static const struct column columns[] = {
         {"OPTION", 0, false}, {"VALUE", 0, false}, {"", 1, false}, {"", 2, false}};
+    size_t i;
+    json_t *one;
     struct table t = table_open(columns, 4);
-    for (size_t i = 0; i < json_array_size(options); i++) {
-        const json_t *one = json_array_get(options, i);
+    json_array_foreach((json_t *)options, i, one)
+    {
         bool set = FIELD_FLAG(one, set);
         table_cell(&t, set ? TONE_STRONG : TONE_PLAIN, "%s", FIELD_TEXT(one, name));
         table_cell(&t, TONE_PLAIN, "%s", *FIELD_TEXT(one, value) == '\0' ? "–" : FIELD_TEXT(one, value));

@@ -1,6 +1,7 @@
 #include "mesh/http/api/order.h"
 
 #include "mesh/http/api/answer.h"
+#include "mesh/io/client/answer_code.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/client/command_sign.h"
 #include "mesh/io/system/json_fields.h"

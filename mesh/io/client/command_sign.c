@@ -1,5 +1,6 @@
 #include "mesh/io/client/command_sign.h"
 
+#include "mesh/io/client/answer_code.h"
 #include "mesh/io/system/json_fields.h"
 
 #include <string.h>
@@ -67,15 +68,6 @@ json_t *command_sign_approval(struct command *m, const struct cluster *c, const 
     size_t n = command_bytes(statement, &c->id, m);
     sign_make(m->approval.signature, &key->secret, statement, n);
     return submission(m, c, m->approval.who, key);
-}
-
-enum answer_code answer_code_read(const json_t *final)
-{
-    const char *name = FIELD_TEXT(final, code);
-    for (int i = ANSWER_OTHER + 1; i < ANSWER_CODES && *name != '\0'; i++)
-        if (strcmp(name, answer_code_name((enum answer_code)i)) == 0)
-            return (enum answer_code)i;
-    return answer_code_of_sentence(FIELD_TEXT(final, text));
 }
 
 enum command_again command_sign_again(const json_t *final)

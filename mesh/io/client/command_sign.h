@@ -7,7 +7,6 @@
 #define PGMESH_MESH_IO_CLIENT_COMMAND_SIGN_H
 
 #include "mesh/io/cluster/cluster.h"
-#include "mesh/wire/answer.h"
 #include "mesh/wire/wire.h"
 
 struct json_t; /* jansson */
@@ -24,10 +23,6 @@ struct json_t *command_sign_request(struct command *m, const struct cluster *c,
 /* The same with a second person's signature: the command stands already, with its first one. */
 struct json_t *command_sign_approval(struct command *m, const struct cluster *c,
                                      const struct cluster_member *who, const struct key *key);
-
-/* Returns the code of a member's final answer.  An answer of an older member, or one that was saved, has no "code", and is
- * recognized by its sentence. */
-enum answer_code answer_code_read(const struct json_t *final);
 
 /* What a member's final answer asks for, when no word of progress came before it. */
 enum command_again {

@@ -149,8 +149,10 @@ static bool taken_out(const struct view_member *m)
 
 static void members_read(struct view *v, const json_t *members, bool out)
 {
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *one = json_array_get(members, i);
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)members, i, one)
+    {
         struct view_member *m = &v->members[v->n_all];
         if (v->n_all == MEMBERS_MAX)
             return;
@@ -161,8 +163,10 @@ static void members_read(struct view *v, const json_t *members, bool out)
 
 static void hosts_read(struct view *v, const json_t *hosts)
 {
-    for (size_t i = 0; i < json_array_size(hosts); i++) {
-        const json_t *one = json_array_get(hosts, i);
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)hosts, i, one)
+    {
         if (v->n_hosts == HOST_SITES_MAX)
             return;
         v->hosts[v->n_hosts++] = (struct view_hosts){.site = FIELD_TEXT(one, site),

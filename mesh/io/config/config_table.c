@@ -2,7 +2,7 @@
 #include "mesh/io/config/config_table.h"
 
 #include "mesh/io/config/config_quote.h"
-#include "mesh/io/util/text.h"
+#include "mesh/io/util/suggest.h"
 
 #include <string.h>
 

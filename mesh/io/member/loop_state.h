@@ -180,6 +180,9 @@ void station_control(struct station *s, instant now);
 instant station_wake(const struct station *s);
 /* One event into the core, and its effects.  Follow-up work waits for the next step. */
 void station_take_event(struct station *s, struct event *e);
+/* Reads the roster's line for our own relay.  Returns false if there is none. */
+struct relay_line;
+bool station_read_relay(const struct station *s, struct relay_line *out);
 /* True once in so many milliseconds, and then *last is `now`. */
 bool station_is_due(instant *last, int every_ms, instant now);
 /* Writes an event to the log and to the journal. */
@@ -212,9 +215,6 @@ bool station_admit_lines(const struct station *s, const char *lines, struct prob
 void station_tend_persons(struct station *s, instant now);
 /* Gives the core the folder's roster. */
 void station_tell_roster(struct station *s);
-/* Reads the roster's line for our own relay.  Returns false if there is none. */
-struct relay_line;
-bool station_read_relay(const struct station *s, struct relay_line *out);
 /* The answer to {"command":"roster"}.  A line and "key_history" in the request are not looked at. */
 struct json_t *station_roster_answer(struct station *s, const struct json_t *request);
 
@@ -236,6 +236,9 @@ void station_store_change(struct errand *e);
 bool station_adopt_change(struct errand *e);
 
 /* ---- station_hosts.c ---- */
+struct roster_line;
+/* A line that is new, for the log and the history; other kinds are not told here. */
+void station_tell_hosts(struct station *s, const struct roster_line *line);
 /* Sums that the relay has not told for a while are forgotten. */
 void station_tend_hosts(struct station *s, instant now);
 /* The answers to {"command":"relay"} and {"command":"hosts"}.  The first is NULL if an errand answers. */

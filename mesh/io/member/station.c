@@ -494,6 +494,7 @@ static json_t *keep_answer(struct station *s, const json_t *request)
 static json_t *answer_status(struct station *s, const struct status_view *view)
 {
     json_t *status = status_json(view);
+    status_add_versions(status, view);
     json_object_set_new(status, "backup", station_describe_backups(s));
     return status;
 }

@@ -1,6 +1,7 @@
 /* station_effects.c: does what a step of the core asks for, in order. */
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
+#include "mesh/io/status/event_json.h"
 #include "mesh/io/storage/risk_file.h"
 #include "mesh/io/storage/store_reserve.h"
 #include "mesh/io/util/clock.h"
@@ -12,6 +13,7 @@
 #include <errno.h>
 #include <jansson.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { RISKS_RETRY_MS = 5000 };
 
@@ -45,13 +47,14 @@ static void event_effect(struct station *s, const struct effect *e)
                                             [EVENT_LEVEL_WARNING] = LOG_LEVEL_WARNING,
                                             [EVENT_LEVEL_ERROR] = LOG_LEVEL_ERROR};
     char stored[EVENT_TEXT_SIZE], message[EVENT_TEXT_SIZE];
-    json_auto_t *fields = event_json_fields(&e->event);
+    json_t *fields = event_json_fields(&e->event);
     event_format_stored(stored, &e->event);
     event_format(message, &e->event);
     if (e->len > 0)
         journal_order(&s->journal, e->term, e->bytes, e->len);
     journal_event_with_fields(&s->journal, e->term, e->name, stored, message, fields);
     log_event_with_fields(levels[event_row(e->event.code)->level], e->name, message, fields);
+    json_decref(fields);
 }
 
 static void answer_effect(struct station *s, const struct effect *e, instant now)

@@ -154,10 +154,12 @@ json_t *station_hosts_answer(struct station *s, const json_t *request, instant n
 {
     struct host_sites hosts = {.n = 0};
     const json_t *sites = json_object_get(request, "sites");
+    size_t i;
+    json_t *one;
     if (!json_is_array(sites) || json_array_size(sites) > HOST_SITES_MAX)
         return json_pack("{s:s}", "error", "\"sites\" must be a list of at most 8 sites");
-    for (size_t i = 0; i < json_array_size(sites); i++) {
-        const json_t *one = json_array_get(sites, i);
+    json_array_foreach((json_t *)sites, i, one)
+    {
         if (!read_site(&hosts.of[hosts.n++], one))
             return json_pack("{s:s}", "error",
                              "each entry in \"sites\" must have a site name and host counts");

@@ -5,6 +5,7 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/status/status.h"
 #include "mesh/io/status/status_hba.h"
+#include "mesh/io/status/journal_rollup.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 

@@ -96,35 +96,6 @@ static void tell_transport(struct station *s)
     }
 }
 
-static void tell_relay(struct station *s, const struct roster_line *line)
-{
-    struct relay_line relay;
-    char at[ADDRESS_TEXT_SIZE];
-    if (!relay_line_read(&relay, line->text))
-        return;
-    const char *name = cluster_member_name(&s->folder->cluster, relay.member);
-    if (relay.listens)
-        station_report(s, LOG_LEVEL_INFO, 0, "+relay", "application hosts can connect to %s at %s", name,
-                       address_print(at, &relay.at));
-    else
-        station_report(s, LOG_LEVEL_INFO, 0, "-relay", "%s no longer has a relay for application hosts",
-                       name);
-}
-
-static void tell_door(struct station *s, const struct roster_line *line)
-{
-    struct door_line door;
-    if (!door_line_read(&door, line->text))
-        return;
-    const char *who =
-        door.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, door.who);
-    station_report(s, LOG_LEVEL_INFO, 0, "+door", "%s changed the key for the application hosts of %s: %s",
-                   who, door.site,
-                   door.n_keys == 0   ? "no key is valid now"
-                   : door.n_keys == 1 ? "only the current key is valid"
-                                      : "the new key and the previous one are both valid");
-}
-
 /* Who has set what, for the log and the history.  Values are not told: there may be a password in a command. */
 static void tell_lines(struct station *s, const struct roster *before)
 {
@@ -135,10 +106,8 @@ static void tell_lines(struct station *s, const struct roster *before)
         bool known = false;
         for (int k = 0; k < before->n && !known; k++)
             known = strcmp(before->line[k].text, l->text) == 0;
-        if (!known && l->kind == ROSTER_RELAY)
-            tell_relay(s, l);
-        if (!known && l->kind == ROSTER_DOOR)
-            tell_door(s, l);
+        if (!known)
+            station_tell_hosts(s, l);
         if (known || !roster_is_parameter(l->kind) || !parameter_line_read(&p, l->text))
             continue;
         const char *who = p.who == MEMBER_NONE ? "the root key" : cluster_member_name(&f->cluster, p.who);
@@ -160,15 +129,6 @@ void station_announce_roster(struct station *s, const struct roster *former)
     station_tell_roster(s);
     if (s->running && s->hand.roster)
         s->hand.roster(s->hand.arg);
-}
-
-bool station_read_relay(const struct station *s, struct relay_line *out)
-{
-    const struct folder *f = s->folder;
-    for (int i = 0; i < f->roster.n; i++)
-        if (f->roster.line[i].kind == ROSTER_RELAY && f->roster.line[i].id == f->self->member.id)
-            return relay_line_read(out, f->roster.line[i].text);
-    return false;
 }
 
 static bool has_replacement(const struct cluster *c)

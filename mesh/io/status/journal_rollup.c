@@ -1,7 +1,5 @@
-/* journal_rollup.c: counts the terms of journal.2 before it is removed. */
-#include "mesh/io/status/status.h"
+#include "mesh/io/status/journal_rollup.h"
 
-#include "mesh/io/storage/journal.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/log.h"
@@ -15,8 +13,10 @@ static struct takeover_counts count_terms(const struct status_view *v, const jso
                                           uint64_t leaving)
 {
     struct takeover_counts counts = takeover_counts_load(v->state_dir);
-    for (size_t i = 0; i < json_array_size(history); i++) {
-        const json_t *row = json_array_get(history, i);
+    size_t i;
+    json_t *row;
+    json_array_foreach((json_t *)history, i, row)
+    {
         if ((uint64_t)FIELD_NUMBER(row, term, 0) > leaving &&
             FIELD_NUMBER(row, at_us, 0) + SETTLED_US > clock_wall_us())
             break;

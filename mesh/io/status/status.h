@@ -19,6 +19,7 @@ struct status_view {
 };
 
 struct json_t *status_json(const struct status_view *v); /* {"command":"status"} */
+void status_add_versions(struct json_t *status, const struct status_view *v); /* to its members */
 /* {"command":"persons"}: who may order what, and the orders that wait for a second person. */
 struct json_t *status_persons(const struct status_view *v);
 /* {"command":"parameters"}: those of PostgreSQL that are set for the whole cluster. */
@@ -27,6 +28,8 @@ struct json_t *status_parameters(const struct status_view *v, const struct roste
 /* {"command":"status"}, hosts: application hosts by site, as members with a relay tell. */
 struct json_t *status_hosts(const struct status_view *v);
 struct json_t *status_relays(const struct status_view *v);
+/* {"command":"status"}, members[].hears: of whom that member has heard how long ago; empty: it is not heard itself. */
+struct json_t *status_hears(const struct status_view *v, member_id id);
 /* What the journal holds, which may be 8 MB of it, read piece by piece:
  *     {"command":"history"}     with the counts of the terms that have left the journal (takeover_counts.h)
  *     {"command":"why","term":T}          0, or none: the last failover
@@ -41,8 +44,5 @@ struct json_t *status_past_go(struct past *p, const struct status_view *v);
 /* Of a whole history: the newest term that goes with journal.2; 0: none. */
 uint64_t status_past_leaving(const struct past *p);
 void status_past_end(struct past **p);
-/* Counts the terms of journal.2 (takeover_counts.h) before it is removed.  Each call reads one piece of the journal, while
- * journal->leaving.  *past is the reading between two calls, NULL before the first; whoever stops midway gives it to status_past_end(). */
-void journal_rollup_count(struct past **past, const struct status_view *v, struct journal *journal);
 
 #endif

@@ -5,7 +5,6 @@
 #include "mesh/core/consensus/heartbeat.h"
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
-#include "mesh/core/state/notice.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/status_text.h"
@@ -30,7 +29,6 @@ static json_t *preflight_json(uint64_t findings)
     return list;
 }
 
-/* Its name now stands for its successor. */
 static bool is_replaced(const struct cluster *cluster, member_id id)
 {
     const struct cluster_member *m = cluster_member(cluster, id);
@@ -277,66 +275,6 @@ static void add_start_id(json_t *out, const struct core *c, member_id id)
         FIELD_SET(out, start_id, json_sprintf("%016llx", (unsigned long long)nonce));
 }
 
-static json_t *heard_json(const struct status_view *v, member_id who, int64_t age_us, uint32_t rtt_us)
-{
-    return json_pack("{s:s, s:o, s:b, s:o}", KEY(name), cluster_member_name(v->cluster, who), KEY(age_ms),
-                     age_us < 0 ? json_null() : json_integer(age_us / 1000), KEY(direct), rtt_us != 0,
-                     KEY(rtt_us), rtt_us > 1 ? json_integer(rtt_us) : json_null());
-}
-
-static void own_hears(json_t *list, const struct status_view *v)
-{
-    const struct core *c = v->core;
-    for (int i = 0; i < c->n_members; i++) {
-        const struct peer *p = &c->peers[i];
-        if (i == c->self_index || role_is_person(c->members[i].role) ||
-            is_replaced(v->cluster, c->members[i].id))
-            continue;
-        int64_t age = p->heard ? span_to_us(instant_elapsed_most(v->now, p->at)) : -1;
-        json_array_append_new(list, heard_json(v, c->members[i].id, age, notice_rtt_us(c, i)));
-    }
-}
-
-/* Its words are as old as its heartbeat: that age counts as well. */
-static void peer_hears(json_t *list, const struct status_view *v, const struct peer *p)
-{
-    int64_t age = span_to_us(instant_elapsed_most(v->now, p->at));
-    for (int i = 0; i < p->beat.n_heard; i++) {
-        const struct heard *h = &p->beat.heard[i];
-        if (member_of(v->core, h->who) == NULL || is_replaced(v->cluster, h->who))
-            continue;
-        json_array_append_new(
-            list, heard_json(v, h->who, h->seq ? (int64_t)h->dwell_us + age : -1, h->seq ? h->rtt_us : 0));
-    }
-}
-
-/* Of whom that member has heard how long ago: at first hand for this one, and from their heartbeats for the others. */
-static json_t *hears_json(const struct status_view *v, member_id id)
-{
-    const struct core *c = v->core;
-    int i = member_index(c, id);
-    json_t *list = json_array();
-    if (id == c->self)
-        own_hears(list, v);
-    else if (i >= 0 && c->peers[i].heard)
-        peer_hears(list, v, &c->peers[i]);
-    return list;
-}
-
-/* The heartbeats of this version have no field for it. */
-#define FIRST_VERSION "0.1"
-
-static json_t *find_version(const struct core *c, member_id id)
-{
-    int i = member_index(c, id);
-    if (id == c->self)
-        return json_string(PGMESH_VERSION);
-    if (i < 0 || !c->peers[i].heard)
-        return json_null();
-    const char *version = c->peers[i].beat.program_version;
-    return status_text(version[0] != '\0' ? version : FIRST_VERSION);
-}
-
 static json_t *member_json(const struct status_view *v, const struct cluster_member *m, lsn_t primary_lsn)
 {
     const struct core *c = v->core;
@@ -350,7 +288,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
                   json_number_or_null(s.heard_ms), KEY(verdict), verdict_name(s.verdict), KEY(addresses),
                   addresses_json(m));
     FIELD_SET(out, region, json_string(regions_find(&v->cluster->regions, m->member.site)));
-    FIELD_SET(out, hears, hears_json(v, m->member.id));
+    FIELD_SET(out, hears, status_hears(v, m->member.id));
     FIELD_SET(out, flush_us, json_integer(s.beat.flush_us));
     FIELD_SET(out, disk_ms, json_integer(s.beat.disk_ms));
     FIELD_SET(out, maintenance, json_boolean(record_rests(decided(c), m->member.id)));
@@ -379,7 +317,6 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
         add_observer(out, &s);
     else
         FIELD_SET(out, postgres, json_string("none"));
-    FIELD_SET(out, pgmesh_version, find_version(c, m->member.id));
     return out;
 }
 

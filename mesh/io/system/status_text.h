@@ -1,8 +1,7 @@
-/* status_text.h: small values in a member's answers and events. */
+/* status_text.h: small values in a member's answers. */
 #ifndef PGMESH_MESH_IO_SYSTEM_STATUS_TEXT_H
 #define PGMESH_MESH_IO_SYSTEM_STATUS_TEXT_H
 
-#include "mesh/core/state/event.h"
 #include "mesh/io/util/problem.h"
 #include "mesh/wire/wire.h"
 
@@ -20,7 +19,5 @@ struct json_t *status_certificate(const struct certificate *c);
 bool status_read_certificate(struct certificate *c, const struct json_t *object);
 /* The answer to a request that is refused: error, detail, hint. */
 struct json_t *status_refusal(const struct problem *p);
-/* The fields of an emitted event as an object, for the journal and the log. */
-struct json_t *event_json_fields(const struct emitted_event *e);
 
 #endif

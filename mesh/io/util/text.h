@@ -29,8 +29,6 @@ size_t text_without_comment(const char *line, size_t n);
 int text_choice(const char *choices, const char *word);
 /* on, yes, true and 1, or off, no, false and 0; false: the word is none of them. */
 bool text_on_off(bool *on, const char *word);
-/* The nearest of the words, capital letters or not, when it is near enough to have been meant; else NULL. */
-const char *text_nearest(const char *word, const char *const *words, size_t n);
 
 /* What web pages and word processors put into a text, and nobody sees: no-break and other blanks that are not the plain one, and
  * characters without a width.  Its name for people, "a no-break space", and its bytes; NULL: none begins here. */

@@ -1,4 +1,5 @@
 /* What a member's final answer means to the one who gave the order: by its code, or by the sentence of a member that gives none. */
+#include "mesh/io/client/answer_code.h"
 #include "mesh/io/client/command_sign.h"
 #include "tests/unit/support/suite.h"
 

@@ -3,8 +3,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
-#include "mesh/io/status/status.h"
-#include "mesh/io/storage/journal.h"
+#include "mesh/io/status/journal_rollup.h"
 #include "mesh/io/client/takeover_counts.h"
 #include "tests/unit/support/rig.h"
 #include "tests/unit/support/scratch.h"

@@ -1,4 +1,5 @@
 /* A text put together piece by piece: whole, or known not to be; and words that were meant. */
+#include "mesh/io/util/suggest.h"
 #include "mesh/io/util/text.h"
 #include "tests/unit/support/suite.h"
 

@@ -1,0 +1,50 @@
+/* station_relay.c: finds and reports the roster's lines about relays and site keys. */
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/member/loop_state.h"
+
+static void tell_relay(struct station *s, const struct roster_line *line)
+{
+    struct relay_line relay;
+    char at[ADDRESS_TEXT_SIZE];
+    if (!relay_line_read(&relay, line->text))
+        return;
+    const char *name = cluster_member_name(&s->folder->cluster, relay.member);
+    if (relay.listens)
+        station_report(s, LOG_LEVEL_INFO, 0, "+relay", "application hosts can connect to %s at %s", name,
+                       address_print(at, &relay.at));
+    else
+        station_report(s, LOG_LEVEL_INFO, 0, "-relay", "%s no longer has a relay for application hosts",
+                       name);
+}
+
+static void tell_door(struct station *s, const struct roster_line *line)
+{
+    struct door_line door;
+    if (!door_line_read(&door, line->text))
+        return;
+    const char *who =
+        door.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, door.who);
+    station_report(s, LOG_LEVEL_INFO, 0, "+door", "%s changed the key for the application hosts of %s: %s",
+                   who, door.site,
+                   door.n_keys == 0   ? "no key is valid now"
+                   : door.n_keys == 1 ? "only the current key is valid"
+                                      : "the new key and the previous one are both valid");
+}
+
+void station_tell_hosts(struct station *s, const struct roster_line *line)
+{
+    if (line->kind == ROSTER_RELAY)
+        tell_relay(s, line);
+    else if (line->kind == ROSTER_DOOR)
+        tell_door(s, line);
+}
+
+bool station_read_relay(const struct station *s, struct relay_line *out)
+{
+    const struct folder *f = s->folder;
+    for (int i = 0; i < f->roster.n; i++)
+        if (f->roster.line[i].kind == ROSTER_RELAY && f->roster.line[i].id == f->self->member.id)
+            return relay_line_read(out, f->roster.line[i].text);
+    return false;
+}
