@@ -423,7 +423,7 @@ struct core {
     int self_index;
     enum role role;
     struct secret_key secret;
-    int n_members; /* only a snapshot of the roster changes their positions (roster.c) */
+    int n_members; /* only a snapshot of the roster changes their positions (roster_forget.c) */
     struct member members[MEMBERS_MAX];
     struct roster_state roster;
     struct reform reform; /* the newest that the root has signed */

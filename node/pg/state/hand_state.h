@@ -16,6 +16,7 @@
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_drift.h"
 #include "node/pg/state/pg_sigstop.h"
+#include "node/pg/state/pg_seal_state.h"
 #include "node/pg/state/pg_stall.h"
 #include "node/pg/state/pg_step.h"
 #include "node/pg/state/pg_clone_backoff.h"
@@ -64,24 +65,6 @@ struct pg_files {
     _Atomic enum pg_files_verdict verdict;
     uint64_t digest; /* of the files that it is about */
     bool replaced;   /* pgmesh.conf has an earlier copy in their place */
-};
-
-/* What the worker remembers between attempts to seal a standby (pg_seal.h). */
-struct pg_seal_state {
-    /* These four describe the running server. */
-    bool started_sealed;  /* The server has had no primary_conninfo or restore_command since its start. */
-    bool sessionless;     /* The last attempt got no SQL session, and read the files instead. */
-    instant silent_since; /* when queries began to fail, or "never" if the last succeeded */
-    lsn_t stuck_at;       /* the position that replay was found unable to pass, or 0 */
-
-    /* The remaining fields survive a restart of PostgreSQL, which forgets how much WAL it had received. */
-    bool restarted; /* The server was stopped in order to seal it, and has not followed a primary since. */
-    dir_id dir;
-    uint32_t timeline;
-    lsn_t received;
-
-    uint64_t fetched_for; /* the goal for which WAL was last fetched from another standby */
-    instant fetched_at;
 };
 
 /* What is known of the contents of our WAL (pg_wal_trust.h, pg_upstream.h). */
@@ -224,7 +207,7 @@ struct hand {
 
     /* ---- Only the worker uses these, apart from their atomic members. */
     int postmaster_fd;           /* pidfd */
-    int pid_file;                /* A primary's postmaster.pid, or -1. */
+    int pid_file;                /* A primary's postmaster.pid, or -1 (pg_exit.h). */
     bool started_primary;        /* without standby.signal */
     char preload[640];         /* an option for the next start alone (pg_commit_library.h); "": none */
     void *control, *walsender; /* kept connections (PGconn): SQL, and the replication protocol */
