@@ -124,7 +124,7 @@ arena_make() { # name, options of pgmesh init...
     disks_make
     live_init --durability "$durability" "${sites[@]}" --set lease="${lease:-600ms}" --set promote_timeout=8s --set pg.max_wal_size=256MB --set pg.min_wal_size=32MB \
         --set pg.max_slot_wal_keep_size=64MB --set pg.wal_keep_size=32MB \
-        --set pg.archive_mode=on --set "pg.archive_command=${archive_command:-true}" "${@:2}"
+        --set "pg.archive_mode=${archive_mode:-on}" --set "pg.archive_command=${archive_command:-true}" "${@:2}"
     state_disks_make
     [ "$pooler" = 0 ] || { pooler_prepare && pooler_password; }
 }

@@ -191,7 +191,7 @@ const char *backup_ledger_explain(enum backup_verdict verdict)
     static const char *const reasons[BACKUP_UNRESTORABLE + 1] = {
         [BACKUP_REPLACED] = "it is older than the last restore or upgrade, or than the recorded history",
         [BACKUP_FORKED] = "it may end in WAL that the present primary does not have",
-        [BACKUP_GAP] = "the archive has a gap after it",
+        [BACKUP_GAP] = "the archive may have a gap after it",
         [BACKUP_UNRESTORABLE] = "it failed a test restore"};
     return reasons[verdict];
 }

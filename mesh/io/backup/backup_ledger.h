@@ -34,7 +34,7 @@ void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *ru
                           uint64_t now);
 void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now);
 /* Decides whether a schedule's last successful backup and the archive lead to the present data.  `test` is the schedule's last
- * test restore, and `has_gap` tells whether the primary knows of a gap in the archive.  What cannot be shown is not good.
+ * test restore, and `has_gap` tells whether the primary suspects a gap in the archive.  What cannot be shown is not good.
  * The primary stores the result in run->verdict, because a gap or a failed test is reported only for a while. */
 enum backup_verdict backup_ledger_judge(const struct backup_run *run, const struct backup_run *test,
                                         const struct record *record, bool has_gap);

@@ -105,7 +105,9 @@ static void update_ledgers(struct station *s)
 {
     struct station_backups *b = &s->backups[BACKUP_TAKE], *tests = &s->backups[BACKUP_TEST];
     const struct core *c = s->core;
-    bool has_gap = (c->sample.preflight & PREFLIGHT_ARCHIVE_GAP) != 0;
+    /* We cannot see what a streamed archive has missed at a promotion, or give it the history files of skipped timelines. */
+    bool has_gap = c->sample.preflight & (PREFLIGHT_ARCHIVE_GAP | PREFLIGHT_ARCHIVE_HISTORY) ||
+                   c->sample.archives_nothing;
     /* A physical slot may feed an archive, as Barman's does.  A server that has just started reports its archive late. */
     bool lacks_archive = c->sample.archives_nothing && !s->folder->config.slots[0];
     track_condition(&b->archive_since, is_leading(c) && lacks_archive == b->lacks_archive, c->sampled);

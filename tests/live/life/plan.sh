@@ -18,7 +18,7 @@ declare -A CLUSTER_CHOICES=(
     [crowd]='off off off off off on' # pgbench, and a writer through PgBouncer
     [library]='off on'               # the commit library, and the clients of list_append.py
     [production]='on on on off'      # see production.sh
-    [archive]='pgbackrest pgbackrest cp'
+    [archive]='pgbackrest pgbackrest cp stream'
 )
 CLUSTER_KEYS=(layout durability postgres regions crowd library production archive)
 

@@ -75,6 +75,7 @@ step_restore_beside() {
     local from=() missing
     [ -n "$(newest_backup)" ] || step_backup_run || return 1
     [ "$backrest" = 1 ] || from=(--from "$work/repository/backup/orders/$(newest_backup)")
+    [ "$production" = off ] || from=(--from "$(name_restore_command "$(newest_backup)")")
     list_payments >"$work/kept-beside" || return 1
     if operate_on_primary restore --beside --to latest "${from[@]}" && is_undisturbed; then
         missing=$(as_postgres "$PG_BIN/psql" -XAtq -h "$work/$P/data.beside" -p 5432 -c 'SELECT id FROM payments' app | grep -cvxFf - "$work/kept-beside")

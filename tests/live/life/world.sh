@@ -6,7 +6,8 @@
 #     spare      an empty host, for a member that joins
 #
 # All connections to the cluster's servers verify certificates. The archive and the backups are pgBackRest's, or those of cp
-# and pg_basebackup, which also serve where the installed pgBackRest does not know this PostgreSQL.
+# and pg_basebackup, which also serve where the installed pgBackRest does not know this PostgreSQL. Instead of cp, pg_receivewal
+# on `other` may fill the archive, as Barman does.
 
 YEAR_S=31536000
 P=db1 S='' T='' removed='' next_bin='' previous_bin=''
@@ -125,6 +126,21 @@ END
     archive_command="sh $work/archive-push %p %f" restore_command="cp $to/wal/%f %p" full_backup="sh $work/take-backup"
     daily_backup=$full_backup
 }
+# Only whole segments are filed. Each connection begins at the slot, because the last one may have followed a discarded timeline.
+start_streamed_archive() {
+    local to=$work/repository
+    cat >"$work/receive-wal" <<END
+mkdir $to/streaming && cd $to/streaming || exit
+file_segments() { for f in *; do case \$f in *.partial | *.tmp | '*') ;; *) mv -n \$f ../wal/ && rm -f \$f ;; esac; done; }
+while sleep 1; do
+    ${next_bin:-$PG_BIN}/pg_receivewal -n -D . -S archive -s 1 -d '$(all_databases)' &
+    while kill -0 \$! 2>/dev/null; do sleep 0.5; file_segments; done
+    rm -f ./*
+done
+END
+    run_in_background other-server receive-wal.txt setpriv --reuid=postgres --regid=postgres --init-groups --reset-env bash "$work/receive-wal"
+    await 30 archive_present_wal
+}
 
 # ---- the application's side --------------------------------------------------------------------------------------------
 
@@ -198,7 +214,8 @@ make_world() { # name
     while read -r step fault; do [ "$step" != fault ] || ! needs_disk "$fault" || disks=1; done <"$plan"
     ! grep -qE '^(power-loss|disks-)' "$plan" || disks=1
     ! grep -q '^disks-slow' "$plan" || slow_disks=1
-    if [ "$archive" = cp ]; then
+    [ "$archive" != stream ] || { archive_mode=off init+=(--set slots=archive --set 'pg_hba=host replication app 10.77.0.0/16 trust'); }
+    if [ "$archive" != pgbackrest ]; then
         prepare_plain_backups
     elif pgbackrest_knows_postgres; then
         . "$LIVE_ROOT/tests/live/pgbackrest.sh"
@@ -236,6 +253,7 @@ make_world() { # name
     [ -n "$cgroup" ] || WRITER_PIDS+=($!)
     must 'the other server subscribes' subscribe_to_cluster
     start_application
+    [ "$archive" != stream ] || must 'WAL is streamed into the archive' start_streamed_archive
     [ "$production" = off ] || start_production
     seat_bystander
     judged_term=$(term) judged_timeline=$(sql "$P" "SELECT $TIMELINE_SQL")
