@@ -416,7 +416,9 @@ void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
 static bool make_room(struct pg_restore_job *r, dir_id id)
 {
     bool found = pg_dir_prepare(r->h, &r->copy, NULL, 0, PG_DIR_AGAIN, id);
+    int failure = errno;
     pg_restore_backup_cut_links(r->h, &r->copy);
+    errno = failure;
     return (found && pg_dir_prepare(r->h, &r->copy, NULL, 0, 0, id)) ||
            fail_restore(r, "could not create \"%s\": %s", r->copy.fresh, strerror(errno));
 }
