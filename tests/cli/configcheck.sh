@@ -82,6 +82,9 @@ expect 'a postgresql.conf' 1 'postgresql.conf:3: "wal_keep_segments"' config che
 printf 'bootstrap:\n  dcs:\n    ttl: 30\n    maximum_lag_on_failover: 1048576\n' >patroni.yml
 expect 'a patroni.yml as JSON' 1 'max_loss' config check patroni.yml --output json
 holds 'with lines' '(.ok | not) and ([.files[0].notices[].name] == ["ttl", "maximum_lag_on_failover"]) and .files[0].notices[0].line == 3'
+printf '%s\n' 'postgresql:' '  create_replica_methods:' '    - pgbackrest' '  basebackup:' '    - waldir: /wal' >patroni.yml
+run config check patroni.yml --output json
+holds 'the ways to make a standby' '[.files[0].notices[].name] == ["create_replica_methods", "waldir"]'
 printf '%s\n' 'synchronous_mode: off' 'synchronous_mode_strict: False' 'tags:' '  nofailover: "false" # no' '  nosync:' '  noloadbalance: true' >patroni.yml
 run config check patroni.yml --output json
 holds 'the advice follows the values' '.files[0].notices | map(.name) == ["synchronous_mode", "noloadbalance"] and (.[0].hint | test("durability async"))'

@@ -50,6 +50,8 @@ static const struct lint lints[] = {
     {"noloadbalance", "Patroni", "Set readers = off in node.conf.", false},
     {"nosync", "Patroni", "Set confirms = off in node.conf.", false},
     {"use_pg_rewind", "Patroni", "Remove the setting. An old primary is rewound if possible, and otherwise re-cloned.", false},
+    {"waldir", "Patroni", "Use the option wal_dir in node.conf.", false},
+    {"create_replica_methods", "Patroni", "To create standbys from a backup, use the option copy_command.", false},
     {"pre_promote", "Patroni", "Use promote_program, which vetoes the promotion with a nonzero exit status.", false},
     {"vip", "custom failover scripts", "Set virtual_address = ADDRESS in node.conf. The address moves to each new primary.", false},
     {"virtual_ip", "custom failover scripts", "Set virtual_address = ADDRESS in node.conf. The address moves to each new primary.", false},

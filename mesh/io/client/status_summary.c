@@ -68,7 +68,7 @@ static const char *name_standbys(const struct view *v, const json_t *set)
         if (!v->primary || !json_is_string(name) || strcmp(json_string_value(name), v->primary) != 0)
             json_array_append(standbys, name);
     }
-    return summary_names(standbys, "nobody");
+    return summary_names(standbys, "no standby");
 }
 
 const char *summary_sync(const struct view *v)

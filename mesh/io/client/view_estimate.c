@@ -260,7 +260,7 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
     else if (v->paused)
         snprintf(s->blocked, sizeof s->blocked, "failover is paused");
     else if (!s->quorum)
-        snprintf(s->blocked, sizeof s->blocked, "too few voters would remain reachable to form a quorum");
+        snprintf(s->blocked, sizeof s->blocked, "too few voters are left to form a quorum");
     else if (s->seals) {
         choose(v, s);
         bound_barred(v, s);

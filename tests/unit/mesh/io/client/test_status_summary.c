@@ -47,7 +47,7 @@ static const struct row {
      "{}", TELLING_NOT_SERVING, "db1 is not accepting writes; db2 is next", "was primary", "standby · sync"},
     {"too few voters are left", "{\"healthy\":false}", "{\"state\":\"silent\",\"heard_ms\":9000}",
      "{\"state\":\"silent\",\"heard_ms\":9000}", TELLING_NOT_SERVING,
-     "db1 is not accepting writes, and there is no automatic failover: too few voters would remain",
+     "db1 is not accepting writes, and there is no automatic failover: too few voters are left",
      "was primary", "was standby"},
     {"the new one is being promoted", "{\"healthy\":false}", "{\"postgres\":\"recovery\",\"ready\":false}",
      "{}", TELLING_NOT_SERVING, "db1 is taking over", "standby, not streaming", "standby · sync"},
@@ -187,7 +187,7 @@ START_TEST(primary_is_not_its_own_standby)
     view_read(&v, pair);
     ck_assert_str_eq(summary_sync(&v), "sync ANY 1 (db2)");
     view_read(&v, alone);
-    ck_assert_str_eq(summary_sync(&v), "strict ANY 1 (nobody)");
+    ck_assert_str_eq(summary_sync(&v), "strict ANY 1 (no standby)");
     json_decref(pair);
     json_decref(alone);
 }
