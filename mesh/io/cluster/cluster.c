@@ -2,6 +2,7 @@
 #include "mesh/io/cluster/cluster.h"
 
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/text.h"
 #include "mesh/wire/big_endian.h"
 
 #include <ctype.h>
@@ -413,21 +414,12 @@ static bool read_line(struct reading *r, char *line)
             return bad(r, "too many fields", NULL);
         r->word[r->n++] = word;
     }
-    if (r->n == 0 || r->word[0][0] == '#')
-        return true;
-    return read_words(r);
+    return r->n == 0 || r->word[0][0] == '#' || read_words(r);
 }
 
 bool cluster_take_member(struct cluster *c, char *line, const char *path, int number, struct problem *err)
 {
-    struct reading r = {.c = c,
-                        .path = path,
-                        .line = number,
-                        .name = true,
-                        .root = true,
-                        .record = true,
-                        .later = true,
-                        .err = err};
+    struct reading r = {.c = c, .path = path, .line = number, .record = true, .later = true, .err = err};
     return strncmp(line, "member ", 7) == 0 ? read_line(&r, line)
                                             : bad(&r, "the line does not describe a member", NULL);
 }
@@ -458,27 +450,17 @@ bool cluster_parse(const char *text, size_t n, const char *path, struct cluster 
     static const char heading[] = "pgmesh-cluster 1";
     struct reading r = {.c = c, .path = path, .line = 1, .err = err};
     memset(c, 0, sizeof *c);
-    char *copy = malloc(n + 1), *line = copy;
+    char *copy = strndup(text, n), *rest = copy;
     if (copy == NULL)
         return problem_fact(err, "out of memory");
-    memcpy(copy, text, n);
-    copy[n] = '\0';
-
     bool good = strlen(copy) == n || bad(&r, "the file contains a NUL byte", NULL);
     if (good &&
         (strncmp(copy, heading, strlen(heading)) != 0 || !isspace((unsigned char)copy[strlen(heading)])))
         good = bad(&r, "not a cluster file, or an unsupported version",
                    "A cluster file starts with \"pgmesh-cluster 1\".");
-    while (good && (line = strchr(line, '\n')) != NULL && *++line) {
-        char *end = strchrnul(line, '\n');
-        bool last = *end == '\0';
-        *end = '\0';
+    for (strsep(&rest, "\n"); good && rest != NULL && *rest != '\0';) {
         r.line++;
-        good = read_line(&r, line);
-        *end = last ? '\0' : '\n';
-        line = end;
-        if (last)
-            break;
+        good = read_line(&r, strsep(&rest, "\n"));
     }
     if (good && text[n - 1] != '\n')
         good = bad(&r, "the last line is truncated", NULL);
@@ -497,9 +479,7 @@ bool cluster_load(const char *path, struct cluster *c, struct problem *err)
 {
     size_t n;
     char *text = file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, &n, err);
-    if (text == NULL)
-        return false;
-    bool good = cluster_parse(text, n, path, c, err);
+    bool good = text != NULL && cluster_parse(text, n, path, c, err);
     free(text);
     return good;
 }
@@ -511,57 +491,43 @@ void cluster_member_line(char *out, size_t size, const struct cluster_member *m)
     char key[2 * KEY_SIZE + 1], signature[2 * SIGNATURE_SIZE + 1], address[ADDRESS_TEXT_SIZE];
     hex_put(key, m->member.key, KEY_SIZE);
     hex_put(signature, m->signature, SIGNATURE_SIZE);
-    size_t n = (size_t)snprintf(out, size, "member %u %s %s %s %s %lld %lld %s", (unsigned)m->member.id,
-                                m->member.name, cluster_role_name(m->member.role), m->member.site, key,
-                                (long long)m->from, (long long)m->until, signature);
-    for (int i = 0; i < m->n_mesh && n < size; i++)
-        n += (size_t)snprintf(out + n, size - n, "%s%s", i == 0 ? " mesh=" : ",",
-                              address_print(address, &m->mesh[i]));
-    for (int i = 0; i < m->n_pg && n < size; i++)
-        n += (size_t)snprintf(out + n, size - n, "%s%s", i == 0 ? " pg=" : ",",
-                              address_print(address, &m->pg[i]));
-    if (m->has_app && n < size)
-        n += (size_t)snprintf(out + n, size - n, " app=%s", address_print(address, &m->app));
-    for (int i = 0; i < m->member.n_former && n < size; i++) {
+    struct text t = {out, size, 0};
+    text_put(&t, "member %u %s %s %s %s %lld %lld %s", (unsigned)m->member.id, m->member.name,
+             cluster_role_name(m->member.role), m->member.site, key, (long long)m->from, (long long)m->until,
+             signature);
+    for (int i = 0; i < m->n_mesh; i++)
+        text_put(&t, "%s%s", i == 0 ? " mesh=" : ",", address_print(address, &m->mesh[i]));
+    for (int i = 0; i < m->n_pg; i++)
+        text_put(&t, "%s%s", i == 0 ? " pg=" : ",", address_print(address, &m->pg[i]));
+    if (m->has_app)
+        text_put(&t, " app=%s", address_print(address, &m->app));
+    for (int i = 0; i < m->member.n_former; i++) {
         const struct former_key *f = &m->member.former[i];
         hex_put(key, f->key, KEY_SIZE);
-        n += (size_t)snprintf(out + n, size - n, "%s%s:", i == 0 ? " was=" : ",", key);
-        if (n < size && f->round == KEY_OPEN)
-            n += (size_t)snprintf(out + n, size - n, "-");
-        else if (n < size)
-            n += (size_t)snprintf(out + n, size - n, "%llu", (unsigned long long)f->round);
+        text_put(&t, "%s%s:", i == 0 ? " was=" : ",", key);
+        text_put(&t, f->round == KEY_OPEN ? "-" : "%llu", (unsigned long long)f->round);
     }
-}
-
-static void print_member(FILE *f, const struct cluster_member *m)
-{
-    char line[LINE_SIZE];
-    cluster_member_line(line, sizeof line, m);
-    fprintf(f, "%s\n", line);
 }
 
 bool cluster_write(const char *path, const struct cluster *c, struct problem *err)
 {
     uint8_t packed[RECORD_BYTES_MAX];
-    char root[2 * KEY_SIZE + 1], signature[2 * SIGNATURE_SIZE + 1];
-    char *text = NULL, *record = malloc(2 * sizeof packed + 1);
-    size_t n = 0;
-    FILE *f = record ? open_memstream(&text, &n) : NULL;
-    bool good = false;
-
-    if (f) {
-        hex_put(root, c->root, KEY_SIZE);
-        hex_put(signature, c->record_signature, SIGNATURE_SIZE);
-        hex_put(record, packed, wire_put_record(packed, &c->first));
-        fprintf(f, "pgmesh-cluster 1\nname %s\nroot %s\nrecord %s %s\n", c->name, root, record, signature);
-        for (int i = 0; i < c->n; i++)
-            print_member(f, &c->members[i]);
-        good = fclose(f) == 0;
+    char root[2 * KEY_SIZE + 1], signature[2 * SIGNATURE_SIZE + 1], line[LINE_SIZE];
+    const size_t size = 2 * sizeof packed + (size_t)(c->n + 1) * LINE_SIZE;
+    struct text t = {malloc(size), size, 0};
+    if (t.at == NULL)
+        return problem_fact(err, "out of memory");
+    hex_put(root, c->root, KEY_SIZE);
+    hex_put(signature, c->record_signature, SIGNATURE_SIZE);
+    text_put(&t, "pgmesh-cluster 1\nname %s\nroot %s\nrecord ", c->name, root);
+    for (size_t i = 0, n = wire_put_record(packed, &c->first); i < n; i++)
+        text_put(&t, "%02x", packed[i]);
+    text_put(&t, " %s\n", signature);
+    for (int i = 0; i < c->n; i++) {
+        cluster_member_line(line, sizeof line, &c->members[i]);
+        text_put(&t, "%s\n", line);
     }
-    if (!good)
-        problem_fact(err, "out of memory");
-    good = good && file_replace(path, text, n, 0644, err);
-    free(text);
-    free(record);
+    bool good = file_replace(path, t.at, t.used, 0644, err);
+    free(t.at);
     return good;
 }

@@ -109,16 +109,13 @@ struct folder *folder_open(const char *config_path, unsigned roles, struct probl
     f->self = good ? cluster_find(&f->cluster, f->config.member) : NULL;
     good = good && check_role(f, roles, err) && read_key(f, err) && check_certificate(f, err);
     f->addresses = good ? address_book_open(f->config.state_dir) : NULL;
-    if (f->addresses)
+    if (good && (f->addresses != NULL || problem_fact(err, "out of memory"))) {
         address_book_use_all(f->addresses, &f->cluster);
-    else if (good)
-        good = problem_fact(err, "out of memory");
-    if (good) {
         f->cluster.self = f->self->member.id;
         key_history_load_names(&f->cluster, f->config.state_dir);
-    }
-    if (!good)
+    } else {
         folder_close(&f);
+    }
     return f;
 }
 

@@ -131,24 +131,21 @@ void key_history_free(struct cluster *c)
     c->n_past = 0;
 }
 
-static bool next_line(struct text_lines *lines, char line[static ROSTER_LINE_SIZE])
+static bool next_line(const char **text, char line[static ROSTER_LINE_SIZE])
 {
-    if (lines->next == NULL || !text_lines_next(lines))
+    if (*text == NULL || **text == '\0')
         return false;
-    snprintf(line, ROSTER_LINE_SIZE, "%.*s", (int)(lines->line_end - lines->line), lines->line);
+    size_t n = strcspn(*text, "\n");
+    snprintf(line, ROSTER_LINE_SIZE, "%.*s", (int)n, *text);
+    *text += n + ((*text)[n] == '\n');
     return true;
-}
-
-static struct text_lines open_lines(const char *text)
-{
-    return (struct text_lines){.next = text, .end = text ? text + strlen(text) : NULL};
 }
 
 void key_history_load_names(struct cluster *c, const char *state_dir)
 {
     char line[ROSTER_LINE_SIZE], *text = key_history_read(state_dir), *end;
     key_history_free(c);
-    for (struct text_lines lines = open_lines(text); next_line(&lines, line);) {
+    for (const char *at = text; next_line(&at, line);) {
         const char *words = strstr(line, "member ");
         if (words == NULL)
             continue;
@@ -195,7 +192,7 @@ void key_history_load(struct cluster *c, const struct cluster *file, const struc
     snapshot_of_roster(&snapshot, r);
     for (int i = 0; i < file->n; i++)
         add_entry(c, &file->members[i]);
-    for (struct text_lines lines = open_lines(text); next_line(&lines, line);) {
+    for (const char *at = text; next_line(&at, line);) {
         if (!verify_line(scratch, c, r, line))
             continue;
         /* Ignore the line if the roster does not list the member and its snapshot did not drop it.  Such a member

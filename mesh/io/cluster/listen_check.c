@@ -105,19 +105,12 @@ int listen_check_list(const struct folder *f, struct address out[static ADDRESSE
     return n;
 }
 
-static int mesh_addresses(const struct folder *f, struct address of[static ADDRESSES_MAX],
-                          const char **option)
-{
-    *option = f->config.n_listen > 0 ? "listen" : "the member's address";
-    return listen_check_list(f, of);
-}
-
 /* Tells whether `host` refers to this machine.  This check runs at every start and must not hang on a name server,
  * so the stored address is tried first, and the lookup has a short timeout. */
-static bool is_own_host(const struct folder *f, const char *host, const char *option)
+static bool is_own_host(const struct folder *f, const char *host)
 {
     if (!address_is_name(host))
-        return listen_check_address(host, option, NULL);
+        return listen_check_address(host, "", NULL);
     const struct address_entry *e = address_book_find(f->addresses, f->self->member.id, host);
     return (e && lookup_is_local(e->stated)) || resolves_here(host, START_LOOKUP_MS);
 }
@@ -147,8 +140,8 @@ static bool check_port(const struct folder *f, const struct address *a, const ch
 bool listen_check_mesh(const struct folder *f, struct problem *err)
 {
     struct address a[ADDRESSES_MAX];
-    const char *option;
-    int n = mesh_addresses(f, a, &option);
+    const char *option = f->config.n_listen > 0 ? "listen" : "the member's address";
+    int n = listen_check_list(f, a);
     if (!control_path_check(f->config.control_socket, err))
         return false;
     for (int i = 0; i < n; i++)
@@ -160,13 +153,11 @@ bool listen_check_mesh(const struct folder *f, struct problem *err)
 bool listen_check_has_member(const struct folder *f)
 {
     struct address a[ADDRESSES_MAX];
-    const char *option;
-    int n = mesh_addresses(f, a, &option);
-    for (int i = 0; i < n; i++)
-        if (!address_is_any(&a[i]) && listen_check_address(a[i].host, option, NULL))
+    for (int i = 0, n = listen_check_list(f, a); i < n; i++)
+        if (!address_is_any(&a[i]) && listen_check_address(a[i].host, "", NULL))
             return true;
     for (int i = 0; i < f->self->n_mesh; i++)
-        if (is_own_host(f, f->self->mesh[i].host, option))
+        if (is_own_host(f, f->self->mesh[i].host))
             return true;
     return false;
 }

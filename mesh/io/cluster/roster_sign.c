@@ -93,8 +93,7 @@ void roster_sign_retirement(char line[static ROSTER_LINE_SIZE], const struct clu
 void roster_sign_again(char line[static ROSTER_LINE_SIZE], const struct cluster *c,
                        const struct roster_line *of, uint64_t version, const struct key *root)
 {
-    const char *words = strchr(of->text, ' ') + 2 + 2 * (size_t)SIGNATURE_SIZE;
-    roster_sign_words(line, c, words, version, root);
+    roster_sign_words(line, c, roster_find_words(of->text), version, root);
 }
 
 void roster_sign_root(char line[static ROSTER_LINE_SIZE], const struct cluster *c,

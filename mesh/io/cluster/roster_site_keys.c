@@ -10,11 +10,8 @@ enum { SIGNATURE_DIGITS = 2 * SIGNATURE_SIZE, KEY_DIGITS = 2 * KEY_SIZE };
 /* Returns the words that follow the line's kind, or NULL if the line is truncated or of another kind. */
 static const char *words_of(const char *text, const char *kind)
 {
-    const char *at = strchr(text, ' ');
+    const char *at = roster_find_words(text);
     size_t n = strlen(kind);
-    if (at == NULL || strlen(at) < 2 + SIGNATURE_DIGITS + n + 1)
-        return NULL;
-    at += 2 + SIGNATURE_DIGITS;
     return strncmp(at, kind, n) == 0 && at[n] == ' ' ? at + n + 1 : NULL;
 }
 
