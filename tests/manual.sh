@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Does the manual fit the tree?  Every source file that a page names exists, every link from one page to another arrives, the
 # JSON reference has every field of the recorded replies, and the generated sections of docs/reference are what
-# "make docs" writes now.
+# "make docs" writes now.  The messages that the Ansible role looks for exist too.
 #
 #   tests/manual.sh               checks this tree
 #   tests/manual.sh --self-test   breaks each of these in a copy, and demands that it is reported
@@ -56,6 +56,20 @@ broken_links() {
         }'
 }
 
+# The Ansible role recognizes some results by their words.
+reworded_messages() {
+    local task source words
+    while read -r task source words; do
+        grep -qF -- "$words" "packaging/ansible/roles/pgmesh/tasks/$task" && grep -q -- "^[^*]*\".*$words" "mesh/cli/$source" ||
+            echo "$task of the Ansible role and $source do not both have \"$words\""
+    done <<'ROWS'
+admit.yml members/replace.c it is running
+applications.yml members/hosts_key.c no member of the cluster is in site
+create.yml join/join_server.c pgmesh join
+schedules.yml operate/backup.c is unchanged
+ROWS
+}
+
 # The keys of "rejected" and "refused" are reasons, not fields.
 undocumented_fields() {
     local fields known
@@ -93,6 +107,7 @@ sed -i 's/"+ready"/"+up"/' mesh/core/state/event_table.h|section "events" of doc
 sed -i '/^### lease$/d' docs/reference/configuration.md|section "options" of docs/reference/configuration.md is stale
 sed -i '/generated: alerts/d' docs/reference/alerts.md|no page of docs/reference has the section "alerts"
 sed -i 's/VOTERS_MAX/VOTES_MAX/' policy/base.h|found no VOTERS_MAX in policy/base.h
+sed -i 's/: it is running/: it runs/' mesh/cli/members/replace.c|do not both have "it is running"
 sed -i 's/uptime_ms//' docs/reference/json.md|the field "uptime_ms" is not in docs/reference/json.md
 ROWS
 }
@@ -105,5 +120,6 @@ esac
 verdict 'files that the manual names exist' "$(missing_files)"
 verdict 'links of the manual arrive' "$(broken_links)"
 verdict 'every field of the recorded replies is documented' "$(undocumented_fields)"
+verdict 'the messages that the Ansible role looks for exist' "$(reworded_messages)"
 verdict 'the generated reference is current' "$(packaging/docs/generate.py --check "$pgmesh" 2>&1 || echo "exit status $?")"
 exit "$status"

@@ -299,11 +299,17 @@ static int hand_over(struct order *o, struct enlist *e)
     struct output *out = &o->x->out;
     struct address at;
     struct problem err = {0};
+    bool is_here = find_place(&o->cluster, &at);
     if (e->replaces != MEMBER_NONE)
         output_text(out, 2, "the old key of %s is revoked", m->name);
     else
         output_text(out, 2, "%s is a member of cluster %s", m->name, o->cluster.name);
-    bool open = find_place(&o->cluster, &at) ? join_server_open(&door, &at, &err)
+    e->by_hand = !is_here && e->replaces != MEMBER_NONE;
+    if (e->by_hand) {
+        tell_next(o, e, false);
+        return EXIT_OK;
+    }
+    bool open = is_here ? join_server_open(&door, &at, &err)
                                              : problem_fact(&err,
                                                      "cannot offer a join token, because no member of the "
                                                      "cluster is on this host");

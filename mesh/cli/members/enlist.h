@@ -14,6 +14,7 @@ struct enlist {
     const char
         *sign; /* a request of `pgmesh join`: the key was made on the new host; NULL: it is made here */
     bool start;                   /* hand the folder to the new host from here (join_server.h), and give the member its vote */
+    bool by_hand;                 /* set by enlist_run(): no token can be offered here, so the user must copy the folder */
     bool no_vote;                 /* with `start`: it gets none */
     member_id replaces;           /* the member of that name, which is revoked; MEMBER_NONE: the name must be new */
     const struct key *root_signs; /* the open root key, if it stands in for the operator key (stand_in.h) */

@@ -347,7 +347,7 @@ static int replace(struct order *o, struct enlist *e, const char *name, const ch
     bool no_vote = e->no_vote;
     e->replaces = old->member.id;
     e->start = e->no_vote = true;
-    if ((code = unlock(o, e, root)) == EXIT_OK && (code = enlist_run(o, e)) == EXIT_OK)
+    if ((code = unlock(o, e, root)) == EXIT_OK && (code = enlist_run(o, e)) == EXIT_OK && !e->by_hand)
         code = finish(o, name, no_vote, e->root_signs);
     return code;
 }
@@ -359,10 +359,9 @@ int replace_member(struct order *o, struct enlist *e, const char *name, const ch
         return usage(x, "\"member replace\" cannot be used with --sign, --no-vote-file or --output json",
                      NULL);
     int code = order_look(o, x);
-    if (code != EXIT_OK)
-        return code;
     static struct key root;
-    code = replace(o, e, name, addresses, &root);
+    if (code == EXIT_OK)
+        code = replace(o, e, name, addresses, &root);
     keys_wipe(&root, sizeof root);
     return code;
 }

@@ -50,8 +50,8 @@
       throttle: 1
       when: pgmesh_enlists and pgmesh_name not in pgmesh_known
 
-    # The command refuses if the old member runs, or is the primary. Otherwise it writes the files, and then fails to offer them with a
-    # token, which only a member's host can do. If the control node is such a host, the limit ends the wait.
+    # The command refuses if the old member runs, or is the primary. If the control node is a member's host, the command then offers
+    # the files with a token, and the limit ends that wait.
     - name: Revoke the old member's key, and make a new one
       pgmesh_command:
         arguments: "{{ ['member', 'replace', pgmesh_name, [pgmesh_address, pgmesh_member_options] | select | join(',')] + pgmesh_arguments }}"
@@ -59,7 +59,7 @@
         secret: "{{ pgmesh_passphrase }}"
         limit: 120
       register: pgmesh_revoked
-      failed_when: ('the old key of ' ~ pgmesh_name ~ ' is revoked') not in pgmesh_revoked.stdout | default('')
+      failed_when: pgmesh_revoked.rc | default(1) not in [0, 124]
       throttle: 1
       when: pgmesh_enlists and pgmesh_replaces
 
