@@ -207,6 +207,7 @@ struct pg_sample {
     bool busy;     /* it does not answer or is not up yet, but its disk or its processors were just seen to work */
     uint32_t disk_test_ms;  /* how long the last test flush of the data's disk took, or the current one has waited; 0: not known */
     uint32_t unanswered_ms; /* not answering: since its last good answer; 0: not known */
+    char old_version[16]; /* of the guard or forwarder, if that is older than the agent; otherwise "" */
     uint32_t guard_late_ms; /* the latest that its timer was in the last hour or two */
     bool confirmed_dead; /* DOWN, and no process is left but a postmaster that is exiting after a clean shutdown */
     bool child_crashed; /* DOWN, because a child of the postmaster died, such as a session's process */

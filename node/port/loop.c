@@ -62,14 +62,15 @@ void port_run_turn(struct port *p, bool wait)
 
 bool port_init(struct port *p, int control, uint32_t fd_limit, port_time (*read_clock)(void))
 {
-    *p = (struct port){.epoll = epoll_create1(EPOLL_CLOEXEC),
-                       .read_clock = read_clock,
-                       .fd_limit = fd_limit,
-                       .control = {WATCH_CONTROL, control},
-                       .control_file = {WATCH_CONTROL, -1},
-                       .agent = {WATCH_AGENT, -1},
-                       .confirm = {.watch = {WATCH_CONFIRM, -1}},
-                       .report = {.kind = PORT_REPORT, .pid = (uint32_t)getpid(), .confirms = 1}};
+    *p = (struct port){
+        .epoll = epoll_create1(EPOLL_CLOEXEC),
+        .read_clock = read_clock,
+        .fd_limit = fd_limit,
+        .control = {WATCH_CONTROL, control},
+        .control_file = {WATCH_CONTROL, -1},
+        .agent = {WATCH_AGENT, -1},
+        .confirm = {.watch = {WATCH_CONFIRM, -1}},
+        .report = {.kind = PORT_REPORT, .pid = (uint32_t)getpid(), .confirms = 1, .version = PGMESH_VERSION}};
     for (int i = 0; i < SERVER_SLOTS; i++)
         p->servers[i].probe = (struct watch){WATCH_PROBE, -1};
     TAILQ_INIT(&p->starting);

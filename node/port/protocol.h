@@ -86,6 +86,7 @@ struct port_report {
     uint64_t outage_term; /* the last term whose outage was measured; 0: none */
     uint64_t outage_ms;
     uint64_t confirms; /* 1: this forwarder knows struct port_confirmation */
+    char version[16];  /* "": 0.3, or 0.2 without `confirms` */
 };
 
 union port_message {

@@ -65,6 +65,10 @@ static void post(struct observer *o)
         s.sql_age_ms = age < 3600000 ? (uint32_t)age : EVIDENCE_NEVER;
     }
     s.pooler = local_port_pooler_state(o->port, o->pooler_state);
+    struct port_report r = local_port_report(o->port);
+    snprintf(s.old_version, sizeof s.old_version, "%.15s", r.version[0] != '\0' ? r.version : r.confirms ? "0.3" : "0.2");
+    if (r.kind == 0 || strverscmp(s.old_version, PGMESH_VERSION) >= 0)
+        s.old_version[0] = '\0';
     o->setup.post(o->setup.post_arg, &s);
     pthread_mutex_unlock(&o->lock);
 }

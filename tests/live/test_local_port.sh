@@ -19,6 +19,13 @@ member web host lux
 live_network
 unset 'MEMBERS[-1]'
 live_init
+# As after an upgrade, the guard of db2 and the forwarder of app are older than their agents.
+version=$("$LIVE_BIN/pgmesh" --version | awk 'NR == 1 { print $NF }')
+older=${version//[0-9]/0}
+mkdir "$work/upgraded"
+cp "$LIVE_BIN"/pgmesh-{node,guard,port} "$work/upgraded"
+perl -0777 -pi -e "s/\Q$version\E\0/$older\0/g" "$work"/upgraded/pgmesh-{guard,port}
+PROGRAMS[db2]=$work/upgraded PROGRAMS[app]=$work/upgraded
 start_all
 start_relay wit1
 begin_with_db1 1
@@ -54,6 +61,11 @@ expect 'and on an observer' await 30 reaches app db1
 expect 'and so does the Unix socket' reaches web db1 "host=$work/web"
 expect 'the port for replicas leads to the standby' await 30 reaches web db2 port=5433
 expect 'other addresses are not listened on' not reaches app db1 "host=${ADDRESS[web]}"
+shows_versions() { [ "$(field "$1" '[.members[].pgmesh_version] | join(" ")')" = "$version $older $version $older" ]; } # member
+expect 'a member has the version of its oldest process' await 30 shows_versions wit1
+expect 'also in its own eyes' shows_versions db2
+expect 'and the doctor mentions it' grep -q "db2 still runs a process of pgmesh $older" \
+    <(in_net wit1 "$LIVE_BIN/pgmesh" doctor --control "$work/mesh/wit1/state/control.sock")
 
 # ---- what passes through -----------------------------------------------------------------------------------------------
 

@@ -75,10 +75,9 @@ upgrade_under_writes() {
     before=$(term) servers="$(postmaster db1) $(postmaster db2)"
     expect 'the old pgmesh command, which "pgmesh-member leave" cannot use, may not stay behind' old_command_is_refused db2
     upgrade_host db2
-    expect 'members tells which host is done' await 20 prints "$earlier $version $earlier" versions_seen_by db2
     upgrade_host db1
     upgrade_host wit1
-    expect 'members shows the new version everywhere' await 20 prints "$version $version $version" versions_seen_by db1
+    expect 'members shows the old version where the old guard still runs' await 20 prints "$earlier $earlier $version" versions_seen_by db1
     count=$(acks)
     expect 'writes still flow' await 20 more_acks "$count"
     expect 'no write has failed' no_failed_write
@@ -96,6 +95,7 @@ fail_over() {
     expect 'writes flow there' await 20 more_acks "$count"
     must 'db1 boots' boot db1
     must 'and follows' await 90 whole
+    expect 'with a new guard' await 20 prints "$version $earlier $version" versions_seen_by db1
     writer_stop
     expect 'no acknowledged row is missing' nothing_lost db2
 }

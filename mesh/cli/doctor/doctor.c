@@ -177,6 +177,11 @@ static void check_restarts(struct doctor *d)
 {
     for (int i = 0; i < d->view.n; i++) {
         const struct view_member *m = &d->view.members[i];
+        const char *version = FIELD_TEXT(m->json, pgmesh_version);
+        if (*version != '\0' && strverscmp(version, PGMESH_VERSION) < 0)
+            doctor_say(d, "member", FINDING_NOTE, text("%s still runs a process of pgmesh %s", m->name, version),
+                       "An upgrade replaces neither a database server's guard nor a local port's forwarder. Upgrade "
+                       "that host, and restart them at a quiet time (docs/guides/upgrades.md).");
         if (m->pending_restart && !(m->is_self && d->host))
             doctor_say(d, "postgres", FINDING_NOTE,
                        text("PostgreSQL on %s must be restarted to apply the new value of %s", m->name,

@@ -25,7 +25,8 @@ static int store_setting(struct order *o, const char *name, const char *value)
 static const char *find_older_database(const struct view *v)
 {
     for (int i = 0; i < v->n; i++)
-        if (v->members[i].is_database && strcmp(FIELD_TEXT(v->members[i].json, pgmesh_version), "0.1") == 0)
+        if (v->members[i].is_database && strcmp(FIELD_TEXT(v->members[i].json, pgmesh_version), "0.1") == 0 &&
+            !FIELD_FLAG(v->members[i].json, supports_restore)) /* Otherwise only its guard is that old. */
             return v->members[i].name;
     return NULL;
 }

@@ -245,7 +245,8 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     h->roster_reads = ROSTER_READS;
 /* The simulator is built without a version string, so that a new version number does not change its results. */
 #ifdef PGMESH_VERSION
-    snprintf(h->program_version, sizeof h->program_version, "%s", PGMESH_VERSION);
+    snprintf(h->program_version, sizeof h->program_version, "%s",
+             c->sample.old_version[0] != '\0' ? c->sample.old_version : PGMESH_VERSION);
 #endif
     h->pg_installed = c->sample.installed;
     h->library_state = c->sample.commit_library.state;

@@ -1,4 +1,4 @@
-/* status_versions.c: the version of pgmesh that each member runs. */
+/* status_versions.c: the version of pgmesh that each member runs, which is that of its oldest process. */
 #include "mesh/io/status/status.h"
 
 #include "mesh/core/state/core_state.h"
@@ -12,7 +12,7 @@ static json_t *find_version(const struct core *c, member_id id)
 {
     int i = member_index(c, id);
     if (id == c->self)
-        return json_string(PGMESH_VERSION);
+        return json_string(c->sample.old_version[0] != '\0' ? c->sample.old_version : PGMESH_VERSION);
     if (i < 0 || !c->peers[i].heard)
         return json_null();
     const char *version = c->peers[i].beat.program_version;

@@ -1,5 +1,4 @@
 /* pg_hazards.c: see pg_hazards.h. */
-#include "mesh/io/system/pg_install.h"
 #include "node/pg/settings/pg_hazards.h"
 
 #include <glob.h>
@@ -7,12 +6,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/run.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
 
 /* The search for unlogged tables reads every database's directory, so it runs at most 1/SEARCH_SHARE of the
  * time, unless that would delay the next search beyond SEARCH_PAUSE_MAX_MS. */
-enum { SEARCH_SHARE = 50, SEARCH_PAUSE_MAX_MS = 60000 };
+enum { SEARCH_SHARE = 50, SEARCH_PAUSE_MAX_MS = 60000, VERSION_MS = 10000 };
 
 /* Tells whether the postmaster's executable has been replaced on disk, as by a package upgrade.  The running server
  * would then load libraries of another version.  That can fail during a failover, because a standby must load a library
@@ -61,9 +62,30 @@ static void find_unlogged(struct hand *h, struct pg_hazards *w)
         instant_add(began, span_ms(pause_ms < SEARCH_PAUSE_MAX_MS ? pause_ms : SEARCH_PAUSE_MAX_MS));
 }
 
+/* An upgrade replaces the agent, but not the guard, which is its parent.  We ask the guard's program, which the kernel keeps
+ * after the file has been replaced. */
+static void find_old_guard(struct hand *h)
+{
+    char program[32], said[64] = "", version[sizeof h->sample.old_version] = "";
+    snprintf(program, sizeof program, "/proc/%d/exe", (int)getppid());
+    struct run run = {.program = program,
+                      .args = (const char *const[]){"--version", NULL},
+                      .timeout_ms = VERSION_MS,
+                      .output = {.at = said, .size = sizeof said}};
+    if (!run_program(&run) || sscanf(said, "pgmesh-guard (pgmesh) %15s", version) != 1 ||
+        strverscmp(version, PGMESH_VERSION) >= 0)
+        return;
+    hand_edit(h);
+    memcpy(h->sample.old_version, version, sizeof version);
+    pthread_mutex_unlock(&h->lock);
+}
+
 void pg_hazards_watch(struct hand *h, struct pg_hazards *w)
 {
     pid_t postmaster = h->postmaster;
+    if (!w->knows_guard)
+        find_old_guard(h);
+    w->knows_guard = true;
     hand_set_finding(h, PREFLIGHT_PROGRAM_REPLACED, postmaster != 0 && is_program_replaced(h, postmaster));
     hand_set_finding(h, PREFLIGHT_UNTESTED, pg_install_version_of(h->config->data_dir) > INSTALLED_TESTED);
     if (hand_phase_now(h) == PG_PRIMARY) {

@@ -8,6 +8,7 @@ struct hand;
 
 struct pg_hazards {
     instant search_at; /* The data directory is not searched for unlogged tables before this time. */
+    bool knows_guard;  /* The guard has been asked for its version. */
 };
 
 /* Raises or clears the warnings PREFLIGHT_PROGRAM_REPLACED and PREFLIGHT_UNLOGGED.  This may block on the
