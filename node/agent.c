@@ -398,7 +398,7 @@ static void on_roster(void *arg)
         kill(getpid(), SIGHUP);
     }
     if (a->hand) {
-        struct parameters parameters;
+        static struct parameters parameters;
         parameters_of_roster(&parameters, &a->folder->roster);
         hand_members(a->hand, members, n);
         hand_parameters(a->hand, &parameters);
@@ -435,7 +435,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
     setup.fence = a->fence;
     setup.n_members = (uint8_t)hand_member_resolved(a->folder, setup.members);
     hand_member_count(&a->tracked, setup.members, setup.n_members);
-    struct parameters parameters;
+    static struct parameters parameters;
     parameters_of_roster(&parameters, &a->folder->roster);
     setup.parameters = &parameters;
     a->hand = hand_open(&setup, err);

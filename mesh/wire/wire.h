@@ -179,7 +179,8 @@ enum {
     ROSTER_READS_SNAPSHOT, /* mesh/io/cluster/roster_snapshot.h */
     ROSTER_READS_RESTORE,  /* restored data with an id of pgmesh's own (node/pg/state/pg_restores.h) */
     ROSTER_READS_RULES,    /* pg_hba rules that the roster names by their hash (mesh/io/cluster/roster_hba.h) */
-    ROSTER_READS = ROSTER_READS_RULES
+    ROSTER_READS_LIST,     /* parameters that it names in the same way */
+    ROSTER_READS = ROSTER_READS_LIST
 };
 /* Application hosts of one site that a relay beside the member serves (mesh/hosts/), for people: only whether poolers hold counts in a
  * planned switchover, within its bound of time. */

@@ -14,8 +14,8 @@ approved() { ! run "$@" && run approve "$(sed -n 's/.*pgmesh approve //p' "$work
 has_rules() { pgmesh_as wit1 hba --output json | jq -e --argjson n "$1" '(.rules | length) == $n and all(.hosts[]; .state == "in force")' >/dev/null; }
 admits() { in_net wit1 psql -XAtwq "host=${ADDRESS[db1]} user=guest dbname=postgres connect_timeout=5" -c '' 2>/dev/null; }
 filler=0
-fill() { # length of a value: sets such parameters until no more fit
-    while run set "app.filler$((++filler))=$(printf "%0$1d" 0)"; do :; done
+fill() { # length of a value: sets parameters that must stay in the roster until no more fit
+    while run set "pgmesh.filler$((++filler))=$(printf "%0$1d" 0)"; do :; done
     said 'too many cluster-wide parameters'
 }
 root=(--root-key "$work/mesh/root.key")
@@ -28,7 +28,7 @@ guest='host all guest 10.77.0.0/16 trust'
 must '40 rules are set' run hba set "$work/rules"
 expect 'a dry run of the same rules in another order' run hba set - --dry-run < <(tac "$work/rules")
 expect 'shows that order' said "^  1  $guest"
-must 'parameters take half of the space' run set app.a{1..8}="$(printf %0380d 0)"
+must 'parameters take half of the space' run set pgmesh.a{1..8}="$(printf %0380d 0)"
 must 'a second admin is added' run operator add anna --role admin --out "$work/anna.key" --no-passphrase "${root[@]}"
 expect 'two admins remove a rule, although the list does not fit twice' approved hba remove 20
 expect 'on every server' has_rules 39

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A thousand cluster-wide pg_hba rules reach every server, also one that was down, and can be changed like a few.
+# So do 500 parameters.
 . "$(dirname "$0")/lib.sh"
 live_begin hba_long
 member db1 database fra
@@ -41,18 +42,40 @@ expect 'the servers refuse an invalid rule' not logged last.txt alone hba add 'h
 expect 'and the change is undone' said 'The change was undone'
 expect 'the thousand stay' both_have 1000
 
+has_parameters() { [ "$(sql "$1" "SELECT count(*) FROM pg_file_settings WHERE name ^@ 'app.p'" 2>/dev/null)" = "$2" ]; } # name, count
+shown() { pgmesh_as "$other" show --output json | jq -r "$1"; }
+must 'a few parameters are set' run set app.p{1..9}=0
+expect 'they stay in the roster' [ "$(shown '[.parameters[].listed] | any')" = false ]
+expect 'too many parameters are refused' not run set app.p{1..5000}=1
+expect 'with the number' said 'limit is 500'
+expect 'one bad value among many undoes the command' not run set app.p{1..200}=1 work_mem=much
+expect 'and is named' said 'rejects work_mem'
+expect 'the few are back' [ "$(shown '[.parameters[].value] | add')" = 000000000 ]
+must '500 parameters are set' run set app.p{1..499}="it's" Work_Mem=7MB
+expect 'and are in effect' has_parameters "$other" 499
+expect 'with their values' [ "$(sql "$was" "SELECT current_setting('app.p1') || current_setting('work_mem')")" = "it's7MB" ]
+expect 'and shown' [ "$(shown '[.parameters[] | select(all(.hosts[]; .state == "in force"))] | length')" = 500 ]
+expect 'one more is refused' not run set jit=off
+expect 'with the same number' said 'limit is 500'
+expect 'a backup can still be scheduled' run backup schedule full --cron '0 2 * * sun' --command true
+
 must 'the standby stops' stop "$other"
 must 'the witness restarts, and so does not know its version' eval 'stop wit1 && start wit1 && await 30 run hba'
+expect 'a parameter is unset meanwhile' run unset app.p1
 expect 'a rule is removed meanwhile' run hba remove "$guest"
 expect 'its role is rejected' await 30 eval 'has_rules "$was" 999 && ! admits "$was"'
 start "$other"
 expect 'the standby fetches the list when it returns' await 60 has_rules "$other" 999
+expect 'and the parameters' await 60 has_parameters "$other" 498
 
 must 'the standby stops again' stop "$other"
 for list in "$work/mesh/$other"/state/roster.hba.*; do echo 'host all guest all trust' >"$list"; done
 start "$other"
 must 'it starts although its lists were altered' await 90 whole 1
 expect 'with the signed rules' has_rules "$other" 999
+expect 'and its parameters' has_parameters "$other" 498
+must 'they are unset' run unset app.p{2..499} work_mem
+expect 'on the servers too' has_parameters "$other" 0
 
 must 'the standby stops once more' stop "$other"
 rm "$work/mesh/$other"/state/{parameters*,roster.hba.*}
@@ -65,6 +88,8 @@ must 'it starts when the list arrives' await 90 whole 1
 expect 'with those rules' has_rules "$other" 999
 
 must 'a second admin is added' run operator add anna --role admin --out "$work/anna.key" --no-passphrase --root-key "$work/mesh/root.key"
+expect 'among many parameters, a command still needs two admins' not run set app.p{1..88}=1 archive_cleanup_command=true
+expect 'and only that waits' [ "$(shown '"\(.waiting[].name) \([.parameters[] | select(.listed)] | length)"')" = 'archive_cleanup_command 88' ]
 expect 'two admins add a rule' approved hba add "$guest"
 expect 'the second one saw the difference' said "^+ $guest"
 expect 'both servers have it' both_have 1000

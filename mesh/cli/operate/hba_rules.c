@@ -1,7 +1,6 @@
 /* hba_rules.c: see hba_rules.h. */
 #include "mesh/cli/operate/hba_rules.h"
 
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +24,7 @@ const struct option_row options_hba[] = {
 };
 
 enum verb { VERB_SHOW, VERB_ADD, VERB_REMOVE, VERB_SET, VERBS };
-enum { WORDS_MAX = 128, UPLOAD_PIECE = 32 * 1024, SEEK_MS = 100, SEEK_TIMES = 100 };
+enum { WORDS_MAX = 128 };
 
 struct request {
     enum verb verb;
@@ -222,21 +221,17 @@ static bool keeps_order(const char *old, const char *new)
 }
 
 /* The first rule that matches decides, so a rule's place matters as much as its text. */
-static void print_order(struct output *out, const char *rules)
-{
-    char rule[HBA_RULE_SIZE];
-    struct text_lines lines = {.next = rules, .end = rules + strlen(rules)};
-    output_text(out, 0, "The order of the rules changes to:");
-    while (!out->json && hba_rule_next(&lines, rule))
-        fprintf(out->to, "%3d  %s\n", lines.number, rule);
-}
-
 static void print_changes(struct output *out, const char *old, const char *new)
 {
+    char rule[HBA_RULE_SIZE];
+    struct text_lines lines = {.next = new, .end = new + strlen(new)};
     print_difference(out, old, new, '-');
     print_difference(out, new, old, '+');
-    if (!keeps_order(old, new))
-        print_order(out, new);
+    if (!keeps_order(old, new)) {
+        output_text(out, 0, "The order of the rules changes to:");
+        while (!out->json && hba_rule_next(&lines, rule))
+            fprintf(out->to, "%3d  %s\n", lines.number, rule);
+    }
     output_blank(out);
     fflush(out->to);
 }
@@ -260,17 +255,7 @@ static void report_dry_run(struct order *o, const char *rules)
 static bool read_rules(char rules[static HBA_LIST_SIZE], struct order *o, const struct parameters *p)
 {
     uint8_t hash[HASH_SIZE];
-    char hex[2 * HASH_SIZE + 1];
-    json_auto_t *answer = NULL;
-    if (!roster_hba_find_list(hash, p))
-        return roster_hba_read(rules, p);
-    hex_put(hex, hash, HASH_SIZE);
-    client_ask(&o->client, json_pack("{s:s, s:s}", "command", "rules", "hash", hex), &answer);
-    snprintf(rules, HBA_LIST_SIZE, "%s", FIELD_TEXT(answer, text));
-    if (roster_hba_has_hash(rules, hash))
-        return true;
-    rules[0] = '\0';
-    return false;
+    return roster_hba_find_list(hash, p) ? parameter_fetch_list(rules, o, hash) : roster_hba_read(rules, p);
 }
 
 static const char *read_stored(struct order *o, bool *whole)
@@ -280,27 +265,6 @@ static const char *read_stored(struct order *o, bool *whole)
     parameters_of_roster(&now, &o->roster);
     *whole = read_rules(rules, o, &now);
     return rules;
-}
-
-/* Gives the member the list that `parts` names, in pieces of whole rules that fit into a request. */
-static int upload_list(struct order *o, const char *rules)
-{
-    uint8_t hash[HASH_SIZE];
-    char hex[2 * HASH_SIZE + 1];
-    size_t length = strlen(rules);
-    int code = EXIT_OK;
-    roster_hba_find_list(hash, &parts);
-    hex_put(hex, hash, HASH_SIZE);
-    for (size_t at = 0, n; code == EXIT_OK && at < length; at += n) {
-        json_auto_t *answer = NULL;
-        n = length - at <= UPLOAD_PIECE ? length - at
-                                        : UPLOAD_PIECE + strcspn(rules + at + UPLOAD_PIECE, "\n");
-        code = client_ask(&o->client,
-                          json_pack("{s:s, s:s, s:I, s:I, s:s%}", "command", "rules", "hash", hex, "offset",
-                                    (json_int_t)at, "length", (json_int_t)length, "text", rules + at, n),
-                          &answer);
-    }
-    return code;
 }
 
 /* Unsetting takes effect at once, so parts that are no longer needed stay while the others wait for approval. */
@@ -359,9 +323,9 @@ static int fit_change(struct order *o, const char *old, const char *rules, bool 
         if (parameter_change_fits(o, &change, &p)) {
             /* The root key can shorten a list in the roster, whatever the members' versions are. */
             if (!change.waits || roster_hba_find_list(hash, &change.before) || !only_removes(old, rules))
-                return upload_list(o, rules);
+                return parameter_upload_list(o, rules);
             o->x->out.quiet = true;
-            int code = upload_list(o, rules);
+            int code = parameter_upload_list(o, rules);
             o->x->out.quiet = false;
             if (code == EXIT_OK)
                 return code;
@@ -380,24 +344,6 @@ static int refuse_concurrent(struct order *o)
 {
     return output_fail(&o->x->out, EXIT_STALE, "the rules were changed by another command in the meantime",
                        NULL, "Check \"pgmesh hba\", and run the command again.");
-}
-
-/* A list that only one member has would be lost with that member. */
-static int await_copy(struct order *o, const uint8_t hash[static HASH_SIZE])
-{
-    char hex[2 * HASH_SIZE + 1];
-    hex_put(hex, hash, HASH_SIZE);
-    for (int i = 0; i < SEEK_TIMES; i++) {
-        json_auto_t *answer = NULL;
-        json_t *ask = json_pack("{s:s, s:s, s:b}", "command", "rules", "hash", hex, "seek", 1);
-        int code = client_ask(&o->client, ask, &answer);
-        bool copied = FIELD_FLAG(answer, copy);
-        if (code != EXIT_OK || copied)
-            return code;
-        poll(NULL, 0, SEEK_MS);
-    }
-    return output_fail(&o->x->out, EXIT_REFUSED, "the rules were stored, but no second member has them yet",
-                       NULL, "Keep this member running, and check \"pgmesh hba\" on another member.");
 }
 
 /* Servers with different rules would admit different clients after a failover, so one refusal undoes the change.  A
@@ -420,18 +366,9 @@ static int judge_change(struct order *o, const json_t *answer, const char *rules
     int code = client_roster(&o->client, &o->roster, &o->cluster);
     if (code == EXIT_OK && (strcmp(read_stored(o, &whole), rules) != 0 || !whole))
         return refuse_concurrent(o);
-    if (code == EXIT_OK && (!is_long || (code = await_copy(o, hash)) == EXIT_OK))
+    if (code == EXIT_OK && (!is_long || (code = parameter_await_copy(o, hash, "rules")) == EXIT_OK))
         hba_show(o->x, answer);
     return code;
-}
-
-static int report_waiting(struct order *o, const json_t *answer)
-{
-    const json_t *waiting = parameter_named(FIELD(answer, waiting), HBA_RESULT_NAME);
-    return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
-                         "cannot change the rules yet: the command needs approval by a second admin",
-                         "Approval is required because a pg_hba rule can grant superuser access.",
-                         text("Another admin must run: pgmesh approve %s", FIELD_TEXT(waiting, number)));
 }
 
 static int submit_rules(struct order *o, const char *old, const char *rules)
@@ -444,10 +381,16 @@ static int submit_rules(struct order *o, const char *old, const char *rules)
         return code;
     if (strcmp(read_stored(o, &whole), old) != 0)
         return refuse_concurrent(o);
-    if ((code = fit_change(o, old, rules, whole)) == EXIT_OK &&
-        (code = parameter_submit_change(o, &change, &answer)) == EXIT_OK)
-        code = change.waits ? report_waiting(o, answer) : judge_change(o, answer, rules);
-    return code;
+    if ((code = fit_change(o, old, rules, whole)) != EXIT_OK ||
+        (code = parameter_submit_change(o, &change, &answer)) != EXIT_OK)
+        return code;
+    if (!change.waits)
+        return judge_change(o, answer, rules);
+    const json_t *waiting = parameter_named(FIELD(answer, waiting), HBA_RESULT_NAME);
+    return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
+                         "cannot change the rules yet: the command needs approval by a second admin",
+                         "Approval is required because a pg_hba rule can grant superuser access.",
+                         text("Another admin must run: pgmesh approve %s", FIELD_TEXT(waiting, number)));
 }
 
 static int show_rules(struct client *c)
@@ -521,9 +464,7 @@ int hba_approve(struct order *o, uint64_t version)
     print_changes(&o->x->out, read_stored(o, &whole), rules);
     parameters_of_roster(&change.before, &o->roster);
     int code = parameter_submit(o, sign_approval(o, version), &answer);
-    if (code == EXIT_OK)
-        code = judge_change(o, answer, rules);
-    return code;
+    return code == EXIT_OK ? judge_change(o, answer, rules) : code;
 }
 
 /* ---- the command --------------------------------------------------------------------------------------------- */

@@ -17,9 +17,13 @@
 #include "mesh/io/system/json_fields.h"
 
 enum { KNOWN_SIZE = 256 * 1024, KNOWN_MAX = 1024 };
+/* Listable parameters get this many bytes of the roster.  The rest is for rules, schedules and approvals. */
+enum { ROSTER_SHARE = 4 * 1024, LINE_OVERHEAD = 2 * SIGNATURE_SIZE + 20 };
 
 static struct order order;
-static struct parameter_change change;
+static struct parameter_change change, lines; /* as it was asked for, and as lines of the roster */
+static struct parameters now;
+static char list[HBA_LIST_SIZE];
 
 /* ---- as typed ------------------------------------------------------------------------------------------------------------ */
 
@@ -40,7 +44,9 @@ static int check_name(struct inspect *x, const char *name)
                            known->instead);
     if (parameters_find(&change.wanted, name) != NULL)
         return usage(x, text("\"%s\" is specified twice", name), NULL);
-    return change.wanted.n == PARAMETERS_MAX ? usage(x, "too many parameters in one command", NULL) : EXIT_OK;
+    return change.wanted.n < PARAMETER_LIST_MAX
+               ? EXIT_OK
+               : usage(x, "too many parameters in one command", text("The limit is %d.", PARAMETER_LIST_MAX));
 }
 
 /* "max_connections=300"; blanks around the sign do not count. */
@@ -72,6 +78,114 @@ static int read_word(struct inspect *x, const char *word, bool set)
     return EXIT_OK;
 }
 
+/* ---- in the roster, or beside it ---------------------------------------------------------------------------- */
+
+/* Reads all stored parameters into `now`.  Returns false if the member lacks their list. */
+static bool read_stored(struct order *o)
+{
+    uint8_t hash[HASH_SIZE];
+    parameters_of_roster(&now, &o->roster);
+    const struct config_parameter *named = parameters_find(&now, PARAMETER_LIST);
+    bool whole =
+        named == NULL || (roster_list_read_hash(hash, named->value) && parameter_fetch_list(list, o, hash));
+    parameters_add_text(&now, named != NULL && whole ? list : "", true);
+    return whole;
+}
+
+/* Writes the list as it is after the change, and returns its number of parameters.  A listable parameter that the change
+ * names loses its line in the roster, which would override the list. */
+static unsigned write_list(struct text *t, const struct roster *r)
+{
+    unsigned n = 0;
+    lines.wanted.n = 0;
+    for (unsigned i = 0; i < now.n; i++)
+        if (!parameters_find(&change.wanted, now.of[i].name) && !parameter_line_find(r, now.of[i].name)) {
+            config_quote_put(t, QUOTE_PGMESH, now.of[i].name, now.of[i].value);
+            n++;
+        }
+    for (unsigned i = 0; i < change.wanted.n; i++) {
+        const struct config_parameter *p = &change.wanted.of[i];
+        bool listable = parameter_is_listable(p->name);
+        if (!listable || parameter_line_find(r, p->name))
+            parameter_change_add(&lines, p->name, listable || change.unset[i] ? NULL : p->value);
+        if (listable && !change.unset[i]) {
+            config_quote_put(t, QUOTE_PGMESH, p->name, p->value);
+            n++;
+        }
+    }
+    return n;
+}
+
+static size_t measure_listable(const struct parameters *p, const struct parameters *except)
+{
+    size_t bytes = 0;
+    for (unsigned i = 0; i < p->n; i++)
+        if (parameter_is_listable(p->of[i].name) && !parameters_find(except, p->of[i].name))
+            bytes += LINE_OVERHEAD + strlen(p->of[i].name) + strlen(p->of[i].value);
+    return bytes;
+}
+
+static const char *find_older_member(const struct view *v)
+{
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (!FIELD_FLAG(m->json, supports_parameter_list))
+            return m->name;
+    return NULL;
+}
+
+/* Turns the change into `lines`, and uploads the list if it needs one. */
+static int place_change(struct order *o, bool set)
+{
+    struct problem unused = {0};
+    char value[CONFIG_PARAMETER_SIZE];
+    bool whole = read_stored(o), has_list = parameter_line_find(&o->roster, PARAMETER_LIST) != NULL;
+    size_t bytes = measure_listable(&change.wanted, NULL);
+    const char *older = has_list ? NULL : find_older_member(&o->view);
+    bool is_few = !has_list && (!set || bytes + measure_listable(&now, &change.wanted) <= ROSTER_SHARE);
+    lines = change;
+    if (bytes == 0 || is_few || parameters_find(&change.wanted, PARAMETER_LIST) ||
+        (older && parameter_change_fits(o, &lines, &unused)))
+        return EXIT_OK;
+    if (older != NULL)
+        return output_fail(
+            &o->x->out, EXIT_REFUSED, "too many cluster-wide parameters",
+            text("Only about 50 fit, because %s is unreachable or runs pgmesh 0.3 or older.", older),
+            "Start, upgrade or revoke that member, and run the command again.");
+    if (!whole)
+        return output_fail(
+            &o->x->out, EXIT_REFUSED, "this member lacks the list of cluster-wide parameters", NULL,
+            "Run the command on another member. If none has the list, run \"pgmesh unset " PARAMETER_LIST
+            "\", and set the parameters again.");
+    struct text t = {list, sizeof list, 0};
+    list[0] = '\0';
+    unsigned n = write_list(&t, &o->roster);
+    if (n > PARAMETER_LIST_MAX || t.used > PARAMETER_LIST_SIZE)
+        return output_fail(
+            &o->x->out, EXIT_REFUSED, "too many cluster-wide parameters",
+            text("The change needs %u parameters in %zu bytes, but the limit is %d in %d bytes.", n, t.used,
+                 PARAMETER_LIST_MAX, PARAMETER_LIST_SIZE),
+            "Unset some, or put them into the file that pg_conf_file names.");
+    roster_list_name(value, list);
+    parameter_change_add(&lines, PARAMETER_LIST, n > 0 ? value : NULL);
+    return parameter_upload_list(o, list);
+}
+
+/* Of two commands that replace the list at the same time, only one has an effect. */
+static int confirm_list(struct order *o)
+{
+    uint8_t hash[HASH_SIZE];
+    const struct config_parameter *ours = parameters_find(&lines.wanted, PARAMETER_LIST);
+    if (ours == NULL || !roster_list_read_hash(hash, ours->value))
+        return EXIT_OK;
+    int code = client_roster(&o->client, &o->roster, &o->cluster);
+    const struct roster_line *line = parameter_line_find(&o->roster, PARAMETER_LIST);
+    if (code == EXIT_OK && (line == NULL || strstr(line->text, ours->value) == NULL))
+        return output_fail(&o->x->out, EXIT_STALE,
+                           "the parameters were changed by another command in the meantime", NULL,
+                           "Check \"pgmesh show\", and run the command again.");
+    return code == EXIT_OK ? parameter_await_copy(o, hash, "parameters") : code;
+}
+
 /* ---- PostgreSQL's opinion --------------------------------------------------------------------------------------------------- */
 
 static char programs[FILE_PATH_SIZE]; /* the folder of those that are asked */
@@ -88,47 +202,41 @@ static bool find_programs(int major)
 /* The parameter that was meant, by the list that the server itself has; NULL: none is near. */
 static const char *suggest_parameter(const char *name)
 {
-    char program[FILE_PATH_SIZE + 16], *list = malloc(KNOWN_SIZE);
+    char program[FILE_PATH_SIZE + 16];
+    static char described[KNOWN_SIZE];
     static const char *known[KNOWN_MAX];
     static const char *const args[] = {"--describe-config", NULL};
     size_t n = 0;
-    const char *found = NULL;
-    if (list != NULL) {
-        snprintf(program, sizeof program, "%s/postgres", programs);
-        struct run r = {.program = program,
-                        .args = args,
-                        .timeout_ms = 10000,
-                        .output = {.at = list, .size = KNOWN_SIZE}};
-        char *rest = run_program(&r) ? list : NULL, *line;
-        while (n < KNOWN_MAX && (line = strsep(&rest, "\n")) != NULL) {
-            line[strcspn(line, "\t")] = '\0';
-            known[n++] = line;
-        }
-        found = n ? text_nearest(name, known, n) : NULL;
+    snprintf(program, sizeof program, "%s/postgres", programs);
+    struct run r = {.program = program,
+                    .args = args,
+                    .timeout_ms = 10000,
+                    .output = {.at = described, .size = KNOWN_SIZE}};
+    char *rest = run_program(&r) ? described : NULL, *line;
+    while (n < KNOWN_MAX && (line = strsep(&rest, "\n")) != NULL) {
+        line[strcspn(line, "\t")] = '\0';
+        known[n++] = line;
     }
-    found = found ? text("Perhaps \"%s\" was meant.", found) : NULL;
-    free(list);
-    return found;
+    const char *found = n ? text_nearest(name, known, n) : NULL;
+    return found ? text("Perhaps \"%s\" was meant.", found) : NULL;
 }
 
-static void put_line(FILE *f, const struct config_parameter *p)
+static void put_lines(FILE *f, const struct parameters *p, const struct parameters *except)
 {
-    fputs("pg.", f);
-    config_quote_write(f, QUOTE_PGMESH, p->name, p->value);
+    for (unsigned i = 0; p != NULL && i < p->n; i++)
+        if (parameters_find(except, p->of[i].name) == NULL)
+            config_quote_write(f, QUOTE_PGMESH, text("pg.%s", p->of[i].name), p->of[i].value);
 }
 
-/* Checks a node.conf with all that will be set then. */
-static enum node_answer check_with(const char *path, const struct parameters *now,
+/* Checks a node.conf with all that will be set then.  Either set may be NULL. */
+static enum node_answer check_with(const char *path, const struct parameters *old,
                                    const struct parameters *new, struct problem *p)
 {
     FILE *f = fopen(path, "we");
     if (f != NULL) {
         fprintf(f, "member = any\nbin_dir = %s\n", programs);
-        for (unsigned i = 0; i < now->n; i++)
-            if (parameters_find(new, now->of[i].name) == NULL)
-                put_line(f, &now->of[i]);
-        for (unsigned i = 0; i < new->n; i++)
-            put_line(f, &new->of[i]);
+        put_lines(f, old, new);
+        put_lines(f, new, NULL);
     }
     if (f != NULL && fclose(f) == 0)
         return node_check_config(path, false, "the command line", p);
@@ -155,13 +263,13 @@ static int report_problem(struct inspect *x, const struct problem *p)
  * checked alone. */
 static enum node_answer ask_postgres(const char *path, struct problem *p)
 {
-    static const struct parameters none;
-    static struct parameters now;
     struct problem unused;
-    parameters_of_roster(&now, &order.roster);
+    read_stored(&order);
+    if (now.n + change.wanted.n > CONFIG_PARAMETERS_MAX)
+        return NODE_GOOD; /* A node.conf cannot hold so many, so the servers decide. */
     enum node_answer is = check_with(path, &now, &change.wanted, p);
-    if (is == NODE_BAD && now.n > 0 && check_with(path, &now, &none, &unused) == NODE_BAD)
-        is = check_with(path, &none, &change.wanted, p);
+    if (is == NODE_BAD && now.n > 0 && check_with(path, &now, NULL, &unused) == NODE_BAD)
+        is = check_with(path, NULL, &change.wanted, p);
     return is;
 }
 
@@ -228,7 +336,7 @@ static void report_change(struct order *o, json_t *answer, bool set)
     for (unsigned i = 0; i < change.wanted.n; i++) {
         const json_t *one = parameter_named(FIELD(answer, parameters), change.wanted.of[i].name), *host;
         size_t k;
-        if (!set && one == NULL && !(change.waits && parameter_takes_two(change.wanted.of[i].name)))
+        if (!set && one == NULL && !(lines.waits && parameter_takes_two(change.wanted.of[i].name)))
             output_tone(&x->out, TONE_GOOD, 2, "%s is no longer set for the whole cluster",
                         change.wanted.of[i].name);
         if (!set || one == NULL)
@@ -249,14 +357,17 @@ static int finish_change(struct order *o, json_t *answer, bool set)
 {
     const char *reason, *refused = parameter_change_find_refused(&change, answer, &reason);
     if (refused != NULL)
-        return parameter_take_back(o, &change,
+        return parameter_take_back(o, &lines,
                                    text("PostgreSQL rejects %s on every host: %s", refused, reason));
+    int code = confirm_list(o);
+    if (code != EXIT_OK)
+        return code;
     report_change(o, answer, set);
-    if (change.waits)
+    if (lines.waits)
         tell_waiting(o->x, answer);
     else
         output_json(&o->x->out, json_incref(answer));
-    return change.waits ? EXIT_WAITS : EXIT_OK;
+    return lines.waits ? EXIT_WAITS : EXIT_OK;
 }
 
 static int change_parameters(struct inspect *x, bool set)
@@ -275,7 +386,8 @@ static int change_parameters(struct inspect *x, bool set)
         return code;
     json_auto_t *answer = NULL;
     if ((!set || (code = check_values(x)) == EXIT_OK) && (code = parameter_unlock(&order)) == EXIT_OK &&
-        (code = parameter_submit_change(&order, &change, &answer)) == EXIT_OK)
+        (code = place_change(&order, set)) == EXIT_OK &&
+        (code = parameter_submit_change(&order, &lines, &answer)) == EXIT_OK)
         code = finish_change(&order, answer, set);
     return code;
 }
@@ -322,7 +434,8 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
                 p.has_value ? text("sets %s = %s", p.is.name, p.is.value) : text("unsets %s", p.is.name));
     parameter_approve(line, &o->cluster, &waiting, o->who->member.id, &o->key);
     parameter_change_add(&change, p.is.name, p.has_value ? p.is.value : NULL);
-    parameters_of_roster(&change.before, &o->roster);
+    lines = change;
+    parameters_of_roster(&lines.before, &o->roster);
     if ((*code = parameter_submit(o, strdup(line), &answer)) == EXIT_OK)
         *code = finish_change(o, answer, p.has_value);
     return true;

@@ -1,4 +1,5 @@
 #include "mesh/cli/operate/parameter.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/system/json_fields.h"
 
 #include <string.h>
@@ -9,13 +10,9 @@ enum { WORDS_MAX = 32, LIST_SIZE = 2048 };
 
 json_t *parameter_named(const json_t *list, const char *name)
 {
-    size_t i;
-    json_t *one;
-    json_array_foreach((json_t *)list, i, one)
-    {
-        if (strcasecmp(FIELD_TEXT(one, name), name) == 0)
-            return one;
-    }
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcasecmp(FIELD_TEXT(json_array_get(list, i), name), name) == 0)
+            return json_array_get(list, i);
     return NULL;
 }
 
@@ -50,21 +47,21 @@ static const char *restart_for(const json_t *status, const char *host)
     return *names == '\0' && self ? FIELD_TEXT(FIELD(status, server), restart_for) : names;
 }
 
-static json_t *host_state(const json_t *status, const json_t *host, const char *name)
+static json_t *host_state(const json_t *status, const json_t *host, const json_t *parameter)
 {
+    const char *name = FIELD_TEXT(parameter, name), *where = FIELD_TEXT(host, name);
     const json_t *apart = parameter_named(FIELD(host, apart), name);
-    const char *where = FIELD_TEXT(host, name), *how = FIELD_TEXT(apart, how);
+    const char *how = FIELD_TEXT(apart, how);
+    bool has_list = parameter_named(FIELD(host, apart), PARAMETER_LIST) == NULL &&
+                    FIELD_FLAG(parameter_named(FIELD(status, members), where), supports_parameter_list);
+    bool has_seen = FIELD_FLAG(host, current) && (has_list || !FIELD_FLAG(parameter, listed));
     const char *state = !FIELD_FLAG(host, heard) || !FIELD_FLAG(host, runs) ? WORD(parameter, away)
-                        : !FIELD_FLAG(host, current)                        ? WORD(parameter, looking)
+                        : !has_seen                                         ? WORD(parameter, looking)
                         : *how != '\0'                                      ? how
                         : lists_name(restart_for(status, where), name)      ? WORD(parameter, restart)
                                                                             : WORD_IN_FORCE;
-    json_t *out = json_pack("{s:s, s:s}", "name", where, "state", state);
-    if (apart && FIELD(apart, value))
-        json_object_set(out, "value", FIELD(apart, value));
-    if (apart && FIELD(apart, reason))
-        json_object_set(out, "reason", FIELD(apart, reason));
-    return out;
+    return json_pack("{s:s, s:s, s:O*, s:O*}", "name", where, "state", state, "value", FIELD(apart, value),
+                     "reason", FIELD(apart, reason));
 }
 
 int parameter_ask(struct client *c, json_t **answer)
@@ -82,7 +79,7 @@ int parameter_ask(struct client *c, json_t **answer)
     {
         json_t *hosts = json_array();
         json_array_foreach(FIELD(*answer, hosts), k, host)
-            json_array_append_new(hosts, host_state(status, host, FIELD_TEXT(one, name)));
+            json_array_append_new(hosts, host_state(status, host, one));
         json_object_set_new(one, "hosts", hosts);
     }
     return EXIT_OK;

@@ -7,9 +7,17 @@
 #include <string.h>
 
 #include "mesh/cli/operate/parameter.h"
+#include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/clock.h"
 
-enum { LOOK_MS = 200, NOTICE_MS = 10000, WAIT_MS = 120000 };
+enum {
+    LOOK_MS = 200,
+    NOTICE_MS = 10000,
+    WAIT_MS = 120000,
+    UPLOAD_PIECE = 32 * 1024,
+    SEEK_MS = 100,
+    SEEK_TIMES = 100
+};
 
 static int refresh_roster(struct order *o)
 {
@@ -122,4 +130,55 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
                            "\"pgmesh approve NUMBER\".");
     return output_fail(out, EXIT_REFUSED, fact, "The change was undone; the previous settings are in effect.",
                        NULL);
+}
+
+/* Asks about a list, with the further fields `more`, which this frees. */
+static int ask_about_list(struct order *o, const uint8_t hash[static HASH_SIZE], json_t *more,
+                          json_t **answer)
+{
+    char hex[2 * HASH_SIZE + 1];
+    hex_put(hex, hash, HASH_SIZE);
+    json_object_update_new(more, json_pack("{s:s, s:s}", "command", "rules", "hash", hex));
+    return client_ask(&o->client, more, answer);
+}
+
+bool parameter_fetch_list(char list[static HBA_LIST_SIZE], struct order *o,
+                          const uint8_t hash[static HASH_SIZE])
+{
+    json_auto_t *answer = NULL;
+    ask_about_list(o, hash, json_object(), &answer);
+    bool good = roster_hba_has_hash(FIELD_TEXT(answer, text), hash);
+    snprintf(list, HBA_LIST_SIZE, "%s", good ? FIELD_TEXT(answer, text) : "");
+    return good;
+}
+
+/* The pieces consist of whole lines, and fit into a request. */
+int parameter_upload_list(struct order *o, const char *list)
+{
+    uint8_t hash[HASH_SIZE];
+    size_t length = strlen(list);
+    int code = EXIT_OK;
+    sign_hash(hash, list, length);
+    for (size_t at = 0, n; code == EXIT_OK && at < length; at += n) {
+        json_auto_t *answer = NULL;
+        n = length - at <= UPLOAD_PIECE ? length - at
+                                        : UPLOAD_PIECE + strcspn(list + at + UPLOAD_PIECE, "\n");
+        json_t *piece = json_pack("{s:I, s:I, s:s%}", "offset", (json_int_t)at, "length", (json_int_t)length,
+                                  "text", list + at, n);
+        code = ask_about_list(o, hash, piece, &answer);
+    }
+    return code;
+}
+
+int parameter_await_copy(struct order *o, const uint8_t hash[static HASH_SIZE], const char *what)
+{
+    for (int i = 0; i < SEEK_TIMES; i++, poll(NULL, 0, SEEK_MS)) {
+        json_auto_t *answer = NULL;
+        int code = ask_about_list(o, hash, json_pack("{s:b}", "seek", 1), &answer);
+        if (code != EXIT_OK || FIELD_FLAG(answer, copy))
+            return code;
+    }
+    return output_fail(&o->x->out, EXIT_REFUSED,
+                       text("the %s were stored, but no second member has them yet", what), NULL,
+                       text("Keep this member running, and check the %s on another member.", what));
 }

@@ -5,6 +5,7 @@
 
 #include "mesh/cli/common/rootkey.h"
 #include "mesh/io/client/parameter_change.h"
+#include "mesh/io/cluster/roster_hba.h"
 
 /* Loads the operator's key, which must be an admin's.  The roster is read again, because typing a passphrase
  * takes time. */
@@ -20,5 +21,13 @@ int parameter_submit(struct order *o, char *lines, json_t **answer);
 int parameter_submit_change(struct order *o, struct parameter_change *c, json_t **answer);
 /* Restores the previous values, and fails with this message. */
 int parameter_take_back(struct order *o, struct parameter_change *c, const char *message);
+
+/* The rest is for the lists of rules or parameters that are stored beside the roster (mesh/io/hba/hba_store.h).  This one
+ * returns false and leaves `list` empty unless the member has a list with that hash. */
+bool parameter_fetch_list(char list[static HBA_LIST_SIZE], struct order *o,
+                          const uint8_t hash[static HASH_SIZE]);
+int parameter_upload_list(struct order *o, const char *list);
+/* Waits until a second member has the list, which would otherwise be lost with one member. */
+int parameter_await_copy(struct order *o, const uint8_t hash[static HASH_SIZE], const char *what);
 
 #endif

@@ -190,7 +190,7 @@ static bool read_parameters(struct change *c, const json_t *parameters, struct r
                                     "Use \"pgmesh set\" instead.");
         if (parameters_find(wanted, name) != NULL)
             return refuse_parameter(out, 400, name, "is specified twice", NULL, NULL);
-        if (wanted->n == PARAMETERS_MAX || !read_value(wanted->of[wanted->n].value, value))
+        if (wanted->n == ROSTER_PARAMETERS_MAX || !read_value(wanted->of[wanted->n].value, value))
             return refuse_parameter(out, 400, name, "has an invalid value",
                                     "The value must be a single line within the length limit.", NULL);
         snprintf(wanted->of[wanted->n].name, CONFIG_PARAMETER_NAME_SIZE, "%s", name);
@@ -247,7 +247,8 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
         return refuse_parameter(out, 403, h->signer->member.name, "is not an admin",
                                 "Setting cluster-wide parameters requires an admin's key.",
                                 "Set http_operator_key to an admin's key.");
-    asked = (struct change){.http = h};
+    memset(&asked, 0, sizeof asked);
+    asked.http = h;
     if (!read_parameters(&asked, parameters, out))
         return false;
     put_deed(deed, &asked.parameters.wanted);

@@ -147,18 +147,21 @@ void roster_hba_waiting(struct parameters *parts, const struct roster *r, uint64
 
 /* ---- long rule lists, stored outside the roster ---- */
 
-void roster_hba_name_list(struct parameters *parts, const char *rules)
+void roster_list_name(char value[static CONFIG_PARAMETER_SIZE], const char *list)
 {
     uint8_t hash[HASH_SIZE];
-    char hex[2 * HASH_SIZE + 1];
-    sign_hash(hash, rules, strlen(rules));
-    hex_put(hex, hash, HASH_SIZE);
-    parts->n = 1;
-    roster_hba_name(parts->of[0].name, 0);
-    snprintf(parts->of[0].value, sizeof parts->of[0].value, "%s%s", LIST, hex);
+    sign_hash(hash, list, strlen(list));
+    hex_put(stpcpy(value, LIST), hash, HASH_SIZE);
 }
 
-static bool read_hash(uint8_t hash[static HASH_SIZE], const char *value)
+void roster_hba_name_list(struct parameters *parts, const char *rules)
+{
+    parts->n = 1;
+    roster_hba_name(parts->of[0].name, 0);
+    roster_list_name(parts->of[0].value, rules);
+}
+
+bool roster_list_read_hash(uint8_t hash[static HASH_SIZE], const char *value)
 {
     size_t skip = sizeof LIST - 1;
     return strncmp(value, LIST, skip) == 0 && hex_get(hash, HASH_SIZE, value + skip, strlen(value) - skip);
@@ -167,14 +170,15 @@ static bool read_hash(uint8_t hash[static HASH_SIZE], const char *value)
 bool roster_hba_find_list(uint8_t hash[static HASH_SIZE], const struct parameters *p)
 {
     const char *first = find_part(p, 0);
-    return first != NULL && read_hash(hash, first);
+    return first != NULL && roster_list_read_hash(hash, first);
 }
 
 bool roster_hba_names_list(uint8_t hash[static HASH_SIZE], const struct roster_line *line)
 {
     struct parameter_line p;
     return roster_is_parameter(line->kind) && parameter_line_read(&p, line->text) && p.has_value &&
-           roster_hba_is_part(p.is.name) && read_hash(hash, p.is.value);
+           (roster_hba_is_part(p.is.name) || strcmp(p.is.name, PARAMETER_LIST) == 0) &&
+           roster_list_read_hash(hash, p.is.value);
 }
 
 bool roster_hba_has_hash(const char *rules, const uint8_t hash[static HASH_SIZE])

@@ -49,9 +49,12 @@ void roster_hba_waiting(struct parameters *parts, const struct roster *r, uint64
 /* Sets `parts` to the single parameter "list:HASH", which refers to these pg_hba rules by their hash. */
 void roster_hba_name_list(struct parameters *parts, const char *rules);
 /* These extract the hash of a rule list that is stored outside the roster.  They return false if the parameters, or the
- * roster line, refer to no such list. */
+ * roster line, refer to no such list.  A line may also name the list of parameters, which is kept and fetched alike. */
 bool roster_hba_find_list(uint8_t hash[static HASH_SIZE], const struct parameters *p);
 bool roster_hba_names_list(uint8_t hash[static HASH_SIZE], const struct roster_line *line);
+/* These write and read the value "list:HASH". */
+void roster_list_name(char value[static CONFIG_PARAMETER_SIZE], const char *list);
+bool roster_list_read_hash(uint8_t hash[static HASH_SIZE], const char *value);
 bool roster_hba_has_hash(const char *rules, const uint8_t hash[static HASH_SIZE]);
 
 #endif

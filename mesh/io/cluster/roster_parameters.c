@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/util/text.h"
 #include "mesh/wire/wire_text.h"
 
 /* ---- names ----------------------------------------------------------------------------------------------------- */
@@ -32,12 +34,6 @@ const char *parameter_barred(const char *name)
     return config_owns(name) ? "it is managed by pgmesh" : NULL;
 }
 
-static bool ends_in(const char *name, const char *end)
-{
-    size_t n = strlen(name), length = strlen(end);
-    return n >= length && strcasecmp(name + n - length, end) == 0;
-}
-
 /* Tells whether the parameter can make PostgreSQL run code.  external_pid_file and log_filename count, because they let
  * PostgreSQL write and remove files wherever its user may.  The server log could overwrite postgresql.auto.conf. */
 bool parameter_runs_program(const char *name)
@@ -46,22 +42,22 @@ bool parameter_runs_program(const char *name)
                                        "_path",    "_init",    "_proc",      NULL};
     static const char *const others[] = {"extension_destdir", "jit_provider", "external_pid_file",
                                          "log_filename", NULL};
-    for (const char *const *end = ends; *end; end++)
-        if (ends_in(name, *end))
-            return strcasecmp(name, "search_path") != 0;
+    const char *end = strrchr(name, '_');
+    if (end != NULL && is_one_of(end, ends))
+        return strcasecmp(name, "search_path") != 0;
     return strncasecmp(name, "pljava.", 7) == 0 || is_one_of(name, others);
-}
-
-bool parameter_risks_commits(const char *name)
-{
-    static const char *const list[] = {"synchronous_commit", "zero_damaged_pages", "ignore_invalid_pages",
-                                       NULL};
-    return is_one_of(name, list);
 }
 
 bool parameter_takes_two(const char *name)
 {
-    return parameter_runs_program(name) || parameter_risks_commits(name);
+    static const char *const risk_commits[] = {"synchronous_commit", "zero_damaged_pages",
+                                               "ignore_invalid_pages", NULL};
+    return parameter_runs_program(name) || is_one_of(name, risk_commits);
+}
+
+bool parameter_is_listable(const char *name)
+{
+    return !parameter_barred(name) && !parameter_takes_two(name) && strncasecmp(name, "pgmesh.", 7) != 0;
 }
 
 void parameter_unquote(char *value)
@@ -89,6 +85,12 @@ const struct config_parameter *parameters_find(const struct parameters *p, const
     return NULL;
 }
 
+void parameters_copy(struct parameters *to, const struct parameters *from)
+{
+    to->n = from->n;
+    memmove(to->of, from->of, from->n * sizeof from->of[0]);
+}
+
 uint32_t parameters_digest(const struct parameters *p)
 {
     uint32_t sum = 2166136261u;
@@ -109,16 +111,45 @@ static int by_name(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
+void parameters_add_text(struct parameters *p, const char *text, bool list)
+{
+    struct config_line line;
+    struct text_lines lines = {.next = text, .end = text + strlen(text)};
+    const struct config_parameter *named = list ? parameters_find(p, PARAMETER_LIST) : NULL;
+    if (named != NULL)
+        memmove(&p->of[named - p->of], &p->of[--p->n], sizeof *named);
+    while (text_lines_next(&lines) && p->n < PARAMETERS_MAX) {
+        if (config_line_read(&line, lines.line, lines.line_end, CONFIG_LINE_NODE) != CONFIG_LINE_SET ||
+            (list ? !parameter_is_listable(line.name) : parameter_barred(line.name) != NULL) ||
+            strlen(line.value) >= CONFIG_PARAMETER_SIZE || !wire_text_valid(line.value, strlen(line.value)) ||
+            parameters_find(p, line.name) != NULL)
+            continue;
+        for (size_t i = 0; i <= strlen(line.name); i++)
+            p->of[p->n].name[i] = (char)tolower((unsigned char)line.name[i]);
+        memcpy(p->of[p->n++].value, line.value, strlen(line.value) + 1);
+    }
+    qsort(p->of, p->n, sizeof p->of[0], by_name);
+}
+
+const struct roster_line *parameter_line_find(const struct roster *r, const char *name)
+{
+    struct parameter_line p;
+    for (int i = 0; i < r->n; i++)
+        if (r->line[i].kind == ROSTER_PARAMETER && parameter_line_read(&p, r->line[i].text) && p.has_value &&
+            strcasecmp(p.is.name, name) == 0)
+            return &r->line[i];
+    return NULL;
+}
+
 void parameters_of_roster(struct parameters *out, const struct roster *r)
 {
-    static const size_t size = sizeof out->of[0];
     struct parameter_line line;
     out->n = 0;
     for (int i = 0; i < r->n; i++)
         if (r->line[i].kind == ROSTER_PARAMETER && parameter_line_read(&line, r->line[i].text) &&
             line.has_value && !parameter_barred(line.is.name) && out->n < PARAMETERS_MAX)
             out->of[out->n++] = line.is;
-    qsort(out->of, out->n, size, by_name);
+    qsort(out->of, out->n, sizeof out->of[0], by_name);
 }
 
 /* ---- lines ----------------------------------------------------------------------------------------------------- */
@@ -247,17 +278,13 @@ bool parameter_lacks_approval(const struct cluster *c, const struct parameter_li
 
 void parameters_read_regions(struct regions *out, const struct roster *r)
 {
-    struct parameter_line line;
+    struct parameter_line p;
+    const struct roster_line *regions = parameter_line_find(r, PARAMETER_REGIONS),
+                             *near = parameter_line_find(r, PARAMETER_NEAR);
     *out = (struct regions){0};
-    for (int i = 0; i < r->n; i++) {
-        if (r->line[i].kind != ROSTER_PARAMETER || !parameter_line_read(&line, r->line[i].text) ||
-            !line.has_value)
-            continue;
-        if (strcmp(line.is.name, PARAMETER_REGIONS) == 0)
-            regions_parse(out, line.is.value);
-        if (strcmp(line.is.name, PARAMETER_NEAR) == 0)
-            out->near = strcmp(line.is.value, "on") == 0;
-    }
+    if (regions != NULL && parameter_line_read(&p, regions->text))
+        regions_parse(out, p.is.value);
+    out->near = near != NULL && parameter_line_read(&p, near->text) && strcmp(p.is.value, "on") == 0;
 }
 
 uint64_t parameters_version(const struct roster *r)
@@ -281,39 +308,32 @@ bool parameters_take_two(const struct cluster *c)
 
 /* ---- new lines ------------------------------------------------------------------------------------------------- */
 
-static void sign_words(char hex[static 2 * SIGNATURE_SIZE + 1], const struct cluster *c, uint64_t version,
-                       const char *words, const struct key *key)
-{
-    uint8_t bytes[ROSTER_SIGNED_MAX], signature[SIGNATURE_SIZE];
-    sign_make(signature, &key->secret, bytes, roster_signed_bytes(bytes, c, version, words));
-    hex_put(hex, signature, sizeof signature);
-}
-
 void parameter_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c, member_id who,
                     const char *name, const char *value, bool waits, uint64_t version, const struct key *key)
 {
     struct parameter_line l = {.who = who, .has_value = value != NULL};
-    char words[ROSTER_LINE_SIZE], hex[2 * SIGNATURE_SIZE + 1];
+    char words[ROSTER_LINE_SIZE];
     for (size_t i = 0; name[i] && i + 1 < sizeof l.is.name; i++)
         l.is.name[i] = (char)tolower((unsigned char)name[i]);
     snprintf(l.is.value, sizeof l.is.value, "%s", value ? value : "");
     put_words(words, &l);
-    sign_words(hex, c, version, words, key);
-    snprintf(line, ROSTER_LINE_SIZE, "%llu %s %s%s", (unsigned long long)version, hex,
-             waits ? "waiting" : "parameter", words + strlen("parameter"));
+    roster_sign_words(line, c, words, version, key);
+    if (waits) /* The signature stays that of the line which the approval will make of it. */
+        sprintf(line + (roster_find_words(line) - line), "waiting%s", words + strlen("parameter"));
 }
 
 void parameter_approve(char line[static ROSTER_LINE_SIZE], const struct cluster *c,
                        const struct roster_line *waits, member_id who, const struct key *key)
 {
     struct parameter_line l;
-    char words[ROSTER_LINE_SIZE], hex[2 * SIGNATURE_SIZE + 1];
+    char words[ROSTER_LINE_SIZE], second[ROSTER_LINE_SIZE];
     parameter_line_read(&l, waits->text);
     put_words(words, &l);
-    sign_words(hex, c, waits->version, words, key);
-    snprintf(line, ROSTER_LINE_SIZE, "%llu %.*s parameter %u+%u:%s %s%s%s",
+    roster_sign_words(second, c, words, waits->version, key);
+    snprintf(line, ROSTER_LINE_SIZE, "%llu %.*s parameter %u+%u:%.*s %s%s%s",
              (unsigned long long)waits->version, 2 * SIGNATURE_SIZE, strchr(waits->text, ' ') + 1,
-             (unsigned)l.who, (unsigned)who, hex, l.is.name, l.has_value ? "=" : "", l.is.value);
+             (unsigned)l.who, (unsigned)who, 2 * SIGNATURE_SIZE, strchr(second, ' ') + 1, l.is.name,
+             l.has_value ? "=" : "", l.is.value);
 }
 
 void parameter_number(char out[static PARAMETER_NUMBER_SIZE], const struct roster_line *line)

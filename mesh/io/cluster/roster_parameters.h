@@ -19,9 +19,14 @@
 #include "mesh/io/config/config.h"
 #include "mesh/io/cluster/roster.h"
 
-enum { PARAMETERS_MAX = ROSTER_PARAMETERS_MAX, PARAMETER_NUMBER_SIZE = 9 };
+/* Once the roster has a fair number of parameters, further ones go into a list of lines "NAME = 'VALUE'".  That list is
+ * stored and passed on like a long list of pg_hba rules (roster_hba.h), and this parameter names it as "list:HASH". */
+#define PARAMETER_LIST "pgmesh.parameters"
+enum { PARAMETER_LIST_MAX = 500, PARAMETER_LIST_SIZE = 32 * 1024 };
+enum { PARAMETERS_MAX = ROSTER_PARAMETERS_MAX + PARAMETER_LIST_MAX, PARAMETER_NUMBER_SIZE = 9 };
+/* This is too large for a thread's stack, and parameters_copy() touches only the memory that is in use. */
 struct parameters {
-    uint8_t n;
+    uint16_t n;
     struct config_parameter of[PARAMETERS_MAX]; /* sorted by name, in lower case */
 };
 
@@ -30,17 +35,21 @@ const char *parameter_barred(const char *name);
 /* Tells whether the parameter can make PostgreSQL run a program or load a library, directly or by writing a
  * file. */
 bool parameter_runs_program(const char *name);
-/* Tells whether a value of the parameter can cause acknowledged commits to be lost. */
-bool parameter_risks_commits(const char *name);
-/* Tells whether the parameter runs a program or risks commits, and so falls under two-person approval.  All
+/* Tells whether the parameter runs a program or can lose commits, and so falls under two-person approval.  All
  * members must agree on this, or they would accept different roster lines. */
 bool parameter_takes_two(const char *name);
+/* One admin can replace the list, so it holds nothing that needs two, and nothing that pgmesh reads from the roster. */
+bool parameter_is_listable(const char *name);
 
 /* Removes the quotes from a value that is a single postgresql.conf string, so that 'it''s' becomes it's.  Any
  * other value, such as the command '/opt/a b' %p '%f', is left unchanged. */
 void parameter_unquote(char *value);
 
 const struct config_parameter *parameters_find(const struct parameters *p, const char *name);
+void parameters_copy(struct parameters *to, const struct parameters *from);
+/* Adds the lines "NAME = 'VALUE'" for names that `p` lacks.  The text of a `list` takes the place of PARAMETER_LIST, and
+ * counts only for listable parameters. */
+void parameters_add_text(struct parameters *p, const char *text, bool list);
 /* Returns a checksum for comparing two sets of parameters.  Only the empty set has 0. */
 uint32_t parameters_digest(const struct parameters *p);
 
@@ -64,6 +73,8 @@ bool parameter_lacks_approval(const struct cluster *c, const struct parameter_li
 /* Tells whether two lines are about the same parameter. */
 bool parameter_line_same(const struct roster_line *a, const struct roster_line *b);
 
+/* Returns the line that gives the parameter its value, or NULL. */
+const struct roster_line *parameter_line_find(const struct roster *r, const char *name);
 /* Collects the parameters that are in force, sorted by name. */
 void parameters_of_roster(struct parameters *out, const struct roster *r);
 /* Regions are stored as parameters, because members and application hosts of older pgmesh versions accept those but

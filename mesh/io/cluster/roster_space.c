@@ -179,7 +179,7 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
     case ROSTER_LIMIT_PARAMETERS:
         problem_fact(err, "too many cluster-wide parameters");
         problem_detail(err,
-                       "The cluster can store %d parameter names in %d kB. Parameters that were unset, "
+                       "The roster can store %d parameter names in %d kB. Parameters that were unset, "
                        "pg_hba rules and changes that await approval count too.",
                        ROSTER_PARAMETERS_MAX, ROSTER_PARAMETERS_TEXT / 1024);
         return problem_hint(

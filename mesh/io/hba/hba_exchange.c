@@ -168,22 +168,15 @@ void hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const
 
 /* ---- from and to the command ---- */
 
-static bool has_list(const struct roster *r)
-{
-    uint8_t hash[HASH_SIZE];
-    for (int i = 0; i < r->n; i++)
-        if (roster_hba_names_list(hash, &r->line[i]))
-            return true;
-    return false;
-}
-
 /* An older database server would keep its previous rules.  Once the cluster has a long list, no member prevents
  * a change, because access must always be revocable.  The command then warns about such a server. */
 static bool check_members(const struct hba_member *m, struct problem *err)
 {
     const struct core *c = m->core;
-    if (has_list(&m->folder->roster))
-        return true;
+    uint8_t hash[HASH_SIZE];
+    for (int i = 0; i < m->folder->roster.n; i++)
+        if (roster_hba_names_list(hash, &m->folder->roster.line[i]))
+            return true;
     for (int i = 0; i < c->n_members; i++) {
         const struct member *member = &c->members[i];
         const struct peer *p = &c->peers[i];
@@ -216,8 +209,9 @@ static bool take_upload(struct hba_arrival *a, const struct hba_member *m, const
         memcpy(a->hash, p->hash, HASH_SIZE);
     }
     if (!append_piece(a, p)) {
-        problem_fact(err, "the member did not receive the pg_hba rules in order");
-        return problem_hint(err, "Another command may be changing the rules. Run the command again.");
+        problem_fact(err, "the member did not receive the list in order");
+        return problem_hint(err,
+                            "Another command may be changing rules or parameters. Run the command again.");
     }
     return true;
 }
@@ -308,7 +302,7 @@ void hba_task_run(struct hba_task *t, const char *state_dir)
     else if (roster_hba_has_hash(t->text, t->hash))
         t->is_done = hba_store_save(state_dir, t->roster, t->text, &t->problem);
     else
-        problem_fact(&t->problem, "the received pg_hba rules do not match their hash");
+        problem_fact(&t->problem, "the received list does not match its hash");
 }
 
 json_t *hba_exchange_finish(struct hba_exchange *x, const struct hba_member *m, const struct hba_task *t,

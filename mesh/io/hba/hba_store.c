@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/config/config_line.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/text.h"
 
@@ -46,25 +45,39 @@ char *hba_store_read_rules(const char *state_dir, const struct parameters *p)
     return roster_hba_read(rules, p) ? strdup(rules) : NULL;
 }
 
-bool hba_store_find_accepted(uint8_t hash[static HASH_SIZE], const char *state_dir)
+bool hba_store_expand(const char *state_dir, struct parameters *p)
+{
+    uint8_t hash[HASH_SIZE];
+    const struct config_parameter *named = parameters_find(p, PARAMETER_LIST);
+    char *list = named && roster_list_read_hash(hash, named->value) ? hba_store_read(state_dir, hash) : NULL;
+    if (list == NULL)
+        return named == NULL;
+    parameters_add_text(p, list, true);
+    free(list);
+    return true;
+}
+
+bool hba_store_load(const char *state_dir, const char *file, struct parameters *p)
 {
     char path[FILE_PATH_SIZE];
-    size_t n;
-    struct config_line line;
-    struct parameters first = {.n = 0};
-    char *kept = file_path(path, state_dir, HBA_ACCEPTED_FILE)
-                     ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, &n, NULL)
+    char *kept = file_path(path, state_dir, file)
+                     ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, NULL, NULL)
                      : NULL;
+    p->n = 0;
     if (kept == NULL)
         return false;
-    roster_hba_name(first.of[0].name, 0);
-    struct text_lines lines = {.next = kept, .end = kept + n};
-    while (first.n == 0 && text_lines_next(&lines))
-        if (config_line_read(&line, lines.line, lines.line_end, CONFIG_LINE_NODE) == CONFIG_LINE_SET &&
-            strcmp(line.name, first.of[0].name) == 0 && strlen(line.value) < CONFIG_PARAMETER_SIZE)
-            memcpy(first.of[first.n++].value, line.value, strlen(line.value) + 1);
+    parameters_add_text(p, kept, false);
     free(kept);
-    return roster_hba_find_list(hash, &first);
+    return true;
+}
+
+bool hba_store_find_accepted(uint8_t hash[static HASH_SIZE], const char *state_dir)
+{
+    struct parameters *p = malloc(sizeof *p);
+    bool found =
+        p != NULL && hba_store_load(state_dir, HBA_ACCEPTED_FILE, p) && roster_hba_find_list(hash, p);
+    free(p);
+    return found;
 }
 
 static bool is_named(const struct roster *r, const uint8_t hash[static HASH_SIZE])

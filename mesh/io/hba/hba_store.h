@@ -1,4 +1,4 @@
-/* hba_store.h: the lists of cluster-wide pg_hba rules that are too long for the roster (roster_hba.h).
+/* hba_store.h: the lists of cluster-wide pg_hba rules, or parameters, that are too long for the roster (roster_hba.h).
  *
  * Each list is a file in the state directory, named after its hash.  A file is used only if its contents have that
  * hash, so a list is as trustworthy as the signed roster line that names it, whoever delivered it. */
@@ -12,6 +12,10 @@
 /* What a server reports while it lacks the list.  Version 0.2 reports the same for every long list. */
 #define HBA_INCOMPLETE_REASON "the cluster-wide pg_hba rules stored on this member are incomplete"
 
+/* Reads a file of parameters in the state directory.  Returns false if there is none. */
+bool hba_store_load(const char *state_dir, const char *file, struct parameters *p);
+/* Adds the parameters of the list that `p` names, if any.  Returns false if that list is missing. */
+bool hba_store_expand(const char *state_dir, struct parameters *p);
 /* Finds the list that this member's server uses, which the roster may no longer name. */
 bool hba_store_find_accepted(uint8_t hash[static HASH_SIZE], const char *state_dir);
 /* Returns the list, which the caller frees, or NULL if it is missing or damaged. */

@@ -248,6 +248,12 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
             return problem_hint(err, "This pgmesh command did not request that approval. Repeat the "
                 "command with the pgmesh version that the member runs.");
         }
+        /* HTTP and older commands know nothing of the list, in which the parameter would stay. */
+        if (takes_effect && !p.has_value && p.who != MEMBER_NONE && parameter_is_listable(p.is.name) &&
+            parameter_line_find(&s->folder->roster, PARAMETER_LIST) && !parameter_line_find(&s->folder->roster, p.is.name)) {
+            problem_fact(err, "cannot unset %s in this way, because the cluster has so many parameters", p.is.name);
+            return problem_hint(err, "Run \"pgmesh unset\" with the pgmesh version that the member runs.");
+        }
         const struct cluster_member *who = cluster_member(&s->folder->cluster, p.who),
                                     *second = cluster_member(&s->folder->cluster, p.second);
         const struct cluster_member *expired = who && who->member.expired         ? who

@@ -137,8 +137,6 @@ static void add_observer(json_t *out, const struct sight *s)
     FIELD_SET(out, postgres, json_string(s->beat.sql_seen_ms <= SEEN_MS ? "reaches primary" : "no contact"));
     FIELD_SET(out, sql_seen_ms,
               s->beat.sql_seen_ms == EVIDENCE_NEVER ? json_null() : json_integer(s->beat.sql_seen_ms));
-    FIELD_SET(out, outage_ms,
-              s->beat.outage_ms == EVIDENCE_NEVER ? json_null() : json_integer(s->beat.outage_ms));
 }
 
 /* Major versions of PostgreSQL that the host has; null: not known. */
@@ -300,6 +298,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
     FIELD_SET(out, protocol, s.beat.reads ? json_integer(s.beat.reads) : json_null());
     FIELD_SET(out, supports_restore,
               json_boolean(m->member.id == c->self || s.beat.roster_reads >= ROSTER_READS_RESTORE));
+    FIELD_SET(out, supports_parameter_list, json_boolean(s.beat.roster_reads >= ROSTER_READS_LIST));
     if (m->n_pg) {
         json_t *replication = json_array();
         for (int i = 0; i < m->n_pg; i++)
@@ -315,6 +314,9 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
         add_database(out, c, &s, record_is_database(decided(c), m->member.id) ? primary_lsn : 0);
     else if (m->member.role == ROLE_OBSERVER)
         add_observer(out, &s);
+    if (m->member.role != ROLE_DATABASE)
+        FIELD_SET(out, outage_ms,
+                  json_number_or_null(s.beat.outage_ms == EVIDENCE_NEVER ? -1LL : s.beat.outage_ms));
     else
         FIELD_SET(out, postgres, json_string("none"));
     return out;

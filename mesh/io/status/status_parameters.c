@@ -3,6 +3,7 @@
 
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/cluster/roster_hba.h"
+#include "mesh/io/hba/hba_store.h"
 #include "mesh/io/status/status_hba.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/core/state/members.h"
@@ -18,27 +19,37 @@ static json_t *person_or_root(const struct cluster *c, member_id who)
     return who == MEMBER_NONE ? json_null() : json_string(cluster_member_name(c, who));
 }
 
-static void add_line(json_t *set, json_t *waiting, const struct cluster *c, const struct roster_line *line)
+static json_t *describe_parameter(const struct cluster *c, const struct parameter_line *p)
+{
+    return json_pack("{s:s, s:o, s:b, s:o}", KEY(name), p->is.name, KEY(value), status_text(p->is.value),
+                     KEY(runs_program), (int)parameter_runs_program(p->is.name), KEY(by),
+                     person_or_root(c, p->who));
+}
+
+static void add_set(json_t *set, const struct cluster *c, const struct roster *r,
+                    const struct config_parameter *is)
+{
+    struct parameter_line p = {.is = *is};
+    const struct roster_line *line = parameter_line_find(r, is->name);
+    if (roster_hba_is_part(is->name) || (line != NULL && !parameter_line_read(&p, line->text)))
+        return;
+    json_t *one = describe_parameter(c, &p);
+    FIELD_SET(one, approved_by, person_or_root(c, p.second));
+    FIELD_SET(one, listed, json_boolean(line == NULL));
+    json_array_append_new(set, one);
+}
+
+static void add_waiting(json_t *waiting, const struct cluster *c, const struct roster_line *line)
 {
     struct parameter_line p;
     char number[PARAMETER_NUMBER_SIZE];
-    if (!roster_is_parameter(line->kind) || !parameter_line_read(&p, line->text) ||
-        (!p.has_value && line->kind != ROSTER_WAITING))
+    if (line->kind != ROSTER_WAITING || !parameter_line_read(&p, line->text) || roster_hba_is_part(p.is.name))
         return;
-    if (roster_hba_is_part(p.is.name))
-        return;
-    json_t *one = json_pack("{s:s, s:o, s:b, s:o}", KEY(name), p.is.name, KEY(value), status_text(p.is.value),
-                            KEY(runs_program), (int)parameter_runs_program(p.is.name), KEY(by),
-                            person_or_root(c, p.who));
-    if (line->kind == ROSTER_WAITING) {
-        parameter_number(number, line);
-        FIELD_SET(one, number, json_string(number));
-        FIELD_SET(one, unset, json_boolean(!p.has_value));
-        json_array_append_new(waiting, one);
-        return;
-    }
-    FIELD_SET(one, approved_by, person_or_root(c, p.second));
-    json_array_append_new(set, one);
+    json_t *one = describe_parameter(c, &p);
+    parameter_number(number, line);
+    FIELD_SET(one, number, json_string(number));
+    FIELD_SET(one, unset, json_boolean(!p.has_value));
+    json_array_append_new(waiting, one);
 }
 
 static json_t *apart_json(const char *encoded)
@@ -79,23 +90,21 @@ json_t *status_parameters(const struct status_view *v, const struct roster *r, c
 {
     struct parameters *now = malloc(sizeof *now);
     json_t *set = json_array(), *waiting = json_array(), *hosts = json_array();
-    if (now)
+    uint32_t digest = 0;
+    if (now) {
         parameters_of_roster(now, r);
-    for (unsigned i = 0; now && i < now->n; i++) /* by name */
-        for (int k = 0; k < r->n; k++) {
-            struct parameter_line p;
-            if (r->line[k].kind == ROSTER_PARAMETER && parameter_line_read(&p, r->line[k].text) &&
-                strcmp(p.is.name, now->of[i].name) == 0)
-                add_line(set, waiting, v->cluster, &r->line[k]);
-        }
+        digest = parameters_digest(now);
+        hba_store_expand(state_dir, now);
+    }
+    for (unsigned i = 0; now && i < now->n; i++)
+        add_set(set, v->cluster, r, &now->of[i]);
     for (int i = 0; i < r->n; i++)
-        if (r->line[i].kind == ROSTER_WAITING)
-            add_line(set, waiting, v->cluster, &r->line[i]);
+        add_waiting(waiting, v->cluster, &r->line[i]);
     for (int i = 0; now && i < v->cluster->n; i++) {
         const struct cluster_member *m = &v->cluster->members[i];
         if (m->member.role == ROLE_DATABASE && !m->member.revoked &&
             record_is_database(&v->core->disk.decided.proposal.record, m->member.id))
-            json_array_append_new(hosts, host_json(v, m, parameters_digest(now)));
+            json_array_append_new(hosts, host_json(v, m, digest));
     }
     json_t *hba = status_hba_rules(now, state_dir);
     status_hba_add_waiting(waiting, v->cluster, r, state_dir);

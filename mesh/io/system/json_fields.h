@@ -52,7 +52,8 @@ struct json_keys {
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
         none_good, scrub_overdue,
-        acknowledged_kept, ailing, busy, frozen, supports_restore, two_persons, undecided, unset, valid, verified, vote, voter;
+        acknowledged_kept, ailing, busy, frozen, listed, supports_parameter_list, supports_restore,
+        two_persons, undecided, unset, valid, verified, vote, voter;
     field_other accepted, addresses, apart, archive, archive_command, archiver, backup, ballot, behind,
         collations, commit_library_installed, commit_sites, compaction_barred, counted, counters, course,
         databases, events, evidence, fields, following, hba, hears, history, host, hosts, invitations, joint,

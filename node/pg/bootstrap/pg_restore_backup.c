@@ -167,7 +167,7 @@ static char *write_text(struct pg_restore_job *r)
     static struct parameters cluster;
     char *text = malloc(PG_CONFIG_TEXT);
     pthread_mutex_lock(&h->lock);
-    cluster = h->parameters.taken;
+    parameters_copy(&cluster, &h->parameters.taken);
     pthread_mutex_unlock(&h->lock);
     s.cluster = r->timeline ? &cluster : NULL;
     restored = *h->config;

@@ -8,7 +8,6 @@
 #include "mesh/io/hba/hba_store.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/clock.h"
-#include "mesh/io/config/config_line.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
@@ -42,40 +41,16 @@ static void save_parameters(struct hand *h, const char *file, const struct param
     free(room);
 }
 
-/* Reads a file that save_parameters() wrote.  Returns false if there is none. */
-static bool load_parameters(struct hand *h, const char *file, struct parameters *p)
-{
-    char path[FILE_PATH_SIZE];
-    size_t n;
-    struct config_line line;
-    p->n = 0;
-    char *kept = hand_path(path, h->config->state_dir, "%s", file)
-                     ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, &n, NULL)
-                     : NULL;
-    if (kept == NULL)
-        return false;
-    struct text_lines lines = {.next = kept, .end = kept + n};
-    while (text_lines_next(&lines) && p->n < PARAMETERS_MAX)
-        if (config_line_read(&line, lines.line, lines.line_end, CONFIG_LINE_NODE) == CONFIG_LINE_SET &&
-            parameter_barred(line.name) == NULL && strlen(line.value) < CONFIG_PARAMETER_SIZE) {
-            struct config_parameter *to = &p->of[p->n++];
-            memcpy(to->name, line.name, strlen(line.name) + 1);
-            memcpy(to->value, line.value, strlen(line.value) + 1);
-        }
-    free(kept);
-    return true;
-}
-
 /* ---- requested parameters ------------------------------------------------------------------------------ */
 
 void pg_parameters_open(struct hand *h, const struct parameters *asked)
 {
     struct pg_parameters *p = &h->parameters;
-    load_parameters(h, TAKEN, &p->taken);
-    p->has_proven = load_parameters(h, PROVEN, &p->proven);
+    hba_store_load(h->config->state_dir, TAKEN, &p->taken);
+    p->has_proven = hba_store_load(h->config->state_dir, PROVEN, &p->proven);
     p->tried_at = instant_never();
     if (asked)
-        p->asked = *asked;
+        parameters_copy(&p->asked, asked);
     atomic_store(&p->news, p->asked.n + p->taken.n > 0);
 }
 
@@ -85,7 +60,7 @@ void pg_parameters_ask(struct hand *h, const struct parameters *asked)
     pthread_mutex_lock(&h->lock);
     bool same = parameters_digest(&p->asked) == parameters_digest(asked);
     if (!same)
-        p->asked = *asked;
+        parameters_copy(&p->asked, asked);
     /* If the last dry run rejected a parameter, repeat it even for unchanged parameters, because the pg_hba rules that
      * it lacked may have arrived from another member since. */
     bool refused = p->refused;
@@ -116,7 +91,7 @@ bool pg_parameters_undecided(const struct hand *h)
 struct trial {
     struct hand *h;
     struct pg_config_state state;
-    struct parameters asked, taken, next;
+    struct parameters asked, taken, next, former;
     struct parameter_results apart, before; /* rejected or overridden parameters, in this run and the last */
     uint32_t digest;                        /* the digest of all requested parameters */
     bool refused;
@@ -133,13 +108,17 @@ static bool has_other_tls(const struct parameters *a, const struct parameters *b
     return false;
 }
 
-/* Makes a dry run with the parameters `p`.  If they change the TLS settings, TLS is checked too, because the standbys
+/* Takes the parameters `p` if they pass a dry run.  If they change the TLS settings, TLS is checked too, because the standbys
  * might no longer be able to connect. */
-static bool try_parameters(struct trial *t, const struct parameters *p, struct problem *why)
+static bool take_parameters(struct trial *t, const struct parameters *p, struct problem *why)
 {
     bool other_tls = has_other_tls(p, &t->taken) || has_other_tls(&t->taken, p);
     t->state.cluster = p;
-    return pg_dry_run(t->h, &t->state, other_tls ? TRIAL_RUNNING_TLS : TRIAL_RUNNING, why);
+    if (parameters_digest(p) != parameters_digest(&t->taken) &&
+        !pg_dry_run(t->h, &t->state, other_tls ? TRIAL_RUNNING_TLS : TRIAL_RUNNING, why))
+        return false;
+    parameters_copy(&t->taken, p);
+    return true;
 }
 
 /* Sets `name` in `to` to its value in `from`, or removes it if `from` has none. */
@@ -173,25 +152,22 @@ static void note_refusal(struct trial *t, const char *name, const char *reason)
                   reason);
 }
 
-/* Tries the changes to `names` one at a time and keeps those that PostgreSQL accepts, so that one bad value
- * does not block the others.  With `gone`, only removals are tried, and otherwise only new values. */
+/* Tries the changes to `names` and keeps those that PostgreSQL accepts.  A group that fails is halved, so that one bad value
+ * neither blocks the others nor costs a dry run for each.  With `gone`, only removals are tried, and otherwise only new values. */
 static void try_each(struct trial *t, const struct parameters *names, bool gone)
 {
-    for (unsigned i = 0; i < names->n && !hand_ends(t->h); i++) {
-        const char *name = names->of[i].name;
-        const struct config_parameter *was = parameters_find(&t->taken, name),
-                                      *is = parameters_find(&t->asked, name);
+    for (unsigned at = 0, group = names->n; at < names->n && !hand_ends(t->h);) {
         struct problem why = {0};
-        bool unchanged = was && is && strcmp(was->value, is->value) == 0;
-        if (roster_hba_is_part(name) || gone == (is != NULL) || unchanged)
-            continue;
-        t->next = t->taken;
-        copy_parameter(&t->next, &t->asked, name);
-        if (try_parameters(t, &t->next, &why)) {
-            t->taken = t->next;
-            continue;
-        }
-        note_refusal(t, name, why.fact);
+        parameters_copy(&t->next, &t->taken);
+        for (unsigned i = at; i < at + group && i < names->n; i++)
+            if (!roster_hba_is_part(names->of[i].name) &&
+                gone == !parameters_find(&t->asked, names->of[i].name))
+                copy_parameter(&t->next, &t->asked, names->of[i].name);
+        bool good = take_parameters(t, &t->next, &why);
+        if (!good && group == 1)
+            note_refusal(t, names->of[at].name, why.fact);
+        at += good || group == 1 ? group : 0;
+        group = good ? 2 * group : (group + 1) / 2;
     }
 }
 
@@ -212,41 +188,48 @@ static bool has_rules(const struct hand *h, const struct parameters *p)
     return found;
 }
 
-/* Waits for a long list of pg_hba rules to reach this member.  The parameters contain only the hash of such a list, and
- * the list itself arrives a moment later (hba_store.h).  If we rejected the rules in the meantime, the operator's
- * command would undo the change. */
-static void await_list(const struct trial *t)
+/* Pauses, and returns false once a list is overdue.  The parameters contain only the hash of a long list, and the list
+ * itself arrives a moment later (hba_store.h).  If we refused in the meantime, the operator's command would undo the change. */
+static bool await_list(const struct trial *t, instant began)
 {
-    uint8_t hash[HASH_SIZE];
-    instant began = fence_now();
-    if (!roster_hba_find_list(hash, &t->asked))
-        return;
-    while (!has_rules(t->h, &t->asked) && hand_ms_since(began) < LIST_WAIT_MS && !hand_ends(t->h))
-        poll(NULL, 0, LIST_LOOK_MS);
+    poll(NULL, 0, LIST_LOOK_MS);
+    return hand_ms_since(began) < LIST_WAIT_MS && !hand_ends(t->h);
 }
 
 /* Keeps the previous pg_hba rules if the new list is incomplete, because half a list could admit a client
  * that the other half rejects. */
 static void drop_incomplete_rules(struct trial *t)
 {
-    await_list(t);
-    if (has_rules(t->h, &t->asked))
-        return;
-    copy_rules(&t->asked, &t->taken);
-    note_refusal(t, HBA_RESULT_NAME, HBA_INCOMPLETE_REASON);
+    uint8_t hash[HASH_SIZE];
+    for (instant began = fence_now(); !has_rules(t->h, &t->asked);)
+        if (!roster_hba_find_list(hash, &t->asked) || !await_list(t, began)) {
+            copy_rules(&t->asked, &t->taken);
+            note_refusal(t, HBA_RESULT_NAME, HBA_INCOMPLETE_REASON);
+            return;
+        }
+}
+
+/* Without the list, every parameter that could be in it keeps its accepted value. */
+static void expand_list(struct trial *t)
+{
+    for (instant began = fence_now(); !hba_store_expand(t->h->config->state_dir, &t->asked);) {
+        if (await_list(t, began))
+            continue;
+        parameters_add_text(&t->asked, "", true);
+        for (const struct config_parameter *p = t->taken.of; p < t->taken.of + t->taken.n; p++)
+            if (parameter_is_listable(p->name) && !parameters_find(&t->asked, p->name))
+                copy_parameter(&t->asked, &t->taken, p->name);
+        note_refusal(t, PARAMETER_LIST, "the list of parameters has not reached this member");
+    }
 }
 
 /* Tries the new pg_hba rules in one dry run.  They span several parameters, which must be accepted together. */
 static void try_rules(struct trial *t)
 {
     struct problem why = {0};
-    t->next = t->taken;
+    parameters_copy(&t->next, &t->taken);
     copy_rules(&t->next, &t->asked);
-    if (parameters_digest(&t->next) == parameters_digest(&t->taken))
-        return;
-    if (try_parameters(t, &t->next, &why))
-        t->taken = t->next;
-    else
+    if (!take_parameters(t, &t->next, &why))
         note_refusal(t, HBA_RESULT_NAME, why.fact);
 }
 
@@ -273,7 +256,7 @@ static void keep_result(struct trial *t)
     struct pg_parameters *p = &h->parameters;
     pthread_mutex_lock(&h->lock);
     bool other = parameters_digest(&p->taken) != parameters_digest(&t->taken);
-    p->taken = t->taken;
+    parameters_copy(&p->taken, &t->taken);
     p->tried = t->digest;
     /* Do not report the result until the worker thread has written the parameters to pgmesh.conf. */
     p->told_us = INT64_MAX;
@@ -299,24 +282,21 @@ void pg_parameters_try(struct hand *h)
     atomic_store(&h->parameters.trying, true);
     atomic_store(&h->parameters.news, false);
     pthread_mutex_lock(&h->lock);
-    t->asked = h->parameters.asked;
-    t->taken = h->parameters.taken;
+    parameters_copy(&t->asked, &h->parameters.asked);
+    parameters_copy(&t->taken, &h->parameters.taken);
     t->state = h->conf;
     t->before = h->parameters.apart;
     pthread_mutex_unlock(&h->lock);
     t->state.upstream = NULL;
     t->state.nobody = true;
     t->digest = parameters_digest(&t->asked);
+    expand_list(t);
     drop_incomplete_rules(t);
-    if (parameters_digest(&t->asked) != parameters_digest(&t->taken)) {
-        if (try_parameters(t, &t->asked, &why))
-            t->taken = t->asked;
-        else {
-            const struct parameters before = t->taken;
-            try_rules(t);
-            try_each(t, &before, true);
-            try_each(t, &t->asked, false);
-        }
+    if (!take_parameters(t, &t->asked, &why)) {
+        parameters_copy(&t->former, &t->taken);
+        try_rules(t);
+        try_each(t, &t->former, true);
+        try_each(t, &t->asked, false);
     }
     tell_own(t);
     if (hand_ends(h))
@@ -335,7 +315,7 @@ void pg_parameters_start(struct hand *h, struct pg_config_state *s)
     pthread_mutex_lock(&h->lock);
     bool others = p->has_proven && parameters_digest(&p->proven) != parameters_digest(&p->taken);
     p->goes_back = h->start_failed && others && !p->goes_back;
-    p->started = p->goes_back ? p->proven : p->taken;
+    parameters_copy(&p->started, p->goes_back ? &p->proven : &p->taken);
     p->starts = true;
     uint8_t hash[HASH_SIZE];
     bool has_list = roster_hba_find_list(hash, &p->taken);
@@ -373,7 +353,7 @@ void pg_parameters_started(struct hand *h)
         return;
     p->starts = false;
     bool known = p->has_proven && parameters_digest(&p->proven) == parameters_digest(&p->started);
-    p->proven = p->started;
+    parameters_copy(&p->proven, &p->started);
     p->has_proven = true;
     if (!known)
         save_parameters(h, PROVEN, &p->proven);

@@ -29,7 +29,7 @@
 
 struct hand_member;
 
-enum { PG_CONFIG_TEXT = 96 * 1024, PG_NAMES_SIZE = 1024, PG_APPLICATION_SIZE = 64 };
+enum { PG_CONFIG_TEXT = 160 * 1024, PG_NAMES_SIZE = 1024, PG_APPLICATION_SIZE = 64 };
 enum { PG_CONNINFO_SIZE = 5 * FILE_PATH_SIZE };
 /* "pgmesh-member leave" finds the parts of pgmesh.conf by these, also in a file that an earlier version wrote. */
 #define PG_CONFIG_INLINED_HEADING "# PostgreSQL refuses"

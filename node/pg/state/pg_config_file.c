@@ -117,7 +117,7 @@ void pg_config_read_own(struct hand *h, struct pg_config_state *s)
     struct parameters *cluster = malloc(sizeof *cluster);
     pthread_mutex_lock(&h->lock);
     if (cluster)
-        *cluster = s->cluster ? *s->cluster : h->parameters.taken;
+        parameters_copy(cluster, s->cluster ? s->cluster : &h->parameters.taken);
     pthread_mutex_unlock(&h->lock);
     s->cluster = cluster;
     char path[FILE_PATH_SIZE];

@@ -362,6 +362,24 @@ START_TEST(there_is_a_limit)
 }
 END_TEST
 
+/* Whoever wrote the list, it cannot bypass the second admin, and does not override the roster. */
+START_TEST(the_list_holds_only_what_one_admin_may_set)
+{
+    fresh(true);
+    ck_assert(take(line_of(OPS + 1, "work_mem", "1MB", 1, &base.keys[OPS])));
+    ck_assert(take(line_of(OPS + 1, PARAMETER_LIST, "list:00", 2, &base.keys[OPS])));
+    parameters_add_text(&now,
+                        "archive_command = 'sh'\nSynchronous_Commit = 'off'\npgmesh.regions = 'a=b'\n"
+                        "pgmesh.hba_1_init = 'x'\ninclude = 'x'\nport = '1'\nwork_mem = '2MB'\n"
+                        "App.Name = 'it''s'\napp.name = 'again'\nnonsense",
+                        true);
+    ck_assert_int_eq(now.n, 2);
+    ck_assert_str_eq(now.of[0].name, "app.name");
+    ck_assert_str_eq(now.of[0].value, "it's");
+    ck_assert_str_eq(now.of[1].value, "1MB");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("parameters");
@@ -379,5 +397,6 @@ int main(void)
     tcase = suite_case(suite, "many");
     tcase_add_test(tcase, the_order_makes_no_difference);
     tcase_add_test(tcase, there_is_a_limit);
+    tcase_add_test(tcase, the_list_holds_only_what_one_admin_may_set);
     return suite_run(suite);
 }

@@ -70,7 +70,7 @@ static bool is_stored(const char *rules)
 START_TEST(only_the_named_list_is_stored)
 {
     long long n = sizeof RULES - 1;
-    ck_assert_ptr_nonnull(strstr(upload(RULES, 0, n, "host all all all gss\n"), "do not match"));
+    ck_assert_ptr_nonnull(strstr(upload(RULES, 0, n, "host all all all gss\n"), "does not match"));
     ck_assert_ptr_nonnull(strstr(upload(RULES, 0, n - 1, RULES), "in order"));
     ck_assert_ptr_nonnull(strstr(upload(RULES, 0, HBA_LIST_SIZE, RULES), "in order"));
     ck_assert_ptr_nonnull(strstr(upload(RULES, 0, -1, RULES), "in order"));
