@@ -104,7 +104,7 @@ const struct command_row commands[] = {
      "Verifies that a standby can take over, and that switching back works. Suitable for a monthly\n"
      "timer. The drill starts only if \"pgmesh ready\" reports ready, and waits for that again after each\n"
      "switchover. If the wait times out, the drill switches back anyway, provided that no data can be\n"
-     "lost, and exits with code 1. Observers measure the outage, and --output json includes the figures.\n"
+     "lost, and exits with code 1. Observers and local ports measure the outage; --output json has the figures.\n"
      "Requires an operator key.\n"
      "\n"
      "Example:\n"

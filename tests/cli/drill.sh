@@ -9,6 +9,7 @@ import json, socket, sys
 status = json.load(open(sys.argv[1]))
 status["cluster"], status["cluster_id"] = "orders", json.load(open("made.json"))["cluster_id"]
 status["members"] = [m for m in status["members"] if m["role"] != "observer"]
+next(m for m in status["members"] if m["name"] == "wit1")["outage_ms"] = 321
 rosters = 0
 def switch():
     there = "db3" if status["primary"] == "db1" else "db1"
@@ -40,4 +41,5 @@ start member python3 member.py "$here/recorded/healthy.json"
 verdict 'the member listens' await test -S member.sock
 expect 'drill: the way back is tried again when the member gives no answer' 0 '' drill --even-degraded --config orders/operator/pgmesh.conf --control member.sock --output json
 holds 'there and back' '.done and .primary == "db1" and (.legs | map(.to)) == ["db3", "db1"]'
+holds 'a witness passes on what its application hosts measured' '.legs[0].outages == [{observer: "application hosts", outage_ms: 321}]'
 verdict 'without a complaint' [ -z "$err" ]

@@ -2,8 +2,8 @@
  *
  * It begins only when the mesh is ready, and waits after each leg until it is so again.  It does not leave the primary on the other
  * host: when the mesh takes too long, the way back is ordered all the same, which the members refuse if it could lose anything; and who
- * interrupts it waits for the way back.  What applications saw is what the observers measured (status,
- * members[].outage_ms); without an observer only the order's own time is known. */
+ * interrupts it waits for the way back.  What applications saw is what observers and local ports measured (status,
+ * members[].outage_ms); without them only the order's own time is known. */
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
@@ -33,7 +33,7 @@ enum { LOOK_MS = 100, OBSERVERS_MS = 3000, SETTLE_S = 60, CALM_MS = 1000 };
 struct drill {
     struct inspect *x;
     bool one_way, even_degraded;
-    int settle_ms;
+    long long settle_ms;
     char home[NAME_SIZE], away[NAME_SIZE], cluster[64];
     json_t *legs, *findings;
 };
@@ -84,8 +84,7 @@ static int begin(struct drill *d)
     snprintf(d->home, sizeof d->home, "%s", v.primary);
     snprintf(d->away, sizeof d->away, "%s", away);
     snprintf(d->cluster, sizeof d->cluster, "%s", v.cluster);
-    bool refused = r == READY_NOT || (r == READY_DEGRADED && !d->even_degraded);
-    if (refused)
+    if (r == READY_NOT || (r == READY_DEGRADED && !d->even_degraded))
         return output_fail(&d->x->out, EXIT_REFUSED,
                            text("cannot start the drill: the cluster is %s",
                                 r == READY_NOT ? "not ready for a failover" : "degraded"),
@@ -99,7 +98,7 @@ static int begin(struct drill *d)
 
 /* ---- one leg ---------------------------------------------------------------------------------------------------------- */
 
-/* What the observers say of the new term, waited for a moment: they ask ten times a second. */
+/* Observers are awaited for a moment.  A witness is not, because its application hosts measure only while they are used. */
 static json_t *outages(struct drill *d, const char *primary)
 {
     static struct view v;
@@ -113,13 +112,12 @@ static json_t *outages(struct drill *d, const char *primary)
         all = answer != NULL && strcmp(v.primary, primary) == 0;
         for (int i = 0; answer != NULL && i < v.n; i++) {
             const struct view_member *m = &v.members[i];
-            if (m->role != ROLE_OBSERVER || m->state != MEMBER_UP)
-                continue;
             long long ms = FIELD_NUMBER(m->json, outage_ms, -1);
-            all = all && ms >= 0;
-            if (ms >= 0)
-                json_array_append_new(
-                    list, json_pack("{s:s,s:I}", "observer", m->name, "outage_ms", (json_int_t)ms));
+            bool observes = m->role == ROLE_OBSERVER;
+            all = all && (ms >= 0 || !observes || m->state != MEMBER_UP);
+            if (ms >= 0 && m->state == MEMBER_UP)
+                json_array_append_new(list, json_pack("{s:s,s:I}", "observer", observes ? m->name : "application hosts",
+                                                      "outage_ms", (json_int_t)ms));
         }
         json_decref(answer);
         all = all || clock_ms() > until;
@@ -234,8 +232,8 @@ static int leg(struct drill *d, const char *from, const char *to, bool *settled)
     if (code != EXIT_OK)
         return code;
     long long ordered_ms = clock_ms() - since;
-    json_t *seen = outages(d, to);
     *settled = settle(d, to, &settled_ms);
+    json_t *seen = outages(d, to);
     json_array_append_new(d->legs, json_pack("{s:s,s:s,s:I,s:I,s:o,s:o}", "from", from, "to", to, "term",
                                              (json_int_t)term + 1, "ordered_ms", (json_int_t)ordered_ms,
                                              "outages", seen, "ready_again_ms",
@@ -258,7 +256,7 @@ static void print_leg(struct inspect *x, const json_t *one)
         output_text(&x->out, 6, "      no primary for %s, measured by %s",
                     text_duration(FIELD_NUMBER(o, outage_ms, 0)), FIELD_TEXT(o, observer));
     if (json_array_size(seen) == 0)
-        output_text(&x->out, 6, "      the outage was not measured by any observer");
+        output_text(&x->out, 6, "      the outage was not measured: that takes an observer, or a local port in use");
 }
 
 static int not_ready(struct drill *d, const char *primary)
@@ -304,21 +302,14 @@ static int carry_out(struct drill *d)
     return EXIT_OK;
 }
 
-static bool take_settle(struct drill *d, const char *value)
-{
-    long long ms = units_ms(value, QUANTITY_S);
-    d->settle_ms = (int)ms;
-    return ms >= QUANTITY_S && ms <= QUANTITY_D;
-}
-
 int command_drill(struct inspect *x)
 {
     static struct drill d;
     const char *value;
     int code = EXIT_OK, option;
-    d = (struct drill){.x = x, .settle_ms = SETTLE_S * 1000, .legs = json_array()};
+    d = (struct drill){.x = x, .settle_ms = SETTLE_S * 1000LL, .legs = json_array()};
     while ((option = args_next(x, &value, &code)) >= 0)
-        if (option == DRILL_SETTLE && !take_settle(&d, value))
+        if (option == DRILL_SETTLE && ((d.settle_ms = units_ms(value, QUANTITY_S)) < QUANTITY_S || d.settle_ms > QUANTITY_D))
             return usage(x, text("invalid timeout \"%s\"", value),
                          "Specify seconds, or a time with a unit, such as 2min. The maximum is one day.");
     if (option == ARGS_STOP || !args_read(x, 0, "Specify the standby with --to MEMBER.", &code))
