@@ -66,13 +66,14 @@ static void find_unlogged(struct hand *h, struct pg_hazards *w)
  * after the file has been replaced. */
 static void find_old_guard(struct hand *h)
 {
-    char program[32], said[64] = "", version[sizeof h->sample.old_version] = "";
-    snprintf(program, sizeof program, "/proc/%d/exe", (int)getppid());
-    struct run run = {.program = program,
+    char link[32], program[FILE_PATH_SIZE] = "", said[64] = "", version[sizeof h->sample.old_version] = "";
+    snprintf(link, sizeof link, "/proc/%d/exe", (int)getppid());
+    struct run run = {.program = link,
                       .args = (const char *const[]){"--version", NULL},
                       .timeout_ms = VERSION_MS,
                       .output = {.at = said, .size = sizeof said}};
-    if (!run_program(&run) || sscanf(said, "pgmesh-guard (pgmesh) %15s", version) != 1 ||
+    if (readlink(link, program, sizeof program - 1) < 0 || strstr(program, "/pgmesh-guard") == NULL ||
+        !run_program(&run) || sscanf(said, "pgmesh-guard (pgmesh) %15s", version) != 1 ||
         strverscmp(version, PGMESH_VERSION) >= 0)
         return;
     hand_edit(h);
