@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# pgmesh init --kubernetes, control_command, and the loop that keeps the Services. A small program stands in for kubectl, and
-# tests/cli/kubernetes_api.py for the API server; "make kube-test" uses the real ones.
+# pgmesh init --kubernetes, control_command, the loop that keeps the Services, and the upgrade Job. A small program stands in for
+# kubectl, and tests/cli/kubernetes_api.py for the API server; "make kube-test" uses the real ones.
 pods=(--member 'db1,database,z1' --member 'db2,database,z2')
 init=(init --cluster orders --open-root-key "${pods[@]}")
 witness_pod=(--member 'wit1,witness,z3')
@@ -136,3 +136,33 @@ end_loop
 serve recreated 1 db1 db1 '[]' second
 verdict 'a new cluster with the same name is not held back by the terms of the old one' await selects db1 1
 end_loop
+
+# ---- the upgrade Job ----
+sed 's/^account=.*/account=account/' "$here/../../packaging/kubernetes/files/upgrade.sh" >upgrade.sh
+jq -n '{items: [("db1", "db2", "wit1") | {metadata: {name: "live-\(.)", generation: 2}, status: {observedGeneration: 2, updateRevision: "new"}}]}' \
+    >api.statefulsets
+# A pod is REVISION-STATE. One that has "started" has run for no time yet, however slow the test is.
+write_pods() { # db1, db2, wit1
+    jq -n '{items: [[["db1", "db2", "wit1"], $ARGS.positional] | transpose[] | .[0] as $name | .[1] | split("-") as [$revision, $state]
+        | select($state != "missing")
+        | {metadata: {name: "live-\($name)-0", uid: $name, labels: {"controller-revision-hash": $revision}, deletionTimestamp: {deleted: "now"}[$state]},
+           status: {conditions: [{type: "Ready", status: ({ready: "True"}[$state] // "False")}], containerStatuses: [{name: "member",
+               state: ({ready: -60, running: -60, started: 3600}[$state] | if . then {running: {startedAt: (now + . | todate)}} else {} end)}]}}]}' \
+        --args "$@" >api.pods
+}
+job_replaces() { # pod or nothing, and the pods as for write_pods
+    local before
+    write_pods "${@:2}"
+    before=$(cat api.json)
+    KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=$(cat api.port) setsid sh upgrade.sh shop live >>upgrade.log 2>&1 &
+    loop=$!
+    await api_has ".listings >= $(jq .listings <<<"$before") + 2" || before=failed
+    end_loop
+    api_has ".replaced[$(jq '.replaced | length' <<<"$before"):] | unique | join(\" \") == \"$1\""
+}
+verdict 'the last outdated pod is evicted' job_replaces live-db1-0/eviction old-ready new-ready new-ready
+for state in new-stopped new-started new-missing old-deleted; do
+    verdict "a crashed primary is kept while the standby is $state" job_replaces '' old-stopped "$state" old-running
+done
+verdict 'it is replaced once the new revision runs' job_replaces live-db1-0 old-stopped new-running old-running
+verdict 'a revert replaces the pod that could not start' job_replaces live-db2-0 new-running old-stopped new-running

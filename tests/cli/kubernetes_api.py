@@ -1,9 +1,10 @@
-"""As much of the Kubernetes API server as packaging/container/services.sh uses: one Service, and the labels of pods.
+"""As much of the Kubernetes API server as packaging/container/services.sh and the chart's upgrade.sh use.
 
     kubernetes_api.py CERTIFICATE KEY
 
 It writes its port to api.port and its objects to api.json. While api.down exists, it answers 503. If api.race contains
-"MEMBER TERM", that member's write arrives just after the next read of the Service.
+"MEMBER TERM", that member's write arrives just after the next read of the Service. The lists of objects come from
+api.statefulsets and api.pods. Deletions and evictions of pods are only recorded.
 """
 
 import http.server
@@ -14,7 +15,13 @@ from pathlib import Path
 from typing import Any
 
 PREFIX = "/api/v1/namespaces/shop/"
-state: dict[str, Any] = {"service": {"metadata": {"resourceVersion": "1"}, "spec": {}}, "readers": {}, "conflicts": 0}
+state: dict[str, Any] = {
+    "service": {"metadata": {"resourceVersion": "1"}, "spec": {}},
+    "readers": {},
+    "conflicts": 0,
+    "listings": 0,
+    "replaced": [],
+}
 
 
 def replace_file(name: str, content: str) -> None:
@@ -56,6 +63,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.path.startswith(PREFIX + "pods/") and self.command == "PATCH":
             state["readers"][self.path.split("/")[-1]] = json.loads(body)["metadata"]["labels"]["pgmesh/reader"]
             return 200, {}
+        if "?labelSelector=" in self.path:
+            kind = self.path.split("?")[0].split("/")[-1]
+            state["listings"] += kind == "pods"
+            return 200, json.loads(Path("api." + kind).read_text())
+        if self.path.startswith(PREFIX + "pods/") and self.command in ("DELETE", "POST"):
+            state["replaced"].append(self.path.removeprefix(PREFIX + "pods/"))
+            return 200, {}
         return 404, {}
 
     def answer_request(self) -> None:
@@ -67,7 +81,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(content)
 
-    do_GET = do_PATCH = answer_request
+    do_GET = do_PATCH = do_DELETE = do_POST = answer_request
 
 
 def main() -> None:

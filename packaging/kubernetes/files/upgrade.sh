@@ -30,7 +30,8 @@ call_api() { # path, options of curl
         curl --silent --fail --max-time 10 --cacert "$account/ca.crt" --header @- --header "Content-Type: application/${format:-json}" "$@" "$server$path"
 }
 
-# Prints "STATE POD UID ADDRESS" for each member, or fails if Kubernetes has not caught up with the StatefulSets.
+# Prints "STATE POD UID ADDRESS" for each member, or fails if Kubernetes has not caught up with the StatefulSets. A container
+# that keeps crashing also runs for moments, so a current pod that is not ready counts as stopped for its first 10 seconds.
 list_members() {
     selector="labelSelector=pgmesh/cluster%3D$cluster"
     { call_api "/apis/apps/v1/namespaces/$namespace/statefulsets?$selector" && call_api "$pods?$selector"; } | jq -ers '
@@ -39,7 +40,8 @@ list_members() {
             | (if $pod.metadata.labels["controller-revision-hash"] == $set.status.updateRevision then "current" else "outdated" end) as $age
             | (if $pod == null or $pod.metadata.deletionTimestamp then "absent"
                elif any($pod.status.conditions[]?; .type == "Ready" and .status == "True") then "\($age)-ready"
-               elif any($pod.status.containerStatuses[]?; .name == "member" and .state.running) then "\($age)-unready"
+               elif any($pod.status.containerStatuses[]?; .name == "member" and .state.running
+                   and ($age == "outdated" or now - (.state.running.startedAt | fromdate) >= 10)) then "\($age)-unready"
                else "\($age)-stopped" end) + " \($name) \($pod.metadata.uid) \($pod.status.podIP)")
         | join("\n")'
 }
@@ -72,6 +74,8 @@ evict_pod() { # state, pod, uid
 }
 
 # The cluster already does without a pod that is not running. After a failed upgrade, nothing becomes ready until it is replaced.
+# But kubelet may be about to restart it, so it is kept while any pod of the new revision is missing or not running: its
+# successor might never start either.
 delete_pod() { # state, pod, uid
     call_api "$pods/$2" --output /dev/null --request DELETE --data '{"preconditions": {"uid": "'"$3"'"}}' || return
     report "replacing $2, which is not running"
@@ -124,7 +128,7 @@ replaced=no
 while :; do
     if ! members=$(list_members) || [ -z "$members" ]; then
         report 'waiting for the Kubernetes API server to report the current state of the members'
-    elif [ -n "$(select_members outdated-stopped)" ]; then
+    elif [ -n "$(select_members outdated-stopped)" ] && [ -z "$(select_members 'absent|current-stopped')" ]; then
         delete_pod $(select_members outdated-stopped)
     elif [ "$replaced" = no ] && [ -z "$(select_members 'outdated-.*')" ]; then
         break
