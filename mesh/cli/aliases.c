@@ -60,13 +60,13 @@ static const struct habit {
 static const struct {
     const char *word, *command, *hint; /* either the command that does the same, or a hint */
 } words[] = {
-    {.word = "stop", .hint = "Members run as systemd services: systemctl stop pgmesh-node@MEMBER. If that member is the primary, a standby takes over."},
-    {.word = "reload", .hint = "Members run as systemd services: systemctl reload pgmesh-node@MEMBER."},
+    {.word = "stop", .hint = "Members run as systemd services: systemctl stop pgmesh-node@MEMBER. If that member is the primary, a standby takes over. In Kubernetes, use kubectl scale."},
+    {.word = "reload", .hint = "Members run as systemd services: systemctl reload pgmesh-node@MEMBER. A pod reloads by itself after helm upgrade."},
     {.word = "leave", .hint = "To stop using pgmesh, run \"pgmesh-member leave MEMBER\" on the primary's host, and then on the others."},
-    {.word = "logs", .hint = "On the member's host: journalctl -u 'pgmesh-*'; PostgreSQL's log is /var/lib/pgmesh/MEMBER/postgresql.log."},
+    {.word = "logs", .hint = "On the member's host: journalctl -u 'pgmesh-*'; PostgreSQL's log is /var/lib/pgmesh/MEMBER/postgresql.log. In Kubernetes, use kubectl logs."},
     {.word = "edit-config", .hint = "Use \"set NAME=VALUE\", which applies to all database servers."},
     {.word = "replace", .hint = "Use \"member replace MEMBER\" to replace a lost host with a new one "
-                                "(docs/runbooks/replace-host.md)."},
+                                "(docs/runbooks/replace-host.md). For a pod, see docs/deploy/kubernetes.md."},
     {.word = "remove", .hint = "Use \"member remove MEMBER\"."},
     {.word = "add", .hint = "Use \"member add SPEC\"."},
     {.word = "drop", .hint = "Use \"member remove MEMBER\"."},

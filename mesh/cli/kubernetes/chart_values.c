@@ -153,9 +153,7 @@ static bool put_cluster(FILE *f, const struct source *s, bool with_keys, struct 
 /* The directory of a cluster that version 0.2 created has no application.password. */
 static bool put_values(FILE *f, const struct source *s, struct problem *err)
 {
-    fputs(
-        "# Values for the Helm chart of pgmesh. They contain the members' keys, so keep this file private.\n",
-        f);
+    fputs("# Values for pgmesh's Helm chart. They contain the members' keys: keep this file private.\n", f);
     if (!put_cluster(f, s, true, err) || !put_secret(f, "hostsToken", text("%s/hosts.token", s->folder), err))
         return false;
     const char *password = text("%s/application.password", s->folder);
@@ -164,12 +162,8 @@ static bool put_values(FILE *f, const struct source *s, struct problem *err)
 
 static bool put_public_values(FILE *f, const struct source *s, struct problem *err)
 {
-    fputs(
-        "# Values for the Helm chart of pgmesh, without keys or passwords. The Secrets must exist already.\n",
-        f);
-    bool good = put_cluster(f, s, false, err);
-    fputs("existingSecrets: true\n", f);
-    return good;
+    fputs("# Values for pgmesh's Helm chart, without keys or passwords. The Secrets must exist.\n", f);
+    return put_cluster(f, s, false, err) && fputs("existingSecrets: true\n", f) >= 0;
 }
 
 /* ---- pgmesh.conf ---- */
@@ -208,7 +202,7 @@ static bool put_commands(FILE *f, const struct source *s, struct problem *err)
         if (pods_include(c, &c->members[i], s->kube_namespace) && strstr(former, pod) == NULL)
             fprintf(
                 f, "control_command = kubectl --namespace %s exec -i%s--container member -- pgmesh control\n",
-                s->kube_namespace, text(" %s-%s-0 ", c->name, c->members[i].member.name));
+                s->kube_namespace, pod);
     }
     free(former);
     return true;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/join/join_server.h"
+#include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/next_steps.h"
@@ -38,7 +39,8 @@ static int check_new(struct order *o, const struct plan_member *m, member_id rep
             &o->x->out, EXIT_REFUSED, text("a member named \"%s\" already exists", m->name),
             k->member.revoked ? "The name belongs to a revoked key, and cannot be reused until \"pgmesh root "
                                 "compact\" is run." : NULL,
-            !role_is_person(k->member.role)
+            pods_find_namespace(&o->cluster, (char[PODS_NAMESPACE_SIZE]){0}) ? "Choose another name."
+            : !role_is_person(k->member.role)
                 ? text("To give its name to a new host, run \"pgmesh member replace %s\". Otherwise choose another "
                        "name.",
                        m->name)

@@ -16,6 +16,7 @@
 #include "mesh/cli/members/replace.h"
 #include "mesh/cli/operate/restart.h"
 #include "mesh/io/client/fault_tolerance.h"
+#include "mesh/io/client/status_warnings.h"
 #include "mesh/cli/common/show.h"
 #include "mesh/io/system/status_text.h"
 
@@ -112,9 +113,7 @@ static int warn_of_cost(struct inspect *x, const char *name, bool leaves, bool y
     const char *cost = m != NULL ? fault_tolerance_cost(&order.view, m, leaves) : NULL;
     if (cost != NULL)
         output_notice(&x->out, text("this reduces fault tolerance: %s", cost),
-                      text("If the host of %s is lost, use \"pgmesh member replace %s\" to replace it "
-                           "with a new host.",
-                           name, name));
+                      status_warnings_advise_loss(m));
     if (cost == NULL || yes || x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?"))
         return EXIT_OK;
     return output_fail(&x->out, EXIT_REFUSED, "nothing was changed", NULL, NULL);

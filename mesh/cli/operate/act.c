@@ -288,9 +288,8 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
                            "Switch over to another database server first.");
     const struct view_member *seen = view_find(&order.view, name);
     if (seen != NULL && kind == COMMAND_READMIT && seen->state == MEMBER_SILENT && seen->votes)
-        return output_fail(
-            &x->out, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
-            text("Start the member first. If its host is lost, run \"pgmesh member replace %s\".", name));
+        return output_fail(&x->out, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
+                           text("Start the member first. %s", status_warnings_advise_loss(seen)));
     if (seen != NULL && kind == COMMAND_READMIT && seen->votes)
         return output_fail(&x->out, EXIT_REFUSED, text("cannot readmit %s: it has not lost its vote", name),
                            "The member's vote file was intact when last reported. There is no need to "

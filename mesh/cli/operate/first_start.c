@@ -18,8 +18,8 @@ const struct option_row options_start[] = {
     {NULL, NULL, NULL},
 };
 
-static const char service_hint[] = "To start a member's service, use systemctl start pgmesh-node@MEMBER "
-                                   "(pgmesh-witness@, pgmesh-observer@).";
+static const char service_hint[] = "A pod starts its member itself. On a host, use systemctl start "
+                                   "pgmesh-node@MEMBER (pgmesh-witness@, pgmesh-observer@).";
 
 static bool takes_part(const struct view_member *m)
 {

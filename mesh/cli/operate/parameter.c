@@ -325,7 +325,8 @@ static void warn_if_overridden(struct inspect *x, const json_t *parameter)
         const json_t *host = json_array_get(hosts, i);
         if (x->out.json && FIELD_IS(host, state, WORD(parameter, own)))
             output_notice(&x->out, text("%s overrides %s in its node.conf", FIELD_TEXT(host, name), name),
-                          text("On that host, run: pgmesh-member unset %s %s", FIELD_TEXT(host, name), name));
+                          text("Remove it from the Helm values, or on a host run: pgmesh-member unset %s %s",
+                               FIELD_TEXT(host, name), name));
     }
 }
 

@@ -138,7 +138,8 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
         if ((why = why_apart(host)) != NULL)
             output_tone(out, TONE_WARN, 4, "    %s", why);
         if (FIELD_IS(host, state, WORD(parameter, own)))
-            output_text(out, 6, "      to remove the override, run on that host: pgmesh-member unset %s %s",
+            output_text(out, 6,
+                        "      remove it from the Helm values, or on a host run: pgmesh-member unset %s %s",
                         FIELD_TEXT(host, name), FIELD_TEXT(parameter, name));
     }
     if (*looking != '\0')

@@ -113,7 +113,7 @@ int voters_admit(struct order *o, member_id id, const char *name)
         output_tone(out, TONE_GOOD, 2, "%s is up and is now a voter", name);
     else if (m == NULL || !m->heard)
         return output_fail(out, EXIT_REFUSED, text("%s is not up yet, and has no vote", name),
-                           "The log on its host may show the reason: journalctl -u 'pgmesh-*'",
+                           "Its log may show the reason: kubectl logs, or on a host journalctl -u 'pgmesh-*'",
                            text("When \"pgmesh status\" shows it as up, run pgmesh member vote %s on", name));
     return code;
 }

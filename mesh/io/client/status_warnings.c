@@ -109,6 +109,18 @@ static const char *describe_lost(const json_t *relay)
                 FIELD_TEXT(relay, member), FIELD_TEXT(relay, lost_names));
 }
 
+static bool is_pod(const struct view_member *m)
+{
+    const char *address = m != NULL ? json_string_value(json_array_get(m->addresses, 0)) : NULL;
+    return address != NULL && strstr(address, ".svc:") != NULL;
+}
+
+const char *status_warnings_advise_loss(const struct view_member *m)
+{
+    return is_pod(m) ? text("If the volume of %s is lost, delete its PersistentVolumeClaim and pod.", m->name)
+                     : text("If the host of %s is lost, run \"pgmesh member replace %s\".", m->name, m->name);
+}
+
 /* A silent relay can wait while another one runs. */
 void status_relays_warn(json_t *list, const struct view *v, bool notes)
 {
@@ -120,11 +132,13 @@ void status_relays_warn(json_t *list, const struct view *v, bool notes)
     {
         const char *member = FIELD_TEXT(relay, member);
         const char *consequence = any_up ? "" : ", so application hosts must ask the members for the primary";
+        const char *advice =
+            is_pod(view_find(v, member))
+                ? "check that its pod is running, and see \"kubectl logs\""
+                : text("start pgmesh-relay@%s, or run \"pgmesh hosts relay off\" on its host", member);
         if (!FIELD_FLAG(relay, up) && notes == any_up)
             json_array_append_new(
-                list, json_string(text("the relay on %s is silent%s: start pgmesh-relay@%s, or run "
-                                       "\"pgmesh hosts relay off\" on its host",
-                                       member, consequence, member)));
+                list, json_string(text("the relay on %s is silent%s: %s", member, consequence, advice)));
         if (FIELD_NUMBER(relay, lost_hosts, 0) > 0 && notes)
             json_array_append_new(list, json_string(describe_lost(relay)));
     }

@@ -23,5 +23,7 @@ const char *status_warnings_describe_primary(const struct view *v);
 
 /* Appends a sentence for each fault.  With `notes`, those that can wait; without, those that cannot. */
 void status_relays_warn(json_t *list, const struct view *v, bool notes);
+/* Returns a hint for replacing a lost member, which differs between a host and a pod. */
+const char *status_warnings_advise_loss(const struct view_member *m);
 
 #endif

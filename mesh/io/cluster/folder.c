@@ -60,7 +60,7 @@ static bool check_certificate(const struct folder *f, struct problem *err)
         problem_fact(err, "\"%s\" is no longer a member of cluster \"%s\"", f->config.member,
                      f->cluster.name);
         problem_detail(err, "The member was revoked, so the other members refuse its key.");
-        return problem_hint(err, "To add the host again as a new member, use \"pgmesh member replace\".");
+        return problem_hint(err, "To add a host again as a new member, use \"pgmesh member replace\". For a pod, deploy the current Helm values.");
     }
     for (int i = 0; i < m->member.n_former; i++)
         if (m->member.former[i].round != KEY_OPEN &&

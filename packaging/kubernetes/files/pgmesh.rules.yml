@@ -501,7 +501,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The relay on {{ $labels.peer }} of {{ $labels.cluster }} is silent"
-          description: "Without any relay, application hosts depend on reaching the members. On that host, run `systemctl start pgmesh-relay@{{ $labels.peer }}`, or `pgmesh hosts relay off` if the relay is no longer wanted."
+          description: "Without any relay, application hosts depend on reaching the members. In Kubernetes, check the pod. On a host, run `systemctl start pgmesh-relay@{{ $labels.peer }}`, or `pgmesh hosts relay off` if the relay is no longer wanted."
           runbook: "docs/guides/application-hosts.md"
 
       - alert: PgmeshHostsVanished
