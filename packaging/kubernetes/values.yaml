@@ -84,7 +84,8 @@ witness:
 port:
   enabled: true
   replicas: 2
-  # Runs one pod on every node instead of the replicas. Applications then use only the pod on their own node.
+  # Runs one pod on every node instead of the replicas. Applications then use only the pod on their own node. Set this for a
+  # new cluster: a replica can die with the primary's node, and its connections then hang.
   # To change this on a running cluster, first upgrade with "prepare", which runs both kinds of pod.
   everyNode: false
   # Options of host.conf, such as local_port_wait.

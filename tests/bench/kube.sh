@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How long an ordinary driver cannot write when the primary's node dies in Kubernetes, with the chart's defaults. Every second run
+# How long an ordinary driver cannot write when the primary's node dies in Kubernetes, in the guide's layout. Every second run
 # is made while the API server and DNS are down. It needs `make container` and `make all live-build` first.
 #
 #     BENCH_N=6                 runs
@@ -33,4 +33,5 @@ done
 expect 'no acknowledged row is lost, and there never were two primaries' check_ledger
 jq -L "$LIVE_ROOT/tests/bench" -rs 'include "page"; kubernetes' "$out"
 expect 'the median is under 1.5 s' quietly jq -L "$LIVE_ROOT/tests/bench" -es 'include "page"; map(.node_outage_ms // empty) | rank(50) < 1500' "$out"
+expect 'every run is under 2 s' quietly jq -es 'map(.node_outage_ms // empty) | max < 2000' "$out"
 exit "$failed"

@@ -12,7 +12,7 @@ lacks() { ! grep -q "$@"; }
 
 # ---- what init writes ----
 expect 'members need no address' 0 '' "${init[@]}" "${witness_pod[@]}" --kubernetes --no-start --namespace shop --out shop
-verdict 'the next command is printed' grep -q 'helm install orders CHART --namespace shop .*shop/values.yaml' <<<"$out"
+verdict 'the next command is printed' grep -q 'helm install orders CHART --namespace shop .*shop/values.yaml.*port.everyNode=true' <<<"$out"
 verdict "a pod's address is its Service" grep -q 'orders-db2.shop.svc:7400' shop/db1/cluster
 verdict 'no vote file exists' test -z "$(find shop -name 'store*')"
 verdict 'values.yaml is private' test "$(stat -c %a shop/values.yaml)" = 600
@@ -62,6 +62,16 @@ cp shop/values.yaml values.before
 PATH=$PWD/absent:$PATH expect 'a removal needs a running member' 3 'could not reach any member' member remove db1 --kubernetes shop
 verdict 'other than the one that leaves' test "$(sort -u tried | xargs)" = 'orders-db2-0 orders-wit1-0'
 verdict 'and the values are unchanged' cmp shop/values.yaml values.before
+
+# ---- advice ----
+advises_for_relay() { # address of db1, words
+    jq --arg address "$1" '(.status // .) | .members[0].addresses = [$address] | .relays = [{member: .members[0].name, up: false}]' \
+        "$here/recorded/healthy.json" >relay.json
+    run status --from relay.json
+    [[ $(tr -s ' \n' ' ' <<<"$out") == *"$2"* ]]
+}
+verdict "a pod's silent relay is looked at with kubectl" advises_for_relay live-db1.shop.svc:7400 'kubectl logs'
+verdict "a host's is started with systemd" advises_for_relay db1.example.org:7400 'start pgmesh-relay@db1'
 
 # ---- control_command ----
 cluster_made orders

@@ -198,13 +198,11 @@ test_node_dead_one_relay() {
 test_node_cut() { lose_node cut heal; }
 test_node_cut_no_api() { lose_node cut heal apiserver dns; }
 
-# The witness's node has one of the port's two pods.
-test_port_node_dead() {
-    begin_writing "$timeouts"
+test_witness_node_dead() {
+    begin_writing
     node=$(node_of wit1)
-    expect "a pod of the port is on $node" eval 'kubectl get pods -l "pgmesh/cluster=$cluster,pgmesh/role=port" -o wide | grep " $node " >/dev/null'
     kube crash "$node"
-    expect 'a driver with timeouts continues through the other pod' writes port 30
+    expect 'the driver does not notice' writes port 10
     expect 'the budget refuses to drain the primary, before Kubernetes has noticed' eval 'await 20 not all_ready && is_eviction_refused "$was"'
     kube boot "$node"
     end_writing
@@ -245,17 +243,31 @@ test_sidecar() {
 }
 
 was_never_refused() { writes port && ! grep -q 'Connection refused' "${LOG_OF[port]}"; }
-test_every_node() {
-    begin_writing
-    step every-node
-    expect 'no connection is refused meanwhile' was_never_refused
-    expect 'every node has a port' [ "$(kubectl get daemonset orders-port -o 'jsonpath={.status.numberReady}')" = 4 ]
-    crash_without_control_plane port
+port_nodes() { kubectl get pods -l "pgmesh/cluster=$cluster,pgmesh/role=port" -o 'jsonpath={.items[*].spec.nodeName}'; }
+lose_third_zone() { # [connection options for the port]
+    local application_node=n1
+    begin_writing "${1:-}"
+    kube crash n3
+    kube crash n4
+    expect "applications write without the witness's zone" writes port 30
+    kube boot n3
+    kube boot n4
     end_writing
+}
+test_zone_dead() { lose_third_zone; }
+# The earlier guides installed two proxy pods, which are still the chart's default.
+test_two_proxies() {
     begin_writing
     step every-node 's/=true/=false/'
-    must 'only the Deployment remains' await 120 eval '[ "$(kubectl get pods -l "pgmesh/cluster=$cluster,pgmesh/role=port" -o name | wc -l)" = 2 ]'
+    must 'only the Deployment remains' await 120 eval '[ "$(port_nodes | wc -w)" = 2 ]'
+    expect 'no connection is refused meanwhile' was_never_refused
+    end_writing
+    expect 'its pods are in two zones' [ "$(port_nodes | tr ' 4' '\n3' | sort -u | wc -l)" = 2 ]
+    lose_third_zone "$timeouts"
+    begin_writing
+    step every-node
     expect 'none is refused on the way back' was_never_refused
+    expect 'every node has a port' [ "$(kubectl get daemonset orders-port -o 'jsonpath={.status.numberReady}')" = 4 ]
     end_writing
 }
 

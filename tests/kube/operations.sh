@@ -139,15 +139,92 @@ test_upgrade() {
     end_writing
 }
 
+count_restarts() { pod_field "$1" '.status.containerStatuses[0].restartCount'; } # member
+kill_container() { # member
+    local id
+    id=$(pod_field "$1" '.status.containerStatuses[0].containerID')
+    echo 1 >"$(find "$(cat "$work/cgroup")" -type d -name "${id#*//}")/cgroup.kill"
+}
+# kubelet restarts a container at once the first time, and after 10 s the second time, which the Job cannot miss.
 test_rollback() {
+    local upgrade uid restarts round
     begin_writing
-    expect 'an upgrade whose pods cannot be scheduled fails' \
-        eval '! change_values --set database.resources.requests.cpu=1000,upgrade.timeoutSeconds=30 >/dev/null'
-    expect 'it has stopped at the first standby' [ "$(kubectl get pods -l pgmesh/role=database --field-selector status.phase=Pending -o name | wc -l)" = 1 ]
+    uid=$(pod_field "$was" .metadata.uid)
+    change_values --set database.resources.requests.cpu=1000 --timeout 10m >/dev/null &
+    upgrade=$!
+    must 'an upgrade leaves a pod that cannot be scheduled' await 120 has_pending_pod
     expect 'applications still write' writes port
+    expect 'there was no failover' [ "$(term)" = "$term_before" ]
+    for round in 1 2; do
+        restarts=$(count_restarts "$was")
+        kill_container "$was"
+        must "the primary's container is restarted after crash $round" await 120 eval '[ "$(count_restarts "$was")" -gt "$restarts" ]'
+        expect 'applications write again' writes port 120
+    done
+    expect "the primary's pod is kept" [ "$(pod_field "$was" .metadata.uid)" = "$uid" ]
+    quietly kubectl patch job "$cluster-upgrade" -p '{"spec": {"activeDeadlineSeconds": 1}}'
+    expect 'the upgrade fails' not wait "$upgrade"
     step rollback
     end_writing
-    expect 'there was no failover' [ "$(term)" = "$term_before" ]
+}
+
+uses_verified_tls() {
+    kube in "$application_node" -- env PGPASSWORD=app psql -XAtqc SELECT \
+        "host=orders.shop.svc hostaddr=$(service_address orders) user=app sslmode=verify-full sslrootcert=$admin/ca.crt" >/dev/null 2>&1 &&
+        sql "$(database_members | grep -vx "$(primary)")" 'SELECT conninfo FROM pg_stat_wal_receiver' | grep sslmode=verify-full >/dev/null
+}
+test_tls() {
+    local key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2)
+    quietly as_admin openssl req -x509 "${key[@]}" -subj /CN=authority -keyout ca.key -out ca.crt
+    quietly as_admin openssl req -x509 "${key[@]}" -subj /CN=orders -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key \
+        -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.shop.svc,DNS:orders'
+    quietly kubectl create secret generic orders-tls --from-file tls.crt --from-file tls.key --from-file ca.crt
+    begin_writing
+    step tls
+    expect 'applications and the standby verify the certificate' await 120 uses_verified_tls
+    end_writing
+}
+
+test_new_pods() {
+    local pod pods
+    begin_writing
+    pods=$(pod_ids)
+    step new-pods
+    for pod in $pods; do expect 'a member has a new pod' not grep -q "$pod" <<<"$(pod_ids)"; done
+    expect_planned
+    end_writing
+}
+
+test_hibernate() {
+    begin_writing
+    quietly sql "$was" 'CREATE UNLOGGED TABLE scratch AS SELECT 1'
+    stop_writers
+    step hibernate
+    must 'no member runs' await 120 eval '[ -z "$(pod_ids)" ]'
+    step hibernate s/replicas=0/replicas=1/
+    must 'the cluster is back' await 120 healthy
+    say "the primary was $was, and is $(primary)"
+    [ "$(primary)" != "$was" ] || expect 'its primary was shut down cleanly' [ "$(sql "$was" 'TABLE scratch')" = 1 ]
+    quietly sql "$(primary)" 'DROP TABLE scratch'
+    expect 'no acknowledged row is lost' check_ledger
+}
+
+# Each command must print the expected advice, and none that needs systemd or a host of its own.
+advises() { # words, arguments of pgmesh...
+    { pgmesh "${@:2}" 2>&1 </dev/null || :; } | tr -s ' \n' ' ' >"$work/log/advice"
+    grep -qF -- "$1" "$work/log/advice" &&
+        ! sed -E 's/[Oo]n a host.*//' "$work/log/advice" | grep -E 'systemctl|journalctl|pgmesh-member|pgmesh-[a-z]+@|member replace'
+}
+test_hints() {
+    expect 'for a second start' advises 'A pod starts' start
+    step settings
+    expect 'for an overridden parameter' advises 'Helm values' set work_mem=8MB
+    quietly pgmesh unset work_mem
+    quietly kubectl scale statefulset orders-wit1 --replicas=0
+    expect 'for a silent relay' await 120 advises 'kubectl logs' status
+    expect 'for a member that is down' await 60 advises PersistentVolumeClaim readmit wit1
+    quietly kubectl scale statefulset orders-wit1 --replicas=1
+    must 'the cluster is healthy again' await 120 healthy
 }
 
 has_backup() { kubectl exec "$(pod_of "$1")" -- pgbackrest info --output json | jq -e '.[0].backup | length > 0' >/dev/null; } # member
@@ -191,6 +268,7 @@ test_standby() {
     end_writing
     expect 'the same pods run as before' [ "$(pod_ids)" = "$pods" ]
     expect 'no values file would bring db3 back' is_out_of_values db3
+    expect 'its name is not offered again' advises 'Choose another name' member add db3,database,zone-3 --kubernetes orders
 }
 
 is_out_of_values() { # member
@@ -206,13 +284,15 @@ is_removal_refused() { ! remove_member "$1" --chart packaging/kubernetes && tr -
 test_first_member() {
     cluster=moved
     step install "s/orders/$cluster/g"
+    # A fourth voter needs a site of its own.
+    quietly kubectl label node n4 topology.kubernetes.io/zone=zone-4 --overwrite
     must 'the cluster is healthy' await 120 healthy
     must 'the application creates its table' quietly create_ledger
     quietly eval '[ "$(primary)" = db1 ] || pgmesh switchover --to db1'
     begin_writing
     expect 'a member that the layout needs is not removed' is_removal_refused db2 'loss of one site'
     expect 'it keeps its vote' [ "$(field '[.members[] | select(.vote)] | length')" = 3 ]
-    step standby "s/orders/$cluster/g"
+    step standby "s/orders/$cluster/g; s/zone-3/zone-4/"
     must 'the cluster is healthy with db3' await 180 healthy
     must 'db3 has a vote' quietly pgmesh member vote db3 on
     expect 'the primary is not removed' is_removal_refused db1 primary
@@ -223,12 +303,13 @@ test_first_member() {
     step remove "s/orders/$cluster/g; s/db3/db1/"
     expect 'the removal can be repeated' remove_member db1 --chart packaging/kubernetes
     expect 'the others remain' [ "$(members)" = 'db2 db3 wit1' ]
-    step standby "s/orders/$cluster/g; s/db3,database,zone-4/wit2,witness,zone-1/"
+    step standby "s/orders/$cluster/g; s/db3,database,zone-3/wit2,witness,zone-1/"
     expect 'a member can also be removed without --kubernetes' eval 'quietly pgmesh member remove wit2 --root-key "$cluster/root.key" &&
         change_values --set members.wit2.external=true,members.wit2.votes=false'
     end_writing
     quietly as_admin helm uninstall "$cluster" -n shop
     remove_cluster
+    quietly kubectl label node n4 topology.kubernetes.io/zone=zone-3 --overwrite
 }
 
 # The witness runs beside the control plane, from where no Service can be reached.

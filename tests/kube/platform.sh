@@ -3,13 +3,12 @@
 
 render() { as_admin helm template "$cluster" packaging/kubernetes -n shop -f "$cluster/public-values.yaml" -f site.yaml "$@"; }
 has_logged() { kubectl logs "$1" 2>/dev/null | grep -F -- "$2" >/dev/null; } # object, text
-remove_cluster() { quietly kubectl delete statefulsets,deployments,jobs,services,pvc -l "pgmesh/cluster=$cluster" --wait=false; }
+remove_cluster() { quietly kubectl delete statefulsets,deployments,daemonsets,jobs,services,pvc -l "pgmesh/cluster=$cluster" --wait=false; }
 
 test_rendering() {
     local objects=$admin/objects.json
     expect 'helm lint passes with the default values' quietly as_admin helm lint --strict packaging/kubernetes
     expect "and with a cluster's" quietly as_admin helm lint --strict packaging/kubernetes -n shop -f orders/values.yaml -f site.yaml
-    step install-set 's/helm install/helm template/'
     expect 'the chart has no symbolic link' [ -z "$(find "$admin/packaging/kubernetes" -type l)" ]
     cat >"$admin/customary.yaml" <<END
 enabled: true
@@ -21,6 +20,7 @@ database:
   nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: fast, operator: Exists}]}}]}
 witness: {podLabels: {team: shop}}
 port:
+  everyNode: false
   podLabels: {team: shop}
   podAnnotations: {a: b}
   service: {type: NodePort, annotations: {a: b}}
@@ -97,7 +97,7 @@ test_namespace_copy() {
     local object
     begin_writing
     quietly kubectl create namespace drill
-    kubectl get secrets,configmaps,services,serviceaccounts,statefulsets,deployments -l pgmesh/cluster=orders -o json |
+    kubectl get secrets,configmaps,services,serviceaccounts,statefulsets,daemonsets -l pgmesh/cluster=orders -o json |
         jq '.items[] | .metadata |= {name, labels, namespace: "drill"} | del(.status, .spec.clusterIP, .spec.clusterIPs)' >"$admin/drill.json"
     must 'the namespace is copied' quietly as_admin kubectl create -f drill.json
     namespace=drill deploy_application
@@ -106,34 +106,12 @@ test_namespace_copy() {
     expect "the application's Secret does not lead to the original" \
         [ "$(namespace=drill kubectl get secret orders.app -o json | jq -r '.data | [.host, .uri] | map(@base64d) | join(" ")')" = \
         'orders postgresql://app:app@orders:5432/app' ]
-    for object in orders-{db1,db2,wit1}-0 deployment/orders-port; do
+    for object in orders-{db1,db2,wit1}-0 daemonset/orders-port; do
         expect "the copy of $object refuses to start" await 120 copy_has_refused "$object"
     done
     quietly kubectl delete namespace drill --wait=false
     end_writing
     expect 'there was no failover' [ "$(term)" = "$term_before" ]
-}
-
-# The witness's zone gets a second node. Both have no database server, so the proxy pods prefer them.
-port_zones() {
-    kubectl get pods -l "pgmesh/cluster=$cluster,pgmesh/role=port" -o json | jq -r '.items[] | select(.metadata.deletionTimestamp == null).spec.nodeName' |
-        sed 's/n4/n3/' | sort -u | wc -l
-}
-replace_ports() { quietly kubectl rollout restart deployment/orders-port && quietly kubectl rollout status deployment/orders-port --timeout 300s; }
-test_zone_dead() {
-    local application_node=n1
-    quietly kubectl label node n4 topology.kubernetes.io/zone=zone-3 --overwrite
-    must 'the proxy pods are placed again' replace_ports
-    expect 'they are in two zones' [ "$(port_zones)" = 2 ]
-    begin_writing "$timeouts"
-    kube crash n3
-    kube crash n4
-    expect "applications write without the witness's zone" writes port 30
-    kube boot n3
-    kube boot n4
-    end_writing
-    quietly kubectl label node n4 topology.kubernetes.io/zone=zone-4 --overwrite
-    must 'the proxy pods return to nodes without a database server' replace_ports
 }
 
 test_development() {
@@ -153,7 +131,7 @@ sync_cluster() { # options of helm...
 }
 sync_succeeds() { sync_cluster && quietly kubectl wait "job/$cluster-upgrade" --for condition=Complete --timeout 300s; }
 create_by_sync() {
-    step install "s/orders/$cluster/g; /helm install/d"
+    step install "s/orders/$cluster/g; s/--kubernetes/& --no-start/; /helm install/d"
     step secrets "s/orders/$cluster/g"
 }
 has_pending_pod() { has_logged "job/$cluster-upgrade" replacing && [ -n "$(kubectl get pods -l "pgmesh/cluster=$cluster" --field-selector status.phase=Pending -o name)" ]; }
@@ -161,6 +139,7 @@ test_gitops() {
     cluster=git
     create_by_sync
     must 'the first sync succeeds' sync_succeeds
+    step start "s/orders/$cluster/g"
     must 'the cluster is healthy' await 120 healthy
     expect "the existing Secret's URI connects" await 60 connects_by_secret
     expect 'a second rendering shows no drift' eval 'render --no-hooks | kubectl diff -f - >/dev/null'
@@ -173,10 +152,12 @@ test_gitops() {
     expect 'there was no failover' [ "$(term)" = "$term_before" ]
     must 'a switchover raises the term' await 60 quietly pgmesh switchover --to db2
     must 'the Service has that term' await 30 eval '[ "$(kubectl get service git-rw -o "jsonpath={.spec.selector.pgmesh/member}")" = db2 ]'
-    quietly kubectl delete statefulsets,deployments,pvc -l pgmesh/cluster=git --cascade=foreground
+    quietly kubectl delete statefulsets,daemonsets,pvc -l pgmesh/cluster=git --cascade=foreground
     mv "$admin/git" "$admin/git.before"
     create_by_sync
-    must 'the cluster is created again under its name' eval 'sync_succeeds && await 120 healthy'
+    must 'the cluster is created again under its name' sync_succeeds
+    step start "s/orders/$cluster/g"
+    must 'it is healthy' await 120 healthy
     expect 'git-rw leads to its primary' await 60 leads_to git-rw 5432 f
     remove_cluster
 }
@@ -200,7 +181,8 @@ test_released_chart() {
     must 'the application creates its table' quietly create_ledger
     begin_writing
     must "today's chart takes over its values and its image" change_values --timeout 30m
-    must "and then today's image" change_values --set image=localhost/pgmesh:1 --timeout 30m
+    step upgrade 's/orders/old/g; s/pgmesh:2/pgmesh:1/'
+    expect 'its proxy pods are still a Deployment' [ "$(kubectl get deployments,daemonsets -l pgmesh/cluster=old -o name)" = deployment.apps/old-port ]
     expect 'the members have answered the Job' has_logged "$(pod_of db1)" ': accepted'
     end_writing
     quietly as_admin helm uninstall old -n shop

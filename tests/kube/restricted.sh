@@ -9,14 +9,14 @@ start_platform() {
 }
 stop_platform() { kube in -- kill "$(cat "$admin/network.pid")" && kube in -- kill "$(cat "$admin/injector.pid")"; }
 
-# The quota is the sum of the guide's values for three members, four proxy pods and the Job, with their sidecars and the application.
+# The quota is the sum of the guide's values for three members, six proxy pods and the Job, with their sidecars and the application.
 restrict_namespace() {
     kubectl apply -f - >/dev/null <<END
 ---
 {apiVersion: v1, kind: Namespace, metadata: {name: $namespace, labels: {pod-security.kubernetes.io/enforce: restricted, mesh: "yes"}}}
 ---
 {apiVersion: v1, kind: ResourceQuota, metadata: {name: quota},
- spec: {hard: {requests.cpu: 840m, requests.memory: 1504Mi, limits.cpu: 27080m, limits.memory: 5760Mi}}}
+ spec: {hard: {requests.cpu: 960m, requests.memory: 1632Mi, limits.cpu: 31100m, limits.memory: 6336Mi}}}
 ---
 {apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: deny}, spec: {podSelector: {}, policyTypes: [Ingress, Egress]}}
 ---

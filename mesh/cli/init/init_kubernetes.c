@@ -17,11 +17,8 @@ enum { PASSPHRASE_FD = 3 };
 
 bool init_kubernetes_check(struct problem *err)
 {
-    char said[256];
-    struct run r = {.program = "/bin/sh",
-                    .args = (const char *const[]){"-c", "command -v kubectl", NULL},
-                    .output = {.at = said, .size = sizeof said}};
-    if (run_program(&r))
+    const char *const args[] = {"-c", "command -v kubectl >/dev/null", NULL};
+    if (run_program(&(struct run){.program = "/bin/sh", .args = args}))
         return true;
     problem_fact(err, "kubectl is not installed");
     problem_detail(err, "pgmesh starts the cluster and reaches its members through \"kubectl exec\".");
@@ -91,7 +88,7 @@ void init_kubernetes_tell(struct output *out, const struct made *made, pid_t sta
     fprintf(out->to,
             "    helm install %s CHART --namespace %s --create-namespace --values %s --set image=IMAGE%s\n",
             c->name, kube_namespace, next_steps_quote(text("%s/values.yaml", folder)),
-            made->plan->n_members == 1 ? ",development=true" : "");
+            made->plan->n_members == 1 ? ",development=true" : ",port.everyNode=true");
     output_blank(out);
     for (int i = 0; i + 1 < c->n; i++) {
         const struct cluster_member *m = &c->members[i];
