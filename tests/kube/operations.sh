@@ -196,16 +196,16 @@ test_new_pods() {
 }
 
 test_hibernate() {
+    local member
     begin_writing
-    quietly sql "$was" 'CREATE UNLOGGED TABLE scratch AS SELECT 1'
     stop_writers
     step hibernate
     must 'no member runs' await 120 eval '[ -z "$(pod_ids)" ]'
-    step hibernate s/replicas=0/replicas=1/
+    quietly kubectl scale statefulset -l "pgmesh/cluster=$cluster" --replicas=1
     must 'the cluster is back' await 120 healthy
-    say "the primary was $was, and is $(primary)"
-    [ "$(primary)" != "$was" ] || expect 'its primary was shut down cleanly' [ "$(sql "$was" 'TABLE scratch')" = 1 ]
-    quietly sql "$(primary)" 'DROP TABLE scratch'
+    for member in $(database_members); do
+        expect "$member was shut down cleanly" eval 'has_logged "$(pod_of "$member")" "was shut down" && ! has_logged "$(pod_of "$member")" "was interrupted"'
+    done
     expect 'no acknowledged row is lost' check_ledger
 }
 
@@ -251,6 +251,7 @@ test_backup() {
 test_reinstall() {
     begin_writing
     stop_writers
+    step hibernate
     step uninstall
     step reinstall
     must 'the cluster is back, with new addresses' await 120 healthy
