@@ -67,7 +67,7 @@ follow_member() {
         | select(any(.members[]; .name == $self and .ready == true))
         | (.route.replicas | if length > 0 then . else [$self] end) as $readers
         | [(now | floor), .cluster, .term, $self, .cluster_id,
-           ([.members[] | select(.role == "database") | .name as $name | [($readers | index([$name]) == null), $name]]
+           ([.members[] | select(.role == "database" and .state != "revoked") | .name as $name | [($readers | index([$name]) == null), $name]]
             | sort | .[] | "\(.[1])=\(.[0] | not)")] | map(tostring) | join(" ")'
 }
 

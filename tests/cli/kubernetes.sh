@@ -113,7 +113,7 @@ ln -s "$pgmesh" bin/pgmesh
 serve() { # name, term, member that is asked, primary, readers, [id of the cluster]: runs the loop beside a member that says so; its id is $loop
     jq --argjson term "$2" --arg self "$3" --arg primary "$4" --argjson readers "$5" --arg id "${6:-first}" '(.status // .)
         | .cluster_id = $id | .term = $term | .self = $self | .primary = $primary | .route = {term: $term, replicas: $readers}
-        | .members[].ready = true' "$here/recorded/healthy.json" >"$1.json"
+        | .members[].ready = true | .members += [.members[0] | .name = "removed" | .id = 99 | .state = "revoked"]' "$here/recorded/healthy.json" >"$1.json"
     PATH=$PWD/bin:$PATH PGMESH_SERVICE_ACCOUNT=account KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=$(cat api.port) \
         setsid "$here/../../packaging/container/services.sh" --from "$1.json" --count 600 >"$1.log" 2>&1 &
     loop=$!
