@@ -7,9 +7,9 @@
 export KUBE_NAME=${KUBE_NAME:-bench}
 . "$(dirname "$0")/../kube/lib.sh"
 . "$LIVE_ROOT/tests/kube/faults.sh"
-system=pgmesh-kubernetes
-BENCH_OUT=${BENCH_DIR:-$LIVE_ROOT/build/bench}/kube.jsonl
-. "$LIVE_ROOT/tests/bench/common.sh"
+. "$LIVE_ROOT/tests/bench/describe.sh"
+out=${BENCH_DIR:-$LIVE_ROOT/build/bench}/kube.jsonl origin=$(describe)
+mkdir -p "${out%/*}"
 
 kube_begin 'bench kube'
 install_cluster
@@ -24,8 +24,8 @@ for run in $(seq "${BENCH_N:-6}"); do
     since=$(clock)
     kube crash "$node"
     must "run $run: the applications follow the new primary" await 30 eval 'writes_elsewhere port "$was" && writes_elsewhere probe "$was"'
-    jq -cn --arg system "$system" --arg control_plane "$control_plane" --argjson run "$run" --argjson driver "$(longest_wait port "$since")" \
-        --argjson own "$(longest_wait probe "$since")" '{$system, $control_plane, $run, node_outage_ms: $driver, own_ms: $own}' >>"$out"
+    jq -cn --argjson origin "$origin" --arg control_plane "$control_plane" --argjson run "$run" --argjson driver "$(longest_wait port "$since")" \
+        --argjson own "$(longest_wait probe "$since")" '{$control_plane, $run, node_outage_ms: $driver, own_ms: $own, $origin}' >>"$out"
     start_parts "${parts[@]}"
     kube boot "$node"
     must "run $run: the cluster is healthy again" await 120 healthy

@@ -94,6 +94,8 @@ def kubernetes: (["API server and DNS", "n", "min", "median", "max", "our own cl
     ([.[] | select(.node_outage_ms)] | group_by(.control_plane) | reverse[]
      | [.[0].control_plane, length, (map(.node_outage_ms) | (min, rank(50), max) | round), (map(.own_ms) | rank(50) | round)] | @tsv);
 
+def kubernetes_origin: [.[] | select(.node_outage_ms) | .origin // empty | ., {system: "pgmesh"} | del(.machine.patroni, .machine.etcd)] | machine;
+
 def cutover: (["n", "median", "max", "acknowledged rows", "runs that lost one"] | @tsv),
     ([.[] | select(.cutover_outage_ms)] | select(length > 0)
      | [length, (map(.cutover_outage_ms) | (rank(50), max) | round), (map(.cutover_rows) | add), (map(select(.cutover_lost)) | length)] | @tsv);

@@ -6,8 +6,8 @@
 # It writes tests/bench/results.jsonl, two pictures, and the figures of docs/reference/benchmarks.md and README.md. It refuses
 # measurements from several machines, or from several commits of pgmesh.
 #
-# The results of ladder.sh and all the others are two parts, each with its own machine and commit. If DIRECTORY has only
-# one of them, the other stays as it was published. Of the ladder, only the cells that DIRECTORY has are replaced, and each
+# The results of ladder.sh, of kube.sh and of all the others are three parts, each with its own machine and commit. A part
+# that DIRECTORY lacks stays as it was published. Of the ladder, only the cells that DIRECTORY has are replaced, and each
 # row of the table then names its commits.
 set -euo pipefail
 if [ $# != 1 ] || ! compgen -G "$1/*.jsonl" >/dev/null; then
@@ -19,7 +19,9 @@ trap 'rm -rf "$work"' EXIT
 cat "$1"/*.jsonl >"$work/measured"
 cd "$(dirname "$0")/../.."
 
-{ grep -v '^{"rung":' "$work/measured" || grep -v '^{"rung":' tests/bench/results.jsonl || :; } >"$work/results.jsonl"
+select_newest() { grep "$@" "$work/measured" || grep "$@" tests/bench/results.jsonl || :; } # arguments of grep
+select_newest -vE '^\{"(rung|control_plane)":' >"$work/results.jsonl"
+select_newest '^{"control_plane":' >>"$work/results.jsonl"
 jq -L tests/bench -cs --slurpfile measured "$work/measured" 'include "ladder"; replace_cells($measured)' tests/bench/results.jsonl \
     >>"$work/results.jsonl"
 
