@@ -314,11 +314,11 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
         add_database(out, c, &s, record_is_database(decided(c), m->member.id) ? primary_lsn : 0);
     else if (m->member.role == ROLE_OBSERVER)
         add_observer(out, &s);
+    else
+        FIELD_SET(out, postgres, json_string("none"));
     if (m->member.role != ROLE_DATABASE)
         FIELD_SET(out, outage_ms,
                   json_number_or_null(s.beat.outage_ms == EVIDENCE_NEVER ? -1LL : s.beat.outage_ms));
-    else
-        FIELD_SET(out, postgres, json_string("none"));
     return out;
 }
 

@@ -86,6 +86,7 @@ START_TEST(a_member_and_its_peer_agree)
     ck_assert_msg(json_equal(own, seen), "%s: %s, and %s", row->name, json_dumps(own, 0),
                   json_dumps(seen, 0));
     EXPECT(strcmp(json_text(own, "promotion_bar"), row->bar) == 0, row);
+    EXPECT(strcmp(json_text(own, "postgres"), "none") != 0, row);
     EXPECT(json_flag(own, "sealable") == !row->unsealable, row);
     EXPECT(row->phase ? json_is_null(json_object_get(own, "lag_ms")) : json_number(own, "lag_ms", 0) >= 400,
            row);
