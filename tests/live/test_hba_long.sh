@@ -95,5 +95,11 @@ expect 'the second one saw the difference' said "^+ $guest"
 expect 'both servers have it' both_have 1000
 expect 'two admins return to a short list' approved hba set - <<<"$guest"
 expect 'both servers have only that' both_have 1
+must 'the list of parameters is emptied' run unset app.p{1..88}
+must 'two parameters are set in the roster' run set app.a=0 app.b=0
+pgmesh_as db1 set app.a{,{1..40}}=1 &>"$work/log/first.txt" &
+pgmesh_as db2 set app.b{,{1..40}}=1 &>"$work/log/second.txt" || :
+wait $! || :
+expect 'both keep a value when two commands move them at once' [ "$(shown '[.parameters[].name | select(test("^app.[ab]$"))] | length')" = 2 ]
 expect 'no file was used on the thread of a lease' loops_used_no_file
 exit "$failed"

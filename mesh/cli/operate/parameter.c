@@ -170,6 +170,20 @@ static int place_change(struct order *o, bool set)
     return parameter_upload_list(o, list);
 }
 
+/* A parameter that was to move from the roster into a list that has lost would have no value at all. */
+static int restore_lines(struct order *o)
+{
+    json_auto_t *answer = NULL;
+    read_stored(o);
+    lines.wanted.n = 0;
+    for (unsigned i = 0; i < change.wanted.n; i++) {
+        const struct config_parameter *was = parameters_find(&lines.before, change.wanted.of[i].name);
+        if (was && !change.unset[i] && parameter_is_listable(was->name) && !parameters_find(&now, was->name))
+            parameter_change_add(&lines, was->name, was->value);
+    }
+    return parameter_submit_change(o, &lines, &answer);
+}
+
 /* Of two commands that replace the list at the same time, only one has an effect. */
 static int confirm_list(struct order *o)
 {
@@ -179,7 +193,8 @@ static int confirm_list(struct order *o)
         return EXIT_OK;
     int code = client_roster(&o->client, &o->roster, &o->cluster);
     const struct roster_line *line = parameter_line_find(&o->roster, PARAMETER_LIST);
-    if (code == EXIT_OK && (line == NULL || strstr(line->text, ours->value) == NULL))
+    if (code == EXIT_OK && (line == NULL || strstr(line->text, ours->value) == NULL) &&
+        (code = restore_lines(o)) == EXIT_OK)
         return output_fail(&o->x->out, EXIT_STALE,
                            "the parameters were changed by another command in the meantime", NULL,
                            "Check \"pgmesh show\", and run the command again.");
