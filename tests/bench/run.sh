@@ -71,7 +71,7 @@ for megabytes in ${BENCH_REJOIN_MB-1500}; do
     BENCH_MB=$megabytes BENCH_N=3 BENCH_SYSTEMS=$systems tests/bench/rejoin.sh || failed=1
 done
 for gb in ${BENCH_RESTORE_GB-1.5}; do BENCH_GB=$gb BENCH_N=3 BENCH_OUT=$dir/restore.txt tests/bench/restore.sh || failed=1; done
-[ "${BENCH_BACKGROUND:-1}" = 0 ] || BENCH_N=2 BENCH_OUT=$dir/background.txt tests/bench/background.sh || failed=1
+[ "${BENCH_BACKGROUND:-1}" = 0 ] || BENCH_OUT=$dir/background.txt tests/bench/background.sh || failed=1
 [ "${BENCH_LADDER:-1}" = 0 ] || BENCH_OUT=$dir/ladder.jsonl tests/bench/ladder.sh || failed=1
 [ "${BENCH_BULK_GB:-10}" = 0 ] || BENCH_GB=${BENCH_BULK_GB:-10} BENCH_OUT=$dir/bulk_load.txt tests/bench/bulk_load.sh || failed=1
 unset BENCH_IDLE
