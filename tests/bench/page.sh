@@ -74,7 +74,7 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     section 'Switchover to another region' regions 1 'Milliseconds, with the synchronous standby near the primary.'
     section 'Loss of a region' region_losses 1 "Milliseconds after the primary's region is cut off, with commits on two sites."
     section 'Traffic into a region' region_traffic 0 'The region has two standbys.'
-    section 'Kubernetes' kubernetes 1 "Milliseconds for which psycopg cannot write through the chart's host name when the primary's node dies. The cluster is installed as in the guide, in three zones with a proxy pod on every node, and the driver has default settings. $(query kubernetes_origin)"
+    section 'Kubernetes' kubernetes 1 "Milliseconds for which psycopg cannot write through the chart's host name when the primary's node dies, with the guide's three zones and the driver's defaults. $(query kubernetes_origin)"
     section 'Cutover from Patroni' cutover 0 'Milliseconds without writes when a new cluster takes over from Patroni on other hosts.'
     printf '## Data integrity\n\n'
     query proofs
