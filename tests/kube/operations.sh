@@ -174,7 +174,7 @@ uses_verified_tls() {
         sql "$(database_members | grep -vx "$(primary)")" 'SELECT conninfo FROM pg_stat_wal_receiver' | grep sslmode=verify-full >/dev/null
 }
 test_tls() {
-    local key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2)
+    local key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365)
     quietly as_admin openssl req -x509 "${key[@]}" -subj /CN=authority -keyout ca.key -out ca.crt
     quietly as_admin openssl req -x509 "${key[@]}" -subj /CN=orders -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key \
         -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.shop.svc,DNS:orders'
