@@ -174,7 +174,6 @@ static int place_change(struct order *o, bool set)
 static int restore_lines(struct order *o)
 {
     json_auto_t *answer = NULL;
-    read_stored(o);
     lines.wanted.n = 0;
     for (unsigned i = 0; i < change.wanted.n; i++) {
         const struct config_parameter *was = parameters_find(&lines.before, change.wanted.of[i].name);
@@ -184,7 +183,18 @@ static int restore_lines(struct order *o)
     return parameter_submit_change(o, &lines, &answer);
 }
 
-/* Of two commands that replace the list at the same time, only one has an effect. */
+static bool is_change_stored(struct order *o)
+{
+    bool is_stored = read_stored(o);
+    for (unsigned i = 0; is_stored && i < change.wanted.n; i++) {
+        const struct config_parameter *p = &change.wanted.of[i], *stored = parameters_find(&now, p->name);
+        if (parameter_is_listable(p->name))
+            is_stored = change.unset[i] ? stored == NULL : stored && strcmp(stored->value, p->value) == 0;
+    }
+    return is_stored;
+}
+
+/* Of two commands that replace the list at the same time, only one has an effect, unless the later has read the other's. */
 static int confirm_list(struct order *o)
 {
     uint8_t hash[HASH_SIZE];
@@ -192,13 +202,13 @@ static int confirm_list(struct order *o)
     if (ours == NULL || !roster_list_read_hash(hash, ours->value))
         return EXIT_OK;
     int code = client_roster(&o->client, &o->roster, &o->cluster);
-    const struct roster_line *line = parameter_line_find(&o->roster, PARAMETER_LIST);
-    if (code == EXIT_OK && (line == NULL || strstr(line->text, ours->value) == NULL) &&
-        (code = restore_lines(o)) == EXIT_OK)
+    if (code == EXIT_OK && !is_change_stored(o) && (code = restore_lines(o)) == EXIT_OK)
         return output_fail(&o->x->out, EXIT_STALE,
                            "the parameters were changed by another command in the meantime", NULL,
                            "Check \"pgmesh show\", and run the command again.");
-    return code == EXIT_OK ? parameter_await_copy(o, hash, "parameters") : code;
+    const struct roster_line *line = parameter_line_find(&o->roster, PARAMETER_LIST);
+    bool has_list = code == EXIT_OK && line != NULL && roster_hba_names_list(hash, line);
+    return has_list ? parameter_await_copy(o, hash, "parameters") : code;
 }
 
 /* ---- PostgreSQL's opinion --------------------------------------------------------------------------------------------------- */
