@@ -36,16 +36,12 @@ list_parameters() {
         AND category ~ '^(Query Tuning|Autovacuum|Vacuuming|Resource Usage|Statistics)' AND vartype <> 'string' AND source = 'default'
         AND name !~ '^(work_mem|force_parallel_mode)$' ORDER BY length(name), name LIMIT $1"
 }
-# The members share as many as fit beside the rules and schedules that steps add. The others go into each node.conf.
-SHARED_PARAMETERS=40
+# Version 0.3, which --programs may name, has room for only 40 beside the rules and schedules that steps add.
 tune_cluster() {
-    local parameters name
-    mapfile -t parameters < <(list_parameters 90)
-    for name in $(databases); do
-        printf 'pg.%s\n' "${parameters[@]:SHARED_PARAMETERS}" >>"$work/mesh/$name/node.conf"
-        reload "$name"
-    done
-    [ "${#parameters[@]}" = 90 ] && logged parameters.txt pgmesh_as "$P" set "${parameters[@]:0:SHARED_PARAMETERS}"
+    local parameters count=90
+    [ "$(field "$P" 'all(.members[]; .supports_parameter_list)')" = true ] || count=40
+    mapfile -t parameters < <(list_parameters "$count")
+    [ "${#parameters[@]}" = "$count" ] && logged parameters.txt pgmesh_as "$P" set "${parameters[@]}"
 }
 
 create_schema() {
