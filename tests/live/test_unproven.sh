@@ -31,7 +31,7 @@ commit_under_altered_setting() {
 hold_wal db1
 must 'a commit is acknowledged under an altered synchronous_standby_names' await 20 commit_under_altered_setting
 must 'the standby is withdrawn' await 20 has_logged db1 +sync-withdrawn
-expect 'status promises no failover' await 10 prints db2 status 'nobody'
+expect 'status promises no failover' await 10 prints db2 status '(no standby)'
 crash db1
 expect 'the standby, which lacks the commit, is not promoted' await 20 has_logged db2 +operator-needed
 must 'the primary returns' bring_back db1
