@@ -11,7 +11,7 @@
 static struct diag_place place_of(int listener)
 {
     struct diag_place p = {.contact = CONTACT_STALLED};
-    struct sockaddr_in at;
+    struct sockaddr_in at = {0};
     socklen_t n = sizeof at;
     ck_assert_int_eq(getsockname(listener, (struct sockaddr *)&at, &n), 0);
     inet_pton(AF_INET6, "::ffff:127.0.0.1", &p.ip);
