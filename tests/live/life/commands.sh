@@ -101,9 +101,11 @@ step_switchover_later() {
     at_whole operate switchover --cancel
 }
 step_restart() {
-    local name=$P target=()
-    [ "$1" = all ] || name=${!1} target=("${!1}")
-    order_now "was_restarted $name '$(postmaster_of "$name")'" restart "${target[@]}" --yes
+    if [ "$1" = all ]; then
+        keeping_slot order_now "was_restarted $P '$(postmaster_of "$P")'" restart --yes
+    else
+        order_now "was_restarted ${!1} '$(postmaster_of "${!1}")'" restart "${!1}" --yes
+    fi
 }
 # The command only begins the clone. If a fault makes that fail, status must say so, which ends the promise.
 admits_old_data() { [[ $(ask "$P" status) == *"$1: a re-clone failed"* ]] && unset "PROMISE[reinit $1]"; } # name
@@ -153,7 +155,7 @@ is_set() { # parameter, value
 }
 is_shown() { [[ $(ask "$P" show) == *"$1"* ]]; }
 is_unset() { everywhere "SELECT count(*) = 0 FROM pg_file_settings WHERE name = '$1' AND setting IN ('7MB', '9MB', '120', '90')"; }
-restart_if_asked() { [[ $output != *'restart --pending'* ]] || operate restart --pending --yes || :; }
+restart_if_asked() { [[ $output != *'restart --pending'* ]] || keeping_slot operate restart --pending --yes || :; }
 step_set() {
     local value=$2
     [ "$value" != long ] || value=public$(printf ',schema%d' {1..12})

@@ -314,8 +314,7 @@ may_subscriber_differ() {
 # The manual admits that a slot can be lost, which its consumer notices. One that goes on must skip and invent nothing.
 judge_subscriber() {
     local skipped extra
-    if is_true "$P" "SELECT count(*) = 1 FROM pg_replication_slots WHERE slot_name = 'payments' AND wal_status <> 'lost'" &&
-        is_true other-server "SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel"; then
+    if has_logical_slot && is_true other-server "SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel"; then
         sql "$P" 'SELECT id FROM payments ORDER BY id' app >"$work/expected"
         if await 20 has_row other-server payments "$(tail -n 1 "$work/expected")" >/dev/null; then
             skipped=$(list_missing other-server payments <"$work/expected" | wc -l)
@@ -432,6 +431,10 @@ judge_repair() {
         exit 1
     fi
     judge_harm
+    strain=0
+    seat_bystander
+    judge_logs
+    mark_logs
     judge_outage
     judge_physical
     judge_payments

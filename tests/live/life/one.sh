@@ -28,6 +28,7 @@ for ((line_number = 1; line_number <= ${#lines[@]}; line_number++)); do
     read -ra words <<<"${lines[line_number - 1]}"
     case ${words[0]} in '' | \#* | cluster) continue ;; esac
     [[ ${words[0]} != @(kill-primary|repair) ]] || judge_settled 2>>"$work/log/steps.txt"
+    [ -z "$episode" ] || judge_harm 2>>"$work/log/steps.txt"
     episode+="${episode:+; }${words[*]}"
     find_roles
     strain_before=$strain

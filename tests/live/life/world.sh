@@ -256,5 +256,6 @@ make_world() { # name
     [ "$archive" != stream ] || must 'WAL is streamed into the archive' start_streamed_archive
     [ "$production" = off ] || start_production
     seat_bystander
+    mark_logs
     judged_term=$(term) judged_timeline=$(sql "$P" "SELECT $TIMELINE_SQL")
 }
