@@ -42,8 +42,10 @@ step_blackout() {
     for name in "${MEMBERS[@]}"; do in_net "$name" iptables -D INPUT ! -i lo -j DROP; done
 }
 
-# A member that has just started accuses nobody.
-is_primary_missed() { is_true "$S" 'SELECT true' && { operate failover --to "$S" || [[ $output != *'not known to be down'* ]]; }; }
+# A member that has just started accuses nobody. In strict mode the standbys have every commit, and one takes over by itself.
+is_primary_missed() {
+    is_primary "$T" || { is_true "$S" 'SELECT true' && { operate failover --to "$S" || [[ $output != *'not known to be down'* ]]; }; }
+}
 # The primary goes on alone and recycles its WAL, so that only its tables have the last payments. Then it is lost.
 step_one_copy() { # failover or recover
     local standbys
