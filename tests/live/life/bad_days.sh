@@ -38,7 +38,7 @@ step_disks_slow() { # P, S or all
 step_blackout() {
     local name
     for name in "${MEMBERS[@]}"; do in_net "$name" iptables -I INPUT ! -i lo -j DROP; done
-    sleep 3
+    sleep 6
     for name in "${MEMBERS[@]}"; do in_net "$name" iptables -D INPUT ! -i lo -j DROP; done
 }
 
