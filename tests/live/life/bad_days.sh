@@ -26,7 +26,7 @@ step_power_loss() {
 step_disks_stall() { # standbys or all
     local name
     for name in $(hosts_of "$1"); do stall "$(data_of "$name")"; stall "$(state_of "$name")"; done
-    sleep 5
+    sleep 9
     for name in $(hosts_of "$1"); do unstall "$(data_of "$name")"; unstall "$(state_of "$name")"; done
 }
 step_disks_slow() { # P, S or all
