@@ -84,6 +84,7 @@ const char *pg_goal_name(enum pg_goal_kind k);
 struct pg_lineage {
     uint8_t n;
     uint32_t timelines[HISTORY_MAX];
+    lsn_t fork; /* where the last of them begins; 0: not known */
 };
 
 /* A server that follows a foreign primary, before its cluster has data of its own.  The numbers are sent in heartbeats. */

@@ -275,8 +275,11 @@ static void take_over(struct hand *h, pid_t pid)
     h->postmaster = pid;
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     h->started_primary = !pg_process_has_signal_file(h);
+    struct pg_control control;
     if (h->started_primary)
         pg_drain_resume_sessions(h);
+    else if (pg_process_control(h, &control, NULL))
+        h->segment_bytes = control.segment_bytes;
     struct pg_data_id id = h->data_id;
     pg_restores_read_id(h->config->data_dir, &id);
     pthread_mutex_lock(&h->lock);
@@ -328,6 +331,7 @@ void pg_process_look(struct hand *h)
     hand_edit(h);
     struct pg_sample *s = &h->sample;
     if (known) {
+        h->segment_bytes = control.segment_bytes;
         s->system_id = control.system_id;
         h->data_id = (struct pg_data_id){control.system_id, control.data_id};
         s->timeline = control.timeline;

@@ -64,6 +64,7 @@ struct pg_config_state {
     const struct hand_member *feeder;   /* the standby through which its WAL comes; NULL: it comes directly */
     unsigned way;                       /* the first of its addresses to be tried */
     struct pg_lineage lineage;          /* the timelines whose history files may come from the archive */
+    uint64_t fork_segment;              /* the position (wal_place()) of the segment with its fork; 0: not known */
     dir_id dir;                         /* own, part of application_name */
     uint32_t least[LEAST_COUNT];        /* set over whatever is configured; 0: as configured */
     /* While the text is made: postgresql.conf, the directory's own and that of pg_conf_file, with all that it includes, and what ALTER SYSTEM has set, which

@@ -1,5 +1,6 @@
 #include "node/pg/state/pg_restore_filter.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "mesh/io/config/pgconf.h"
@@ -7,8 +8,8 @@
 #define FILTER_BEGIN "case %f in "
 #define FILTER_END   "*.history) exit 1 ;; esac; "
 
-void pg_restore_filter_put(struct text *t, const struct pg_lineage *lineage, const char *value,
-                           const char *conf)
+void pg_restore_filter_put(struct text *t, const struct pg_lineage *lineage, uint64_t fork_segment,
+                           const char *value, const char *conf)
 {
     char written[PGCONF_VALUE_SIZE] = "";
     if (value == NULL) {
@@ -20,7 +21,13 @@ void pg_restore_filter_put(struct text *t, const struct pg_lineage *lineage, con
     text_put(t, "restore_command = '%s", FILTER_BEGIN);
     for (unsigned i = 0; i < lineage->n; i++)
         text_put(t, "%s%08X.history", i ? "|" : "", lineage->timelines[i]);
-    text_put(t, ") ;; %s", FILTER_END);
+    text_put(t, ") ;; ");
+    if (lineage->n > 1 && fork_segment != 0) {
+        uint32_t parent = lineage->timelines[lineage->n - 2];
+        text_put(t, "%08X[!.]*) [ %%f \"<\" %08X%016" PRIX64 " ] || exit 1 ;; ", parent, parent,
+                 fork_segment);
+    }
+    text_put(t, "%s", FILTER_END);
     for (const char *p = value; *p; p++)
         text_put(t, strchr("'\\\n", *p) ? "\\%c" : "%c", *p == '\n' ? 'n' : *p);
     text_put(t, "'\n");

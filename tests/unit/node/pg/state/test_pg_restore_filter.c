@@ -1,6 +1,8 @@
 /* A standby's restore_command keeps the user's words, however they were quoted, behind the filter for history files. */
 // LINK: node/pg/state/pg_restore_filter.c
 #include "node/pg/state/pg_restore_filter.h"
+#include "mesh/io/config/pgconf.h"
+#include "mesh/io/system/run.h"
 #include "tests/unit/support/suite.h"
 
 #include <string.h>
@@ -31,7 +33,7 @@ START_TEST(the_users_command_is_kept)
     const struct pg_lineage lineage = {.n = 2, .timelines = {1, 26}};
     char room[512] = "", wanted[512] = "";
     struct text t = {room, sizeof room, 0};
-    pg_restore_filter_put(&t, &lineage, row->value, row->conf);
+    pg_restore_filter_put(&t, &lineage, 0, row->value, row->conf);
     if (row->command)
         snprintf(wanted, sizeof wanted, "restore_command = '%s%s'\n", FILTER, row->command);
     EXPECT(strcmp(room, wanted) == 0, row);
@@ -46,11 +48,40 @@ START_TEST(the_filter_is_skipped)
 }
 END_TEST
 
+/* Timeline 1A ended in segment 000000020000000A. */
+static const struct request_row {
+    const char *name;
+    bool is_passed;
+} requests[] = {
+    {"0000001A0000000200000009", true},  {"0000001A00000001000000FF", true},
+    {"0000001A000000020000000A", false}, {"0000001A0000000200000010", false},
+    {"0000001A0000000300000000", false}, {"0000001B000000020000000A", true},
+    {"000000010000000000000001", true},  {"0000001A.history", true},
+    {"0000001B.history", true},          {"0000001C.history", false},
+};
+
+START_TEST(the_shell_refuses_wal_beyond_the_fork)
+{
+    const struct request_row *row = &requests[_i];
+    const struct pg_lineage lineage = {.n = 3, .timelines = {1, 26, 27}};
+    char room[512] = "", written[512], command[1024];
+    struct text t = {room, sizeof room, 0};
+    pg_restore_filter_put(&t, &lineage, UINT64_C(0x20000000A), "true", NULL);
+    pgconf_find_in_text(written, sizeof written, room, "restore_command");
+    ck_assert_str_eq(pg_restore_filter_skip(written), "true");
+    ck_assert(run_expand_command(command, sizeof command, written, "f", &row->name));
+    const char *const args[] = {"-c", command, NULL};
+    struct run shell = {.program = "/bin/sh", .args = args, .timeout_ms = 30000};
+    EXPECT(run_program(&shell) == row->is_passed, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_restore_filter");
     TCase *tcase = suite_case(suite, "pg_restore_filter");
     tcase_add_loop_test(tcase, the_users_command_is_kept, 0, ROWS(filters));
     tcase_add_test(tcase, the_filter_is_skipped);
+    tcase_add_loop_test(tcase, the_shell_refuses_wal_beyond_the_fork, 0, ROWS(requests));
     return suite_run(suite);
 }
