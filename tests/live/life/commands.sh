@@ -123,11 +123,16 @@ fail_over() { # standby, options...
 }
 step_failover() { fail_over "${!1}"; }
 step_force_failover() { fail_over "${!1}" --allow-data-loss --cluster live --term "$(term)"; }
+# The command refuses while it has heard of them recently.
+recover_without() { # members
+    OPERATOR_AT=$S with_root_key recover --confirm live --fenced "$1" --allow-data-loss
+    [[ $output != *'is not one of the unreachable'* ]]
+}
 step_recover() {
     local name lost=("$P" wit1 wit2)
     crash "${lost[@]}"
-    await 10 primary_is_gone && sleep 4 # The command refuses while it has heard of them recently.
-    OPERATOR_AT=$S with_root_key recover --confirm live --fenced "$P,wit1,wit2" --allow-data-loss
+    await 10 primary_is_gone && sleep 4
+    within 15 recover_without "$P,wit1,wit2" >/dev/null
     last_command=()
     for name in "${lost[@]}"; do at_whole operate member vote "$name" on; done
 }

@@ -61,9 +61,10 @@ judge_logs() {
 has_logical_slot() { is_true "$P" "SELECT count(*) = 1 FROM pg_replication_slots WHERE slot_name = 'payments' AND wal_status <> 'lost'"; }
 # Runs a step's rolling restart. Nobody has asked for another primary, so it must cost no consumer its slot.
 keeping_slot() { # command...
-    is_undisturbed && [ "$strain_before" = 0 ] && [ -z "$crash_during" ] && has_logical_slot || { "$@"; return; }
+    local had_slot=''
+    if is_undisturbed && [[ $strain_before == 0 && -z $crash_during ]] && has_logical_slot; then had_slot=1; fi
     "$@"
-    [ "$outcome" = 'done' ] || return 0
+    [[ -n $had_slot && $outcome == 'done' ]] || return 0
     evidence='a rolling restart has lost a logical slot'
     demand destroyed "$NOTICE_S" eval 'find_roles; has_logical_slot'
 }
