@@ -12,7 +12,9 @@ pgmesh:
     pgmesh_tls: true
     pgmesh_dashboard: true
     pgmesh_backup: {repo1-path: /srv/backup/pgbackrest}
-    pgmesh_parameters: {max_connections: 200, work_mem: 16MB}
+    pgmesh_parameters:
+      max_connections: 200
+      work_mem: 16MB
     pgmesh_hba: [hostssl app app 10.0.0.0/8 scram-sha-256]
     pgmesh_users: {app: "{{ app_password }}"}
     pgmesh_databases: {app: app}

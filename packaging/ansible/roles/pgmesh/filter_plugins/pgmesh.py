@@ -76,6 +76,8 @@ def format_value(value: object) -> str:
     """YAML reads on and off as booleans, also as the names of options."""
     if isinstance(value, bool):
         return "on" if value else "off"
+    if isinstance(value, list):
+        return ",".join(format_value(item) for item in value)
     return str(value)
 
 

@@ -62,7 +62,7 @@
       failed_when: pgmesh_revoked.rc | default(1) not in [0, 124]
       throttle: 1
       when: pgmesh_enlists and pgmesh_replaces
-
+  always:
     - name: Remove the copy of the passwords
       ansible.builtin.file:
         path: "{{ pgmesh_like }}"

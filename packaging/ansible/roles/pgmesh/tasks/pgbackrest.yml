@@ -59,20 +59,67 @@
     - name: Ask which server is the primary
       ansible.builtin.import_tasks: status.yml
 
-    - name: Restart one service at a time, the primary last
+    - name: Restart the standbys' services, one at a time
       ansible.builtin.include_tasks: restart_service.yml
-      loop: "{{ pgmesh_servers | map(attribute='name') | reject('eq', pgmesh_status.json.primary) | list + [pgmesh_status.json.primary] }}"
+      loop: "{{ pgmesh_servers | map(attribute='name') | reject('eq', pgmesh_status.json.primary) | list }}"
       loop_control:
         loop_var: pgmesh_turn
       when: pgmesh_turn == pgmesh_name and pgmesh_closed.stdout | length > 0
 
-- name: Configure the stanza
-  ansible.builtin.template:
+    - name: Restart the primary's service
+      ansible.builtin.include_tasks: restart_service.yml
+      when: pgmesh_name == pgmesh_status.json.primary and pgmesh_closed.stdout | length > 0
+
+- name: Find out whether the stanza's configuration would change
+  ansible.builtin.template: &stanza
     src: pgbackrest.conf.j2
     dest: /etc/pgbackrest/conf.d/pgmesh-{{ pgmesh_cluster }}.conf
     group: postgres
     mode: "0640"
   diff: false # The options can contain the keys of an object store.
+  check_mode: true
+  register: pgmesh_stanza_file
+
+# A wrong option would stop archiving, so the options are tried on a copy of the configuration.
+- name: Try the new configuration
+  when: pgmesh_stanza_file.changed
+  vars:
+    pgmesh_trial: /etc/pgbackrest/pgmesh-{{ pgmesh_cluster }}.new
+  block:
+    - name: Check that all servers will use the same repository
+      ansible.builtin.assert:
+        that: pgmesh_has_all_servers or not pgmesh_exists
+        fail_msg: The role changes pgBackRest's options only if all database servers take part in the play. Check pgmesh_backup.
+        quiet: true
+
+    - name: Copy the present configuration
+      ansible.builtin.command:
+        argv: [cp, -aT, /etc/pgbackrest/conf.d, "{{ pgmesh_trial }}"]
+      changed_when: false
+
+    - name: Change the copy
+      ansible.builtin.template:
+        <<: *stanza
+        dest: "{{ pgmesh_trial }}/pgmesh-{{ pgmesh_cluster }}.conf"
+      diff: false
+
+    # An unknown option is only a warning, and a repository that cannot be read has the status 99.
+    - name: Read the repository with it
+      ansible.builtin.command:
+        argv: "{{ pgmesh_pgbackrest + ['--config-include-path=' ~ pgmesh_trial, '--output=json', 'info'] }}"
+        chdir: /
+      register: pgmesh_tried
+      changed_when: false
+      failed_when: pgmesh_tried.rc != 0 or 'WARN:' in pgmesh_tried.stdout ~ pgmesh_tried.stderr or '"code":99' in pgmesh_tried.stdout
+  always:
+    - name: Remove the copy
+      ansible.builtin.file:
+        path: "{{ pgmesh_trial }}"
+        state: absent
+
+- name: Configure the stanza
+  ansible.builtin.template: *stanza
+  diff: false
 
 - name: Check the repository before a new server starts
   ansible.builtin.import_tasks: repository.yml

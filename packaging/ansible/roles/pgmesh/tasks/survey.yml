@@ -4,6 +4,21 @@
 #     NAME/                           the files of a member that has never been started
 #     NAME.adding, NAME.replacing     a new member that has yet to get its place and its vote
 #     cluster.new                     the first play has not reached the end of its drill
+# Ansible would quote a secret in its error message if it took it for a broken template.
+- name: Check that the secrets are plain text
+  run_once: true
+  block:
+    - name: Read the secrets
+      ansible.builtin.assert:
+        that: ([pgmesh_passphrase, pgmesh_tls_ca_passphrase] + pgmesh_users.values() | list) | reject('string') | list | length == 0
+      no_log: true
+  rescue:
+    - name: Say how to write them
+      ansible.builtin.fail:
+        msg: >-
+          A passphrase or password is undefined, or is read as a number or a template.
+          Write it in the vault as NAME: !unsafe 'VALUE'.
+
 - name: Check the variables of the cluster
   ansible.builtin.assert:
     that: item.that

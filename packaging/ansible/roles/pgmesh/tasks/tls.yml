@@ -65,7 +65,8 @@
     - name: Check that the hosts will still trust each other
       ansible.builtin.assert:
         that: pgmesh_old_authorities in [[], pgmesh_new_authorities]
-          or (pgmesh_old_authorities | intersect(pgmesh_new_authorities) | length > 0 and pgmesh_has_all_servers)
+          or (pgmesh_old_authorities | intersect(pgmesh_new_authorities) | length > 0
+          and pgmesh_listed | rejectattr('role', 'eq', 'witness') | map(attribute='host') | list is subset(ansible_play_hosts))
         fail_msg: >-
           {{ pgmesh_ca_file }} has other authorities than this host trusts. To change the authority, first run the playbook on all hosts
           with a file that contains the new certificate, followed by the old one.
