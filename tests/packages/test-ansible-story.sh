@@ -123,6 +123,10 @@ edit_and_renew() {
     before=$(digest db1 /etc/pgmesh/db1/node.conf)
     expect 'a mistyped setting is refused' refuses mistyped leese -e '{"pgmesh_settings": ["leese=1s"]}' --limit db1
     expect 'and node.conf is as it was' prints "$before" digest db1 /etc/pgmesh/db1/node.conf
+    before=$(digest db1 /etc/pgbackrest/conf.d/pgmesh-orders.conf)
+    expect 'so is a mistyped option of pgBackRest' refuses wrong-backup posx \
+        -e '{"pgmesh_backup": {"repo1-path": "/srv/backup/pgbackrest", "repo1-type": "posx"}}'
+    expect 'and its configuration is as it was' prints "$before" digest db1 /etc/pgbackrest/conf.d/pgmesh-orders.conf
 }
 
 add() {
