@@ -34,17 +34,24 @@ has_wal() { # segment
 }
 must 'it receives WAL' await 60 has_wal "$(segment db1)"
 must 'it makes a backup' await 30 barman backup --immediate-checkpoint --wait orders
+# Each backup that pgmesh repeats can make an older one expire, so only a failover may call for that.
+has_good_backup() { [ "$(field db1 '.backup.last_success != null')" = true ]; }
+withdraws() { grep -q 'no longer counts' "$work/log/$1.log"; } # name
+must 'pgmesh schedules a backup' logged schedule.txt pgmesh_as db1 backup schedule full --every 7d --now --command true
+must '... which succeeds' await 60 has_good_backup
 insert() { sql "$1" "INSERT INTO t SELECT generate_series(1, 1000)"; }
 insert db1
 must 'the primary is moved' await 30 eval 'primary_is db2 || pgmesh_as db1 switchover --to db2 >/dev/null'
 must 'both stand again' await 60 settled 1
 insert db2
 expect 'it goes on with the new primary' await 60 has_wal "$(segment db2)"
+expect 'the backup stays good' never 8 withdraws db2
 crash db2
 must 'db1 takes over' await 30 primary_is db1
 insert db1
 last=$(segment db1)
 expect 'and with the next one after a crash' await 60 has_wal "$last"
+expect 'that withdraws the backup' await 30 withdraws db1
 start db2
 expect 'barman check is content' await 60 barman check orders
 

@@ -151,8 +151,16 @@ void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t 
                                                .success_term = run->term});
 }
 
+uint32_t backup_ledger_find_gap(const struct record *record, bool has_gap, bool lacks_history)
+{
+    for (int i = record->n_history - 1; !has_gap && lacks_history && i > 0; i--)
+        if (record->history[i].timeline != record->history[i - 1].timeline + 1)
+            return record->history[i].timeline;
+    return has_gap ? record->timeline : 0;
+}
+
 enum backup_verdict backup_ledger_judge(const struct backup_run *run, const struct backup_run *test,
-                                        const struct record *record, bool has_gap)
+                                        const struct record *record, uint32_t gap)
 {
     /* Older versions did not record the term, which is at most that of the last run. */
     uint64_t term = run->success_term != 0 ? run->success_term : run->term;
@@ -169,8 +177,7 @@ enum backup_verdict backup_ledger_judge(const struct backup_run *run, const stru
             ? is_before_timeline
             : lineage_join(record, run->success_timeline, run->success_lsn) != JOIN_FOLLOW)
         return BACKUP_FORKED;
-    /* A gap is WAL that was missing at a promotion, so it precedes every backup of the present timeline. */
-    if (has_gap && is_before_timeline)
+    if (term < record_term_of_timeline(record, gap))
         return BACKUP_GAP;
     bool is_disproved = test->state == BACKUP_FAILED && test->exit_status == BACKUP_EXIT_UNRESTORABLE;
     return is_disproved && test->tested == run->success.serial ? BACKUP_UNRESTORABLE : BACKUP_GOOD;

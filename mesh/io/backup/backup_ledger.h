@@ -33,11 +33,14 @@ int backup_ledger_find_due(const struct backup_runs *runs, const struct backup_s
 void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *run, uint64_t term,
                           uint64_t now);
 void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now);
+/* Returns the newest timeline to which the archive may not lead, or 0.  With `has_gap`, WAL was missing at the last promotion.
+ * With `lacks_history`, the archive may have no history files for skipped timelines, and a restore stops before those. */
+uint32_t backup_ledger_find_gap(const struct record *record, bool has_gap, bool lacks_history);
 /* Decides whether a schedule's last successful backup and the archive lead to the present data.  `test` is the schedule's last
- * test restore, and `has_gap` tells whether the primary suspects a gap in the archive.  What cannot be shown is not good.
+ * test restore, and `gap` is the primary's result of the function above.  What cannot be shown is not good.
  * The primary stores the result in run->verdict, because a gap or a failed test is reported only for a while. */
 enum backup_verdict backup_ledger_judge(const struct backup_run *run, const struct backup_run *test,
-                                        const struct record *record, bool has_gap);
+                                        const struct record *record, uint32_t gap);
 /* Tells whether the stored verdict calls for a new backup at once. */
 bool backup_ledger_is_owed(const struct backup_run *run, const struct backup_run *test, uint64_t term);
 /* Returns why a backup no longer counts, or NULL if it is good or there is none. */

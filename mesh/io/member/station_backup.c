@@ -105,9 +105,11 @@ static void update_ledgers(struct station *s)
 {
     struct station_backups *b = &s->backups[BACKUP_TAKE], *tests = &s->backups[BACKUP_TEST];
     const struct core *c = s->core;
-    /* We cannot see what a streamed archive has missed at a promotion, or give it the history files of skipped timelines. */
-    bool has_gap = c->sample.preflight & (PREFLIGHT_ARCHIVE_GAP | PREFLIGHT_ARCHIVE_HISTORY) ||
-                   c->sample.archives_nothing;
+    /* We cannot see what a streamed archive has missed in a failover, or give it the history files of skipped timelines. */
+    bool is_planned = b->handed_timeline + 1 == decided(c)->timeline;
+    bool has_gap = c->sample.preflight & PREFLIGHT_ARCHIVE_GAP || (c->sample.archives_nothing && !is_planned);
+    bool lacks_history = c->sample.preflight & PREFLIGHT_ARCHIVE_HISTORY || c->sample.archives_nothing;
+    uint32_t gap = is_leading(c) ? backup_ledger_find_gap(decided(c), has_gap, lacks_history) : 0;
     /* A physical slot may feed an archive, as Barman's does.  A server that has just started reports its archive late. */
     bool lacks_archive = c->sample.archives_nothing && !s->folder->config.slots[0];
     track_condition(&b->archive_since, is_leading(c) && lacks_archive == b->lacks_archive, c->sampled);
@@ -117,8 +119,7 @@ static void update_ledgers(struct station *s)
     merge_ledger(s, tests);
     for (int i = 0; i < b->runs.n; i++) {
         struct backup_run *run = &b->runs.of[i];
-        enum backup_verdict verdict =
-            backup_ledger_judge(run, &tests->runs.of[i], decided(c), has_gap && is_leading(c));
+        enum backup_verdict verdict = backup_ledger_judge(run, &tests->runs.of[i], decided(c), gap);
         if (verdict == BACKUP_GOOD && is_known && lacks_archive)
             run->verdict = verdict = BACKUP_GAP;
         if (is_leading(c) && verdict != BACKUP_NONE && verdict != run->verdict) {
@@ -411,6 +412,8 @@ static void tend_ledger(struct station *s, struct station_backups *b, instant no
 
 void station_tend_backups(struct station *s, instant now)
 {
+    if (decided(s->core)->switchover_to == s->core->self)
+        s->backups[BACKUP_TAKE].handed_timeline = decided(s->core)->timeline;
     tend_ledger(s, &s->backups[BACKUP_TAKE], now);
     tend_ledger(s, &s->backups[BACKUP_TEST], now);
 }

@@ -39,11 +39,12 @@ struct station_backups {
     bool needs_timeline; /* a run is due, so the next call reads the timeline of the last checkpoint */
     instant tended;
     uint64_t term;
-    uint64_t postponed_in; /* the last term in which a postponed run was logged */
-    bool lacks_archive;    /* This primary's WAL is not archived, */
-    instant archive_since; /* and since when that has been so, or not so. */
-    instant leads_since;   /* as the ready primary of `term`; never: it is not */
-    instant active_since;  /* when the active run was first seen */
+    uint32_t handed_timeline; /* the last one on which a switchover to this member was ordered */
+    uint64_t postponed_in;    /* the last term in which a postponed run was logged */
+    bool lacks_archive;       /* This primary's WAL is not archived, */
+    instant archive_since;    /* and since when that has been so, or not so. */
+    instant leads_since;      /* as the ready primary of `term`; never: it is not */
+    instant active_since;     /* when the active run was first seen */
     uint64_t active_serial;
     int active;
     instant unfit_since;     /* this member cannot run its backup; never: it can */

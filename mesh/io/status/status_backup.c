@@ -89,7 +89,7 @@ json_t *status_backup_describe(const struct core *c, const struct backup_schedul
     for (int i = 0; i < schedules->n; i++) {
         const struct backup_schedule *s = &schedules->of[i];
         struct backup_run *run = &runs.of[i];
-        enum backup_verdict verdict = backup_ledger_judge(run, &tests->of[i], decided(c), false);
+        enum backup_verdict verdict = backup_ledger_judge(run, &tests->of[i], decided(c), 0);
         const char *flaw = explain_archive(c, verdict);
         if (flaw == NULL && (flaw = backup_ledger_explain(verdict)) != NULL)
             run->success = (struct backup_success){0};

@@ -191,7 +191,8 @@ static const struct {
 
 static void judge_first(struct backup_runs *runs, const struct backup_run *test, bool has_gap)
 {
-    runs->of[0].verdict = (uint8_t)backup_ledger_judge(&runs->of[0], test, &record, has_gap);
+    runs->of[0].verdict = (uint8_t)backup_ledger_judge(&runs->of[0], test, &record,
+                                                       backup_ledger_find_gap(&record, has_gap, false));
     schedules.of[0].is_owed = backup_ledger_is_owed(&runs->of[0], test, record.term);
 }
 
@@ -201,7 +202,7 @@ START_TEST(a_backup_that_does_not_lead_to_the_present_is_repeated)
                                     .exit_status = backups[_i].test_status,
                                     .tested = backups[_i].tested};
     char text[BACKUP_LEDGER_TEXT];
-    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &test, &record, true), BACKUP_NONE);
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &test, &record, record.timeline), BACKUP_NONE);
     ck_assert(assign_due(&db1, backups[_i].term, FIRST));
     backup_ledger_finish(&db1.of[0], 0, FIRST + 9);
     db1.of[0].attempt = BACKUP_ATTEMPTS_MAX;
@@ -226,6 +227,25 @@ START_TEST(a_backup_that_does_not_lead_to_the_present_is_repeated)
 }
 END_TEST
 
+START_TEST(a_missing_history_file_concerns_only_earlier_backups)
+{
+    struct record later = {.timeline = 8, .n_history = 3, .history = {{5, 0, 4}, {7, 500, 6}, {8, 900, 7}}};
+    const struct backup_run test = {0};
+    struct backup_run run = {
+        .success.serial = 1, .success_term = 6, .success_timeline = 7, .success_lsn = 800};
+    uint32_t gap = backup_ledger_find_gap(&later, false, true);
+    ck_assert_int_eq(backup_ledger_judge(&run, &test, &later, gap), BACKUP_GOOD);
+    ck_assert_uint_eq(backup_ledger_find_gap(&later, true, true), 8);
+    ck_assert_uint_eq(backup_ledger_find_gap(&later, false, false), 0);
+
+    run = (struct backup_run){
+        .success.serial = 1, .success_term = 4, .success_timeline = 5, .success_lsn = 400};
+    ck_assert_int_eq(backup_ledger_judge(&run, &test, &later, gap), BACKUP_GAP);
+    later.history[0].timeline = 6;
+    ck_assert_uint_eq(backup_ledger_find_gap(&later, false, true), 0);
+}
+END_TEST
+
 START_TEST(failing_tests_do_not_use_up_the_retention)
 {
     struct backup_run test = {.state = BACKUP_FAILED, .exit_status = BACKUP_EXIT_UNRESTORABLE};
@@ -243,7 +263,7 @@ START_TEST(reads_the_file_of_version_0_3)
 {
     backup_ledger_parse(&db1, "1 6 2 1003600 1 1 5 1 0 2 1003609 9 1\n7 900\n");
     ck_assert_uint_eq(db1.of[0].success_lsn, 900);
-    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &db2.of[0], &record, false), BACKUP_GOOD);
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &db2.of[0], &record, 0), BACKUP_GOOD);
 }
 END_TEST
 
@@ -273,6 +293,7 @@ int main(void)
     tcase_add_test(all, survives_a_restart_and_a_removed_schedule);
     tcase_add_loop_test(all, a_backup_that_does_not_lead_to_the_present_is_repeated, 0,
                         sizeof backups / sizeof *backups);
+    tcase_add_test(all, a_missing_history_file_concerns_only_earlier_backups);
     tcase_add_test(all, failing_tests_do_not_use_up_the_retention);
     tcase_add_test(all, reads_the_file_of_version_0_3);
     tcase_add_test(all, reads_the_file_of_version_0_2);
