@@ -77,8 +77,8 @@ step_again() {
 
 # ---- the primary and the standbys --------------------------------------------------------------------------------------
 
-count_promotions() { # name; a log inside the data directory is moved aside by a rewind
-    grep -sho 'selected new timeline.*' "$(state_of "$1")/postgresql.log" "$work/$1"/data{,.*,.saved/*}/log/"$1.log" | sort -u | wc -l
+count_promotions() { # name; a rewind moves a log inside the data directory aside, and a power loss leaves zeros in it
+    grep -asho 'selected new timeline.*' "$(state_of "$1")/postgresql.log" "$work/$1"/data{,.*,.saved/*}/log/"$1.log" | sort -u | wc -l
 }
 was_promoted() { is_primary "$1" || [ "$(count_promotions "$1")" -gt "$2" ]; } # name, promotions before
 was_restarted() { [ "$(postmaster_of "$1")" != "$2" ]; }                       # name, postmaster before
