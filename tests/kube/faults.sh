@@ -244,11 +244,13 @@ test_sidecar() {
 
 was_never_refused() { writes port && ! grep -q 'Connection refused' "${LOG_OF[port]}"; }
 port_nodes() { kubectl get pods -l "pgmesh/cluster=$cluster,pgmesh/role=port" -o 'jsonpath={.items[*].spec.nodeName}'; }
+misses_witness() { [ "$(field 'any(.members[]; .name == "wit1" and .state != "up")')" = true ]; }
 lose_third_zone() { # [connection options for the port]
     local application_node=n1
     begin_writing "${1:-}"
     kube crash n3
     kube crash n4
+    expect 'the members miss the witness' await 30 misses_witness
     expect "applications write without the witness's zone" writes port 30
     kube boot n3
     kube boot n4
