@@ -168,6 +168,10 @@ static void read_end(const char *path, off_t from, char text[static PG_LOG_NEWES
     from = end - from >= PG_LOG_NEWEST ? end - PG_LOG_NEWEST + 1 : from;
     ssize_t n = end >= 0 ? pread(fd, text, PG_LOG_NEWEST - 1, from) : 0;
     text[n < 0 ? 0 : n] = '\0';
+    /* A power loss can leave zeros in the file, which would hide everything that was written since. */
+    while (n-- > 0)
+        if (text[n] == '\0')
+            text[n] = '\n';
     file_close(fd);
 }
 

@@ -1,21 +1,11 @@
 /* Why PostgreSQL did not start: one sentence out of what it wrote, as it really writes it. */
-// LINK: node/pg/server/pg_log.c
+// LINK: node/pg/server/pg_log.c tests/unit/support/hand_path.c
 #include "node/pg/server/pg_log.h"
 #include "node/pg/state/hand_state.h"
+#include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
 #include <string.h>
-
-/* Not called here. */
-bool hand_path(char out[static FILE_PATH_SIZE], const char *dir, const char *fmt, ...)
-{
-    (void)out, (void)dir, (void)fmt;
-    return false;
-}
-void hand_files_as_postgres(const struct hand *h, bool on)
-{
-    (void)h, (void)on;
-}
 
 #define AT "2026-12-23 13:02:50.613 UTC [11870] "
 
@@ -76,9 +66,25 @@ START_TEST(causes)
 }
 END_TEST
 
+START_TEST(zeros_of_a_power_loss_hide_nothing)
+{
+    static const char written[] = "FATAL:  an old cause\n\0\0\0FATAL:  the new cause\n";
+    static struct config config;
+    static struct hand h = {.config = &config};
+    static char text[PG_LOG_NEWEST];
+    scratch_open();
+    strcpy(config.state_dir, scratch);
+    scratch_write("postgresql.log", written, sizeof written - 1, 0600);
+    pg_log_read_newest(&h, false, text);
+    scratch_close();
+    ck_assert_ptr_nonnull(strstr(text, "\nFATAL:  the new cause\n"));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_log");
     tcase_add_loop_test(suite_case(suite, "causes"), causes, 0, ROWS(rows));
+    tcase_add_test(suite_case(suite, "files"), zeros_of_a_power_loss_hide_nothing);
     return suite_run(suite);
 }
