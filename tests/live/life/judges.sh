@@ -233,10 +233,13 @@ loss_is_admitted() { # what is missing
 }
 # Commits whose WAL was recycled cannot be counted. Then no number may be given, and the whole directory must be kept.
 loss_is_counted() { # missing payments
+    local name
     read_history
-    if [ "$stated" = 0 ] && grep -qs 'number of commits in it is unknown' "$work"/log/db?.log && compgen -G "$work/db?/data.old*"; then
-        list_history | jq -se --argjson since "$judged_term" 'all(.[].history[]?; .term <= $since or .lost_commits == null)' && return
-    fi
+    for name in $(databases); do
+        grep -qs 'number of commits in it is unknown' "$work/log/$name.log" && compgen -G "$work/$name/data.old*" || continue
+        list_history | jq -se --argjson since "$judged_term" --arg name "$name" \
+            '[.[].history[]? | select(.term > $since and .from == $name)] | group_by(.term) | any(all(.lost_commits == null))' && return
+    done
     evidence="$1 payments are missing, and history counts $stated lost commits"
     [ "$stated" -ge "$1" ]
 }
