@@ -17,7 +17,7 @@
 # its own, for example:   // LINK: node/pg/state/pg_config.c
 
 # The programs, the manual pages and the packages all take their version from here.
-VERSION      := 0.3
+VERSION      := 0.4
 
 BUILDDIR     ?= build
 SAN          ?=
