@@ -232,13 +232,14 @@ loss_is_admitted() { # what is missing
     [ "$unproven" != 0 ]
 }
 # Commits whose WAL was recycled cannot be counted. Then no number may be given, and the whole directory must be kept.
+# The history names no former primary for a quorum recovery.
 loss_is_counted() { # missing payments
     local name
     read_history
     for name in $(databases); do
         grep -qs 'number of commits in it is unknown' "$work/log/$name.log" && compgen -G "$work/$name/data.old*" || continue
         list_history | jq -se --argjson since "$judged_term" --arg name "$name" \
-            '[.[].history[]? | select(.term > $since and .from == $name)] | group_by(.term) | any(all(.lost_commits == null))' && return
+            '[.[].history[]? | select(.term > $since and (.from // $name) == $name)] | group_by(.term) | any(all(.lost_commits == null))' && return
     done
     evidence="$1 payments are missing, and history counts $stated lost commits"
     [ "$stated" -ge "$1" ]

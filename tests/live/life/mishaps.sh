@@ -76,12 +76,12 @@ step_page_damaged() {
         file=$(sql "$P" "SELECT pg_relation_filepath('cold')") && sql "$P" CHECKPOINT && sleep 1 && sql "$name" CHECKPOINT || return 1
     stop_service "$name"
     printf 'damaged!' | dd of="$work/$name/data/$file" bs=1 seek=$((5 * 8192 + 4000)) conv=notrunc,nocreat status=none
-    echo 'scrub_every = 1s' >>"$work/mesh/$name/node.conf"
+    sed -i 's/^scrub_every = .*/scrub_every = 1s # &/' "$work/mesh/$name/node.conf"
     boot "$name"
     decided scrub
     within 90 eval 'sql "$P" CHECKPOINT; sql "$name" CHECKPOINT; sleep 1; [[ $(ask "$P" status | xargs) == *"pgmesh reinit $name"* ]]' >/dev/null 2>&1 ||
         object scrub "status does not name the damaged page of $name"
-    sed -i '/^scrub_every = 1s$/d' "$work/mesh/$name/node.conf"
+    sed -i 's/^scrub_every = 1s # //' "$work/mesh/$name/node.conf"
     step_reinit "$1"
 }
 step_wal_held() {

@@ -35,6 +35,8 @@ await_later_payment() {
     local later=$(($(last_told) + 3))
     within 10 is_told "$later" >/dev/null && echo "$later"
 }
+# After a fault, the step does not wait for its backup.
+provide_backup() { [ -n "$(newest_backup)" ] || { step_backup_run && within 20 backup_is_newer '' >/dev/null; }; }
 may_restore() { has_one_admin && [[ ${AT_WHOLE[*]} != *judge_restore* ]]; }
 # Types a command that discards payments. A command that is cut short may have taken effect, so the cluster is asked.
 go_back() { # file of the payments that must stay, a payment that must go, words of the command...
@@ -53,7 +55,7 @@ go_back() { # file of the payments that must stay, a payment that must go, words
 }
 step_restore() { # time, position, old or latest
     local target=latest later from=()
-    may_restore && { [ -n "$(newest_backup)" ] || step_backup_run; } && sleep 1 || return 1
+    may_restore && provide_backup && sleep 1 || return 1
     [ "$backrest" = 1 ] || from=(--from "$work/repository/backup/orders/$(newest_backup)")
     [ "$production" = off ] || from=(--from "$(name_restore_command "$(newest_backup)")")
     if [ "$1" = latest ]; then
@@ -73,7 +75,7 @@ step_restore() { # time, position, old or latest
 }
 step_restore_beside() {
     local from=() missing
-    [ -n "$(newest_backup)" ] || step_backup_run || return 1
+    provide_backup || return 1
     [ "$backrest" = 1 ] || from=(--from "$work/repository/backup/orders/$(newest_backup)")
     [ "$production" = off ] || from=(--from "$(name_restore_command "$(newest_backup)")")
     list_payments >"$work/kept-beside" || return 1
@@ -86,7 +88,7 @@ step_restore_beside() {
 # The last replay waits in recovery_end_command, so the cancel cannot come too late. Nothing may be lost, so the judges stay as they are.
 step_restore_cancel() {
     local source='pgbackrest --stanza=orders --pg1-path=%d restore' asked hold
-    may_restore && is_undisturbed && { [ -n "$(newest_backup)" ] || step_backup_run; } || return 1
+    may_restore && is_undisturbed && provide_backup || return 1
     [ "$backrest" = 1 ] || source="cp -a $work/repository/backup/orders/$(newest_backup)/. %d"
     [ "$production" = off ] || source=$(name_restore_command "$(newest_backup)")
     hold="echo \"recovery_end_command = 'touch held; sleep 1000'\" >>%d/postgresql.auto.conf"
