@@ -118,7 +118,8 @@ int command_history(struct inspect *x)
         if (FIELD_IS(one, kind, WORD(takeover, change)) && term_of(one) > 1)
             output_notice(&x->out,
                           text("%s did not see how term %llu began", FIELD_TEXT(answer, self), term_of(one)),
-                          "The member was down or cut off at the time. Run the command on another member.");
+                          "The member was down or cut off, and shows when it learned of the term. Run the command on "
+                          "another member.");
         notice_missing(x, FIELD_TEXT(answer, self), term_of(one) + 1,
                        next == NULL ? term_of(answer) : term_of(next) - 1);
     }
