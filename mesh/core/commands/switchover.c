@@ -208,6 +208,11 @@ static void announce(struct core *c)
     if (catches_up(c))
         return;
     enum answer_code why = unfit(c, o->command.target, detail, sizeof detail);
+    /* The slots were counted with the checkpoint.  If one is new, a rolling restart falls back to restarting in place. */
+    const struct care *care = &decided(c)->care;
+    if (!why && c->sample.slots_left > 0 && care->planned && care->work.kind != WORK_SWITCHOVER &&
+        (uint32_t)o->command.id == care->work.id)
+        why = ANSWER_TARGET_UNFIT;
     if (why) {
         give_up(c, why, detail, "Nothing was changed.");
         return;

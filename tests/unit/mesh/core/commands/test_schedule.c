@@ -110,7 +110,7 @@ START_TEST(the_primary_alone_restarts_in_its_term)
 END_TEST
 
 /* max_connections went down: a standby that took over would have as much as before, and all others with it.  In the
- * other rounds, a switchover would lose a logical slot. */
+ * other rounds, a switchover would lose a logical slot, which in the last round is found only with the checkpoint. */
 START_TEST(what_went_down_moves_no_primary)
 {
     struct rig *r = running();
@@ -125,6 +125,11 @@ START_TEST(what_went_down_moves_no_primary)
     back(r, DB3);
     wait(r, 2000);
     ck_assert_int_eq(work(r)->turn, DB1);
+    if (_i == 3) {
+        r->pg.slots_left = 1;
+        run(r, PG_PRIMARY);
+        wait(r, 2000);
+    }
     run(r, PG_PRIMARY);
     rig_wait(r, 200);
     ck_assert_int_eq(r->core->goal.kind, GOAL_SHUTDOWN);
@@ -510,7 +515,7 @@ static Suite *suite(void)
     suite_add_tcase(s, ends);
     tcase_add_test(turn, standbys_in_turn_and_a_switchover);
     tcase_add_test(turn, the_primary_alone_restarts_in_its_term);
-    tcase_add_loop_test(turn, what_went_down_moves_no_primary, 0, 3);
+    tcase_add_loop_test(turn, what_went_down_moves_no_primary, 0, 4);
     tcase_add_test(turn, nobody_is_next_before_the_former_confirms);
     tcase_add_test(turn, one_that_is_not_heard_is_not_waited_for);
     tcase_add_test(turn, strict_commits_would_wait_and_so_nobody_restarts);
