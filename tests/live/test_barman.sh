@@ -46,6 +46,8 @@ must 'both stand again' await 60 settled 1
 insert db2
 expect 'it goes on with the new primary' await 60 has_wal "$(segment db2)"
 expect 'the backup stays good' never 8 withdraws db2
+must 'the primary restarts in place, which is no switchover' logged restart.txt pgmesh_as db2 restart db2
+must 'both stand once more' await 60 settled 1
 crash db2
 must 'db1 takes over' await 30 primary_is db1
 insert db1

@@ -412,8 +412,12 @@ static void tend_ledger(struct station *s, struct station_backups *b, instant no
 
 void station_tend_backups(struct station *s, instant now)
 {
-    if (decided(s->core)->switchover_to == s->core->self)
-        s->backups[BACKUP_TAKE].handed_timeline = decided(s->core)->timeline;
+    const struct record *r = decided(s->core);
+    uint32_t *handed = &s->backups[BACKUP_TAKE].handed_timeline;
+    if (r->switchover_to == s->core->self)
+        *handed = r->timeline;
+    else if (*handed == r->timeline) /* It was canceled, or was only a restart in place. */
+        *handed = 0;
     tend_ledger(s, &s->backups[BACKUP_TAKE], now);
     tend_ledger(s, &s->backups[BACKUP_TEST], now);
 }
