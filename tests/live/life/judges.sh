@@ -237,7 +237,8 @@ loss_is_counted() { # missing payments
     local name
     read_history
     for name in $(databases); do
-        grep -qs 'number of commits in it is unknown' "$work/log/$name.log" && compgen -G "$work/$name/data.old*" || continue
+        grep -qs 'number of commits in it is unknown' "$work/log/$name.log" || continue
+        compgen -G "$work/$name/data.old*" || continue
         list_history | jq -se --argjson since "$judged_term" --arg name "$name" \
             '[.[].history[]? | select(.term > $since and (.from // $name) == $name)] | group_by(.term) | any(all(.lost_commits == null))' && return
     done
