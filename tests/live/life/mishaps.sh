@@ -70,17 +70,21 @@ step_wal_damaged() {
     printf 'damaged!' | dd of="$work/$name/data/pg_wal/$segment" bs=1 seek="$offset" conv=notrunc,nocreat status=none
     boot "${MEMBERS[@]}"
 }
+is_damage_named() { # standby
+    sql "$P" CHECKPOINT && sql "$1" CHECKPOINT && sleep 1
+    [[ $(ask "$P" status | tr -s ' \n' ' ') == *"pgmesh reinit $1"* ]]
+}
+# A vacuum would send the standby a sound image of the page.
 step_page_damaged() {
     local name=${!1} file
-    sql "$P" 'DROP TABLE IF EXISTS cold; CREATE TABLE cold AS SELECT generate_series(1, 5000); CHECKPOINT' &&
+    sql "$P" 'DROP TABLE IF EXISTS cold; CREATE TABLE cold WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 5000)' &&
         file=$(sql "$P" "SELECT pg_relation_filepath('cold')") && sql "$P" CHECKPOINT && sleep 1 && sql "$name" CHECKPOINT || return 1
     stop_service "$name"
     printf 'damaged!' | dd of="$work/$name/data/$file" bs=1 seek=$((5 * 8192 + 4000)) conv=notrunc,nocreat status=none
     sed -i 's/^scrub_every = .*/scrub_every = 1s # &/' "$work/mesh/$name/node.conf"
     boot "$name"
     decided scrub
-    within 90 eval 'sql "$P" CHECKPOINT; sql "$name" CHECKPOINT; sleep 1; [[ $(ask "$P" status | xargs) == *"pgmesh reinit $name"* ]]' >/dev/null 2>&1 ||
-        object scrub "status does not name the damaged page of $name"
+    within 90 is_damage_named "$name" >/dev/null || object scrub "status does not name the damaged page of $name"
     sed -i 's/^scrub_every = 1s # //' "$work/mesh/$name/node.conf"
     step_reinit "$1"
 }
