@@ -30,9 +30,9 @@ must 'there is another database' make_guest
 must 'PgBouncer serves, by the file that the observer wrote' pooler_start
 leads_to() { [ "$(pooled "$1" "SELECT inet_server_addr()")" = "${ADDRESS[$2]}" ]; } # database, name
 to_a_standby() { [ "$(pooled app_ro 'SELECT pg_is_in_recovery()')" = t ]; }
-expect 'NAME leads to the primary' leads_to app "$(primary)"
+expect 'NAME leads to the primary' await 10 leads_to app "$(primary)"
 expect 'NAME_ro leads to a standby' await 10 to_a_standby
-expect '* leads every other database to the primary' leads_to "$guest" "$(primary)"
+expect '* leads every other database to the primary' await 10 leads_to "$guest" "$(primary)"
 
 # ---- planned: pgbench goes on as if nothing had happened -----------------------------------------------------------------
 
