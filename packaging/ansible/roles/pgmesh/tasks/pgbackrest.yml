@@ -81,7 +81,7 @@
   register: pgmesh_stanza_file
 
 # A wrong option would stop archiving, so the options are tried on a copy of the configuration.
-- name: Try the new configuration
+- name: Try the new configuration  # noqa: no-handler
   when: pgmesh_stanza_file.changed
   vars:
     pgmesh_trial: /etc/pgbackrest/pgmesh-{{ pgmesh_cluster }}.new
@@ -99,8 +99,10 @@
 
     - name: Change the copy
       ansible.builtin.template:
-        <<: *stanza
+        src: pgbackrest.conf.j2
         dest: "{{ pgmesh_trial }}/pgmesh-{{ pgmesh_cluster }}.conf"
+        group: postgres
+        mode: "0640"
       diff: false
 
     # An unknown option is only a warning, and a repository that cannot be read has the status 99.
