@@ -4,6 +4,7 @@
 #     NAME/                           the files of a member that has never been started
 #     NAME.adding, NAME.replacing     a new member that has yet to get its place and its vote
 #     cluster.new                     the first play has not reached the end of its drill
+
 # Ansible would quote a secret in its error message if it took it for a broken template.
 - name: Check that the secrets are plain text
   run_once: true
