@@ -94,11 +94,23 @@ static bool check_room(struct restore_test *t, struct problem *err)
     return !t->throttle.is_full;
 }
 
+/* A tool may restore a tablespace to its original location, over the files of the running server. */
+static bool check_tablespaces(struct hand *h, struct problem *err)
+{
+    static const char sql[] =
+        "SELECT count(*) AS value FROM pg_tablespace WHERE pg_tablespace_location(oid) LIKE '/%'";
+
+    return strcmp(ask_server(h, NULL, sql), "0") == 0 ||
+           problem_fact(err, "cannot run the restore command, because it could overwrite a tablespace");
+}
+
 static bool fetch_backup(struct restore_test *t, struct problem *err)
 {
     struct pg_restore_job *r = &t->job;
     struct pg_control backup;
     r->from = json_text(t->order, "from");
+    if (r->from[0] != '\0' && !check_tablespaces(r->h, err))
+        return false;
     if (r->from[0] == '\0') {
         /* The time only selects the schedule's own backup among those in the repository. */
         r->to_us = (json_number(t->order, "finished_at", 0) + CLOCK_SLACK_S) * 1000000;
