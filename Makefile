@@ -73,7 +73,7 @@ HTTP_SRC    := $(call below,mesh/http)
 HOSTS_SRC   := $(call below,node/hosts) node/connect/databases.c node/connect/pg_link.c node/port/protocol.c \
                $(filter-out %observer.c %/promote_program.c,$(call below,node/routing))
 # The simulator runs the agent's and the guard's own decisions, and imitates only their actions.
-SIM_SRC     := $(wildcard tests/sim/*.c tests/sim/*/*.c node/pg/plan/*.c) node/pg/state/pg_step.c node/guard/guard_judge.c
+SIM_SRC     := $(wildcard tests/sim/*.c tests/sim/*/*.c node/pg/plan/*.c) node/guard/guard_judge.c
 SIM_CORE    := $(filter-out mesh/wire/sign.c mesh/wire/wire_hosts.c mesh/hosts/%,$(CORE_SRC))
 UNIT_SRC    := $(filter-out tests/unit/support/%,$(call below,tests/unit))
 FUZZ_SRC    := $(wildcard tests/fuzz/fuzz_*.c tests/fuzz/*/fuzz_*.c)

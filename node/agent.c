@@ -18,7 +18,7 @@
 #include "mesh/io/system/reexec.h"
 #include "node/agent_reload.h"
 #include "node/guard/guard.h"
-#include "node/pg/archive/pg_backup_runner.h"
+#include "node/pg/restore/pg_backup_runner.h"
 #include "node/pg/archive/pg_checkpoint.h"
 #include "node/pg/hand.h"
 #include "node/routing/observer.h"

@@ -7,7 +7,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/listen_check.h"
-#include "mesh/io/service/service_user.h"
+#include "mesh/io/cluster/service_user.h"
 #include "node/connect/pg_conninfo.h"
 #include "node/pg/replication/pg_slots_named.h"
 #include "node/routing/promote_program.h"

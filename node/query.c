@@ -8,7 +8,7 @@
 #include "mesh/io/backup/backup_schedule.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/postmaster_pid.h"
-#include "node/pg/bootstrap/pg_restore_confine.h"
+#include "node/pg/restore/pg_restore_confine.h"
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_hba_gate.h"
 

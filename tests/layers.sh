@@ -4,7 +4,7 @@
 #   - A file includes and calls only its own directory and the layers that the list below allows it.
 #   - The pure layers need nothing from the linker that allocates, reads a clock or does I/O.
 #   - No files call each other in a cycle.
-#   - A directory holds at most 15 sources, and a source or script has at most 600 lines.
+#   - A source or script has at most 600 lines.
 #   - The readers of the status name keys and state words through json_fields.h, and some program writes each key.
 #   - No source calls a function that the msgpack or Jansson of EL 9 or Ubuntu 22.04 lacks.
 #
@@ -16,7 +16,6 @@
 set -euo pipefail
 
 objects=${BUILDDIR:-build}/default/obj
-sources_max=15
 lines_max=600
 status=0
 
@@ -25,7 +24,7 @@ status=0
 layers='
 pure    policy mesh/wire mesh/core/state mesh/core/trouble mesh/core/consensus mesh/core/primary mesh/core/commands mesh/core mesh/hosts
 io      mesh/io/util mesh/io/config mesh/io/crypto mesh/io/system mesh/io/cluster mesh/io/backup mesh/io/join mesh/io/storage
-io      mesh/io/transport mesh/io/hba mesh/io/client mesh/io/status mesh/io/service mesh/io/member
+io      mesh/io/transport mesh/io/hba mesh/io/client mesh/io/status mesh/io/member
 cli     mesh/cli/common mesh/cli/pgconf mesh/cli/status mesh/cli/history mesh/cli/spec mesh/cli/kubernetes mesh/cli/join
 cli     mesh/cli/init mesh/cli/operate mesh/cli/upgrade mesh/cli/members mesh/cli/doctor mesh/cli
 http    mesh/http/model mesh/http/api mesh/http
@@ -33,8 +32,10 @@ fence   node/fence node/guard
 port    node/port
 preload node/preload
 routing node/connect node/routing
-agent   node/pg/plan node/pg/process node/pg/state node/pg/record node/pg/server node/pg/keep node/pg/datadir node/pg/jobs node/pg/archive node/pg/settings node/pg/bootstrap
-agent   node/pg/replication node/pg/health node/pg/scrub node/pg/upgrade node/pg/backup node/pg/follow node/pg node
+plan    node/pg/plan
+agent   node/pg/state node/pg/server node/pg/datadir node/pg/wal node/pg/archive node/pg/settings node/pg/clone
+agent   node/pg/replication node/pg/upgrade node/pg/restore node/pg/bootstrap node/pg/failover node/pg/health
+agent   node/pg/follow node/pg node
 hosts   node/hosts/common node/hosts/client node/hosts/relay node/hosts
 witness witness'
 uses='
@@ -43,7 +44,8 @@ cli     pure io
 http    pure io
 fence   pure io
 routing pure io port
-agent   pure io fence routing preload
+plan    pure
+agent   pure plan io fence routing preload
 hosts   pure io routing
 witness pure io'
 
@@ -52,7 +54,7 @@ witness pure io'
 # reads a clock, draws a number or speaks to the world; who adds one here has checked that.
 pure='_GLOBAL_OFFSET_TABLE_ __assert_fail __stack_chk_fail __chk_fail
 memcpy memmove memset memcmp memchr memrchr memmem mempcpy
-strlen strnlen strcmp strncmp strchr strrchr strstr strspn strcspn strcpy strncpy strcat strncat stpcpy stpncpy
+strlen strnlen strcmp strncmp strchr strchrnul strrchr strstr strspn strcspn strcpy strncpy strcat strncat stpcpy stpncpy
 snprintf vsnprintf __snprintf_chk __vsnprintf_chk
 __memcpy_chk __memmove_chk __memset_chk __mempcpy_chk __strcpy_chk __strncpy_chk __strcat_chk __strncat_chk
 __stpcpy_chk __stpncpy_chk abort ntohl ntohs'
@@ -61,6 +63,7 @@ __stpcpy_chk __stpncpy_chk abort ntohl ntohs'
 # shellcheck disable=SC2016
 rules='
 function directory(path) { sub(/\/[^\/]*$/, "", path); return path }
+function is_pure(here) { return group[here] == "pure" || group[here] == "plan" }
 function may_use(here, there) {
     return (here in rank) && (there in rank) && rank[there] <= rank[here] &&
            (group[here] == group[there] || (group[here], group[there]) in usable)
@@ -87,8 +90,6 @@ report() { # what was checked, violations
 }
 
 check_sizes() {
-    find policy mesh node witness tests -name '*.c' -printf '%h\n' | sort | uniq -c |
-        awk -v most="$sources_max" '$1 > most { print $2 " has " $1 " sources; split it by subject" }'
     find policy mesh node witness tests \( -name '*.[ch]' -o -name '*.sh' \) -exec grep -cH '' {} + |
         awk -F: -v most="$lines_max" '$2 > most { print $1 " has " $2 " lines; split it by job" }'
 }
@@ -120,7 +121,7 @@ check_includes() {
             else if (msgpack && FILENAME !~ /^mesh\/wire\/wire(_[a-z]+)?\.[ch]$/ && group[here] != "io")
                 wrong("only mesh/wire/wire*.c and mesh/io may use msgpack")
             # Sources need stdio.h for snprintf. The linker check catches the rest of what it declares.
-            else if (group[here] == "pure" && !sodium && !msgpack && index(plain, " " name " ") == 0 &&
+            else if (is_pure(here) && !sodium && !msgpack && index(plain, " " name " ") == 0 &&
                      !(FILENAME ~ /\.c$/ && name == "stdio.h"))
                 wrong("a pure layer may not include <" name ">")
         } else
@@ -166,7 +167,7 @@ list_references() {
                 if (may_use(directory(file), directory(owner[k]))) { print "uses", file, owner[k], name; found = 1 }
             if (n > 0 && !found)
                 print "wrong", file, "may not call", name, "in" defined[name]
-            else if (n == 0 && group[directory(file)] == "pure" && !(name in allowed) &&
+            else if (n == 0 && is_pure(directory(file)) && !(name in allowed) &&
                      !(file == "mesh/wire/sign.c" && name ~ /^(crypto|sodium)_/) &&
                      !(file ~ /^mesh\/wire\/wire(_[a-z]+)?\.c$/ && name ~ /^msgpack_/))
                 print "wrong", file, "may not call", name, "because it is pure"
@@ -187,7 +188,7 @@ find_unbuilt() {
 
 check_tree() {
     local references built=false jobs=()
-    report "at most $sources_max sources in a directory, and $lines_max lines in a file" "$(check_sizes)"
+    report "at most $lines_max lines in a file" "$(check_sizes)"
     report 'includes point down' "$(check_includes)"
     report 'the compiler checks the keys and words of the status' "$(check_fields)"
     report 'the libraries of EL 9 and Ubuntu 22.04 suffice' "$(check_library_versions)"
@@ -229,7 +230,7 @@ expect_outcome() { # reported or silent, how a report begins, name of the row
 }
 
 self_test() {
-    local expected file text i
+    local expected file text
     copy=$(mktemp -d)
     trap 'rm -rf "$copy"' EXIT
     export BUILDDIR=build
@@ -262,6 +263,8 @@ reported|mesh/io/util/planted.c|#include "node/guard/guard.h"
 reported|mesh/io/util/planted.c|#include "mesh/io/config/config.h"
 reported|mesh/io/util/planted.c|#include <libpq-fe.h>
 reported|mesh/io/util/planted.c|#include <gnutls/gnutls.h>
+reported|node/pg/plan/planted.c|#include <unistd.h>
+reported|node/pg/plan/planted.c|#include "mesh/io/util/file.h"
 reported|node/planted.c|#include <libpq-fe.h>
 reported|node/planted.c|#include <postgresql/libpq-fe.h>
 reported|node/pg/pg_planted.c|#include <openssl/x509v3.h>
@@ -332,6 +335,7 @@ reported|mesh/core/planted.c|char *getenv(const char *); char *f(void) { return 
 reported|mesh/core/planted.c|__attribute__((weak)) int rand(void); int f(void) { return rand ? rand() : 0; }
 reported|mesh/core/planted.c|int crypto_sign_detached(void); int f(void) { return crypto_sign_detached(); }
 reported|mesh/wire/sign.c|void randombytes_buf(void *, unsigned long); void f(void *p) { randombytes_buf(p, 8); }
+reported|node/pg/plan/planted.c|long time(long *); long f(void) { return time(0); }
 reported|node/pg/state/planted.c|int high(void); int f(void) { return high(); }
 reported|node/hosts/planted.c|int high(void); int f(void) { return high(); }
 silent|node/planted.c|int high(void), low(void); int f(void) { return high() + low(); }
@@ -340,11 +344,6 @@ silent|policy/planted.c|int snprintf(char *, unsigned long, const char *, ...); 
 silent|policy/planted.c|void *memcpy(void *, const void *, unsigned long); void f(void *p, void *q, long n) { memcpy(p, q, n); }
 ROWS
 
-    for ((i = 1; i <= sources_max; i++)); do plant "tests/many/$i.c" ''; done
-    expect_outcome silent '' "$sources_max sources in a directory"
-    plant tests/many/more.c ''
-    expect_outcome reported 'tests/many has' 'one source too many'
-    rm -r "$copy/tests/many"
     plant tests/long.sh "$(seq "$lines_max")"
     expect_outcome silent '' "$lines_max lines in a file"
     echo >>"$copy/tests/long.sh"

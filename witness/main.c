@@ -2,7 +2,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop.h"
 #include "mesh/io/cluster/listen_check.h"
-#include "mesh/io/service/service_user.h"
+#include "mesh/io/cluster/service_user.h"
 #include "mesh/io/system/process.h"
 
 #include "mesh/io/system/reexec.h"

@@ -1,7 +1,7 @@
 /* main.c: pgmesh-hosts: an application host that follows clusters of which it is no member, or the relay that such hosts connect to. */
 #include "mesh/io/config/config.h"
 #include "mesh/io/crypto/keys.h"
-#include "mesh/io/service/service_user.h"
+#include "mesh/io/cluster/service_user.h"
 #include "mesh/io/system/process.h"
 #include "mesh/wire/wire_hosts.h"
 #include "node/hosts/client/host.h"

@@ -22,7 +22,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err);
  * comes at once and means nothing; -1: none. */
 bool hand_check(const struct hand_setup *setup, int cut, struct problem *err);
 
-/* `pgmesh-node --upgrade` (node/pg/upgrade/pg_upgrade.h): "17", "17-link", "back", "undo", with "-check" only looked at; "forget";
+/* `pgmesh-node --upgrade` (node/pg/pg_upgrade.h): "17", "17-link", "back", "undo", with "-check" only looked at; "forget";
  * "analyze"; "kept"; or a restore, as a JSON object with "to", "from", "timeline" and "check". */
 struct json_t;
 bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_t **found, struct problem *err);

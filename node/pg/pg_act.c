@@ -3,7 +3,7 @@
 #include <poll.h>
 
 #include "mesh/io/system/log.h"
-#include "node/pg/replication/pg_by_hand.h"
+#include "node/pg/failover/pg_by_hand.h"
 #include "node/pg/settings/pg_admission.h"
 #include "node/pg/settings/pg_commit_library.h"
 #include "node/pg/state/hand_state.h"
@@ -20,19 +20,19 @@
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/server/pg_process.h"
-#include "node/pg/bootstrap/pg_clone_old.h"
+#include "node/pg/clone/pg_clone_old.h"
 #include "node/pg/bootstrap/pg_roles_repair.h"
 #include "node/pg/health/pg_contents.h"
 #include "node/pg/replication/pg_retain_wal.h"
-#include "node/pg/replication/pg_seal.h"
+#include "node/pg/failover/pg_seal.h"
 #include "node/pg/replication/pg_slots.h"
 #include "node/pg/replication/pg_slots_named.h"
 #include "node/pg/replication/pg_sync.h"
-#include "node/pg/upgrade/pg_restore_beside.h"
+#include "node/pg/restore/pg_restore_beside.h"
 #include "node/pg/upgrade/pg_upgrade_bundle.h"
 #include "node/pg/replication/pg_upstream.h"
 #include "node/pg/pg_data_goal.h"
-#include "node/pg/record/pg_record.h"
+#include "node/pg/state/pg_record.h"
 
 enum {
     RETRY_MS = 500,

@@ -6,15 +6,15 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/pg_install.h"
 #include "node/pg/archive/pg_archive.h"
-#include "node/pg/bootstrap/pg_clone.h"
-#include "node/pg/bootstrap/pg_rewind.h"
+#include "node/pg/clone/pg_clone.h"
+#include "node/pg/clone/pg_rewind.h"
 #include "node/pg/datadir/pg_old_data.h"
-#include "node/pg/jobs/pg_data.h"
+#include "node/pg/datadir/pg_data.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/upgrade/pg_upgrade.h"
-#include "node/pg/record/pg_recall.h"
-#include "node/pg/record/pg_record.h"
+#include "node/pg/pg_upgrade.h"
+#include "node/pg/state/pg_recall.h"
+#include "node/pg/state/pg_record.h"
 
 static struct data_run current;
 

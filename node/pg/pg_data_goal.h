@@ -3,7 +3,7 @@
 #define PGMESH_NODE_PG_PG_DATA_GOAL_H
 
 #include "node/pg/plan/data_plan.h"
-#include "node/pg/state/pg_step.h"
+#include "node/pg/plan/pg_step.h"
 
 struct hand;
 

@@ -14,7 +14,7 @@
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/datadir/pg_stamp.h"
-#include "node/pg/datadir/pg_wal_trust.h"
+#include "node/pg/wal/pg_wal_trust.h"
 
 enum { STAMP_REST_FACTOR = 5, STAMP_REST_MAX_MS = 5000 };
 enum { TICK_MS = 250, STAMP_MS = 1000, LOOK_MS = 500, WAIT_MS = 50, KILL_WAIT_MS = 2000 };

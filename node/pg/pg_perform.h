@@ -1,11 +1,11 @@
 /* pg_perform.h: carries out one step, such as a start or a promotion, that brings PostgreSQL toward its target state.
  *
- * The table in node/pg/state/pg_step.h chooses the step.  It knows nothing of leases, timelines or directories, so a
+ * The table in node/pg/plan/pg_step.h chooses the step.  It knows nothing of leases, timelines or directories, so a
  * step checks them just before it depends on them.  Only the worker thread calls these functions. */
 #ifndef PGMESH_NODE_PG_PG_PERFORM_H
 #define PGMESH_NODE_PG_PG_PERFORM_H
 
-#include "node/pg/state/pg_step.h"
+#include "node/pg/plan/pg_step.h"
 
 /* How long the worker sleeps when it has nothing to do. */
 enum { PG_PERFORM_TICK_MS = 200 };

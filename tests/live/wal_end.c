@@ -1,11 +1,11 @@
 /* wal_end: prints what the agent's WAL reader finds in a data directory on timeline 1.
  *
  *     wal_end DIRECTORY POSITION      the end of the readable records after POSITION, and "whole" or "damaged" */
-// LINK: node/pg/datadir/pg_wal_reader.c node/pg/datadir/pg_wal_end.c
+// LINK: node/pg/wal/pg_wal_reader.c node/pg/wal/pg_wal_end.c
 #include <stdio.h>
 
 #include "mesh/io/util/lsn.h"
-#include "node/pg/datadir/pg_wal_end.h"
+#include "node/pg/wal/pg_wal_end.h"
 
 int main(int argc, char **argv)
 {

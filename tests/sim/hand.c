@@ -1,8 +1,8 @@
-/* hand.c: the agent's worker.  Its own table (node/pg/state/pg_step.h) and planner (node/pg/plan/data_plan.h) choose
+/* hand.c: the agent's worker.  Its own table (node/pg/plan/pg_step.h) and planner (node/pg/plan/data_plan.h) choose
  * each step, which is imitated here and in agent/data.c.  Durations and failures are drawn. */
 #include <string.h>
 
-#include "node/pg/state/pg_step.h"
+#include "node/pg/plan/pg_step.h"
 #include "tests/sim/agent/data.h"
 #include "tests/sim/sim.h"
 

@@ -5,7 +5,7 @@
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/address_check.h"
 #include "mesh/io/cluster/roster_change.h"
-#include "mesh/io/service/service_user.h"
+#include "mesh/io/cluster/service_user.h"
 #include "mesh/io/storage/store.h"
 
 enum { ALL_ROLES = 1 << ROLE_DATABASE | 1 << ROLE_WITNESS | 1 << ROLE_OBSERVER };

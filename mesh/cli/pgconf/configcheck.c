@@ -10,7 +10,7 @@
 #include "mesh/cli/pgconf/lint.h"
 #include "mesh/cli/pgconf/parse_check.h"
 #include "mesh/cli/pgconf/passfile.h"
-#include "mesh/io/service/service_user.h"
+#include "mesh/io/cluster/service_user.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/cluster/cluster.h"
 #include "mesh/io/config/config_line.h"

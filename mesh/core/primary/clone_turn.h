@@ -4,7 +4,7 @@
  * last checkpoint), all standbys together may try only once in ten minutes.  A standby whose clones fail reports in its
  * heartbeats how long ago its last clone began or failed.  One that has not tried yet goes first, then the one that has
  * waited longest.  Turns are two minutes apart, and a waiting standby checks at least once a minute whether it may
- * clone (node/pg/state/pg_clone_backoff.h), so the next in line learns in time that another has begun.  While no clone
+ * clone (node/pg/plan/pg_clone_backoff.h), so the next in line learns in time that another has begun.  While no clone
  * fails, standbys clone concurrently. */
 #ifndef PGMESH_MESH_CORE_PRIMARY_CLONE_TURN_H
 #define PGMESH_MESH_CORE_PRIMARY_CLONE_TURN_H

@@ -4,7 +4,7 @@
  * The standby's PostgreSQL manager compares the two before the standby receives any WAL, and reports a difference.
  * A primary that has admitted no application since its start has acknowledged no commit that only it has, so it
  * gives up its term.  Otherwise the standby gives way.  Until that is settled, the standby is left unchanged.  The
- * data directory of the server that gives way is marked as distrusted (node/pg/datadir/pg_wal_trust.h). */
+ * data directory of the server that gives way is marked as distrusted (node/pg/wal/pg_wal_trust.h). */
 #ifndef PGMESH_MESH_CORE_PRIMARY_CONTENT_H
 #define PGMESH_MESH_CORE_PRIMARY_CONTENT_H
 

@@ -9,7 +9,7 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
-#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_log.h"
 #include "node/pg/server/pg_wal_status.h"

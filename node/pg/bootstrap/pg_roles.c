@@ -18,8 +18,8 @@
 #include "node/pg/server/pg_run.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/settings/pg_dry_run.h"
-#include "node/pg/jobs/pg_data.h"
-#include "node/pg/record/pg_record.h"
+#include "node/pg/datadir/pg_data.h"
+#include "node/pg/state/pg_record.h"
 #include "node/preload/commit_library.h"
 
 enum { SQL_SIZE = 16384, PASSWORD_SIZE = PG_ROLES_PASSWORD_SIZE, LOGIN_MS = 5000, MAKE_MS = 30000 };

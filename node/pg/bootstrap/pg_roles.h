@@ -13,7 +13,7 @@
 #include <libpq-fe.h>
 
 #include "mesh/io/util/problem.h"
-#include "node/pg/state/pg_step.h"
+#include "node/pg/plan/pg_step.h"
 
 struct hand;
 

@@ -12,7 +12,7 @@
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/datadir/pg_dir.h"
-#include "node/pg/keep/pg_host_only.h"
+#include "node/pg/datadir/pg_host_only.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
 

@@ -15,7 +15,7 @@
 #include "node/pg/datadir/pg_dir_parts.h"
 #include "node/pg/datadir/pg_owner.h"
 #include "node/pg/datadir/pg_remove.h"
-#include "node/pg/record/pg_record.h"
+#include "node/pg/state/pg_record.h"
 
 /* Derives the swap's paths from the configuration, because older versions of pgmesh do not store them.
  * A link at data_dir is followed even if its target is missing. */

@@ -3,14 +3,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/pg/datadir/pg_wal_reader.h"
-#include "node/pg/replication/pg_fork_check.h"
-#include "node/pg/replication/pg_promote.h"
+#include "node/pg/wal/pg_wal_reader.h"
+#include "node/pg/failover/pg_fork_check.h"
+#include "node/pg/failover/pg_promote.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/plan/data_plan.h"
-#include "node/pg/record/pg_record.h"
+#include "node/pg/state/pg_record.h"
 
 enum {
     WATCH_GAP_MS = 5000,

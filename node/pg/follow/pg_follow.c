@@ -11,10 +11,10 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/util/clock.h"
-#include "node/pg/bootstrap/pg_copy.h"
-#include "node/pg/bootstrap/pg_restore_backup.h"
+#include "node/pg/clone/pg_copy.h"
+#include "node/pg/restore/pg_restore_backup.h"
 #include "node/pg/datadir/pg_dir.h"
-#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/follow/pg_cutover.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_log.h"
@@ -23,8 +23,8 @@
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/jobs/pg_data.h"
-#include "node/pg/record/pg_record.h"
+#include "node/pg/datadir/pg_data.h"
+#include "node/pg/state/pg_record.h"
 
 enum {
     TICK_MS = 100,

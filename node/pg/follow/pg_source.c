@@ -9,7 +9,7 @@
 #include "mesh/io/util/text.h"
 #include "node/connect/pg_link.h"
 #include "node/connect/pg_tls.h"
-#include "node/pg/bootstrap/pg_clone_check.h"
+#include "node/pg/clone/pg_clone_check.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
 

@@ -9,7 +9,7 @@
 #include <pthread.h>
 #include <sys/types.h>
 
-#include "node/pg/health/pg_work.h"
+#include "node/pg/plan/pg_work.h"
 #include "policy/instant.h"
 
 /* A test that ends with an I/O error, or finds the file system read-only, counts as having taken this long. */

@@ -8,7 +8,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/health/pg_probe.h"
 #include "node/pg/health/pg_write_test.h"
-#include "node/pg/record/pg_record.h"
+#include "node/pg/state/pg_record.h"
 
 enum {
     WRITE_EVERY_MS = 250,

@@ -5,7 +5,7 @@
 
 #include <sys/types.h>
 
-#include "node/pg/health/pg_work.h"
+#include "node/pg/plan/pg_work.h"
 
 /* Sets the counters of `disk` from a block device or, if `device` is none, from the cgroup.  `cgroup` is "" if
  * PostgreSQL has no cgroup. */

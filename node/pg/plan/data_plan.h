@@ -1,7 +1,7 @@
 /* data_plan.h: decides what happens next to the data directory.  It does no I/O.
  *
  * The worker repeats four things: it observes, calls data_plan(), stores the record if that has changed, and performs
- * the action (node/pg/jobs/pg_data.h).  One such series is a "run", which ends with a verdict instead of an action.
+ * the action (node/pg/datadir/pg_data.h).  One such series is a "run", which ends with a verdict instead of an action.
  * Whatever a run has learned, apart from the record, is forgotten when it ends, so a run after a crash is no special
  * case.  The simulator and a table test call the same function. */
 #ifndef PGMESH_NODE_PG_PLAN_DATA_PLAN_H

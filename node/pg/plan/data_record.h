@@ -1,6 +1,6 @@
 /* data_record.h: everything that the agent must remember about its data directory, because it cannot be observed.
  *
- * The record is stored as a whole (node/pg/record/pg_record.h), so a crash leaves either the old one or the new one.
+ * The record is stored as a whole (node/pg/state/pg_record.h), so a crash leaves either the old one or the new one.
  * Its zero value describes a host on which pgmesh has done nothing yet. */
 #ifndef PGMESH_NODE_PG_PLAN_DATA_RECORD_H
 #define PGMESH_NODE_PG_PLAN_DATA_RECORD_H

@@ -5,7 +5,7 @@
 
 #include "mesh/io/system/procfs.h"
 #include "mesh/io/util/lsn.h"
-#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/hand_state.h"

@@ -12,7 +12,7 @@
 #include "mesh/io/util/lsn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
-#include "node/pg/datadir/pg_diverged.h"
+#include "node/pg/wal/pg_diverged.h"
 #include "node/pg/replication/pg_retain_wal.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"

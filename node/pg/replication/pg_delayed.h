@@ -21,7 +21,7 @@ bool pg_delayed_is(const struct hand *h);
 void pg_delayed_cut(struct hand *h, const struct hand_member *right);
 
 /* On a stopped server, removes the WAL past the point where the upstream's timeline forks from ours, provided that
- * none of it was replayed.  That WAL is saved first, like any diverged WAL (node/pg/datadir/pg_diverged.h).
+ * none of it was replayed.  That WAL is saved first, like any diverged WAL (node/pg/wal/pg_diverged.h).
  * PostgreSQL then replays up to the fork, and streams the cluster's WAL from there. */
 void pg_delayed_drop(struct hand *h);
 /* Checks a running server for WAL past the fork.  If there is any, the server is restarted without it. */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "mesh/io/system/log.h"
-#include "node/pg/datadir/pg_wal_compare.h"
+#include "node/pg/wal/pg_wal_compare.h"
 #include "node/pg/replication/pg_stall_watch.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"

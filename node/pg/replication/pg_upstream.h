@@ -12,7 +12,7 @@ struct hand_member;
  * only the other one answers. */
 unsigned pg_upstream_way(struct hand *h, const struct hand_member *up);
 /* Tells whether the standby may receive WAL now.  It may only if its own WAL is a prefix of the primary's WAL
- * (node/pg/datadir/pg_wal_compare.h).  The result stays valid while the standby streams.  At other times we repeat the
+ * (node/pg/wal/pg_wal_compare.h).  The result stays valid while the standby streams.  At other times we repeat the
  * comparison, because the primary may restart with less WAL.  The local server need not be running. */
 bool pg_upstream_may_stream(struct hand *h);
 /* Monitors a standby's replication while the worker thread is idle.  Returns the number of milliseconds until the

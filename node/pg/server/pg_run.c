@@ -154,7 +154,7 @@ int pg_run(struct hand *h, struct pg_run *r)
     bool ours = r->program[0] != '/';
     snprintf(path, sizeof path, "%s%s%s", ours ? bin : "", ours ? "/" : "", r->program);
     make_environment(&env, h, r);
-    if (h->config->data_dir[0]) { /* a copy of it that is lent to them (node/pg/bootstrap/pg_clone.h), which another user can read */
+    if (h->config->data_dir[0]) { /* a copy of it that is lent to them (node/pg/clone/pg_clone.h), which another user can read */
         snprintf(pass, sizeof pass, "PGPASSFILE=%s.pass", h->config->data_dir);
         if (!h->drop && access(strchr(pass, '/'), F_OK) != 0)
             snprintf(pass, sizeof pass, "PGPASSFILE=%s", h->config->pg_pass_file);

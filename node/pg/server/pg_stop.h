@@ -16,7 +16,7 @@
 
 #include <sys/types.h>
 
-#include "node/pg/state/pg_step.h"
+#include "node/pg/plan/pg_step.h"
 
 struct hand;
 

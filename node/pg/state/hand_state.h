@@ -12,14 +12,14 @@
 
 #include "mesh/wire/parameter_result.h"
 #include "node/pg/state/hand_setup.h"
-#include "node/pg/state/hand_told.h"
+#include "node/pg/plan/hand_told.h"
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_drift.h"
 #include "node/pg/state/pg_sigstop.h"
 #include "node/pg/state/pg_seal_state.h"
-#include "node/pg/state/pg_stall.h"
-#include "node/pg/state/pg_step.h"
-#include "node/pg/state/pg_clone_backoff.h"
+#include "node/pg/plan/pg_stall.h"
+#include "node/pg/plan/pg_step.h"
+#include "node/pg/plan/pg_clone_backoff.h"
 #include "node/pg/state/pg_restores.h"
 
 enum { HAND_THREADS = 7, HAND_GROUPS = 64, HAND_HOME_SIZE = 256 };

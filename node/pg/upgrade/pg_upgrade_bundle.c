@@ -13,8 +13,8 @@
 
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/text.h"
-#include "node/pg/bootstrap/pg_bundle.h"
-#include "node/pg/bootstrap/pg_clone_check.h"
+#include "node/pg/clone/pg_bundle.h"
+#include "node/pg/clone/pg_clone_check.h"
 #include "node/pg/replication/pg_delayed.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"

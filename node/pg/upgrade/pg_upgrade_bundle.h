@@ -1,5 +1,5 @@
 /* pg_upgrade_bundle.h: prepares, on the stopped primary, what standbys need in order to keep their table files
- * through a major upgrade (node/pg/bootstrap/pg_clone_relink.h).
+ * through a major upgrade (node/pg/clone/pg_clone_relink.h).
  *
  * The "bundle" is a file with a snapshot of the new data directory, taken before it is put into service.  Relations
  * that pg_upgrade has carried over unchanged are only listed by name, so the bundle does not grow with the tables. */

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "node/pg/record/pg_record.h"
+#include "node/pg/state/pg_record.h"
 #include "node/pg/state/hand_state.h"
 
 #define NO_ROLLBACK "no-rollback"

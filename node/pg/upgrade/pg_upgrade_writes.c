@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
 
 /* These come from PostgreSQL's rmgrlist.h, pg_control.h, storage_xlog.h and xlogrecord.h. */

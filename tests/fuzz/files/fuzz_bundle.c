@@ -1,8 +1,8 @@
 /* The bundle that a standby fetches from the primary after a major upgrade.  The standby creates each path that it
  * reads, so none may lead out of the new data directory.  The input is also read as the list of relations from which
  * the primary makes the bundle. */
-// LINK: node/pg/bootstrap/pg_bundle.c
-#include "node/pg/bootstrap/pg_bundle.h"
+// LINK: node/pg/clone/pg_bundle.c
+#include "node/pg/clone/pg_bundle.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* The files in pg_wal, which a crash or a bad disk can leave in any state.  The input is the history file of
  * timeline 2, a NUL byte, and the beginning of that timeline's first segment.  Reading must end, and must
  * arrive at the same position when it is told to stop there. */
-// LINK: node/pg/datadir/pg_wal_reader.c
+// LINK: node/pg/wal/pg_wal_reader.c
 #include "mesh/io/util/file.h"
-#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/wal/pg_wal_reader.h"
 
 #include <assert.h>
 #include <fcntl.h>

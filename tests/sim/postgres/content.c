@@ -1,4 +1,4 @@
-/* content.c: WAL that differs within one timeline, and how the hand finds that out (node/pg/datadir/pg_wal_trust.h,
+/* content.c: WAL that differs within one timeline, and how the hand finds that out (node/pg/wal/pg_wal_trust.h,
  * pg_wal_compare.h).  In both faults, an odd `arg` leaves traces that the agent finds before the next start. */
 #include "tests/sim/sim.h"
 

@@ -1,6 +1,6 @@
 /* The hand's table: every goal has an answer in every state, and some answers must never be given. */
-// LINK: node/pg/state/pg_step.c
-#include "node/pg/state/pg_step.h"
+// LINK: node/pg/plan/pg_step.c
+#include "node/pg/plan/pg_step.h"
 #include "tests/unit/support/suite.h"
 
 #include <string.h>

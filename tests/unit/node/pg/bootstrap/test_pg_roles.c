@@ -10,8 +10,8 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_dry_run.h"
-#include "node/pg/jobs/pg_data.h"
-#include "node/pg/record/pg_record.h"
+#include "node/pg/datadir/pg_data.h"
+#include "node/pg/state/pg_record.h"
 #include "tests/unit/support/suite.h"
 
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 
 #include "node/pg/state/hand_state.h"
-#include "node/pg/jobs/pg_data.h"
+#include "node/pg/datadir/pg_data.h"
 #include "node/pg/pg_data_goal.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/follow/pg_cutover.h"
 #include "node/pg/state/hand_state.h"
 #include "tests/unit/support/scratch.h"

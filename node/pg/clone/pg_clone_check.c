@@ -1,0 +1,273 @@
+#include "node/pg/clone/pg_clone_check.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+
+enum {
+    CONNECT_MS = 3000,
+    ASK_MS = 3000,
+    COUNT_MS = 30000,
+    IDLE_BYTES = 1 << 20,
+    SPARE_BYTES = 64 << 20,
+    NEAR_BYTES = 64 << 20
+};
+
+/* ---- what the source says ------------------------------------------------------------------------------ */
+
+/* The source counts as idle with up to two segments of WAL since its checkpoint, because a base backup and
+ * archiving switch segments even without any work. */
+static const char STATE_SQL[] =
+    "SELECT current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots) AS slots,"
+    " current_setting('max_wal_senders')::int - (SELECT count(*) FROM pg_stat_replication) AS senders,"
+    " EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '%s') AS ours, pg_is_in_recovery() AS recovery,"
+    " current_setting('recovery_min_apply_delay') <> '0' AS delayed, timeline_id AS timeline,"
+    " EXISTS (SELECT FROM pg_stat_wal_receiver) AS receives,"
+    " (SELECT system_identifier FROM pg_control_system()) AS system,"
+    " CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END AS lsn,"
+    " CASE WHEN pg_is_in_recovery() THEN false ELSE pg_current_wal_lsn() - redo_lsn"
+    " < %d + 2 * pg_size_bytes(current_setting('wal_segment_size')) END AS idle FROM pg_control_checkpoint()";
+static const char SPACES_SQL[] = "SELECT oid, pg_tablespace_location(oid) AS location FROM pg_tablespace"
+                                 " WHERE pg_tablespace_location(oid) LIKE '/%' ORDER BY oid";
+/* Sums the sizes of the databases' files, ignoring those that vanish meanwhile. */
+static const char BYTES_SQL[] =
+    "SELECT coalesce(sum((pg_stat_file(%s || '/' || d || '/' || f, true)).size), 0)::bigint AS bytes"
+    " FROM pg_ls_dir(%s, true, false) d, pg_ls_dir(%s || '/' || d, true, false) f WHERE d ~ '^[0-9]+$'";
+
+static uint64_t count_bytes(struct hand *h, PGconn *c, const char *folder)
+{
+    char sql[1024];
+    snprintf(sql, sizeof sql, BYTES_SQL, folder, folder, folder);
+    PGresult *r = pg_conn_query(h, c, sql, COUNT_MS, true);
+    uint64_t bytes = PQresultStatus(r) == PGRES_TUPLES_OK ? pg_conn_number(r, 0, "bytes") : 0;
+    PQclear(r);
+    return bytes;
+}
+
+static bool ask_state(struct hand *h, PGconn *c, struct pg_source *out, char *why, size_t why_size)
+{
+    char sql[sizeof STATE_SQL + PG_APPLICATION_SIZE + 16], slot[PG_APPLICATION_SIZE];
+    pg_config_slot(slot, h->setup.self);
+    snprintf(sql, sizeof sql, STATE_SQL, slot, IDLE_BYTES);
+    PGresult *r = pg_conn_query(h, c, sql, ASK_MS, true);
+    bool ok = PQresultStatus(r) == PGRES_TUPLES_OK;
+    if (!ok)
+        snprintf(why, why_size, "%.*s", (int)strcspn(PQerrorMessage(c), "\n"), PQerrorMessage(c));
+    out->system_id = pg_conn_number(r, 0, "system");
+    out->major = PQserverVersion(c) / 10000;
+    out->timeline = (uint32_t)pg_conn_number(r, 0, "timeline");
+    out->standby = pg_conn_bool(r, 0, "recovery");
+    out->receives = pg_conn_bool(r, 0, "receives");
+    out->delayed = pg_conn_bool(r, 0, "delayed");
+    out->lsn = pg_conn_lsn(r, 0, "lsn");
+    out->free_slots = (int)pg_conn_number(r, 0, "slots");
+    out->free_senders = (int)pg_conn_number(r, 0, "senders");
+    out->has_our_slot = pg_conn_bool(r, 0, "ours");
+    out->idle = pg_conn_bool(r, 0, "idle");
+    PQclear(r);
+    return ok;
+}
+
+static bool ask_spaces(struct hand *h, PGconn *c, struct pg_source *out, char *why, size_t why_size)
+{
+    char folder[160];
+    PGresult *r = pg_conn_query(h, c, SPACES_SQL, ASK_MS, true);
+    bool ok = PQresultStatus(r) == PGRES_TUPLES_OK;
+    int n = ok ? PQntuples(r) : 0;
+    if (!ok)
+        snprintf(why, why_size, "%.*s", (int)strcspn(PQerrorMessage(c), "\n"), PQerrorMessage(c));
+    if (n > PG_DIR_SPACES) {
+        snprintf(why, why_size, "the source has %d tablespaces, but at most %d can be cloned", n,
+                 PG_DIR_SPACES);
+        ok = false;
+    }
+    for (int i = 0; ok && i < n; i++) {
+        struct pg_dir_space *s = &out->spaces[out->n_spaces];
+        s->oid = (uint32_t)pg_conn_number(r, i, "oid");
+        snprintf(s->location, sizeof s->location, "%s", pg_conn_text(r, i, "location"));
+        /* A tablespace has a directory for each version, which holds one for each database. */
+        snprintf(
+            folder, sizeof folder,
+            "(SELECT 'pg_tblspc/%u/' || v FROM pg_ls_dir('pg_tblspc/%u', true, false) v WHERE v LIKE 'PG!_%%'"
+            " ESCAPE '!' LIMIT 1)",
+            s->oid, s->oid);
+        out->space_bytes[out->n_spaces++] = count_bytes(h, c, folder);
+    }
+    PQclear(r);
+    return ok;
+}
+
+static bool is_near(const struct pg_source *primary, const struct pg_source *standby)
+{
+    return standby->standby && standby->receives && !standby->delayed &&
+           standby->system_id == primary->system_id && standby->timeline == primary->timeline &&
+           standby->lsn + NEAR_BYTES >= primary->lsn && standby->free_slots > 0 && standby->free_senders > 2;
+}
+
+bool pg_clone_check_has_spaces(struct hand *h)
+{
+    char path[FILE_PATH_SIZE];
+    bool found = false;
+    DIR *dir = hand_path(path, h->config->data_dir, "pg_tblspc") ? opendir(path) : NULL;
+    if (!dir)
+        return errno != ENOENT;
+    for (struct dirent *d; !found && (d = readdir(dir));)
+        found = d->d_name[0] != '.';
+    closedir(dir);
+    return found;
+}
+
+/* Identifies the source over a replication connection, for when it refuses an SQL session.  A base backup still works
+ * if all ordinary connections are taken or our role is refused.  Returns false if we have tablespaces, because the
+ * clone must relocate them, and needs an SQL session to list them on the source. */
+static bool ask_walsender(struct hand *h, const struct hand_member *from, struct pg_source *out)
+{
+    PGconn *c = pg_clone_check_has_spaces(h)
+                    ? NULL
+                    : pg_conn_open(h, PG_CONN_UPSTREAM, from, CONNECT_MS, true, NULL, NULL, 0);
+    PGresult *r = c ? pg_conn_query(h, c, "IDENTIFY_SYSTEM", ASK_MS, true) : NULL;
+    out->system_id = pg_conn_number(r, 0, "systemid");
+    out->major = c ? PQserverVersion(c) / 10000 : 0;
+    out->timeline = (uint32_t)pg_conn_number(r, 0, "timeline");
+    out->lsn = pg_conn_lsn(r, 0, "xlogpos");
+    out->has_our_slot = true;
+    out->free_slots = out->free_senders = 2;
+    PQclear(r);
+    PQfinish(c);
+    return out->system_id != 0;
+}
+
+bool pg_clone_check_ask(struct hand *h, const struct hand_member *from, const struct pg_source *primary,
+                        struct pg_source *out, char *why, size_t why_size)
+{
+    enum pg_conn_trouble trouble;
+    *out = (struct pg_source){.n_spaces = 0};
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, CONNECT_MS, true, &trouble, why, why_size);
+    out->answers = c || trouble == PG_CONN_REFUSED || trouble == PG_CONN_STARTING;
+    if (!c)
+        return trouble == PG_CONN_REFUSED && !primary && ask_walsender(h, from, out);
+    bool ok = ask_state(h, c, out, why, why_size) && (!primary || is_near(primary, out)) &&
+              ask_spaces(h, c, out, why, why_size);
+    if (ok)
+        out->bytes = count_bytes(h, c, "'base'");
+    PQfinish(c);
+    return ok;
+}
+
+/* ---- checking that the clone can succeed ---- */
+
+bool pg_clone_check_serves(const struct hand_member *from, const struct pg_source *s, char *why,
+                           size_t why_size)
+{
+    /* The base backup could do without a slot, but the resulting standby needs one. */
+    if (!s->has_our_slot && s->free_slots < 1)
+        snprintf(why, why_size, "all replication slots on %s are in use: raise max_replication_slots",
+                 from->name);
+    else if (s->free_senders < 2)
+        snprintf(why, why_size,
+                 "%s has %d free replication connections, but a clone needs 2: raise max_wal_senders",
+                 from->name, s->free_senders);
+    else
+        return true;
+    return false;
+}
+
+/* Reads one byte of every file that a base backup would send.  Empty files are skipped, because opening a
+ * named pipe would hang.  Symbolic links can form a loop, which statement_timeout ends. */
+static const char READ_SQL[] =
+    "SET jit = off;" /* The planner overestimates this query, and compiling it takes half a second. */
+    " SET statement_timeout = '30s'; WITH RECURSIVE files(path, size, folder) AS (SELECT f, s.size, s.isdir FROM pg_ls_dir('.', true, false) f,"
+    "  pg_stat_file(f, true) s WHERE f NOT IN ('pg_wal', 'pg_dynshmem', 'pg_notify', 'pg_serial', 'pg_snapshots',"
+    "  'pg_stat_tmp', 'pg_subtrans', 'pg_replslot', 'postmaster.pid', 'postmaster.opts') AND f NOT LIKE 'pgsql_tmp%'"
+    " UNION ALL SELECT path || '/' || f, s.size, s.isdir FROM files, pg_ls_dir(path, true, false) f,"
+    "  pg_stat_file(path || '/' || f, true) s WHERE folder AND f NOT LIKE 'pgsql_tmp%')"
+    " SELECT sum(length(pg_read_binary_file(path, 0, 1, true))) FROM files WHERE NOT folder AND size > 0";
+
+bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size)
+{
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, CONNECT_MS, true, NULL, NULL, 0);
+    PGresult *r = c ? pg_conn_query(h, c, READ_SQL, COUNT_MS, true) : NULL;
+    const char *where = PQresultErrorField(r, PG_DIAG_SOURCE_FUNCTION),
+               *what = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
+    const char *code = PQresultErrorField(r, PG_DIAG_SQLSTATE);
+    /* Fail only if the server was denied access to a file.  If instead our role may not call the file functions, we
+     * have learned nothing, and the clone is tried. */
+    bool refused = code && strcmp(code, "42501") == 0 && where && !strstr(where, "aclcheck");
+    if (refused)
+        snprintf(why, why_size, "%s: %s", from->name,
+                 what ? what : "the server cannot read all of its files");
+    PQclear(r);
+    PQfinish(c);
+    return !refused;
+}
+
+struct disk {
+    dev_t dev;
+    uint64_t needed, free;
+};
+
+/* Returns the entry for the file system on which `folder` is or will be created, or NULL if that cannot be
+ * found. */
+static struct disk *disk_of(struct disk *disks, int *n, const char *folder)
+{
+    char path[PG_DIR_PATH];
+    struct stat st;
+    struct statvfs room;
+    snprintf(path, sizeof path, "%s", folder);
+    while (stat(path, &st) < 0) {
+        char *slash = strrchr(path, '/');
+        if (!slash || slash == path)
+            return NULL;
+        *slash = '\0';
+    }
+    for (int i = 0; i < *n; i++)
+        if (disks[i].dev == st.st_dev)
+            return &disks[i];
+    if (statvfs(path, &room) < 0)
+        return NULL;
+    disks[*n] = (struct disk){.dev = st.st_dev, .free = (uint64_t)room.f_bavail * room.f_frsize};
+    return &disks[(*n)++];
+}
+
+static void put_size(char out[static 24], uint64_t bytes)
+{
+    bool large = bytes >> 30 >= 10;
+    snprintf(out, 24, "%" PRIu64 " %s", bytes >> (large ? 30 : 20), large ? "GB" : "MB");
+}
+
+bool pg_clone_check_fits(const struct pg_source *s, const struct pg_dir_copy *to, char *why, size_t why_size)
+{
+    struct disk disks[PG_DIR_SPACES + 2];
+    int n = 0;
+    struct disk *d = disk_of(disks, &n, to->fresh);
+    if (d)
+        d->needed += s->bytes;
+    d = disk_of(disks, &n, to->wal[0] ? to->wal : to->fresh);
+    if (d)
+        d->needed += SPARE_BYTES; /* for the WAL that the base backup includes */
+    for (int i = 0; i < s->n_spaces; i++) {
+        d = disk_of(disks, &n, to->spaces[i]);
+        if (d)
+            d->needed += s->space_bytes[i];
+    }
+    for (int i = 0; i < n; i++)
+        if (disks[i].needed > disks[i].free) {
+            char needed[24], left[24];
+            put_size(needed, disks[i].needed);
+            put_size(left, disks[i].free);
+            snprintf(
+                why, why_size,
+                "not enough disk space: a clone needs %s in addition to the current data, but only %s is "
+                "free (data directory \"%s\")",
+                needed, left, to->root);
+            return false;
+        }
+    return true;
+}

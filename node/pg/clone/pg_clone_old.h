@@ -1,0 +1,24 @@
+/* pg_clone_old.h: reads the evidence about the data directory that a clone is about to replace. */
+#ifndef PGMESH_NODE_PG_CLONE_PG_CLONE_OLD_H
+#define PGMESH_NODE_PG_CLONE_PG_CLONE_OLD_H
+
+#include "node/pg/datadir/pg_data.h"
+
+struct hand_member;
+struct pg_control;
+
+/* Sets the run's evidence, and returns whether the directory is known to belong to this cluster. */
+bool pg_clone_old_examine(struct hand *h, const struct hand_member *from, struct data_run *run);
+/* Compares our last WAL records up to `limit` with the primary's. */
+enum pg_base pg_clone_old_compare(struct hand *h, const struct hand_member *from,
+                                  const struct pg_control *control, lsn_t limit, int timeout_ms);
+
+/* Called with each new goal.  An order to re-clone is recorded in state_dir until a clone has replaced the data, because
+ * the core forgets it in a restart.  A server that returns to service before that reports "clone_abandoned". */
+void pg_clone_track_reinit(struct hand *h, bool serves);
+/* The clone has failed, whether or not an operator ordered it, and the server resumes with its old data. */
+void pg_clone_abandon_reinit(struct hand *h);
+/* A clone has replaced the data. */
+void pg_clone_forget_reinit(struct hand *h);
+
+#endif

@@ -1,0 +1,558 @@
+#include "node/pg/pg_upgrade.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/restore/pg_restore_timeline.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/datadir/pg_host_only.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/settings/pg_dry_run_dir.h"
+#include "node/pg/datadir/pg_old_data.h"
+#include "node/pg/upgrade/pg_upgrade_bundle.h"
+#include "node/pg/upgrade/pg_upgrade_end.h"
+#include "node/pg/upgrade/pg_upgrade_logs.h"
+#include "node/pg/upgrade/pg_upgrade_program.h"
+#include "node/pg/upgrade/pg_upgrade_server.h"
+#include "node/pg/upgrade/pg_upgrade_settings.h"
+#include "node/pg/upgrade/pg_upgrade_space.h"
+#include "node/pg/upgrade/pg_upgrade_survey.h"
+#include "node/pg/state/pg_record.h"
+#include "node/pg/datadir/pg_local_files.h"
+
+enum { CHECKSUMS_DEFAULT = 18, KILL_WAIT_MS = 5000 };
+
+/* ---- cleaning up after an unfinished upgrade ---- */
+
+/* Restores the old cluster's pg_control, which pg_upgrade --link renames so that nobody starts both clusters.
+ * This is safe because the new cluster has not been put into service, so the linked files are unchanged. */
+static bool give_control_back(struct hand *h)
+{
+    char away[FILE_PATH_SIZE], place[FILE_PATH_SIZE];
+    if (!hand_path(away, h->config->data_dir, "global/pg_control.old") ||
+        !hand_path(place, h->config->data_dir, "global/pg_control") || access(place, F_OK) == 0)
+        return true;
+    /* The rename must be durable before the job is forgotten. */
+    return rename(away, place) == 0 ? pg_dir_sync_file_system(h->config->data_dir) : errno == ENOENT;
+}
+
+/* Kills the servers that pg_upgrade started.  They are in sessions of their own, so they survive when it is killed. */
+static void end_servers(struct hand *h, const struct pg_dir_copy *c)
+{
+    struct fence fresh;
+    /* Our own server may be running again, if the end of the job could not be recorded. */
+    if (!pg_process_server(h) || pg_process_foreign(h))
+        fence_kill(&h->setup.fence, KILL_WAIT_MS);
+    fence_attach(&fresh, "", c->fresh); /* Without a cgroup, each data directory needs its own kill. */
+    fence_kill(&fresh, KILL_WAIT_MS);
+}
+
+/* Fills *c with the paths of the new data directory.  A rollback needs no new WAL directory: the old data have one. */
+static bool find_made(struct hand *h, struct pg_dir_copy *c, const struct pg_upgrade_note *n)
+{
+    bool ok = pg_dir_prepare(h, c, NULL, 0, PG_DIR_AGAIN, n->id);
+    if (ok && n->how == PG_UPGRADE_BACK && c->wal[0]) {
+        rmdir(c->wal);
+        c->wal[0] = '\0';
+    }
+    return ok;
+}
+
+/* Tells whether this host keeps its old data directory for a rollback.  It cannot after --link, which makes the old
+ * data unusable, or if the directory cannot be renamed, as with a mount point. */
+static bool keeps_old_data(const struct pg_upgrade_note *n, const struct pg_dir_copy *c)
+{
+    return n->how != PG_UPGRADE_LINK && !c->fixed;
+}
+
+/* Removes the files of a job.  Returns false with errno if it has to be repeated. */
+static bool remove_files(struct hand *h, const struct data_job *job)
+{
+    struct pg_dir_copy c;
+    struct pg_upgrade_note n;
+    pg_upgrade_note_parse(job, &n);
+    if (job->kind == JOB_BACK && job->step == JOB_READY) /* No files were created yet. */
+        return true;
+    if (!pg_dir_mark_inherited(h))
+        return false;
+    bool there = find_made(h, &c, &n);
+    if (job->step == JOB_BEGUN)
+        end_servers(h, &c);
+    if (!give_control_back(h))
+        return false;
+    if (there && job->kind == JOB_RESTORE)
+        pg_restore_backup_cut_links(h, &c);
+    /* In a rollback, c.fresh holds the only copy of the old data, so move it back instead of removing it. */
+    bool holds_kept = job->kind == JOB_BACK && pg_dir_is_begun(&c);
+    if (holds_kept && rename(c.fresh, n.kept) < 0)
+        log_event(LOG_LEVEL_ERROR, "upgrade_kept",
+                  "could not move the data from before the upgrade out of \"%s\": %s", c.fresh,
+                  strerror(errno));
+    if (holds_kept) /* Without its mark, pgmesh never removes the directory. */
+        return pg_dir_sync_parent(c.fresh) && pg_dir_mark(&c, NULL);
+    if (there)
+        pg_dir_discard(&c);
+    return true;
+}
+
+enum data_result pg_upgrade_discard(struct hand *h, struct data_run *run)
+{
+    const char *deed = run->record.job.kind == JOB_RESTORE ? "restore" : "upgrade";
+    if (run->record.job.step != JOB_BEGUN)
+        log_event(LOG_LEVEL_WARNING, "upgrade_dropped",
+                  "the %s was abandoned: keeping the current data, and removing the files prepared for it",
+                  deed);
+    if (remove_files(h, &run->record.job))
+        return RESULT_DONE;
+    pg_data_fail(run, "could not clean up after the %s: %s", deed, strerror(errno));
+    log_event(LOG_LEVEL_WARNING, "upgrade_kept", "%s", run->why);
+    return RESULT_FAILED;
+}
+
+/* With an `id`, only that job is forgotten.  What fails is repeated by the next command, or the next start. */
+static void forget_ready(struct hand *h, dir_id id)
+{
+    struct data_record r = pg_record_get(h->config->state_dir);
+    if (!data_is_commanded(&r.job) || r.job.step != JOB_READY || (id && r.job.id != id))
+        return;
+    bool is_removed = remove_files(h, &r.job);
+    r.job = (struct data_job){0};
+    if (!is_removed || !pg_record_write(h->config->state_dir, &r))
+        log_event(LOG_LEVEL_WARNING, "upgrade_kept", "could not remove what was prepared: %s",
+                  strerror(errno));
+}
+
+void pg_upgrade_forget(struct hand *h)
+{
+    if (!pg_upgrade_note_is_locked(h, false))
+        forget_ready(h, 0);
+}
+
+bool pg_upgrade_is_ready(struct hand *h)
+{
+    const struct data_record r = pg_record_get(h->config->state_dir);
+    return data_is_prepared(&r.job,
+                            &(struct data_goal){.system_id = h->goal.system_id, .is_back = h->goal.back});
+}
+
+/* ---- preparing, while the server runs ------------------------------------------------------------------ */
+
+static bool save_note(struct hand *h, const struct pg_upgrade_note *n, struct problem *err)
+{
+    return pg_upgrade_note_write(h, n) ||
+           problem_fact(err, "could not write to state_dir: %s", strerror(errno));
+}
+
+/* Returns the number that pg_controldata prints for the field `name`, or -1 on failure. */
+static long control_value(struct hand *h, const char *name, struct pg_run *run)
+{
+    *run = (struct pg_run){
+        .program = "pg_controldata", .args = {"-D", h->config->data_dir, NULL}, .steady = true};
+    const char *at = pg_run(h, run) == 0 ? strstr(run->output, name) : NULL;
+    return at ? strtol(at + strlen(name) + strspn(at + strlen(name), ": "), NULL, 10) : -1;
+}
+
+static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const struct pg_dir_copy *c,
+                       struct pg_run *run, struct problem *err)
+{
+    char program[FILE_PATH_SIZE + 16], segment[32], version[FILE_PATH_SIZE];
+    struct stat now;
+    long checksums = control_value(h, "Data page checksum version", run);
+    long bytes = control_value(h, "Bytes per WAL segment", run);
+    int n = 0;
+    snprintf(program, sizeof program, "%s/initdb", t->new_bin);
+    snprintf(segment, sizeof segment, "--wal-segsize=%ld", bytes > 0 ? bytes >> 20 : 16);
+    *run = (struct pg_run){.program = program,
+                           .args = {"-D", c->fresh, "-U", h->config->user, "--auth-local=peer",
+                                    "--auth-host=scram-sha-256", "--no-sync", "--encoding=UTF8", "--locale=C",
+                                    segment}};
+    while (run->args[n])
+        n++;
+    if (checksums > 0)
+        run->args[n++] = "--data-checksums";
+    else if (t->to >= CHECKSUMS_DEFAULT)
+        run->args[n++] = "--no-data-checksums";
+    if (hand_path(version, h->config->data_dir, "PG_VERSION") && stat(version, &now) == 0 &&
+        (now.st_mode & S_IRGRP)) /* Keep group access, which a backup tool may need. */
+        run->args[n++] = "--allow-group-access";
+    if (c->wal[0]) {
+        run->args[n++] = "--waldir";
+        run->args[n++] = c->wal;
+    }
+    return pg_run(h, run) == 0 || problem_fact(err, "initdb: %s", pg_run_first_error(run));
+}
+
+static bool rehearse_schema(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
+                            const struct pg_upgrade_survey *survey, json_t *found, struct pg_run *run,
+                            struct problem *err)
+{
+    static const char hint[] = "If the new version rejects the schema, the upgrade fails after writes have "
+                               "stopped, and the old version is started again.";
+    instant began = fence_now();
+    enum pg_rehearsal result =
+        survey->may_dump ? pg_upgrade_server_rehearse(h, t, fresh, run, err) : PG_REHEARSAL_LOCKED;
+    if (result == PG_REHEARSAL_PASSED)
+        json_object_set_new(found, "schema_ms", json_integer(hand_ms_since(began)));
+    else if (result == PG_REHEARSAL_LOCKED)
+        pg_upgrade_survey_add(found, false, hint, "could not test the schema on the new version, because %s",
+                              survey->may_dump ? "a table is locked"
+                                               : "a dump would exhaust max_locks_per_transaction");
+    return result != PG_REHEARSAL_FAILED;
+}
+
+static bool make_room(struct hand *h, const struct pg_upgrade_note *n, struct pg_dir_copy *c,
+                      struct problem *err)
+{
+    if (pg_dir_find_foreign(h, c->fresh)) {
+        problem_fact(err, "\"%s\" already exists, and pgmesh cannot verify that it created the directory",
+                     c->fresh);
+        return problem_hint(err,
+                            "The command needs this path. Move the directory elsewhere, or remove it if it "
+                            "is not needed.");
+    }
+    if (!pg_dir_prepare(h, c, NULL, 0, 0, n->id))
+        return problem_fact(err, "could not create \"%s\": %s", c->fresh, strerror(errno));
+    return save_note(h, n, err);
+}
+
+static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct pg_upgrade_program *t,
+                       struct pg_upgrade_note *n, json_t *found, struct pg_run *run, struct problem *err)
+{
+    struct pg_dir_copy c;
+    struct pg_control control;
+    struct pg_trial_folder work;
+    struct pg_upgrade_survey survey;
+    if (!pg_process_server(h)) /* pg_upgrade --check would start a stopped server itself. */
+        return problem_fact(err, "PostgreSQL is not running on this host");
+    if (!pg_upgrade_find(h, t, w->major, err))
+        return false;
+    json_object_set_new(found, "from", json_integer(t->from));
+    json_object_set_new(found, "to", json_integer(t->to));
+    if (!make_room(h, n, &c, err) || !pg_upgrade_survey_run(h, &survey, found, err))
+        return false;
+    n->tables = survey.tables;
+    n->no_rollback = w->no_rollback;
+    json_object_set_new(found, "keeps_old_data", json_boolean(keeps_old_data(n, &c)));
+    if (!pg_upgrade_open_work(h, t, &work))
+        return problem_fact(err, "could not write the files for the upgrade: %s", strerror(errno));
+    bool ok =
+        pg_upgrade_check_space(&c, t->from, w->how == PG_UPGRADE_LINK,
+                               "Free some disk space, or use --link, which needs no copy; an upgrade with "
+                               "--link cannot be rolled back on this host.",
+                               found, err) &&
+        make_empty(h, t, &c, run, err) && pg_upgrade_settings_try(h, c.fresh, err) &&
+        (pg_upgrade_ask_options(h, t, n->tables, run) ||
+         problem_fact(err, "could not read the settings of the old PostgreSQL version: %s",
+                      pg_run_first_error(run)));
+    if (ok) {
+        char logs[FILE_PATH_SIZE];
+        hand_path(logs, h->config->state_dir, PG_UPGRADE_LOGS);
+        json_object_set_new(found, "logs", json_string(logs));
+        ok = (pg_upgrade_call(h, t, c.fresh, w->how == PG_UPGRADE_LINK, true, run, err) &&
+              rehearse_schema(h, t, c.fresh, &survey, found, run, err)) ||
+             problem_hint(err, "The logs are in \"%s\".", logs);
+        if (!ok || !w->forget) /* After a successful dry run, keep the logs of an earlier failure. */
+            pg_upgrade_logs_keep(h, c.fresh, t->work, t->output);
+    }
+    pg_dry_run_dir_remove(&work);
+    if (!ok || !pg_process_control_of(h, c.fresh, &control, err))
+        return false;
+    n->system_id = control.system_id;
+    return save_note(h, n, err);
+}
+
+static bool fetch_backup(struct hand *h, const struct pg_upgrade_wish *w, struct pg_upgrade_note *n,
+                         json_t *found, struct problem *err)
+{
+    struct pg_dir_copy c;
+    if (!pg_upgrade_note_lock(h))
+        return problem_fact(err, "could not lock the state directory: %s", strerror(errno));
+    if (!make_room(h, n, &c, err) ||
+        !pg_restore_prepare(h, &w->restore, &c, w->forget, &n->timeline, n->to, found, err))
+        return false;
+    /* A restore keeps PostgreSQL's system identifier, so we identify the restored data by n->id instead.  That cannot
+     * equal a real system identifier, whose upper half is a Unix time. */
+    n->system_id = n->id;
+    return save_note(h, n, err);
+}
+
+static bool find_kept(struct hand *h, bool undo, struct pg_upgrade_note *n, json_t *found,
+                      struct problem *err)
+{
+    bool verified = false;
+    if (!pg_old_data_find(h, undo ? PG_OLD_DATA_RESTORE : PG_OLD_DATA_UPGRADE, n->kept, &n->system_id, found,
+                          err) ||
+        !pg_upgrade_end_check(h, n->kept, undo ? "restore" : "upgrade", &verified, err))
+        return false;
+    json_object_set_new(found, "verified", json_boolean(verified));
+    if (undo)
+        pg_upgrade_survey_restore(h, NULL, found, NULL);
+    else
+        pg_upgrade_survey_back(h, n->kept, found);
+    return save_note(h, n, err);
+}
+
+bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct json_t **found,
+                        struct problem *err)
+{
+    struct pg_upgrade_note n = {.how = w->how, .id = (dir_id)time(NULL) << 20 | (dir_id)getpid()};
+    *found = json_object();
+    json_object_set_new(*found, "data_dir", json_string(h->config->data_dir));
+    if (w->how == PG_UPGRADE_RESTORE && !pg_restore_check_source(w->restore.from, err))
+        return false;
+    pg_upgrade_forget(h);
+    struct data_record record;
+    if (pg_record_read(h->config->state_dir, &record) != RECORD_READ || record.is_torn) {
+        problem_fact(err, "\"%s/" PG_RECORD_FILE "\" is damaged or unreadable", h->config->state_dir);
+        return problem_hint(err, "See docs/runbooks/troubleshooting.md.");
+    }
+    const struct data_job other = record.job;
+    if (pg_upgrade_note_is_locked(h, false) || other.kind != JOB_NONE)
+        return problem_fact(err, "%s is in progress on this host already; wait for it to finish",
+                            other.kind == JOB_NONE || data_is_commanded(&other) ? "an upgrade or a restore"
+                                                                                : "a clone");
+    static struct pg_run run;
+    static struct pg_upgrade_program t;
+    bool ok = w->how == PG_UPGRADE_BACK      ? find_kept(h, w->undo, &n, *found, err)
+              : w->how == PG_UPGRADE_RESTORE ? fetch_backup(h, w, &n, *found, err)
+                                             : make_ready(h, w, &t, &n, *found, &run, err);
+    if (hand_ends(h)) {
+        *err = (struct problem){0};
+        ok = problem_fact(err, "the command was interrupted");
+        /* Stop watching for the interrupt, or it would also end the programs that clean up. */
+        h->end = -1;
+    }
+    if (ok) {
+        char id[24];
+        /* The identifier is sent as a string, because it is too large for a JSON number. */
+        snprintf(id, sizeof id, "%" PRIu64, n.system_id);
+        json_object_set_new(*found, "system_id", json_string(id));
+    }
+    if (!ok || w->forget)
+        forget_ready(h, n.id);
+    return ok;
+}
+
+/* ---- upgrading, after the server has stopped ----------------------------------------------------------- */
+
+/* Moves the new data to an unused timeline and past the end of the old WAL, so that no archived file name is
+ * reused.  Also writes that timeline's history file, which standbys request.  It contains only comments. */
+static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, const struct pg_control *stopped,
+                           struct pg_run *run, struct problem *err)
+{
+    char segment[32], path[PG_DIR_PATH + 32], end[PG_UPGRADE_END_SIZE];
+    struct pg_control old, fresh;
+    if (!pg_process_control(h, &old, err) || !pg_process_control_of(h, c->fresh, &fresh, err) ||
+        !old.segment_bytes)
+        return false;
+    uint64_t last = (old.lsn > fresh.lsn ? old.lsn : fresh.lsn) / old.segment_bytes + 2;
+    uint64_t of_id = UINT64_C(0x100000000) / old.segment_bytes;
+    unsigned timeline = fresh.timeline > h->goal.timeline ? fresh.timeline : h->goal.timeline;
+    snprintf(segment, sizeof segment, "%08X%08X%08X", timeline, (unsigned)(last / of_id),
+             (unsigned)(last % of_id));
+    *run = (struct pg_run){.program = "pg_resetwal",
+                           .data_dir = c->fresh,
+                           .in_fence = true,
+                           .args = {"-l", segment, "-D", c->fresh, NULL}};
+    if (pg_run(h, run) != 0)
+        return problem_fact(err, "pg_resetwal: %s", pg_run_first_error(run));
+    snprintf(path, sizeof path, "%s/pg_wal/%08X.history", c->fresh, timeline);
+    hand_files_as_postgres(h, true);
+    FILE *f = fopen(path, "we");
+    bool ok = f && fputs(PG_RESTORE_UPGRADE_MARK "\n", f) >= 0 &&
+              fputs(pg_upgrade_end_format(end, stopped), f) >= 0;
+    ok = f && fclose(f) == 0 && ok;
+    hand_files_as_postgres(h, false);
+    return ok || problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
+}
+
+/* Recovers the old data directory in single-user mode for a rollback.  Its WAL may not have been replayed, because the
+ * directory may come from a standby that was killed. */
+static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
+                      struct pg_run *run, struct problem *err)
+{
+    char path[PG_DIR_PATH + 32], target[64];
+    struct pg_control control;
+    if (!pg_process_control_of(h, c->fresh, &control, err))
+        return false;
+    struct pg_upgrade_end end = pg_upgrade_end_read(h, n->system_id);
+    snprintf(path, sizeof path, "%s/standby.signal", c->fresh);
+    unlink(path);
+    /* Crash recovery stays on pg_control's timeline, but a killed standby may have WAL of a later one. */
+    bool switches = control.timeline < end.timeline;
+    snprintf(target, sizeof target, "recovery_target_timeline=%u",
+             switches ? end.timeline : control.timeline);
+    snprintf(path, sizeof path, "%s/recovery.signal", c->fresh);
+    hand_files_as_postgres(h, true);
+    int fd = switches ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
+    hand_files_as_postgres(h, false);
+    if (fd >= 0)
+        close(fd);
+    *run = (struct pg_run){.program = "postgres",
+                           .data_dir = c->fresh,
+                           .in_fence = true,
+                           .input = "",
+                           .args = {"--single", "-D", c->fresh, "-c", PG_UPGRADE_NO_CONF, "-c",
+                                    "archive_mode=off", "-c", "wal_level=logical", "-c",
+                                    "max_replication_slots=1000", "-c", "hot_standby=off", "-c",
+                                    "restore_command=false", "-c", target, "template1", NULL}};
+    bool ok = pg_run(h, run) == 0 && pg_process_control_of(h, c->fresh, &control, err);
+    unlink(path);
+    return ok && (control.lsn >= end.lsn ||
+                  problem_fact(err,
+                               "WAL replay of the old data ended before %X/%X, the position at which "
+                               "the primary stopped for the upgrade",
+                               (unsigned)(end.lsn >> 32), (unsigned)end.lsn));
+}
+
+static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
+                    const struct pg_control *stopped, struct pg_run *run, struct problem *err)
+{
+    struct pg_control kept;
+    struct pg_upgrade_end end = pg_upgrade_end_read(h, n->system_id);
+    if ((rmdir(c->fresh) < 0 && errno != ENOENT) || !pg_dir_mark(c, n->kept) ||
+        rename(n->kept, c->fresh) < 0 || !pg_dir_sync_parent(c->fresh) ||
+        !pg_process_control_of(h, c->fresh, &kept, err))
+        return false;
+    bool undo = kept.system_id == stopped->system_id;
+    bool replays = undo && !pg_restore_undo_was_cut_short(c, end.timeline, kept.timeline);
+    if (undo && !replays)
+        log_event(LOG_LEVEL_WARNING, "backup_needed",
+                  "an earlier undo was interrupted, so existing base backups will not reach any later time");
+    /* Recovery without an archive and pg_resetwal both remove WAL that is not archived. */
+    if (!replays && !pg_host_only_save(h->config->data_dir, c->fresh, false))
+        return problem_fact(err,
+                            "could not save the unarchived WAL of the previous data; free some disk space");
+    bool ok = (!undo || !kept.clean || kept.standby || pg_restore_move_unlogged(h, c, true, err)) &&
+              (replays ? pg_restore_undo(h, c, end.timeline, end.lsn, err)
+                       : wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err));
+    return ok && (!undo || pg_restore_record(h, c, stopped, err));
+}
+
+static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
+                         const struct pg_control *stopped, struct pg_run *run, struct problem *err)
+{
+    struct pg_upgrade_program *t = calloc(1, sizeof *t);
+    struct pg_trial_folder work;
+    bool ok = t && pg_upgrade_find(h, t, pg_install_version_of(c->fresh), err) &&
+              (pg_upgrade_open_work(h, t, &work) ||
+               problem_fact(err, "could not create a directory in /tmp: %s", strerror(errno)));
+    if (ok) {
+        pg_upgrade_bundle_announce(h);
+        ok = pg_upgrade_ask_options(h, t, n->tables, run) &&
+             pg_upgrade_call(h, t, c->fresh, n->how == PG_UPGRADE_LINK, false, run, err);
+        /* The old data stay startable until the cluster commits to the upgrade. */
+        ok = ok && (n->how != PG_UPGRADE_LINK || give_control_back(h));
+        if (ok) { /* pg_upgrade resets the new WAL after it has transferred the files, and so do we next. */
+            pg_upgrade_writes_read(h, &t->writes, h->config->data_dir, stopped->lsn);
+            pg_upgrade_writes_read(h, &t->writes, c->fresh, 0);
+        }
+        ok =
+            ok && begin_timeline(h, c, stopped, run, err) &&
+            pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
+            (pg_upgrade_settings_carry(h, c->fresh) ||
+             problem_fact(err, "could not copy the settings to the new data directory: %s", strerror(errno)));
+        /* Save pg_upgrade's logs, which also removes them from the new data directory. */
+        pg_upgrade_logs_keep(h, c->fresh, t->work, t->output);
+        ok = ok && pg_upgrade_bundle_make(h, t, c->fresh, stopped, !keeps_old_data(n, c) && !n->no_rollback,
+                                          run, err);
+        pg_dry_run_dir_remove(&work);
+    }
+    free(t);
+    return ok;
+}
+
+static bool make_data(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
+                      const struct pg_control *stopped, struct pg_run *run, struct problem *err)
+{
+    if (n->how == PG_UPGRADE_RESTORE)
+        return pg_restore_make(h, c, n->to, n->timeline, stopped, err) &&
+               pg_restore_record(h, c, stopped, err);
+    bool back = n->how == PG_UPGRADE_BACK;
+    hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "preparing the previous data" : "running pg_upgrade");
+    return (back ? go_back : upgrade_data)(h, n, c, stopped, run, err);
+}
+
+/* Returns the timeline of the new data directory, or 0 if it does not have the identifier recorded in `n`. */
+static uint32_t find_timeline(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c)
+{
+    struct pg_control control;
+    return pg_process_control_of(h, c->fresh, &control, NULL) && control.data_id == n->system_id
+               ? control.timeline
+               : 0;
+}
+
+enum pg_outcome pg_upgrade_report_made(struct hand *h, const struct data_job *job)
+{
+    static struct pg_dir_copy c; /* Only the worker thread uses this. */
+    struct pg_upgrade_note n;
+    pg_upgrade_note_parse(job, &n);
+    uint32_t timeline = find_made(h, &c, &n) ? find_timeline(h, &n, &c) : 0;
+    hand_edit(h);
+    bool highest = timeline >= h->goal.timeline && timeline >= h->sample.timeline_max &&
+                   timeline >= atomic_load(&h->archive_timeline);
+    if (highest) {
+        h->sample.renewed = n.system_id;
+        h->sample.timeline_max = timeline; /* This value is copied into the cluster state. */
+    }
+    hand_post(h);
+    return highest ? OUTCOME_REACHED
+                   : hand_fail(h, "timeline %u of the new data is already in use", timeline);
+}
+
+enum data_result pg_upgrade_build(struct hand *h, struct data_run *run)
+{
+    static struct pg_run program; /* Only the worker thread uses this. */
+    struct pg_dir_copy *c = &run->copy;
+    struct pg_upgrade_note n;
+    struct pg_control control;
+    struct problem why = {0};
+    pg_upgrade_note_parse(&run->record.job, &n);
+    if (!pg_process_control(h, &control, &why) || !control.clean)
+        return pg_data_fail(run, "PostgreSQL was not shut down cleanly");
+    hand_phase(h, PG_BUSY);
+    if (!find_made(h, c, &n) || !make_data(h, &n, c, &control, &program, &why)) {
+        if (!why.fact[0])
+            problem_fact(&why, "%s", program.n_output ? pg_run_first_error(&program) : strerror(errno));
+        return pg_data_fail(run, "%s%s%s", why.fact, why.detail[0] ? ": " : "", why.detail);
+    }
+    hand_progress(h, PG_GOAL_RUNNING, "syncing the new data to disk");
+    if (find_timeline(h, &n, c) == 0)
+        return pg_data_fail(run, "%s does not contain the data that was prepared", c->fresh);
+    return pg_dir_sync(c)
+               ? RESULT_DONE
+               : pg_data_fail(run, "could not write the files for the upgrade: %s", strerror(errno));
+}
+
+enum data_result pg_upgrade_check_made(struct hand *h, struct data_run *run)
+{
+    struct pg_dir_copy *c = &run->copy;
+    struct pg_upgrade_note n;
+    struct pg_control control;
+    pg_upgrade_note_parse(&run->record.job, &n);
+    if (pg_process_control(h, &control, NULL) && control.data_id == n.system_id)
+        return RESULT_UNTOUCHED; /* An earlier release has made the swap. */
+    if (!pg_dir_mark_inherited(h) || !find_made(h, c, &n) || find_timeline(h, &n, c) == 0)
+        return pg_data_fail(run, "the new data is not in \"%s\"", c->fresh);
+    run->facts.evidence = (struct pg_evidence){
+        n.how == PG_UPGRADE_LINK ? HOLDING_CARRIED : HOLDING_SUPERSEDED, .is_fixed = c->fixed};
+    bool is_kept = pg_evidence_find_objection(&run->facts.evidence) != NULL;
+    if (!is_kept) {
+        bool has_logs = pg_host_only_save(h->config->data_dir, h->config->data_dir, true);
+        run->facts.evidence.has_unsaved = !pg_local_files_save_rest(h, c->fresh) || !has_logs;
+    }
+    if ((is_kept && !pg_old_data_mark(h, n.system_id)) || !pg_data_offer(run))
+        return pg_data_fail(run, "could not move the new data into place: %s", strerror(errno));
+    return RESULT_DONE;
+}

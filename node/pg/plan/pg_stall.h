@@ -1,0 +1,48 @@
+/* pg_stall.h: decides what to do about a standby whose replay has stopped, although its primary answers and
+ * has more WAL.
+ *
+ * At a damaged WAL record, PostgreSQL keeps stopping its WAL receiver before the receiver has fetched the
+ * record again.  A restart fixes this, because it makes PostgreSQL forget how much it had received.  If a
+ * restart does not help, or the WAL no longer exists anywhere, the standby needs a new clone. */
+#ifndef PGMESH_NODE_PG_PLAN_PG_STALL_H
+#define PGMESH_NODE_PG_PLAN_PG_STALL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "policy/base.h"
+#include "policy/instant.h"
+
+enum pg_stall_cause {
+    STALL_UNKNOWN,
+    STALL_STREAM, /* the WAL receiver cannot get WAL */
+    STALL_WAL,    /* the local WAL cannot be replayed */
+    STALL_LIBRARY /* the WAL receiver's library on disk does not fit the running server */
+};
+
+/* What the worker thread remembers about a standby whose replay has stopped advancing. */
+struct pg_stall {
+    lsn_t replayed;
+    instant since;   /* when replay stopped at `replayed` */
+    instant next;    /* when to query the primary next */
+    unsigned idle;   /* how often the startup process was seen to wait for WAL that it could not get */
+    lsn_t restarted; /* the replay position at the last restart that a stall caused */
+    bool told;
+    bool plain_log; /* PostgreSQL has been told to log in English to stderr until the stall is over */
+};
+
+struct pg_stall_facts {
+    int64_t ms;
+    enum pg_stall_cause cause;
+    bool gone;      /* the primary no longer has the segment */
+    bool restores;  /* there is a restore_command */
+    bool restarted; /* replay has stalled at the same position after a restart */
+};
+enum pg_stall_action { STALL_WAIT, STALL_RESTART, STALL_COPY };
+enum pg_stall_action pg_stall_judge(const struct pg_stall_facts *f);
+
+/* Finds the newest message in PostgreSQL's log that explains a stall, and copies it into `out`, which is ""
+ * if there is none. */
+enum pg_stall_cause pg_stall_find_cause(const char *log, char *out, size_t size);
+
+#endif

@@ -1,0 +1,68 @@
+/* pg_work.c: see pg_work.h. */
+#include "node/pg/plan/pg_work.h"
+
+enum {
+    /* These are well below the limits of the smallest cloud volumes. */
+    LEAST_OPERATIONS_PER_S = 20,
+    LEAST_BYTES_PER_S = 512 * 1024,
+    /* One test flush costs at most this much, including the file system's journal. */
+    TEST_OPERATIONS = 8,
+    TEST_BYTES = 64 * 1024,
+    QUEUED_PERCENT = 50,
+    RECOVERY_PERCENT = 5
+};
+
+/* A counter goes back when a process exits, or when it can no longer be read. */
+static int64_t count_growth(uint64_t before, uint64_t after)
+{
+    return after > before ? (int64_t)(after - before) : 0;
+}
+
+static bool is_stuck(const struct pg_work_disk *before, const struct pg_work_disk *after)
+{
+    return after->is_tested && after->tests == before->tests;
+}
+
+static bool has_traffic(const struct pg_work_disk *before, const struct pg_work_disk *after,
+                        int64_t window_ms)
+{
+    if (before->operations == 0)
+        return false;
+    int64_t tests = count_growth(before->tests, after->tests) + after->is_tested;
+    int64_t operations = count_growth(before->operations, after->operations) - tests * TEST_OPERATIONS;
+    int64_t bytes = count_growth(before->bytes, after->bytes) - tests * TEST_BYTES;
+    return operations * 1000 >= LEAST_OPERATIONS_PER_S * window_ms ||
+           bytes * 1000 >= LEAST_BYTES_PER_S * window_ms;
+}
+
+static bool fills_window(uint64_t before_us, uint64_t after_us, int percent, int64_t window_ms)
+{
+    return count_growth(before_us, after_us) * 100 >= window_ms * 1000 * percent;
+}
+
+bool pg_work_is_seen(enum pg_late late, const struct pg_work_reading *before,
+                     const struct pg_work_reading *after, int64_t window_ms)
+{
+    if (late == PG_LATE_NOTHING || after->is_suspended || window_ms <= 0)
+        return false;
+    bool any_traffic = false, any_stuck = false;
+    for (int i = 0; i < PG_WORK_DISKS; i++) {
+        const struct pg_work_disk *from = &before->disks[i], *to = &after->disks[i];
+        bool traffic = has_traffic(from, to, window_ms), stuck = is_stuck(from, to);
+        /* A device counts failed requests as completed, and a frozen file system goes on reading. */
+        if (to->has_failed || (stuck && !(traffic && to->writes > from->writes)))
+            return false;
+        any_traffic |= traffic;
+        any_stuck |= stuck;
+    }
+    if (any_stuck)
+        return true;
+    /* The traffic of a quick disk explains nothing unless PostgreSQL waits for it. */
+    if (any_traffic && after->awaits_disk && late != PG_LATE_LOGIN)
+        return true;
+    if (late == PG_LATE_START && fills_window(before->run_us, after->run_us, RECOVERY_PERCENT, window_ms))
+        return true;
+    return after->is_crowded ||
+           fills_window(before->queued_us, after->queued_us, QUEUED_PERCENT, window_ms) ||
+           fills_window(before->throttled_us, after->throttled_us, QUEUED_PERCENT, window_ms);
+}

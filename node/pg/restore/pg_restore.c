@@ -1,0 +1,357 @@
+#include "node/pg/restore/pg_restore.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/config/pgbackrest.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/procfs.h"
+#include "mesh/io/util/lsn.h"
+#include "mesh/io/util/text.h"
+#include "node/pg/wal/pg_wal_reader.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/restore/pg_restore_beside.h"
+#include "node/pg/restore/pg_restore_choice.h"
+#include "node/pg/upgrade/pg_upgrade_end.h"
+#include "node/pg/upgrade/pg_upgrade_settings.h"
+#include "node/pg/upgrade/pg_upgrade_space.h"
+#include "node/pg/upgrade/pg_upgrade_survey.h"
+
+enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, ENVIRONMENT_SIZE = 65536, CHECKPOINT_BYTES = 256 };
+
+/* These need no lock: they are used either by the agent's worker thread or by a command that has no such thread. */
+static struct pg_restore_job job;
+static struct pg_run run;
+
+static bool begin_job(struct hand *h, const struct pg_dir_copy *c, const char *to, uint32_t timeline,
+                      struct problem *err)
+{
+    job = (struct pg_restore_job){.h = h, .copy = *c, .from = "", .timeline = timeline};
+    job.by_position = strchr(to, '/') != NULL;
+    if (job.by_position)
+        snprintf(job.to, sizeof job.to, "%s", to);
+    if (job.by_position || strcmp(to, "latest") == 0)
+        return true;
+    return timestamp_parse(&job.to_us, to, err) && timestamp_print(job.to, job.to_us);
+}
+
+/* ---- the timeline -------------------------------------------------------------------------------------- */
+
+static bool run_script(const char *script, uint32_t lowest, struct problem *err)
+{
+    char from[16], to[16];
+    snprintf(from, sizeof from, "%u", job.timeline);
+    snprintf(to, sizeof to, "%u", lowest);
+    run = (struct pg_run){.program = "/bin/sh",
+                          .steady = true,
+                          .args = {"-c", script, "sh", job.copy.fresh, job.copy.root, from, to, NULL}};
+    return pg_run(job.h, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
+}
+
+/* Replays the WAL and starts a new timeline numbered at least `lowest`.  PostgreSQL chooses the first
+ * timeline that has no history file in pg_wal or the archive, so we create empty ones for the lower numbers.
+ * We remove them afterwards, because the archive may have real files with those names.  If `made` is NULL, the
+ * replay only reaches the target. */
+static bool replay(uint32_t lowest, struct pg_control *made, struct problem *err)
+{
+    static const char fill[] =
+        "cd \"$1/pg_wal\" || exit\n"
+        "for file in \"$2\"/pg_wal/*.history; do\n"
+        "    [ ! -e \"$file\" ] || [ -e \"${file##*/}\" ] || cp -p \"$file\" . || exit\n"
+        "done\n"
+        "i=$3\n"
+        "while [ $((i += 1)) -lt \"$4\" ]; do\n"
+        "    : >>\"$(printf %08X.history \"$i\")\" || exit\n"
+        "done\n";
+    static const char clear[] =
+        "for file in \"$1\"/pg_wal/*.history; do [ -s \"$file\" ] || rm -f \"$file\"; done";
+    if (!run_script(fill, lowest, err))
+        return false;
+    bool ok = (made ? pg_restore_backup_replay(&job, made) : pg_restore_backup_reach(&job)) ||
+              problem_fact(err, "%s", job.why);
+    return run_script(clear, lowest, ok ? err : NULL) && ok;
+}
+
+/* Copies the server's segments up to `last` that are not known to be archived, because recovery looks in pg_wal for what
+ * the archive lacks.  Once the server has stopped, the restored data also take over the duty to archive them. */
+static bool copy_unarchived(const char *last, bool stopped, struct problem *err)
+{
+    static const char script[] =
+        "cd \"$1/pg_wal\" && mkdir -p archive_status || exit\n"
+        "for file in \"$2\"/pg_wal/????????????????????????; do\n"
+        "    name=${file##*/} status=archive_status/${file##*/} mark=done\n"
+        "    case $name in *[!0-9A-F]*) continue ;; esac\n"
+        "    [ ! \"$name\" \\> \"$3\" ] && [ ! -e \"$2/pg_wal/$status.done\" ] || continue\n"
+        "    [ $(($(stat -fc '%a * %S >> 27' .))) -gt 0 ] ||\n"
+        "        { echo error: not enough disk space for the WAL that is not archived; exit 1; }\n"
+        "    cp \"$file\" . || [ ! -e \"$file\" ] || exit\n"
+        "    [ -z \"$4\" ] || [ ! -e \"$2/pg_wal/$status.ready\" ] || mark=ready\n"
+        "    rm -f \"$status\".* && : >\"$status.$mark\" || exit\n"
+        "done\n";
+    job.keeps_wal = stopped;
+    run = (struct pg_run){
+        .program = "/bin/sh",
+        .args = {"-c", script, "sh", job.copy.fresh, job.copy.root, last, stopped ? "yes" : "", NULL}};
+    return pg_run(job.h, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
+}
+
+/* Checks that replay reached `end`.  Without a recovery target, PostgreSQL mistakes a gap in the WAL for its end. */
+static bool check_end(const struct pg_control *made, lsn_t end, const char *what, struct problem *err)
+{
+    lsn_t fork = wal_reader_find_fork(job.copy.fresh, made->timeline);
+    return fork >= end ||
+           problem_fact(err, "%s ends at %X/%X, before WAL position %X/%X%s%s", what, LSN_ARGS(fork),
+                        LSN_ARGS(end), job.commit[0] ? ", and its last transaction was at " : "", job.commit);
+}
+
+/* ---- preparing, while the server runs ------------------------------------------------------------------ */
+
+/* Copies the postmaster's environment, as the backup tool needs the variables that are set for archive_command. */
+static void inherit_environment(pid_t server)
+{
+    static char text[ENVIRONMENT_SIZE];
+    size_t n = procfs_read(server, "environ", text, sizeof text);
+    for (char *entry = text; entry < text + n; entry += strlen(entry) + 1)
+        if (strchr(entry, '='))
+            putenv(entry);
+}
+
+/* Builds a "pgbackrest restore" command from archive_command.  Its options override any in pgbackrest.conf
+ * that could make it write into a directory that is in use. */
+bool pg_restore_derive_command(const struct pg_restore_job *r, char out[static PG_RESTORE_COMMAND_SIZE],
+                               const char *archive_command, struct problem *err)
+{
+    static struct pgbackrest found;
+    static char tool[COMMAND_SIZE];
+    char choice[PG_RESTORE_CHOICE_SIZE];
+    struct text t = {out, COMMAND_SIZE, 0};
+    if (!pgbackrest_inspect(&found, archive_command, (const char *const *)environ) ||
+        !pgbackrest_put_command(&(struct text){tool, sizeof tool, 0}, &found)) {
+        problem_fact(err,
+                     "could not tell where the backups are, because archive_command does not run pgBackRest");
+        return problem_hint(err, "Specify the base backup with --from. See docs/runbooks/restore.md.");
+    }
+    if (!pg_restore_choose_backup(r, tool, choice, err))
+        return false;
+    for (const char *p = tool; *p; p++)
+        text_put(&t, *p == '%' ? "%%%%" : "%c", *p);
+    text_put(&t, "'--pg1-path=%%d' --no-delta --no-link-all --log-level-console=detail --target-timeline=%u ",
+             r->timeline);
+    text_put(&t, "%s%s", choice, r->is_copy ? "'--tablespace-map-all=%d" PG_RESTORE_SPACES "' " : "");
+    if (r->to[0])
+        text_put(&t, "--type=%s '--target=%%t' ", r->by_position ? "lsn" : "time");
+    text_put(&t, "restore");
+    return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
+}
+
+static bool names_new_directory(const char *command)
+{
+    for (const char *p = command; (p = strchr(p, '%')) != NULL && p[1] != '\0'; p += 2)
+        if (p[1] == 'd')
+            return true;
+    return false;
+}
+
+bool pg_restore_check_source(const char *from, struct problem *err)
+{
+    struct stat st;
+    if (from[0] == '\0' || names_new_directory(from) ||
+        (from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode)))
+        return true;
+    problem_fact(err, "invalid backup source \"%.200s\"", from);
+    problem_detail(err, "It is neither the absolute path of a directory on the primary's host, nor a command "
+                        "that contains %%d.");
+    return problem_hint(err,
+                        "Use --from /backup/2026-11-21, or a command that restores the backup into %%d.");
+}
+
+static bool check_present(struct hand *h, const struct pg_dir_copy *c, json_t *found, struct problem *err)
+{
+    if (c->fixed) {
+        problem_fact(err, "the data directory cannot be set aside, because it cannot be renamed");
+        problem_detail(err, "\"%s\" is a mount point, or its parent directory is not writable.", c->root);
+        return problem_hint(err, "Switch over to another server, or restore into a new cluster. See "
+                                 "docs/runbooks/restore.md.");
+    }
+    return pg_upgrade_check_space(c, pg_install_version_of(h->config->data_dir), false,
+                                  "Free some disk space.", found, err);
+}
+
+static bool fetch(const struct pg_control *present, struct problem *err)
+{
+    struct pg_control backup;
+    if (!pg_restore_backup_fetch(&job))
+        return problem_fact(err, "%s", job.why);
+    if (!pg_process_control_of(job.h, job.copy.fresh, &backup, err))
+        return false;
+    if (backup.system_id != present->system_id) {
+        problem_fact(err, "the base backup belongs to another cluster, or was taken before a major upgrade");
+        return problem_hint(err, "Restore it into a new cluster. See docs/runbooks/restore.md.");
+    }
+    if (!wal_reader_is_abandoned(job.copy.root, job.timeline, backup.timeline, backup.lsn))
+        return true;
+    problem_fact(err, "the base backup is not in the history of timeline %u", job.timeline);
+    problem_detail(err, "It was taken at %X/%X on timeline %u.", LSN_ARGS(backup.lsn), backup.timeline);
+    return problem_hint(err, "Specify another backup with --from.");
+}
+
+static bool check_position(const struct pg_upgrade_archive *archive, struct problem *err)
+{
+    lsn_t target;
+    if (job.timeline != archive->timeline || !lsn_parse(job.to, &target) || target <= archive->end)
+        return true;
+    problem_fact(err, "the recovery target %s is beyond the end of the WAL, which is at %X/%X", job.to,
+                 LSN_ARGS(archive->end));
+    return problem_hint(err, "If you meant a date, write it as in '2026-11-21 18:04:00+00'.");
+}
+
+/* Replays the WAL while the server runs, so that whatever would fail does so before writes stop.  The segment is switched
+ * again, because the fetch may have taken hours.  Only a dry run waits for the archive, which it is meant to test. */
+static bool reach_target(struct problem *err)
+{
+    struct pg_upgrade_archive now;
+    if (!pg_upgrade_survey_restore(job.h, &now, NULL, err))
+        return false;
+    if (job.is_dry_run)
+        pg_upgrade_survey_await_archive(job.h, &now);
+    bool current = job.timeline == now.timeline;
+    if (current && !job.to[0])
+        snprintf(job.stop, sizeof job.stop, "%X/%X", LSN_ARGS(now.end));
+    bool had_stop = job.stop[0] != '\0';
+    if ((current && !copy_unarchived(now.segment, false, err)) || !replay(0, NULL, err))
+        return false;
+    bool fetched_again = job.stop[0] && !had_stop;
+    return !fetched_again || ((!current || copy_unarchived(now.segment, false, err)) && replay(0, NULL, err));
+}
+
+static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *found, struct problem *err)
+{
+    static char command[COMMAND_SIZE];
+    struct pg_upgrade_archive archive;
+    struct pg_control present, made;
+    struct hand *h = job.h;
+    job.is_copy = rehearse;
+    job.is_dry_run = rehearse && !wish->beside;
+    if ((wish->beside && !pg_restore_beside_check(h, err)) || !pg_process_control(h, &present, err) ||
+        !check_present(h, &job.copy, found, err) || !pg_upgrade_survey_restore(h, &archive, found, err))
+        return false;
+    if (job.timeline == 0 && job.to_us != 0)
+        job.timeline = pg_restores_find_timeline(h->config->data_dir, job.to_us);
+    if (job.timeline == 0)
+        job.timeline = archive.timeline;
+    json_object_set_new(found, "timeline", json_integer(job.timeline));
+    job.from = wish->from[0] ? wish->from : command;
+    if (!check_position(&archive, err) ||
+        (!wish->from[0] && !pg_restore_derive_command(&job, command, archive.command, err)) ||
+        !fetch(&present, err) || !reach_target(err))
+        return false;
+    if (!rehearse)
+        return true;
+    if ((wish->beside && !pg_restore_beside_configure(h, job.copy.fresh, err)) || !replay(0, &made, err))
+        return false;
+    json_object_set_new(found, "last_transaction", job.commit[0] ? json_string(job.commit) : json_null());
+    return !wish->beside || pg_restore_beside_start(h, job.copy.fresh, found, err);
+}
+
+bool pg_restore_prepare(struct hand *h, const struct pg_restore_wish *wish, const struct pg_dir_copy *c,
+                        bool rehearse, uint32_t *timeline, char to[static MOMENT_TEXT_SIZE],
+                        struct json_t *found, struct problem *err)
+{
+    inherit_environment(pg_process_server(h));
+    bool ok = begin_job(h, c, wish->to, wish->timeline, err) && prepare(wish, rehearse, found, err);
+    *timeline = job.to[0] ? job.timeline : wish->timeline;
+    snprintf(to, MOMENT_TEXT_SIZE, "%s", !job.to[0] ? "latest" : job.stop[0] ? job.stop : job.to);
+    return ok;
+}
+
+/* ---- restoring, after the server has stopped ----------------------------------------------------------- */
+
+bool pg_restore_make(struct hand *h, const struct pg_dir_copy *c, const char *to, uint32_t timeline,
+                     const struct pg_control *stopped, struct problem *err)
+{
+    struct pg_control made;
+    char last[WAL_SEGMENT_NAME_SIZE];
+    timeline = timeline ? timeline : stopped->timeline;
+    bool current = timeline == stopped->timeline;
+    /* The shutdown checkpoint is the last record, and may end in the next segment. */
+    lsn_t end = stopped->lsn + CHECKPOINT_BYTES;
+    snprintf(last, sizeof last, "%08X%08X%08X", timeline, (unsigned)(end >> 32),
+             (uint32_t)end / stopped->segment_bytes);
+    if (!begin_job(h, c, to, timeline, err) || (current && !copy_unarchived(last, true, err)) ||
+        !replay(h->goal.timeline, &made, err) ||
+        (current && !job.to[0] && !check_end(&made, stopped->lsn + 1, "the archive", err)))
+        return false;
+    log_event(LOG_LEVEL_INFO, "restored",
+              "restored the backup on timeline %u; time of the last transaction: %s", made.timeline,
+              job.commit[0] ? job.commit : "before the last checkpoint");
+    return true;
+}
+
+bool pg_restore_undo(struct hand *h, const struct pg_dir_copy *c, uint32_t timeline, lsn_t end,
+                     struct problem *err)
+{
+    struct pg_control made;
+    begin_job(h, c, "latest", timeline, err);
+    job.own_wal = true;
+    return replay(h->goal.timeline, &made, err) && check_end(&made, end, "the WAL of the old data", err);
+}
+
+/* Recovery unlinks the files rather than truncating them, so hard links in a subdirectory of each database keep the
+ * contents.  That subdirectory has its name only while it is complete, and outlives an interrupted undo. */
+bool pg_restore_move_unlogged(struct hand *h, const struct pg_dir_copy *c, bool save, struct problem *err)
+{
+    static const char script[] =
+        "saved=pgmesh.unlogged\n"
+        "for database in \"$1\"/base/[0-9]*/ \"$1\"/pg_tblspc/*/PG_\"$(cat \"$1/PG_VERSION\")\"_*/[0-9]*/; do\n"
+        "    [ -d \"$database\" ] || continue\n"
+        "    cd \"$database\"; rm -rf $saved.tmp\n"
+        "    if [ -z \"$2\" ] && [ -d $saved ]; then\n"
+        "        find $saved -type f -exec ln -f -t . {} +; sync .; mv $saved $saved.tmp; rm -r $saved.tmp\n"
+        "    elif [ -n \"$2\" ] && [ ! -d $saved ] && ls | grep -q '_init$'; then\n"
+        "        mkdir $saved.tmp\n"
+        "        ls | awk -F '[._]' '/_init$/ { unlogged[$1]; next } { of[$0] = $1 }\n"
+        "            END { for (file in of) if (of[file] in unlogged) print file }' | xargs -r ln -t $saved.tmp\n"
+        "        sync $saved.tmp; mv $saved.tmp $saved; sync .\n"
+        "    fi\n"
+        "done\n";
+    run = (struct pg_run){.program = "/bin/sh",
+                          .args = {"-ec", script, "sh", c->fresh, save ? "yes" : "", NULL}};
+    return pg_run(h, &run) == 0 ||
+           problem_fact(err, "could not keep the unlogged tables: %s", pg_run_first_error(&run));
+}
+
+bool pg_restore_undo_was_cut_short(const struct pg_dir_copy *c, uint32_t ended_on, uint32_t timeline)
+{
+    char path[PG_DIR_PATH + 32];
+    snprintf(path, sizeof path, "%s/pgmesh.restore.conf", c->fresh);
+    return timeline > ended_on || access(path, F_OK) == 0;
+}
+
+bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct pg_control *stopped,
+                       struct problem *err)
+{
+    char end[PG_UPGRADE_END_SIZE];
+    const struct pg_data_id id = {.system_id = stopped->system_id, .data_id = h->goal.system_id};
+    if (!pg_restore_move_unlogged(h, c, false, err))
+        return false;
+    if (!pg_upgrade_settings_carry(h, c->fresh))
+        return problem_fact(err, "could not copy the settings to the new data directory: %s",
+                            strerror(errno));
+    /* Remove any files left by an interrupted undo.  Otherwise pg_restore_undo_was_cut_short() would take every later
+     * undo to this directory for an interrupted one. */
+    job = (struct pg_restore_job){.h = h, .copy = *c};
+    if (!run_script("rm -f \"$1\"/pgmesh.restore.*", 0, err))
+        return false;
+    hand_files_as_postgres(h, true);
+    bool ok =
+        pg_restores_write(c->fresh, id, c->root, stopped->timeline, pg_upgrade_end_format(end, stopped));
+    hand_files_as_postgres(h, false);
+    return ok || problem_fact(err, "could not write to \"%s\": %s", c->fresh, strerror(errno));
+}

@@ -1,0 +1,63 @@
+/* pg_restore_backup.h: creates the first primary's data directory from a backup (bootstrap = restore).
+ *
+ *   1  restore_from puts a base backup into a new directory beside the data directory.
+ *   2  PostgreSQL replays the archive there up to restore_to, with all connections refused, and is promoted.
+ *   3  The new directory replaces the data directory.  Any old data are kept beside it, as DATA.old.
+ *
+ * The data directory is not changed before step 3.  After a failure or an interruption, the new directory is
+ * removed and the restore starts again from step 1. */
+#ifndef PGMESH_NODE_PG_RESTORE_PG_RESTORE_BACKUP_H
+#define PGMESH_NODE_PG_RESTORE_PG_RESTORE_BACKUP_H
+
+#include "mesh/io/util/timestamp.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/plan/pg_step.h"
+
+struct hand;
+struct pg_control;
+
+#define PG_RESTORE_IMMEDIATE "immediate" /* as a target: the end of the backup */
+#define PG_RESTORE_SPACES \
+    ".pgmesh-spaces" /* A copy's tablespaces are fetched to its path with this suffix. */
+
+struct pg_restore_job {
+    struct hand *h;
+    struct pg_dir_copy copy;
+    const char *from;          /* a directory or a command, as in the setting restore_from */
+    char to[MOMENT_TEXT_SIZE]; /* the target time or LSN, or "" for the end of the archive */
+    int64_t to_us;             /* the target time in microseconds, or 0 if `to` is not a time */
+    bool by_position;
+    bool is_archive_failing; /* The replay failed, and pgBackRest reported an error during it. */
+    char stop[24];           /* the LSN at which the replay stops instead of at `to`, or "" */
+    bool keeps_wal;    /* pg_wal has segments that are not archived yet, so the replay must remove none. */
+    uint32_t timeline; /* the target timeline, or 0 for a new cluster, which takes the latest */
+    bool own_wal;      /* The source is an old data directory, which has all the WAL it needs. */
+    bool is_copy; /* The result never replaces the data, so the replay is confined (pg_restore_confine.h). */
+    bool is_dry_run;          /* A copy that must fail where the real restore would. */
+    char commit[64];          /* the time of the last replayed transaction, or "" if there was none */
+    char why[PG_DETAIL_SIZE]; /* the error message, after a failure */
+};
+/* "pgmesh restore" calls these to fetch the base backup and to replay the archive, without replacing the data
+ * directory.  *control receives the restored directory's pg_control. */
+bool pg_restore_backup_fetch(struct pg_restore_job *r);
+bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *control);
+/* Replays the archive up to the target without leaving recovery, so that pg_restore_backup_replay() has little left to do.
+ * Without a target, it stops at the end of the backup.  If the result is damaged (pg_restore_scan.h) and an earlier
+ * position has the same commits, it sets r->stop to that position and fetches the backup again. */
+bool pg_restore_backup_reach(struct pg_restore_job *r);
+/* Removes the pg_wal and tablespace links of a restored directory.  Call this before the directory is removed, or
+ * the files behind the links could be removed with it. */
+void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c);
+
+/* Tells whether this member has bootstrap = restore, and has not been initialized yet. */
+bool pg_restore_backup_is_due(struct hand *h);
+/* Restores the backup for GOAL_INIT.  Returns OUTCOME_REACHED once PostgreSQL can be started on it. */
+enum pg_outcome pg_restore_backup(struct hand *h);
+
+/* This file exists in a data directory for as long as the server follows a primary outside the cluster. */
+#define PG_RESTORE_STANDBY_MARK "pgmesh.follows"
+/* Replaces the data directory with the base backup, set up as a standby, without replaying the archive.  If `keep`
+ * is set, the old directory is kept as DATA.old. */
+bool pg_restore_backup_for_standby(struct hand *h, bool keep, char why[static PG_DETAIL_SIZE]);
+
+#endif

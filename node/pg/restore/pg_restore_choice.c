@@ -1,0 +1,123 @@
+#include "node/pg/restore/pg_restore_choice.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "mesh/io/util/lsn.h"
+#include "mesh/io/util/timestamp.h"
+#include "node/pg/restore/pg_restore_backup.h"
+#include "node/pg/wal/pg_wal_reader.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
+
+struct backup {
+    const char *label;
+    int64_t ended_us;
+    uint32_t timeline;
+    lsn_t end; /* 0 if pgBackRest is too old to report it */
+    json_int_t bytes;
+};
+
+/* The list is longer than the output that pg_run() keeps, so it passes through the still empty new directory. */
+static json_t *list_backups(const struct pg_restore_job *job, const char *pgbackrest)
+{
+    static const char *const nothing_more[] = {NULL};
+    static struct pg_run run;
+    char path[PG_DIR_PATH + 32];
+    dprintf(STDOUT_FILENO, "#asking the repository for its backups\n"); /* "pgmesh restore" prints this. */
+    snprintf(path, sizeof path, "%s/pgmesh.restore.info", job->copy.fresh);
+    run = (struct pg_run){.program = "/bin/sh",
+                          .environment = nothing_more,
+                          .args = {"-c", "eval \"$1\" --log-level-console=off --output=json info >\"$2\"",
+                                   "sh", pgbackrest, path, NULL}};
+    bool listed = pg_run(job->h, &run) == 0;
+    hand_files_as_postgres(job->h, true);
+    json_t *info = listed ? json_load_file(path, 0, NULL) : NULL;
+    unlink(path);
+    hand_files_as_postgres(job->h, false);
+    return info;
+}
+
+static bool read_backup(json_t *json, struct backup *b)
+{
+    const char *segment, *end = "";
+    json_int_t ended;
+    *b = (struct backup){0};
+    if (json_unpack(json, "{s:s,s:{s:I},s:{s:s}}", "label", &b->label, "timestamp", "stop", &ended, "archive",
+                    "stop", &segment) != 0)
+        return false;
+    json_unpack(json, "{s:{s:s}}", "lsn", "stop", &end);
+    if (!lsn_parse(end, &b->end))
+        b->end = 0;
+    b->ended_us = ended * 1000000;
+    json_unpack(json, "{s:{s:I}}", "info", "size", &b->bytes);
+    size_t n = strspn(b->label, "0123456789-_FDI");
+    return b->label[n] == '\0' && n < PG_RESTORE_CHOICE_SIZE / 2 && sscanf(segment, "%8x", &b->timeline) == 1;
+}
+
+/* Like pgBackRest, this accepts only a backup that ended in an earlier second than the target. */
+static bool precedes_target(const struct pg_restore_job *job, const struct backup *b)
+{
+    lsn_t target;
+    if (job->by_position)
+        return lsn_parse(job->to, &target) && b->end <= target;
+    return job->to_us == 0 || b->ended_us / 1000000 < job->to_us / 1000000;
+}
+
+static bool refuse_target(const struct pg_restore_job *job, const struct backup *oldest, struct problem *err)
+{
+    char ended[MOMENT_TEXT_SIZE];
+    if (oldest->label == NULL) {
+        problem_fact(err, "no base backup is in the history of timeline %u", job->timeline);
+        problem_detail(
+            err, "They were taken before a major upgrade, or of data that the cluster has since discarded.");
+        return problem_hint(err, "Take a new base backup. To use an existing one, name its timeline with "
+                                 "--timeline, or restore into a new cluster. See docs/runbooks/restore.md.");
+    }
+    problem_fact(err, "no base backup ended before the recovery target %s", job->to);
+    problem_detail(err, "The oldest usable backup, %s, ended at %s.", oldest->label,
+                   timestamp_print(ended, oldest->ended_us));
+    return problem_hint(err, "Choose a later target.");
+}
+
+/* The present data say nothing about this, because the mistake may have dropped most of them. */
+static bool check_room(const struct pg_restore_job *job, const struct backup *b, struct problem *err)
+{
+    struct statvfs disk;
+    if (statvfs(job->copy.fresh, &disk) < 0 || (uint64_t)b->bytes < (uint64_t)disk.f_bavail * disk.f_frsize)
+        return true;
+    return problem_fact(err, "not enough disk space for the base backup %s, which takes %lld MB", b->label,
+                        (long long)b->bytes >> 20);
+}
+
+bool pg_restore_choose_backup(const struct pg_restore_job *job, const char *pgbackrest,
+                              char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err)
+{
+    struct backup b, oldest = {0}, chosen = {0};
+    bool any_known = false;
+    json_t *info = list_backups(job, pgbackrest), *one;
+    size_t i;
+    json_array_foreach(json_object_get(json_array_get(info, 0), "backup"), i, one)
+    {
+        if (!read_backup(one, &b))
+            continue;
+        bool abandoned = wal_reader_is_abandoned(job->copy.root, job->timeline, b.timeline, b.end);
+        any_known = true;
+        if (!abandoned && (oldest.label == NULL || b.ended_us < oldest.ended_us))
+            oldest = b;
+        if (!abandoned && precedes_target(job, &b) && b.ended_us >= chosen.ended_us)
+            chosen = b;
+    }
+    /* Without a list, the restore command reports what is wrong with the repository. */
+    bool ok = chosen.label ? check_room(job, &chosen, err) : !any_known || refuse_target(job, &oldest, err);
+    /* pgBackRest looks for the label in every repository.  It would copy --repo into restore_command, which then
+     * would miss the WAL that only another repository has. */
+    choice[0] = '\0';
+    if (chosen.label)
+        snprintf(choice, PG_RESTORE_CHOICE_SIZE, "--set=%s ", chosen.label);
+    json_decref(info);
+    return ok;
+}

@@ -1,0 +1,19 @@
+/* pg_restore_choice.h: chooses the pgBackRest backup that a restore starts from.
+ *
+ * pgBackRest takes the newest backup before the target in the first repository that has one.  After an earlier restore or
+ * a failover, that backup may contain WAL that the target timeline has left behind. */
+#ifndef PGMESH_NODE_PG_RESTORE_PG_RESTORE_CHOICE_H
+#define PGMESH_NODE_PG_RESTORE_PG_RESTORE_CHOICE_H
+
+#include "mesh/io/util/problem.h"
+
+struct pg_restore_job;
+
+enum { PG_RESTORE_CHOICE_SIZE = 128 };
+
+/* Examines the output of `pgbackrest`, a command line to which "info" is added.  Sets `choice` to the options that name
+ * the newest suitable backup of all repositories, or to "" if there is no list.  Returns false if no backup leads to the target. */
+bool pg_restore_choose_backup(const struct pg_restore_job *job, const char *pgbackrest,
+                              char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err);
+
+#endif

@@ -1,0 +1,111 @@
+#include "node/pg/restore/pg_restore_scan.h"
+
+#include <string.h>
+
+/* A kind of record is its resource manager, followed by the operation in xl_info. */
+enum {
+    SHUTDOWN = 0x000,
+    COMMIT = 0x100,
+    ABORT = 0x120,
+    COMMIT_PREPARED = 0x130,
+    ABORT_PREPARED = 0x140,
+    TABLESPACE_DROP = 0x510,
+    HEAP_DELETE = 0xA10,
+    HEAP_INPLACE = 0xA70
+};
+enum { GLOBAL_TABLESPACE = 1664, DROPS_MAX = 16, AHEAD_BYTES = 1 << 20, BODY_SIZE = 24 };
+#define POSTGRES_EPOCH_US INT64_C(946684800000000)
+
+struct drop {
+    uint32_t xid;
+    lsn_t intact;
+    const char *statement;
+};
+
+/* Returns the file number of the shared catalog that a heap record changes, or 0 for any other relation.  The relation
+ * follows the block header and, with a page image, a header that is longer if the image is compressed and has a hole. */
+static uint32_t read_shared_catalog(const uint8_t body[static BODY_SIZE])
+{
+    uint32_t relation[3];
+    size_t at = !(body[1] & 0x10) ? 4 : (body[8] & 0x01) && (body[8] & 0x1C) ? 11 : 9;
+    memcpy(relation, body + at, sizeof relation);
+    return relation[0] == GLOBAL_TABLESPACE ? relation[2] : 0;
+}
+
+/* The time begins the main data, after an optional origin and a short or a long length. */
+static int64_t read_commit_time(const uint8_t body[static BODY_SIZE])
+{
+    int64_t us;
+    size_t at = body[0] == 253 ? 3 : 0;
+    at += body[at] == 252 ? 5 : 0;
+    memcpy(&us, body + at + (body[at] == 255 ? 2 : 5), sizeof us);
+    return us + POSTGRES_EPOCH_US;
+}
+
+static lsn_t find_first_record(struct wal_reader *r, lsn_t redo, lsn_t replayed)
+{
+    uint32_t remaining;
+    lsn_t segment = replayed - replayed % r->segment_bytes;
+    while (segment > redo && wal_reader_is_current(r, segment - r->segment_bytes))
+        segment -= r->segment_bytes;
+    if (segment <= redo)
+        return redo;
+    wal_reader_copy(r, segment, &remaining, 1); /* This loads the page, whose header has xlp_rem_len. */
+    memcpy(&remaining, r->page + 16, sizeof remaining);
+    return (wal_reader_advance(r, segment, remaining) + 7) / 8 * 8;
+}
+
+bool pg_restore_scan(const char *data_dir, uint32_t timeline, lsn_t redo, lsn_t replayed, lsn_t to_lsn,
+                     int64_t to_us, struct pg_restore_scan *out)
+{
+    struct wal_reader *r = wal_reader_open(data_dir, timeline);
+    if (!r)
+        return false;
+    struct drop drops[DROPS_MAX];
+    struct wal_header header;
+    uint8_t body[BODY_SIZE];
+    uint32_t marked = 0;
+    int n = 0;
+    lsn_t at = find_first_record(r, redo, replayed), stop = UINT64_MAX - AHEAD_BYTES, before_mark = 0;
+    *out = (struct pg_restore_scan){0};
+    for (lsn_t end, first = at; at < stop + AHEAD_BYTES; at = end) {
+        lsn_t start = wal_reader_skip_header(r, at);
+        wal_reader_copy(r, start, &header, sizeof header);
+        end = at == first ? wal_reader_walk_from_redo(r, at, 0) : wal_reader_walk(r, at, at + 1);
+        if (end == at)
+            break;
+        wal_reader_copy(r, wal_reader_advance(r, start, sizeof header), body, sizeof body);
+        int kind = header.rmid << 8 | (header.info & (header.rmid ? 0x70 : 0xF0));
+        bool commits = kind == COMMIT || kind == COMMIT_PREPARED;
+        bool ends = commits || kind == ABORT || kind == ABORT_PREPARED;
+        if (at < stop && !to_lsn && ends && read_commit_time(body) > to_us)
+            stop = at;
+        /* DROP DATABASE marks its row as invalid, and then deletes it.  Only the deletion tells it from a VACUUM, and it
+         * may come after the target. */
+        if (kind == HEAP_INPLACE && read_shared_catalog(body)) {
+            marked = at < stop ? read_shared_catalog(body) : 0;
+            before_mark = header.previous;
+        } else if (kind == HEAP_DELETE && marked && read_shared_catalog(body) == marked && n < DROPS_MAX) {
+            drops[n++] = (struct drop){header.xid, before_mark, "DROP DATABASE"};
+        }
+        if (at >= stop)
+            continue;
+        if (kind == TABLESPACE_DROP && n < DROPS_MAX)
+            drops[n++] = (struct drop){header.xid, header.previous, "DROP TABLESPACE"};
+        for (int i = n; i-- > 0;)
+            if (kind == SHUTDOWN || (ends && drops[i].xid == header.xid))
+                drops[i] = drops[--n];
+        if (commits)
+            *out = (struct pg_restore_scan){.commit = start, .commit_us = read_commit_time(body)};
+        if (to_lsn && start >= to_lsn)
+            stop = end;
+    }
+    for (int i = 0; i < n; i++)
+        if (!out->statement || drops[i].intact < out->intact) {
+            out->statement = drops[i].statement;
+            out->intact = drops[i].intact;
+        }
+    bool ok = !r->failed;
+    wal_reader_close(r);
+    return ok;
+}
