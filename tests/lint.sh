@@ -88,7 +88,7 @@ check_scripts() { # options, scripts...
     shellcheck "${options[@]}" "${left[@]}" && touch "${clean[@]}"
 }
 hash_sourced_scripts() {
-    find . \( -path ./build -o -path ./.git \) -prune -o -type f \( -name '*.sh' -o -name .shellcheckrc \) ! -path './tests/live/test_*' -print0 |
+    find . \( -path ./build -o -path ./.git \) -prune -o -type f \( -name '*.sh' -o -name .shellcheckrc \) ! -path './tests/live/*/test_*' -print0 |
         LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum
 }
 
@@ -122,7 +122,7 @@ lint() { # files...
     # shellcheck disable=SC2016
     look clang-tidy 4 4 bash -c 'tidy "$@"' clang-tidy "${sources[@]}"
     for file in "${scripts[@]}"; do
-        if [[ $file = tests/live/test_* && ${LINT_DEEP:-0} = 0 ]]; then alone+=("$file"); else followed+=("$file"); fi
+        if [[ $file = tests/live/*/test_* && ${LINT_DEEP:-0} = 0 ]]; then alone+=("$file"); else followed+=("$file"); fi
     done
     SOURCED=$(hash_sourced_scripts) look shellcheck 20 4 bash -c 'check_scripts "$@"' shellcheck "${followed[@]}"
     # Without lib.sh, its variables look unset, the subscripts of its arrays look like arithmetic, and "set -e" is unseen.

@@ -54,15 +54,15 @@ done
 expect 'the ten slowest are listed' [ "$(tests/tally.sh close | awk '$2 == "s" && $3 == "again" { printf "%d ", $1 }')" = '100 99 98 97 96 95 94 93 92 91 ' ]
 
 # The runner of the live tests, in a tree whose only test fails the first so many times.
-mkdir -p "$work/tree/tests/live"
+mkdir -p "$work/tree/tests/live/area"
 cp tests/{jobs,patience}.sh "$work/tree/tests/"
 cp tests/live/run.sh "$work/tree/tests/live/"
 echo 'live_possible() { :; }; live_room() { false; }' >"$work/tree/tests/live/lib.sh"
 plant() { # failures, what it prints then
     : >"$work/runs"
     printf '#!/bin/sh\necho >>%s\n[ "$(wc -l <%s)" -gt %d ] || { printf "%s\\n"; exit 1; }\necho ok x: fine\n' \
-        "$work/runs" "$work/runs" "$1" "$2" >"$work/tree/tests/live/test_x.sh"
-    chmod +x "$work/tree/tests/live/test_x.sh"
+        "$work/runs" "$work/runs" "$1" "$2" >"$work/tree/tests/live/area/test_x.sh"
+    chmod +x "$work/tree/tests/live/area/test_x.sh"
 }
 live=(s 60 "$work/tree/tests/live/run.sh")
 plant 1 'not ok x: too slow'

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # its helpers are in run.sh
-# pgmesh member address: what is refused. tests/live/test_networks.sh moves a member.
+# pgmesh member address: what is refused. tests/live/members/test_networks.sh moves a member.
 cluster_made orders
 witnesses_started
 asked=(--config orders/operator/pgmesh.conf --control orders/wit1/state/control.sock)

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # its helpers are in run.sh
 # pgmesh drill, where the member asked is silent for a moment.  What it answers is a recorded one's; the drill with real databases
-# is in tests/live/test_inspector.sh.
+# is in tests/live/status/test_inspector.sh.
 command -v python3 >/dev/null || { echo "ok cli/$name: drill # SKIP there is no python3"; exit 0; }
 "$pgmesh" init --open-root-key --cluster orders --out orders --member db1,database,fra,10.0.0.1 --member db2,database,ams,10.0.0.2 \
     --member db3,database,ams,10.0.0.3 --member wit1,witness,lux,10.0.0.4 --member wit2,witness,lux,10.0.0.5 --output json >made.json 2>made.log

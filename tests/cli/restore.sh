@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # its helpers are in run.sh
 # pgmesh restore: bad input, and a cluster of an earlier version, whose member is a recorded one.  Real restores are in
-# tests/live/test_restore_cluster.sh.
+# tests/live/restore/test_restore_cluster.sh.
 expect 'no target' 2 'no recovery target was specified' restore --dry-run
 expect 'a time without a zone' 2 'invalid recovery target "2020-01-01 10:00"' restore --to '2020-01-01 10:00' --dry-run
 expect 'an ambiguous zone' 2 'its zone can mean any of' restore --to '2020-01-01 10:00 IST' --dry-run

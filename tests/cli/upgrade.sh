@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # its helpers are in run.sh
 # pgmesh upgrade: what it says of a version that cannot be the next one.  The member that answers is a recorded one; an upgrade of real
-# databases is in tests/live/test_major_upgrade.sh.
+# databases is in tests/live/upgrade/test_major_upgrade.sh.
 expect 'no version' 2 'no target version was specified' upgrade --dry-run
 expect 'no number' 2 'invalid PostgreSQL major version "seventeen"' upgrade --to seventeen --dry-run
 expect 'a number of another kind' 2 'invalid PostgreSQL major version "170002"' upgrade --to 170002 --dry-run

@@ -24,6 +24,6 @@ make -j"$(getconf _NPROCESSORS_ONLN)" all live-build
 export PG_BIN=/usr/lib/postgresql/15/bin PG_NEW_BIN=/usr/lib/postgresql/17/bin
 failed=0
 # That of disks looks at processes in mount namespaces of their own, which cannot be told apart from within such a root.
-tests/patience.sh 600 tests/live/test_major_upgrade.sh || failed=1
+tests/patience.sh 600 tests/live/upgrade/test_major_upgrade.sh || failed=1
 tests/live/runbooks.sh major-upgrade || failed=1
 exit "$failed"

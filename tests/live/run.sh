@@ -113,7 +113,7 @@ sets_of() { # file
 choose_set() { # all, core, long, rest, safety or skippable
     local test commit
     commit=$(git rev-parse HEAD 2>/dev/null)
-    for test in tests/live/test_*.sh; do
+    for test in tests/live/*/test_*.sh; do
         ! grep -q '^# ONLY WHEN NAMED' "$test" || continue
         [[ " all $(sets_of "$test") " = *" $1 "* ]] || continue
         echo "$(limit_of "$test") $test $(md5sum <<<"$commit $test")"
@@ -130,8 +130,8 @@ case ${1:---all} in
     *)
         for name in "$@"; do
             case $name in
-                *.sh) found=("tests/live/${name##*/}") ;;
-                *) found=(tests/live/test_*"$name"*.sh) ;;
+                *.sh) found=(tests/live/*/"${name##*/}") ;;
+                *) found=(tests/live/*/test_*"$name"*.sh) ;;
             esac
             [ -e "${found[0]}" ] || { echo "not ok live: no test is called $name"; exit 1; }
             chosen+=("${found[@]}")

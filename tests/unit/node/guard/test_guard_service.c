@@ -1,5 +1,5 @@
 /* What a service manager runs to stop and to reload a member. A shell stands for the guard: it answers as an agent does, and what
- * real ones answer is tests/live/test_reload.sh's. */
+ * real ones answer is tests/live/settings/test_reload.sh's. */
 // LINK: node/guard/guard_service.c
 #define _GNU_SOURCE
 #include "node/guard/guard_service.h"

@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# A clean-up of accounts alters or drops pgmesh's roles. They are put back, the log says so, and a failover that comes
+# first still ends in commits.
+# LIMIT: 200
+. "$(dirname "$0")/../lib.sh"
+live_begin roles_repair
+member db1 database fra
+member db2 database ams
+member wit1 witness lux
+live_cluster --durability strict --primary db1
+begin_with_db1 1
+writer_start wit1
+
+logs() { grep -q "role_repaired.*$2" "$work/log/$1.log"; } # name, pattern
+sql db1 'ALTER ROLE pgmesh_replication NOREPLICATION'
+expect 'a right is put back while the standby still streams, and the log names it' \
+    await 20 logs db1 'pgmesh_replication .*put back: REPLICATION$'
+expect 'PostgreSQL agrees' [ "$(sql db1 "SELECT rolreplication FROM pg_roles WHERE rolname = 'pgmesh_replication'")" = t ]
+sql db1 "ALTER ROLE pgmesh_replication NOREPLICATION; ALTER ROLE pgmesh_replication SET work_mem = '1MB'"
+expect 'so is a setting' await 20 logs db1 'pgmesh_replication .*put back: REPLICATION, settings$'
+expect 'roles that nobody touched are not named' not logs db1 'role pgmesh\(_rewind\|_observer\|\) '
+
+# The primary's host is lost as soon as the standby has the change, so the repair falls to the new primary. In strict
+# mode no commit returns until the former primary can log in there.
+fail_over() { # what was done, primary, standby, statements
+    must "$1: all have settled" await 40 settled 1
+    sql "$2" "$4"
+    crash "$2"
+    must "$1: $3 is promoted" await 40 eval "[ \"\$(sql $3 'SELECT pg_is_in_recovery()' 2>/dev/null)\" = f ]"
+    start "$2"
+    must "$1: commits return" await 60 acks_after "${WRITER_LOGS[0]}" "$(clock)"
+}
+
+fail_over 'logins are taken away' db1 db2 \
+    "ALTER ROLE pgmesh NOLOGIN; ALTER ROLE pgmesh_replication NOLOGIN; ALTER ROLE pgmesh_observer NOLOGIN PASSWORD 'new'"
+expect 'the log says that a changed password was put back' \
+    grep -q 'role_repaired.*pgmesh_observer .*put back: LOGIN, the password in pg.pass$' "$work"/log/db?.log
+
+roles=pgmesh_replication,pgmesh_rewind
+fail_over 'roles are dropped' db2 db1 "DROP OWNED BY $roles; DROP ROLE $roles"
+expect 'the log says that they were created again' grep -q 'role_repaired.*pgmesh_rewind was missing' "$work"/log/db?.log
+prove

@@ -1,0 +1,84 @@
+#!/usr/bin/env bash
+# A new cluster follows a plain server under writes, through restarts of its agents, and takes over without losing a row.
+. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../follow.sh"
+live_begin follow
+member db1 database fra
+member db2 database ams
+member wit1 witness lux
+follow_network old
+must 'a plain server runs' source_create old 'logging_collector = on'
+source_set old "synchronous_standby_names = '*'"
+
+install -o postgres /dev/null "$work/events"
+printf '#!/bin/sh\necho "$1" >>%s/events\n' "$work" >"$work/hook"
+chmod 755 "$work/hook"
+live_init --bootstrap follow --from "$(conninfo_of old)" --durability strict --set "hook=$work/hook"
+start_all
+must 'a source that would count us as its synchronous standby is not copied' await 60 status_says 'db1: not copying .*synchronous_standby_names'
+source_set old "synchronous_standby_names = ''"
+writer_start_everywhere wit1
+must 'both servers follow the source' await 90 all_are streaming
+expect 'status names the source and the lag' await 20 status_says "FOLLOWING db1: replicating from ${ADDRESS[old]}:5432, [0-9.]+ [kM]?B behind"
+pgmesh_as wit1 status | sed 's/^/# /' || :
+expect 'no permanent slot is made on the source' [ "$(sql old 'SELECT count(*) FROM pg_replication_slots WHERE NOT temporary')" = 0 ]
+
+source_set old "synchronous_standby_names = '*'"
+expect 'they disconnect when the source begins to count any standby' \
+    await 30 eval '[ "$(sql old "SELECT count(*) FROM pg_stat_replication WHERE state <> '"'startup'"'")" = 0 ] && all_are waiting'
+expect 'a cutover is then refused before the source is stopped' is_refused synchronous_standby_names --stop "$(stop_command old)"
+source_set old "synchronous_standby_names = ''"
+must 'they follow again' await 60 all_are streaming
+
+postmaster=$(postmaster_of db1) agent=$(agent_of db1)
+kill_agent db1
+must 'the first primary has a new agent' await 30 has_other_agent db1 "$agent"
+must 'a standby stops in order' stop db2
+start db2
+must 'both follow after that' await 60 eval 'all_are streaming && [ "$(field db1 ".members[0].following.state")" = streaming ] && [ -n "$(sql db2 "SELECT 1" 2>/dev/null)" ]'
+expect 'PostgreSQL has outlived its agent' [ "$(postmaster_of db1)" = "$postmaster" ]
+expect 'no hook has announced a primary' not grep -E 'promote|primary' "$work/events"
+
+sql db1 'SELECT pg_wal_replay_pause()' >/dev/null
+must 'status names a pause of replay' await 20 status_says 'db1: .*WAL replay is paused'
+expect 'it bars the cutover' is_refused 'replay is paused' --stop "touch $work/stopped"
+expect 'before the source is stopped' [ ! -e "$work/stopped" ]
+await 10 sql db1 'SELECT pg_wal_replay_resume()' >/dev/null
+
+source_set old 'max_connections = 200'
+source_stop old && source_start old
+has_limit() { [ "$(sql "$1" 'SHOW max_connections' 2>/dev/null)" = 200 ]; }
+must 'both servers take over a raised limit' await 60 eval 'has_limit db1 && has_limit db2 && all_are streaming'
+
+in_net db1 iptables -A OUTPUT -p tcp -d "${ADDRESS[old]}" -j REJECT --reject-with tcp-reset
+must 'the first primary finds the port closed' await 30 eval '[ "$(state_of db1)" = unproven ]'
+expect 'that is no stopped source' is_refused 'cannot reach the source' --stop "touch $work/stopped"
+expect 'which is left alone' [ ! -e "$work/stopped" ]
+expect 'nor is it with --allow-data-loss' is_refused 'does not allow two primaries' --allow-data-loss
+expect 'or after a command that stops nothing' is_refused 'still running' --allow-data-loss --timeout 1s --stop "touch $work/stopped"
+expect 'which was run' [ -e "$work/stopped" ]
+heal db1
+must 'the first primary follows again' await 60 all_are streaming
+
+must 'the checks pass' await 30 cutover_says 0 'ready for the cutover' --dry-run
+expect 'it is refused while the source runs' is_refused 'still running as a primary' --timeout 1s
+expect 'also with --allow-data-loss' is_refused 'does not allow two primaries' --allow-data-loss
+expect 'and if the stop command fails' is_refused 'exited with status 3' --stop 'exit 3'
+
+began=$(clock)
+must 'the cutover is proven' cutover_says 0 'nothing was lost \(proven\)' --stop "$(stop_command old)"
+must 'the standby acknowledges commits' await 60 whole 1
+expect 'writes resume' outage_below 10000 "$began"
+expect 'on a timeline 16 above that of the source' [ "$(field db1 '.members[0].timeline')" = 17 ]
+expect 'the standby was not copied again' [ "$(copies db2)" = 0 ]
+expect 'the hook announces the primary' await 10 grep -q promote "$work/events"
+expect 'the journal has the cutover' await 5 grep -q '+cutover' "$work/mesh/db1/state/journal"
+expect 'a second cutover is refused' cutover_says 1 'not replicating from a source server'
+
+must 'the cluster has settled' await 60 settled 1
+crash db1
+must 'it fails over like any other' await 60 eval '[ "$(sql db2 "SELECT pg_is_in_recovery()")" = f ]'
+start db1
+must 'the first primary follows its successor' await 90 eval 'primary_is db2 && whole 1'
+prove
+exit "$failed"
