@@ -22,7 +22,7 @@ int parameter_submit_change(struct order *o, struct parameter_change *c, json_t 
 /* Restores the previous values, and fails with this message. */
 int parameter_take_back(struct order *o, struct parameter_change *c, const char *message);
 
-/* The rest is for the lists of rules or parameters that are stored beside the roster (mesh/io/hba/hba_store.h).  This one
+/* The rest is for the lists of rules or parameters that are stored beside the roster (mesh/io/lists/list_store.h).  This one
  * returns false and leaves `list` empty unless the member has a list with that hash. */
 bool parameter_fetch_list(char list[static HBA_LIST_SIZE], struct order *o,
                           const uint8_t hash[static HASH_SIZE]);

@@ -8,7 +8,7 @@
  * two-person approval as a parameter that runs a program.  The suffix "_init" makes earlier versions require that
  * approval too; they forward the lines without applying them.
  *
- * A list that does not fit is stored beside the roster (mesh/io/hba/hba_store.h), and the first part names it:
+ * A list that does not fit is stored beside the roster (mesh/io/lists/list_store.h), and the first part names it:
  *
  *   pgmesh.hba_1_init = list:HASH
  *

@@ -2,7 +2,7 @@
 #ifndef PGMESH_MESH_IO_MEMBER_LOOP_STATE_H
 #define PGMESH_MESH_IO_MEMBER_LOOP_STATE_H
 
-#include "mesh/io/hba/hba_exchange.h"
+#include "mesh/io/lists/list_exchange.h"
 #include "mesh/io/transport/roster_parts.h"
 #include "mesh/io/member/station_backup.h"
 #include "mesh/io/util/timer_heap.h"
@@ -101,7 +101,7 @@ struct station {
     size_t told_len;
     struct roster_parts parts;
     struct errands errands;
-    struct hba_exchange rules;
+    struct list_exchange rules;
     const struct certificate
         *reformed;             /* while a line "reform" is taken: the record that belongs to it; else NULL */
     instant roster_refused_at; /* when a wrong line was last told of */

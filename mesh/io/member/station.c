@@ -217,7 +217,7 @@ void station_stop(struct station *s)
     free(s->core);
     free(s->told);
     roster_parts_clear(&s->parts);
-    hba_exchange_clear(&s->rules);
+    list_exchange_clear(&s->rules);
     s->core = NULL;
     s->told = NULL;
 }
@@ -254,40 +254,40 @@ static bool take_sample(struct station *s, struct pg_sample *sample)
     return posted;
 }
 
-static struct hba_member hba_member_of(const struct station *s)
+static struct list_member hba_member_of(const struct station *s)
 {
-    return (struct hba_member){s->folder, s->core, s->transport};
+    return (struct list_member){s->folder, s->core, s->transport};
 }
 
 static bool begin_rules(struct errand *e)
 {
     struct station *s = e->owner;
-    const struct hba_member member = hba_member_of(s);
-    if (e->data == NULL && (e->data = calloc(1, sizeof(struct hba_task))) == NULL)
+    const struct list_member member = hba_member_of(s);
+    if (e->data == NULL && (e->data = calloc(1, sizeof(struct list_task))) == NULL)
         return problem_fact(&e->problem, "out of memory");
     if (e->request != NULL)
-        e->answer = hba_exchange_answer(&s->rules, &member, e->request, e->data);
+        e->answer = list_exchange_answer(&s->rules, &member, e->request, e->data);
     return e->answer == NULL &&
-           (hba_task_prepare(e->data, &s->folder->roster) || problem_fact(&e->problem, "out of memory"));
+           (list_task_prepare(e->data, &s->folder->roster) || problem_fact(&e->problem, "out of memory"));
 }
 
 static void run_rules(struct errand *e)
 {
-    hba_task_run(e->data, e->state_dir);
+    list_task_run(e->data, e->state_dir);
 }
 
 static void end_rules(struct errand *e)
 {
     struct station *s = e->owner;
-    struct hba_task *task = e->data;
-    const struct hba_member member = hba_member_of(s);
+    struct list_task *task = e->data;
+    const struct list_member member = hba_member_of(s);
     if (e->has_run && s->running) {
-        e->answer = hba_exchange_finish(&s->rules, &member, task, clock_now());
-        if (task->kind == HBA_STORE_FETCHED && task->is_done && s->hand.roster)
+        e->answer = list_exchange_finish(&s->rules, &member, task, clock_now());
+        if (task->kind == LIST_STORE_FETCHED && task->is_done && s->hand.roster)
             s->hand.roster(s->hand.arg);
     }
     if (task != NULL)
-        hba_task_clear(task);
+        list_task_clear(task);
 }
 
 static const struct errand_kind SEARCH_RULES = {1, begin_rules, run_rules, end_rules},
@@ -295,13 +295,13 @@ static const struct errand_kind SEARCH_RULES = {1, begin_rules, run_rules, end_r
                                 ANSWER_RULES = {CONTROL_CLIENTS_MAX, begin_rules, run_rules, end_rules};
 
 /* A task for which there is no room is dropped, like a lost packet. */
-static void add_rules_task(struct station *s, const struct errand_kind *kind, struct hba_task *task)
+static void add_rules_task(struct station *s, const struct errand_kind *kind, struct list_task *task)
 {
-    struct hba_task *copy = task->kind != HBA_NO_TASK ? malloc(sizeof *copy) : NULL;
+    struct list_task *copy = task->kind != LIST_NO_TASK ? malloc(sizeof *copy) : NULL;
     struct errand *e = copy != NULL ? errands_add(&s->errands, kind) : NULL;
     if (e == NULL) {
         free(copy);
-        hba_task_clear(task);
+        list_task_clear(task);
         return;
     }
     *copy = *task;
@@ -310,21 +310,21 @@ static void add_rules_task(struct station *s, const struct errand_kind *kind, st
 
 static void hear_rules(struct station *s, const struct packet *p, instant now)
 {
-    const struct hba_member member = hba_member_of(s);
-    struct hba_task task = {0};
-    hba_exchange_hear(&s->rules, &member, p, &task, now);
+    const struct list_member member = hba_member_of(s);
+    struct list_task task = {0};
+    list_exchange_hear(&s->rules, &member, p, &task, now);
     add_rules_task(s, &EXCHANGE_RULES, &task);
 }
 
 /* Adds the errands that nobody asks for, unless they are already waiting. */
 static void add_own_errands(struct station *s, instant now)
 {
-    const struct hba_member member = hba_member_of(s);
-    struct hba_task search = {0};
+    const struct list_member member = hba_member_of(s);
+    struct list_task search = {0};
     if (s->told != NULL)
         errands_add(&s->errands, &STATION_STORE_TOLD);
     if (errands_count(&s->errands, &SEARCH_RULES) == 0)
-        hba_exchange_plan_search(&s->rules, &member, &search, now);
+        list_exchange_plan_search(&s->rules, &member, &search, now);
     add_rules_task(s, &SEARCH_RULES, &search);
 }
 
@@ -348,7 +348,7 @@ void station_drain(struct station *s)
         got = transport_receive(s->transport, now, &p);
         if (got != TRANSPORT_PACKET)
             continue;
-        if (hba_exchange_is_packet(&p))
+        if (list_exchange_is_packet(&p))
             hear_rules(s, &p, now);
         else
             station_step(s, &(struct event){

@@ -4,14 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/io/hba/hba_store.h"
+#include "mesh/io/lists/list_store.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/io/util/text.h"
 #include "mesh/io/system/json_fields.h"
 
 json_t *status_hba_rules(const struct parameters *now, const char *state_dir)
 {
-    char *rules = hba_store_read_rules(state_dir, now);
+    char *rules = list_store_read_rules(state_dir, now);
     if (rules == NULL)
         return json_pack("{s:n}", KEY(rules));
     json_t *list = json_array();
@@ -52,7 +52,7 @@ void status_hba_add_waiting(json_t *waiting, const struct cluster *c, const stru
             return;
         roster_hba_waiting(parts, r, r->line[i].version);
         parameter_number(number, &r->line[i]);
-        char *rules = hba_store_read_rules(state_dir, parts);
+        char *rules = list_store_read_rules(state_dir, parts);
         if (rules != NULL)
             json_array_append_new(waiting,
                                   json_pack("{s:s, s:o, s:b, s:s, s:s}", KEY(name), HBA_RESULT_NAME,

@@ -3,7 +3,7 @@
 
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/cluster/roster_hba.h"
-#include "mesh/io/hba/hba_store.h"
+#include "mesh/io/lists/list_store.h"
 #include "mesh/io/status/status_hba.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/core/state/members.h"
@@ -94,7 +94,7 @@ json_t *status_parameters(const struct status_view *v, const struct roster *r, c
     if (now) {
         parameters_of_roster(now, r);
         digest = parameters_digest(now);
-        hba_store_expand(state_dir, now);
+        list_store_expand(state_dir, now);
     }
     for (unsigned i = 0; now && i < now->n; i++)
         add_set(set, v->cluster, r, &now->of[i]);

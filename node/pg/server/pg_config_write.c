@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/hba/hba_store.h"
+#include "mesh/io/lists/list_store.h"
 #include "mesh/io/config/hba_rule.h"
 #include "mesh/io/system/pg_install.h"
 #include "node/pg/state/hand_state.h"
@@ -320,7 +320,7 @@ static bool write_hba(struct hand *h, const char *folder, const struct parameter
     struct pg_config_state s = {.nobody = true, .cluster = cluster};
     pg_config_read_own(h, &s);
     bool awaits = s.cluster && folder == h->config->data_dir && awaits_first_list(h, s.cluster);
-    char *rules = s.cluster && !awaits ? hba_store_read_rules(h->config->state_dir, s.cluster) : NULL;
+    char *rules = s.cluster && !awaits ? list_store_read_rules(h->config->state_dir, s.cluster) : NULL;
     bool decodes = pg_config_decodes(h->config, &s);
     pg_config_forget_own(&s);
     if (awaits) {

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "mesh/io/hba/hba_store.h"
+#include "mesh/io/lists/list_store.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_hba_gate.h"
@@ -16,7 +16,7 @@ bool pg_hba_reload_write(struct hand *h, bool *relevant, struct problem *err)
 {
     struct pg_config_state s = {.nobody = true};
     pg_config_read_own(h, &s);
-    char *rules = s.cluster != NULL ? hba_store_read_rules(h->config->state_dir, s.cluster) : NULL;
+    char *rules = s.cluster != NULL ? list_store_read_rules(h->config->state_dir, s.cluster) : NULL;
     pg_config_forget_own(&s);
     char *file = pg_config_read_file(h, "pgmesh_hba.conf", NULL);
     bool current = rules != NULL && pg_hba_has_rules(file != NULL ? file : "", rules);

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-#include "mesh/io/hba/hba_store.h"
+#include "mesh/io/lists/list_store.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
@@ -20,7 +20,7 @@ enum { AGAIN_MS = 60000, UNDECIDED_MS = 30000, LIST_WAIT_MS = 10000, LIST_LOOK_M
 
 /* ---- on disk ------------------------------------------------------------------------------------------- */
 
-static const char TAKEN[] = HBA_ACCEPTED_FILE, PROVEN[] = "parameters.proven";
+static const char TAKEN[] = LIST_ACCEPTED_FILE, PROVEN[] = "parameters.proven";
 
 /* Writes the parameters to a file in the state directory, one "name = 'value'" line each, as in node.conf. */
 static void save_parameters(struct hand *h, const char *file, const struct parameters *p)
@@ -46,8 +46,8 @@ static void save_parameters(struct hand *h, const char *file, const struct param
 void pg_parameters_open(struct hand *h, const struct parameters *asked)
 {
     struct pg_parameters *p = &h->parameters;
-    hba_store_load(h->config->state_dir, TAKEN, &p->taken);
-    p->has_proven = hba_store_load(h->config->state_dir, PROVEN, &p->proven);
+    list_store_load(h->config->state_dir, TAKEN, &p->taken);
+    p->has_proven = list_store_load(h->config->state_dir, PROVEN, &p->proven);
     p->tried_at = instant_never();
     if (asked)
         parameters_copy(&p->asked, asked);
@@ -182,14 +182,14 @@ static void copy_rules(struct parameters *to, const struct parameters *from)
 
 static bool has_rules(const struct hand *h, const struct parameters *p)
 {
-    char *rules = hba_store_read_rules(h->config->state_dir, p);
+    char *rules = list_store_read_rules(h->config->state_dir, p);
     bool found = rules != NULL;
     free(rules);
     return found;
 }
 
 /* Pauses, and returns false once a list is overdue.  The parameters contain only the hash of a long list, and the list
- * itself arrives a moment later (hba_store.h).  If we refused in the meantime, the operator's command would undo the change. */
+ * itself arrives a moment later (list_store.h).  If we refused in the meantime, the operator's command would undo the change. */
 static bool await_list(const struct trial *t, instant began)
 {
     poll(NULL, 0, LIST_LOOK_MS);
@@ -212,7 +212,7 @@ static void drop_incomplete_rules(struct trial *t)
 /* Without the list, every parameter that could be in it keeps its accepted value. */
 static void expand_list(struct trial *t)
 {
-    for (instant began = fence_now(); !hba_store_expand(t->h->config->state_dir, &t->asked);) {
+    for (instant began = fence_now(); !list_store_expand(t->h->config->state_dir, &t->asked);) {
         if (await_list(t, began))
             continue;
         parameters_add_text(&t->asked, "", true);

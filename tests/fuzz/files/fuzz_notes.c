@@ -1,7 +1,7 @@
 /* The small files that a member reads from its state and data directories, which a crash may have damaged.  The
  * input becomes the contents of each of them. */
 // LINK: node/pg/*.c node/pg/*/*.c node/connect/*.c node/fence/fence.c node/fence/fence_page.c
-#include "mesh/io/hba/hba_store.h"
+#include "mesh/io/lists/list_store.h"
 #include "mesh/io/storage/risk_file.h"
 #include "mesh/io/system/postmaster_pid.h"
 #include "node/pg/archive/pg_archive.h"
@@ -100,7 +100,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         "hand.archived",  "hand.archive_gap", "hand.cutover",   "hand.distrusted",
         "hand.promotion", "hand.stamp",       "hand.swap",      "hand.upgrade",
         "hand.wal",       "hand.wal_end",     "hand.wal_saved", "risks",
-        "hand.record",    "postmaster.pid",   PG_RESTORES_FILE, HBA_ACCEPTED_FILE};
+        "hand.record",    "postmaster.pid",   PG_RESTORES_FILE, LIST_ACCEPTED_FILE};
     const char *directory = temporary_open();
     char path[FILE_PATH_SIZE];
     uint8_t hash[HASH_SIZE];
@@ -121,6 +121,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (pg_restores_read_id(directory, &id))
         assert(id.system_id != 0 && id.data_id != 0);
     pg_restores_find_timeline(directory, 0);
-    hba_store_find_accepted(hash, directory);
+    list_store_find_accepted(hash, directory);
     return 0;
 }

@@ -1,5 +1,5 @@
-/* hba_exchange.c: see hba_exchange.h. */
-#include "mesh/io/hba/hba_exchange.h"
+/* list_exchange.c: see list_exchange.h. */
+#include "mesh/io/lists/list_exchange.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -32,7 +32,7 @@ struct piece {
 
 /* ---- putting a list together ---- */
 
-static void clear_arrival(struct hba_arrival *a)
+static void clear_arrival(struct list_arrival *a)
 {
     free(a->text);
     a->text = NULL;
@@ -40,7 +40,7 @@ static void clear_arrival(struct hba_arrival *a)
 }
 
 /* Returns false unless the piece is the next one of this list. */
-static bool append_piece(struct hba_arrival *a, const struct piece *p)
+static bool append_piece(struct list_arrival *a, const struct piece *p)
 {
     if (memcmp(a->hash, p->hash, HASH_SIZE) != 0 || p->offset != a->have || p->n == 0)
         return false;
@@ -55,7 +55,7 @@ static bool append_piece(struct hba_arrival *a, const struct piece *p)
     return true;
 }
 
-static void plan_storing(struct hba_arrival *a, enum hba_task_kind kind, struct hba_task *task)
+static void plan_storing(struct list_arrival *a, enum list_task_kind kind, struct list_task *task)
 {
     task->kind = kind;
     task->text = a->text;
@@ -64,16 +64,16 @@ static void plan_storing(struct hba_arrival *a, enum hba_task_kind kind, struct 
     clear_arrival(a);
 }
 
-void hba_exchange_clear(struct hba_exchange *x)
+void list_exchange_clear(struct list_exchange *x)
 {
     clear_arrival(&x->uploaded);
     clear_arrival(&x->fetched);
-    *x = (struct hba_exchange){0};
+    *x = (struct list_exchange){0};
 }
 
 /* ---- between members ---- */
 
-static void send_piece(const struct hba_member *m, member_id to, const struct piece *p, instant now)
+static void send_piece(const struct list_member *m, member_id to, const struct piece *p, instant now)
 {
     uint8_t bytes[sizeof(struct header) + PIECE_MAX];
     struct header h = {.offset = htonl((uint32_t)p->offset), .length = htonl((uint32_t)p->length)};
@@ -84,27 +84,27 @@ static void send_piece(const struct hba_member *m, member_id to, const struct pi
     transport_send(m->transport, to, bytes, sizeof h + p->n, now);
 }
 
-static void ask_for_piece(struct hba_exchange *x, const struct hba_member *m, member_id whom, instant now)
+static void ask_for_piece(struct list_exchange *x, const struct list_member *m, member_id whom, instant now)
 {
     struct piece question = {.offset = x->fetched.have, .bytes = ""};
     memcpy(question.hash, x->fetched.hash, HASH_SIZE);
     send_piece(m, whom, &question, now);
 }
 
-void hba_exchange_plan_search(struct hba_exchange *x, const struct hba_member *m, struct hba_task *task,
-                              instant now)
+void list_exchange_plan_search(struct list_exchange *x, const struct list_member *m, struct list_task *task,
+                               instant now)
 {
     const struct roster *r = &m->folder->roster;
     if (x->roster == r->digest && !instant_due_any(now, x->due))
         return;
     x->roster = r->digest;
     x->due = instant_add(now, span_ms(ASK_AGAIN_MS));
-    task->kind = HBA_SEARCH;
+    task->kind = LIST_SEARCH;
     task->turn = x->turn++;
 }
 
-static void fetch_missing(struct hba_exchange *x, const struct hba_member *m, const struct hba_task *search,
-                          instant now)
+static void fetch_missing(struct list_exchange *x, const struct list_member *m,
+                          const struct list_task *search, instant now)
 {
     const struct core *c = m->core;
     const uint8_t *hash = search->hash;
@@ -122,7 +122,7 @@ static void fetch_missing(struct hba_exchange *x, const struct hba_member *m, co
             ask_for_piece(x, m, c->members[i].id, now);
 }
 
-static void answer_question(const struct hba_member *m, const struct hba_task *t, instant now)
+static void answer_question(const struct list_member *m, const struct list_task *t, instant now)
 {
     struct piece p = {.offset = t->offset, .length = t->text != NULL ? strlen(t->text) : 0};
     if (p.offset >= p.length)
@@ -133,13 +133,13 @@ static void answer_question(const struct hba_member *m, const struct hba_task *t
     send_piece(m, t->asker, &p, now);
 }
 
-bool hba_exchange_is_packet(const struct packet *p)
+bool list_exchange_is_packet(const struct packet *p)
 {
     return p->len >= sizeof(struct header) && memcmp(p->bytes, MAGIC, sizeof MAGIC) == 0;
 }
 
-void hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const struct packet *p,
-                       struct hba_task *task, instant now)
+void list_exchange_hear(struct list_exchange *x, const struct list_member *m, const struct packet *p,
+                        struct list_task *task, instant now)
 {
     struct header h;
     memcpy(&h, p->bytes, sizeof h);
@@ -149,7 +149,7 @@ void hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const
                           .bytes = p->bytes + sizeof h};
     memcpy(piece.hash, h.hash, HASH_SIZE);
     if (piece.length == 0) {
-        *task = (struct hba_task){.kind = HBA_SEND_PIECE, .asker = p->from, .offset = piece.offset};
+        *task = (struct list_task){.kind = LIST_SEND_PIECE, .asker = p->from, .offset = piece.offset};
         memcpy(task->hash, piece.hash, HASH_SIZE);
         return;
     }
@@ -163,14 +163,14 @@ void hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const
         return;
     }
     x->fetching = false;
-    plan_storing(&x->fetched, HBA_STORE_FETCHED, task);
+    plan_storing(&x->fetched, LIST_STORE_FETCHED, task);
 }
 
 /* ---- from and to the command ---- */
 
 /* An older database server would keep its previous rules.  Once the cluster has a long list, no member prevents
  * a change, because access must always be revocable.  The command then warns about such a server. */
-static bool check_members(const struct hba_member *m, struct problem *err)
+static bool check_members(const struct list_member *m, struct problem *err)
 {
     const struct core *c = m->core;
     uint8_t hash[HASH_SIZE];
@@ -199,7 +199,7 @@ static bool check_members(const struct hba_member *m, struct problem *err)
     return true;
 }
 
-static bool take_upload(struct hba_arrival *a, const struct hba_member *m, const struct piece *p,
+static bool take_upload(struct list_arrival *a, const struct list_member *m, const struct piece *p,
                         struct problem *err)
 {
     if (p->offset == 0) {
@@ -218,7 +218,7 @@ static bool take_upload(struct hba_arrival *a, const struct hba_member *m, const
 
 /* Asks the other members for the beginning of the list, because only one that has all of it answers.  Returns true
  * once one has answered, or if there is no other member. */
-static bool seek_copy(struct hba_exchange *x, const struct hba_member *m,
+static bool seek_copy(struct list_exchange *x, const struct list_member *m,
                       const uint8_t hash[static HASH_SIZE])
 {
     const struct core *c = m->core;
@@ -237,8 +237,8 @@ static bool seek_copy(struct hba_exchange *x, const struct hba_member *m,
     return x->copied || alone;
 }
 
-json_t *hba_exchange_answer(struct hba_exchange *x, const struct hba_member *m, const json_t *request,
-                            struct hba_task *task)
+json_t *list_exchange_answer(struct list_exchange *x, const struct list_member *m, const json_t *request,
+                             struct list_task *task)
 {
     struct problem problem = {0};
     const char *text = json_text(request, "text");
@@ -251,7 +251,7 @@ json_t *hba_exchange_answer(struct hba_exchange *x, const struct hba_member *m, 
     if (json_is_true(json_object_get(request, "seek")))
         return json_pack("{s:b}", "copy", seek_copy(x, m, p.hash));
     if (p.n == 0) {
-        task->kind = HBA_READ;
+        task->kind = LIST_READ;
         memcpy(task->hash, p.hash, HASH_SIZE);
         return NULL;
     }
@@ -259,7 +259,7 @@ json_t *hba_exchange_answer(struct hba_exchange *x, const struct hba_member *m, 
         return status_refusal(&problem);
     if (x->uploaded.have < x->uploaded.length)
         return json_object();
-    plan_storing(&x->uploaded, HBA_STORE_UPLOADED, task);
+    plan_storing(&x->uploaded, LIST_STORE_UPLOADED, task);
     return NULL;
 }
 
@@ -267,16 +267,16 @@ json_t *hba_exchange_answer(struct hba_exchange *x, const struct hba_member *m, 
 
 static bool is_missing(const char *state_dir, const uint8_t hash[static HASH_SIZE])
 {
-    char *rules = hba_store_read(state_dir, hash);
+    char *rules = list_store_read(state_dir, hash);
     bool missing = rules == NULL;
     free(rules);
     return missing;
 }
 
-static bool find_missing(struct hba_task *t, const char *state_dir)
+static bool find_missing(struct list_task *t, const char *state_dir)
 {
     uint8_t missing[ROSTER_PARAMETERS_MAX + 1][HASH_SIZE];
-    unsigned n = hba_store_find_accepted(missing[0], state_dir) && is_missing(state_dir, missing[0]);
+    unsigned n = list_store_find_accepted(missing[0], state_dir) && is_missing(state_dir, missing[0]);
     for (int i = 0; i < t->roster->n && n <= ROSTER_PARAMETERS_MAX; i++)
         n += roster_hba_names_list(missing[n], &t->roster->line[i]) && is_missing(state_dir, missing[n]);
     if (n > 0)
@@ -284,7 +284,7 @@ static bool find_missing(struct hba_task *t, const char *state_dir)
     return n > 0;
 }
 
-bool hba_task_prepare(struct hba_task *t, const struct roster *r)
+bool list_task_prepare(struct list_task *t, const struct roster *r)
 {
     t->roster = malloc(sizeof *t->roster);
     if (t->roster == NULL)
@@ -293,28 +293,28 @@ bool hba_task_prepare(struct hba_task *t, const struct roster *r)
     return true;
 }
 
-void hba_task_run(struct hba_task *t, const char *state_dir)
+void list_task_run(struct list_task *t, const char *state_dir)
 {
-    if (t->kind == HBA_SEARCH)
+    if (t->kind == LIST_SEARCH)
         t->is_done = find_missing(t, state_dir);
-    else if (t->kind == HBA_SEND_PIECE || t->kind == HBA_READ)
-        t->text = hba_store_read(state_dir, t->hash);
+    else if (t->kind == LIST_SEND_PIECE || t->kind == LIST_READ)
+        t->text = list_store_read(state_dir, t->hash);
     else if (roster_hba_has_hash(t->text, t->hash))
-        t->is_done = hba_store_save(state_dir, t->roster, t->text, &t->problem);
+        t->is_done = list_store_save(state_dir, t->roster, t->text, &t->problem);
     else
         problem_fact(&t->problem, "the received list does not match its hash");
 }
 
-json_t *hba_exchange_finish(struct hba_exchange *x, const struct hba_member *m, const struct hba_task *t,
-                            instant now)
+json_t *list_exchange_finish(struct list_exchange *x, const struct list_member *m, const struct list_task *t,
+                             instant now)
 {
-    if (t->kind == HBA_READ)
+    if (t->kind == LIST_READ)
         return json_pack("{s:o}", "text", json_text_or_null(t->text));
-    if (t->kind == HBA_STORE_UPLOADED)
+    if (t->kind == LIST_STORE_UPLOADED)
         return t->is_done ? json_object() : status_refusal(&t->problem);
-    if (t->kind == HBA_SEARCH) {
+    if (t->kind == LIST_SEARCH) {
         fetch_missing(x, m, t, now);
-    } else if (t->kind == HBA_SEND_PIECE) {
+    } else if (t->kind == LIST_SEND_PIECE) {
         answer_question(m, t, now);
     } else if (!t->is_done) {
         log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &t->problem);
@@ -323,9 +323,9 @@ json_t *hba_exchange_finish(struct hba_exchange *x, const struct hba_member *m, 
     return NULL;
 }
 
-void hba_task_clear(struct hba_task *t)
+void list_task_clear(struct list_task *t)
 {
     free(t->text);
     free(t->roster);
-    *t = (struct hba_task){0};
+    *t = (struct list_task){0};
 }

@@ -1,5 +1,5 @@
-/* hba_store.c: see hba_store.h. */
-#include "mesh/io/hba/hba_store.h"
+/* list_store.c: see list_store.h. */
+#include "mesh/io/lists/list_store.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -24,7 +24,7 @@ static bool find_path(char path[static FILE_PATH_SIZE], const char *state_dir,
     return snprintf(path, FILE_PATH_SIZE, "%s/%s%s", state_dir, PREFIX, hex) < FILE_PATH_SIZE;
 }
 
-char *hba_store_read(const char *state_dir, const uint8_t hash[static HASH_SIZE])
+char *list_store_read(const char *state_dir, const uint8_t hash[static HASH_SIZE])
 {
     char path[FILE_PATH_SIZE];
     char *rules = find_path(path, state_dir, hash)
@@ -36,20 +36,20 @@ char *hba_store_read(const char *state_dir, const uint8_t hash[static HASH_SIZE]
     return NULL;
 }
 
-char *hba_store_read_rules(const char *state_dir, const struct parameters *p)
+char *list_store_read_rules(const char *state_dir, const struct parameters *p)
 {
     char rules[HBA_TEXT_SIZE];
     uint8_t hash[HASH_SIZE];
     if (roster_hba_find_list(hash, p))
-        return hba_store_read(state_dir, hash);
+        return list_store_read(state_dir, hash);
     return roster_hba_read(rules, p) ? strdup(rules) : NULL;
 }
 
-bool hba_store_expand(const char *state_dir, struct parameters *p)
+bool list_store_expand(const char *state_dir, struct parameters *p)
 {
     uint8_t hash[HASH_SIZE];
     const struct config_parameter *named = parameters_find(p, PARAMETER_LIST);
-    char *list = named && roster_list_read_hash(hash, named->value) ? hba_store_read(state_dir, hash) : NULL;
+    char *list = named && roster_list_read_hash(hash, named->value) ? list_store_read(state_dir, hash) : NULL;
     if (list == NULL)
         return named == NULL;
     parameters_add_text(p, list, true);
@@ -57,7 +57,7 @@ bool hba_store_expand(const char *state_dir, struct parameters *p)
     return true;
 }
 
-bool hba_store_load(const char *state_dir, const char *file, struct parameters *p)
+bool list_store_load(const char *state_dir, const char *file, struct parameters *p)
 {
     char path[FILE_PATH_SIZE];
     char *kept = file_path(path, state_dir, file)
@@ -71,11 +71,11 @@ bool hba_store_load(const char *state_dir, const char *file, struct parameters *
     return true;
 }
 
-bool hba_store_find_accepted(uint8_t hash[static HASH_SIZE], const char *state_dir)
+bool list_store_find_accepted(uint8_t hash[static HASH_SIZE], const char *state_dir)
 {
     struct parameters *p = malloc(sizeof *p);
     bool found =
-        p != NULL && hba_store_load(state_dir, HBA_ACCEPTED_FILE, p) && roster_hba_find_list(hash, p);
+        p != NULL && list_store_load(state_dir, LIST_ACCEPTED_FILE, p) && roster_hba_find_list(hash, p);
     free(p);
     return found;
 }
@@ -101,7 +101,7 @@ static void remove_oldest_spare(const char *state_dir, const struct roster *r)
     struct timespec oldest_time = {0};
     int spares = 0;
     uint8_t accepted[HASH_SIZE];
-    bool has_accepted = hba_store_find_accepted(accepted, state_dir);
+    bool has_accepted = list_store_find_accepted(accepted, state_dir);
     DIR *dir = opendir(state_dir);
     if (dir == NULL)
         return;
@@ -124,7 +124,7 @@ static void remove_oldest_spare(const char *state_dir, const struct roster *r)
     closedir(dir);
 }
 
-bool hba_store_save(const char *state_dir, const struct roster *r, const char *rules, struct problem *err)
+bool list_store_save(const char *state_dir, const struct roster *r, const char *rules, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
     uint8_t hash[HASH_SIZE];

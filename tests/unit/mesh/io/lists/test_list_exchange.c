@@ -1,7 +1,7 @@
 /* Long lists of pg_hba rules: only the signed contents are used, and an older member prevents them. */
 #define _GNU_SOURCE
 #include "mesh/core/state/core_state.h"
-#include "mesh/io/hba/hba_exchange.h"
+#include "mesh/io/lists/list_exchange.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
@@ -11,8 +11,8 @@
 static const char RULES[] = "host all all all md5\n";
 static struct folder folder;
 static struct core core;
-static struct hba_exchange exchange;
-static const struct hba_member member = {&folder, &core, NULL};
+static struct list_exchange exchange;
+static const struct list_member member = {&folder, &core, NULL};
 static struct parameters parts;
 
 static void open_member(void)
@@ -27,20 +27,20 @@ static void open_member(void)
 
 static void close_member(void)
 {
-    hba_exchange_clear(&exchange);
+    list_exchange_clear(&exchange);
     scratch_close();
 }
 
 static json_t *ask_member(const json_t *request)
 {
-    struct hba_task task = {0};
-    json_t *answer = hba_exchange_answer(&exchange, &member, request, &task);
+    struct list_task task = {0};
+    json_t *answer = list_exchange_answer(&exchange, &member, request, &task);
     if (answer != NULL)
         return answer;
-    ck_assert(hba_task_prepare(&task, &folder.roster));
-    hba_task_run(&task, scratch);
-    answer = hba_exchange_finish(&exchange, &member, &task, instant_never());
-    hba_task_clear(&task);
+    ck_assert(list_task_prepare(&task, &folder.roster));
+    list_task_run(&task, scratch);
+    answer = list_exchange_finish(&exchange, &member, &task, instant_never());
+    list_task_clear(&task);
     return answer;
 }
 
@@ -61,7 +61,7 @@ static const char *upload(const char *rules, long long offset, long long length,
 static bool is_stored(const char *rules)
 {
     roster_hba_name_list(&parts, rules);
-    char *stored = hba_store_read_rules(scratch, &parts);
+    char *stored = list_store_read_rules(scratch, &parts);
     bool same = stored != NULL && strcmp(stored, rules) == 0;
     free(stored);
     return same;
@@ -125,7 +125,7 @@ START_TEST(unused_lists_do_not_pile_up)
     glob_t found;
     for (int i = 0; i < 12; i++) {
         snprintf(rules, sizeof rules, "host all u%d all md5\n", i);
-        ck_assert(hba_store_save(scratch, &folder.roster, rules, NULL));
+        ck_assert(list_store_save(scratch, &folder.roster, rules, NULL));
     }
     ck_assert(is_stored(rules));
     ck_assert_int_eq(glob(scratch_path("roster.hba.*"), 0, NULL, &found), 0);
@@ -139,11 +139,11 @@ START_TEST(the_list_in_force_is_kept)
     char text[CONFIG_PARAMETER_SIZE + 64];
     roster_hba_name_list(&parts, RULES);
     snprintf(text, sizeof text, "pgmesh.hba_1_init = '%s'\n", parts.of[0].value);
-    scratch_text(HBA_ACCEPTED_FILE, text);
-    ck_assert(hba_store_save(scratch, &folder.roster, RULES, NULL));
+    scratch_text(LIST_ACCEPTED_FILE, text);
+    ck_assert(list_store_save(scratch, &folder.roster, RULES, NULL));
     for (int i = 0; i < 40; i++) {
         snprintf(text, sizeof text, "host all u%d all md5\n", i);
-        ck_assert(hba_store_save(scratch, &folder.roster, text, NULL));
+        ck_assert(list_store_save(scratch, &folder.roster, text, NULL));
     }
     ck_assert(is_stored(RULES));
 }
@@ -151,7 +151,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("hba_exchange");
+    Suite *suite = suite_create("list_exchange");
     TCase *tcase = suite_case(suite, "lists");
     tcase_add_checked_fixture(tcase, open_member, close_member);
     tcase_add_test(tcase, only_the_named_list_is_stored);
