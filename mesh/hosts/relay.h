@@ -53,7 +53,7 @@ const struct hosts_service *relay_service(const struct relay *r, int cluster);
 
 /* ---- hosts --------------------------------------------------------------------------------------------------------- */
 
-/* `site`: of the door key with which it came; NULL: as the HELLO says. */
+/* `site`: of the site key with which it came; NULL: as the HELLO says. */
 enum hosts_refusal relay_hello(struct relay *r, uint64_t connection, const char *site,
                                const struct hosts_hello *h, instant now);
 enum hosts_refusal relay_ping(struct relay *r, uint64_t connection, const struct hosts_ping *p,
@@ -64,7 +64,7 @@ bool relay_admits(struct relay *r, uint64_t connection, instant now);
 void relay_host_gone(struct relay *r, uint64_t connection);
 /* Its connection has ended.  It counts no more, and is remembered as lost until a host of that name says HELLO. */
 void relay_host_lost(struct relay *r, uint64_t connection, instant now);
-/* The keys of that cluster's doors have changed: its hosts are lost until they say HELLO again. */
+/* That cluster's site keys have changed: its hosts are lost until they say HELLO again. */
 void relay_cluster_close(struct relay *r, int cluster, instant now);
 /* Forgets hosts that are silent; a part of them at each call, all within a second if called ten times in it. */
 void relay_drive(struct relay *r, instant now);

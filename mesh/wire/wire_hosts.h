@@ -53,7 +53,7 @@ struct hosts_known {
 struct hosts_hello {
     uint8_t reads; /* HOSTS_VERSION of the sender */
     char name[HOST_NAME_SIZE];
-    char site[NAME_SIZE]; /* a relay believes the site of the door key instead, where it knows that */
+    char site[NAME_SIZE]; /* a relay believes the site of the site key instead, where it knows that */
     uint16_t n;
     struct hosts_known known[HOST_CLUSTERS_MAX];
 };

@@ -27,7 +27,7 @@ struct one {
     instant heard;
 };
 
-static struct host_door door;
+static struct host_site_key site_key;
 static struct one *hosts;
 static int count;
 static unsigned long news;
@@ -37,7 +37,7 @@ static void connect_one(void *context, struct one *h, const struct host_relay *r
     char at[ADDRESS_TEXT_SIZE], place[ADDRESS_TEXT_SIZE + 8];
     uint8_t public[KEY_SIZE];
     int zero = 0, few = 8, again = 100, most = 1000;
-    keys_curve_base(public, door.secret);
+    keys_curve_base(public, site_key.secret);
     h->socket = zmq_socket(context, ZMQ_DEALER);
     if (!h->socket) {
         fprintf(stderr, "links: no further socket: %s\n", zmq_strerror(zmq_errno()));
@@ -45,7 +45,7 @@ static void connect_one(void *context, struct one *h, const struct host_relay *r
     }
     zmq_setsockopt(h->socket, ZMQ_CURVE_SERVERKEY, relay->key, KEY_SIZE);
     zmq_setsockopt(h->socket, ZMQ_CURVE_PUBLICKEY, public, KEY_SIZE);
-    zmq_setsockopt(h->socket, ZMQ_CURVE_SECRETKEY, door.secret, KEY_SIZE);
+    zmq_setsockopt(h->socket, ZMQ_CURVE_SECRETKEY, site_key.secret, KEY_SIZE);
     zmq_setsockopt(h->socket, ZMQ_LINGER, &zero, sizeof zero);
     zmq_setsockopt(h->socket, ZMQ_SNDHWM, &few, sizeof few);
     zmq_setsockopt(h->socket, ZMQ_RECONNECT_IVL, &again, sizeof again);
@@ -62,8 +62,8 @@ static void speak(struct one *h, int number, instant now)
     if (session_hello_due(&h->session, now)) {
         hello = (struct hosts_hello){.reads = HOSTS_VERSION, .n = 1};
         snprintf(hello.name, sizeof hello.name, "app%d", number);
-        snprintf(hello.site, sizeof hello.site, "%s", door.site);
-        hello.known[0] = (struct hosts_known){.cluster = door.cluster, .first = true};
+        snprintf(hello.site, sizeof hello.site, "%s", site_key.site);
+        hello.known[0] = (struct hosts_known){.cluster = site_key.cluster, .first = true};
         zmq_send(h->socket, bytes, wire_put_hosts_hello(bytes, &hello), ZMQ_DONTWAIT);
     }
     if (session_ping_due(&h->session, now)) {
@@ -123,7 +123,7 @@ int main(int argc, char **argv)
     process_harden(false);
     keys_begin();
     int relay = atoi(argv[2]);
-    if (!host_credentials_read(argv[1], &door, &problem) || relay < 0 || relay >= door.n_relays) {
+    if (!host_credentials_read(argv[1], &site_key, &problem) || relay < 0 || relay >= site_key.n_relays) {
         problem_print(stderr, "links", &problem);
         return 1;
     }
@@ -132,7 +132,7 @@ int main(int argc, char **argv)
     hosts = calloc((size_t)count, sizeof *hosts);
     instant begun = clock_now(), end = instant_add(begun, span_ms(atoi(argv[4]) * 1000LL)), now = begun;
     for (int i = 0; hosts && i < count; i++)
-        connect_one(context, &hosts[i], &door.relays[relay], begun);
+        connect_one(context, &hosts[i], &site_key.relays[relay], begun);
     for (; hosts && !instant_due_any(now, end); now = clock_now()) {
         for (int i = 0; i < count; i++) {
             listen_to(&hosts[i], begun, now);

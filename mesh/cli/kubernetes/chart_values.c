@@ -251,17 +251,17 @@ static bool make_relay_key(const struct source *s, const struct cluster_member *
 }
 
 /* The roster's first line admits the hosts, exactly as "pgmesh hosts key --site kubernetes --new" would have made it. */
-static void sign_site_key(struct source *s, const struct made *made, struct host_door *host)
+static void sign_site_key(struct source *s, const struct made *made, struct host_site_key *host)
 {
     static const struct roster empty;
     const struct cluster *c = s->cluster;
-    struct door_line door = {.who = c->members[c->n - 1].member.id, .number = 1, .n_keys = 1};
+    struct site_key_line site_key = {.who = c->members[c->n - 1].member.id, .number = 1, .n_keys = 1};
     char line[ROSTER_LINE_SIZE];
     struct key admin;
     sign_keypair(admin.public, &admin.secret, made->seeds[c->n - 1]);
-    snprintf(door.site, sizeof door.site, "%s", hosts_site);
-    door_derive(host->secret, door.keys[0], &admin, door.site, door.number);
-    door_sign(line, c, &door, doors_version(&empty), &admin);
+    snprintf(site_key.site, sizeof site_key.site, "%s", hosts_site);
+    site_key_derive(host->secret, site_key.keys[0], &admin, site_key.site, site_key.number);
+    site_key_sign(line, c, &site_key, site_keys_version(&empty), &admin);
     keys_wipe(&admin, sizeof admin);
     s->roster_len = (size_t)snprintf(s->roster, sizeof s->roster, "pgmesh-roster 1\n%s\n", line);
 }
@@ -269,7 +269,7 @@ static void sign_site_key(struct source *s, const struct made *made, struct host
 static bool write_token(struct source *s, const struct made *made, struct problem *err)
 {
     const struct cluster *c = s->cluster;
-    struct host_door host = {.cluster = c->id};
+    struct host_site_key host = {.cluster = c->id};
     char token[HOST_LINE_SIZE + 1];
     bool good = true;
     snprintf(host.name, sizeof host.name, "%s", c->name);

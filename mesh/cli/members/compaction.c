@@ -165,10 +165,10 @@ static int check_versions(struct order *o, struct problem *obstacle)
 
 void compaction_warn_of_hosts(struct order *o, const char *feature)
 {
-    struct door_line doors[HOST_SITES_MAX];
+    struct site_key_line site_keys[HOST_SITES_MAX];
     bool has_hosts = false;
-    for (int i = doors_of_roster(doors, &o->roster); i-- > 0;)
-        has_hosts = has_hosts || doors[i].n_keys > 0;
+    for (int i = site_keys_of_roster(site_keys, &o->roster); i-- > 0;)
+        has_hosts = has_hosts || site_keys[i].n_keys > 0;
     if (has_hosts && !snapshot_exists(&o->roster))
         output_notice(
             &o->x->out, text("application hosts older than version 0.2 do not support %s", feature),

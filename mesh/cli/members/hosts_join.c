@@ -35,7 +35,7 @@ static const char service[] = "pgmesh-hosts.service";
 struct joining {
     struct inspect *x;
     const struct hosts_asked *a;
-    struct host_door door;
+    struct host_site_key site_key;
     char folder[FILE_PATH_SIZE];
     bool installed; /* as a service of this host; false: only a folder is wanted */
     const struct passwd *user;
@@ -74,7 +74,7 @@ static int take_line(struct joining *j, char *line)
         line = typed;
     }
     find_word(word, line);
-    bool good = host_token_get(&j->door, word, &problem);
+    bool good = host_token_get(&j->site_key, word, &problem);
     memset(line, 'x', strlen(line)); /* others on this host can see our arguments */
     keys_wipe(word, sizeof word);
     return good ? EXIT_OK : output_problem(&j->x->out, EXIT_REFUSED, &problem);
@@ -220,10 +220,10 @@ static bool set_owner(const struct joining *j, const char *path, struct problem 
 
 static bool write_files(const struct joining *j, const char *folder, struct problem *err)
 {
-    char door[FILE_PATH_SIZE], conf[FILE_PATH_SIZE];
-    return (file_path(door, folder, "door.key") && file_path(conf, folder, "host.conf")) &&
+    char site_key[FILE_PATH_SIZE], conf[FILE_PATH_SIZE];
+    return (file_path(site_key, folder, "door.key") && file_path(conf, folder, "host.conf")) &&
            file_replace(conf, j->conf, j->conf_len, 0644, err) &&
-           host_credentials_write(door, &j->door, err) && set_owner(j, door, err);
+           host_credentials_write(site_key, &j->site_key, err) && set_owner(j, site_key, err);
 }
 
 static bool make_folder(const char *path)
@@ -235,7 +235,7 @@ static bool make_folder(const char *path)
 static bool write_state(const struct joining *j, const char *folder, struct problem *err)
 {
     char state[FILE_PATH_SIZE], var[FILE_PATH_SIZE];
-    if (!file_path(state, folder, "state") || !file_path(var, HOSTS_VAR, j->door.name))
+    if (!file_path(state, folder, "state") || !file_path(var, HOSTS_VAR, j->site_key.name))
         return problem_fact(err, "the directory path is too long");
     bool good = j->installed ? make_folder("/var/lib/pgmesh") && make_folder(HOSTS_VAR) && make_folder(var) &&
                                    symlink(var, state) == 0
@@ -253,7 +253,7 @@ static bool fill_directory(const char *partial, const void *arg, struct problem 
 /* Is it the folder of a host of this cluster? */
 static int judge_former(struct joining *j)
 {
-    struct host_door former;
+    struct host_site_key former;
     struct problem problem = {0};
     if (!host_credentials_read(text("%s/door.key", j->folder), &former, &problem))
         return output_fail(&j->x->out, EXIT_REFUSED,
@@ -261,18 +261,18 @@ static int judge_former(struct joining *j)
                            problem.fact,
                            "Existing files are never replaced. Move that directory elsewhere, and run the "
                            "command again.");
-    bool same = memcmp(&former.cluster, &j->door.cluster, sizeof former.cluster) == 0;
-    j->changed = j->changed || memcmp(&former, &j->door, sizeof former) != 0;
+    bool same = memcmp(&former.cluster, &j->site_key.cluster, sizeof former.cluster) == 0;
+    j->changed = j->changed || memcmp(&former, &j->site_key, sizeof former) != 0;
     keys_wipe(&former, sizeof former);
     return same ? EXIT_OK
                 : output_fail(
                       &j->x->out, EXIT_OTHER_CLUSTER,
-                      text("this host has already joined a different cluster named \"%s\"", j->door.name),
+                      text("this host has already joined a different cluster named \"%s\"", j->site_key.name),
                       "The two clusters have the same name, but different IDs.",
                       text("If that cluster no longer exists, run rm -r %s%s%s, and then this "
                            "command again.",
                            j->folder, j->installed ? " " HOSTS_VAR "/" : "",
-                           j->installed ? j->door.name : ""));
+                           j->installed ? j->site_key.name : ""));
 }
 
 static int write_folder(struct joining *j)
@@ -368,14 +368,14 @@ static int await_relay(struct joining *j)
             return EXIT_OK;
         poll(NULL, 0, LOOK_MS);
     }
-    for (int i = 0; i < j->door.n_relays; i++)
+    for (int i = 0; i < j->site_key.n_relays; i++)
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i ? ", " : "",
-                 address_print(at, &j->door.relays[i].at));
+                 address_print(at, &j->site_key.relays[i].at));
     return output_fail(&j->x->out, EXIT_NO_CONTACT, "no relay has accepted this host yet",
                        text("The service keeps trying these relays: %s.", names),
                        text("Check that the token is current (\"pgmesh hosts key --site %s\" prints it), and "
                             "that no firewall blocks the relay.",
-                            j->door.site));
+                            j->site_key.site));
 }
 
 /* Whom "pgmesh where" asks on this host, if nobody has said so yet. */
@@ -425,15 +425,16 @@ static void report_join(const struct joining *j)
     struct output *out = &j->x->out;
     if (j->has_socket)
         output_notice(out, CONFIG_PORT_SOCKET_WARNING, CONFIG_PORT_SOCKET_HINT);
-    output_json(out, json_pack("{s:s, s:s, s:s, s:s, s:b}", "command", "hosts", "cluster", j->door.name,
-                               "site", j->door.site, "folder", j->folder, "changed", (int)j->changed));
+    output_json(out, json_pack("{s:s, s:s, s:s, s:s, s:b}", "command", "hosts", "cluster", j->site_key.name,
+                               "site", j->site_key.site, "folder", j->folder, "changed", (int)j->changed));
     if (j->changed)
         output_tone(out, TONE_GOOD, 2,
                     "This host has joined cluster %s as an application host in site %s. Its "
                     "configuration is in \"%s\".",
-                    j->door.name, j->door.site, j->folder);
+                    j->site_key.name, j->site_key.site, j->folder);
     else
-        output_text(out, 2, "Nothing has changed: this host has already joined cluster %s.", j->door.name);
+        output_text(out, 2, "Nothing has changed: this host has already joined cluster %s.",
+                    j->site_key.name);
     if (j->local_port != 0)
         output_text(out, 2, "Applications reach the primary through port %u of this host.", j->local_port);
     if (j->changed && !j->installed)
@@ -453,7 +454,7 @@ int hosts_join(struct inspect *x, const struct hosts_asked *a, char *line)
         code = find_service(&j);
     if (j.installed)
         umask(022); /* service and applications read the folders; secrets have modes of their own */
-    snprintf(j.folder, sizeof j.folder, "%s", a->out ? a->out : text("%s/%s", HOSTS_ETC, j.door.name));
+    snprintf(j.folder, sizeof j.folder, "%s", a->out ? a->out : text("%s/%s", HOSTS_ETC, j.site_key.name));
     if (code == EXIT_OK)
         code = write_folder(&j);
     if (code == EXIT_OK && j.installed)
@@ -461,6 +462,6 @@ int hosts_join(struct inspect *x, const struct hosts_asked *a, char *line)
     if (code == EXIT_OK)
         report_join(&j);
     free(j.conf);
-    keys_wipe(&j.door, sizeof j.door);
+    keys_wipe(&j.site_key, sizeof j.site_key);
     return code;
 }

@@ -11,59 +11,60 @@
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/join/host_token.h"
 
-struct site_key {
+struct key_command {
     struct order *o;
-    struct door_line door;
+    struct site_key_line site_key;
     bool known;  /* the site has a line in the roster */
     int n_sites; /* that have one */
     uint8_t secret[KEY_SIZE];
 };
 
-static void find_door(struct site_key *k, const char *site)
+static void find_site_key(struct key_command *k, const char *site)
 {
-    struct door_line doors[HOST_SITES_MAX];
-    k->n_sites = doors_of_roster(doors, &k->o->roster);
+    struct site_key_line site_keys[HOST_SITES_MAX];
+    k->n_sites = site_keys_of_roster(site_keys, &k->o->roster);
     /* A key is derived from its number.  No forgotten site has reached this one, so a revoked key is not derived again. */
-    k->door.number = (uint32_t)k->o->roster.sites_floor;
+    k->site_key.number = (uint32_t)k->o->roster.sites_floor;
     for (int i = 0; i < k->n_sites; i++)
-        if (strcmp(doors[i].site, site) == 0) {
-            k->door = doors[i];
+        if (strcmp(site_keys[i].site, site) == 0) {
+            k->site_key = site_keys[i];
             k->known = true;
         }
-    snprintf(k->door.site, sizeof k->door.site, "%s", site);
+    snprintf(k->site_key.site, sizeof k->site_key.site, "%s", site);
 }
 
 /* Is the present key one that this admin has made? */
-static bool is_own(struct site_key *k)
+static bool is_own(struct key_command *k)
 {
     uint8_t public[KEY_SIZE];
-    door_derive(k->secret, public, &k->o->key, k->door.site, k->door.number);
-    return k->door.n_keys > 0 && memcmp(public, k->door.keys[0], KEY_SIZE) == 0;
+    site_key_derive(k->secret, public, &k->o->key, k->site_key.site, k->site_key.number);
+    return k->site_key.n_keys > 0 && memcmp(public, k->site_key.keys[0], KEY_SIZE) == 0;
 }
 
-static void make_key(struct site_key *k, bool keep_former)
+static void make_key(struct key_command *k, bool keep_former)
 {
     uint8_t public[KEY_SIZE];
-    keep_former = keep_former && k->door.n_keys > 0;
+    keep_former = keep_former && k->site_key.n_keys > 0;
     if (keep_former)
-        memcpy(k->door.keys[1], k->door.keys[0], KEY_SIZE);
-    k->door.n_keys = keep_former ? 2 : 1;
-    k->door.number++;
-    door_derive(k->secret, public, &k->o->key, k->door.site, k->door.number);
-    memcpy(k->door.keys[0], public, KEY_SIZE);
+        memcpy(k->site_key.keys[1], k->site_key.keys[0], KEY_SIZE);
+    k->site_key.n_keys = keep_former ? 2 : 1;
+    k->site_key.number++;
+    site_key_derive(k->secret, public, &k->o->key, k->site_key.site, k->site_key.number);
+    memcpy(k->site_key.keys[0], public, KEY_SIZE);
 }
 
-static int tell_members(struct site_key *k)
+static int tell_members(struct key_command *k)
 {
     struct order *o = k->o;
     char line[ROSTER_LINE_SIZE];
-    k->door.who = o->who->member.id;
-    door_sign(line, &o->cluster, &k->door, doors_version(&o->roster), &o->key);
+    k->site_key.who = o->who->member.id;
+    site_key_sign(line, &o->cluster, &k->site_key, site_keys_version(&o->roster), &o->key);
     return client_roster_add(&o->client, line);
 }
 
 /* Relays of different sites first: the host that joins must reach one of them. */
-static void choose_relays(struct host_door *d, const struct order *o, const struct relay_line *relays, int n)
+static void choose_relays(struct host_site_key *d, const struct order *o, const struct relay_line *relays,
+                          int n)
 {
     uint32_t taken = 0;
     for (int round = 0; round < 2; round++)
@@ -82,21 +83,22 @@ static void choose_relays(struct host_door *d, const struct order *o, const stru
         }
 }
 
-static int print_line(struct site_key *k, const struct relay_line *relays, int n)
+static int print_line(struct key_command *k, const struct relay_line *relays, int n)
 {
     struct inspect *x = k->o->x;
-    struct host_door d = {.cluster = k->o->cluster.id};
+    struct host_site_key d = {.cluster = k->o->cluster.id};
     char line[HOST_LINE_SIZE];
     snprintf(d.name, sizeof d.name, "%s", k->o->cluster.name);
-    snprintf(d.site, sizeof d.site, "%s", k->door.site);
+    snprintf(d.site, sizeof d.site, "%s", k->site_key.site);
     memcpy(d.root, roster_first_root(&k->o->roster, &k->o->cluster), KEY_SIZE);
     memcpy(d.secret, k->secret, KEY_SIZE);
     choose_relays(&d, k->o, relays, n);
     host_token_put(line, &d);
     if (x->out.json)
-        output_json(&x->out, json_pack("{s:s, s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster",
-                                       d.name, "site", d.site, "line", line, "number",
-                                       (json_int_t)k->door.number, "former_key", (int)(k->door.n_keys > 1)));
+        output_json(&x->out,
+                    json_pack("{s:s, s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster", d.name, "site",
+                              d.site, "line", line, "number", (json_int_t)k->site_key.number, "former_key",
+                              (int)(k->site_key.n_keys > 1)));
     else
         fprintf(x->out.to, "pgmesh hosts join %s\n", line); /* one line, however narrow the terminal is */
     keys_wipe(&d, sizeof d);
@@ -104,14 +106,15 @@ static int print_line(struct site_key *k, const struct relay_line *relays, int n
     return EXIT_OK;
 }
 
-static int tell_revoked(struct site_key *k)
+static int tell_revoked(struct key_command *k)
 {
     struct output *out = &k->o->x->out;
     output_json(out, json_pack("{s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster", k->o->cluster.name,
-                               "site", k->door.site, "number", (json_int_t)k->door.number, "former_key", 0));
+                               "site", k->site_key.site, "number", (json_int_t)k->site_key.number,
+                               "former_key", 0));
     output_tone(out, TONE_GOOD, 2,
                 "Only the current join token is now valid for the application hosts of site %s.",
-                k->door.site);
+                k->site_key.site);
     return EXIT_OK;
 }
 
@@ -124,7 +127,7 @@ static bool has_site(const struct cluster *c, const char *site)
 }
 
 /* The line of a site stays in the roster for ever, and few have room there: a misspelled one must not take it. */
-static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
+static int check_new_site(const struct key_command *k, const struct hosts_asked *a)
 {
     struct output *out = &k->o->x->out;
     if (a->revoke_former && !a->new_key)
@@ -146,36 +149,36 @@ static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
 }
 
 /* Makes what is asked for, or is missing; *changed: members must hear of it. */
-static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool *changed)
+static int update_site_key(struct key_command *k, const struct hosts_asked *a, bool *changed)
 {
     struct output *out = &k->o->x->out;
-    *changed = a->new_key || k->door.n_keys == 0 || (a->revoke_former && k->door.n_keys > 1);
-    if (a->new_key || k->door.n_keys == 0) {
+    *changed = a->new_key || k->site_key.n_keys == 0 || (a->revoke_former && k->site_key.n_keys > 1);
+    if (a->new_key || k->site_key.n_keys == 0) {
         make_key(k, !a->revoke_former);
         return EXIT_OK;
     }
     if (a->revoke_former)
-        k->door.n_keys = 1;
+        k->site_key.n_keys = 1;
     if (a->revoke_former || is_own(k))
         return EXIT_OK;
-    bool by_other = k->door.who != MEMBER_NONE && k->door.who != k->o->who->member.id;
+    bool by_other = k->site_key.who != MEMBER_NONE && k->site_key.who != k->o->who->member.id;
     return output_fail(
         out, EXIT_PERMISSION,
-        text("the join token of site %s was created %s", k->door.site,
+        text("the join token of site %s was created %s", k->site_key.site,
              by_other ? "by another admin"
                       : "with another operator key, or with one that was since replaced"),
         "The token is derived from that key and is not stored. Hosts that have joined keep working.",
         text("%sCreate a new token with: pgmesh hosts key --site %s --new",
-             by_other ? text("%s can print the token. ", cluster_member_name(&k->o->cluster, k->door.who))
+             by_other ? text("%s can print the token. ", cluster_member_name(&k->o->cluster, k->site_key.who))
                       : "",
-             k->door.site));
+             k->site_key.site));
 }
 
 static int check_request(struct order *o, const struct hosts_asked *a)
 {
-    struct site_key k = {.o = o};
+    struct key_command k = {.o = o};
     struct relay_line relays[MEMBERS_MAX];
-    find_door(&k, a->site);
+    find_site_key(&k, a->site);
     if (a->remove)
         return k.known ? EXIT_OK
                        : output_fail(&o->x->out, EXIT_UNKNOWN, text("site %s has no join token", a->site),
@@ -192,11 +195,11 @@ static int check_request(struct order *o, const struct hosts_asked *a)
 
 static int print_key(struct order *o, const struct hosts_asked *a)
 {
-    struct site_key k = {.o = o};
+    struct key_command k = {.o = o};
     struct relay_line relays[MEMBERS_MAX];
     bool changed;
     int n = relays_of_roster(relays, MEMBERS_MAX, &o->roster);
-    find_door(&k, a->site);
+    find_site_key(&k, a->site);
     int code = update_site_key(&k, a, &changed);
     if (code == EXIT_OK && changed)
         code = tell_members(&k);
@@ -208,10 +211,10 @@ static int print_key(struct order *o, const struct hosts_asked *a)
 
 static int remove_site(struct order *o, const char *site)
 {
-    struct site_key k = {.o = o};
+    struct key_command k = {.o = o};
     json_auto_t *pending = NULL;
-    find_door(&k, site);
-    k.door.n_keys = 0;
+    find_site_key(&k, site);
+    k.site_key.n_keys = 0;
     int code = tell_members(&k);
     if (code != EXIT_OK || (code = revocation_confirm(o, text("site %s", site), &pending)) != EXIT_OK)
         return code;

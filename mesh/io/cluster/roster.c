@@ -36,7 +36,7 @@ static bool same_subject(const struct roster_line *a, const struct roster_line *
     if (a->kind != b->kind)
         return false;
     if (a->kind == ROSTER_DOOR)
-        return door_line_same(a, b);
+        return site_key_line_same(a, b);
     return roster_is_parameter(a->kind) ? parameter_line_same(a, b) : a->id != 0 && a->id == b->id;
 }
 
@@ -344,7 +344,7 @@ static const char *split(const char *line, uint64_t *version, uint8_t signature[
 static bool admins_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
                               const char **why, const char **detail)
 {
-    return line->kind == ROSTER_DOOR ? door_line_holds(c, line, judges, why, detail)
+    return line->kind == ROSTER_DOOR ? site_key_line_holds(c, line, judges, why, detail)
                                      : parameter_line_holds(c, line, judges, why, detail);
 }
 
@@ -353,7 +353,7 @@ static bool read_admins_line(struct reading *in, const struct roster_line *line,
 {
     const char *why, *detail;
     bool door = line->kind == ROSTER_DOOR;
-    if (line->version > (door ? doors_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
+    if (line->version > (door ? site_keys_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
         return bad(in, "the version number of a roster entry signed by an admin is too far ahead of the current "
                        "version",
                    "The entry was rejected, because its version number would prevent later changes from "

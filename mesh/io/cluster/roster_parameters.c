@@ -357,10 +357,10 @@ char *parameters_endorse(const struct roster *r, const struct cluster *c, const 
                        root);
         fprintf(f, "\n%s", line);
     }
-    struct door_line doors[HOST_SITES_MAX];
-    for (int i = 0, n_doors = doors_of_roster(doors, r); i < n_doors; i++) {
-        doors[i].who = MEMBER_NONE;
-        door_sign(line, c, &doors[i], doors_version(r), root);
+    struct site_key_line site_keys[HOST_SITES_MAX];
+    for (int i = 0, n_site_keys = site_keys_of_roster(site_keys, r); i < n_site_keys; i++) {
+        site_keys[i].who = MEMBER_NONE;
+        site_key_sign(line, c, &site_keys[i], site_keys_version(r), root);
         fprintf(f, "\n%s", line);
     }
     return fclose(f) == 0 ? lines : NULL;

@@ -107,7 +107,7 @@ int relays_of_roster(struct relay_line *out, int max, const struct roster *r)
 
 /* ---- site keys ("door" lines) ---------------------------------------------------------------------------------- */
 
-bool door_line_read(struct door_line *out, const char *text)
+bool site_key_line_read(struct site_key_line *out, const char *text)
 {
     const char *at = words_of(text, "door");
     unsigned long who, number;
@@ -127,10 +127,10 @@ bool door_line_read(struct door_line *out, const char *text)
     return *at == '\0' && cluster_name_valid(out->site);
 }
 
-bool door_line_same(const struct roster_line *a, const struct roster_line *b)
+bool site_key_line_same(const struct roster_line *a, const struct roster_line *b)
 {
-    struct door_line x, y;
-    return door_line_read(&x, a->text) && door_line_read(&y, b->text) && strcmp(x.site, y.site) == 0;
+    struct site_key_line x, y;
+    return site_key_line_read(&x, a->text) && site_key_line_read(&y, b->text) && strcmp(x.site, y.site) == 0;
 }
 
 static bool refuse_line(const char **why, const char **detail, const char *fact, const char *more)
@@ -140,15 +140,15 @@ static bool refuse_line(const char **why, const char **detail, const char *fact,
     return false;
 }
 
-bool door_line_holds(const struct cluster *c, const struct roster_line *line, bool judges, const char **why,
-                     const char **detail)
+bool site_key_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
+                         const char **why, const char **detail)
 {
-    struct door_line door;
-    if (!door_line_read(&door, line->text))
+    struct site_key_line site_key;
+    if (!site_key_line_read(&site_key, line->text))
         return refuse_line(why, detail, "malformed site key entry", NULL);
-    const struct cluster_member *m = cluster_member(c, door.who);
+    const struct cluster_member *m = cluster_member(c, site_key.who);
     bool is_admin = m && m->member.role == ROLE_ADMIN && !(judges && m->member.revoked);
-    if (door.who != MEMBER_NONE && !is_admin)
+    if (site_key.who != MEMBER_NONE && !is_admin)
         return refuse_line(
             why, detail,
             "rejected a change to a site's key for application hosts, because it was signed by "
@@ -161,7 +161,7 @@ bool door_line_holds(const struct cluster *c, const struct roster_line *line, bo
                        "The roster entry was modified after it was signed, or belongs to another cluster.");
 }
 
-uint64_t doors_version(const struct roster *r)
+uint64_t site_keys_version(const struct roster *r)
 {
     uint64_t highest = r->sites_floor;
     for (int i = 0; i < r->n; i++)
@@ -170,14 +170,14 @@ uint64_t doors_version(const struct roster *r)
     return highest + 1;
 }
 
-void door_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c, const struct door_line *door,
-               uint64_t version, const struct key *key)
+void site_key_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c,
+                   const struct site_key_line *site_key, uint64_t version, const struct key *key)
 {
     char words[ROSTER_LINE_SIZE], hex[KEY_DIGITS + 1];
-    int n = snprintf(words, sizeof words, "door %u %u %s", (unsigned)door->who, (unsigned)door->number,
-                     door->site);
-    for (int i = 0; i < door->n_keys; i++) {
-        hex_put(hex, door->keys[i], KEY_SIZE);
+    int n = snprintf(words, sizeof words, "door %u %u %s", (unsigned)site_key->who,
+                     (unsigned)site_key->number, site_key->site);
+    for (int i = 0; i < site_key->n_keys; i++) {
+        hex_put(hex, site_key->keys[i], KEY_SIZE);
         n += snprintf(words + n, sizeof words - (size_t)n, " %s", hex);
     }
     roster_sign_words(line, c, words, version, key);
@@ -185,21 +185,21 @@ void door_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c, cons
 
 static int by_site(const void *a, const void *b)
 {
-    const struct door_line *x = a, *y = b;
+    const struct site_key_line *x = a, *y = b;
     return strcmp(x->site, y->site);
 }
 
-int doors_of_roster(struct door_line out[static HOST_SITES_MAX], const struct roster *r)
+int site_keys_of_roster(struct site_key_line out[static HOST_SITES_MAX], const struct roster *r)
 {
     int n = 0;
     for (int i = 0; i < r->n && n < HOST_SITES_MAX; i++)
-        n += r->line[i].kind == ROSTER_DOOR && door_line_read(&out[n], r->line[i].text);
+        n += r->line[i].kind == ROSTER_DOOR && site_key_line_read(&out[n], r->line[i].text);
     qsort(out, (size_t)n, sizeof *out, by_site);
     return n;
 }
 
-void door_derive(uint8_t secret[static KEY_SIZE], uint8_t public[static KEY_SIZE], const struct key *admin,
-                 const char *site, uint32_t number)
+void site_key_derive(uint8_t secret[static KEY_SIZE], uint8_t public[static KEY_SIZE],
+                     const struct key *admin, const char *site, uint32_t number)
 {
     struct {
         char domain[16];
@@ -217,8 +217,8 @@ void door_derive(uint8_t secret[static KEY_SIZE], uint8_t public[static KEY_SIZE
     keys_wipe(&from, sizeof from);
 }
 
-void door_proof(uint8_t proof[static HOSTS_PROOF_SIZE], const struct cluster_id *cluster,
-                const uint8_t secret[static KEY_SIZE], const uint8_t public[static KEY_SIZE])
+void site_key_proof(uint8_t proof[static HOSTS_PROOF_SIZE], const struct cluster_id *cluster,
+                    const uint8_t secret[static KEY_SIZE], const uint8_t public[static KEY_SIZE])
 {
     struct {
         char domain[16];

@@ -48,36 +48,36 @@ int relays_of_roster(struct relay_line *out, int max, const struct roster *r);
 
 /* ---- site keys ("door" lines) ---- */
 
-struct door_line {
+struct site_key_line {
     member_id who; /* the admin who signed, or MEMBER_NONE for the root key */
     uint32_t number;
     char site[NAME_SIZE];
     uint8_t n_keys;            /* how many keys admit hosts: 0 to 2 */
     uint8_t keys[2][KEY_SIZE]; /* the current key, then the previous one */
 };
-bool door_line_read(struct door_line *out, const char *text);
+bool site_key_line_read(struct site_key_line *out, const char *text);
 /* Tells whether two site key lines are about the same site. */
-bool door_line_same(const struct roster_line *a, const struct roster_line *b);
+bool site_key_line_same(const struct roster_line *a, const struct roster_line *b);
 /* Verifies the signature of a site key line.  If `judges` is true, the signer must also still be an admin.  On
  * failure, *why and *detail give the reason. */
-bool door_line_holds(const struct cluster *c, const struct roster_line *line, bool judges, const char **why,
-                     const char **detail);
+bool site_key_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
+                         const char **why, const char **detail);
 /* Returns the version for the next site key line, whichever site it is about. */
-uint64_t doors_version(const struct roster *r);
-void door_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c, const struct door_line *door,
-               uint64_t version, const struct key *key);
+uint64_t site_keys_version(const struct roster *r);
+void site_key_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c,
+                   const struct site_key_line *site_key, uint64_t version, const struct key *key);
 /* Collects the site key lines, sorted by site, and returns their number. */
-int doors_of_roster(struct door_line out[static HOST_SITES_MAX], const struct roster *r);
+int site_keys_of_roster(struct site_key_line out[static HOST_SITES_MAX], const struct roster *r);
 /* Derives a site's key pair from the admin's secret key and `number`.  The key does not depend on the cluster, so
  * a host that follows several clusters of one admin needs only one connection to a shared relay. */
-void door_derive(uint8_t secret[static KEY_SIZE], uint8_t public[static KEY_SIZE], const struct key *admin,
-                 const char *site, uint32_t number);
+void site_key_derive(uint8_t secret[static KEY_SIZE], uint8_t public[static KEY_SIZE],
+                     const struct key *admin, const char *site, uint32_t number);
 
 /* Computes the proof that an application host has a cluster's site key.  A host connects to a shared relay with
  * the key of one cluster, and sends a proof for each of the others.  The host computes the proof from the site's
  * secret key and the relay's public key, and the relay from the opposite pair, so the proof is useless at any
  * other relay.  The proof is all zeros if the keys give no shared secret. */
-void door_proof(uint8_t proof[static HOSTS_PROOF_SIZE], const struct cluster_id *cluster,
-                const uint8_t secret[static KEY_SIZE], const uint8_t public[static KEY_SIZE]);
+void site_key_proof(uint8_t proof[static HOSTS_PROOF_SIZE], const struct cluster_id *cluster,
+                    const uint8_t secret[static KEY_SIZE], const uint8_t public[static KEY_SIZE]);
 
 #endif

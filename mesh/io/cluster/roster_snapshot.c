@@ -203,7 +203,7 @@ static bool is_outdated(const struct roster *r, const struct roster_line *line)
 bool snapshot_voids(const struct roster *r, const struct roster_line *line)
 {
     struct parameter_line parameter;
-    struct door_line door;
+    struct site_key_line site_key;
     switch (line->kind) {
     case ROSTER_MEMBER:
     case ROSTER_RETIRE:
@@ -216,7 +216,7 @@ bool snapshot_voids(const struct roster *r, const struct roster_line *line)
                 (is_forgotten(r, parameter.who) || is_forgotten(r, parameter.second)));
     case ROSTER_DOOR:
         return line->version < r->sites_floor ||
-               (door_line_read(&door, line->text) && is_forgotten(r, door.who));
+               (site_key_line_read(&site_key, line->text) && is_forgotten(r, site_key.who));
     case ROSTER_REFORM:
     case ROSTER_DATA: return snapshot_exists(r) && is_outdated(r, line);
     case ROSTER_ROOT:
@@ -230,10 +230,10 @@ bool snapshot_voids(const struct roster *r, const struct roster_line *line)
 bool snapshot_has_copied(const struct roster *r, const struct roster_line *line)
 {
     struct parameter_line parameter;
-    struct door_line door;
+    struct site_key_line site_key;
     if (line->kind == ROSTER_DOOR)
-        return line->version == r->sites_floor && door_line_read(&door, line->text) &&
-               door.who == MEMBER_NONE;
+        return line->version == r->sites_floor && site_key_line_read(&site_key, line->text) &&
+               site_key.who == MEMBER_NONE;
     return line->kind == ROSTER_PARAMETER && line->version == r->parameters_floor &&
            parameter_line_read(&parameter, line->text) && parameter.who == MEMBER_NONE;
 }
@@ -299,16 +299,16 @@ static void raise_floor(uint64_t *floor, const struct roster_line *line)
 static void raise_floors(struct snapshot *s, struct compaction *k, const struct roster *r)
 {
     struct parameter_line p;
-    struct door_line door;
+    struct site_key_line site_key;
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
         if (l->kind == ROSTER_PARAMETER && parameter_line_read(&p, l->text)) {
             k->parameters += !p.has_value;
             if (!p.has_value || snapshot_has_forgotten(s, p.who) || snapshot_has_forgotten(s, p.second))
                 raise_floor(&s->parameters_floor, l);
-        } else if (l->kind == ROSTER_DOOR && door_line_read(&door, l->text)) {
-            k->sites += door.n_keys == 0;
-            if (door.n_keys == 0 || snapshot_has_forgotten(s, door.who))
+        } else if (l->kind == ROSTER_DOOR && site_key_line_read(&site_key, l->text)) {
+            k->sites += site_key.n_keys == 0;
+            if (site_key.n_keys == 0 || snapshot_has_forgotten(s, site_key.who))
                 raise_floor(&s->sites_floor, l);
         }
     }
@@ -321,7 +321,7 @@ static void copy_settings(struct text *t, struct compaction *k, const struct sna
 {
     char line[ROSTER_LINE_SIZE];
     struct parameter_line p;
-    struct door_line door;
+    struct site_key_line site_key;
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
         if (l->kind == ROSTER_WAITING && parameter_line_read(&p, l->text)) {
@@ -330,10 +330,10 @@ static void copy_settings(struct text *t, struct compaction *k, const struct sna
                    parameter_line_read(&p, l->text) && p.has_value) {
             parameter_sign(line, c, MEMBER_NONE, p.is.name, p.is.value, false, s->parameters_floor, root);
             text_put(t, "\n%s", line);
-        } else if (l->kind == ROSTER_DOOR && l->version < s->sites_floor && door_line_read(&door, l->text) &&
-                   door.n_keys > 0) {
-            door.who = MEMBER_NONE;
-            door_sign(line, c, &door, s->sites_floor, root);
+        } else if (l->kind == ROSTER_DOOR && l->version < s->sites_floor &&
+                   site_key_line_read(&site_key, l->text) && site_key.n_keys > 0) {
+            site_key.who = MEMBER_NONE;
+            site_key_sign(line, c, &site_key, s->sites_floor, root);
             text_put(t, "\n%s", line);
         }
     }

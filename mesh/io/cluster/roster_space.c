@@ -134,14 +134,14 @@ void roster_space_measure(struct roster_gauge gauges[static ROSTER_GAUGES], cons
                         bytes = {.name = "bytes of parameters", .limit = ROSTER_PARAMETERS_TEXT},
                         sites = {.name = "site keys", .limit = HOST_SITES_MAX};
     struct parameter_line p;
-    struct door_line door;
+    struct site_key_line site_key;
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
         if (roster_is_parameter(l->kind) && parameter_line_read(&p, l->text)) {
             add_usage(&names, 1, !p.has_value);
             add_usage(&bytes, strlen(l->text) + 1, !p.has_value);
-        } else if (l->kind == ROSTER_DOOR && door_line_read(&door, l->text)) {
-            add_usage(&sites, 1, door.n_keys == 0);
+        } else if (l->kind == ROSTER_DOOR && site_key_line_read(&site_key, l->text)) {
+            add_usage(&sites, 1, site_key.n_keys == 0);
         }
     }
     gauges[0] = measure_entries("members", c, false);

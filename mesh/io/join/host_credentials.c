@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { DOOR_MAX = 8 * 1024, WORDS_MAX = 4 };
+enum { SITE_KEY_MAX = 8 * 1024, WORDS_MAX = 4 };
 static const char heading[] = "pgmesh-door 1";
 
 static bool take_hex(uint8_t *to, size_t n, const char *word)
@@ -21,7 +21,7 @@ static bool take_name(char to[static NAME_SIZE], const char *word)
     return cluster_name_valid(word);
 }
 
-static bool take_relay(struct host_door *d, char *const word[static WORDS_MAX])
+static bool take_relay(struct host_site_key *d, char *const word[static WORDS_MAX])
 {
     struct host_relay *r = &d->relays[d->n_relays];
     int bad;
@@ -43,7 +43,7 @@ static char *next_word(char **rest)
 }
 
 /* Words that a kind of line does not have are "". */
-static bool take_line(struct host_door *d, char *line, unsigned *seen)
+static bool take_line(struct host_site_key *d, char *line, unsigned *seen)
 {
     static const char *const kinds[] = {"cluster", "root", "site", "secret", "relay"};
     char *word[WORDS_MAX], *rest = line, none[] = "";
@@ -77,10 +77,11 @@ static char *next_line(char **rest)
     return line;
 }
 
-bool host_credentials_read(const char *path, struct host_door *d, struct problem *err)
+bool host_credentials_read(const char *path, struct host_site_key *d, struct problem *err)
 {
     size_t n;
-    char *text = file_read(path, FILE_SECRET | FILE_TEXT | FILE_SERVICES, DOOR_MAX, &n, err), *rest = text;
+    char *text = file_read(path, FILE_SECRET | FILE_TEXT | FILE_SERVICES, SITE_KEY_MAX, &n, err),
+         *rest = text;
     unsigned seen = 0;
     int number = 1;
     memset(d, 0, sizeof *d);
@@ -105,7 +106,7 @@ bool host_credentials_read(const char *path, struct host_door *d, struct problem
                                            "secret or relay");
 }
 
-bool host_credentials_write(const char *path, const struct host_door *d, struct problem *err)
+bool host_credentials_write(const char *path, const struct host_site_key *d, struct problem *err)
 {
     char id[2 * CLUSTER_ID_SIZE + 1], key[2 * KEY_SIZE + 1], at[ADDRESS_TEXT_SIZE], *text = NULL;
     size_t n = 0;
@@ -130,7 +131,7 @@ bool host_credentials_write(const char *path, const struct host_door *d, struct 
     return good;
 }
 
-bool host_credentials_opens(const struct host_door *d, const struct cluster *c, const struct roster *r)
+bool host_credentials_opens(const struct host_site_key *d, const struct cluster *c, const struct roster *r)
 {
     return memcmp(&c->id, &d->cluster, sizeof c->id) == 0 &&
            memcmp(roster_first_root(r, c), d->root, KEY_SIZE) == 0;

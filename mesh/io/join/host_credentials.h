@@ -23,7 +23,7 @@ struct host_relay {
     struct address at;
     uint8_t key[KEY_SIZE];
 };
-struct host_door {
+struct host_site_key {
     struct cluster_id cluster;
     char name[NAME_SIZE];
     uint8_t root[KEY_SIZE];
@@ -33,12 +33,12 @@ struct host_door {
     struct host_relay relays[HOST_RELAYS_MAX];
 };
 
-bool host_credentials_read(const char *path, struct host_door *d, struct problem *err);
-/* Are cluster and roster, as a relay has told them, those of this door?  The id fixes the first voters and their keys.  The root key must be the one
+bool host_credentials_read(const char *path, struct host_site_key *d, struct problem *err);
+/* Are cluster and roster, as a relay has told them, those of this site key?  The id fixes the first voters and their keys.  The root key must be the one
  * that the cluster file names, with which the chain of root keys begins: anybody can make a key that hands over to the present one, and
  * sign new keys for the voters before it does. */
-bool host_credentials_opens(const struct host_door *d, const struct cluster *c, const struct roster *r);
+bool host_credentials_opens(const struct host_site_key *d, const struct cluster *c, const struct roster *r);
 /* Takes the place of what is there, with mode 0600. */
-bool host_credentials_write(const char *path, const struct host_door *d, struct problem *err);
+bool host_credentials_write(const char *path, const struct host_site_key *d, struct problem *err);
 
 #endif

@@ -67,7 +67,7 @@ static void check_of(uint8_t check[static 4], const struct bytes *b)
     memcpy(check, hash, 4);
 }
 
-void host_token_put(char out[static HOST_LINE_SIZE], const struct host_door *d)
+void host_token_put(char out[static HOST_LINE_SIZE], const struct host_site_key *d)
 {
     struct bytes b = {.n = HEAD};
     char at[ADDRESS_TEXT_SIZE];
@@ -138,7 +138,7 @@ static bool open_line(struct bytes *b, const char *line, struct problem *err)
            refuse_token(err, "the join token is corrupted", "A character was changed or added.");
 }
 
-bool host_token_get(struct host_door *d, const char *line, struct problem *err)
+bool host_token_get(struct host_site_key *d, const char *line, struct problem *err)
 {
     struct bytes b = {.used = HEAD};
     char at[ADDRESS_TEXT_SIZE];

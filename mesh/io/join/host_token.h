@@ -9,8 +9,8 @@ enum { HOST_LINE_SIZE = 2048 };
 
 /* "" where the names and addresses have no room: never with HOST_LINE_RELAYS relays. */
 enum { HOST_LINE_RELAYS = 4 };
-void host_token_put(char out[static HOST_LINE_SIZE], const struct host_door *d);
+void host_token_put(char out[static HOST_LINE_SIZE], const struct host_site_key *d);
 /* The problem says what is wrong with the word: it is none, cut, changed, or of a later version. */
-bool host_token_get(struct host_door *d, const char *line, struct problem *err);
+bool host_token_get(struct host_site_key *d, const char *line, struct problem *err);
 
 #endif

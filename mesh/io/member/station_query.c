@@ -56,18 +56,18 @@ static void answer_role(const struct station *s, struct asker *a, const uint8_t 
 
 static void derive_keys(struct query_server *q, const struct folder *f)
 {
-    struct door_line doors[HOST_SITES_MAX];
+    struct site_key_line site_keys[HOST_SITES_MAX];
     uint8_t secret[KEY_SIZE];
     if (q->roster == f->roster.digest && memcmp(q->own_key, f->key.public, KEY_SIZE) == 0)
         return;
     q->roster = f->roster.digest;
     memcpy(q->own_key, f->key.public, KEY_SIZE);
     q->n_keys = 0;
-    int n = keys_curve_secret(secret, &f->key.secret) ? doors_of_roster(doors, &f->roster) : 0;
+    int n = keys_curve_secret(secret, &f->key.secret) ? site_keys_of_roster(site_keys, &f->roster) : 0;
     for (int i = 0; i < n; i++)
-        for (int k = 0; k < doors[i].n_keys; k++) {
-            memcpy(q->keys[q->n_keys].site, doors[i].keys[k], KEY_SIZE);
-            q->n_keys += host_query_derive(&q->keys[q->n_keys], secret, doors[i].keys[k]);
+        for (int k = 0; k < site_keys[i].n_keys; k++) {
+            memcpy(q->keys[q->n_keys].site, site_keys[i].keys[k], KEY_SIZE);
+            q->n_keys += host_query_derive(&q->keys[q->n_keys], secret, site_keys[i].keys[k]);
         }
     keys_wipe(secret, sizeof secret);
 }

@@ -18,18 +18,18 @@ static void tell_relay(struct station *s, const struct roster_line *line)
                        name);
 }
 
-static void tell_door(struct station *s, const struct roster_line *line)
+static void tell_site_key(struct station *s, const struct roster_line *line)
 {
-    struct door_line door;
-    if (!door_line_read(&door, line->text))
+    struct site_key_line site_key;
+    if (!site_key_line_read(&site_key, line->text))
         return;
     const char *who =
-        door.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, door.who);
+        site_key.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, site_key.who);
     station_report(s, LOG_LEVEL_INFO, 0, "+door", "%s changed the key for the application hosts of %s: %s",
-                   who, door.site,
-                   door.n_keys == 0   ? "no key is valid now"
-                   : door.n_keys == 1 ? "only the current key is valid"
-                                      : "the new key and the previous one are both valid");
+                   who, site_key.site,
+                   site_key.n_keys == 0   ? "no key is valid now"
+                   : site_key.n_keys == 1 ? "only the current key is valid"
+                                          : "the new key and the previous one are both valid");
 }
 
 void station_tell_hosts(struct station *s, const struct roster_line *line)
@@ -37,7 +37,7 @@ void station_tell_hosts(struct station *s, const struct roster_line *line)
     if (line->kind == ROSTER_RELAY)
         tell_relay(s, line);
     else if (line->kind == ROSTER_DOOR)
-        tell_door(s, line);
+        tell_site_key(s, line);
 }
 
 bool station_read_relay(const struct station *s, struct relay_line *out)

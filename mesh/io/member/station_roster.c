@@ -232,14 +232,14 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
 {
     char line[ROSTER_LINE_SIZE];
     struct parameter_line p;
-    struct door_line door;
+    struct site_key_line door;
     for (size_t n; *lines; lines += n + (lines[n] == '\n')) {
         n = strcspn(lines, "\n");
         snprintf(line, sizeof line, "%.*s", (int)n, lines);
         char kind[16] = "";
         sscanf(line, "%*s %*s %15s", kind);
         bool takes_effect = strcmp(kind, "parameter") == 0;
-        if (door_line_read(&door, line))
+        if (site_key_line_read(&door, line))
             p = (struct parameter_line){.who = door.who};
         else if ((!takes_effect && strcmp(kind, "waiting") != 0) || !parameter_line_read(&p, line))
             continue;

@@ -37,9 +37,9 @@ static void find_relays(struct followed *f, instant now)
         f->relay_members[i] = MEMBER_NONE;
     /* The stored roster may be older than the token, as when a relay has a new key. */
     bool roster_is_current = f->n_relays > 0 && f->roster_renewed;
-    for (int i = 0; !roster_is_current && i < f->door.n_relays && f->n_relays < RELAYS_MAX; i++)
-        if (!followed_has_relay(f, &f->door.relays[i]))
-            f->relays[f->n_relays++] = f->door.relays[i];
+    for (int i = 0; !roster_is_current && i < f->site_key.n_relays && f->n_relays < RELAYS_MAX; i++)
+        if (!followed_has_relay(f, &f->site_key.relays[i]))
+            f->relays[f->n_relays++] = f->site_key.relays[i];
     for (int i = 0; i < f->n_relays; i++) {
         memcpy(chosen[i].key, f->relays[i].key, KEY_SIZE);
         memcpy(chosen[i].site, f->relays[i].site, sizeof chosen[i].site);
@@ -104,8 +104,8 @@ static bool take_members(struct followed *f, const struct hosts_members *m, stru
         !roster_merge(&to->roster, &to->cluster, (const char *)m->roster_text, m->roster_text_len,
                       "a relay's roster", &news, err))
         return false;
-    if (!host_credentials_opens(&f->door, &to->cluster, &to->roster))
-        return problem_fact(err, "a relay sent the state of a cluster other than \"%s\"", f->door.name);
+    if (!host_credentials_opens(&f->site_key, &to->cluster, &to->roster))
+        return problem_fact(err, "a relay sent the state of a cluster other than \"%s\"", f->site_key.name);
     return path_of(f, "cluster", path, err) &&
            file_replace(path, m->cluster_file, m->cluster_file_len, 0644, err) &&
            roster_save(&to->roster, to->config.state_dir, err);
@@ -235,7 +235,7 @@ bool followed_news(struct followed *f, int slot, const struct hosts_news *news, 
 struct hosts_known followed_known(const struct followed *f, int slot)
 {
     return f->known ? follow_known(&f->follow, slot)
-                    : (struct hosts_known){.cluster = f->door.cluster, .first = slot == 0};
+                    : (struct hosts_known){.cluster = f->site_key.cluster, .first = slot == 0};
 }
 
 enum { IGNORANT_MS = 5000 };
@@ -398,10 +398,10 @@ static bool read_members(struct followed *f, struct problem *err)
     if (!there || f->damaged) {
         memset(&to->cluster, 0, sizeof to->cluster);
         roster_clear(&to->roster);
-        snprintf(to->cluster.name, sizeof to->cluster.name, "%s", f->door.name);
+        snprintf(to->cluster.name, sizeof to->cluster.name, "%s", f->site_key.name);
         return true;
     }
-    if (!host_credentials_opens(&f->door, &to->cluster, &to->roster)) {
+    if (!host_credentials_opens(&f->site_key, &to->cluster, &to->roster)) {
         problem_fact(err, "file \"%s\" and the key file door.key belong to different clusters", path);
         return problem_hint(err, "To switch to the cluster named in door.key, remove the contents of \"%s\".",
                             to->config.state_dir);
@@ -442,7 +442,7 @@ struct followed *followed_read(const char *config_path, struct problem *err)
     bool good =
         config_load(config_path, c, err) &&
         (file_path(path, c->folder, "door.key") || problem_fact(err, "the directory path is too long")) &&
-        host_credentials_read(path, &f->door, err) && routes_check(c, err) && local_port_check(c, err) &&
+        host_credentials_read(path, &f->site_key, err) && routes_check(c, err) && local_port_check(c, err) &&
         control_path_check(c->control_socket, err) && read_members(f, err);
     if (!good) {
         followed_close(&f);
@@ -450,7 +450,7 @@ struct followed *followed_read(const char *config_path, struct problem *err)
     }
     f->self.member.role = ROLE_OBSERVER; /* what scripts know; it is no member */
     snprintf(f->self.member.name, sizeof f->self.member.name, "%s", c->member);
-    snprintf(f->self.member.site, sizeof f->self.member.site, "%s", f->door.site);
+    snprintf(f->self.member.site, sizeof f->self.member.site, "%s", f->site_key.site);
     f->folder.self = &f->self;
     return f;
 }
@@ -464,7 +464,7 @@ static bool lock_state(struct followed *f, struct problem *err)
     if (flock(f->lock, LOCK_EX | LOCK_NB) == 0)
         return true;
     problem_fact(err, "another pgmesh-hosts process is already using the directory of cluster \"%s\"",
-                 f->door.name);
+                 f->site_key.name);
     return problem_hint(err,
                         "Stop it first with \"systemctl stop pgmesh-hosts\". \"fuser %s\" shows its "
                         "PID.",
@@ -484,16 +484,16 @@ bool followed_start(struct followed *f, uint64_t seed, int bell, int epoll, inst
         return false;
     load_state(f);
     f->folder.addresses = address_book_open(c->state_dir);
-    f->members = members_open(&f->folder, &f->door, epoll, f);
+    f->members = members_open(&f->folder, &f->site_key, epoll, f);
     if (!f->members)
         return problem_fact(err, "out of memory");
     f->relay_confirmed = f->confirmed = now;
-    relay_choice_start(&f->choice, seed, f->door.site, now);
+    relay_choice_start(&f->choice, seed, f->site_key.site, now);
     find_relays(f, now);
     f->routes = routes_open(&f->folder, bell, err);
     f->control = f->routes ? control_open(c->control_socket, on_request, f, err) : NULL;
     const struct local_port_setup port = {
-        .folder = &f->folder, .cluster = f->door.cluster, .changed = on_port_changed, .arg = f};
+        .folder = &f->folder, .cluster = f->site_key.cluster, .changed = on_port_changed, .arg = f};
     f->bell = bell;
     if (!f->control || !local_port_open(&f->port, &port, err))
         return false;
@@ -526,6 +526,6 @@ void followed_close(struct followed **at)
     address_book_close(&f->folder.addresses);
     if (f->lock >= 0)
         close(f->lock);
-    keys_wipe(&f->door, sizeof f->door);
+    keys_wipe(&f->site_key, sizeof f->site_key);
     free(f);
 }

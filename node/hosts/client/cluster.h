@@ -21,7 +21,7 @@ struct followed {
     int lock;             /* on its state folder: one process at a time writes there, and has the socket */
     struct folder folder; /* without a key; self: the host, which is in no list of members */
     struct cluster_member self;
-    struct host_door door;
+    struct host_site_key site_key;
     bool known;          /* the cluster's members are: without them nothing can be believed */
     bool damaged;        /* the files that tell of them could not be read */
     bool roster_renewed; /* a source has shown since the start that it has the same roster */

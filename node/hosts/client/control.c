@@ -95,22 +95,22 @@ static json_t *describe_cluster(const struct followed *f, instant now)
             json_array_append_new(members, member_json(f, &f->folder.cluster.members[i], serves));
     for (int i = 0; i < route->n_replicas; i++)
         json_array_append_new(replicas, name_json(f, route->replicas[i]));
-    hex_put(id, f->door.cluster.b, CLUSTER_ID_SIZE);
-    json_t *out = json_pack("{s:s, s:s, s:s, s:I, s:o, s:b, s:b, s:o}", "cluster", f->door.name, "cluster_id",
-                            id, "self", f->self.member.name, "term", (json_int_t)r->term, "primary",
-                            name_json(f, r->primary), "paused", (int)r->paused, "healthy", (int)serves,
-                            "members", members);
+    hex_put(id, f->site_key.cluster.b, CLUSTER_ID_SIZE);
+    json_t *out = json_pack("{s:s, s:s, s:s, s:I, s:o, s:b, s:b, s:o}", "cluster", f->site_key.name,
+                            "cluster_id", id, "self", f->self.member.name, "term", (json_int_t)r->term,
+                            "primary", name_json(f, r->primary), "paused", (int)r->paused, "healthy",
+                            (int)serves, "members", members);
     json_object_set_new(out, "route",
                         json_pack("{s:I, s:o, s:o, s:o}", "term", (json_int_t)route->term, "primary",
                                   name_json(f, route->primary), "successor", name_json(f, route->successor),
                                   "replicas", replicas));
     json_object_set_new(out, "host",
-                        json_pack("{s:s, s:s, s:s, s:b, s:o, s:o}", "site", f->door.site, "contact",
+                        json_pack("{s:s, s:s, s:s, s:b, s:o, s:o}", "site", f->site_key.site, "contact",
                                   contacts[f->contact], "pooler", poolers[routes_pooler(f->routes)],
                                   "key_refused", (int)f->key_refused, "relays", relays_json(f), "refused",
                                   refused_json(f)));
     json_object_set_new(json_object_get(out, "host"), "region",
-                        json_string(regions_find(&f->folder.cluster.regions, f->door.site)));
+                        json_string(regions_find(&f->folder.cluster.regions, f->site_key.site)));
     json_object_set_new(json_object_get(out, "host"), "news_from",
                         source ? json_string(source) : json_null());
     json_object_set_new(json_object_get(out, "host"), "members_answering", answering_json(f, now));

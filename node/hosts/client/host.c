@@ -68,7 +68,7 @@ static void run_turn(struct host *h, bool *more)
         struct followed *f = h->of[i];
         if (instant_is_never(f->wake) || !instant_due_any(now, f->wake))
             continue;
-        log_as(f->door.name, f->self.member.name);
+        log_as(f->site_key.name, f->self.member.name);
         followed_drive(f, now);
     }
     log_as(NULL, NULL);
@@ -79,7 +79,7 @@ static void run_turn(struct host *h, bool *more)
         followed_tend_roster(h->of[i], now);
     }
     for (int i = 0; i < h->n_links; i++)
-        names_connect(h->of[h->links[i]->door], h->links[i]);
+        names_connect(h->of[h->links[i]->site_key], h->links[i]);
     relays_settle_first(h);
     relays_drive_sessions(h, now);
 }
@@ -90,8 +90,8 @@ static void run_turn(struct host *h, bool *more)
 static bool is_new(const struct host *h, const struct followed *f, struct problem *err)
 {
     for (int i = 0; i < h->n; i++)
-        if (memcmp(&h->of[i]->door.cluster, &f->door.cluster, sizeof f->door.cluster) == 0) {
-            problem_fact(err, "cluster \"%s\" is already configured in \"%s\"", f->door.name,
+        if (memcmp(&h->of[i]->site_key.cluster, &f->site_key.cluster, sizeof f->site_key.cluster) == 0) {
+            problem_fact(err, "cluster \"%s\" is already configured in \"%s\"", f->site_key.name,
                          h->of[i]->folder.config.folder);
             return problem_hint(err, "\"%s\" is for the same cluster. Use only one of the two directories.",
                                 f->folder.config.folder);
@@ -119,7 +119,7 @@ static bool read_all(struct host *h, bool check)
         h->of[h->n++] = f;
         if (check) {
             snprintf(good, sizeof good, "%s: host \"%s\" follows cluster \"%s\": ok", h->files[i],
-                     f->self.member.name, f->door.name);
+                     f->self.member.name, f->site_key.name);
             log_checked(program_name, h->files[i], good);
         }
     }
@@ -174,7 +174,7 @@ static bool open_all(struct host *h)
     for (int i = 0; i < h->n; i++) {
         struct followed *f = h->of[i];
         signals_alive();
-        log_as(f->door.name, f->self.member.name);
+        log_as(f->site_key.name, f->self.member.name);
         if (followed_start(f, seed, h->bell, h->epoll, clock_now(), &problem) &&
             watch_descriptor(h, control_fd(f->control), f)) {
             h->of[good++] = f;

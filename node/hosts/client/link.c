@@ -5,14 +5,14 @@
 
 enum { GOODBYE_MS = 200 };
 
-static void connect_to(struct link *l, const uint8_t door[static KEY_SIZE])
+static void connect_to(struct link *l, const uint8_t site_key[static KEY_SIZE])
 {
     static unsigned number;
     char place[40], server[41];
     uint8_t public[KEY_SIZE];
-    keys_curve_base(public, door);
+    keys_curve_base(public, site_key);
     zmq_z85_encode(server, l->relay, KEY_SIZE);
-    zcert_t *cert = zcert_new_from(public, door);
+    zcert_t *cert = zcert_new_from(public, site_key);
     zcert_apply(cert, l->socket);
     zcert_destroy(&cert);
     zsock_set_curve_serverkey(l->socket, server);
@@ -43,7 +43,7 @@ void link_connect(struct link *l, const char *ip)
 }
 
 struct link *link_open(const struct address *at, const uint8_t relay[static KEY_SIZE],
-                       const uint8_t door[static KEY_SIZE], instant now)
+                       const uint8_t site_key[static KEY_SIZE], instant now)
 {
     struct link *l = zmalloc(sizeof *l);
     l->at = *at;
@@ -51,7 +51,7 @@ struct link *link_open(const struct address *at, const uint8_t relay[static KEY_
     l->socket = zsock_new(ZMQ_DEALER);
     l->events = zsock_new(ZMQ_PAIR);
     session_start(&l->session, now);
-    connect_to(l, door);
+    connect_to(l, site_key);
     return l;
 }
 

@@ -1,4 +1,4 @@
-/* link.h: a host's connection to one relay, encrypted both ways (CURVE): the host knows the relay's key, and shows that of its door. */
+/* link.h: a host's connection to one relay, encrypted both ways (CURVE): the host knows the relay's key, and presents its site key. */
 #ifndef PGMESH_NODE_HOSTS_CLIENT_LINK_H
 #define PGMESH_NODE_HOSTS_CLIENT_LINK_H
 
@@ -11,7 +11,7 @@ struct link {
     struct address at;
     char ip[ADDRESS_IP_SIZE]; /* that it connects to; "": `at` is a name, and awaits link_connect() */
     uint8_t relay[KEY_SIZE];  /* its CURVE key */
-    int door;                 /* the cluster whose key it shows, by the caller's number */
+    int site_key;             /* the cluster whose key it shows, by the caller's number */
     zsock_t *socket, *events;
     bool lost; /* given up: whoever wants that relay again needs another connection */
     struct session session;
@@ -21,9 +21,9 @@ struct link {
     uint16_t clusters[HOST_CLUSTERS_MAX];
 };
 
-/* It is made in the background.  `door`: our CURVE secret. */
+/* It is made in the background.  `site_key`: our CURVE secret. */
 struct link *link_open(const struct address *at, const uint8_t relay[static KEY_SIZE],
-                       const uint8_t door[static KEY_SIZE], instant now);
+                       const uint8_t site_key[static KEY_SIZE], instant now);
 void link_connect(struct link *l, const char *ip);
 void link_close(struct link **link);
 

@@ -36,7 +36,7 @@ struct asked_member {
 
 struct members {
     struct folder *folder;
-    const struct host_door *door;
+    const struct host_site_key *site_key;
     int epoll, sockets[2]; /* for IPv4 and IPv6; -1 until they are needed */
     void *mark;
     struct asked_member of[MEMBERS_MAX];
@@ -44,12 +44,13 @@ struct members {
     instant next_turn;
 };
 
-struct members *members_open(struct folder *folder, const struct host_door *door, int epoll, void *mark)
+struct members *members_open(struct folder *folder, const struct host_site_key *site_key, int epoll,
+                             void *mark)
 {
     struct members *m = calloc(1, sizeof *m);
     if (m)
         *m = (struct members){
-            .folder = folder, .door = door, .epoll = epoll, .sockets = {-1, -1}, .mark = mark};
+            .folder = folder, .site_key = site_key, .epoll = epoll, .sockets = {-1, -1}, .mark = mark};
     return m;
 }
 
@@ -132,8 +133,8 @@ static bool derive_key(const struct members *m, struct asked_member *a, const st
     uint8_t curve[KEY_SIZE];
     if (memcmp(a->public, c->member.key, KEY_SIZE) == 0)
         return true;
-    keys_curve_base(a->key.site, m->door->secret);
-    if (!keys_curve_public(curve, c->member.key) || !host_query_derive(&a->key, m->door->secret, curve))
+    keys_curve_base(a->key.site, m->site_key->secret);
+    if (!keys_curve_public(curve, c->member.key) || !host_query_derive(&a->key, m->site_key->secret, curve))
         return false;
     memcpy(a->public, c->member.key, KEY_SIZE);
     return true;

@@ -12,8 +12,9 @@
 
 struct members;
 
-/* Its sockets are added to `epoll` with `mark`.  The folder and the door must outlive it. */
-struct members *members_open(struct folder *folder, const struct host_door *door, int epoll, void *mark);
+/* Its sockets are added to `epoll` with `mark`.  The folder and the site key must outlive it. */
+struct members *members_open(struct folder *folder, const struct host_site_key *site_key, int epoll,
+                             void *mark);
 void members_close(struct members **members);
 
 /* Sends the questions that are due, and returns when to call again.  `needed`: they are the source of news. */

@@ -26,7 +26,7 @@ static struct link *find_link(const struct host *h, const struct host_relay *r)
 
 /* The cluster whose key opens the relay for all that use it, now or later: the first one whose key was not refused.  Where all were, all are
  * tried anew. */
-static int choose_door(const struct host *h, const struct host_relay *r)
+static int choose_site_key(const struct host *h, const struct host_relay *r)
 {
     int any = 0;
     for (int i = h->n - 1; i >= 0; i--)
@@ -53,9 +53,9 @@ static struct link *need_link(struct host *h, const struct host_relay *r, instan
     if (!l && h->n_links == LINKS_MAX)
         tell_too_many(h);
     if (!l && h->n_links < LINKS_MAX) {
-        int door = choose_door(h, r);
-        l = h->links[h->n_links++] = link_open(&r->at, r->key, h->of[door]->door.secret, now);
-        l->door = door;
+        int site_key = choose_site_key(h, r);
+        l = h->links[h->n_links++] = link_open(&r->at, r->key, h->of[site_key]->site_key.secret, now);
+        l->site_key = site_key;
         zpoller_add(h->poller, l->socket);
         zpoller_add(h->poller, l->events);
     }
@@ -126,7 +126,7 @@ static void give_up(struct host *h, struct link *l, const char *why, instant now
         return;
     l->lost = true;
     h->why = why;
-    names_lost(h->of[l->door], l, now);
+    names_lost(h->of[l->site_key], l, now);
     for (int i = 0; i < h->n; i++) {
         int slot = slot_of(h->of[i], l);
         struct choice *c = &h->of[i]->choice;
@@ -158,7 +158,7 @@ static struct followed *find_cluster(const struct host *h, const struct link *l,
                                      int *slot)
 {
     for (int i = 0; i < h->n; i++)
-        if (memcmp(&h->of[i]->door.cluster, id, sizeof *id) == 0 &&
+        if (memcmp(&h->of[i]->site_key.cluster, id, sizeof *id) == 0 &&
             (*slot = slot_of(h->of[i], l)) != CHOICE_NONE)
             return h->of[i];
     return NULL;
@@ -204,7 +204,7 @@ static bool on_news(struct host *h, struct link *l, const uint8_t *bytes, size_t
     if (!f)
         return true;
     member_id before = f->follow.route.primary;
-    log_as(f->door.name, f->self.member.name);
+    log_as(f->site_key.name, f->self.member.name);
     bool refused = followed_news(f, slot, &news, &behind, now);
     if (!instant_is_never(l->session.pinged))
         followed_note_answer(f, slot, l->session.pinged, now);
@@ -225,7 +225,7 @@ static bool on_members(struct host *h, struct link *l, const uint8_t *bytes, siz
     if (!f)
         return true;
     bool knew = f->known;
-    log_as(f->door.name, f->self.member.name);
+    log_as(f->site_key.name, f->self.member.name);
     bool good = followed_members(f, &m, now);
     if (good && !knew) /* news that came before could not be judged */
         session_greet(&l->session);
@@ -269,7 +269,7 @@ static bool on_pong(struct host *h, struct link *l, const uint8_t *bytes, size_t
 static void on_message(struct host *h, struct link *l, const uint8_t *bytes, size_t n, instant now)
 {
     bool refused = true;
-    names_reached(h->of[l->door], l);
+    names_reached(h->of[l->site_key], l);
     for (int i = 0; i < h->n; i++) {
         int slot = slot_of(h->of[i], l);
         if (slot != CHOICE_NONE)
@@ -303,7 +303,7 @@ bool relays_take_messages(struct host *h)
         more = more || taken == MESSAGES_PER_TURN;
         enum link_fate fate = link_fate(l);
         if (fate == LINK_SHUT_OUT)
-            h->of[l->door]->shut_out = h->of[l->door]->key_refused = true;
+            h->of[l->site_key]->shut_out = h->of[l->site_key]->key_refused = true;
         if (fate != LINK_HOLDS)
             give_up(h, l, fate == LINK_SHUT_OUT ? key_refused : "the connection was refused or reset",
                     clock_now());
@@ -345,13 +345,13 @@ static void say_hello(struct host *h, struct link *l)
     first = h->of[l->clusters[0]];
     hello.reads = HOSTS_VERSION;
     snprintf(hello.name, sizeof hello.name, "%s", first->self.member.name);
-    snprintf(hello.site, sizeof hello.site, "%s", first->door.site);
+    snprintf(hello.site, sizeof hello.site, "%s", first->site_key.site);
     hello.n = (uint16_t)l->n;
     for (int i = 0; i < l->n; i++) {
         const struct followed *f = h->of[l->clusters[i]];
         hello.known[i] = followed_known(f, slot_of(f, l));
         hello.known[i].first = is_first(f, slot_of(f, l));
-        door_proof(hello.known[i].proof, &f->door.cluster, f->door.secret, l->relay);
+        site_key_proof(hello.known[i].proof, &f->site_key.cluster, f->site_key.secret, l->relay);
     }
     link_send(l, h->out, wire_put_hosts_hello(h->out, &hello));
 }

@@ -1,4 +1,4 @@
-/* auth.c: see gate.h.  The doors are sorted by key, then by cluster. */
+/* auth.c: see auth.h.  The site keys are sorted by key, then by cluster. */
 #include "node/hosts/relay/auth.h"
 
 #include "mesh/io/crypto/keys.h"
@@ -10,7 +10,7 @@ struct gate {
     uint64_t refused;
     bool complete;
     int n;
-    struct gate_door *doors;
+    struct gate_site_key *site_keys;
 };
 
 struct gate *relay_auth_open(void)
@@ -29,7 +29,7 @@ void relay_auth_close(struct gate **gate)
     if (!g)
         return;
     zsock_destroy(&g->socket);
-    free(g->doors);
+    free(g->site_keys);
     free(g);
 }
 
@@ -48,51 +48,51 @@ uint64_t relay_auth_refused(const struct gate *g)
     return g->refused;
 }
 
-/* ---- the doors --------------------------------------------------------------------------------------------------------- */
+/* ---- the site keys --------------------------------------------------------------------------------------------------------- */
 
 static int compare_keys(const void *a, const void *b)
 {
-    const struct gate_door *x = a, *y = b;
+    const struct gate_site_key *x = a, *y = b;
     int keys = memcmp(x->key, y->key, KEY_SIZE);
     return keys ? keys : (int)x->cluster - (int)y->cluster;
 }
 
-void relay_auth_set(struct gate *g, uint16_t cluster, const struct gate_door *doors, int n)
+void relay_auth_set(struct gate *g, uint16_t cluster, const struct gate_site_key *site_keys, int n)
 {
     int kept = 0;
     for (int i = 0; i < g->n; i++)
-        if (g->doors[i].cluster != cluster)
-            g->doors[kept++] = g->doors[i];
-    struct gate_door *all = realloc(g->doors, (size_t)(kept + n + 1) * sizeof *all);
+        if (g->site_keys[i].cluster != cluster)
+            g->site_keys[kept++] = g->site_keys[i];
+    struct gate_site_key *all = realloc(g->site_keys, (size_t)(kept + n + 1) * sizeof *all);
     g->n = kept;
     if (!all)
         return; /* nobody of that cluster is let in */
     for (int i = 0; i < n; i++) {
-        all[kept + i] = doors[i];
+        all[kept + i] = site_keys[i];
         all[kept + i].cluster = cluster;
     }
-    g->doors = all;
+    g->site_keys = all;
     g->n = kept + n;
     qsort(all, (size_t)g->n, sizeof *all, compare_keys);
 }
 
-static const struct gate_door *find_key(const struct gate *g, const uint8_t key[static KEY_SIZE], int *n)
+static const struct gate_site_key *find_key(const struct gate *g, const uint8_t key[static KEY_SIZE], int *n)
 {
     int low = 0, high = g->n;
     while (low < high) {
         int middle = (low + high) / 2;
-        if (memcmp(g->doors[middle].key, key, KEY_SIZE) < 0)
+        if (memcmp(g->site_keys[middle].key, key, KEY_SIZE) < 0)
             low = middle + 1;
         else
             high = middle;
     }
     *n = 0;
-    while (low + *n < g->n && memcmp(g->doors[low + *n].key, key, KEY_SIZE) == 0)
+    while (low + *n < g->n && memcmp(g->site_keys[low + *n].key, key, KEY_SIZE) == 0)
         ++*n;
-    return *n ? &g->doors[low] : NULL;
+    return *n ? &g->site_keys[low] : NULL;
 }
 
-const struct gate_door *relay_auth_find(const struct gate *g, const char *name, int *n)
+const struct gate_site_key *relay_auth_find(const struct gate *g, const char *name, int *n)
 {
     uint8_t key[KEY_SIZE];
     *n = 0;
@@ -105,13 +105,13 @@ const struct gate_door *relay_auth_find(const struct gate *g, const char *name, 
 static bool is_welcome(const struct gate *g, zmsg_t *request, char name[static GATE_NAME_SIZE])
 {
     zframe_t *part[PARTS_MAX] = {zmsg_first(request)};
-    int n = 1, doors;
+    int n = 1, site_keys;
     while (n < PARTS_MAX && (part[n] = zmsg_next(request)))
         n++;
     if (n != 7 || !zframe_streq(part[5], "CURVE") || zframe_size(part[6]) != KEY_SIZE)
         return false;
     hex_put(name, zframe_data(part[6]), KEY_SIZE);
-    return find_key(g, zframe_data(part[6]), &doors) != NULL;
+    return find_key(g, zframe_data(part[6]), &site_keys) != NULL;
 }
 
 void relay_auth_serve(struct gate *g)

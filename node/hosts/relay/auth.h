@@ -1,4 +1,4 @@
-/* auth.h: who may connect to this relay: whoever has the door key of a site, of any cluster that is served (mesh/io/cluster/roster_site_keys.h).
+/* auth.h: who may connect to this relay: whoever has a site key of any cluster that is served (mesh/io/cluster/roster_site_keys.h).
  *
  * ZeroMQ asks during a connection's handshake (ZAP, RFC 27), and each message brings back what was answered then: the key.  A key that is not
  * valid any more lets no message in either, so that taking it back ends the connections that it made. */
@@ -11,7 +11,7 @@
 
 enum { GATE_NAME_SIZE = 2 * KEY_SIZE + 1 };
 
-struct gate_door {
+struct gate_site_key {
     uint8_t key[KEY_SIZE];
     uint16_t cluster; /* the caller's number */
     char site[NAME_SIZE];
@@ -25,17 +25,17 @@ struct gate *relay_auth_open(void);
 void relay_auth_close(struct gate **gate);
 zsock_t *relay_auth_socket(struct gate *g);
 
-/* Takes the place of all doors of that cluster. */
-void relay_auth_set(struct gate *g, uint16_t cluster, const struct gate_door *doors, int n);
+/* Takes the place of all site keys of that cluster. */
+void relay_auth_set(struct gate *g, uint16_t cluster, const struct gate_site_key *site_keys, int n);
 /* Answers those who ask, a bounded number. */
 void relay_auth_serve(struct gate *g);
-/* Does it know the doors of all clusters by now?  Until then whoever has another key may be right: it is sent away without a word, and
+/* Does it know the site keys of all clusters by now?  Until then whoever has another key may be right: it is sent away without a word, and
  * tries again soon. */
 void relay_auth_complete(struct gate *g, bool complete);
 /* Connections refused so far. */
 uint64_t relay_auth_refused(const struct gate *g);
 
-/* The doors of a key, by its name as ZeroMQ gives it back ("User-Id"); *n of them, one for each cluster.  NULL: it is not valid. */
-const struct gate_door *relay_auth_find(const struct gate *g, const char *name, int *n);
+/* The entries of a key, by its name as ZeroMQ gives it back ("User-Id"); *n of them, one for each cluster.  NULL: it is not valid. */
+const struct gate_site_key *relay_auth_find(const struct gate *g, const char *name, int *n);
 
 #endif

@@ -109,38 +109,38 @@ static bool take_news(struct served *s, const json_t *answer)
     return good;
 }
 
-static bool same_doors(const struct served *s, const struct gate_door *doors, int n)
+static bool same_site_keys(const struct served *s, const struct gate_site_key *site_keys, int n)
 {
-    bool same = n == s->n_doors;
+    bool same = n == s->n_site_keys;
     for (int i = 0; same && i < n; i++)
-        same = memcmp(doors[i].key, s->doors[i].key, KEY_SIZE) == 0 &&
-               strcmp(doors[i].site, s->doors[i].site) == 0;
+        same = memcmp(site_keys[i].key, s->site_keys[i].key, KEY_SIZE) == 0 &&
+               strcmp(site_keys[i].site, s->site_keys[i].site) == 0;
     return same;
 }
 
-/* The doors as the roster has them.  Its lines are verified once more: large structs, and rarely needed. */
-static bool read_doors(struct served *s, const char *file, const char *text, struct problem *err)
+/* The site keys as the roster has them.  Its lines are verified once more: large structs, and rarely needed. */
+static bool read_site_keys(struct served *s, const char *file, const char *text, struct problem *err)
 {
     struct cluster *c = calloc(1, sizeof *c);
     struct roster *r = calloc(1, sizeof *r);
-    struct door_line lines[HOST_SITES_MAX];
+    struct site_key_line lines[HOST_SITES_MAX];
     int news;
     bool good = c && r && cluster_parse(file, strlen(file), "cluster file", c, err) &&
                 (!text[0] || roster_merge(r, c, text, strlen(text), "roster", &news, err));
-    int n = good ? doors_of_roster(lines, r) : 0, n_doors = 0;
-    struct gate_door doors[2 * HOST_SITES_MAX] = {0};
+    int n = good ? site_keys_of_roster(lines, r) : 0, n_site_keys = 0;
+    struct gate_site_key site_keys[2 * HOST_SITES_MAX] = {0};
     for (int i = 0; i < n; i++)
         for (int k = 0; k < lines[i].n_keys; k++) {
-            struct gate_door *d = &doors[n_doors++];
+            struct gate_site_key *d = &site_keys[n_site_keys++];
             memcpy(d->key, lines[i].keys[k], KEY_SIZE);
             memcpy(d->site, lines[i].site, sizeof d->site);
         }
     if (good)
         s->attested = c->attested;
-    if (good && !same_doors(s, doors, n_doors)) {
-        s->doors_changed = true;
-        memcpy(s->doors, doors, sizeof doors);
-        s->n_doors = n_doors;
+    if (good && !same_site_keys(s, site_keys, n_site_keys)) {
+        s->site_keys_changed = true;
+        memcpy(s->site_keys, site_keys, sizeof site_keys);
+        s->n_site_keys = n_site_keys;
     }
     free(c);
     free(r);
@@ -159,7 +159,7 @@ static bool take_members(struct served *s, const json_t *answer)
         return false;
     }
     char *copy = strdup(file), *roster = strdup(text);
-    if (!copy || !roster || !read_doors(s, file, text, &problem)) {
+    if (!copy || !roster || !read_site_keys(s, file, text, &problem)) {
         log_problem(LOG_LEVEL_WARNING, "roster-refused", &problem);
         free(copy);
         free(roster);
@@ -189,9 +189,9 @@ static enum served_news take_answer(struct served *s, const json_t *answer, inst
     s->heard = now;
     s->again = now;
     snprintf(s->digest, sizeof s->digest, "%s", json_flag(answer, "more") ? "" : json_text(answer, "digest"));
-    bool doors = s->doors_changed;
-    s->doors_changed = false;
-    return doors ? SERVED_DOORS : SERVED_NEWS;
+    bool site_keys = s->site_keys_changed;
+    s->site_keys_changed = false;
+    return site_keys ? SERVED_SITE_KEYS : SERVED_NEWS;
 }
 
 /* A member that does not take us as a relay yet (another one may not know relays) is told again. */

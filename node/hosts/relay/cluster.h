@@ -37,9 +37,9 @@ struct served {
     struct attestation attested; /* hosts cannot verify the steps before it */
     uint64_t roster;
     char *cluster_file, *roster_text; /* NULL: none yet */
-    bool doors_changed;               /* since SERVED_DOORS */
-    int n_doors;
-    struct gate_door doors[2 * HOST_SITES_MAX];
+    bool site_keys_changed;           /* since SERVED_SITE_KEYS */
+    int n_site_keys;
+    struct gate_site_key site_keys[2 * HOST_SITES_MAX];
     bool listens;         /* the member has been told where we are, */
     bool introducing;     /* or is being told; */
     instant introduce_at; /* it has refused: not before */
@@ -56,8 +56,8 @@ bool served_judge(struct served *s, instant now);
 /* To be called when one of its talks can be read. */
 enum served_news {
     SERVED_NOTHING,
-    SERVED_NEWS, /* decision, service or roster */
-    SERVED_DOORS /* and doors are others than before */
+    SERVED_NEWS,     /* decision, service or roster */
+    SERVED_SITE_KEYS /* and the site keys have changed */
 };
 enum served_news served_read(struct served *s, instant now);
 

@@ -100,25 +100,25 @@ static bool push_news(struct serve *s)
 /* ---- from hosts -------------------------------------------------------------------------------------------------------- */
 
 /* By the key of its connection, or by a proof that it has another one. */
-static bool is_let_in(const struct serve *s, const struct gate_door *doors, int n,
+static bool is_let_in(const struct serve *s, const struct gate_site_key *site_keys, int n,
                       const struct hosts_known *known)
 {
     static const uint8_t none[HOSTS_PROOF_SIZE];
     int cluster = relay_cluster_find(s->relay, &known->cluster);
     bool in = false;
     for (int i = 0; i < n; i++)
-        in = in || doors[i].cluster == cluster;
+        in = in || site_keys[i].cluster == cluster;
     if (in || cluster == RELAY_NONE || memcmp(known->proof, none, sizeof none) == 0)
         return in;
     const struct served *of = &s->of[cluster];
-    for (int i = 0; i < of->n_doors; i++)
-        in = in || keys_equal(of->doors[i].proof, known->proof, sizeof none);
+    for (int i = 0; i < of->n_site_keys; i++)
+        in = in || keys_equal(of->site_keys[i].proof, known->proof, sizeof none);
     return in;
 }
 
-/* Clusters whose doors its keys do not open are unknown to it. */
-static void on_hello(struct serve *s, uint64_t connection, const struct gate_door *doors, int n_doors,
-                     const uint8_t *bytes, size_t n, instant now)
+/* A host learns nothing of a cluster for which it has no site key. */
+static void on_hello(struct serve *s, uint64_t connection, const struct gate_site_key *site_keys,
+                     int n_site_keys, const uint8_t *bytes, size_t n, instant now)
 {
     static struct hosts_hello h;
     if (!wire_get_hosts_hello(&h, bytes, n)) {
@@ -126,9 +126,9 @@ static void on_hello(struct serve *s, uint64_t connection, const struct gate_doo
         return;
     }
     for (int i = 0; i < h.n; i++)
-        if (!is_let_in(s, doors, n_doors, &h.known[i]))
+        if (!is_let_in(s, site_keys, n_site_keys, &h.known[i]))
             memset(&h.known[i].cluster, 0, sizeof h.known[i].cluster);
-    enum hosts_refusal why = relay_hello(s->relay, connection, doors->site, &h, now);
+    enum hosts_refusal why = relay_hello(s->relay, connection, site_keys->site, &h, now);
     if (why != HOSTS_REFUSAL_NONE) {
         refuse_host(s, connection, why);
         return;
@@ -181,9 +181,10 @@ static void on_message(struct serve *s, uint64_t connection, zmq_msg_t *message,
 {
     const uint8_t *bytes = zmq_msg_data(message);
     size_t n = zmq_msg_size(message);
-    int n_doors;
-    const struct gate_door *doors = relay_auth_find(s->gate, zmq_msg_gets(message, "User-Id"), &n_doors);
-    if (!doors) { /* its key was taken back: it hears no more, and gives us up */
+    int n_site_keys;
+    const struct gate_site_key *site_keys =
+        relay_auth_find(s->gate, zmq_msg_gets(message, "User-Id"), &n_site_keys);
+    if (!site_keys) { /* its key was taken back: it hears no more, and gives us up */
         relay_host_lost(s->relay, connection, now);
         return;
     }
@@ -192,7 +193,7 @@ static void on_message(struct serve *s, uint64_t connection, zmq_msg_t *message,
     switch (hosts_kind(bytes, n)) {
     case HOSTS_HELLO:
         note_connection(s, connection, message);
-        on_hello(s, connection, doors, n_doors, bytes, n, now);
+        on_hello(s, connection, site_keys, n_site_keys, bytes, n, now);
         break;
     case HOSTS_PING: on_ping(s, connection, bytes, n, now); break;
     default: refuse_host(s, connection, HOSTS_REFUSAL_MALFORMED);
@@ -229,10 +230,10 @@ static void on_member(struct serve *s, struct served *of, instant now)
 {
     of->asked_wake = now; /* or it was a question */
     enum served_news news = served_read(of, now);
-    if (news == SERVED_DOORS) {
-        for (int i = 0; i < of->n_doors; i++)
-            door_proof(of->doors[i].proof, &of->id, s->secret, of->doors[i].key);
-        relay_auth_set(s->gate, (uint16_t)of->index, of->doors, of->n_doors);
+    if (news == SERVED_SITE_KEYS) {
+        for (int i = 0; i < of->n_site_keys; i++)
+            site_key_proof(of->site_keys[i].proof, &of->id, s->secret, of->site_keys[i].key);
+        relay_auth_set(s->gate, (uint16_t)of->index, of->site_keys, of->n_site_keys);
         relay_cluster_close(s->relay, of->index, now);
     }
     if (news != SERVED_NOTHING)

@@ -148,18 +148,18 @@ static inline const char *find_parameter(const struct copy *m, const char *name)
 
 static inline const char *sign_site(const struct copy *m, const char *site, bool open)
 {
-    struct door_line door = {.who = ADMIN, .number = 1, .n_keys = open};
-    snprintf(door.site, sizeof door.site, "%s", site);
-    door_sign(line, &m->cluster, &door, doors_version(&m->roster), &keys[ADMIN]);
+    struct site_key_line site_key = {.who = ADMIN, .number = 1, .n_keys = open};
+    snprintf(site_key.site, sizeof site_key.site, "%s", site);
+    site_key_sign(line, &m->cluster, &site_key, site_keys_version(&m->roster), &keys[ADMIN]);
     return line;
 }
 
 static inline int count_open_sites(const struct copy *m)
 {
-    struct door_line doors[HOST_SITES_MAX];
+    struct site_key_line site_keys[HOST_SITES_MAX];
     int open = 0;
-    for (int i = doors_of_roster(doors, &m->roster); i-- > 0;)
-        open += doors[i].n_keys > 0;
+    for (int i = site_keys_of_roster(site_keys, &m->roster); i-- > 0;)
+        open += site_keys[i].n_keys > 0;
     return open;
 }
 

@@ -170,49 +170,52 @@ START_TEST(a_database_without_a_host_name_has_no_relay)
 }
 END_TEST
 
-/* ---- doors ----------------------------------------------------------------------------------------------------------- */
+/* ---- site keys ----------------------------------------------------------------------------------------------------------- */
 
-static struct door_line door(const char *site, uint32_t number, int n_keys)
+static struct site_key_line site_key(const char *site, uint32_t number, int n_keys)
 {
-    struct door_line d = {.who = OPS + 1, .number = number, .n_keys = (uint8_t)n_keys};
+    struct site_key_line d = {.who = OPS + 1, .number = number, .n_keys = (uint8_t)n_keys};
     uint8_t secret[KEY_SIZE];
     strcpy(d.site, site);
     for (int i = 0; i < n_keys; i++)
-        door_derive(secret, d.keys[i], &base.keys[OPS], site, number - (uint32_t)i);
+        site_key_derive(secret, d.keys[i], &base.keys[OPS], site, number - (uint32_t)i);
     return d;
 }
 
-static const char *door_line(const char *site, uint32_t number, int n_keys, uint64_t version)
+static const char *site_key_line(const char *site, uint32_t number, int n_keys, uint64_t version)
 {
     static char line[4][ROSTER_LINE_SIZE];
     static unsigned next;
     char *out = line[next++ % 4];
-    struct door_line d = door(site, number, n_keys);
-    door_sign(out, &base.cluster, &d, version, &base.keys[OPS]);
+    struct site_key_line d = site_key(site, number, n_keys);
+    site_key_sign(out, &base.cluster, &d, version, &base.keys[OPS]);
     return out;
 }
 
-START_TEST(a_door_changes_its_key)
+START_TEST(a_site_key_changes_its_key)
 {
-    struct door_line d[HOST_SITES_MAX], wanted;
+    struct site_key_line d[HOST_SITES_MAX], wanted;
     fresh();
-    wanted = door("fra", 2, 2);
-    ck_assert_msg(take(door_line("fra", 1, 1, 1)), "%s", problem.fact);
-    ck_assert(take(door_line("ams", 1, 1, 2)) && take(door_line("fra", 2, 2, 3)));
-    ck_assert(doors_of_roster(d, &roster) == 2 && strcmp(d[0].site, "ams") == 0 && d[1].n_keys == 2);
+    wanted = site_key("fra", 2, 2);
+    ck_assert_msg(take(site_key_line("fra", 1, 1, 1)), "%s", problem.fact);
+    ck_assert(take(site_key_line("ams", 1, 1, 2)) && take(site_key_line("fra", 2, 2, 3)));
+    ck_assert(site_keys_of_roster(d, &roster) == 2 && strcmp(d[0].site, "ams") == 0 && d[1].n_keys == 2);
     ck_assert(memcmp(d[1].keys, wanted.keys, sizeof wanted.keys) == 0);
-    ck_assert(roster.version == 0 && doors_version(&roster) == 4);
+    ck_assert(roster.version == 0 && site_keys_version(&roster) == 4);
     told_again();
-    ck_assert(take(door_line("fra", 2, 1, 4)) && doors_of_roster(d, &roster) == 2 && d[1].n_keys == 1);
-    ck_assert(take(door_line("fra", 1, 1, 1)) && doors_of_roster(d, &roster) == 2 && d[1].number == 2);
-    ck_assert(take(door_line("fra", 2, 0, 5)) && doors_of_roster(d, &roster) == 2 && d[1].n_keys == 0);
+    ck_assert(take(site_key_line("fra", 2, 1, 4)) && site_keys_of_roster(d, &roster) == 2 &&
+              d[1].n_keys == 1);
+    ck_assert(take(site_key_line("fra", 1, 1, 1)) && site_keys_of_roster(d, &roster) == 2 &&
+              d[1].number == 2);
+    ck_assert(take(site_key_line("fra", 2, 0, 5)) && site_keys_of_roster(d, &roster) == 2 &&
+              d[1].n_keys == 0);
 }
 END_TEST
 
 /* Host and relay compute the same; who has another key, or asks for another cluster, does not. */
 START_TEST(a_host_proves_that_it_has_a_key)
 {
-    uint8_t host[2][KEY_SIZE], door_key[2][KEY_SIZE], relay[KEY_SIZE], relay_public[KEY_SIZE];
+    uint8_t host[2][KEY_SIZE], site_secret[2][KEY_SIZE], relay[KEY_SIZE], relay_public[KEY_SIZE];
     uint8_t proof[HOSTS_PROOF_SIZE], expected[HOSTS_PROOF_SIZE], none[HOSTS_PROOF_SIZE] = {0},
                                                                  small[KEY_SIZE] = {0};
     struct cluster_id other;
@@ -220,17 +223,17 @@ START_TEST(a_host_proves_that_it_has_a_key)
     other = cluster.id;
     other.b[0] ^= 1;
     for (uint32_t i = 0; i < 2; i++)
-        door_derive(host[i], door_key[i], &base.keys[OPS], "fra", i + 1);
-    door_derive(relay, relay_public, &base.keys[DB1], "fra", 1);
-    door_proof(proof, &cluster.id, host[0], relay_public);
-    door_proof(expected, &cluster.id, relay, door_key[0]);
+        site_key_derive(host[i], site_secret[i], &base.keys[OPS], "fra", i + 1);
+    site_key_derive(relay, relay_public, &base.keys[DB1], "fra", 1);
+    site_key_proof(proof, &cluster.id, host[0], relay_public);
+    site_key_proof(expected, &cluster.id, relay, site_secret[0]);
     ck_assert_mem_eq(proof, expected, sizeof proof);
     ck_assert_mem_ne(proof, none, sizeof proof);
-    door_proof(proof, &cluster.id, host[1], relay_public);
+    site_key_proof(proof, &cluster.id, host[1], relay_public);
     ck_assert_mem_ne(proof, expected, sizeof proof);
-    door_proof(proof, &other, host[0], relay_public);
+    site_key_proof(proof, &other, host[0], relay_public);
     ck_assert_mem_ne(proof, expected, sizeof proof);
-    door_proof(proof, &cluster.id, host[0], small);
+    site_key_proof(proof, &cluster.id, host[0], small);
     ck_assert_mem_eq(proof, none, sizeof proof);
 }
 END_TEST
@@ -240,30 +243,30 @@ START_TEST(keys_are_derived)
 {
     uint8_t secret[2][KEY_SIZE], public[4][KEY_SIZE], again[KEY_SIZE];
     fresh();
-    door_derive(secret[0], public[0], &base.keys[OPS], "fra", 1);
-    door_derive(secret[1], again, &base.keys[OPS], "fra", 1);
+    site_key_derive(secret[0], public[0], &base.keys[OPS], "fra", 1);
+    site_key_derive(secret[1], again, &base.keys[OPS], "fra", 1);
     ck_assert(memcmp(secret[0], secret[1], KEY_SIZE) == 0 && memcmp(public[0], again, KEY_SIZE) == 0);
-    door_derive(secret[1], public[1], &base.keys[OPS], "fra", 2);
-    door_derive(secret[1], public[2], &base.keys[OPS], "ams", 1);
-    door_derive(secret[1], public[3], &base.keys[DB1], "fra", 1);
+    site_key_derive(secret[1], public[1], &base.keys[OPS], "fra", 2);
+    site_key_derive(secret[1], public[2], &base.keys[OPS], "ams", 1);
+    site_key_derive(secret[1], public[3], &base.keys[DB1], "fra", 1);
     for (int i = 0; i < 4; i++)
         for (int k = 0; k < i; k++)
             ck_assert_msg(memcmp(public[i], public[k], KEY_SIZE) != 0, "%d and %d", i, k);
 }
 END_TEST
 
-START_TEST(a_door_takes_an_admin)
+START_TEST(a_site_key_takes_an_admin)
 {
     char line[ROSTER_LINE_SIZE];
-    struct door_line d;
+    struct site_key_line d;
     fresh();
-    d = door("fra", 1, 1);
-    door_sign(line, &cluster, &d, 1, &base.keys[DB1]);
+    d = site_key("fra", 1, 1);
+    site_key_sign(line, &cluster, &d, 1, &base.keys[DB1]);
     ck_assert(!take(line) && strstr(problem.fact, "is invalid"));
     d.who = DB1 + 1;
-    door_sign(line, &cluster, &d, 1, &base.keys[DB1]);
+    site_key_sign(line, &cluster, &d, 1, &base.keys[DB1]);
     ck_assert(!take(line) && strstr(problem.fact, "an operator without permission"));
-    ck_assert(!take(door_line("fra", 1, 1, 9000000)) && strstr(problem.fact, "too far ahead"));
+    ck_assert(!take(site_key_line("fra", 1, 1, 9000000)) && strstr(problem.fact, "too far ahead"));
     roster_sign_words(line, &cluster, "door 4 1 Fra!", 1, &base.keys[OPS]);
     ck_assert(!take(line) && strstr(problem.fact, "malformed"));
     ck_assert_int_eq(roster.n, 0);
@@ -271,20 +274,20 @@ START_TEST(a_door_takes_an_admin)
 END_TEST
 
 /* The admin leaves: what the root key has signed anew is taken by members that come later. */
-START_TEST(a_door_outlives_its_author)
+START_TEST(a_site_key_outlives_its_author)
 {
     char revoked[ROSTER_LINE_SIZE], lines[4 * ROSTER_LINE_SIZE];
-    struct door_line d[HOST_SITES_MAX];
+    struct site_key_line d[HOST_SITES_MAX];
     fresh();
-    ck_assert(take(door_line("fra", 1, 1, 1)));
+    ck_assert(take(site_key_line("fra", 1, 1, 1)));
     roster_sign_revocation(revoked, &cluster, OPS + 1, 1, &base.root);
     char *endorsed = parameters_endorse(&roster, &cluster, &base.root);
     snprintf(lines, sizeof lines, "%s%s", revoked, endorsed);
     free(endorsed);
     ck_assert_msg(take(lines), "%s", problem.fact);
-    ck_assert(doors_of_roster(d, &roster) == 1 && d[0].who == MEMBER_NONE && d[0].n_keys == 1);
+    ck_assert(site_keys_of_roster(d, &roster) == 1 && d[0].who == MEMBER_NONE && d[0].n_keys == 1);
     told_again();
-    ck_assert(!take(door_line("fra", 2, 2, 9)));
+    ck_assert(!take(site_key_line("fra", 2, 2, 9)));
 }
 END_TEST
 
@@ -292,7 +295,8 @@ START_TEST(the_order_makes_no_difference)
 {
     uint64_t digest[2];
     fresh();
-    const char *a = door_line("fra", 1, 1, 1), *b = door_line("fra", 2, 2, 1), *c = door_line("ams", 1, 1, 2);
+    const char *a = site_key_line("fra", 1, 1, 1), *b = site_key_line("fra", 2, 2, 1),
+               *c = site_key_line("ams", 1, 1, 2);
     for (int i = 0; i < 2; i++) {
         forget();
         ck_assert(take(i ? a : c) && take(b) && take(i ? c : a));
@@ -308,10 +312,10 @@ START_TEST(sites_are_limited)
     fresh();
     for (int i = 0; i < HOST_SITES_MAX; i++) {
         snprintf(site, sizeof site, "s%d", i);
-        ck_assert(take(door_line(site, 1, 1, (uint64_t)i + 1)));
+        ck_assert(take(site_key_line(site, 1, 1, (uint64_t)i + 1)));
     }
-    ck_assert(!take(door_line("more", 1, 1, 20)) && strstr(problem.fact, "too many site keys"));
-    ck_assert(take(door_line("s0", 2, 2, 21)));
+    ck_assert(!take(site_key_line("more", 1, 1, 20)) && strstr(problem.fact, "too many site keys"));
+    ck_assert(take(site_key_line("s0", 2, 2, 21)));
 }
 END_TEST
 
@@ -322,7 +326,7 @@ START_TEST(members_must_read_them)
     fresh();
     relay_sign(relay, &cluster, &roster, WIT1 + 1, &here, relay_key, &base.keys[WIT1]);
     roster_sign_revocation(revoked, &cluster, DB1 + 1, 1, &base.root);
-    snprintf(both, sizeof both, "%s\n%s", door_line("fra", 1, 1, 1), revoked);
+    snprintf(both, sizeof both, "%s\n%s", site_key_line("fra", 1, 1, 1), revoked);
     ck_assert_int_eq(roster_reads_of(&cluster, relay), ROSTER_READS_HOSTS);
     ck_assert_int_eq(roster_reads_of(&cluster, both), ROSTER_READS_HOSTS);
     ck_assert_int_eq(roster_reads_of(&cluster, revoked), 0);
@@ -339,11 +343,11 @@ int main(void)
     tcase_add_test(tcase, a_revoked_member_has_no_relay);
     tcase_add_test(tcase, a_database_without_a_host_name_has_no_relay);
     tcase = suite_case(suite, "doors");
-    tcase_add_test(tcase, a_door_changes_its_key);
+    tcase_add_test(tcase, a_site_key_changes_its_key);
     tcase_add_test(tcase, keys_are_derived);
     tcase_add_test(tcase, a_host_proves_that_it_has_a_key);
-    tcase_add_test(tcase, a_door_takes_an_admin);
-    tcase_add_test(tcase, a_door_outlives_its_author);
+    tcase_add_test(tcase, a_site_key_takes_an_admin);
+    tcase_add_test(tcase, a_site_key_outlives_its_author);
     tcase_add_test(tcase, the_order_makes_no_difference);
     tcase_add_test(tcase, sites_are_limited);
     tcase_add_test(tcase, members_must_read_them);

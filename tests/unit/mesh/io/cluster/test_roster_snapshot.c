@@ -18,8 +18,8 @@ START_TEST(old_lines_bring_nothing_back)
     submit(sign_revocation(ADMIN));
     member_id bert = add_entry("bert", ROLE_ADMIN);
     submit(sign_parameter(&here, bert, "work_mem", NULL));
-    struct door_line closed = {.who = bert, .number = 1, .site = "fra"};
-    door_sign(line, &here.cluster, &closed, doors_version(&here.roster), &keys[bert]);
+    struct site_key_line closed = {.who = bert, .number = 1, .site = "fra"};
+    site_key_sign(line, &here.cluster, &closed, site_keys_version(&here.roster), &keys[bert]);
     submit(line);
     compact(&here);
     ck_assert(compaction.operators == 2 && compaction.parameters == 1 && compaction.sites == 1);

@@ -5,19 +5,19 @@
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
-static struct host_door door, got;
+static struct host_site_key site_key, got;
 static struct problem problem;
 
 static void setup(void)
 {
     scratch_open();
     problem.fact[0] = '\0';
-    door = (struct host_door){.name = "orders", .site = "fra", .n_relays = 2};
-    memset(door.cluster.b, 0x11, sizeof door.cluster.b);
-    memset(door.root, 0x22, sizeof door.root);
-    memset(door.secret, 0x33, sizeof door.secret);
+    site_key = (struct host_site_key){.name = "orders", .site = "fra", .n_relays = 2};
+    memset(site_key.cluster.b, 0x11, sizeof site_key.cluster.b);
+    memset(site_key.root, 0x22, sizeof site_key.root);
+    memset(site_key.secret, 0x33, sizeof site_key.secret);
     for (int i = 0; i < 2; i++) {
-        struct host_relay *r = &door.relays[i];
+        struct host_relay *r = &site_key.relays[i];
         snprintf(r->site, sizeof r->site, "%s", i ? "ams" : "fra");
         snprintf(r->at.host, sizeof r->at.host, "%s", i ? "fd00::1" : "10.0.0.1");
         r->at.port = 7410;
@@ -34,20 +34,20 @@ START_TEST(what_is_written_is_read)
 {
     struct stat st;
     const char *path = scratch_path("door.key");
-    ck_assert(host_credentials_write(path, &door, &problem));
+    ck_assert(host_credentials_write(path, &site_key, &problem));
     ck_assert_int_eq(stat(path, &st), 0);
     ck_assert_uint_eq(st.st_mode & 0777, 0600);
     ck_assert_msg(host_credentials_read(path, &got, &problem), "%s", problem.fact);
-    ck_assert_mem_eq(&got.cluster, &door.cluster, sizeof door.cluster);
-    ck_assert_mem_eq(got.root, door.root, KEY_SIZE);
-    ck_assert_mem_eq(got.secret, door.secret, KEY_SIZE);
+    ck_assert_mem_eq(&got.cluster, &site_key.cluster, sizeof site_key.cluster);
+    ck_assert_mem_eq(got.root, site_key.root, KEY_SIZE);
+    ck_assert_mem_eq(got.secret, site_key.secret, KEY_SIZE);
     ck_assert_str_eq(got.name, "orders");
     ck_assert_str_eq(got.site, "fra");
     ck_assert_int_eq(got.n_relays, 2);
     for (int i = 0; i < 2; i++) {
-        ck_assert_str_eq(got.relays[i].site, door.relays[i].site);
-        ck_assert(address_equal(&got.relays[i].at, &door.relays[i].at));
-        ck_assert_mem_eq(got.relays[i].key, door.relays[i].key, KEY_SIZE);
+        ck_assert_str_eq(got.relays[i].site, site_key.relays[i].site);
+        ck_assert(address_equal(&got.relays[i].at, &site_key.relays[i].at));
+        ck_assert_mem_eq(got.relays[i].key, site_key.relays[i].key, KEY_SIZE);
     }
 }
 END_TEST
@@ -68,12 +68,12 @@ static const struct refused_row {
     {"one word more", "site fra", "site fra x y z", ":4: the file was not written by"},
 };
 
-START_TEST(what_is_no_door_is_refused)
+START_TEST(what_is_no_site_key_is_refused)
 {
     const struct refused_row *row = &refused_rows[_i];
     char text[4096], *at;
     size_t n;
-    ck_assert(host_credentials_write(scratch_path("good"), &door, &problem));
+    ck_assert(host_credentials_write(scratch_path("good"), &site_key, &problem));
     snprintf(text, sizeof text, "%s", scratch_read("good", &n));
     at = strstr(text, row->from);
     ck_assert_msg(at != NULL, "row \"%s\"", row->name);
@@ -102,7 +102,7 @@ START_TEST(what_people_save_is_read)
     const struct saved_row *row = &saved_rows[_i];
     size_t n, size = 0;
     char *changed = NULL;
-    ck_assert(host_credentials_write(scratch_path("good"), &door, &problem));
+    ck_assert(host_credentials_write(scratch_path("good"), &site_key, &problem));
     const char *text = scratch_read("good", &n);
     FILE *f = open_memstream(&changed, &size);
     fputs(row->begin, f);
@@ -118,29 +118,29 @@ START_TEST(what_people_save_is_read)
     free(changed);
     ck_assert_msg(host_credentials_read(scratch_path("door.key"), &got, &problem), "row \"%s\": %s",
                   row->name, problem.fact);
-    ck_assert_mem_eq(&got, &door, sizeof door);
+    ck_assert_mem_eq(&got, &site_key, sizeof site_key);
 }
 END_TEST
 
-START_TEST(a_missing_door_tells_what_to_do)
+START_TEST(a_missing_site_key_tells_what_to_do)
 {
     ck_assert(!host_credentials_read(scratch_path("none"), &got, &problem));
     ck_assert_ptr_nonnull(strstr(problem.hint, "pgmesh hosts key"));
 }
 END_TEST
 
-START_TEST(a_door_that_others_can_read_is_refused)
+START_TEST(a_site_key_that_others_can_read_is_refused)
 {
-    ck_assert(host_credentials_write(scratch_path("door.key"), &door, &problem));
+    ck_assert(host_credentials_write(scratch_path("door.key"), &site_key, &problem));
     ck_assert_int_eq(chmod(scratch_path("door.key"), 0644), 0);
     ck_assert(!host_credentials_read(scratch_path("door.key"), &got, &problem));
 }
 END_TEST
 
-START_TEST(a_door_without_a_relay_is_refused)
+START_TEST(a_site_key_without_a_relay_is_refused)
 {
-    door.n_relays = 0;
-    ck_assert(host_credentials_write(scratch_path("door.key"), &door, &problem));
+    site_key.n_relays = 0;
+    ck_assert(host_credentials_write(scratch_path("door.key"), &site_key, &problem));
     ck_assert(!host_credentials_read(scratch_path("door.key"), &got, &problem));
     ck_assert_ptr_nonnull(strstr(problem.fact, "lacks one of the required lines"));
 }
@@ -160,21 +160,21 @@ static void roster_take(const char *line)
                   problem.fact);
 }
 
-START_TEST(the_cluster_of_the_door_with_another_root_key_by_now)
+START_TEST(the_cluster_of_the_site_key_with_another_root_key_by_now)
 {
     char line[ROSTER_LINE_SIZE];
     struct key next;
     cluster_base_make(&base);
-    door.cluster = base.cluster.id;
-    memcpy(door.root, base.root.public, KEY_SIZE);
-    ck_assert(host_credentials_opens(&door, &base.cluster, &roster));
+    site_key.cluster = base.cluster.id;
+    memcpy(site_key.root, base.root.public, KEY_SIZE);
+    ck_assert(host_credentials_opens(&site_key, &base.cluster, &roster));
     keys_generate(&next, NULL);
     roster_sign_root(line, &base.cluster, next.public, 2, &base.root);
     roster_take(line);
     ck_assert_mem_eq(base.cluster.root, next.public, KEY_SIZE);
-    ck_assert(host_credentials_opens(&door, &base.cluster, &roster));
-    door.cluster.b[0] ^= 1;
-    ck_assert(!host_credentials_opens(&door, &base.cluster, &roster));
+    ck_assert(host_credentials_opens(&site_key, &base.cluster, &roster));
+    site_key.cluster.b[0] ^= 1;
+    ck_assert(!host_credentials_opens(&site_key, &base.cluster, &roster));
 }
 END_TEST
 
@@ -184,8 +184,8 @@ START_TEST(a_root_key_that_only_hands_over_to_ours_is_not_ours)
     char line[ROSTER_LINE_SIZE];
     struct key thief, voter;
     cluster_base_make(&base);
-    door.cluster = base.cluster.id;
-    memcpy(door.root, base.root.public, KEY_SIZE);
+    site_key.cluster = base.cluster.id;
+    memcpy(site_key.root, base.root.public, KEY_SIZE);
     keys_generate(&thief, NULL);
     keys_generate(&voter, NULL);
     cluster_sign_record(&base.cluster, &thief);
@@ -198,11 +198,11 @@ START_TEST(a_root_key_that_only_hands_over_to_ours_is_not_ours)
     roster_take(line);
     roster_sign_root(line, &base.cluster, base.root.public, 3, &thief);
     roster_take(line);
-    ck_assert_mem_eq(base.cluster.root, door.root, KEY_SIZE);
-    ck_assert_mem_eq(&base.cluster.id, &door.cluster, sizeof door.cluster);
+    ck_assert_mem_eq(base.cluster.root, site_key.root, KEY_SIZE);
+    ck_assert_mem_eq(&base.cluster.id, &site_key.cluster, sizeof site_key.cluster);
     ck_assert_mem_eq(base.cluster.members[DB1].member.key, voter.public,
                      KEY_SIZE); /* the harm that it would do */
-    ck_assert(!host_credentials_opens(&door, &base.cluster, &roster));
+    ck_assert(!host_credentials_opens(&site_key, &base.cluster, &roster));
 }
 END_TEST
 
@@ -212,12 +212,12 @@ int main(void)
     TCase *t = suite_case(s, "host_door");
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, what_is_written_is_read);
-    tcase_add_loop_test(t, what_is_no_door_is_refused, 0, ROWS(refused_rows));
+    tcase_add_loop_test(t, what_is_no_site_key_is_refused, 0, ROWS(refused_rows));
     tcase_add_loop_test(t, what_people_save_is_read, 0, ROWS(saved_rows));
-    tcase_add_test(t, a_missing_door_tells_what_to_do);
-    tcase_add_test(t, a_door_that_others_can_read_is_refused);
-    tcase_add_test(t, a_door_without_a_relay_is_refused);
-    tcase_add_test(t, the_cluster_of_the_door_with_another_root_key_by_now);
+    tcase_add_test(t, a_missing_site_key_tells_what_to_do);
+    tcase_add_test(t, a_site_key_that_others_can_read_is_refused);
+    tcase_add_test(t, a_site_key_without_a_relay_is_refused);
+    tcase_add_test(t, the_cluster_of_the_site_key_with_another_root_key_by_now);
     tcase_add_test(t, a_root_key_that_only_hands_over_to_ours_is_not_ours);
     return suite_run(s);
 }

@@ -4,27 +4,27 @@
 
 #include <string.h>
 
-static struct host_door door, got;
+static struct host_site_key site_key, got;
 static char line[HOST_LINE_SIZE], bent[HOST_LINE_SIZE + 8];
 
 static void make(int relays, size_t name)
 {
-    memset(&door, 0, sizeof door);
+    memset(&site_key, 0, sizeof site_key);
     keys_begin();
-    keys_random(&door.cluster, sizeof door.cluster);
-    keys_random(door.root, sizeof door.root);
-    keys_random(door.secret, sizeof door.secret);
-    memset(door.name, 'o', name);
-    memset(door.site, 'f', name);
-    door.n_relays = relays;
+    keys_random(&site_key.cluster, sizeof site_key.cluster);
+    keys_random(site_key.root, sizeof site_key.root);
+    keys_random(site_key.secret, sizeof site_key.secret);
+    memset(site_key.name, 'o', name);
+    memset(site_key.site, 'f', name);
+    site_key.n_relays = relays;
     for (int i = 0; i < relays; i++) {
-        struct host_relay *r = &door.relays[i];
+        struct host_relay *r = &site_key.relays[i];
         memset(r->site, 'l', name);
         keys_random(r->key, sizeof r->key);
         r->at =
             (struct address){.host = "fd00:1111:2222:3333:4444:5555:6666:7777", .port = (uint16_t)(7410 + i)};
     }
-    host_token_put(line, &door);
+    host_token_put(line, &site_key);
 }
 
 START_TEST(what_was_put_in_comes_out)
@@ -34,7 +34,7 @@ START_TEST(what_was_put_in_comes_out)
         for (size_t name = 1; name < NAME_SIZE; name++) {
             make(relays, name);
             ck_assert_msg(host_token_get(&got, line, &problem), "%s", problem.fact);
-            ck_assert_mem_eq(&got, &door, sizeof door);
+            ck_assert_mem_eq(&got, &site_key, sizeof site_key);
             ck_assert_uint_eq(
                 strspn(line, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"),
                 strlen(line));

@@ -113,19 +113,19 @@ START_TEST(a_cluster_file_that_fits_in_no_message_is_refused)
 }
 END_TEST
 
-START_TEST(doors_are_told_by_the_next_answer_if_this_one_is_damaged)
+START_TEST(site_keys_are_told_by_the_next_answer_if_this_one_is_damaged)
 {
     char line[ROSTER_LINE_SIZE], text[ROSTER_LINE_SIZE + 32];
-    struct door_line door = {
+    struct site_key_line site_key = {
         .who = base.cluster.members[OPS].member.id, .number = 1, .site = "fra", .n_keys = 1};
     json_t *all = members(10);
-    door_sign(line, &base.cluster, &door, 1, &base.keys[OPS]);
+    site_key_sign(line, &base.cluster, &site_key, 1, &base.keys[OPS]);
     snprintf(text, sizeof text, "pgmesh-roster 1\n%s\n", line);
     json_object_set_new(all, "roster", json_string(text));
     json_object_set_new(all, "news", json_string("00"));
     ck_assert_int_eq(answer(all), SERVED_NOTHING);
-    ck_assert_int_eq(answer(NULL), SERVED_DOORS);
-    ck_assert_int_eq(served.n_doors, 1);
+    ck_assert_int_eq(answer(NULL), SERVED_SITE_KEYS);
+    ck_assert_int_eq(served.n_site_keys, 1);
     ck_assert_int_eq(answer(NULL), SERVED_NEWS);
 }
 END_TEST
@@ -182,7 +182,7 @@ int main(void)
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, a_reformation_takes_the_place_of_what_former_voters_decided);
     tcase_add_test(t, a_cluster_file_that_fits_in_no_message_is_refused);
-    tcase_add_test(t, doors_are_told_by_the_next_answer_if_this_one_is_damaged);
+    tcase_add_test(t, site_keys_are_told_by_the_next_answer_if_this_one_is_damaged);
     tcase_add_test(t, sums_that_the_member_may_not_have_heard_are_told_again);
     tcase_add_test(t, hosts_are_told_that_the_member_is_silent);
     tcase_add_test(t, a_member_that_went_away_is_asked_for_an_answer_at_once);
