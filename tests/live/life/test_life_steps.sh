@@ -3,7 +3,7 @@
 # NO CLUSTER
 . "$(dirname "$0")/../lib.sh"
 live_name=life_steps LIFE=$LIVE_ROOT/tests/live/life
-# shellcheck source=life/plan.sh
+# shellcheck source=plan.sh
 . "$LIFE/plan.sh"
 
 # A synopsis such as "pgmesh hba [show] | add RULE... | set FILE" gives "hba show", "hba add" and "hba set".
