@@ -4,11 +4,35 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *const state_names[] = {"own", "altered", "primary", "refused", "other"};
+static const char *const state_names[] = {"in force", "own",     "altered", "primary", "refused",
+                                          "managed",  "restart", "unknown", "unknown", "other"};
 
 const char *parameter_state_name(enum parameter_state state)
 {
     return state_names[state];
+}
+
+enum { STATE_BITS = 4, STATE_MASK = 15 };
+
+void parameter_states_set(struct parameter_states *states, unsigned position, enum parameter_state state)
+{
+    unsigned group = position / PARAMETER_GROUP_STATES;
+    if (group >= PARAMETER_GROUPS_MAX)
+        return;
+
+    states->of[group].states |= (uint64_t)state << (position % PARAMETER_GROUP_STATES * STATE_BITS);
+    if (group >= states->n)
+        states->n = (uint8_t)(group + 1);
+}
+
+enum parameter_state parameter_states_get(const struct parameter_states *states, unsigned position)
+{
+    unsigned group = position / PARAMETER_GROUP_STATES;
+    if (group >= states->n)
+        return PARAMETER_UNKNOWN;
+
+    uint64_t state = states->of[group].states >> (position % PARAMETER_GROUP_STATES * STATE_BITS) & STATE_MASK;
+    return state < PARAMETER_OTHER ? (enum parameter_state)state : PARAMETER_OTHER;
 }
 
 static void add_result(struct parameter_results *list, enum parameter_state state, const char *name,

@@ -12,6 +12,7 @@
 
 #include "mesh/wire/commit_library.h"
 #include "mesh/wire/finding.h"
+#include "mesh/wire/parameter_result.h"
 #include "policy/instant.h"
 #include "policy/record.h"
 
@@ -275,6 +276,10 @@ struct pg_sample {
     bool restart_here; /* a primary's: one of them went down, which only a restart as the primary brings: standbys keep what it has */
     uint32_t parameters; /* which set of the whole cluster's parameters this host has looked at (digest); 0: none */
     char parameters_apart[PG_DETAIL_SIZE]; /* where it has others: "own NAME=VALUE; altered ...; primary ...; refused NAME: REASON" */
+    uint32_t states_digest; /* of the parameters, with their list expanded, that parameter_states describes */
+    struct parameter_states parameter_states;
+    int64_t loaded_us;   /* wall clock: when PostgreSQL last loaded its configuration */
+    int64_t verified_us; /* the loaded_us for which parameter_states was determined */
     uint32_t hba_own, hba_own_count; /* digest and number of this server's own pg_hba rules; digest 0: not known */
     uint8_t ssl;                     /* enum pg_ssl */
     uint32_t archive_files;                /* that wait for the archive of a primary */

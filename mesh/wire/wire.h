@@ -303,6 +303,8 @@ struct heartbeat {
     lsn_t wal_end;                    /* databases that neither serve nor stream: as in struct pg_sample */
     uint32_t wal_end_timeline;
     uint8_t scrub; /* databases: enum scrub_state */
+    uint32_t states_digest; /* databases: as in struct pg_sample; 0: not known */
+    struct parameter_states parameter_states;
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -118,6 +118,8 @@
     X(FLAG, silent) X(NUM, lost) X(TEXT, lost_names) X(TEXT, open_names) X(REST, )
 #define CAVEAT(X) \
     X(NUM, term) X(NUM, drift) X(NUM, cancelled) X(FLAG, measured) X(NUM, lost_bytes) X(NUM, lost_commits) X(REST, )
+#define PARAMETER_GROUP(X) \
+    X(NUM, states)
 #define REPLAYED(X) \
     X(NUM, dir) X(NUM, lsn)
 #define BACKUP_SUCCESS(X) \
@@ -160,6 +162,7 @@
     X(LATER, blocked_ms) X(LATER, restored) \
     X(ROWS, backup_run, restore_tests) \
     X(LATER, wal_end) X(LATER, wal_end_timeline) X(LATER, scrub) \
+    X(LATER, states_digest) X(ROWS, parameter_group, parameter_states) \
     HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
@@ -242,6 +245,7 @@
     X(host_site, struct host_site, HOST_SITE) \
     X(relay_report, struct relay_report, RELAY_REPORT) \
     X(caveat, struct caveat, CAVEAT) \
+    X(parameter_group, struct parameter_group, PARAMETER_GROUP) \
     X(replayed, struct replayed, REPLAYED) \
     X(backup_success, struct backup_success, BACKUP_SUCCESS) \
     X(backup_run, struct backup_run, BACKUP_RUN) \

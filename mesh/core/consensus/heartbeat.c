@@ -179,6 +179,8 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     }
     h->parameters = s->parameters;
     snprintf(h->parameters_apart, sizeof h->parameters_apart, "%s", s->parameters_apart);
+    h->states_digest = s->states_digest;
+    h->parameter_states = s->parameter_states;
     h->restarted = c->directory.restarted;
     h->seal_replay = (uint8_t)(1 + (s->sealed ? s->replay : PG_REPLAY_DONE));
     h->sealed_digest = s->sealed ? s->sealed_digest : 0;

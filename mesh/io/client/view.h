@@ -128,6 +128,8 @@ struct view_estimate {
 /* The WAL that a standby has received and not replayed, if that would delay its promotion noticeably; else 0. */
 long long view_backlog(const struct view_member *m);
 void view_estimate(const struct view *v, struct view_estimate *e);
+/* Chooses the target of a switchover, in which the primary takes part.  Sets only `who` and `blocked`. */
+void view_choose_successor(const struct view *v, struct view_estimate *e);
 /* Who has no answer to an order that the members keep (a restart, or one for a given time): "The member that was asked", or the
  * primary's name; NULL: both know it. */
 const char *view_older(const struct view *v);

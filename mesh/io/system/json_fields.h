@@ -62,7 +62,7 @@ struct json_keys {
         parameters, persons, pg_hba, pg_installed, planned, postgresql, preflight, promises, record,
         refused_parameters, rejected, relays, replicas, replication_addresses, route, rules, schedules, seals,
         server, sessions, since, sites, slot, slots, steps, sync, unserved_s, unsupported, voters,
-        restore_test, cause, votes_refused, within;
+        restore_test, cause, unconfirmed, known_secrets, votes_refused, within;
     field_mixed candidate, command, from, id, lsn, member, pending_restart, postgres, settings, to, until, up,
         waiting;
 };
@@ -72,7 +72,7 @@ struct json_words {
     struct { char none, connected, connecting, stalled; } contact;
     struct { char waiting, taken, recalled; } invitation;
     struct { char off, missing, loaded; } library;
-    struct { char own, altered, primary, refused, other, away, looking, restart, unsupported; } parameter;
+    struct { char own, altered, primary, refused, other, away, looking, restart, unsupported, managed, unknown; } parameter;
     struct { char waits, goes, stopped; } planned;
     struct { char none, open, held; } pooler;
     struct { char none, opening, up; } relay;
