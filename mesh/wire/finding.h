@@ -163,6 +163,10 @@ enum finding_effect {
       "a restored copy is kept next to its data", "run \"pgmesh restore --beside --remove\" there when you are done", "") \
     X(UNTESTED, 59, "untested_postgresql", FINDING_WARNS_PRIMARY | FINDING_CAN_WAIT, \
       "its major version of PostgreSQL is newer than its pgmesh was tested with", "upgrade pgmesh", "") \
+    X(UNREACHABLE, 58, "unreachable", FINDING_DEFECT | FINDING_WARNS_STANDBY, \
+      "other members cannot connect to its PostgreSQL, so a switchover to it is refused", \
+      "check its firewall, pg_listen and TLS certificate", \
+      "The primary, or every observer, [cannot connect](../guides/maintenance.md#connection-tests) to this standby") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),

@@ -11,6 +11,7 @@
 #define PGMESH_MESH_WIRE_PG_H
 
 #include "mesh/wire/commit_library.h"
+#include "mesh/wire/connect_test.h"
 #include "mesh/wire/finding.h"
 #include "mesh/wire/parameter_result.h"
 #include "policy/instant.h"
@@ -111,6 +112,15 @@ struct pg_following {
     char refusal[2 * TEXT_SIZE];
 };
 
+/* Before a major upgrade, the primary asks the standbys for a dry run with the new programs.  A request is a serial
+ * number times VERSION_TRIAL_MAJORS, plus the major version. */
+enum { VERSION_TRIAL_NONE = 1, VERSION_TRIAL_MAJORS = 100 };
+struct version_trial {
+    uint32_t asked;    /* the primary's request, or 0 */
+    uint32_t answered; /* the last request that was carried out; 0 if the member's version makes no trials */
+    char error[2 * TEXT_SIZE]; /* empty if the server would start */
+};
+
 struct pg_goal {
     uint64_t seq; /* rises with every goal of this start; samples repeat it */
     enum pg_goal_kind kind;
@@ -149,6 +159,7 @@ struct pg_goal {
     bool may_follow;           /* The cluster is new and has begun, so a foreign primary may be copied. */
     bool cutover_with_loss;    /* The order below holds without proof, too. */
     uint32_t cutover;          /* INIT: the number of an operator's order to end that following; 0: none is pending */
+    uint32_t version_trial;    /* FOLLOW: the request of the primary, as in struct version_trial */
     uint8_t n_slots; /* members for which a physical slot is kept (primary) */
     member_id slots[DATABASES_MAX];
 };
@@ -292,6 +303,8 @@ struct pg_sample {
     struct pg_standby standbys[DATABASES_MAX];
     struct pg_following following;
     struct commit_library_report commit_library;
+    struct version_trial version_trial;
+    struct connect_failures connect_failures; /* observers, too */
     /* observers */
     uint64_t sql_term;   /* the term whose primary answered, 0 none */
     uint32_t sql_age_ms; /* since it answered, EVIDENCE_NEVER if never */

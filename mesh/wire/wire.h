@@ -305,6 +305,9 @@ struct heartbeat {
     uint8_t scrub; /* databases: enum scrub_state */
     uint32_t states_digest; /* databases: as in struct pg_sample; 0: not known */
     struct parameter_states parameter_states;
+    struct connect_failures connect_failures; /* databases and observers */
+    uint32_t trial_asked, trial_answered;     /* databases: as in struct version_trial */
+    char trial_error[2 * TEXT_SIZE];
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -122,6 +122,8 @@
     X(NUM, states)
 #define REPLAYED(X) \
     X(NUM, dir) X(NUM, lsn)
+#define CONNECT_FAILURE(X) \
+    X(NUM, to) X(NUM, result) X(ABSENT, began_ns) X(REST, )
 #define BACKUP_SUCCESS(X) \
     X(NUM, serial) X(NUM, finished_at) X(NUM, duration_s) X(NUM, member)
 #define BACKUP_RUN(X) \
@@ -163,6 +165,8 @@
     X(ROWS, backup_run, restore_tests) \
     X(LATER, wal_end) X(LATER, wal_end_timeline) X(LATER, scrub) \
     X(LATER, states_digest) X(ROWS, parameter_group, parameter_states) \
+    X(ROWS, connect_failure, connect_failures) \
+    X(LATER, trial_asked) X(LATER, trial_answered) X(WORDS, trial_error) \
     HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
@@ -247,6 +251,7 @@
     X(caveat, struct caveat, CAVEAT) \
     X(parameter_group, struct parameter_group, PARAMETER_GROUP) \
     X(replayed, struct replayed, REPLAYED) \
+    X(connect_failure, struct connect_failure, CONNECT_FAILURE) \
     X(backup_success, struct backup_success, BACKUP_SUCCESS) \
     X(backup_run, struct backup_run, BACKUP_RUN) \
     X(heartbeat, struct heartbeat, HEARTBEAT) \

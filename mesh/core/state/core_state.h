@@ -84,6 +84,7 @@ struct peer {
     uint32_t outage_ms;      /* the longest outage that it reported in that term */
     uint64_t sealed_digest;  /* the newest nonzero one in its heartbeats, which omit it once a promotion begins */
     instant sealed_at;       /* when that digest arrived */
+    instant streaming_since; /* when it last began to stream; never: not since it started as a standby */
 };
 
 /* What we have sent, and when the next heartbeat is due. */

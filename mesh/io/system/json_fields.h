@@ -30,7 +30,7 @@ struct json_keys {
         replay_lsn, replayed_at, restart_for, role, roster, rule, schedule, self, setting, side,
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,
-        failing, released, withdrawn, scrub, scrubbed_at,
+        failing, not_serving, released, withdrawn, scrub, scrubbed_at,
         upstream, valid_until, value, verdict, verdict_rule, what, who, why, write_error, wrong, xmin_slots;
     field_number age_ms, age_s, all, archive_wait_s, asked_ms, at_us, attempt, backlog_bytes, bytes,
         cancelled_waits, connected, connecting, connections, connections_max, delay_ms, down_since_us,
@@ -62,7 +62,7 @@ struct json_keys {
         parameters, persons, pg_hba, pg_installed, planned, postgresql, preflight, promises, record,
         refused_parameters, rejected, relays, replicas, replication_addresses, route, rules, schedules, seals,
         server, sessions, since, sites, slot, slots, steps, sync, unserved_s, unsupported, voters,
-        restore_test, cause, unconfirmed, known_secrets, votes_refused, within;
+        restore_test, cause, connect_failures, version_trial, unconfirmed, known_secrets, votes_refused, within;
     field_mixed candidate, command, from, id, lsn, member, pending_restart, postgres, settings, to, until, up,
         waiting;
 };
