@@ -9,7 +9,7 @@
 enum { OPTIONS_MAX = 64, OPTION_SIZE = 32, SCRIPT_MAX = 64 * 1024 };
 
 /* From the lowest precedence to the highest. */
-enum source { GLOBAL, GLOBAL_COMMAND, STANZA, STANZA_COMMAND, ENVIRONMENT, COMMAND_LINE };
+enum source { GLOBAL, GLOBAL_COMMAND, STANZA, STANZA_COMMAND, ENVIRONMENT, ASSIGNMENT, COMMAND_LINE };
 
 struct options {
     int n;
@@ -65,11 +65,11 @@ static void put_option(struct options *o, const char *setting, size_t n, enum so
     o->n += at == o->n;
 }
 
-static void put_variable(struct options *o, const char *entry)
+static void put_variable(struct options *o, const char *entry, enum source source)
 {
     static const char prefix[] = "PGBACKREST_";
     if (strncmp(entry, prefix, strlen(prefix)) == 0)
-        put_option(o, entry + strlen(prefix), strlen(entry) - strlen(prefix), ENVIRONMENT);
+        put_option(o, entry + strlen(prefix), strlen(entry) - strlen(prefix), source);
 }
 
 /* Copies the next word of a shell command without its quotes.  Returns false at the end of the line. */
@@ -92,17 +92,43 @@ static bool read_word(const char **at, char word[static FILE_PATH_SIZE])
     return true;
 }
 
+/* Tells whether a word before the program's name loads variables, or sets an option of a repository that may be a secret. */
+static bool hides_configuration(const char *word)
+{
+    if (strncmp(word, "PGBACKREST_REPO", strlen("PGBACKREST_REPO")) == 0)
+        return !strstr(word, "_PATH=") && !strstr(word, "_HOST=") && !strstr(word, "_TYPE=");
+
+    return text_choice(".|source|envdir|eval", basename(word)) >= 0 || strncmp(word, "$(", 2) == 0;
+}
+
+/* Keeps an option if it selects the configuration or the repository. */
+static void add_argument(struct pgbackrest *out, const char *setting)
+{
+    if (strncmp(setting, "config", 6) != 0 && strncmp(setting, "repo", 4) != 0 &&
+        strncmp(setting, "no-repo", 7) != 0 && strcmp(setting, "no-config") != 0)
+        return;
+
+    if (out->n_arguments == PGBACKREST_ARGUMENTS_MAX || strpbrk(setting, "$`"))
+        out->is_obscure = true;
+    else
+        snprintf(out->arguments[out->n_arguments++], FILE_PATH_SIZE, "--%.*s", FILE_PATH_SIZE - 3, setting);
+}
+
 static bool read_command(struct options *o, const char *at, struct pgbackrest *out)
 {
     char word[FILE_PATH_SIZE] = "", value[FILE_PATH_SIZE] = "", setting[2 * FILE_PATH_SIZE] = "",
          *program = out->program;
     bool archives = false;
     out->n_arguments = 0;
+    out->is_obscure = false;
     program[0] = '\0';
     while (program[0] == '\0' && read_word(&at, word)) {
         if (text_choice("ssh|sudo|docker|podman", basename(word)) >= 0)
             return false;
-        put_variable(o, word);
+        if (word[0] != '\0' && word[strlen(word) - 1] == ';')
+            word[strlen(word) - 1] = '\0';
+        put_variable(o, word, ASSIGNMENT);
+        out->is_obscure = out->is_obscure || hides_configuration(word);
         if (strcmp(basename(word), "pgbackrest") == 0 && strchr(word, '=') == NULL)
             memcpy(program, word, sizeof word);
     }
@@ -113,12 +139,13 @@ static bool read_command(struct options *o, const char *at, struct pgbackrest *o
         bool separate = strchr(word, '=') == NULL && is_wanted(word + 2) && read_word(&at, value);
         snprintf(setting, sizeof setting, "%s%s%s", word + 2, separate ? "=" : "", separate ? value : "");
         put_option(o, setting, strlen(setting), COMMAND_LINE);
-        bool selects = strncmp(setting, "config", 6) == 0 || strncmp(setting, "repo", 4) == 0 ||
-                       strcmp(setting, "no-config") == 0;
-        if (selects && out->n_arguments < PGBACKREST_ARGUMENTS_MAX)
-            snprintf(out->arguments[out->n_arguments++], FILE_PATH_SIZE, "--%.*s", FILE_PATH_SIZE - 3,
-                     setting);
+        add_argument(out, setting);
     }
+    for (int i = 0; i < o->n; i++)
+        if (o->of[i].source == ASSIGNMENT) {
+            snprintf(setting, sizeof setting, "%s=%s", o->of[i].name, o->of[i].value);
+            add_argument(out, setting);
+        }
     return archives;
 }
 
@@ -236,7 +263,7 @@ bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char 
     if (o == NULL)
         return false;
     for (; *environment != NULL; environment++)
-        put_variable(o, *environment);
+        put_variable(o, *environment, ENVIRONMENT);
     bool direct = read_command(o, command, out);
     out->in_script = !direct && read_script(o, command, out);
     bool found = (direct || out->in_script) && strpbrk(out->program, "$`(") == NULL;
@@ -266,5 +293,5 @@ bool pgbackrest_put_command(struct text *t, const struct pgbackrest *tool)
         pgbackrest_put_word(t, tool->arguments[i]);
     text_put(t, "--stanza=");
     pgbackrest_put_word(t, tool->stanza);
-    return !tool->in_script && tool->stanza[0] && text_length(t) > 0;
+    return !tool->in_script && !tool->is_obscure && tool->stanza[0] && text_length(t) > 0;
 }

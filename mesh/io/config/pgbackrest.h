@@ -13,6 +13,7 @@ enum { PGBACKREST_REPOSITORIES_MAX = 256 };
 struct pgbackrest {
     char program[FILE_PATH_SIZE];
     bool in_script;  /* the command runs a script, which runs pgBackRest */
+    bool is_obscure; /* it configures pgBackRest in a way that `arguments` cannot repeat */
     int n_arguments; /* its options that select the configuration and the repository */
     char arguments[PGBACKREST_ARGUMENTS_MAX][FILE_PATH_SIZE];
     char stanza[PGBACKREST_STANZA_SIZE];

@@ -67,12 +67,42 @@ START_TEST(looks_into_a_script)
 }
 END_TEST
 
+static const struct repetition {
+    const char *name, *command;
+    const char *repeated; /* "": the command cannot be repeated */
+} repetitions[] = {
+    {"an unrelated prefix", "TZ=UTC nice " PUSH, "'pgbackrest' --stanza='main' "},
+    {"a variable", "PGBACKREST_CONFIG=/c " PUSH, "'pgbackrest' '--config=/c' --stanza='main' "},
+    {"env", "env PGBACKREST_REPO2_PATH=/r " PUSH, "'pgbackrest' '--repo2-path=/r' --stanza='main' "},
+    {"export", "export PGBACKREST_CONFIG=/c; " PUSH, "'pgbackrest' '--config=/c' --stanza='main' "},
+    {"an option overrides", "PGBACKREST_CONFIG=/c " PUSH " --config=/d",
+     "'pgbackrest' '--config=/d' --stanza='main' "},
+    {"a secret", "PGBACKREST_REPO1_CIPHER_PASS=x " PUSH, ""},
+    {"a file of variables", ". /etc/backup.env && " PUSH, ""},
+    {"a directory of variables", "envdir /etc/backup " PUSH, ""},
+    {"the shell decides", PUSH " --repo1-s3-bucket=$BUCKET", ""},
+};
+
+START_TEST(repeats_the_configuration)
+{
+    static struct pgbackrest tool;
+    const struct repetition *row = &repetitions[_i];
+    char command[FILE_PATH_SIZE] = "";
+
+    ck_assert(inspect_command(&tool, row->command, "", ""));
+    if (!pgbackrest_put_command(&(struct text){command, sizeof command, 0}, &tool))
+        command[0] = '\0';
+    EXPECT_TEXT(command, row->repeated, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pgbackrest");
     TCase *all = suite_case(suite, "all");
     tcase_add_checked_fixture(all, scratch_open, scratch_close);
     tcase_add_loop_test(all, finds_the_directories, 0, ROWS(rows));
+    tcase_add_loop_test(all, repeats_the_configuration, 0, ROWS(repetitions));
     tcase_add_test(all, looks_into_a_script);
     return suite_run(suite);
 }
