@@ -73,6 +73,11 @@ static void exec_child(const struct run *r, const char *const *argv, const struc
     if (dup2(p->in[0], STDIN_FILENO) < 0 || (p->out[1] >= 0 && dup2(p->out[1], STDOUT_FILENO) < 0) ||
         (errors >= 0 && dup2(errors, STDERR_FILENO) < 0) || (r->folder && chdir(r->folder) < 0))
         _exit(126);
+    if (r->ruleset_fd > 0 && (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ||
+                              syscall(SYS_landlock_restrict_self, r->ruleset_fd, 0) < 0)) {
+        dprintf(STDERR_FILENO, "could not apply the Landlock rules: %s\n", strerror(errno));
+        _exit(126);
+    }
     close_range(3, ~0U, 0);
     execvpe(r->program, (char *const *)argv, r->env ? (char *const *)r->env : environ);
     dprintf(STDERR_FILENO, "could not execute \"%s\": %s\n", r->program, strerror(errno));
@@ -146,13 +151,14 @@ static bool pump_pipes(struct run *r, struct pipes *p, int pidfd, instant end)
                                [IN] = {p->in[1], POLLOUT, 0},
                                [WAKE] = {r->stop ? r->wake_fd : -1, POLLIN, 0}};
     size_t fed = 0;
+    int look_ms = r->look_ms > 0 ? r->look_ms : LOOK_MS;
     bool ended = false;
     p->in[1] = -1; /* feed_input() closes it */
     r->stopped = r->stop && r->stop(r->arg);
     while (!ended && !r->stopped && !r->timed_out) {
         int64_t left = r->timeout_ms ? span_to_ms(instant_elapsed_least(end, clock_now())) : LOOK_MS;
         r->timed_out = left < 0;
-        if (r->timed_out || poll(on, COUNT, left < LOOK_MS ? (int)left + 1 : LOOK_MS) < 0)
+        if (r->timed_out || poll(on, COUNT, left < look_ms ? (int)left + 1 : look_ms) < 0)
             continue;
         ended = on[ENDED].revents != 0;
         if (on[OUT].fd >= 0 && !read_output(r, &r->output, on[OUT].fd))

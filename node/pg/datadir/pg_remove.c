@@ -237,6 +237,30 @@ void pg_used_free(struct pg_used *used)
     errno = error;
 }
 
+struct pg_used *pg_used_add(struct pg_used *used, const char *path)
+{
+    if (!used)
+        used = calloc(1, sizeof *used);
+    if (!used)
+        return NULL;
+
+    add_whole(used, path);
+    if (!used->failed)
+        return used;
+
+    pg_used_free(used);
+    return NULL;
+}
+
+enum pg_use pg_used_classify(const struct pg_used *used, dev_t device, ino_t inode)
+{
+    const struct node *node = find_node(used, &(struct stat){.st_dev = device, .st_ino = inode});
+
+    if (!node)
+        return PG_USE_NONE;
+    return node->whole ? PG_USE_WHOLE : PG_USE_ON_PATH;
+}
+
 bool pg_used_includes(const struct pg_used *used, const char *path)
 {
     char real[PATH_MAX], parent[PATH_MAX];

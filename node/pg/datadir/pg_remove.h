@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #define PG_REMOVE_INSIDE "pgsql_tmp.pgmesh."
 
@@ -21,6 +22,12 @@ struct pg_used;
  * counts as in use. */
 struct pg_used *pg_used_find(const char *data_dir);
 void pg_used_free(struct pg_used *used);
+/* Adds `path`, and everything below it, to `used`, or to a new set if that is NULL.  Frees the set and returns NULL on
+ * failure. */
+struct pg_used *pg_used_add(struct pg_used *used, const char *path);
+/* Tells whether a file is in use with everything below it, or only lies on a path that is in use. */
+enum pg_use { PG_USE_NONE, PG_USE_ON_PATH, PG_USE_WHOLE };
+enum pg_use pg_used_classify(const struct pg_used *used, dev_t device, ino_t inode);
 /* Whether removing `path` would take away anything that is in use. */
 bool pg_used_includes(const struct pg_used *used, const char *path);
 

@@ -10,14 +10,14 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "node/pg/datadir/pg_page.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "policy/scrub.h"
 
 enum {
-    PAGE = 8192,
+    PAGE = PG_PAGE_SIZE,
     CHUNK = 32,
-    SEGMENT = 131072,
     NAME = 128,
     DISK_SHARE = 20,
     SAVE_MS = 10000,
@@ -45,29 +45,6 @@ struct scrub {
     enum scrub_state state;
 };
 
-/* This is PostgreSQL's algorithm, from storage/checksum_impl.h.  A page of zeros has not been used yet. */
-static bool is_valid(const uint32_t *page, const char *file, uint32_t block)
-{
-    uint32_t sums[32] = {0x5B1F36E9, 0xB8525960, 0x02AB50AA, 0x1DE66D2A, 0x79FF467A, 0x9BB9F8A3, 0x217E7CD2,
-                         0x83E13D2C, 0xF8D4474F, 0xE39EB970, 0x42C6AE16, 0x993216FA, 0x7B093B5D, 0x98DAFF3C,
-                         0xF718902A, 0x0B1C9CDB, 0xE58F764B, 0x187636BC, 0x5D7B3BB1, 0xE73DE7DE, 0x92BEC979,
-                         0xCCA6C0B2, 0x304A0979, 0x85AA43D4, 0x783125BB, 0x6CA8EAA2, 0xE407EAC6, 0x4B5CFC3E,
-                         0x9FBF8C76, 0x15CA20BE, 0xF2CA9FD3, 0x959BD756};
-    uint32_t words[PAGE / 4 + 64] = {0};
-    uint16_t stored;
-    memcpy(&stored, page + 2, sizeof stored);
-    memcpy(words, page, PAGE);
-    memset(words + 2, 0, sizeof stored);
-    for (size_t i = 0; i < sizeof words / 4; i++) {
-        uint32_t mixed = sums[i % 32] ^ words[i];
-        sums[i % 32] = mixed * 16777619 ^ mixed >> 17;
-    }
-    block += strchr(file, '.') ? (uint32_t)strtoul(strchr(file, '.') + 1, NULL, 10) * SEGMENT : 0;
-    for (int i = 0; i < 32; i++)
-        block ^= sums[i];
-    return stored == block % 65535 + 1 || (page[0] == 0 && memcmp(page, page + 1, PAGE - 4) == 0);
-}
-
 /* Returns the number of pages read, or -1.  Direct I/O tests the disk, and leaves the cache to PostgreSQL. */
 static int read_pages(struct scrub *s, const char *file, uint32_t block, uint32_t *out, size_t count)
 {
@@ -94,7 +71,7 @@ static int read_pages(struct scrub *s, const char *file, uint32_t block, uint32_
 static bool has_healed(struct scrub *s, const char *file, uint32_t block)
 {
     int n = read_pages(s, file, block, s->pages[CHUNK], 1);
-    return n == 0 || (n == 1 && is_valid(s->pages[CHUNK], file, block));
+    return n == 0 || (n == 1 && pg_page_is_valid(s->pages[CHUNK], file, block));
 }
 
 /* A damaged file could otherwise end a pass early, or report damage that does not exist. */
@@ -202,7 +179,7 @@ static bool scrub_file(struct scrub *s)
         int64_t wait_ms = span_to_us(instant_elapsed_most(fence_now(), began)) * (DISK_SHARE - 1) / 1000;
         int64_t least_ms = (int64_t)n * PAGE * 1000 / ((int64_t)s->h->config->scrub_rate << 20) + (n > 0);
         for (int i = 0; i < n; i++, p->block++) {
-            if (is_valid(s->pages[i], p->file, p->block) || has_healed(s, p->file, p->block))
+            if (pg_page_is_valid(s->pages[i], p->file, p->block) || has_healed(s, p->file, p->block))
                 continue;
             if (!advance(s, 1000))
                 return false;
@@ -241,11 +218,9 @@ static bool scrub_directory(struct scrub *s, const char *directory, int levels) 
         return (errno == ENOENT && strchr(directory, '/')) || hold(s, directory);
     bool has_files = levels == 0, goes_on = true;
     for (int i = 0; i < n; free(entries[i++])) {
-        char *name = entries[i]->d_name, *end = name + strspn(name, "0123456789");
-        bool is_number = end > name;
-        end += !strncmp(end, "_vm", 3) ? 3 : !strncmp(end, "_fsm", 4) ? 4 : !strncmp(end, "_init", 5) ? 5 : 0;
-        end += *end == '.' ? 1 + strspn(end + 1, "0123456789") : 0;
-        bool is_ours = is_number ? *end == '\0' : !has_files && strncmp(name, version, strlen(version)) == 0;
+        const char *name = entries[i]->d_name;
+        bool is_ours =
+            pg_page_is_relation(name) || (!has_files && strncmp(name, version, strlen(version)) == 0);
         if (!goes_on || !is_ours || snprintf(path, NAME, "%s/%s", directory, name) >= NAME)
             continue;
         int order = strncmp(path, p->file, has_files ? NAME : strlen(path));

@@ -75,15 +75,23 @@ struct running {
     struct run run;
 };
 
+enum { WATCH_MS = 10 };
+
+static bool must_stop(const struct pg_run *r)
+{
+    return r->must_stop && r->must_stop(r->must_stop_arg);
+}
+
 static bool stop(void *arg)
 {
     struct running *x = arg;
-    return !hand_wait(x->h, -1, 0, 0);
+    return !hand_wait(x->h, -1, 0, 0) || must_stop(x->r);
 }
 
 static bool ends(void *arg)
 {
-    return hand_ends(((struct running *)arg)->h);
+    struct running *x = arg;
+    return hand_ends(x->h) || must_stop(x->r);
 }
 
 static void heard(void *arg, const char *text, size_t n)
@@ -136,6 +144,8 @@ int pg_run(struct hand *h, struct pg_run *r)
                                 .user = &user,
                                 .mask = 077,
                                 .fence_fd = fence_fd > 0 ? fence_fd : 0,
+                                .ruleset_fd = r->ruleset_fd,
+                                .look_ms = r->must_stop ? WATCH_MS : 0,
                                 .wake_fd = lasting ? h->end : h->wake, /* what comes then stays unread */
                                 .stop = r->steady ? NULL
                                         : lasting ? ends
