@@ -16,7 +16,6 @@
 #include "node/pg/health/pg_liveness.h"
 #include "node/pg/plan/pg_commit_wait.h"
 #include "node/pg/server/pg_conn.h"
-#include "node/pg/server/pg_drain.h"
 #include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/settings/pg_commit_library.h"
 #include "node/pg/server/pg_log.h"
@@ -25,12 +24,13 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/health/pg_standbys.h"
 #include "node/pg/health/pg_work_watch.h"
-#include "node/pg/failover/pg_seal_view.h"
+#include "node/pg/health/pg_probe_sql.h"
 #include "node/pg/settings/pg_tls_watch.h"
 #include "node/pg/state/pg_network.h"
 
 enum {
     COMMITS_EVERY_MS = 500,
+    COMMITS_MS_PER_SESSION = 1,
     DEFAULTS_EVERY_MS = 1000,
     DEFAULTS_REFUSED_MS = 30000,
     CANCELS_TOLD_EVERY_MS = 10000,
@@ -54,7 +54,8 @@ struct status {
     PGconn *sql, *walsender;
     instant preflight_at, looked, posted;
     uint64_t preflight;
-    instant commits_at;
+    struct pg_senders senders;
+    instant transactions_read;
     struct pg_commits commits;
     bool commits_wait;
     instant defaults_at;
@@ -80,69 +81,10 @@ static void status_close(struct status *s)
     s->sql = s->walsender = NULL;
     s->heard[0] = '\0';
     s->commits = (struct pg_commits){0};
+    pg_standbys_forget(&s->senders);
     s->preflight_at = s->defaults_at = instant_never();
     s->preflight &= ~(uint64_t)PREFLIGHT_RESTART; /* the next server has begun with the new values */
 }
-
-/* Without this right the columns of these views are NULL, as if no standby streamed. */
-#define MAY_SEE "pg_has_role('pg_read_all_stats', 'USAGE') AS may"
-
-/* These two read no table, so a lock on a catalog does not hold them up; pg_stat_replication would join pg_authid. */
-#define AS_PRIMARY \
-    "application_name, w.state, flush_lsn, replay_lsn, pg_current_wal_flush_lsn() AS flushed, " MAY_SEE ", " PG_DRIFT_COLUMNS \
-    " FROM (SELECT 1) one LEFT JOIN (pg_stat_get_wal_senders() w JOIN pg_stat_get_activity(NULL) a USING (pid)) ON true"
-
-#define AS_STANDBY \
-    "r.status, coalesce(substring(r.conninfo FROM 'hostaddr=''?([^ '',]+)'), r.sender_host) AS sender_host, r.sender_port," \
-    " r.received_tli, r.last_msg_receipt_time::text AS heard, pg_last_wal_receive_lsn() AS received," \
-    " pg_last_wal_replay_lsn() AS replayed, pg_is_in_recovery() AS recovery," \
-    " least(greatest(extract(epoch FROM now() - pg_last_xact_replay_timestamp()), 0) * 1000, 4e9)::int8 AS replay_age," \
-    " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused, " MAY_SEE \
-    ", " PG_DRIFT_COLUMNS \
-    " FROM (SELECT 1) one LEFT JOIN pg_stat_wal_receiver r ON true"
-
-/* What is asked again and again is planned once in a session: planning these views takes twenty times as long as
- * reading them.  pg_stat_activity is the dearest of them, and is read only when it has something to tell. */
-static const char PREPARE_SQL[] =
-    "PREPARE as_primary AS SELECT " AS_PRIMARY ";"
-    "PREPARE as_primary_and_commits AS SELECT (" PG_COMMITS_SQL ") AS oldest, (" PG_DRAIN_LONG_SQL ") AS long_transactions, "
-    AS_PRIMARY ";"
-    "PREPARE as_standby AS SELECT " AS_STANDBY ";"
-    "PREPARE as_standby_and_conflict AS SELECT " PG_SWITCH_HELD_UP " AS held_up, " AS_STANDBY
-    " LEFT JOIN pg_stat_get_activity(NULL) s ON s.backend_type = 'startup';"
-    "PREPARE defaults (bigint, bigint) AS " PG_DEFAULTS_SQL ";"
-    "PREPARE lock_waits AS " PG_LOCK_WAIT_SQL ";"
-    /* Templates sort nothing that anybody reads. */
-    "PREPARE versions AS SELECT string_agg(DISTINCT (CASE datlocprovider WHEN 'c' THEN 'libc ' ELSE 'ICU ' END"
-    " || pg_database_collation_actual_version(oid)) COLLATE \"C\", ', ') AS collation"
-    " FROM pg_database WHERE datlocprovider IN ('c', 'i') AND datallowconn AND NOT datistemplate;"
-    "PREPARE preflight AS SELECT (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend') AS clients,"
-    " (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint AS started,"
-    " (extract(epoch FROM pg_conf_load_time()) * 1000000)::bigint AS loaded,"
-    " (extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000000)::bigint AS replayed,"
-    " current_setting('max_connections') AS c, current_setting('max_worker_processes') AS w,"
-    " current_setting('max_wal_senders') AS s, current_setting('max_prepared_transactions') AS p,"
-    " current_setting('max_locks_per_transaction') AS l,"
-    " (SELECT (extract(epoch FROM max(checksum_last_failure)) * 1000000)::bigint FROM pg_stat_database) AS failed,"
-    " (current_setting('data_checksums'), current_setting('block_size'), current_setting('segment_size'))"
-    "  <> ('on', '8192', '1GB') AS lacks_checksums, EXISTS (SELECT FROM pg_stat_get_wal_senders() WHERE state = 'backup'"
-    "  UNION ALL SELECT FROM pg_stat_activity WHERE starts_with(application_name, 'pgBackRest')) AS copied,"
-    " concat(current_setting('recovery_target'), current_setting('recovery_target_lsn'), current_setting('recovery_target_name'),"
-    "  current_setting('recovery_target_time'), current_setting('recovery_target_xid')) <> '' AS target,"
-    " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused,"
-    " current_setting('recovery_min_apply_delay') <> '0' AS delayed,"
-    " current_setting('recovery_end_command') <> '' OR current_setting('restore_command') <> '' AS slow,"
-    " current_setting('wal_log_hints') = 'off' AND current_setting('data_checksums') = 'off' AS no_rewind,"
-    " (SELECT string_agg(name, ', ' ORDER BY name) FROM pg_settings WHERE pending_restart) AS restart_for,"
-    " CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END AS cert,"
-    " current_setting('ssl_key_file') AS key, current_setting('ssl_ca_file') AS ca,"
-    " (SELECT max(greatest(age(datfrozenxid), mxid_age(datminmxid))) FROM pg_database) AS xid_age,"
-    " EXISTS (SELECT FROM pg_stat_get_wal_senders() w JOIN pg_stat_get_activity(NULL) a USING (pid) WHERE NOT a.ssl"
-    "  AND a.client_addr IS NOT NULL AND starts_with(a.application_name, 'pgmesh_')) AS unencrypted,"
-    " slot, kept FROM (SELECT 1) one LEFT JOIN (SELECT slot_name AS slot, pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"
-    " THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn)::int8 AS kept FROM pg_replication_slots"
-    " WHERE restart_lsn IS NOT NULL AND NOT (active AND slot_name LIKE 'pgmesh%') AND slot_name <> 'pgmesh_archive'"
-    " ORDER BY kept DESC LIMIT 1) slots ON kept > pg_size_bytes(current_setting('max_wal_size'))";
 
 static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const char *sql)
 {
@@ -251,21 +193,44 @@ static void judge_commits(struct status *s, const PGresult *r)
     s->commits_wait = wait;
 }
 
-/* One question, to which that for the commits is added when it is due. */
+/* Asks for the WAL senders.  Their names cost a copy of every session's state, so they are read only after a change. */
 static PGresult *ask_primary(struct status *s)
 {
-    bool due = instant_due_any(fence_now(), s->commits_at) || s->commits.waited_ms > 0;
-    PGresult *r = ask_with_settings(s, due ? "EXECUTE as_primary_and_commits" : "EXECUTE as_primary");
-    if (due)
-        s->commits_at = instant_add(fence_now(), span_ms(COMMITS_EVERY_MS));
-    if (due && r) {
-        judge_commits(s, r);
-        pthread_mutex_lock(&s->h->lock);
-        snprintf(s->h->sample.long_transactions, sizeof s->h->sample.long_transactions, "%s",
-                 pg_conn_text(r, 0, "long_transactions"));
-        pthread_mutex_unlock(&s->h->lock);
-    }
+    PGresult *r = ask_with_settings(s, "EXECUTE as_primary");
+    if (!r || pg_standbys_recognize(&s->senders, r))
+        return r;
+    PQclear(r);
+
+    r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE as_primary_with_names");
+    pg_standbys_remember(&s->senders, r);
     return r;
+}
+
+/* Looks for waiting commits and long transactions.  While the standbys keep up, no commit can be waiting for long.  The
+ * interval then grows with the number of sessions, which keeps the cost constant. */
+static void watch_transactions(struct status *s, const PGresult *senders)
+{
+    struct hand *h = s->h;
+    const struct pg_sample before = hand_sample(h);
+    bool may_wait = s->commits.waited_ms > 0 || !pg_standbys_have_replayed(senders, before.lsn);
+
+    int64_t every_ms = (int64_t)before.connections * COMMITS_MS_PER_SESSION;
+    if (may_wait || every_ms < COMMITS_EVERY_MS)
+        every_ms = COMMITS_EVERY_MS;
+    if (s->commits.waited_ms == 0 && hand_ms_since(s->transactions_read) < every_ms)
+        return;
+
+    PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, may_wait ? "EXECUTE transactions (true)" : "EXECUTE transactions (false)");
+    s->transactions_read = fence_now();
+    if (!r)
+        return;
+
+    judge_commits(s, r);
+    hand_edit(h);
+    snprintf(h->sample.long_transactions, sizeof h->sample.long_transactions, "%s",
+             pg_conn_text(r, 0, "long_transactions"));
+    pthread_mutex_unlock(&h->lock);
+    PQclear(r);
 }
 
 static void status_primary(struct status *s, uint32_t top)
@@ -273,6 +238,8 @@ static void status_primary(struct status *s, uint32_t top)
     struct hand *h = s->h;
     PGresult *id = ask_identity(s, false);
     PGresult *r = ask_primary(s);
+    if (r)
+        watch_transactions(s, r);
     hand_edit(h);
     struct pg_sample old = h->sample;
     bool settled = s->settled;
@@ -280,7 +247,7 @@ static void status_primary(struct status *s, uint32_t top)
         put_identity(&h->sample, id);
         settled = settled || id;
         if (r) {
-            pg_standbys_read(h, r);
+            pg_standbys_read(h, &s->senders, r);
             h->sample.lsn = h->sample.replay_lsn = pg_conn_lsn(r, 0, "flushed");
             pg_admission_observe(h);
         }

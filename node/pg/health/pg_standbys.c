@@ -1,8 +1,41 @@
 #include "node/pg/health/pg_standbys.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/pg/state/hand_state.h"
+
+/* After a longer gap between two looks, a process ID may belong to another sender. */
+enum { NAMES_VALID_MS = 1000 };
+
+bool pg_standbys_recognize(struct pg_senders *senders, const PGresult *r)
+{
+    const PGresult *named = senders->named;
+    if (PQntuples(named) != PQntuples(r) || hand_ms_since(senders->seen) > NAMES_VALID_MS)
+        return false;
+
+    /* A sender can change its name until it begins to stream, so its state is compared too. */
+    for (int i = 0; i < PQntuples(r); i++)
+        if (pg_conn_number(named, i, "pid") != pg_conn_number(r, i, "pid") ||
+            strcmp(pg_conn_text(named, i, "state"), pg_conn_text(r, i, "state")) != 0)
+            return false;
+
+    senders->seen = fence_now();
+    return true;
+}
+
+void pg_standbys_remember(struct pg_senders *senders, const PGresult *r)
+{
+    PQclear(senders->named);
+    senders->named = PQcopyResult(r, PG_COPYRES_TUPLES);
+    senders->seen = fence_now();
+}
+
+void pg_standbys_forget(struct pg_senders *senders)
+{
+    PQclear(senders->named);
+    senders->named = NULL;
+}
 
 /* Finds a member by name, searching from the end, because a replaced member of the same name precedes its
  * successor. */
@@ -29,7 +62,7 @@ static void put_standby(struct pg_sample *s, const struct pg_standby *row)
     s->n_standbys += i == s->n_standbys;
 }
 
-void pg_standbys_read(struct hand *h, const PGresult *r)
+void pg_standbys_read(struct hand *h, const struct pg_senders *senders, const PGresult *r)
 {
     h->sample.n_standbys = 0;
     for (int i = 0; i < PQntuples(r); i++) {
@@ -38,13 +71,27 @@ void pg_standbys_read(struct hand *h, const PGresult *r)
                                  .flush_lsn = pg_conn_lsn(r, i, "flush_lsn"),
                                  .replay_lsn = pg_conn_lsn(r, i, "replay_lsn")};
         const struct hand_member *m = NULL;
-        if (pg_config_parse_application(pg_conn_text(r, i, "application_name"), name, &row.dir))
+        if (pg_config_parse_application(pg_conn_text(senders->named, i, "application_name"), name, &row.dir))
             m = member_named(h, name);
         if (m) {
             row.id = m->id;
             put_standby(&h->sample, &row);
         }
     }
+}
+
+bool pg_standbys_have_replayed(const PGresult *r, lsn_t lsn)
+{
+    static const char quorum[] = "ANY ";
+    const char *names = pg_conn_text(r, 0, "synchronous_standby_names");
+    if (strncmp(names, quorum, strlen(quorum)) != 0)
+        return names[0] == '\0';
+
+    long missing = strtol(names + strlen(quorum), NULL, 10);
+    for (int i = 0; i < PQntuples(r); i++)
+        missing -= pg_conn_number(r, i, "sync_priority") > 0 && pg_conn_lsn(r, i, "replay_lsn") >= lsn &&
+                   pg_conn_lsn(r, i, "flush_lsn") >= lsn && strcmp(pg_conn_text(r, i, "state"), "streaming") == 0;
+    return missing <= 0;
 }
 
 bool pg_standbys_same(const struct pg_sample *a, const struct pg_sample *b)

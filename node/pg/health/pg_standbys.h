@@ -7,8 +7,23 @@
 struct hand;
 #include "node/pg/server/pg_conn.h"
 
-/* Copies the rows of pg_stat_replication in `r` to h->sample.  The caller must have called hand_edit(). */
-void pg_standbys_read(struct hand *h, const PGresult *r);
+/* The names of the WAL senders.  Below, `r` has a row of pg_stat_get_wal_senders() for each sender. */
+struct pg_senders {
+    PGresult *named; /* the last such result that included application_name, or NULL */
+    instant seen;    /* when the same senders were last seen */
+};
+
+/* Tells whether `r` lists the remembered senders, so that their names still apply. */
+bool pg_standbys_recognize(struct pg_senders *senders, const PGresult *r);
+/* Keeps a copy of `r`, which includes the names or is NULL. */
+void pg_standbys_remember(struct pg_senders *senders, const PGresult *r);
+void pg_standbys_forget(struct pg_senders *senders);
+
+/* Copies the members among the senders to h->sample.  `r` must have been recognized or remembered, and the caller must
+ * have called hand_edit(). */
+void pg_standbys_read(struct hand *h, const struct pg_senders *senders, const PGresult *r);
+/* Tells whether enough standbys have replayed WAL up to `lsn` to release every earlier commit, even with remote_apply. */
+bool pg_standbys_have_replayed(const PGresult *r, lsn_t lsn);
 /* Tells whether two samples have the same standbys, in the same streaming states. */
 bool pg_standbys_same(const struct pg_sample *a, const struct pg_sample *b);
 

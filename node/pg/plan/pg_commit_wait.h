@@ -11,16 +11,6 @@
 #include "policy/base.h"
 #include "policy/instant.h"
 
-/* Returns one row that identifies the longest-waiting commit, or NULL if none waits.  pgmesh's own sessions
- * are ignored.  The identity has several parts, because a procedure commits several times in one statement,
- * and COMMIT PREPARED has no transaction id.  The view pg_stat_activity is avoided because it would lock
- * pg_authid. */
-#define PG_COMMITS_SQL \
-    "SELECT pid || concat('/', backend_xid, '/', extract(epoch FROM query_start)) AS oldest" \
-    " FROM (SELECT 1) one LEFT JOIN pg_stat_get_activity(NULL) ON wait_event = 'SyncRep'" \
-    " AND pg_get_userbyid(usesysid) NOT LIKE 'pgmesh%'" \
-    " ORDER BY query_start, pid LIMIT 1"
-
 struct pg_commits {
     char oldest[64];    /* the longest-waiting commit in the last sample, or "" */
     instant seen;       /* the time of that sample */
@@ -31,7 +21,7 @@ struct pg_commits {
 /* Discounts the time that is no standby's fault; call this before each pg_commit_wait_note().  The wait begins again if
  * `epoch` has changed, because the primary was frozen or paused.  It does not grow while the primary cannot write. */
 void pg_commit_wait_excuse(struct pg_commits *c, uint32_t epoch, bool primary_is_silent, instant now);
-/* Updates how long the oldest commit has waited.  `oldest` is the result of PG_COMMITS_SQL ("" for NULL), and
+/* Updates how long the oldest commit has waited.  `oldest` identifies that commit ("" if none waits), and
  * `flushed` is the primary's WAL flush position. */
 void pg_commit_wait_note(struct pg_commits *c, const char *oldest, lsn_t flushed, instant now);
 /* Tells whether the wait is within half a second of twice standby_timeout, the limit at which the core acts.  The
