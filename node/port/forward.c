@@ -11,6 +11,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "policy/drain.h"
+
 enum { SHORT_BYTES = 16 * 1024, BULK_BYTES = 256 * 1024, READS_PER_TURN = 4 };
 
 /* A transfer counts as a stream once it is this long, and while its pieces are as large as PostgreSQL's send
@@ -171,6 +173,8 @@ static bool move_bytes(struct port *p, struct connection *c, struct endpoint *fr
 static bool is_held(const struct port *p, const struct connection *c)
 {
     if (p->hold_until == 0 || !c->idle || c->replication || c->for_replicas || c->client.hung_up)
+        return false;
+    if (p->now - c->dialed_at < DRAIN_YOUNG_MS)
         return false;
     return !c->encrypted || p->now < c->paused_until;
 }

@@ -6,6 +6,7 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/state/hand_state.h"
+#include "policy/drain.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -19,6 +20,8 @@ enum {
     LAST_CALL_MS = 100,
     SUSPEND_MS = 100, /* how long a process may take to act on SIGSTOP */
     SURVEY_MS = 20,
+    PASS_MS = 200, /* A pass over the sessions is cut short after this time, so that deadlines are kept. */
+    BATCH = 64,    /* how many sessions are suspended at a time */
     LOOK_MS = 1,
     ASK_MS = 1000,
     SESSIONS_MAX = 16384,
@@ -26,14 +29,15 @@ enum {
 };
 
 /* Lists the server's processes, and what each is doing.  pgmesh's own sessions do not count as clients; they may run as
- * the superuser, so they are also recognized by application_name. */
+ * the superuser, so they are also recognized by application_name.  The most recently active sessions come first,
+ * because the shutdown would most likely interrupt a commit of theirs. */
 static const char SURVEY_SQL[] =
     "SELECT a.pid, a.state, (extract(epoch FROM now() - a.xact_start) * 1000)::bigint AS transaction_ms,"
-    " c.pid IS NOT NULL AS is_client, a.state IS NULL OR a.state = 'starting' AS is_starting,"
-    " a.backend_type = 'client backend' AS is_backend,"
+    " a.backend_type = 'client backend' AND left(a.usename::text, 6) <> 'pgmesh'"
+    " AND NOT (a.client_port = -1 AND a.application_name = 'pgmesh') AS is_client,"
+    " a.state IS NULL OR a.state = 'starting' AS is_starting, a.backend_type = 'client backend' AS is_backend,"
     " current_setting('update_process_title')::bool AS has_titles"
-    " FROM pg_stat_activity a LEFT JOIN (SELECT pid" PG_DRAIN_CLIENTS
-    " AND NOT (client_port = -1 AND application_name = 'pgmesh')) c USING (pid)";
+    " FROM pg_stat_activity a ORDER BY a.state = 'idle', a.state_change DESC";
 
 enum activity { ACTIVITY_BUSY, ACTIVITY_IDLE_IN_TRANSACTION, ACTIVITY_IDLE };
 
@@ -113,17 +117,29 @@ static void classify_session(struct session *s, const PGresult *r, int row, int6
         s->standing = STANDING_AWAITED;
 }
 
+/* Classifies the sessions, and sorts them as SURVEY_SQL does. */
 static bool survey_sessions(struct drain *d, int64_t hopeless_ms)
 {
     PGresult *r = pg_conn_query(d->hand, pg_conn_cache_control(d->hand), SURVEY_SQL, ASK_MS, true);
     bool answered = PQresultStatus(r) == PGRES_TUPLES_OK;
+    struct session *next = d->sessions, *end = d->sessions + d->n;
+
     for (int row = 0; answered && row < PQntuples(r); row++) {
         pid_t pid = (pid_t)pg_conn_number(r, row, "pid");
         d->has_titles = pg_conn_bool(r, row, "has_titles");
-        for (struct session *s = d->sessions; s < d->sessions + d->n; s++)
-            if (s->pid == pid && s->standing != STANDING_DONE)
-                classify_session(s, r, row, hopeless_ms);
+
+        struct session *s = next;
+        while (s < end && s->pid != pid)
+            s++;
+        if (s == end || s->standing == STANDING_DONE)
+            continue;
+
+        struct session found = *s;
+        classify_session(&found, r, row, hopeless_ms);
+        *s = *next;
+        *next++ = found;
     }
+
     PQclear(r);
     return answered;
 }
@@ -162,10 +178,10 @@ static bool await_suspension(const struct drain *d, pid_t pid, instant since)
  *
  * Without a cgroup, the guard also uses SIGSTOP to freeze PostgreSQL, and our SIGCONT could undo that.  In that case
  * we send SIGTERM right after the first check, which leaves a race of one system call. */
-static void end_idle_sessions(struct drain *d)
+static void end_idle_batch(struct drain *d, struct session *first, const struct session *end)
 {
     bool may_suspend = d->has_titles && d->hand->setup.fence.cgroup[0];
-    for (struct session *s = d->sessions; s < d->sessions + d->n; s++) {
+    for (struct session *s = first; s < end; s++) {
         struct procfs_stat stat;
         if (s->standing == STANDING_DONE)
             continue;
@@ -177,7 +193,7 @@ static void end_idle_sessions(struct drain *d)
             s->suspended = kill(s->pid, SIGSTOP) == 0;
     }
     instant since = fence_now();
-    for (struct session *s = d->sessions; s < d->sessions + d->n; s++) {
+    for (struct session *s = first; s < end; s++) {
         if (!s->suspended)
             continue;
         if (await_suspension(d, s->pid, since))
@@ -185,6 +201,13 @@ static void end_idle_sessions(struct drain *d)
         kill(s->pid, SIGCONT);
         s->suspended = false;
     }
+}
+
+static void end_idle_sessions(struct drain *d)
+{
+    instant began = fence_now();
+    for (int i = 0; i < d->n && hand_ms_since(began) < PASS_MS; i += BATCH)
+        end_idle_batch(d, d->sessions + i, d->sessions + (i + BATCH < d->n ? i + BATCH : d->n));
 }
 
 static int count_sessions(const struct drain *d, enum standing standing)
@@ -215,16 +238,56 @@ static bool watch_sessions(struct drain *d, int64_t hopeless_ms)
     return true;
 }
 
+static bool has_young_session(const struct drain *d)
+{
+    int64_t now_ms = fence_now().boot_ns / 1000000;
+    struct procfs_stat stat;
+
+    for (const struct session *s = d->sessions; s < d->sessions + d->n; s++)
+        if (s->standing != STANDING_DONE && now_ms - s->started_ms < DRAIN_YOUNG_MS &&
+            read_process_state(d->hand, s->pid, &stat))
+            return true;
+    return false;
+}
+
+/* No session is terminated during this wait, so the clients that no local port holds back lose no time by it. */
+static void await_young_sessions(struct drain *d, int64_t most_ms)
+{
+    instant began = fence_now(), surveyed = instant_never();
+
+    while (!d->is_over && hand_ms_since(began) < most_ms && has_young_session(d)) {
+        if (hand_ms_since(surveyed) < SURVEY_MS) {
+            poll(NULL, 0, LOOK_MS);
+            continue;
+        }
+
+        /* A young process may turn out to serve no application. */
+        d->is_over = atomic_load(&d->hand->interrupt) || !survey_sessions(d, HOPELESS_MS);
+        surveyed = fence_now();
+    }
+}
+
+/* Counts the remaining sessions that have a transaction to lose. */
+static int count_interrupted(const struct drain *d)
+{
+    int n = 0;
+    for (const struct session *s = d->sessions; s < d->sessions + d->n; s++)
+        if (s->standing == STANDING_AWAITED || s->standing == STANDING_HOPELESS)
+            n += s->surveyed != ACTIVITY_IDLE || read_activity(d, s) != ACTIVITY_IDLE;
+    return n;
+}
+
 void pg_drain_transactions(struct hand *h)
 {
     static struct drain d; /* Only the worker thread drains. */
     int64_t quarter = h->config->core.switchover_timeout_ms / 4;
     int64_t most = quarter < DRAIN_MS ? quarter : DRAIN_MS;
-    instant began = fence_now();
     d.hand = h;
     d.is_over = false;
     list_sessions(&d);
+    await_young_sessions(&d, most / 2);
 
+    instant began = fence_now();
     d.enough = ACTIVITY_IDLE;
     while (hand_ms_since(h->checkpointed) < most)
         if (!watch_sessions(&d, HOPELESS_MS + hand_ms_since(began)))
@@ -242,7 +305,7 @@ void pg_drain_transactions(struct hand *h)
         if (!watch_sessions(&d, HOPELESS_MS + hand_ms_since(began)))
             break;
 
-    int n_busy = count_sessions(&d, STANDING_AWAITED) + count_sessions(&d, STANDING_HOPELESS);
+    int n_busy = count_interrupted(&d);
     if (d.n_rolled_back + n_busy > 0 && !atomic_load(&h->interrupt))
         log_event(
             LOG_LEVEL_WARNING, "drain_incomplete",

@@ -313,6 +313,23 @@ START_TEST(drain_lets_transactions_finish_and_holds_the_rest)
     accept_packet(DB1, BYTES(STARTUP));
 }
 
+START_TEST(drain_holds_a_session_only_once_it_is_half_a_second_old)
+{
+    start_with_db1();
+    struct session s = open_session(false, DB1);
+    struct port_route r = make_route(5, DB1);
+    r.hold_ms = 3000;
+    send_route(r);
+
+    run_query(s, BYTES(IDLE));
+    advance_clock(499);
+    run_query(s, BYTES(IDLE));
+
+    advance_clock(1);
+    put_bytes(s.client, BYTES("begin"));
+    ck_assert(stays_silent(s.backend));
+}
+
 START_TEST(drain_lets_a_pipelined_transaction_commit)
 {
     start_with_db1();
@@ -480,6 +497,7 @@ START_TEST(drain_pauses_an_encrypted_session_after_each_answer)
 {
     start_with_db1();
     struct session s = open_tls_session(false, DB1);
+    advance_clock(500);
     struct port_route r = make_route(5, DB1);
     r.hold_ms = 3000;
     send_route(r);
@@ -549,6 +567,7 @@ int main(void)
     tcase_add_test(t, full_port_refuses_clearly_and_still_passes_cancel_requests);
     tcase_add_test(t, other_protocols_are_closed);
     tcase_add_loop_test(t, drain_lets_transactions_finish_and_holds_the_rest, 0, 2);
+    tcase_add_test(t, drain_holds_a_session_only_once_it_is_half_a_second_old);
     tcase_add_test(t, drain_lets_a_pipelined_transaction_commit);
     tcase_add_test(t, readers_prefer_the_local_site_and_leave_an_unfit_standby_when_idle);
     tcase_add_test(t, lag_cuts_no_encrypted_reader_that_works);
