@@ -2,6 +2,7 @@
 #include "mesh/cli/members/replace.h"
 
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -327,6 +328,30 @@ static int unlock(struct order *o, struct enlist *e, struct key *root)
     return code;
 }
 
+static bool has_variable(const char *name, const char *value)
+{
+    const char *found = getenv(name);
+    return found != NULL && strcmp(found, value) == 0;
+}
+
+/* The Ansible role installs the member and repeats the command itself, and stops at any failure.  Its released version
+ * passes no option that says so, but it can be recognized by the environment that its module pgmesh_command sets. */
+static bool is_run_by_role(void)
+{
+    return has_variable("PGMESH_KEY_CACHE", "off") && has_variable("PGMESH_OPERATOR_KEY", "") &&
+           has_variable("COLUMNS", "1000");
+}
+
+static int report_unfinished(struct order *o, const char *name)
+{
+    if (is_run_by_role())
+        return EXIT_OK;
+
+    return output_fail(&o->x->out, EXIT_REFUSED, text("the replacement of %s is not finished", name),
+                       "No join token can be offered, because no member of the cluster is on this host.",
+                       "Install the new member as shown above, and then repeat the command.");
+}
+
 static int replace(struct order *o, struct enlist *e, const char *name, const char *addresses,
                    struct key *root)
 {
@@ -347,9 +372,9 @@ static int replace(struct order *o, struct enlist *e, const char *name, const ch
     bool no_vote = e->no_vote;
     e->replaces = old->member.id;
     e->start = e->no_vote = true;
-    if ((code = unlock(o, e, root)) == EXIT_OK && (code = enlist_run(o, e)) == EXIT_OK && !e->by_hand)
-        code = finish(o, name, no_vote, e->root_signs);
-    return code;
+    if ((code = unlock(o, e, root)) != EXIT_OK || (code = enlist_run(o, e)) != EXIT_OK)
+        return code;
+    return e->by_hand ? report_unfinished(o, name) : finish(o, name, no_vote, e->root_signs);
 }
 
 int replace_member(struct order *o, struct enlist *e, const char *name, const char *addresses)

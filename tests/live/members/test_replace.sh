@@ -84,6 +84,17 @@ expect 'it hears nobody' logged old.txt jq -e 'all(.members[]; .name == "db2" or
 crash wit1
 must 'the witness is lost' await 20 shows 'any(.members[]; .name == "wit1" and .heard_ms > 2000)'
 at db1 sh -c "echo 'key = /root/orders/operator/operator.key' >>/etc/pgmesh/pgmesh.conf"
+
+# On a host without a member, the command can only revoke the old key and print what is left to do.
+replaces_from_afar() { # exit status, directory, environment...
+    local status=0
+    logged "$2.txt" at db1 nsenter --net="/proc/$$/ns/net" env "${@:3}" pgmesh member replace wit1 "${keys[@]}" --out "$2" || status=$?
+    [ "$status" = "$1" ] && at db1 test -s "$2/member.key"
+}
+expect 'an unfinished replacement exits with 1' replaces_from_afar 1 afar
+expect 'and says so' grep -q 'replacement of wit1 is not finished' "$work/log/afar.txt"
+expect 'the Ansible role, which finishes it, sees no failure' replaces_from_afar 0 afar PGMESH_KEY_CACHE=off PGMESH_OPERATOR_KEY= COLUMNS=1000
+
 before=$(at db1 pgmesh operator list --output json | jq '.persons | length')
 replace_by elsewhere new3
 expect 'with an operator key, no admin is added' persons "(.persons | length) == $before"

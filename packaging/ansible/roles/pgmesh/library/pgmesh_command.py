@@ -50,6 +50,7 @@ def main() -> None:
         argv = ["timeout", str(given["limit"])] + argv
 
     # A cached key would outlive the play, and would let a wrong passphrase pass.
+    # "member replace" recognizes the role by these three values.
     environment = {"PGMESH_KEY_CACHE": "off", "PGMESH_OPERATOR_KEY": "", "COLUMNS": "1000"}
     rc, stdout, stderr = module.run_command(
         argv, data=given["secret"] + "\n", binary_data=True, expand_user_and_vars=False, environ_update=environment
