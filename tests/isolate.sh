@@ -8,6 +8,9 @@
 #     isolate_network "$@"      starts the script again in such a namespace; false if this machine cannot make one
 #     require_isolation "$@"    the same, but ends the script with an error in that case
 #     with_network COMMAND...   runs a download in the machine's own network
+#
+# A PostgreSQL that is killed leaves its shared memory behind. With own_memory=1, root's script also gets a /dev/shm and
+# System V objects of its own, which the kernel frees when the last of its processes has ended.
 
 NO_ISOLATION='it needs a network namespace of its own, for which unshare and ip must work as root or in a user namespace'
 
@@ -17,6 +20,11 @@ has_left_machine_network() {
 }
 has_only_loopback() { ! grep -qvE '\||^ *lo:' /proc/self/net/dev; }
 is_isolated() { has_left_machine_network || has_only_loopback; }
+
+# A new /dev/shm would hide whatever the test was given there.
+can_own_memory() {
+    [[ " $PWD $0 ${PGMESH_BUILD:-} ${PGMESH_LIVE_TMP:-} ${PGMESH_LIVE_LOGS:-} ${TMPDIR:-}" != *' /dev/shm/'[!\ ]* ]]
+}
 
 isolate_network() { # the script's arguments
     local again machine enter
@@ -36,6 +44,9 @@ isolate_network() { # the script's arguments
     enter=(unshare --net sh -c 'PATH=$PATH:/usr/sbin:/sbin ip link set lo up && exec "$@"' sh)
     if [ "$(id -u)" -ne 0 ]; then
         enter=(unshare --map-current-user --keep-caps "${enter[@]:1}" setpriv --inh-caps=-all --ambient-caps=-all)
+    elif [ "${own_memory:-0}" = 1 ] && [ -z "${PGMESH_OWNS_MEMORY:-}" ] && can_own_memory; then
+        enter+=(env PGMESH_OWNS_MEMORY=1 unshare --ipc --mount --propagation slave
+            sh -c 'mount -t tmpfs tmpfs /dev/shm && exec "$@"' sh)
     fi
     if [ -z "${again[*]:-}" ] || ! "${enter[@]}" true 2>/dev/null; then
         is_isolated

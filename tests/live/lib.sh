@@ -22,6 +22,7 @@
 
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/../isolate.sh"
+own_memory=1
 isolate_network "$@" || : # live_possible says so
 # Whatever the caller's shell is set to: numbers have points, files can be read by the users that they are for, and
 # psql goes where it is told.
@@ -97,16 +98,6 @@ sweep() {
     done
 }
 
-# A postmaster that is killed leaves its shared memory behind. Both kinds can be removed while it still uses them.
-release_shared_memory() {
-    local name postmaster
-    for name in "${MEMBERS[@]}"; do
-        postmaster=$(postmaster_of "$name") || continue
-        awk '$6 ~ /^\/dev\/shm\/PostgreSQL\.[0-9]+$/ { print $6 }' "/proc/$postmaster/maps" | xargs -r rm -f
-        awk '$6 ~ /^\/SYSV/ { print $5 }' "/proc/$postmaster/maps" | xargs -r -n 1 nsenter --target "$postmaster" --ipc ipcrm -m
-    done 2>/dev/null
-}
-
 keep_logs() {
     local to=${PGMESH_LIVE_LOGS:-$LIVE_BIN/live-logs}/$live_name
     rm -rf "$to"
@@ -135,7 +126,6 @@ live_end() {
         for name in $(awk -v d="$work/" 'index($5, d) == 1 { print $5 }' /proc/self/mountinfo); do
             fsfreeze -u "$name" 2>/dev/null # or nothing that waits for it could be killed
         done
-        release_shared_memory
         if [ -n "$cgroup" ]; then
             remove_cgroup "$cgroup"
         else

@@ -5,6 +5,9 @@
 #
 # As root it drops to user `postgres` (USER_PG), else PostgreSQL runs as the caller.
 set -euo pipefail
+. "$(dirname "$0")/../../isolate.sh"
+own_memory=1
+require_isolation "$@"
 cd "$(dirname "$0")/../../.."
 
 case ${1:-cgroup} in

@@ -50,6 +50,14 @@ expect 'nor does a test of the command line' stays_inside cli "$LIVE_ROOT/tests/
 on_machine bash -c '. "$0/tests/live/lib.sh"; with_network ip -o link show eth0 >"$1"' "$LIVE_ROOT" "$work/download.txt" || :
 expect "a download gets the machine's network" grep -q eth0 "$work/download.txt"
 
+leaves_no_memory() {
+    local segments
+    segments=$(</proc/sysvipc/shm)
+    on_machine env -u PGMESH_OWNS_MEMORY bash -c '. "$0/tests/live/lib.sh"; touch "/dev/shm/$1.left"; ipcmk -M 4096' "$LIVE_ROOT" "$prefix" &&
+        [ ! -e "/dev/shm/$prefix.left" ] && [ "$(</proc/sysvipc/shm)" = "$segments" ]
+}
+! can_own_memory || expect 'the shared memory of a live test ends with it' leaves_no_memory
+
 # The files of tests/cli are read by their runner, and kube.sh makes namespaces of its own for everything that it starts.
 find_unisolated_scripts() {
     cd "$LIVE_ROOT"

@@ -186,7 +186,6 @@ check_shutdown() {
     send 'INSERT INTO t VALUES (40)'
     is_queued
     start_reader 40
-    MEMBERS=(one) release_shared_memory
     kill_postmaster one
     expect 'when the postmaster is killed, a session that reads the waiting row reports nothing' not wait "$reader"
     expect 'nor does its writer' not wait "$client"
