@@ -245,10 +245,14 @@ load_stop() {
 }
 balances() {
     [ "$(sql "$(primary)" "SELECT (SELECT sum(abalance) FROM pgbench_accounts) = (SELECT sum(tbalance) FROM pgbench_tellers)
-        AND (SELECT sum(bbalance) FROM pgbench_branches) = (SELECT coalesce(sum(delta), 0) FROM pgbench_history)
+        AND (SELECT sum(bbalance) FROM pgbench_branches) = (SELECT sum(delta) FROM pgbench_history)
         AND (SELECT sum(tbalance) FROM pgbench_tellers) = (SELECT sum(bbalance) FROM pgbench_branches)" app)" = t ]
 }
-no_secret() { ! grep -rqFf <(sed 's/.*://' "$work"/mesh/db?/pg.pass; cat "$work"/mesh/*/member.key) "$work/log"; }
+no_secret() {
+    local secrets
+    secrets=$(sed 's/.*://' "$work"/mesh/db?/pg.pass; cat "$work"/mesh/*/member.key)
+    [ -n "$secrets" ] && ! grep -rqF -- "$secrets" "$work/log"
+}
 
 # ---- the end ----------------------------------------------------------------------------------------------------------
 
@@ -264,5 +268,5 @@ arena_end() {
     expect 'every database holds the same rows' await 30 same_everywhere
     [ "$load" = 0 ] || expect 'the bank of pgbench balances' balances
     expect 'no password and no key is in a log' no_secret
-    expect 'memory and descriptors stay bounded' footprint_bounded "$record"
+    footprint_judge "$record"
 }

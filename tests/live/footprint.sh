@@ -4,6 +4,7 @@
 # footprint_take FILE appends a line for each process: SECONDS NAME KIND PID RSS_KB FDS THREADS.
 # footprint_bounded FILE: none of those that were seen FOOTPRINT_SAMPLES (60) times or more grew: the median of the last
 # quarter of its lines lies at most 1 MB and 15 % above that of the second quarter in memory, and 6 descriptors above it.
+# Its status is 3 if no process was seen that often. footprint_judge FILE prints the result, or says that there is none.
 
 footprint_kind() { # pid
     local exe
@@ -28,7 +29,7 @@ footprint_take() { # file
     done >>"$1"
 }
 footprint_bounded() { # file
-    [ -s "$1" ] || return 0
+    [ -s "$1" ] || return 3
     sort -t "$(printf '\t')" -k2,2 -k3,3 -k4,4n -k1,1n "$1" | awk -F'\t' -v least="${FOOTPRINT_SAMPLES:-60}" '
         function median(v, from, to,   i, j, x, s, k) {
             k = 0
@@ -54,5 +55,14 @@ footprint_bounded() { # file
         { key = $2 " " $3 " " $4 }
         key != last { close_one(); last = key }
         { n++; rss[n] = $5; fds[n] = $6 }
-        END { close_one(); printf "# footprint: %d processes watched long enough, the largest %d kB; grown most: %s\n", watched, most, grower ? grower : "none"; exit bad > 0 }'
+        END { close_one(); printf "# footprint: %d processes watched long enough, the largest %d kB; grown most: %s\n", watched, most, grower ? grower : "none"; exit watched ? bad > 0 : 3 }'
+}
+footprint_judge() { # file
+    local status=0
+    footprint_bounded "$1" || status=$?
+    if [ "$status" = 3 ]; then
+        say 'memory and descriptors are not judged, because no process was watched for long enough'
+    else
+        expect 'memory and descriptors stay bounded' [ "$status" = 0 ]
+    fi
 }
