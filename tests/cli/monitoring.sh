@@ -8,7 +8,7 @@ if ! command -v promtool >/dev/null; then
 fi
 quiet() { "$@" >said.txt 2>&1 || { cat said.txt; return 1; }; }
 verdict 'the rules are rules' quiet promtool check rules "$prometheus/pgmesh.rules.yml"
-verdict 'each fires, and each stays quiet' quiet promtool test rules "$prometheus/pgmesh.rules.test.yml"
+verdict 'each fires, and each stays quiet' quiet "$repo/tests/http/alerts.sh"
 for alert in $(sed -n 's/.*- alert: //p' "$prometheus/pgmesh.rules.yml"); do
     verdict "$alert has both cases" [ "$(grep -c "name: \"$alert \(fires\|stays quiet\)\"" "$prometheus/pgmesh.rules.test.yml")" = 2 ]
 done

@@ -46,9 +46,9 @@ must 'and one past it' writer_start app --every-ms 20
 # Each pgbench logs in only once. On a slow machine, logins can keep PgBouncer busy for longer than a switchover waits for
 # its pause. SIGALRM tells pgbench that its time is up.
 echo 'INSERT INTO notes DEFAULT VALUES' >"$work/note.sql"
-bench app -c 8 -j 2 -T 3600 >"$work/log/pgbench.txt" 2>&1 &
+bench app -c 8 -j 2 -R 100 -T 3600 >"$work/log/pgbench.txt" 2>&1 &
 pgbench=$!
-bench "$guest" -c 2 -T 3600 -f "$work/note.sql" >"$work/log/pgbench-guest.txt" 2>&1 &
+bench "$guest" -c 2 -R 50 -T 3600 -f "$work/note.sql" >"$work/log/pgbench-guest.txt" 2>&1 &
 guest_bench=$!
 has_rows() { [ "$(sql "$(primary)" "SELECT count(*) >= 100 FROM $1" "$2")" = t ]; } # table, database
 must 'pgbench runs' await 60 has_rows pgbench_history app
