@@ -1,14 +1,8 @@
 # shellcheck shell=bash disable=SC2034
-# released.sh: what the comparisons with release 0.2 share. To be sourced in the repository's root, with $dir set.
+# released.sh: what the comparisons with release 0.2 share. To be sourced in the repository's root.
 
 release=${BENCH_RELEASE:-f3f98c50}
-programs=${PGMESH_RELEASED:-${dir:?}/$release/build/default}
-
-build_release() {
-    [ -d "$dir/$release" ] || { mkdir "$dir/$release" && git archive "$release" | tar -x -C "$dir/$release"; } || return 1
-    env -u MAKEFLAGS -u BUILDDIR -u SAN make -s -C "$dir/$release" -j "$(nproc)" all live-build >/dev/null
-}
-[ -n "${PGMESH_RELEASED:-}" ] || build_release || { echo "could not build $release" >&2; exit 1; }
+programs=${PGMESH_RELEASED:-$(tests/released.sh "$release")/build/default} || exit 1
 
 print_comparison() { # file with lines of build, measurement and figure
     jq -Rrn --arg release "$release" '

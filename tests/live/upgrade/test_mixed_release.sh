@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# A cluster of release 0.3 is upgraded member by member, under writes. While the versions are mixed, the primary is lost,
+# A cluster of the last release is upgraded member by member, under writes. While the versions are mixed, the primary is lost,
 # restarted and moved in both directions, and a local port of each version follows a relay of the other.
 # A primary of each version also goes through a blackout and a stall of all disks. PGMESH_RELEASE names another commit.
-# ONLY WHEN NAMED: it builds that release from the repository's history, unless PGMESH_RELEASED names a directory with its programs.
+# It builds that release from the repository's history, unless PGMESH_RELEASED names a directory with its programs.
+# DEEP
 # LIMIT: 700
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../drivers.sh"
@@ -10,12 +11,8 @@
 . "$(dirname "$0")/../stalls.sh"
 live_begin mixed_release
 disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
-old=${PGMESH_RELEASED:-$work/released/build/default} new=$LIVE_BIN
-build_release() {
-    mkdir "$work/released" && git -C "$LIVE_ROOT" archive "${PGMESH_RELEASE:-830ca9e4}" | tar -x -C "$work/released" &&
-        env -u MAKEFLAGS -u BUILDDIR -u SAN make -C "$work/released" -j "$(nproc)" all
-}
-[ -n "${PGMESH_RELEASED:-}" ] || must 'the release builds' logged build.txt build_release
+old=${PGMESH_RELEASED:-$("$LIVE_ROOT/tests/released.sh" "${PGMESH_RELEASE:-}")/build/default}
+new=$LIVE_BIN
 
 member db1 database fra
 member db2 database ams

@@ -1,17 +1,13 @@
 #!/usr/bin/env bash
 # Programs of release a36c648 beside new ones. Regions and host names are refused until everything that reads them is upgraded,
 # and a database server that is downgraded afterwards still works as a feeder and as the primary.
-# ONLY WHEN NAMED: it builds that release from the repository's history, unless PGMESH_RELEASED names a directory with its programs.
+# It builds that release from the repository's history, unless PGMESH_RELEASED names a directory with its programs.
+# DEEP
 # LIMIT: 600
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../regions.sh"
 live_begin regions_released
-old=${PGMESH_RELEASED:-$work/released/build/default}
-build_release() {
-    mkdir "$work/released" && git -C "$LIVE_ROOT" archive a36c648 | tar -x -C "$work/released" &&
-        env -u MAKEFLAGS -u BUILDDIR -u SAN make -C "$work/released" -j "$(nproc)" all
-}
-[ -n "${PGMESH_RELEASED:-}" ] || must 'the release builds' logged build.txt build_release
+old=${PGMESH_RELEASED:-$("$LIVE_ROOT/tests/released.sh" a36c648)/build/default}
 
 member db1 database fra
 member db2 database ams
