@@ -10,6 +10,7 @@
 #   AR, PKG_CONFIG, EMULATOR   for another processor: its tools, and what runs programs of it (qemu-aarch64)
 #   UNITDIR, SYSUSERSDIR, TMPFILESDIR   `make install` puts systemd's files there; empty: nowhere
 #   PG_CONFIG, PKGLIBDIR    the PostgreSQL that the commit library is built for, and where it is installed
+#   RESUME=1                a check does not repeat what has passed with the same sources
 #   SIM_SECONDS, SIM_SEEDS, FUZZ_SECONDS
 #
 # A new source file in one of the directories below is found by itself. Includes are written from the
@@ -132,7 +133,8 @@ FLAGS_mesh/http    := -pthread $(IO_CFLAGS) $(HTTP_CFLAGS) $(TELLS_VERSION)
 FLAGS_node         := -pthread $(IO_CFLAGS) $(PQ_CFLAGS) $(TELLS_VERSION)
 FLAGS_node/hosts   := -pthread $(IO_CFLAGS) $(call cflags_of,libczmq) $(TELLS_VERSION)
 FLAGS_witness      := -pthread $(IO_CFLAGS) $(TELLS_VERSION)
-FLAGS_tests/unit   := -pthread $(HTTP_CFLAGS) $(MESH_CFLAGS) $(IO_CFLAGS) $(PQ_CFLAGS) $(CHECK_CFLAGS)
+# A unit test takes longer to optimize than to run. The code that it tests is compiled as usual.
+FLAGS_tests/unit   := -O0 -g1 -U_FORTIFY_SOURCE -pthread $(HTTP_CFLAGS) $(MESH_CFLAGS) $(IO_CFLAGS) $(PQ_CFLAGS) $(CHECK_CFLAGS)
 FLAGS_tests/fuzz   := -pthread $(MESH_CFLAGS) $(IO_CFLAGS) $(PQ_CFLAGS) $(TELLS_VERSION)
 FLAGS_tests/live   := $(PQ_CFLAGS)
 FLAGS_tests/bench  := -pthread $(MESH_CFLAGS) $(IO_CFLAGS)
@@ -410,12 +412,18 @@ live-build: $(LIVE) $(B)/live/test_hand $(if $(SAN),,$(PRELOADED))
 
 # ---- the whole, and what runs real PostgreSQL -------------------------------------------------------------------
 
-.PHONY: check check-more check-long check-platforms layers lint demo live runbooks migrate-test page-test bench soak
+.PHONY: check check-area check-more check-deep check-long check-platforms layers lint demo live runbooks migrate-test page-test bench soak
 check: ## installs what is missing, builds, and runs the tests that every change must pass
 	+$(Q)MAKE='$(MAKE)' tests/check.sh
 
-check-more: ## lint, most other live tests, sanitizers, packages, PostgreSQL 18
+check-area: ## lint of the changed files, and the tests of one area: AREA=backup
+	+$(Q)MAKE='$(MAKE)' tests/check.sh area '$(AREA)'
+
+check-more: ## lint, Debian packages, all other live tests, sanitizers, PostgreSQL 18
 	+$(Q)MAKE='$(MAKE)' tests/check.sh more
+
+check-deep: ## more seeds, the full models, portable packages, the deep live tests, and the last release as a test
+	+$(Q)MAKE='$(MAKE)' tests/check.sh deep
 
 check-long: ## the longest live tests, more seeds of the simulator, the full model
 	+$(Q)MAKE='$(MAKE)' tests/check.sh long

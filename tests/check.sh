@@ -1,24 +1,28 @@
 #!/usr/bin/env bash
-# The stages of the four test commands. Every stage runs, whatever failed before it.
+# The stages of the test commands. Every stage runs, whatever failed before it.
 #
-#   tests/check.sh              make check: what every change must pass
-#   tests/check.sh more         make check-more: lint, most other live tests, sanitizers and packages
-#   tests/check.sh long         make check-long: what needs the most processor time
+#   tests/check.sh area AREA    make check-area: lint of the changed files, and the tests of one area
+#   tests/check.sh              make check: the quick tests of everything
+#   tests/check.sh more         make check-more: lint, Debian packages, all other live tests, sanitizers, PostgreSQL 18
+#   tests/check.sh deep         make check-deep: long searches, portable packages, and the last release as a test
+#   tests/check.sh long         make check-long: those searches, and the longest live tests
 #   tests/check.sh platforms    make check-platforms: other systems, booted hosts, and other people's tools
 #
 # A stage's limit, in seconds of an idle machine (tests/patience.sh), only ends one that hangs, and that is a failure.
 # What only computes runs beside the live tests at idle priority, so it takes no processor that they want.
-# With CHECK_DEADLINE, a time as `date +%s` prints it, check-more skips what would not end by then, but no safety test.
+# With CHECK_DEADLINE, a time as `date +%s` prints it, check-more skips what would not end by then. It therefore
+# runs its stages in the order of their importance. With RESUME=1, what has passed with the same sources is not repeated.
 # tests/tally.sh counts the results and prints the closing lines.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 . tests/jobs.sh
 
-set=${1:-main}
-case $set in main | more | long | platforms) ;; *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
+set=${1:-main} area=${2:-}
+case $set in area | main | more | deep | long | platforms) ;; *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
 make=${MAKE:-make}
 export BUILDDIR=${BUILDDIR:-build}
 export PGMESH_RESULTS=$BUILDDIR/results-$set.txt
+export PGMESH_PASSED=$BUILDDIR/passed-$set
 export PGMESH_BUILD=$BUILDDIR/default
 sim=$PGMESH_BUILD/sim
 san=$BUILDDIR/san-address-undefined
@@ -34,11 +38,15 @@ priority=()
 stage() { # name, limit in seconds, command...
     run_interruptibly tests/tally.sh run "${priority[@]}" "$@" || :
 }
+# Later stages need the files that these make, so a resumed run repeats them.
+build_stage() { # name, limit in seconds, arguments of make...
+    PGMESH_PASSED='' stage "$1" "$2" "$make" "${parallel[@]}" "${@:3}"
+}
 skip() { tests/tally.sh skip "$@"; } # name, why
-# True if there is time for a stage that may be skipped; otherwise it is counted as skipped. Few need nine minutes.
+# True if there is time for a stage that may be skipped; otherwise it is counted as skipped. None needs nine minutes.
 # Once it is false it stays so, and therefore a stage never runs without an earlier one that it needs.
-has_time() { # stage, [minutes]
-    [ -z "${CHECK_DEADLINE:-}" ] || [ $((EPOCHSECONDS + ${2:-9} * 60)) -le "$CHECK_DEADLINE" ] || { skip "$1" 'no time was left'; return 1; }
+has_time() { # stage
+    [ -z "${CHECK_DEADLINE:-}" ] || [ $((EPOCHSECONDS + 9 * 60)) -le "$CHECK_DEADLINE" ] || { skip "$1" 'no time was left'; return 1; }
 }
 skippable_stage() { ! has_time "$1" || stage "$@"; } # as stage
 await_stage() { # stage of the other lane
@@ -57,11 +65,12 @@ needs() { # stage, program...
 install_dependencies() { # group
     local said
     if [ "$(id -u)" -eq 0 ] || sudo -n true 2>/dev/null; then
-        stage "dependencies-$1" 900 packaging/install-deps.sh "$1"
+        PGMESH_PASSED='' stage "dependencies-$1" 900 packaging/install-deps.sh "$1"
     elif ! said=$(packaging/install-deps.sh "$1" 2>&1 </dev/null); then
         skip "dependencies-$1" "installing them needs root. $(sed -n 's/^DETAIL: *//p' <<<"$said")"
     fi
 }
+build_next() { build_stage next 600 CFLAGS=-O0 HARDEN= next next-test; }
 # Runs a function's stages in the background; `wait` waits for them. Only one of the two lanes may build at a time.
 in_idle_time() { # function
     (
@@ -70,11 +79,48 @@ in_idle_time() { # function
     ) &
 }
 
+# Without Git, the sources cannot be told from generated files, and no run can be resumed.
+identify_sources() {
+    if git rev-parse HEAD 2>/dev/null; then
+        git diff --binary HEAD
+        git ls-files -oz --exclude-standard | xargs -0r sha256sum
+    else
+        echo "$EPOCHREALTIME"
+    fi
+    echo "${PG_BIN:-} ${CC:-} ${CFLAGS:-} $area"
+}
+
+# ---- make check-area -----------------------------------------------------------------------------------------------
+
+require_area() {
+    local areas
+    areas=$(printf '%s\n' tests/live/*/test_*.sh | cut -d / -f 3 | uniq)
+    ! grep -qxF -- "$area" <<<"$areas" || return 0
+    printf 'check-area: ERROR:  unknown area "%s"\nHINT:  Set AREA to one of: %s.\n' "$area" "${areas//$'\n'/, }" >&2
+    exit 2
+}
+
+lint_changes() { needs lint clang-format clang-tidy shellcheck && stage lint 1500 "$make" lint FILES=--changed; }
+
+check_area() {
+    local units
+    mapfile -t units < <(find tests/unit -path "*/$area/test_*.c" -printf "$PGMESH_BUILD/unit/%f\n" | sed 's/\.c$//')
+
+    install_dependencies test
+    build_stage build 900 all live-build bench-build "${units[@]}"
+    [ "$area" != upgrade ] || build_next
+
+    in_idle_time lint_changes
+    [ "${#units[@]}" = 0 ] || stage unit 900 tests/run-unit.sh "${units[@]}"
+    LIVE_RETRY=1 stage live 3600 tests/live/run.sh --area "$area"
+    wait
+}
+
 # ---- make check ----------------------------------------------------------------------------------------------------
 
 compute_main() {
-    stage build-tests 900 "$make" "${parallel[@]}" sim-build herd-build
-    if pkg-config --exists check; then stage build-unit 900 "$make" "${parallel[@]}" unit-build; fi
+    build_stage build-tests 900 sim-build herd-build
+    if pkg-config --exists check; then build_stage build-unit 900 unit-build; fi
     stage layers 120 tests/layers.sh
     stage manual 60 tests/manual.sh
     stage events 60 tests/events.sh
@@ -82,7 +128,7 @@ compute_main() {
     stage sim-scenarios 180 "$sim" --scenarios tests/sim/scenarios
     stage sim-replay 60 "$sim" --self-test
     stage sim-seeds 300 "$sim" --seeds 8000 --jobs 0
-    stage mutants 600 env CLEAN=50 tests/sim/mutants.sh "$sim"
+    stage mutants 600 tests/sim/mutants.sh "$sim"
     stage herd 120 "$PGMESH_BUILD/herd" --hosts 2000 --relays 2
     stage herd-rules 120 "$PGMESH_BUILD/herd" --rules
     needs model-small spin && stage model-small 300 tests/model/run.sh --small
@@ -90,7 +136,7 @@ compute_main() {
 
 check_main() {
     install_dependencies test
-    stage build 900 "$make" "${parallel[@]}" all live-build
+    build_stage build 900 all live-build
     in_idle_time compute_main
     LIVE_RETRY=1 stage live-core 1200 tests/live/run.sh --core
     stage cli 600 tests/cli/run.sh
@@ -107,59 +153,72 @@ await_unit_tests() {
 
 # ---- make check-more -----------------------------------------------------------------------------------------------
 
-compute_more() {
-    skippable_stage san-build 1500 "$make" "${parallel[@]}" "${sanitized[@]}" unit-build fuzz-build \
+check_sources() {
+    if needs lint clang-format clang-tidy shellcheck; then
+        stage lint 1500 "$make" lint
+        stage lint-self-test 120 tests/lint.sh --self-test
+    fi
+    stage layers-self-test 120 tests/layers.sh --self-test
+    stage manual-self-test 60 tests/manual.sh --self-test
+}
+
+build_sanitized() {
+    has_time san-build && build_stage san-build 1500 "${sanitized[@]}" unit-build fuzz-build \
         "$san/pgmesh" "$san/pgmesh-witness" "$san/pgmesh-http" "$san/pgmesh-hosts"
-    skippable_stage races-build 900 "$make" "${parallel[@]}" "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
-    has_time packages 15 && root_stage packages 1200 "$make" packages-check
-    needs portable rpmbuild patchelf && skippable_stage portable 1200 tests/packages/test-portable.sh
+    has_time races-build && build_stage races-build 900 "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
 }
 
 check_more() {
     install_dependencies test
     install_dependencies repo
-    stage build 900 "$make" "${parallel[@]}" all live-build bench-build
-    stage next 600 "$make" "${parallel[@]}" CFLAGS=-O0 HARDEN= next next-test
-    # The two large sets of live tests keep every processor busy, so nothing runs beside them.
-    LIVE_RETRY=1 stage live-safety 3600 tests/live/run.sh --safety
+    build_stage build 900 all live-build bench-build
+    build_next
 
-    in_idle_time compute_more
-    skippable_stage runners-self-test 120 tests/runners-test.sh
-    LIVE_RETRY=1 skippable_stage postgresql-18 900 tests/suite.sh 18
-    await_stage san-build
-    skippable_stage san-unit 900 "$make" "${sanitized[@]}" unit-run
-    skippable_stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
-    await_stage races-build
-    LIVE_RETRY=1 skippable_stage races 700 tests/live/run.sh test_races.sh
-    # The other lane now checks packages, which mostly takes one processor.
-    skippable_stage fuzz-corpus 300 "$make" "${sanitized[@]}" fuzz-corpus
-    skippable_stage layers-self-test 120 tests/layers.sh --self-test
-    skippable_stage manual-self-test 60 tests/manual.sh --self-test
-    if needs lint clang-format clang-tidy shellcheck; then
-        skippable_stage lint-self-test 120 tests/lint.sh --self-test
-        skippable_stage lint 1500 "$make" lint
-    fi
+    in_idle_time check_sources
+    stage runners-self-test 120 tests/runners-test.sh
+    root_stage packages 1200 "$make" packages-check
     wait
 
-    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} stage live 3600 tests/live/run.sh --skippable
+    in_idle_time build_sanitized
+    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} stage live 7200 tests/live/run.sh --rest
+    wait
+
+    skippable_stage san-unit 900 "$make" "${sanitized[@]}" unit-run
+    skippable_stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
+    skippable_stage fuzz-corpus 300 "$make" "${sanitized[@]}" fuzz-corpus
+    LIVE_RETRY=1 skippable_stage races 700 tests/live/run.sh test_races.sh
+    LIVE_RETRY=1 skippable_stage postgresql-18 900 tests/suite.sh 18
 }
 
-# ---- make check-long -----------------------------------------------------------------------------------------------
+# ---- make check-deep and make check-long ---------------------------------------------------------------------------
 
-compute_long() {
+search_further() {
     stage sim-seeds 900 "$sim" --first 8000 --seeds 40000 --jobs 0
-    stage mutants 900 tests/sim/mutants.sh "$sim"
+    stage mutants 1800 env CLEAN=400 tests/sim/mutants.sh "$sim"
     stage drift 120 tests/sim/drift.sh "$sim"
-    stage san-sim-build 600 "$make" "${parallel[@]}" "${sanitized[@]}" sim-build
+    build_stage san-sim-build 600 "${sanitized[@]}" sim-build
     stage san-sim-scenarios 300 "$san/sim" --scenarios tests/sim/scenarios
     stage san-sim-seeds 300 "$san/sim" --seeds 2000 --jobs 0
     needs model spin && stage model 1200 tests/model/run.sh --rest
 }
 
+check_deep() {
+    install_dependencies test
+    install_dependencies repo
+    build_stage build 900 all live-build bench-build sim-build
+
+    in_idle_time search_further
+    root_stage released-tests 2400 tests/released-tests.sh
+    LIVE_RETRY=1 stage live-deep 14400 tests/live/run.sh --deep
+    wait
+
+    needs portable rpmbuild patchelf && stage portable 1200 tests/packages/test-portable.sh
+}
+
 check_long() {
     install_dependencies test
-    stage build 900 "$make" "${parallel[@]}" all live-build bench-build sim-build
-    in_idle_time compute_long
+    build_stage build 900 all live-build bench-build sim-build
+    in_idle_time search_further
     LIVE_RETRY=1 stage live-long 2400 tests/live/run.sh --long
     wait
 }
@@ -169,7 +228,7 @@ check_long() {
 check_platforms() {
     local target
     install_dependencies test
-    stage build 900 "$make" "${parallel[@]}" all live-build
+    build_stage build 900 all live-build
     needs lint clang-tidy && LINT_DEEP=1 stage lint-deep 2400 "$make" lint
     root_stage packages 1200 "$make" packages-check # Debian 13 installs what this builds
     root_stage glibc-2.34 2400 tests/packages/test-portable.sh live
@@ -185,6 +244,7 @@ check_platforms() {
     done
 }
 
-tests/tally.sh start
+[ "$set" != area ] || require_area
+tests/tally.sh start "$(identify_sources | sha256sum)"
 "check_$set"
 tests/tally.sh close

@@ -10,6 +10,18 @@ print_duration() { # when it began (microseconds), command
     printf '# took %d.%d s (%d.%d s of processor time): %s\n' $((tenths / 10)) $((tenths % 10)) $((used / 10)) $((used % 10)) "$2"
 }
 
+# PGMESH_PASSED names a directory with the output of what has passed, so that an interrupted run can be resumed. Whatever
+# was skipped or needed a second attempt has not passed.
+keep_passed() { # name, file with its output
+    [ -n "${PGMESH_PASSED:-}" ] && ! grep -qE '^ok .*# SKIP|^FLAKY ' "$2" || return 0
+    mkdir -p "$PGMESH_PASSED" && cp "$2" "$PGMESH_PASSED/$1.part" && mv "$PGMESH_PASSED/$1".{part,txt}
+}
+print_passed() { # name; false if it must be run
+    [ -n "${PGMESH_PASSED:-}" ] && [ -e "$PGMESH_PASSED/$1.txt" ] || return 1
+    echo "# $1 passed before this run was resumed"
+    cat "$PGMESH_PASSED/$1.txt"
+}
+
 # A background process ignores INT, so every signal is passed on as TERM. Each test then removes what it made.
 stop_jobs() {
     trap '' INT TERM HUP

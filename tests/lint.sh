@@ -3,6 +3,7 @@
 # pyflakes its Python. Python outside tests/ must also pass mypy --strict.
 #
 #   tests/lint.sh [FILE...]      all new files of this tree, or those named
+#   tests/lint.sh --changed      those that differ from the upstream branch, or without one from the last commit
 #   tests/lint.sh --self-test    plants faults in a small repository and demands that each is reported
 #
 # tests/lint-exempt.txt lists the files that existed in the first release (42651bc), under their present paths. They are left
@@ -42,13 +43,20 @@ list_new_files() {
         done
 }
 
+list_changed_files() {
+    local base
+    base=$(git merge-base HEAD '@{upstream}' 2>/dev/null) || base=HEAD
+    LC_ALL=C comm -z -12 <(list_new_files) \
+        <({ git diff -z --name-only "$base"; git ls-files -oz --exclude-standard; } | LC_ALL=C sort -zu)
+}
+
 # Gives files to a tool, so many at a time, and prints one result.
 look() { # tool, how many, words of the command, number of these words, files...
     local tool=$1 at_once=$2 words=$3 said
     local command=("${@:4:words}")
     shift $((3 + words))
     if [ $# -eq 0 ]; then
-        printf 'ok lint: %s: there is no new file\n' "$tool"
+        printf '# lint: %s: there is no new file\n' "$tool"
     elif ! command -v "$tool" >/dev/null; then
         printf 'ok lint: %s # SKIP it is not installed (packaging/install-deps.sh lint)\n' "$tool"
     elif said=$(printf '%s\0' "$@" | xargs -0 -P "$jobs" -n "$at_once" "${command[@]}" 2>&1); then
@@ -66,7 +74,7 @@ tidy() { # sources...
     mkdir -p "$LINT_CACHE"
     for file in "$@"; do
         # shellcheck disable=SC2086
-        found=$({ clang-tidy --version; echo "$LINT_STEPS"; cat .clang-tidy; cc -E -C $FLAGS "$file"; } 2>/dev/null | sha256sum | cut -c1-40)
+        found=$({ echo "$CLANG_TIDY $LINT_STEPS"; cat .clang-tidy; cc -E -C $FLAGS "$file"; } 2>/dev/null | sha256sum | cut -c1-40)
         [ -e "$LINT_CACHE/$found" ] || { left+=("$file"); clean+=("$LINT_CACHE/$found"); }
     done
     [ ${#left[@]} -gt 0 ] || return 0
@@ -118,7 +126,8 @@ lint() { # files...
     export LINT_STEPS=$((${LINT_DEEP:-0} ? 225000 : 15000))
     export -f tidy check_scripts
     SHELLCHECK="$(shellcheck --version 2>/dev/null || :) ${SHELLCHECK_OPTS:-}"
-    export SHELLCHECK
+    CLANG_TIDY=$(clang-tidy --version 2>/dev/null || :)
+    export SHELLCHECK CLANG_TIDY
     # shellcheck disable=SC2016
     look clang-tidy 4 4 bash -c 'tidy "$@"' clang-tidy "${sources[@]}"
     for file in "${scripts[@]}"; do
@@ -187,8 +196,7 @@ self_test() {
 cd "$(dirname "$0")/.."
 case ${1:-} in
     --self-test) self_test ;;
-    -*) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;;
-    '')
+    '' | --changed)
         if [ ! -e .git ]; then
             echo 'ok lint # SKIP this is not a Git checkout, so sources cannot be told from generated files'
             exit 0
@@ -196,9 +204,10 @@ case ${1:-} in
         while read -r file; do
             [ -e "$file" ] || { echo "not ok lint: $file does not exist; update $exempt"; failed=1; }
         done <"$exempt"
-        mapfile -d '' -t files < <(list_new_files)
+        mapfile -d '' -t files < <(if [ -n "${1:-}" ]; then list_changed_files; else list_new_files; fi)
         lint "${files[@]}"
         ;;
+    -*) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;;
     *) lint "$@" ;;
 esac
 exit "$failed"

@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.." || exit 1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export PGMESH_RESULTS=$work/results.txt PGMESH_SLOWNESS=100 PGMESH_STRICT_CHECK=0
-unset CHECK_END LIVE_RETRY LIVE_REPEAT PGMESH_LIVE_LOGS
+unset CHECK_END LIVE_RETRY LIVE_REPEAT PGMESH_LIVE_LOGS PGMESH_PASSED RESUME
 failed=0
 
 expect() { # name, command...
@@ -18,7 +18,7 @@ expect() { # name, command...
     fi
 }
 counted() { # expected closing line, name, arguments of `tally.sh run`
-    tests/tally.sh start
+    tests/tally.sh start "${sources:-first}" >/dev/null
     tests/tally.sh run "${@:3}" >/dev/null 2>&1
     tests/tally.sh close | tail -n 28 >"$work/end"
     expect "$2: $1" [ "$(tail -n 1 "$work/end")" = "$1" ]
@@ -58,6 +58,7 @@ mkdir -p "$work/tree/tests/live/area"
 cp tests/{jobs,patience}.sh "$work/tree/tests/"
 cp tests/live/run.sh "$work/tree/tests/live/"
 echo 'live_possible() { :; }; live_room() { false; }' >"$work/tree/tests/live/lib.sh"
+: >"$work/tree/tests/live/durations.txt"
 plant() { # failures, what it prints then
     : >"$work/runs"
     printf '#!/bin/sh\necho >>%s\n[ "$(wc -l <%s)" -gt %d ] || { printf "%s\\n"; exit 1; }\necho ok x: fine\n' \
@@ -78,9 +79,6 @@ for said in 'not ok x: every acknowledged row is there' 'not ok x: there are nev
     plant 1 "$said"
     counted '0 passed, 1 failed' "never retried: ${said##*: }" "${live[@]}"
 done
-plant 0 ''
-LIVE_DEADLINE=$EPOCHSECONDS counted '1 passed, 0 failed' 'a safety test runs after the deadline' "${live[@]}" --safety
-printf 'test_%s.sh\n' x y >"$work/tree/tests/live/skippable.txt"
 plant 1 'not ok x: too slow'
 LIVE_DEADLINE=$((EPOCHSECONDS + 100)) counted '0 passed, 0 failed, 1 skipped' 'a test that might miss the deadline' "${live[@]}"
 expect 'it is not started' [ ! -s "$work/runs" ]
@@ -88,6 +86,33 @@ expect 'it is listed' ends_with 'no time was left for these live tests (x)'
 plant 2 'not ok x: too slow'
 LIVE_DEADLINE=$((EPOCHSECONDS + 1000)) counted '0 passed, 1 failed' 'a test that fits before the deadline' "${live[@]}"
 plant 1 'not ok x: too slow'
-cp "$work/tree/tests/live"/test_{x,y}.sh
+cp "$work/tree/tests/live/area"/test_{x,y}.sh
 LIVE_DEADLINE=$((EPOCHSECONDS + 290)) counted '1 passed, 0 failed, 1 skipped' 'time is kept for a retry' "${live[@]}" x y
+
+order_is() { [ "$(sed -n 's/^# took .*test_\(.\)\.sh$/\1/p' "$work/logs/s.log" | paste -sd ' ')" = "$1" ]; } # tests
+plant 0 ''
+printf 'test_x.sh 5\ntest_y.sh 50\n' >"$work/tree/tests/live/durations.txt"
+cp "$work/tree/tests/live/area"/test_{x,y}.sh
+cp "$work/tree/tests/live/area"/test_{x,z}.sh
+echo '# DEEP' >>"$work/tree/tests/live/area/test_z.sh"
+LIVE_JOBS=1 counted '2 passed, 0 failed' 'an area, without its deep test' "${live[@]}" --area area
+expect 'the longest starts first' order_is 'y x'
+counted '1 passed, 0 failed' 'the deep test' "${live[@]}" --deep
+counted '0 passed, 1 failed' 'an unknown area' "${live[@]}" --area other
+counted '0 passed, 1 failed' 'a set without a test' "${live[@]}" --core
+
+has_run() { [ "$(wc -l <"$work/runs")" = "$1" ]; } # times
+export PGMESH_PASSED=$work/passed
+plant 0 ''
+echo "[ -e $work/repaired ] || { echo not ok z: rows; exit 1; }" >>"$work/tree/tests/live/area/test_z.sh"
+counted '2 passed, 1 failed' 'a run that stays unfinished' "${live[@]}" x z
+touch "$work/repaired"
+RESUME=1 counted '2 passed, 0 failed' 'it is resumed' "${live[@]}" x z
+expect 'only the failed test runs again' has_run 3
+RESUME=1 counted '2 passed, 0 failed' 'a stage that has passed is not repeated' s 9 false
+sources=second RESUME=1 counted '2 passed, 0 failed' 'the sources change' "${live[@]}" x z
+expect 'both tests run again' has_run 5
+sources=second counted '0 passed, 1 failed' 'no result is reused unless that is asked for' s 9 false
+counted '0 passed, 0 failed, 1 skipped' 'a stage is skipped' s 9 echo 'ok b # SKIP no b'
+RESUME=1 counted '1 passed, 0 failed' 'a resumed run repeats it' s 9 true
 exit "$failed"

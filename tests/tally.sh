@@ -7,13 +7,15 @@
 #   a line `# took SECONDS s ...: COMMAND` ends one test of a stage, and names the command that repeats it;
 #   a line `FLAKY ...` tells of a test that passed only when it was run again.
 #
-#   tests/tally.sh start                          forget earlier results
+#   tests/tally.sh start [VERSION]                forget earlier results; with RESUME=1, keep what passed (jobs.sh)
+#                                                 if the earlier run had the same VERSION of the sources
 #   tests/tally.sh run [--idle] STAGE SECONDS COMMAND...
 #                                                 run, show and count; exits 0 unless a result is `not ok`.
 #                                                 --idle: at idle priority, and shown when it has ended
 #   tests/tally.sh skip STAGE WHY                 count a stage that cannot run here
 #   tests/tally.sh has STAGE                      exits 0 once that stage has ended
 #   tests/tally.sh close [RESULTS...]             the summary (tests/summary.awk), and the closing line
+#   tests/tally.sh durations                      tests/live/durations.txt, as measured by the run that was closed last
 #
 # SECONDS are those of an idle machine (tests/patience.sh).
 # Results go to $PGMESH_RESULTS (build/results.txt), each stage's output to logs/ beside it. `close` lists the seconds of
@@ -21,13 +23,23 @@
 set -euo pipefail
 
 here=$(dirname "$0")
+. "$here/jobs.sh"
 results=${PGMESH_RESULTS:-build/results.txt}
 logs=$(dirname "$results")/logs
 strict=${PGMESH_STRICT_CHECK:-0}
 
-start() {
+start() { # [version of the sources]
     mkdir -p "$logs"
     : >"$results"
+    [ -n "${PGMESH_PASSED:-}" ] || return 0
+
+    if [ "${RESUME:-0}" = 1 ]; then
+        ! grep -qsxF "$1" "$PGMESH_PASSED/version" || return 0
+        echo '== there is no earlier run of these sources to resume'
+    fi
+    rm -rf "$PGMESH_PASSED"
+    mkdir -p "$PGMESH_PASSED"
+    echo "$1" >"$PGMESH_PASSED/version"
 }
 
 # Turns a stage's output into records of four fields, separated by tabs: kind, stage, the command that repeats it, text.
@@ -84,10 +96,16 @@ run() { # [--idle] stage, seconds, command...
         command+=${command:+ }$word
     done
 
+    if print_passed "$stage" >"$log"; then
+        printf '== %s: passed before this run was resumed\n' "$stage"
+        append "$(record "$stage" "$seconds" 0 0 "$command" <"$log")"
+        return
+    fi
+
     # The command writes to a file and tail shows it: a daemon left behind that still holds the descriptor
     # cannot keep us waiting, as it could at the end of a pipe.
     : >"$log"
-    "$here/patience.sh" "${idle[@]}" "$seconds" "$@" >"$log" 2>&1 </dev/null &
+    PGMESH_PASSED=${PGMESH_PASSED:+$PGMESH_PASSED/$stage} "$here/patience.sh" "${idle[@]}" "$seconds" "$@" >"$log" 2>&1 </dev/null &
     pid=$!
     trap 'kill "$pid" 2>/dev/null || :; wait "$pid" || :; exit 130' INT TERM
     if [ "${#idle[@]}" = 0 ]; then
@@ -101,7 +119,8 @@ run() { # [--idle] stage, seconds, command...
 
     printf '== %s: %d s, exit status %d\n' "$stage" $((SECONDS - began)) "$status"
     read -ra stat <"/proc/$$/stat"
-    append "$(record "$stage" "$seconds" "$status" $((SECONDS - began)) "$command" $(((stat[15] + stat[16]) / 100)) <"$log")"
+    append "$(record "$stage" "$seconds" "$status" $((SECONDS - began)) "$command" $(((stat[15] + stat[16]) / 100)) <"$log")" || return 1
+    keep_passed "$stage" "$log"
 }
 
 skip() { # stage, why
@@ -117,6 +136,10 @@ list_times() { # results...
     awk -F '\t' '$1 == "cost" { split($4, s, " "); printf "%8.1f %8.1f %8.1f  %s: %s\n", s[1], s[2], s[3], $2, $3 }' "$@" | sort -nr
 }
 
+durations() {
+    awk '$5 == "tests/live/run.sh" && NF == 6 { printf "%s %d\n", $6, $1 + 1 }' "$logs/times.txt" | LC_ALL=C sort -u -k 1,1
+}
+
 # The last line printed is the one a machine reads; nothing may follow it.
 close() { # [results...]
     local file
@@ -127,6 +150,6 @@ close() { # [results...]
 }
 
 case ${1:-} in
-    start | run | skip | has | close) "$@" ;;
+    start | run | skip | has | close | durations) "$@" ;;
     *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;;
 esac

@@ -1,17 +1,21 @@
 #!/usr/bin/env bash
 # `make live`: tests with real PostgreSQL servers; each makes and removes its own hosts.
 #
-#     tests/live/run.sh              all but those that say `# ONLY WHEN NAMED`, several at a time, the longest first
+#     tests/live/run.sh              all regular tests, several at a time, the longest first (durations.txt)
 #     tests/live/run.sh --core       only those that say `# CORE`: what every release of PostgreSQL and Debian must pass
-#     tests/live/run.sh --long       only those that say `# LONG`, which take minutes of processor time
-#     tests/live/run.sh --rest       all the others; --skippable those of them in skippable.txt, and --safety the remainder
+#     tests/live/run.sh --rest       all the others; --long those of them that say `# LONG`
+#     tests/live/run.sh --area AREA  those in tests/live/AREA
+#     tests/live/run.sh --deep       the tests that say `# DEEP`, which like those with `# ONLY WHEN NAMED` are not regular
 #     tests/live/run.sh NAME...      test_copies.sh, or every test with `copies` in its name, one after another
+#
+# With --released as the first argument, the tests run on the programs of the last release, or with --released=COMMIT on
+# those of that commit.
 #
 # LIVE_JOBS        tests at a time; by default two for each processor and one more
 # LIVE_TIMEOUT     seconds of an idle machine for each test; by default what its line `# LIMIT: N` says, or 150
 # LIVE_RETRY=1     a test that fails is run once more alone, and is listed as FLAKY if it then passes;
 #                  a failure that concerns rows or two primaries is never retried
-# LIVE_DEADLINE    with LIVE_RETRY=1, a time as `date +%s` prints it; a test of skippable.txt is reported as skipped
+# LIVE_DEADLINE    with LIVE_RETRY=1, a time as `date +%s` prints it; a test is reported as skipped
 #                  if its limit, and those of the tests that wait for their retry, would reach beyond that time
 # PGMESH_LIVE_TMP  where the files lie; by default /dev/shm if it has room, and /tmp for a test that says `# DISK`
 #
@@ -33,7 +37,7 @@ name_of() { # file
     echo "${name%.sh}"
 }
 limit_of() { sed -n 's/^# LIMIT: //p' "$1" | grep . || echo 150; } # file
-repeat_command() { echo "${LIVE_REPEAT:+$LIVE_REPEAT }tests/live/run.sh ${1##*/}"; } # file
+repeat_command() { echo "${LIVE_REPEAT:+$LIVE_REPEAT }tests/live/run.sh ${released:+$released }${1##*/}"; } # file
 memory_mb() { awk '$1 == "MemAvailable:" { print int($2 / 1024) }' /proc/meminfo; }
 
 default_jobs() {
@@ -61,7 +65,6 @@ run_test() { # file
     return "$status"
 }
 
-is_skippable() { grep -qsxF "${1##*/}" tests/live/skippable.txt; } # file
 has_time_for() { # file
     local needed
     needed=$({ limit_of "$1"; cat "$held/retries"; } | paste -sd +)
@@ -71,7 +74,8 @@ has_time_for() { # file
 # The output of a failure that may be retried is held back until the second run has shown how it counts.
 try_first() { # file
     local output=$held/${1##*/} status=0
-    if is_skippable "$1" && ! has_time_for "$1"; then
+    ! print_passed "${1##*/}" || return 0
+    if ! has_time_for "$1"; then
         echo "ok $(name_of "$1") # SKIP no time was left for these live tests"
         return
     fi
@@ -81,6 +85,7 @@ try_first() { # file
         limit_of "$1" >>"$held/retries"
         return 0
     fi
+    [ "$status" != 0 ] || keep_passed "${1##*/}" "$output"
     cat "$output"
     rm "$output"
     return "$status"
@@ -102,30 +107,59 @@ try_again() { # file
 }
 
 sets_of() { # file
-    case $(grep -m 1 -xE '# (CORE|LONG)' "$1") in
-        '# CORE') echo core ;;
-        '# LONG') echo long ;;
-        *) if is_skippable "$1"; then echo rest skippable; else echo rest safety; fi ;;
-    esac
+    if grep -q '^# ONLY WHEN NAMED' "$1"; then
+        return
+    elif grep -qE '^# DEEP\b' "$1"; then
+        echo deep
+    elif grep -qx '# CORE' "$1"; then
+        echo all core
+    elif grep -qx '# LONG' "$1"; then
+        echo all rest long
+    else
+        echo all rest
+    fi
 }
 
-# Tests with the same limit start in an order that depends on the commit, so a deadline does not always leave out the same.
-choose_set() { # all, core, long, rest, safety or skippable
-    local test commit
-    commit=$(git rev-parse HEAD 2>/dev/null)
-    for test in tests/live/*/test_*.sh; do
-        ! grep -q '^# ONLY WHEN NAMED' "$test" || continue
-        [[ " all $(sets_of "$test") " = *" $1 "* ]] || continue
-        echo "$(limit_of "$test") $test $(md5sum <<<"$commit $test")"
-    done | sort -k 1,1nr -k 3 | cut -d ' ' -f 2
+# A test that has not been measured yet is assumed to take as long as it may.
+duration_of() { # file
+    awk -v test="${1##*/}" '$1 == test { print $2 }' tests/live/durations.txt | grep . || limit_of "$1"
 }
+
+choose_set() { # set, files...
+    local test
+    for test in "${@:2}"; do
+        [[ " $(sets_of "$test") " != *" $1 "* ]] || echo "$(duration_of "$test") $test"
+    done | sort -k 1,1nr -k 2 | cut -d ' ' -f 2
+}
+
+# The clients, checkers and fault injectors stay those of this tree, because the tests are written for them.
+use_released_programs() { # [commit]
+    local tree own mixed
+    tree=$(tests/released.sh "$1") && own=$(realpath "$PGMESH_BUILD") || return 1
+    mixed=${own%/*}/${tree##*/}
+
+    mkdir -p "$mixed" && cp -pu "$tree"/build/default/pgmesh* "$mixed" && ln -sf "$own"/{live,bench} "$mixed" || return 1
+    PGMESH_BUILD=$mixed
+}
+
+released=
+if [[ ${1:-} =~ ^--released(=(.+))?$ ]]; then
+    released=$1
+    use_released_programs "${BASH_REMATCH[2]}" || exit 1
+    shift
+fi
 
 chosen=()
+jobs=${LIVE_JOBS:-$(default_jobs)}
 case ${1:---all} in
-    --all | --core | --long | --rest | --safety | --skippable)
+    --all | --core | --long | --rest | --deep)
         set=${1:---all}
-        mapfile -t chosen < <(choose_set "${set#--}")
-        jobs=${LIVE_JOBS:-$(default_jobs)}
+        mapfile -t chosen < <(choose_set "${set#--}" tests/live/*/test_*.sh)
+        ;;
+    --area)
+        found=("tests/live/${2:-}"/test_*.sh)
+        [ -e "${found[0]}" ] || { echo "not ok live: no area is called \"${2:-}\""; exit 1; }
+        mapfile -t chosen < <(choose_set all "${found[@]}")
         ;;
     *)
         for name in "$@"; do
@@ -139,6 +173,7 @@ case ${1:---all} in
         jobs=${LIVE_JOBS:-1}
         ;;
 esac
+[ "${#chosen[@]}" -gt 0 ] || { echo "not ok live: $* selects no test"; exit 1; }
 
 fast_folder=${PGMESH_LIVE_TMP:-/tmp}
 if ! why=$(bash -c '. tests/live/lib.sh; live_possible'); then

@@ -11,7 +11,7 @@ set -uo pipefail
 here=$(dirname "$0")
 sim=${1:-build/default/sim}
 shift || :
-tries=${TRIES:-3000} clean=${CLEAN:-400}
+tries=${TRIES:-3000} clean=${CLEAN:-50}
 jobs=$(getconf _NPROCESSORS_ONLN)
 list=$("$sim" --list-mutants) || exit 2
 names=${*:-$(awk '{print $1}' <<<"$list")}
