@@ -3,7 +3,7 @@
 
 #include "policy/mutant.h"
 
-enum { QUICKER = 3 };
+enum { QUICKER = 3, LIMPING_PERCENT = 50 };
 
 static int64_t longer(int64_t a, int64_t b)
 {
@@ -36,16 +36,34 @@ static bool silence_is_cured(const struct trouble_facts *f)
     return (has_successor && f->lasted_ms > patience_ms && !works) || is_stuck(f, limit_ms);
 }
 
+/* If the last primary was given up too, the cause has probably followed it here. */
+static bool limp_is_cured(const struct trouble_facts *f)
+{
+    return f->has_sound_successor && f->late_percent >= LIMPING_PERCENT && f->repeats == 0 &&
+           !MUTANT(LIMPING_KEPT);
+}
+
+/* A stall that harms nobody is borne for a while, but not for ever: the next loss of a standby would block all commits,
+ * and there would be no successor then. */
+static bool stall_is_cured(const struct trouble_facts *f)
+{
+    bool does_harm = f->blocked_ms > f->patience_ms && !MUTANT(STALLED_KEPT);
+    bool is_lasting = f->lasted_ms > longer(f->patience_ms, GIVE_UP_SILENT_MS);
+    return f->has_sound_successor && f->idle_ms > f->patience_ms && (does_harm || is_lasting);
+}
+
 enum remedy give_up_choose_remedy(const struct trouble_facts *f)
 {
     bool helps = false;
     switch (f->trouble) {
     case TROUBLE_UNFIT: return REMEDY_KILL;
     case TROUBLE_HALTED: helps = f->has_successor; break;
+    case TROUBLE_LIMPING: helps = limp_is_cured(f); break;
     case TROUBLE_SILENT:
+    case TROUBLE_STALLED:
         if (f->is_forced && f->lasted_ms > f->patience_ms)
             return REMEDY_KILL;
-        helps = silence_is_cured(f);
+        helps = f->trouble == TROUBLE_SILENT ? silence_is_cured(f) : stall_is_cured(f);
         break;
     case TROUBLE_STARTING:
         /* Such a server has no sessions to lose, so its progress counts only if it is the only copy. */

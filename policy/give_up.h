@@ -2,7 +2,8 @@
  *
  * PostgreSQL is killed only if another server has taken over, or is shown to be able to do better.  Otherwise it waits,
  * frozen if it has no lease, for a bounded time.  A kill ends every session and costs a crash recovery, so it must cure
- * something.  See docs/internals/protocol.md, "Giving up". */
+ * something.  But if the healthy members could serve, they do so within a stated time.
+ * See docs/internals/protocol.md, "Giving up". */
 #ifndef PGMESH_POLICY_GIVE_UP_H
 #define PGMESH_POLICY_GIVE_UP_H
 
@@ -21,6 +22,8 @@ enum trouble {
     TROUBLE_UNFIT,    /* The server cannot be this term's primary, however long it waits. */
     TROUBLE_HALTED,   /* A signal has suspended all its processes. */
     TROUBLE_SILENT,   /* It does not complete the test write. */
+    TROUBLE_LIMPING,  /* It completes test writes, but they are often late. */
+    TROUBLE_STALLED,  /* One of its disks does not answer, although PostgreSQL may. */
     TROUBLE_STARTING, /* It is not writable yet. */
     TROUBLE_NO_LEASE
 };
@@ -31,11 +34,14 @@ struct trouble_facts {
     int64_t patience_ms; /* the configured time limit for this trouble */
     int64_t idle_ms;     /* since its disk or its processors were last seen to work */
     int64_t own_disk_ms; /* for how long its own disk has completed test writes quickly */
+    int64_t blocked_ms;  /* for how long commits have waited during a stall, with a sound successor at hand */
+    int late_percent;    /* the share of the last minute in which it was late without an excuse */
+    bool has_sound_successor; /* Another server would take over and commit, and needs no sick disk for that. */
     bool has_successor; /* Another server would take over, and every disk that the election needs is quick. */
     bool needs_order;   /* No election would follow, because of a pause or of observe_only. */
     bool is_forced;     /* An operator has asked for a failover, and accepts a loss of data. */
     bool voters_left;   /* So many voters were shut down that no election is possible. */
-    unsigned repeats;   /* recent terms that were given up for silence */
+    unsigned repeats;   /* recent terms that were given up for silence or lateness */
 };
 
 enum remedy { REMEDY_WAIT, REMEDY_SHUT_DOWN, REMEDY_KILL };

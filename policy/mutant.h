@@ -120,6 +120,11 @@
     X(STALLED_CANDIDATE, "I13", "a standby whose disk is stalled starts a takeover") \
     X(WORK_IGNORED, "I13", "a silent primary gives up although it makes progress") \
     X(UNDAMPED, "I13", "the next primary gives up for silence as quickly as the last one") \
+    X(LIMPING_KEPT, "I14", "a primary is kept for as long as it answers now and then") \
+    X(STALLED_KEPT, "I14", "a primary that cannot store its votes is kept while commits wait") \
+    X(SICK_STANDBY_KEPT, "I14", "a standby that could not store a seal stays in the sync set") \
+    X(LOAD_IS_LATENESS, "I13", "a primary that is late because of a load gives up") \
+    X(SICK_SUCCESSOR, "I13", "a primary with a stalled disk gives up although the others' disks are no better") \
     X(LEASE_WAITS_FOR_DISK, "L31", "a member sends no heartbeat while it writes its vote file") \
     X(GRANT_UNSETTLED, "L28", "a voter states a grant that only its stored or only its pending vote allows") \
     X(PENDING_ANNOUNCED, "L29", "a heartbeat announces a generation that is not on disk yet") \

@@ -17,7 +17,9 @@ enum finding_effect {
         1 << 5, /* Without this, "ready" names it only on the standby that would be promoted. */
     FINDING_WARNS = FINDING_WARNS_PRIMARY | FINDING_WARNS_STANDBY,
     FINDING_CAN_WAIT = 1 << 6, /* The warning is only a note, which does not make "ready" say "degraded". */
-    FINDING_ANY_ROLE = 1 << 7  /* A witness or an observer can have it too. */
+    FINDING_ANY_ROLE = 1 << 7, /* A witness or an observer can have it too. */
+    FINDING_SICK = 1 << 8,     /* The cluster is not healthy while any voter or database server has it. */
+    FINDING_SICK_DISK = FINDING_SICK | FINDING_DEFECT | FINDING_WARNS | FINDING_ANY_ROLE
 };
 
 /* X(code, bit, name in JSON and metrics, effects, text, hint, meaning for the manual)
@@ -167,6 +169,17 @@ enum finding_effect {
       "other members cannot connect to its PostgreSQL, so a switchover to it is refused", \
       "check its firewall, pg_listen and TLS certificate", \
       "The primary, or every observer, [cannot connect](../guides/maintenance.md#connection-tests) to this standby") \
+    X(STATE_DISK, 52, "state_disk", FINDING_SICK_DISK, \
+      "its state disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", \
+      "The disk of the member's state directory is [stalled, slow, full or failing](faults.md#one-sick-member)") \
+    X(DATA_DISK, 53, "data_disk", FINDING_SICK_DISK, \
+      "its data disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", "") \
+    X(WAL_DISK, 54, "wal_disk", FINDING_SICK_DISK, \
+      "its WAL disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", "") \
+    X(LOG_DISK, 41, "log_disk", FINDING_SICK_DISK, \
+      "its log disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", "") \
+    X(DISK_UNTESTED, 46, "disk_untested", FINDING_SICK_DISK, \
+      "one of its disks cannot be tested, so its health is unknown", "see \"disk_sick\" in its log", "") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),
@@ -177,7 +190,9 @@ enum preflight { FINDING_LIST(FINDING_BIT) };
 #define FINDING_IF_DEFECT(c, bit, n, e, ...)     FINDING_IF(bit, e, FINDING_DEFECT)
 #define FINDING_IF_UNHEALTHY(c, bit, n, e, ...)  FINDING_IF(bit, e, FINDING_UNHEALTHY | FINDING_STOPS_WRITES)
 #define FINDING_IF_NO_WRITES(c, bit, n, e, ...)  FINDING_IF(bit, e, FINDING_STOPS_WRITES)
+#define FINDING_IF_SICK(c, bit, n, e, ...)       FINDING_IF(bit, e, FINDING_SICK)
 /* The findings that have each effect. */
+static const uint64_t PREFLIGHT_SICK = 0 FINDING_LIST(FINDING_IF_SICK);
 static const uint64_t PREFLIGHT_BARS = 0 FINDING_LIST(FINDING_IF_BARS);
 static const uint64_t PREFLIGHT_DEFECTS = 0 FINDING_LIST(FINDING_IF_DEFECT);
 static const uint64_t PREFLIGHT_UNHEALTHY = 0 FINDING_LIST(FINDING_IF_UNHEALTHY);

@@ -218,6 +218,9 @@ struct pg_sample {
     bool frozen;   /* by the guard: its silence means nothing */
     bool halted;   /* a question is unanswered, and every process was seen halted by a signal: no answer can come */
     bool busy;     /* it does not answer or is not up yet, but its disk or its processors were just seen to work */
+    bool loaded;   /* likewise, and as fast as sound hardware does, or at a speed that is not known */
+    uint32_t frozen_ms;     /* frozen: since its lease ended, which may be before this agent's start */
+    uint64_t disk_findings; /* enum preflight, for the disks of the data and the WAL */
     uint32_t disk_test_ms;  /* how long the last test flush of the data's disk took, or the current one has waited; 0: not known */
     uint32_t unanswered_ms; /* not answering: since its last good answer; 0: not known */
     char old_version[16]; /* of the guard or forwarder, if that is older than the agent; otherwise "" */

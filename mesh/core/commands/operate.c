@@ -211,7 +211,7 @@ static void failover(struct core *c, const struct command *m, member_id from)
                          c->judged.verdict == VERDICT_ALIVE
                              ? "The primary still holds a valid lease from this member."
                              : "This member does not know the state of the primary.",
-                         is_ailing ? "Its PostgreSQL does not answer, and is replaced as soon as that is known to help. "
+                         is_ailing ? "It does not answer in time, and is replaced as soon as that is known to help. "
                                      "If it will not recover, --allow-data-loss replaces it regardless."
                                    : "Use \"pgmesh switchover\" to replace a running primary.");
         return;

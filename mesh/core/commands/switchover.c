@@ -40,6 +40,8 @@ static enum answer_code unfit(const struct core *c, member_id target, char *deta
     const char *barred = database_barred(c, i);
     if (!barred && !g->streaming)
         barred = "The target is not streaming from the primary yet.";
+    if (!barred && (g->preflight & PREFLIGHT_SICK) && !(member_report(c, c->self_index).preflight & PREFLIGHT_SICK))
+        barred = finding_first(g->preflight & PREFLIGHT_SICK)->refusal;
     if (barred) {
         snprintf(detail, size, "%s", barred);
         return ANSWER_TARGET_UNFIT;

@@ -179,13 +179,28 @@ static int64_t silent_ms(const struct core *c)
 }
 
 /* Gives up the term for that reason, if killing PostgreSQL helps against the trouble. */
-static void consider_giving_up(struct core *c, enum trouble trouble, const char *why)
+static void consider_giving_up_after(struct core *c, enum trouble trouble, int64_t lasted_ms, const char *why)
 {
-    if (c->hold.failing || !trouble_needs_kill(c, trouble, silent_ms(c), patience_ms(c)))
+    if (c->hold.failing || !trouble_needs_kill(c, trouble, lasted_ms, patience_ms(c)))
         return;
     c->hold.failing = why;
     c->speech.beat_now = true;
     event_emit(c, EV_PRIMARY_FAILING, .reason = why, .term = decided(c)->term);
+}
+
+static void consider_giving_up(struct core *c, enum trouble trouble, const char *why)
+{
+    consider_giving_up_after(c, trouble, silent_ms(c), why);
+}
+
+/* These troubles leave PostgreSQL answering, at least now and then. */
+static void consider_sickness(struct core *c)
+{
+    const char *why;
+    int64_t stalled_ms = trouble_measure_stall(c, &why);
+    if (stalled_ms > 0)
+        consider_giving_up_after(c, TROUBLE_STALLED, stalled_ms, why);
+    consider_giving_up(c, TROUBLE_LIMPING, TROUBLE_OFTEN_LATE);
 }
 
 /* No answer can come.  What is busy, starved or waits for its disk is not halted. */
@@ -234,6 +249,8 @@ static void health(struct core *c)
     if (silent_ms(c) > patience_ms(c))
         consider_giving_up(c, s->phase == PG_PRIMARY || s->phase == PG_NONE ? TROUBLE_SILENT : TROUBLE_STARTING,
                            TROUBLE_NO_ANSWER);
+    if (h->watch.is_ailing)
+        consider_sickness(c);
     if (h->failing && (s->phase == PG_DOWN || s->phase == PG_ABSENT || s->phase == PG_BROKEN) &&
         s->confirmed_dead) {
         if (h->failing != CONTENT_PRIMARY_IS_SHORT) /* That directory must first lose its id. */

@@ -205,13 +205,21 @@ static bool agent_is_silent(const struct core *c, int i)
     return m >= 0 && !peer_fresh(c, m, span_ms(limit_ms));
 }
 
+/* A seal must also be stored. */
+static bool could_be_sealed(const struct core *c, int i)
+{
+    int m = member_index(c, decided(c)->databases[i]);
+    bool is_sick = m >= 0 && (c->peers[m].beat.pg.preflight & PREFLIGHT_SICK) && !MUTANT(SICK_STANDBY_KEPT);
+    return !agent_is_silent(c, i) && !is_sick;
+}
+
 /* Are there as many others that stream as have to confirm? */
 static bool enough_are_heard(const struct core *c)
 {
     uint32_t n = 0;
     for (int i = 0; i < decided(c)->n_databases; i++)
         n += decided(c)->databases[i] != c->self && may_confirm(c, decided(c)->databases[i]) &&
-             standby_row(c, decided(c)->databases[i]) && !agent_is_silent(c, i) && !stalled(c, i) &&
+             standby_row(c, decided(c)->databases[i]) && could_be_sealed(c, i) && !stalled(c, i) &&
              !lags(c, i) && !is_slow(c, i);
     return n > 0 && n >= c->set.sync_standbys;
 }
@@ -242,7 +250,7 @@ static bool wanted(const struct core *c, int i, const struct sync_set *now)
         return false;
     if (!row)
         return listed && (ms < c->set.standby_timeout_ms || content_is_awaited(c, listed)) && !went_with_former(c, i);
-    if ((agent_is_silent(c, i) || lags(c, i)) && enough_are_heard(c))
+    if ((!could_be_sealed(c, i) || lags(c, i)) && enough_are_heard(c))
         return false;
     if (listed && listed->dir == row->dir)
         return true;

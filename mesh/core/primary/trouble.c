@@ -21,10 +21,126 @@ static uint32_t find_quick_members(const struct core *c, int64_t silent_ms)
     uint32_t mask = 0;
     for (int i = 0; i < c->n_members; i++) {
         uint32_t ms = i == c->self_index ? vote_file_measure_write(c) : c->peers[i].beat.disk_ms;
-        if (give_up_disk_is_quick(ms, silent_ms, c->set.answer_timeout_ms))
+        bool is_unknown = i != c->self_index && (c->peers[i].beat.pg.preflight & PREFLIGHT_DISK_UNTESTED);
+        if (!is_unknown && give_up_disk_is_quick(ms, silent_ms, c->set.answer_timeout_ms))
             mask |= 1U << i;
     }
     return mask;
+}
+
+/* Returns the members whose disks are quick by any measure, and have been so of late. */
+static uint32_t find_sound_members(const struct core *c)
+{
+    if (MUTANT(SICK_SUCCESSOR))
+        return UINT32_MAX;
+
+    uint32_t mask = find_quick_members(c, 0);
+    for (int i = 0; i < c->n_members; i++)
+        if (member_report(c, i).preflight & (i == c->self_index ? PREFLIGHT_STATE_DISK : PREFLIGHT_SICK))
+            mask &= ~(1U << i);
+    return mask;
+}
+
+/* Under strict, a successor commits nothing unless it has enough standbys without this server. */
+static bool could_commit_without_us(const struct core *c)
+{
+    uint32_t standbys = 0;
+    for (int i = 0; i < c->n_members; i++)
+        standbys += i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) &&
+                    c->peers[i].beat.pg.phase == PG_RECOVERY && database_confirms(c, i);
+    return decided(c)->durability != DURABILITY_STRICT || standbys > decided(c)->sync[0].k;
+}
+
+/* Returns the longest current wait for one of this server's disks. */
+static uint32_t find_longest_wait(const struct core *c, const char **why)
+{
+    uint32_t ms = vote_file_measure_wait(c);
+    *why = "the state disk does not answer";
+    if (c->disks.log_ms > ms) {
+        ms = c->disks.log_ms;
+        *why = "the log disk does not answer";
+    }
+    if (c->sample.disk_test_ms > ms) {
+        ms = c->sample.disk_test_ms;
+        *why = "the disk of the data or the WAL does not answer";
+    }
+    return ms;
+}
+
+int64_t trouble_measure_stall(const struct core *c, const char **why)
+{
+    int64_t waited_ms = find_longest_wait(c, why);
+    if (instant_is_never(c->hold.watch.stalled))
+        return 0;
+
+    /* A test that has failed reports an endless wait at once. */
+    int64_t seen_ms = count_ms(c, c->hold.watch.stalled);
+    return seen_ms < waited_ms ? seen_ms : waited_ms;
+}
+
+static lsn_t find_received(const struct core *c, member_id standby)
+{
+    int i = member_index(c, standby);
+    return i < 0 || i == c->self_index ? 0 : c->peers[i].beat.pg.lsn;
+}
+
+/* Returns the position that as many standbys of the set have reached as a commit waits for. */
+static lsn_t find_acknowledged(const struct core *c, const struct sync_set *set)
+{
+    lsn_t best = 0;
+    for (int i = 0; i < set->n; i++) {
+        lsn_t lsn = find_received(c, set->m[i].id);
+        int reached = 0;
+        for (int k = 0; k < set->n; k++)
+            reached += find_received(c, set->m[k].id) >= lsn;
+        if (reached >= set->k && lsn > best)
+            best = lsn;
+    }
+    return best;
+}
+
+/* Tells whether commits could return since the last step.  The test writes keep the WAL growing.  The standbys are asked,
+ * because our own probe may be waiting for the stalled disk. */
+static bool note_acknowledgments(struct core *c)
+{
+    const struct record *r = decided(c);
+    bool has_advanced = r->sync[0].n == 0;
+    for (int k = 0; k <= (r->joint ? 1 : 0); k++) {
+        lsn_t lsn = find_acknowledged(c, &r->sync[k]);
+        has_advanced |= lsn != c->hold.watch.acknowledged[k];
+        c->hold.watch.acknowledged[k] = lsn;
+    }
+    return has_advanced;
+}
+
+static void keep_since(const struct core *c, instant *since, bool holds)
+{
+    if (!holds)
+        *since = instant_never();
+    else if (instant_is_never(*since))
+        *since = c->now;
+}
+
+/* Adds up how late this primary has been while another server could have done better. */
+static void observe_lateness(struct core *c, int64_t late_ms)
+{
+    struct trouble_watch *w = &c->hold.watch;
+    if ((c->sample.loaded && !MUTANT(LOAD_IS_LATENESS)) || c->pause.ended_now)
+        w->loaded = c->now;
+
+    bool is_open = w->is_ailing && takeover_is_open_to(c, UINT32_MAX) && could_commit_without_us(c);
+    bool is_sound = is_open && takeover_is_open_to(c, find_sound_members(c));
+    if (w->is_ailing && !is_sound)
+        w->unsound = c->now;
+    if (is_open && !is_sound) /* The others are slow too, so the cause is probably shared. */
+        w->lateness = (struct lateness){0};
+
+    int64_t unexcused_ms = count_ms(c, instant_max(w->loaded, w->unsound));
+    lateness_note(&w->lateness, c->now, late_ms < unexcused_ms ? late_ms : unexcused_ms,
+                  c->set.answer_timeout_ms);
+
+    /* A server that is late itself writes no WAL, so its standbys show nothing. */
+    keep_since(c, &w->blocked, is_sound && late_ms == 0 && !c->sample.frozen && !note_acknowledgments(c));
 }
 
 void trouble_observe(struct core *c, int64_t silent_ms)
@@ -41,11 +157,16 @@ void trouble_observe(struct core *c, int64_t silent_ms)
         !MUTANT(SLOW_SUCCESSOR))
         w->successor_slow = c->now;
 
-    bool is_ailing =
-        c->sample.phase == PG_PRIMARY && !give_up_disk_is_quick(silent_ms, 0, c->set.answer_timeout_ms);
-    c->speech.beat_now |= is_ailing && !w->is_ailing;
-    w->is_ailing = is_ailing;
-    if (is_ailing && !c->hold.failing)
+    const char *why;
+    bool is_writable = c->sample.phase == PG_PRIMARY;
+    bool is_late = is_writable && !give_up_disk_is_quick(silent_ms, 0, c->set.answer_timeout_ms);
+    bool is_stalled = is_writable && find_longest_wait(c, &why) > c->set.answer_timeout_ms / 2;
+    keep_since(c, &w->stalled, is_stalled);
+    c->speech.beat_now |= (is_late || is_stalled) && !w->is_ailing;
+    w->is_ailing = is_late || is_stalled;
+
+    observe_lateness(c, is_late ? silent_ms : 0);
+    if (is_late && !c->hold.failing)
         vote_file_test(c);
 }
 
@@ -82,12 +203,18 @@ static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int
     const struct trouble_watch *w = &c->hold.watch;
     /* When a shared stall ends, the standby's disk answers a moment before the primary does. */
     bool disks_are_quick = count_ms(c, w->successor_slow) > c->set.answer_timeout_ms;
+    bool is_sound = w->is_ailing && count_ms(c, w->unsound) > c->set.answer_timeout_ms;
+    int late_percent = lateness_count(&w->lateness, LATENESS_TICKS) * 100 / LATENESS_TICKS;
+
     return give_up_choose_remedy(
         &(struct trouble_facts){.trouble = trouble,
                                 .lasted_ms = lasted_ms,
                                 .patience_ms = patience_ms,
                                 .idle_ms = count_ms(c, w->worked),
                                 .own_disk_ms = count_ms(c, w->own_disk_slow),
+                                .blocked_ms = instant_is_never(w->blocked) ? 0 : count_ms(c, w->blocked),
+                                .late_percent = late_percent,
+                                .has_sound_successor = is_sound,
                                 .has_successor = disks_are_quick && takeover_is_open_to(c, UINT32_MAX),
                                 .needs_order = takeover_needs_order(c),
                                 .is_forced = is_forced(c),
@@ -110,7 +237,12 @@ void trouble_await_lease(struct core *c)
     }
     if (instant_is_never(w->lapsed))
         w->lapsed = c->now;
+
+    /* An agent that is reloaded during a freeze must not begin the wait again. */
     int64_t lasted_ms = count_ms(c, w->lapsed);
+    if (c->sample.frozen && c->sample.frozen_ms > lasted_ms)
+        lasted_ms = c->sample.frozen_ms;
+
     enum remedy remedy = choose_remedy(c, TROUBLE_NO_LEASE, lasted_ms, 0);
     if (remedy == REMEDY_SHUT_DOWN && !w->shuts_down && c->sample.frozen) {
         w->shuts_down = true;

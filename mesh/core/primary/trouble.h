@@ -8,6 +8,8 @@
 
 /* Notes whether PostgreSQL works, and which disks are slow.  Call it in every step, before the functions below. */
 void trouble_observe(struct core *c, int64_t silent_ms);
+/* Returns for how long one of this server's disks has not answered, or 0.  `why` names that disk. */
+int64_t trouble_measure_stall(const struct core *c, const char **why);
 /* Tells whether killing PostgreSQL would help against a trouble that has lasted so long. */
 bool trouble_needs_kill(const struct core *c, enum trouble trouble, int64_t lasted_ms, int64_t patience_ms);
 /* Asks the guard to keep PostgreSQL frozen instead of killing it, for as long as the rule allows. */

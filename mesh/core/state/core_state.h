@@ -53,6 +53,7 @@
 
 #include "mesh/core/state/core_types.h"
 #include "policy/candidate.h"
+#include "policy/lateness.h"
 #include "policy/lineage.h"
 #include "policy/replay_lag.h"
 #include "policy/mutant.h"
@@ -220,6 +221,10 @@ struct own_pause {
 struct trouble_watch {
     instant worked, own_disk_slow, successor_slow;
     instant lapsed, guard_told; /* since when there is no lease; the last EFFECT_STAY_FROZEN */
+    instant loaded, unsound;    /* a load; the lack of a sound successor */
+    instant stalled, blocked;   /* since when a disk has not answered; since when commits have waited meanwhile */
+    lsn_t acknowledged[2];      /* how far enough standbys of each sync set have received the WAL */
+    struct lateness lateness;   /* of the test writes, unless it was excused */
     bool is_ailing, shuts_down;
 };
 
@@ -476,6 +481,7 @@ struct core {
     struct pg_sample sample;
     instant sampled;
     struct replay_lag lag;
+    struct disk_report disks;
     bool reload_refused; /* This process runs with an older configuration than the one in its files. */
     struct host_sites hosts; /* for our heartbeats */
     char addresses[OWN_ADDRESSES_SIZE]; /* likewise */

@@ -147,8 +147,14 @@ struct step_search {
     struct ballot after;
 };
 
+/* What the tests of the disks of the state directory and of PostgreSQL's log have found. */
+struct disk_report {
+    uint64_t findings;         /* enum preflight */
+    uint32_t state_ms, log_ms; /* how long the current test has waited; 0: not long */
+};
+
 enum event_kind { EVENT_TICK, EVENT_PACKET, EVENT_SAMPLE, EVENT_ROSTER, EVENT_HOSTS, EVENT_ADDRESSES, EVENT_BACKUPS, EVENT_STEP, EVENT_DEPARTURE,
-                  EVENT_RELOAD_REFUSED, EVENT_STORED, EVENT_FAREWELL /* the last step before the process ends */ };
+                  EVENT_RELOAD_REFUSED, EVENT_STORED, EVENT_DISKS, EVENT_FAREWELL /* the last step before the process ends */ };
 struct event {
     enum event_kind kind;
     instant now;
@@ -164,6 +170,7 @@ struct event {
     const char *addresses;            /* ADDRESSES: what our heartbeats state from now on */
     const struct backup_runs *backups; /* BACKUPS: the ledger of each enum backup_kind */
     const struct vote_summary *stored; /* STORED: of the STORE that is on disk now */
+    const struct disk_report *disks;   /* DISKS */
     struct step_search search;        /* STEP: what EFFECT_STEP_FIND asked for; `bytes` is what was found, NULL: nothing */
 };
 

@@ -303,7 +303,7 @@ struct pg_report member_report(const struct core *c, int i)
         return c->peers[i].beat.pg;
     /* A member of version 0.2 does not know the newer findings, and would wait for this server to take over. */
     bool newer_bar = s->preflight & PREFLIGHT_BARS & ~(uint64_t)PREFLIGHT_BARS_RELEASED;
-    uint64_t findings = s->preflight;
+    uint64_t findings = s->preflight | s->disk_findings | c->disks.findings;
     if (s->distrusted && wal_is_suspect(c))
         findings |= PREFLIGHT_WAL_DISTRUSTED;
     if (s->diverged_term && s->diverged_term == decided(c)->term)

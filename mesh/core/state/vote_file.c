@@ -111,11 +111,17 @@ void vote_file_test(struct core *c)
     state_store(c);
 }
 
+uint32_t vote_file_measure_wait(const struct core *c)
+{
+    uint32_t ms = vote_file_is_pending(c) ? count_ms_since(c, c->vote_file.since) : 0;
+    return c->disks.state_ms > ms ? c->disks.state_ms : ms;
+}
+
 uint32_t vote_file_measure_write(const struct core *c)
 {
-    uint32_t since_ms = count_ms_since(c, c->vote_file.since);
-    uint32_t ms = since_ms < REMEMBER_MS ? c->vote_file.took_ms : 0;
-    return vote_file_is_pending(c) && since_ms > ms ? since_ms : ms;
+    uint32_t ms = count_ms_since(c, c->vote_file.since) < REMEMBER_MS ? c->vote_file.took_ms : 0;
+    uint32_t waited_ms = vote_file_measure_wait(c);
+    return waited_ms > ms ? waited_ms : ms;
 }
 
 uint32_t vote_file_measure_disks(const struct core *c)

@@ -15,6 +15,8 @@ bool vote_file_is_pending(const struct core *c);
 bool vote_file_is_settled(const struct core *c);
 /* Writes the file again without a new generation, to learn how quick the disk is. */
 void vote_file_test(struct core *c);
+/* Returns how long the current write, or the current test of its disk, has waited. */
+uint32_t vote_file_measure_wait(const struct core *c);
 /* Returns how long the last write took if it was recent, or how long the current one has waited. */
 uint32_t vote_file_measure_write(const struct core *c);
 /* The same, or the time of PostgreSQL's disk if that is slower. */

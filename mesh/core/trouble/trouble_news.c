@@ -11,6 +11,7 @@
 enum { PAUSE_TOLD_MS = 60000, LEASE_STEP_MS = 100 };
 
 const char TROUBLE_NO_ANSWER[] = "PostgreSQL does not answer";
+const char TROUBLE_OFTEN_LATE[] = "PostgreSQL has been too slow to write for most of the time";
 
 static bool is_within(const struct core *c, instant since, int64_t ms)
 {
@@ -26,7 +27,8 @@ unsigned trouble_news_count_repeats(const struct core *c)
 
 static void note_reason(struct core *c, uint64_t term, const char *reason)
 {
-    if (term <= c->news.silent_term || strcmp(reason, TROUBLE_NO_ANSWER) != 0)
+    bool may_follow = strcmp(reason, TROUBLE_NO_ANSWER) == 0 || strcmp(reason, TROUBLE_OFTEN_LATE) == 0;
+    if (term <= c->news.silent_term || !may_follow)
         return;
     c->news.repeats = trouble_news_count_repeats(c) + 1;
     c->news.silent_term = term;
@@ -77,6 +79,7 @@ static void judge_pause(struct core *c)
 void trouble_news_fill(const struct core *c, struct heartbeat *h)
 {
     h->disk_ms = vote_file_measure_disks(c);
+    h->pg.preflight |= c->disks.findings;
     h->farewell = c->has_said_farewell;
     h->forcing = c->failover.armed && !c->failover.decided && c->failover.command.allow_data_loss;
     if (is_primary(c) && !term_is_released(c))

@@ -10,12 +10,14 @@
 
 /* The reason for giving up a term after silence.  Released versions use the same words, and members compare them. */
 extern const char TROUBLE_NO_ANSWER[];
+/* The same after lateness. */
+extern const char TROUBLE_OFTEN_LATE[];
 
 /* Looks for a pause of this process between the last step and `now`.  Call it before c->now advances. */
 void trouble_news_note_step(struct core *c, instant now);
 void trouble_news_fill(const struct core *c, struct heartbeat *h);
 void trouble_news_hear(struct core *c, member_id from, const struct heartbeat *h);
-/* Tells whether the primary, which is another member, says that its PostgreSQL is late. */
+/* Tells whether the primary, which is another member, says that its PostgreSQL or one of its disks is late. */
 bool trouble_news_is_ailing(const struct core *c);
 void trouble_news_drive(struct core *c);
 /* Returns the number of terms in the current series of those that were given up for silence. */

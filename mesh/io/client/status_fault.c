@@ -29,6 +29,8 @@ static const char *describe_unreachable(const struct view *v)
 
 static const char *describe_member(const struct view_member *m)
 {
+    if (m->findings & PREFLIGHT_SICK)
+        return text("%s: %s", m->name, finding_first(m->findings & PREFLIGHT_SICK)->text);
     if (m->findings & PREFLIGHT_NO_SESSIONS)
         return text("%s admits no sessions", m->name);
     if (m->is_database && !m->is_primary && !view_follows(m))

@@ -5,6 +5,7 @@
 #include "mesh/io/lists/list_exchange.h"
 #include "mesh/io/transport/roster_parts.h"
 #include "mesh/io/member/station_backup.h"
+#include "mesh/io/member/station_disks.h"
 #include "mesh/io/util/timer_heap.h"
 #include "mesh/io/system/control.h"
 #include "mesh/io/system/log.h"
@@ -89,6 +90,7 @@ struct station {
     instant tend, control_wake; /* when transport_tend() and control_serve() want to be called again */
     struct awaited awaited[CONTROL_CLIENTS_MAX];
     struct station_past past;
+    struct station_disk state_disk, log_disk;
     control_client recoverer; /* gets the survey when the recovered state is on disk; 0: nobody */
     struct follower followers[FOLLOWERS_MAX];
     struct query_server *queries;

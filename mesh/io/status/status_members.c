@@ -353,5 +353,10 @@ bool healthy(const struct status_view *v)
                (r->databases[i] == r->primary || record_rests(r, r->databases[i]) ||
                 (s.beat.pg.phase == PG_RECOVERY && (s.beat.pg.streaming || s.beat.delay_ms)));
     }
+    for (int i = 0; i < c->n_members; i++) {
+        member_id id = c->members[i].id;
+        if ((record_voter(r, id) || record_is_database(r, id)) && !record_rests(r, id))
+            good = good && !(see(c, id, v->now).beat.pg.preflight & PREFLIGHT_SICK);
+    }
     return good;
 }

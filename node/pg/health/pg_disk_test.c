@@ -5,15 +5,18 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "mesh/io/system/disk_health.h"
 #include "node/fence/fence_page.h"
 
-enum { DISK_WAL, DISK_DATA, BLOCK_BYTES = 4096, FREE_BYTES = 64 * 1024 * 1024 };
+enum { DISK_WAL, DISK_DATA, FREE_BYTES = 64 * 1024 * 1024 };
 enum { SLOW_MS = 50, REST_FACTOR = 5 };
+
+/* Base backups, pg_rewind and pg_checksums skip files whose names begin like this. */
+static const char FILE_NAME[] = "pgsql_tmp.pgmesh_disk_test";
 
 bool pg_disk_test_is_full(const char *data_dir)
 {
@@ -38,45 +41,66 @@ void pg_disk_test_destroy(struct pg_disk_test *t)
 
 /* ---- the testing thread ---------------------------------------------------------------------------------- */
 
-static void close_file(struct pg_disk_test *t, int disk)
+static void find_path(char path[static PATH_MAX], const struct pg_disk_test *t, int disk, const char *name)
 {
-    if (t->files[disk] >= 0)
-        close(t->files[disk]);
-    t->files[disk] = -1;
+    snprintf(path, PATH_MAX, "%s%s/%s", t->data_dir, disk == DISK_WAL ? "/pg_wal" : "", name);
 }
 
-/* Returns 0 or an error number.  The data directory gets no file if it is on the WAL's file system. */
-static int open_file(struct pg_disk_test *t, int disk)
+static void close_file(struct pg_disk_test *t, int disk)
+{
+    char path[PATH_MAX];
+    if (t->files[disk] < 0)
+        return;
+    close(t->files[disk]);
+    t->files[disk] = -1;
+
+    find_path(path, t, disk, FILE_NAME);
+    if (t->has_name[disk])
+        unlink(path);
+}
+
+/* Returns 0 or an error number.  There is no file, and no error, if there is nothing to test: the data directory may be
+ * on the WAL's file system, and a stopped server's directory may be missing. */
+static int open_file(struct pg_disk_test *t, int disk, bool is_stopped)
 {
     char path[PATH_MAX];
     struct stat directory;
-    snprintf(path, sizeof path, "%s%s", t->data_dir, disk == DISK_WAL ? "/pg_wal" : "");
+    find_path(path, t, disk, "");
     if (stat(path, &directory) != 0)
-        return errno;
+        return is_stopped && errno == ENOENT ? 0 : errno;
+
     pthread_mutex_lock(&t->lock);
     bool is_covered = disk == DISK_DATA && directory.st_dev == t->results[DISK_WAL].device;
     t->results[disk].device = is_covered ? 0 : directory.st_dev;
     pthread_mutex_unlock(&t->lock);
     if (is_covered)
-        return EEXIST;
+        return 0;
+
     t->files[disk] = open(path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    t->has_name[disk] = t->files[disk] < 0 && errno == EOPNOTSUPP;
+    if (t->has_name[disk]) {
+        /* A stopped server's directory can be replaced at any moment, and a stray file would be in the way. */
+        if (is_stopped)
+            return 0;
+        find_path(path, t, disk, FILE_NAME);
+        t->files[disk] = open(path, O_CREAT | O_WRONLY | O_CLOEXEC | O_NOFOLLOW, 0600);
+    }
     return t->files[disk] >= 0 ? 0 : errno;
 }
 
-/* Returns 0 or an error number.  The file stays open, because overwriting a block costs the file system's journal
- * nothing, whereas a new file would force a commit each time. */
-static int write_and_flush(struct pg_disk_test *t, int disk)
+/* Returns 0 or an error number.  While the server runs, the file stays open, because overwriting a block costs the file
+ * system's journal nothing, whereas a new file would force a commit each time. */
+static int write_and_flush(struct pg_disk_test *t, int disk, bool is_stopped)
 {
-    char block[BLOCK_BYTES];
-    int error = t->files[disk] < 0 ? open_file(t, disk) : 0;
-    if (error != 0)
+    int error = t->files[disk] < 0 ? open_file(t, disk, is_stopped) : 0;
+    if (t->files[disk] < 0)
         return error;
-    memset(block, 'x', sizeof block); /* Some file systems do not store zeros. */
-    if (pwrite(t->files[disk], block, sizeof block, 0) >= 0 && fdatasync(t->files[disk]) == 0)
-        return 0;
-    error = errno;
-    close_file(t, disk);
-    return error;
+
+    error = disk_health_write_block(t->files[disk]);
+    int lack = error == 0 ? disk_health_check_space(t->files[disk]) : 0;
+    if (error != 0 || is_stopped)
+        close_file(t, disk);
+    return error != 0 ? error : lack;
 }
 
 /* The lock is held on entry and on return. */
@@ -85,13 +109,14 @@ static void test_disk(struct pg_disk_test *t, int disk)
     struct pg_disk_result *result = &t->results[disk];
     t->began = fence_now();
     result->is_tested = true;
+    bool is_stopped = t->is_stopped;
     pthread_mutex_unlock(&t->lock);
-    int error = write_and_flush(t, disk);
+    int error = write_and_flush(t, disk, is_stopped);
     pthread_mutex_lock(&t->lock);
     result->is_tested = false;
     result->tests++;
-    result->has_failed = error == EIO || error == EROFS || error == EUCLEAN;
-    result->took_ms = error == 0 ? span_to_ms(instant_elapsed_least(fence_now(), t->began)) : 0;
+    result->error = error;
+    result->took_ms = span_to_ms(instant_elapsed_least(fence_now(), t->began));
 }
 
 /* A request that came during a slow test is dropped, because it would cancel the rest. */
@@ -159,8 +184,11 @@ bool pg_disk_test_is_resting(struct pg_disk_test *t, int64_t most_ms, instant no
     return is_resting;
 }
 
-void pg_disk_test_request(struct pg_disk_test *t)
+void pg_disk_test_request(struct pg_disk_test *t, bool is_stopped)
 {
+    pthread_mutex_lock(&t->lock);
+    t->is_stopped = is_stopped;
+    pthread_mutex_unlock(&t->lock);
     give_order(t, &t->is_requested);
 }
 
@@ -191,7 +219,7 @@ uint32_t pg_disk_test_measure_ms(struct pg_disk_test *t, instant now)
     pthread_mutex_lock(&t->lock);
     for (int disk = 0; disk < PG_WORK_DISKS; disk++) {
         const struct pg_disk_result *result = &t->results[disk];
-        int64_t took_ms = result->has_failed ? PG_DISK_TEST_FAILED_MS : result->took_ms;
+        int64_t took_ms = disk_health_is_failure(result->error) ? PG_DISK_TEST_FAILED_MS : result->took_ms;
         int64_t waited_ms = result->is_tested ? span_to_ms(instant_elapsed_least(now, t->began)) : 0;
         most_ms = took_ms > most_ms ? took_ms : most_ms;
         most_ms = waited_ms > most_ms ? waited_ms : most_ms;
@@ -200,12 +228,14 @@ uint32_t pg_disk_test_measure_ms(struct pg_disk_test *t, instant now)
     return most_ms < PG_DISK_TEST_FAILED_MS ? (uint32_t)most_ms : PG_DISK_TEST_FAILED_MS;
 }
 
-dev_t pg_disk_test_describe(struct pg_disk_test *t, int disk, struct pg_work_disk *out)
+dev_t pg_disk_test_describe(struct pg_disk_test *t, int disk, instant now, struct pg_work_disk *out)
 {
     pthread_mutex_lock(&t->lock);
     struct pg_disk_result result = t->results[disk];
+    int64_t waited_ms = result.is_tested ? span_to_ms(instant_elapsed_least(now, t->began)) : 0;
     pthread_mutex_unlock(&t->lock);
+
     *out = (struct pg_work_disk){
-        .tests = result.tests, .is_tested = result.is_tested, .has_failed = result.has_failed};
+        .tests = result.tests, .is_tested = result.is_tested, .has_failed = disk_health_is_failure(result.error), .error = result.error, .waited_ms = waited_ms};
     return result.device;
 }

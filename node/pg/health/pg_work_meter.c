@@ -1,6 +1,7 @@
 /* pg_work_meter.c: see pg_work_meter.h. */
 #include "node/pg/health/pg_work_meter.h"
 
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,24 +37,60 @@ static uint64_t sum_values(const char *text, const char *key)
     return sum;
 }
 
-void pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device, const char *cgroup)
+static bool add_block_device(struct pg_work_disk *disk, const char *directory)
 {
-    char directory[64], text[TEXT_BYTES];
+    char text[TEXT_BYTES], *at = text;
+    uint64_t columns[STAT_COLUMNS];
+    if (!read_text(directory, "stat", text))
+        return false;
+    for (int i = 0; i < STAT_COLUMNS; i++)
+        columns[i] = strtoull(at, &at, 10);
+
+    disk->writes += columns[STAT_WRITES];
+    disk->operations += columns[STAT_READS] + columns[STAT_WRITES];
+    disk->bytes += (columns[STAT_SECTORS_READ] + columns[STAT_SECTORS_WRITTEN]) * SECTOR_BYTES;
+    return true;
+}
+
+/* The pages that a memory node has written back include those that went to a file server. */
+static bool add_writeback(struct pg_work_disk *disk, const char *directory)
+{
+    static const char key[] = "\nnr_written ";
+    char text[TEXT_BYTES];
+    if (!read_text(directory, "vmstat", text) || !strstr(text, key))
+        return false;
+
+    uint64_t pages = sum_values(text, key);
+    disk->writes += pages;
+    disk->bytes += pages * (uint64_t)sysconf(_SC_PAGESIZE);
+    return true;
+}
+
+/* Returns true if any directory that matches the pattern had counters. */
+static bool add_each(struct pg_work_disk *disk, const char *pattern,
+                     bool (*add)(struct pg_work_disk *, const char *))
+{
+    glob_t found = {0};
+    bool any = false;
+    if (glob(pattern, GLOB_NOSORT, NULL, &found) == 0)
+        for (size_t i = 0; i < found.gl_pathc; i++)
+            any |= add(disk, found.gl_pathv[i]);
+    globfree(&found);
+    return any;
+}
+
+void pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device)
+{
+    char directory[64];
     snprintf(directory, sizeof directory, "/sys/dev/block/%u:%u", major(device), minor(device));
-    if (read_text(directory, "stat", text)) {
-        uint64_t columns[STAT_COLUMNS];
-        char *at = text;
-        for (int i = 0; i < STAT_COLUMNS; i++)
-            columns[i] = strtoull(at, &at, 10);
-        disk->writes = columns[STAT_WRITES];
-        disk->operations = columns[STAT_READS] + disk->writes;
-        disk->bytes = (columns[STAT_SECTORS_READ] + columns[STAT_SECTORS_WRITTEN]) * SECTOR_BYTES;
+    if (add_block_device(disk, directory))
         return;
-    }
-    read_text(cgroup, "io.stat", text);
-    disk->writes = sum_values(text, " wios=");
-    disk->operations = sum_values(text, " rios=") + disk->writes;
-    disk->bytes = sum_values(text, " rbytes=") + sum_values(text, " wbytes=");
+
+    /* Btrfs, ZFS and NFS have no device of their own.  They complete no more than the whole host does, so its counters can
+     * delay a failover, but cannot cause one.  A process's counters would not do: they stand still during a long flush. */
+    bool has_devices = add_each(disk, "/sys/block/*", add_block_device);
+    bool has_writeback = add_each(disk, "/sys/devices/system/node/node[0-9]*", add_writeback);
+    disk->is_unmetered = !has_devices || !has_writeback;
 }
 
 static char read_state(pid_t pid)

@@ -7,10 +7,9 @@
 
 #include "node/pg/plan/pg_work.h"
 
-/* Sets the counters of `disk` from a block device or, if `device` is none, from the cgroup.  `cgroup` is "" if
- * PostgreSQL has no cgroup. */
-void pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device, const char *cgroup);
-/* Sets everything in `reading` but its disks. */
+/* Adds to `disk` the counters of a block device or, if `device` is none, those of the whole host. */
+void pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device);
+/* Sets everything in `reading` but its disks.  `cgroup` is "" if PostgreSQL has no cgroup. */
 void pg_work_meter_read_processes(struct pg_work_reading *reading, pid_t postmaster, const char *cgroup);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "mesh/io/system/disk_health.h"
 #include "mesh/io/system/workers.h"
 #include "node/pg/health/pg_disk_test.h"
 #include "node/pg/health/pg_liveness.h"
@@ -14,7 +15,9 @@ enum {
     ALERT_TICK_MS = 125,
     WINDOW_MS = 240,        /* two alert ticks */
     STANDBY_EVERY_MS = 490, /* two calm ticks */
+    ROUTINE_EVERY_MS = 5000,
     SLOW_TEST_MS = 100,
+    SUSPECT_TEST_MS = 1000,
     STACK_BYTES = 128 * 1024
 };
 
@@ -29,7 +32,8 @@ struct pg_work_watch {
     int64_t paused_ms;   /* the part of h->paused_ms that has been discounted */
     instant read_at;     /* never: there is no reading since PostgreSQL became late */
     struct pg_work_reading reading;
-    bool is_busy;
+    bool is_busy, is_loaded;
+    struct disk_health health[PG_WORK_DISKS];
 };
 
 /* The caller holds the lock. */
@@ -63,37 +67,86 @@ static bool advance_window(struct pg_work_watch *w, enum pg_late late, pid_t ser
     const char *cgroup = w->h->setup.fence.cgroup;
     struct pg_work_reading reading = {0};
     for (int i = 0; i < PG_WORK_DISKS; i++) {
-        dev_t device = pg_disk_test_describe(&w->test, i, &reading.disks[i]);
+        dev_t device = pg_disk_test_describe(&w->test, i, fence_now(), &reading.disks[i]);
         if (device != 0)
-            pg_work_meter_read_disk(&reading.disks[i], device, cgroup);
+            pg_work_meter_read_disk(&reading.disks[i], device);
     }
     pg_work_meter_read_processes(&reading, server, cgroup);
     w->is_busy = !instant_is_never(w->read_at) &&
                  pg_work_is_seen(late, &w->reading, &reading, hand_ms_since(w->read_at));
+    w->is_loaded = w->is_busy && pg_work_is_load(&w->reading, &reading, hand_ms_since(w->read_at));
     w->reading = reading;
     w->read_at = fence_now();
     return true;
 }
 
+/* Returns the pause between two tests while nothing is late, or 0 if there are to be none.  The caller holds the lock. */
+static int choose_pause_ms(const struct hand *h)
+{
+    enum pg_phase phase = h->sample.phase;
+    if (phase == PG_RECOVERY)
+        return STANDBY_EVERY_MS;
+    if (phase != PG_PRIMARY && phase != PG_DOWN && phase != PG_BROKEN)
+        return 0;
+
+    bool is_suspect = h->sample.disk_findings != 0 || h->sample.disk_test_ms >= SUSPECT_TEST_MS;
+    return is_suspect ? STANDBY_EVERY_MS : ROUTINE_EVERY_MS;
+}
+
 /* `server` is the postmaster whose disks are to be tested, or 0. */
-static void observe_server(struct pg_work_watch *w, enum pg_late late, pid_t server)
+static void observe_server(struct pg_work_watch *w, enum pg_late late, pid_t server, int pause_ms)
 {
     if (w->tested_server != 0 && server != w->tested_server)
         pg_disk_test_release(&w->test);
     if (late == PG_LATE_NOTHING || server != w->tested_server) {
         w->read_at = instant_never();
-        w->is_busy = false;
+        w->is_busy = w->is_loaded = false;
     }
     w->tested_server = server;
-    if (server == 0)
-        return;
-    bool is_due = late == PG_LATE_NOTHING ? hand_ms_since(w->requested) >= STANDBY_EVERY_MS
-                                          : advance_window(w, late, server);
+
+    bool is_due = pause_ms != 0 && hand_ms_since(w->requested) >= pause_ms;
+    if (late != PG_LATE_NOTHING && server != 0)
+        is_due = advance_window(w, late, server);
+
     /* A disk that stalls during a rest must still be noticed before a silent primary is given up. */
     if (is_due && !pg_disk_test_is_resting(&w->test, w->h->config->core.answer_timeout_ms / 2, fence_now())) {
         w->requested = fence_now();
-        pg_disk_test_request(&w->test);
+        pg_disk_test_request(&w->test, server == 0);
     }
+}
+
+/* Returns the findings of both disks.  If the WAL has no disk of its own, its test stands for the data disk. */
+static uint64_t judge_disks(struct pg_work_watch *w, instant now)
+{
+    struct pg_work_disk disks[PG_WORK_DISKS];
+    pg_disk_test_describe(&w->test, 0, now, &disks[0]);
+    bool are_apart = pg_disk_test_describe(&w->test, 1, now, &disks[1]) != 0;
+
+    uint64_t findings = 0;
+    for (int i = 0; i < PG_WORK_DISKS; i++) {
+        bool is_wal = i == 0 && are_apart;
+        bool is_outdated = hand_ms_since(w->requested) > 2 * (int64_t)ROUTINE_EVERY_MS;
+        struct disk_facts facts = {.name = is_wal ? "WAL" : "data",
+                                   .finding = is_wal ? PREFLIGHT_WAL_DISK : PREFLIGHT_DATA_DISK,
+                                   .error = is_outdated ? 0 : disks[i].error,
+                                   .waited_ms = disks[i].waited_ms,
+                                   .patience_ms = w->h->config->core.answer_timeout_ms};
+        findings |= disk_health_judge(&w->health[i], &facts, now);
+    }
+    return findings;
+}
+
+/* The guard freezes PostgreSQL when the lease ends, and its page outlives this agent. */
+static uint32_t measure_freeze(const struct hand *h)
+{
+    struct fence_lease lease;
+    if (!atomic_load(&h->setup.page->frozen) || !fence_page_read(h->setup.page, &lease) ||
+        instant_is_never(lease.until))
+        return 0;
+
+    /* A pause of the whole host does not count, because the lease can return only afterward. */
+    int64_t ms = hand_ms_since(lease.until) - h->paused_ms;
+    return ms > 0 && ms < INT32_MAX ? (uint32_t)ms : 0;
 }
 
 /* Returns true if the sample was posted, which happens for as long as anything is late or slow. */
@@ -111,6 +164,12 @@ static bool report(struct pg_work_watch *w, enum pg_late late)
     bool is_news = late != PG_LATE_NOTHING || h->sample.busy || test_ms >= SLOW_TEST_MS ||
                    h->sample.disk_test_ms >= SLOW_TEST_MS || h->sample.frozen ||
                    atomic_load(&h->setup.page->frozen);
+
+    uint64_t findings = judge_disks(w, now);
+    is_news |= findings != h->sample.disk_findings;
+    h->sample.disk_findings = findings;
+    h->sample.frozen_ms = measure_freeze(h);
+    h->sample.loaded = w->is_loaded;
     h->sample.disk_test_ms = test_ms;
     h->sample.busy = w->is_busy;
     hand_post_if(h, is_news);
@@ -125,11 +184,12 @@ static void *watch_work(void *watch)
         pthread_mutex_lock(&h->lock);
         hand_note_awake(h);
         enum pg_late late = find_lateness(h);
-        bool is_tested = late != PG_LATE_NOTHING || h->sample.phase == PG_RECOVERY;
+        bool is_tested = late != PG_LATE_NOTHING || pg_liveness_check(h->sample.phase);
+        int pause_ms = choose_pause_ms(h);
         pthread_mutex_unlock(&h->lock);
         if (late == PG_LATE_WRITE)
             pg_liveness_check_overdue(h);
-        observe_server(w, late, is_tested ? atomic_load(&h->postmaster) : 0);
+        observe_server(w, late, is_tested ? atomic_load(&h->postmaster) : 0, pause_ms);
         pg_liveness_rest(h, HAND_NUDGE_WORK, report(w, late) ? ALERT_TICK_MS : CALM_TICK_MS);
     }
     return NULL;
@@ -158,6 +218,7 @@ struct pg_work_watch *pg_work_watch_start(struct hand *h)
     if (!w)
         return NULL;
     w->h = h;
+    w->requested = fence_now();
     pg_disk_test_init(&w->test, h->config->data_dir);
     bool has_tester = workers_start_joinable(&w->tester, test_disks, w, STACK_BYTES);
     if (has_tester && workers_start_joinable(&w->watcher, watch_work, w, STACK_BYTES))

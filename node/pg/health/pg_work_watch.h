@@ -1,8 +1,8 @@
-/* pg_work_watch.h: reports `disk_test_ms` and `busy`, by which the core tells a slow server from a dead one.
+/* pg_work_watch.h: reports the health and the work of the disks, by which the core tells a slow server from a dead one.
  *
  * One thread tests the disks (pg_disk_test.h).  Another, which never touches them, posts the samples, so that these
- * keep arriving while every other thread waits for a stalled disk.  A standby is tested twice a second, and a primary
- * only while it is late or starting. */
+ * keep arriving while every other thread waits for a stalled disk.  A standby is tested twice a second, a primary that is
+ * late or starting more often, and any other server every few seconds. */
 #ifndef PGMESH_NODE_PG_HEALTH_PG_WORK_WATCH_H
 #define PGMESH_NODE_PG_HEALTH_PG_WORK_WATCH_H
 

@@ -18,6 +18,9 @@ struct pg_work_disk {
     uint64_t tests;                     /* our own test flushes that have ended */
     bool is_tested;                     /* One is under way. */
     bool has_failed;                    /* The last one ended with an I/O error. */
+    bool is_unmetered;                  /* The kernel has no counters that cover this disk. */
+    int error;                          /* of the last test */
+    int64_t waited_ms;                  /* by the one that is under way */
 };
 
 struct pg_work_reading {
@@ -34,5 +37,8 @@ struct pg_work_reading {
  * the time of the first. */
 bool pg_work_is_seen(enum pg_late late, const struct pg_work_reading *before,
                      const struct pg_work_reading *after, int64_t window_ms);
+/* Tells whether work that was seen explains the lateness.  It does not if PostgreSQL waits for a disk that completes less
+ * than any sound one would. */
+bool pg_work_is_load(const struct pg_work_reading *before, const struct pg_work_reading *after, int64_t window_ms);
 
 #endif

@@ -1,0 +1,113 @@
+/* station_disks.c: see station_disks.h. */
+#include "mesh/io/member/station_disks.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/core/state/core_state.h"
+#include "mesh/io/member/loop_state.h"
+
+enum { CALM_EVERY_MS = 10000, ALERT_EVERY_MS = 1000, WAIT_STEP_MS = 250, NEW_TERM_MS = 3000 };
+
+static void test_state_disk(void *arg)
+{
+    struct station_disk *disk = arg;
+    int fd = openat(disk->dir_fd, "disk_test", O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    if (fd < 0) {
+        disk->job_error = errno;
+        if (errno == EACCES) /* An agent that ran as root may have left the file behind. */
+            unlinkat(disk->dir_fd, "disk_test", 0);
+        return;
+    }
+
+    disk->job_error = disk_health_write_block(fd);
+    if (disk->job_error == 0)
+        disk->job_error = disk_health_check_space(fd);
+    close(fd);
+}
+
+/* The log is often a link to another file system.  It is only flushed, because its directory is not ours.  A log that
+ * cannot be opened is not in use. */
+static void test_log_disk(void *arg)
+{
+    struct station_disk *disk = arg;
+    struct stat state, log;
+    disk->job_error = 0;
+    if (fstat(disk->dir_fd, &state) != 0 || fstatat(disk->dir_fd, "postgresql.log", &log, 0) != 0 ||
+        !S_ISREG(log.st_mode) || log.st_dev == state.st_dev)
+        return;
+
+    int fd = openat(disk->dir_fd, "postgresql.log", O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) {
+        disk->job_error = disk_health_is_failure(errno) ? errno : 0;
+        return;
+    }
+
+    disk->job_error = fdatasync(fd) == 0 ? disk_health_check_space(fd) : errno;
+    close(fd);
+}
+
+static int64_t count_ms(instant now, instant since)
+{
+    return span_to_ms(instant_elapsed_least(now, since));
+}
+
+static bool is_test_due(const struct core *c, const struct station_disk *disk, instant now)
+{
+    int64_t since_ms = count_ms(now, disk->began);
+    if (disk->health.finding != 0 || lateness_count(&disk->health.lateness, 3) > 0)
+        return since_ms >= ALERT_EVERY_MS;
+
+    /* A flush would delay those of a failover, so the test is put off for a while. */
+    bool is_failing_over = verdict_promises(c->judged.verdict, decided(c)->durability) ||
+                           count_ms(now, c->hold.began) < NEW_TERM_MS;
+    return since_ms >= (is_failing_over ? 2 * CALM_EVERY_MS : CALM_EVERY_MS);
+}
+
+/* Returns how long the disk's current test has waited, in coarse steps. */
+static uint32_t tend_disk(struct station *s, struct station_disk *disk, job_function *test,
+                          struct disk_facts facts, instant now)
+{
+    /* A pause of this process is not the disk's fault. */
+    if (instant_is_never(disk->began) || (s->core->pause.ended_now && disk->health.finding == 0))
+        disk->began = now;
+
+    if (!disk->job.is_busy && is_test_due(s->core, disk, now)) {
+        disk->began = now;
+        disk->dir_fd = s->store.dir_fd;
+        workers_submit(s->loop->chores, &disk->job, test, disk);
+    }
+
+    facts.error = disk->error;
+    facts.waited_ms = disk->job.is_busy ? count_ms(now, disk->began) : 0;
+    facts.patience_ms = s->core->set.answer_timeout_ms;
+    disk_health_judge(&disk->health, &facts, now);
+    return facts.waited_ms < INT32_MAX ? (uint32_t)(facts.waited_ms / WAIT_STEP_MS * WAIT_STEP_MS) : INT32_MAX;
+}
+
+static void collect_test(struct station_disk *disk)
+{
+    if (job_finish(&disk->job))
+        disk->error = disk->job_error;
+}
+
+void station_tend_disks(struct station *s, instant now)
+{
+    static const struct disk_facts state = {.name = "state", .finding = PREFLIGHT_STATE_DISK},
+                                   log = {.name = "log", .finding = PREFLIGHT_LOG_DISK};
+    collect_test(&s->state_disk);
+    collect_test(&s->log_disk);
+    if (!s->running || s->core->role == ROLE_OBSERVER || s->core->has_said_farewell)
+        return;
+
+    struct disk_report report = {.state_ms = tend_disk(s, &s->state_disk, test_state_disk, state, now)};
+    if (s->core->role == ROLE_DATABASE)
+        report.log_ms = tend_disk(s, &s->log_disk, test_log_disk, log, now);
+    report.findings = s->state_disk.health.finding | s->log_disk.health.finding;
+
+    const struct disk_report *known = &s->core->disks;
+    if (report.findings != known->findings || report.state_ms != known->state_ms || report.log_ms != known->log_ms)
+        station_take_event(s, &(struct event){.kind = EVENT_DISKS, .now = now, .disks = &report});
+}

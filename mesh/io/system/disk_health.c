@@ -1,0 +1,63 @@
+/* disk_health.c: see disk_health.h. */
+#include "mesh/io/system/disk_health.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "mesh/wire/finding.h"
+
+enum { BLOCK_BYTES = 4096, FULL_BYTES = 256 * 1024 };
+
+int disk_health_write_block(int fd)
+{
+    char block[BLOCK_BYTES];
+    memset(block, 'x', sizeof block); /* Some file systems do not store zeros. */
+    return pwrite(fd, block, sizeof block, 0) >= 0 && fdatasync(fd) == 0 ? 0 : errno;
+}
+
+int disk_health_check_space(int fd)
+{
+    struct statvfs space;
+    if (fstatvfs(fd, &space) != 0)
+        return errno;
+    if (space.f_flag & ST_RDONLY)
+        return EROFS;
+
+    /* A file system without a limit reports no blocks at all. */
+    return space.f_blocks != 0 && (uint64_t)space.f_bavail * space.f_frsize < FULL_BYTES ? ENOSPC : 0;
+}
+
+bool disk_health_is_failure(int error)
+{
+    return error == EIO || error == EROFS || error == EUCLEAN;
+}
+
+static uint64_t choose_finding(const struct disk_health *health, const struct disk_facts *facts)
+{
+    bool is_full = facts->error == ENOSPC || facts->error == EDQUOT;
+    if (is_full || disk_health_is_failure(facts->error) || lateness_is_notable(&health->lateness))
+        return facts->finding;
+    return facts->error != 0 ? PREFLIGHT_DISK_UNTESTED : 0;
+}
+
+uint64_t disk_health_judge(struct disk_health *health, const struct disk_facts *facts, instant now)
+{
+    lateness_note(&health->lateness, now, facts->waited_ms, facts->patience_ms);
+    uint64_t finding = choose_finding(health, facts);
+    if (finding == health->finding)
+        return finding;
+    health->finding = finding;
+
+    if (finding == 0)
+        log_event(LOG_LEVEL_INFO, "disk_cleared", "the %s disk no longer fails its test", facts->name);
+    else if (facts->error != 0)
+        log_event(LOG_LEVEL_WARNING, "disk_sick", "could not complete the test of the %s disk: %s",
+                  facts->name, strerror(facts->error));
+    else
+        log_event(LOG_LEVEL_WARNING, "disk_sick", "the %s disk is slow or stalled: a test has waited %lld ms",
+                  facts->name, (long long)facts->waited_ms);
+    return finding;
+}
