@@ -45,10 +45,11 @@ full() { ! sql "$was" 'SELECT 1' >/dev/null 2>&1; }
 expect 'not even a superuser is let in' await 10 full
 expect 'the primary stays' primary_is "$was"
 crash "$(other_than "$was")"
-one_left() { status "$was" | jq -e '.joint == null and (.sync.members | length) == 1' >/dev/null; }
-expect 'the sync set changes all the same' await 20 one_left
+# The cluster is not healthy meanwhile, because the agent's own logins are refused too.
+has_sync_set() { status "$was" | jq -e ".joint == null and (.sync.members | length) == $1" >/dev/null; } # size
+expect 'the sync set changes all the same' await 20 has_sync_set 1
 start "$(other_than "$was")"
-expect 'there and back' await 60 whole 2
+expect 'there and back' await 60 has_sync_set 2
 expect 'all that without a free connection' full
 kill "${pool[@]}" 2>/dev/null || :
 await 20 not full
