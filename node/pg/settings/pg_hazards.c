@@ -4,6 +4,7 @@
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "mesh/io/system/pg_install.h"
@@ -33,17 +34,45 @@ static bool is_program_replaced(struct hand *h, pid_t postmaster)
     return n > length && memcmp(program + n - length, mark, (size_t)length) == 0;
 }
 
-static bool has_file(const struct hand *h, const char *pattern)
+static bool find_files(const struct hand *h, const char *pattern, glob_t *found)
 {
     char path[2 * FILE_PATH_SIZE];
     struct text t = {path, sizeof path, 0};
     for (const char *p = h->config->data_dir; *p != '\0'; p++)
         text_put(&t, strchr("*?[\\", *p) != NULL ? "\\%c" : "%c", *p);
     text_put(&t, "/%s", pattern);
+    return text_length(&t) > 0 && glob(path, GLOB_NOSORT, NULL, found) == 0;
+}
+
+static bool has_file(const struct hand *h, const char *pattern)
+{
     glob_t found = {0};
-    bool any = text_length(&t) > 0 && glob(path, GLOB_NOSORT, NULL, &found) == 0;
+    bool any = find_files(h, pattern, &found);
     globfree(&found);
     return any;
+}
+
+/* Returns a number that changes whenever a file is created or removed in one of these directories. */
+static uint64_t sum_directories(const struct hand *h, const char *pattern)
+{
+    glob_t found = {0};
+    size_t n = find_files(h, pattern, &found) ? found.gl_pathc : 0;
+    uint64_t sum = n;
+    time_t now = time(NULL);
+
+    for (size_t i = 0; i < n; i++) {
+        struct stat st;
+        if (stat(found.gl_pathv[i], &st) < 0)
+            continue;
+        sum += (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec;
+
+        /* Timestamps are coarse, so a second change may get the same one as a recent change. */
+        if (st.st_mtim.tv_sec >= now - 1)
+            sum += (uint64_t)now;
+    }
+
+    globfree(&found);
+    return sum;
 }
 
 /* Reports whether there are unlogged relations, by searching for their initialization forks.  Querying the
@@ -53,10 +82,15 @@ static void find_unlogged(struct hand *h, struct pg_hazards *w)
     instant began = fence_now();
     if (!instant_due_any(began, w->search_at))
         return;
+
     hand_files_as_postgres(h, true);
-    bool found = has_file(h, "base/*/*_init") || has_file(h, "pg_tblspc/*/PG_*/*/*_init");
+    uint64_t sum = sum_directories(h, "base/[0-9]*") + sum_directories(h, "pg_tblspc/*/PG_*/[0-9]*");
+    if (sum != w->directories)
+        w->has_unlogged = has_file(h, "base/*/*_init") || has_file(h, "pg_tblspc/*/PG_*/*/*_init");
+    w->directories = sum;
     hand_files_as_postgres(h, false);
-    hand_set_finding(h, PREFLIGHT_UNLOGGED, found);
+    hand_set_finding(h, PREFLIGHT_UNLOGGED, w->has_unlogged);
+
     int64_t pause_ms = hand_ms_since(began) * SEARCH_SHARE;
     w->search_at =
         instant_add(began, span_ms(pause_ms < SEARCH_PAUSE_MAX_MS ? pause_ms : SEARCH_PAUSE_MAX_MS));

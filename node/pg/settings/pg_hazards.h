@@ -7,8 +7,10 @@
 struct hand;
 
 struct pg_hazards {
-    instant search_at; /* The data directory is not searched for unlogged tables before this time. */
-    bool knows_guard;  /* The guard has been asked for its version. */
+    instant search_at;    /* The data directory is not searched for unlogged tables before this time. */
+    uint64_t directories; /* identifies the state of the databases' directories at the last search */
+    bool has_unlogged;
+    bool knows_guard; /* The guard has been asked for its version. */
 };
 
 /* Raises or clears the warnings PREFLIGHT_PROGRAM_REPLACED and PREFLIGHT_UNLOGGED.  This may block on the

@@ -27,6 +27,19 @@ static bool read_control(struct hand *h, struct least *out)
     return true;
 }
 
+/* A primary's limits change only with a restart, so pg_controldata runs once for each postmaster. */
+static bool read_running_primary(struct hand *h, struct least *out)
+{
+    static _Thread_local struct least limits;
+    static _Thread_local pid_t known_for;
+    pid_t primary = hand_phase_now(h) == PG_PRIMARY ? h->postmaster : 0;
+
+    if (primary != known_for)
+        known_for = primary != 0 && read_control(h, &limits) ? primary : 0;
+    *out = limits;
+    return known_for != 0;
+}
+
 static struct least read_configured(struct hand *h, const struct pg_config_state *s)
 {
     struct least out;
@@ -61,7 +74,7 @@ static bool raise_to_primary(struct hand *h, struct pg_config_state *s)
 static void tell_lowered(struct hand *h)
 {
     struct least runs, wants = read_configured(h, &h->conf);
-    bool lowered = false, known = hand_phase_now(h) == PG_PRIMARY && read_control(h, &runs);
+    bool lowered = false, known = read_running_primary(h, &runs);
     for (int i = 0; known && i < LEAST_COUNT; i++)
         lowered = lowered || (wants.of[i] < runs.of[i] && (wants.of[i] || i == LEAST_PREPARED));
     hand_edit(h);
