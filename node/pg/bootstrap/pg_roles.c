@@ -194,7 +194,7 @@ static const char SETTINGS[] =
  * right: pg_upgrade would repeat what was given, and in the next version a function may have other arguments. */
 static const char GRANTS[] =
     "GRANT pg_monitor, pg_signal_backend, pg_checkpoint TO pgmesh;\n"
-    "GRANT pg_checkpoint TO pgmesh_rewind;\n"
+    "GRANT pg_checkpoint, pg_read_all_stats TO pgmesh_rewind;\n"
     "DO $$ DECLARE g record; BEGIN\n"
     "FOR g IN SELECT datname FROM pg_database WHERE datname IN ('postgres', 'template1') LOOP\n"
     " EXECUTE format('GRANT CONNECT ON DATABASE %I TO pgmesh, pgmesh_replication, pgmesh_rewind, pgmesh_observer',"
@@ -218,7 +218,7 @@ static const char GRANTS[] =
     /* From 16 on a membership may be there and give nothing.  15 cannot parse that. */
     "IF EXISTS (SELECT FROM pg_roles WHERE rolname = 'pg_use_reserved_connections') THEN\n"
     " EXECUTE 'GRANT pg_monitor, pg_signal_backend, pg_checkpoint TO pgmesh WITH INHERIT TRUE';\n"
-    " EXECUTE 'GRANT pg_checkpoint TO pgmesh_rewind WITH INHERIT TRUE';\n"
+    " EXECUTE 'GRANT pg_checkpoint, pg_read_all_stats TO pgmesh_rewind WITH INHERIT TRUE';\n"
     " EXECUTE 'GRANT pg_use_reserved_connections TO pgmesh, pgmesh_rewind, pgmesh_observer"
     " WITH INHERIT TRUE'; END IF;\n"
     "END $$;\n";

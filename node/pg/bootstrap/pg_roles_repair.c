@@ -37,8 +37,8 @@ static const char DESCRIBE_SQL[] =
     "  AND s NOT IN (SELECT n || '=' || v FROM (VALUES " PG_ROLES_OPTIONAL_SETTINGS ") o(n, v))"
     "  ORDER BY 1) AS settings,"
     " (array(SELECT oid FROM pg_roles WHERE pg_has_role(r.oid, oid, 'USAGE')"
-    /* Earlier releases did not grant this, so its absence does not mean that somebody has altered the role. */
-    "  AND (role, rolname) <> ('pgmesh_rewind', 'pg_use_reserved_connections') ORDER BY 1),"
+    /* Earlier releases did not grant these, so their absence does not mean that somebody has altered the role. */
+    "  AND (role <> 'pgmesh_rewind' OR rolname NOT IN ('pg_use_reserved_connections', 'pg_read_all_stats')) ORDER BY 1),"
     "  (SELECT count(*) FROM pg_shdepend WHERE refobjid = r.oid AND deptype = 'a')) AS privileges"
     " FROM unnest(ARRAY['pgmesh', 'pgmesh_replication', 'pgmesh_rewind', 'pgmesh_observer']) role"
     " LEFT JOIN pg_authid r ON rolname = role ORDER BY 1";

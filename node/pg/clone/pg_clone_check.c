@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 
@@ -15,6 +16,8 @@ enum {
     CONNECT_MS = 3000,
     ASK_MS = 3000,
     COUNT_MS = 30000,
+    COUNT_PRIMARY_MS = 1800000,
+    DEFAULT_TABLESPACE = 1663,
     IDLE_BYTES = 1 << 20,
     SPARE_BYTES = 64 << 20,
     NEAR_BYTES = 64 << 20
@@ -36,19 +39,66 @@ static const char STATE_SQL[] =
     " < %d + 2 * pg_size_bytes(current_setting('wal_segment_size')) END AS idle FROM pg_control_checkpoint()";
 static const char SPACES_SQL[] = "SELECT oid, pg_tablespace_location(oid) AS location FROM pg_tablespace"
                                  " WHERE pg_tablespace_location(oid) LIKE '/%' ORDER BY oid";
-/* Sums the sizes of the databases' files, ignoring those that vanish meanwhile. */
-static const char BYTES_SQL[] =
-    "SELECT coalesce(sum((pg_stat_file(%s || '/' || d || '/' || f, true)).size), 0)::bigint AS bytes"
-    " FROM pg_ls_dir(%s, true, false) d, pg_ls_dir(%s || '/' || d, true, false) f WHERE d ~ '^[0-9]+$'";
 
-static uint64_t count_bytes(struct hand *h, PGconn *c, const char *folder)
+/* Both statements measure the tablespace that this prefix describes, without its temporary files. */
+static const char SPACE_SQL[] =
+    "SET jit = off; WITH space AS (SELECT oid, CASE oid WHEN 1663 THEN 'base' ELSE concat('pg_tblspc/', oid, '/PG_',"
+    " current_setting('server_version_num')::int / 10000, '_', (pg_control_system()).catalog_version_no) END AS path"
+    " FROM pg_tablespace WHERE oid = %u) %s";
+static const char BYTES_SQL[] =
+    ", temporary AS (WITH RECURSIVE t(path, size, isdir) AS (SELECT path || '/pgsql_tmp', 0::bigint, true FROM space"
+    " UNION ALL SELECT path || '/' || f, s.size, s.isdir FROM t, pg_ls_dir(path, true, false) f,"
+    " pg_stat_file(path || '/' || f, true) s WHERE t.isdir) SELECT sum(size)::bigint AS size FROM t)"
+    " SELECT greatest(pg_tablespace_size(oid) - size, 0) AS bytes FROM space, temporary";
+/* This is much slower, but needs no privilege that a primary of an older release has not granted. */
+static const char BYTES_BY_FILE_SQL[] =
+    "SELECT coalesce(sum((pg_stat_file(path || '/' || d || '/' || f, true)).size), 0)::bigint AS bytes"
+    " FROM space, pg_ls_dir(path, true, false) d, pg_ls_dir(path || '/' || d, true, false) f WHERE d ~ '^[0-9]+$'";
+
+static PGresult *ask_bytes(struct hand *h, PGconn *c, uint32_t tablespace, const char *statement,
+                           int timeout_ms)
 {
-    char sql[1024];
-    snprintf(sql, sizeof sql, BYTES_SQL, folder, folder, folder);
-    PGresult *r = pg_conn_query(h, c, sql, COUNT_MS, true);
-    uint64_t bytes = PQresultStatus(r) == PGRES_TUPLES_OK ? pg_conn_number(r, 0, "bytes") : 0;
-    PQclear(r);
-    return bytes;
+    char sql[sizeof SPACE_SQL + sizeof BYTES_SQL + sizeof BYTES_BY_FILE_SQL];
+    snprintf(sql, sizeof sql, SPACE_SQL, tablespace, statement);
+    return pg_conn_query(h, c, sql, timeout_ms, true);
+}
+
+static bool is_denied(const PGresult *r)
+{
+    const char *code = PQresultErrorField(r, PG_DIAG_SQLSTATE);
+    return code && strcmp(code, "42501") == 0;
+}
+
+/* Measures all tablespaces of the source.  Without an answer the attempt fails, and is repeated later.  A source that
+ * denies us the answer would do so again, so it is cloned with its size unknown. */
+static bool ask_sizes(struct hand *h, PGconn *c, struct pg_source *out, char *why, size_t why_size)
+{
+    /* A slow standby is passed over, but the primary is the last resort. */
+    int timeout_ms = out->standby ? COUNT_MS : COUNT_PRIMARY_MS;
+
+    for (int i = 0; i <= out->n_spaces; i++) {
+        uint32_t oid = i < out->n_spaces ? out->spaces[i].oid : DEFAULT_TABLESPACE;
+        uint64_t *bytes = i < out->n_spaces ? &out->space_bytes[i] : &out->bytes;
+
+        PGresult *r = ask_bytes(h, c, oid, BYTES_SQL, timeout_ms);
+        if (is_denied(r)) {
+            PQclear(r);
+            r = ask_bytes(h, c, oid, BYTES_BY_FILE_SQL, timeout_ms);
+        }
+
+        bool has_failed = PQresultStatus(r) != PGRES_TUPLES_OK && !is_denied(r);
+        const char *error = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
+        if (has_failed)
+            snprintf(why, why_size, "could not determine the size of the data: %s",
+                     error ? error : "no answer");
+        out->is_size_unknown |= is_denied(r);
+        *bytes = pg_conn_number(r, 0, "bytes");
+
+        PQclear(r);
+        if (has_failed)
+            return false;
+    }
+    return true;
 }
 
 static bool ask_state(struct hand *h, PGconn *c, struct pg_source *out, char *why, size_t why_size)
@@ -77,7 +127,6 @@ static bool ask_state(struct hand *h, PGconn *c, struct pg_source *out, char *wh
 
 static bool ask_spaces(struct hand *h, PGconn *c, struct pg_source *out, char *why, size_t why_size)
 {
-    char folder[160];
     PGresult *r = pg_conn_query(h, c, SPACES_SQL, ASK_MS, true);
     bool ok = PQresultStatus(r) == PGRES_TUPLES_OK;
     int n = ok ? PQntuples(r) : 0;
@@ -89,16 +138,9 @@ static bool ask_spaces(struct hand *h, PGconn *c, struct pg_source *out, char *w
         ok = false;
     }
     for (int i = 0; ok && i < n; i++) {
-        struct pg_dir_space *s = &out->spaces[out->n_spaces];
+        struct pg_dir_space *s = &out->spaces[out->n_spaces++];
         s->oid = (uint32_t)pg_conn_number(r, i, "oid");
         snprintf(s->location, sizeof s->location, "%s", pg_conn_text(r, i, "location"));
-        /* A tablespace has a directory for each version, which holds one for each database. */
-        snprintf(
-            folder, sizeof folder,
-            "(SELECT 'pg_tblspc/%u/' || v FROM pg_ls_dir('pg_tblspc/%u', true, false) v WHERE v LIKE 'PG!_%%'"
-            " ESCAPE '!' LIMIT 1)",
-            s->oid, s->oid);
-        out->space_bytes[out->n_spaces++] = count_bytes(h, c, folder);
     }
     PQclear(r);
     return ok;
@@ -137,6 +179,7 @@ static bool ask_walsender(struct hand *h, const struct hand_member *from, struct
     out->major = c ? PQserverVersion(c) / 10000 : 0;
     out->timeline = (uint32_t)pg_conn_number(r, 0, "timeline");
     out->lsn = pg_conn_lsn(r, 0, "xlogpos");
+    out->is_size_unknown = true;
     out->has_our_slot = true;
     out->free_slots = out->free_senders = 2;
     PQclear(r);
@@ -154,9 +197,7 @@ bool pg_clone_check_ask(struct hand *h, const struct hand_member *from, const st
     if (!c)
         return trouble == PG_CONN_REFUSED && !primary && ask_walsender(h, from, out);
     bool ok = ask_state(h, c, out, why, why_size) && (!primary || is_near(primary, out)) &&
-              ask_spaces(h, c, out, why, why_size);
-    if (ok)
-        out->bytes = count_bytes(h, c, "'base'");
+              ask_spaces(h, c, out, why, why_size) && ask_sizes(h, c, out, why, why_size);
     PQfinish(c);
     return ok;
 }
@@ -179,27 +220,31 @@ bool pg_clone_check_serves(const struct hand_member *from, const struct pg_sourc
     return false;
 }
 
-/* Reads one byte of every file that a base backup would send.  Empty files are skipped, because opening a
+/* Reads one byte of the files that a base backup would send, level by level.  Empty files are skipped, because opening a
  * named pipe would hang.  Symbolic links can form a loop, which statement_timeout ends. */
 static const char READ_SQL[] =
     "SET jit = off;" /* The planner overestimates this query, and compiling it takes half a second. */
     " SET statement_timeout = '30s'; WITH RECURSIVE files(path, size, folder) AS (SELECT f, s.size, s.isdir FROM pg_ls_dir('.', true, false) f,"
     "  pg_stat_file(f, true) s WHERE f NOT IN ('pg_wal', 'pg_dynshmem', 'pg_notify', 'pg_serial', 'pg_snapshots',"
-    "  'pg_stat_tmp', 'pg_subtrans', 'pg_replslot', 'postmaster.pid', 'postmaster.opts') AND f NOT LIKE 'pgsql_tmp%'"
+    "  'pg_stat_tmp', 'pg_subtrans', 'pg_replslot', 'postmaster.pid', 'postmaster.opts') AND f NOT LIKE 'pgsql_tmp%%'"
     " UNION ALL SELECT path || '/' || f, s.size, s.isdir FROM files, pg_ls_dir(path, true, false) f,"
-    "  pg_stat_file(path || '/' || f, true) s WHERE folder AND f NOT LIKE 'pgsql_tmp%')"
-    " SELECT sum(length(pg_read_binary_file(path, 0, 1, true))) FROM files WHERE NOT folder AND size > 0";
+    "  pg_stat_file(path || '/' || f, true) s WHERE folder AND f NOT LIKE 'pgsql_tmp%%')"
+    " SELECT sum(length(pg_read_binary_file(path, 0, 1, true)))"
+    " FROM (SELECT * FROM files LIMIT %s) f WHERE NOT folder AND size > 0";
 
 bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size)
 {
+    /* Stray files are usually near the top.  Reading all others is worth its time only after a clone has failed. */
+    char sql[sizeof READ_SQL + 8];
+    snprintf(sql, sizeof sql, READ_SQL, h->patience.copies > 0 ? "ALL" : "5000");
+
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, CONNECT_MS, true, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(h, c, READ_SQL, COUNT_MS, true) : NULL;
+    PGresult *r = c ? pg_conn_query(h, c, sql, COUNT_MS, true) : NULL;
     const char *where = PQresultErrorField(r, PG_DIAG_SOURCE_FUNCTION),
                *what = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
-    const char *code = PQresultErrorField(r, PG_DIAG_SQLSTATE);
     /* Fail only if the server was denied access to a file.  If instead our role may not call the file functions, we
      * have learned nothing, and the clone is tried. */
-    bool refused = code && strcmp(code, "42501") == 0 && where && !strstr(where, "aclcheck");
+    bool refused = is_denied(r) && where && !strstr(where, "aclcheck");
     if (refused)
         snprintf(why, why_size, "%s: %s", from->name,
                  what ? what : "the server cannot read all of its files");
@@ -244,6 +289,12 @@ static void put_size(char out[static 24], uint64_t bytes)
 
 bool pg_clone_check_fits(const struct pg_source *s, const struct pg_dir_copy *to, char *why, size_t why_size)
 {
+    if (s->is_size_unknown)
+        log_event(
+            LOG_LEVEL_WARNING, "clone_size_unknown",
+            "cannot check that the clone fits on the disk, because the source does not let role pgmesh_rewind "
+            "measure its data");
+
     struct disk disks[PG_DIR_SPACES + 2];
     int n = 0;
     struct disk *d = disk_of(disks, &n, to->fresh);

@@ -14,9 +14,10 @@ enum { PG_SOURCE_WHY = 200 };
 struct pg_source {
     int n_spaces;
     struct pg_dir_space spaces[PG_DIR_SPACES];
-    /* The sizes of each tablespace and of the data directory, or 0 if unknown. */
+    /* The sizes of each tablespace and of the data directory. */
     uint64_t space_bytes[PG_DIR_SPACES], bytes;
-    bool answers; /* the server responded, even if it refused our session */
+    bool is_size_unknown; /* The source refused to tell, so those sizes are only lower bounds. */
+    bool answers;         /* the server responded, even if it refused our session */
     uint64_t system_id;
     uint32_t timeline; /* the timeline of its last checkpoint */
     int major;         /* its major version, or 0 if unknown */
@@ -43,7 +44,7 @@ bool pg_clone_check_has_spaces(struct hand *h);
  * has the reason. */
 bool pg_clone_check_serves(const struct hand_member *from, const struct pg_source *s, char *why,
                            size_t why_size);
-/* Checks that the source can read all files of a base backup, which would otherwise fail only after its
+/* Checks that the source can read the files of a base backup, which would otherwise fail only after its
  * checkpoint.  On failure, `why` has the reason. */
 bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size);
 /* Checks that there is disk space for the clone beside the old directory, which is kept until the clone is

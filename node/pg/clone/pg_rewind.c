@@ -164,7 +164,7 @@ static bool is_clone_faster(struct hand *h, const struct hand_member *from, uint
     static struct pg_source source; /* used only by the worker thread */
     bool is_cost_unknown = h->config->copy_rate || h->config->copy_command[0];
     if (rewind_mb <= MARGIN_MB || is_cost_unknown || !pg_clone_check_ask(h, from, NULL, &source, why, size) ||
-        source.bytes == 0)
+        source.is_size_unknown)
         return false;
     uint64_t bytes = source.bytes;
     for (int i = 0; i < source.n_spaces; i++)
