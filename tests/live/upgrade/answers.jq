@@ -5,10 +5,12 @@
 def varies:
     test("_(ms|us|s|bytes|at|id)$|lsn$") or
     IN("at", "version", "pgmesh_version", "round", "nonce", "from_time", "until", "bytes", "room", "files", "connections", "xid_age",
-       "grants", "text", "message", "detail", "hint", "fact", "sentence", "trouble", "kept", "replaced_data", "last_transaction");
+       "grants", "text", "message", "detail", "hint", "fact", "sentence", "trouble", "kept", "replaced_data", "last_transaction",
+       "system_identifier", "data_dir", "roster", "certificate", "certificate_before");
 
 # The contents of these depend on which member happened to be first.
-def is_race: IN("ballot", "hears", "counters", "host", "progress", "events", "certificate");
+def is_race:
+    IN("ballot", "hears", "counters", "host", "progress", "events", "promises", "accepted", "seals", "asked_ms", "judged_ms");
 
 ($manual | [scan("[`\"]([a-z_]+)[`\"]")[0]] | INDEX(.)) as $documented
 | ($new | INDEX(.command)) as $answers

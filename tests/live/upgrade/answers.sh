@@ -49,10 +49,12 @@ record set work_mem=lots
 record set listen_addresses=x
 record member remove db1
 
-moment='maintenance'
+moment='paused'
 record pause
 record switchover --to db2
 record resume
+
+moment='maintenance'
 record set work_mem=8MB
 record hba add 'host app reports 10.77.0.0/16 scram-sha-256'
 record switchover --to db2
