@@ -287,6 +287,9 @@ struct pg_sample {
     uint8_t scrub;                     /* enum scrub_state */
     bool scrub_overdue;                /* A scrub has been due for a week. */
     int64_t scrubbed_s;                /* wall clock: the end of the last complete scrub; 0: there was none */
+    uint32_t warm;                     /* a packed struct warm_report */
+    uint64_t shared_bytes;             /* shared_buffers */
+    uint64_t buffer_allocations;       /* how often a shared buffer was given a new page */
     bool restart_here; /* a primary's: one of them went down, which only a restart as the primary brings: standbys keep what it has */
     uint32_t parameters; /* which set of the whole cluster's parameters this host has looked at (digest); 0: none */
     char parameters_apart[PG_DETAIL_SIZE]; /* where it has others: "own NAME=VALUE; altered ...; primary ...; refused NAME: REASON" */

@@ -320,6 +320,7 @@ struct pending {
 
 /* The step of the planned work that this primary is at. */
 struct tending {
+    instant warming_since; /* when a restart began to wait for its successor's cache, or never */
     uint32_t id;
     enum work_state state;
     member_id turn;

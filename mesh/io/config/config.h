@@ -33,6 +33,7 @@ enum config_profile {
     CONFIG_PROFILE_QUICK
 };
 enum config_copy_from { CONFIG_COPY_STANDBY, CONFIG_COPY_PRIMARY };
+enum config_warm { CONFIG_WARM_AUTO, CONFIG_WARM_ON, CONFIG_WARM_OFF };
 enum config_bootstrap { CONFIG_BOOTSTRAP_INITDB, CONFIG_BOOTSTRAP_ADOPT, CONFIG_BOOTSTRAP_RESTORE, CONFIG_BOOTSTRAP_FOLLOW };
 
 enum config_tls { CONFIG_TLS_PREFER, CONFIG_TLS_VERIFY };
@@ -85,6 +86,8 @@ struct config {
     uint16_t copy_rate;                       /* MB/s; 0: no limit */
     uint32_t scrub_every_ms;                  /* 0: never */
     uint16_t scrub_rate;                      /* MB/s */
+    enum config_warm warm;
+    uint16_t warm_rate;                       /* MB/s */
     enum config_copy_from copy_from;
     uint8_t n_hba;
     char hba[CONFIG_HBA_MAX][CONFIG_HBA_SIZE]; /* pg_hba.conf lines, in order */

@@ -30,7 +30,7 @@ struct json_keys {
         replay_lsn, replayed_at, restart_for, role, roster, rule, schedule, self, setting, side,
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,
-        failing, not_serving, released, withdrawn, scrub, scrubbed_at,
+        failing, not_serving, released, withdrawn, scrub, scrubbed_at, warm,
         upstream, valid_until, value, verdict, verdict_rule, what, who, why, write_error, wrong, xmin_slots;
     field_number age_ms, age_s, all, archive_wait_s, asked_ms, at_us, attempt, backlog_bytes, bytes,
         cancelled_waits, connected, connecting, connections, connections_max, delay_ms, down_since_us,
@@ -44,7 +44,7 @@ struct json_keys {
         replicas_port, resets, reused, room, round, rtt_us, schema_ms, seal_wait_ms, sealed_round,
         send_failed, sent, sent_back, server_version_num, silent_ms, sql_seen_ms, stagger_ms, stalled, step_s,
         store_us, sum, sync_standbys, term, through, timeline, timeline_max, uptime_ms, used,
-        blocked_ms, disk_ms, paused_ms, version, voters_agreed, votes, wait_s, waited_ms, wal_bytes, wal_term, wanted, xid_age;
+        blocked_ms, disk_ms, paused_ms, version, voters_agreed, votes, wait_s, waited_ms, wal_bytes, wal_term, warm_percent, wanted, xid_age;
     field_flag active, after, allow_data_loss, answering, blocked, certificate_lacks_app, commits_at_risk,
         commits_held, compacted, confirms, copy, current, direct, done, fails, fatal, final, follows,
         has_primary, healthy, heard, keeps_old_data, key_refused, key_rotating, knows_more, link, listening, logical, login,
@@ -72,6 +72,7 @@ struct json_words {
     struct { char none, connected, connecting, stalled; } contact;
     struct { char waiting, taken, recalled; } invitation;
     struct { char off, missing, loaded; } library;
+    struct { char unavailable, idle, paused, reading; } warm;
     struct { char own, altered, primary, refused, other, away, looking, restart, unsupported, managed, unknown; } parameter;
     struct { char waits, goes, stopped; } planned;
     struct { char none, open, held; } pooler;
