@@ -259,6 +259,11 @@ static bool get_fields(struct reader *r, uint64_t *later, size_t known, size_t m
         GET_LIST(schema, field.of, field.n) \
         later--; \
     }
+#define GET_NEST(schema, FIELDS) \
+    if (later > 0) { \
+        REFUSE_UNLESS(get_##schema(r, x)); \
+        later--; \
+    }
 #define GET_LOW(field) \
     REFUSE_UNLESS(get_unsigned(r, &v, UINT32_MAX)); \
     x->field = v;
@@ -313,6 +318,8 @@ SCHEMA_LIST(READER)
 #define FILL_LATER(field)              1,
 #define FILL_WORDS(field)              {},
 #define FILL_ROWS(schema, field)       {},
+#define FILL_NEST(schema, FIELDS)      FIELDS(FILL_INNER)
+#define FILL_INNER(op, ...)            FILL_##op(__VA_ARGS__)
 #define FILL_LOW(field)                1,
 #define FILL_HIGH(field)
 #define FILL_ABSENT(field)             1,
@@ -322,7 +329,8 @@ SCHEMA_LIST(READER)
 #define FILL(op, ...)                 FILL_##op(__VA_ARGS__)
 #define COMPLETE(schema, type, FIELDS) \
     static const type complete_##schema __attribute__((unused)) = {FIELDS(FILL)};
-SCHEMA_LIST(COMPLETE)
+#define PARTIAL(schema, type, FIELDS)
+SCHEMAS(COMPLETE, PARTIAL)
 
 /* The whole of the bytes is one value, or *x is all zero. */
 #define WHOLE(schema, x, bytes, n) \

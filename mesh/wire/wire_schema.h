@@ -19,6 +19,7 @@
  *   LATER(field)                  a number at the end that a writer of an older version leaves out: 0 then
  *   WORDS(field)                  the same for a text: "" then
  *   ROWS(schema, field)           the same for a part that is a list: an empty one then
+ *   NEST(schema, FIELDS)          the same for an array with more fields of the same struct
  *   LOW(field)                    the lower half of a 64-bit number that has 32 bits in older versions
  *   HIGH(field)                   its upper half, sent like LATER
  *   ABSENT(field)                 does not travel
@@ -164,10 +165,14 @@
     X(LATER, blocked_ms) X(LATER, restored) \
     X(ROWS, backup_run, restore_tests) \
     X(LATER, wal_end) X(LATER, wal_end_timeline) X(LATER, scrub) \
+    X(NEST, heartbeat_6, HEARTBEAT_6) \
+    HEARTBEAT_NEXT(X) X(REST, )
+/* The first release skips only REST_MAX values after `heard`, so those of format 6 and later travel as one. */
+#define HEARTBEAT_6(X) \
     X(LATER, states_digest) X(ROWS, parameter_group, parameter_states) \
     X(ROWS, connect_failure, connect_failures) \
     X(LATER, trial_asked) X(LATER, trial_answered) X(WORDS, trial_error) \
-    HEARTBEAT_NEXT(X) X(REST, )
+    X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
 #define HEARTBEAT_NEXT(X) X(LATER, next)
@@ -224,7 +229,8 @@
     X(NUM, why) X(REST, )
 
 /* All of them, what is used before what uses it. */
-#define SCHEMA_LIST(X) \
+#define SCHEMA_LIST(X) SCHEMAS(X, X)
+#define SCHEMAS(X, NESTED) \
     X(ballot, struct ballot, BALLOT) \
     X(sync_member, struct sync_member, SYNC_MEMBER) \
     X(sync_set, struct sync_set, SYNC_SET) \
@@ -254,6 +260,7 @@
     X(connect_failure, struct connect_failure, CONNECT_FAILURE) \
     X(backup_success, struct backup_success, BACKUP_SUCCESS) \
     X(backup_run, struct backup_run, BACKUP_RUN) \
+    NESTED(heartbeat_6, struct heartbeat, HEARTBEAT_6) \
     X(heartbeat, struct heartbeat, HEARTBEAT) \
     X(prepare, struct prepare, PREPARE) \
     X(promised, struct promised, PROMISED) \
@@ -293,6 +300,7 @@ enum { REST_MAX = 64, REST_DEPTH = 3 };
 #define VALUES_LATER        MAY_LACK
 #define VALUES_WORDS        MAY_LACK
 #define VALUES_ROWS         MAY_LACK
+#define VALUES_NEST         MAY_LACK
 #define VALUES_LOW          ALWAYS
 #define VALUES_HIGH         MAY_LACK
 #define VALUES_ABSENT       0
@@ -303,6 +311,7 @@ enum { REST_MAX = 64, REST_DEPTH = 3 };
 #define LATER_COUNT(FIELDS) ((0 FIELDS(FIELD_ONE)) % MAY_FOLLOW / MAY_LACK)
 #define FIELD_COUNT(FIELDS) ((0 FIELDS(FIELD_ONE)) % MAY_LACK + LATER_COUNT(FIELDS))
 #define MORE_COUNT(FIELDS)  ((0 FIELDS(FIELD_ONE)) / MAY_FOLLOW)
+_Static_assert(LATER_COUNT(HEARTBEAT) <= REST_MAX, "the first release could not read this heartbeat");
 #define ROOM(array) (sizeof(array) / sizeof(array)[0])
 
 #endif

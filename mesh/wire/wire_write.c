@@ -98,6 +98,7 @@ static void put_text(struct writer *w, const char *text, size_t size)
 #define PUT_LATER(field) PUT_NUM(field)
 #define PUT_WORDS(field) PUT_TEXT(field)
 #define PUT_ROWS(schema, field) PUT_LIST(schema, field.of, field.n)
+#define PUT_NEST(schema, FIELDS) put_##schema(w, x);
 #define PUT_LOW(field)  put_unsigned(w, x->field & UINT32_MAX);
 #define PUT_HIGH(field) put_unsigned(w, x->field >> 32);
 #define PUT_ABSENT(field)
@@ -125,6 +126,7 @@ static void put_text(struct writer *w, const char *text, size_t size)
 #define THERE_LATER(field)
 #define THERE_WORDS(field)
 #define THERE_ROWS(schema, field)
+#define THERE_NEST(schema, FIELDS)
 #define THERE_LOW(field)
 #define THERE_HIGH(field)
 #define THERE_ABSENT(field)

@@ -101,6 +101,8 @@ static const uint8_t draw_blob[HOSTS_TEXT_MAX];
         draw_##schema(d, &x->field);
 #define DRAW_LATER(field) DRAW_NUM(field)
 #define DRAW_WORDS(field) DRAW_TEXT(field)
+#define DRAW_NEST(schema, FIELDS) FIELDS(DRAW_INNER)
+#define DRAW_INNER(op, ...)       DRAW_##op(__VA_ARGS__)
 #define DRAW_ROWS(schema, field) DRAW_LIST(schema, field.of, field.n)
 #define DRAW_LOW(field) DRAW_NUM(field)
 #define DRAW_HIGH(field)
