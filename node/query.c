@@ -7,6 +7,7 @@
 
 #include "mesh/io/backup/backup_schedule.h"
 #include "mesh/io/config/pgconf.h"
+#include "mesh/io/storage/foreign_data.h"
 #include "mesh/io/system/postmaster_pid.h"
 #include "node/pg/restore/pg_restore_confine.h"
 #include "node/pg/state/pg_config.h"
@@ -262,6 +263,8 @@ bool query_answer(const char *query, int n_arguments, char *const *arguments, st
     };
     if (strcmp(query, "confine") == 0 && n_arguments == 2)
         return pg_restore_confine(arguments[0], strcmp(arguments[1], "1") == 0, err);
+    if (strcmp(query, "own-data") == 0 && n_arguments == 1)
+        return foreign_data_check(arguments[0], err);
     for (size_t i = 0; i < sizeof queries / sizeof *queries; i++)
         if (strcmp(queries[i].name, query) == 0 && queries[i].n_arguments == n_arguments) {
             struct pgconf c = {0};

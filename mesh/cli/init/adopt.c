@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/pgconf/hba.h"
+#include "mesh/io/storage/foreign_data.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/util/text.h"
 #include "mesh/io/cluster/listen_check.h"
@@ -394,6 +395,7 @@ static bool take_data(struct reading *r, struct problem *err)
     }
     if (!put_own(r->primary, "data_dir", f->data, err))
         return false;
+    r->p->adopted_id = foreign_data_read_id(f->data);
     bool shared = false;
     for (int i = 0; r->p->cluster != NULL && i < r->p->n_members; i++) {
         struct plan_member *m = &r->p->members[i];

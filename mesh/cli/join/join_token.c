@@ -15,6 +15,7 @@
 #include "mesh/cli/common/secret.h"
 #include "mesh/cli/spec/start_service.h"
 #include "mesh/io/cluster/folder.h"
+#include "mesh/io/storage/foreign_data.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/util/text.h"
@@ -300,6 +301,12 @@ static int join_at_door(struct joining *g, const struct address *at)
     json_decref(answer);
     if (code != EXIT_OK)
         return code;
+    /* Before receipt is confirmed, so that the same command can be repeated. */
+    struct problem err = {0};
+    if (!foreign_data_check(text("%s/node.conf", g->out), &err)) {
+        make_remove(g->out);
+        return output_problem(&g->x->out, EXIT_REFUSED, &err);
+    }
     /* It is on our disk: the other host may forget it.  Unless it agrees, another host may be this member. */
     code = ask_door(g, at, taker, true, &answer);
     bool refused_us = answer != NULL && code != EXIT_OK;

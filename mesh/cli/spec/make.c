@@ -10,6 +10,7 @@
 #include "mesh/cli/common/node_check.h"
 #include "mesh/cli/common/output.h"
 #include "mesh/io/cluster/folder.h"
+#include "mesh/io/storage/foreign_data.h"
 
 bool make_target_free(const char *out, struct problem *err)
 {
@@ -130,6 +131,8 @@ static void node_conf_print(FILE *out, const struct plan *p, const struct plan_m
         set[n++] = (struct config_value){m->values[i].name, m->values[i].value};
     fprintf(out, "# %s, %s in site %s of cluster %s\n", m->name, cluster_role_name(m->role), m->site,
             p->cluster);
+    if (p->adopted_id != 0 && m->role == ROLE_DATABASE)
+        fprintf(out, FOREIGN_DATA_COMMENT "%llu\n", (unsigned long long)p->adopted_id);
     config_print_sample(out, set, n);
 }
 

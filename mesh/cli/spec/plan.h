@@ -52,6 +52,7 @@ struct plan {
     bool has_pods;     /* a member needs no address: it gets one in Kubernetes */
     enum voter_rule rule;
     enum config_bootstrap bootstrap;
+    uint64_t adopted_id; /* the adopted server's system identifier, or 0 if it is not known */
     const char *restore_from, *restore_to; /* as typed; NULL: not given */
     uint32_t lease_ms_max;
     int n_no_vote;

@@ -120,11 +120,12 @@ struct folder *folder_open(const char *config_path, unsigned roles, struct probl
 }
 
 /* A roster that cannot be read is skipped, because the data of a founding member must be protected even then. */
-static bool print_role(struct folder *f, const char *config_path, struct problem *err)
+bool folder_peek(struct folder *f, const char *config_path, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
     size_t n;
     int news;
+    keys_begin();
     char *text = file_read(config_path, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, &n, err);
     bool good = text != NULL && config_parse(text, n, config_path, &f->config, err);
     free(text);
@@ -140,8 +141,6 @@ static bool print_role(struct folder *f, const char *config_path, struct problem
     if (text != NULL)
         roster_merge(&f->roster, &f->cluster, text, n, path, &news, err);
     free(text);
-    const struct cluster_member *m = cluster_find(&f->cluster, f->config.member);
-    puts(m != NULL ? cluster_role_name(m->member.role) : "");
     return true;
 }
 
@@ -150,8 +149,11 @@ bool folder_print_option(const char *config_path, const char *name, struct probl
     static struct folder f;
     if (strcmp(name, "role") != 0)
         return config_print_option(config_path, name, err);
-    keys_begin();
-    return print_role(&f, config_path, err);
+    if (!folder_peek(&f, config_path, err))
+        return false;
+    const struct cluster_member *m = cluster_find(&f.cluster, f.config.member);
+    puts(m != NULL ? cluster_role_name(m->member.role) : "");
+    return true;
 }
 
 void folder_close(struct folder **f)

@@ -20,6 +20,8 @@ struct folder {
 struct folder *folder_open(const char *config_path, unsigned roles, struct problem *err);
 void folder_close(struct folder **f);
 
+/* Reads only the configuration, the cluster file and the roster, whoever owns them. */
+bool folder_peek(struct folder *f, const char *config_path, struct problem *err);
 /* Like config_print_option(), but also knows "role", which is "" if the cluster has no such member.  The files may belong
  * to anybody, because a directory is examined before it is installed. */
 bool folder_print_option(const char *config_path, const char *name, struct problem *err);
