@@ -3,6 +3,7 @@
 
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/history/audit.h"
+#include "mesh/cli/history/eyewitness.h"
 #include "mesh/io/client/status_summary.h"
 #include "mesh/io/system/json_fields.h"
 #include "policy/reform.h"
@@ -105,6 +106,7 @@ int command_history(struct inspect *x)
         return audit_show(x, &client, since, from_us);
     if ((code = client_ask(&client, json_pack("{s:s}", "command", "history"), &answer)) != EXIT_OK)
         return code;
+    eyewitness_complete_history(&client, answer);
     output_json(&x->out, json_incref(answer));
     if (x->out.json)
         return EXIT_OK;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/cli/history/why.h"
+#include "mesh/cli/history/eyewitness.h"
 #include "mesh/io/storage/failover_cause.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/cli/history/past_keys.h"
@@ -420,7 +421,10 @@ static int from_member(struct why *w)
         return EXIT_OK;
     }
     json_t *wanted = w->term == NULL ? json_null() : json_integer((json_int_t)term);
-    code = client_ask_any(&client, json_pack("{s:s,s:o}", "command", "why", "term", wanted), &w->answer);
+    json_auto_t *request = json_pack("{s:s,s:o}", "command", "why", "term", wanted);
+    code = client_ask_any(&client, json_incref(request), &w->answer);
+    if (code == EXIT_OK)
+        eyewitness_complete_why(&client, w->cluster.name, request, &w->answer);
     event_fields_complete(FIELD(w->answer, events));
     complete_cause(w->answer);
     if (code == EXIT_OK)

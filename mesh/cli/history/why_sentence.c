@@ -16,11 +16,18 @@ static const char *at_time(long long us)
     return text(" at %02d:%02d:%02d UTC", tm.tm_hour, tm.tm_min, tm.tm_sec);
 }
 
-/* When applications lost their primary; where nobody measured that, the decision, which came within a second or so. */
-static long long began_us(const struct why_measured *m)
+/* Returns when the lease ended.  Applications lose a dead primary up to a lease earlier than that. */
+static long long find_lease_end_us(const struct justification *j, const struct why_measured *m)
 {
-    bool is_known = m->outage_ms >= m->blocked_ms && m->ready_us >= 0;
-    return is_known ? m->ready_us - (m->outage_ms - m->blocked_ms) * 1000 : m->decided_us;
+    long long waited_ms = 0;
+
+    for (int i = 0; i < j->n_promises; i++)
+        if (j->promises[i].verdict != VERDICT_RELEASED && j->promises[i].silent_ms > waited_ms)
+            waited_ms = j->promises[i].silent_ms;
+
+    /* Each vote says how long ago that was.  Only the candidate has recorded when it asked for the votes. */
+    long long end_us = (m->asked_us >= 0 ? m->asked_us : m->decided_us) - waited_ms * 1000;
+    return m->verdict_us >= 0 && m->verdict_us < end_us ? m->verdict_us : end_us;
 }
 
 static bool has_verdict(const struct justification *j, enum verdict verdict)
@@ -49,7 +56,7 @@ static void say_cause(const struct why *w, const struct why_measured *m, struct 
     const json_t *cause = FIELD(w->answer, cause);
     const char *reason = failover_cause_get_reason(cause);
     const char *former = why_former(w);
-    const char *when = at_time(began_us(m));
+    const char *when = at_time(justification_reformed(j) ? m->decided_us : find_lease_end_us(j, m));
     if (justification_reformed(j))
         line_add(l, "a quorum recovery replaced the lost voters%s", when);
     else if (why_classify(w) == WHY_SWITCHOVER)
