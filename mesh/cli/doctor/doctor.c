@@ -45,7 +45,7 @@ static void target_dial(struct target *t)
     if (t->unresolved || getaddrinfo(named ? ips.of[0] : host, colon + 1, &hints, &found) != 0)
         return;
     t->fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    t->error = t->fd < 0 || connect(t->fd, found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
+    t->error = t->fd >= 0 && connect(t->fd, found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
     if (t->error == EINPROGRESS)
         t->error = -1;
     freeaddrinfo(found);

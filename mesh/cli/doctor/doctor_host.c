@@ -95,8 +95,10 @@ void doctor_files(struct doctor *d)
 static void space(struct doctor *d, const char *what, const char *path)
 {
     struct statvfs s;
-    if (statvfs(path, &s) != 0 || s.f_blocks == 0)
+    if (statvfs(path, &s) != 0 || s.f_blocks == 0) {
+        doctor_say(d, "disk", FINDING_NOTE, text("%s: could not find out how much space is free", what), NULL);
         return;
+    }
     unsigned long long left = (unsigned long long)s.f_bavail * s.f_frsize;
     double share = 100.0 * (double)s.f_bavail / (double)s.f_blocks;
     enum finding level = share < 5 ? FINDING_BAD : share < 15 ? FINDING_WARN : FINDING_GOOD;
@@ -541,6 +543,8 @@ static void next_start(struct doctor *d)
     else if (answer == NODE_BAD)
         say(d, FINDING_BAD, text("PostgreSQL would fail to restart: %s", why.fact),
             text("%s%s%s", why.detail, *why.detail != '\0' && *why.hint != '\0' ? " " : "", why.hint));
+    else
+        say(d, FINDING_NOTE, text("could not check whether PostgreSQL can be restarted: %s", why.fact), NULL);
 }
 
 void doctor_postgres(struct doctor *d)

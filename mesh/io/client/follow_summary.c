@@ -27,6 +27,8 @@ const char *follow_summary_describe(const struct view_member *m)
 {
     const json_t *f = follow_summary_find(m);
     const char *source = FIELD_TEXT(f, source), *more = *m->trouble == '\0' ? "" : text("; %s", m->trouble);
+    if (follow_summary_is(m, FOLLOW_STREAMING) && FIELD_NUMBER(f, lag_bytes, -1) < 0)
+        return text("replicating from %s, with an unknown lag%s", source, more);
     if (follow_summary_is(m, FOLLOW_STREAMING))
         return text("replicating from %s, %s behind%s", source, text_bytes(FIELD_NUMBER(f, lag_bytes, 0)),
                     more);

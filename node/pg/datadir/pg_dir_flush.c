@@ -24,6 +24,8 @@ bool pg_dir_sync_server(const char *data_dir)
     snprintf(spaces, sizeof spaces, "%s/pg_tblspc", data_dir);
     bool ok = pg_dir_sync_file_system(data_dir) && (pg_dir_sync_file_system(wal) || errno == ENOENT);
     DIR *dir = opendir(spaces);
+    if (dir == NULL && errno != ENOENT)
+        return false;
     for (struct dirent *d; dir && ok && (d = readdir(dir));) {
         snprintf(link, sizeof link, "%s/%s", spaces, d->d_name);
         ok = d->d_name[0] == '.' || pg_dir_sync_file_system(link) || errno == ENOENT || errno == ENOTDIR;

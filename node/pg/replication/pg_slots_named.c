@@ -203,7 +203,7 @@ static PGresult *ask_successor(struct hand *h, PGconn *to)
 void pg_slots_named_wait(struct hand *h, instant began)
 {
     char names[NAMES_BYTES] = "";
-    int lacking = 0, own = 0;
+    int lacking = 0, own = (int)hand_sample(h).slots_left; /* The last counts stand while there is no answer. */
     int64_t until_ms = (int64_t)h->config->core.switchover_timeout_ms / 2;
     const struct hand_member *m = hand_member(h, h->goal.successor);
     PGconn *to = NULL;
@@ -211,12 +211,12 @@ void pg_slots_named_wait(struct hand *h, instant began)
         PGresult *slots = pg_conn_query(h, pg_conn_cache_control(h), SLOTS_SQL, ASK_MS, true), *copies = NULL;
         bool known = PQresultStatus(slots) == PGRES_TUPLES_OK;
         own = known ? count_own(slots) : own;
-        lacking = known ? list_lacking(slots, NULL, names, sizeof names) : 0;
+        lacking = known ? list_lacking(slots, NULL, names, sizeof names) : lacking;
         if (lacking > 0 && m && !to)
             to = pg_conn_open(h, PG_CONN_REWIND, m, ASK_MS, true, NULL, NULL, 0);
         if (lacking > 0 && to)
             copies = ask_successor(h, to);
-        if (PQresultStatus(copies) == PGRES_TUPLES_OK)
+        if (known && PQresultStatus(copies) == PGRES_TUPLES_OK)
             lacking = list_lacking(slots, copies, names, sizeof names);
         PQclear(copies);
         PQclear(slots);
@@ -264,7 +264,7 @@ void pg_slots_named_keep(struct hand *h)
     }
     if (theirs && failover)
         note_lacking(h, theirs);
-    else if (standby)
+    else if (standby && !failover && PQresultStatus(ours) == PGRES_TUPLES_OK)
         atomic_store(&h->slots_lack, false);
     PQclear(theirs);
     PQclear(ours);

@@ -1,6 +1,7 @@
 #include "node/pg/upgrade/pg_upgrade_space.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <ftw.h>
 #include <inttypes.h>
 #include <jansson.h>
@@ -28,9 +29,9 @@ static uint64_t bytes_found;
 
 static int count_bytes(const char *path, const struct stat *s, int type, struct FTW *at)
 {
-    (void)path, (void)at;
+    (void)at;
     bytes_found += type == FTW_F ? (uint64_t)s->st_blocks * 512 : 0;
-    return 0;
+    return type == FTW_DNR && strstr(path, "/lost+found") == NULL;
 }
 
 /* Adds the size of `folder` to the space needed on the file system of `place`, where its copy will be made. */
@@ -48,7 +49,10 @@ static bool add_folder(struct disks *d, const char *place, const char *folder)
         snprintf(d->of[d->n++].path, PG_DIR_PATH, "%s", place);
     d->of[i].dev = s.st_dev;
     bytes_found = 0;
-    nftw(folder, count_bytes, 32, FTW_PHYS);
+    /* The running server may remove a directory meanwhile. */
+    int result = nftw(folder, count_bytes, 32, FTW_PHYS);
+    if (result > 0 || (result < 0 && errno != ENOENT))
+        return false;
     d->of[i].need += bytes_found;
     return true;
 }
@@ -75,6 +79,8 @@ static bool add_spaces(struct disks *d, const char *root, int major, struct prob
     bool ok = true;
     snprintf(path, sizeof path, "%s/pg_tblspc", root);
     DIR *dir = opendir(path);
+    if (dir == NULL && errno != ENOENT)
+        return problem_fact(err, "could not read \"%s\": %s", path, strerror(errno));
     for (struct dirent *e; dir && ok && (e = readdir(dir));) {
         if (e->d_name[0] == '.')
             continue;
@@ -101,12 +107,16 @@ bool pg_upgrade_check_space(const struct pg_dir_copy *c, int major, bool link, c
     char base[PG_DIR_PATH + 8];
     uint64_t size = 0;
     snprintf(base, sizeof base, "%s/base", c->root); /* pg_wal is not copied, so it does not count. */
-    bool ok = d && (add_folder(d, c->fresh, base) || problem_fact(err, "could not read \"%s\"", c->fresh)) &&
+    bool ok = d && (add_folder(d, c->fresh, base) || problem_fact(err, "could not measure \"%s\"", base)) &&
               add_spaces(d, c->root, major, err);
     for (int i = 0; ok && i < d->n; i++) {
         const struct disk *at = &d->of[i];
         struct statvfs f;
-        uint64_t room = statvfs(at->path, &f) == 0 ? (uint64_t)f.f_bavail * f.f_frsize : 0;
+        if (statvfs(at->path, &f) < 0) {
+            ok = link || problem_fact(err, "could not find the free space in \"%s\": %s", at->path, strerror(errno));
+            continue;
+        }
+        uint64_t room = (uint64_t)f.f_bavail * f.f_frsize;
         size += at->need;
         if (i == 0)
             json_object_set_new(found, "room", json_integer((json_int_t)room));

@@ -78,7 +78,8 @@ static void find_fork(struct pg_fork *out, const char *our_history, uint32_t the
     }
 }
 
-static void compare_histories(struct hand *h, PGconn *source, uint32_t theirs, struct pg_fork *out)
+/* Returns false if the source does not answer, which must not pass for an empty history. */
+static bool compare_histories(struct hand *h, PGconn *source, uint32_t theirs, struct pg_fork *out)
 {
     char sql[64], path[FILE_PATH_SIZE], *ours = calloc(1, HISTORY_BYTES + 1);
     /* A truncated history lacks the newest timelines and would mislead, so it is discarded. */
@@ -88,8 +89,10 @@ static void compare_histories(struct hand *h, PGconn *source, uint32_t theirs, s
     snprintf(sql, sizeof sql, "TIMELINE_HISTORY %u", theirs);
     PGresult *r = pg_conn_query(h, source, sql, SOURCE_MS, true);
     find_fork(out, ours ? ours : "", theirs, pg_conn_text(r, 0, "content"));
+    bool answered = r != NULL && PQstatus(source) == CONNECTION_OK;
     PQclear(r);
     free(ours);
+    return answered;
 }
 
 bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const struct pg_control *control,
@@ -106,10 +109,10 @@ bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const st
     out->theirs = theirs;
     out->same_timeline = known && theirs == out->timeline;
     PQclear(id);
+    if (out->same_cluster && !out->same_timeline)
+        known = compare_histories(h, c, theirs, out);
     if (!known)
-        snprintf(why, why_size, "the server did not answer IDENTIFY_SYSTEM");
-    else if (out->same_cluster && !out->same_timeline)
-        compare_histories(h, c, theirs, out);
+        snprintf(why, why_size, "the server did not report its timeline and history");
     PQfinish(c);
     return known;
 }
