@@ -84,8 +84,11 @@ static void take_goal(struct hand *h)
             h->stillborn = 0;
         h->act.retry_at = instant_never();
         bool led_to_it = h->goal.kind == GOAL_DOWN && h->sample.progress == PG_GOAL_FAILED;
+        /* The next attempt may take longer than the pause before it, so the cause must remain visible meanwhile. */
+        if (h->goal.kind != h->act.failed_goal && h->goal.kind != GOAL_DOWN && h->goal.kind != GOAL_KEEP)
+            h->act.failed_goal = GOAL_NONE;
         /* else the cause is told until a server answers */
-        if (!led_to_it && !h->start_failed && h->sample.phase != PG_BROKEN)
+        if (!led_to_it && h->act.failed_goal == GOAL_NONE && !h->start_failed && h->sample.phase != PG_BROKEN)
             h->sample.detail[0] = '\0';
         h->sample.progress = PG_GOAL_RUNNING;
         if (h->goal.kind != GOAL_SEAL)
@@ -196,6 +199,7 @@ static void idle(struct hand *h, enum pg_state state)
 static void failed(struct hand *h)
 {
     int pause = pg_backoff_double(RETRY_MS, h->act.failures++, RETRY_MAX_MS);
+    h->act.failed_goal = h->goal.kind;
     /* A primary's goal is given up: the core decides what comes next. */
     h->act.retry_at = commands_primary(h->goal.kind) ? instant_never() : instant_add(fence_now(), span_ms(pause));
 }
@@ -258,7 +262,12 @@ static void turn(struct hand *h)
     }
     h->reached = false;
     switch (pg_perform_step(h, pg_step_for(meaning(h), state))) {
-    case OUTCOME_AGAIN: return;
+    case OUTCOME_AGAIN:
+        if (state == STATE_DOWN && h->postmaster && h->act.failed_goal != GOAL_NONE && !h->start_failed) {
+            h->act.failed_goal = GOAL_NONE;
+            hand_progress(h, PG_GOAL_RUNNING, "%s", "");
+        }
+        return;
     case OUTCOME_LATER:
         hand_wait(h, h->postmaster_fd, POLLIN,
                   h->goal.kind == GOAL_KEEP || h->goal.kind == GOAL_NONE ? PG_PERFORM_TICK_MS : 2);
@@ -267,6 +276,8 @@ static void turn(struct hand *h)
         h->reached = true;
         h->act.reached_state = state_now(h);
         h->act.failures = 0;
+        if (h->goal.kind != GOAL_DOWN)
+            h->act.failed_goal = GOAL_NONE;
         hand_progress(h, PG_GOAL_REACHED, "%s", "");
         return;
     case OUTCOME_FAILED:

@@ -27,6 +27,7 @@ struct pg_stall {
     instant next;    /* when to query the primary next */
     unsigned idle;   /* how often the startup process was seen to wait for WAL that it could not get */
     lsn_t restarted; /* the replay position at the last restart that a stall caused */
+    bool is_gone;    /* the primary has answered that it no longer has the segment */
     bool told;
     bool plain_log; /* PostgreSQL has been told to log in English to stderr until the stall is over */
 };

@@ -26,10 +26,13 @@ enum {
 #define STANDS   "replay is stuck at "
 #define WAL_GONE "the primary no longer has the WAL that this standby needs"
 
-enum startup_wait { WAIT_OTHER, WAIT_FOR_WAL, WAIT_FOR_CLOCK };
+enum startup_wait { WAIT_OTHER, WAIT_FOR_WAL, WAIT_FOR_RECEIVER, WAIT_FOR_CLOCK };
 
 /* Finds out what the startup process waits for.  Replay that is paused, delayed, blocked by a query or running
  * restore_command is not a stall.
+ *
+ * A process that has run out of WAL alternates between waiting for a new receiver, and pausing for the rest of
+ * wal_retrieve_retry_interval.  If connecting takes longer than that interval, it never pauses.
  *
  * If the delay is removed while PostgreSQL waits to apply a commit, it still waits until the time of that commit.
  * That can take hours if the primary's clock was ahead of ours. */
@@ -38,13 +41,21 @@ static enum startup_wait ask_startup_wait(struct hand *h)
     PGresult *r = pg_conn_query(
         h, pg_conn_cache_control(h),
         "SELECT wait_event = 'RecoveryRetrieveRetryInterval' AS for_wal,"
+        " wait_event IN ('RecoveryWalStream', 'WalReceiverExit')"
+        " AND NOT EXISTS (SELECT FROM pg_stat_wal_receiver) AS for_receiver,"
         " wait_event = 'RecoveryApplyDelay' AND current_setting('recovery_min_apply_delay') = '0'"
         " AND NOT pg_is_wal_replay_paused() AS for_clock"
         " FROM pg_stat_activity WHERE backend_type = 'startup'",
         ASK_MS, true);
-    enum startup_wait wait = pg_conn_bool(r, 0, "for_wal")     ? WAIT_FOR_WAL
-                             : pg_conn_bool(r, 0, "for_clock") ? WAIT_FOR_CLOCK
-                                                               : WAIT_OTHER;
+    enum startup_wait wait = WAIT_OTHER;
+
+    if (pg_conn_bool(r, 0, "for_wal"))
+        wait = WAIT_FOR_WAL;
+    else if (pg_conn_bool(r, 0, "for_receiver"))
+        wait = WAIT_FOR_RECEIVER;
+    else if (pg_conn_bool(r, 0, "for_clock"))
+        wait = WAIT_FOR_CLOCK;
+
     PQclear(r);
     return wait;
 }
@@ -73,6 +84,8 @@ static bool ask_primary(struct hand *h, lsn_t at, uint64_t segment_bytes, struct
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
     bool ahead = pg_conn_bool(r, 0, "ahead");
     f->gone = pg_conn_bool(r, 0, "gone");
+    if (PQntuples(r) == 1)
+        h->stall.is_gone = ahead && f->gone;
     PQclear(r);
     PQfinish(c);
     return ahead;
@@ -197,7 +210,7 @@ void pg_stall_watch(struct hand *h)
     char cause[CAUSE_SIZE];
     const struct pg_sample seen = hand_sample(h);
     lsn_t replayed = seen.replay_lsn;
-    if (replayed != s->replayed || replayed == 0 || h->upstream.refuses ||
+    if (replayed != s->replayed || replayed == 0 || (h->upstream.refuses && !s->is_gone) ||
         hand_ms_since(h->phase_since) < hand_ms_since(s->since)) {
         start_over(h, replayed);
         return;
@@ -216,7 +229,8 @@ void pg_stall_watch(struct hand *h)
     struct pg_stall_facts f = {.ms = hand_ms_since(s->since), .restarted = s->restarted == replayed};
     s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
     if (!ask_primary(h, replayed, ask_wal_settings(h, &f), &f)) {
-        if (!atomic_load(&h->interrupt))
+        /* A late answer does not bring back WAL that was found to be gone. */
+        if (!atomic_load(&h->interrupt) && !s->is_gone)
             start_over(h, replayed);
         return;
     }
@@ -230,7 +244,9 @@ void pg_stall_watch(struct hand *h)
     }
     f.cause = read_cause(h, cause);
     explain(h, &f, cause);
-    repair(h, &f, cause);
+    /* A restart would not help a receiver that is merely slow to connect. */
+    if (f.gone || wait == WAIT_FOR_WAL)
+        repair(h, &f, cause);
 }
 
 const char *pg_stall_watch_start(struct hand *h)

@@ -104,6 +104,7 @@ struct pg_act_state {
     instant retry_at, crashed_at, review_at;
     int failures;
     int reached_state; /* in which the goal was reached */
+    enum pg_goal_kind failed_goal; /* whose failure the sample's detail still explains, or GOAL_NONE */
 };
 
 /* The version of bin_dir/postgres, which holds while it is the same file (pg_version.h). */
