@@ -113,7 +113,7 @@ function quarters(c) {
   return all;
 }
 
-/* `series`: [name, a value for each step or null, number of its colour]. A gap is a gap. */
+/* `series`: [name, a value for each step or null, number of its colour, whether its server is gone]. A gap is a gap. */
 function chart(title, series, c, print, unit) {
   const unserved = c.unserved_s, n = unserved.length, times = quarters(c);
   const most = ceiling(Math.max(1, ...series.flatMap(s => s[1]).filter(v => v != null)), unit);
@@ -128,9 +128,9 @@ function chart(title, series, c, print, unit) {
       run = [];
     }
   });
-  const said = series.map(([name, values]) => {
+  const said = series.map(([name, values, , lost]) => {
     const seen = values.filter(v => v != null);
-    return [name, seen.length ? print(seen[seen.length - 1]) + ', peak ' + print(Math.max(...seen)) : 'no data'];
+    return [name, seen.length ? (lost || values.slice(-2).every(v => v == null) ? 'unknown' : print(seen[seen.length - 1])) + ', peak ' + print(Math.max(...seen)) : 'no data'];
   });
   const key = k => svg('svg', { class: 'key', viewBox: '0 0 30 4', 'aria-hidden': 'true' }, [svg('polyline', { class: 'c' + k % 4, points: '0,2 30,2' })]);
   const tick = ([x, text]) => {
@@ -151,8 +151,8 @@ function course(c) {
   const rate = c.wal_bytes.map((v, i, of) => v == null || i === of.length - 1 ? null : v / c.step_s); /* the last step is not over */
   const out = c.unserved_s.reduce((sum, s) => sum + (s || 0), 0);
   const charts = [
-    chart('Replication lag', (lag.length ? lag : all).map(d => [d.name, d.lag_bytes, d.k]), c, bytes, 1024),
-    chart('Connections', used.map(d => [d.name, d.connections, d.k]), c, String, 1000),
+    chart('Replication lag', (lag.length ? lag : all).map(d => [d.name, d.lag_bytes, d.k, d.current === false]), c, bytes, 1024),
+    chart('Connections', used.map(d => [d.name, d.connections, d.k, d.current === false]), c, String, 1000),
     chart('WAL written', [['', rate, 0]], c, v => bytes(v) + '/s', 1024)];
   if (out) charts[0].append(make('p', 'Shaded: no primary accepted writes.', 'faint'));
   return charts;

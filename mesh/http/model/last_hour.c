@@ -79,13 +79,20 @@ static void look_at_wal(struct course *c, struct course_step *s, const struct vi
 void last_hour_look(struct course *c, const struct view *v, int64_t wall_us)
 {
     struct course_step *s = step_of(c, step_at(wall_us));
-    s->unserved += !v->serving;
+
+    /* A dead primary seems to serve until its lease expires, and the election fits between two looks. */
+    s->unserved += !v->serving || (c->served_term != 0 && c->served_term != v->term);
+    c->served_term = v->serving ? v->term : 0;
+
+    c->running = 0;
     look_at_wal(c, s, v, wall_us);
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
         int place = m->is_database && m->heard ? place_of(c, m->name, s->number) : -1;
         if (place < 0)
             continue;
+        if (m->postgres == PG_PRIMARY || m->postgres == PG_RECOVERY)
+            c->running |= 1U << place;
         raise_to(&s->of[place].lag_bytes, m->is_primary ? 0 : m->lag_bytes);
         raise_to(&s->of[place].connections, m->connections);
     }
@@ -111,8 +118,8 @@ json_t *last_hour_json(const struct course *c, int64_t wall_us)
             json_array_append_new(lag, json_number_or_null(s != NULL ? s->of[i].lag_bytes : -1));
             json_array_append_new(connections, json_number_or_null(s != NULL ? s->of[i].connections : -1));
         }
-        json_array_append_new(databases, json_pack("{s:s, s:o, s:o}", "name", c->names[i], "lag_bytes", lag,
-                                                   "connections", connections));
+        json_array_append_new(databases, json_pack("{s:s, s:o, s:o, s:b}", "name", c->names[i], "lag_bytes", lag,
+                                                   "connections", connections, "current", c->running >> i & 1));
     }
     return json_pack("{s:i, s:I, s:o, s:o, s:o}", "step_s", COURSE_STEP_S, "from_s",
                      (json_int_t)first * COURSE_STEP_S, "unserved_s", unserved, "wal_bytes", wal, "databases",

@@ -24,6 +24,8 @@ struct course {
     char names[DATABASES_MAX][NAME_SIZE];
     struct course_step steps[COURSE_STEPS]; /* a step is at its number modulo COURSE_STEPS */
     int64_t lsn, lsn_us;                    /* the primary's at the last look, and when that was */
+    uint64_t served_term;                   /* at the last look, or 0 if no primary served then */
+    uint32_t running;                       /* bit i: database i was heard, and ran, at the last look */
 };
 
 void last_hour_look(struct course *c, const struct view *v, int64_t wall_us);
