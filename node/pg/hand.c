@@ -18,6 +18,7 @@
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/workers.h"
 #include "mesh/io/util/file_tree.h"
+#include "node/pg/failover/pg_candidate.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/health/pg_scrub.h"
 #include "node/pg/server/pg_conn_cache.h"
@@ -39,6 +40,7 @@
 #include "node/pg/upgrade/pg_upgrade_program.h"
 #include "node/pg/server/pg_version.h"
 #include "node/pg/settings/pg_config_watch.h"
+#include "node/pg/upgrade/pg_version_trial.h"
 
 enum { STACK_BYTES = 256 * 1024, LEAVE_TICK_MS = 5 };
 
@@ -297,8 +299,7 @@ bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_
     h->wake = -1;
     h->end = restore ? catch_interrupts() : -1;
     pthread_mutex_init(&h->lock, NULL);
-    if (restore)
-        pg_parameters_open(h, NULL);
+    pg_parameters_open(h, NULL);
     bool ok = find_user(h, err) && pg_process_check(h, err);
     if (ok && strcmp(what, "forget") == 0)
         pg_upgrade_forget(h);
@@ -312,6 +313,8 @@ bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_
         ok = pg_old_data_find(h, PG_OLD_DATA_ANY, kept, &unused, *found = json_object(), err);
     else if (ok)
         ok = pg_upgrade_prepare(h, &w, found, err);
+    if (ok && w.major > 0)
+        ok = pg_version_trial_request(h, w.major, *found, err);
     json_decref(restore);
     pthread_mutex_destroy(&h->lock);
     free(h);
@@ -368,7 +371,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
         ok = (start_thread(h, pg_act_thread) && start_thread(h, pg_probe_writer) &&
               start_thread(h, pg_probe_fresh) && start_thread(h, pg_probe_status) &&
               start_thread(h, pg_archive_thread) && start_thread(h, pg_config_watch_thread) &&
-              start_thread(h, pg_scrub_thread)) ||
+              start_thread(h, pg_scrub_thread) && start_thread(h, pg_candidate_thread)) ||
              problem_fact(err, "could not start a thread: %s", strerror(errno));
     }
     if (!ok)

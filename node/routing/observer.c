@@ -12,6 +12,7 @@
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
+#include "node/connect/port_test.h"
 #include "node/routing/local_port.h"
 #include "node/routing/pg_observer.h"
 #include "node/routing/route_file.h"
@@ -35,6 +36,7 @@ struct observer {
     bool running;
     int wake;
     _Atomic bool closing;
+    _Atomic uint32_t removed; /* bit i: setup.members[i] has left the cluster */
     pthread_mutex_t lock;
     struct routing route; /* this and the next four: under lock */
     uint64_t answered_term;
@@ -43,7 +45,10 @@ struct observer {
     enum pooler_state pooler_state;
     bool doubted; /* under lock: the primary did not answer our last question */
     long long vouched_until; /* under lock; as in struct local_port_route */
+    struct connect_failures connect_failures; /* under lock */
     /* the thread's own */
+    struct port_test tests[MEMBERS_MAX];
+    struct port_test_series series[MEMBERS_MAX];
     void *conn[MEMBERS_MAX];
     struct route_file_state files;
     uint64_t confirmed; /* the term in which a write went through */
@@ -64,6 +69,7 @@ static void post(struct observer *o)
         s.sql_unwritten = o->unwritten;
         s.sql_age_ms = age < 3600000 ? (uint32_t)age : EVIDENCE_NEVER;
     }
+    s.connect_failures = o->connect_failures;
     s.pooler = local_port_pooler_state(o->port, o->pooler_state);
     struct port_report r = local_port_report(o->port);
     snprintf(s.old_version, sizeof s.old_version, "%.15s", r.version[0] != '\0' ? r.version : r.confirms ? "0.3" : "0.2");
@@ -200,6 +206,25 @@ static bool was_replaced(const struct observer *o, int i)
     return false;
 }
 
+/* A session that is kept open survives a change of the firewall, so only a new connection shows whether applications
+ * could use this standby.  The test never waits, because the primary must be asked on time. */
+static void test_standby(struct observer *o, int i)
+{
+    const struct hand_member *m = &o->setup.members[i];
+    struct port_test *test = &o->tests[i];
+
+    if (!instant_due_any(clock_now(), o->series[i].due))
+        return;
+    if (!test->is_pending)
+        port_test_begin(test, m, &m->app);
+    if (!port_test_poll(test, 0))
+        return;
+
+    pthread_mutex_lock(&o->lock);
+    port_test_record(&o->series[i], &o->connect_failures, m->id, test->result, test->began);
+    pthread_mutex_unlock(&o->lock);
+}
+
 static void *run(void *arg)
 {
     struct observer *o = arg;
@@ -216,6 +241,10 @@ static void *run(void *arg)
             const struct hand_member *m = &o->setup.members[i];
             if (m->id == primary)
                 ask(o, i, &route);
+            if (m->id == primary || (atomic_load(&o->removed) >> i & 1))
+                port_test_cancel(&o->tests[i]);
+            else
+                test_standby(o, i);
         }
         if (all && o->setup.n_members) { /* one of the others at a time: a dead host costs one timeout */
             turn = (turn + 1) % o->setup.n_members;
@@ -229,8 +258,10 @@ static void *run(void *arg)
         if (poll(&p, 1, o->confirmed == route.term ? PRIMARY_EVERY_MS : UNCONFIRMED_EVERY_MS) > 0)
             eventfd_read(o->wake, &count);
     }
-    for (int i = 0; i < o->setup.n_members; i++)
+    for (int i = 0; i < o->setup.n_members; i++) {
         pg_observer_hang_up(&o->conn[i]);
+        port_test_cancel(&o->tests[i]);
+    }
     return NULL;
 }
 
@@ -267,6 +298,9 @@ void observer_members(struct observer *o, const struct hand_member *members, uns
 {
     hand_member_add(o->setup.members, &o->setup.n_members, members, n);
     hand_member_update(o->setup.members, o->setup.n_members, members, n);
+    for (unsigned i = 0; i < o->setup.n_members; i++)
+        if (hand_member_find(members, n, o->setup.members[i].id) == NULL)
+            atomic_fetch_or(&o->removed, 1u << i);
     local_port_update_members(o->port);
 }
 

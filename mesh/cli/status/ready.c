@@ -89,8 +89,8 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
                         status_warnings_describe(v, view_find(v, v->primary), view_writes_fail(v))));
     bool serves = json_array_size(list) == 0;
     for (int i = 0; i < v->n; i++)
-        if (v->members[i].heard && *v->members[i].trouble != '\0')
-            find(list, text("%s: %s", v->members[i].name, v->members[i].trouble));
+        if (v->members[i].heard && *status_warnings_find_cause(&v->members[i]) != '\0')
+            find(list, text("%s: %s", v->members[i].name, status_warnings_find_cause(&v->members[i])));
     if (!serves && view_one_site(v) != NULL) /* else it stands among the concerns */
         find(list, view_one_site(v));
     if (!serves)

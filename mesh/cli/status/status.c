@@ -6,6 +6,7 @@
 #include "mesh/io/client/follow_summary.h"
 #include "mesh/io/client/backup_summary.h"
 #include "mesh/io/client/status_fault.h"
+#include "mesh/io/client/status_warnings.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
 
@@ -207,8 +208,8 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
         output_field(&x->out, "postgres", "%s · timeline %lld · %s%s", summary_postgres(v, m),
                      m->timeline < 0 ? 0 : m->timeline, m->lsn > 0 ? m->lsn_text : "no WAL known",
                      strcmp(summary_lag(m), "–") == 0 ? "" : text(" · %s behind", summary_lag(m)));
-        if (*m->trouble != '\0')
-            output_field(&x->out, "", "%s", m->trouble);
+        if (*status_warnings_find_cause(m) != '\0')
+            output_field(&x->out, "", "%s", status_warnings_find_cause(m));
         const char *found = summary_names(m->preflight, "");
         output_field(&x->out, "checks", "%s%s",
                      m - v->members >= v->n ? "removed from the cluster: never promoted"

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/init/adopt_find.h"
+#include "mesh/cli/upgrade/upgrade_standbys.h"
 #include "mesh/io/client/answer_code.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/util/clock.h"
@@ -272,6 +273,11 @@ static int inspect_data(struct upgrade *u)
     snprintf(what, sizeof what, "%s%s%s%s", u->back ? "back" : text("%d", u->to), u->link ? "-link" : "",
              u->no_rollback ? "-norollback" : "", u->dry ? "-check" : "");
     code = upgrade_ask_agent(u, what);
+    if (code == EXIT_OK && !u->back) {
+        code = upgrade_standbys_check(&u->order.client, u->found);
+        if (code != EXIT_OK && !u->dry)
+            upgrade_ask_agent(u, "forget");
+    }
     if (code == EXIT_OK && u->back)
         code = check_hosts(u, (int)FIELD_NUMBER(u->found, to, 0));
     if (code == EXIT_OK)

@@ -13,6 +13,7 @@
 #include "mesh/core/primary/primary.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/takeover.h"
+#include "mesh/core/state/reachability.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -64,6 +65,21 @@ static enum answer_code unfit(const struct core *c, member_id target, char *deta
     return ANSWER_NONE;
 }
 
+/* Tells whether failed connection tests rule out the target.  They do not if the primary is leaving anyway, because a
+ * failover to the same standby would follow. */
+static bool is_unreachable(const struct core *c, member_id target, char *detail, size_t size)
+{
+    int i = member_index(c, target);
+    int objector = reachability_find_objector(c, i);
+
+    if (objector < 0 || c->departure.phase != DEPARTURE_NONE)
+        return false;
+
+    snprintf(detail, size, "%s cannot connect to PostgreSQL on %s: %s.", c->members[objector].name,
+             c->members[i].name, connect_test_describe(reachability_find_failure(c, objector, i)));
+    return true;
+}
+
 /* Why it cannot be done now, or NULL. */
 static enum answer_code busy(const struct core *c, const char **detail)
 {
@@ -83,6 +99,8 @@ enum answer_code switchover_barred(const struct core *c, member_id target, char 
     enum answer_code why = unfit(c, target, detail, size);
     if (why == ANSWER_NONE && (member_report(c, member_index(c, target)).preflight & PREFLIGHT_CHECKSUM))
         return ANSWER_TARGET_UNFIT; /* Only a person can accept damaged pages, and nobody is asked here. */
+    if (why == ANSWER_NONE && is_unreachable(c, target, detail, size))
+        return ANSWER_TARGET_UNFIT;
     if (why == ANSWER_NONE && (why = busy(c, &moment)) != ANSWER_NONE)
         snprintf(detail, size, "%s", moment);
     return why;
@@ -217,6 +235,11 @@ static void announce(struct core *c)
         why = ANSWER_TARGET_UNFIT;
     if (why) {
         give_up(c, why, detail, "Nothing was changed.");
+        return;
+    }
+    if (is_unreachable(c, o->command.target, detail, sizeof detail)) { /* It was tested with the checkpoint. */
+        give_up(c, ANSWER_TARGET_UNFIT, detail,
+                "Nothing was changed. Check the target's firewall, pg_listen and TLS certificate.");
         return;
     }
     if (is_delayed(c) || takeover_waits(c, o->command.target))

@@ -3,6 +3,7 @@
 
 #include "mesh/core/consensus/acceptor.h"
 #include "mesh/core/consensus/caveats.h"
+#include "mesh/core/state/reachability.h"
 #include "mesh/core/trouble/rollback.h"
 #include "mesh/core/state/commit_hold.h"
 #include "mesh/core/consensus/voter_history.h"
@@ -104,6 +105,7 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
         /* This is the member's first heartbeat, so answer at once.  A voter grants a lease only if the request
          * shows that we have heard that voter, and we may need its grant for a quorum. */
         c->speech.answer |= mask_of(c, f->origin);
+    reachability_hear(c, p, &h);
     p->seq = f->seq;
     p->heard = true;
     p->at = c->now;
@@ -161,6 +163,9 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     snprintf(h->write_error, sizeof h->write_error, "%s", s->write_error);
     h->xid_age = s->xid_age;
     h->scrub = s->scrub;
+    h->trial_asked = s->version_trial.asked;
+    h->trial_answered = s->version_trial.answered;
+    memcpy(h->trial_error, s->version_trial.error, sizeof h->trial_error);
     snprintf(h->long_transactions, sizeof h->long_transactions, "%s",
              s->phase == PG_PRIMARY ? s->long_transactions : "");
     snprintf(h->collation, sizeof h->collation, "%s", s->collation);
@@ -282,6 +287,7 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     }
     caveats_fill(c, h);
     rollback_fill(c, h);
+    reachability_list_failures(c, &h->connect_failures);
     trouble_news_fill(c, h);
     if (c->role == ROLE_DATABASE)
         fill_postgres(c, h);

@@ -350,6 +350,8 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
         g->feeder = cascade_choose_feeder(c, r);
         g->defer = content_standby_defers(c);
         g->same_wal = content_standby_matches(c);
+        int primary = member_index(c, r->primary);
+        g->version_trial = primary >= 0 ? c->peers[primary].beat.trial_asked : 0;
     }
 }
 
@@ -361,6 +363,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
            a->copy_orders == b->copy_orders && clone_turn_same(a->copy_turn, b->copy_turn) &&
            a->may_follow == b->may_follow && a->cutover == b->cutover && a->reinit_order == b->reinit_order &&
            a->gently == b->gently && a->distrust == b->distrust && a->defer == b->defer && a->feeder == b->feeder && a->n_slots == b->n_slots &&
+           a->version_trial == b->version_trial &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }
 

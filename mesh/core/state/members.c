@@ -3,6 +3,7 @@
  * A member's counter is the generation of its store: it rises with every STORE, and every start stores first.  So a
  * frame from another start with a counter at or below one already heard is an echo, a twin, or a store rolled back. */
 #include "mesh/core/state/members.h"
+#include "mesh/core/state/reachability.h"
 #include "policy/scrub.h"
 
 #include <stdio.h>
@@ -308,6 +309,8 @@ struct pg_report member_report(const struct core *c, int i)
         findings |= PREFLIGHT_WAL_DISTRUSTED;
     if (s->diverged_term && s->diverged_term == decided(c)->term)
         findings |= PREFLIGHT_WAL_DIVERGED;
+    if (s->phase == PG_RECOVERY && reachability_find_objector(c, i) >= 0 && may_be_promoted(c) && !c->set.delay_ms)
+        findings |= PREFLIGHT_UNREACHABLE;
     member_id upstream = receiver_hangs(s) ? MEMBER_NONE : s->upstream;
     return (struct pg_report){.phase = s->phase,
                               .ready = c->hold.ready,

@@ -3,6 +3,7 @@
 #include "mesh/http/model/last_hour.h"
 #include "mesh/io/client/backup_summary.h"
 #include "mesh/io/client/status_fault.h"
+#include "mesh/io/client/status_warnings.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/client/status_summary.h"
@@ -93,7 +94,7 @@ static json_t *member_json(const struct view *v, const struct view_member *m)
     json_object_set_new(out, "lag", json_text_or_null(m->heard ? summary_lag(m) : ""));
     json_object_set_new(out, "vote", json_text_or_null(m->voter ? summary_vote(m) : ""));
     json_object_set_new(out, "last_heard", json_text_or_null(heard));
-    json_object_set_new(out, "trouble", json_text_or_null(m->heard ? m->trouble : ""));
+    json_object_set_new(out, "trouble", json_text_or_null(m->heard ? status_warnings_find_cause(m) : ""));
     json_object_set_new(out, "hears", hears != NULL ? json_incref(hears) : json_array());
     return out;
 }

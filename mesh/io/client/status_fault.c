@@ -40,6 +40,8 @@ static const char *describe_member(const struct view_member *m)
                     m->name);
     if (m->findings & PREFLIGHT_CHECKSUM)
         return text("%s has damaged pages", m->name);
+    if (m->findings & PREFLIGHT_UNREACHABLE)
+        return text("others cannot connect to %s", m->name);
     if (m->voter && !m->votes)
         return text("%s is not voting", m->name);
     if (*FIELD_TEXT(m->json, unsafe_settings) != '\0')

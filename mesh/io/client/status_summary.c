@@ -174,8 +174,9 @@ void summary_lines(const struct view *v, summary_line *line, void *arg)
         if (follow_summary_find(&v->members[i]) != NULL)
             line(arg, TONE_PLAIN,
                  text("%s: %s", v->members[i].name, follow_summary_describe(&v->members[i])));
-        else if (v->members[i].heard && *v->members[i].trouble != '\0')
-            line(arg, TONE_BAD, text("%s: %s", v->members[i].name, v->members[i].trouble));
+        else if (v->members[i].heard && *status_warnings_find_cause(&v->members[i]) != '\0')
+            line(arg, *v->members[i].trouble != '\0' ? TONE_BAD : TONE_WARN,
+                 text("%s: %s", v->members[i].name, status_warnings_find_cause(&v->members[i])));
     tell_concerns(v, false, line, arg);
     backup_summary_list_warnings(v, line, arg);
     tell_concerns(v, true, line, arg);
@@ -272,6 +273,9 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
                           : explain_standstill(v, e);
     if (!v->serving)
         return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
+    if (e->who->findings & PREFLIGHT_UNREACHABLE)
+        return text("If %s died now: %s takes over, but applications may be unable to connect to it.", v->primary,
+                    e->who->name);
     if (e->stalled != NULL)
         return text(
             "If %s died now: %s takes over only when the disk of %s responds; a write there has taken %s.",

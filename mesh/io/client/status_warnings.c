@@ -86,6 +86,30 @@ static void add_drift(json_t *list, const struct view_member *m)
                              m->name, cancelled, cancelled == 1 ? "" : "s")));
 }
 
+static void add_connect_failures(json_t *list, const struct view_member *m)
+{
+    json_t *failure;
+    size_t i;
+
+    json_array_foreach(FIELD(m->json, connect_failures), i, failure)
+    {
+        json_array_append_new(list, json_sprintf("%s cannot connect to PostgreSQL on %s: %s",
+                                                 FIELD_TEXT(failure, from), m->name, FIELD_TEXT(failure, reason)));
+    }
+}
+
+const char *status_warnings_find_cause(const struct view_member *m)
+{
+    const char *cause = FIELD_TEXT(m->json, not_serving);
+
+    /* A finding that is the cause has its own warning, with a hint. */
+    for (const struct finding_row *f = finding_rows; f->name != NULL; f++)
+        if (m->postgres == PG_RECOVERY && strcmp(cause, f->text) == 0 && status_warnings_tells(m, f))
+            return "";
+
+    return *cause != '\0' && !m->maintenance ? cause : m->trouble;
+}
+
 static void add_membership(json_t *list, const struct view *v, bool notes)
 {
     const char *tolerance = notes ? fault_tolerance_note(v) : fault_tolerance_warning(v);
@@ -165,6 +189,8 @@ json_t *status_warnings_list(const struct view *v, bool notes)
         const struct view_member *m = &v->members[i];
         if (m->heard && !notes)
             add_drift(list, m);
+        if (!notes)
+            add_connect_failures(list, m);
         for (const struct finding_row *f = finding_rows; f->name != NULL; f++) {
             bool is_note = f->effects & FINDING_CAN_WAIT;
             if (is_current(m, f) && is_note == notes && status_warnings_tells(m, f))

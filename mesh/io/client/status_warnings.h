@@ -26,4 +26,7 @@ void status_relays_warn(json_t *list, const struct view *v, bool notes);
 /* Returns a hint for replacing a lost member, which differs between a host and a pod. */
 const char *status_warnings_advise_loss(const struct view_member *m);
 
+/* Returns why a server neither serves nor streams, or "" if that needs no line of its own. */
+const char *status_warnings_find_cause(const struct view_member *m);
+
 #endif

@@ -5,6 +5,7 @@
 #include "mesh/core/consensus/heartbeat.h"
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
+#include "mesh/io/status/status_cause.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/status_text.h"
@@ -231,7 +232,7 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
         FIELD_SET(out, xid_age, json_integer(h->xid_age));
     if (h->long_transactions[0])
         FIELD_SET(out, long_transactions, status_text(h->long_transactions));
-    bool counted = h->connections_max > 0 && (primary || h->pg.phase == PG_RECOVERY);
+    bool counted = h->connections_max > 0 && s->presence != MEMBER_SILENT && (primary || h->pg.phase == PG_RECOVERY);
     FIELD_SET(out, connections, counted ? json_integer(h->connections) : json_null());
     FIELD_SET(out, connections_max, counted ? json_integer(h->connections_max) : json_null());
     FIELD_SET(out, archive_wait_s, h->archive_late ? json_integer(h->archive_late - 1) : json_null());
@@ -316,6 +317,8 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
         add_observer(out, &s);
     else
         FIELD_SET(out, postgres, json_string("none"));
+    if (record_is_database(decided(c), m->member.id) && s.presence >= MEMBER_LATE)
+        status_cause_add(out, c, m->member.id, &s.beat);
     if (m->member.role != ROLE_DATABASE)
         FIELD_SET(out, outage_ms,
                   json_number_or_null(s.beat.outage_ms == EVIDENCE_NEVER ? -1LL : s.beat.outage_ms));
@@ -349,7 +352,7 @@ bool healthy(const struct status_view *v)
     }
     for (int i = 0; i < r->n_databases; i++) {
         struct sight s = see(c, r->databases[i], v->now);
-        good = good && !(s.beat.pg.preflight & PREFLIGHT_CHECKSUM) &&
+        good = good && !(s.beat.pg.preflight & (PREFLIGHT_CHECKSUM | PREFLIGHT_UNREACHABLE)) &&
                (r->databases[i] == r->primary || record_rests(r, r->databases[i]) ||
                 (s.beat.pg.phase == PG_RECOVERY && (s.beat.pg.streaming || s.beat.delay_ms)));
     }

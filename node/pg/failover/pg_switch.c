@@ -1,5 +1,6 @@
 #include "node/pg/failover/pg_switch.h"
 
+#include "node/pg/failover/pg_candidate.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/server/pg_conn.h"
@@ -85,6 +86,7 @@ static void get_ready(struct hand *h)
 {
     instant began = fence_now(), one;
     int64_t enough_ms = h->config->core.switchover_timeout_ms / 4;
+    pg_candidate_try_successor(h);
     /* The longer one takes, the more everybody writes meanwhile, and that is left for the one that ends the stop. */
     int n = 0;
     do {

@@ -30,6 +30,8 @@ static bool is_program_replaced(struct hand *h, pid_t postmaster)
         n = readlink(link, program, sizeof program);
         hand_files_as_postgres(h, false);
     }
+    if (n < 0)
+        return hand_has_finding(h, PREFLIGHT_PROGRAM_REPLACED);
     ssize_t length = (ssize_t)strlen(mark);
     return n > length && memcmp(program + n - length, mark, (size_t)length) == 0;
 }

@@ -1,0 +1,87 @@
+#include "mesh/core/state/reachability.h"
+
+enum { RECENT_MS = 5000 };
+
+void reachability_hear(const struct core *c, struct peer *p, const struct heartbeat *h)
+{
+    bool was_away = !p->heard || instant_elapsed_most(c->now, p->at).ns > span_ms(2LL * c->set.lease_ms).ns;
+
+    if (h->pg.phase != PG_RECOVERY || was_away)
+        p->streaming_since = instant_never();
+
+    if (h->pg.streaming && (was_away || !p->beat.pg.streaming))
+        p->streaming_since = c->now;
+}
+
+static bool is_current(const struct core *c, const struct connect_failure *failure)
+{
+    int i = member_index(c, failure->to);
+
+    if (i < 0 || instant_is_never(c->peers[i].streaming_since))
+        return false;
+    return failure->began_ns >= c->peers[i].streaming_since.boot_ns &&
+           failure->began_ns <= c->peers[i].at.boot_ns + span_ms(c->set.lease_ms).ns;
+}
+
+void reachability_list_failures(const struct core *c, struct connect_failures *list)
+{
+    const struct connect_failures *all = &c->sample.connect_failures;
+
+    list->n = 0;
+    for (int i = 0; i < all->n; i++)
+        if (is_current(c, &all->of[i]))
+            list->of[list->n++] = (struct connect_failure){.to = all->of[i].to, .result = all->of[i].result};
+}
+
+/* Tells whether a member's failure says something about the standby, rather than about that member.  The
+ * primary's last report outlives it, so that the ranking of the standbys does not change during an election. */
+static bool is_credible(const struct core *c, int i)
+{
+    const struct heartbeat *h = &c->peers[i].beat;
+    bool is_self = i == c->self_index;
+
+    if (c->members[i].id == decided(c)->primary)
+        return !((is_self ? c->sample.preflight : h->pg.preflight) & PREFLIGHT_UNHEALTHY);
+
+    if (!is_self &&
+        (!c->peers[i].heard || instant_elapsed_most(c->now, c->peers[i].at).ns > span_ms(RECENT_MS).ns))
+        return false;
+
+    if (c->members[i].role == ROLE_OBSERVER)
+        return (is_self ? c->sample.sql_age_ms : h->sql_seen_ms) <= RECENT_MS;
+    return is_self ? c->sample.upstream != MEMBER_NONE : h->pg.streaming;
+}
+
+unsigned reachability_find_failure(const struct core *c, int from, int target)
+{
+    bool is_own = from == c->self_index;
+    const struct connect_failure *failure = connect_test_find(
+        is_own ? &c->sample.connect_failures : &c->peers[from].beat.connect_failures, c->members[target].id);
+
+    if (failure == NULL || failure->to == decided(c)->primary || !is_credible(c, from))
+        return CONNECT_UNKNOWN;
+    return is_own && !is_current(c, failure) ? CONNECT_UNKNOWN : failure->result;
+}
+
+static int find_observer(const struct core *c, int target)
+{
+    int objector = -1;
+
+    for (int i = 0; i < c->n_members; i++) {
+        if (c->members[i].role != ROLE_OBSERVER || !is_credible(c, i))
+            continue;
+        if (reachability_find_failure(c, i, target) == CONNECT_UNKNOWN)
+            return -1;
+        objector = i;
+    }
+    return objector;
+}
+
+int reachability_find_objector(const struct core *c, int target)
+{
+    int primary = member_index(c, decided(c)->primary);
+
+    if (primary >= 0 && reachability_find_failure(c, primary, target) != CONNECT_UNKNOWN)
+        return primary;
+    return find_observer(c, target);
+}

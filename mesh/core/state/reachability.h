@@ -1,0 +1,21 @@
+/* reachability.h: judges whether the members that use the primary could connect to a standby instead. */
+#ifndef PGMESH_MESH_CORE_STATE_REACHABILITY_H
+#define PGMESH_MESH_CORE_STATE_REACHABILITY_H
+
+#include "mesh/core/state/core_state.h"
+
+/* Notes when a peer begins to stream.  Call this before `h` replaces its previous heartbeat. */
+void reachability_hear(const struct core *c, struct peer *p, const struct heartbeat *h);
+
+/* Lists our own failed tests, without those that a restart or an outage of the standby explains. */
+void reachability_list_failures(const struct core *c, struct connect_failures *list);
+
+/* Returns how the tests from one member to another fail, or CONNECT_UNKNOWN if none counts against the
+ * target.  Both are indexes into c->members. */
+unsigned reachability_find_failure(const struct core *c, int from, int target);
+
+/* Returns the index of the primary if that cannot connect to the target, or that of an observer if no observer
+ * can.  Otherwise returns -1. */
+int reachability_find_objector(const struct core *c, int target);
+
+#endif

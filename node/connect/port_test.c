@@ -1,0 +1,91 @@
+#include "node/connect/port_test.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "mesh/io/util/clock.h"
+
+enum {
+    TIMEOUT_MS = 2000, /* long enough for a lost SYN to be repeated */
+    EVERY_MS = 10000,
+    RETRY_MS = 1000
+};
+
+/* Other errors, such as a lack of descriptors, say nothing about the server. */
+static enum connect_result classify_error(int error)
+{
+    switch (error) {
+    case 0: return CONNECT_OK;
+    case ECONNREFUSED:
+    case EACCES:
+    case EPERM: return CONNECT_REFUSED;
+    case ETIMEDOUT: return CONNECT_TIMED_OUT;
+    case EHOSTUNREACH:
+    case ENETUNREACH: return CONNECT_NO_ROUTE;
+    default: return CONNECT_UNKNOWN;
+    }
+}
+
+void port_test_cancel(struct port_test *test)
+{
+    if (test->is_pending)
+        close(test->fd);
+    test->is_pending = false;
+}
+
+static void finish_test(struct port_test *test, int error)
+{
+    test->result = classify_error(error);
+    port_test_cancel(test);
+}
+
+void port_test_begin(struct port_test *test, const struct hand_member *to, const struct address *at)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
+    const char *ip = hand_member_ip(to, at->host, 0);
+    struct addrinfo *found = NULL;
+    char port[8];
+
+    *test = (struct port_test){.fd = -1, .began = clock_now()};
+    snprintf(port, sizeof port, "%u", at->port);
+    if (ip == NULL || getaddrinfo(ip, port, &hints, &found) != 0)
+        return;
+
+    test->fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    test->is_pending = test->fd >= 0;
+    if (test->is_pending && connect(test->fd, found->ai_addr, found->ai_addrlen) < 0 && errno != EINPROGRESS)
+        finish_test(test, errno);
+    freeaddrinfo(found);
+}
+
+bool port_test_poll(struct port_test *test, int wait_ms)
+{
+    struct pollfd p = {.fd = test->fd, .events = POLLOUT};
+    int error = 0;
+    socklen_t size = sizeof error;
+
+    if (!test->is_pending)
+        return true;
+
+    if (poll(&p, 1, wait_ms) > 0)
+        finish_test(test, getsockopt(test->fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno);
+    else if (span_to_ms(instant_elapsed_least(clock_now(), test->began)) > TIMEOUT_MS)
+        finish_test(test, ETIMEDOUT);
+    return !test->is_pending;
+}
+
+void port_test_record(struct port_test_series *series, struct connect_failures *list, member_id to,
+                      enum connect_result result, instant began)
+{
+    bool has_failed = result > CONNECT_OK;
+
+    if (!has_failed || !instant_is_never(series->failed))
+        connect_test_record(list, to, result, series->failed);
+
+    series->failed = has_failed ? began : instant_never();
+    series->due = instant_add(clock_now(), span_ms(has_failed ? RETRY_MS : EVERY_MS));
+}
