@@ -83,6 +83,8 @@ struct station {
     struct queued_effect *writing; /* what `write` writes; NULL: nothing, and then no effect waits */
     bool is_written;               /* its result */
     struct problem write_problem;
+    bool is_converting;             /* `write` converts the vote file, and `writing` waits for that */
+    instant steady_at, unsteady_at; /* when the primary last seemed likely to stay, and to change */
     struct effect_queue waiting;
     bool asked;                 /* in this turn the control socket's did */
     bool called;                /* it is in the loop's list of this turn */
@@ -201,8 +203,15 @@ void station_perform(struct station *s);
 bool station_finish_write(struct station *s, struct vote_summary *stored);
 /* Tells the hand that the sample is taken, as soon as all effects so far are performed. */
 void station_confirm_sample(struct station *s, const struct pg_sample *sample);
+/* Converts the vote file to the format that suits station_expects_election(), unless a write is under way. */
+void station_tend_store(struct station *s, instant now);
 /* Tries again to store the risks to commits, if that has failed. */
 void station_tend_risks(struct station *s, instant now);
+
+/* station_election.c */
+void station_watch_primary(struct station *s, instant now);
+/* Tells whether a change of primary seems near, is under way or has just ended. */
+bool station_expects_election(const struct station *s, instant now);
 
 /* ---- station_roster.c ---- */
 struct json_t;

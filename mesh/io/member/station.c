@@ -172,6 +172,7 @@ bool station_start(struct station *s, struct problem *err)
     s->running = s->writes_later = s->risks_unsaved = false;
     s->recoverer = 0;
     s->worst_save_us = 0;
+    s->steady_at = s->unsteady_at = instant_never();
     s->write.mark = number;
     s->errands = (struct errands){.job.mark = number, .owner = s, .state_dir = c->state_dir};
     s->past = (struct station_past){.write.mark = number, .flush.mark = number, .read.mark = number};
@@ -334,6 +335,7 @@ void station_tend_files(struct station *s, instant now)
         if (s->running)
             add_own_errands(s, now);
     } while (errands_advance(&s->errands, s->loop->chores, s->running ? s->control : NULL));
+    station_tend_store(s, now);
     station_tend_past(s, now);
     station_save_backups(s);
 }
@@ -386,6 +388,7 @@ void station_tick(struct station *s, instant now)
         station_tend_names(s, now);
         station_tend_backups(s, now);
         station_tend_risks(s, now);
+        station_watch_primary(s, now);
         s->more = s->more || transport_unsure(s->transport);
         mention_refused(s, now);
     }

@@ -124,6 +124,41 @@ static void write_in_background(void *arg)
     write_effect(s, &s->writing->effect);
 }
 
+static void start_write(struct station *s)
+{
+    if (s->writing->effect.kind == EFFECT_STORE)
+        s->store.wants_slots = station_expects_election(s, clock_now());
+    workers_submit(s->loop->writers, &s->write, write_in_background, s);
+}
+
+static void convert_in_background(void *arg)
+{
+    struct station *s = arg;
+    s->is_written = store_convert(&s->store, &s->write_problem);
+}
+
+void station_tend_store(struct station *s, instant now)
+{
+    bool wants_slots = station_expects_election(s, now);
+
+    if (s->write.is_busy || s->store.wants_slots == wants_slots)
+        return;
+
+    s->store.wants_slots = wants_slots;
+    s->is_converting = true;
+    workers_submit(s->loop->writers, &s->write, convert_in_background, s);
+}
+
+/* No vote rests on a conversion, so its failure does not stop the member. */
+static void finish_conversion(struct station *s)
+{
+    s->is_converting = false;
+    if (!s->is_written)
+        log_event(LOG_LEVEL_WARNING, "state_not_saved", "%s", s->write_problem.fact);
+    if (s->writing != NULL)
+        start_write(s);
+}
+
 /* Only the vote file stops the member.  The others can store a risk only if it tells them of it, and they can lead a
  * member that is far behind in its place. */
 static void judge_write(struct station *s, const struct effect *e)
@@ -214,7 +249,8 @@ static void release_effects(struct station *s)
             s->hand.taken(s->hand.arg, (const struct pg_sample *)next->bytes, database_may_scrub(s->core));
         } else if (effect_is_write(&next->effect)) {
             s->writing = next;
-            workers_submit(s->loop->writers, &s->write, write_in_background, s);
+            if (!s->is_converting)
+                start_write(s);
             return;
         } else {
             perform_effect(s, &next->effect, clock_now());
@@ -254,6 +290,10 @@ bool station_finish_write(struct station *s, struct vote_summary *stored)
 {
     if (!job_finish(&s->write))
         return false;
+    if (s->is_converting) {
+        finish_conversion(s);
+        return false;
+    }
     const struct effect *e = &s->writing->effect;
     bool is_vote = e->kind == EFFECT_STORE;
     if (is_vote)

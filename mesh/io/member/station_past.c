@@ -16,6 +16,7 @@
 enum {
     FLUSH_AFTER_MS = 250,   /* One flush covers a burst of events, and comes after the votes of that burst. */
     FLUSH_LATEST_MS = 1000, /* It waits no longer for the vote file to be idle. */
+    FLUSH_FAILOVER_MS = 3000, /* It waits no longer for the end of a failover, which it would delay. */
     QUESTION_WAITS_MS = 2000 /* After that, a question is answered without the lines that the disk has not taken. */
 };
 
@@ -129,7 +130,11 @@ static instant find_flush_time(const struct station *s)
         return instant_never();
     if (!s->running || atomic_load(&s->loop->stop))
         return p->unflushed_since;
-    return instant_add(p->unflushed_since, span_ms(s->writing ? FLUSH_LATEST_MS : FLUSH_AFTER_MS));
+
+    instant due = instant_add(p->unflushed_since, span_ms(s->writing ? FLUSH_LATEST_MS : FLUSH_AFTER_MS));
+    if (!instant_is_never(s->unsteady_at))
+        due = instant_max(due, instant_add(s->unsteady_at, span_ms(FLUSH_AFTER_MS)));
+    return instant_min(due, instant_add(p->unflushed_since, span_ms(FLUSH_FAILOVER_MS)));
 }
 
 static void tend_flushing(struct station *s, instant now)

@@ -1,6 +1,7 @@
 #include "mesh/io/storage/store.h"
 
 #include "mesh/io/storage/store_reserve.h"
+#include "mesh/io/storage/store_slots.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/wire/big_endian.h"
 #include "mesh/wire/sign.h"
@@ -19,9 +20,12 @@ enum { HEAD = 64, AT_GENERATION = 16, AT_LENGTH = 24, AT_HASH = 32, STORE_MAX = 
 static const char magic[] = "pgmesh store ";
 static const char file_name[] = "store", temporary_name[] = "store.tmp", previous_name[] = "store.1";
 
-static void put_format(uint8_t head[static AT_GENERATION])
+/* Fills in the header of a file of `size` bytes, except for the checksum. */
+static void put_header(uint8_t head[static HEAD], int format, uint64_t generation, size_t size)
 {
-    snprintf((char *)head, AT_GENERATION, "%s%d", magic, STORE_FORMAT);
+    snprintf((char *)head, AT_GENERATION, "%s%c", magic, '0' + format);
+    big_endian_put(head + AT_GENERATION, generation, 8);
+    big_endian_put(head + AT_LENGTH, size - HEAD, 8);
 }
 
 /* 0: it does not begin like a store. */
@@ -151,10 +155,41 @@ static enum store_found newer(const struct store *s, const char *why, struct pro
     return STORE_NEWER;
 }
 
-enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t *n, struct problem *err)
+static uint8_t *read_file(const struct store *s, size_t *size, struct problem *err)
 {
     char path[FILE_PATH_SIZE + 8];
-    const uint8_t *payload;
+
+    snprintf(path, sizeof path, "%s/%s", s->dir, file_name);
+    return (uint8_t *)file_read(path, FILE_SECRET, STORE_MAX, size, err);
+}
+
+static bool has_slots_header(const uint8_t *file, size_t size)
+{
+    uint8_t expected[STORE_SECTOR_BYTES] = {0};
+
+    if (size < sizeof expected)
+        return false;
+
+    put_header(expected, STORE_FORMAT_SLOTS, 0, size);
+    memcpy(expected + AT_HASH, file + AT_HASH, HASH_SIZE);
+    return memcmp(file, expected, sizeof expected) == 0;
+}
+
+/* Finds the vote in a file of either format.  This may rearrange the bytes of `file`. */
+static enum store_found extract_vote(uint8_t *file, size_t size, struct stored_vote *vote, const char **why)
+{
+    if (!has_slots_header(file, size))
+        return store_check(file, size, &vote->bytes, &vote->n, &vote->generation, why);
+
+    *why = "one of its sectors is invalid";
+    if (!store_slots_extract(file + STORE_SECTOR_BYTES, size - STORE_SECTOR_BYTES, vote))
+        return STORE_DAMAGED;
+    return STORE_GOOD;
+}
+
+enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t *n, struct problem *err)
+{
+    struct stored_vote vote = {0};
     const char *why;
     size_t size;
     struct problem reading;
@@ -166,17 +201,20 @@ enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t 
             err, "Run \"pgmesh readmit MEMBER\", or \"pgmesh start\" if the cluster is new. Never copy a vote file from elsewhere.");
         return STORE_MISSING;
     }
-    snprintf(path, sizeof path, "%s/%s", s->dir, file_name);
-    uint8_t *file = (uint8_t *)file_read(path, FILE_SECRET, STORE_MAX, &size, &reading);
+    uint8_t *file = read_file(s, &size, &reading);
     if (file == NULL)
         return damaged(s, reading.fact, err);
-    enum store_found found = store_check(file, size, &payload, n, &s->generation, &why);
+    enum store_found found = extract_vote(file, size, &vote, &why);
+    if (found == STORE_GOOD) {
+        *n = vote.n;
+        s->generation = vote.generation;
+    }
     if (found == STORE_GOOD && *n > max) {
         found = STORE_DAMAGED;
         why = "it is too large for a vote file of this version";
     }
     if (found == STORE_GOOD)
-        memcpy(bytes, payload, *n);
+        memcpy(bytes, vote.bytes, *n);
     else if (found == STORE_NEWER)
         newer(s, why, err);
     else
@@ -187,20 +225,17 @@ enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t 
 
 /* ---- saving --------------------------------------------------------------------------------------------------------- */
 
-static bool write_temporary(struct store *s, const uint8_t *bytes, size_t n)
+/* Completes the header with the checksum, writes the whole file and flushes it. */
+static bool write_file(const struct store *s, const char *name, int flags, uint8_t *file, size_t size)
 {
-    uint8_t head[HEAD] = {0};
-    put_format(head);
-    big_endian_put(head + AT_GENERATION, s->generation + 1, 8);
-    big_endian_put(head + AT_LENGTH, n, 8);
-    if (!checksum(head + AT_HASH, head, bytes, n)) {
+    if (!checksum(file + AT_HASH, file, file + HEAD, size - HEAD)) {
         errno = ENOMEM;
         return false;
     }
-    int fd = openat(s->dir_fd, temporary_name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd = openat(s->dir_fd, name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | flags, 0600);
     if (fd < 0)
         return false;
-    bool good = file_write_all(fd, head, sizeof head) && file_write_all(fd, bytes, n) && fdatasync(fd) == 0;
+    bool good = file_write_all(fd, file, size) && fdatasync(fd) == 0;
     int why = errno;
     if (close(fd) != 0 && good) {
         good = false;
@@ -210,13 +245,51 @@ static bool write_temporary(struct store *s, const uint8_t *bytes, size_t n)
     return good;
 }
 
-bool store_save(struct store *s, const uint8_t *bytes, size_t n, struct problem *err)
+static bool write_temporary(const struct store *s, const struct stored_vote *vote, bool with_slots)
 {
-    instant began = clock_now();
+    size_t size = with_slots ? STORE_SECTOR_BYTES + store_slots_choose_size(vote->n) : HEAD + vote->n;
+
+    errno = EFBIG;
+    uint8_t *file = size <= STORE_MAX ? calloc(1, size) : NULL;
+    if (file == NULL)
+        return false;
+
+    if (with_slots) {
+        put_header(file, STORE_FORMAT_SLOTS, 0, size);
+        store_slots_create(file + STORE_SECTOR_BYTES, size - STORE_SECTOR_BYTES, vote);
+    } else {
+        put_header(file, STORE_FORMAT, vote->generation, size);
+        memcpy(file + HEAD, vote->bytes, vote->n);
+    }
+
+    bool is_written = write_file(s, temporary_name, O_CREAT | O_TRUNC, file, size);
+    free(file);
+    return is_written;
+}
+
+/* The file is read first, because a vote would be lost in a file that was damaged or exchanged meanwhile. */
+static bool overwrite_slot(const struct store *s, const struct stored_vote *vote)
+{
+    size_t size = 0;
+    uint8_t *file = read_file(s, &size, NULL);
+    bool is_written = file != NULL && has_slots_header(file, size) &&
+                      store_slots_put(file + STORE_SECTOR_BYTES, size - STORE_SECTOR_BYTES, vote) &&
+                      write_file(s, file_name, 0, file, size);
+
+    free(file);
+    return is_written;
+}
+
+static bool replace_file(struct store *s, const struct stored_vote *vote, struct problem *err)
+{
     bool renamed = false;
-    bool good = n <= STORE_MAX - HEAD && write_temporary(s, bytes, n);
-    while (!good && errno == ENOSPC && n <= STORE_MAX - HEAD && store_reserve_release(s->dir_fd))
-        good = write_temporary(s, bytes, n);
+
+    /* Slots need more space, so a full disk does without them. */
+    bool with_slots = s->wants_slots && write_temporary(s, vote, true);
+    bool good = with_slots || write_temporary(s, vote, false);
+    while (!good && errno == ENOSPC && store_reserve_release(s->dir_fd))
+        good = write_temporary(s, vote, false);
+
     if (good) {
         /* For people only, so its failure is none of ours. */
         unlinkat(s->dir_fd, previous_name, 0);
@@ -225,6 +298,7 @@ bool store_save(struct store *s, const uint8_t *bytes, size_t n, struct problem 
         renamed = good = renameat(s->dir_fd, temporary_name, s->dir_fd, file_name) == 0;
     }
     good = good && fsync(s->dir_fd) == 0;
+    s->has_slots = good && with_slots;
     if (!good) {
         int why = errno;
         if (!renamed)
@@ -234,12 +308,48 @@ bool store_save(struct store *s, const uint8_t *bytes, size_t n, struct problem 
         return problem_hint(
             err, "Check the disk (df, df -i, dmesg), then start the member again.");
     }
-    s->generation++;
     store_reserve_refill(s->dir_fd);
+    return true;
+}
+
+bool store_save(struct store *s, const uint8_t *bytes, size_t n, struct problem *err)
+{
+    const struct stored_vote vote = {.generation = s->generation + 1, .bytes = bytes, .n = n};
+    instant began = clock_now();
+
+    /* A failed flush is never repeated on the same file, because the kernel may have dropped its pages. */
+    bool is_overwritten = s->wants_slots && s->has_slots && overwrite_slot(s, &vote);
+    if (!is_overwritten && !replace_file(s, &vote, err))
+        return false;
+
+    s->generation++;
     uint64_t took_us = (uint64_t)span_to_us(instant_elapsed_most(clock_now(), began));
     if (took_us > s->worst_save_us)
         s->worst_save_us = took_us;
     return true;
+}
+
+bool store_convert(struct store *s, struct problem *err)
+{
+    struct stored_vote vote = {0};
+    const char *why = NULL;
+    size_t size = 0;
+
+    if (s->has_slots == s->wants_slots)
+        return true;
+
+    uint8_t *file = read_file(s, &size, err);
+    if (file == NULL)
+        return false;
+
+    bool is_converted = false;
+    if (extract_vote(file, size, &vote, &why) == STORE_GOOD && vote.generation == s->generation)
+        is_converted = replace_file(s, &vote, err);
+    else
+        problem_fact(err, "vote file \"%s/%s\" has changed since it was written", s->dir, file_name);
+
+    free(file);
+    return is_converted;
 }
 
 bool store_create(const char *dir, const uint8_t *bytes, size_t n, struct problem *err)

@@ -11,7 +11,12 @@
  *
  * A save writes state/store.tmp, syncs it, renames it over state/store and syncs the directory; a failure leaves the old
  * store.  The generation before is kept as state/store.1 for people to look at; it is NEVER loaded, since a voter that
- * falls back to an older promise breaks it.  state/lock is held as long as the store is open: one process per folder. */
+ * falls back to an older promise breaks it.  state/lock is held as long as the store is open: one process per folder.
+ *
+ * Such a save takes four flushes on ext4.  For a failover, the file can be converted to STORE_FORMAT_SLOTS, which is
+ * overwritten in place with one flush.  Its header has generation 0 and is padded to a sector, and the rest is described
+ * in store_slots.h.  We ignore the checksum in that header, because a power failure can leave it wrong.  It is there
+ * so that earlier releases, which read only STORE_FORMAT, recognize the file as newer. */
 #ifndef PGMESH_MESH_IO_STORAGE_STORE_H
 #define PGMESH_MESH_IO_STORAGE_STORE_H
 
@@ -23,9 +28,11 @@ struct store {
     int dir_fd, lock_fd;
     uint64_t generation; /* of what was loaded or saved last */
     uint64_t worst_save_us;
+    bool wants_slots; /* The caller sets this between saves, to choose the format. */
+    bool has_slots;   /* Our own last save succeeded, and left STORE_FORMAT_SLOTS. */
 };
 
-enum { STORE_FORMAT = 1 };
+enum { STORE_FORMAT = 1, STORE_FORMAT_SLOTS = 6 };
 enum store_found { STORE_GOOD, STORE_MISSING, STORE_DAMAGED, STORE_NEWER };
 
 /* Opens the folder (made with mode 0700 if it is missing) and takes the lock. */
@@ -36,11 +43,13 @@ bool store_open(struct store *s, const char *dir, struct problem *err);
 enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t *n, struct problem *err);
 /* Durable when it returns true. */
 bool store_save(struct store *s, const uint8_t *bytes, size_t n, struct problem *err);
+/* Saves the last vote again if the file is not in the wanted format.  After a failure, the file still has that vote. */
+bool store_convert(struct store *s, struct problem *err);
 void store_close(struct store *s);
 
 /* The first generation of a new member (init): refuses where a store exists. */
 bool store_create(const char *dir, const uint8_t *bytes, size_t n, struct problem *err);
-/* Checks a whole store file in memory; *payload points into it. */
+/* Checks a whole store file in memory, as a reader of STORE_FORMAT alone does; *payload points into it. */
 enum store_found store_check(const uint8_t *file, size_t size, const uint8_t **payload, size_t *n,
                              uint64_t *generation, const char **why);
 

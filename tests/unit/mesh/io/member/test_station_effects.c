@@ -4,6 +4,7 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/crypto/keys.h"
 #include "mesh/io/member/loop_state.h"
+#include "mesh/io/util/clock.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
@@ -111,6 +112,32 @@ START_TEST(a_vote_that_hangs_and_then_fails_is_never_given)
     ck_assert_int_eq(station->waiting.n, 0);
     look_at_store(NULL, NULL);
     ck_assert_str_eq(seen, "00");
+}
+END_TEST
+
+/* The conversion fails in the second run, which must cost neither the member nor its vote. */
+START_TEST(only_votes_wait_for_a_conversion)
+{
+    uint8_t vote = 0;
+    size_t n = 0;
+
+    if (_i == 1)
+        ck_assert_int_eq(chmod(scratch_path("state/store"), 0644), 0);
+    station->unsteady_at = instant_add(clock_now(), span_ms(600000));
+    station_tend_store(station, clock_now());
+    step_with(".a.");
+    ck_assert_int_eq(n_seen, 1);
+
+    ck_assert_uint_eq(finish_write(), 0);
+    ck_assert_int_eq(n_seen, 1);
+    ck_assert_uint_eq(finish_write(), 'a');
+    ck_assert(n_seen == 2 && station->running && station->store.has_slots);
+
+    atomic_store(&loop.stop, true);
+    station_tend_store(station, clock_now());
+    finish_write();
+    ck_assert_int_eq(store_load(&station->store, &vote, 1, &n, NULL), STORE_GOOD);
+    ck_assert(vote == 'a' && !station->store.has_slots);
 }
 END_TEST
 
@@ -257,6 +284,7 @@ int main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, effects_wait_for_the_newest_of_the_stores_that_wait);
+    tcase_add_loop_test(tcase, only_votes_wait_for_a_conversion, 0, 2);
     tcase_add_test(tcase, a_full_queue_loses_only_its_oldest_frames);
     tcase_add_test(tcase, writes_of_two_files_build_no_backlog);
     tcase_add_test(tcase, an_urgent_goal_discards_those_that_wait);
