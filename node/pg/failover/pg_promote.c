@@ -61,9 +61,11 @@ static bool write_filler(struct hand *h, const char *path)
 bool pg_promote_fill_history(struct hand *h, uint32_t from, uint32_t to, struct problem *err)
 {
     char one[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
+    if (from >= to)
+        return true;
     if (!hand_path(one, h->config->data_dir, "pg_wal/pgmesh-history.tmp"))
         return problem_fact(err, "the path of the data directory is too long");
-    if (from < to && !write_filler(h, one))
+    if (!write_filler(h, one))
         return problem_fact(err, "could not write \"%s\": %s", one, strerror(errno));
     for (uint32_t id = from; id < to; id++)
         if (!history_path(h, path, id) || (link(one, path) != 0 && errno != EEXIST))
