@@ -96,7 +96,7 @@ static const char *propose_target(struct order *o, bool yes, int *code)
 {
     static char to[NAME_SIZE];
     struct view_estimate e;
-    view_estimate(&o->view, &e);
+    view_choose_successor(&o->view, &e);
     if (e.who == NULL) {
         *code = output_fail(&o->x->out, *o->view.primary == '\0' ? EXIT_NO_PRIMARY : EXIT_REFUSED,
                             o->view.paused ? "cannot switch over now" : "there is no standby to switch over to",

@@ -279,7 +279,7 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
     bool spares_primary = pending && at == NULL && primary != NULL && !primary->pending_restart;
     if (name == NULL && !spares_primary) {
         struct view_estimate e;
-        view_estimate(&order.view, &e);
+        view_choose_successor(&order.view, &e);
         if (view_find_losses(&order.view, e.who) & PLANNED_LOSS_SLOTS) {
             output_notice(&x->out, "the primary restarts in place if a switchover would lose a logical slot",
                           "Writes stop until its PostgreSQL has started again.");

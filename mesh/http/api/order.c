@@ -369,7 +369,7 @@ static member_id find_target(struct http *h, const char *name, struct reply *out
     struct view_estimate e;
     char fact[160];
     if (*name == '\0') {
-        view_estimate(v, &e);
+        view_choose_successor(v, &e);
         if (e.who != NULL)
             return e.who->id;
         refuse(out, 409, "no standby is eligible for promotion", e.blocked,

@@ -396,3 +396,16 @@ void view_estimate(const struct view *v, struct view_estimate *e)
             FIELD_FLAG(v->members[i].json, commits_at_risk))
             e->bytes_at_risk = -1;
 }
+
+void view_choose_successor(const struct view *v, struct view_estimate *e)
+{
+    view_estimate(v, e);
+    if (e->who != NULL || !v->serving || v->paused)
+        return;
+
+    /* The primary votes, and sends its successor all the WAL.  So a switchover can work where a failover could not. */
+    struct view_side side = {.there = view_up(v)};
+    choose(v, &side);
+    e->who = side.who;
+    snprintf(e->blocked, sizeof e->blocked, "%s", side.blocked);
+}
