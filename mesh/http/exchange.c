@@ -151,7 +151,7 @@ static enum MHD_Result take_argument(void *arg, enum MHD_ValueKind kind, const c
     } else if (strcmp(key, "replication_state") == 0) {
         l->replication = replication_of(value);
     } else if (strcmp(key, "mode") == 0) {
-        l->replayed = value != NULL && strcmp(value, "apply") == 0;
+        l->received = value != NULL && strcmp(value, "write") == 0;
     } else if (strcmp(key, "whole") == 0) {
         l->whole = true;
     } else if (strncmp(key, "tag_", 4) == 0) {

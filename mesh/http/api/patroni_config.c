@@ -222,6 +222,34 @@ static void put_deed(char out[static 90], const struct parameters *wanted)
         text_put(&t, "%s %s", i > 0 ? "," : "set", wanted->of[i].name);
 }
 
+static void list_other_keys(struct text *names, const json_t *object, const char *supported,
+                            const char *prefix)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach((json_t *)object, key, value)
+    {
+        if (strcmp(key, supported) != 0)
+            text_put(names, "%s\"%s%s\"", names->used > 0 ? ", " : "", prefix, key);
+    }
+}
+
+/* Refuses a request that has any of Patroni's other settings, and names them. */
+static bool check_keys(const json_t *body, struct reply *out)
+{
+    char room[400] = "", fact[sizeof room + 64];
+    struct text names = {room, sizeof room, 0};
+    list_other_keys(&names, body, KEY(postgresql), "");
+    list_other_keys(&names, FIELD(body, postgresql), KEY(parameters), "postgresql.");
+    if (names.used == 0)
+        return true;
+
+    snprintf(fact, sizeof fact, "the request contains unsupported settings: %s", room);
+    answer_error(out, 400, "usage", fact, "Nothing was changed.",
+                 "Send only postgresql.parameters, or only pause.");
+    return false;
+}
+
 bool settings_change(struct http *h, const struct request *r, struct reply *out)
 {
     const json_t *pause = FIELD(r->body, pause), *postgresql = FIELD(r->body, postgresql),
@@ -233,8 +261,9 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
     if (FIELD(postgresql, pg_hba) != NULL)
         return refuse_parameter(out, 400, "pg_hba", "cannot be set over HTTP",
                                 "A pg_hba rule can grant superuser access.", "Use the command: pgmesh hba");
-    if (json_object_size(r->body) != 1 || json_object_size(postgresql) != 1 ||
-        json_object_size(parameters) == 0) {
+    if (!check_keys(r->body, out))
+        return false;
+    if (json_object_size(parameters) == 0) {
         answer_error(out, 400, "usage", "the request contains no supported setting", NULL,
                      "Send {\"postgresql\": {\"parameters\": {\"work_mem\": \"64MB\"}}} to set a "
                      "parameter, or {\"pause\": true} to pause failover.");

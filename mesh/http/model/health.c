@@ -50,7 +50,7 @@ static bool within_limits(const struct view *v, const struct view_member *m, con
     if (primary == NULL || primary->heard_ms < 0 || primary->heard_ms > PRIMARY_HEARD_MS)
         return false;
     bool delayed = m->delay_ms > 0; /* it receives all, and readers would see none of it */
-    long long behind = l->replayed || delayed ? replay_lag(m, primary) : m->lag_bytes;
+    long long behind = !l->received || delayed ? replay_lag(m, primary) : m->lag_bytes;
     if (l->lag_bytes >= 0 && (behind < 0 || behind > l->lag_bytes))
         return false;
     return l->lag_ms < 0 || (m->lag_ms >= 0 && m->lag_ms <= l->lag_ms && m->delay_ms <= l->lag_ms);

@@ -21,7 +21,7 @@ enum health_check {
 
 struct health_limits {
     long long lag_bytes, lag_ms; /* -1: none */
-    bool replayed;               /* lag_bytes is of what is replayed, not of what is received */
+    bool received;               /* lag_bytes counts unreceived WAL instead of unreplayed WAL */
     bool whole; /* readiness: the member also does its part, and the cluster could spare any one member */
     enum { REPLICATION_ANY, REPLICATION_STREAMING, REPLICATION_ARCHIVE, REPLICATION_OTHER } replication;
 };
