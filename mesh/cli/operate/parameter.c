@@ -9,7 +9,9 @@
 #include "mesh/cli/operate/hba_rules.h"
 #include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/lint.h"
+#include "mesh/io/config/config_line.h"
 #include "mesh/io/config/config_quote.h"
+#include "mesh/io/config/parameter_text.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/roster_hba.h"
 #include "mesh/io/system/run.h"
@@ -49,32 +51,65 @@ static int check_name(struct inspect *x, const char *name)
                : usage(x, "too many parameters in one command", text("The limit is %d.", PARAMETER_LIST_MAX));
 }
 
-/* "max_connections=300"; blanks around the sign do not count. */
+/* Copies the name from the first `n` bytes of an argument, without blanks around it and without the "pg." of node.conf. */
+static void read_name(char name[static CONFIG_PARAMETER_NAME_SIZE], const char *word, size_t n)
+{
+    char typed[4 * CONFIG_PARAMETER_NAME_SIZE];
+    snprintf(typed, sizeof typed, "%.*s", n < sizeof typed ? (int)n : 0, word);
+    text_plain_blanks(typed);
+
+    const char *start = text_skip_blanks(typed);
+    if (strncmp(start, "pg.", 3) == 0)
+        start += 3;
+    n = strlen(start);
+    while (n > 0 && strchr(" \t\r\n", start[n - 1]) != NULL)
+        n--;
+
+    snprintf(name, CONFIG_PARAMETER_NAME_SIZE, "%.*s", n < CONFIG_PARAMETER_NAME_SIZE ? (int)n : 0, start);
+}
+
+/* A line that begins with "pg." comes from node.conf, where a backslash between quotes is an ordinary character. */
+static const char *read_value(char value[static PGCONF_VALUE_SIZE], const char *name, const char *word,
+                              const char *rest)
+{
+    struct config_line line;
+    bool is_quoted = *text_skip_blanks(rest) == '\'' && strchr(rest, '\n') == NULL;
+    if (!is_quoted ||
+        config_line_read(&line, word, word + strlen(word), CONFIG_LINE_NODE) != CONFIG_LINE_SET ||
+        strncmp(line.name, "pg.", 3) != 0)
+        return parameter_text_read(value, name, rest);
+
+    snprintf(value, PGCONF_VALUE_SIZE, "%s", line.value);
+    return NULL;
+}
+
+/* Reads an argument such as "max_connections=300", or a line of postgresql.conf. */
 static int read_word(struct inspect *x, const char *word, bool set)
 {
-    char name[CONFIG_PARAMETER_NAME_SIZE];
-    const char *sign = strchr(word, '='), *value = sign ? sign + 1 + strspn(sign + 1, " ") : "";
-    size_t n = sign ? (size_t)(sign - word) : strlen(word), length = strlen(value);
+    char name[CONFIG_PARAMETER_NAME_SIZE], value[PGCONF_VALUE_SIZE] = "";
+    const char *sign = strchr(word, '=');
     if (set != (sign != NULL))
         return usage(
             x, set ? text("\"%s\" has no value", word) : text("\"%s\" must be given without a value", word),
             set ? "Use NAME=VALUE, for example: pgmesh set max_connections=300" : "Use pgmesh unset NAME.");
-    if (strncmp(word, "pg.", 3) == 0) { /* as in node.conf */
-        word += 3;
-        n -= 3;
-    }
-    while (n > 0 && word[n - 1] == ' ')
-        n--;
-    snprintf(name, sizeof name, "%.*s", n < sizeof name ? (int)n : 0, word);
+
+    read_name(name, word, strcspn(word, "="));
     int code = check_name(x, name);
     if (code != EXIT_OK)
         return code;
-    if (length >= CONFIG_PARAMETER_SIZE || !wire_text_valid(value, length))
+
+    const char *why = sign != NULL ? read_value(value, name, word, sign + 1) : NULL;
+    if (why != NULL)
+        return output_fail(&x->out, EXIT_REFUSED, text("invalid value for \"%s\"", name), why,
+                           text("Quote the value as in postgresql.conf: pgmesh set \"%s = 'VALUE'\"", name));
+    if (strlen(value) >= CONFIG_PARAMETER_SIZE || !wire_text_valid(value, strlen(value)))
         return output_fail(
             &x->out, EXIT_REFUSED, text("invalid value for \"%s\"", name),
-            text("A value must be a single line of at most %d bytes.", CONFIG_PARAMETER_SIZE - 1), NULL);
+            text("A value must be a single line of at most %d bytes, in UTF-8 and without tabs.",
+                 CONFIG_PARAMETER_SIZE - 1),
+            NULL);
+
     parameter_change_add(&change, name, set ? value : NULL);
-    parameter_unquote(change.wanted.of[change.wanted.n - 1].value);
     return EXIT_OK;
 }
 

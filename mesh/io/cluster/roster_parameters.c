@@ -60,21 +60,6 @@ bool parameter_is_listable(const char *name)
     return !parameter_barred(name) && !parameter_takes_two(name) && strncasecmp(name, "pgmesh.", 7) != 0;
 }
 
-void parameter_unquote(char *value)
-{
-    size_t n = strlen(value), used = 0;
-    if (n < 2 || value[0] != '\'' || value[n - 1] != '\'')
-        return;
-    for (size_t i = 1; i + 1 < n; i++)
-        if (value[i] == '\'' && (++i + 1 == n || value[i] != '\''))
-            return;
-    for (size_t i = 1; i + 1 < n; i++) {
-        i += value[i] == '\'';
-        value[used++] = value[i];
-    }
-    value[used] = '\0';
-}
-
 /* ---- sets ------------------------------------------------------------------------------------------------------ */
 
 const struct config_parameter *parameters_find(const struct parameters *p, const char *name)

@@ -41,10 +41,6 @@ bool parameter_takes_two(const char *name);
 /* One admin can replace the list, so it holds nothing that needs two, and nothing that pgmesh reads from the roster. */
 bool parameter_is_listable(const char *name);
 
-/* Removes the quotes from a value that is a single postgresql.conf string, so that 'it''s' becomes it's.  Any
- * other value, such as the command '/opt/a b' %p '%f', is left unchanged. */
-void parameter_unquote(char *value);
-
 const struct config_parameter *parameters_find(const struct parameters *p, const char *name);
 void parameters_copy(struct parameters *to, const struct parameters *from);
 /* Adds the lines "NAME = 'VALUE'" for names that `p` lacks.  The text of a `list` takes the place of PARAMETER_LIST, and

@@ -92,8 +92,7 @@ static int read_escape(const char **p, const char *end)
     return **p != '\0' && letter != NULL ? meant[letter - letters] : **p;
 }
 
-/* From behind the first quote to behind the last one; NULL: that is missing, or the value is too long. */
-static const char *read_quoted(char out[static PGCONF_VALUE_SIZE], const char *p, const char *end)
+const char *pgconf_read_quoted(char out[static PGCONF_VALUE_SIZE], const char *p, const char *end)
 {
     size_t n = 0;
     for (; p < end && n + 1 < PGCONF_VALUE_SIZE; p++) {
@@ -111,7 +110,7 @@ static const char *read_quoted(char out[static PGCONF_VALUE_SIZE], const char *p
 static const char *read_value(char out[static PGCONF_VALUE_SIZE], const char *p, const char *end)
 {
     if (p < end && *p == '\'')
-        return read_quoted(out, p + 1, end);
+        return pgconf_read_quoted(out, p + 1, end);
     const char *last = p;
     while (last < end && !isspace((unsigned char)*last) && strchr("#'=", *last) == NULL)
         last++;

@@ -36,6 +36,9 @@ bool pgconf_survey(struct pgconf *c, const char *file, const char *text, FILE *f
 bool pgconf_find_in_text(char *out, size_t size, const char *text, const char *wanted);
 /* Tells whether one line of such a file sets that parameter. */
 bool pgconf_line_sets(const char *line, const char *end, const char *wanted);
+/* Reads a quoted value, starting just after its opening quote.  Returns the position after the closing quote, or NULL if
+ * that is missing or the value is too long. */
+const char *pgconf_read_quoted(char out[static PGCONF_VALUE_SIZE], const char *p, const char *end);
 /* Resolves `path` relative to the file that names it. */
 bool pgconf_complete_path(char out[static FILE_PATH_SIZE], const char *file, const char *path);
 /* As if that line of the file had it. */

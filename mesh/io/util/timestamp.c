@@ -82,20 +82,29 @@ static bool read_word(struct parts *p, const char *word)
     return part[0] == '\0' && snprintf(part, WORD_SIZE, "%s", word) > 0;
 }
 
+/* Returns the length of the blank, comma or quotation mark that begins here, or 0.  Tickets and chats add special ones. */
+static int measure_separator(const char *at)
+{
+    static const char *const marks[] = {"\r", "\n", ",", "'", "\"", "`", "“", "”",  "„",
+                                        "‘",  "’",  "‚", "«", "»",  "‹", "›", "「", "」"};
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
+        if (strncmp(at, marks[i], strlen(marks[i])) == 0)
+            return (int)strlen(marks[i]);
+    return text_blank(at);
+}
+
 static bool read_parts(struct parts *p, const char *at)
 {
     char word[WORD_SIZE];
     *p = (struct parts){-1, -1, -1, -1, -1, -1, -1, -1, 0, "", ""};
     while (*at) {
-        int n = 1;
         if (isdigit((unsigned char)*at)) {
             if (!read_numbers(p, &at))
                 return false;
             continue;
         }
-        /* Bytes beyond ASCII are the special blanks and quotation marks of tickets and chats. */
-        if ((unsigned char)*at < 0x80 && !strchr(" \t\r\n,'\"`", *at) &&
-            (sscanf(at, "%63[A-Za-z0-9_/:+-]%n", word, &n) != 1 || !read_word(p, word)))
+        int n = measure_separator(at);
+        if (n == 0 && (sscanf(at, "%63[A-Za-z0-9_/:+-]%n", word, &n) != 1 || !read_word(p, word)))
             return false;
         at += n;
     }

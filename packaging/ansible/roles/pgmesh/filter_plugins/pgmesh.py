@@ -81,6 +81,11 @@ def format_value(value: object) -> str:
     return str(value)
 
 
+def quote_value(text: str) -> str:
+    """Quotes a value as in postgresql.conf, so that "pgmesh set" takes no part of it for a comment."""
+    return "'%s'" % text.replace("\\", "\\\\").replace("'", "''")
+
+
 def compare_parameters(wanted: dict[str, object], shown: list[dict[str, Any]]) -> dict[str, list[str]]:
     """Returns the arguments of "pgmesh set" and "pgmesh unset" that lead from the shown parameters to the wanted ones."""
     present = {parameter["name"].lower(): parameter["value"] for parameter in shown}
@@ -89,9 +94,11 @@ def compare_parameters(wanted: dict[str, object], shown: list[dict[str, Any]]) -
         if value is None:
             changes["unset"] += [name] if name.lower() in present else []
             continue
-        setting = "%s=%s" % (name, format_value(value))
-        if present.get(name.lower()) != split_setting(setting)[1]:
-            changes["set"].append(setting)
+        text = format_value(value).lstrip(" ")
+        if "\n" in text or re.fullmatch(r"'(?:[^']|'')*'\s*", text):
+            text = split_setting("%s=%s" % (name, text))[1]
+        if present.get(name.lower()) != text:
+            changes["set"].append("%s=%s" % (name, quote_value(text)))
     return changes
 
 

@@ -107,30 +107,6 @@ START_TEST(names_are_known)
 }
 END_TEST
 
-static const struct typed_row {
-    const char *typed, *meant;
-} typed[] = {
-    {"64MB", "64MB"},
-    {"'64MB'", "64MB"},
-    {"''", ""},
-    {"'", "'"},
-    {"'it''s'", "it's"},
-    {"'cp ''%p'' /a'", "cp '%p' /a"},
-    {"'/opt/a b' %p '%f'", "'/opt/a b' %p '%f'"},
-    {"''%p''", "''%p''"},
-    {"'''", "'''"},
-    {"it's", "it's"},
-};
-
-START_TEST(quotes_are_those_of_postgresql_conf)
-{
-    char value[64];
-    strcpy(value, typed[_i].typed);
-    parameter_unquote(value);
-    ck_assert_str_eq(value, typed[_i].meant);
-}
-END_TEST
-
 /* ---- who may ----------------------------------------------------------------------------------------------------------- */
 
 START_TEST(an_admin_sets_and_unsets)
@@ -385,7 +361,6 @@ int main(void)
     Suite *suite = suite_create("parameters");
     TCase *tcase = suite_case(suite, "who may");
     tcase_add_loop_test(tcase, names_are_known, 0, ROWS(names));
-    tcase_add_loop_test(tcase, quotes_are_those_of_postgresql_conf, 0, ROWS(typed));
     tcase_add_loop_test(tcase, what_is_refused, 0, ROWS(refused));
     tcase_add_test(tcase, an_admin_sets_and_unsets);
     tcase_add_test(tcase, a_program_takes_two_admins);

@@ -67,6 +67,11 @@ static const struct {
     {"Nov 21 18:04:00 UTC", NULL, "is not a valid time"},
     {"2026-11-21 18:04 19:04 UTC", NULL, "is not a valid time"},
     {"2026-11-21 18:04 CET UTC", NULL, "is not a valid time"},
+    {"2026-11-21 오후 6:04:00 KST", NULL, "is not a valid time"},
+    {"2026-11-21 下午6:04:00 +08", NULL, "is not a valid time"},
+    {"2026-11-21 06:04:00 μμ EET", NULL, "is not a valid time"},
+    {"2026-11-21 １6:04 UTC", NULL, "is not a valid time"},
+    {"2026-11-21 6:04\u202fPM UTC", "2026-11-21 18:04:00.000000+00", NULL},
     {"now", NULL, "is not a valid time"},
     {"", NULL, "is not a valid time"},
 };

@@ -1,0 +1,55 @@
+/* The value in an argument of "pgmesh set" is read as it was meant, or refused. */
+#include "mesh/io/config/parameter_text.h"
+#include "tests/unit/support/suite.h"
+
+static const struct row {
+    const char *name, *text, *value; /* A NULL value means that the text is refused. */
+} rows[] = {
+    {"work_mem", "64MB", "64MB"},
+    {"work_mem", "'64MB'", "64MB"},
+    {"work_mem", "\t64MB\t\t# min 64kB\r\n", "64MB"},
+    {"work_mem", "64MB # min 64kB", "64MB"},
+    {"work_mem", " 64MB#min", "64MB"},
+    {"work_mem", "\u00a064MB\u00a0", "64MB"},
+    {"work_mem", " 64 MB", "64 MB"},
+    {"work_mem", " 64MB # first\njit = off", NULL},
+    {"jit", "off ", "off"},
+    {"jit", " off;", "off"},
+    {"search_path", "", ""},
+    {"search_path", "''", ""},
+    {"search_path", " 'app, public' ", "app, public"},
+    {"search_path", " 'app, public'; # it's ours", "app, public"},
+    {"search_path", "\"$user\", public", "\"$user\", public"},
+    {"search_path", " 'app', 'public'", NULL},
+    {"search_path", " app, public # ours", NULL},
+    {"search_path", " app, public;", NULL},
+    {"search_path", " ‘app’ # ours", NULL},
+    {"search_path", " # none", NULL},
+    {"cluster_name", "'it''s \\'a\\' \\\\ \\101 # b'", "it's 'a' \\ A # b"},
+    {"cluster_name", "it's # ours", "it's # ours"},
+    {"cluster_name", "a#1", "a#1"},
+    {"cluster_name", "a #1", NULL},
+    {"cluster_name", "'''", NULL},
+    {"log_line_prefix", "%m ", "%m "},
+    {"log_line_prefix", " '%m [%p] '\t# special values", "%m [%p] "},
+    {"archive_command", "'/opt/a b' %p '%f'", "'/opt/a b' %p '%f'"},
+    {"archive_command", "find %p -exec cp {} /a \\;", "find %p -exec cp {} /a \\;"},
+    {"archive_command", " 'cp ''%p'' /a'   # shared", "cp '%p' /a"},
+    {"archive_command", " 'cp %p /a' -- shared", NULL},
+};
+
+START_TEST(value_is_read_or_refused)
+{
+    char value[PGCONF_VALUE_SIZE];
+    const struct row *row = &rows[_i];
+    const char *why = parameter_text_read(value, row->name, row->text);
+    ck_assert_pstr_eq(why == NULL ? value : NULL, row->value);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("parameter_text");
+    tcase_add_loop_test(suite_case(suite, "values"), value_is_read_or_refused, 0, ROWS(rows));
+    return suite_run(suite);
+}
