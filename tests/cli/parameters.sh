@@ -8,6 +8,7 @@ expect 'set: what pgmesh sets' 1 'cannot be set for the whole cluster' set port=
 verdict 'says so' grep -q 'It is managed by pgmesh' <<<"$err"
 expect 'set: the option in its place' 1 'pgmesh durability' set synchronous_standby_names=db2
 expect 'set: a file of one host' 1 'refers to a file on a single host' set include=/etc/more.conf
+expect 'set: text after the value' 1 'text after the closing quote' set "search_path = 'app', 'public'"
 expect 'set: no name at all' 1 'not a valid parameter name' set 'work mem=1MB'
 expect 'set: a parameter that is gone' 1 'wal_keep_size' set wal_keep_segments=10
 expect 'region: a name that is too long' 2 'invalid name' region set "$(printf 'a%.0s' {1..32})" fra
@@ -24,12 +25,12 @@ jq -n --slurpfile status "$here/recorded/healthy.json" --argjson db1 "$(host db1
         waiting: [{name: "archive_command", value: "true", by: "anna", runs_program: true, number: "3f9c2a10"}]}}' >answers.json
 run show --from answers.json
 verdict 'show: the hosts that differ, and those that wait' grep -Eq '^ *max_connections +300 +db2: refused; db3: unavailable +db1' <<<"$out"
-verdict 'show: a value of its own' grep -Eq '^ *work_mem +64MB +db2: 7MB; db3: unavailable +–' <<<"$out"
+verdict 'show: a value of its own' grep -Eq '^ *work_mem +64MB +db1: unknown; db2: 7MB; db3: unavailable +–' <<<"$out"
 verdict 'show: what waits for a second person' grep -q 'pgmesh approve 3f9c2a10' <<<"$out"
 long="pgbackrest --stanza=orders --config=/etc/$(printf 'long/%.0s' {1..30})pgbackrest.conf archive-push %p"
 jq --arg value "$long" '.parameters.parameters[1].value = $value' answers.json >long.json
 env -u COLUMNS "$pgmesh" show --from long.json >saved.txt
-verdict 'show: a file gets the whole value, and every column' grep -Eq "^ *work_mem +$long +db2: 7MB; db3: unavailable +–" saved.txt
+verdict 'show: a file gets the whole value, and every column' grep -Eq "^ *work_mem +$long +db1: unknown; db2: 7MB; db3: unavailable +–" saved.txt
 verdict 'show: a pipe gets the whole value whatever COLUMNS says' grep -qF "$long" <(COLUMNS=60 "$pgmesh" show --from long.json)
 verdict 'show NAME: a long word is not cut' grep -qF /pgbackrest.conf <("$pgmesh" show work_mem --from long.json)
 run show work_mem --from answers.json
@@ -39,6 +40,7 @@ verdict 'show NAME: why it is refused' grep -q 'PostgreSQL rejects the new one t
 expect 'show NAME: one that is not set' 6 'is not set for the whole cluster' show port --from answers.json
 run show --output json --from answers.json
 holds 'show: as JSON' '[.parameters[0].hosts[].state] == ["restart", "refused", "away"]'
+holds 'show: an older server confirms nothing' '.parameters[1].hosts[0].state == "unknown"'
 
 # PostgreSQL is asked here before anything is signed: that of the databases' version. The witness says that they run 39, or nothing.
 cluster_made orders

@@ -50,18 +50,28 @@ static const char *restart_for(const json_t *status, const char *host)
 static json_t *host_state(const json_t *status, const json_t *host, const json_t *parameter)
 {
     const char *name = FIELD_TEXT(parameter, name), *where = FIELD_TEXT(host, name);
-    const json_t *apart = parameter_named(FIELD(host, apart), name);
-    const char *how = FIELD_TEXT(apart, how);
     bool has_list = parameter_named(FIELD(host, apart), PARAMETER_LIST) == NULL &&
                     FIELD_FLAG(parameter_named(FIELD(status, members), where), supports_parameter_list);
-    bool has_seen = FIELD_FLAG(host, current) && (has_list || !FIELD_FLAG(parameter, listed));
-    const char *state = !FIELD_FLAG(host, heard) || !FIELD_FLAG(host, runs) ? WORD(parameter, away)
-                        : !has_seen                                         ? WORD(parameter, looking)
-                        : *how != '\0'                                      ? how
-                        : lists_name(restart_for(status, where), name)      ? WORD(parameter, restart)
-                                                                            : WORD_IN_FORCE;
-    return json_pack("{s:s, s:s, s:O*, s:O*}", "name", where, "state", state, "value", FIELD(apart, value),
-                     "reason", FIELD(apart, reason));
+    const json_t *result = parameter_named(FIELD(host, apart), name);
+    if (result == NULL)
+        result = parameter_named(FIELD(host, unconfirmed), name);
+
+    const char *state = WORD(parameter, unknown), *reason = json_string_value(FIELD(result, reason));
+    if (!FIELD_FLAG(host, heard) || !FIELD_FLAG(host, runs))
+        state = WORD(parameter, away);
+    else if (!FIELD_FLAG(host, current) || (!has_list && FIELD_FLAG(parameter, listed)))
+        state = WORD(parameter, looking);
+    else if (result != NULL)
+        state = FIELD_TEXT(result, how);
+    else if (FIELD(host, unconfirmed) != NULL)
+        state = WORD_IN_FORCE;
+    else if (lists_name(restart_for(status, where), name))
+        state = WORD(parameter, restart);
+    else
+        reason = "that server or this member runs pgmesh 0.4 or older, or lacks the list of parameters";
+
+    return json_pack("{s:s, s:s, s:O*, s:s*}", "name", where, "state", state, "value", FIELD(result, value),
+                     "reason", reason);
 }
 
 int parameter_ask(struct client *c, json_t **answer)
@@ -106,13 +116,18 @@ static const char *names_of(char out[static LIST_SIZE], const json_t *parameter,
 static const char *why_apart(const json_t *host)
 {
     const char *state = FIELD_TEXT(host, state), *name = FIELD_TEXT(host, name);
+    const char *value = FIELD(host, value) != NULL ? FIELD_TEXT(host, value) : "another one";
     if (strcmp(state, WORD(parameter, own)) == 0)
-        return text("%s overrides the value with %s in its node.conf", name, FIELD_TEXT(host, value));
+        return text("%s overrides the value with %s in its node.conf", name, value);
     if (strcmp(state, WORD(parameter, altered)) == 0)
-        return text("%s overrides the value with %s through ALTER SYSTEM", name, FIELD_TEXT(host, value));
+        return text("%s overrides the value with %s through ALTER SYSTEM", name, value);
+    if (strcmp(state, WORD(parameter, managed)) == 0)
+        return text("%s overrides the value with %s, which pgmesh needs there", name, *value ? value : "''");
     if (strcmp(state, WORD(parameter, primary)) == 0)
         return text("%s keeps %s until the primary is restarted: a standby must not have a lower value", name,
-                    FIELD_TEXT(host, value));
+                    value);
+    if (strcmp(state, WORD(parameter, unknown)) == 0)
+        return text("unknown on %s, because %s", name, FIELD_TEXT(host, reason));
     if (strcmp(state, WORD(parameter, refused)) == 0)
         return text("%s keeps its previous value, because PostgreSQL rejects the new one there: %s", name,
                     FIELD_TEXT(host, reason));

@@ -52,23 +52,57 @@ static void add_waiting(json_t *waiting, const struct cluster *c, const struct r
     json_array_append_new(waiting, one);
 }
 
-static json_t *apart_json(const char *encoded)
+/* `text` is the other value or the reason, and may be NULL. */
+static void add_result(json_t *list, const char *name, enum parameter_state state, const char *text)
 {
-    struct parameter_results results;
-    json_t *list = json_array();
-    parameter_results_decode(&results, encoded);
-    for (unsigned i = 0; i < results.n; i++) {
-        const struct parameter_result *r = &results.of[i];
-        json_array_append_new(list, json_pack("{s:o, s:s, s:o}", KEY(name), status_text(r->name), KEY(how),
-                                              parameter_state_name(r->state),
-                                              r->state == PARAMETER_REFUSED ? "reason" : "value",
-                                              status_text(r->text)));
+    json_t *one =
+        json_pack("{s:o, s:s}", KEY(name), status_text(name), KEY(how), parameter_state_name(state));
+    bool is_reason = state == PARAMETER_REFUSED || state == PARAMETER_UNLOADED || state == PARAMETER_UNKNOWN;
+
+    if (text != NULL)
+        json_object_set_new(one, is_reason ? KEY(reason) : KEY(value), status_text(text));
+    json_array_append_new(list, one);
+}
+
+/* Lists the parameters that are not in force on a host.  Only if the host has reported `states` are the lists complete, and
+ * only then does it get the field "unconfirmed". */
+static void add_results(json_t *host, const struct parameters *now, const struct parameter_states *states,
+                        const char *encoded)
+{
+    struct parameter_results details;
+    json_t *apart = json_array();
+    parameter_results_decode(&details, encoded);
+    for (const struct parameter_result *r = details.of; r < details.of + details.n; r++) {
+        const struct config_parameter *p = states != NULL ? parameters_find(now, r->name) : NULL;
+        if (p == NULL || parameter_states_get(states, (unsigned)(p - now->of)) == r->state)
+            add_result(apart, r->name, r->state, r->text);
     }
-    return list;
+
+    json_t *unconfirmed = states != NULL ? json_array() : NULL;
+    for (unsigned i = 0; states != NULL && i < now->n; i++) {
+        const char *name = now->of[i].name;
+        enum parameter_state state = parameter_states_get(states, i);
+        if (state == PARAMETER_IN_FORCE || roster_hba_is_part(name))
+            continue;
+
+        if (state == PARAMETER_RESTART)
+            add_result(unconfirmed, name, state, NULL);
+        else if (state == PARAMETER_UNLOADED)
+            add_result(unconfirmed, name, state, "its extension is not preloaded");
+        else if (state == PARAMETER_UNKNOWN)
+            add_result(unconfirmed, name, state, "PostgreSQL has not confirmed it");
+        else if (parameter_results_find(&details, state, name) == NULL)
+            add_result(apart, name, state, state == PARAMETER_REFUSED ? "see that server's log" : NULL);
+    }
+
+    FIELD_SET(host, apart, apart);
+    if (unconfirmed != NULL)
+        FIELD_SET(host, unconfirmed, unconfirmed);
 }
 
 /* Has it looked at those that are set now, and is it there to do so? */
-static json_t *host_json(const struct status_view *v, const struct cluster_member *m, uint32_t digest)
+static json_t *host_json(const struct status_view *v, const struct cluster_member *m, uint32_t digest,
+                         const struct parameters *now)
 {
     const struct core *c = v->core;
     int i = member_index(c, m->member.id);
@@ -77,10 +111,15 @@ static json_t *host_json(const struct status_view *v, const struct cluster_membe
     const struct heartbeat *h = i < 0 ? &(struct heartbeat){0} : &c->peers[i].beat;
     enum pg_phase phase = self ? c->sample.phase : h->pg.phase;
     uint32_t seen = self ? c->sample.parameters : h->parameters;
-    json_t *out = json_pack("{s:s, s:b, s:b, s:b, s:o}", KEY(name), m->member.name, KEY(heard), (int)up,
-                            KEY(runs), (int)(up && (phase == PG_PRIMARY || phase == PG_RECOVERY)),
-                            KEY(current), (int)(up && seen == digest), KEY(apart),
-                            apart_json(self ? c->sample.parameters_apart : h->parameters_apart));
+    json_t *out = json_pack("{s:s, s:b, s:b, s:b}", KEY(name), m->member.name, KEY(heard), (int)up, KEY(runs),
+                            (int)(up && (phase == PG_PRIMARY || phase == PG_RECOVERY)), KEY(current),
+                            (int)(up && seen == digest));
+
+    const struct parameter_states *states = self ? &c->sample.parameter_states : &h->parameter_states;
+    bool has_states = (self ? c->sample.states_digest : h->states_digest) == parameters_digest(now);
+    add_results(out, now, has_states ? states : NULL,
+                self ? c->sample.parameters_apart : h->parameters_apart);
+
     status_hba_add_own(out, self ? c->sample.hba_own : h->hba_own,
                        self ? c->sample.hba_own_count : h->hba_own_count);
     return out;
@@ -104,7 +143,7 @@ json_t *status_parameters(const struct status_view *v, const struct roster *r, c
         const struct cluster_member *m = &v->cluster->members[i];
         if (m->member.role == ROLE_DATABASE && !m->member.revoked &&
             record_is_database(&v->core->disk.decided.proposal.record, m->member.id))
-            json_array_append_new(hosts, host_json(v, m, digest));
+            json_array_append_new(hosts, host_json(v, m, digest, now));
     }
     json_t *hba = status_hba_rules(now, state_dir);
     status_hba_add_waiting(waiting, v->cluster, r, state_dir);

@@ -9,6 +9,7 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/settings/pg_hazards.h"
+#include "node/pg/settings/pg_in_force.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/settings/pg_drift_watch.h"
@@ -82,7 +83,7 @@ static instant judge_and_reschedule(struct hand *h)
 
 /* Sleeps for TURN_MS, even if woken, so that a file which is being written has time to become complete.  The
  * wait ends early only at shutdown, or if cluster-wide parameters are due for a dry run. */
-static void await_next_turn(struct hand *h, struct pg_hazards *hazards)
+static void await_next_turn(struct hand *h, struct pg_hazards *hazards, struct pg_in_force *in_force)
 {
     instant began = fence_now();
     struct pollfd p = {.fd = h->nudge[HAND_NUDGE_WATCH], .events = POLLIN};
@@ -92,6 +93,7 @@ static void await_next_turn(struct hand *h, struct pg_hazards *hazards)
         /* Check for hazards at every wakeup.  A change of the server's phase wakes us, so a restarted agent has these
          * warnings before an operator can request a switchover. */
         pg_hazards_watch(h, hazards);
+        pg_in_force_watch(h, in_force);
         if (poll(&p, 1, (int)(TURN_MS - ms)) > 0)
             eventfd_read(p.fd, &count);
     }
@@ -106,6 +108,7 @@ void *pg_config_watch_thread(void *hand)
     uint64_t judged = 0, before = 0;
     instant again_at = fence_now();
     struct pg_hazards hazards = {0};
+    struct pg_in_force in_force = {0};
     while (!atomic_load(&h->closing)) {
         if (pg_parameters_due(h))
             pg_parameters_try(h);
@@ -124,7 +127,7 @@ void *pg_config_watch_thread(void *hand)
             again_at = judge_and_reschedule(h);
         }
         before = now;
-        await_next_turn(h, &hazards);
+        await_next_turn(h, &hazards, &in_force);
     }
     return NULL;
 }

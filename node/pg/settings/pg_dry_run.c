@@ -218,6 +218,27 @@ bool pg_dry_run_judge(const struct config *c, const char *folder, const char *ou
     return problem_fact(err, "%s", last[0] ? last : "PostgreSQL exited without an error message");
 }
 
+static void collect_warnings(struct text *warnings, const char *output)
+{
+    while ((output = first_of(output, "WARNING:  ")) != NULL)
+        text_put(warnings, "%.*s\n", (int)strcspn(output, "\n"), output);
+}
+
+bool pg_dry_run_find_warning(char *out, size_t size, const char *warnings, const char *name)
+{
+    char line[LINE_SIZE], quoted[CONFIG_PARAMETER_NAME_SIZE + 2];
+    snprintf(quoted, sizeof quoted, "\"%s\"", name);
+
+    while (warnings != NULL) {
+        warnings = copy_line(line, warnings);
+        bool rejects = strstr(line, "invalid ") || strstr(line, "outside the valid range") ||
+                       strstr(line, "requires a Boolean");
+        if (rejects && strcasestr(line, quoted) != NULL)
+            return snprintf(out, size, "%s", line) > 0;
+    }
+    return false;
+}
+
 /* ---- the temporary data directory ---------------------------------------------------------------------- */
 
 static bool make_folders(const char *folder)
@@ -313,7 +334,7 @@ static bool write_configuration(struct hand *h, const char *folder, const struct
 /* ---- the dry run --------------------------------------------------------------------------------------- */
 
 static bool start_server(struct hand *h, const char *folder, enum pg_trial_place where, struct pg_run *run,
-                         struct problem *err)
+                         struct text *warnings, struct problem *err)
 {
     /* If we lack the memory to test another host's configuration, let it pass, because that host may have more. */
     bool elsewhere = where == TRIAL_ELSEWHERE;
@@ -343,6 +364,7 @@ static bool start_server(struct hand *h, const char *folder, enum pg_trial_place
         memcpy(&run->args[n], of_a_host, sizeof of_a_host); /* The remaining arguments are already NULL. */
     }
     pg_run(h, run);
+    collect_warnings(warnings, run->output);
     return pg_dry_run_judge(h->config, folder, run->output, err);
 }
 
@@ -362,7 +384,8 @@ static void list_libraries(char *out, size_t size, const char *list, const char 
  * makes all logins fail.  They are tried as shared_preload_libraries, and any error other than a missing file
  * is ignored. */
 static bool try_session_libraries(struct hand *h, const char *folder, const char *parameter,
-                                  const char *prefix, struct pg_run *run, struct problem *err)
+                                  const char *prefix, struct pg_run *run, struct text *warnings,
+                                  struct problem *err)
 {
     char list[LINE_SIZE * 2] = "", option[LINE_SIZE * 3], file[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
     if (!pg_requirements_ask(h, folder, parameter, run) || pg_run_ends_empty(run))
@@ -371,14 +394,16 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
     pg_run_data_directory(data, folder);
     snprintf(option, sizeof option, "--shared_preload_libraries=%s", list);
     snprintf(file, sizeof file, "--config_file=%s/pgmesh.conf", folder);
-    *run = (struct pg_run){.program = "postgres",
-                           .args = {"-D", folder, data, file, option,
-                                    "--listen_addresses=", "--shared_buffers=1MB", "--huge_pages=try",
-                                    "--logging_collector=off", "--log_destination=stderr",
-                                    "--log_line_prefix=", "--lc_messages=C", "--external_pid_file=", NULL},
-                           .lasting = true,
-                           .limit_ms = PG_TRIAL_MS};
+    *run = (struct pg_run){
+        .program = "postgres",
+        .args = {"-D", folder, data, file, option, "--listen_addresses=", "--shared_buffers=1MB",
+                 "--huge_pages=try", "--logging_collector=off", "--log_destination=stderr",
+                 "--log_line_prefix=", "--log_min_messages=warning", "--log_error_verbosity=default",
+                 "--lc_messages=C", "--external_pid_file=", NULL},
+        .lasting = true,
+        .limit_ms = PG_TRIAL_MS};
     pg_run(h, run);
+    collect_warnings(warnings, run->output);
     const char *missing = first_of(run->output, "FATAL:  ");
     if (!missing || strncmp(missing, "could not access file", 21) != 0)
         return true;
@@ -386,9 +411,11 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
     return problem_detail(err, "The library is listed in %s, so all logins would fail.", parameter);
 }
 
-bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
-                struct problem *err)
+bool pg_dry_run_with_warnings(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
+                              char warnings[static PG_TRIAL_WARNINGS_SIZE], struct problem *err)
 {
+    char room[PG_TRIAL_WARNINGS_SIZE] = "";
+    struct text seen = {room, sizeof room, 0};
     struct pg_trial_folder own;
     const char *folder = own.path;
     struct pg_run *run = calloc(1, sizeof *run);
@@ -402,16 +429,25 @@ bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_p
     ok = ok && make_control(h, folder, run, err) && write_configuration(h, folder, s, err) &&
          (pg_requirements_ask(h, folder, "port", run) ||
           pg_dry_run_judge(h->config, folder, run->output, err)) &&
-         start_server(h, folder, where, run, err) &&
+         start_server(h, folder, where, run, &seen, err) &&
          (where == TRIAL_ELSEWHERE ||
           (pg_requirements_check(h, folder, run, err) &&
            (where == TRIAL_HERE || pg_requirements_check_data(h, folder, run, err)) &&
            (where == TRIAL_RUNNING || pg_tls_check(h, folder, run, err)) &&
-           try_session_libraries(h, folder, "session_preload_libraries", "", run, err) &&
-           try_session_libraries(h, folder, "local_preload_libraries", "$libdir/plugins/", run, err)));
+           try_session_libraries(h, folder, "session_preload_libraries", "", run, &seen, err) &&
+           try_session_libraries(h, folder, "local_preload_libraries", "$libdir/plugins/", run, &seen, err)));
+    if (ok)
+        memcpy(warnings, room, sizeof room);
     pg_dry_run_dir_remove(&own);
     free(run);
     return ok;
+}
+
+bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
+                struct problem *err)
+{
+    char unused[PG_TRIAL_WARNINGS_SIZE];
+    return pg_dry_run_with_warnings(h, s, where, unused, err);
 }
 
 bool pg_dry_run_start(struct hand *h, const struct pg_config_state *s, struct problem *err)

@@ -23,6 +23,13 @@ enum pg_trial_place {
 bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
                 struct problem *err);
 
+/* Like pg_dry_run().  If that passes, `warnings` is replaced with PostgreSQL's warnings, one on each line. */
+enum { PG_TRIAL_WARNINGS_SIZE = 8192 };
+bool pg_dry_run_with_warnings(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
+                              char warnings[static PG_TRIAL_WARNINGS_SIZE], struct problem *err);
+/* Copies the first of those warnings that rejects the parameter.  Returns false if there is none. */
+bool pg_dry_run_find_warning(char *out, size_t size, const char *warnings, const char *name);
+
 /* Checks everything that a start needs: the version, directories, addresses and ports
  * (node/pg/settings/pg_host_check.h), and then the configuration. */
 bool pg_dry_run_start(struct hand *h, const struct pg_config_state *s, struct problem *err);

@@ -16,7 +16,7 @@
 #include "node/pg/settings/pg_dry_run.h"
 #include "node/pg/settings/pg_hba_reload.h"
 
-enum { AGAIN_MS = 60000, UNDECIDED_MS = 30000, LIST_WAIT_MS = 10000, LIST_LOOK_MS = 50 };
+enum { AGAIN_MS = 60000, UNDECIDED_MS = 30000, LIST_WAIT_MS = 10000, LIST_LOOK_MS = 50, OUTDATED_MS = 10000 };
 
 /* ---- on disk ------------------------------------------------------------------------------------------- */
 
@@ -92,9 +92,10 @@ struct trial {
     struct hand *h;
     struct pg_config_state state;
     struct parameters asked, taken, next, former;
-    struct parameter_results apart, before; /* rejected or overridden parameters, in this run and the last */
+    struct parameter_results apart, before; /* rejected parameters, in this run and the last */
     uint32_t digest;                        /* the digest of all requested parameters */
     bool refused;
+    char warnings[PG_TRIAL_WARNINGS_SIZE]; /* of the last dry run that passed */
 };
 
 /* Tells whether `a` has an ssl parameter that `b` lacks or sets differently. */
@@ -115,7 +116,8 @@ static bool take_parameters(struct trial *t, const struct parameters *p, struct 
     bool other_tls = has_other_tls(p, &t->taken) || has_other_tls(&t->taken, p);
     t->state.cluster = p;
     if (parameters_digest(p) != parameters_digest(&t->taken) &&
-        !pg_dry_run(t->h, &t->state, other_tls ? TRIAL_RUNNING_TLS : TRIAL_RUNNING, why))
+        !pg_dry_run_with_warnings(t->h, &t->state, other_tls ? TRIAL_RUNNING_TLS : TRIAL_RUNNING, t->warnings,
+                                  why))
         return false;
     parameters_copy(&t->taken, p);
     return true;
@@ -233,19 +235,34 @@ static void try_rules(struct trial *t)
         note_refusal(t, HBA_RESULT_NAME, why.fact);
 }
 
-static void tell_own(struct trial *t)
+static bool is_overridden(struct trial *t, const char *name)
 {
     char value[CONFIG_PARAMETER_SIZE];
     struct pg_config_state own = t->state;
     own.cluster = &t->asked;
+
     pg_config_read_own(t->h, &own);
-    for (unsigned i = 0; i < t->asked.n; i++) {
-        enum pg_config_own whose = pg_config_own(value, t->h->config, &own, t->asked.of[i].name);
-        if (whose != OWN_NONE && strcmp(value, t->asked.of[i].value) != 0)
-            parameter_results_add(&t->apart, whose == OWN_NODE ? PARAMETER_OWN : PARAMETER_ALTERED,
-                                  t->asked.of[i].name, value);
-    }
+    bool overridden = pg_config_own(value, t->h->config, &own, name) != OWN_NONE;
     pg_config_forget_own(&own);
+    return overridden;
+}
+
+/* An extension only warns about a value that it rejects, and then uses its default.  Such a parameter gets its previous
+ * value back, or none if it had the same one before the extension was loaded. */
+static void drop_ignored(struct trial *t)
+{
+    for (const struct config_parameter *p = t->asked.of; p < t->asked.of + t->asked.n; p++) {
+        char warning[PARAMETER_RESULT_TEXT_SIZE];
+        if (strchr(p->name, '.') == NULL ||
+            !pg_dry_run_find_warning(warning, sizeof warning, t->warnings, p->name) ||
+            is_overridden(t, p->name))
+            continue;
+
+        const struct config_parameter *former = parameters_find(&t->former, p->name);
+        bool is_unchanged = former != NULL && strcmp(former->value, p->value) == 0;
+        copy_parameter(&t->taken, is_unchanged ? NULL : &t->former, p->name);
+        note_refusal(t, p->name, warning);
+    }
 }
 
 /* Stores the parameters that passed the dry runs as this host's accepted ones, and asks the worker thread to
@@ -292,13 +309,13 @@ void pg_parameters_try(struct hand *h)
     t->digest = parameters_digest(&t->asked);
     expand_list(t);
     drop_incomplete_rules(t);
+    parameters_copy(&t->former, &t->taken);
     if (!take_parameters(t, &t->asked, &why)) {
-        parameters_copy(&t->former, &t->taken);
         try_rules(t);
         try_each(t, &t->former, true);
         try_each(t, &t->asked, false);
     }
-    tell_own(t);
+    drop_ignored(t);
     if (hand_ends(h))
         atomic_store(&h->parameters.news, true);
     else
@@ -362,6 +379,17 @@ void pg_parameters_started(struct hand *h)
 
 /* ---- applying the parameters --------------------------------------------------------------------------- */
 
+/* The rules have no state of their own in a heartbeat, so their refusal goes first, where it is never cut off. */
+static void note_failed_rules(struct parameter_results *results, const char *reason)
+{
+    const struct parameter_results others = *results;
+
+    results->n = 0;
+    parameter_results_add(results, PARAMETER_REFUSED, HBA_RESULT_NAME, reason);
+    for (const struct parameter_result *r = others.of; r < others.of + others.n; r++)
+        parameter_results_add(results, r->state, r->name, r->text);
+}
+
 void pg_parameters_write(struct hand *h)
 {
     struct problem why = {0};
@@ -381,7 +409,7 @@ void pg_parameters_write(struct hand *h)
         log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
     pthread_mutex_lock(&h->lock);
     if (!applied && !parameter_results_find(&h->parameters.apart, PARAMETER_REFUSED, HBA_RESULT_NAME)) {
-        parameter_results_add(&h->parameters.apart, PARAMETER_REFUSED, HBA_RESULT_NAME, why.fact);
+        note_failed_rules(&h->parameters.apart, why.fact);
         h->parameters.refused = true;
     }
     /* If conf_news is set, a newer dry run has finished, and its result must not be reported until it is written. */
@@ -395,21 +423,14 @@ void pg_parameters_write(struct hand *h)
 
 void pg_parameters_tell(struct hand *h, int64_t loaded_us)
 {
-    struct pg_parameters *p = &h->parameters;
-    if (loaded_us < p->told_us)
+    h->sample.loaded_us = loaded_us;
+    if (loaded_us >= h->parameters.told_us)
+        atomic_store(&h->parameters.late, false);
+    if (loaded_us == h->sample.verified_us)
         return;
-    h->sample.parameters = p->tried;
-    struct parameter_results apart = p->apart;
-    /* Report the limits for which a standby keeps its primary's higher value (pg_standby_limits.h). */
-    for (int i = 0; h->sample.phase == PG_RECOVERY && i < LEAST_COUNT; i++) {
-        char setting[CONFIG_PARAMETER_NAME_SIZE + 16];
-        bool kept = pg_config_least(setting, sizeof setting, &h->conf, (enum pg_least)i);
-        char *sign = kept ? strchr(setting, '=') : NULL;
-        if (sign != NULL) {
-            *sign = '\0';
-            parameter_results_add(&apart, PARAMETER_PRIMARY, setting, sign + 1);
-        }
-    }
-    parameter_results_encode(h->sample.parameters_apart, sizeof h->sample.parameters_apart, &apart);
-    atomic_store(&p->late, false);
+
+    /* The thread that asks the server may be busy with a slow dry run, and its last answer is out of date. */
+    if (clock_wall_us() - loaded_us > (int64_t)OUTDATED_MS * 1000)
+        h->sample.parameter_states.n = 0;
+    eventfd_write(h->nudge[HAND_NUDGE_WATCH], 1);
 }

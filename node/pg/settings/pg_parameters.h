@@ -37,8 +37,8 @@ void pg_parameters_try(struct hand *h);
 /* Rewrites pgmesh.conf with the accepted parameters, and reloads PostgreSQL.  Only the worker thread calls this.
  * A failure sets h->parameters.unwritten, and the caller must try again later. */
 void pg_parameters_write(struct hand *h);
-/* Copies the results of the dry runs into h->sample, once PostgreSQL has loaded the accepted parameters.
- * `loaded_us` is when it last read its configuration.  The caller must hold h->lock. */
+/* Records when PostgreSQL last loaded its configuration.  After each load, pg_in_force.h reports the states of the
+ * parameters.  The caller must hold h->lock. */
 void pg_parameters_tell(struct hand *h, int64_t loaded_us);
 
 #endif
