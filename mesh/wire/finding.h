@@ -69,7 +69,7 @@ enum finding_effect {
       "WAL archiving is so far behind that standbys may not retain the unarchived WAL (max_slot_wal_keep_size)", \
       "losing this server would leave a gap in the archive", "") \
     X(ARCHIVE_GAP, 19, "archive_gap", FINDING_WARNS_PRIMARY, \
-      "WAL is missing in the archive, and no server has it", "take a base backup now", "") \
+      "WAL is missing in the archive", "take a base backup now", "") \
     X(FORBIDDEN, 20, "forbidden", FINDING_BARS, "promote_program recently vetoed a promotion", "", \
       "Its `promote_program` vetoed a promotion within the last 10 s") \
     X(CERTIFICATE, 21, "certificate", FINDING_WARNS, \

@@ -86,8 +86,11 @@ const char *pg_goal_name(enum pg_goal_kind k);
 struct pg_lineage {
     uint8_t n;
     uint32_t timelines[HISTORY_MAX];
-    lsn_t fork; /* where the last of them begins; 0: not known */
+    lsn_t forks[HISTORY_MAX]; /* where each of them begins; 0: not known */
 };
+
+/* Why a gap in the archive is still open.  The numbers are sent in heartbeats, and a higher one is reported first. */
+enum gap_cause { GAP_UNEXPLAINED, GAP_NOT_FOUND, GAP_UNASKED, GAP_NO_ROOM };
 
 /* A server that follows a foreign primary, before its cluster has data of its own.  The numbers are sent in heartbeats. */
 enum follow_state {
@@ -304,6 +307,9 @@ struct pg_sample {
     bool archives_nothing;   /* The primary has answered that archiving is off. */
     uint64_t archive_bytes;  /* that wait */
     uint64_t archive_kept_bytes; /* of these a standby keeps so much at most; 0: without a limit, or not known */
+    uint64_t archived_s;    /* The archive has every commit before this Unix time; 0: not known. */
+    uint32_t archive_age_s; /* the age of the oldest commit that it lacks; 0: there is none */
+    uint8_t gap_cause;      /* enum gap_cause */
     char archive_lacks[2][PG_SEGMENT_SIZE]; /* first and last segment that is missing in the archive; "" */
     uint8_t n_standbys;
     struct pg_standby standbys[DATABASES_MAX];

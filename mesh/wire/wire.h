@@ -308,6 +308,9 @@ struct heartbeat {
     struct connect_failures connect_failures; /* databases and observers */
     uint32_t trial_asked, trial_answered;     /* databases: as in struct version_trial */
     char trial_error[2 * TEXT_SIZE];
+    uint64_t archived_s; /* the primary: these three as in struct pg_sample */
+    uint32_t archive_age_s;
+    uint8_t gap_cause;
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -171,8 +171,12 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     snprintf(h->collation, sizeof h->collation, "%s", s->collation);
     h->connections = s->connections;
     h->connections_max = s->connections_max;
-    if (s->phase == PG_PRIMARY && s->archive_wait_s != EVIDENCE_NEVER)
+    if (s->phase == PG_PRIMARY && s->archive_wait_s != EVIDENCE_NEVER) {
         h->archive_late = s->archive_wait_s + 1;
+        h->archived_s = s->archived_s;
+        h->archive_age_s = s->archive_age_s;
+        h->gap_cause = s->gap_cause;
+    }
     h->hba_own = s->hba_own;
     h->hba_own_count = s->hba_own_count;
     h->pg_ssl = s->ssl;

@@ -284,9 +284,11 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
     g->term = r->term;
     g->timeline = r->timeline;
     g->upstream = r->primary;
-    for (int i = 0; i < r->n_history; i++)
-        g->lineage.timelines[g->lineage.n++] = r->history[i].timeline;
-    g->lineage.fork = r->n_history ? r->history[r->n_history - 1].switch_lsn : 0;
+    g->lineage.n = r->n_history;
+    for (int i = 0; i < r->n_history; i++) {
+        g->lineage.timelines[i] = r->history[i].timeline;
+        g->lineage.forks[i] = r->history[i].switch_lsn;
+    }
     g->distrust = content_standby_gives_way(c);
     g->reinit_order = c->directory.reclone ? c->directory.orders : 0;
     bool unusable = s->phase == PG_ABSENT || torn || c->directory.reclone || s->distrusted;

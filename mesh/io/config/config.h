@@ -84,6 +84,7 @@ struct config {
     char wal_dir[FILE_PATH_SIZE];             /* "": WAL is in data_dir */
     char copy_command[FILE_PATH_SIZE];        /* "": pg_basebackup */
     uint16_t copy_rate;                       /* MB/s; 0: no limit */
+    uint32_t archive_within_ms;               /* 0: no limit */
     uint32_t scrub_every_ms;                  /* 0: never */
     uint16_t scrub_rate;                      /* MB/s */
     enum config_warm warm;

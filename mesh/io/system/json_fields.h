@@ -30,9 +30,9 @@ struct json_keys {
         replay_lsn, replayed_at, restart_for, role, roster, rule, schedule, self, setting, side,
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,
-        failing, not_serving, released, withdrawn, scrub, scrubbed_at, warm,
+        failing, not_serving, released, withdrawn, scrub, scrubbed_at, archived_until, archive_gap_cause, warm,
         upstream, valid_until, value, verdict, verdict_rule, what, who, why, write_error, wrong, xmin_slots;
-    field_number age_ms, age_s, all, archive_wait_s, asked_ms, at_us, attempt, backlog_bytes, bytes,
+    field_number age_ms, age_s, all, archive_age_s, archive_wait_s, asked_ms, at_us, attempt, backlog_bytes, bytes,
         cancelled_waits, connected, connecting, connections, connections_max, delay_ms, down_since_us,
         duration_s, epoch, exit_status, failovers, failures, failures_total, files, flush_us, free_bytes,
         from_s, gap_bytes, goal_failures, grant_left_ms, grants, guard_late_ms, heard_ms, held_commits,
@@ -70,6 +70,7 @@ struct json_keys {
 struct json_words {
     struct { char starting, running, interrupted, failed, succeeded; } backup;
     struct { char none, connected, connecting, stalled; } contact;
+    struct { char not_found, unasked, no_room; } gap;
     struct { char waiting, taken, recalled; } invitation;
     struct { char off, missing, loaded; } library;
     struct { char unavailable, idle, paused, reading; } warm;

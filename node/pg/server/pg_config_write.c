@@ -13,7 +13,6 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_hba_gate.h"
 #include "node/pg/server/pg_config_fallback.h"
-#include "node/pg/server/pg_wal_status.h"
 #include "node/connect/pg_tls.h"
 #include "node/connect/pg_tls_cert.h"
 
@@ -175,11 +174,12 @@ bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struc
 {
     struct pg_config_state s = *wanted;
     s.lineage = h->goal.lineage;
-    s.fork_segment = h->segment_bytes ? wal_place(s.lineage.fork, h->segment_bytes) : 0;
+    s.segment_bytes = h->segment_bytes;
     s.major = pg_install_version_of(hand_version_dir(h));
     if (h->postmaster && h->conf_known) { /* chosen for its start, unless an earlier agent started it */
         memcpy(s.least, h->conf.least, sizeof s.least);
         s.keeps_wal = h->conf.keeps_wal;
+        s.limits_wal = h->conf.limits_wal;
     }
     struct pg_drift before;
     if (!write_conf(h, h->config->data_dir, &s, &before, err)) {

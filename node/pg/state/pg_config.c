@@ -424,7 +424,7 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
         put_setting(&t, "restore_command", "");
     const struct config_parameter *restore = find_parameter(c, s, "restore_command");
     if (s->upstream && !s->sealed)
-        pg_restore_filter_put(&t, &s->lineage, s->fork_segment, restore ? restore->value : NULL, s->included);
+        pg_restore_filter_put(&t, &s->lineage, s->segment_bytes, restore ? restore->value : NULL, s->included);
     put_conninfo_setting(&t, c, s);
     if (s->upstream && !s->sealed)
         put_setting(&t, "wal_receiver_timeout", WAL_TIMEOUT);

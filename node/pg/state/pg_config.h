@@ -58,13 +58,14 @@ struct pg_config_state {
     bool nobody;          /* synchronous_standby_names = a name that nobody bears */
     bool plain;           /* the last start failed: what this one says is for us, in words that we know */
     bool self_signed;     /* while the text is made: the server uses PG_CONFIG_PEM */
-    bool keeps_wal;       /* a standby that has WAL which no archive has: it removes less */
+    bool keeps_wal;       /* a standby that has WAL which no archive has: it removes none */
+    bool limits_wal;      /* The primary has that WAL too, so the standby keeps only as much as a slot would. */
     struct sync_set sync; /* unless nobody */
     const struct hand_member *upstream; /* NULL: none */
     const struct hand_member *feeder;   /* the standby through which its WAL comes; NULL: it comes directly */
     unsigned way;                       /* the first of its addresses to be tried */
     struct pg_lineage lineage;          /* the timelines whose history files may come from the archive */
-    uint64_t fork_segment;              /* the position (wal_place()) of the segment with its fork; 0: not known */
+    uint32_t segment_bytes;             /* 0: not known */
     dir_id dir;                         /* own, part of application_name */
     uint32_t least[LEAST_COUNT];        /* set over whatever is configured; 0: as configured */
     /* While the text is made: postgresql.conf, the directory's own and that of pg_conf_file, with all that it includes, and what ALTER SYSTEM has set, which

@@ -1,6 +1,5 @@
 #include "node/pg/state/pg_restore_filter.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "mesh/io/config/pgconf.h"
@@ -8,7 +7,17 @@
 #define FILTER_BEGIN "case %f in "
 #define FILTER_END   "*.history) exit 1 ;; esac; "
 
-void pg_restore_filter_put(struct text *t, const struct pg_lineage *lineage, uint64_t fork_segment,
+/* Refuses the segments of `parent` from its fork on.  A fork below the first segment stands for an unknown one. */
+static void put_fork(struct text *t, uint32_t parent, lsn_t fork, uint32_t segment_bytes)
+{
+    if (segment_bytes == 0 || fork < segment_bytes)
+        return;
+
+    text_put(t, "%08X[!.]*) [ %%f \"<\" %08X%08X%08X ] || exit 1 ;; ", parent, parent, (uint32_t)(fork >> 32),
+             (uint32_t)fork / segment_bytes);
+}
+
+void pg_restore_filter_put(struct text *t, const struct pg_lineage *lineage, uint32_t segment_bytes,
                            const char *value, const char *conf)
 {
     char written[PGCONF_VALUE_SIZE] = "";
@@ -22,11 +31,8 @@ void pg_restore_filter_put(struct text *t, const struct pg_lineage *lineage, uin
     for (unsigned i = 0; i < lineage->n; i++)
         text_put(t, "%s%08X.history", i ? "|" : "", lineage->timelines[i]);
     text_put(t, ") ;; ");
-    if (lineage->n > 1 && fork_segment != 0) {
-        uint32_t parent = lineage->timelines[lineage->n - 2];
-        text_put(t, "%08X[!.]*) [ %%f \"<\" %08X%016" PRIX64 " ] || exit 1 ;; ", parent, parent,
-                 fork_segment);
-    }
+    for (unsigned i = 1; i < lineage->n; i++)
+        put_fork(t, lineage->timelines[i - 1], lineage->forks[i], segment_bytes);
     text_put(t, "%s", FILTER_END);
     for (const char *p = value; *p; p++)
         text_put(t, strchr("'\\\n", *p) ? "\\%c" : "%c", *p == '\n' ? 'n' : *p);

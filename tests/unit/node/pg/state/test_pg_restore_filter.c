@@ -48,7 +48,7 @@ START_TEST(the_filter_is_skipped)
 }
 END_TEST
 
-/* Timeline 1A ended in segment 000000020000000A. */
+/* Timeline 1 ended in segment 5, and 1A in segment 000000020000000A.  The end of 1B is not known. */
 static const struct request_row {
     const char *name;
     bool is_passed;
@@ -58,15 +58,18 @@ static const struct request_row {
     {"0000001A0000000300000000", false}, {"0000001B000000020000000A", true},
     {"000000010000000000000001", true},  {"0000001A.history", true},
     {"0000001B.history", true},          {"0000001C.history", false},
+    {"000000010000000000000004", true},  {"000000010000000000000005", false},
+    {"000000010000000100000000", false}, {"0000001A0000000000000005", true},
 };
 
 START_TEST(the_shell_refuses_wal_beyond_the_fork)
 {
     const struct request_row *row = &requests[_i];
-    const struct pg_lineage lineage = {.n = 3, .timelines = {1, 26, 27}};
+    const struct pg_lineage lineage = {
+        .n = 4, .timelines = {1, 26, 27, 30}, .forks = {0, 0x5000000, UINT64_C(0x20A000128), 1}};
     char room[512] = "", written[512], command[1024];
     struct text t = {room, sizeof room, 0};
-    pg_restore_filter_put(&t, &lineage, UINT64_C(0x20000000A), "true", NULL);
+    pg_restore_filter_put(&t, &lineage, 16 << 20, "true", NULL);
     pgconf_find_in_text(written, sizeof written, room, "restore_command");
     ck_assert_str_eq(pg_restore_filter_skip(written), "true");
     ck_assert(run_expand_command(command, sizeof command, written, "f", &row->name));
