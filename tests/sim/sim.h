@@ -213,6 +213,7 @@ struct world {
     bool bearable;                /* I5: nothing in this plan is worth a failover */
     ns_t harmless_from;           /* I13: from then on, no kill cures anything in this plan */
     bool bad_day;                 /* the plan is one of those */
+    ns_t serves_from;             /* I14: commits return by then, although a fault lasts */
     bool link_dirty;
     uint64_t released_term;
     int ready_now; /* index of the newest ready primary, -1 none yet */

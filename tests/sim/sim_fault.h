@@ -91,7 +91,9 @@ struct world;
     X(WAL_LOST, "wal-lost", HEALED)                     \
     X(RAN_ALONE, "ran-alone", HEALED)                   \
     X(DISK_STALL, "disk-stall", HEALED)                 \
-    X(LOAD, "load", HEALED)
+    X(LOAD, "load", HEALED)                             \
+    X(LIMP, "limp", HEALED)                             \
+    X(STATE_STALL, "state-stall", BY_ITSELF)
 enum fault_kind {
 #define X(name, text, end) FAULT_##name,
     FAULT_LIST(X)
@@ -234,6 +236,11 @@ void plan_other_disks_stall(struct world *w);
 void plan_lapse_in_stall(struct world *w);
 void plan_load(struct world *w);
 void plan_silence_follows(struct world *w);
+void plan_primary_limps(struct world *w);
+void plan_long_load(struct world *w);
+void plan_primary_state_stalls(struct world *w);
+void plan_all_states_stall(struct world *w);
+void plan_standby_state_stalls(struct world *w);
 void fault_begin(struct world *w, int f);
 void fault_heal(struct world *w, int f);
 void fault_moment(struct world *w, enum when when, int who);

@@ -38,6 +38,7 @@ struct disk {
     uint64_t generation; /* raised by every STORE */
     ns_t write_ns;       /* how long a STORE takes, mean */
     ns_t stalled_since, stalled_until;
+    bool spares_data; /* The data are on another disk, which the stall does not affect. */
 };
 
 /* ---- PostgreSQL ----------------------------------------------------------------------------------------------------- */
@@ -94,6 +95,7 @@ struct pg {
     bool hung;          /* answers nobody, confirms nothing (disk hangs) */
     bool halted;        /* ... because every process of it is: no answer can come */
     bool busy;          /* ... because of a load, which keeps its disk working */
+    bool limps;         /* ... but that disk is far too slow */
     bool exists;        /* a data directory */
     bool refuses;       /* its configuration: no start as a primary succeeds */
     bool forbids;       /* an operator's program: no promotion of it is allowed */

@@ -349,7 +349,10 @@ static void handle(struct world *w, const struct ev *e)
             writer_finish(w, e->who);
         break;
     case EV_STOP:
-        inv_i6_alive(w);
+        if (w->serves_from != NEVER)
+            inv_i14_serves(w);
+        else
+            inv_i6_alive(w);
         if (!w->done)
             world_push(w, w->now + MS(50), EV_STOP, 0, 0, 0, 0);
         break;

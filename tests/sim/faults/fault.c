@@ -256,14 +256,15 @@ static void hang(struct world *w, int i, bool on, bool halted)
 }
 
 /* The disk of the data and of the vote file completes nothing. */
-static void stall_disk(struct world *w, int i, ns_t lasts)
+static void stall_disk(struct world *w, int i, ns_t lasts, bool spares_data)
 {
     struct disk *d = &w->m[i].disk;
+    d->spares_data = spares_data;
     if (d->stalled_until <= w->now)
         d->stalled_since = w->now;
     if (d->stalled_until < w->now + lasts)
         d->stalled_until = w->now + lasts;
-    if (w->m[i].role == ROLE_DATABASE)
+    if (w->m[i].role == ROLE_DATABASE && !spares_data)
         hang(w, i, true, false);
     w->link_dirty = true;
 }
@@ -340,10 +341,13 @@ static void befall(struct world *w, const struct fault *f, int via)
         break;
     case FAULT_PG_HANG: hang(w, f->who, true, false); break;
     case FAULT_PG_HALT: hang(w, f->who, true, true); break;
-    case FAULT_DISK_STALL: stall_disk(w, f->who, f->lasts); break;
+    case FAULT_DISK_STALL: stall_disk(w, f->who, f->lasts, false); break;
+    case FAULT_STATE_STALL: stall_disk(w, f->who, f->lasts, true); break;
+    case FAULT_LIMP:
     case FAULT_LOAD:
         hang(w, f->who, true, false);
         m->pg.busy = true;
+        m->pg.limps = f->kind == FAULT_LIMP;
         m->busy_since = w->now;
         break;
     case FAULT_CUT_MEMBER ... FAULT_CUT_REPLICATION: cut(w, f, 1); break;
@@ -496,6 +500,7 @@ void fault_heal(struct world *w, int index)
         break;
     case FAULT_AGENT_CRASH_MID: m->crash_after = -1; break;
     case FAULT_DISK_STALL:
+    case FAULT_LIMP:
     case FAULT_LOAD:
     case FAULT_PG_HANG:
     case FAULT_PG_HALT:

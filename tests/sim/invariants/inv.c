@@ -13,7 +13,7 @@ void inv_reset(struct world *w)
     w->two_leases = w->early_votes = false;
     w->linked_since = NEVER;
     w->bearable = false;
-    w->harmless_from = NEVER;
+    w->harmless_from = w->serves_from = NEVER;
     w->released_term = 0;
     w->takeovers = w->promotions = 0;
     w->ready_now = -1;

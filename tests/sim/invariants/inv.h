@@ -37,6 +37,7 @@ void inv_i12_ready(struct world *w, int i);
 void inv_i13_observe(struct world *w);
 void inv_i13_event(struct world *w, int i, const struct emitted_event *e);
 void inv_i13_guard_kills(struct world *w, int i);
+void inv_i14_serves(struct world *w);
 /* write_lemmas.c */
 void lemma_grant_is_stored(struct world *w, int i, const struct frame *f, const struct heartbeat *h);
 void lemma_vote_is_stored(struct world *w, int i, const struct certificate *c);

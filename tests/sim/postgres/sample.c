@@ -71,7 +71,10 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
     }
     s->flush_us = 300;
     s->busy = p->busy;
-    if (m->disk.stalled_until > w->now)
+    s->loaded = p->busy && !p->limps;
+    if (m->disk.stalled_until > w->now && w->now - m->disk.stalled_since > SECONDS(4))
+        s->disk_findings = m->disk.spares_data ? PREFLIGHT_STATE_DISK : PREFLIGHT_DATA_DISK;
+    if (m->disk.stalled_until > w->now && !m->disk.spares_data)
         s->disk_test_ms = (uint32_t)((w->now - m->disk.stalled_since) / MS(1));
     inv_i13_observe(w);
     p->sample_due = false;

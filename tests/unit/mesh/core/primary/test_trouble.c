@@ -162,6 +162,89 @@ START_TEST(no_loss_is_suggested_while_the_primary_recovers)
 }
 END_TEST
 
+/* PostgreSQL works, and answers once in five seconds. */
+static void limp(struct rig *r, int seconds)
+{
+    r->pg.busy = true;
+    for (; seconds > 0 && !r->core->hold.failing; seconds -= 5) {
+        r->pg.answering = false;
+        wait_long(r, 4700);
+        r->pg.answering = true;
+        wait_long(r, 300);
+    }
+}
+
+START_TEST(a_reload_does_not_lengthen_a_freeze)
+{
+    struct rig *r = rig_running(DB1);
+    r->alive = 0;
+    r->pg.frozen = true;
+    wait_long(r, 2000);
+    ck_assert(is_spared(r));
+    r->pg.frozen_ms = GIVE_UP_FROZEN_MS;
+    wait_long(r, 1300);
+    ck_assert(!is_spared(r));
+}
+END_TEST
+
+START_TEST(a_primary_that_is_mostly_late_gives_up)
+{
+    struct rig *r = rig_running(DB1);
+    limp(r, 25);
+    ck_assert(r->core->hold.asking);
+    limp(r, 20);
+    ck_assert_ptr_eq(r->core->hold.failing, TROUBLE_OFTEN_LATE);
+    ck_assert_uint_eq(trouble_news_count_repeats(r->core), 1);
+}
+END_TEST
+
+START_TEST(lateness_is_not_chased)
+{
+    struct rig *r = rig_running(DB1);
+    r->core->news.repeats = 1;
+    r->core->news.silent_at = r->core->now;
+    limp(r, 70);
+    ck_assert(r->core->hold.asking);
+}
+END_TEST
+
+START_TEST(shared_lateness_is_not_held_against_the_primary)
+{
+    struct rig *r = rig_running(DB1);
+    r->beat[DB2].disk_ms = 1500;
+    limp(r, 50);
+    r->beat[DB2].disk_ms = 1;
+    limp(r, 20);
+    ck_assert(r->core->hold.asking);
+}
+END_TEST
+
+START_TEST(an_untested_disk_is_not_quick)
+{
+    struct rig *r = rig_running(DB1);
+    r->pg.answering = false;
+    r->beat[DB2].pg.preflight = PREFLIGHT_DISK_UNTESTED;
+    wait_long(r, 8000);
+    ck_assert(r->core->hold.asking);
+}
+END_TEST
+
+START_TEST(a_stall_that_blocks_no_commit_is_borne_for_a_minute)
+{
+    struct rig *r = rig_running(DB1);
+    int seconds = 0;
+    for (; seconds < 70 && !r->core->hold.failing; seconds++) {
+        r->core->disks.state_ms += 1000;
+        r->beat[DB2].pg.lsn = r->beat[DB3].pg.lsn = ++r->pg.lsn;
+        for (int i = 0; i < r->pg.n_standbys; i++)
+            r->pg.standbys[i].flush_lsn = r->pg.lsn;
+        wait_long(r, 1000);
+    }
+    ck_assert_int_gt(seconds, 60);
+    ck_assert_pstr_eq(r->core->hold.failing, "the state disk does not answer");
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("trouble");
@@ -176,5 +259,11 @@ int main(void)
     tcase_add_test(t, a_lost_host_does_not_damp);
     tcase_add_loop_test(t, a_pause_is_blamed_only_for_the_failover_that_it_caused, 0, 2);
     tcase_add_test(t, no_loss_is_suggested_while_the_primary_recovers);
+    tcase_add_test(t, a_reload_does_not_lengthen_a_freeze);
+    tcase_add_test(t, a_primary_that_is_mostly_late_gives_up);
+    tcase_add_test(t, lateness_is_not_chased);
+    tcase_add_test(t, shared_lateness_is_not_held_against_the_primary);
+    tcase_add_test(t, an_untested_disk_is_not_quick);
+    tcase_add_test(t, a_stall_that_blocks_no_commit_is_borne_for_a_minute);
     return suite_run(s);
 }

@@ -46,7 +46,7 @@ static uint32_t measure_after_ms(int ms)
 static uint64_t count_tests(void)
 {
     struct pg_work_disk disk;
-    pg_disk_test_describe(&test, PG_WORK_DISKS - 1, &disk);
+    pg_disk_test_describe(&test, PG_WORK_DISKS - 1, fence_now(), &disk);
     return disk.tests;
 }
 
@@ -54,7 +54,7 @@ static uint32_t run_test(int error)
 {
     uint64_t before = count_tests();
     flush_error = error;
-    pg_disk_test_request(&test);
+    pg_disk_test_request(&test, false);
     AWAIT(count_tests() > before);
     return measure_after_ms(0);
 }
@@ -70,7 +70,7 @@ START_TEST(a_disk_stalls_fails_and_recovers)
     ck_assert_int_eq(pthread_create(&thread, NULL, serve, NULL), 0);
 
     is_stalled = true;
-    pg_disk_test_request(&test);
+    pg_disk_test_request(&test, false);
     AWAIT(flushed_fd >= 0);
     ck_assert_uint_ge(measure_after_ms(9000), 9000);
     pg_disk_test_discount(&test, 8000, instant_add(fence_now(), span_ms(8000)));
@@ -80,11 +80,14 @@ START_TEST(a_disk_stalls_fails_and_recovers)
 
     ck_assert_uint_eq(run_test(EIO), PG_DISK_TEST_FAILED_MS);
     ck_assert_uint_eq(run_test(EROFS), PG_DISK_TEST_FAILED_MS);
-    ck_assert_uint_eq(run_test(ENOSPC), 0);
+    ck_assert_uint_lt(run_test(ENOSPC), 4000);
+    ck_assert_int_eq(test.results[0].error, ENOSPC);
     ck_assert_uint_lt(run_test(0), 4000);
 
     /* Only the second slow test in a row is followed by a rest, and that has a limit. */
-    run_test(ENOSPC);
+    do
+        run_test(0);
+    while (test.slow_ms >= 50);
     flush_ms = 300;
     run_test(0);
     ck_assert(!pg_disk_test_is_resting(&test, 1000, fence_now()));
@@ -98,7 +101,8 @@ START_TEST(a_disk_stalls_fails_and_recovers)
     pg_disk_test_release(&test);
     AWAIT(fcntl(flushed_fd, F_GETFD) < 0);
     ck_assert(pg_disk_test_is_resting(&test, 1000, test.ended));
-    ck_assert_uint_eq(run_test(0), 0);
+    run_test(0);
+    ck_assert_int_eq(test.results[0].error, ENOENT);
 
     pg_disk_test_end(&test);
     pthread_join(thread, NULL);

@@ -58,6 +58,7 @@ static const struct row {
      false,
      {.disks = {QUICK(90, 90, 900)}, .awaits_disk = true}},
     {"a suspended postmaster", PG_LATE_LOGIN, false, {.queued_us = 250000, .is_suspended = true}},
+    {"no counters", PG_LATE_WRITE, true, {.disks = {{.is_tested = true, .is_unmetered = true}}}},
     {"nothing is late", PG_LATE_NOTHING, false, {.queued_us = 250000}},
 };
 
@@ -81,11 +82,34 @@ START_TEST(the_first_counters_of_a_device_are_no_work)
 }
 END_TEST
 
+static const struct load_row {
+    const char *name;
+    bool is_load;
+    struct pg_work_reading growth;
+} load_rows[] = {
+    {"25 MB/s", true, {.disks = {STUCK(25, 25, 6250)}}},
+    {"300 IOPS", true, {.disks = {STUCK(75, 75, 600)}}},
+    {"3 MB/s", false, {.disks = {STUCK(9, 9, 750)}}},
+    {"100 IOPS", false, {.disks = {STUCK(25, 25, 400)}}},
+    {"a slow disk beside a fast one", false, {.disks = {QUICK(900, 900, 9000), STUCK(9, 9, 750)}}},
+    {"a slow disk beside busy processors", false, {.disks = {STUCK(9, 9, 750)}, .is_crowded = true}},
+    {"busy processors", true, {.disks = {QUICK(2, 2, 8)}, .is_crowded = true}},
+    {"no counters", true, {.disks = {{.is_tested = true, .is_unmetered = true}}}},
+};
+
+START_TEST(a_load_is_told_from_a_limping_disk)
+{
+    const struct load_row *row = &load_rows[_i];
+    EXPECT_INT(pg_work_is_load(&(struct pg_work_reading){0}, &row->growth, WINDOW_MS), row->is_load, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_work");
     TCase *tcase = suite_case(suite, "work");
     tcase_add_loop_test(tcase, work_is_seen, 0, ROWS(rows));
     tcase_add_test(tcase, the_first_counters_of_a_device_are_no_work);
+    tcase_add_loop_test(tcase, a_load_is_told_from_a_limping_disk, 0, ROWS(load_rows));
     return suite_run(suite);
 }

@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# Every cell of the manual's table "One sick member" is true. CELLS selects some, as in CELLS='standby/.*/hung'.
+# DEEP
+# LIMIT: 3600
+. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../disks.sh"
+. "$(dirname "$0")/../sickness.sh"
+live_begin sick_table
+run_cells "${CELLS:-[a-z/]*}"

@@ -1,0 +1,189 @@
+# shellcheck shell=bash disable=SC2154,SC2034 # The variables belong to lib.sh.
+# sickness.sh: runs the manual's table "One sick member" on one cluster. To be sourced after lib.sh and disks.sh.
+#
+#     run_cells PATTERN      runs the cells whose names, such as primary/state/hung, match the regular expression
+#
+# The sick member is always db1 or wit1, which have a disk for each resource. A cell makes one resource sick, and checks what
+# the table says. While the sickness lasts, it restarts the standbys, switches over, and crashes the primary.
+
+FOLLOW_UP_S=10 # Writes resume within this time after each of those steps.
+
+# Prints "NAME OUTCOME SECONDS STATUS" for each cell.
+list_cells() {
+    awk -F ' *[|] *' '/^## / { is_table = $0 == "## One sick member" }
+        is_table && $2 ~ /^(Primary|Standby|Witness)$/ {
+            split(tolower($3), resource, " ")
+            split(tolower($5), outcome, /[ ,.;]/)
+            gsub(/`/, "", $7)
+            n = split(tolower($4), sicknesses, ", ")
+            for (i = 1; i <= n; i++) print tolower($2) "/" resource[1] "/" sicknesses[i], outcome[1], $6 + 0, $7
+        }' "$LIVE_ROOT/docs/reference/faults.md"
+}
+
+# ---- the cluster ----
+
+bind_disks() { # host
+    local state=$work/mesh/$1/state
+    mount --bind "$work/$1-state/state" "$state" || return 1
+    [ "$1" != db1 ] || { touch "$state/postgresql.log" "$work/db1-log/log" && mount --bind "$work/db1-log/log" "$state/postgresql.log"; }
+}
+make_cluster() {
+    local name
+    member db1 database fra "wal_dir=$work/db1-wal/wal"
+    member db2 database ams
+    member db3 database ams
+    member wit1 witness lux
+    member wit2 witness lux
+    member app client -
+    live_network
+    unset 'MEMBERS[5]' # The application's host runs no member.
+    must 'each resource gets a disk' make_disks db1 db1-wal db1-state db1-log wit1-state
+
+    cat >"$work/archive" <<SCRIPT
+#!/bin/sh
+[ "\$(pwd)" = $work/db1/data ] || exit 0
+while [ -e $work/archive-hung ]; do sleep 1; done
+[ ! -e $work/archive-failing ]
+SCRIPT
+    chmod 755 "$work/archive"
+    live_init --set lease=2s --set pg.max_connections=30 --set pg.wal_recycle=off --set pg.archive_mode=on \
+        --set "pg.archive_command=$work/archive"
+    for name in db1 wit1; do
+        cp -a "$work/mesh/$name/state" "$work/$name-state/state"
+        bind_disks "$name"
+    done
+
+    start_all
+    must 'a cluster comes up from nothing' await 90 whole 2
+    must 'the application makes its table' make_ledger "$(primary)"
+    writer_start app --every-ms 50 --connect-ms 5000 --answer-ms 8000
+}
+
+# Only wit2 is asked, because the control socket of a sick member may lie on its sick disk.
+find_leader() { status wit2 | read_view primary; }
+is_led_by() { [ "$(find_leader)" = "$1" ]; }                             # server
+is_not_led_by() { [[ $(find_leader) =~ ^db. && ${BASH_REMATCH[0]} != "$1" ]]; } # server
+find_heir() { if is_led_by db2; then echo db3; else echo db2; fi; }
+is_synchronous() { [ "$(field wit2 ".joint == null and any(.sync.members[]; . == \"$1\")")" = true ] && is_standby "$1"; }
+switch_over() { is_led_by "$1" || pgmesh_as wit2 switchover --to "$1" >>"$work/log/switchover.txt" 2>&1; } # server
+is_named() { { pgmesh_as wit2 status || :; } >"$work/log/status.txt" 2>&1 && grep -q "$1: .*$2" "$work/log/status.txt"; }
+writes_resume() { await "$1" acks_after "${WRITER_LOGS[0]}" "$(clock)"; } # seconds
+
+# ---- sickness and cure ----
+
+fill_disk() { # disk
+    fallocate -l 5G "$work/$1/ballast" || cat /dev/zero >"$work/$1/ballast-rest" || :
+} 2>/dev/null
+take_connections() {
+    for _ in $(seq 30); do
+        in_net app "$PG_BIN/psql" -X "host=${ADDRESS[db1]} user=app application_name=crowd" -c 'SELECT pg_sleep(100)' &>/dev/null &
+        disown
+    done
+}
+make_sick() { # resource, sickness, disk
+    local leader
+    leader=$(find_leader)
+    case $1/$2 in
+    archive/*) touch "$work/archive-$2" ;;
+    port/hung) in_net db1 iptables -A INPUT -i eth0 -p tcp --dport 5432 --syn -j DROP ;;
+    port/failing) in_net db1 iptables -A INPUT -i eth0 -p tcp --dport 5432 --syn -j REJECT ;;
+    port/full) take_connections ;;
+    */hung) stall_disks "$3" ;;
+    */slow) slow_flushes 1500 "$3" ;;
+    */full) fill_disk "$3" ;;
+    */failing) fail_disks "$3" ;;
+    esac
+
+    # A server in use would soon need the resource.
+    case $1 in
+    wal | archive) (for _ in 1 2; do sql "$leader" 'SELECT pg_current_xact_id(), pg_switch_wal()'; done &>/dev/null &) ;;
+    data) (sql "$leader" CHECKPOINT &>/dev/null &) ;;
+    log) (sql db1 'SELECT 1 / 0' &>/dev/null &) ;;
+    esac
+}
+# A file system that has seen errors stays read-only until it is mounted again.
+reboot_host() { # host, disk
+    local device
+    device=$(findmnt -n -o SOURCE --mountpoint "$work/$2")
+    crash "$1" && umount -R "$work/mesh/$1/state" || return 1
+    # The open descriptor keeps the loop device attached.
+    # shellcheck disable=SC2094
+    { await 10 umount "$work/$2" && mount "$device" "$work/$2"; } <"$device" && bind_disks "$1" && start "$1"
+}
+cure() { # resource, sickness, disk, host
+    case $1/$2 in
+    archive/*) rm "$work/archive-$2" ;;
+    port/*) heal db1 ;;
+    */full) rm "$work/$3"/ballast* ;;
+    */failing) mend_disks "$3" && reboot_host "$4" "$3" ;;
+    *) mend_disks "$3" ;;
+    esac
+}
+
+# ---- one cell ----
+
+restart_standbys() {
+    local name
+    for name in db2 db3; do
+        is_led_by "$name" || { stop "$name" && start "$name" && await 20 sql "$name" 'SELECT 1' &>/dev/null; } || return 1
+        writes_resume "$FOLLOW_UP_S" || return 1
+    done
+}
+# A primary that cannot switch over is replaced within this time.
+move_to_heir() { await 80 switch_over "$(find_heir)" && writes_resume "$FOLLOW_UP_S"; }
+crash_leader() {
+    local leader status=0
+    await 30 is_synchronous "$(find_heir)" && leader=$(find_leader) && [ -n "$leader" ] && crash "$leader" || return 1
+    writes_resume "$FOLLOW_UP_S" || status=1
+    start "$leader"
+    return "$status"
+}
+# Like expect, and reports how long the step took and how long the application waited.
+check_step() { # name, command...
+    local since began=$SECONDS
+    since=$(clock)
+    if "${@:2}"; then ok "$1"; else not_ok "$1"; { pgmesh_as wit2 status || :; } 2>&1 | sed 's/^/# /'; fi
+    say "$((SECONDS - began)) s; the longest wait in ms: $(outage "$since" "$(clock)" 2>&1 || :)"
+}
+
+run_cell() { # name, outcome, seconds, words of the status
+    local role resource sickness host=db1 disk before named_s=20
+    IFS=/ read -r role resource sickness <<<"$1"
+    [ "$role" != witness ] || host=wit1
+    [ "$resource" != archive ] || named_s=80
+    disk=$host-$resource
+    [ "$resource" != data ] || disk=$host
+
+    if [ "$role" = primary ]; then await 30 switch_over db1; elif is_led_by db1; then await 30 switch_over db2; fi
+    must "$1: the cluster is healthy at first" await 60 settled 2
+    before=$(find_leader)
+    make_sick "$resource" "$sickness" "$disk"
+
+    [ "$2" != replaced ] || check_step "$1: the primary is replaced" await "$3" is_not_led_by db1
+    check_step "$1: writes go on" writes_resume "$3"
+    check_step "$1: status names the member and the resource" await "$named_s" is_named "$host" "$4"
+    [[ $4 != *disk* ]] || expect "$1: the cluster is not healthy" [ -z "$(field wit2 .healthy)" ]
+    [ "$2" = replaced ] || expect "$1: the primary stays" await 10 is_led_by "$before"
+
+    # Standbys that cannot connect again would leave nobody to switch over to.
+    [ "$2" = waits ] || check_step "$1: the standbys restart" restart_standbys
+    check_step "$1: a switchover" move_to_heir
+    check_step "$1: a crash of the primary" crash_leader
+
+    must "$1: the resource is repaired" cure "$resource" "$sickness" "$disk" "$host"
+    must "$1: the cluster heals" await 90 whole 2
+}
+
+run_cells() { # pattern
+    local cells cell name outcome seconds words
+    disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
+    mapfile -t cells < <(list_cells | grep -E "^($1) ")
+    must 'the table has such cells' [ "${#cells[@]}" -gt 0 ]
+
+    make_cluster
+    for cell in "${cells[@]}"; do
+        read -r name outcome seconds words <<<"$cell"
+        run_cell "$name" "$outcome" "$seconds" "$words"
+    done
+    prove
+}
