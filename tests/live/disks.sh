@@ -4,7 +4,7 @@
 #     disks_possible                 false, with the reason in SKIP, if this machine cannot make such disks
 #     make_disks HOST...             after live_begin, and before anything is put into the hosts' directories
 #     move_votes_to_disks HOST...    after live_init; an installation has the vote file on that disk, too
-#     stall_disks, throttle_disks, slow_flushes, mend_disks
+#     stall_disks, throttle_disks, slow_flushes, fail_disks, mend_disks
 #
 # A disk is ext4 on a loop device. Behind that is memory (disks/fuse_disk.c), so the machine's own disk plays no part.
 # make_disks replaces the trap of live_begin. A script with a trap of its own must call release_disks before live_end.
@@ -26,6 +26,7 @@ set_disk_limits() { # "STALLED IOPS MB/S FLUSH_MS", host...
 stall_disks() { set_disk_limits '1 0 0 0' "$@"; }                       # host...
 throttle_disks() { set_disk_limits "0 $(($1 * 12)) $1 0" "${@:2}"; }    # MB/s, each with 12 operations a second; host...
 slow_flushes() { set_disk_limits "0 0 0 $1" "${@:2}"; }                 # milliseconds, host...
+fail_disks() { set_disk_limits '2 0 0 0' "$@"; }                        # host...; every write and flush fails
 mend_disks() { set_disk_limits '0 0 0 0' "$@"; }                        # host...
 
 # A loop device keeps its settings for its next user, so release_disks puts them back.

@@ -3,8 +3,8 @@
  *     fuse_disk FILE CONTROL
  *
  * It mounts itself on FILE, and serves in the background until FILE is unmounted.  CONTROL is read before every request,
- * and holds four numbers: 1 to stall, operations a second, megabytes a second, and milliseconds for a flush.  0 means no
- * limit.  The program speaks the kernel's protocol itself, so it needs no library. */
+ * and holds four numbers: 1 to stall or 2 to fail all writes, operations a second, megabytes a second, and milliseconds
+ * for a flush.  0 means no limit.  The program speaks the kernel's protocol itself, so it needs no library. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -32,6 +32,8 @@ enum {
 static const int64_t DISK_BYTES = INT64_C(4) << 30;
 /* An idle disk saves up this much time, which makes up for sleeps that last too long. */
 static const double BURST_S = 0.05;
+
+enum { STALLS = 1, FAILS = 2 };
 
 struct limits {
     long stalled, iops, mb_per_s, flush_ms;
@@ -65,7 +67,7 @@ static void read_limits(struct disk *d)
 
 static void await_end_of_stall(struct disk *d)
 {
-    for (read_limits(d); d->limits.stalled; read_limits(d)) {
+    for (read_limits(d); d->limits.stalled == STALLS; read_limits(d)) {
         if (d->stalled_since_s == 0)
             d->stalled_since_s = read_clock_s();
         if (read_clock_s() - d->stalled_since_s > STALL_MAX_S)
@@ -111,6 +113,10 @@ static void serve_read(struct disk *d, const struct fuse_read_in *in)
 static void serve_write(struct disk *d, const struct fuse_write_in *in)
 {
     delay_transfer(d, in->offset, in->size);
+    if (d->limits.stalled == FAILS) {
+        send_reply(d, EIO, NULL, 0);
+        return;
+    }
     ssize_t n = pwrite(d->memory, in + 1, in->size, (off_t)in->offset);
     struct fuse_write_out out = {.size = (uint32_t)n};
     send_reply(d, n < 0 ? errno : 0, &out, n < 0 ? 0 : sizeof out);
@@ -121,7 +127,7 @@ static void serve_flush(struct disk *d)
     await_end_of_stall(d);
     if (d->limits.flush_ms)
         usleep((useconds_t)d->limits.flush_ms * 1000);
-    send_reply(d, 0, NULL, 0);
+    send_reply(d, d->limits.stalled == FAILS ? EIO : 0, NULL, 0);
 }
 
 /* A loop device asks only to discard or to zero a range, and a hole does both. */
