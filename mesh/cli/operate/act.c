@@ -57,6 +57,19 @@ static int check_takeover(struct order *o, const struct cluster_member *to, cons
     return EXIT_OK;
 }
 
+/* Such a primary could not even answer, and would carry out the command whenever its disk came back. */
+static int check_state_disk(struct order *o)
+{
+    enum { STALLED_MS = 3000 };
+    const struct view_member *m = view_find(&o->view, o->view.primary);
+    if (m == NULL || !(m->findings & PREFLIGHT_STATE_DISK) || FIELD_NUMBER(m->json, disk_ms, 0) < STALLED_MS)
+        return EXIT_OK;
+    return output_fail(&o->x->out, EXIT_REFUSED, text("cannot switch over from %s", m->name),
+                       "Its state disk is stalled, so it cannot store the change.",
+                       "It is replaced within about a minute if the other members can serve. \"pgmesh failover "
+                       "--allow-data-loss\" replaces it at once.");
+}
+
 /* A script is told of the successor's defects, and a person is asked too. */
 static bool accept_defects(struct order *o, const struct view_member *target, bool yes)
 {
@@ -164,7 +177,7 @@ int command_switchover(struct inspect *x)
         return output_fail(&x->out, EXIT_NO_PRIMARY, text("cannot switch over to %s", to),
                            "There is no primary to switch from.",
                            text("Use \"pgmesh failover --to %s\" instead.", to));
-    if ((code = check_takeover(&order, m, "switch over", false)) != EXIT_OK)
+    if ((code = check_takeover(&order, m, "switch over", false)) != EXIT_OK || (code = check_state_disk(&order)) != EXIT_OK)
         return code;
     const struct view_member *target = view_find(&order.view, m->member.name);
     const char *sorts = target == NULL ? NULL : versions_sort_differently(&order.view, target);

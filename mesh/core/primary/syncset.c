@@ -135,6 +135,14 @@ static bool stalled(const struct core *c, int i)
            instant_elapsed_least(c->now, since).ns > span_ms(heard ? STALLS * timeout_ms : timeout_ms).ns;
 }
 
+/* A server that does not answer may not serve its standbys either.  If it dropped them for that, nobody could replace it. */
+static bool is_kept_waiting(const struct core *c, int i)
+{
+    int m = member_index(c, decided(c)->databases[i]);
+    return !c->sample.answering && m >= 0 && peer_fresh(c, m, span_ms(c->set.lease_ms)) &&
+           c->peers[m].beat.pg.phase == PG_RECOVERY;
+}
+
 /* Notes since when each database has been streaming, or gone. */
 void syncset_sampled(struct core *c)
 {
@@ -145,7 +153,7 @@ void syncset_sampled(struct core *c)
         bool up = standby_row(c, decided(c)->databases[i]) != NULL;
         u->came[i] |= up;
         bool could = c->sample.phase == PG_PRIMARY; /* while our own server is down nobody is to blame for not streaming */
-        if (up == u->up[i] && !instant_is_never(u->since[i]) && (up || could))
+        if (up == u->up[i] && !instant_is_never(u->since[i]) && (up || (could && !is_kept_waiting(c, i))))
             continue;
         u->up[i] = up;
         u->since[i] = c->now;

@@ -41,13 +41,25 @@ static uint32_t find_sound_members(const struct core *c)
     return mask;
 }
 
+static bool is_standby(const struct core *c, int i)
+{
+    return i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.pg.phase == PG_RECOVERY;
+}
+
+static bool has_standby(const struct core *c)
+{
+    for (int i = 0; i < c->n_members; i++)
+        if (is_standby(c, i))
+            return true;
+    return false;
+}
+
 /* Under strict, a successor commits nothing unless it has enough standbys without this server. */
 static bool could_commit_without_us(const struct core *c)
 {
     uint32_t standbys = 0;
     for (int i = 0; i < c->n_members; i++)
-        standbys += i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) &&
-                    c->peers[i].beat.pg.phase == PG_RECOVERY && database_confirms(c, i);
+        standbys += is_standby(c, i) && database_confirms(c, i);
     return decided(c)->durability != DURABILITY_STRICT || standbys > decided(c)->sync[0].k;
 }
 
@@ -130,7 +142,7 @@ static void observe_lateness(struct core *c, int64_t late_ms)
 
     bool is_open = w->is_ailing && takeover_is_open_to(c, UINT32_MAX) && could_commit_without_us(c);
     bool is_sound = is_open && takeover_is_open_to(c, find_sound_members(c));
-    if (w->is_ailing && !is_sound)
+    if ((w->is_ailing || !instant_is_never(w->stalled)) && !is_sound)
         w->unsound = c->now;
     if (is_open && !is_sound) /* The others are slow too, so the cause is probably shared. */
         w->lateness = (struct lateness){0};
@@ -162,8 +174,11 @@ void trouble_observe(struct core *c, int64_t silent_ms)
     bool is_late = is_writable && !give_up_disk_is_quick(silent_ms, 0, c->set.answer_timeout_ms);
     bool is_stalled = is_writable && find_longest_wait(c, &why) > c->set.answer_timeout_ms / 2;
     keep_since(c, &w->stalled, is_stalled);
-    c->speech.beat_now |= (is_late || is_stalled) && !w->is_ailing;
-    w->is_ailing = is_late || is_stalled;
+
+    /* The voters' tests delay the votes on slow disks, which is not worth it if nobody could take over. */
+    bool is_ailing = is_late || (is_stalled && has_standby(c));
+    c->speech.beat_now |= is_ailing && !w->is_ailing;
+    w->is_ailing = is_ailing;
 
     observe_lateness(c, is_late ? silent_ms : 0);
     if (is_late && !c->hold.failing)

@@ -176,6 +176,7 @@ bool station_start(struct station *s, struct problem *err)
     s->write.mark = number;
     s->errands = (struct errands){.job.mark = number, .owner = s, .state_dir = c->state_dir};
     s->past = (struct station_past){.write.mark = number, .flush.mark = number, .read.mark = number};
+    s->state_disk = s->log_disk = (struct station_disk){.job.mark = number};
     s->past.unflushed_since = instant_never();
     s->cluster_text = file_read(c->cluster_file, FILE_TEXT, FILE_TEXT_MAX, NULL, NULL);
     s->store = (struct store){.dir_fd = -1, .lock_fd = -1};
@@ -226,7 +227,7 @@ void station_stop(struct station *s)
 bool station_is_busy(const struct station *s)
 {
     return s->write.is_busy || s->errands.first != NULL || station_backups_are_busy(s) ||
-           station_past_is_busy(s);
+           station_past_is_busy(s) || s->state_disk.job.is_busy || s->log_disk.job.is_busy;
 }
 
 /* The lock is kept while a write runs, so that no later start can be overtaken by it. */
@@ -331,6 +332,7 @@ static void add_own_errands(struct station *s, instant now)
 
 void station_tend_files(struct station *s, instant now)
 {
+    station_tend_disks(s, now);
     do {
         if (s->running)
             add_own_errands(s, now);

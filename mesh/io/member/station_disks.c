@@ -9,7 +9,7 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/member/loop_state.h"
 
-enum { CALM_EVERY_MS = 10000, ALERT_EVERY_MS = 1000, WAIT_STEP_MS = 250, NEW_TERM_MS = 3000 };
+enum { CALM_EVERY_MS = 10000, ALERT_EVERY_MS = 1000, WAIT_STEP_MS = 250 };
 
 static void test_state_disk(void *arg)
 {
@@ -54,16 +54,14 @@ static int64_t count_ms(instant now, instant since)
     return span_to_ms(instant_elapsed_least(now, since));
 }
 
-static bool is_test_due(const struct core *c, const struct station_disk *disk, instant now)
+static bool is_test_due(const struct station *s, const struct station_disk *disk, instant now)
 {
     int64_t since_ms = count_ms(now, disk->began);
     if (disk->health.finding != 0 || lateness_count(&disk->health.lateness, 3) > 0)
         return since_ms >= ALERT_EVERY_MS;
 
     /* A flush would delay those of a failover, so the test is put off for a while. */
-    bool is_failing_over = verdict_promises(c->judged.verdict, decided(c)->durability) ||
-                           count_ms(now, c->hold.began) < NEW_TERM_MS;
-    return since_ms >= (is_failing_over ? 2 * CALM_EVERY_MS : CALM_EVERY_MS);
+    return since_ms >= (station_expects_election(s, now) ? 2 * CALM_EVERY_MS : CALM_EVERY_MS);
 }
 
 /* Returns how long the disk's current test has waited, in coarse steps. */
@@ -74,7 +72,7 @@ static uint32_t tend_disk(struct station *s, struct station_disk *disk, job_func
     if (instant_is_never(disk->began) || (s->core->pause.ended_now && disk->health.finding == 0))
         disk->began = now;
 
-    if (!disk->job.is_busy && is_test_due(s->core, disk, now)) {
+    if (!disk->job.is_busy && is_test_due(s, disk, now)) {
         disk->began = now;
         disk->dir_fd = s->store.dir_fd;
         workers_submit(s->loop->chores, &disk->job, test, disk);
