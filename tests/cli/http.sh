@@ -161,6 +161,8 @@ config 'nor what pgmesh sets itself' 400 "$admin" '{"postgresql":{"parameters":{
 config 'a parameter that is a list' 400 "$admin" '{"postgresql":{"parameters":{"work_mem":["64MB"]}}}'
 config 'one that is named twice' 400 "$admin" '{"postgresql":{"parameters":{"work_mem":"1MB","WORK_MEM":"2MB"}}}'
 config 'a setting of Patroni'\''s' 400 "$admin" '{"ttl":30}'
+config 'the same beside a parameter' 400 "$admin" '{"ttl":30,"postgresql":{"use_slots":true,"parameters":{"work_mem":"8MB"}}}'
+verdict 'is named' says '.error.message | test("ttl.*postgresql.use_slots")'
 config 'a parameter' 409 "$admin" '{"postgresql":{"parameters":{"work_mem":"64MB"}}}'
 verdict 'that a member may not know' says '.error.message | test("db1 must be reachable")'
 config 'a pause, as patronictl asks for it: no primary' 503 "$operator" '{"pause":true}'

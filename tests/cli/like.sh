@@ -26,7 +26,7 @@ verdict 'a file that the new host has not is told of' grep -q 'pg_hba_file is no
 verdict 'a long command is taken over whole' has "copy_command = '$long'" db2
 verdict 'the port is the same' has 'pg_port = 5433' db2
 verdict 'the passwords are the same' cmp etc/db1/pg.pass db2/pg.pass
-run "${add[@]}" "db3,database,fra,$net.8:7400,pg_hba='local all all peer'" --set pg.max_connections=500 --set data_dir=/srv/pg --out db3
+run "${add[@]}" "db3,database,fra,$net.8:7400,pg_hba='local all all peer'" --set "pg.max_connections = '500' # pasted" --set data_dir=/srv/pg --out db3
 verdict 'what is said goes before it' has 'pg.max_connections = 500' db3
 verdict 'so does the data directory' has 'data_dir = /srv/pg' db3
 run "${add[@]}" "db7,database,fra,$net.12:7400,pg=$net.12:5434" --out db7

@@ -9,7 +9,6 @@
 #include "mesh/cli/operate/hba_rules.h"
 #include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/lint.h"
-#include "mesh/io/config/config_line.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/config/parameter_text.h"
 #include "mesh/io/system/pg_install.h"
@@ -68,21 +67,6 @@ static void read_name(char name[static CONFIG_PARAMETER_NAME_SIZE], const char *
     snprintf(name, CONFIG_PARAMETER_NAME_SIZE, "%.*s", n < CONFIG_PARAMETER_NAME_SIZE ? (int)n : 0, start);
 }
 
-/* A line that begins with "pg." comes from node.conf, where a backslash between quotes is an ordinary character. */
-static const char *read_value(char value[static PGCONF_VALUE_SIZE], const char *name, const char *word,
-                              const char *rest)
-{
-    struct config_line line;
-    bool is_quoted = *text_skip_blanks(rest) == '\'' && strchr(rest, '\n') == NULL;
-    if (!is_quoted ||
-        config_line_read(&line, word, word + strlen(word), CONFIG_LINE_NODE) != CONFIG_LINE_SET ||
-        strncmp(line.name, "pg.", 3) != 0)
-        return parameter_text_read(value, name, rest);
-
-    snprintf(value, PGCONF_VALUE_SIZE, "%s", line.value);
-    return NULL;
-}
-
 /* Reads an argument such as "max_connections=300", or a line of postgresql.conf. */
 static int read_word(struct inspect *x, const char *word, bool set)
 {
@@ -98,7 +82,7 @@ static int read_word(struct inspect *x, const char *word, bool set)
     if (code != EXIT_OK)
         return code;
 
-    const char *why = sign != NULL ? read_value(value, name, word, sign + 1) : NULL;
+    const char *why = sign != NULL ? parameter_text_read(value, name, word) : NULL;
     if (why != NULL)
         return output_fail(&x->out, EXIT_REFUSED, text("invalid value for \"%s\"", name), why,
                            text("Quote the value as in postgresql.conf: pgmesh set \"%s = 'VALUE'\"", name));

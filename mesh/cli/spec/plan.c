@@ -8,6 +8,7 @@
 #include "mesh/cli/common/output.h"
 #include "mesh/io/cluster/cluster.h"
 #include "mesh/io/util/file.h"
+#include "mesh/io/config/parameter_text.h"
 #include "mesh/io/util/text.h"
 #include "policy/quorum.h"
 
@@ -198,7 +199,18 @@ bool plan_set(struct plan *p, const char *assignment, struct problem *err)
     size_t name = strcspn(assignment, "=");
     const char *value = assignment + name + 1;
     size_t n = strlen(value);
-    if (strncmp(assignment, "pg.", 3) != 0) { /* as in begins() */
+    char parameter[PGCONF_VALUE_SIZE];
+    if (strncmp(assignment, "pg.", 3) == 0) {
+        const char *option = text("%.*s", (int)without_blanks(assignment, name), assignment);
+        const char *why = parameter_text_read(parameter, option + 3, assignment);
+        if (why != NULL) {
+            problem_fact(err, "--set: invalid value for \"%s\"", option);
+            problem_detail(err, "%s", why);
+            return problem_hint(err, "Enclose the value in single quotes, as in node.conf.");
+        }
+        value = parameter;
+        n = strlen(value);
+    } else { /* as in begins() */
         value = text_skip_blanks(value);
         n = without_blanks(value, strlen(value));
         bool quoted = n > 1 && value[0] == '"' && memchr(value + 1, '"', n - 1) == value + n - 1;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "mesh/io/config/config_line.h"
 #include "mesh/io/util/text.h"
 
 static const char AMBIGUOUS[] = "A # or a final semicolon could end the value, or be part of it.";
@@ -74,7 +75,7 @@ static const char *read_pasted(char *value, const char *name)
     return NULL;
 }
 
-const char *parameter_text_read(char value[static PGCONF_VALUE_SIZE], const char *name, const char *text)
+static const char *read_value(char value[static PGCONF_VALUE_SIZE], const char *name, const char *text)
 {
     char line[PGCONF_VALUE_SIZE];
     const char *start = text_skip_blanks(text);
@@ -103,4 +104,22 @@ const char *parameter_text_read(char value[static PGCONF_VALUE_SIZE], const char
 
     memcpy(value, line, n + 1);
     return start == text ? read_typed(value, name) : read_pasted(value, name);
+}
+
+const char *parameter_text_read(char value[static PGCONF_VALUE_SIZE], const char *name, const char *argument)
+{
+    const char *sign = strchr(argument, '=');
+    if (sign == NULL)
+        return "The equal sign is missing.";
+
+    /* A line that begins with "pg." comes from node.conf, where a backslash between quotes is an ordinary character. */
+    struct config_line line;
+    if (strncmp(text_skip_blanks(argument), "pg.", 3) == 0 && *text_skip_blanks(sign + 1) == '\'' &&
+        strchr(sign, '\n') == NULL &&
+        config_line_read(&line, argument, sign + strlen(sign), CONFIG_LINE_NODE) == CONFIG_LINE_SET) {
+        snprintf(value, PGCONF_VALUE_SIZE, "%s", line.value);
+        return NULL;
+    }
+
+    return read_value(value, name, sign + 1);
 }

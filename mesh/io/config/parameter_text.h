@@ -7,7 +7,7 @@
 
 #include "mesh/io/config/pgconf.h"
 
-/* `text` is what follows the equal sign.  Returns NULL, or a sentence that says why the text is refused. */
-const char *parameter_text_read(char value[static PGCONF_VALUE_SIZE], const char *name, const char *text);
+/* Returns NULL, or a sentence that says why the argument is refused. */
+const char *parameter_text_read(char value[static PGCONF_VALUE_SIZE], const char *name, const char *argument);
 
 #endif

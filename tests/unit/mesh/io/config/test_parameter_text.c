@@ -27,6 +27,7 @@ static const struct row {
     {"search_path", " # none", NULL},
     {"cluster_name", "'it''s \\'a\\' \\\\ \\101 # b'", "it's 'a' \\ A # b"},
     {"cluster_name", "it's # ours", "it's # ours"},
+    {"pg.cluster_name", " 'a\\b' # from node.conf", "a\\b"},
     {"cluster_name", "a#1", "a#1"},
     {"cluster_name", "a #1", NULL},
     {"cluster_name", "'''", NULL},
@@ -40,9 +41,10 @@ static const struct row {
 
 START_TEST(value_is_read_or_refused)
 {
-    char value[PGCONF_VALUE_SIZE];
+    char value[PGCONF_VALUE_SIZE], argument[256];
     const struct row *row = &rows[_i];
-    const char *why = parameter_text_read(value, row->name, row->text);
+    snprintf(argument, sizeof argument, "%s=%s", row->name, row->text);
+    const char *why = parameter_text_read(value, row->name, argument);
     ck_assert_pstr_eq(why == NULL ? value : NULL, row->value);
 }
 END_TEST
