@@ -23,6 +23,7 @@
 #include "node/pg/hand.h"
 #include "node/routing/observer.h"
 #include "node/pg/state/pg_config.h"
+#include "node/pg/state/pg_revoked.h"
 #include "node/routing/promote_program.h"
 #include "node/routing/route_hook.h"
 
@@ -400,7 +401,7 @@ static void on_roster(void *arg)
     if (a->hand) {
         static struct parameters parameters;
         parameters_of_roster(&parameters, &a->folder->roster);
-        hand_members(a->hand, members, n);
+        hand_members(a->hand, members, n, pg_revoked_update(&a->folder->cluster, a->folder->addresses));
         hand_parameters(a->hand, &parameters);
     }
     if (a->observer)
@@ -438,6 +439,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
     static struct parameters parameters;
     parameters_of_roster(&parameters, &a->folder->roster);
     setup.parameters = &parameters;
+    pg_revoked_update(&a->folder->cluster, a->folder->addresses);
     a->hand = hand_open(&setup, err);
     *calls = (struct loop_hand){.arg = a,
                                 .lease = on_lease,

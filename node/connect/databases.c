@@ -58,6 +58,9 @@ bool hand_member_update(struct hand_member *members, unsigned n, const struct ha
     bool changed = false;
     for (struct hand_member *m = members; m < members + n; m++) {
         const struct hand_member *now = hand_member_find(news, n_news, m->id);
+        bool removed = now == NULL;
+        changed = __atomic_exchange_n(&m->removed, removed, __ATOMIC_ACQ_REL) != removed || changed;
+
         for (unsigned i = 0; now && i < HAND_HOSTS; i++) {
             /* A name that the roster has dropped keeps its address until the next reload. */
             const char *host = hand_member_host(m, i), *first = hand_member_ip(now, host, 0);

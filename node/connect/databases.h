@@ -21,7 +21,13 @@ struct hand_member {
     /* The IP addresses of those hosts in mesh, pg and pg_other that are names; NULL: none.  Unlike the rest they
      * change while other threads read them, so they are swapped atomically and point to text that is never freed. */
     const char *ips[HAND_HOSTS][2];
+    bool removed; /* It has left the roster.  This changes too, so read it with hand_member_is_removed(). */
 };
+
+static inline bool hand_member_is_removed(const struct hand_member *m)
+{
+    return __atomic_load_n(&m->removed, __ATOMIC_ACQUIRE);
+}
 
 /* Its PostgreSQL by way 0 or 1: over the first network or the second. */
 static inline const struct address *hand_member_at(const struct hand_member *m, unsigned way)
@@ -41,12 +47,12 @@ static inline const char *hand_member_ip(const struct hand_member *m, const char
             return __atomic_load_n(&m->ips[i][which], __ATOMIC_ACQUIRE);
     return which == 0 ? host : NULL;
 }
-/* Where to connect to that host of the member, without a lookup.  While its address is not known this is the broadcast
- * address, which TCP refuses at once. */
+/* Where to connect to that host of the member, without a lookup.  While its address is not known, and once it is removed and
+ * must get no password from us, this is the broadcast address, which TCP refuses at once. */
 static inline const char *hand_member_dial(const struct hand_member *m, const char *host)
 {
     const char *ip = hand_member_ip(m, host, 0);
-    return ip ? ip : "255.255.255.255";
+    return ip && !hand_member_is_removed(m) ? ip : "255.255.255.255";
 }
 /* The one with that id; NULL: it is not among them. */
 static inline const struct hand_member *hand_member_find(const struct hand_member *members, size_t n,
@@ -62,7 +68,7 @@ unsigned hand_member_databases(const struct cluster *c, struct hand_member *out)
 struct folder;
 /* The same with the IP addresses that are known for their host names.  For one thread only. */
 unsigned hand_member_resolved(const struct folder *f, struct hand_member *out);
-/* Takes the IP addresses of the n `members` from `news`; true if any has changed. */
+/* Takes the IP addresses of the n `members` from `news`, and marks those as removed that it lacks; true if any has changed. */
 bool hand_member_update(struct hand_member *members, unsigned n, const struct hand_member *news,
                         unsigned n_news);
 /* Appends those of `more` that are not among the *n `members` (room for MEMBERS_MAX); false: there were none.  Other threads

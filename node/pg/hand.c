@@ -46,7 +46,7 @@ enum { STACK_BYTES = 256 * 1024, LEAVE_TICK_MS = 5 };
 
 /* ---- orders -------------------------------------------------------------------------------------------------------- */
 
-void hand_members(struct hand *h, const struct hand_member *members, unsigned n)
+void hand_members(struct hand *h, const struct hand_member *members, unsigned n, bool revoked)
 {
     uint8_t known = h->setup.n_members;
     if (hand_member_add(h->setup.members, &known, members, n)) {
@@ -58,10 +58,8 @@ void hand_members(struct hand *h, const struct hand_member *members, unsigned n)
         atomic_store(&h->conf_news, true); /* primary_conninfo */
         eventfd_write(h->wake, 1);
     }
-    uint32_t removed = 0;
-    for (unsigned i = 0; i < h->setup.n_members; i++)
-        removed |= hand_member_find(members, n, h->setup.members[i].id) ? 0 : 1u << i;
-    atomic_store(&h->members_removed, removed);
+    if (revoked)
+        atomic_store(&h->members_news, true);
 }
 
 void hand_parameters(struct hand *h, const struct parameters *parameters)

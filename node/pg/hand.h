@@ -30,8 +30,8 @@ bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_
 /* Only what PostgreSQL thinks of the parameters and pg_hba lines, for a member of another host. */
 bool hand_check_settings(const struct config *c, struct problem *err);
 
-/* Databases that came to the cluster since: those that are known already stay as they are. */
-void hand_members(struct hand *h, const struct hand_member *members, unsigned n);
+/* Passes on the present database servers.  `revoked` is the result of pg_revoked_update(). */
+void hand_members(struct hand *h, const struct hand_member *members, unsigned n, bool revoked);
 
 /* What is set for the whole cluster by now.  PostgreSQL is asked first, and keeps what it had where it refuses. */
 void hand_parameters(struct hand *h, const struct parameters *parameters);

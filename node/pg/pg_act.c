@@ -22,6 +22,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/clone/pg_clone_old.h"
 #include "node/pg/bootstrap/pg_roles_repair.h"
+#include "node/pg/bootstrap/pg_access.h"
 #include "node/pg/health/pg_contents.h"
 #include "node/pg/replication/pg_retain_wal.h"
 #include "node/pg/failover/pg_seal.h"
@@ -116,17 +117,6 @@ static enum pg_goal_kind meaning(struct hand *h)
     return pg_step_find_meaning(&h->goal, find_standing(h));
 }
 
-/* A new database copies from the primary, so it must be let in. */
-static void admit_members(struct hand *h)
-{
-    struct problem why = {0};
-    h->members_unwritten = !pg_config_write_hba(h, &why);
-    if (h->members_unwritten)
-        log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
-    else
-        pg_process_reload(h);
-}
-
 static void idle(struct hand *h, enum pg_state state)
 {
     int tick_ms = PG_PERFORM_TICK_MS;
@@ -158,16 +148,15 @@ static void idle(struct hand *h, enum pg_state state)
     }
     bool serves = (state == STATE_PRIMARY && commands_primary(h->goal.kind)) ||
                   (state == STATE_RECOVERY && h->reached && h->goal.kind != GOAL_SEAL);
-    if (serves && atomic_exchange(&h->members_news, false))
-        admit_members(h);
+    if (serves || (state == STATE_RECOVERY && pg_access_is_revoking()))
+        pg_access_follow_roster(h);
     if (serves && atomic_exchange(&h->conf_news, false))
         pg_parameters_write(h);
     if (serves && atomic_exchange(&h->reload, false))
         pg_process_reload(h);
     if (serves && instant_due_any(fence_now(), h->upkeep_at)) {
         h->upkeep_at = instant_add(fence_now(), span_ms(UPKEEP_MS));
-        if (h->members_unwritten)
-            admit_members(h);
+        pg_access_follow_passwords(h);
         if (h->parameters.unwritten)
             pg_parameters_write(h);
         pg_commit_library_find_installed(h);

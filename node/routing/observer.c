@@ -197,15 +197,6 @@ static void ask(struct observer *o, int i, const struct routing *route)
     }
 }
 
-/* Its successor may be the primary, at the same address. */
-static bool was_replaced(const struct observer *o, int i)
-{
-    for (int k = i + 1; k < o->setup.n_members; k++)
-        if (strcmp(o->setup.members[k].name, o->setup.members[i].name) == 0)
-            return true;
-    return false;
-}
-
 /* A session that is kept open survives a change of the firewall, so only a new connection shows whether applications
  * could use this standby.  The test never waits, because the primary must be asked on time. */
 static void test_standby(struct observer *o, int i)
@@ -248,7 +239,9 @@ static void *run(void *arg)
         }
         if (all && o->setup.n_members) { /* one of the others at a time: a dead host costs one timeout */
             turn = (turn + 1) % o->setup.n_members;
-            if (o->setup.members[turn].id != primary && !was_replaced(o, turn))
+            if (hand_member_is_removed(&o->setup.members[turn]))
+                pg_observer_hang_up(&o->conn[turn]);
+            else if (o->setup.members[turn].id != primary)
                 ask(o, turn, &route);
             others = instant_add(clock_now(), span_ms(OTHERS_EVERY_MS / o->setup.n_members));
         }

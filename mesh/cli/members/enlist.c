@@ -271,6 +271,8 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
         code = give_place(o, e, newcomer->member.id, m->name);
     if (rootkey_was_refused(o, code) && cluster_member(&o->cluster, newcomer->member.id) == NULL)
         make_remove(e->plan.out); /* Its key belongs to nobody, and would be in the way of the next attempt. */
+    if (code == EXIT_OK && e->replaces != MEMBER_NONE)
+        revocation_name_secrets(o, text("the old %s", m->name), m->role);
     if (code != EXIT_OK)
         invitation_undo(o, &e->invitation, root);
     else if (e->invitation.valid_s)
@@ -430,10 +432,17 @@ int enlist_revoke(struct order *o, struct inspect *x, const char *name, const st
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(o, name, false, &code);
+    if (m == NULL)
+        return code;
+
+    const struct member old = m->member;
     json_auto_t *pending = NULL;
-    if (m != NULL && (code = rootkey_revoke(o, root_key, m->member.id)) == EXIT_OK &&
-        (code = revocation_confirm(o, name, &pending)) == EXIT_OK)
-        output_text(&x->out, 2, "the member's certificate is revoked%s",
-                    revocation_is_everywhere(pending) ? ": every member refuses its key" : "");
-    return code;
+    if ((code = rootkey_revoke(o, root_key, old.id)) != EXIT_OK ||
+        (code = revocation_confirm(o, name, &pending)) != EXIT_OK)
+        return code;
+
+    output_text(&x->out, 2, "the member's certificate is revoked%s",
+                revocation_is_everywhere(pending) ? ": every member refuses its key" : "");
+    revocation_name_secrets(o, name, old.role);
+    return EXIT_OK;
 }

@@ -221,6 +221,9 @@ static int remove_site(struct order *o, const char *site)
     output_json(&o->x->out, json_pack("{s:s, s:s, s:s, s:b, s:O}", "command", "hosts", "cluster",
                                       o->cluster.name, "site", site, "revoked", 1, "pending_on", pending));
     output_tone(&o->x->out, TONE_GOOD, 2, "The join tokens of site %s are revoked.", site);
+    output_notice(
+        &o->x->out, "the site's hosts still know their applications' passwords, and any PgBouncer password",
+        "To keep them out of PostgreSQL, change those passwords, or the rules with \"pgmesh hba\".");
     return EXIT_OK;
 }
 

@@ -365,7 +365,8 @@ static int removal(struct inspect *x, const char *name, const struct rootkey *ro
         return code;
     if (root_key->file != NULL)
         return enlist_revoke(&order, x, name, root_key);
-    output_notice(&x->out, "the member's certificate is still valid: the member can connect, but cannot vote",
+    output_notice(&x->out, "the member's certificate is still valid: the member can connect, but cannot vote, "
+                           "and keeps any access to PostgreSQL",
                   "To lock the member out, run the command again with --root-key FILE, which revokes the "
                   "certificate.");
     return EXIT_OK;

@@ -295,6 +295,7 @@ static int remove_person(struct inspect *x, const struct person *p)
     output_text(&x->out, 2, "the key of %s is revoked%s", p->name,
                 revocation_is_everywhere(pending) ? ": members no longer accept its commands" : "");
     tell_parameters_of(&order, &m->member);
+    revocation_name_secrets(&order, p->name, m->member.role);
     if (admins_of(&order.cluster, m->member.id) == 0)
         output_notice(
             &x->out,

@@ -59,3 +59,23 @@ int revocation_confirm(struct order *o, const char *name, json_t **pending)
         code = report_behind(o, name, FIELD(answer, behind), pending);
     return code;
 }
+
+static const char *describe_secrets(enum role role)
+{
+    if (role == ROLE_DATABASE)
+        return "the passwords of pgmesh, pgmesh_replication, pgmesh_rewind and pgmesh_observer (pg.pass), the password hashes "
+               "in its copy of the data, and any TLS key, backup credentials, webhook address or operator key on that host";
+    if (role == ROLE_OBSERVER)
+        return "the password of pgmesh_observer (pg.pass), and any PgBouncer password, webhook address or operator key on that host";
+    if (role == ROLE_WITNESS)
+        return "any webhook address or operator key on that host, but no PostgreSQL password";
+    if (role == ROLE_ADMIN)
+        return "any site key that this admin created, and any HTTP token or client certificate";
+    return "any HTTP token or client certificate";
+}
+
+void revocation_name_secrets(struct order *o, const char *name, enum role role)
+{
+    output_notice(&o->x->out, text("%s still knows these secrets: %s", name, describe_secrets(role)),
+                  "If they could be misused, change them as described in docs/runbooks/stolen-key.md.");
+}

@@ -10,6 +10,9 @@
  * On success, *pending is a new array of their names, or JSON null if the member is too old to tell. */
 int revocation_confirm(struct order *o, const char *name, json_t **pending);
 
+/* Names the secrets that a revoked member or operator still knows. */
+void revocation_name_secrets(struct order *o, const char *name, enum role role);
+
 static inline bool revocation_is_everywhere(const json_t *pending)
 {
     return json_is_array(pending) && json_array_size(pending) == 0;

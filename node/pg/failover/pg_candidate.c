@@ -110,7 +110,7 @@ static void test_candidate(struct hand *h, const struct hand_member *to, struct 
 static void visit_member(struct hand *h, unsigned i, struct candidate_tests *tests)
 {
     const struct hand_member *to = &h->setup.members[i];
-    bool is_removed = atomic_load(&h->members_removed) >> i & 1;
+    bool is_removed = hand_member_is_removed(&h->setup.members[i]);
 
     hand_edit(h);
     bool is_in_service = h->sample.phase == PG_PRIMARY || h->sample.upstream != MEMBER_NONE;

@@ -96,11 +96,10 @@ bool pg_slots_leave(struct hand *h)
 static int find_reader(const struct hand *h, const char *name)
 {
     char slot[PG_APPLICATION_SIZE];
-    uint32_t removed = atomic_load(&h->members_removed);
     for (unsigned i = 0; i < h->setup.n_members; i++) {
         const struct hand_member *m = &h->setup.members[i];
         pg_config_slot(slot, m->id);
-        if (strcmp(slot, name) == 0 && m->id != h->setup.self && m->pg.host[0] && !(removed >> i & 1))
+        if (strcmp(slot, name) == 0 && m->id != h->setup.self && m->pg.host[0] && !hand_member_is_removed(m))
             return (int)i;
     }
     return -1;
@@ -123,6 +122,16 @@ static void watch_vacuum(struct hand *h, uint32_t holding)
                 h->setup.members[i].name, h->setup.members[i].name);
 }
 
+/* Ends the session that uses a former member's slot, from whichever address it comes. */
+static bool release_slot(struct hand *h, const char *name)
+{
+    char sql[256];
+    snprintf(sql, sizeof sql,
+             "SELECT pg_terminate_backend(active_pid, 500) FROM pg_replication_slots WHERE slot_name = '%s'",
+             name);
+    return pg_conn_is_true(h, pg_conn_cache_control(h), sql, ASK_MS);
+}
+
 void pg_slots_keep(struct hand *h)
 {
     char sql[256], slot[PG_APPLICATION_SIZE];
@@ -143,7 +152,7 @@ void pg_slots_keep(struct hand *h)
         int reader = find_reader(h, name);
         snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT %s", name);
         if (reader < 0) {
-            if (!pg_conn_bool(have, row, "active") &&
+            if ((!pg_conn_bool(have, row, "active") || release_slot(h, name)) &&
                 pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true))
                 log_event(LOG_LEVEL_INFO, "slot_removed",
                           "dropping replication slot \"%s\": its standby is no longer a member", name);

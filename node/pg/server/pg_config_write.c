@@ -12,6 +12,7 @@
 #include "mesh/io/system/pg_install.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_hba_gate.h"
+#include "node/pg/state/pg_revoked.h"
 #include "node/pg/server/pg_config_fallback.h"
 #include "node/connect/pg_tls.h"
 #include "node/connect/pg_tls_cert.h"
@@ -273,6 +274,18 @@ static bool write_ident(struct hand *h, const char *folder, const char *map, str
     return ok;
 }
 
+static size_t reject_revoked(char *text, size_t size)
+{
+    struct text rules = {calloc(1, PG_REVOKED_TEXT_SIZE), PG_REVOKED_TEXT_SIZE, 0};
+    if (rules.at == NULL)
+        return 0;
+
+    pg_revoked_put_rules(&rules);
+    size_t n = pg_hba_add_first(text, size, rules.at);
+    free(rules.at);
+    return n;
+}
+
 /* Writes the user name maps first, because the rules refer to them. */
 static bool write_rules(struct hand *h, const char *folder, const char *rules, bool decodes, struct problem *err)
 {
@@ -281,10 +294,12 @@ static bool write_rules(struct hand *h, const char *folder, const char *rules, b
     if (!read_lines(h, h->config->pg_hba_file,
                     h->config->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : "pg_hba.conf", &adopted, err))
         return false;
-    char *room = make_room(adopted, strlen(rules), &size, err);
+    char *room = make_room(adopted, strlen(rules) + PG_REVOKED_TEXT_SIZE, &size, err);
     size_t n =
         room ? pg_config_hba(room, size, h->config, h->setup.members, h->setup.n_members, adopted, decodes)
              : 0;
+    if (n > 0)
+        n = reject_revoked(room, size);
     if (n > 0 && h->closed)
         n = pg_hba_close(room, size);
     if (n > 0)

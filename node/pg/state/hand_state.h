@@ -195,8 +195,7 @@ struct hand {
     _Atomic bool conf_refused; /* PostgreSQL runs, and would not start again with its configuration */
     _Atomic uint32_t cancels_taken; /* the sample's cancelled_waits that the core has last dealt with */
     _Atomic bool slots_lack;   /* a standby without the copy of a logical slot; a primary with one that stays behind */
-    _Atomic uint32_t members_removed;   /* bit i: setup.members[i] has left the cluster */
-    _Atomic uint32_t slots_hold_vacuum; /* bit i: its slot has held VACUUM back for a while, in its absence */
+    _Atomic uint32_t slots_hold_vacuum; /* bit i: the slot of setup.members[i] has held VACUUM back for a while, in its absence */
     _Atomic bool refused_news; /* PostgreSQL refused what our roles may do: they want to be put right */
     _Atomic bool socket_gone;  /* PostgreSQL's socket is not to be had: we ask over TCP */
     _Atomic pid_t postmaster;  /* 0: none; the worker sets it, others read it to know our server from a stranger's */

@@ -37,6 +37,8 @@ static void put_members(struct text *t, const struct hand_member *members, size_
 {
     for (size_t i = 0; i < n; i++) {
         const struct hand_member *m = &members[i];
+        if (hand_member_is_removed(m))
+            continue;
         for (unsigned k = 0; k < m->n_mesh; k++)
             put_member(t, m, m->mesh[k].host, e);
         for (unsigned way = 0; way < PG_ADDRESSES_MAX && hand_member_at(m, way)->host[0]; way++) {
@@ -110,6 +112,8 @@ static void put_certificates(struct text *t, const struct config *c, const struc
     bool listed = false;
     for (size_t i = 0; i < n; i++) {
         char before[ADDRESS_HOST_SIZE] = "";
+        if (hand_member_is_removed(&members[i]))
+            continue;
         put_certificate(t, members[i].name);
         listed = listed || strcmp(own, members[i].name) == 0;
         for (unsigned way = 0; way < PG_ADDRESSES_MAX && hand_member_at(&members[i], way)->host[0]; way++) {

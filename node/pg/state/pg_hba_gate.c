@@ -29,6 +29,12 @@ size_t pg_hba_close(char *text, size_t size)
     return insert_at(text, size, cluster && cluster < own ? cluster : own, GATE);
 }
 
+size_t pg_hba_add_first(char *text, size_t size, const char *rules)
+{
+    char *first = strstr(text, "\nhost");
+    return first != NULL ? insert_at(text, size, first + 1, rules) : 0;
+}
+
 size_t pg_hba_add_rules(char *text, size_t size, const char *rules)
 {
     if (rules[0] == '\0')

@@ -16,6 +16,9 @@ size_t pg_hba_close(char *text, size_t size);
 /* Removes the rejecting rules.  Returns false if the text has none. */
 bool pg_hba_open(char *text);
 
+/* Inserts `rules` before all other rules for the network.  Returns the new length, or 0 if they do not fit. */
+size_t pg_hba_add_first(char *text, size_t size, const char *rules);
+
 /* Inserts the cluster-wide `rules` after pgmesh's own rules, which they therefore cannot override, and before
  * this host's.  Call it after pg_hba_close().  Returns the new length, or 0 if the rules do not fit. */
 size_t pg_hba_add_rules(char *text, size_t size, const char *rules);

@@ -34,7 +34,7 @@ enum { CONNECT_MS = 2000, CHECKPOINTS_MS = 5000, ASK_MS = 1000, EXPIRY_S = 3600 
 static PGconn *connect_standby(struct hand *h, unsigned i)
 {
     const struct hand_member *m = &h->setup.members[i];
-    if (m->id == h->setup.self || !m->pg.host[0] || (atomic_load(&h->members_removed) >> i & 1))
+    if (m->id == h->setup.self || !m->pg.host[0] || hand_member_is_removed(m))
         return NULL;
     return pg_conn_open(h, PG_CONN_REWIND, m, CONNECT_MS, true, NULL, NULL, 0);
 }

@@ -1,0 +1,130 @@
+/* pg_access.c: see pg_access.h. */
+#include "node/pg/bootstrap/pg_access.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/clock.h"
+#include "node/pg/bootstrap/pg_roles.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_revoked.h"
+
+enum {
+    ASK_MS = 2000,
+    AGAIN_MS = 5000,
+    RELOAD_S = 10, /* PostgreSQL has loaded new rules after this time. */
+    LOGIN_S = 600, /* the highest authentication_timeout */
+    PASS_MAX = 65536
+};
+
+/* A client that connected under the old rules can finish its login minutes later, so one search for sessions is not enough.
+ * Sessions that begin after `closed_s` stay, because only a rule of the user's can have admitted them. */
+static struct {
+    unsigned count;   /* the pg_revoked_count() that the rules reflect */
+    int64_t closed_s; /* wall clock; 0 if no such session can be left */
+    instant again_at;
+} revocation;
+
+bool pg_access_is_revoking(void)
+{
+    return revocation.closed_s != 0 || revocation.count != pg_revoked_count();
+}
+
+static void write_rules(struct hand *h)
+{
+    struct problem why = {0};
+    unsigned count = pg_revoked_count();
+
+    h->members_unwritten = !pg_config_write_hba(h, &why);
+    if (count != revocation.count)
+        revocation.closed_s = clock_wall_us() / 1000000 + RELOAD_S;
+    if (h->members_unwritten) {
+        log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
+        return;
+    }
+
+    pg_process_reload(h);
+    revocation.count = count;
+}
+
+static void end_sessions(struct hand *h)
+{
+    static char sql[PG_REVOKED_TEXT_SIZE];
+    struct text t = {sql, sizeof sql, 0};
+    text_put(&t,
+             "SELECT usename, client_addr, pg_terminate_backend(pid) FROM pg_stat_activity"
+             " WHERE backend_start < to_timestamp(%" PRId64 ") AND (",
+             revocation.closed_s);
+    pg_revoked_put_condition(&t);
+    text_put(&t, ")");
+
+    PGresult *ended = pg_conn_query(h, pg_conn_cache_control(h), sql, ASK_MS, true);
+    for (int row = 0; row < PQntuples(ended); row++)
+        log_event(LOG_LEVEL_WARNING, "session_revoked",
+                  "ending a session of role %s from %s: that member is revoked",
+                  pg_conn_text(ended, row, "usename"), pg_conn_text(ended, row, "client_addr"));
+
+    bool is_none_left = PQresultStatus(ended) == PGRES_TUPLES_OK && PQntuples(ended) == 0;
+    if (is_none_left && clock_wall_us() / 1000000 > revocation.closed_s + LOGIN_S)
+        revocation.closed_s = 0;
+    PQclear(ended);
+}
+
+void pg_access_follow_roster(struct hand *h)
+{
+    bool has_news = atomic_exchange(&h->members_news, false);
+    if (!has_news && !instant_due_any(fence_now(), revocation.again_at))
+        return;
+
+    if (has_news || h->members_unwritten)
+        write_rules(h);
+    if (revocation.closed_s != 0)
+        end_sessions(h);
+    revocation.again_at = instant_add(fence_now(), span_ms(AGAIN_MS));
+}
+
+/* An editor may be in the middle of writing the file. */
+static bool has_all_passwords(struct hand *h)
+{
+    static const char *const roles[] = {"pgmesh", "pgmesh_replication", "pgmesh_rewind", "pgmesh_observer"};
+    char password[PG_ROLES_PASSWORD_SIZE];
+    bool has_all = true;
+
+    for (size_t i = 0; has_all && i < sizeof roles / sizeof *roles; i++)
+        has_all = pg_roles_read_password(h, roles[i], password, NULL);
+    explicit_bzero(password, sizeof password);
+    return has_all;
+}
+
+static void free_secret(char *secret)
+{
+    if (secret != NULL)
+        explicit_bzero(secret, strlen(secret));
+    free(secret);
+}
+
+void pg_access_follow_passwords(struct hand *h)
+{
+    char *wanted = file_read(h->config->pg_pass_file, FILE_SECRET, PASS_MAX, NULL, NULL);
+    char *copy = pg_config_read_file(h, "pgmesh.pass", NULL);
+    const char *text = wanted != NULL ? wanted + file_mark(wanted, strlen(wanted)) : "";
+
+    bool has_changed = text[0] != '\0' && copy != NULL && strcmp(text, copy) != 0;
+    if (has_changed && has_all_passwords(h) &&
+        pg_config_file_write(h, h->config->data_dir, "pgmesh.pass", text, strlen(text), NULL)) {
+        log_event(LOG_LEVEL_INFO, "passwords_changed", "applying the changed password file \"%s\"",
+                  h->config->pg_pass_file);
+
+        /* pg_roles_repair() sets the passwords, and tries until it succeeds. */
+        h->roles.term = 0;
+        h->roles.check_at = instant_never();
+    }
+
+    free_secret(wanted);
+    free_secret(copy);
+}
