@@ -10,6 +10,8 @@
 #include "node/pg/wal/pg_wal_trust.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
+#include "node/pg/datadir/pg_host_only.h"
+#include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/pg_data_goal.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/replication/pg_delayed.h"
@@ -215,6 +217,8 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
                          "timeline %u",
                          control.timeline);
     }
+    const struct wal_folder wal = pg_archive_wal_folder(h);
+    pg_host_only_return_wal(&wal, hand_sample(h).system_id);
     struct pg_config_state s = {.sealed = sealed,
                                 .plain = h->start_failed,
                                 .delay_ms = pg_delayed_wanted_ms(h),

@@ -1,5 +1,6 @@
-/* doctor_data.c: what lies beside the data directory and is the operator's to delete. */
+/* doctor_data.c: what pgmesh keeps beside the data directory. */
 #include <dirent.h>
+#include <fnmatch.h>
 #include <ftw.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -44,6 +45,17 @@ static bool is_kept_directory(const char *rest)
                                          strspn(rest + 5, "0123456789") == strlen(rest + 5));
 }
 
+static const struct {
+    const char *suffix, *contents, *advice;
+} others[] = {
+    {".saved", "logs, WAL and other files saved before a rewind, a clone or an upgrade",
+     "Remove what you do not need. The archive may lack the WAL in it."},
+    {".beside*", "a restored copy", "Remove it with \"pgmesh restore --beside --remove\"."},
+    {".pgmesh-test*", "the copy of a test restore", "pgmesh removes it when the test ends."},
+    {".new*", "an unfinished clone, upgrade or restore", "pgmesh uses or removes it."},
+    {".old.drop", "data that has been replaced", "pgmesh removes it."},
+};
+
 static void tell_kept(struct doctor *d, const char *path, const char *rest, bool tight)
 {
     enum finding level = tight ? FINDING_WARN : FINDING_NOTE;
@@ -65,6 +77,13 @@ static void tell_kept(struct doctor *d, const char *path, const char *rest, bool
             "pgmesh never deletes it. Remove it when you no longer need it. On the primary, \"pgmesh restore "
             "--undo --dry-run\" names the directory that an undo needs.");
     }
+
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        if (fnmatch(others[i].suffix, rest, 0) == 0 && count_folders(path) > 0)
+            doctor_say(
+                d, "disk", level,
+                text("%s contains %s (%s)", path, others[i].contents, text_bytes((long long)tree_size(path))),
+                others[i].advice);
 }
 
 void doctor_debian(struct doctor *d)

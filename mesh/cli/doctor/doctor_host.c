@@ -172,7 +172,7 @@ static const char question[] =
     "'wal_log_hints','data_checksums','wal_keep_size','max_wal_senders','max_replication_slots','synchronous_commit',"
     "'restore_command','max_slot_wal_keep_size','fsync','full_page_writes','wal_level','hot_standby','archive_mode',"
     "'recovery_min_apply_delay','max_connections','superuser_reserved_connections','archive_command',"
-    "'archive_library','sync_replication_slots')),"
+    "'archive_library','archive_timeout','sync_replication_slots')),"
     "'archiver', (SELECT json_build_object('failed_wal', last_failed_wal, 'fails', last_failed_time IS NOT NULL"
     " AND last_failed_time >= coalesce(last_archived_time, '-infinity')) FROM pg_stat_archiver),"
     "'overrides', COALESCE((SELECT json_agg(o) FROM (SELECT COALESCE(r.rolname, '') AS role,"
@@ -350,8 +350,11 @@ static void archive(struct doctor *d, const json_t *a)
             text("WAL from %s to %s is missing from the archive",
                  json_string_value(json_array_get(missing, 0)),
                  json_string_value(json_array_get(missing, 1))),
-            "The old primary had not archived this WAL, and no server has a copy. A restore of an older "
-            "backup stops there, so take a base backup now.");
+            "The old primary had not archived this WAL; \"pgmesh status\" tells whether a server may have it. A "
+            "restore of an older backup stops there, so take a base backup now.");
+    if (told && !is(a, "archive_mode", "off") && d->config.archive_within_ms == 0 && is(a, "archive_timeout", "0"))
+        say(d, FINDING_NOTE, "a commit is not archived until its WAL segment is full, which can take hours",
+            "Set archive_within = 60s in node.conf on every database server, and reload.");
 }
 
 /* What may lose commits, or fill a disk. */

@@ -112,7 +112,8 @@ static const struct {
     const char *name, *value;
     bool if_adopted; /* on an adopted server, TLS would change which of its pg_hba rules match */
 } on_when_new[] = {{"pg_tls_self_signed", "on", false}, {"hold_commits", "on", false},
-                   {"switchover_on_stop", "on", true}, {"scrub_every", "7d", true}};
+                   {"switchover_on_stop", "on", true}, {"scrub_every", "7d", true},
+                   {"archive_within", "60s", true}};
 enum { ON_WHEN_NEW = sizeof on_when_new / sizeof *on_when_new };
 
 static void node_conf_print(FILE *out, const struct plan *p, const struct plan_member *m, bool is_new)

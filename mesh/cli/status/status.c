@@ -3,6 +3,7 @@
 
 #include "mesh/cli/common/show.h"
 #include "mesh/cli/common/status_host.h"
+#include "mesh/io/client/archive_summary.h"
 #include "mesh/io/client/follow_summary.h"
 #include "mesh/io/client/backup_summary.h"
 #include "mesh/io/client/status_fault.h"
@@ -105,10 +106,15 @@ void status_print(struct output *o, const struct view *v)
         output_blank(o);
         print_hosts(o, v);
     }
-    if (*backup_summary_describe_last(v) != '\0') {
+    const struct view_member *primary = view_find(v, v->primary);
+    const char *archived = archive_summary_describe_time(primary);
+    if (*archived != '\0' || *backup_summary_describe_last(v) != '\0')
         output_blank(o);
+    if (*archived != '\0')
+        output_text(o, 2, "Commits archived up to: %s (%s)", archived,
+                    v->serving ? archive_summary_describe_age(primary) : "as last reported");
+    if (*backup_summary_describe_last(v) != '\0')
         output_text(o, 2, "Last good backup: %s", backup_summary_describe_last(v));
-    }
     if (*backup_summary_describe_test(v) != '\0')
         output_text(o, 2, "Last proven restore: %s", backup_summary_describe_test(v));
     if (FIELD_IS(v->json, goal, pg_goal_name(GOAL_CLONE)) && *FIELD_TEXT(v->json, detail) != '\0') {

@@ -162,8 +162,12 @@ static void put_server(struct text *t, const struct view *v)
               (double)FIELD_NUMBER(archive, wait_s, 0));
         gauge(t, "pgmesh_archive_waiting_bytes", "Size of the unarchived WAL.",
               (double)FIELD_NUMBER(archive, bytes, 0));
-        gauge(t, "pgmesh_archive_missing", "Whether the archive has a gap that no server can fill.",
+        gauge(t, "pgmesh_archive_missing", "Whether the archive has a gap that the primary has not been able to fill.",
               json_is_array(FIELD(archive, missing)));
+        int64_t archived_s = self ? clock_parse(FIELD_TEXT(self->json, archived_until)) / 1000000 : 0;
+        if (archived_s > 0)
+            gauge(t, "pgmesh_archived_until_seconds", "Unix time up to which commits are archived; absent if unknown.",
+                  (double)archived_s);
         if (FIELD_NUMBER(archive, kept_bytes, 0) > 0)
             gauge(t, "pgmesh_archive_kept_bytes", "Maximum amount of unarchived WAL that standbys retain.",
                   (double)FIELD_NUMBER(archive, kept_bytes, 0));

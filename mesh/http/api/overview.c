@@ -1,6 +1,7 @@
 #include "mesh/http/api/overview.h"
 
 #include "mesh/http/model/last_hour.h"
+#include "mesh/io/client/archive_summary.h"
 #include "mesh/io/client/backup_summary.h"
 #include "mesh/io/client/status_fault.h"
 #include "mesh/io/client/status_warnings.h"
@@ -35,16 +36,6 @@ static json_t *headline_json(const struct view *v)
                      json_text_or_null(status_fault_describe_writes(v)), "failover_possible", e.who != NULL);
 }
 
-/* "up to date", "3 min late"; null: there is none, or nobody serves. */
-static json_t *archive_json(const struct view_member *primary)
-{
-    if (primary == NULL || primary->archive_wait_s < 0)
-        return json_null();
-    return json_text_or_null(primary->archive_wait_s == 0 && !(primary->findings & PREFLIGHT_ARCHIVE_LATE)
-                                 ? "up to date"
-                                 : text("%s behind", text_duration(primary->archive_wait_s * 1000)));
-}
-
 static void add_facts(json_t *out, const struct view *v)
 {
     const struct view_member *primary = v->serving ? view_find(v, v->primary) : NULL;
@@ -61,7 +52,8 @@ static void add_facts(json_t *out, const struct view *v)
     json_object_set_new(out, "connections", json_number_or_null(primary != NULL ? primary->connections : -1));
     json_object_set_new(out, "connections_max",
                         json_number_or_null(primary != NULL ? primary->connections_max : -1));
-    json_object_set_new(out, "archive", archive_json(primary));
+    json_object_set_new(out, "archive", json_text_or_null(archive_summary_describe_age(primary)));
+    json_object_set_new(out, "archived_until", json_text_or_null(archive_summary_describe_time(primary)));
     json_object_set_new(out, "backup", json_text_or_null(backup_summary_describe_last(v)));
     json_object_set_new(out, "fault", json_text_or_null(status_fault_describe(v)));
     json_object_set_new(out, "lease_ms", json_number_or_null(v->lease_ms));

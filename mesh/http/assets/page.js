@@ -69,7 +69,8 @@ const steady = m => ({ ...m, hears: 0, last_heard: m.heard ? '' : m.last_heard }
 const failover = o => o.paused ? 'PAUSED' : o.failover_possible === false ? 'not possible now' : 'automatic';
 const facts = o => [['primary', o.primary ? o.primary + ' (' + o.site + ')' : 'no primary'], ['votes', o.votes + ' of ' + o.voters],
   ['synchronous standbys', o.confirms], ['connections', o.connections == null ? '' : o.connections + ' of ' + o.connections_max],
-  ['archive', o.archive || ''], ['last good backup', o.backup || ''],
+  ['archive', o.archive || ''], ['commits archived up to', o.archived_until || ''],
+  ['last good backup', o.backup || ''],
   ['term', o.term], ['failover', failover(o)],
   ...(o.hosts || []).map(h => ['hosts in ' + h.site, (h.tone === 'warn' ? '! ' : '') + h.text])].filter(f => f[1] !== '');
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "mesh/io/client/archive_summary.h"
 #include "mesh/io/client/fault_tolerance.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/format.h"
@@ -33,11 +34,8 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
 {
     const json_t *server = m->is_self ? FIELD(v->json, server) : NULL;
     const json_t *slot = FIELD(server, slot);
-    const json_t *archive = FIELD(server, archive), *missing = FIELD(archive, missing);
-    if (f->bit == PREFLIGHT_ARCHIVE_GAP && json_array_size(missing) == 2)
-        return text(
-            "WAL from %s to %s is missing in the archive, and no server has it: take a base backup now",
-            json_string_value(json_array_get(missing, 0)), json_string_value(json_array_get(missing, 1)));
+    if (f->bit == PREFLIGHT_ARCHIVE_GAP)
+        return archive_summary_describe_gap(v, m);
     if (f->bit == PREFLIGHT_SLOT_WAL && json_is_object(slot))
         return text("replication slot \"%s\" is retaining %s of WAL", FIELD_TEXT(slot, name),
                     text_bytes(FIELD_NUMBER(slot, wal_bytes, 0)));
@@ -93,8 +91,9 @@ static void add_connect_failures(json_t *list, const struct view_member *m)
 
     json_array_foreach(FIELD(m->json, connect_failures), i, failure)
     {
-        json_array_append_new(list, json_sprintf("%s cannot connect to PostgreSQL on %s: %s",
-                                                 FIELD_TEXT(failure, from), m->name, FIELD_TEXT(failure, reason)));
+        json_array_append_new(list,
+                              json_sprintf("%s cannot connect to PostgreSQL on %s: %s",
+                                           FIELD_TEXT(failure, from), m->name, FIELD_TEXT(failure, reason)));
     }
 }
 

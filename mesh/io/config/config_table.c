@@ -61,6 +61,7 @@ const struct config_option config_options[] = {
     {"copy_from", CONFIG_CHOICE, AT(copy_from), "standby", 0, 0, "standby|primary", PG, "the preferred source of a clone; the primary is used if no standby is up to date"},
     {"copy_rate", CONFIG_SIZE, AT(copy_rate), "0", 0, 1024, "MB", PG, "the maximum speed of a clone in MB per second; 0 means no limit"},
     {"copy_command", CONFIG_TEXT, AT(copy_command), "", 0, 0, NULL, PG, "a command that clones the server instead of pg_basebackup (docs/guides/backup.md#clone-from-a-backup)"},
+    {"archive_within", CONFIG_TIME, AT(archive_within_ms), "0ms", 0, 86400000, NULL, PG, "how long a commit may stay in an incomplete WAL segment if archiving is on; 0ms sets no limit, and \"pgmesh init\" sets 60s (docs/guides/backup.md#the-age-of-the-archive)"},
     {"scrub_every", CONFIG_TIME, AT(scrub_every_ms), "0ms", 0, 2073600000, NULL, PG, "the time between two searches for damaged pages; 0ms disables them, and \"pgmesh init\" sets 7d (docs/guides/maintenance.md#damaged-pages)"},
     {"scrub_rate", CONFIG_SIZE, AT(scrub_rate), "8", 1, 1024, "MB", PG, "the maximum speed of a search for damaged pages in MB per second"},
     {"pg_hba", CONFIG_HBA, AT(hba), "", 0, 0, NULL, PG, "one line of pg_hba.conf; can be repeated"},

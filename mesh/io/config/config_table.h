@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { CONFIG_OPTIONS_MAX = 96 };
+enum { CONFIG_OPTIONS_MAX = 128 };
 
 /* What a profile chooses in place of an option's default. */
 struct config_choice {

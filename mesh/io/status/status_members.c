@@ -232,10 +232,20 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
         FIELD_SET(out, xid_age, json_integer(h->xid_age));
     if (h->long_transactions[0])
         FIELD_SET(out, long_transactions, status_text(h->long_transactions));
-    bool counted = h->connections_max > 0 && s->presence != MEMBER_SILENT && (primary || h->pg.phase == PG_RECOVERY);
+    bool counted =
+        h->connections_max > 0 && s->presence != MEMBER_SILENT && (primary || h->pg.phase == PG_RECOVERY);
     FIELD_SET(out, connections, counted ? json_integer(h->connections) : json_null());
     FIELD_SET(out, connections_max, counted ? json_integer(h->connections_max) : json_null());
     FIELD_SET(out, archive_wait_s, h->archive_late ? json_integer(h->archive_late - 1) : json_null());
+    static const char *const gap_causes[] = {"", WORD(gap, not_found), WORD(gap, unasked),
+                                             WORD(gap, no_room)};
+    char archived[CLOCK_TEXT_SIZE] = "";
+    if (h->archived_s != 0 && h->archived_s <= UINT32_MAX)
+        clock_print(archived, (int64_t)h->archived_s * 1000000);
+    FIELD_SET(out, archived_until, json_text_or_null(archived));
+    FIELD_SET(out, archive_age_s, archived[0] ? json_integer(h->archive_age_s) : json_null());
+    FIELD_SET(out, archive_gap_cause,
+              json_text_or_null(h->gap_cause <= GAP_NO_ROOM ? gap_causes[h->gap_cause] : ""));
 }
 
 /* "outside": a database that was taken out of the record, or has no place in it yet. */

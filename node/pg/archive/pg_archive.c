@@ -10,6 +10,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"
+#include "node/pg/archive/pg_archive_age.h"
 #include "node/pg/archive/pg_archive_check.h"
 #include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/state/hand_state.h"
@@ -33,6 +34,7 @@ enum {
     DOUBT_MS = 15000,    /* how long a new primary waits to ask the former one what it had archived */
     WATCH_MS = 5000,
     LATE_S = 60,
+    SURVEY_MAX = 1 << 17,
     FAILS_S = 3,     /* an archiving delay that counts as failure; PostgreSQL has tried three times by then */
     KEPT_MARGIN = 2, /* segments by which fetch_older() stays below the slot's limit, as WAL keeps arriving */
 };
@@ -72,7 +74,37 @@ struct archive {
     instant filled;
     bool told_unfilled;
     instant watched;
+    struct archive_age age;
 };
+
+/* The segments before number `end` that are in pg_wal, as one bit for each, the newest first. */
+struct survey {
+    uint64_t end;
+    uint32_t segment_bytes;
+    uint8_t present[SURVEY_MAX / 8];
+};
+
+static void survey_file(void *arg, const struct wal_file *f)
+{
+    struct survey *s = arg;
+    uint64_t back = s->end - 1 - wal_number(f->place, s->segment_bytes);
+
+    if (!f->history && back < SURVEY_MAX)
+        s->present[back / 8] |= (uint8_t)(1 << back % 8);
+}
+
+/* Returns the position from which we have every segment up to position `end`.  WAL that we keep for a gap may be
+ * older still. */
+static uint64_t find_first_segment(const struct wal_folder *wal, uint64_t end, uint32_t segment_bytes)
+{
+    struct survey s = {.end = wal_number(end, segment_bytes), .segment_bytes = segment_bytes};
+    uint64_t n = 0;
+
+    wal_each(wal, survey_file, &s);
+    while (n < SURVEY_MAX && s.present[n / 8] >> n % 8 & 1)
+        n++;
+    return wal_place_of(s.end - n, segment_bytes);
+}
 
 /* ---- the primary's last answer ------------------------------------------------------------------------- */
 
@@ -121,13 +153,22 @@ static bool has_tenure(struct hand *h, uint32_t timeline)
     return last && strtoul(last, NULL, 10) == timeline;
 }
 
-static bool begin_tenure(struct hand *h, uint32_t timeline)
+/* The marker tells a returning server which WAL it need not save.  Without it, that server merely saves more. */
+static bool begin_tenure(struct archive *a, uint32_t timeline, lsn_t lsn)
 {
-    char text[32];
+    char text[64];
+
+    if (!pg_archive_mark_replace(a->h, WAL_ARCHIVED_NONE, NULL))
+        return false;
+    if (has_tenure(a->h, timeline))
+        return true;
+
+    uint64_t first = find_first_segment(&a->wal, wal_place(lsn, a->segment_bytes), a->segment_bytes);
+    snprintf(text, sizeof text, PG_ARCHIVE_SINCE "%08X%016" PRIX64, (unsigned)timeline, first);
+    pg_archive_mark_replace(a->h, PG_ARCHIVE_SINCE, text);
+
     snprintf(text, sizeof text, "1 %u\n", (unsigned)timeline);
-    return pg_archive_mark_replace(h, WAL_ARCHIVED_NONE, NULL) &&
-           (has_tenure(h, timeline) || pg_process_note(h, "tenure", text) ||
-            pg_archive_mark_fail("hand.tenure"));
+    return pg_process_note(a->h, "tenure", text) || pg_archive_mark_fail("hand.tenure");
 }
 
 static bool end_tenure(struct hand *h)
@@ -236,37 +277,17 @@ static bool ask_primary(struct archive *a, const struct hand_member *up, struct 
     return told;
 }
 
-struct survey {
-    const struct wal_folder *wal;
-    uint64_t first; /* the position of the oldest segment, or UINT64_MAX */
-    bool waits;     /* Some segment is ready to be archived. */
-};
-
-static void survey_file(void *arg, const struct wal_file *f)
-{
-    struct survey *s = arg;
-    s->first = !f->history && f->place < s->first ? f->place : s->first;
-    s->waits = s->waits || (!f->history && wal_status(s->wal, f->name) == WAL_STATUS_READY);
-}
-
-static struct survey survey_segments(struct hand *h)
-{
-    struct wal_folder wal = pg_archive_wal_folder(h);
-    struct survey s = {.wal = &wal, .first = UINT64_MAX};
-    wal_each(&wal, survey_file, &s);
-    return (struct survey){.first = s.first, .waits = s.waits};
-}
-
 /* Fetches from the primary the unarchived WAL that is older than our oldest segment.  A clone lacks that WAL,
  * which would be lost with the primary.  At most as much is fetched as a slot would retain. */
 static void fetch_older(struct archive *a, const struct hand_member *up, uint64_t open, uint64_t end)
 {
-    uint64_t kept = a->kept_bytes / a->segment_bytes, first = survey_segments(a->h).first;
+    uint64_t kept = a->kept_bytes / a->segment_bytes,
+             first = find_first_segment(&a->wal, end, a->segment_bytes);
     struct wal_range range = {wal_number(open, a->segment_bytes), wal_number(end, a->segment_bytes),
                               a->segment_bytes};
     if (a->kept_bytes && range.to - range.from + KEPT_MARGIN > kept)
         range.from = range.to + KEPT_MARGIN - (kept < range.to ? kept : range.to);
-    if (first != UINT64_MAX && range.from < range.to && wal_number(first, a->segment_bytes) > range.from)
+    if (range.from < range.to && wal_number(first, a->segment_bytes) > range.from)
         pg_wal_fetch(a->h, &a->wal, up, true, &range);
 }
 
@@ -346,39 +367,13 @@ bool pg_archive_doubt(struct hand *h)
         (m.changed[WAL_STATUS_NONE] > 0 && !file_tree_sync_directory(path)))
         return false;
     if (!m.e.reelected && last.said.timeline == timeline)
-        pg_archive_gap_note(h, timeline, pg_archive_rule_find_gap(&last.said, survey_segments(h).first));
+        pg_archive_gap_note(h, timeline,
+                            pg_archive_rule_find_gap(&last.said, find_first_segment(&wal, m.e.end, bytes)));
     else if (!m.e.reelected)
         log_event(LOG_LEVEL_WARNING, "archive_unverified",
                   "the previous primary did not report how far it had archived: if its archiving was behind, "
                   "WAL that this server lacks is missing in the archive, so take a base backup");
     return true;
-}
-
-/* ---- a former primary, as a standby -------------------------------------------------------------------- */
-
-bool pg_archive_waits(struct hand *h)
-{
-    return survey_segments(h).waits;
-}
-
-void pg_archive_keep_wal(struct hand *h)
-{
-    static instant looked; /* Only the worker thread uses this. */
-    if (!h->conf_known || hand_ms_since(looked) < WATCH_MS)
-        return;
-    looked = fence_now();
-    pg_archive_gap_forget(h);
-    bool waits = pg_archive_waits(h);
-    if (waits == h->conf.keeps_wal)
-        return;
-    hand_edit(h);
-    h->conf.keeps_wal = waits;
-    struct pg_config_state s = h->conf;
-    pthread_mutex_unlock(&h->lock);
-    if (pg_config_write(h, &s, NULL))
-        pg_process_reload(h);
-    else
-        atomic_store(&h->conf_news, true); /* That write is logged if it fails, and is repeated. */
 }
 
 /* ---- the new primary ----------------------------------------------------------------------------------- */
@@ -435,7 +430,7 @@ static void lead_archiver(struct archive *a)
     pthread_mutex_unlock(&h->lock);
     if (lsn == 0 || timeline == 0) /* The agent has just started, and has not queried PostgreSQL yet. */
         return;
-    a->tenured = a->tenured || (timeline == elected && begin_tenure(h, timeline));
+    a->tenured = a->tenured || (timeline == elected && begin_tenure(a, timeline, lsn));
     /* A promoted server needs a moment to get its restore_command back. */
     if (hand_ms_since(a->since) < TURN_MS)
         return;
@@ -496,6 +491,10 @@ static void watch_backlog(struct archive *a, bool primary)
     h->sample.archive_bytes = (uint64_t)n * a->segment_bytes;
     h->sample.archive_kept_bytes = a->kept_bytes;
     pthread_mutex_unlock(&h->lock);
+    if (primary && a->any) {
+        pg_archive_age_watch(h, &a->age, &a->wal);
+        pg_archive_duplicate_retry(h, &a->wal);
+    }
     if (wait_s >= FAILS_S)
         pg_sandbox_watch(h);
     if (wait_s >= FAILS_S && a->archives && a->settled)
@@ -522,6 +521,8 @@ static void run_turn(struct archive *a)
         a->known = a->known && (phase == PG_PRIMARY || phase == PG_PROMOTING || phase == PG_RECOVERY);
         a->settled = a->tenured = false;
         a->unfilled = 2;
+        pg_archive_age_forget(a->h, &a->age);
+        pg_archive_keep_forget();
         report_unfilled(a, false);
         a->asked = a->watched = a->filled = instant_never();
         a->rest_ms = TURN_MS;
@@ -541,6 +542,9 @@ static void run_turn(struct archive *a)
     /* A primary needs no slot to retain WAL for the archive, because it never removes unarchived WAL. */
     if (phase == PG_PRIMARY || !a->archives)
         hold_wal(a, false);
+    if (phase == PG_RECOVERY)
+        pg_archive_keep_ask(a->h, a->segment_bytes,
+                            a->archives && strstr(load_archived(a->h).said.histories, PG_ARCHIVE_LACKS));
     if (phase == PG_RECOVERY && a->archives)
         follow_archiver(a);
     else if (phase == PG_PRIMARY && a->any)

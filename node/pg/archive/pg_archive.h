@@ -23,19 +23,13 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_H
 
-#include <stdbool.h>
+#include "node/pg/archive/pg_archive_keep.h"
 
 struct hand;
 
 /* The main function of the archive thread, whose argument is the struct hand.  This work has its own thread so that an
  * archive or a former primary that hangs cannot delay a failover. */
 void *pg_archive_thread(void *hand);
-
-/* pg_archive_waits() tells whether a local segment is still waiting to be archived.  If so, pg_archive_keep_wal()
- * raises a standby's wal_keep_size, because the standby may be promoted before the archive works again.  Only the
- * worker thread calls them. */
-bool pg_archive_waits(struct hand *h);
-void pg_archive_keep_wal(struct hand *h);
 
 /* Removes the "done" mark from files that the old primary may not have archived, and records any gap
  * (pg_archive_gap.h).  The worker calls this before a promotion, which must not go on if it returns false. */

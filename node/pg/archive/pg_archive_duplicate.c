@@ -139,8 +139,10 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
     PGresult *r = pg_archive_ask(h, NULL, sql);
     bool told = PQresultStatus(r) == PGRES_TUPLES_OK;
     const char *get = pg_restore_filter_skip(pg_conn_text(r, 0, "get"));
-    if (!get[0] && pgbackrest_inspect(&tool, pg_conn_text(r, 0, "push"), (const char *const *)environ) &&
-        pgbackrest_put_command(&t, &tool))
+    const char *push = pg_conn_text(r, 0, "push"), *path = strstr(push, "%p");
+    bool is_pgbackrest = pgbackrest_inspect(&tool, push, (const char *const *)environ);
+    out->knows_best = is_pgbackrest || (path && strstr(path + 1, "%p"));
+    if (!get[0] && is_pgbackrest && pgbackrest_put_command(&t, &tool))
         text_put(&t, "--pg1-path=\"$PWD\" --no-archive-async archive-get %%f %%p");
     else
         snprintf(out->command, sizeof out->command, "%s", get);
@@ -152,39 +154,120 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
 
 /* ---- the file on which archive_command fails ---- */
 
-void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
-                               uint32_t timeline)
+/* The refused files that let later ones pass.  Without a status, they are neither offered nor removed. */
+static struct {
+    struct notes files;
+    uint32_t timeline; /* ours when they were deferred */
+    char last[64];     /* the file that archive_command had accepted last by then */
+    bool is_retried;   /* It has accepted another since, and they are offered again. */
+} deferred;
+
+static bool is_deferred(const char *name)
+{
+    for (int i = 0; i < deferred.files.n; i++)
+        if (strcmp(deferred.files.names[i], name) == 0)
+            return true;
+    return false;
+}
+
+static void defer_file(struct hand *h, const struct wal_folder *wal, const struct wal_file *file,
+                       const struct archive_reader *reader)
+{
+    int64_t since;
+
+    if (deferred.is_retried)
+        deferred.files.n = 0;
+    if (deferred.files.n == NOTES_MAX || !wal_status_set(wal, file->name, WAL_STATUS_NONE))
+        return;
+
+    memcpy(deferred.files.names[deferred.files.n++], file->name, WAL_NAME_SIZE);
+    memcpy(deferred.last, reader->last, sizeof deferred.last);
+    deferred.timeline = hand_sample(h).timeline;
+    deferred.is_retried = false;
+
+    /* A quiet server would otherwise have no later file to offer for hours. */
+    if (wal_waiting(wal, &since) == 0)
+        PQclear(pg_archive_ask(h, NULL, "SELECT pg_switch_wal()"));
+    atomic_store(&h->reload, true); /* A reload wakes the archiver. */
+}
+
+void pg_archive_duplicate_retry(struct hand *h, const struct wal_folder *wal)
+{
+    struct archive_reader reader;
+
+    /* After a promotion, every file without a status is offered anyway. */
+    if (deferred.timeline != hand_sample(h).timeline)
+        deferred.files.n = 0;
+    if (deferred.files.n == 0 || deferred.is_retried || !pg_archive_duplicate_find_reader(h, &reader) ||
+        !reader.last[0] || strcmp(reader.last, deferred.last) == 0)
+        return;
+
+    deferred.is_retried = true;
+    for (int i = 0; i < deferred.files.n; i++) {
+        const char *name = deferred.files.names[i];
+        if (wal_status(wal, name) == WAL_STATUS_NONE && !wal_status_set(wal, name, WAL_STATUS_READY))
+            deferred.is_retried = pg_archive_mark_fail(name);
+    }
+    atomic_store(&h->reload, true);
+}
+
+/* Asks the archive for a refused file, at most once in AGAIN_MS, and warns once if it has a different one. */
+static enum archive_found ask_archive(struct hand *h, const char *command, const struct wal_file *file,
+                                      bool is_placeholder)
 {
     static char asked[WAL_NAME_SIZE]; /* These two are used only by the archive thread. */
     static instant asked_at;
+    bool is_new = strcmp(asked, file->name) != 0;
+
+    if (!command[0] || (!is_new && hand_ms_since(asked_at) < AGAIN_MS))
+        return ARCHIVE_NO_ANSWER;
+
+    enum archive_found found = pg_archive_duplicate_fetch(h, command, file->name, FETCH_MS);
+    memcpy(asked, file->name, sizeof asked);
+    asked_at = fence_now();
+
+    if (found == ARCHIVE_HAS_ANOTHER && is_new && !is_placeholder)
+        log_event(LOG_LEVEL_WARNING, "archive_differs",
+                  "archive_command fails for %s, because the archive has a different file of that name: if "
+                  "the archived file is an incomplete copy, remove it from the archive",
+                  file->name);
+    return found;
+}
+
+void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
+                               uint32_t timeline)
+{
     struct archive_reader reader;
     struct wal_file file;
+
     if (!pg_archive_duplicate_find_reader(h, &reader) || !wal_file_parse(&file, reader.refused) ||
         wal_status(wal, file.name) != WAL_STATUS_READY)
         return;
+
+    /* A command that has accepted one of the deferred files does not refuse duplicates. */
     char *done = pg_archive_done_by(h, former);
     struct archive_evidence e = {.role = ARCHIVE_AS_PRIMARY,
                                  .former = done,
                                  .former_timeline = timeline,
                                  .placeholder = file.history && wal_is_filler(wal->data_dir, file.timeline)};
-    bool news = strcmp(asked, file.name) != 0;
-    if (pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) != WAL_STATUS_DONE &&
-        (news || hand_ms_since(asked_at) >= AGAIN_MS)) {
-        e.found = pg_archive_duplicate_fetch(h, reader.command, file.name, FETCH_MS);
-        memcpy(asked, file.name, sizeof asked);
-        asked_at = fence_now();
-    }
-    bool archived = pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) == WAL_STATUS_DONE;
+    e.accepts_others = deferred.is_retried && is_deferred(file.name) && !is_deferred(reader.last);
+    if (e.accepts_others)
+        e.found = ARCHIVE_HAS_IT;
+    else if (pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) != WAL_STATUS_DONE)
+        e.found = ask_archive(h, reader.command, &file, e.placeholder);
+    bool is_archived = pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) == WAL_STATUS_DONE;
     free(done);
-    if (!archived && e.found == ARCHIVE_HAS_ANOTHER && news)
-        log_event(LOG_LEVEL_WARNING, "archive_differs",
-                  "archive_command fails for %s, because the archive has a different file of that name: if "
-                  "the archived file is an incomplete copy, remove it from the archive",
-                  file.name);
-    if (!archived || !wal_status_set(wal, file.name, WAL_STATUS_DONE))
+
+    if (is_archived && wal_status_set(wal, file.name, WAL_STATUS_DONE)) {
+        log_event(
+            LOG_LEVEL_INFO, "archive_has_it",
+            "archive_command fails for %s, but the archive already has that file: marking it as archived",
+            file.name);
+        atomic_store(&h->reload, true);
         return;
-    log_event(LOG_LEVEL_INFO, "archive_has_it",
-              "archive_command fails for %s, but the archive already has that file: marking it as archived",
-              file.name);
-    atomic_store(&h->reload, true); /* A reload wakes the archiver. */
+    }
+
+    /* A copy of a file of our own timeline can stem only from the command that has just failed. */
+    if (e.found == ARCHIVE_HAS_IT && file.timeline < hand_sample(h).timeline && !reader.knows_best)
+        defer_file(h, wal, &file, &reader);
 }

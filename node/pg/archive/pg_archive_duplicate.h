@@ -2,8 +2,11 @@
  *
  * If a primary is lost after it archived a file but before that was recorded, its successor archives the file
  * again.  The example in PostgreSQL's manual, `test ! -f ARCHIVE/%f && cp %p ARCHIVE/%f`, then fails forever,
- * and blocks all later WAL.  Such a file is marked as archived if the former primary confirms it, or if
- * restore_command fetches an identical copy. */
+ * and blocks all later WAL.  Such a file is marked as archived if the former primary confirms it.
+ *
+ * An identical copy from restore_command does not suffice, because the command may have a second destination that is
+ * down.  The file then lets the later ones pass.  It counts as archived only if the command accepts one of those, and
+ * then refuses this file again. */
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 
@@ -25,12 +28,16 @@ char *pg_archive_done_by(struct hand *h, const struct hand_member *former);
  * the one of which it was the primary. */
 void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
                                uint32_t timeline);
+/* Offers the files that let others pass again, once archive_command has accepted another.  The archive thread calls
+ * this repeatedly on a primary. */
+void pg_archive_duplicate_retry(struct hand *h, const struct wal_folder *wal);
 
 struct archive_reader {
     char command
         [4096];    /* restore_command, or else pgBackRest's archive-get as archive_command implies, or "" */
     char last[64]; /* the file that was archived last, or "" */
     char refused[64]; /* the file for which archive_command last failed, unless it has succeeded since */
+    bool knows_best;  /* archive_command accepts duplicates, or may have several destinations. */
 };
 /* Asks our server how to read the archive.  Only the archive thread calls this. */
 bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out);

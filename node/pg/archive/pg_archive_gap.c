@@ -74,10 +74,22 @@ void pg_archive_gap_forget(struct hand *h)
     store_gap(h, &(struct gap){0}); /* A rewind may also have copied the primary's marker. */
 }
 
+bool pg_archive_gap_is_open(struct hand *h)
+{
+    struct gap g;
+    return !load_gap(h, &g) || g.to > g.from;
+}
+
 /* ---- on the primary ------------------------------------------------------------------------------------ */
 
-/* Publishes the gap in the server's status (h->sample), and logs it once.  `g` is NULL if no WAL is missing. */
-static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_bytes)
+/* Why the gap is still open, and the server to which that refers. */
+struct search {
+    enum gap_cause cause;
+    const struct hand_member *source;
+};
+
+/* Publishes the gap in the server's status (h->sample), and logs each new cause.  `g` is NULL if no WAL is missing. */
+static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_bytes, struct search search)
 {
     char first[WAL_NAME_SIZE] = "", last[WAL_NAME_SIZE] = "";
     if (g) {
@@ -88,14 +100,23 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
     hand_edit(h);
     snprintf(h->sample.archive_lacks[0], sizeof h->sample.archive_lacks[0], "%s", first);
     snprintf(h->sample.archive_lacks[1], sizeof h->sample.archive_lacks[1], "%s", last);
+    bool is_new = h->sample.gap_cause != search.cause;
+    h->sample.gap_cause = (uint8_t)(g ? search.cause : GAP_UNEXPLAINED);
     pthread_mutex_unlock(&h->lock);
-    if (atomic_exchange(&h->archive_gap, g != NULL) || !g)
+    atomic_store(&h->archive_gap, g != NULL);
+    if (!g || !is_new)
         return;
+
+    char why[NAME_SIZE + 96] = "no other server has it in pg_wal";
+    if (search.cause == GAP_UNASKED)
+        snprintf(why, sizeof why, "%s may have it, but could not be asked", search.source->name);
+    if (search.cause == GAP_NO_ROOM)
+        snprintf(why, sizeof why, "there is not enough disk space to fetch it from %s", search.source->name);
     log_event(
         LOG_LEVEL_WARNING, "archive_gap",
-        "WAL from %s to %s is missing in the archive, and no other server has it: take a base backup now, "
-        "because older backups cannot be restored past the gap",
-        first, last);
+        "WAL from %s to %s is missing in the archive, and %s: older backups cannot be restored past the "
+        "gap, so take a base backup now",
+        first, last, why);
 }
 
 /* Returns the number of the first segment that the former primary has not archived, or 0 if unknown.  Its
@@ -114,25 +135,33 @@ static uint64_t ask_archived(struct hand *h, const struct hand_member *former, u
     return end;
 }
 
+static void note_cause(struct search *search, const struct hand_member *source, enum gap_cause cause)
+{
+    if (cause > search->cause)
+        *search = (struct search){cause, source};
+}
+
 /* Fetches the missing WAL from the other servers, the former primary first, and shrinks the gap
  * accordingly. */
-static void look_for(struct hand *h, const struct wal_folder *wal, uint32_t segment_bytes,
-                     const struct hand_member *former, struct gap *g)
+static struct search look_for(struct hand *h, const struct wal_folder *wal, uint32_t segment_bytes,
+                              const struct hand_member *former, struct gap *g)
 {
     struct wal_range range = {wal_number(g->from, segment_bytes), wal_number(g->to, segment_bytes),
                               segment_bytes};
+    struct search search = {.cause = GAP_NOT_FOUND};
     uint64_t archived = former && !g->inherited ? ask_archived(h, former, segment_bytes) : 0;
     if (archived > range.from)
         range.from = archived < range.to ? archived : range.to;
     if (former && range.to > range.from)
-        range.to = pg_wal_fetch(h, wal, former, true, &range);
+        note_cause(&search, former, pg_wal_fetch(h, wal, former, true, &range));
     for (unsigned i = 0; i < h->setup.n_members && range.to > range.from; i++) {
         const struct hand_member *m = &h->setup.members[i];
         if (m != former && m->id != h->setup.self && m->pg.host[0])
-            range.to = pg_wal_fetch(h, wal, m, false, &range);
+            note_cause(&search, m, pg_wal_fetch(h, wal, m, false, &range));
     }
     g->from = wal_place_of(range.from, segment_bytes);
     g->to = wal_place_of(range.to, segment_bytes);
+    return search;
 }
 
 void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t segment_bytes,
@@ -140,6 +169,7 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
 {
     static instant looked; /* used only by the archive thread */
     struct gap g, before;
+    struct search search = {0};
     if (hand_ms_since(looked) < LOOK_MS)
         return;
     looked = fence_now();
@@ -147,7 +177,7 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
         return;
     before = g;
     if (g.to > g.from)
-        look_for(h, wal, segment_bytes, former, &g);
+        search = look_for(h, wal, segment_bytes, former, &g);
     int64_t age_s = (int64_t)time(NULL) - g.since;
     if (g.to <= g.from && atomic_load(&h->archive_gap))
         log_event(LOG_LEVEL_INFO, "archive_gap_closed", "the WAL archive no longer has a gap");
@@ -156,5 +186,5 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
     bool over = g.to <= g.from || wal_last_backup(wal) >= before.to || age_s >= TOLD_S;
     store_gap(h, over ? &(struct gap){0} : &g);
     if (over || age_s * 1000 >= TELL_MS)
-        report_gap(h, over ? NULL : &g, segment_bytes);
+        report_gap(h, over ? NULL : &g, segment_bytes, search);
 }

@@ -18,6 +18,8 @@ struct hand_member;
 void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap);
 /* Forgets the gap on a standby, since its primary keeps track of it.  Only the worker thread calls this. */
 void pg_archive_gap_forget(struct hand *h);
+/* Tells whether WAL is missing, even if that has not been reported yet. */
+bool pg_archive_gap_is_open(struct hand *h);
 
 /* Tries to fetch the missing WAL, and reports what remains.  The archive thread calls this repeatedly on a
  * primary.  `former` may be NULL. */

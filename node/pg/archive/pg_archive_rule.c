@@ -8,9 +8,9 @@
 #define BROKEN(rule) false /* The unit test breaks one rule at a time, and must notice each. */
 #endif
 
-static bool parse_gap(const struct archive_answer *a, struct wal_gap *out)
+static bool parse_gap(const char *names, struct wal_gap *out)
 {
-    const char *at = strstr(a->histories, PG_ARCHIVE_LACKS);
+    const char *at = strstr(names, PG_ARCHIVE_LACKS);
     return at && sscanf(at + strlen(PG_ARCHIVE_LACKS), "%16" SCNx64 "-%16" SCNx64, &out->from, &out->to) == 2;
 }
 
@@ -22,15 +22,19 @@ static bool is_in_answer(const struct wal_file *f, const struct archive_answer *
     if (f->history) /* A list that fills its buffer may have been cut off. */
         return BROKEN(HISTORY) ||
                (!strstr(a->histories, f->name) && strlen(a->histories) < sizeof a->histories - 1);
-    if (parse_gap(a, &gap) && f->place >= gap.from && f->place < gap.to && !BROKEN(GAP_IS_NOT_DONE))
+    if (parse_gap(a->histories, &gap) && f->place >= gap.from && f->place < gap.to &&
+        !BROKEN(GAP_IS_NOT_DONE))
         return false;
     return f->place < a->open + BROKEN(OPEN);
 }
 
-static bool is_archived(const struct wal_file *f, const struct archive_evidence *e)
+static bool is_archived(const struct wal_file *f, enum wal_status now, const struct archive_evidence *e)
 {
     /* Any file of that name serves a placeholder's purpose. */
-    if (e->found == ARCHIVE_HAS_IT || (e->found == ARCHIVE_HAS_ANOTHER && (e->placeholder || BROKEN(SAME))))
+    if (e->found == ARCHIVE_HAS_ANOTHER && (e->placeholder || BROKEN(SAME)))
+        return true;
+    /* A file that is ready has been refused, perhaps by another destination than the one that has it. */
+    if (e->found == ARCHIVE_HAS_IT && (now != WAL_STATUS_READY || e->accepts_others || BROKEN(ONE_COPY)))
         return true;
     /* The former primary is a standby now, and marks the files of later timelines as done when it receives them. */
     if (e->former && (f->timeline <= e->former_timeline || BROKEN(FORMER_TIMELINE)) &&
@@ -43,7 +47,7 @@ enum wal_status pg_archive_rule_mark(const struct wal_file *f, enum wal_status n
                                      const struct archive_evidence *e)
 {
     bool complete = f->history || f->place < e->end || BROKEN(COMPLETE);
-    if (is_archived(f, e))
+    if (is_archived(f, now, e))
         return WAL_STATUS_DONE;
     if (e->role == ARCHIVE_AS_STANDBY || !complete)
         return now;
@@ -60,11 +64,39 @@ enum wal_status pg_archive_rule_mark(const struct wal_file *f, enum wal_status n
 struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uint64_t first)
 {
     struct wal_gap gap = {.from = answer->open + BROKEN(GAP), .to = first}, older;
-    if (!parse_gap(answer, &older) || BROKEN(INHERIT))
+    if (!parse_gap(answer->histories, &older) || BROKEN(INHERIT))
         return gap;
     if (first <= answer->open)
         gap.to = older.to < first ? older.to : first;
     gap.from = older.from;
     gap.inherited = true;
     return gap;
+}
+
+enum wal_need pg_archive_rule_find_need(const char *name, const char *listing, uint32_t segment_bytes)
+{
+    char word[128];
+    struct wal_file f;
+    struct wal_gap gap;
+    uint64_t since;
+
+    if (!listing)
+        return WAL_NEED_UNKNOWN;
+
+    snprintf(word, sizeof word, " %s ", name);
+    if (strstr(listing, word))
+        return WAL_NEED_NONE;
+    if (!wal_file_parse(&f, name) || f.history)
+        return WAL_NEED_UNKNOWN;
+
+    if (parse_gap(listing, &gap) && f.place >= gap.from && f.place < gap.to) {
+        bool is_newest = wal_number(f.place, segment_bytes) + 1 == wal_number(gap.to, segment_bytes);
+        return is_newest ? WAL_NEED_NEWEST : WAL_NEED_GAP;
+    }
+
+    /* A primary removes a segment only after it has been archived. */
+    const char *marker = strstr(listing, PG_ARCHIVE_SINCE);
+    if (marker && sscanf(marker, PG_ARCHIVE_SINCE "%*8[0-9A-F]%16" SCNx64, &since) == 1 && f.place >= since)
+        return WAL_NEED_NONE;
+    return WAL_NEED_UNKNOWN;
 }

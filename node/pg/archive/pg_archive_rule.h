@@ -1,13 +1,15 @@
 /* pg_archive_rule.h: decides the archive status of a file in pg_wal.  Pure.
  *
  * A file is "done" only on the word of a server that was responsible for archiving it, or if the archive returns
- * it.  Everything else ends as "ready", so a mistake causes a visible duplicate rather than a silent hole. */
+ * it and is known to work.  Everything else ends as "ready", so a mistake causes
+ * a visible duplicate rather than a silent hole. */
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_RULE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_RULE_H
 
 #include "node/pg/server/pg_wal_status.h"
 
 #define PG_ARCHIVE_LACKS "pgmesh-lacks-" /* the prefix of a gap's marker file, followed by FROM-TO */
+#define PG_ARCHIVE_SINCE "pgmesh-since-" /* and of a primary's, followed by its timeline and first position */
 enum { ARCHIVE_HISTORIES_SIZE = 4096 };  /* room for 240 names; a quorum recovery alone adds 17 */
 
 /* A primary's answer to the question how far it has archived. */
@@ -32,6 +34,7 @@ struct archive_evidence {
     bool waited;                         /* it has had enough time to answer */
     bool placeholder;                    /* the file stands for a timeline whose real history we lack */
     enum archive_found found;            /* what the archive has under the file's name */
+    bool accepts_others; /* archive_command took another file between two refusals of this one */
 };
 
 /* Returns the status that the file must have.  `now` is its present status. */
@@ -45,5 +48,15 @@ struct wal_gap {
 };
 /* Returns the WAL that neither the archive nor this server has, given the position of our oldest segment. */
 struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uint64_t first);
+
+/* Whether the archive can still need a standby's copy of a file. */
+enum wal_need {
+    WAL_NEED_UNKNOWN,
+    WAL_NEED_NONE,  /* The primary has the file, or has had it since its promotion. */
+    WAL_NEED_GAP,   /* The primary is looking for it. */
+    WAL_NEED_NEWEST /* The same, and it is the last of the gap, which shrinks from there. */
+};
+/* `listing` has the names in the primary's pg_wal, each between spaces.  It is NULL if the primary gave no answer. */
+enum wal_need pg_archive_rule_find_need(const char *name, const char *listing, uint32_t segment_bytes);
 
 #endif

@@ -84,17 +84,18 @@ static bool fetch_file(struct fetch *f, const char *name)
 /* ---- a range of segments ---- */
 
 /* Lists the source's segments in the range, the newest first.  A standby that has not replayed the whole
- * range lists nothing, because its files of these names may be recycled ones that are yet to be written. */
+ * range returns no row, because its files of these names may be recycled ones that are yet to be written.  Any
+ * other source returns at least one, which may lack a name. */
 static PGresult *list_files(struct fetch *f, const struct wal_range *range)
 {
     static const char format[] =
         "WITH noted AS (SELECT s FROM pg_ls_dir('pg_wal/archive_status', true, false) s)"
         " SELECT f, f || '.done' IN (SELECT s FROM noted) AS done,"
         " '" WAL_ARCHIVED_NONE "' IN (SELECT pg_ls_dir('pg_wal', true, false)) AS copied"
-        " FROM pg_ls_dir('pg_wal', true, false) f WHERE f ~ '^[0-9A-F]{24}$' AND right(f, 16) COLLATE \"C\" >= '%016" PRIX64
-        "'"
+        " FROM (SELECT 1) one LEFT JOIN pg_ls_dir('pg_wal', true, false) f ON f ~ '^[0-9A-F]{24}$'"
+        " AND right(f, 16) COLLATE \"C\" >= '%016" PRIX64 "'"
         " AND right(f, 16) COLLATE \"C\" < '%016" PRIX64 "'"
-        " AND (NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '%X/%X')"
+        " WHERE NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '%X/%X'"
         " ORDER BY right(f, 16) COLLATE \"C\" DESC, f COLLATE \"C\" DESC LIMIT %d";
     char sql[sizeof format + 80];
     uint64_t to = wal_place_of(range->to, range->segment_bytes);
@@ -109,8 +110,8 @@ static bool is_here(const struct wal_folder *wal, const char *name)
     return hand_path(path, wal->data_dir, "pg_wal/%s", name) && access(path, F_OK) == 0;
 }
 
-uint64_t pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const struct hand_member *source,
-                      bool archived_it, const struct wal_range *range)
+enum gap_cause pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const struct hand_member *source,
+                            bool archived_it, struct wal_range *range)
 {
     struct fetch f = {.h = h, .wal = wal, .phase = hand_phase_now(h), .segment_bytes = range->segment_bytes};
     struct wal_file file;
@@ -142,5 +143,9 @@ uint64_t pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const struct
     if (n > 0)
         log_event(LOG_LEVEL_INFO, "archive_fetched", "fetched %d unarchived WAL files from %s", n,
                   source->name);
-    return whole_from;
+
+    range->to = whole_from;
+    if (!good && !has_room(&f))
+        return GAP_NO_ROOM;
+    return good && rows > 0 ? GAP_NOT_FOUND : GAP_UNASKED;
 }

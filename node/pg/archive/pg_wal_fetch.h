@@ -6,8 +6,7 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_WAL_FETCH_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_WAL_FETCH_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "mesh/wire/pg.h"
 
 struct hand;
 struct hand_member;
@@ -20,9 +19,9 @@ struct wal_range {
 
 /* Fetches the segments of the range that are missing here, the newest first, and marks them as ready to archive.
  * `archived_it` means that `source` was the primary for this range, so segments that it has marked "done" are skipped.
- * The fetch stops early if the disk fills, our server's phase changes (as in a promotion), or the agent stops.  Returns
- * the lowest segment number from which the rest of the range is complete, which is range->from on full success. */
-uint64_t pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const struct hand_member *source,
-                      bool archived_it, const struct wal_range *range);
+ * The fetch stops early if the disk fills, our server's phase changes (as in a promotion), or the agent stops.  It
+ * lowers range->to past the segments that are now complete, and returns why any others remain. */
+enum gap_cause pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const struct hand_member *source,
+                            bool archived_it, struct wal_range *range);
 
 #endif

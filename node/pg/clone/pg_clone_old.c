@@ -1,9 +1,13 @@
 #include "node/pg/clone/pg_clone_old.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/io/system/log.h"
+#include "node/pg/archive/pg_archive_keep.h"
+#include "node/pg/archive/pg_archive_rule.h"
+#include "node/pg/datadir/pg_host_only.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/wal/pg_diverged.h"
@@ -91,6 +95,59 @@ bool pg_clone_old_examine(struct hand *h, const struct hand_member *from, struct
     if (e->holding == HOLDING_OURS)
         examine_wal(h, from, &control, &fork, run);
     return known && fork.same_cluster;
+}
+
+struct wal_facts {
+    struct pg_control control;
+    lsn_t fork;          /* UINT64_MAX if our WAL has not diverged */
+    const char *listing; /* the primary's pg_wal, or NULL */
+};
+
+static enum wal_fate judge_wal(const void *arg, const char *name, bool is_ready)
+{
+    const struct wal_facts *facts = arg;
+    const struct pg_control *control = &facts->control;
+    enum wal_need need = pg_archive_rule_find_need(name, facts->listing, control->segment_bytes);
+    struct wal_file file;
+
+    if (need == WAL_NEED_NONE || (need == WAL_NEED_UNKNOWN && !is_ready))
+        return WAL_FATE_NONE;
+
+    /* Recovery reads the history files and the WAL from its redo point on, but no .partial or .backup file. */
+    if (!wal_file_parse(&file, name))
+        return WAL_FATE_MOVE;
+    lsn_t read_from = control->redo < facts->fork ? control->redo : facts->fork;
+    if (file.history || file.place >= wal_place(read_from, control->segment_bytes))
+        return WAL_FATE_COPY;
+
+    if (need != WAL_NEED_UNKNOWN)
+        return WAL_FATE_RETURN;
+
+    /* pg_rewind reads back to the last checkpoint before the fork, which may be an earlier one. */
+    return control->lsn < facts->fork ? WAL_FATE_MOVE : WAL_FATE_COPY;
+}
+
+bool pg_clone_old_save_examined(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
+                                const char *listing)
+{
+    const struct wal_facts facts = {*control, fork->same_timeline ? UINT64_MAX : fork->at, listing};
+    return pg_host_only_save_judged(h->config->data_dir, control->data_id, judge_wal, &facts);
+}
+
+bool pg_clone_old_save(struct hand *h, const struct hand_member *primary, const struct data_run *run)
+{
+    char why[64];
+    struct pg_control control;
+    struct pg_fork fork;
+
+    if (run->facts.evidence.holding != HOLDING_OURS || !primary || !pg_process_control(h, &control, NULL) ||
+        control.segment_bytes == 0 || !pg_diverged_fork(h, primary, &control, &fork, why, sizeof why))
+        return pg_host_only_save(h->config->data_dir, h->config->data_dir, false);
+
+    char *listing = pg_archive_keep_list_primary(h, primary, true);
+    bool ok = pg_clone_old_save_examined(h, &control, &fork, listing);
+    free(listing);
+    return ok;
 }
 
 static void note_reinit(struct hand *h)

@@ -21,4 +21,12 @@ void pg_clone_abandon_reinit(struct hand *h);
 /* A clone has replaced the data. */
 void pg_clone_forget_reinit(struct hand *h);
 
+/* Saves the logs, and the unarchived WAL that the primary does not have (node/pg/datadir/pg_host_only.h).  Returns false
+ * if anything could not be saved. */
+bool pg_clone_old_save(struct hand *h, const struct hand_member *primary, const struct data_run *run);
+/* Does the same for a caller that has asked the primary already.  `listing` is from pg_archive_keep_list_primary(). */
+struct pg_fork;
+bool pg_clone_old_save_examined(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
+                                const char *listing);
+
 #endif

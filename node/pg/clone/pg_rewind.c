@@ -12,6 +12,7 @@
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
+#include "node/pg/archive/pg_archive_keep.h"
 #include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/clone/pg_clone.h"
 #include "node/pg/clone/pg_clone_old.h"
@@ -46,6 +47,7 @@ static struct {
     struct pg_control control;
     struct pg_fork fork;
     uint64_t lost; /* The size of the saved WAL past the fork. */
+    char *listing; /* the primary's pg_wal, or NULL */
 } examined;
 
 /* ---- before the server is started ---- */
@@ -352,6 +354,10 @@ enum data_result pg_rewind_examine(struct hand *h, struct data_run *run)
         return postpone(run, "the server did not send its WAL for comparison");
     if (e->base == BASE_DIFFERS)
         return RESULT_DONE;
+    free(examined.listing);
+    examined.listing = pg_archive_keep_list_primary(h, from, true);
+    if (!examined.listing && pg_archive_waits(h))
+        return postpone(run, "the server did not say which unarchived WAL it has");
     bool clones =
         !fork->same_timeline && clone_tried_for != h->goal.dir &&
         is_clone_faster(h, from, estimate_rewind_mb(&source, control, fork), run->why, sizeof run->why);
@@ -374,7 +380,7 @@ enum data_result pg_rewind_prepare(struct hand *h, struct data_run *run)
     /* Crash recovery ends with a checkpoint, which must not remove the WAL that pg_rewind reads next. */
     struct pg_config_state s = {.nobody = true, .dir = h->goal.dir, .last_lines = "wal_keep_size = 1TB\n"};
     run->facts.evidence.is_fixed = run->facts.is_fixed;
-    bool has_logs = pg_host_only_save(h->config->data_dir, h->config->data_dir, false);
+    bool has_logs = pg_clone_old_save_examined(h, &examined.control, &examined.fork, examined.listing);
     if (!pg_local_files_save(h))
         return pg_data_fail(run, "could not save this host's configuration files: %s", strerror(errno));
     run->facts.evidence.has_unsaved = !pg_local_files_save_rest(h, NULL) || !has_logs;
@@ -398,6 +404,8 @@ static enum data_result finish_rewind(struct hand *h, struct data_run *run, cons
     }
     if (!pg_local_files_restore(h, h->config->data_dir))
         return pg_data_fail(run, "could not restore this host's configuration files: %s", strerror(errno));
+    if (!strstr(program.output, "no rewind required"))
+        pg_host_only_drop_copied_logs(h->config->data_dir);
     pg_archive_duplicate_restore(h);
     if (!pg_archive_timeline_set_aside_segments(h))
         return pg_data_fail(run, "the WAL of an abandoned timeline could not be set aside");

@@ -4,8 +4,8 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,13 +22,17 @@ enum {
     SHARE = 4,
     DEPTH = 3,
     SMALL_BYTES = 64 * 1024,
+    SPARE_BYTES = 256 << 20, /* what returning WAL leaves free for the server's own */
     /* The agent may be root, so it follows no link that PostgreSQL's user could have made. */
     FOLDER_FLAGS = O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW
 };
 
+#define RETURNING "unarchived-%016" PRIx64
+
 struct saving {
     char base[FILE_PATH_SIZE + 8], folder[FILE_PATH_SIZE + 48];
-    int fd; /* the folder, or -1 until the first file needs it */
+    char name[32]; /* the folder's name if it is used again by each attempt, or "" */
+    int fd;        /* the folder, or -1 until the first file needs it */
     uint64_t room_bytes;
     unsigned saved, lost;
     int error;
@@ -64,7 +68,9 @@ static bool open_folder(struct saving *s)
         uint64_t used = count_bytes(base, ".", DEPTH);
         uint64_t limit = ((uint64_t)disk.f_bavail * disk.f_frsize + used) / SHARE;
         s->room_bytes = limit > used ? limit - used : 0;
-        for (int i = 2; mkdirat(base, name, 0700) < 0 && errno == EEXIST; i++)
+        if (s->name[0])
+            memcpy(name, s->name, sizeof name);
+        for (int i = 2; mkdirat(base, name, 0700) < 0 && errno == EEXIST && !s->name[0]; i++)
             snprintf(name + length, sizeof name - length, "-%d", i);
         snprintf(s->folder, sizeof s->folder, "%s/%s", s->base, name);
         s->fd = openat(base, name, FOLDER_FLAGS);
@@ -108,6 +114,8 @@ static void save_file(struct saving *s, int from, const char *name, const char *
     bool ok = open_folder(s);
     int to =
         ok && (mkdirat(s->fd, part, 0700) == 0 || errno == EEXIST) ? openat(s->fd, part, FOLDER_FLAGS) : -1;
+    if (to >= 0 && s->name[0]) /* An earlier attempt may have left part of this very file. */
+        unlinkat(to, name, 0);
     if (to >= 0 && ((may_move && renameat2(from, name, to, name, RENAME_NOREPLACE) == 0) ||
                     copy_file(s, from, to, name, bytes)))
         s->saved++;
@@ -158,19 +166,23 @@ static const char *find_log_directory(int data, const char *data_dir, char line[
     return !path[0] || path[0] == '/' || is_servers || strcmp(path, "log") == 0 ? NULL : path;
 }
 
-/* Saves the files that are marked as ready, oldest first. */
-static void save_unarchived(struct saving *s, int data, bool may_move)
+/* Saves the files of pg_wal as `judge` decides, oldest first. */
+static void save_wal(struct saving *s, struct saving *returning, const char *from, wal_judge *judge,
+                     const void *arg)
 {
+    char path[FILE_PATH_SIZE];
     struct dirent **names = NULL;
-    int wal = openat(data, "pg_wal", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int n = wal >= 0 ? scandirat(wal, "archive_status", &names, NULL, alphasort) : 0;
+    const struct wal_folder folder = {.data_dir = from};
+    int wal = file_path(path, from, "pg_wal") ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    int n = wal >= 0 ? scandirat(wal, ".", &names, NULL, alphasort) : 0;
+
     for (int i = 0; i < n; free(names[i++])) {
-        char *name = names[i]->d_name, *suffix = strrchr(name, '.');
-        if (!suffix || strcmp(suffix, ".ready") != 0 || strspn(name, "0123456789ABCDEF") < 8)
-            continue;
-        *suffix = '\0';
-        save_file(s, wal, name, "pg_wal", may_move);
+        const char *name = names[i]->d_name;
+        enum wal_fate fate = judge(arg, name, wal_status(&folder, name) == WAL_STATUS_READY);
+        if (fate != WAL_FATE_NONE)
+            save_file(fate == WAL_FATE_RETURN ? returning : s, wal, name, "pg_wal", fate != WAL_FATE_COPY);
     }
+
     free(names);
     file_close(wal);
 }
@@ -223,7 +235,7 @@ static int begin_saving(struct saving *s, const char *data_dir, const char *from
 
 static bool end_saving(struct saving *s, int data, const char *what)
 {
-    close(data);
+    file_close(data);
     if (s->saved && syncfs(s->fd) < 0) {
         s->error = errno;
         s->lost += s->saved;
@@ -240,20 +252,43 @@ static bool end_saving(struct saving *s, int data, const char *what)
     return s->lost == 0;
 }
 
-bool pg_host_only_save(const char *data_dir, const char *from, bool moves_wal)
+static bool save_logs_and_wal(const char *data_dir, const char *from, uint64_t data_id, wal_judge *judge,
+                              const void *arg)
 {
     char line[FILE_PATH_SIZE];
     struct saving s;
     int data = begin_saving(&s, data_dir, from);
     if (data < 0)
         return errno == ENOENT;
+    struct saving returning = s;
+    snprintf(returning.name, sizeof returning.name, RETURNING, data_id);
+
     const char *configured = find_log_directory(data, data_dir, line);
     if (configured)
         save_logs(&s, data, configured);
     save_logs(&s, data, "log");
     save_logs(&s, data, "pg_log");
-    save_unarchived(&s, data, moves_wal);
-    return end_saving(&s, data, "log files and unarchived WAL files");
+    save_wal(&s, &returning, from, judge, arg);
+
+    bool has_returning = end_saving(&returning, -1, "WAL files that the primary lacks");
+    return end_saving(&s, data, "log files and unarchived WAL files") && has_returning;
+}
+
+static enum wal_fate judge_by_status(const void *fate, const char *name, bool is_ready)
+{
+    (void)name;
+    return is_ready ? *(const enum wal_fate *)fate : WAL_FATE_NONE;
+}
+
+bool pg_host_only_save(const char *data_dir, const char *from, bool moves_wal)
+{
+    const enum wal_fate fate = moves_wal ? WAL_FATE_MOVE : WAL_FATE_COPY;
+    return save_logs_and_wal(data_dir, from, 0, judge_by_status, &fate);
+}
+
+bool pg_host_only_save_judged(const char *data_dir, uint64_t data_id, wal_judge *judge, const void *arg)
+{
+    return save_logs_and_wal(data_dir, data_dir, data_id, judge, arg);
 }
 
 bool pg_host_only_save_others(const char *data_dir, const char *carried)
@@ -278,4 +313,100 @@ bool pg_host_only_save_others(const char *data_dir, const char *carried)
     free(names);
     file_close(other);
     return end_saving(&s, data, "other files of this host");
+}
+
+/* ---- afterwards ---- */
+
+/* Copies a segment to a pg_wal on another disk.  It gets its name only when it is complete. */
+static bool copy_back(const struct wal_folder *wal, int from, int to, const char *name)
+{
+    static const char partial[] = "pgmesh-returning.tmp";
+    struct statvfs disk;
+
+    errno = ENOSPC;
+    if (fstatvfs(to, &disk) != 0 || (uint64_t)disk.f_bavail * disk.f_frsize < SPARE_BYTES)
+        return false;
+
+    unlinkat(to, partial, 0);
+    int in = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    int out = in >= 0 ? openat(to, partial, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+    bool ok = out >= 0 && file_tree_copy_file(in, out) &&
+              (wal->uid == (uid_t)-1 || fchown(out, wal->uid, wal->gid) == 0) && fsync(out) == 0;
+    file_close(in);
+    file_close(out);
+
+    return ok && renameat(to, partial, to, name) == 0 && fsync(to) == 0;
+}
+
+/* A segment that is in pg_wal already is the original, or the primary's copy of it. */
+static bool return_segment(const struct wal_folder *wal, int from, int to, const char *name)
+{
+    if (faccessat(to, name, F_OK, 0) != 0 && renameat(from, name, to, name) != 0 &&
+        !copy_back(wal, from, to, name))
+        return false;
+
+    unlinkat(from, name, 0);
+    return wal_status_set(wal, name, WAL_STATUS_READY);
+}
+
+void pg_host_only_return_wal(const struct wal_folder *wal, uint64_t data_id)
+{
+    char path[FILE_PATH_SIZE + 8], name[32];
+    struct dirent **names = NULL;
+    struct wal_file file;
+    int error = 0;
+
+    snprintf(name, sizeof name, RETURNING, data_id);
+    snprintf(path, sizeof path, "%s.saved", wal->data_dir);
+    int base = open(path, FOLDER_FLAGS);
+    int folder = openat(base, name, FOLDER_FLAGS);
+    int from = openat(folder, "pg_wal", FOLDER_FLAGS);
+    int to = file_path(path, wal->data_dir, "pg_wal") ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+    /* The primary fetches the newest first. */
+    for (int n = scandirat(from, ".", &names, NULL, alphasort); n-- > 0; free(names[n]))
+        if (wal_file_parse(&file, names[n]->d_name) && !return_segment(wal, from, to, file.name))
+            error = errno;
+    free(names);
+
+    if (error != 0)
+        log_event(LOG_LEVEL_WARNING, "wal_not_returned",
+                  "could not move the WAL that the primary lacks from %s.saved/%s back to pg_wal: %s",
+                  wal->data_dir, name, strerror(error));
+    else if (unlinkat(folder, "pg_wal", AT_REMOVEDIR) == 0)
+        unlinkat(base, name, AT_REMOVEDIR);
+
+    file_close(to);
+    file_close(from);
+    file_close(folder);
+    file_close(base);
+}
+
+/* Removes the regular files below `name`, except those of a tablespace.  PostgreSQL may need the directories. */
+static void drop_files(int at, const char *name, int depth)
+{
+    struct stat s;
+    DIR *dir = depth > 0 ? file_tree_open_directory(at, name, O_NOFOLLOW) : NULL;
+
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        if (d->d_name[0] == '.' || strncmp(d->d_name, "PG_", 3) == 0 ||
+            fstatat(dirfd(dir), d->d_name, &s, AT_SYMLINK_NOFOLLOW) != 0)
+            continue;
+        if (S_ISREG(s.st_mode))
+            unlinkat(dirfd(dir), d->d_name, 0);
+        else
+            drop_files(dirfd(dir), d->d_name, depth - 1);
+    }
+    file_close_directory(dir);
+}
+
+/* A log directory of any other name is replaced by this host's own (pg_local_files.h). */
+void pg_host_only_drop_copied_logs(const char *dir)
+{
+    int data = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    drop_files(data, "log", DEPTH);
+    drop_files(data, "pg_log", DEPTH);
+    drop_files(data, "pg_logs", DEPTH);
+    file_close(data);
 }

@@ -310,10 +310,10 @@ static long size_setting(const struct config *c, const struct pg_config_state *s
 }
 
 /* PostgreSQL takes it that a standby's WAL is in its primary's archive, and a new slot keeps nothing that is older than the last
- * restartpoint.  So as much is kept as a slot may keep. */
+ * restartpoint.  So wal_keep_size is raised (node/pg/archive/pg_archive_keep.h). */
 static void keep_wal(struct text *t, const struct config *c, const struct pg_config_state *s)
 {
-    long most = size_setting(c, s, "max_slot_wal_keep_size", SLOT_KEEPS_MB);
+    long most = s->limits_wal ? size_setting(c, s, "max_slot_wal_keep_size", SLOT_KEEPS_MB) : INT_MAX;
     if (most > size_setting(c, s, "wal_keep_size", KEEPS_MB))
         text_put(t, "wal_keep_size = %ldMB # while WAL here waits for the archive\n", most);
 }

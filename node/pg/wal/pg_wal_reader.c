@@ -182,6 +182,28 @@ lsn_t wal_reader_find_end(const struct wal_reader *r, lsn_t start, const struct 
     return (wal_reader_advance(r, start, header->length) + unit - 1) / unit * unit;
 }
 
+lsn_t wal_reader_find_first(struct wal_reader *r, lsn_t page)
+{
+    struct page_header header;
+    memcpy(&header, load_page(r, page), sizeof header);
+    return (wal_reader_advance(r, page, header.remaining) + 7) / 8 * 8;
+}
+
+int64_t wal_reader_read_commit_time(struct wal_reader *r, lsn_t start)
+{
+    const int64_t postgres_epoch_us = INT64_C(946684800000000);
+    uint8_t body[24];
+    int64_t us;
+
+    wal_reader_copy(r, wal_reader_advance(r, start, WAL_RECORD_HEADER), body, sizeof body);
+
+    /* The time begins the main data, after an optional origin and a short or a long length. */
+    size_t at = body[0] == 253 ? 3 : 0;
+    at += body[at] == 252 ? 5 : 0;
+    memcpy(&us, body + at + (body[at] == 255 ? 2 : 5), sizeof us);
+    return us + postgres_epoch_us;
+}
+
 static uint32_t update_crc(const struct wal_reader *r, uint32_t crc, const uint8_t *bytes, size_t n)
 {
     for (size_t i = 0; i < n; i++)

@@ -83,6 +83,10 @@ lsn_t wal_reader_advance(const struct wal_reader *r, lsn_t at, uint64_t n);
 void wal_reader_copy(struct wal_reader *r, lsn_t at, void *out, size_t n);
 /* Returns the end of the record at `start`, as pg_last_wal_replay_lsn() would report it. */
 lsn_t wal_reader_find_end(const struct wal_reader *r, lsn_t start, const struct wal_header *header);
+/* Returns the position of the first record that begins on the page at `page`, or after it. */
+lsn_t wal_reader_find_first(struct wal_reader *r, lsn_t page);
+/* Returns the time of the commit or abort record at `start`, in microseconds since 1970. */
+int64_t wal_reader_read_commit_time(struct wal_reader *r, lsn_t start);
 /* Does the record at `start` have the checksum of this header? */
 bool wal_reader_check_crc(struct wal_reader *r, lsn_t start, const struct wal_header *header);
 /* Tells whether a record at `start` whose xl_prev is `previous` continues the WAL, which is valid up to `known`.  A

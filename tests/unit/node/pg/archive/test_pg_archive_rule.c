@@ -10,7 +10,7 @@
 // clang-format off
 #define RULES(X) \
     X(ANSWER_TIMELINE) X(HISTORY) X(GAP_IS_NOT_DONE) X(OPEN) X(SAME) X(FORMER_TIMELINE) X(COMPLETE) X(DOUBT) \
-    X(NO_ANSWER) X(TAKE_OVER) X(GAP) X(INHERIT) X(CLONE_MARKER)
+    X(NO_ANSWER) X(TAKE_OVER) X(GAP) X(INHERIT) X(CLONE_MARKER) X(ONE_COPY)
 #define AS_VALUE(name) RULE_##name,
 #define AS_TEXT(name) #name,
 enum rule { RULES(AS_VALUE) NO_RULE };
@@ -22,7 +22,7 @@ static enum rule broken;
 
 /* Files are numbered in the archiver's order: the history file of each timeline, and then the segments. */
 enum { SERVERS = 3, TIMELINES = 8, PLACES = 5, FILES = TIMELINES + PLACES, DEPTH_MAX = 8, SEEN = 1 << 20 };
-enum content { ABSENT, REAL, PLACEHOLDER, CUT_OFF };
+enum content { ABSENT, REAL, PLACEHOLDER, CUT_OFF, IN_ONE_PLACE };
 
 struct range {
     uint8_t from, to;
@@ -143,7 +143,8 @@ static void write_segment(struct world *w, int unused)
     w->timeline_at[w->end] = w->timeline;
 }
 
-/* The archive is down in every history that lacks this step. */
+/* The archive is down in every history that lacks this step.  The command may fail after it has stored part of the file
+ * (1), or after it has reached only the first of two destinations (2). */
 static void archive_file(struct world *w, int cut_off)
 {
     struct server *p = &w->of[w->primary];
@@ -151,7 +152,8 @@ static void archive_file(struct world *w, int cut_off)
     if (i < 0 || (cut_off && i < TIMELINES))
         return;
     w->overwritten |= w->archive[i] == REAL && p->has[i] == PLACEHOLDER;
-    w->archive[i] = cut_off && !w->archive[i] ? CUT_OFF : p->has[i];
+    enum content left = cut_off == 1 ? CUT_OFF : IN_ONE_PLACE;
+    w->archive[i] = cut_off && !w->archive[i] ? left : p->has[i];
     if (!cut_off)
         p->mark[i] = WAL_STATUS_DONE;
 }
@@ -277,8 +279,11 @@ static void ask_archive(struct world *w, int unused)
         enum archive_found found = !w->archive[i]               ? ARCHIVE_LACKS_IT
                                    : w->archive[i] == p->has[i] ? ARCHIVE_HAS_IT
                                                                 : ARCHIVE_HAS_ANOTHER;
+        struct archive_evidence e = {.role = ARCHIVE_AS_PRIMARY, .found = found, .accepts_others = true};
+        if (w->archive[i] == IN_ONE_PLACE)
+            e = (struct archive_evidence){.role = ARCHIVE_AS_PRIMARY, .found = ARCHIVE_HAS_IT};
         if (p->has[i] == PLACEHOLDER || i == refused)
-            mark(w, p, i, (struct archive_evidence){.role = ARCHIVE_AS_PRIMARY, .found = found});
+            mark(w, p, i, e);
     }
 }
 
@@ -287,7 +292,7 @@ static const struct step {
     void (*take)(struct world *w, int variant);
     int variants; /* 0 means one for each server */
 } steps[] = {
-    {"write", write_segment, 1}, {"archive", archive_file, 2},    {"ask", ask_primary, 0},
+    {"write", write_segment, 1}, {"archive", archive_file, 3},    {"ask", ask_primary, 0},
     {"recycle", recycle, 0},     {"promote", promote, 0},         {"skip", skip_timeline, 2},
     {"settle", settle, 1},       {"ask archive", ask_archive, 1}, {"rewind", rewind_server, 0},
     {"clone", clone_server, 0},
@@ -404,6 +409,32 @@ START_TEST(a_list_that_was_cut_off_proves_nothing)
 }
 END_TEST
 
+#define GAP   " " PG_ARCHIVE_LACKS "00000000000000F0-0000000100000000 "
+#define SINCE " " PG_ARCHIVE_SINCE "000000020000000100000000 "
+static const struct need_row {
+    const char *name, *file, *listing;
+    enum wal_need need;
+} needs[] = {
+    {"no answer", "000000010000000100000000", NULL, WAL_NEED_UNKNOWN},
+    {"silence", "000000010000000100000000", " archive_status ", WAL_NEED_UNKNOWN},
+    {"only a part", "000000010000000100000000", " 000000010000000100000000.partial ", WAL_NEED_UNKNOWN},
+    {"archived and removed", "000000010000000100000000", GAP SINCE, WAL_NEED_NONE},
+    {"before the primary's WAL", "0000000100000000000000FF", SINCE, WAL_NEED_UNKNOWN},
+    {"before the gap", "0000000100000000000000EF", GAP SINCE, WAL_NEED_UNKNOWN},
+    {"the first of the gap", "0000000100000000000000F0", GAP SINCE, WAL_NEED_GAP},
+    {"the last of the gap", "0000000100000000000000FF", GAP SINCE, WAL_NEED_NEWEST},
+    {"fetched", "0000000100000000000000F0", GAP "0000000100000000000000F0 ", WAL_NEED_NONE},
+    {"a history file", "00000002.history", SINCE, WAL_NEED_UNKNOWN},
+    {"a backup history file", "000000010000000100000000.00000028.backup", SINCE, WAL_NEED_UNKNOWN},
+};
+
+START_TEST(a_copy_is_spare_only_on_the_word_of_the_primary)
+{
+    const struct need_row *row = &needs[_i];
+    EXPECT(pg_archive_rule_find_need(row->file, row->listing, 16 << 20) == row->need, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("archive rule");
@@ -412,5 +443,6 @@ int main(void)
     tcase_add_loop_test(histories, every_file_is_archived_waiting_or_reported, 0, ROWS(clusters));
     tcase_add_loop_test(histories, a_broken_rule_is_noticed, 0, NO_RULE);
     tcase_add_test(histories, a_list_that_was_cut_off_proves_nothing);
+    tcase_add_loop_test(histories, a_copy_is_spare_only_on_the_word_of_the_primary, 0, ROWS(needs));
     return suite_run(suite);
 }

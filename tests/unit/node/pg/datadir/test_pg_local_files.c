@@ -1,5 +1,5 @@
 /* Which files of a data directory are a host's own: what may be a tablespace is left alone. */
-// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_local_files.c node/pg/datadir/pg_host_only.c
+// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_local_files.c node/pg/datadir/pg_host_only.c node/pg/server/pg_wal_status.c
 #define _GNU_SOURCE
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_local_files.h"

@@ -173,7 +173,7 @@ END_TEST
 /* The agent was started anew while PostgreSQL runs: what was chosen for its start is not known any more. */
 START_TEST(wal_is_kept_by_the_next_agent)
 {
-    struct pg_config_state s = {.nobody = true, .keeps_wal = true};
+    struct pg_config_state s = {.nobody = true, .keeps_wal = true, .limits_wal = true};
     pthread_mutex_init(&hand.lock, NULL);
     hand.postmaster = 1;
     ck_assert_msg(pg_config_write(&hand, &s, &problem), "%s", problem.fact);
@@ -189,7 +189,7 @@ START_TEST(own_file_is_read)
 {
     pthread_mutex_init(&hand.lock, NULL);
     scratch_text("postgresql.conf", "wal_keep_size = 100GB\n");
-    struct pg_config_state s = {.nobody = true, .keeps_wal = true};
+    struct pg_config_state s = {.nobody = true, .keeps_wal = true, .limits_wal = true};
     ck_assert_msg(pg_config_write(&hand, &s, &problem), "%s", problem.fact);
     ck_assert(!holds("pgmesh.conf", "waits for the archive"));
     ck_assert_ptr_null(hand.conf.included);
@@ -206,7 +206,7 @@ START_TEST(the_named_file_is_read)
     scratch_text("postgresql.conf", "wal_keep_size = 1GB\n");
     scratch_text("named", "wal_keep_size = 100GB\nwork_mem = 4MB\n");
     strcpy(config.pg_conf_file, scratch_path("named"));
-    struct pg_config_state s = {.nobody = true, .keeps_wal = true, .cluster = &cluster};
+    struct pg_config_state s = {.nobody = true, .keeps_wal = true, .limits_wal = true, .cluster = &cluster};
     ck_assert_msg(pg_config_write(&hand, &s, &problem), "%s", problem.fact);
     ck_assert(!holds("pgmesh.conf", "waits for the archive"));
     text = scratch_read("pgmesh.conf", &n);

@@ -260,7 +260,7 @@ START_TEST(own_file_is_heeded)
     strcpy(config.parameters[0].value, row->value);
     config.n_parameters = 1;
     write_text(
-        &(struct pg_config_state){.major = 17, .nobody = true, .keeps_wal = true, .included = row->included});
+        &(struct pg_config_state){.major = 17, .nobody = true, .keeps_wal = true, .limits_wal = true, .included = row->included});
     const char *written = setting(row->setting);
     EXPECT(row->written[0] ? strncmp(written, row->written, strlen(row->written)) == 0 : !written[0], row);
 }
@@ -327,8 +327,10 @@ START_TEST(wal_that_no_archive_has_is_kept)
     strcpy(config.parameters[0].name, row->parameter);
     strcpy(config.parameters[0].value, row->value);
     config.n_parameters = 1;
-    write_text(&(struct pg_config_state){.nobody = row->nobody, .keeps_wal = true});
+    write_text(&(struct pg_config_state){.nobody = row->nobody, .keeps_wal = true, .limits_wal = true});
     EXPECT(strncmp(setting("wal_keep_size"), row->kept, strlen(row->kept)) == 0, row);
+    write_text(&(struct pg_config_state){.nobody = true, .keeps_wal = true}); /* It may exist nowhere else. */
+    EXPECT(strncmp(setting("wal_keep_size"), "2147483647MB", 12) == 0, row);
 }
 END_TEST
 

@@ -1,0 +1,29 @@
+/* pg_archive_keep.h: keeps a standby from removing WAL that the archive still needs from it.
+ *
+ * PostgreSQL removes a standby's old WAL whatever its archive status.  A standby with unarchived WAL therefore removes
+ * none at all, until the primary has answered that it is not looking for that WAL.  From then on it keeps as much as a
+ * slot would, because it may be promoted before the archive works again. */
+#ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_KEEP_H
+#define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_KEEP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct hand;
+struct hand_member;
+
+/* Returns the listing for pg_archive_rule_find_need(), which the caller frees.  Returns NULL if the server does not
+ * answer as a primary.  The listing is empty unless its archive_mode is "on". */
+char *pg_archive_keep_list_primary(struct hand *h, const struct hand_member *primary, bool is_worker);
+
+/* The archive thread calls the first whenever our server changes its phase, and the second repeatedly on a standby.
+ * `has_gap` tells that the primary has reported a gap. */
+void pg_archive_keep_forget(void);
+void pg_archive_keep_ask(struct hand *h, uint32_t segment_bytes, bool has_gap);
+
+/* Tells whether a local segment is still waiting to be archived. */
+bool pg_archive_waits(struct hand *h);
+/* Adjusts a standby's wal_keep_size.  Only the worker thread calls this. */
+void pg_archive_keep_wal(struct hand *h);
+
+#endif
