@@ -48,8 +48,11 @@ enum pg_outcome pg_switch_follow(struct hand *h)
                 h->conf.upstream == s.upstream && h->conf.feeder == s.feeder && h->conf.delay_ms == s.delay_ms;
     if (!pg_seal_leave(h))
         return OUTCOME_AGAIN;
-    if (same)
+    if (same) {
+        /* A clone or rewind ends here, and leaves a directory without slots. */
+        h->upkeep_at = instant_min(h->upkeep_at, instant_add(fence_now(), span_ms(SLOTS_MS)));
         return OUTCOME_REACHED;
+    }
     if (!pg_slots_leave(h)) { /* one that still starts lets nobody in: stopped, it needs nobody's leave */
         if (atomic_load(&h->interrupt))
             return OUTCOME_AGAIN;
