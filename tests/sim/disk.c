@@ -4,6 +4,7 @@
  * so what stood after the crash point is lost (world.c counts them). */
 #include <string.h>
 
+#include "tests/sim/agent/write_count.h"
 #include "tests/sim/sim.h"
 
 /* Keeps a copy that an administrator, or a hypervisor's snapshot, may come back with. */
@@ -38,7 +39,10 @@ const struct durable *disk_read(const struct world *w, int i)
 ns_t disk_draw_write_end(struct world *w, int i, ns_t from)
 {
     const struct disk *d = &w->m[i].disk;
-    return (from > d->stalled_until ? from : d->stalled_until) + rng_range(&w->rng, d->write_ns / 2, d->write_ns * 3 / 2);
+    ns_t start = from > d->stalled_until ? from : d->stalled_until;
+    ns_t end = start + rng_range(&w->rng, d->write_ns / 2, d->write_ns * 3 / 2);
+    write_count_note_write(w, i, end);
+    return end;
 }
 
 void disk_lose(struct world *w, int i)

@@ -118,7 +118,6 @@ struct vouching {
     uint64_t start_counter; /* generation of this start: what frames say until `done` */
     bool done;              /* a quorum was heard in this start: none knew a newer generation of our store */
     bool twin;
-    instant kept; /* when the others' generations were last written for their own sake */
     int losses;   /* how often others have known a newer generation of our store */
     bool renewable; /* our store is lost, and the only voter has confirmed the record ever since `renewable_since` */
     instant renewable_since;

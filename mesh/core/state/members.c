@@ -4,6 +4,7 @@
  * frame from another start with a counter at or below one already heard is an echo, a twin, or a store rolled back. */
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/reachability.h"
+#include "mesh/core/state/vote_file.h"
 #include "policy/scrub.h"
 
 #include <stdio.h>
@@ -59,9 +60,10 @@ void members_keep(struct core *c)
                 kept = c->disk.known[k].counter;
         news |= c->peers[i].counter > kept;
     }
-    if (!news || instant_elapsed_most(c->now, c->vouching.kept).ns < span_ms(KEEP_MS).ns)
+
+    /* Every write includes the generations.  Votes come in bursts, and the next one must not wait behind this write. */
+    if (!news || vote_file_is_pending(c) || count_ms_since(c, c->vote_file.since) < KEEP_MS)
         return;
-    c->vouching.kept = c->now;
     c->disk.counter--;
     state_store(c);
 }

@@ -9,18 +9,21 @@
  *   at 3.000 cut-one-way db1 w1 for 1
  *   at 4.000 switchover db2
  *   until 6.000
+ *   writes 5                                          the failover waits for at most so many writes in a row
  *   ---
  *   what is told from then on */
 #include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/sim/agent/write_count.h"
 #include "tests/sim/sim.h"
 
 struct script {
     struct layout layout;
     uint64_t seed;
     ns_t until;
+    int writes;
     int n;
     struct {
         struct fault fault;
@@ -120,6 +123,8 @@ static bool parse(struct script *s, char *text, const char *path)
             s->seed = strtoull(line + 5, NULL, 10);
         else if (strncmp(line, "until ", 6) == 0)
             s->until = parse_time(line + 6);
+        else if (strncmp(line, "writes ", 7) == 0)
+            good = (s->writes = atoi(line + 7)) > 0;
         else if (strncmp(line, "at ", 3) == 0)
             good = parse_at(s, line + 3);
         else
@@ -159,8 +164,11 @@ static bool play(struct world *w, const struct script *s, FILE *out)
             world_push(w, f->at + f->lasts, EV_HEAL, 0, 0, (uint32_t)w->n_faults, 0);
         w->n_faults++;
     }
+    write_count_reset();
     world_start_members(w);
     world_loop(w, s->until);
+    if (s->writes > 0)
+        write_count_check(w, s->writes);
     return true;
 }
 
