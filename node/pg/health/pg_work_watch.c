@@ -16,6 +16,7 @@ enum {
     WINDOW_MS = 240,        /* two alert ticks */
     STANDBY_EVERY_MS = 490, /* two calm ticks */
     ROUTINE_EVERY_MS = 5000,
+    PROMOTION_MS = 1000,
     SLOW_TEST_MS = 100,
     SUSPECT_TEST_MS = 1000,
     STACK_BYTES = 128 * 1024
@@ -36,6 +37,13 @@ struct pg_work_watch {
     struct disk_health health[PG_WORK_DISKS];
 };
 
+/* Each test of the disk delays a promotion by one flush, so an ordinary promotion is left alone. */
+static bool is_promotion_late(const struct hand *h)
+{
+    int64_t ms = hand_ms_since(h->phase_since);
+    return ms > PROMOTION_MS || ms > h->config->core.promote_timeout_ms / 4;
+}
+
 /* The caller holds the lock. */
 static enum pg_late find_lateness(const struct hand *h)
 {
@@ -47,8 +55,8 @@ static enum pg_late find_lateness(const struct hand *h)
             return PG_LATE_WRITE;
         return h->fresh_ok ? PG_LATE_NOTHING : PG_LATE_LOGIN;
     case PG_RECOVERY: return h->goal.kind == GOAL_PROMOTE ? PG_LATE_START : PG_LATE_NOTHING;
-    case PG_STARTING:
-    case PG_PROMOTING: return PG_LATE_START;
+    case PG_STARTING: return PG_LATE_START;
+    case PG_PROMOTING: return is_promotion_late(h) ? PG_LATE_START : PG_LATE_NOTHING;
     case PG_NONE:
     case PG_ABSENT:
     case PG_DOWN:
