@@ -412,6 +412,19 @@ judge_backup() {
     until_over restored
     rm -rf "$place"
 }
+# Timelines are left out, because a lost primary may have stored its last, discarded segment in only one repository.
+list_positions() { find "$1/archive/orders" -name '????????????????????????-*' -printf '%f\n' | cut -c 9-24 | sort -u; } # repository
+repositories_agree() { # the present position
+    local lacking
+    lacking=$(comm -23 <(list_positions "$work/repository") <(list_positions "$work/offsite") | awk -v now="x$1" '"x" $0 < now' | xargs)
+    evidence="the second repository lacks the segments $lacking, and no gap is reported"
+    [ -z "$lacking" ] || [ "$(field "$P" '.server.archive.missing | length')" = 2 ]
+}
+# A major upgrade, or a loss that the operator has accepted, leaves unarchived WAL behind.
+judge_repositories() {
+    [ -d "$work/offsite" ] && [ -z "$next_bin$previous_bin" ] && [ "$any_loss_stated$is_loss_excused" = 00 ] || return 0
+    demand backup 90 repositories_agree "$(sql "$P" 'SELECT right(pg_walfile_name(pg_switch_wal()), 16)')"
+}
 run_restored() {
     as_postgres env "PGBACKREST_CONFIG=$work/$P/pgbackrest.conf" "$PG_BIN/postgres" -D "$work/restored/data" \
         -c "config_file=$work/restored/postgresql.conf" >"$work/log/restored.txt" 2>&1
@@ -449,6 +462,7 @@ judge_repair() {
     judge_subscriber
     judge_promises
     judge_backup
+    judge_repositories
     judge_calm
     read_history
     [ "$changes" = 0 ] || say "  changes of primary: $changes, not proven: $unproven"

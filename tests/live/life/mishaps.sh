@@ -168,6 +168,14 @@ step_ran_alone() {
     pg_ctl_by_hand "$name" stop -m fast -t 20 >/dev/null || pg_ctl_by_hand "$name" stop -m immediate >/dev/null
     boot "$name"
 }
+step_archive_outage() {
+    local place=$work/repository
+    [[ $archive == @(pgbackrest|cp) ]] || return 1
+    [ ! -d "$work/offsite" ] || place=$work/offsite
+    at_repair chmod 755 "$place"
+    chmod 0 "$place"
+    for _ in 1 2; do sql "$P" 'SELECT pg_switch_wal()' >/dev/null && sleep 5 || return 1; done
+}
 step_replay_paused() { at_repair sql "${!1}" 'SELECT pg_wal_replay_resume()'; pause_replay "${!1}" && sleep 6; }
 # As a package does it: new files under the old names.
 step_programs_replaced() {

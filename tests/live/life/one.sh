@@ -4,6 +4,7 @@
 name_of_life=$1 plan=$2 objections=$3
 LIFE=$(cd "$(dirname "$0")" && pwd)
 layout_wanted=three durability_wanted=sync postgres=default regions=off crowd=off library=off production=off archive=pgbackrest
+repositories=1 filled=0
 read -ra settings < <(sed -n 's/^cluster//p' "$plan" | sed 's/\(layout\|durability\)=/\1_wanted=/g')
 for setting in "${settings[@]}"; do declare "$setting"; done
 if [ "$postgres" != default ]; then

@@ -19,8 +19,10 @@ declare -A CLUSTER_CHOICES=(
     [library]='off on'               # the commit library, and the clients of list_append.py
     [production]='on on on off'      # see production.sh
     [archive]='pgbackrest pgbackrest cp stream'
+    [repositories]='1 2'             # of pgBackRest
+    [filled]='0 0 70'                # the percentage to which the data disks are filled
 )
-CLUSTER_KEYS=(layout durability postgres regions crowd library production archive)
+CLUSTER_KEYS=(layout durability postgres regions crowd library production archive repositories filled)
 
 rows_of() { sed '/^#/d; /^$/d; s/ *| */|/g' "$1"; } # file of a table
 

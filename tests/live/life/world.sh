@@ -93,9 +93,11 @@ configure_backups() {
     for name in $(databases); do environment[$name]=${HOST_ENV[$name]}; done
     # shellcheck disable=SC2046
     pgbackrest_configure $(databases)
+    [ "$repositories" = 1 ] || install -d -o postgres "$work/offsite"
     for name in $(databases); do
         HOST_ENV["$name"]+=" ${environment[$name]}"
         sed -i 's/^start-fast=y/&\nrepo1-bundle=y\nrepo1-retention-full=2\ncompress-type=lz4\narchive-timeout=20/' "$work/$name/pgbackrest.conf"
+        [ "$repositories" = 1 ] || sed -i "s|^start-fast=y|&\nrepo2-path=$work/offsite\nrepo2-retention-full=2|" "$work/$name/pgbackrest.conf"
     done
 }
 # pgBackRest reads the control file, so each of its versions knows only the PostgreSQL releases of its time.
@@ -203,6 +205,14 @@ install_programs() {
     done
 }
 
+fill_data_disks() {
+    local name size used
+    for name in $(databases); do
+        read -r size used < <(df -m --output=size,used "$work/$name" | tail -n 1)
+        fallocate -l "$((size * filled / 100 - used))M" "$work/$name/other-data" || return 1
+    done
+}
+
 make_world() { # name
     local init=(--set pg.wal_level=logical --set standby_timeout=3s --set switchover_timeout=15s)
     live_begin "$1"
@@ -213,6 +223,7 @@ make_world() { # name
     disks=0
     while read -r step fault; do [ "$step" != fault ] || ! needs_disk "$fault" || disks=1; done <"$plan"
     ! grep -qE '^(power-loss|disks-)' "$plan" || disks=1
+    [ "$filled" = 0 ] || disks=1
     ! grep -q '^disks-slow' "$plan" || slow_disks=1
     [ "$archive" != stream ] || { archive_mode=off init+=(--set slots=archive --set 'pg_hba=host replication app 10.77.0.0/16 trust'); }
     if [ "$archive" != pgbackrest ]; then
@@ -255,6 +266,7 @@ make_world() { # name
     start_application
     [ "$archive" != stream ] || must 'WAL is streamed into the archive' start_streamed_archive
     [ "$production" = off ] || start_production
+    [ "$filled" = 0 ] || [ "$disks" = 0 ] || must "the disks are $filled % full" fill_data_disks
     seat_bystander
     mark_logs
     judged_term=$(term) judged_timeline=$(sql "$P" "SELECT $TIMELINE_SQL")
