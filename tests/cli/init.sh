@@ -11,6 +11,7 @@ verdict 'and the one that leaves no key behind' grep -qx '    rm -r orders/db1 o
 verdict 'nothing is left beside it' [ "$(ls)" = $'err.txt\norders' ]
 expect 'the daemons would accept it' 0 '' config check orders/db1/node.conf orders/db2/node.conf orders/wit1/node.conf
 verdict 'the operator finds a member where packages put it' grep -q '^control = .* /etc/pgmesh/db2/state/control.sock' orders/operator/pgmesh.conf
+verdict 'a new cluster bounds the age of its archive' grep -qx 'archive_within = 60s' orders/db1/node.conf
 verdict 'a new cluster scrubs' grep -qx 'scrub_every = 7d' orders/db1/node.conf
 verdict 'a planned stop of the primary is a switchover' [ "$(grep -lx 'switchover_on_stop = on' orders/*/node.conf | xargs)" = 'orders/db1/node.conf orders/db2/node.conf' ]
 before=$(find orders -type f -exec md5sum {} + | sort)

@@ -9,9 +9,11 @@ member db2 database ams
 member wit1 witness lux
 archive=$work/archive
 install -d -o postgres "$archive"
+EXTRA[db1]=http_listen=127.0.0.1:8008
 live_cluster --set archive_within=1s --set initdb_options=--wal-segsize=4 --set pg.archive_mode=on --set pg.autovacuum=off \
     --set "pg.archive_command=test ! -e $work/down && cp %p $archive/%f"
 begin_with_db1 1
+http_start db1
 
 pay() { sql db1 "CREATE TABLE payment$1 AS SELECT 'paid-' || $1 AS note" app; } # number
 archived_until() { date +%s -d "$(field wit1 '.members[] | select(.name == "db1") | .archived_until // "@0"')"; }
@@ -40,6 +42,8 @@ pay 3
 expect 'no more segments are completed meanwhile' never 7 has_switched
 expect 'the time stays at the first commit that is not archived' eval 'reaches $((paying - 1)) && ! reaches "$paid"'
 expect 'the status says that the archive is behind' says '.* behind'
+metric=$(in_net db1 curl -fs --noproxy '*' http://127.0.0.1:8008/metrics | awk '/^pgmesh_archived_until_seconds/ { print $NF }')
+expect 'the metric has the same time' [ "$metric" = "$(archived_until)" ]
 
 rm "$work/down"
 sql db1 'SELECT pg_reload_conf()' >/dev/null # This wakes the archiver.

@@ -82,6 +82,7 @@ readarray -t exceptions < <(table <<'ROWS'
 ^pg_replication_lag:                                  | tests/live/status/test_lag.sh
 ^pgmesh_standby_delay_seconds:                        | tests/live/status/test_lag.sh
 ^pgmesh_postgres_xid_age:                             | tests/live/status/test_hazards.sh
+^pgmesh_archived_until_seconds:                       | tests/live/archive/test_archive_age.sh
 ^pgmesh_scrub_completed_seconds:                      | tests/live/health/test_scrub.sh
 ^pgmesh_restore_test_(age|duration)_seconds:          | tests/live/backup/test_backup_proven.sh
 ^pgmesh_http_certificate_end_seconds:                 | tests/cli/http.sh
