@@ -19,13 +19,15 @@
 #include "node/pg/clone/pg_clone_old.h"
 #include "node/pg/clone/pg_clone_relink.h"
 #include "node/pg/clone/pg_copy.h"
+#include "node/pg/clone/pg_copy_runner.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/datadir/pg_old_data.h"
 
 enum { WAIT_MS = 500, SOURCE_SIZE = 4 * FILE_PATH_SIZE };
 
 static struct pg_run tool; /* the worker's alone */
-static bool backup_outdated; /* The worker's alone.  copy_command has restored another major version, and no clone has succeeded since. */
+static bool backup_outdated; /* The worker's alone.  What copy_command restores cannot be used, and no clone has succeeded since. */
+static struct pg_copy_runner runner; /* The worker's alone. */
 static struct problem not_relinked; /* The worker's alone.  Why this clone is needed after a major upgrade. */
 
 /* The last rewind that became a clone; the worker's alone. */
@@ -231,7 +233,7 @@ static int run_command(struct hand *h, const struct hand_member *from, const str
                            .progress = show_line,
                            .environment = environment,
                            .args = {"-c", config->copy_command, NULL}};
-    return pg_run(h, &tool);
+    return pg_copy_run(h, &runner, c, &tool, config->copy_command);
 }
 
 /* After a major upgrade, every backup holds the data from before it. */
@@ -378,6 +380,11 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
     *what = own || s->standby ? PG_FAILED_ASIDE : pg_clone_backoff_classify(tool.output);
     if (own && !pg_dir_mark(c, c->fresh) && status == 0) { /* it may have made the directory anew */
         snprintf(why, size, "could not record the directory that copy_command has made: %s", strerror(errno));
+        return false;
+    }
+    if (own && runner.verdict == PG_COPY_DENIED && !pg_dir_is_empty(h)) {
+        backup_outdated = true;
+        snprintf(why, size, "copy_command: the next attempt uses pg_basebackup: %.145s", runner.why.fact);
         return false;
     }
     if (status != 0) {

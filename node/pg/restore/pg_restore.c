@@ -75,7 +75,7 @@ static bool replay(uint32_t lowest, struct pg_control *made, struct problem *err
     if (!run_script(fill, lowest, err))
         return false;
     bool ok = (made ? pg_restore_backup_replay(&job, made) : pg_restore_backup_reach(&job)) ||
-              problem_fact(err, "%s", job.why);
+              pg_restore_backup_explain(&job, err);
     return run_script(clear, lowest, ok ? err : NULL) && ok;
 }
 
@@ -99,7 +99,7 @@ static bool copy_unarchived(const char *last, bool stopped, struct problem *err)
     run = (struct pg_run){
         .program = "/bin/sh",
         .args = {"-c", script, "sh", job.copy.fresh, job.copy.root, last, stopped ? "yes" : "", NULL}};
-    return pg_run(job.h, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
+    return pg_restore_run(&job, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
 }
 
 /* Checks that replay reached `end`.  Without a recovery target, PostgreSQL mistakes a gap in the WAL for its end. */
@@ -125,7 +125,7 @@ static void inherit_environment(pid_t server)
 
 /* Builds a "pgbackrest restore" command from archive_command.  Its options override any in pgbackrest.conf
  * that could make it write into a directory that is in use. */
-bool pg_restore_derive_command(const struct pg_restore_job *r, char out[static PG_RESTORE_COMMAND_SIZE],
+bool pg_restore_derive_command(struct pg_restore_job *r, char out[static PG_RESTORE_COMMAND_SIZE],
                                const char *archive_command, struct problem *err)
 {
     static struct pgbackrest found;
@@ -134,9 +134,11 @@ bool pg_restore_derive_command(const struct pg_restore_job *r, char out[static P
     struct text t = {out, COMMAND_SIZE, 0};
     if (!pgbackrest_inspect(&found, archive_command, (const char *const *)environ) ||
         !pgbackrest_put_command(&(struct text){tool, sizeof tool, 0}, &found)) {
-        problem_fact(err,
-                     "could not tell where the backups are, because archive_command does not run pgBackRest");
-        return problem_hint(err, "Specify the base backup with --from. See docs/runbooks/restore.md.");
+        problem_fact(err, "could not tell where the backups are, because archive_command %s",
+                     found.program[0] ? "does not show how pgBackRest is configured"
+                                      : "does not run pgBackRest");
+        return problem_hint(err, "Specify the base backup with %s. See docs/runbooks/restore.md.",
+                            r->runner.scratch ? "--test-from" : "--from");
     }
     if (!pg_restore_choose_backup(r, tool, choice, err))
         return false;
@@ -148,6 +150,7 @@ bool pg_restore_derive_command(const struct pg_restore_job *r, char out[static P
     if (r->to[0])
         text_put(&t, "--type=%s '--target=%%t' ", r->by_position ? "lsn" : "time");
     text_put(&t, "restore");
+    r->is_derived = true;
     return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
 }
 
@@ -188,7 +191,7 @@ static bool fetch(const struct pg_control *present, struct problem *err)
 {
     struct pg_control backup;
     if (!pg_restore_backup_fetch(&job))
-        return problem_fact(err, "%s", job.why);
+        return pg_restore_backup_explain(&job, err);
     if (!pg_process_control_of(job.h, job.copy.fresh, &backup, err))
         return false;
     if (backup.system_id != present->system_id) {
@@ -240,7 +243,8 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
     job.is_copy = rehearse;
     job.is_dry_run = rehearse && !wish->beside;
     if ((wish->beside && !pg_restore_beside_check(h, err)) || !pg_process_control(h, &present, err) ||
-        !check_present(h, &job.copy, found, err) || !pg_upgrade_survey_restore(h, &archive, found, err))
+        !check_present(h, &job.copy, found, err) ||
+        !pg_upgrade_survey_restore(h, &archive, wish->beside ? NULL : found, err))
         return false;
     if (job.timeline == 0 && job.to_us != 0)
         job.timeline = pg_restores_find_timeline(h->config->data_dir, job.to_us);
@@ -254,17 +258,18 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
         return false;
     if (!rehearse)
         return true;
-    if ((wish->beside && !pg_restore_beside_configure(h, job.copy.fresh, err)) || !replay(0, &made, err))
+    if ((wish->beside && !pg_restore_beside_configure(&job, err)) || !replay(0, &made, err))
         return false;
     json_object_set_new(found, "last_transaction", job.commit[0] ? json_string(job.commit) : json_null());
-    return !wish->beside || pg_restore_beside_start(h, job.copy.fresh, found, err);
+    return !wish->beside || pg_restore_beside_start(&job, found, err);
 }
 
 bool pg_restore_prepare(struct hand *h, const struct pg_restore_wish *wish, const struct pg_dir_copy *c,
                         bool rehearse, uint32_t *timeline, char to[static MOMENT_TEXT_SIZE],
                         struct json_t *found, struct problem *err)
 {
-    inherit_environment(pg_process_server(h));
+    h->postmaster = pg_process_server(h); /* Sessions are opened only with our own server. */
+    inherit_environment(h->postmaster);
     bool ok = begin_job(h, c, wish->to, wish->timeline, err) && prepare(wish, rehearse, found, err);
     *timeline = job.to[0] ? job.timeline : wish->timeline;
     snprintf(to, MOMENT_TEXT_SIZE, "%s", !job.to[0] ? "latest" : job.stop[0] ? job.stop : job.to);
@@ -299,7 +304,7 @@ bool pg_restore_undo(struct hand *h, const struct pg_dir_copy *c, uint32_t timel
 {
     struct pg_control made;
     begin_job(h, c, "latest", timeline, err);
-    job.own_wal = true;
+    job.own_wal = job.runner.owns_links = true;
     return replay(h->goal.timeline, &made, err) && check_end(&made, end, "the WAL of the old data", err);
 }
 

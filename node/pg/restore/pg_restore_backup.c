@@ -16,13 +16,16 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/run.h"
 #include "mesh/io/util/clock.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/timestamp.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_config.h"
 #include "node/pg/restore/pg_restore_timeline.h"
+#include "node/pg/restore/pg_restore_damage.h"
 #include "node/pg/restore/pg_restore_scan.h"
+#include "node/pg/restore/pg_restore_stage.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
@@ -73,15 +76,15 @@ static void tell(struct hand *h, bool first, const char *step, const char *detai
 }
 
 /* Runs the long-running command in `run` as PostgreSQL's user, with the environment that archive_command has.
- * Returns its exit status. */
-static int run_long(struct hand *h)
+ * Returns its exit status.  `command` is as for pg_copy_run(). */
+static int run_long(struct pg_restore_job *r, const char *command)
 {
     static const char *const nothing_more[] = {NULL};
     run.environment = nothing_more;
     run.in_fence = true;
     /* During "pgmesh restore" (GOAL_UPGRADE), a failover must be able to interrupt the command. */
-    run.lasting = h->goal.kind != GOAL_UPGRADE;
-    return pg_run(h, &run);
+    run.lasting = r->h->goal.kind != GOAL_UPGRADE;
+    return pg_copy_run(r->h, &r->runner, &r->copy, &run, command);
 }
 
 /* ---- the base backup ----------------------------------------------------------------------------------- */
@@ -105,25 +108,26 @@ static const char *name_source(const struct pg_restore_job *r)
 
 static bool fetch_backup(struct pg_restore_job *r)
 {
-    /* The running server would fail if the copy filled its disk. */
-    static const char copy[] =
-        "[ -z \"$3\" ] || [ \"$(du -sk \"$1/.\" | cut -f1)\" -lt $(($(stat -fc '%a * %S / 1024' \"$2\"))) ] ||\n"
-        "    { echo error: not enough disk space for the base backup; exit 1; }\n"
-        "cp -a -- \"$1/.\" \"$2\"";
+    char target[PG_RESTORE_STAGE_PATH];
     static char command[COMMAND_SIZE];
     const char *from = r->from;
     struct stat st;
     bool folder = from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode);
-    const char *const values[] = {r->copy.fresh, r->to};
+    const char *const values[] = {target, r->to};
+    pg_restore_stage_open(r, target);
     if (!folder && !run_expand_command(command, sizeof command, from, "dt", values))
         return fail_restore(r, "%s is too long", name_source(r));
     tell(r->h, true, "restoring the base backup", "");
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", command, NULL}, .progress = show_tool};
     if (folder)
-        run = (struct pg_run){
-            .program = "/bin/sh",
-            .args = {"-c", copy, "sh", from, r->copy.fresh, r->timeline ? "check" : "", NULL}};
-    int status = run_long(r->h);
+        run = (struct pg_run){.program = "/bin/cp", .args = {"-aHT", "--", from, target, NULL}};
+    int status = run_long(r, folder || r->is_derived ? NULL : command);
+    if (r->runner.verdict != PG_COPY_UNHINDERED)
+        return fail_restore(r, "%s", r->runner.why.fact);
+    r->is_damaged = status > 0 && pg_restore_damage_in_fetch(run.output);
+    if (!pg_restore_stage_close(r, target) && status == 0)
+        return fail_restore(r, "%s did not put a base backup into %s: %s", name_source(r), target,
+                            strerror(errno));
     if (!pg_dir_mark(&r->copy, r->copy.fresh) && status == 0) /* The command may have recreated it. */
         return fail_restore(r, "could not record the directory that %s has made: %s", name_source(r),
                             strerror(errno));
@@ -141,10 +145,11 @@ static bool check_backup(struct pg_restore_job *r)
     int major = pg_install_version_of(r->copy.fresh);
     run = (struct pg_run){.program = "/bin/sh",
                           .args = {"-c", "ls \"$1\"/base.tar*", "sh", r->copy.fresh, NULL}};
-    if (!major && run_long(r->h) == 0)
+    if (!major && run_long(r, NULL) == 0)
         return fail_restore(r, "the base backup is in tar format: use a command that unpacks it, such as "
                                "\"tar -xf DIRECTORY/base.tar -C %%d\"");
-    if (!major)
+    r->is_damaged = !pg_restore_stage_has_backup(r);
+    if (!major || r->is_damaged)
         return fail_restore(r, "%s did not put a base backup into %s", name_source(r), r->copy.fresh);
     if (!pg_version_fits_backup(r->h, r->copy.fresh, &why) ||
         !pg_process_control_of(r->h, r->copy.fresh, &control, &why))
@@ -210,7 +215,7 @@ static bool prepare_replay(struct pg_restore_job *r)
         "    echo \"error: tablespace $(readlink \"$space\") is $why\"\n"
         "    exit 1\n"
         "done\n"
-        "[ -z \"$5\" ] || : >\"$5\" || exit; rmdir \"$1\"" PG_RESTORE_SPACES " 2>/dev/null\n"
+        "[ -z \"$5\" ] || : >\"$5\" || exit\n"
         "rm -f standby.signal postmaster.pid && : >recovery.signal &&\n"
         "    echo local all all reject >pgmesh.restore.hba && cat >pgmesh.restore.conf\n";
     bool within_cluster = r->timeline != 0, is_safe = r->own_wal || (r->is_copy && !r->is_dry_run);
@@ -223,8 +228,9 @@ static bool prepare_replay(struct pg_restore_job *r)
                           .args = {"-c", script, "sh", r->copy.fresh, r->copy.root, r->from,
                                    is_safe ? "" : remedy, within_cluster ? BESIDE : "", NULL},
                           .input = conf};
-    bool good = run_long(r->h) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
+    bool good = run_long(r, NULL) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
     free(conf);
+    pg_restore_stage_tidy(r);
     return good;
 }
 
@@ -263,7 +269,7 @@ static int watch_replay(struct hand *h, const char *line)
 static bool explain_replay(struct pg_restore_job *r)
 {
     char file[64], commit[64];
-    r->is_archive_failing = strstr(run.output, "ERROR: [") != NULL;
+    r->is_damaged = pg_restore_damage_in_replay(run.output);
     if (strstr(run.output, "WAL file is from different database system"))
         return fail_restore(r, "the WAL archive and the base backup belong to different database systems");
     if (strstr(run.output, "must specify restore_command"))
@@ -303,34 +309,34 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
     if (strcmp(r->to, PG_RESTORE_IMMEDIATE) == 0)
         snprintf(to, sizeof to, "--recovery_target=immediate");
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
-    const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r->h, r->copy.fresh, conf, &run);
+    const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r, conf, &run);
     const char *fetch = r->own_wal ? "--restore_command=false" : pg_restore_timeline_confine(r, conf, &run);
     if (!fetch)
         return fail_restore(r, "%s", pg_run_first_error(&run));
     /* wal_recycle is off because a discarded segment, once renamed, would pass for WAL of the new timeline. */
     // clang-format off
     run = (struct pg_run){.program = "postgres", .progress = watch_replay, .args = {
-        "-D", r->copy.fresh, data, conf, hba, "--listen_addresses=", "--unix_socket_directories=.", "--ssl=off",
-        "--hot_standby=off", "--archive_mode=off", "--autovacuum=off", "--max_worker_processes=0", "--wal_recycle=off",
-        "--logging_collector=off", "--log_destination=stderr", "--log_min_messages=warning", "--lc_messages=C",
+        "-D", r->copy.fresh, data, conf, hba, "--hot_standby=off", "--wal_recycle=off", "--log_min_messages=warning", "--lc_messages=C",
         "--recovery_target=", "--recovery_target_lsn=", "--recovery_target_name=", "--recovery_target_time=",
         "--recovery_target_xid=", "--recovery_target_inclusive=on",
         promote ? "--recovery_target_action=promote" : "--recovery_target_action=shutdown",
         promote || r->to[0] || r->stop[0] ? to : "--recovery_target=immediate"}};
-    /* pg_restore_scan() reads the last of the WAL.  The last four are for a command, which runs beside the server. */
+    /* pg_restore_scan() reads the last of the WAL. */
     const char *keep = r->own_wal || r->keeps_wal ? "--wal_keep_size=2000000" : promote ? NULL : "--wal_keep_size=1024";
-    const char *const optional[] = {timeline, fetch, keep, r->is_copy ? "--allow_in_place_tablespaces=on" : NULL,
-        "--shared_buffers=256MB", "--huge_pages=off", "--archive_cleanup_command=", "--recovery_end_command="};
+    const char *const optional[] = {timeline, fetch, keep, r->is_copy ? "--allow_in_place_tablespaces=on" : NULL};
     // clang-format on
-    for (size_t i = 0, n = 0; i < sizeof optional / sizeof *optional - (r->h->wake < 0 ? 0 : 4); i++) {
-        while (run.args[n])
-            n++;
-        run.args[n] = optional[i];
-    }
+    size_t n = 0;
+    while (run.args[n])
+        n++;
+    for (size_t i = 0; i < sizeof optional / sizeof *optional; i++)
+        if (optional[i])
+            run.args[n++] = optional[i];
+    for (size_t i = 0; (run.args[n] = pg_copy_get_override(r->h, &r->runner, i)); i++)
+        n++;
     tell(r->h, true, r->own_wal ? "preparing the data from before the restore" : "replaying the WAL archive",
          "");
     replays_in = r->copy.fresh;
-    int status = run_long(r->h);
+    int status = run_long(r, NULL);
     bool done =
         status == 0 && (promote ? !replays_in : strstr(run.output, "shutdown at recovery target") != NULL);
     replays_in = NULL;
@@ -360,7 +366,7 @@ static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
     run = (struct pg_run){
         .program = "/bin/sh",
         .args = {"-c", script, "sh", r->copy.fresh, timeline, r->copy.wal, r->timeline ? "" : MARK, NULL}};
-    return run_long(r->h) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
+    return run_long(r, NULL) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
 }
 
 static bool put_in_place(struct pg_restore_job *r, bool keep)
@@ -405,7 +411,7 @@ void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
     if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
         unlink(path);
     snprintf(path, sizeof path, "%s/pg_tblspc", c->fresh);
-    DIR *dir = opendir(path);
+    DIR *dir = file_tree_open_directory(AT_FDCWD, path, O_NOFOLLOW);
     for (struct dirent *d; dir && (d = readdir(dir));)
         unlinkat(dirfd(dir), d->d_name, 0); /* This fails for a directory, which stays. */
     if (dir)
@@ -425,7 +431,13 @@ static bool make_room(struct pg_restore_job *r, dir_id id)
 
 bool pg_restore_backup_fetch(struct pg_restore_job *r)
 {
-    return fetch_backup(r) && check_backup(r) && prepare_replay(r);
+    r->runner.owns_links = false;
+    if (!fetch_backup(r) || !check_backup(r) || !prepare_replay(r))
+        return false;
+
+    /* A new cluster may fill a location that was emptied for it, and to which the old data still link. */
+    r->runner.owns_links = r->timeline == 0;
+    return true;
 }
 
 bool pg_restore_backup_reach(struct pg_restore_job *r)
@@ -497,7 +509,7 @@ static bool make_standby(struct pg_restore_job *r)
         "[ -z \"$2\" ] || [ -L pg_wal ] || { cp -a pg_wal/. \"$2\" && rm -r pg_wal && ln -s \"$2\" pg_wal; }\n";
     run =
         (struct pg_run){.program = "/bin/sh", .args = {"-c", script, "sh", r->copy.fresh, r->copy.wal, NULL}};
-    return run_long(r->h) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
+    return run_long(r, NULL) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
 }
 
 bool pg_restore_backup_for_standby(struct hand *h, bool keep, char why[static PG_DETAIL_SIZE])

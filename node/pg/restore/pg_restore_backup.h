@@ -10,7 +10,7 @@
 #define PGMESH_NODE_PG_RESTORE_PG_RESTORE_BACKUP_H
 
 #include "mesh/io/util/timestamp.h"
-#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/clone/pg_copy_runner.h"
 #include "node/pg/plan/pg_step.h"
 
 struct hand;
@@ -23,12 +23,15 @@ struct pg_control;
 struct pg_restore_job {
     struct hand *h;
     struct pg_dir_copy copy;
+    struct pg_copy_runner runner;
+    bool is_derived;           /* pgmesh has written the command in `from`. */
     const char *from;          /* a directory or a command, as in the setting restore_from */
     char to[MOMENT_TEXT_SIZE]; /* the target time or LSN, or "" for the end of the archive */
     int64_t to_us;             /* the target time in microseconds, or 0 if `to` is not a time */
     bool by_position;
-    bool is_archive_failing; /* The replay failed, and pgBackRest reported an error during it. */
-    char stop[24];           /* the LSN at which the replay stops instead of at `to`, or "" */
+    bool is_damaged; /* The failure lies in the backup or the archive, and not in this host or its network. */
+    int64_t since_us;  /* For a test restore, when the backup to be tested began. */
+    char stop[24];     /* the LSN at which the replay stops instead of at `to`, or "" */
     bool keeps_wal;    /* pg_wal has segments that are not archived yet, so the replay must remove none. */
     uint32_t timeline; /* the target timeline, or 0 for a new cluster, which takes the latest */
     bool own_wal;      /* The source is an old data directory, which has all the WAL it needs. */
@@ -37,6 +40,23 @@ struct pg_restore_job {
     char commit[64];          /* the time of the last replayed transaction, or "" if there was none */
     char why[PG_DETAIL_SIZE]; /* the error message, after a failure */
 };
+
+/* Runs one of our own programs on the copy, with pg_copy_run(). */
+static inline int pg_restore_run(struct pg_restore_job *r, struct pg_run *run)
+{
+    return pg_copy_run(r->h, &r->runner, &r->copy, run, NULL);
+}
+
+/* Explains the failure of one of the next three functions, and returns false. */
+static inline bool pg_restore_backup_explain(const struct pg_restore_job *r, struct problem *err)
+{
+    if (!err || r->runner.verdict == PG_COPY_UNHINDERED)
+        return problem_fact(err, "%s", r->why);
+
+    *err = r->runner.why;
+    return false;
+}
+
 /* "pgmesh restore" calls these to fetch the base backup and to replay the archive, without replacing the data
  * directory.  *control receives the restored directory's pg_control. */
 bool pg_restore_backup_fetch(struct pg_restore_job *r);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/util/text.h"
 #include "node/pg/restore/pg_restore_backup.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_remove.h"
@@ -35,7 +36,7 @@ bool pg_restore_beside_check(struct hand *h, struct problem *err)
     return problem_hint(err, "Remove the earlier copy with \"pgmesh restore --beside --remove\".");
 }
 
-bool pg_restore_beside_configure(struct hand *h, const char *fresh, struct problem *err)
+bool pg_restore_beside_configure(struct pg_restore_job *r, struct problem *err)
 {
     static const char script[] =
         "cd \"$1\"; here=$(printf %s \"$2\" | sed \"s/['\\\\\\\\]/&&/g\")\n"
@@ -45,28 +46,36 @@ bool pg_restore_beside_configure(struct hand *h, const char *fresh, struct probl
         "{ cat postgresql.auto.conf || :; printf \"\\nhba_file = '%s/" HBA
         "'\\n\" \"$here\"; cat; } >pgmesh.auto\n"
         "mv pgmesh.auto postgresql.auto.conf\n";
-    static const char settings[] =
-        "listen_addresses = ''\nport = 5432\nunix_socket_directories = '.'\nssl = off\ncluster_name = 'beside'\n"
-        "archive_mode = off\narchive_command = ''\nsynchronous_standby_names = ''\nexternal_pid_file = ''\n"
-        "ident_file = '/dev/null'\nmax_worker_processes = 0\nmax_logical_replication_workers = 0\nautovacuum = off\n"
-        "shared_buffers = 256MB\nhuge_pages = off\nlogging_collector = off\nlog_destination = 'stderr'\n"
-        "allow_in_place_tablespaces = on\n";
+    char settings[2048];
+    struct text t = {settings, sizeof settings, 0};
+    const char *option;
+
+    text_put(&t, "port = 5432\ncluster_name = 'beside'\nallow_in_place_tablespaces = on\n");
+    for (size_t i = 0; (option = pg_copy_get_override(r->h, &r->runner, i)); i++) {
+        const char *name = option + strlen("--");
+        int n = (int)strcspn(name, "=");
+
+        text_put(&t, "%.*s = '%s'\n", n, name, name + n + 1);
+    }
+
     run = (struct pg_run){
-        .program = "/bin/sh", .input = settings, .args = {"-ec", script, "sh", fresh, path, NULL}};
-    return pg_run(h, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
+        .program = "/bin/sh", .input = settings, .args = {"-ec", script, "sh", r->copy.fresh, path, NULL}};
+    return pg_restore_run(r, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
 }
 
-bool pg_restore_beside_start(struct hand *h, const char *fresh, json_t *found, struct problem *err)
+bool pg_restore_beside_start(struct pg_restore_job *r, json_t *found, struct problem *err)
 {
+    char *fresh = r->copy.fresh;
     char log[PG_DIR_PATH + 32];
     if (rename(fresh, path) < 0)
         return problem_fact(err, "could not rename \"%s\": %s", fresh, strerror(errno));
+    memcpy(fresh, path, sizeof path);
     json_object_set_new(found, "kept", json_string(path));
-    json_object_set_new(found, "role", json_string(h->config->user));
+    json_object_set_new(found, "role", json_string(r->h->config->user));
     snprintf(log, sizeof log, "%s/beside.log", path);
     run = (struct pg_run){.program = "pg_ctl",
                           .args = {"start", "-w", "-t", "600", "-D", path, "-l", log, NULL}};
-    if (pg_run(h, &run) == 0)
+    if (pg_restore_run(r, &run) == 0)
         return true;
     problem_fact(err, "the restored copy did not start");
     return problem_hint(err, "See \"%s\". \"pgmesh restore --beside --remove\" removes the copy.", log);

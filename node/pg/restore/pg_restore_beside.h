@@ -10,13 +10,14 @@
 
 struct hand;
 struct json_t;
+struct pg_restore_job;
 
 /* Finds the path for the next two functions, and fails if there is a copy already. */
 bool pg_restore_beside_check(struct hand *h, struct problem *err);
-/* Configures the directory `fresh`.  Call this before the last replay, which removes the settings that it needs. */
-bool pg_restore_beside_configure(struct hand *h, const char *fresh, struct problem *err);
+/* Configures the copy.  Call this before the last replay, which removes the settings that it needs. */
+bool pg_restore_beside_configure(struct pg_restore_job *r, struct problem *err);
 /* Renames the restored directory and starts it.  These two add its path to `found`. */
-bool pg_restore_beside_start(struct hand *h, const char *fresh, struct json_t *found, struct problem *err);
+bool pg_restore_beside_start(struct pg_restore_job *r, struct json_t *found, struct problem *err);
 bool pg_restore_beside_remove(struct hand *h, struct json_t *found, struct problem *err);
 
 #endif

@@ -3,7 +3,6 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "mesh/io/util/lsn.h"
@@ -22,7 +21,7 @@ struct backup {
 };
 
 /* The list is longer than the output that pg_run() keeps, so it passes through the still empty new directory. */
-static json_t *list_backups(const struct pg_restore_job *job, const char *pgbackrest)
+static json_t *list_backups(struct pg_restore_job *job, const char *pgbackrest)
 {
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run;
@@ -33,7 +32,7 @@ static json_t *list_backups(const struct pg_restore_job *job, const char *pgback
                           .environment = nothing_more,
                           .args = {"-c", "eval \"$1\" --log-level-console=off --output=json info >\"$2\"",
                                    "sh", pgbackrest, path, NULL}};
-    bool listed = pg_run(job->h, &run) == 0;
+    bool listed = pg_restore_run(job, &run) == 0;
     hand_files_as_postgres(job->h, true);
     json_t *info = listed ? json_load_file(path, 0, NULL) : NULL;
     unlink(path);
@@ -86,20 +85,59 @@ static bool refuse_target(const struct pg_restore_job *job, const struct backup 
 /* The present data say nothing about this, because the mistake may have dropped most of them. */
 static bool check_room(const struct pg_restore_job *job, const struct backup *b, struct problem *err)
 {
-    struct statvfs disk;
-    if (statvfs(job->copy.fresh, &disk) < 0 || (uint64_t)b->bytes < (uint64_t)disk.f_bavail * disk.f_frsize)
+    if ((uint64_t)b->bytes < pg_copy_measure_room(&job->runner, job->copy.fresh))
         return true;
     return problem_fact(err, "not enough disk space for the base backup %s, which takes %lld MB", b->label,
                         (long long)b->bytes >> 20);
 }
 
-bool pg_restore_choose_backup(const struct pg_restore_job *job, const char *pgbackrest,
+/* A repository without the stanza does not count as read, because its file system may not be mounted. */
+static bool is_list_complete(const json_t *stanza)
+{
+    enum { STATUS_OK = 0, STATUS_NO_BACKUP = 2 };
+    json_t *repositories = json_object_get(stanza, "repo");
+
+    for (size_t i = 0; i < json_array_size(repositories); i++) {
+        int code = -1;
+
+        json_unpack(json_array_get(repositories, i), "{s:{s:i}}", "status", "code", &code);
+        if (code != STATUS_OK && code != STATUS_NO_BACKUP)
+            return false;
+    }
+    return json_array_size(repositories) > 0;
+}
+
+/* An older backup must not stand in for the one that a test is to prove.  The slack allows for a slow clock on the
+ * server that ran the backup. */
+static bool check_tested_backup(struct pg_restore_job *job, const json_t *stanza, struct problem *err)
+{
+    enum { SLACK_US = 60000000 };
+    json_t *backups = json_object_get(stanza, "backup");
+    struct backup b;
+
+    for (size_t i = 0; i < json_array_size(backups); i++)
+        if (read_backup(json_array_get(backups, i), &b) && b.ended_us >= job->since_us &&
+            b.ended_us <= job->to_us + SLACK_US)
+            return true;
+
+    job->is_damaged = is_list_complete(stanza);
+    if (job->is_damaged)
+        return problem_fact(err, "the backup is no longer in the repository");
+    return problem_fact(
+        err, "could not find the backup, because \"pgbackrest info\" could not read every repository");
+}
+
+bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest,
                               char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err)
 {
     struct backup b, oldest = {0}, chosen = {0};
     bool any_known = false;
     json_t *info = list_backups(job, pgbackrest), *one;
     size_t i;
+    if (job->since_us != 0 && !check_tested_backup(job, json_array_get(info, 0), err)) {
+        json_decref(info);
+        return false;
+    }
     json_array_foreach(json_object_get(json_array_get(info, 0), "backup"), i, one)
     {
         if (!read_backup(one, &b))

@@ -13,7 +13,7 @@ enum { PG_RESTORE_CHOICE_SIZE = 128 };
 
 /* Examines the output of `pgbackrest`, a command line to which "info" is added.  Sets `choice` to the options that name
  * the newest suitable backup of all repositories, or to "" if there is no list.  Returns false if no backup leads to the target. */
-bool pg_restore_choose_backup(const struct pg_restore_job *job, const char *pgbackrest,
+bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest,
                               char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err);
 
 #endif

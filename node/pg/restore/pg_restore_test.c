@@ -1,12 +1,16 @@
 #include "node/pg/restore/pg_restore_test.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "mesh/io/system/json.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/restore/pg_backup_runner.h"
+#include "node/pg/restore/pg_restore_timeline.h"
+#include "node/pg/restore/pg_restore_verify.h"
 #include "node/pg/restore/pg_throttle.h"
 #include "node/pg/datadir/pg_owner.h"
 #include "node/pg/datadir/pg_remove.h"
@@ -17,15 +21,16 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/restore/pg_restore.h"
 
-enum { ASK_MS = 5000, MEASURE_MS = 120000, KILL_WAIT_MS = 5000, CLOCK_SLACK_S = 2, RESERVE_MAX_MB = 8192 };
+enum { ASK_MS = 5000, MEASURE_MS = 120000, KILL_WAIT_MS = 5000, CLOCK_SLACK_S = 2 };
+/* Barman moves streamed WAL into its archive once a minute. */
+enum { ARCHIVE_WAIT_MS = 75000, ARCHIVE_LOOK_MS = 2000 };
 
 struct restore_test {
     struct pg_restore_job job;
     struct pg_throttle throttle;
-    struct pg_control present;
+    struct pg_control present, backup;
     char dir[FILE_PATH_SIZE + 32], mark[FILE_PATH_SIZE], command[PG_RESTORE_COMMAND_SIZE];
     const json_t *order;
-    bool is_disproved;
 };
 
 static bool find_paths(struct restore_test *t, struct problem *err)
@@ -81,39 +86,29 @@ static const char *ask_server(struct hand *h, const struct hand_member *m, const
     return value;
 }
 
-/* A quarter of the free space, within a limit, is left to the standby at all times. */
 static bool check_room(struct restore_test *t, struct problem *err)
 {
     uint64_t size = strtoull(
         ask_server(t->job.h, NULL, "SELECT sum(pg_database_size(oid)) AS value FROM pg_database"), NULL, 10);
-    uint64_t room = pg_throttle_read_free(t->dir), most = (uint64_t)RESERVE_MAX_MB << 20;
     if (size == 0)
         return problem_fact(err, "could not ask the standby for the size of its databases");
-    t->throttle.reserve = room / 4 < most ? room / 4 : most;
-    t->throttle.is_full = room < size + size / 10 + t->throttle.reserve;
-    return !t->throttle.is_full;
-}
+    if (size + size / 10 <= pg_copy_measure_room(&t->job.runner, t->dir))
+        return true;
 
-/* A tool may restore a tablespace to its original location, over the files of the running server. */
-static bool check_tablespaces(struct hand *h, struct problem *err)
-{
-    static const char sql[] =
-        "SELECT count(*) AS value FROM pg_tablespace WHERE pg_tablespace_location(oid) LIKE '/%'";
-
-    return strcmp(ask_server(h, NULL, sql), "0") == 0 ||
-           problem_fact(err, "cannot run the restore command, because it could overwrite a tablespace");
+    t->job.runner.verdict = PG_COPY_NO_ROOM;
+    return false;
 }
 
 static bool fetch_backup(struct restore_test *t, struct problem *err)
 {
     struct pg_restore_job *r = &t->job;
-    struct pg_control backup;
     r->from = json_text(t->order, "from");
-    if (r->from[0] != '\0' && !check_tablespaces(r->h, err))
-        return false;
     if (r->from[0] == '\0') {
         /* The time only selects the schedule's own backup among those in the repository. */
-        r->to_us = (json_number(t->order, "finished_at", 0) + CLOCK_SLACK_S) * 1000000;
+        int64_t finished_s = json_number(t->order, "finished_at", 0);
+        r->to_us = (finished_s + CLOCK_SLACK_S) * 1000000;
+        r->since_us =
+            (finished_s - json_number(t->order, "duration_s", finished_s) - CLOCK_SLACK_S) * 1000000;
         const char *archive = ask_server(r->h, NULL, "SELECT current_setting('archive_command') AS value");
         if (!pg_restore_derive_command(r, t->command, archive, err))
             return false;
@@ -123,67 +118,124 @@ static bool fetch_backup(struct restore_test *t, struct problem *err)
         r->to_us = 0;
     }
     if (!pg_restore_backup_fetch(r))
-        return problem_fact(err, "%s", r->why);
-    if (!pg_process_control_of(r->h, r->copy.fresh, &backup, err))
+        return pg_restore_backup_explain(r, err);
+    if (!pg_process_control_of(r->h, r->copy.fresh, &t->backup, err))
         return false;
-    t->is_disproved = backup.system_id != t->present.system_id;
-    return !t->is_disproved || problem_fact(err, "the base backup belongs to another database system");
+    r->is_damaged = t->backup.system_id != t->present.system_id;
+    return !r->is_damaged || problem_fact(err, "the base backup belongs to another database system");
 }
 
-/* The target is the start of the segment before the first one that is not archived, or the end of the backup if that is
- * later.  pg_stat_archiver would not do, because a new primary has archived nothing yet. */
-static bool choose_target(struct restore_test *t, struct problem *err)
+static bool verify_manifest(struct restore_test *t, struct problem *err)
+{
+    t->throttle.counts_reads = true;
+    bool ok = pg_restore_verify_manifest(&t->job, t->backup.redo, err);
+    t->throttle.counts_reads = false;
+
+    return ok;
+}
+
+/* Returns the start of the segment whose name, without its timeline, `sql` selects on the primary, or 0. */
+static lsn_t ask_segment(struct restore_test *t, const char *sql)
+{
+    struct hand *h = t->job.h;
+    const struct hand_member *primary = hand_member(h, (member_id)json_number(t->order, "primary", 0));
+    uint64_t name = primary ? strtoull(ask_server(h, primary, sql), NULL, 16) : 0;
+
+    return wal_number(name, t->present.segment_bytes) * t->present.segment_bytes;
+}
+
+/* Tells whether the primary has marked all WAL up to that segment as archived.  pg_stat_archiver would not do, because
+ * a new primary has archived nothing yet. */
+static bool is_marked_archived(struct restore_test *t, lsn_t segment)
 {
     static const char sql[] =
         "SELECT min(right(f, 16) COLLATE \"C\") AS value FROM (SELECT pg_walfile_name(pg_current_wal_insert_lsn())"
         " UNION ALL (SELECT pg_ls_dir('pg_wal', true, false) EXCEPT SELECT replace(s, '.done', '')"
         " FROM pg_ls_dir('pg_wal/archive_status', true, false) s)) x(f) WHERE f ~ '^[0-9A-F]{24}$'";
-    struct hand *h = t->job.h;
-    const struct hand_member *primary = hand_member(h, (member_id)json_number(t->order, "primary", 0));
-    uint64_t open = primary ? strtoull(ask_server(h, primary, sql), NULL, 16) : 0;
-    if (open == 0)
-        return problem_fact(err, "could not ask the primary which WAL it has archived");
-    lsn_t target = (wal_number(open, t->present.segment_bytes) - 1) * t->present.segment_bytes;
-    t->job.by_position = true;
-    snprintf(t->job.to, sizeof t->job.to,
-             target > (lsn_t)json_number(t->order, "lsn", 0) ? "%X/%X" : PG_RESTORE_IMMEDIATE,
-             (unsigned)(target >> 32), (unsigned)target);
-    printf("recovery target: %s\n", t->job.to);
-    return true;
+
+    return ask_segment(t, sql) > segment;
 }
 
-/* The copy must not compete for the standby's disk. */
+static bool is_in_archive(struct restore_test *t, lsn_t segment)
+{
+    static struct pg_run run;
+    char name[32];
+
+    for (uint32_t timeline = t->job.timeline; timeline > 0 && timeline >= t->backup.timeline; timeline--) {
+        snprintf(name, sizeof name, "%08X%08X%08X", timeline, (unsigned)(segment >> 32),
+                 (uint32_t)segment / t->present.segment_bytes);
+        if (pg_restore_timeline_has_file(&t->job, name, &run))
+            return true;
+    }
+    return false;
+}
+
+/* Waits until a replay that ends before `segment` shows a gap, and not an archive that is merely late.  A streamed archive
+ * leaves no marks on the primary, and must be asked.  So must any archive if the replay will not read that segment. */
+static bool await_archive(struct restore_test *t, lsn_t segment, bool is_replayed, struct problem *err)
+{
+    struct hand *h = t->job.h;
+    bool is_streamed =
+        strcmp(ask_server(h, NULL, "SELECT current_setting('archive_mode') AS value"), "off") == 0;
+    instant began = fence_now();
+
+    while (hand_ms_since(began) < ARCHIVE_WAIT_MS && !hand_ends(h)) {
+        if (is_streamed || !is_replayed ? is_in_archive(t, segment) : is_marked_archived(t, segment))
+            return true;
+        poll(&(struct pollfd){h->end, POLLIN, 0}, 1, ARCHIVE_LOOK_MS);
+    }
+
+    problem_fact(err, "the archive has not reached the primary's last complete WAL segment, at %X/%X",
+                 LSN_ARGS(segment));
+    return problem_hint(err,
+                        "Check that archiving works, and that restore_command reads from the same archive.");
+}
+
+/* The target is the start of the primary's last complete segment, or the end of the backup if that is later. */
+static bool choose_target(struct restore_test *t, struct problem *err)
+{
+    lsn_t backup_end = (lsn_t)json_number(t->order, "lsn", 0);
+    lsn_t open = ask_segment(t, "SELECT right(pg_walfile_name(pg_current_wal_insert_lsn()), 16) AS value");
+
+    if (open == 0)
+        return problem_fact(err, "could not ask the primary for its WAL position");
+
+    lsn_t target = open - t->present.segment_bytes;
+    t->job.by_position = true;
+    snprintf(t->job.to, sizeof t->job.to, target > backup_end ? "%X/%X" : PG_RESTORE_IMMEDIATE,
+             LSN_ARGS(target));
+    printf("recovery target: %s\n", t->job.to);
+
+    return open <= backup_end || await_archive(t, target, target > backup_end, err);
+}
+
 static bool replay_archive(struct restore_test *t, struct problem *err)
 {
-    static const char script[] =
-        "cp -p \"$2\"/pg_wal/*.history \"$1/pg_wal\" 2>/dev/null; cat >>\"$1/postgresql.auto.conf\"";
+    static const char script[] = "cp -p \"$2\"/pg_wal/*.history \"$1/pg_wal\" 2>/dev/null || :";
     static struct pg_run run;
     struct pg_control made;
-    run =
-        (struct pg_run){.program = "/bin/sh",
-                        .args = {"-c", script, "sh", t->job.copy.fresh, t->job.copy.root, NULL},
-                        .input = "\nfsync = off\nmax_wal_size = 1GB\n"
-                                 "wal_keep_size = 0\nrecovery_min_apply_delay = 0\nexternal_pid_file = ''\n"};
-    if (pg_run(t->job.h, &run) != 0)
+
+    run = (struct pg_run){.program = "/bin/sh",
+                          .args = {"-c", script, "sh", t->job.copy.fresh, t->job.copy.root, NULL}};
+    if (pg_restore_run(&t->job, &run) != 0)
         return problem_fact(err, "%s", pg_run_first_error(&run));
-    return pg_restore_backup_replay(&t->job, &made) || problem_fact(err, "%s", t->job.why);
+
+    return pg_restore_backup_replay(&t->job, &made) || pg_restore_backup_explain(&t->job, err);
 }
 
-/* Tells whether a failure lies in the backup or the archive, and not in this host or its network.  pgBackRest exits with
- * 26 for a wrong checksum, 29 for a file that it cannot decode, and 55 for a missing one. */
-static bool shows_damage(const struct pg_restore_job *r)
+static bool verify_pages(struct restore_test *t, struct problem *err)
 {
-    static const char *const signs[] = {"status 26: ",
-                                        "status 29: ",
-                                        "did not put a base backup",
-                                        "does not reach the",
-                                        "lacks the first WAL",
-                                        "is not in the history of",
-                                        "different database systems"};
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
-        if (strstr(r->why, signs[i]))
-            return !r->is_archive_failing;
-    return strstr(r->why, "status 55: ") && (strstr(r->why, "/pg_data/") || strstr(r->why, "/bundle/"));
+    static const char sql[] =
+        "SELECT current_setting('block_size') = '8192' AND current_setting('segment_size') = '1GB' AS value";
+    const char *has_default_sizes = ask_server(t->job.h, NULL, sql);
+
+    if (has_default_sizes[0] == '\0')
+        return problem_fact(err, "could not ask the standby for its block size");
+    if (t->backup.checksums && has_default_sizes[0] == 't')
+        return pg_restore_verify_pages(&t->job, t->throttle.rate, err);
+
+    printf("pages: not verified, which requires data checksums and the default block and segment sizes\n");
+    return true;
 }
 
 static bool run_test(struct restore_test *t, struct problem *err)
@@ -191,9 +243,12 @@ static bool run_test(struct restore_test *t, struct problem *err)
     if (!pg_process_control(t->job.h, &t->present, err) || !create_dir(t, err) || !check_room(t, err) ||
         !pg_throttle_start(&t->throttle, err))
         return false;
-    bool ok = fetch_backup(t, err) && choose_target(t, err) && replay_archive(t, err);
+
+    bool ok =
+        fetch_backup(t, err) && verify_manifest(t, err) && choose_target(t, err) && replay_archive(t, err);
     pg_throttle_stop(&t->throttle);
-    return ok;
+
+    return ok && verify_pages(t, err);
 }
 
 int pg_restore_test_run(struct hand *h, const struct json_t *order)
@@ -203,18 +258,23 @@ int pg_restore_test_run(struct hand *h, const struct json_t *order)
     uint64_t rate = (uint64_t)json_number(order, "rate", 0) << 20;
     h->postmaster = pg_process_server(h); /* Sessions are opened only with our own server. */
     t.order = order;
-    t.job = (struct pg_restore_job){
-        .h = h, .is_copy = true, .timeline = (uint32_t)json_number(order, "timeline", 0)};
+    t.job = (struct pg_restore_job){.h = h,
+                                    .runner.scratch = t.dir,
+                                    .is_copy = true,
+                                    .timeline = (uint32_t)json_number(order, "timeline", 0)};
     t.throttle = (struct pg_throttle){.h = h, .dir = t.dir, .rate = rate};
     bool ok = find_paths(&t, &why) && remove_copy(&t, &why) && (rate == 0 || run_test(&t, &why));
     bool is_interrupted = hand_ends(h);
     h->end = -1; /* An interrupt must not end the programs that clean up. */
     if (remove_copy(&t, ok ? &why : NULL) && ok)
         return 0;
-    if (t.throttle.is_full)
+    bool is_full = t.job.runner.verdict == PG_COPY_NO_ROOM;
+    if (is_full)
         problem_fact(&why, "not enough disk space for a second copy of the data in \"%s\"", t.dir);
-    printf("error: %s\n", is_interrupted ? "the test was interrupted" : why.fact);
-    if (t.throttle.is_full)
+    if (is_interrupted)
+        problem_fact(&why, "the test was interrupted");
+    problem_print(stdout, "error", &why);
+    if (is_full)
         return BACKUP_EXIT_NO_ROOM;
-    return !is_interrupted && (t.is_disproved || shows_damage(&t.job)) ? BACKUP_EXIT_UNRESTORABLE : 1;
+    return !is_interrupted && t.job.is_damaged ? BACKUP_EXIT_UNRESTORABLE : 1;
 }

@@ -1,7 +1,7 @@
 /* pg_restore_test.h: a scheduled test restore, which runs as a process of its own beside a standby.
  *
- * It fetches a backup into DATA.pgmesh-test, replays the archive there as far as the primary has filled it, and removes
- * the directory again.  While the directory may exist, state_dir has the file PG_RESTORE_TEST_MARK. */
+ * It fetches a backup into DATA.pgmesh-test, replays the archive there up to the primary's last complete segment, verifies the
+ * files, and removes the directory again.  While the directory may exist, state_dir has the file PG_RESTORE_TEST_MARK. */
 #ifndef PGMESH_NODE_PG_RESTORE_PG_RESTORE_TEST_H
 #define PGMESH_NODE_PG_RESTORE_PG_RESTORE_TEST_H
 

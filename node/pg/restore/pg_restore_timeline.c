@@ -33,30 +33,54 @@ static bool ask_setting(struct hand *h, const char *folder, const char *conf, co
     return ok;
 }
 
-/* Fetches the history file of `timeline` from the archive.  Returns HISTORY_OF_UPGRADE if it has the upgrade mark
- * and does not list `own`, the backup's timeline, as an ancestor.  Each ancestor's line begins with its number. */
-static enum history fetch_history(struct hand *h, const char *folder, const char *command, uint32_t timeline,
-                                  uint32_t own, struct pg_run *run)
+/* Fetches the file `name` from the archive, as FETCHED in the copy. */
+static bool fetch_file(struct pg_restore_job *r, const char *command, const char *name, struct pg_run *run)
 {
-    static const char script[] =
-        "rm -f " FETCHED " && sh -c \"$1\" && [ -f " FETCHED " ] || exit 1\n"
-        "grep -qxF \"$2\" " FETCHED " && ! grep -q \"^$3[[:space:]]\" " FETCHED " || exit 0\nexit 2\n";
+    static const char script[] = "rm -f " FETCHED " && sh -c \"$1\" && [ -f " FETCHED " ]";
     static const char *const environment[] = {NULL};
-    char expanded[COMMAND_SIZE], ancestor[16], name[32];
-    snprintf(ancestor, sizeof ancestor, "%u", own);
-    snprintf(name, sizeof name, "%08X.history", timeline);
     const char *const values[] = {name, FETCHED, "000000000000000000000000"};
+    char expanded[COMMAND_SIZE];
+
     if (!run_expand_command(expanded, sizeof expanded, command, "fpr", values))
-        return HISTORY_ABSENT;
+        return false;
+
     *run = (struct pg_run){.program = "/bin/sh",
-                           .folder = folder,
+                           .folder = r->copy.fresh,
                            .environment = environment,
                            .lasting = true,
                            .in_fence = true,
                            .limit_ms = FETCH_MS,
-                           .args = {"-c", script, "sh", expanded, PG_RESTORE_UPGRADE_MARK, ancestor, NULL}};
-    int status = pg_run(h, run);
-    return status == 0 ? HISTORY_ORDINARY : status == 2 ? HISTORY_OF_UPGRADE : HISTORY_ABSENT;
+                           .args = {"-c", script, "sh", expanded, NULL}};
+    return pg_restore_run(r, run) == 0;
+}
+
+bool pg_restore_timeline_has_file(struct pg_restore_job *r, const char *name, struct pg_run *run)
+{
+    char conf[PG_DIR_PATH + 64];
+
+    snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", r->copy.fresh);
+    return ask_setting(r->h, r->copy.fresh, conf, "restore_command", run) &&
+           fetch_file(r, run->output, name, run);
+}
+
+/* Fetches the history file of `timeline` from the archive.  Returns HISTORY_OF_UPGRADE if it has the upgrade mark
+ * and does not list `own`, the backup's timeline, as an ancestor.  Each ancestor's line begins with its number. */
+static enum history fetch_history(struct pg_restore_job *r, const char *command, uint32_t timeline,
+                                  uint32_t own, struct pg_run *run)
+{
+    static const char script[] = "grep -qxF \"$1\" " FETCHED " && ! grep -q \"^$2[[:space:]]\" " FETCHED;
+    char ancestor[16], name[32];
+
+    snprintf(name, sizeof name, "%08X.history", timeline);
+    if (!fetch_file(r, command, name, run))
+        return HISTORY_ABSENT;
+
+    snprintf(ancestor, sizeof ancestor, "%u", own);
+    *run = (struct pg_run){.program = "/bin/sh",
+                           .folder = r->copy.fresh,
+                           .steady = true,
+                           .args = {"-c", script, "sh", PG_RESTORE_UPGRADE_MARK, ancestor, NULL}};
+    return pg_run(r->h, run) == 0 ? HISTORY_OF_UPGRADE : HISTORY_ORDINARY;
 }
 
 /* PostgreSQL's user may be unable to reach this program where it is, and then gets a copy. */
@@ -74,7 +98,7 @@ static void lend_program(struct hand *h, const char *folder)
     free(program);
 }
 
-const char *pg_restore_timeline_confine(const struct pg_restore_job *r, const char *conf, struct pg_run *run)
+const char *pg_restore_timeline_confine(struct pg_restore_job *r, const char *conf, struct pg_run *run)
 {
     /* A record from before the backup is not replayed, and a location that the restored data link to is their own. */
     static const char script[] =
@@ -102,12 +126,13 @@ const char *pg_restore_timeline_confine(const struct pg_restore_job *r, const ch
              run->output, check);
     *run =
         (struct pg_run){.program = "/bin/sh", .folder = r->copy.fresh, .input = script, .args = {"-c", all}};
-    return pg_run(r->h, run) == 0 ? option : NULL;
+    return pg_restore_run(r, run) == 0 ? option : NULL;
 }
 
-const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const char *conf,
-                                       struct pg_run *run)
+const char *pg_restore_timeline_choose(struct pg_restore_job *r, const char *conf, struct pg_run *run)
 {
+    struct hand *h = r->h;
+    const char *folder = r->copy.fresh;
     static char option[64];
     char command[COMMAND_SIZE];
     struct pg_control backup;
@@ -118,7 +143,7 @@ const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const
     snprintf(command, sizeof command, "%s", run->output);
     uint32_t target = backup.timeline, newest = backup.timeline;
     for (; newest - backup.timeline < TIMELINES_MAX; newest++) {
-        enum history history = fetch_history(h, folder, command, newest + 1, backup.timeline, run);
+        enum history history = fetch_history(r, command, newest + 1, backup.timeline, run);
         if (history == HISTORY_ABSENT)
             break;
         if (history == HISTORY_ORDINARY)

@@ -13,13 +13,14 @@ struct pg_run;
  * history files of all descendants.  Existing archives contain this text, so it must never change. */
 #define PG_RESTORE_UPGRADE_MARK "# the data of an upgrade begin here"
 
-/* Returns a --recovery_target_timeline option that keeps the recovery of the backup in `folder` off the timelines
+/* Returns a --recovery_target_timeline option that keeps the recovery of the fetched backup off the timelines
  * of a later upgrade.  Returns NULL if there are none, or if the user has chosen a timeline.  `conf` is the option
  * that names the configuration file.  Only the worker thread calls this. */
-const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const char *conf,
-                                       struct pg_run *run);
+const char *pg_restore_timeline_choose(struct pg_restore_job *r, const char *conf, struct pg_run *run);
+/* Tells whether the restore_command of a fetched backup delivers the WAL file `name`. */
+bool pg_restore_timeline_has_file(struct pg_restore_job *r, const char *name, struct pg_run *run);
 /* Confines the WAL of a copy.  Any other replay, and a dry run, fails on a segment that creates a tablespace where some server
  * has one.  This treats the WAL in pg_wal, and returns an option that treats the WAL that is fetched, or NULL. */
-const char *pg_restore_timeline_confine(const struct pg_restore_job *r, const char *conf, struct pg_run *run);
+const char *pg_restore_timeline_confine(struct pg_restore_job *r, const char *conf, struct pg_run *run);
 
 #endif

@@ -9,7 +9,6 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "mesh/io/system/procfs.h"
@@ -68,28 +67,23 @@ enum visit { COUNT_BYTES, COUNT_WAITING, FLUSH };
 static uint64_t visit_children(struct pg_throttle *t, pid_t parent, int signal, enum visit what)
 {
     char name[48], children[1024], text[256], *at = children;
+    const char *counter = t->counts_reads ? "read_bytes:" : "wchar:";
     uint64_t sum = 0;
     snprintf(name, sizeof name, "task/%d/children", (int)parent);
     if (procfs_read(parent, name, children, sizeof children) == 0)
         return 0;
     for (pid_t pid; (pid = (pid_t)strtol(at, &at, 10)) > 1 && *at == ' ';) {
-        const char *count = procfs_read(pid, "io", text, sizeof text) ? strstr(text, "wchar:") : NULL;
+        const char *count = procfs_read(pid, "io", text, sizeof text) ? strstr(text, counter) : NULL;
         bool uses_disk = count && !strstr(text, "\nwrite_bytes: 0\n");
         if (what == FLUSH && uses_disk)
             flush_files(t, pid);
         if (what == COUNT_WAITING && uses_disk)
             sum += procfs_read(pid, "stat", text, sizeof text) && strstr(text, ") D ");
-        sum += what == COUNT_BYTES && count ? strtoull(count + strlen("wchar:"), NULL, 10) : 0;
+        sum += what == COUNT_BYTES && count ? strtoull(count + strlen(counter), NULL, 10) : 0;
         sum += visit_children(t, pid, signal, what);
         kill(pid, signal); /* This comes last, because the children of a killed process would be missed. */
     }
     return sum;
-}
-
-uint64_t pg_throttle_read_free(const char *dir)
-{
-    struct statvfs f;
-    return statvfs(dir, &f) == 0 ? (uint64_t)f.f_bavail * f.f_frsize : 0;
 }
 
 /* A program that is in an fsync() of its own stops only afterwards.  A volume with a burst allowance is fast until that is used
@@ -107,9 +101,8 @@ static void pause_programs(struct pg_throttle *t, uint64_t bytes)
     int64_t by_rate = (int64_t)(bytes * 1000000 / t->rate), by_disk = t->slowest_us * DISK_SHARE;
     rest(t, (by_rate > by_disk ? by_rate : by_disk) - (clock_ms() - stopped_ms) * 1000);
     t->slowest_us -= t->slowest_us / DECAY;
-    t->is_full = t->is_full || pg_throttle_read_free(t->dir) < t->reserve;
     t->resumed_s = time(NULL);
-    visit_children(t, getpid(), t->is_full || hand_ends(t->h) ? SIGKILL : SIGCONT, COUNT_BYTES);
+    visit_children(t, getpid(), hand_ends(t->h) ? SIGKILL : SIGCONT, COUNT_BYTES);
 }
 
 static void *throttle_programs(void *arg)

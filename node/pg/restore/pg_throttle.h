@@ -15,10 +15,10 @@ struct hand;
 
 struct pg_throttle {
     const struct hand *h;
-    const char *dir;  /* where the programs write */
-    uint64_t rate;    /* in bytes per second */
-    uint64_t reserve; /* With fewer free bytes, the programs are killed and `is_full` is set. */
-    _Atomic bool is_full, is_over;
+    const char *dir;           /* where the programs write */
+    uint64_t rate;             /* in bytes per second */
+    _Atomic bool counts_reads; /* The rate applies to what is read from the disk instead. */
+    _Atomic bool is_over;
     int64_t slowest_us, resumed_s; /* the longest recent wait for the disk, and the end of the last pause */
     pthread_t thread;
 };
@@ -27,7 +27,5 @@ struct pg_throttle {
 bool pg_throttle_start(struct pg_throttle *t, struct problem *err);
 /* Also kills the programs that are left. */
 void pg_throttle_stop(struct pg_throttle *t);
-/* Returns the free bytes on the file system of `dir`, or 0 if they are not known. */
-uint64_t pg_throttle_read_free(const char *dir);
 
 #endif

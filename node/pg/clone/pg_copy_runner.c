@@ -1,0 +1,464 @@
+#include "node/pg/clone/pg_copy_runner.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "mesh/io/util/file_tree.h"
+#include "node/pg/clone/pg_tool_command.h"
+#include "node/pg/clone/pg_wall.h"
+#include "node/pg/datadir/pg_remove.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/state/hand_state.h"
+
+enum { ASK_MS = 5000, KILL_WAIT_MS = 5000, SPACE_NAME_SIZE = 64 };
+
+#define RESERVE_MIN (UINT64_C(64) << 20)
+#define RESERVE_MAX (UINT64_C(8) << 30)
+
+/* The first programs need privileges that the wall takes away.  All of them have a process outside it do the work. */
+#define PRIVILEGED  "sudo|doas|podman"
+#define DELEGATING  PRIVILEGED "|ssh|--remote-ssh-command|docker|kubectl|systemd-run"
+
+#define SEE_MANUAL  "See docs/runbooks/restore.md#protection-of-the-live-data."
+
+/* The run of one program. */
+struct attempt {
+    struct hand *h;
+    struct pg_copy_runner *runner;
+    const struct pg_dir_copy *copy;
+    const char *command;
+    struct pg_used *used;
+    enum pg_wall_strength strength;
+    char unmoved[SPACE_NAME_SIZE]; /* a live tablespace that the command does not move, or "" */
+    uint64_t oid_sum;              /* of the live tablespaces, before the wall was built */
+};
+
+/* An agent restores only while its server is stopped.  All other copies are made by commands. */
+static bool is_beside_server(const struct hand *h)
+{
+    return h->wake < 0;
+}
+
+/* ---- settings ---- */
+
+const char *pg_copy_get_override(const struct hand *h, const struct pg_copy_runner *runner, size_t i)
+{
+    enum scope { ALWAYS, BESIDE_SERVER, TEST };
+    /* The rows are sorted by scope, and each scope includes the earlier ones. */
+    static const struct {
+        enum scope scope;
+        const char *option;
+    } overrides[] = {
+        {ALWAYS, "--listen_addresses="},
+        {ALWAYS, "--unix_socket_directories=."},
+        {ALWAYS, "--ssl=off"},
+        {ALWAYS, "--external_pid_file="},
+        {ALWAYS, "--ident_file=/dev/null"},
+        {ALWAYS, "--dynamic_shared_memory_type=mmap"},
+        {ALWAYS, "--archive_mode=off"},
+        {ALWAYS, "--archive_command="},
+        {ALWAYS, "--synchronous_standby_names="},
+        {ALWAYS, "--recovery_min_apply_delay=0"},
+        {ALWAYS, "--autovacuum=off"},
+        {ALWAYS, "--max_worker_processes=0"},
+        {ALWAYS, "--max_logical_replication_workers=0"},
+        {ALWAYS, "--logging_collector=off"},
+        {ALWAYS, "--log_destination=stderr"},
+        {BESIDE_SERVER, "--shared_buffers=256MB"},
+        {BESIDE_SERVER, "--huge_pages=off"},
+        {BESIDE_SERVER, "--archive_cleanup_command="},
+        {BESIDE_SERVER, "--recovery_end_command="},
+        {TEST, "--fsync=off"},
+        {TEST, "--max_wal_size=1GB"},
+        {TEST, "--wal_keep_size=0"},
+    };
+    enum scope scope = is_beside_server(h) ? BESIDE_SERVER : ALWAYS;
+
+    if (runner->scratch)
+        scope = TEST;
+    return i < sizeof overrides / sizeof *overrides && overrides[i].scope <= scope ? overrides[i].option
+                                                                                   : NULL;
+}
+
+/* ---- tablespaces ---- */
+
+/* Iterates over the links in pg_tblspc.  The caller sets `data_dir`, and continues to the end. */
+struct links {
+    const char *data_dir;
+    DIR *dir;
+    const char *oid;
+    char path[PATH_MAX]; /* This ends with a slash, so that it names the link's target. */
+};
+
+static bool read_link(struct links *links)
+{
+    char target;
+
+    if (!links->dir) {
+        snprintf(links->path, sizeof links->path, "%s/pg_tblspc", links->data_dir);
+        links->dir = opendir(links->path);
+    }
+
+    for (struct dirent *entry; links->dir && (entry = readdir(links->dir));)
+        if (readlinkat(dirfd(links->dir), entry->d_name, &target, 1) > 0) {
+            links->oid = entry->d_name;
+            snprintf(links->path, sizeof links->path, "%s/pg_tblspc/%s/", links->data_dir, links->oid);
+            return true;
+        }
+
+    file_close_directory(links->dir);
+    return false;
+}
+
+static uint64_t sum_oids(const char *data_dir)
+{
+    uint64_t sum = 0;
+
+    for (struct links links = {.data_dir = data_dir}; read_link(&links);)
+        sum += strtoull(links.oid, NULL, 10);
+    return sum;
+}
+
+/* Falls back on the OID if no server answers. */
+static void name_tablespace(struct hand *h, const char *oid, char name[static SPACE_NAME_SIZE])
+{
+    char sql[128];
+    PGconn *c =
+        is_beside_server(h) ? pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, false, NULL, NULL, 0) : NULL;
+
+    snprintf(sql, sizeof sql, "SELECT spcname FROM pg_tablespace WHERE oid = %lu", strtoul(oid, NULL, 10));
+    PGresult *result = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
+    snprintf(name, SPACE_NAME_SIZE, "%.63s", PQntuples(result) == 1 ? PQgetvalue(result, 0, 0) : oid);
+
+    PQclear(result);
+    PQfinish(c);
+}
+
+/* ---- the user's command ---- */
+
+static bool is_used(const struct attempt *a, const char *path)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && pg_used_classify(a->used, st.st_dev, st.st_ino) == PG_USE_WHOLE;
+}
+
+static bool is_live_location(const struct attempt *a, const char *directory)
+{
+    char path[PATH_MAX + NAME_MAX + 1];
+    bool is_live = false;
+    DIR *dir = opendir(directory);
+
+    for (struct dirent *entry; dir && !is_live && (entry = readdir(dir));) {
+        snprintf(path, sizeof path, "%s/%s", directory, entry->d_name);
+        is_live = strncmp(entry->d_name, "PG_", 3) == 0 && is_used(a, path);
+    }
+
+    file_close_directory(dir);
+    return is_live;
+}
+
+/* Tells whether a word is an absolute path in a live directory, or the location of a live tablespace. */
+static bool is_live_path(const struct attempt *a, const char *word)
+{
+    char path[FILE_PATH_SIZE];
+
+    if (word[0] != '/')
+        return false;
+
+    snprintf(path, sizeof path, "%s", word);
+    for (; path[0] && !pg_remove_is_own_name(path); *strrchr(path, '/') = '\0')
+        if (is_used(a, path))
+            return true;
+
+    return is_live_location(a, word);
+}
+
+static void find_unmoved_tablespace(struct attempt *a)
+{
+    char name[SPACE_NAME_SIZE];
+
+    for (struct links links = {.data_dir = a->copy->root}; read_link(&links);) {
+        if (a->unmoved[0] || !is_live_location(a, links.path))
+            continue;
+
+        name_tablespace(a->h, links.oid, name);
+        if (!pg_tool_command_moves(a->command, links.oid, name))
+            memcpy(a->unmoved, name, sizeof name);
+    }
+}
+
+static bool advise_moving(struct attempt *a)
+{
+    return problem_hint(&a->runner->why, "Restore each tablespace into a new directory, with pgBackRest's "
+                                         "--tablespace-map-all or Barman's --tablespace. " SEE_MANUAL);
+}
+
+/* Refuses a command that could reach a live directory, unless the wall will stop it. */
+static bool check_command(struct attempt *a)
+{
+    struct problem *why = &a->runner->why;
+    char word[FILE_PATH_SIZE];
+    bool delegates = pg_tool_command_has(a->command, DELEGATING);
+
+    find_unmoved_tablespace(a);
+    if (a->strength == PG_WALL_COMPLETE && !delegates)
+        return true;
+
+    if (a->unmoved[0]) {
+        problem_fact(why, "the command was not run, because it could overwrite tablespace \"%s\"",
+                     a->unmoved);
+        advise_moving(a);
+    }
+    for (const char *at = a->command; !why->fact[0] && pg_tool_command_read_word(&at, word);)
+        if (is_live_path(a, word) || strcmp(word, "--link-all") == 0) {
+            problem_fact(why, "the command was not run, because \"%.200s\" could lead it to the live data",
+                         word);
+            problem_hint(why, "Name only the backup and new directories. " SEE_MANUAL);
+        }
+    if (!why->fact[0])
+        return true;
+
+    a->runner->verdict = PG_COPY_DENIED;
+    if (delegates)
+        return problem_detail(why,
+                              "The kernel cannot restrict what is written through ssh, sudo or a container.");
+    return problem_detail(
+        why, "Protection by the kernel requires Landlock as of Linux 6.2, and a service that may use it.");
+}
+
+/* Behind the wall, the tool could not create these directories next to a live one.  It reports any that are missing. */
+static void create_mapped_directories(const struct attempt *a)
+{
+    char name[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
+
+    hand_files_as_postgres(a->h, true);
+    for (const char *at = a->command; pg_tool_command_read_mapping(&at, name, path);) {
+        size_t n = strlen(a->copy->fresh);
+        bool is_inside_copy = strncmp(path, a->copy->fresh, n) == 0 && path[n] == '/';
+
+        if (path[0] != '/' || strchr(path, '$') || is_inside_copy || is_live_path(a, path))
+            continue;
+
+        for (char *slash = path; (slash = strchr(slash + 1, '/')); *slash = '/') {
+            *slash = '\0';
+            mkdir(path, 0700);
+        }
+        mkdir(path, 0700);
+    }
+    hand_files_as_postgres(a->h, false);
+}
+
+/* A tool only reports "Permission denied", which would send the operator to the modes of the files. */
+static void explain_denial(struct attempt *a, const struct pg_run *run)
+{
+    struct problem *why = &a->runner->why;
+    const char *line = strstr(run->output, "Permission denied");
+
+    if (!line)
+        line = strstr(run->output, "Unable to create write check file"); /* Barman omits the cause. */
+    if (!line || strstr(line, "(publickey"))
+        return;
+    while (line > run->output && line[-1] != '\n')
+        line--;
+    int length = (int)strcspn(line, "\n");
+
+    a->runner->verdict = PG_COPY_DENIED;
+    if (a->unmoved[0]) {
+        problem_fact(why, "the command must restore tablespace \"%s\" into a new directory: %.*s", a->unmoved,
+                     length, line);
+        advise_moving(a);
+    } else {
+        problem_fact(why, "the command failed: %.*s", length, line);
+        problem_hint(why, "It can neither change the live data, nor create files next to them. " SEE_MANUAL);
+    }
+}
+
+/* ---- the disk reserve ---- */
+
+static bool read_free_bytes(const char *path, uint64_t *bytes)
+{
+    struct statvfs disk;
+
+    if (statvfs(path, &disk) < 0)
+        return false;
+    *bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    return true;
+}
+
+/* A test can wait for more space, but an operator needs the restore now. */
+static uint64_t choose_reserve(const struct pg_copy_runner *runner, uint64_t free_bytes)
+{
+    uint64_t share = MIN(free_bytes / (runner->scratch ? 4 : 20), RESERVE_MAX);
+    uint64_t least = MIN(free_bytes / 2, RESERVE_MIN);
+
+    return MAX(share, least);
+}
+
+uint64_t pg_copy_measure_room(const struct pg_copy_runner *runner, const char *directory)
+{
+    uint64_t bytes;
+
+    return read_free_bytes(directory, &bytes) ? bytes - choose_reserve(runner, bytes) : 0;
+}
+
+/* A disk's reserve is fixed when it is first seen, or it would shrink with every program. */
+static void reserve_disk(struct pg_copy_runner *runner, const char *path)
+{
+    struct stat st;
+    uint64_t bytes;
+
+    if (runner->n_disks == PG_COPY_DISKS || stat(path, &st) < 0 || !read_free_bytes(path, &bytes))
+        return;
+    for (int i = 0; i < runner->n_disks; i++)
+        if (runner->disks[i].device == st.st_dev)
+            return;
+
+    struct pg_copy_disk *disk = &runner->disks[runner->n_disks++];
+    snprintf(disk->path, sizeof disk->path, "%.*s", PG_DIR_PATH - 1, path);
+    disk->device = st.st_dev;
+    disk->reserve = choose_reserve(runner, bytes);
+}
+
+static void reserve_disks(const struct attempt *a)
+{
+    char wal[PATH_MAX];
+
+    snprintf(wal, sizeof wal, "%s/pg_wal", a->copy->root);
+    reserve_disk(a->runner, a->copy->root);
+    reserve_disk(a->runner, wal);
+    reserve_disk(a->runner, a->h->config->state_dir);
+    for (struct links links = {.data_dir = a->copy->root}; read_link(&links);)
+        reserve_disk(a->runner, links.path);
+}
+
+static bool must_stop(void *arg)
+{
+    struct attempt *a = arg;
+    struct pg_copy_runner *runner = a->runner;
+    uint64_t bytes;
+
+    for (const struct pg_copy_disk *disk = runner->disks; disk < runner->disks + runner->n_disks; disk++)
+        if (read_free_bytes(disk->path, &bytes) && bytes < disk->reserve) {
+            runner->verdict = PG_COPY_NO_ROOM;
+            problem_fact(&runner->why, "not enough disk space for a second copy of the data");
+            problem_detail(&runner->why,
+                           "The last %llu MB on the file system of \"%s\" are left to the running server.",
+                           (unsigned long long)disk->reserve >> 20, disk->path);
+            problem_hint(&runner->why,
+                         "Free some disk space, or restore into a new cluster on another host.");
+            return true;
+        }
+
+    /* The wall cannot be extended to a new tablespace, and the backup may have a dropped one in the same location. */
+    if (a->command && sum_oids(a->copy->root) != a->oid_sum && !pg_tool_command_moves(a->command, "", "")) {
+        runner->verdict = PG_COPY_STOPPED;
+        problem_fact(&runner->why,
+                     "the command was stopped, because a tablespace was created or dropped meanwhile");
+        problem_hint(&runner->why, "Try again.");
+        return true;
+    }
+    return false;
+}
+
+/* ---- running ---- */
+
+static bool allow_own_directories(const struct attempt *a, int ruleset)
+{
+    const struct pg_dir_copy *copy = a->copy;
+    char wal[PATH_MAX];
+    bool ok = pg_wall_allow(ruleset, a->strength, a->runner->scratch ? a->runner->scratch : copy->fresh) &&
+              pg_wall_allow(ruleset, a->strength, copy->wal);
+
+    for (int i = 0; i < copy->n_spaces; i++)
+        ok = ok && pg_wall_allow(ruleset, a->strength, copy->spaces[i]);
+    if (!a->runner->owns_links)
+        return ok;
+
+    snprintf(wal, sizeof wal, "%s/pg_wal/", copy->fresh);
+    for (struct links links = {.data_dir = copy->fresh}; read_link(&links);)
+        ok = ok && pg_wall_allow(ruleset, a->strength, links.path);
+    return ok && pg_wall_allow(ruleset, a->strength, wal);
+}
+
+static bool fail_wall(struct attempt *a)
+{
+    a->runner->verdict = PG_COPY_STOPPED;
+    return problem_fact(&a->runner->why, "could not protect the live data: %s", strerror(errno));
+}
+
+/* Sets *ruleset, unless the program has to run without a wall.  Returns false if it must not run. */
+static bool prepare_wall(struct attempt *a, int *ruleset)
+{
+    a->oid_sum = sum_oids(a->copy->root);
+    a->used = pg_used_find(a->h->config->data_dir);
+    if (a->used)
+        a->used = pg_used_add(a->used, a->h->config->state_dir);
+    if (!a->used)
+        return fail_wall(a);
+
+    a->strength = a->command && pg_tool_command_has(a->command, PRIVILEGED) ? PG_WALL_NONE : pg_wall_probe();
+    if (a->command && !check_command(a))
+        return false;
+    if (a->strength == PG_WALL_NONE)
+        return true;
+
+    if (a->command)
+        create_mapped_directories(a);
+
+    /* A script can hide its use of ssh from check_command(). */
+    *ruleset = pg_wall_build(a->strength, a->used, a->unmoved[0] != '\0');
+    return (*ruleset >= 0 && allow_own_directories(a, *ruleset)) || fail_wall(a);
+}
+
+static int run_watched(struct attempt *a, struct pg_run *run)
+{
+    if (is_beside_server(a->h)) {
+        reserve_disks(a);
+        run->must_stop = must_stop;
+        run->must_stop_arg = a;
+    }
+
+    int status = pg_run(a->h, run);
+    run->must_stop = NULL;
+    run->must_stop_arg = NULL;
+
+    if (a->runner->verdict != PG_COPY_UNHINDERED) {
+        struct fence copy;
+
+        /* PostgreSQL's children are not in the process group that was killed. */
+        fence_attach(&copy, "", a->copy->fresh);
+        fence_kill(&copy, KILL_WAIT_MS);
+    } else if (status > 0 && a->command && a->strength != PG_WALL_NONE) {
+        explain_denial(a, run);
+    }
+    return status;
+}
+
+int pg_copy_run(struct hand *h, struct pg_copy_runner *runner, const struct pg_dir_copy *copy,
+                struct pg_run *run, const char *command)
+{
+    struct attempt a = {.h = h, .runner = runner, .copy = copy, .command = command};
+    int ruleset = -1, status = -1;
+
+    runner->verdict = PG_COPY_UNHINDERED;
+    runner->why = (struct problem){0};
+
+    if (prepare_wall(&a, &ruleset)) {
+        run->ruleset_fd = MAX(ruleset, 0);
+        status = run_watched(&a, run);
+        run->ruleset_fd = 0;
+    }
+    file_close(ruleset);
+    pg_used_free(a.used);
+
+    if (runner->verdict != PG_COPY_UNHINDERED)
+        run->n_output = (size_t)snprintf(run->output, sizeof run->output, "error: %s\n", runner->why.fact);
+    return status;
+}

@@ -1,0 +1,168 @@
+#include "node/pg/clone/pg_wall.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/landlock.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "mesh/io/util/file_tree.h"
+#include "node/pg/datadir/pg_remove.h"
+
+/* Older kernel headers lack these two rights. */
+#define ACCESS_REFER    (UINT64_C(1) << 13)
+#define ACCESS_TRUNCATE (UINT64_C(1) << 14)
+#define ACCESS_OF_FILES (LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_WRITE_FILE | ACCESS_TRUNCATE)
+
+/* The first ABI is of no use, because it forbids every rename between two directories. */
+enum { FIRST_WITH_REFER = 2, FIRST_WITH_TRUNCATE = 3, DEPTH_MAX = 64 };
+
+struct walk {
+    int ruleset;
+    uint64_t access;
+    const struct pg_used *denied;
+    int error;
+};
+
+enum pg_wall_strength pg_wall_probe(void)
+{
+    int status = 0;
+
+    /* A child asks, because a filter of system calls may answer with a fatal signal. */
+    pid_t child = fork();
+    if (child == 0) {
+        long abi = syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
+        _exit(abi < 0 ? 0 : (int)abi);
+    }
+
+    if (child < 0 || TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) < 0 || !WIFEXITED(status) ||
+        WEXITSTATUS(status) < FIRST_WITH_REFER)
+        return PG_WALL_NONE;
+    return WEXITSTATUS(status) < FIRST_WITH_TRUNCATE ? PG_WALL_PARTIAL : PG_WALL_COMPLETE;
+}
+
+static uint64_t list_write_rights(enum pg_wall_strength strength)
+{
+    uint64_t rights = LANDLOCK_ACCESS_FS_WRITE_FILE | LANDLOCK_ACCESS_FS_REMOVE_DIR |
+                      LANDLOCK_ACCESS_FS_REMOVE_FILE | LANDLOCK_ACCESS_FS_MAKE_CHAR |
+                      LANDLOCK_ACCESS_FS_MAKE_DIR | LANDLOCK_ACCESS_FS_MAKE_REG |
+                      LANDLOCK_ACCESS_FS_MAKE_SOCK | LANDLOCK_ACCESS_FS_MAKE_FIFO |
+                      LANDLOCK_ACCESS_FS_MAKE_BLOCK | LANDLOCK_ACCESS_FS_MAKE_SYM | ACCESS_REFER;
+
+    return strength == PG_WALL_COMPLETE ? rights | ACCESS_TRUNCATE : rights;
+}
+
+static bool add_rule(int ruleset, int fd, uint64_t access)
+{
+    struct landlock_path_beneath_attr rule = {.allowed_access = access, .parent_fd = fd};
+
+    /* EBADFD means one of the kernel's internal file systems, which need no rule. */
+    return syscall(SYS_landlock_add_rule, ruleset, LANDLOCK_RULE_PATH_BENEATH, &rule, 0) == 0 ||
+           errno == EBADFD;
+}
+
+static bool allow_unless_denied(struct walk *walk, int fd, int depth);
+
+/* Returns true if all entries of the directory are allowed.  What cannot be examined stays denied. */
+static bool allow_entries(struct walk *walk, int directory, int depth) // NOLINT(misc-no-recursion)
+{
+    DIR *dir = depth < DEPTH_MAX ? file_tree_open_directory(directory, ".", 0) : NULL;
+    bool is_all_allowed = true;
+
+    if (!dir)
+        return false;
+
+    for (struct dirent *entry; errno = 0, (entry = readdir(dir));) {
+        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
+            continue;
+
+        int fd = openat(directory, entry->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+        if (fd < 0 || !allow_unless_denied(walk, fd, depth + 1))
+            is_all_allowed = false;
+        file_close(fd);
+    }
+
+    file_close_directory(dir);
+    return is_all_allowed && errno == 0;
+}
+
+/* Allows as much of a tree as possible, and returns true if that is all of it. */
+static bool allow_unless_denied(struct walk *walk, int fd, int depth) // NOLINT(misc-no-recursion)
+{
+    struct statx st;
+
+    /* The cached attributes will do, and an unrelated network file system may hang. */
+    if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &st) < 0)
+        return false;
+
+    enum pg_use use = pg_used_classify(walk->denied, makedev(st.stx_dev_major, st.stx_dev_minor), st.stx_ino);
+    if (use == PG_USE_WHOLE)
+        return false;
+    if (S_ISLNK(st.stx_mode))
+        return use == PG_USE_NONE;
+    if (use == PG_USE_ON_PATH && !allow_entries(walk, fd, depth))
+        return false;
+
+    if (!add_rule(walk->ruleset, fd, S_ISDIR(st.stx_mode) ? walk->access : walk->access & ACCESS_OF_FILES))
+        walk->error = errno;
+    return true;
+}
+
+static bool allow_all_but(int ruleset, uint64_t access, const struct pg_used *denied)
+{
+    struct walk walk = {.ruleset = ruleset, .access = access, .denied = denied};
+    int root = open("/", O_PATH | O_CLOEXEC);
+
+    if (root < 0)
+        return false;
+
+    allow_entries(&walk, root, 0);
+    close(root);
+    errno = walk.error;
+    return walk.error == 0;
+}
+
+static bool allow_all_programs_but_ssh(int ruleset)
+{
+    struct pg_used *ssh = pg_used_add(NULL, "/usr/bin/ssh");
+
+    if (ssh)
+        ssh = pg_used_add(ssh, "/usr/local/bin/ssh");
+
+    bool ok = ssh && allow_all_but(ruleset, LANDLOCK_ACCESS_FS_EXECUTE, ssh);
+    pg_used_free(ssh);
+    return ok;
+}
+
+int pg_wall_build(enum pg_wall_strength strength, const struct pg_used *used, bool denies_ssh)
+{
+    uint64_t writes = list_write_rights(strength);
+    struct landlock_ruleset_attr handled = {.handled_access_fs = writes};
+
+    if (denies_ssh)
+        handled.handled_access_fs |= LANDLOCK_ACCESS_FS_EXECUTE;
+
+    int ruleset = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
+    if (ruleset >= 0 && allow_all_but(ruleset, writes, used) &&
+        (!denies_ssh || allow_all_programs_but_ssh(ruleset)))
+        return ruleset;
+
+    file_close(ruleset);
+    return -1;
+}
+
+bool pg_wall_allow(int ruleset, enum pg_wall_strength strength, const char *directory)
+{
+    int fd = open(directory, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+    if (fd < 0)
+        return errno == ENOENT || errno == ENOTDIR;
+
+    bool ok = add_rule(ruleset, fd, list_write_rights(strength));
+    file_close(fd);
+    return ok;
+}

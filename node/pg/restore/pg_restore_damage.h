@@ -1,0 +1,14 @@
+/* pg_restore_damage.h: tells from the output of a failed program whether the backup or the archive is at fault.
+ *
+ * Any other failure may lie in this host or its network, and says nothing about the backup. */
+#ifndef PGMESH_NODE_PG_RESTORE_PG_RESTORE_DAMAGE_H
+#define PGMESH_NODE_PG_RESTORE_PG_RESTORE_DAMAGE_H
+
+#include <stdbool.h>
+
+bool pg_restore_damage_in_fetch(const char *output);
+bool pg_restore_damage_in_replay(const char *output);
+/* Examines one line from pg_verifybackup.  Tools add files and edit the configuration, which is no damage. */
+bool pg_restore_damage_in_manifest(const char *line);
+
+#endif

@@ -1,0 +1,21 @@
+/* pg_restore_stage.h: the directories that a restore command fills.
+ *
+ * Behind the wall (node/pg/clone/pg_wall.h), nothing can be created or removed next to the data directory.  So a command
+ * that may replace its directory gets one inside the copy, whose entries are moved up afterwards. */
+#ifndef PGMESH_NODE_PG_RESTORE_PG_RESTORE_STAGE_H
+#define PGMESH_NODE_PG_RESTORE_PG_RESTORE_STAGE_H
+
+#include "node/pg/restore/pg_restore_backup.h"
+
+enum { PG_RESTORE_STAGE_PATH = PG_DIR_PATH + 32 };
+
+/* Sets `target` to the directory that %d stands for.  The command itself reports a directory that could not be made. */
+void pg_restore_stage_open(const struct pg_restore_job *r, char target[static PG_RESTORE_STAGE_PATH]);
+/* Makes what the command has left in `target` the copy.  Returns false with errno on failure. */
+bool pg_restore_stage_close(const struct pg_restore_job *r, const char *target);
+/* Tells whether the copy has the files that identify a data directory. */
+bool pg_restore_stage_has_backup(const struct pg_restore_job *r);
+/* Removes the directory for tablespaces, once they have been moved into the copy. */
+void pg_restore_stage_tidy(const struct pg_restore_job *r);
+
+#endif
