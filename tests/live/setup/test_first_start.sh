@@ -74,6 +74,9 @@ gave_up() { grep -q 'gave up term 1' "$work/log/db1.log"; }
 must 'the adoption is refused' await 40 gave_up
 says_why() { grep -q 'start_refused.*invalid value for parameter "work_mem"' "$work/log/db1.log"; }
 expect 'and the log says why' says_why
+status_says_why() { { pgmesh_as wit1 status 2>&1 || :; } | grep -F work_mem >/dev/null; }
+expect 'so does the status' await 10 status_says_why
+expect 'also during the next attempts' never 6 not status_says_why
 runs_on() { [ "$(head -n 1 "$data/postmaster.pid")" = "$former" ] && sql db1 'SELECT x FROM before_pgmesh' | grep -qx 1; }
 expect 'the server goes on' runs_on
 expect 'nothing was changed in its files' not test -e "$data/standby.signal"

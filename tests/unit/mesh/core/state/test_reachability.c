@@ -1,0 +1,69 @@
+/* Which failed connection tests count against a standby, and what follows from them. */
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+#include "mesh/core/commands/successor.h"
+#include "mesh/core/state/members.h"
+#include "tests/unit/support/rig.h"
+#include "tests/unit/support/suite.h"
+
+static void fail_test(struct rig *r, struct connect_failures *list)
+{
+    connect_test_record(list, DB2, CONNECT_REFUSED, r->core->now);
+    rig_wait(r, 300);
+}
+
+static const struct row {
+    const char *name;
+    member_id from;
+    bool has_restarted, is_primary_unhealthy, is_observer_cut_off, is_refused;
+} rows[] = {
+    {"the primary cannot connect", DB1, .is_refused = true},
+    {"the standby has restarted since", DB1, .has_restarted = true},
+    {"the primary's own certificate has expired", DB1, .is_primary_unhealthy = true},
+    {"only another standby cannot connect", DB3, .is_refused = false},
+    {"no observer can connect", APP1, .is_refused = true},
+    {"the observer cannot use the primary either", APP1, .is_observer_cut_off = true},
+};
+
+START_TEST(planned_change)
+{
+    const struct row *row = &rows[_i];
+    struct rig *r = rig_running(DB1);
+
+    r->pg.preflight = row->is_primary_unhealthy ? PREFLIGHT_CERTIFICATE_EXPIRED : 0;
+    r->beat[APP1].sql_seen_ms = row->is_observer_cut_off ? EVIDENCE_NEVER : 100;
+    fail_test(r, row->from == DB1 ? &r->pg.connect_failures : &r->beat[row->from].connect_failures);
+    r->beat[DB2].pg.streaming = !row->has_restarted;
+    rig_wait(r, 300);
+    r->beat[DB2].pg.streaming = true;
+    rig_wait(r, 300);
+    ck_assert_msg(successor_choose(r->core) == (row->is_refused ? DB3 : DB2), "%s", row->name);
+
+    struct command command = rig_command(r, COMMAND_SWITCHOVER, DB2);
+    rig_submit(r, &command);
+    rig_wait(r, 500);
+    r->pg.progress = PG_GOAL_REACHED;
+    rig_wait(r, 100);
+    ck_assert_msg(decided(r->core)->switchover_to == (row->is_refused ? MEMBER_NONE : DB2), "%s", row->name);
+}
+END_TEST
+
+START_TEST(failover_stays_possible)
+{
+    struct rig *r = rig_running(DB2);
+
+    fail_test(r, &r->beat[DB1].connect_failures);
+    ck_assert(member_report(r->core, r->core->self_index).preflight & PREFLIGHT_UNREACHABLE);
+    ck_assert_int_eq(database_bar(r->core, r->core->self_index), BAR_NONE);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("reachability");
+    TCase *all = tcase_create("all");
+
+    tcase_add_loop_test(all, planned_change, 0, sizeof rows / sizeof *rows);
+    tcase_add_test(all, failover_stays_possible);
+    suite_add_tcase(s, all);
+    return suite_run(s);
+}
