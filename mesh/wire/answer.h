@@ -163,6 +163,9 @@
     X(TARGET_UNFIT, "target_unfit", \
       "the target does not qualify", \
       "the target is not eligible for promotion") \
+    X(TARGET_CLOSED, "target_closed", \
+      "other members cannot connect to the target", \
+      "other members cannot connect to the target") \
     X(TARGET_BEHIND, "target_behind", \
       "the target is too far behind", \
       "the target is too far behind") \

@@ -36,7 +36,6 @@ struct observer {
     bool running;
     int wake;
     _Atomic bool closing;
-    _Atomic uint32_t removed; /* bit i: setup.members[i] has left the cluster */
     pthread_mutex_t lock;
     struct routing route; /* this and the next four: under lock */
     uint64_t answered_term;
@@ -232,7 +231,7 @@ static void *run(void *arg)
             const struct hand_member *m = &o->setup.members[i];
             if (m->id == primary)
                 ask(o, i, &route);
-            if (m->id == primary || (atomic_load(&o->removed) >> i & 1))
+            if (m->id == primary || hand_member_is_removed(m))
                 port_test_cancel(&o->tests[i]);
             else
                 test_standby(o, i);
@@ -291,9 +290,6 @@ void observer_members(struct observer *o, const struct hand_member *members, uns
 {
     hand_member_add(o->setup.members, &o->setup.n_members, members, n);
     hand_member_update(o->setup.members, o->setup.n_members, members, n);
-    for (unsigned i = 0; i < o->setup.n_members; i++)
-        if (hand_member_find(members, n, o->setup.members[i].id) == NULL)
-            atomic_fetch_or(&o->removed, 1u << i);
     local_port_update_members(o->port);
 }
 

@@ -103,7 +103,7 @@ explains 'a pause in another term' "$expired" "db1's lease expired" '' "$(paused
 # ---- the dossier of a recorded failover, verified offline
 why=(why --from "$saved/why.json" --cluster-file "$saved/cluster")
 expect 'why' 0 '' "${why[@]}"
-verdict 'begins with a plain sentence' grep -qxE "db1's lease expired at [0-9:]{8} UTC; [34] of 5 voters agreed; db2 took over after 782 ms; nothing was lost." <(head -n 2 <<<"$out" | tr '\n' ' ' | sed 's/ *$//')
+verdict 'begins with a plain sentence' grep -qxE "db1's lease expired at 15:11:54 UTC; [34] of 5 voters agreed; db2 took over after 782 ms; nothing was lost." <(head -n 2 <<<"$out" | tr '\n' ' ' | sed 's/ *$//')
 verdict 'what it cost' grep -q 'no primary for 0.78 s, as measured by app · no acknowledged commit was lost' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 verdict 'how long each phase took' grep -q 'collect seals 0.019 | vote 0.006 | promote 0.088 | first standby streaming 0.204' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 verdict 'why not the other' grep -q '^  skipped  db3 was not chosen' <<<"$out"

@@ -100,7 +100,7 @@ enum answer_code switchover_barred(const struct core *c, member_id target, char 
     if (why == ANSWER_NONE && (member_report(c, member_index(c, target)).preflight & PREFLIGHT_CHECKSUM))
         return ANSWER_TARGET_UNFIT; /* Only a person can accept damaged pages, and nobody is asked here. */
     if (why == ANSWER_NONE && is_unreachable(c, target, detail, size))
-        return ANSWER_TARGET_UNFIT;
+        return ANSWER_TARGET_CLOSED;
     if (why == ANSWER_NONE && (why = busy(c, &moment)) != ANSWER_NONE)
         snprintf(detail, size, "%s", moment);
     return why;
@@ -238,7 +238,7 @@ static void announce(struct core *c)
         return;
     }
     if (is_unreachable(c, o->command.target, detail, sizeof detail)) { /* It was tested with the checkpoint. */
-        give_up(c, ANSWER_TARGET_UNFIT, detail,
+        give_up(c, ANSWER_TARGET_CLOSED, detail,
                 "Nothing was changed. Check the target's firewall, pg_listen and TLS certificate.");
         return;
     }

@@ -400,7 +400,17 @@ void view_estimate(const struct view *v, struct view_estimate *e)
 void view_choose_successor(const struct view *v, struct view_estimate *e)
 {
     view_estimate(v, e);
-    if (e->who != NULL || !v->serving || v->paused)
+    if (!v->serving || v->paused)
+        return;
+
+    /* A standby to which others cannot connect is refused, however much WAL it has. */
+    uint32_t open = view_up(v);
+    for (int i = 0; i < v->n; i++)
+        if (v->members[i].findings & PREFLIGHT_UNREACHABLE)
+            open &= ~(1U << i);
+    if (open != view_up(v) && view_best(v, open) != NULL)
+        e->who = view_best(v, open);
+    if (e->who != NULL)
         return;
 
     /* The primary votes, and sends its successor all the WAL.  So a switchover can work where a failover could not. */

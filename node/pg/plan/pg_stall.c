@@ -35,6 +35,8 @@ static enum pg_stall_cause classify(const char *message)
                  {"could not send data to WAL stream", STALL_STREAM},
                  {"terminating walreceiver due to timeout", STALL_STREAM},
                  {"database system identifier differs", STALL_STREAM},
+                 {"could not write to file \"pg_wal/", STALL_STREAM},
+                 {"could not create file \"pg_wal/", STALL_STREAM},
                  {"could not load library ", STALL_LIBRARY},
                  {"incorrect resource manager data checksum", STALL_WAL},
                  {"invalid record ", STALL_WAL},

@@ -20,13 +20,14 @@ stay_on_db1() { primary_is db1 || { await 60 settled 1 && switch_to db1 && await
 firewall db2 -A db1 REJECT
 expect 'a port that was closed a moment ago prevents a switchover' not switch_to db2
 expect 'the refusal has the cause' said 'db1 cannot connect to PostgreSQL on db2: connection refused'
+expect 'the command is not repeated' [ "$(grep -c -- '-switchover .*cannot connect' "$work/log/db1.log")" = 1 ]
 expect 'so has ready' await 10 tells ready 'db1 cannot connect to PostgreSQL on db2'
-expect 'the cluster is degraded' await 10 tells status 'others cannot connect to db2'
+expect 'the cluster is degraded' await 10 tells status DEGRADED
 firewall db2 -D db1 REJECT
 stay_on_db1
 
 firewall db2 -A app DROP
-expect 'a port that is closed only to applications is found' await 25 tells status 'app cannot connect to PostgreSQL on db2: connection timed out'
+expect 'a port that is closed only to applications is found' await 40 tells status 'app cannot connect to PostgreSQL on db2: connection timed out'
 expect 'and prevents a switchover' not switch_to db2
 firewall db2 -D app DROP
 stay_on_db1

@@ -49,5 +49,15 @@ expect 'the primary has kept its term' [ "$(term)" = 1 ]
 expect 'the table can be read' [ "$(sql db1 'SELECT t FROM big' app)" = kept ]
 expect 'and dropped' sql db1 'SET synchronous_commit = local; DROP TABLE big' app
 
+leave_free db1 300000
+names_full_standby() {
+    { pgmesh_as wit1 status --output json || :; } |
+        jq -e '.members[] | select(.name == "db2") | .not_serving // "" | test("almost full|No space left")' >/dev/null
+}
+for _ in 1 2 3 4; do
+    sql db1 "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'x', 'y'), pg_switch_wal()" >/dev/null
+done
+expect 'the status says why the standby cannot stream' await 30 names_full_standby
+
 for name in db1 db2; do leave_free "$name" 300000; done
 expect 'the cluster is whole once there is space' await 60 whole 1

@@ -58,6 +58,20 @@ START_TEST(the_worst_of_a_step_is_kept)
 }
 END_TEST
 
+START_TEST(a_failover_between_two_looks_is_an_outage)
+{
+    static struct view v = {.serving = true, .term = 1, .primary = "db1", .n = 1, .n_all = 1, .members = {{.name = "db1"}}};
+
+    last_hour_look(&course, &v, NOON);
+    v.term++;
+    last_hour_look(&course, &v, NOON + S);
+    last_hour_look(&course, &v, NOON + 2 * S);
+
+    json_auto_t *hour = last_hour_json(&course, NOON + 3 * S);
+    ck_assert_int_eq(told(hour, NULL, "unserved_s", LAST), 1);
+}
+END_TEST
+
 START_TEST(an_outage_is_seen_for_an_hour)
 {
     look(NOON, 0x1000, 0, 5);
@@ -155,6 +169,7 @@ int main(void)
     TCase *hour = suite_case(suite, "hour");
     tcase_add_checked_fixture(hour, forget, NULL);
     tcase_add_test(hour, the_worst_of_a_step_is_kept);
+    tcase_add_test(hour, a_failover_between_two_looks_is_an_outage);
     tcase_add_test(hour, an_outage_is_seen_for_an_hour);
     tcase_add_test(hour, wal_of_a_time_without_looks_belongs_to_no_step);
     tcase_add_test(hour, the_next_start_goes_on_with_it);
