@@ -46,10 +46,9 @@ static const char SPACE_SQL[] =
     " current_setting('server_version_num')::int / 10000, '_', (pg_control_system()).catalog_version_no) END AS path"
     " FROM pg_tablespace WHERE oid = %u) %s";
 static const char BYTES_SQL[] =
-    ", temporary AS (WITH RECURSIVE t(path, size, isdir) AS (SELECT path || '/pgsql_tmp', 0::bigint, true FROM space"
-    " UNION ALL SELECT path || '/' || f, s.size, s.isdir FROM t, pg_ls_dir(path, true, false) f,"
-    " pg_stat_file(path || '/' || f, true) s WHERE t.isdir) SELECT sum(size)::bigint AS size FROM t)"
-    " SELECT greatest(pg_tablespace_size(oid) - size, 0) AS bytes FROM space, temporary";
+    "SELECT greatest(pg_tablespace_size(oid) - (SELECT coalesce(sum(size), 0)::bigint"
+    " FROM pg_ls_dir(path || '/pgsql_tmp', true, false) f, pg_stat_file(path || '/pgsql_tmp/' || f, true)), 0) AS bytes"
+    " FROM space";
 /* This is much slower, but needs no privilege that a primary of an older release has not granted. */
 static const char BYTES_BY_FILE_SQL[] =
     "SELECT coalesce(sum((pg_stat_file(path || '/' || d || '/' || f, true)).size), 0)::bigint AS bytes"

@@ -21,7 +21,7 @@ start db2
 must 'a failed answer is reported' await 30 has_logged 'could not determine the size of the data: .*loop'
 
 as_postgres mkdir -p "$database/../pgsql_tmp/pgsql_tmp1.0.fileset"
-as_postgres truncate -s 1T "$database/../pgsql_tmp/pgsql_tmp1.0.fileset/0.0"
+as_postgres truncate -s 1T "$database/../pgsql_tmp/"{pgsql_tmp1.0.fileset/0.0,pgsql_tmp1.1}
 rm "$database/loop"
 must 'the next attempt finds the size, without temporary files' await 60 has_logged 'a clone needs 102400 GB'
 
