@@ -14,7 +14,7 @@
 
 /* The search for unlogged tables reads every database's directory, so it runs at most 1/SEARCH_SHARE of the
  * time, unless that would delay the next search beyond SEARCH_PAUSE_MAX_MS. */
-enum { SEARCH_SHARE = 50, SEARCH_PAUSE_MAX_MS = 60000, VERSION_MS = 10000 };
+enum { SEARCH_SHARE = 50, SEARCH_PAUSE_MAX_MS = 60000, SEARCH_AGAIN_S = 60, VERSION_MS = 10000 };
 
 /* Tells whether the postmaster's executable has been replaced on disk, as by a package upgrade.  The running server
  * would then load libraries of another version.  That can fail during a failover, because a standby must load a library
@@ -87,6 +87,7 @@ static void find_unlogged(struct hand *h, struct pg_hazards *w)
 
     hand_files_as_postgres(h, true);
     uint64_t sum = sum_directories(h, "base/[0-9]*") + sum_directories(h, "pg_tblspc/*/PG_*/[0-9]*");
+    sum += (uint64_t)time(NULL) / SEARCH_AGAIN_S; /* A search may have failed to read a directory. */
     if (sum != w->directories)
         w->has_unlogged = has_file(h, "base/*/*_init") || has_file(h, "pg_tblspc/*/PG_*/*/*_init");
     w->directories = sum;
