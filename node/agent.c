@@ -192,10 +192,10 @@ static void on_quiet(void *arg)
     pthread_mutex_unlock(&a->gate);
 }
 
-static void on_taken(void *arg, const struct pg_sample *sample, bool may_scrub)
+static void on_taken(void *arg, const struct pg_sample *sample, bool may_scrub, uint16_t warm_list)
 {
     struct agent *a = arg;
-    hand_sample_taken(a->hand, sample, may_scrub);
+    hand_sample_taken(a->hand, sample, may_scrub, warm_list);
 }
 
 static void on_sync(void *arg, const struct pg_sync_order *order)

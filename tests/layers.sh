@@ -35,7 +35,7 @@ routing node/connect node/routing
 plan    node/pg/plan
 agent   node/pg/state node/pg/server node/pg/datadir node/pg/wal node/pg/archive node/pg/settings node/pg/clone
 agent   node/pg/replication node/pg/upgrade node/pg/restore node/pg/bootstrap node/pg/failover node/pg/health
-agent   node/pg/follow node/pg node
+agent   node/pg/warm node/pg/follow node/pg node
 hosts   node/hosts/common node/hosts/client node/hosts/relay node/hosts
 witness witness'
 uses='

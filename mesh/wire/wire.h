@@ -311,6 +311,7 @@ struct heartbeat {
     uint64_t archived_s; /* the primary: these three as in struct pg_sample */
     uint32_t archive_age_s;
     uint8_t gap_cause;
+    uint32_t warm; /* databases: a packed struct warm_report */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

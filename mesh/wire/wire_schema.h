@@ -172,7 +172,7 @@
     X(LATER, states_digest) X(ROWS, parameter_group, parameter_states) \
     X(ROWS, connect_failure, connect_failures) \
     X(LATER, trial_asked) X(LATER, trial_answered) X(WORDS, trial_error) \
-    X(LATER, archived_s) X(LATER, archive_age_s) X(LATER, gap_cause) \
+    X(LATER, archived_s) X(LATER, archive_age_s) X(LATER, gap_cause) X(LATER, warm) \
     X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

@@ -41,6 +41,7 @@
 #include "node/pg/server/pg_version.h"
 #include "node/pg/settings/pg_config_watch.h"
 #include "node/pg/upgrade/pg_version_trial.h"
+#include "node/pg/warm/pg_warm.h"
 
 enum { STACK_BYTES = 256 * 1024, LEAVE_TICK_MS = 5 };
 
@@ -86,9 +87,10 @@ void hand_goal(struct hand *h, const struct pg_goal *goal)
         eventfd_write(h->nudge[HAND_NUDGE_STATUS], 1);
 }
 
-void hand_sample_taken(struct hand *h, const struct pg_sample *sample, bool may_scrub)
+void hand_sample_taken(struct hand *h, const struct pg_sample *sample, bool may_scrub, uint16_t warm_list)
 {
     atomic_store(&h->has_scrub_turn, may_scrub);
+    pg_warm_note_offer(warm_list);
     atomic_store(&h->cancels_taken, sample->cancelled_waits);
 }
 
@@ -369,7 +371,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
         ok = (start_thread(h, pg_act_thread) && start_thread(h, pg_probe_writer) &&
               start_thread(h, pg_probe_fresh) && start_thread(h, pg_probe_status) &&
               start_thread(h, pg_archive_thread) && start_thread(h, pg_config_watch_thread) &&
-              start_thread(h, pg_scrub_thread) && start_thread(h, pg_candidate_thread)) ||
+              start_thread(h, pg_warm_thread) && start_thread(h, pg_scrub_thread) && start_thread(h, pg_candidate_thread)) ||
              problem_fact(err, "could not start a thread: %s", strerror(errno));
     }
     if (!ok)

@@ -37,8 +37,9 @@ void hand_members(struct hand *h, const struct hand_member *members, unsigned n,
 void hand_parameters(struct hand *h, const struct parameters *parameters);
 
 void hand_goal(struct hand *h, const struct pg_goal *goal);
-/* The core has dealt with that sample, and has stored its risks.  `may_scrub` says whether it is this server's turn. */
-void hand_sample_taken(struct hand *h, const struct pg_sample *sample, bool may_scrub);
+/* The core has dealt with that sample, and has stored its risks.  `may_scrub` says whether it is this server's turn,
+ * and `warm_list` which list of buffers the primary offers. */
+void hand_sample_taken(struct hand *h, const struct pg_sample *sample, bool may_scrub, uint16_t warm_list);
 void hand_sync(struct hand *h, const struct pg_sync_order *order);
 void hand_lease(struct hand *h, instant until, uint64_t term);
 

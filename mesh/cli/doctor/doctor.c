@@ -244,6 +244,12 @@ static void check_member(struct doctor *d)
                    "Applications with sslmode=verify-full cannot connect. Reissue the certificate so "
                    "that it also covers the host name or IP address that applications connect to.");
     check_restarts(d);
+    const struct view_member *primary = view_find(v, v->primary);
+    if (primary != NULL && FIELD_IS(primary->json, warm, WORD(warm, unavailable)))
+        doctor_say(d, "member", FINDING_WARN,
+                   text("the standbys cannot warm their caches, because %s cannot list its buffers", primary->name),
+                   "See \"warm_failed\" in its log. If pg_buffercache is missing, install PostgreSQL's contrib "
+                   "package, or set warm = off.");
     for (int k = 0; k < v->n; k++)
         if (FIELD_NUMBER(v->members[k].json, flush_us, 0) > 50000)
             doctor_say(d, "disk", FINDING_WARN,

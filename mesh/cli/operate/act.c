@@ -6,17 +6,19 @@
 #include "mesh/cli/common/order.h"
 #include "mesh/cli/operate/region.h"
 #include "mesh/cli/operate/restart.h"
+#include "mesh/cli/operate/warm_wait.h"
 #include "mesh/cli/status/versions.h"
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/io/system/json_fields.h"
 
-enum { TO_TO, TO_REGION, TO_AT, TO_CANCEL, TO_YES };
+enum { TO_TO, TO_REGION, TO_AT, TO_CANCEL, TO_YES, TO_WARM };
 const struct option_row options_to[] = {
     [TO_TO] = {"to", "MEMBER", "standby to promote (default: the best one, after confirmation)"},
     [TO_REGION] = {"region", "NAME", "promote the best standby in this region"},
     [TO_AT] = {"at", "TIME", "schedule for this local time, such as 02:00 or '2026-12-24 02:00'"},
     [TO_CANCEL] = {"cancel", NULL, "cancel the scheduled switchover"},
     [TO_YES] = {"yes", NULL, "do not ask for confirmation"},
+    [TO_WARM] = {"warm", "SECONDS", WARM_WAIT_HELP},
     {NULL, NULL, NULL},
 };
 enum { FAILOVER_TO, FAILOVER_REGION, FAILOVER_LOSS, FAILOVER_CLUSTER, FAILOVER_TERM };
@@ -158,6 +160,11 @@ int command_switchover(struct inspect *x)
         return usage(x, "--cancel cannot be used with other arguments",
                 "To cancel the scheduled switchover, run \"pgmesh switchover --cancel\" without --to or "
                 "--at.");
+    if (x->given[TO_WARM] != NULL && (at != NULL || cancel))
+        return usage(x, "--warm cannot be used with --at or --cancel", NULL);
+    long long warm_ms;
+    if ((code = warm_wait_parse(x, x->given[TO_WARM], &warm_ms)) != EXIT_OK)
+        return code;
     if (cancel)
         return restart_cancel(&order, x);
     if (at != NULL)
@@ -194,7 +201,10 @@ int command_switchover(struct inspect *x)
     if (!accept_defects(&order, target, yes))
         return output_fail(&x->out, EXIT_REFUSED, "the switchover was not confirmed, so nothing was changed",
                            NULL, NULL);
-    return order_execute(&order, COMMAND_SWITCHOVER, "switch over to", m->member.id);
+    member_id id = m->member.id;
+    if ((code = warm_wait_for_target(&order, m->member.name, &warm_ms)) != EXIT_OK)
+        return code;
+    return order_execute(&order, COMMAND_SWITCHOVER, "switch over to", id);
 }
 
 /* ---- failover ----------------------------------------------------------------------------------------------------- */

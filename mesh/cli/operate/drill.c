@@ -11,13 +11,14 @@
 
 #include "mesh/cli/common/order.h"
 #include "mesh/cli/operate/restart.h"
+#include "mesh/cli/operate/warm_wait.h"
 #include "mesh/cli/status/ready.h"
 #include "mesh/io/client/answer_code.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/crypto/tty_secret.h"
 #include "mesh/io/system/json_fields.h"
 
-enum { DRILL_TO, DRILL_ONE_WAY, DRILL_DEGRADED, DRILL_SETTLE };
+enum { DRILL_TO, DRILL_ONE_WAY, DRILL_DEGRADED, DRILL_SETTLE, DRILL_WARM };
 const struct option_row options_drill[] = {
     [DRILL_TO] = {"to", "MEMBER", "standby to switch to (default: the best one)"},
     [DRILL_ONE_WAY] = {"one-way", NULL, "do not switch back to the original primary"},
@@ -25,6 +26,7 @@ const struct option_row options_drill[] = {
                                                "cluster is degraded"},
     [DRILL_SETTLE] = {"settle", "SECONDS",
                       "how long to wait for the cluster to be ready again (default: 60)"},
+    [DRILL_WARM] = {"warm", "SECONDS", WARM_WAIT_HELP},
     {NULL, NULL, NULL},
 };
 
@@ -34,6 +36,7 @@ struct drill {
     struct inspect *x;
     bool one_way, even_degraded;
     long long settle_ms;
+    long long warm_ms; /* what is left of --warm */
     char home[NAME_SIZE], away[NAME_SIZE], cluster[64];
     json_t *legs, *findings;
 };
@@ -223,12 +226,27 @@ static int switch_over(struct drill *d, const char *to, unsigned long long *term
     }
 }
 
+/* The switchover that follows reports a member that does not answer, and on the way back it waits for that member. */
+static int await_cache(struct drill *d, const char *to)
+{
+    d->x->out.quiet = true;
+    bool answers = order_look(&order, d->x) == EXIT_OK;
+    d->x->out.quiet = false;
+
+    int code = answers ? warm_wait_for_target(&order, to, &d->warm_ms) : EXIT_OK;
+    order_close(&order);
+    return code;
+}
+
 /* *settled: the mesh is ready again; else the first finding tells what is missing. */
 static int leg(struct drill *d, const char *from, const char *to, bool *settled)
 {
+    int code = await_cache(d, to);
+    if (code != EXIT_OK)
+        return code;
     long long since = clock_ms(), settled_ms;
     unsigned long long term;
-    int code = switch_over(d, to, &term);
+    code = switch_over(d, to, &term);
     if (code != EXIT_OK)
         return code;
     long long ordered_ms = clock_ms() - since;
@@ -313,6 +331,8 @@ int command_drill(struct inspect *x)
             return usage(x, text("invalid timeout \"%s\"", value),
                          "Specify seconds, or a time with a unit, such as 2min. The maximum is one day.");
     if (option == ARGS_STOP || !args_read(x, 0, "Specify the standby with --to MEMBER.", &code))
+        return code;
+    if ((code = warm_wait_parse(x, x->given[DRILL_WARM], &d.warm_ms)) != EXIT_OK)
         return code;
     d.one_way = x->given[DRILL_ONE_WAY];
     d.even_degraded = x->given[DRILL_DEGRADED];

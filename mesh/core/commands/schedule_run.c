@@ -7,6 +7,7 @@
 #include "mesh/core/commands/successor.h"
 #include "mesh/core/commands/switchover.h"
 #include "mesh/core/commands/schedule.h"
+#include "policy/warm.h"
 
 #include <stdio.h>
 
@@ -235,6 +236,23 @@ static void end_turn(struct core *c, const struct work *k)
     propose_work(c, &next);
 }
 
+/* Tells whether to wait for the successor's cache.  The step's other time limits begin after that wait. */
+static bool awaits_cache(struct core *c, member_id successor)
+{
+    struct tending *t = &c->tending;
+    int i = member_index(c, successor);
+    if (i < 0 || !warm_is_worth_waiting(warm_unpack_report(c->peers[i].beat.warm)))
+        return false;
+
+    if (instant_is_never(t->warming_since))
+        t->warming_since = c->now;
+    if (span_to_ms(instant_elapsed_most(c->now, t->warming_since)) >= WARM_WAIT_MS)
+        return false;
+
+    t->since = c->now;
+    return true;
+}
+
 /* Restarts the primary, preferably by a switchover to a standby that has already restarted.  On a busy host
  * that interrupts writes for less time than waiting for our own server.  The primary restarts in place if no
  * standby can take over, if the command names the primary, or if a switchover would not apply the new
@@ -265,6 +283,8 @@ static void restart_primary(struct core *c, const struct work *k)
         return;
     }
     bool in_place = to == MEMBER_NONE || c->tending.tries > 0;
+    if (!in_place && awaits_cache(c, to))
+        return;
     struct command m =
         as_command(c, k, in_place ? COMMAND_RESTART : COMMAND_SWITCHOVER, in_place ? other_database(c) : to);
     c->tending.tries++;

@@ -163,6 +163,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     snprintf(h->write_error, sizeof h->write_error, "%s", s->write_error);
     h->xid_age = s->xid_age;
     h->scrub = s->scrub;
+    h->warm = s->warm;
     h->trial_asked = s->version_trial.asked;
     h->trial_answered = s->version_trial.answered;
     memcpy(h->trial_error, s->version_trial.error, sizeof h->trial_error);

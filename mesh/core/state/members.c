@@ -6,6 +6,7 @@
 #include "mesh/core/state/reachability.h"
 #include "mesh/core/state/vote_file.h"
 #include "policy/scrub.h"
+#include "policy/warm.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -343,6 +344,12 @@ bool member_find_wal_end(const struct core *c, int i, struct sealed *end)
     end->wal_term = record_term_of_timeline(decided(c), end->timeline);
     return g.phase == PG_RECOVERY || g.phase == PG_PROMOTING || g.phase == PG_PRIMARY ||
            (read != 0 && (g.phase == PG_DOWN || g.phase == PG_STARTING));
+}
+
+uint16_t database_find_warm_list(const struct core *c)
+{
+    int i = member_index(c, c->goal.upstream);
+    return i < 0 || i == c->self_index ? 0 : warm_unpack_report(c->peers[i].beat.warm).list;
 }
 
 bool database_may_scrub(const struct core *c)

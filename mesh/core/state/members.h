@@ -59,6 +59,8 @@ bool receiver_hangs(const struct pg_sample *s);
 bool database_is_willing(const struct core *c, int index);
 /* Tells whether it is this server's turn to scrub, and no clone, backup or change of primary needs the disks. */
 bool database_may_scrub(const struct core *c);
+/* Returns the number of the list of buffers that our primary offers, or 0. */
+uint16_t database_find_warm_list(const struct core *c);
 /* Tells whether a server with this report could state where its WAL ends, as a failover requires. */
 bool report_can_seal(const struct pg_report *g);
 /* Returns why a server, which may be this member, cannot be promoted according to its report, or BAR_NONE. */

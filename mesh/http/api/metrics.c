@@ -181,6 +181,10 @@ static void put_server(struct text *t, const struct view *v)
         gauge(t, "pgmesh_postgres_certificate_end_seconds",
               "Unix time at which the first of PostgreSQL's TLS certificates expires.",
               (double)(until / 1000000));
+    const struct view_member *own = view_find(v, v->self);
+    if (own != NULL && FIELD_NUMBER(own->json, warm_percent, -1) >= 0)
+        gauge(t, "pgmesh_cache_warm_ratio", "Share of the primary's buffered pages that this standby has cached; absent if unknown.",
+              (double)FIELD_NUMBER(own->json, warm_percent, 0) / 100);
     if (json_is_boolean(FIELD(server, scrub_overdue))) {
         int64_t scrubbed_s = clock_parse(FIELD_TEXT(server, scrubbed_at)) / 1000000;
         gauge(t, "pgmesh_scrub_completed_seconds", "Unix time of the last complete scrub, or 0; absent if scrubs are off or impossible.",

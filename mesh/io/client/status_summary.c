@@ -274,19 +274,21 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
     if (!v->serving)
         return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
     if (e->who->findings & PREFLIGHT_UNREACHABLE)
-        return text("If %s died now: %s takes over, but applications may be unable to connect to it.", v->primary,
-                    e->who->name);
+        return text("If %s died now: %s takes over, but applications may be unable to connect to it.",
+                    v->primary, e->who->name);
     if (e->stalled != NULL)
         return text(
             "If %s died now: %s takes over only when the disk of %s responds; a write there has taken %s.",
             v->primary, e->who->name, e->stalled->name,
             text_duration(FIELD_NUMBER(e->stalled->json, disk_ms, 0)));
-    return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.%s", v->primary, e->who->name,
+    long long warm = FIELD_NUMBER(e->who->json, warm_percent, -1);
+    return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.%s%s", v->primary, e->who->name,
                 (double)e->ms / 1000,
                 e->replay_bytes ? text(" or more, after replaying %s", text_bytes(e->replay_bytes)) : "",
                 e->bytes_at_risk < 0    ? "an unknown number of bytes"
                 : e->bytes_at_risk == 0 ? "0 bytes"
                                         : text_bytes(e->bytes_at_risk),
+                warm >= 0 ? text(" Its cache is %lld%% warm.", warm) : "",
                 e->commits_wait ? " Commits then wait until a standby returns (strict mode)." : "");
 }
 

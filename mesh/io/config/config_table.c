@@ -64,6 +64,8 @@ const struct config_option config_options[] = {
     {"archive_within", CONFIG_TIME, AT(archive_within_ms), "0ms", 0, 86400000, NULL, PG, "how long a commit may stay in an incomplete WAL segment if archiving is on; 0ms sets no limit, and \"pgmesh init\" sets 60s (docs/guides/backup.md#the-age-of-the-archive)"},
     {"scrub_every", CONFIG_TIME, AT(scrub_every_ms), "0ms", 0, 2073600000, NULL, PG, "the time between two searches for damaged pages; 0ms disables them, and \"pgmesh init\" sets 7d (docs/guides/maintenance.md#damaged-pages)"},
     {"scrub_rate", CONFIG_SIZE, AT(scrub_rate), "8", 1, 1024, "MB", PG, "the maximum speed of a search for damaged pages in MB per second"},
+    {"warm", CONFIG_CHOICE, AT(warm), "auto", 0, 0, "auto|on|off", PG, "whether a standby keeps the primary's working set in its cache; auto leaves out delayed standbys and those with confirms = off (docs/guides/replication.md)"},
+    {"warm_rate", CONFIG_SIZE, AT(warm_rate), "20", 1, 1024, "MB", PG, "the maximum speed of cache warming in MB per second"},
     {"pg_hba", CONFIG_HBA, AT(hba), "", 0, 0, NULL, PG, "one line of pg_hba.conf; can be repeated"},
     {"pg_hba_file", CONFIG_PATH, AT(pg_hba_file), "", 0, 0, NULL, PG, "a file with more lines of pg_hba.conf; read at each start and reload"},
     {"pg_ident_file", CONFIG_PATH, AT(pg_ident_file), "", 0, 0, NULL, PG, "a file with lines of pg_ident.conf; read at each start and reload"},

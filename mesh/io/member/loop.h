@@ -30,7 +30,7 @@ struct loop_hand {
     void (*roster)(void *arg); /* the folder's cluster has more members, or revoked ones */
     void (*sync)(void *arg, const struct pg_sync_order *order);
     void (*route)(void *arg, const struct routing *route);
-    void (*taken)(void *arg, const struct pg_sample *sample, bool may_scrub); /* after all effects of that sample */
+    void (*taken)(void *arg, const struct pg_sample *sample, bool may_scrub, uint16_t warm_list); /* after all effects of that sample */
     /* These two may block.  A worker calls them, one at a time, and a call can outlast loop_run(). */
     backup_drive *backup;
     uint32_t (*checkpoint_timeline)(void *arg); /* with `backup`: the timeline in pg_control; 0: not known */

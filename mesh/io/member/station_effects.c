@@ -246,7 +246,8 @@ static void release_effects(struct station *s)
     while (s->writing == NULL && s->waiting.first != NULL) {
         struct queued_effect *next = effect_queue_take(&s->waiting);
         if (next->is_sample) {
-            s->hand.taken(s->hand.arg, (const struct pg_sample *)next->bytes, database_may_scrub(s->core));
+            s->hand.taken(s->hand.arg, (const struct pg_sample *)next->bytes, database_may_scrub(s->core),
+                          database_find_warm_list(s->core));
         } else if (effect_is_write(&next->effect)) {
             s->writing = next;
             if (!s->is_converting)
@@ -310,7 +311,7 @@ void station_confirm_sample(struct station *s, const struct pg_sample *sample)
     if (!s->running || s->hand.taken == NULL)
         return;
     if (s->writing == NULL)
-        s->hand.taken(s->hand.arg, sample, database_may_scrub(s->core));
+        s->hand.taken(s->hand.arg, sample, database_may_scrub(s->core), database_find_warm_list(s->core));
     else
         effect_queue_add_sample(&s->waiting, sample); /* Without memory, the next sample makes up for it. */
 }

@@ -12,6 +12,7 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/wire/parameter_result.h"
 #include "mesh/wire/wire.h"
+#include "policy/warm.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -173,6 +174,18 @@ static void add_commit_library(json_t *out, const struct heartbeat *h)
     FIELD_SET(out, held_commits, json_integer(h->held_commits));
 }
 
+static void put_warmth(json_t *out, struct warm_report report)
+{
+    const char *const states[] = {[WARM_UNAVAILABLE] = WORD(warm, unavailable),
+                                  [WARM_IDLE] = WORD(warm, idle),
+                                  [WARM_PAUSED] = WORD(warm, paused),
+                                  [WARM_READING] = WORD(warm, reading)};
+    if (report.state != WARM_OFF)
+        FIELD_SET(out, warm, json_string(states[report.state]));
+    if (report.percent >= 0)
+        FIELD_SET(out, warm_percent, json_integer(report.percent));
+}
+
 static void add_database(json_t *out, const struct core *c, const struct sight *s, lsn_t primary_lsn)
 {
     const struct heartbeat *h = &s->beat;
@@ -228,6 +241,7 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
         FIELD_SET(out, failing, status_text(h->failing));
     if (h->write_error[0])
         FIELD_SET(out, write_error, status_text(h->write_error));
+    put_warmth(out, warm_unpack_report(h->warm));
     if (h->xid_age > 0)
         FIELD_SET(out, xid_age, json_integer(h->xid_age));
     if (h->long_transactions[0])

@@ -357,6 +357,18 @@ static void look_at_versions(struct status *s)
     PQclear(r);
 }
 
+/* A list that does not fit ends with a whole name and an ellipsis. */
+static void copy_names(char out[static PG_RESTART_SIZE], const char *names)
+{
+    static const char more[] = ", ...";
+    if (snprintf(out, PG_RESTART_SIZE, "%s", names) < PG_RESTART_SIZE)
+        return;
+
+    char *last = memrchr(out, ',', PG_RESTART_SIZE - sizeof more);
+    if (last)
+        memcpy(last, more, sizeof more);
+}
+
 static void preflight(struct status *s, enum pg_phase phase)
 {
     struct hand *h = s->h;
@@ -369,9 +381,11 @@ static void preflight(struct status *s, enum pg_phase phase)
     }
     look_at_versions(s);
     PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE preflight");
-    if (!r)
-        return;
     uint64_t bits = pg_disk_test_is_full(h->config->data_dir) ? PREFLIGHT_DISK_FULL : 0;
+    if (!r) { /* A full disk may be the reason. */
+        s->preflight = (s->preflight & ~(uint64_t)PREFLIGHT_DISK_FULL) | bits;
+        return;
+    }
     /* On a standby pg_control carries the primary's settings as WAL told them.  Where they are higher than ours, PostgreSQL pauses its
      * replay (xlogrecovery.c, RecoveryRequiresIntParameter): only then is it worth starting a program to read them. */
     if (phase == PG_RECOVERY && pg_conn_bool(r, 0, "paused") && pg_process_control(h, &control, NULL) &&
@@ -410,12 +424,14 @@ static void preflight(struct status *s, enum pg_phase phase)
                     : pg_conn_bool(r, 0, "unencrypted") ? PG_SSL_UNUSED
                                                         : PG_SSL_ON;
     h->sample.xid_age = (uint32_t)pg_conn_number(r, 0, "xid_age");
+    h->sample.shared_bytes = pg_conn_number(r, 0, "shared_bytes");
+    h->sample.buffer_allocations = pg_conn_number(r, 0, "allocations");
     h->scrub = (struct pg_scrub_view){true, pg_conn_bool(r, 0, "lacks_checksums"), pg_conn_bool(r, 0, "copied"),
                                       (int64_t)pg_conn_number(r, 0, "failed")};
     h->sample.certificate_until = until;
     h->sample.certificate_lacks_app = s->tls.lacks_app;
     snprintf(h->sample.slot, sizeof h->sample.slot, "%s", pg_conn_text(r, 0, "slot"));
-    snprintf(h->sample.restart_for, sizeof h->sample.restart_for, "%s", pg_conn_text(r, 0, "restart_for"));
+    copy_names(h->sample.restart_for, pg_conn_text(r, 0, "restart_for"));
     h->sample.slot_bytes = pg_conn_number(r, 0, "kept");
     h->sample.connections = (uint32_t)pg_conn_number(r, 0, "clients");
     h->sample.connections_max = (uint32_t)pg_conn_number(r, 0, "c");

@@ -22,8 +22,7 @@
     " pg_last_wal_replay_lsn() AS replayed, pg_is_in_recovery() AS recovery," \
     " least(greatest(extract(epoch FROM now() - pg_last_xact_replay_timestamp()), 0) * 1000, 4e9)::int8 AS replay_age," \
     " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused, " MAY_SEE \
-    ", " PG_DRIFT_COLUMNS \
-    " FROM (SELECT 1) one LEFT JOIN pg_stat_wal_receiver r ON true"
+    ", " PG_DRIFT_COLUMNS " FROM (SELECT 1) one LEFT JOIN pg_stat_wal_receiver r ON true"
 
 /* The sessions that have a long transaction or wait for a standby.  A session with track_activities = off shows no
  * transaction, so $1 asks for the wait events of all sessions, which is expensive. */
@@ -51,8 +50,8 @@
 static const char PREPARE_SQL[] =
     "SET plan_cache_mode = force_generic_plan; SET jit = off;"
     "PREPARE as_primary AS SELECT " AS_PRIMARY ";"
-    "PREPARE as_primary_with_names AS SELECT (SELECT application_name FROM pg_stat_get_activity(coalesce(w.pid, 0))),"
-    AS_PRIMARY ";"
+    "PREPARE as_primary_with_names AS SELECT (SELECT application_name FROM pg_stat_get_activity(coalesce(w.pid, 0)))," AS_PRIMARY
+    ";"
     "PREPARE transactions (bool) AS WITH notable AS (SELECT pid, backend_type, backend_xid, xact_start, query_start,"
     " wait_event, pg_get_userbyid(usesysid) AS usename FROM " NOTABLE_SESSIONS " s"
     " WHERE pg_get_userbyid(usesysid) NOT LIKE 'pgmesh%' AND (client_port, application_name) <> (-1, 'pgmesh'))"
@@ -77,7 +76,8 @@ static const char PREPARE_SQL[] =
     " (SELECT (extract(epoch FROM max(checksum_last_failure)) * 1000000)::bigint FROM pg_stat_database) AS failed,"
     " (current_setting('data_checksums'), current_setting('block_size'), current_setting('segment_size'))"
     "  <> ('on', '8192', '1GB') AS lacks_checksums, EXISTS (SELECT FROM pg_stat_get_wal_senders() WHERE state = 'backup'"
-    "  UNION ALL SELECT FROM " PG_SESSIONS_LOCAL " s WHERE starts_with(application_name, 'pgBackRest')) AS copied,"
+    "  UNION ALL SELECT FROM " PG_SESSIONS_LOCAL
+    " s WHERE starts_with(application_name, 'pgBackRest')) AS copied,"
     " concat(current_setting('recovery_target'), current_setting('recovery_target_lsn'), current_setting('recovery_target_name'),"
     "  current_setting('recovery_target_time'), current_setting('recovery_target_xid')) <> '' AS target,"
     " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused,"
@@ -88,6 +88,7 @@ static const char PREPARE_SQL[] =
     " CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END AS cert,"
     " current_setting('ssl_key_file') AS key, current_setting('ssl_ca_file') AS ca,"
     " (SELECT max(greatest(age(datfrozenxid), mxid_age(datminmxid))) FROM pg_database) AS xid_age,"
+    " pg_size_bytes(current_setting('shared_buffers')) AS shared_bytes, pg_stat_get_buf_alloc() AS allocations,"
     " EXISTS (SELECT FROM pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid) a WHERE NOT a.ssl"
     "  AND a.client_addr IS NOT NULL AND starts_with(a.application_name, 'pgmesh_')) AS unencrypted,"
     " slot, kept FROM (SELECT 1) one LEFT JOIN (SELECT slot_name AS slot, pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"

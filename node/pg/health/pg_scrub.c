@@ -11,19 +11,12 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/datadir/pg_page.h"
+#include "node/pg/plan/pg_pace.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "policy/scrub.h"
 
-enum {
-    PAGE = PG_PAGE_SIZE,
-    CHUNK = 32,
-    NAME = 128,
-    DISK_SHARE = 20,
-    SAVE_MS = 10000,
-    HOLD_S = 10,
-    WEEK_S = 604800
-};
+enum { PAGE = PG_PAGE_SIZE, CHUNK = 32, NAME = 128, SAVE_MS = 10000, HOLD_S = 10, WEEK_S = 604800 };
 
 /* What hand.scrub holds.  The fields `failed` are times of PostgreSQL's last checksum failure, which are only
  * compared for equality, so neither a reset of the statistics nor a step of the clock can hide a new failure. */
@@ -175,9 +168,7 @@ static bool scrub_file(struct scrub *s)
         instant began = fence_now();
         if ((n = read_pages(s, p->file, p->block, s->pages[0], CHUNK)) < 0)
             return hold(s, p->file);
-        /* The slower or busier the disk is, the longer it is left alone. */
-        int64_t wait_ms = span_to_us(instant_elapsed_most(fence_now(), began)) * (DISK_SHARE - 1) / 1000;
-        int64_t least_ms = (int64_t)n * PAGE * 1000 / ((int64_t)s->h->config->scrub_rate << 20) + (n > 0);
+        int64_t took_us = span_to_us(instant_elapsed_most(fence_now(), began));
         for (int i = 0; i < n; i++, p->block++) {
             if (pg_page_is_valid(s->pages[i], p->file, p->block) || has_healed(s, p->file, p->block))
                 continue;
@@ -195,8 +186,7 @@ static bool scrub_file(struct scrub *s)
             s->saved_at = instant_never();
             return true;
         }
-        wait_ms = wait_ms < least_ms ? least_ms : wait_ms < SAVE_MS ? wait_ms : SAVE_MS;
-        if (!advance(s, wait_ms))
+        if (!advance(s, pg_pace_find_rest_ms(took_us, (int64_t)n * PAGE, s->h->config->scrub_rate)))
             return false;
     }
     return true;

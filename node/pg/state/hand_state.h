@@ -22,7 +22,7 @@
 #include "node/pg/plan/pg_clone_backoff.h"
 #include "node/pg/state/pg_restores.h"
 
-enum { HAND_THREADS = 8, HAND_GROUPS = 64, HAND_HOME_SIZE = 256 };
+enum { HAND_THREADS = 9, HAND_GROUPS = 64, HAND_HOME_SIZE = 256 };
 enum {
     HAND_NUDGE_WRITER,
     HAND_NUDGE_FRESH,

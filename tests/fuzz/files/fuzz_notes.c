@@ -18,6 +18,7 @@
 #include "node/pg/upgrade/pg_upgrade_end.h"
 #include "node/pg/upgrade/pg_upgrade_note.h"
 #include "tests/fuzz/support/temporary.h"
+#include "node/pg/warm/pg_warm_cache.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -94,6 +95,20 @@ static void read_logs(struct hand *h, const uint8_t *data, size_t size)
     pg_cancel_log_close(h, &log);
 }
 
+/* No row may cause an empty or a long read. */
+static void read_warm_list(const char *path)
+{
+    struct pg_warm_chunk chunk;
+    FILE *list = fopen(path, "re");
+    assert(list);
+
+    while (pg_warm_list_read(list, &chunk)) {
+        int64_t pages = pg_warm_cache_count_bytes(chunk.pages) / PG_WARM_PAGE_BYTES;
+        assert(pages >= 1 && pages <= PG_WARM_CHUNK_PAGES);
+    }
+    fclose(list);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const char *const names[] = {
@@ -113,6 +128,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct hand *h = start_agent(directory);
     read_wal_notes(h);
     read_other_notes(h);
+    read_warm_list(path);
     read_logs(h, data, size);
     /* A damaged file must not be taken to say that there is no risk. */
     assert(risk_file_load(directory, &risks, NULL) || risks.drift != 0);

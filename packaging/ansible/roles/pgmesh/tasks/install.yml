@@ -63,7 +63,8 @@
     pgmesh_program: {database: pgmesh-node, observer: pgmesh-node, witness: pgmesh-witness, application: pgmesh-hosts}
     pgmesh_needed: "{{ ['pgmesh-common', pgmesh_program[pgmesh_role], 'pgmesh'] + ['pgmesh-hosts'] * (pgmesh_relay | bool)
       + ['pgmesh-http'] * (pgmesh_dashboard | bool and pgmesh_is_member) }}"
-    pgmesh_server: "{{ [] if pgmesh_exists else ['postgresql' ~ pgmesh_major ~ '-server' if pgmesh_is_el else 'postgresql-' ~ pgmesh_major] }}"
+    pgmesh_server: "{{ [] if pgmesh_exists else ['postgresql' ~ pgmesh_major ~ '-server', 'postgresql' ~ pgmesh_major ~ '-contrib']
+      if pgmesh_is_el else ['postgresql-' ~ pgmesh_major] }}"
     pgmesh_tools: "{{ ['pgbackrest'] * (pgmesh_backup | length > 0) + ['python3-cryptography'] * (pgmesh_tls | bool and not pgmesh_tls_cert)
       + (['python3-psycopg2'] + ['acl'] * pgmesh_uses_sudo) * (pgmesh_users | length + pgmesh_databases | length > 0) }}"
 

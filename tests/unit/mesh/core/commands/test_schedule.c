@@ -2,6 +2,7 @@
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"
+#include "policy/warm.h"
 
 static void wait(struct rig *r, int ms)
 {
@@ -84,6 +85,33 @@ START_TEST(standbys_in_turn_and_a_switchover)
     rig_run(r, 100);
     ck_assert_int_eq(rig_count(r, FRAME_RELEASE) > 0, 1);
     ck_assert_int_eq(r->core->directory.restarted, work(r)->id); /* whoever is primary now sees it */
+}
+END_TEST
+
+/* The wait ends when the cache is warm enough, when warming pauses or ends, and otherwise after a minute. */
+START_TEST(a_restart_waits_for_a_cold_successor_but_not_for_ever)
+{
+    static const struct warm_report later[] = {{WARM_READING, 89, 0},
+                                               {WARM_READING, 90, 0},
+                                               {WARM_READING, -1, 0},
+                                               {WARM_PAUSED, 10, 0},
+                                               {WARM_IDLE, 10, 0}};
+    struct rig *r = order(running(), COMMAND_RESTART, MEMBER_NONE, 0);
+    r->beat[DB2].warm = r->beat[DB3].warm = warm_pack_report((struct warm_report){WARM_READING, 10, 0});
+
+    wait(r, 1000);
+    back(r, DB2);
+    wait(r, 2000);
+    back(r, DB3);
+    wait(r, 4000);
+    ck_assert(work(r)->turn == DB1 && !r->core->goal.checkpoint);
+
+    r->beat[DB2].warm = r->beat[DB3].warm = warm_pack_report(later[_i]);
+    wait(r, 500);
+    ck_assert(r->core->goal.checkpoint == (_i > 0));
+    for (int ms = 0; ms < WARM_WAIT_MS && !r->core->goal.checkpoint; ms += 500)
+        wait(r, 500);
+    ck_assert(r->core->goal.checkpoint && r->core->operation.command.kind == COMMAND_SWITCHOVER);
 }
 END_TEST
 
@@ -514,6 +542,7 @@ static Suite *suite(void)
     suite_add_tcase(s, rest);
     suite_add_tcase(s, ends);
     tcase_add_test(turn, standbys_in_turn_and_a_switchover);
+    tcase_add_loop_test(turn, a_restart_waits_for_a_cold_successor_but_not_for_ever, 0, 5);
     tcase_add_test(turn, the_primary_alone_restarts_in_its_term);
     tcase_add_loop_test(turn, what_went_down_moves_no_primary, 0, 4);
     tcase_add_test(turn, nobody_is_next_before_the_former_confirms);

@@ -24,9 +24,9 @@ static void look_at_store(void *arg, const struct routing *route)
     seen[n_seen++] = bytes[n - 1];
 }
 
-static void look_at_sample(void *arg, const struct pg_sample *sample, bool may_scrub)
+static void look_at_sample(void *arg, const struct pg_sample *sample, bool may_scrub, uint16_t warm_list)
 {
-    (void)sample, (void)may_scrub;
+    (void)sample, (void)may_scrub, (void)warm_list;
     look_at_store(arg, NULL);
 }
 

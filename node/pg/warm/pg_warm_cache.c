@@ -1,0 +1,162 @@
+#include "node/pg/warm/pg_warm_cache.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "node/pg/state/hand_state.h"
+
+enum {
+    DEFAULT_TABLESPACE = 1663,
+    GLOBAL_TABLESPACE = 1664,
+    CHUNK_BYTES = PG_WARM_CHUNK_PAGES * PG_WARM_PAGE_BYTES,
+    SEGMENT_CHUNKS = (1 << 30) / CHUNK_BYTES,
+    KERNEL_PAGE_MIN = 4096
+};
+
+/* A tablespace has a directory for each major version, whose name also includes the catalog version. */
+static bool find_in_tablespace(struct hand *h, const struct pg_warm_chunk *chunk,
+                               char out[static FILE_PATH_SIZE])
+{
+    char space[FILE_PATH_SIZE], prefix[24];
+    DIR *dir =
+        hand_path(space, h->config->data_dir, "pg_tblspc/%u", chunk->tablespace) ? opendir(space) : NULL;
+    if (!dir)
+        return false;
+
+    bool found = false;
+    snprintf(prefix, sizeof prefix, "PG_%u_", hand_sample(h).version / 10000);
+    for (const struct dirent *d; !found && (d = readdir(dir));)
+        if (strncmp(d->d_name, prefix, strlen(prefix)) == 0)
+            found = hand_path(out, space, "%s/%u", d->d_name, chunk->database);
+
+    closedir(dir);
+    return found;
+}
+
+static bool find_directory(struct hand *h, const struct pg_warm_chunk *chunk, char out[static FILE_PATH_SIZE])
+{
+    if (chunk->tablespace == GLOBAL_TABLESPACE)
+        return hand_path(out, h->config->data_dir, "global");
+    if (chunk->tablespace == DEFAULT_TABLESPACE)
+        return hand_path(out, h->config->data_dir, "base/%u", chunk->database);
+    return find_in_tablespace(h, chunk, out);
+}
+
+static int open_segment(struct hand *h, const struct pg_warm_chunk *chunk)
+{
+    char directory[FILE_PATH_SIZE], path[FILE_PATH_SIZE], suffix[16] = "";
+    if (chunk->number >= SEGMENT_CHUNKS)
+        snprintf(suffix, sizeof suffix, ".%u", chunk->number / SEGMENT_CHUNKS);
+
+    if (!find_directory(h, chunk, directory) || !hand_path(path, directory, "%u%s", chunk->relation, suffix))
+        return -1;
+    return open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+}
+
+static off_t find_offset(const struct pg_warm_chunk *chunk)
+{
+    return (off_t)(chunk->number % SEGMENT_CHUNKS) * CHUNK_BYTES;
+}
+
+static uint32_t find_uncached(int fd, off_t offset)
+{
+    unsigned char cached[CHUNK_BYTES / KERNEL_PAGE_MIN] = {0};
+    void *map = mmap(NULL, CHUNK_BYTES, PROT_NONE, MAP_SHARED, fd, offset);
+    if (map != MAP_FAILED) {
+        mincore(map, CHUNK_BYTES, cached);
+        munmap(map, CHUNK_BYTES);
+    }
+
+    uint32_t pages = 0;
+    off_t size = lseek(fd, 0, SEEK_END), kernel_page = sysconf(_SC_PAGESIZE);
+    for (off_t at = 0; at < CHUNK_BYTES && offset + at < size; at += KERNEL_PAGE_MIN)
+        if (!(cached[at / kernel_page] & 1))
+            pages |= 1U << (at / PG_WARM_PAGE_BYTES);
+    return pages;
+}
+
+uint32_t pg_warm_cache_find_missing(struct hand *h, const struct pg_warm_chunk *chunk)
+{
+    uint32_t missing = 0;
+
+    /* mincore() tells the truth only to a user who could write the file. */
+    hand_files_as_postgres(h, true);
+    int fd = open_segment(h, chunk);
+    if (fd >= 0) {
+        missing = chunk->pages & find_uncached(fd, find_offset(chunk));
+        close(fd);
+    }
+    hand_files_as_postgres(h, false);
+    return missing;
+}
+
+int64_t pg_warm_cache_count_bytes(uint32_t pages)
+{
+    if (pages == 0)
+        return 0;
+    return (int64_t)(PG_WARM_CHUNK_PAGES - __builtin_clz(pages) - __builtin_ctz(pages)) * PG_WARM_PAGE_BYTES;
+}
+
+bool pg_warm_cache_load(struct hand *h, const struct pg_warm_chunk *chunk, uint32_t pages)
+{
+    static char discarded[CHUNK_BYTES];
+
+    hand_files_as_postgres(h, true);
+    int fd = open_segment(h, chunk);
+    hand_files_as_postgres(h, false);
+    if (fd < 0)
+        return false;
+
+    /* A plain read can be timed, and also fills the cache of ZFS.  Readahead would escape the pacing. */
+    off_t offset = find_offset(chunk) + (off_t)__builtin_ctz(pages) * PG_WARM_PAGE_BYTES;
+    posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+    bool ok = pread(fd, discarded, (size_t)pg_warm_cache_count_bytes(pages), offset) > 0;
+
+    close(fd);
+    return ok;
+}
+
+static void apply_limit(int64_t *bytes, const char *cgroup, const char *name)
+{
+    char path[2 * FILE_PATH_SIZE], text[32];
+    snprintf(path, sizeof path, "/sys/fs/cgroup%s/%s", cgroup, name);
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return;
+
+    int64_t limit = fgets(text, sizeof text, file) ? strtoll(text, NULL, 10) : 0;
+    if (limit > 0 && limit < *bytes)
+        *bytes = limit;
+    fclose(file);
+}
+
+int64_t pg_warm_cache_find_memory(void)
+{
+    static const char unified[] = "0::";
+    char line[FILE_PATH_SIZE];
+    int64_t bytes = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
+    apply_limit(&bytes, "/memory", "memory.limit_in_bytes"); /* a container under cgroup v1 */
+
+    FILE *cgroups = fopen("/proc/self/cgroup", "re");
+    if (!cgroups)
+        return bytes;
+
+    /* The limits of all parents apply too. */
+    while (fgets(line, sizeof line, cgroups)) {
+        if (strncmp(line, unified, strlen(unified)) != 0)
+            continue;
+        char *cgroup = line + strlen(unified);
+        for (char *end = strchr(cgroup, '\n'); end; end = strrchr(cgroup, '/')) {
+            *end = '\0';
+            apply_limit(&bytes, cgroup, "memory.max");
+            apply_limit(&bytes, cgroup, "memory.high");
+        }
+    }
+
+    fclose(cgroups);
+    return bytes;
+}
