@@ -13,6 +13,7 @@
 #     BENCH_REJOIN_MB='1500'            sizes of a database whose primary crashes under pgbench and rejoins (rejoin.sh); '' for none
 #     BENCH_RESTORE_GB='1.5'            sizes of a database that is restored, beside pgBackRest alone (restore.sh); '' for none
 #     BENCH_BACKGROUND=1                commit latency during a test restore and a scrub (background.sh); 0: none
+#     BENCH_GOOD_DAY=1                  idle servers, short requests and a warm cache, beside the last release (good_day.sh); 0: none
 #     BENCH_PEERS='fastest default'     '' for none
 #     BENCH_PEER_N=5                    runs of each fault for a peer (a cut host costs it half a minute)
 #     BENCH_ROUNDS=30                   runs of pgbench for the price; 0: none
@@ -72,6 +73,7 @@ for megabytes in ${BENCH_REJOIN_MB-1500}; do
 done
 for gb in ${BENCH_RESTORE_GB-1.5}; do BENCH_GB=$gb BENCH_N=3 BENCH_OUT=$dir/restore.txt tests/bench/restore.sh || failed=1; done
 [ "${BENCH_BACKGROUND:-1}" = 0 ] || BENCH_OUT=$dir/background.txt tests/bench/background.sh || failed=1
+[ "${BENCH_GOOD_DAY:-1}" = 0 ] || BENCH_DIR=$dir tests/bench/good_day.sh || failed=1
 [ "${BENCH_LADDER:-1}" = 0 ] || BENCH_OUT=$dir/ladder.jsonl tests/bench/ladder.sh || failed=1
 [ "${BENCH_BULK_GB:-10}" = 0 ] || BENCH_GB=${BENCH_BULK_GB:-10} BENCH_OUT=$dir/bulk_load.txt tests/bench/bulk_load.sh || failed=1
 unset BENCH_IDLE

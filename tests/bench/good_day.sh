@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# What a healthy cluster costs, and what applications notice of a change of primary, beside the last release.
+#
+#     tests/bench/good_day.sh [MEASUREMENT...]     by default all three:
+#
+#     idle        processor time of idle servers, with PostgreSQL, and of a primary with BENCH_SESSIONS (2000) idle sessions
+#     requests    requests that fail in four switchovers, with a connection for each
+#     cache       reads in the third second after a failover, on a disk with 500 operations a second
+#
+#     BENCH_IDLE_S=15              the length of each measurement of processor time
+#     PGMESH_RELEASED=DIRECTORY    the release's programs, compiled as this tree's were; by default they are built
+#     BENCH_DIR=build/bench        gets the table, good_day.txt, and each figure in good_day.tsv
+set -uo pipefail
+cd "$(dirname "$0")/../.." || exit 1
+dir=${BENCH_DIR:-build/bench} failed=0
+mkdir -p "$dir"
+dir=$(cd "$dir" && pwd)
+export BENCH_OUT=$dir/good_day.tsv
+: >"$BENCH_OUT"
+PGMESH_RELEASED=${PGMESH_RELEASED:-$(tests/released.sh)/build/default} || exit 1
+BENCH_RELEASE='last release'
+. tests/bench/released.sh
+
+[ $# -gt 0 ] || set -- idle requests cache
+for measurement; do
+    PGMESH_BUILD=$programs tests/bench/good_day_series.sh "$release" "$measurement" || failed=1
+    tests/bench/good_day_series.sh 'this tree' "$measurement" || failed=1
+done
+
+print_comparison "$BENCH_OUT" | tee "$dir/good_day.txt"
+exit "$failed"
