@@ -6,7 +6,10 @@
 # The sick member is always db1 or wit1, which have a disk for each resource. A cell makes one resource sick, and checks what
 # the table says. While the sickness lasts, it restarts the standbys, switches over, and crashes the primary.
 
+LIVE_POLL=0.3
 FOLLOW_UP_S=10 # Writes resume within this time after each of those steps.
+SLACK=${SLACK:-1} # Every bound is multiplied by this, for a machine that runs other tests too.
+in_time() { within $(($1 * SLACK)) "${@:2}"; } # seconds, command...
 
 # Prints "NAME OUTCOME SECONDS STATUS" for each cell.
 list_cells() {
@@ -67,7 +70,8 @@ find_heir() { if is_led_by db2; then echo db3; else echo db2; fi; }
 is_synchronous() { [ "$(field wit2 ".joint == null and any(.sync.members[]; . == \"$1\")")" = true ] && is_standby "$1"; }
 switch_over() { is_led_by "$1" || pgmesh_as wit2 switchover --to "$1" >>"$work/log/switchover.txt" 2>&1; } # server
 is_named() { { pgmesh_as wit2 status || :; } >"$work/log/status.txt" 2>&1 && grep -q "$1: .*$2" "$work/log/status.txt"; }
-writes_resume() { await "$1" acks_after "${WRITER_LOGS[0]}" "$(clock)"; } # seconds
+has_stopped_voting() { [ $((EPOCHSECONDS - $(stat -c %Y "$work/mesh/$1/state/store"))) -gt 3 ]; } # host
+writes_resume() { in_time "$1" acks_after "${WRITER_LOGS[0]}" "$(clock)"; } # seconds
 
 # ---- sickness and cure ----
 
@@ -130,10 +134,10 @@ restart_standbys() {
     done
 }
 # A primary that cannot switch over is replaced within this time.
-move_to_heir() { await 80 switch_over "$(find_heir)" && writes_resume "$FOLLOW_UP_S"; }
+move_to_heir() { in_time 80 switch_over "$(find_heir)" && writes_resume "$FOLLOW_UP_S"; }
 crash_leader() {
     local leader status=0
-    await 30 is_synchronous "$(find_heir)" && leader=$(find_leader) && [ -n "$leader" ] && crash "$leader" || return 1
+    in_time 20 is_synchronous "$(find_heir)" && leader=$(find_leader) && [ -n "$leader" ] && crash "$leader" || return 1
     writes_resume "$FOLLOW_UP_S" || status=1
     start "$leader"
     return "$status"
@@ -156,14 +160,15 @@ run_cell() { # name, outcome, seconds, words of the status
 
     if [ "$role" = primary ]; then await 30 switch_over db1; elif is_led_by db1; then await 30 switch_over db2; fi
     must "$1: the cluster is healthy at first" await 60 settled 2
+    [ "$resource" != state ] || await 30 has_stopped_voting "$host"
     before=$(find_leader)
     make_sick "$resource" "$sickness" "$disk"
 
-    [ "$2" != replaced ] || check_step "$1: the primary is replaced" await "$3" is_not_led_by db1
+    [ "$2" != replaced ] || check_step "$1: the primary is replaced" in_time "$3" is_not_led_by db1
     check_step "$1: writes go on" writes_resume "$3"
-    check_step "$1: status names the member and the resource" await "$named_s" is_named "$host" "$4"
+    check_step "$1: status names the member and the resource" in_time "$named_s" is_named "$host" "$4"
     [[ $4 != *disk* ]] || expect "$1: the cluster is not healthy" [ -z "$(field wit2 .healthy)" ]
-    [ "$2" = replaced ] || expect "$1: the primary stays" await 10 is_led_by "$before"
+    [ "$2" = replaced ] || expect "$1: the primary stays" in_time 10 is_led_by "$before"
 
     # Standbys that cannot connect again would leave nobody to switch over to.
     [ "$2" = waits ] || check_step "$1: the standbys restart" restart_standbys
@@ -171,7 +176,7 @@ run_cell() { # name, outcome, seconds, words of the status
     check_step "$1: a crash of the primary" crash_leader
 
     must "$1: the resource is repaired" cure "$resource" "$sickness" "$disk" "$host"
-    must "$1: the cluster heals" await 90 whole 2
+    must "$1: the cluster heals" in_time 90 whole 2
 }
 
 run_cells() { # pattern
@@ -185,5 +190,4 @@ run_cells() { # pattern
         read -r name outcome seconds words <<<"$cell"
         run_cell "$name" "$outcome" "$seconds" "$words"
     done
-    prove
 }

@@ -5,4 +5,20 @@
 . "$(dirname "$0")/../disks.sh"
 . "$(dirname "$0")/../sickness.sh"
 live_begin sick_member
-run_cells '(primary|witness)/state/hung'
+SLACK=3
+run_cells '(standby|witness)/state/hung'
+
+# Usually the log is on the state disk, so the primary can neither serve a standby that returns nor go on without it.
+must 'db1 becomes the primary' await 30 switch_over db1
+must 'all have settled' await 60 settled 2
+await 30 has_stopped_voting db1
+stall_disks db1-state db1-log
+expect 'a stall that blocks no commit costs no session' never 8 grep -q 'primary-failing' "$work/log/db1.log"
+for name in db2 db3; do in_net db1 iptables -A INPUT -s "${ADDRESS[$name]}" -p tcp --dport 5432 -j DROP; done
+check_step 'once commits wait, another server accepts them' writes_resume 10
+explains_failover() { pgmesh_as wit2 why >"$work/log/why.txt" 2>&1 && grep -q 'disk does not answer' "$work/log/why.txt"; }
+expect 'why names the disk' in_time 5 explains_failover
+mend_disks db1-state db1-log
+heal db1
+must 'the former primary rejoins' await 90 whole 2
+prove

@@ -7,3 +7,4 @@
 . "$(dirname "$0")/../sickness.sh"
 live_begin sick_table
 run_cells "${CELLS:-[a-z/]*}"
+prove
