@@ -17,7 +17,8 @@ void connect_test_record(struct connect_failures *list, member_id to, enum conne
         list->of[former - list->of] = list->of[--list->n];
 
     if (result > CONNECT_OK && list->n < DATABASES_MAX)
-        list->of[list->n++] = (struct connect_failure){.to = to, .result = (uint8_t)result, .began_ns = began.boot_ns};
+        list->of[list->n++] =
+            (struct connect_failure){.to = to, .result = (uint8_t)result, .began_ns = began.boot_ns};
 }
 
 const char *connect_test_describe(unsigned result)

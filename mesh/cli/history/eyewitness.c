@@ -65,7 +65,8 @@ static bool is_better(const json_t *other, const json_t *answer)
     return saw_beginning(other) && (!saw_beginning(answer) || read_term(other) > read_term(answer));
 }
 
-void eyewitness_complete_why(const struct client *client, const char *cluster, json_t *request, json_t **answer)
+void eyewitness_complete_why(const struct client *client, const char *cluster, json_t *request,
+                             json_t **answer)
 {
     static struct client others;
 

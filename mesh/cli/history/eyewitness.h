@@ -7,7 +7,8 @@
 #include "mesh/cli/common/client.h"
 
 /* Replaces an answer to "why" if another member of that cluster saw more. */
-void eyewitness_complete_why(const struct client *client, const char *cluster, json_t *request, json_t **answer);
+void eyewitness_complete_why(const struct client *client, const char *cluster, json_t *request,
+                             json_t **answer);
 
 /* Adds to an answer to "history" the terms whose beginning only other members saw. */
 void eyewitness_complete_history(const struct client *client, json_t *answer);

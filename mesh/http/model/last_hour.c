@@ -118,8 +118,9 @@ json_t *last_hour_json(const struct course *c, int64_t wall_us)
             json_array_append_new(lag, json_number_or_null(s != NULL ? s->of[i].lag_bytes : -1));
             json_array_append_new(connections, json_number_or_null(s != NULL ? s->of[i].connections : -1));
         }
-        json_array_append_new(databases, json_pack("{s:s, s:o, s:o, s:b}", "name", c->names[i], "lag_bytes", lag,
-                                                   "connections", connections, "current", c->running >> i & 1));
+        json_array_append_new(databases,
+                              json_pack("{s:s, s:o, s:o, s:b}", "name", c->names[i], "lag_bytes", lag,
+                                        "connections", connections, "current", c->running >> i & 1));
     }
     return json_pack("{s:i, s:I, s:o, s:o, s:o}", "step_s", COURSE_STEP_S, "from_s",
                      (json_int_t)first * COURSE_STEP_S, "unserved_s", unserved, "wal_bytes", wal, "databases",

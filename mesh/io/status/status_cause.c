@@ -25,11 +25,11 @@ static bool has_primary(const struct core *c)
 
 static const char *explain_standby(const struct core *c, const struct heartbeat *h)
 {
-    const struct finding_row *finding =
-        finding_first(h->pg.preflight & (PREFLIGHT_PARAMETERS | PREFLIGHT_RECOVERY_TARGET | PREFLIGHT_CONFLICT |
-                                         PREFLIGHT_WAL_DISTRUSTED | PREFLIGHT_WAL_DIVERGED | PREFLIGHT_RELOAD |
-                                         PREFLIGHT_REPLAY_PAUSED | PREFLIGHT_NO_SESSIONS |
-                                         PREFLIGHT_LOGINS_REFUSED | PREFLIGHT_DELAYED));
+    const struct finding_row *finding = finding_first(
+        h->pg.preflight &
+        (PREFLIGHT_PARAMETERS | PREFLIGHT_RECOVERY_TARGET | PREFLIGHT_CONFLICT | PREFLIGHT_WAL_DISTRUSTED |
+         PREFLIGHT_WAL_DIVERGED | PREFLIGHT_RELOAD | PREFLIGHT_REPLAY_PAUSED | PREFLIGHT_NO_SESSIONS |
+         PREFLIGHT_LOGINS_REFUSED | PREFLIGHT_DELAYED));
 
     if (!has_primary(c))
         return "it is waiting for a primary";
@@ -59,7 +59,8 @@ static const char *explain_phase(const struct core *c, member_id id, const struc
             return "it is a former primary, and is being stopped";
         return h->ailing ? "PostgreSQL does not answer" : "it is waiting for its lease, or for standbys";
     case PG_RECOVERY: return is_elected ? "it is waiting to be promoted or replaced" : explain_standby(c, h);
-    case PG_ABSENT: return is_elected ? "it has no data directory" : "it has no data, and is waiting to be cloned";
+    case PG_ABSENT:
+        return is_elected ? "it has no data directory" : "it has no data, and is waiting to be cloned";
     case PG_DOWN: break;
     }
 
@@ -75,9 +76,10 @@ static json_t *explain_server(const struct core *c, member_id id, const struct h
     char cause[2 * PG_DETAIL_SIZE];
 
     if (has_foreign_data(c, h))
-        return json_sprintf("its data directory belongs to another cluster: correct data_dir, or stop any server "
-                            "that uses it and run \"pgmesh reinit %s\"",
-                            member_name(c, id));
+        return json_sprintf(
+            "its data directory belongs to another cluster: correct data_dir, or stop any server "
+            "that uses it and run \"pgmesh reinit %s\"",
+            member_name(c, id));
 
     if (!(h->pg.preflight & PREFLIGHT_DISK_FULL))
         return status_text(h->trouble[0] != '\0' ? h->trouble : explain_phase(c, id, h));

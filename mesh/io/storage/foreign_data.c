@@ -99,8 +99,9 @@ bool foreign_data_check(const char *config_path, struct problem *err)
         problem_fact(err, "data directory \"%s\" belongs to another cluster", m->folder.config.data_dir);
         problem_detail(err, "A new standby needs an empty directory, or a copy of the primary. Nothing was "
                             "installed.");
-        is_good = problem_hint(err, "Stop that server and move its directory away, then try again. If it is an "
-                                    "unused cluster of Debian's, \"pg_dropcluster --stop\" deletes it.");
+        is_good =
+            problem_hint(err, "Stop that server and move its directory away, then try again. If it is an "
+                              "unused cluster of Debian's, \"pg_dropcluster --stop\" deletes it.");
     }
     free(m);
     return is_good;

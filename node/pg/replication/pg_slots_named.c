@@ -203,7 +203,8 @@ static PGresult *ask_successor(struct hand *h, PGconn *to)
 void pg_slots_named_wait(struct hand *h, instant began)
 {
     char names[NAMES_BYTES] = "";
-    int lacking = 0, own = (int)hand_sample(h).slots_left; /* The last counts stand while there is no answer. */
+    int lacking = 0,
+        own = (int)hand_sample(h).slots_left; /* The last counts stand while there is no answer. */
     int64_t until_ms = (int64_t)h->config->core.switchover_timeout_ms / 2;
     const struct hand_member *m = hand_member(h, h->goal.successor);
     PGconn *to = NULL;

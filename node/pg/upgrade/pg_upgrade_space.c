@@ -113,7 +113,8 @@ bool pg_upgrade_check_space(const struct pg_dir_copy *c, int major, bool link, c
         const struct disk *at = &d->of[i];
         struct statvfs f;
         if (statvfs(at->path, &f) < 0) {
-            ok = link || problem_fact(err, "could not find the free space in \"%s\": %s", at->path, strerror(errno));
+            ok = link ||
+                 problem_fact(err, "could not find the free space in \"%s\": %s", at->path, strerror(errno));
             continue;
         }
         uint64_t room = (uint64_t)f.f_bavail * f.f_frsize;

@@ -82,7 +82,8 @@ static uint32_t take_request(struct hand *h)
 {
     char note[24];
 
-    if (hand_phase_now(h) != PG_PRIMARY || !pg_note_read(h->config->state_dir, REQUEST_NOTE, note, sizeof note))
+    if (hand_phase_now(h) != PG_PRIMARY ||
+        !pg_note_read(h->config->state_dir, REQUEST_NOTE, note, sizeof note))
         return 0;
     return pg_note_write(h->config->state_dir, REQUEST_NOTE, NULL) ? (uint32_t)strtoul(note, NULL, 10) : 0;
 }

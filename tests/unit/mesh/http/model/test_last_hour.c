@@ -60,7 +60,8 @@ END_TEST
 
 START_TEST(a_failover_between_two_looks_is_an_outage)
 {
-    static struct view v = {.serving = true, .term = 1, .primary = "db1", .n = 1, .n_all = 1, .members = {{.name = "db1"}}};
+    static struct view v = {
+        .serving = true, .term = 1, .primary = "db1", .n = 1, .n_all = 1, .members = {{.name = "db1"}}};
 
     last_hour_look(&course, &v, NOON);
     v.term++;
