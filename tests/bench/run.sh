@@ -26,6 +26,7 @@
 #                                       (port_cost.sh); 0: none
 #     BENCH_SWITCHOVERS=100             switchovers under default pools, beside the last release (port_release.sh); 0: none
 #     BENCH_RELEASE_N=10                runs of each fault, and of pgbench, in turns with the last release (release.sh); 0: none
+#     BENCH_FLUSH_N=5                   failovers with flushes of 0, 10 and 20 ms, beside the last release (flushes.sh); 0: none
 #     BENCH_LADDER=1                    stalls, pauses, blackouts and heavy jobs, beside Patroni and no tool (ladder.sh); 0: none
 #     BENCH_BULK_GB=10                  size of a load into three servers, which must cause no failover (bulk_load.sh); 0: none
 #     and those of ladder.sh, pgmesh.sh, sites.sh, layouts.sh, daily.sh, patroni.sh and price.sh
@@ -65,6 +66,7 @@ if [ "${BENCH_PORT_N:-10}" != 0 ]; then
 fi
 [ "${BENCH_SWITCHOVERS:-100}" = 0 ] || BENCH_DIR=$dir tests/bench/port_release.sh || failed=1
 [ "${BENCH_RELEASE_N:-10}" = 0 ] || BENCH_DIR=$dir tests/bench/release.sh || failed=1
+[ "${BENCH_FLUSH_N:-5}" = 0 ] || BENCH_DIR=$dir tests/bench/flushes.sh || failed=1
 BENCH_N=4 tests/bench/regions.sh || failed=1
 [ "${BENCH_CUTOVERS:-3}" = 0 ] || BENCH_N=${BENCH_CUTOVERS:-3} tests/bench/cutover.sh || failed=1
 for megabytes in ${BENCH_REJOIN_MB-1500}; do
