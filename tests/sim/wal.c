@@ -305,6 +305,8 @@ void wal_connect(struct world *w, int standby)
     struct pg *s = &w->m[standby].pg;
     int i = s->upstream;
     s->retry_at = w->now + MS(100);
+    if (s->hung && s->limps) /* Otherwise it would seem to have acknowledged commits that still wait. */
+        return;
     if (i < 0 || i == standby || !can_send(w, i) || (w->m[i].pg.phase == PG_RECOVERY && !is_leaf(s)))
         return;
     if (w->repl[standby][i].cut || w->repl[i][standby].cut)

@@ -119,12 +119,27 @@ static int ascending(const void *a, const void *b)
     return *(const double *)a < *(const double *)b ? -1 : *(const double *)a > *(const double *)b;
 }
 
+/* NFS has no O_TMPFILE. */
+static int open_unnamed(const char *folder)
+{
+    char path[FILE_PATH_SIZE + 32];
+    int fd = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    if (fd >= 0 || errno != EOPNOTSUPP)
+        return fd;
+
+    snprintf(path, sizeof path, "%s/pgsql_tmp.XXXXXX", folder);
+    fd = mkostemp(path, O_CLOEXEC);
+    if (fd >= 0)
+        unlink(path);
+    return fd;
+}
+
 /* Writes and flushes in a file without a name: nothing stays behind. */
 static void flushes(struct doctor *d, const char *what, const char *folder)
 {
     static char block[PROBE_BYTES];
     double ms[PROBES];
-    int fd = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600), n = 0;
+    int fd = open_unnamed(folder), n = 0;
     for (; fd >= 0 && n < PROBES; n++) {
         double since = now();
         if (pwrite(fd, block, sizeof block, (off_t)n * PROBE_BYTES) != PROBE_BYTES || fdatasync(fd) != 0)

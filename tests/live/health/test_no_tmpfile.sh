@@ -23,6 +23,9 @@ must 'the application makes its table' make_ledger "$(primary)"
 writer_start app --every-ms 50 --connect-ms 10000 --answer-ms 120000
 begin_with_db1 1
 
+in_net db2 "$LIVE_BIN/pgmesh" doctor --config "$work/mesh/db2/node.conf" >"$work/log/doctor.txt" 2>&1 || :
+expect 'doctor can time the disk' grep -q 'pg_wal: writing and flushing' "$work/log/doctor.txt"
+
 open_session db1
 stall_for 8 db1 db2
 must 'the cluster recovers from a shared stall' await 60 whole 1
