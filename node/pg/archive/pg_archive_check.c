@@ -104,7 +104,8 @@ static bool check_command(struct hand *h, const char *command, int list_ms, stru
         return true;
     c->h = h;
     /* A script, or a variable in the command, may give pgBackRest an environment that is not known here. */
-    bool uses = pgbackrest_inspect(&c->tool, command, (const char *const *)environ) && !c->tool.in_script;
+    bool uses = pgbackrest_inspect(&c->tool, command, (const char *const *)environ) && !c->tool.in_script &&
+                !c->tool.is_obscure;
     bool good = !uses || check_setup(c, err);
     if (good && uses && !c->tool.configured && c->tool.pg_path[0] == '\0') {
         problem_fact(err, "pgBackRest has no configuration file");

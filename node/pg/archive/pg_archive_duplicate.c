@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "mesh/io/config/pgbackrest.h"
@@ -154,7 +155,8 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
 
 /* ---- the file on which archive_command fails ---- */
 
-/* The refused files that let later ones pass.  Without a status, they are neither offered nor removed. */
+/* The refused files that let later ones pass.  Without a status, they are not removed, and are not offered
+ * before a checkpoint finds them. */
 static struct {
     struct notes files;
     uint32_t timeline; /* ours when they were deferred */
@@ -180,7 +182,8 @@ static void defer_file(struct hand *h, const struct wal_folder *wal, const struc
     if (deferred.files.n == NOTES_MAX || !wal_status_set(wal, file->name, WAL_STATUS_NONE))
         return;
 
-    memcpy(deferred.files.names[deferred.files.n++], file->name, WAL_NAME_SIZE);
+    if (!is_deferred(file->name))
+        memcpy(deferred.files.names[deferred.files.n++], file->name, WAL_NAME_SIZE);
     memcpy(deferred.last, reader->last, sizeof deferred.last);
     deferred.timeline = hand_sample(h).timeline;
     deferred.is_retried = false;
@@ -234,6 +237,20 @@ static enum archive_found ask_archive(struct hand *h, const char *command, const
     return found;
 }
 
+/* Tells whether another server, or ours before a crash, may have archived the file.  A copy of any other file stems from
+ * the command that has just failed. */
+static bool is_inherited(struct hand *h, const struct wal_file *file)
+{
+    char path[FILE_PATH_SIZE];
+    struct stat written;
+    const struct pg_sample s = hand_sample(h);
+
+    if (file->timeline < s.timeline)
+        return true;
+    return hand_path(path, h->config->data_dir, "pg_wal/%s", file->name) && stat(path, &written) == 0 &&
+           written.st_mtime <= s.started_us / 1000000;
+}
+
 void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
                                uint32_t timeline)
 {
@@ -260,14 +277,13 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
 
     if (is_archived && wal_status_set(wal, file.name, WAL_STATUS_DONE)) {
         log_event(
-            LOG_LEVEL_INFO, "archive_has_it",
+            e.accepts_others ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "archive_has_it",
             "archive_command fails for %s, but the archive already has that file: marking it as archived",
             file.name);
         atomic_store(&h->reload, true);
         return;
     }
 
-    /* A copy of a file of our own timeline can stem only from the command that has just failed. */
-    if (e.found == ARCHIVE_HAS_IT && file.timeline < hand_sample(h).timeline && !reader.knows_best)
+    if (e.found == ARCHIVE_HAS_IT && is_inherited(h, &file) && !reader.knows_best)
         defer_file(h, wal, &file, &reader);
 }

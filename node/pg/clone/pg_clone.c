@@ -414,7 +414,7 @@ static enum data_result offer_copy(struct hand *h, struct data_run *run)
     bool is_finished = pg_copy_finish(h, &run->copy);
     /* The rewind has already saved the files of a torn directory. */
     if (is_finished && !pg_evidence_find_objection(&run->facts.evidence) && !run->record.is_torn) {
-        bool has_logs = pg_host_only_save(h->config->data_dir, h->config->data_dir, false);
+        bool has_logs = pg_clone_old_save(h, pg_clone_source(h), run);
         run->facts.evidence.has_unsaved = !pg_local_files_save_rest(h, run->copy.fresh) || !has_logs;
     }
     if (!is_finished || !pg_data_offer(run)) {
@@ -462,6 +462,7 @@ enum data_result pg_clone_make_copy(struct hand *h, struct data_run *run)
         return pg_data_fail(run, "%s", why);
     }
     attempt.failure = PG_FAILED_COPY;
+    pg_host_only_drop_copied_logs(run->copy.fresh);
     if (h->goal.replaced && pg_evidence_find_objection(&run->facts.evidence) && !pg_old_data_mark(h, h->goal.system_id))
         log_event(LOG_LEVEL_WARNING, "old_data_kept", "could not mark the previous data, so a rollback cannot use them: %s",
                   strerror(errno));

@@ -205,9 +205,17 @@ bool pg_dir_is_fixed(struct hand *h)
 /* Tells whether `name` belongs in pg_wal.  Matching "pgmesh-" alone would include a later clone's directory. */
 static bool is_wal(const char *name)
 {
-    static const char *const others[] = {"archive_status",      "summaries",          "xlogtemp.",
-                                         "pgmesh-history.tmp",  "pgmesh-catchup.tmp", "pgmesh-fetched.tmp",
-                                         "pgmesh-from-archive", "pgmesh-lacks-",      "pgmesh-archived-",
+    static const char *const others[] = {"archive_status",
+                                         "summaries",
+                                         "xlogtemp.",
+                                         "pgmesh-history.tmp",
+                                         "pgmesh-catchup.tmp",
+                                         "pgmesh-fetched.tmp",
+                                         "pgmesh-from-archive",
+                                         "pgmesh-lacks-",
+                                         "pgmesh-archived-",
+                                         "pgmesh-since-",
+                                         "pgmesh-returning.tmp",
                                          PG_STAMP_FILE};
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         if (strncmp(name, others[i], strlen(others[i])) == 0)

@@ -14,7 +14,6 @@ enum {
     HEAP_INPLACE = 0xA70
 };
 enum { GLOBAL_TABLESPACE = 1664, DROPS_MAX = 16, AHEAD_BYTES = 1 << 20, BODY_SIZE = 24 };
-#define POSTGRES_EPOCH_US INT64_C(946684800000000)
 
 struct drop {
     uint32_t xid;
@@ -32,27 +31,12 @@ static uint32_t read_shared_catalog(const uint8_t body[static BODY_SIZE])
     return relation[0] == GLOBAL_TABLESPACE ? relation[2] : 0;
 }
 
-/* The time begins the main data, after an optional origin and a short or a long length. */
-static int64_t read_commit_time(const uint8_t body[static BODY_SIZE])
-{
-    int64_t us;
-    size_t at = body[0] == 253 ? 3 : 0;
-    at += body[at] == 252 ? 5 : 0;
-    memcpy(&us, body + at + (body[at] == 255 ? 2 : 5), sizeof us);
-    return us + POSTGRES_EPOCH_US;
-}
-
 static lsn_t find_first_record(struct wal_reader *r, lsn_t redo, lsn_t replayed)
 {
-    uint32_t remaining;
     lsn_t segment = replayed - replayed % r->segment_bytes;
     while (segment > redo && wal_reader_is_current(r, segment - r->segment_bytes))
         segment -= r->segment_bytes;
-    if (segment <= redo)
-        return redo;
-    wal_reader_copy(r, segment, &remaining, 1); /* This loads the page, whose header has xlp_rem_len. */
-    memcpy(&remaining, r->page + 16, sizeof remaining);
-    return (wal_reader_advance(r, segment, remaining) + 7) / 8 * 8;
+    return segment <= redo ? redo : wal_reader_find_first(r, segment);
 }
 
 bool pg_restore_scan(const char *data_dir, uint32_t timeline, lsn_t redo, lsn_t replayed, lsn_t to_lsn,
@@ -78,7 +62,7 @@ bool pg_restore_scan(const char *data_dir, uint32_t timeline, lsn_t redo, lsn_t 
         int kind = header.rmid << 8 | (header.info & (header.rmid ? 0x70 : 0xF0));
         bool commits = kind == COMMIT || kind == COMMIT_PREPARED;
         bool ends = commits || kind == ABORT || kind == ABORT_PREPARED;
-        if (at < stop && !to_lsn && ends && read_commit_time(body) > to_us)
+        if (at < stop && !to_lsn && ends && wal_reader_read_commit_time(r, start) > to_us)
             stop = at;
         /* DROP DATABASE marks its row as invalid, and then deletes it.  Only the deletion tells it from a VACUUM, and it
          * may come after the target. */
@@ -96,7 +80,8 @@ bool pg_restore_scan(const char *data_dir, uint32_t timeline, lsn_t redo, lsn_t 
             if (kind == SHUTDOWN || (ends && drops[i].xid == header.xid))
                 drops[i] = drops[--n];
         if (commits)
-            *out = (struct pg_restore_scan){.commit = start, .commit_us = read_commit_time(body)};
+            *out =
+                (struct pg_restore_scan){.commit = start, .commit_us = wal_reader_read_commit_time(r, start)};
         if (to_lsn && start >= to_lsn)
             stop = end;
     }

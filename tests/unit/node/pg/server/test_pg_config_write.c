@@ -1,7 +1,7 @@
 /* The files of an adopted directory: taken over whole, or not at all. */
 // LINK: tests/unit/support/hand_path.c node/pg/state/pg_config.c node/pg/state/pg_config_hba.c node/pg/state/pg_hba_gate.c
 // LINK: node/pg/state/pg_config_file.c node/pg/state/pg_drift.c node/pg/server/pg_config_write.c node/connect/pg_tls.c node/connect/pg_tls_cert.c
-// LINK: node/pg/state/pg_restore_filter.c node/pg/server/pg_wal_status.c
+// LINK: node/pg/state/pg_restore_filter.c node/pg/state/pg_revoked.c
 #define _GNU_SOURCE
 #include "mesh/io/cluster/roster_hba.h"
 #include "node/pg/server/pg_config_fallback.h"
