@@ -91,6 +91,8 @@ static const char *read_value(char value[static PGCONF_VALUE_SIZE], const char *
         const char *rest = pgconf_read_quoted(value, line + 1, line + n);
         if (rest == NULL)
             return "The closing quote is missing.";
+        if (is_line_end(rest) && start == text && memchr(line, '\\', (size_t)(rest - line)) != NULL)
+            return "A backslash could be an escape, or be part of the value. It is an escape if a blank follows the equal sign.";
         if (is_line_end(rest))
             return NULL;
 

@@ -62,7 +62,7 @@ struct json_keys {
         parameters, persons, pg_hba, pg_installed, planned, postgresql, preflight, promises, record,
         refused_parameters, rejected, relays, replicas, replication_addresses, route, rules, schedules, seals,
         server, sessions, since, sites, slot, slots, steps, sync, unserved_s, unsupported, voters,
-        restore_test, cause, connect_failures, version_trial, unconfirmed, known_secrets, votes_refused, within;
+        restore_test, cause, connect_failures, version_trial, unconfirmed, votes_refused, within;
     field_mixed candidate, command, from, id, lsn, member, pending_restart, postgres, settings, to, until, up,
         waiting;
 };

@@ -27,6 +27,7 @@ enum {
 static struct {
     unsigned count;   /* the pg_revoked_count() that the rules reflect */
     int64_t closed_s; /* wall clock; 0 if no such session can be left */
+    bool has_written;
     instant again_at;
 } revocation;
 
@@ -40,8 +41,15 @@ static void write_rules(struct hand *h)
     struct problem why = {0};
     unsigned count = pg_revoked_count();
 
+    /* If an earlier agent has written the same rules, it has also ended the sessions. */
+    char *old = revocation.has_written ? NULL : pg_config_read_file(h, "pgmesh_hba.conf", NULL);
     h->members_unwritten = !pg_config_write_hba(h, &why);
-    if (count != revocation.count)
+    char *new = old != NULL && !h->members_unwritten ? pg_config_read_file(h, "pgmesh_hba.conf", NULL) : NULL;
+    bool was_done = new != NULL &&strcmp(old, new) == 0;
+    free(old);
+    free(new);
+
+    if (count != revocation.count && !was_done)
         revocation.closed_s = clock_wall_us() / 1000000 + RELOAD_S;
     if (h->members_unwritten) {
         log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
@@ -50,6 +58,7 @@ static void write_rules(struct hand *h)
 
     pg_process_reload(h);
     revocation.count = count;
+    revocation.has_written = true;
 }
 
 static void end_sessions(struct hand *h)

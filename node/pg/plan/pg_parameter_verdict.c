@@ -6,8 +6,9 @@
 /* pgmesh wraps a standby's restore_command in a filter, and completes the relative paths of TLS files. */
 static bool is_respelled(const struct pg_parameter_facts *f)
 {
+    size_t have = strlen(f->entry), wanted = strlen(f->wanted);
     if (strcmp(f->name, "restore_command") == 0)
-        return f->entry[0] != '\0';
+        return wanted > 0 && have > wanted && strcmp(f->entry + have - wanted, f->wanted) == 0;
     return strncmp(f->name, "ssl_", 4) == 0 && f->wanted[0] != '/' && f->entry[0] == '/';
 }
 

@@ -32,7 +32,7 @@ static const char ENTRIES_SQL[] =
     "  THEN 'shared_preload_libraries' END IN (SELECT name FROM pg_settings WHERE pending_restart) AS restart,"
     " CASE WHEN s.name IS NULL THEN current_setting(e.name, true) = e.setting"
     "  ELSE s.sourcefile = e.sourcefile OR s.setting = e.setting OR s.context = 'postmaster'"
-    "  OR s.source IN ('global', 'database', 'user', 'database user', 'client', 'session') END AS from_entry,"
+    "  OR s.source IN ('database', 'user', 'database user', 'client', 'session') END AS from_entry,"
     " s.name IS NULL AND ('session_preload_libraries', prefix) NOT IN (TABLE preload) AND prefix || '.so' IN"
     "  (SELECT pg_ls_dir(setting, true, false) FROM pg_config WHERE name = 'PKGLIBDIR') AS unloaded"
     " FROM entry e LEFT JOIN pg_settings s ON lower(s.name COLLATE \"C\") = e.name,"

@@ -98,7 +98,7 @@ def compare_parameters(wanted: dict[str, object], shown: list[dict[str, Any]]) -
         if "\n" in text or re.fullmatch(r"'(?:[^']|'')*'\s*", text):
             text = split_setting("%s=%s" % (name, text))[1]
         if present.get(name.lower()) != text:
-            changes["set"].append("%s=%s" % (name, quote_value(text)))
+            changes["set"].append("%s = %s" % (name, quote_value(text)))
     return changes
 
 

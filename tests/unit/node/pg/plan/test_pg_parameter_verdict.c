@@ -12,7 +12,7 @@ static const struct row {
     {PARAMETER_IN_FORCE, {.entry = "1", RUNNING}},
     {PARAMETER_IN_FORCE, {.entry = "1", .own = "2", .is_altered = true, RUNNING}},
     {PARAMETER_IN_FORCE, {.name = "restore_command", .entry = "filter 1", RUNNING}},
-    {PARAMETER_MANAGED, {.name = "restore_command", .entry = "", RUNNING}},
+    {PARAMETER_MANAGED, {.name = "restore_command", .entry = "filter 2", RUNNING}},
     {PARAMETER_UNKNOWN, {.entry = NULL}},
     {PARAMETER_UNKNOWN, {.entry = "1", .is_applied = true}},
     {PARAMETER_UNKNOWN, {.entry = "1", .source = PG_SOURCE_ENTRY}},
