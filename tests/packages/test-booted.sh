@@ -345,6 +345,16 @@ restart_primary() { # name
 }
 leads_again() { serves "$1" || { on "$1" pgmesh switchover --to "$1" >/dev/null 2>&1 && serves "$1"; }; }
 
+# A test restore runs inside the service, whose filter must let it use Landlock.
+walled() {
+    local tool='perl /usr/local/bin/careless /var/lib/postgresql/15/orders /var/lib/pgmesh/db2'
+    on db2 sh -c 'cat >/usr/local/bin/careless && chmod 755 /usr/local/bin/careless' <tests/live/restore/careless.pl
+    must 'a careless test restore is scheduled' succeeds db1 \
+        "pgmesh backup schedule wall --every 7d --now --command true --test-every 7d --test-from '$tool && exit 9; : %d'"
+    expect 'it can change no file of the standby' await 90 on db2 grep -qs 'status 9: denied for' /var/lib/pgmesh/db2/restore_test.log
+    must 'its schedule is removed' succeeds db1 'pgmesh backup unschedule wall'
+}
+
 hurt() {
     local count
     count=$(shows db2 NRestarts)
@@ -414,6 +424,7 @@ upgraded
 refused
 guardless
 archived
+walled
 hurt
 purged
 exit "$failed"

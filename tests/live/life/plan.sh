@@ -18,7 +18,7 @@ declare -A CLUSTER_CHOICES=(
     [crowd]='off off off off off on' # pgbench, and a writer through PgBouncer
     [library]='off on'               # the commit library, and the clients of list_append.py
     [production]='on on on off'      # see production.sh
-    [archive]='pgbackrest pgbackrest cp stream'
+    [archive]='pgbackrest pgbackrest pgbackrest cp stream barman'
     [repositories]='1 2'             # of pgBackRest
     [filled]='0 0 70'                # the percentage to which the data disks are filled
 )

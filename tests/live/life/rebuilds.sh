@@ -56,6 +56,7 @@ go_back() { # file of the payments that must stay, a payment that must go, words
 step_restore() { # time, position, old or latest
     local target=latest later from=()
     may_restore && provide_backup && sleep 1 || return 1
+    restore_carelessly
     [ "$backrest" = 1 ] || from=(--from "$work/repository/backup/orders/$(newest_backup)")
     [ "$production" = off ] || from=(--from "$(name_restore_command "$(newest_backup)")")
     if [ "$1" = latest ]; then
@@ -76,6 +77,7 @@ step_restore() { # time, position, old or latest
 step_restore_beside() {
     local from=() missing
     provide_backup || return 1
+    restore_carelessly
     [ "$backrest" = 1 ] || from=(--from "$work/repository/backup/orders/$(newest_backup)")
     [ "$production" = off ] || from=(--from "$(name_restore_command "$(newest_backup)")")
     list_payments >"$work/kept-beside" || return 1

@@ -226,7 +226,9 @@ make_world() { # name
     [ "$filled" = 0 ] || disks=1
     ! grep -q '^disks-slow' "$plan" || slow_disks=1
     [ "$archive" != stream ] || { archive_mode=off init+=(--set slots=archive --set 'pg_hba=host replication app 10.77.0.0/16 trust'); }
-    if [ "$archive" != pgbackrest ]; then
+    if [ "$archive" = barman ]; then
+        prepare_barman_backups
+    elif [ "$archive" != pgbackrest ]; then
         prepare_plain_backups
     elif pgbackrest_knows_postgres; then
         . "$LIVE_ROOT/tests/live/pgbackrest.sh"

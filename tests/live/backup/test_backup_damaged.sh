@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# A pgBackRest backup is disproved if it is gone or its WAL is damaged, but not if the repository cannot be read.
+# DEEP
+# LIMIT: 300
+. "$(dirname "$0")/../lib.sh"
+live_begin backup_damaged
+. "$(dirname "$0")/../pgbackrest.sh"
+member db1 database fra
+member db2 database ams
+member wit1 witness lux
+pgbackrest_configure db1 db2
+sed -i 's/^start-fast=y$/&\ncompress-type=lz4\nrepo1-bundle=y/' "$work"/db[12]/pgbackrest.conf
+live_cluster --set lease=2s --set initdb_options=--wal-segsize=1 "${with_pgbackrest[@]}"
+begin_with_db1 1
+
+backups=$work/repository/backup/orders report=$work/mesh/db2/state/restore_test.log name=''
+# The command works only once, so that no new backup replaces a disproved one.
+schedule() {
+    logged schedule.txt pgmesh_as db1 backup schedule "$name" --cron '0 2 29 2 *' \
+        --command "mkdir $work/repository/$name && pgbackrest --stanza=orders --type=full backup" "$@"
+}
+has_logged() { grep -qE "$2.*\"$name\"" "$work/log/$1.log"; } # server, event
+back_up() { # name of the schedule
+    [ -z "$name" ] || logged schedule.txt pgmesh_as db1 backup unschedule "$name"
+    name=$1
+    must 'a backup is taken' eval 'schedule --now && await 60 has_logged db1 backup_succeeded'
+}
+test_exits_with() { # status
+    schedule --test-every 7d --test-rate 500MB && await 120 has_logged db2 'restore_test_(failed|succeeded)' || return
+    sed -n 's/^error/# &/p' "$report"
+    [ "$(cat "${report%log}status")" = "$1" ]
+}
+switch_wal() { sql db1 'INSERT INTO ledger VALUES (1); SELECT pg_walfile_name(pg_switch_wal())' app; }
+
+must 'the stanza is created' backrest stanza-create
+back_up unreadable
+chmod 0 "$backups"
+expect 'an unreadable repository only fails the test' test_exits_with 1
+chmod 750 "$backups"
+
+back_up wal
+damaged=$(switch_wal)
+switch_wal >/dev/null
+must 'later WAL is archived' backrest check
+truncate -s 100 "$work"/repository/archive/orders/*/*/"$damaged"-*
+expect 'a damaged segment disproves the backup' test_exits_with 3
+
+back_up expired
+must 'it expires' backrest expire --set="$(readlink "$backups/latest")"
+expect 'an older backup does not stand in for it' eval 'test_exits_with 3 && grep -q "no longer in the repository" "$report"'
+
+back_up removed
+rm -r "${backups:?}/$(readlink "$backups/latest")"
+expect 'a backup whose files are gone is disproved' test_exits_with 3
+exit "$failed"

@@ -1,0 +1,37 @@
+/* Which commands count as moving the tablespace "fast", whose OID is 16385. */
+// LINK: node/pg/clone/pg_tool_command.c
+#include "node/pg/clone/pg_tool_command.h"
+#include "tests/unit/support/suite.h"
+
+static const struct row {
+    const char *name, *command;
+    bool moves;
+} rows[] = {
+    {"no option", "barman recover orders latest /new", false},
+    {"Barman", "barman recover --tablespace fast:/other orders latest /new", true},
+    {"within ssh", "ssh backup \"barman recover --tablespace='fast:/other' orders latest /new\"", true},
+    {"another tablespace", "barman recover --tablespace faster:/other orders latest /new", false},
+    {"a host of that name", "rsync -a fast:/backup/ /new", false},
+    {"pgBackRest", "pgbackrest --tablespace-map=slow=/a --tablespace-map=fast=/b restore", true},
+    {"all of them", "pgbackrest --tablespace-map-all=/other restore", true},
+    {"no directory", "pgbackrest restore --tablespace-map-all", false},
+    {"the OID", "tar -xf /backup/16385.tar -C /other", true},
+    {"a longer number", "wal-g backup-fetch /new base_000163850", false},
+    {"a clone's script", "copy.sh \"$PGMESH_COPY_SPACES\"", true},
+};
+
+START_TEST(recognizes_a_move)
+{
+    const struct row *row = &rows[_i];
+
+    EXPECT_INT(pg_tool_command_moves(row->command, "16385", "fast"), row->moves, row);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("pg_tool_command");
+
+    tcase_add_loop_test(suite_case(suite, "all"), recognizes_a_move, 0, ROWS(rows));
+    return suite_run(suite);
+}

@@ -1,0 +1,68 @@
+/* What a program can do behind the wall, with the rights of an old and of a new kernel. */
+// LINK: node/pg/clone/pg_wall.c node/pg/datadir/pg_remove.c
+#define _GNU_SOURCE
+#include "mesh/io/system/run.h"
+#include "node/pg/clone/pg_wall.h"
+#include "node/pg/datadir/pg_remove.h"
+#include "tests/unit/support/scratch.h"
+#include "tests/unit/support/suite.h"
+
+static const struct row {
+    const char *name, *command;
+    bool passes_partial, passes_complete;
+} rows[] = {
+    {"overwrite", "echo x >data/file", false, false},
+    {"truncate", "perl -e 'truncate(q(data/file), 0) or exit 1'", true, false},
+    {"a hard link", "ln data/file spool/link", false, false},
+    {"a symbolic link", "ln -s ../data/file spool/link; echo x >spool/link", false, false},
+    {"a tablespace", "rmdir disk/PG_15_1", false, false},
+    {"the link on its path", "rm links/disk", false, false},
+    {"the old data", "touch data.old/file", false, false},
+    {"a log beside the data", "echo x >log", true, true},
+    {"a spool", "mkdir spool/in && touch spool/in/wal && ln spool/in/wal data/copy/wal", true, true},
+};
+
+static bool run_shell(const char *command, int ruleset)
+{
+    char output[256];
+    struct run run = {.program = "/bin/sh",
+                      .args = (const char *const[]){"-c", command, NULL},
+                      .folder = scratch,
+                      .ruleset_fd = ruleset,
+                      .output = {.at = output, .size = sizeof output}};
+
+    return run_program(&run);
+}
+
+START_TEST(denies_only_what_is_used)
+{
+    const struct row *row = &rows[_i / 2];
+    enum pg_wall_strength strength = _i % 2 ? PG_WALL_COMPLETE : PG_WALL_PARTIAL;
+
+    if (pg_wall_probe() < strength)
+        return;
+    ck_assert(run_shell(
+        "mkdir -p data/copy data/pg_tblspc data.old disk/PG_15_1 links spool && touch data/file log &&"
+        "ln -s ../disk links/disk && ln -s \"$PWD/links/disk\" data/pg_tblspc/1",
+        0));
+
+    struct pg_used *used = pg_used_find(scratch_path("data"));
+    int ruleset = pg_wall_build(strength, used, false);
+    pg_used_free(used);
+    ck_assert(ruleset > 0 && pg_wall_allow(ruleset, strength, scratch_path("data/copy")));
+
+    bool passes = run_shell(row->command, ruleset);
+    close(ruleset);
+    EXPECT_INT(passes, strength == PG_WALL_COMPLETE ? row->passes_complete : row->passes_partial, row);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("pg_wall");
+    TCase *all = suite_case(suite, "all");
+
+    tcase_add_checked_fixture(all, scratch_open, scratch_close);
+    tcase_add_loop_test(all, denies_only_what_is_used, 0, 2 * ROWS(rows));
+    return suite_run(suite);
+}
