@@ -42,6 +42,8 @@ drivers=(default-jdk-headless libpostgresql-jdbc-java libhikaricp-java golang-go
 
 # A terminal in which pgmesh watch is looked at; what many keep their backups with, and how pgBackRest reaches other hosts.
 check+=(tmux pgbackrest barman openssh-server)
+# The tests of restores apply the packaged unit's system call filter.
+check+=(systemd libseccomp2)
 
 # Packages whose installation would start a service of the distribution's own: we want the program, not the service.
 services=(patroni serf etcd-server pgbouncer haproxy prometheus podman openssh-server)

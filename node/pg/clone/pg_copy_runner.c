@@ -263,6 +263,8 @@ static void explain_denial(struct attempt *a, const struct pg_run *run)
 
     if (!line)
         line = strstr(run->output, "Unable to create write check file"); /* Barman omits the cause. */
+    if (!line)
+        line = strstr(run->output, "\"no new privileges\"");
     if (!line || strstr(line, "(publickey"))
         return;
     while (line > run->output && line[-1] != '\n')
@@ -276,7 +278,9 @@ static void explain_denial(struct attempt *a, const struct pg_run *run)
         advise_moving(a);
     } else {
         problem_fact(why, "the command failed: %.*s", length, line);
-        problem_hint(why, "It can neither change the live data, nor create files next to them. " SEE_MANUAL);
+        problem_hint(
+            why,
+            "It cannot change the live data, create files next to them, or use sudo in a script. " SEE_MANUAL);
     }
 }
 

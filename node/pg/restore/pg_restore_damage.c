@@ -6,6 +6,12 @@
 static const char *const bad_contents[] = {"ERROR: [026]", "ERROR: [029]", "[ChecksumError]", "[FormatError]",
                                            NULL};
 
+/* These show that a tool could not reach the backup or the archive, in either case of their first letter. */
+static const char *const outages[] = {
+    "ERROR: [",         "ssh: ",        "onnection ",        "ould not connect",  "Can't connect",
+    "timed out",        "dial tcp",     "Broken pipe",       "Stale file handle", "Input/output error",
+    "ermission denied", "AccessDenied", "command not found", ": not found",       NULL};
+
 static bool has_any(const char *text, const char *const *signs)
 {
     for (; *signs; signs++)
@@ -21,7 +27,6 @@ bool pg_restore_damage_in_fetch(const char *output)
     static const char *const sources[] = {"cp: cannot stat", "Cannot open", "change_dir", NULL};
     static const char *const others[] = {"Unknown backup", "No backups found", "Unexpected EOF in archive",
                                          "invalid compressed data", NULL};
-    static const char *const outages[] = {"Connection ", "Broken pipe", "Permission denied", NULL};
     const char *missing = strstr(output, "ERROR: [055]");
 
     if (has_any(output, bad_contents) || (missing && has_any(missing, parts_of_backup)))
@@ -47,7 +52,6 @@ bool pg_restore_damage_in_replay(const char *output)
                                         "invalid page",
                                         "incorrect checksum in control file",
                                         NULL};
-    static const char *const outages[] = {"ERROR: [", "ssh: ", "Connection problem with ssh", NULL};
 
     /* PostgreSQL takes any failure of restore_command for the end of the archive. */
     if (has_any(output, outages) && !has_any(output, bad_contents))

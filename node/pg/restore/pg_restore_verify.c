@@ -14,10 +14,11 @@
 #include "mesh/io/util/lsn.h"
 #include "node/pg/datadir/pg_page.h"
 #include "node/pg/datadir/pg_remove.h"
+#include "node/pg/plan/pg_pace.h"
 #include "node/pg/restore/pg_restore_damage.h"
 #include "node/pg/state/hand_state.h"
 
-enum { CHUNK = 32, DISK_SHARE = 20, PAUSE_MAX_US = 1000000, TAIL_SIZE = 4096, FILE_NAME_SIZE = 128 };
+enum { CHUNK = 32, TAIL_SIZE = 4096, FILE_NAME_SIZE = 128 };
 
 /* ---- the manifest ---- */
 
@@ -123,18 +124,14 @@ struct page_check {
     struct problem *err;
     char version[24]; /* the prefix of the copy's directories in tablespaces */
     uint64_t rate, pages;
-    int64_t owed_us;
 };
 
 /* Keeps to the rate, and leaves most of the disk's time to the standby.  Returns false if the test is interrupted. */
 static bool pause_after_read(struct page_check *c, instant began, size_t bytes)
 {
-    int64_t by_disk = span_to_us(instant_elapsed_most(clock_now(), began)) * (DISK_SHARE - 1);
-    int64_t by_rate = (int64_t)(bytes * 1000000 / c->rate);
-
-    c->owed_us += MAX(by_rate, MIN(by_disk, PAUSE_MAX_US));
-    int ready = poll(&(struct pollfd){c->job->h->end, POLLIN, 0}, 1, (int)(c->owed_us / 1000));
-    c->owed_us %= 1000;
+    int64_t took_us = span_to_us(instant_elapsed_most(clock_now(), began));
+    int64_t rest_ms = pg_pace_find_rest_ms(took_us, (int64_t)bytes, (unsigned)(c->rate >> 20));
+    int ready = poll(&(struct pollfd){c->job->h->end, POLLIN, 0}, 1, (int)rest_ms);
 
     return ready <= 0 || problem_fact(c->err, "the test was interrupted");
 }

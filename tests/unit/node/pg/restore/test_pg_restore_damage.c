@@ -1,0 +1,45 @@
+/* Which failures count against a backup. */
+// LINK: node/pg/restore/pg_restore_damage.c
+#include "node/pg/restore/pg_restore_damage.h"
+#include "tests/unit/support/suite.h"
+
+#define ENDED "\nFATAL:  recovery ended before configured recovery target was reached"
+
+static const struct row {
+    const char *name;
+    bool (*judge)(const char *);
+    const char *output;
+    bool is_damage;
+} rows[] = {
+    {"a gap", pg_restore_damage_in_replay, "cp: cannot stat '/a/f': No such file or directory" ENDED, true},
+    {"a damaged segment", pg_restore_damage_in_replay,
+     "ERROR: [042]: unable to get f:\n[FormatError] unexpected eof" ENDED, true},
+    {"a lost repository", pg_restore_damage_in_replay,
+     "ERROR: [103]: unable to find a valid repository" ENDED, false},
+    {"a lost object store", pg_restore_damage_in_replay, "connect: connection refused" ENDED, false},
+    {"a lost mount", pg_restore_damage_in_replay, "cp: cannot stat '/a/f': Stale file handle" ENDED, false},
+    {"a missing tool", pg_restore_damage_in_fetch, "bash: /bin/tool: No such file or directory", false},
+    {"a cut archive", pg_restore_damage_in_fetch, "tar: Unexpected EOF in archive", true},
+    {"a cut transfer", pg_restore_damage_in_fetch, "Connection reset\ntar: Unexpected EOF in archive", false},
+    {"a changed table", pg_restore_damage_in_manifest, "checksum mismatch for file \"base/5/16384\"", true},
+    {"changed settings", pg_restore_damage_in_manifest, "checksum mismatch for file \"postgresql.conf\"",
+     false},
+    {"an added file", pg_restore_damage_in_manifest, "\"base/x\" is present on disk but not in the manifest",
+     false},
+};
+
+START_TEST(tells_damage_from_outages)
+{
+    const struct row *row = &rows[_i];
+
+    EXPECT_INT(row->judge(row->output), row->is_damage, row);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("pg_restore_damage");
+
+    tcase_add_loop_test(suite_case(suite, "all"), tells_damage_from_outages, 0, ROWS(rows));
+    return suite_run(suite);
+}
