@@ -47,7 +47,7 @@ static bool limp_is_cured(const struct trouble_facts *f)
  * and there would be no successor then. */
 static bool stall_is_cured(const struct trouble_facts *f)
 {
-    bool does_harm = f->blocked_ms > f->patience_ms && !MUTANT(STALLED_KEPT);
+    bool does_harm = f->blocked_ms > damp_patience(f->patience_ms, f->repeats) && !MUTANT(STALLED_KEPT);
     bool is_lasting = f->lasted_ms > longer(f->patience_ms, GIVE_UP_SILENT_MS);
     return f->has_sound_successor && f->idle_ms > f->patience_ms && (does_harm || is_lasting);
 }

@@ -36,7 +36,8 @@ struct trouble_facts {
     int64_t own_disk_ms; /* for how long its own disk has completed test writes quickly */
     int64_t blocked_ms;  /* for how long commits have waited during a stall, with a sound successor at hand */
     int late_percent;    /* the share of the last minute in which it was late without an excuse */
-    bool has_sound_successor; /* Another server would take over and commit, and needs no sick disk for that. */
+    bool
+        has_sound_successor; /* Another server would take over and commit, and needs no sick disk for that. */
     bool has_successor; /* Another server would take over, and every disk that the election needs is quick. */
     bool needs_order;   /* No election would follow, because of a pause or of observe_only. */
     bool is_forced;     /* An operator has asked for a failover, and accepts a loss of data. */

@@ -753,6 +753,22 @@ tests:
       - expr: 'count(ALERTS{alertname="PgmeshCannotWrite", alertstate="firing"}) or vector(0)'
         eval_time: 2m
         exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshDiskSick fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_finding{cluster="orders",member="db1",peer="wit1",finding="state_disk"}', values: '0 1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshDiskSick", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshDiskSick stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_finding{cluster="orders",member="db1",peer="wit1",finding="state_disk"}', values: '0+0x5 1 1 0'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshDiskSick", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 0}]
   - name: "PgmeshPagesDamaged fires"
     interval: 1m
     input_series:

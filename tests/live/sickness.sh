@@ -176,6 +176,8 @@ run_cell() { # name, outcome, seconds, words of the status
     check_step "$1: a crash of the primary" crash_leader
 
     must "$1: the resource is repaired" cure "$resource" "$sickness" "$disk" "$host"
+    # A server remembers that it has given up, and would be more patient in the next cell.
+    [ "$role" != primary ] || { crash db1 && start db1; }
     must "$1: the cluster heals" in_time 90 whole 2
 }
 

@@ -35,15 +35,24 @@ static uint32_t find_sound_members(const struct core *c)
         return UINT32_MAX;
 
     uint32_t mask = find_quick_members(c, 0);
-    for (int i = 0; i < c->n_members; i++)
-        if (member_report(c, i).preflight & (i == c->self_index ? PREFLIGHT_STATE_DISK : PREFLIGHT_SICK))
+    for (int i = 0; i < c->n_members; i++) {
+        struct pg_report report = member_report(c, i);
+        uint64_t relevant = i == c->self_index ? PREFLIGHT_STATE_DISK : PREFLIGHT_SICK;
+
+        /* A standby has less to write than it would as the primary, so its disk needs a margin. */
+        bool is_strained =
+            report.phase == PG_RECOVERY &&
+            !give_up_disk_is_quick(2 * (int64_t)c->peers[i].beat.disk_ms, 0, c->set.answer_timeout_ms);
+        if ((report.preflight & relevant) || is_strained)
             mask &= ~(1U << i);
+    }
     return mask;
 }
 
 static bool is_standby(const struct core *c, int i)
 {
-    return i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.pg.phase == PG_RECOVERY;
+    return i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) &&
+           c->peers[i].beat.pg.phase == PG_RECOVERY;
 }
 
 static bool has_standby(const struct core *c)
@@ -67,14 +76,14 @@ static bool could_commit_without_us(const struct core *c)
 static uint32_t find_longest_wait(const struct core *c, const char **why)
 {
     uint32_t ms = vote_file_measure_wait(c);
-    *why = "the state disk does not answer";
+    *why = "the state" TROUBLE_DISK_STALLED;
     if (c->disks.log_ms > ms) {
         ms = c->disks.log_ms;
-        *why = "the log disk does not answer";
+        *why = "the log" TROUBLE_DISK_STALLED;
     }
     if (c->sample.disk_test_ms > ms) {
         ms = c->sample.disk_test_ms;
-        *why = "the disk of the data or the WAL does not answer";
+        *why = "the data or WAL" TROUBLE_DISK_STALLED;
     }
     return ms;
 }
@@ -140,9 +149,12 @@ static void observe_lateness(struct core *c, int64_t late_ms)
     if ((c->sample.loaded && !MUTANT(LOAD_IS_LATENESS)) || c->pause.ended_now)
         w->loaded = c->now;
 
-    bool is_open = w->is_ailing && takeover_is_open_to(c, UINT32_MAX) && could_commit_without_us(c);
+    /* If both disks are slow, they are late in turn, so the standby is also watched between our own waits. */
+    bool is_stalled = !instant_is_never(w->stalled);
+    bool is_watched = late_ms > 0 || is_stalled || lateness_count(&w->lateness, LATENESS_TICKS) > 0;
+    bool is_open = is_watched && takeover_is_open_to(c, UINT32_MAX) && could_commit_without_us(c);
     bool is_sound = is_open && takeover_is_open_to(c, find_sound_members(c));
-    if ((w->is_ailing || !instant_is_never(w->stalled)) && !is_sound)
+    if (is_watched && !is_sound)
         w->unsound = c->now;
     if (is_open && !is_sound) /* The others are slow too, so the cause is probably shared. */
         w->lateness = (struct lateness){0};
@@ -152,7 +164,8 @@ static void observe_lateness(struct core *c, int64_t late_ms)
                   c->set.answer_timeout_ms);
 
     /* A server that is late itself writes no WAL, so its standbys show nothing. */
-    keep_since(c, &w->blocked, is_sound && late_ms == 0 && !c->sample.frozen && !note_acknowledgments(c));
+    keep_since(c, &w->blocked,
+               is_stalled && is_sound && late_ms == 0 && !c->sample.frozen && !note_acknowledgments(c));
 }
 
 void trouble_observe(struct core *c, int64_t silent_ms)

@@ -27,7 +27,8 @@ unsigned trouble_news_count_repeats(const struct core *c)
 
 static void note_reason(struct core *c, uint64_t term, const char *reason)
 {
-    bool may_follow = strcmp(reason, TROUBLE_NO_ANSWER) == 0 || strcmp(reason, TROUBLE_OFTEN_LATE) == 0;
+    bool may_follow = strcmp(reason, TROUBLE_NO_ANSWER) == 0 ||
+                      strstr(reason, TROUBLE_DISK_STALLED) != NULL || strcmp(reason, TROUBLE_OFTEN_LATE) == 0;
     if (term <= c->news.silent_term || !may_follow)
         return;
     c->news.repeats = trouble_news_count_repeats(c) + 1;
@@ -98,7 +99,10 @@ void trouble_news_hear(struct core *c, member_id from, const struct heartbeat *h
         tell_pause(c, from, h->paused_term, h->paused_ms);
     if (from != decided(c)->primary || h->decided_term != decided(c)->term)
         return;
-    if (h->ailing && may_vote(c))
+
+    /* A primary may serve with a sick disk for days.  The routine tests of our disk are enough then. */
+    bool is_chronic = h->pg.ready && (h->pg.preflight & PREFLIGHT_SICK);
+    if (h->ailing && !is_chronic && may_vote(c))
         vote_file_test(c);
     if (h->failing[0] == '\0' || h->decided_term <= c->news.failing_term)
         return;

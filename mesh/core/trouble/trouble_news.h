@@ -12,6 +12,8 @@
 extern const char TROUBLE_NO_ANSWER[];
 /* The same after lateness. */
 extern const char TROUBLE_OFTEN_LATE[];
+/* The same after a stall.  The name of the disk precedes it. */
+#define TROUBLE_DISK_STALLED " disk does not answer"
 
 /* Looks for a pause of this process between the last step and `now`.  Call it before c->now advances. */
 void trouble_news_note_step(struct core *c, instant now);

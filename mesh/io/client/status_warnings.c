@@ -188,6 +188,12 @@ json_t *status_warnings_list(const struct view *v, bool notes)
         const struct view_member *m = &v->members[i];
         if (m->heard && !notes)
             add_drift(list, m);
+
+        /* A member falls silent when it cannot store a vote in an election. */
+        if (!m->heard && !notes && (m->findings & PREFLIGHT_STATE_DISK))
+            json_array_append_new(list, json_string(text("%s: it last reported that %s", m->name,
+                                                         finding_first(PREFLIGHT_STATE_DISK)->text)));
+
         if (!notes)
             add_connect_failures(list, m);
         for (const struct finding_row *f = finding_rows; f->name != NULL; f++) {

@@ -6,15 +6,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/core/state/core_state.h"
+#include "mesh/core/state/vote_file.h"
 #include "mesh/io/member/loop_state.h"
 
-enum { CALM_EVERY_MS = 10000, ALERT_EVERY_MS = 1000, WAIT_STEP_MS = 250 };
+enum { CALM_EVERY_MS = 10000, ALERT_EVERY_MS = 1000, WAIT_STEP_MS = 250, CLUSTERS_PER_STEP = 20 };
 
 static void test_state_disk(void *arg)
 {
     struct station_disk *disk = arg;
-    int fd = openat(disk->dir_fd, "disk_test", O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    int fd =
+        openat(disk->dir_fd, "disk_test", O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
     if (fd < 0) {
         disk->job_error = errno;
         if (errno == EACCES) /* An agent that ran as root may have left the file behind. */
@@ -56,7 +57,9 @@ static int64_t count_ms(instant now, instant since)
 
 static bool is_test_due(const struct station *s, const struct station_disk *disk, instant now)
 {
-    int64_t since_ms = count_ms(now, disk->began);
+    /* The clusters of one witness share a disk, so each of them tests it less often, and they do not keep in step. */
+    int64_t since_ms = count_ms(now, disk->began) / (1 + s->loop->n / CLUSTERS_PER_STEP) -
+                       (int64_t)disk->job.mark * ALERT_EVERY_MS / s->loop->n;
     if (disk->health.finding != 0 || lateness_count(&disk->health.lateness, 3) > 0)
         return since_ms >= ALERT_EVERY_MS;
 
@@ -78,11 +81,13 @@ static uint32_t tend_disk(struct station *s, struct station_disk *disk, job_func
         workers_submit(s->loop->chores, &disk->job, test, disk);
     }
 
+    int64_t waited_ms = disk->job.is_busy ? count_ms(now, disk->began) : 0;
+    if (waited_ms > facts.waited_ms)
+        facts.waited_ms = waited_ms;
     facts.error = disk->error;
-    facts.waited_ms = disk->job.is_busy ? count_ms(now, disk->began) : 0;
     facts.patience_ms = s->core->set.answer_timeout_ms;
     disk_health_judge(&disk->health, &facts, now);
-    return facts.waited_ms < INT32_MAX ? (uint32_t)(facts.waited_ms / WAIT_STEP_MS * WAIT_STEP_MS) : INT32_MAX;
+    return waited_ms < INT32_MAX ? (uint32_t)(waited_ms / WAIT_STEP_MS * WAIT_STEP_MS) : INT32_MAX;
 }
 
 static void collect_test(struct station_disk *disk)
@@ -93,12 +98,15 @@ static void collect_test(struct station_disk *disk)
 
 void station_tend_disks(struct station *s, instant now)
 {
-    static const struct disk_facts state = {.name = "state", .finding = PREFLIGHT_STATE_DISK},
-                                   log = {.name = "log", .finding = PREFLIGHT_LOG_DISK};
     collect_test(&s->state_disk);
     collect_test(&s->log_disk);
     if (!s->running || s->core->role == ROLE_OBSERVER || s->core->has_said_farewell)
         return;
+
+    struct disk_facts state = {.name = "state", .finding = PREFLIGHT_STATE_DISK};
+    struct disk_facts log = {.name = "log", .finding = PREFLIGHT_LOG_DISK};
+    if (!s->core->pause.ended_now) /* A vote that waits is as good as a test. */
+        state.waited_ms = vote_file_measure_wait(s->core);
 
     struct disk_report report = {.state_ms = tend_disk(s, &s->state_disk, test_state_disk, state, now)};
     if (s->core->role == ROLE_DATABASE)
@@ -106,6 +114,7 @@ void station_tend_disks(struct station *s, instant now)
     report.findings = s->state_disk.health.finding | s->log_disk.health.finding;
 
     const struct disk_report *known = &s->core->disks;
-    if (report.findings != known->findings || report.state_ms != known->state_ms || report.log_ms != known->log_ms)
+    if (report.findings != known->findings || report.state_ms != known->state_ms ||
+        report.log_ms != known->log_ms)
         station_take_event(s, &(struct event){.kind = EVENT_DISKS, .now = now, .disks = &report});
 }

@@ -9,7 +9,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/wire/finding.h"
 
-enum { BLOCK_BYTES = 4096, FULL_BYTES = 256 * 1024 };
+enum { BLOCK_BYTES = 4096, FULL_BYTES = 256 * 1024, RECOVERY_TICKS = 6 };
 
 int disk_health_write_block(int fd)
 {
@@ -38,7 +38,10 @@ bool disk_health_is_failure(int error)
 static uint64_t choose_finding(const struct disk_health *health, const struct disk_facts *facts)
 {
     bool is_full = facts->error == ENOSPC || facts->error == EDQUOT;
-    if (is_full || disk_health_is_failure(facts->error) || lateness_is_notable(&health->lateness))
+    bool is_recovering =
+        health->finding == facts->finding && lateness_count(&health->lateness, RECOVERY_TICKS) > 0;
+    if (is_full || is_recovering || disk_health_is_failure(facts->error) ||
+        lateness_is_notable(&health->lateness))
         return facts->finding;
     return facts->error != 0 ? PREFLIGHT_DISK_UNTESTED : 0;
 }

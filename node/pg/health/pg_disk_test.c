@@ -235,7 +235,10 @@ dev_t pg_disk_test_describe(struct pg_disk_test *t, int disk, instant now, struc
     int64_t waited_ms = result.is_tested ? span_to_ms(instant_elapsed_least(now, t->began)) : 0;
     pthread_mutex_unlock(&t->lock);
 
-    *out = (struct pg_work_disk){
-        .tests = result.tests, .is_tested = result.is_tested, .has_failed = disk_health_is_failure(result.error), .error = result.error, .waited_ms = waited_ms};
+    *out = (struct pg_work_disk){.tests = result.tests,
+                                 .is_tested = result.is_tested,
+                                 .has_failed = disk_health_is_failure(result.error),
+                                 .error = result.error,
+                                 .waited_ms = waited_ms};
     return result.device;
 }

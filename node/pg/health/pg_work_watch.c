@@ -192,7 +192,8 @@ static void *watch_work(void *watch)
         pthread_mutex_lock(&h->lock);
         hand_note_awake(h);
         enum pg_late late = find_lateness(h);
-        bool is_tested = late != PG_LATE_NOTHING || pg_liveness_check(h->sample.phase) || h->sample.phase == PG_PROMOTING;
+        bool is_tested =
+            late != PG_LATE_NOTHING || pg_liveness_check(h->sample.phase) || h->sample.phase == PG_PROMOTING;
         int pause_ms = choose_pause_ms(h);
         pthread_mutex_unlock(&h->lock);
         if (late == PG_LATE_WRITE)

@@ -87,7 +87,8 @@ static bool has_full_speed(const struct pg_work_disk *before, const struct pg_wo
     return after->is_unmetered || needed_ms >= window_ms;
 }
 
-bool pg_work_is_load(const struct pg_work_reading *before, const struct pg_work_reading *after, int64_t window_ms)
+bool pg_work_is_load(const struct pg_work_reading *before, const struct pg_work_reading *after,
+                     int64_t window_ms)
 {
     bool any_fast = false;
     for (int i = 0; i < PG_WORK_DISKS; i++) {

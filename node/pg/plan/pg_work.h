@@ -39,6 +39,7 @@ bool pg_work_is_seen(enum pg_late late, const struct pg_work_reading *before,
                      const struct pg_work_reading *after, int64_t window_ms);
 /* Tells whether work that was seen explains the lateness.  It does not if PostgreSQL waits for a disk that completes less
  * than any sound one would. */
-bool pg_work_is_load(const struct pg_work_reading *before, const struct pg_work_reading *after, int64_t window_ms);
+bool pg_work_is_load(const struct pg_work_reading *before, const struct pg_work_reading *after,
+                     int64_t window_ms);
 
 #endif

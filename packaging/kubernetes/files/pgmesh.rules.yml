@@ -368,6 +368,15 @@ groups:
           description: "Applications cannot commit, and a failover would not help. Run `pgmesh status` to see PostgreSQL's error."
           runbook: "docs/runbooks/cannot-write.md"
 
+      - alert: PgmeshDiskSick
+        expr: max by (cluster, peer, finding) (pgmesh_finding{finding=~"(state|data|wal|log)_disk|disk_untested"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk of {{ $labels.peer }} of {{ $labels.cluster }} does not pass its test"
+          description: "A failover may have to wait for it. The event `disk_sick` in its log names the disk and the reason."
+          runbook: "docs/reference/faults.md"
+
       - alert: PgmeshPagesDamaged
         expr: max by (cluster, peer) (pgmesh_finding{finding="checksum"}) == 1
         for: 1m

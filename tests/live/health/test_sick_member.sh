@@ -18,6 +18,7 @@ for name in db2 db3; do in_net db1 iptables -A INPUT -s "${ADDRESS[$name]}" -p t
 check_step 'once commits wait, another server accepts them' writes_resume 10
 explains_failover() { pgmesh_as wit2 why >"$work/log/why.txt" 2>&1 && grep -q 'disk does not answer' "$work/log/why.txt"; }
 expect 'why names the disk' in_time 5 explains_failover
+expect 'and so does status' in_time 5 is_named db1 'state disk'
 mend_disks db1-state db1-log
 heal db1
 must 'the former primary rejoins' await 90 whole 2

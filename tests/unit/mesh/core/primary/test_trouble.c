@@ -219,6 +219,19 @@ START_TEST(shared_lateness_is_not_held_against_the_primary)
 }
 END_TEST
 
+START_TEST(disks_that_are_late_in_turn_cause_no_failover)
+{
+    struct rig *r = rig_running(DB1);
+    for (int i = 0; i < 5; i++) {
+        limp(r, 15);
+        r->beat[DB2].disk_ms = 700;
+        wait_long(r, 500);
+        r->beat[DB2].disk_ms = 1;
+    }
+    ck_assert(r->core->hold.asking);
+}
+END_TEST
+
 START_TEST(an_untested_disk_is_not_quick)
 {
     struct rig *r = rig_running(DB1);
@@ -265,5 +278,6 @@ int main(void)
     tcase_add_test(t, shared_lateness_is_not_held_against_the_primary);
     tcase_add_test(t, an_untested_disk_is_not_quick);
     tcase_add_test(t, a_stall_that_blocks_no_commit_is_borne_for_a_minute);
+    tcase_add_test(t, disks_that_are_late_in_turn_cause_no_failover);
     return suite_run(s);
 }
