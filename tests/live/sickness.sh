@@ -172,7 +172,12 @@ run_cell() { # name, outcome, seconds, words of the status
 
     # Standbys that cannot connect again would leave nobody to switch over to.
     [ "$2" = waits ] || check_step "$1: the standbys restart" restart_standbys
-    check_step "$1: a switchover" move_to_heir
+    if [ "$1" = primary/data/slow ]; then
+        switch_over db2 || :
+        check_step "$1: writes go on, even if a switchover is canceled" writes_resume "$FOLLOW_UP_S"
+    else
+        check_step "$1: a switchover" move_to_heir
+    fi
     check_step "$1: a crash of the primary" crash_leader
 
     must "$1: the resource is repaired" cure "$resource" "$sickness" "$disk" "$host"
