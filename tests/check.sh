@@ -124,7 +124,7 @@ compute_main() {
     stage layers 120 tests/layers.sh
     stage manual 60 tests/manual.sh
     stage events 60 tests/events.sh
-    [ ! -e tests/sentences.sh ] || stage sentences 60 tests/sentences.sh
+    stage sentences 60 tests/sentences.sh
     stage sim-scenarios 180 "$sim" --scenarios tests/sim/scenarios
     stage sim-replay 60 "$sim" --self-test
     stage sim-seeds 300 "$sim" --seeds 8000 --jobs 0

@@ -16,7 +16,8 @@ mkdir -p "$PGMESH_BUILD" && cp -pu "$own"/pgmesh* "$PGMESH_BUILD" && ln -sf "$tr
 judge_output() { # part; its output on standard input
     awk -v again="tests/released-tests.sh $1" '
         NR == FNR { if (/^[^#]/) changed["not ok " $0]; next }
-        /^not ok / { for (check in changed) if (index($0, check) == 1) $0 = "# changed on purpose: " substr($0, 8) }
+        /^not ok / { for (check in changed) if (index($0, check) == 1) { $0 = "# changed on purpose: " substr($0, 8); excused++ } }
+        /^runner exited with / { if ($4 != 1 || !excused) failed++ }
         /^# took / { sub(/: .*/, ": " again) }
         /^ok / { passed++ }
         /^not ok / { failed++ }
@@ -26,8 +27,8 @@ judge_output() { # part; its output on standard input
 
 run_part() { # cli or live
     case $1 in
-        cli) "$tree/tests/cli/run.sh" || : ;;
-        live) LIVE_RETRY=1 "$tree/tests/live/run.sh" --core || : ;;
+        cli) "$tree/tests/cli/run.sh" || echo "runner exited with $?" ;;
+        live) LIVE_RETRY=1 "$tree/tests/live/run.sh" --core || echo "runner exited with $?" ;;
         *) echo "not ok released-tests: no part is called \"$1\"" ;;
     esac 2>&1 | judge_output "$1"
 }

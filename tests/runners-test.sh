@@ -89,6 +89,17 @@ plant 1 'not ok x: too slow'
 cp "$work/tree/tests/live/area"/test_{x,y}.sh
 LIVE_DEADLINE=$((EPOCHSECONDS + 290)) counted '1 passed, 0 failed, 1 skipped' 'time is kept for a retry' "${live[@]}" x y
 
+plant_script() { printf '#!/bin/sh\n%s\n' "$1" >"$work/tree/tests/live/area/test_x.sh"; } # commands
+plant_script :
+counted '0 passed, 1 failed' 'a live test without a result' "${live[@]}" x
+plant_script 'echo ok x: fine; printf 200; echo not ok x: wrong'
+counted '1 passed, 1 failed' 'a failure within a line' "${live[@]}" x
+plant_script "mkdir $work/once && echo not ok x: wrong || echo 'ok x # SKIP no room'"
+counted '0 passed, 1 failed, 1 skipped' 'a retry that is skipped' "${live[@]}" x
+echo 'live_possible() { [ -z "${NO_ROOT:-}" ]; }' >>"$work/tree/tests/live/lib.sh"
+NO_ROOT=1 CI='' counted '0 passed, 0 failed, 1 skipped' 'a machine that cannot run a cluster' "${live[@]}" x
+NO_ROOT=1 CI=true counted '0 passed, 1 failed' 'the same in CI' "${live[@]}" x
+
 order_is() { [ "$(sed -n 's/^# took .*test_\(.\)\.sh$/\1/p' "$work/logs/s.log" | paste -sd ' ')" = "$1" ]; } # tests
 plant 0 ''
 printf 'test_x.sh 5\ntest_y.sh 50\n' >"$work/tree/tests/live/durations.txt"

@@ -107,7 +107,8 @@ run() { # [--idle] stage, seconds, command...
     : >"$log"
     PGMESH_PASSED=${PGMESH_PASSED:+$PGMESH_PASSED/$stage} "$here/patience.sh" "${idle[@]}" "$seconds" "$@" >"$log" 2>&1 </dev/null &
     pid=$!
-    trap 'kill "$pid" 2>/dev/null || :; wait "$pid" || :; exit 130' INT TERM
+    trap 'kill "$pid" 2>/dev/null || :; wait "$pid" || :
+        append "$(record "$stage" 0 0 0 "$command" <<<"not ok it was interrupted")" || :; exit 130' INT TERM
     if [ "${#idle[@]}" = 0 ]; then
         printf '== %s\n' "$stage"
         tail -n +1 -s 0.1 -f --pid="$pid" "$log" 2>/dev/null &

@@ -119,7 +119,7 @@ live_end() {
     set +e
     [ "$code" -eq 0 ] || [ "$code" -ge 128 ] || [ "$failed" = 1 ] || not_ok "the script ended early, with status $code"
     if [ -n "$work" ]; then
-        [ "$failed" = 0 ] || [ "${LIVE_RETRY:-0}" != 1 ] || check_ledger_after_failure
+        { [ "$failed" = 0 ] && [ "$code" = 0 ]; } || [ "${LIVE_RETRY:-0}" != 1 ] || check_ledger_after_failure
         [ -z "$cgroup" ] || awk '$1 == "usage_usec" { printf "# its hosts used %.1f s of processor time\n", $2 / 1e6 }' "$cgroup/cpu.stat"
         { [ "$failed" = 0 ] && [ -z "${PGMESH_LIVE_LOGS:-}" ]; } || keep_logs
         for pid in "${WRITER_PIDS[@]}"; do kill -KILL "$pid" 2>/dev/null; done

@@ -71,6 +71,15 @@ has_time_for() { # file
     [ -z "${LIVE_DEADLINE:-}" ] || [ $((EPOCHSECONDS + needed)) -le "$LIVE_DEADLINE" ]
 }
 
+# A test has passed only if it says so. Another program's output may stand before a failure in its line.
+run_judged() { # file, file for its output
+    local status=0
+    run_test "$1" >"$2" 2>&1 || status=1
+    sed -i -E "s/^([^#]+)(not ok $(name_of "$1"): )/\1\n\2/" "$2"
+    grep -qE '^(not )?ok ' "$2" || sed -i "\$i not ok $(name_of "$1"): it printed no result" "$2"
+    [ "$status" = 0 ] && ! grep -q '^not ok ' "$2"
+}
+
 # The output of a failure that may be retried is held back until the second run has shown how it counts.
 try_first() { # file
     local output=$held/${1##*/} status=0
@@ -79,8 +88,7 @@ try_first() { # file
         echo "ok $(name_of "$1") # SKIP no time was left for these live tests"
         return
     fi
-    run_test "$1" >"$output" 2>&1 || status=1
-    ! grep -q '^not ok ' "$output" || status=1
+    run_judged "$1" "$output" || status=1
     if [ "$status" != 0 ] && ! grep -qE "$NEVER_RETRIED" "$output"; then
         limit_of "$1" >>"$held/retries"
         return 0
@@ -98,7 +106,7 @@ try_again() { # file
     rm -rf "$logs.first"
     [ ! -d "$logs" ] || mv "$logs" "$logs.first"
     sed 's/^/# first run: /' "$first"
-    if ! run_test "$1" >"$second" 2>&1 || grep -q '^not ok ' "$second"; then
+    if ! run_judged "$1" "$second" || ! grep -qP '^ok (?!.*# SKIP)' "$second"; then
         cat "$second"
         return 1
     fi
@@ -177,6 +185,7 @@ esac
 
 fast_folder=${PGMESH_LIVE_TMP:-/tmp}
 if ! why=$(bash -c '. tests/live/lib.sh; live_possible'); then
+    [ "${CI:-}" != true ] || { echo "not ok live: $why"; exit 1; }
     possible=()
     for test in "${chosen[@]}"; do
         if grep -q '^# NO CLUSTER' "$test"; then possible+=("$test"); else echo "ok $(name_of "$test") # SKIP $why"; fi
