@@ -133,7 +133,7 @@ static instant find_flush_time(const struct station *s)
 
     instant due = instant_add(p->unflushed_since, span_ms(s->writing ? FLUSH_LATEST_MS : FLUSH_AFTER_MS));
     if (!instant_is_never(s->unsteady_at))
-        due = instant_max(due, instant_add(s->unsteady_at, span_ms(FLUSH_AFTER_MS)));
+        due = instant_max(due, instant_add(s->unsteady_at, span_ms(FLUSH_LATEST_MS)));
     return instant_min(due, instant_add(p->unflushed_since, span_ms(FLUSH_FAILOVER_MS)));
 }
 

@@ -37,11 +37,12 @@ static struct wal_role find_role(struct hand *h)
 
 /* Updates the state file hand.wal in place; its line always has the same length.  No fsync is needed when only the
  * flush position changes, because an older position is still a valid lower bound. */
-static bool overwrite_note(struct hand *h, const char *text)
+static bool overwrite_note(struct hand *h, const char *text, bool must_flush)
 {
     char path[FILE_PATH_SIZE];
     int fd = hand_path(path, h->config->state_dir, "hand." ROLE_NOTE) ? open(path, O_WRONLY | O_CLOEXEC) : -1;
-    bool written = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text);
+    bool written = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text) &&
+                   (!must_flush || fdatasync(fd) == 0);
     if (fd >= 0)
         close(fd);
     return written;
@@ -56,7 +57,10 @@ void pg_wal_trust_note_role(struct hand *h, struct wal_role *last)
         return;
     snprintf(text, sizeof text, "%d %016" PRIx64 " %08" PRIx32 " %016" PRIx64 "\n", now.primary, now.dir,
              now.timeline, now.flushed);
-    if ((same && overwrite_note(h, text)) || pg_process_note(h, ROLE_NOTE, text))
+
+    /* The first commits after a failover would wait behind the flushes of a new file. */
+    bool has_file = last->timeline != 0;
+    if ((has_file && overwrite_note(h, text, !same)) || pg_process_note(h, ROLE_NOTE, text))
         *last = now;
 }
 
