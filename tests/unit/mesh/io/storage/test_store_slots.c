@@ -216,7 +216,8 @@ START_TEST(damage_never_yields_the_older_vote)
         ck_assert_int_eq(load_image(&mixed), DAMAGED);
 
         /* This is the same sector of the other slot, as after a misdirected write. */
-        memcpy(mixed.bytes + at, after.bytes + (at + (after.size - SECTOR) / 2) % (after.size - SECTOR), SECTOR);
+        memcpy(mixed.bytes + at, after.bytes + (at + (after.size - SECTOR) / 2) % (after.size - SECTOR),
+               SECTOR);
         ck_assert_int_eq(load_image(&mixed), DAMAGED);
 
         mixed = after;
