@@ -182,7 +182,7 @@ run_cell() { # name, outcome, seconds, words of the status
 
     must "$1: the resource is repaired" cure "$resource" "$sickness" "$disk" "$host"
     # A server remembers that it has given up, and would be more patient in the next cell.
-    [ "$role" != primary ] || { crash db1 && start db1; }
+    [[ $role != primary || $sickness = failing ]] || { crash db1 && start db1; }
     must "$1: the cluster heals" in_time 90 whole 2
 }
 
