@@ -180,6 +180,9 @@ enum finding_effect {
       "its log disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", "") \
     X(DISK_UNTESTED, 46, "disk_untested", FINDING_SICK_DISK, \
       "one of its disks cannot be tested, so its health is unknown", "see \"disk_sick\" in its log", "") \
+    X(PORT_CLOSED, 29, "port_closed", FINDING_UNHEALTHY | FINDING_WARNS_PRIMARY, \
+      "its standbys cannot open new connections to PostgreSQL's port", \
+      "check its firewall, or switch over while they still stream", "") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),

@@ -17,6 +17,8 @@ static bool is_current(const struct core *c, const struct connect_failure *failu
 {
     int i = member_index(c, failure->to);
 
+    if (i >= 0 && failure->to == decided(c)->primary)
+        return failure->to == c->sample.upstream;
     if (i < 0 || instant_is_never(c->peers[i].streaming_since))
         return false;
     return failure->began_ns >= c->peers[i].streaming_since.boot_ns &&
@@ -84,4 +86,20 @@ int reachability_find_objector(const struct core *c, int target)
     if (primary >= 0 && reachability_find_failure(c, primary, target) != CONNECT_UNKNOWN)
         return primary;
     return find_observer(c, target);
+}
+
+bool reachability_is_own_port_closed(const struct core *c)
+{
+    bool has_failed = false;
+
+    for (int i = 0; i < c->n_members; i++) {
+        const struct heartbeat *h = &c->peers[i].beat;
+
+        if (i == c->self_index || h->pg.upstream != c->self || !is_credible(c, i))
+            continue;
+        if (connect_test_find(&h->connect_failures, c->self) == NULL)
+            return false;
+        has_failed = true;
+    }
+    return has_failed;
 }

@@ -18,4 +18,7 @@ unsigned reachability_find_failure(const struct core *c, int from, int target);
  * can.  Otherwise returns -1. */
 int reachability_find_objector(const struct core *c, int target);
 
+/* Tells whether standbys stream from this server, and none of them can open another connection to it. */
+bool reachability_is_own_port_closed(const struct core *c);
+
 #endif

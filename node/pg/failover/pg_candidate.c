@@ -78,12 +78,13 @@ void pg_candidate_try_successor(struct hand *h)
 }
 
 static void test_candidate(struct hand *h, const struct hand_member *to, struct candidate_tests *tests,
-                           bool is_listed)
+                           bool is_listed, bool is_primary)
 {
     instant began = fence_now();
     enum connect_result result = try_port(h, to, false);
 
-    if (result == CONNECT_OK && (is_listed || instant_due_any(began, tests->login_due))) {
+    /* The primary tests its logins itself, but cannot see its own port from outside. */
+    if (result == CONNECT_OK && !is_primary && (is_listed || instant_due_any(began, tests->login_due))) {
         result = try_login(h, to, false, tests->failed_logins == 1);
         tests->login_due = instant_add(began, span_ms(LOGIN_EVERY_MS));
     }
@@ -114,7 +115,9 @@ static void visit_member(struct hand *h, unsigned i, struct candidate_tests *tes
 
     hand_edit(h);
     bool is_in_service = h->sample.phase == PG_PRIMARY || h->sample.upstream != MEMBER_NONE;
-    bool is_candidate = !is_removed && to->id != h->setup.self && to->id != h->goal.upstream;
+    bool is_primary = to->id == h->goal.upstream;
+    bool is_candidate =
+        !is_removed && to->id != h->setup.self && (!is_primary || to->id == h->sample.upstream);
     bool is_listed = connect_test_find(&h->sample.connect_failures, to->id) != NULL;
     if (!is_candidate)
         connect_test_record(&h->sample.connect_failures, to->id, CONNECT_UNKNOWN, instant_never());
@@ -124,7 +127,7 @@ static void visit_member(struct hand *h, unsigned i, struct candidate_tests *tes
     if (!is_candidate)
         *tests = (struct candidate_tests){0};
     else if (is_in_service && (is_found_by_worker || instant_due_any(fence_now(), tests->series.due)))
-        test_candidate(h, to, tests, is_listed);
+        test_candidate(h, to, tests, is_listed, is_primary);
 }
 
 void *pg_candidate_thread(void *hand)
