@@ -109,6 +109,18 @@ const char *status_warnings_find_cause(const struct view_member *m)
     return *cause != '\0' && !m->maintenance ? cause : m->trouble;
 }
 
+/* A member falls silent when it cannot store a vote in an election, which may be before a test calls its disk sick. */
+static void add_last_disk_report(json_t *list, const struct view_member *m)
+{
+    enum { SLOW_MS = 1000 };
+    const struct finding_row *sickness = finding_first(m->findings & PREFLIGHT_SICK);
+    if (sickness == NULL && FIELD_NUMBER(m->json, disk_ms, 0) <= SLOW_MS)
+        return;
+
+    const char *report = sickness != NULL ? sickness->text : "one of its disks is slow or stalled";
+    json_array_append_new(list, json_string(text("%s: it last reported that %s", m->name, report)));
+}
+
 static void add_membership(json_t *list, const struct view *v, bool notes)
 {
     const char *tolerance = notes ? fault_tolerance_note(v) : fault_tolerance_warning(v);
@@ -188,14 +200,8 @@ json_t *status_warnings_list(const struct view *v, bool notes)
         const struct view_member *m = &v->members[i];
         if (m->heard && !notes)
             add_drift(list, m);
-
-        /* A member falls silent when it cannot store a vote in an election. */
-        if (!m->heard && !notes && (m->findings & PREFLIGHT_STATE_DISK))
-            json_array_append_new(list, json_string(text("%s: it last reported that %s", m->name,
-                                                         finding_first(PREFLIGHT_STATE_DISK)->text)));
-
-        if (!notes)
-            add_connect_failures(list, m);
+        if (!m->heard && !notes)
+            add_last_disk_report(list, m);
         for (const struct finding_row *f = finding_rows; f->name != NULL; f++) {
             bool is_note = f->effects & FINDING_CAN_WAIT;
             if (is_current(m, f) && is_note == notes && status_warnings_tells(m, f))
