@@ -202,6 +202,8 @@ json_t *status_warnings_list(const struct view *v, bool notes)
             add_drift(list, m);
         if (!m->heard && !notes)
             add_last_disk_report(list, m);
+        if (!notes)
+            add_connect_failures(list, m);
         for (const struct finding_row *f = finding_rows; f->name != NULL; f++) {
             bool is_note = f->effects & FINDING_CAN_WAIT;
             if (is_current(m, f) && is_note == notes && status_warnings_tells(m, f))
