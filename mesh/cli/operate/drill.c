@@ -176,6 +176,8 @@ static int order_once(struct drill *d, const char *to, bool *given)
 {
     int code = order_look(&order, d->x);
     *given = false;
+    if (code == EXIT_OK)
+        code = warm_wait_for_target(&order, to, &d->warm_ms);
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, to, true, &code);
@@ -200,8 +202,9 @@ static int switch_over(struct drill *d, const char *to, unsigned long long *term
 {
     bool back = strcmp(to, d->home) == 0;
     long long until = clock_ms() + (back && d->settle_ms < SETTLE_S * 1000 ? SETTLE_S * 1000 : d->settle_ms);
+    long long warm_ms = d->warm_ms;
     for (;;) {
-        bool given, last = clock_ms() > until;
+        bool given, last = clock_ms() > until + (warm_ms - d->warm_ms);
         d->x->out.quiet = back && !last;
         int code = order_once(d, to, &given);
         d->x->out.quiet = false;
@@ -226,30 +229,15 @@ static int switch_over(struct drill *d, const char *to, unsigned long long *term
     }
 }
 
-/* The switchover that follows reports a member that does not answer, and on the way back it waits for that member. */
-static int await_cache(struct drill *d, const char *to)
-{
-    d->x->out.quiet = true;
-    bool answers = order_look(&order, d->x) == EXIT_OK;
-    d->x->out.quiet = false;
-
-    int code = answers ? warm_wait_for_target(&order, to, &d->warm_ms) : EXIT_OK;
-    order_close(&order);
-    return code;
-}
-
 /* *settled: the mesh is ready again; else the first finding tells what is missing. */
 static int leg(struct drill *d, const char *from, const char *to, bool *settled)
 {
-    int code = await_cache(d, to);
-    if (code != EXIT_OK)
-        return code;
-    long long since = clock_ms(), settled_ms;
+    long long since = clock_ms(), warm_ms = d->warm_ms, settled_ms;
     unsigned long long term;
-    code = switch_over(d, to, &term);
+    int code = switch_over(d, to, &term);
     if (code != EXIT_OK)
         return code;
-    long long ordered_ms = clock_ms() - since;
+    long long ordered_ms = clock_ms() - since - (warm_ms - d->warm_ms);
     *settled = settle(d, to, &settled_ms);
     json_t *seen = outages(d, to);
     json_array_append_new(d->legs, json_pack("{s:s,s:s,s:I,s:I,s:o,s:o}", "from", from, "to", to, "term",

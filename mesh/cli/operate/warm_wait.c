@@ -11,7 +11,10 @@ enum { LOOK_MS = 200 };
 
 int warm_wait_parse(struct inspect *x, const char *value, long long *ms)
 {
-    *ms = value == NULL ? WARM_WAIT_MS : units_ms(value, QUANTITY_S);
+    /* A script that sets --timeout has not allowed for this wait. */
+    long long default_ms = x->timeout_ms > 0 ? 0 : WARM_WAIT_MS;
+
+    *ms = value == NULL ? default_ms : units_ms(value, QUANTITY_S);
     if (*ms >= 0 && *ms <= QUANTITY_D)
         return EXIT_OK;
     return usage(
@@ -28,12 +31,20 @@ static struct warm_report read_report(const struct view *v, const char *name)
                                 .percent = (int)FIELD_NUMBER(m->json, warm_percent, -1)};
 }
 
+/* An operator who is leaving a sick primary has no time to lose. */
+static bool should_wait(const struct view *v, const char *target)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    return v->healthy && v->serving && primary != NULL && !FIELD_FLAG(primary->json, ailing) &&
+           warm_is_worth_waiting(read_report(v, target));
+}
+
 int warm_wait_for_target(struct order *o, const char *name, long long *left_ms)
 {
     char target[NAME_SIZE];
     snprintf(target, sizeof target, "%s", name);
     struct warm_report report = read_report(&o->view, target);
-    if (*left_ms <= 0 || !warm_is_worth_waiting(report))
+    if (*left_ms <= 0 || !should_wait(&o->view, target))
         return EXIT_OK;
 
     /* A passphrase is asked for before the wait, while the operator is still watching. */
@@ -53,7 +64,7 @@ int warm_wait_for_target(struct order *o, const char *name, long long *left_ms)
         if (code != EXIT_OK)
             return code;
         *left_ms = until - clock_ms();
-    } while (*left_ms > 0 && o->view.term == term && warm_is_worth_waiting(read_report(&o->view, target)));
+    } while (*left_ms > 0 && o->view.term == term && should_wait(&o->view, target));
 
     if (o->view.term != term)
         return output_fail(&o->x->out, EXIT_REFUSED, text("cannot switch over to %s", target),

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "node/pg/server/pg_sessions.h"
 #include "node/preload/commit_library.h"
 
 struct hand;
@@ -29,8 +30,8 @@ struct hand;
     " EXISTS (SELECT FROM pg_subscription WHERE subenabled AND lower(subsynccommit) NOT IN " PG_DEFAULTS_WAITING \
     ")" \
     " AS weak_subscription, EXISTS (SELECT FROM pg_subscription WHERE subenabled) AS subscribes," \
-    " $1 > 0 AND EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'" \
-    "  AND application_name !~ '^pgmesh(_|$)' AND extract(epoch FROM backend_start) BETWEEN $1 AND $2) AS weak_session," \
+    " $1 > 0 AND EXISTS (SELECT FROM " PG_DEFAULTS_SESSIONS " s WHERE backend_type = 'client backend'" \
+    "  AND application_name !~ '^pgmesh(_|$)') AS weak_session," \
     " (current_setting('synchronous_standby_names') = '' AND EXISTS (SELECT FROM pg_subscription WHERE subenabled))" \
     " OR (current_setting('synchronized_standby_slots', true) = '' AND EXISTS (SELECT FROM pg_replication_slots s" \
     "  WHERE to_jsonb(s) ->> 'failover' = 'true')) AS logical_ahead," \
@@ -44,6 +45,8 @@ struct hand;
     " bool_or(c ~* '^(log_min_messages=(.*[ ,])?(backend:)?(error|log|fatal|panic)|lc_messages=(?!C$|C[.]|POSIX$|en_))')" \
     " AS log_override FROM pg_db_role_setting, unnest(setconfig) c"
 #define PG_DEFAULTS_WAITING "('on', 'remote_apply', 'true', 'yes', '1')"
+#define PG_DEFAULTS_SESSIONS \
+    PG_SESSIONS_WHERE("extract(epoch FROM pg_stat_get_backend_start(id)) BETWEEN $1 AND $2")
 
 struct pg_defaults {
     bool weak_server; /* the server's default synchronous_commit waits for no standby */

@@ -90,7 +90,8 @@ bool pg_standbys_have_replayed(const PGresult *r, lsn_t lsn)
     long missing = strtol(names + strlen(quorum), NULL, 10);
     for (int i = 0; i < PQntuples(r); i++)
         missing -= pg_conn_number(r, i, "sync_priority") > 0 && pg_conn_lsn(r, i, "replay_lsn") >= lsn &&
-                   pg_conn_lsn(r, i, "flush_lsn") >= lsn && strcmp(pg_conn_text(r, i, "state"), "streaming") == 0;
+                   pg_conn_lsn(r, i, "flush_lsn") >= lsn &&
+                   strcmp(pg_conn_text(r, i, "state"), "streaming") == 0;
     return missing <= 0;
 }
 

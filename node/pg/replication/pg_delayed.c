@@ -10,6 +10,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
+#include "node/pg/server/pg_sessions.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/wal/pg_diverged.h"
@@ -202,7 +203,7 @@ void pg_delayed_drop(struct hand *h)
  * startup process checks for a requested pause before it continues. */
 static const char HALTED_SQL[] =
     "SELECT pg_get_wal_replay_pause_state() = 'paused' OR wait_event = 'RecoveryApplyDelay' AS halted,"
-    " pg_last_wal_replay_lsn() AS replayed FROM pg_stat_activity WHERE backend_type = 'startup'";
+    " pg_last_wal_replay_lsn() AS replayed FROM " PG_SESSIONS_BACKGROUND " s WHERE backend_type = 'startup'";
 
 /* Waits until replay has halted, and returns its position, or 0 if it does not halt in time. */
 static lsn_t halt_replay(struct hand *h, PGconn *c)

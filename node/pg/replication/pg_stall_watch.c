@@ -10,6 +10,7 @@
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_log.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_sessions.h"
 #include "node/pg/state/hand_state.h"
 
 enum {
@@ -45,7 +46,7 @@ static enum startup_wait ask_startup_wait(struct hand *h)
         " AND NOT EXISTS (SELECT FROM pg_stat_wal_receiver) AS for_receiver,"
         " wait_event = 'RecoveryApplyDelay' AND current_setting('recovery_min_apply_delay') = '0'"
         " AND NOT pg_is_wal_replay_paused() AS for_clock"
-        " FROM pg_stat_activity WHERE backend_type = 'startup'",
+        " FROM " PG_SESSIONS_BACKGROUND " s WHERE backend_type = 'startup'",
         ASK_MS, true);
     enum startup_wait wait = WAIT_OTHER;
 

@@ -14,7 +14,7 @@
 #define PG_SESSIONS_BACKGROUND PG_SESSIONS_WHERE("pg_stat_get_backend_client_port(id) IS NULL")
 
 /* The sessions on a Unix socket. */
-#define PG_SESSIONS_LOCAL PG_SESSIONS_WHERE("pg_stat_get_backend_client_port(id) = -1")
+#define PG_SESSIONS_LOCAL      PG_SESSIONS_WHERE("pg_stat_get_backend_client_port(id) = -1")
 
 /* The number of sessions that count against max_connections. */
 #define PG_SESSIONS_COUNT \

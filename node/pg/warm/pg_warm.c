@@ -150,6 +150,7 @@ static bool load_missing_pages(struct warmer *w, struct pass *p)
     int64_t room = (pg_warm_cache_find_memory() - (int64_t)hand_sample(w->h).shared_bytes) / 2;
     instant began = fence_now();
     struct pg_warm_chunk chunk;
+    bool has_failed = false;
 
     if (fseek(p->list, 0, SEEK_SET) != 0)
         return true;
@@ -160,6 +161,8 @@ static bool load_missing_pages(struct warmer *w, struct pass *p)
             p->missing -= w->is_cache_hidden ? 0 : __builtin_popcount(missing);
             update_percent(w, p);
             report_state(w, WARM_READING);
+        } else if (missing != 0) {
+            has_failed = true;
         }
 
         bool has_other_work = w->phase == PG_PRIMARY || atomic_load(&offered_list) != w->fetched;
@@ -169,7 +172,7 @@ static bool load_missing_pages(struct warmer *w, struct pass *p)
     }
 
     /* PostgreSQL may have read some of the missing pages before we came to them. */
-    if (room >= 0 && !w->is_cache_hidden)
+    if (room >= 0 && !has_failed && !w->is_cache_hidden)
         w->report.percent = 100;
     return true;
 }

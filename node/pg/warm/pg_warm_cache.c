@@ -1,6 +1,7 @@
 #include "node/pg/warm/pg_warm_cache.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,7 @@ static bool find_in_tablespace(struct hand *h, const struct pg_warm_chunk *chunk
             found = hand_path(out, space, "%s/%u", d->d_name, chunk->database);
 
     closedir(dir);
+    errno = ENOENT;
     return found;
 }
 
@@ -89,6 +91,8 @@ uint32_t pg_warm_cache_find_missing(struct hand *h, const struct pg_warm_chunk *
     if (fd >= 0) {
         missing = chunk->pages & find_uncached(fd, find_offset(chunk));
         close(fd);
+    } else if (errno != ENOENT) {
+        missing = chunk->pages;
     }
     hand_files_as_postgres(h, false);
     return missing;

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/system/pg_install.h"
 #include "node/pg/plan/pg_pace.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
@@ -77,6 +78,10 @@ static bool check_result(struct hand *h, const PGresult *r, struct problem *err)
 
 static bool check_support(struct hand *h, PGconn *c, struct problem *err)
 {
+    /* CREATE_SQL declares a C function, which must match the library. */
+    if (PQserverVersion(c) / 10000 > INSTALLED_TESTED)
+        return problem_fact(err, "this version of PostgreSQL has not been tested");
+
     PGresult *r = pg_conn_query(h, c, SUPPORTED_SQL, CONNECT_MS, false);
     bool ok = check_result(h, r, err);
     if (ok && !pg_conn_bool(r, 0, "supported"))

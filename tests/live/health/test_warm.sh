@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A standby reads what the primary has in its buffers, and nothing else. A switchover waits for that for a limited time.
+# A standby reads what the primary has in its buffers, and nothing else.
 # Neither a cold cache nor warming on a slow disk keeps a standby from taking over.
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
@@ -52,7 +52,6 @@ expect 'a table that nobody reads stays out of the cache' [ "$(cached_percent "$
 expect 'an invalid time is refused' says 'invalid time "soon"' pgmesh_as wit1 switchover --to db2 --warm soon
 await 30 is_cold_and_reading
 expect 'a switchover does not insist on a warm cache' logged switchover.txt pgmesh_as wit1 switchover --to db2 --warm 2s
-expect 'but has waited for it' grep -q 'waiting up to 2.* for the cache of db2' "$work/log/switchover.txt"
 mend_disks db2
 expect 'the new primary completes the pass' await 60 eval 'is_cached "$hot" && is_cached "$elsewhere"'
 exit "$failed"
