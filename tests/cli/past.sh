@@ -112,6 +112,9 @@ holds 'measured' '.valid and .measured.outage_ms == 782 and .measured.nothing_lo
 jq 'del(.. | objects | select(.name == "+outage"))' "$saved/why.json" >unmeasured.json
 run why --from unmeasured.json --cluster-file "$saved/cluster"
 verdict 'why says when no host measured the outage' grep -q 'the outage was not measured' <<<"$out"
+jq '(.. | objects | select(has("certificate"))) += {missed: true, self: "db1"}' "$saved/why.json" >missed.json
+run why --from missed.json --cluster-file "$saved/cluster"
+verdict 'a member that missed the election gives no time' grep -q 'expired at a time that db1 did not record' <<<"$out"
 expect 'an incident report' 0 '' "${why[@]}" --report
 verdict 'with real RTO and RPO' [ "$(grep -c '^| [A-Za-z ]* (R[TP]O) | .*\(0.78 s without a primary, measured by app\|proven by the seals\)' <<<"$out")" = 2 ]
 verdict 'every table row is whole' [ -z "$(grep '^|' <<<"$out" | sed 's/\\|//g' | grep -v '|$')" ]

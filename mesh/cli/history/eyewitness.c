@@ -55,14 +55,16 @@ static long long read_term(const json_t *entry)
 
 static bool saw_beginning(const json_t *entry)
 {
-    return FIELD(entry, error) == NULL && !FIELD_IS(entry, kind, WORD(takeover, change));
+    return FIELD(entry, error) == NULL && !FIELD_FLAG(entry, missed) &&
+           !FIELD_IS(entry, kind, WORD(takeover, change));
 }
 
 static bool is_better(const json_t *other, const json_t *answer)
 {
     if (FIELD(answer, error) != NULL)
         return true;
-    return saw_beginning(other) && (!saw_beginning(answer) || read_term(other) > read_term(answer));
+    return read_term(other) > read_term(answer) ||
+           (read_term(other) == read_term(answer) && saw_beginning(other) && !saw_beginning(answer));
 }
 
 void eyewitness_complete_why(const struct client *client, const char *cluster, json_t *request,

@@ -117,7 +117,7 @@ int command_history(struct inspect *x)
     json_array_foreach(list, i, one)
     {
         const json_t *next = json_array_get(list, i + 1);
-        if (FIELD_IS(one, kind, WORD(takeover, change)) && term_of(one) > 1)
+        if (FIELD_FLAG(one, missed) || (FIELD_IS(one, kind, WORD(takeover, change)) && term_of(one) > 1))
             output_notice(&x->out,
                           text("%s did not see how term %llu began", FIELD_TEXT(answer, self), term_of(one)),
                           "The member was down or cut off, and shows when it learned of the term. Run the command on "

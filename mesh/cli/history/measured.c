@@ -69,6 +69,7 @@ static void after_decision(struct why_measured *m, const json_t *event, unsigned
     if (strcmp(name, "+outage") == 0 && (unsigned long long)FIELD_NUMBER(fields, term, 0) == term &&
         ms > m->outage_ms) {
         m->outage_ms = ms;
+        m->outage_end_us = at;
         snprintf(m->observer, sizeof m->observer, "%s", FIELD_TEXT(fields, observer));
     }
 }

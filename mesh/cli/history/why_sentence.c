@@ -57,6 +57,8 @@ static void say_cause(const struct why *w, const struct why_measured *m, struct 
     const char *reason = failover_cause_get_reason(cause);
     const char *former = why_former(w);
     const char *when = at_time(justification_reformed(j) ? m->decided_us : find_lease_end_us(j, m));
+    if (FIELD_FLAG(w->answer, missed))
+        when = text(" at a time that %s did not record", FIELD_TEXT(w->answer, self));
     if (justification_reformed(j))
         line_add(l, "a quorum recovery replaced the lost voters%s", when);
     else if (why_classify(w) == WHY_SWITCHOVER)
@@ -110,8 +112,13 @@ void why_sentence(const struct why *w, const struct why_measured *m, struct line
     say_cause(w, m, l);
     line_add(l, "; %d of %d voters agreed; %s %s", __builtin_popcount(d->promised), r->voters.n, primary,
              d->kind == DOSSIER_RETURN ? "resumed as primary" : "took over");
-    if (m->outage_ms >= m->blocked_ms)
-        line_add(l, " after %s", text_duration(m->outage_ms - m->blocked_ms));
+
+    /* An observer may notice the end of a blockage late, which is no part of the takeover. */
+    long long after_ms = m->blocked_ms;
+    if (m->blocked_ms > 0 && m->ready_us >= 0 && m->outage_end_us - m->ready_us > after_ms * 1000)
+        after_ms = (m->outage_end_us - m->ready_us) / 1000;
+    if (m->outage_ms >= after_ms)
+        line_add(l, " after %s", text_duration(m->outage_ms - after_ms));
     if (m->blocked_ms > 0)
         line_add(l, ", and commits then waited for %s", text_duration(m->blocked_ms));
     line_add(l, "; %s.", m->proven ? "nothing was lost" : why_lost(w, m));

@@ -239,7 +239,7 @@ static void announce(struct core *c)
     }
     if (is_unreachable(c, o->command.target, detail, sizeof detail)) { /* It was tested with the checkpoint. */
         give_up(c, ANSWER_TARGET_CLOSED, detail,
-                "Nothing was changed. Check the target's firewall, pg_listen and TLS certificate.");
+                "Check the target's firewall, pg_listen and TLS certificate. To leave the primary anyway, stop its service.");
         return;
     }
     if (is_delayed(c) || takeover_waits(c, o->command.target))

@@ -110,14 +110,34 @@ static const char *kind_of(const struct proposal *p, bool planned)
     return !saw_release(p) ? WORD(takeover, failover) : planned ? WORD(takeover, switchover) : WORD(takeover, handover);
 }
 
+/* Marks an election that this member missed.  Its journal then has only the time at which it learned the result. */
+static void mark_missed(json_t *entry, const struct status_view *v, const struct certificate *cert, int64_t uptime_us)
+{
+    enum { JUST_STARTED_US = 10000000 };
+    const struct justification *why = &cert->proposal.why;
+    member_id self = v->core->self;
+    bool missed = uptime_us < JUST_STARTED_US || (why->former == self && !saw_release(&cert->proposal));
+
+    for (int i = 0; i < why->n_promises; i++)
+        missed = missed && why->promises[i].who != self;
+    for (int i = 0; i < cert->n_accepted; i++)
+        missed = missed && cert->accepted[i].who != self;
+
+    if (missed && why->takeover && cert->proposal.record.primary != self)
+        FIELD_SET(entry, missed, json_true());
+}
+
 /* Why a term was given up: by "+released". */
 struct released {
     uint64_t term;
     bool planned;
+    int64_t started_us; /* of this member, unless it has judged a primary since */
 };
 
 static void see_released(struct released *r, const struct journal_line *line)
 {
+    if (line->kind == JOURNAL_EVENT && (strcmp(line->name, "+start") == 0 || strcmp(line->name, "+verdict") == 0))
+        r->started_us = strcmp(line->name, "+start") == 0 ? line->at_us : 0;
     if (line->kind != JOURNAL_EVENT || strcmp(line->name, "+released") != 0)
         return;
     json_auto_t *fields = journal_line_fields(line);
@@ -190,6 +210,7 @@ static void tell_certificate(struct telling *t, const struct journal_line *line)
         if (!p->why.has_command && !justification_reformed(&p->why))
             json_array_append(t->unordered, t->last);
     }
+    mark_missed(t->last, t->v, &t->cert, line->at_us - t->released.started_us);
     json_array_append_new(t->list, t->last);
     status_phases_tell(&t->phases, &t->cert.proposal.why, line->at_us, t->last);
 }
@@ -252,7 +273,7 @@ struct search {
     struct released released; /* the newest seen, and that of the term before the one found */
     bool planned;
     bool found;
-    int64_t at_us;
+    int64_t at_us, uptime_us;
     struct certificate cert, candidate;
     uint8_t bytes[CERTIFICATE_MAX];
     char hex[2 * CERTIFICATE_MAX + 1];
@@ -274,6 +295,7 @@ static void take(struct search *s, const struct journal_line *line)
     s->found = true;
     s->planned = s->released.planned && s->released.term + 1 == line->term;
     s->at_us = line->at_us;
+    s->uptime_us = line->at_us - s->released.started_us;
     s->cert = s->candidate;
     memcpy(s->previous, s->newest, sizeof s->previous);
     keep_hex(s->hex, line);
@@ -378,6 +400,7 @@ static json_t *found_json(const struct status_view *v, const struct search *s)
     FIELD_SET(out, self, json_string(cluster_member_name(v->cluster, v->core->self)));
     if (s->term == 0)
         FIELD_SET(out, through, json_integer((json_int_t)s->last_term));
+    mark_missed(out, v, &s->cert, s->uptime_us);
     FIELD_SET(out, promises, promises_json(v->cluster, &p->why));
     FIELD_SET(out, seals, seals_json(v->cluster, &p->why));
     FIELD_SET(out, accepted, accepted_json(v->cluster, &s->cert));

@@ -51,7 +51,7 @@ struct json_keys {
         lsn_unknown, maintenance, near, nothing_lost_proven, observe_only, ok, overdue, overruled, own_rules_differ,
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
-        none_good, scrub_overdue,
+        missed, none_good, scrub_overdue,
         acknowledged_kept, ailing, busy, frozen, listed, supports_parameter_list, supports_restore,
         two_persons, undecided, unset, valid, verified, vote, voter;
     field_other accepted, addresses, apart, archive, archive_command, archiver, backup, ballot, behind,

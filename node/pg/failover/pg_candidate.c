@@ -45,6 +45,7 @@ static enum connect_result try_login(struct hand *h, const struct hand_member *t
 {
     enum pg_conn_trouble trouble;
     char why[PG_DETAIL_SIZE] = "";
+    instant began = fence_now();
 
     PQfinish(pg_conn_open(h, PG_CONN_UPSTREAM, to, LOGIN_MS, is_worker, &trouble, why, sizeof why));
     if (trouble == PG_CONN_OK)
@@ -52,6 +53,10 @@ static enum connect_result try_login(struct hand *h, const struct hand_member *t
 
     /* A standby that admits no sessions yet will do so as the primary. */
     if (trouble == PG_CONN_STARTING || is_interrupted(h, is_worker))
+        return CONNECT_UNKNOWN;
+
+    /* A moment of overload must not change the choice in a failover.  Only a switchover insists on an answer. */
+    if (!is_worker && hand_ms_since(began) >= LOGIN_MS)
         return CONNECT_UNKNOWN;
 
     if (logs)
@@ -88,7 +93,7 @@ static void test_candidate(struct hand *h, const struct hand_member *to, struct 
         result = try_login(h, to, false, tests->failed_logins == 1);
         tests->login_due = instant_add(began, span_ms(LOGIN_EVERY_MS));
     }
-    if (result != CONNECT_OK)
+    if (result > CONNECT_OK)
         tests->login_due = instant_never();
 
     /* During a switchover, only the worker's own test may decide about the target. */
@@ -97,13 +102,11 @@ static void test_candidate(struct hand *h, const struct hand_member *to, struct 
         port_test_record(&tests->series, &h->sample.connect_failures, to->id, result, began);
     pthread_mutex_unlock(&h->lock);
 
-    /* Each failed login costs the server a line in its log, or a process while it hangs. */
+    /* Each failed login costs the server a line in its log. */
     tests->failed_logins = result == CONNECT_NO_LOGIN ? tests->failed_logins + 1 : 0;
     if (tests->failed_logins > 0) {
         int ms = pg_backoff_double(LOGIN_RETRY_MS, tests->failed_logins - 1, LOGIN_RETRY_MAX_MS);
 
-        if (hand_ms_since(began) >= LOGIN_MS)
-            ms = LOGIN_EVERY_MS;
         tests->series.due = instant_add(fence_now(), span_ms(ms));
     }
 }

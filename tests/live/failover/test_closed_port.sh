@@ -68,3 +68,10 @@ for way in control control_command; do
     expect 'and history every term' logged jq.txt jq -e "[.history[].term] == [range(1; $failover + 1)] and .history[-1].kind == \"failover\"" "$work/log/said.txt"
 done
 expect 'a member that is named is the only one asked' not logged said.txt pgmesh_as app why 2
+
+start db2
+must 'the crashed primary returns' await 60 whole 1
+logged said.txt pgmesh_as db2 why "$failover" || :
+expect 'it does not date the failover by its return' not grep -E 'expired at [0-9]' "$work/log/said.txt"
+logged said.txt pgmesh_as db2 history
+expect 'and admits that it missed it' said "db2 did not see how term $failover began"
