@@ -11,8 +11,6 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "policy/drain.h"
-
 enum { SHORT_BYTES = 16 * 1024, BULK_BYTES = 256 * 1024, READS_PER_TURN = 4 };
 
 /* A transfer counts as a stream once it is this long, and while its pieces are as large as PostgreSQL's send
@@ -20,6 +18,9 @@ enum { SHORT_BYTES = 16 * 1024, BULK_BYTES = 256 * 1024, READS_PER_TURN = 4 };
 enum { STREAM_BYTES = 1024 * 1024, STREAM_PIECE_BYTES = 8 * 1024 };
 
 enum { PAUSE_MAX_MS = 10 };
+
+/* The primary lets a session this young end by itself (node/pg/server/pg_drain.c), so it is not held back. */
+enum { DRAIN_YOUNG_MS = 500 };
 
 static uint8_t buffer[BULK_BYTES];
 

@@ -6,7 +6,6 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/state/hand_state.h"
-#include "policy/drain.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -27,6 +26,10 @@ enum {
     SESSIONS_MAX = 16384,
     TITLE_SIZE = 512
 };
+
+/* A session this young probably serves one request and then ends by itself.  Ending it between two transactions would
+ * leave that request half done.  node/port/forward.c has the same limit. */
+enum { DRAIN_YOUNG_MS = 500 };
 
 /* Lists the server's processes, and what each is doing.  pgmesh's own sessions do not count as clients; they may run as
  * the superuser, so they are also recognized by application_name.  The most recently active sessions come first,
