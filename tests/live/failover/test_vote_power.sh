@@ -28,6 +28,7 @@ is_at_rest() { settled 1 && writes_flow 1000 && has_format 1 db1 db2 wit1; }
 count_lines() { grep -ac -e "$2" "$work/log/$1.log" || :; } # member, pattern
 has_more_lines() { [ "$(count_lines "$1" "$2")" -gt "$3" ]; } # member, pattern, count
 has_lost_votes() { grep -aq store-lost "$work"/log/{db1,db2,wit1}.log; }
+has_outcome() { acks_after "${WRITER_LOGS[0]}" "$1" || has_lost_votes; } # since
 
 # The file system shuts down without flushing its log (FS_IOC_SHUTDOWN), so every write that was not flushed is lost.
 cut_power() { # member...
@@ -64,8 +65,8 @@ for event in +sealed +decided 'PostgreSQL: promoting'; do
 
     crash "$old"
     start db1 db2 wit1
-    must 'writes return' await 90 acks_after "${WRITER_LOGS[0]}" "$(clock)"
-    must 'no vote is lost' not has_lost_votes
+    must 'the restart has an outcome' await 90 has_outcome "$(clock)"
+    must 'writes return, and no vote is lost' not has_lost_votes
 done
 
 await_failover_alone() { await 90 is_at_rest && unplug wit1 && await 10 has_format 6 wit1; }
