@@ -21,9 +21,8 @@ enum { ASK_MS = 5000, KILL_WAIT_MS = 5000, SPACE_NAME_SIZE = 64 };
 #define RESERVE_MIN (UINT64_C(64) << 20)
 #define RESERVE_MAX (UINT64_C(8) << 30)
 
-/* The first programs need privileges that the wall takes away.  All of them have a process outside it do the work. */
-#define PRIVILEGED  "sudo|doas|podman"
-#define DELEGATING  PRIVILEGED "|ssh|--remote-ssh-command|docker|kubectl|systemd-run"
+/* These have a process outside the wall do the work. */
+#define DELEGATING  PG_COPY_PRIVILEGED "|ssh|--remote-ssh-command|docker|kubectl|systemd-run"
 
 #define SEE_MANUAL  "See docs/runbooks/restore.md#protection-of-the-live-data."
 
@@ -194,12 +193,6 @@ static void find_unmoved_tablespace(struct attempt *a)
     }
 }
 
-static bool advise_moving(struct attempt *a)
-{
-    return problem_hint(&a->runner->why, "Restore each tablespace into a new directory, with pgBackRest's "
-                                         "--tablespace-map-all or Barman's --tablespace. " SEE_MANUAL);
-}
-
 /* Refuses a command that could reach a live directory, unless the wall will stop it. */
 static bool check_command(struct attempt *a)
 {
@@ -214,10 +207,10 @@ static bool check_command(struct attempt *a)
     if (a->unmoved[0]) {
         problem_fact(why, "the command was not run, because it could overwrite tablespace \"%s\"",
                      a->unmoved);
-        advise_moving(a);
+        problem_hint(why, PG_COPY_MOVE_HINT);
     }
     for (const char *at = a->command; !why->fact[0] && pg_tool_command_read_word(&at, word);)
-        if (is_live_path(a, word) || strcmp(word, "--link-all") == 0) {
+        if (is_live_path(a, word) || pg_tool_command_has(word, "--link-all|$PGDATA|${PGDATA}")) {
             problem_fact(why, "the command was not run, because \"%.200s\" could lead it to the live data",
                          word);
             problem_hint(why, "Name only the backup and new directories. " SEE_MANUAL);
@@ -275,7 +268,7 @@ static void explain_denial(struct attempt *a, const struct pg_run *run)
     if (a->unmoved[0]) {
         problem_fact(why, "the command must restore tablespace \"%s\" into a new directory: %.*s", a->unmoved,
                      length, line);
-        advise_moving(a);
+        problem_hint(why, PG_COPY_MOVE_HINT);
     } else {
         problem_fact(why, "the command failed: %.*s", length, line);
         problem_hint(
@@ -397,17 +390,30 @@ static bool fail_wall(struct attempt *a)
     return problem_fact(&a->runner->why, "could not protect the live data: %s", strerror(errno));
 }
 
+static struct pg_used *find_protected(const struct config *config)
+{
+    static const char *const kept[] = {"saved", "diverged"};
+    char path[PATH_MAX];
+    struct pg_used *used = pg_used_find(config->data_dir);
+
+    for (size_t i = 0; used && i < sizeof kept / sizeof *kept; i++) {
+        snprintf(path, sizeof path, "%s.%s", config->data_dir, kept[i]);
+        used = pg_used_add(used, path);
+    }
+    return used ? pg_used_add(used, config->state_dir) : NULL;
+}
+
 /* Sets *ruleset, unless the program has to run without a wall.  Returns false if it must not run. */
 static bool prepare_wall(struct attempt *a, int *ruleset)
 {
     a->oid_sum = sum_oids(a->copy->root);
-    a->used = pg_used_find(a->h->config->data_dir);
-    if (a->used)
-        a->used = pg_used_add(a->used, a->h->config->state_dir);
+    a->used = find_protected(a->h->config);
     if (!a->used)
         return fail_wall(a);
 
-    a->strength = a->command && pg_tool_command_has(a->command, PRIVILEGED) ? PG_WALL_NONE : pg_wall_probe();
+    bool is_privileged =
+        a->runner->needs_privileges || (a->command && pg_tool_command_has(a->command, PG_COPY_PRIVILEGED));
+    a->strength = is_privileged ? PG_WALL_NONE : pg_wall_probe();
     if (a->command && !check_command(a))
         return false;
     if (a->strength == PG_WALL_NONE)

@@ -11,10 +11,17 @@
 
 enum { PG_COPY_DISKS = 16 };
 
-/* One copy uses the same runner throughout.  It starts as all zeros, apart from the first two fields. */
+/* These programs gain privileges, which is impossible behind the wall. */
+#define PG_COPY_PRIVILEGED "sudo|doas|podman"
+#define PG_COPY_MOVE_HINT \
+    "Restore each tablespace into a new directory, with pgBackRest's --tablespace-map-all or Barman's " \
+    "--tablespace. See docs/runbooks/restore.md#tablespaces."
+
+/* One copy uses the same runner throughout.  It starts as all zeros, apart from the first three fields. */
 struct pg_copy_runner {
-    const char *scratch; /* for a test restore, the directory that holds the copy; otherwise NULL */
-    bool owns_links;     /* No server runs, and the copy's links are known to lead to its own files. */
+    const char *scratch;   /* for a test restore, the directory that holds the copy; otherwise NULL */
+    bool owns_links;       /* No server runs, and the copy's links are known to lead to its own files. */
+    bool needs_privileges; /* restore_command runs one of PG_COPY_PRIVILEGED. */
     int n_disks;
     struct pg_copy_disk {
         char path[PG_DIR_PATH];

@@ -122,6 +122,7 @@ static bool fetch_backup(struct pg_restore_job *r)
     if (folder)
         run = (struct pg_run){.program = "/bin/cp", .args = {"-aHT", "--", from, target, NULL}};
     int status = run_long(r, folder || r->is_derived ? NULL : command);
+    pg_restore_stage_note_mapped(r, folder ? "" : command);
     if (r->runner.verdict != PG_COPY_UNHINDERED)
         return fail_restore(r, "%s", r->runner.why.fact);
     r->is_damaged = status > 0 && pg_restore_damage_in_fetch(run.output);
@@ -407,6 +408,7 @@ void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", script, "sh", c->fresh, c->root, NULL}};
     pg_run(h, &run);
     run.interrupted = interrupted;
+    pg_restore_stage_remove_mapped(h, c);
     snprintf(path, sizeof path, "%s/pg_wal", c->fresh);
     if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
         unlink(path);
@@ -431,7 +433,7 @@ static bool make_room(struct pg_restore_job *r, dir_id id)
 
 bool pg_restore_backup_fetch(struct pg_restore_job *r)
 {
-    r->runner.owns_links = false;
+    r->runner.owns_links = r->runner.needs_privileges = false;
     if (!fetch_backup(r) || !check_backup(r) || !prepare_replay(r))
         return false;
 

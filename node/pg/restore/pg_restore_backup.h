@@ -9,6 +9,8 @@
 #ifndef PGMESH_NODE_PG_RESTORE_PG_RESTORE_BACKUP_H
 #define PGMESH_NODE_PG_RESTORE_PG_RESTORE_BACKUP_H
 
+#include <string.h>
+
 #include "mesh/io/util/timestamp.h"
 #include "node/pg/clone/pg_copy_runner.h"
 #include "node/pg/plan/pg_step.h"
@@ -50,10 +52,12 @@ static inline int pg_restore_run(struct pg_restore_job *r, struct pg_run *run)
 /* Explains the failure of one of the next three functions, and returns false. */
 static inline bool pg_restore_backup_explain(const struct pg_restore_job *r, struct problem *err)
 {
-    if (!err || r->runner.verdict == PG_COPY_UNHINDERED)
-        return problem_fact(err, "%s", r->why);
-
-    *err = r->runner.why;
+    problem_fact(err, "%s", r->why);
+    if (err && r->runner.verdict != PG_COPY_UNHINDERED)
+        *err = r->runner.why;
+    else if (strstr(r->why, "move it with") ||
+             strstr(r->why, "[040]")) /* pgBackRest found files in a directory. */
+        problem_hint(err, PG_COPY_MOVE_HINT);
     return false;
 }
 

@@ -62,7 +62,7 @@ bool pg_restore_damage_in_replay(const char *output)
 bool pg_restore_damage_in_manifest(const char *line)
 {
     static const char *const of_manifest[] = {"could not parse backup manifest", "manifest checksum mismatch",
-                                              NULL};
+                                              "manifest system identifier", NULL};
     static const char *const of_file[] = {"but not on disk", "has size", "checksum mismatch", NULL};
     static const char *const data[] = {"\"base/",        "\"global/",        "\"pg_tblspc/",
                                        "\"pg_xact/",     "\"pg_multixact/",  "\"pg_commit_ts/",

@@ -2,14 +2,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/text.h"
 #include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/datadir/pg_owner.h"
+#include "node/pg/datadir/pg_remove.h"
 #include "node/pg/state/hand_state.h"
+
+#define MAPPED "/pgmesh.restore.mapped"
 
 static const char *extend_path(char out[static PG_RESTORE_STAGE_PATH], const struct pg_restore_job *r,
                                const char *suffix)
@@ -84,4 +90,85 @@ void pg_restore_stage_tidy(const struct pg_restore_job *r)
     char path[PG_RESTORE_STAGE_PATH];
 
     rmdir(extend_path(path, r, PG_RESTORE_SPACES));
+}
+
+/* ---- tablespaces outside the copy ---- */
+
+void pg_restore_stage_note_mapped(const struct pg_restore_job *r, const char *command)
+{
+    char name[FILE_PATH_SIZE], directory[FILE_PATH_SIZE], path[PG_RESTORE_STAGE_PATH], list[PATH_MAX] = "";
+    struct text t = {list, sizeof list, 0};
+
+    while (pg_tool_command_read_mapping(&command, name, directory))
+        text_put(&t, "%s\n", directory);
+    if (text_length(&t) <= 0)
+        return;
+
+    /* Without the note, the tablespaces are merely left to the operator. */
+    hand_files_as_postgres(r->h, true);
+    file_replace_at_once(extend_path(path, r, MAPPED), list, strlen(list), 0600, NULL);
+    hand_files_as_postgres(r->h, false);
+}
+
+/* Removes only what is newer than the copy, and not in use. */
+static void remove_tablespace(const struct pg_dir_copy *c, const char *location)
+{
+    char path[PATH_MAX + NAME_MAX + 1], version[24];
+    int64_t began = pg_remove_read_birth(c->fresh);
+
+    pg_remove_read_prefix(c->fresh, version);
+    if (began == 0 || version[0] == '\0')
+        return;
+
+    struct pg_used *used = pg_used_find(c->root);
+    DIR *dir = opendir(location);
+    for (struct dirent *entry; dir && (entry = readdir(dir));) {
+        snprintf(path, sizeof path, "%s/%s", location, entry->d_name);
+        if (strncmp(entry->d_name, version, strlen(version)) == 0 && pg_remove_read_birth(path) >= began)
+            pg_remove_unused(used, path);
+    }
+    file_close_directory(dir);
+    pg_used_free(used);
+}
+
+static void remove_if_new_and_empty(const struct pg_dir_copy *c, const char *directory)
+{
+    int64_t began = pg_remove_read_birth(c->fresh);
+
+    if (began != 0 && pg_remove_read_birth(directory) >= began)
+        rmdir(directory);
+}
+
+static void remove_tablespaces_below(const struct pg_dir_copy *c, const char *mapped)
+{
+    char link[PATH_MAX], location[PATH_MAX];
+    size_t n = strlen(mapped);
+
+    snprintf(link, sizeof link, "%s/pg_tblspc", c->fresh);
+    DIR *dir = opendir(link);
+    for (struct dirent *entry; dir && (entry = readdir(dir));) {
+        snprintf(link, sizeof link, "%s/pg_tblspc/%s", c->fresh, entry->d_name);
+        if (entry->d_name[0] == '.' || !realpath(link, location) || strncmp(location, mapped, n) != 0 ||
+            (location[n] != '/' && location[n] != '\0'))
+            continue;
+
+        remove_tablespace(c, location);
+        remove_if_new_and_empty(c, location);
+    }
+    file_close_directory(dir);
+
+    remove_if_new_and_empty(c, mapped);
+}
+
+void pg_restore_stage_remove_mapped(const struct hand *h, const struct pg_dir_copy *c)
+{
+    char path[PATH_MAX], list[PATH_MAX], directory[FILE_PATH_SIZE];
+
+    hand_files_as_postgres(h, true);
+    snprintf(path, sizeof path, "%s" MAPPED, c->fresh);
+    file_tree_read_start(path, list, sizeof list);
+    for (const char *at = list; pg_tool_command_read_word(&at, directory);)
+        if (directory[0] == '/' && realpath(directory, path))
+            remove_tablespaces_below(c, path);
+    hand_files_as_postgres(h, false);
 }

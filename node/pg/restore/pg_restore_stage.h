@@ -18,4 +18,10 @@ bool pg_restore_stage_has_backup(const struct pg_restore_job *r);
 /* Removes the directory for tablespaces, once they have been moved into the copy. */
 void pg_restore_stage_tidy(const struct pg_restore_job *r);
 
+/* Records in the copy where `command` has put tablespaces by an option of its tool.  Unlike the target of any other
+ * link, that cannot be the backup itself. */
+void pg_restore_stage_note_mapped(const struct pg_restore_job *r, const char *command);
+/* Removes those tablespaces of a copy that is discarded, so that the same command can run again. */
+void pg_restore_stage_remove_mapped(const struct hand *h, const struct pg_dir_copy *c);
+
 #endif

@@ -144,16 +144,16 @@ static lsn_t ask_segment(struct restore_test *t, const char *sql)
     return wal_number(name, t->present.segment_bytes) * t->present.segment_bytes;
 }
 
-/* Tells whether the primary has marked all WAL up to that segment as archived.  pg_stat_archiver would not do, because
+/* Returns the first segment that the primary has not marked as archived, or 0.  pg_stat_archiver would not do, because
  * a new primary has archived nothing yet. */
-static bool is_marked_archived(struct restore_test *t, lsn_t segment)
+static lsn_t ask_unarchived(struct restore_test *t)
 {
     static const char sql[] =
         "SELECT min(right(f, 16) COLLATE \"C\") AS value FROM (SELECT pg_walfile_name(pg_current_wal_insert_lsn())"
         " UNION ALL (SELECT pg_ls_dir('pg_wal', true, false) EXCEPT SELECT replace(s, '.done', '')"
         " FROM pg_ls_dir('pg_wal/archive_status', true, false) s)) x(f) WHERE f ~ '^[0-9A-F]{24}$'";
 
-    return ask_segment(t, sql) > segment;
+    return ask_segment(t, sql);
 }
 
 static bool is_in_archive(struct restore_test *t, lsn_t segment)
@@ -175,13 +175,22 @@ static bool is_in_archive(struct restore_test *t, lsn_t segment)
 static bool await_archive(struct restore_test *t, lsn_t segment, bool is_replayed, struct problem *err)
 {
     struct hand *h = t->job.h;
-    bool is_streamed =
-        strcmp(ask_server(h, NULL, "SELECT current_setting('archive_mode') AS value"), "off") == 0;
-    instant began = fence_now();
+    bool has_marks =
+        ask_server(h, NULL, "SELECT current_setting('archive_mode') <> 'off' AS value")[0] == 't';
+    instant advanced = fence_now();
+    lsn_t reached = 0;
 
-    while (hand_ms_since(began) < ARCHIVE_WAIT_MS && !hand_ends(h)) {
-        if (is_streamed || !is_replayed ? is_in_archive(t, segment) : is_marked_archived(t, segment))
+    while (hand_ms_since(advanced) < ARCHIVE_WAIT_MS && !hand_ends(h)) {
+        lsn_t unarchived = has_marks ? ask_unarchived(t) : 0;
+
+        if (has_marks && is_replayed ? unarchived > segment : is_in_archive(t, segment))
             return true;
+
+        /* A busy primary's archive can be minutes behind, and still work. */
+        if (unarchived > reached && unarchived <= segment) {
+            reached = unarchived;
+            advanced = fence_now();
+        }
         poll(&(struct pollfd){h->end, POLLIN, 0}, 1, ARCHIVE_LOOK_MS);
     }
 

@@ -9,6 +9,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
+#include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
@@ -31,6 +32,14 @@ static bool ask_setting(struct hand *h, const char *folder, const char *conf, co
     bool ok = pg_run(h, run) == 0 && !pg_run_ends_empty(run);
     run->output[strcspn(run->output, "\n")] = '\0';
     return ok;
+}
+
+static bool ask_restore_command(struct pg_restore_job *r, const char *conf, struct pg_run *run)
+{
+    bool is_set = ask_setting(r->h, r->copy.fresh, conf, "restore_command", run);
+
+    r->runner.needs_privileges = is_set && pg_tool_command_has(run->output, PG_COPY_PRIVILEGED);
+    return is_set;
 }
 
 /* Fetches the file `name` from the archive, as FETCHED in the copy. */
@@ -59,8 +68,7 @@ bool pg_restore_timeline_has_file(struct pg_restore_job *r, const char *name, st
     char conf[PG_DIR_PATH + 64];
 
     snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", r->copy.fresh);
-    return ask_setting(r->h, r->copy.fresh, conf, "restore_command", run) &&
-           fetch_file(r, run->output, name, run);
+    return ask_restore_command(r, conf, run) && fetch_file(r, run->output, name, run);
 }
 
 /* Fetches the history file of `timeline` from the archive.  Returns HISTORY_OF_UPGRADE if it has the upgrade mark
@@ -120,7 +128,7 @@ const char *pg_restore_timeline_confine(struct pg_restore_job *r, const char *co
     snprintf(all, sizeof all, "cat >" SCRIPT " && %s pg_wal/0*", check);
     lend_program(r->h, r->copy.fresh);
     /* PostgreSQL takes a lower exit status for the end of the archive. */
-    bool is_set = ask_setting(r->h, r->copy.fresh, conf, "restore_command", run);
+    bool is_set = ask_restore_command(r, conf, run);
     snprintf(option, sizeof option,
              is_set ? "--restore_command=(%s\n) && { %s %%p || exit 126; }" : "--restore_command=",
              run->output, check);
@@ -138,7 +146,7 @@ const char *pg_restore_timeline_choose(struct pg_restore_job *r, const char *con
     struct pg_control backup;
     if (!pg_process_control_of(h, folder, &backup, NULL) ||
         !ask_setting(h, folder, conf, "recovery_target_timeline", run) ||
-        strcmp(run->output, "latest") != 0 || !ask_setting(h, folder, conf, "restore_command", run))
+        strcmp(run->output, "latest") != 0 || !ask_restore_command(r, conf, run))
         return NULL;
     snprintf(command, sizeof command, "%s", run->output);
     uint32_t target = backup.timeline, newest = backup.timeline;

@@ -13,16 +13,16 @@ sed -i 's/^start-fast=y$/&\ncompress-type=lz4\nrepo1-bundle=y/' "$work"/db[12]/p
 live_cluster --set lease=2s --set initdb_options=--wal-segsize=1 "${with_pgbackrest[@]}"
 begin_with_db1 1
 
-backups=$work/repository/backup/orders report=$work/mesh/db2/state/restore_test.log name=''
+backups=$work/repository/backup/orders report=$work/mesh/db2/state/restore_test.log label=''
 # The command works only once, so that no new backup replaces a disproved one.
 schedule() {
-    logged schedule.txt pgmesh_as db1 backup schedule "$name" --cron '0 2 29 2 *' \
-        --command "mkdir $work/repository/$name && pgbackrest --stanza=orders --type=full backup" "$@"
+    logged schedule.txt pgmesh_as db1 backup schedule "$label" --cron '0 2 29 2 *' \
+        --command "mkdir $work/repository/$label && pgbackrest --stanza=orders --type=full backup" "$@"
 }
-has_logged() { grep -qE "$2.*\"$name\"" "$work/log/$1.log"; } # server, event
+has_logged() { grep -qE "$2.*\"$label\"" "$work/log/$1.log"; } # server, event
 back_up() { # name of the schedule
-    [ -z "$name" ] || logged schedule.txt pgmesh_as db1 backup unschedule "$name"
-    name=$1
+    [ -z "$label" ] || logged schedule.txt pgmesh_as db1 backup unschedule "$label"
+    label=$1
     must 'a backup is taken' eval 'schedule --now && await 60 has_logged db1 backup_succeeded'
 }
 test_exits_with() { # status
@@ -33,7 +33,7 @@ test_exits_with() { # status
 switch_wal() { sql db1 'INSERT INTO ledger VALUES (1); SELECT pg_walfile_name(pg_switch_wal())' app; }
 
 must 'the stanza is created' backrest stanza-create
-back_up unreadable
+back_up closed
 chmod 0 "$backups"
 expect 'an unreadable repository only fails the test' test_exits_with 1
 chmod 750 "$backups"

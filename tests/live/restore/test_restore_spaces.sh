@@ -23,6 +23,11 @@ add_space older
 must 'a backup is taken' backrest --type=full backup
 expect 'a dry run fails where the restore would' eval '! restore --to latest --dry-run && said "is in use"'
 expect '... and has said what it waits for' said 'asking the repository'
+expect '... and what to do' said --tablespace-map-all
+for attempt in first second; do
+    expect "the $attempt dry run with that option succeeds" restores --to latest --dry-run \
+        --from 'pgbackrest --stanza=orders --pg1-path=%d --tablespace-map-all=%d.moved restore'
+done
 add_space newer
 sql db1 CHECKPOINT
 before=$(list_files)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# No restore can change the live files or fill their disk, and commands that do no harm still work. Every restore runs under
+# No restore can change the live files or fill their disk, and commands that do no harm still work. The restores run under
 # the system call filter of the packaged unit.
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
@@ -37,6 +37,11 @@ fetch="cp -a $base/. %d && rm -rf $work/store/new && cp -a $work/store/fast $wor
 expect 'a command can replace its directory, and write its log' restores --dry-run --from "rm -r %d && $fetch && date >$work/logs/tool.log"
 expect 'without Landlock, a command that moves the tablespace runs' without_landlock restores --dry-run --from "$fetch"
 expect '... and so does one that uses ssh' restores --dry-run --from "ssh -V && $fetch"
+with_restore_command() { echo "$fetch && echo \"restore_command = '$1 && cp $archive/%%f %%p'\" >>%d/postgresql.auto.conf"; }
+expect 'restore_command can use ssh' restores --dry-run --from "$(with_restore_command 'ssh -V')"
+# The unit's filter would itself forbid new privileges.
+expect '... and gain privileges if it names sudo' logged restore.txt pgmesh_as db1 restore --node "$work/mesh/db1/node.conf" --to latest \
+    --dry-run --from "$(with_restore_command ": sudo; grep -qx $(grep NoNewPrivs /proc/self/status | tr '\t' .) /proc/self/status")"
 mount -o "remount,size=$(($(du -sm "$work/db1" | cut -f1) + 190))m" "$work/db1"
 expect 'a copy that fits on a small disk is made' restores --dry-run --from "$fetch"
 
