@@ -59,9 +59,9 @@ rm "$work"/mesh/app/state/journal*
 start app
 await 20 logged said.txt pgmesh_as app history
 for way in control control_command; do
-    conf=$work/mesh/operator/$way.conf prefix=
-    [ "$way" = control ] || prefix="$LIVE_BIN/pgmesh control --control "
-    for name in app db2 wit1; do echo "$way = $prefix$work/mesh/$name/state/control.sock"; done >"$conf"
+    conf=$work/mesh/operator/$way.conf runner=
+    [ "$way" = control ] || runner="$LIVE_BIN/pgmesh control --control "
+    for name in app db2 wit1; do echo "$way = $runner$work/mesh/$name/state/control.sock"; done >"$conf"
     logged said.txt "$LIVE_BIN/pgmesh" why --config "$conf" || :
     expect "why finds the failover through $way" said "db2's lease expired"
     logged said.txt "$LIVE_BIN/pgmesh" history --config "$conf" --output json
