@@ -49,10 +49,10 @@ static const struct {
     const char *suffix, *contents, *advice;
 } others[] = {
     {".saved", "logs, WAL and other files saved before a rewind, a clone or an upgrade",
-     "Remove what you do not need. The archive may lack the WAL in it."},
+     "Remove what you do not need. If it has WAL, the archive may lack that."},
     {".beside*", "a restored copy", "Remove it with \"pgmesh restore --beside --remove\"."},
     {".pgmesh-test*", "the copy of a test restore", "pgmesh removes it when the test ends."},
-    {".new*", "an unfinished clone, upgrade or restore", "pgmesh uses or removes it."},
+    {".new*", "an unfinished clone, upgrade or restore", "Leave it alone while that is running."},
     {".old.drop", "data that has been replaced", "pgmesh removes it."},
 };
 

@@ -23,6 +23,7 @@
 #include "node/pg/archive/pg_sandbox.h"
 #include "node/pg/archive/pg_wal_fetch.h"
 #include "node/pg/server/pg_wal_status.h"
+#include "node/pg/wal/pg_wal_reader.h"
 
 enum {
     TIMELINES_MS = 10000,
@@ -388,9 +389,11 @@ static void settle_doubts(struct archive *a, uint32_t timeline, lsn_t lsn)
                               .end = wal_place(lsn, a->segment_bytes),
                               .former_timeline = a->former_timeline,
                               .waited = hand_ms_since(a->since) >= DOUBT_MS}};
+    m.e.fork = wal_place(wal_reader_find_fork(a->wal.data_dir, timeline), a->segment_bytes);
     struct marking doubts = m;
     doubts.dry = doubts.e.waited = true;
-    a->settled = mark_files(&doubts) && doubts.changed[WAL_STATUS_READY] == 0;
+    a->settled =
+        mark_files(&doubts) && doubts.changed[WAL_STATUS_READY] + doubts.changed[WAL_STATUS_DONE] == 0;
     if (a->settled)
         return;
     char *done = pg_archive_done_by(h, former);

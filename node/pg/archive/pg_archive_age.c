@@ -21,12 +21,18 @@ enum {
 
 struct oldest {
     const struct wal_folder *wal;
+    const struct wal_reader *reader;
     uint64_t place;
 };
 
 static void find_unarchived(void *arg, const struct wal_file *f)
 {
     struct oldest *oldest = arg;
+    uint32_t bytes = oldest->reader->segment_bytes;
+
+    /* From a fork on, the segments of the later timeline have the commits. */
+    if (f->timeline < wal_reader_find_timeline(oldest->reader, (wal_number(f->place, bytes) + 1) * bytes))
+        return;
 
     if (!f->history && f->place < oldest->place && wal_status(oldest->wal, f->name) != WAL_STATUS_DONE)
         oldest->place = f->place;
@@ -121,7 +127,7 @@ void pg_archive_age_watch(struct hand *h, struct archive_age *age, const struct 
     }
 
     /* Begin anew if the archive has overtaken the search, or if older WAL has been fetched for it. */
-    struct oldest oldest = {wal, wal_place(s.lsn, r->segment_bytes)};
+    struct oldest oldest = {wal, r, wal_place(s.lsn, r->segment_bytes)};
     wal_each(wal, find_unarchived, &oldest);
     lsn_t archived = wal_number(oldest.place, r->segment_bytes) * r->segment_bytes;
     if (age->next <= archived || archived < age->archived) {

@@ -49,6 +49,9 @@ enum wal_status pg_archive_rule_mark(const struct wal_file *f, enum wal_status n
     bool complete = f->history || f->place < e->end || BROKEN(COMPLETE);
     if (is_archived(f, now, e))
         return WAL_STATUS_DONE;
+    /* An earlier timeline's segment will never be completed.  Without a status, it would pass for a backlog. */
+    if (!complete && now == WAL_STATUS_NONE && f->timeline < e->timeline && e->fork && f->place >= e->fork)
+        return WAL_STATUS_DONE;
     if (e->role == ARCHIVE_AS_STANDBY || !complete)
         return now;
     if (e->role == ARCHIVE_AT_PROMOTION)

@@ -27,6 +27,7 @@ struct archive_evidence {
     enum { ARCHIVE_AS_STANDBY, ARCHIVE_AT_PROMOTION, ARCHIVE_AS_PRIMARY } role;
     uint32_t timeline;                   /* our timeline */
     uint64_t end;                        /* the position of our first incomplete segment */
+    uint64_t fork;                       /* and of the first segment of our timeline */
     bool reelected;                      /* we were the primary of that timeline, so our marks are reliable */
     const struct archive_answer *answer; /* the last answer of our primary */
     const char *former;                  /* the former primary's marks, as a text for wal_is_done_in() */

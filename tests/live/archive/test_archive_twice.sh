@@ -40,4 +40,12 @@ expect '... and does not count it as archived either' never 6 is_overruled
 rm "$work/down"
 segment db2 >/dev/null
 expect 'the second place gets the segment when it is back' await 60 cmp -s "$archive/$file" "$work/offsite/$file"
+
+# A rewind can leave the last segment of an earlier timeline without a status.
+partial=$(echo "$work"/db2/data/pg_wal/00000001*.partial)
+cp -p "$partial" "${partial%.partial}"
+planted=$(date -u +%FT%T -d '+1 second')
+sql db2 'SELECT pg_switch_wal()' >/dev/null
+expect 'such a segment does not hold back the time up to which commits are archived' \
+    await 30 eval '[[ $(field db2 ".members[].archived_until // empty") > $planted ]]'
 exit "$failed"

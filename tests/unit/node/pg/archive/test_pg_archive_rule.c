@@ -409,6 +409,19 @@ START_TEST(a_list_that_was_cut_off_proves_nothing)
 }
 END_TEST
 
+START_TEST(the_segment_in_which_a_timeline_was_left_is_no_backlog)
+{
+    struct archive_evidence e = {.role = ARCHIVE_AS_PRIMARY, .timeline = 3, .end = 7, .fork = 7};
+    struct wal_file left = {.timeline = 1, .place = 7}, ours = {.timeline = 3, .place = 7};
+    broken = NO_RULE;
+    ck_assert_int_eq(pg_archive_rule_mark(&left, WAL_STATUS_NONE, &e), WAL_STATUS_DONE);
+    ck_assert_int_eq(pg_archive_rule_mark(&left, WAL_STATUS_READY, &e), WAL_STATUS_READY);
+    ck_assert_int_eq(pg_archive_rule_mark(&ours, WAL_STATUS_NONE, &e), WAL_STATUS_NONE);
+    e.fork = 8; /* `end` is outdated. */
+    ck_assert_int_eq(pg_archive_rule_mark(&left, WAL_STATUS_NONE, &e), WAL_STATUS_NONE);
+}
+END_TEST
+
 #define GAP   " " PG_ARCHIVE_LACKS "00000000000000F0-0000000100000000 "
 #define SINCE " " PG_ARCHIVE_SINCE "000000020000000100000000 "
 static const struct need_row {
@@ -444,5 +457,6 @@ int main(void)
     tcase_add_loop_test(histories, a_broken_rule_is_noticed, 0, NO_RULE);
     tcase_add_test(histories, a_list_that_was_cut_off_proves_nothing);
     tcase_add_loop_test(histories, a_copy_is_spare_only_on_the_word_of_the_primary, 0, ROWS(needs));
+    tcase_add_test(histories, the_segment_in_which_a_timeline_was_left_is_no_backlog);
     return suite_run(suite);
 }
