@@ -50,7 +50,7 @@ expect 'and stays so while it reads from a slow disk' never 8 not is_successor
 expect 'a table that nobody reads stays out of the cache' [ "$(cached_percent "$unread")" = 0 ]
 
 expect 'an invalid time is refused' says 'invalid time "soon"' pgmesh_as wit1 switchover --to db2 --warm soon
-await 30 is_cold_and_reading
+set_disk_limits '0 500 8 0' db2 # At 1 MB/s, the promotion alone would take seconds.
 expect 'a switchover does not insist on a warm cache' logged switchover.txt pgmesh_as wit1 switchover --to db2 --warm 2s
 mend_disks db2
 expect 'the new primary completes the pass' await 60 eval 'is_cached "$hot" && is_cached "$elsewhere"'
