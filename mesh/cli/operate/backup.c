@@ -3,6 +3,7 @@
 
 #include "mesh/cli/common/order.h"
 #include "mesh/cli/common/show.h"
+#include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/io/backup/backup_ledger.h"
 #include "mesh/io/client/backup_summary.h"
 #include "mesh/io/util/clock.h"
@@ -209,9 +210,14 @@ static int sign_change(struct order *o, const struct config_parameter *p, bool s
     bool waits = parameters_take_two(&o->cluster);
     parameter_sign(line.text, &o->cluster, o->who->member.id, p->name, set ? p->value : NULL, waits,
                    parameters_version(&o->roster), &o->key);
-    int code = client_roster_add(&o->client, line.text);
+    int code = parameter_agree(o, line.text);
     if (code != EXIT_OK || !waits)
         return code;
+
+    /* The line was signed again under the agreed version. */
+    for (int i = 0; i < o->roster.n; i++)
+        if (o->roster.line[i].kind == ROSTER_WAITING && parameter_line_same(&o->roster.line[i], &line))
+            line = o->roster.line[i];
     parameter_number(number, &line);
     return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
                          "the backup schedule needs approval by a second admin", why,
@@ -237,8 +243,9 @@ static int submit_change(struct order *o, enum action action, struct backup_sche
     if (!backup_schedule_write(s, &parameter, &problem))
         return output_problem(&o->x->out, EXIT_USAGE, &problem);
     if (is_stored(&parameter, old)) {
-        output_text(&o->x->out, 0, "Backup schedule \"%s\" is unchanged.", s->name);
-        return EXIT_OK;
+        if ((code = parameter_agree(o, "")) == EXIT_OK)
+            output_text(&o->x->out, 0, "Backup schedule \"%s\" is unchanged.", s->name);
+        return code;
     }
     if ((code = order_unlock(o)) == EXIT_OK)
         code = sign_change(o, &parameter, action != ACTION_UNSCHEDULE);

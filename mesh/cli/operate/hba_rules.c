@@ -8,6 +8,7 @@
 #include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/cli/pgconf/server_check.h"
+#include "mesh/io/cluster/roster_claim.h"
 #include "mesh/io/lists/list_store.h"
 #include "mesh/io/system/json_fields.h"
 
@@ -277,7 +278,7 @@ static void prepare_change(const struct order *o, const char *rules)
     change.wanted.n = 0;
     for (unsigned i = 0; i < HBA_PARTS_MAX; i++) {
         roster_hba_name(name, i);
-        if (i < used || (!waits && parameters_find(&change.before, name) != NULL))
+        if (i < used || (!waits && (i == 0 || parameters_find(&change.before, name) != NULL)))
             parameter_change_add(&change, name, i < used ? parts.of[i].value : NULL);
     }
 }
@@ -348,10 +349,10 @@ static int refuse_concurrent(struct order *o)
 
 /* Servers with different rules would admit different clients after a failover, so one refusal undoes the change.  A
  * server that merely lacks a long list does not, because a removal must stay in force on the others. */
-static int judge_change(struct order *o, const json_t *answer, const char *rules)
+static int judge_change(struct order *o, const json_t *answer)
 {
     uint8_t hash[HASH_SIZE];
-    bool whole, is_long = roster_hba_find_list(hash, &parts);
+    bool is_long = roster_hba_find_list(hash, &parts);
     const json_t *hosts = FIELD(answer, hosts);
     for (size_t i = 0; i < json_array_size(hosts); i++) {
         const json_t *host = json_array_get(hosts, i);
@@ -363,10 +364,8 @@ static int judge_change(struct order *o, const json_t *answer, const char *rules
             return parameter_take_back(
                 o, &change, text("PostgreSQL on %s rejects the rules: %s", FIELD_TEXT(host, name), reason));
     }
-    int code = client_roster(&o->client, &o->roster, &o->cluster);
-    if (code == EXIT_OK && (strcmp(read_stored(o, &whole), rules) != 0 || !whole))
-        return refuse_concurrent(o);
-    if (code == EXIT_OK && (!is_long || (code = parameter_await_copy(o, hash, "rules")) == EXIT_OK))
+    int code = is_long ? parameter_await_copy(o, hash, "rules") : EXIT_OK;
+    if (code == EXIT_OK)
         hba_show(o->x, answer);
     return code;
 }
@@ -385,7 +384,7 @@ static int submit_rules(struct order *o, const char *old, const char *rules)
         (code = parameter_submit_change(o, &change, &answer)) != EXIT_OK)
         return code;
     if (!change.waits)
-        return judge_change(o, answer, rules);
+        return judge_change(o, answer);
     const json_t *waiting = parameter_named(FIELD(answer, waiting), HBA_RESULT_NAME);
     return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
                          "cannot change the rules yet: the command needs approval by a second admin",
@@ -419,8 +418,11 @@ static int change_rules(struct order *o, const struct request *r)
     int code = build_list(o->x, r, old, &list);
     if (code != EXIT_OK || (code = check_versions(o)) != EXIT_OK)
         return code;
-    if (whole && strcmp(old, rules) == 0 && !o->x->given[OPTION_DRY_RUN])
-        return show_rules(&o->client);
+
+    /* The same rules are stored again if they may have to supersede an interrupted change that we have not seen. */
+    bool may_be_pending = roster_claim_is_open(&o->roster) && !parameters_take_two(&o->cluster);
+    if (whole && !may_be_pending && strcmp(old, rules) == 0 && !o->x->given[OPTION_DRY_RUN])
+        return (code = parameter_agree(o, "")) == EXIT_OK ? show_rules(&o->client) : code;
     if ((code = check_with_server(o, rules)) != EXIT_OK)
         return code;
     print_changes(&o->x->out, old, rules);
@@ -464,7 +466,7 @@ int hba_approve(struct order *o, uint64_t version)
     print_changes(&o->x->out, read_stored(o, &whole), rules);
     parameters_of_roster(&change.before, &o->roster);
     int code = parameter_submit(o, sign_approval(o, version), &answer);
-    return code == EXIT_OK ? judge_change(o, answer, rules) : code;
+    return code == EXIT_OK ? judge_change(o, answer) : code;
 }
 
 /* ---- the command --------------------------------------------------------------------------------------------- */

@@ -111,8 +111,8 @@ static bool read_stored(struct order *o)
     return whole;
 }
 
-/* Writes the list as it is after the change, and returns its number of parameters.  A listable parameter that the change
- * names loses its line in the roster, which would override the list. */
+/* Writes the list as it is after the change, and returns its number of parameters.  A parameter that has a line in the roster
+ * stays there.  If it moved, an interrupted change could remove the line and fail to replace the list. */
 static unsigned write_list(struct text *t, const struct roster *r)
 {
     unsigned n = 0;
@@ -124,15 +124,31 @@ static unsigned write_list(struct text *t, const struct roster *r)
         }
     for (unsigned i = 0; i < change.wanted.n; i++) {
         const struct config_parameter *p = &change.wanted.of[i];
-        bool listable = parameter_is_listable(p->name);
-        if (!listable || parameter_line_find(r, p->name))
-            parameter_change_add(&lines, p->name, listable || change.unset[i] ? NULL : p->value);
-        if (listable && !change.unset[i]) {
+        if (!parameter_is_listable(p->name) || parameter_line_find(r, p->name)) {
+            parameter_change_add(&lines, p->name, change.unset[i] ? NULL : p->value);
+        } else if (!change.unset[i]) {
             config_quote_put(t, QUOTE_PGMESH, p->name, p->value);
             n++;
         }
     }
     return n;
+}
+
+/* Counts the ordinary parameters that have lines in the roster. */
+static unsigned count_staying(void)
+{
+    unsigned n = 0;
+    for (unsigned i = 0; i < now.n; i++)
+        n += parameter_is_listable(now.of[i].name) && parameter_line_find(&order.roster, now.of[i].name);
+    return n;
+}
+
+static bool adds_parameter(void)
+{
+    for (unsigned i = 0; i < change.wanted.n; i++)
+        if (!change.unset[i] && parameters_find(&now, change.wanted.of[i].name) == NULL)
+            return true;
+    return false;
 }
 
 static size_t measure_listable(const struct parameters *p, const struct parameters *except)
@@ -178,53 +194,26 @@ static int place_change(struct order *o, bool set)
     struct text t = {list, sizeof list, 0};
     list[0] = '\0';
     unsigned n = write_list(&t, &o->roster);
-    if (n > PARAMETER_LIST_MAX || t.used > PARAMETER_LIST_SIZE)
+    unsigned total = adds_parameter() ? n + count_staying() : n;
+    if (total > PARAMETER_LIST_MAX || t.used > PARAMETER_LIST_SIZE)
         return output_fail(
             &o->x->out, EXIT_REFUSED, "too many cluster-wide parameters",
-            text("The change needs %u parameters in %zu bytes, but the limit is %d in %d bytes.", n, t.used,
-                 PARAMETER_LIST_MAX, PARAMETER_LIST_SIZE),
+            text("The change needs %u parameters in %zu bytes, but the limit is %d in %d bytes.", total,
+                 t.used, PARAMETER_LIST_MAX, PARAMETER_LIST_SIZE),
             "Unset some, or put them into the file that pg_conf_file names.");
     roster_list_name(value, list);
     parameter_change_add(&lines, PARAMETER_LIST, n > 0 ? value : NULL);
     return parameter_upload_list(o, list);
 }
 
-/* A parameter that was to move from the roster into a list that has lost would have no value at all. */
-static int restore_lines(struct order *o)
-{
-    json_auto_t *answer = NULL;
-    lines.wanted.n = 0;
-    for (unsigned i = 0; i < change.wanted.n; i++) {
-        const struct config_parameter *was = parameters_find(&lines.before, change.wanted.of[i].name);
-        if (was && !change.unset[i] && parameter_is_listable(was->name) && !parameters_find(&now, was->name))
-            parameter_change_add(&lines, was->name, was->value);
-    }
-    return parameter_submit_change(o, &lines, &answer);
-}
-
-static bool is_change_stored(struct order *o)
-{
-    bool is_stored = read_stored(o);
-    for (unsigned i = 0; is_stored && i < change.wanted.n; i++) {
-        const struct config_parameter *p = &change.wanted.of[i], *stored = parameters_find(&now, p->name);
-        if (parameter_is_listable(p->name))
-            is_stored = change.unset[i] ? stored == NULL : stored && strcmp(stored->value, p->value) == 0;
-    }
-    return is_stored;
-}
-
-/* Of two commands that replace the list at the same time, only one has an effect, unless the later has read the other's. */
+/* A later command may have replaced our list already, and the members fetch only the latest one. */
 static int confirm_list(struct order *o)
 {
     uint8_t hash[HASH_SIZE];
-    const struct config_parameter *ours = parameters_find(&lines.wanted, PARAMETER_LIST);
-    if (ours == NULL || !roster_list_read_hash(hash, ours->value))
+    if (parameters_find(&lines.wanted, PARAMETER_LIST) == NULL)
         return EXIT_OK;
+
     int code = client_roster(&o->client, &o->roster, &o->cluster);
-    if (code == EXIT_OK && !is_change_stored(o) && (code = restore_lines(o)) == EXIT_OK)
-        return output_fail(&o->x->out, EXIT_STALE,
-                           "the parameters were changed by another command in the meantime", NULL,
-                           "Check \"pgmesh show\", and run the command again.");
     const struct roster_line *line = parameter_line_find(&o->roster, PARAMETER_LIST);
     bool has_list = code == EXIT_OK && line != NULL && roster_hba_names_list(hash, line);
     return has_list ? parameter_await_copy(o, hash, "parameters") : code;

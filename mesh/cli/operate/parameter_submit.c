@@ -7,10 +7,13 @@
 #include <string.h>
 
 #include "mesh/cli/operate/parameter.h"
+#include "mesh/io/client/agreement.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/clock.h"
 
 enum {
+    AGREE_LOOK_MS = 50,
+    ANSWER_MS = 10000,
     LOOK_MS = 200,
     NOTICE_MS = 10000,
     WAIT_MS = 120000,
@@ -73,18 +76,66 @@ static int await_servers(struct order *o, json_t **answer)
     return code;
 }
 
-int parameter_submit(struct order *o, char *lines, json_t **answer)
+static struct parameter_signer signer_of(const struct order *o)
+{
+    return (struct parameter_signer){&o->cluster, o->who != NULL ? o->who->member.id : MEMBER_NONE, &o->key};
+}
+
+static bool keep_answer(void *arg, json_t *answer)
+{
+    *(json_t **)arg = json_incref(answer);
+    return true;
+}
+
+static int run_agreement(struct order *o, const char *lines, bool is_undo)
+{
+    static const int codes[] = {[AGREEMENT_UNCERTAIN] = EXIT_NO_CONTACT,
+                                [AGREEMENT_NO_QUORUM] = EXIT_NO_PRIMARY,
+                                [AGREEMENT_STALE] = EXIT_STALE,
+                                [AGREEMENT_REFUSED] = EXIT_REFUSED};
+    static struct agreement a;
+    struct output *out = &o->x->out;
+    const struct parameter_signer signer = signer_of(o);
+    agreement_begin(&a, lines, &o->roster, &signer, clock_ms());
+    a.is_undo = is_undo;
+
+    for (;;) {
+        /* What a missing answer means depends on the phase, so the agreement reports it. */
+        json_auto_t *answer = NULL;
+        bool was_quiet = out->quiet;
+        out->quiet = true;
+        int code = client_stream(&o->client, json_incref(a.request), false, ANSWER_MS, keep_answer, &answer);
+        out->quiet = was_quiet;
+
+        enum agreement_result result = agreement_step(&a, answer, clock_ms());
+        if (result == AGREEMENT_STORED)
+            return EXIT_OK;
+        if (result == AGREEMENT_WAIT)
+            poll(NULL, 0, AGREE_LOOK_MS);
+        else if (result != AGREEMENT_SEND)
+            return output_problem(out, code != EXIT_OK ? code : codes[result], &a.problem);
+    }
+}
+
+int parameter_agree(struct order *o, const char *lines)
+{
+    int code = run_agreement(o, lines, false);
+    return code == EXIT_OK && *lines != '\0' ? refresh_roster(o) : code;
+}
+
+static int submit_lines(struct order *o, char *lines, bool is_undo, json_t **answer)
 {
     if (lines == NULL)
         return output_fail(&o->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
-    int code = *lines == '\0' ? EXIT_OK : client_roster_add(&o->client, lines);
+
+    int code = run_agreement(o, lines, is_undo);
     free(lines);
     return code == EXIT_OK ? await_servers(o, answer) : code;
 }
 
-static struct parameter_signer signer_of(const struct order *o)
+int parameter_submit(struct order *o, char *lines, json_t **answer)
 {
-    return (struct parameter_signer){&o->cluster, o->who->member.id, &o->key};
+    return submit_lines(o, lines, false, answer);
 }
 
 int parameter_submit_change(struct order *o, struct parameter_change *c, json_t **answer)
@@ -113,7 +164,7 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
     out->quiet = true;
     int code = refresh_roster(o);
     if (code == EXIT_OK)
-        code = parameter_submit(o, parameter_change_undo(c, &o->roster, &signer), &answer);
+        code = submit_lines(o, parameter_change_undo(c, &o->roster, &signer), true, &answer);
     out->quiet = false;
     if (code != EXIT_OK)
         return output_fail(out, code, fact,
@@ -178,7 +229,8 @@ int parameter_await_copy(struct order *o, const uint8_t hash[static HASH_SIZE], 
         if (code != EXIT_OK || FIELD_FLAG(answer, copy))
             return code;
     }
-    return output_fail(&o->x->out, EXIT_REFUSED,
-                       text("the %s were stored, but no second member has them yet", what), NULL,
-                       text("Keep this member running, and check the %s on another member.", what));
+    return output_fail(
+        &o->x->out, EXIT_NO_CONTACT,
+        text("the outcome of the change is unknown: too few members have the list of %s yet", what), NULL,
+        text("Keep this member running, and check the %s on another member.", what));
 }

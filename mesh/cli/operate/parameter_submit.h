@@ -14,6 +14,9 @@ int parameter_unlock(struct order *o);
 int parameter_unlock_root(struct order *o, const struct rootkey *root);
 /* Tells whether the roster would accept the change. */
 bool parameter_change_fits(struct order *o, struct parameter_change *c, struct problem *err);
+/* Has a quorum store the lines, which were signed on top of o->roster, and brings that up to date.  With "" this needs no
+ * key, and confirms that o->roster has the latest settings. */
+int parameter_agree(struct order *o, const char *lines);
 /* Stores and frees the lines, and waits until the running servers have tried them.  *answer is as from
  * parameter_ask(), and is only set on success. */
 int parameter_submit(struct order *o, char *lines, json_t **answer);
@@ -27,7 +30,7 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
 bool parameter_fetch_list(char list[static HBA_LIST_SIZE], struct order *o,
                           const uint8_t hash[static HASH_SIZE]);
 int parameter_upload_list(struct order *o, const char *list);
-/* Waits until a second member has the list, which would otherwise be lost with one member. */
+/* Waits until a quorum has the list. */
 int parameter_await_copy(struct order *o, const uint8_t hash[static HASH_SIZE], const char *what);
 
 #endif

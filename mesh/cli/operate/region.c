@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/io/client/status_summary.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/system/json_fields.h"
@@ -19,7 +20,7 @@ static int store_setting(struct order *o, const char *name, const char *value)
         return code;
     parameter_sign(line, &o->cluster, o->who->member.id, name, value, false, parameters_version(&o->roster),
                    &o->key);
-    return client_roster_add(&o->client, line);
+    return parameter_agree(o, line);
 }
 
 static const char *find_older_database(const struct view *v)

@@ -2,7 +2,7 @@
 
 #include "mesh/http/api/answer.h"
 #include "mesh/http/api/order.h"
-#include "mesh/io/client/parameter_change.h"
+#include "mesh/io/client/agreement.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/cluster/roster_parameters.h"
@@ -52,6 +52,8 @@ struct change {
 };
 static struct change change; /* one at a time: order.h sees to that */
 
+static struct agreement agreement;
+
 static void refuse_all(unsigned status, const char *code, const char *fact, const char *detail,
                        const char *hint)
 {
@@ -78,7 +80,7 @@ static void ask_member(json_t *request, member_take *take)
         refuse_all(503, "no_contact", "could not query the member", NULL, "Try again in a moment.");
 }
 
-static member_take take_changed, take_roster;
+static member_take take_changed, take_roster, take_step;
 
 static void ask_parameters(void)
 {
@@ -107,11 +109,37 @@ static bool take_changed(void *arg, json_t *answer, const char *why)
     return true;
 }
 
-static bool take_accepted(void *arg, json_t *answer, const char *why)
+static void send_step(void)
 {
-    (void)arg;
-    if (!is_refused(answer, why))
+    if (!member_ask(change.http->line, json_incref(agreement.request), TIMEOUT_MS, take_step, NULL,
+                    clock_now()))
+        take_step(NULL, NULL, NULL);
+}
+
+static bool take_step(void *arg, json_t *answer, const char *why)
+{
+    const struct problem *p = &agreement.problem;
+    enum agreement_result result = agreement_step(&agreement, answer, clock_ms());
+    (void)arg, (void)why;
+
+    if (result == AGREEMENT_SEND) {
+        send_step();
+    } else if (result == AGREEMENT_WAIT) {
+        order_rest(change.http, send_step);
+    } else if (result == AGREEMENT_STORED) {
+        change.deadline = instant_add(clock_now(), span_ms(TRIAL_MS));
         ask_parameters();
+    } else if (agreement.is_undo) {
+        refuse_all(504, "no_contact", change.refusal,
+                   "The change could not be undone, so it may still be stored.",
+                   "Check /config before you try again.");
+    } else if (result == AGREEMENT_UNCERTAIN || answer == NULL) {
+        refuse_all(504, "no_contact", p->fact, p->detail, p->hint);
+    } else if (result == AGREEMENT_NO_QUORUM) {
+        refuse_all(503, "no_primary", p->fact, p->detail, p->hint);
+    } else {
+        refuse_all(409, "refused", p->fact, p->detail, p->hint);
+    }
     return true;
 }
 
@@ -132,17 +160,18 @@ static bool take_roster(void *arg, json_t *answer, const char *why)
         refuse_all(409, "refused", problem.fact, problem.detail, problem.hint);
         return true;
     }
-    const struct parameter_signer signer = {change.http->cluster, change.http->signer->member.id,
-                                            &change.http->key};
+    const struct parameter_signer signer = {&cluster, change.http->signer->member.id, &change.http->key};
     char *lines = change.refusal[0] == '\0' ? parameter_change_sign(&change.parameters, &roster, &signer)
                                             : parameter_change_undo(&change.parameters, &roster, &signer);
-    change.deadline = instant_add(clock_now(), span_ms(TRIAL_MS));
-    if (lines == NULL)
+    if (lines == NULL) {
         refuse_all(503, "refused", "out of memory", NULL, NULL);
-    else
-        ask_member(json_pack("{s:s, s:s*}", "command", "roster", "line", *lines == '\0' ? NULL : lines),
-                   take_accepted);
+        return true;
+    }
+
+    agreement_begin(&agreement, lines, &roster, &signer, clock_ms());
+    agreement.is_undo = change.refusal[0] != '\0';
     free(lines);
+    send_step();
     return true;
 }
 

@@ -353,7 +353,8 @@ static bool read_admins_line(struct reading *in, const struct roster_line *line,
 {
     const char *why, *detail;
     bool door = line->kind == ROSTER_DOOR;
-    if (line->version > (door ? site_keys_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
+    if (in->r->judges &&
+        line->version > (door ? site_keys_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
         return bad(in, "the version number of a roster entry signed by an admin is too far ahead of the current "
                        "version",
                    "The entry was rejected, because its version number would prevent later changes from "

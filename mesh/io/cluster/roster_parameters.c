@@ -31,7 +31,7 @@ const char *parameter_barred(const char *name)
         return "it is not a valid parameter name";
     if (is_one_of(name, directives))
         return "it refers to a file on a single host";
-    return config_owns(name) ? "it is managed by pgmesh" : NULL;
+    return config_owns(name) || strcasecmp(name, PARAMETER_CLAIM) == 0 ? "it is managed by pgmesh" : NULL;
 }
 
 /* Tells whether the parameter can make PostgreSQL run code.  external_pid_file and log_filename count, because they let
@@ -281,6 +281,22 @@ uint64_t parameters_version(const struct roster *r)
     return highest + 1;
 }
 
+bool parameter_line_is_claim(const struct roster_line *line)
+{
+    struct parameter_line p;
+    return line->kind == ROSTER_PARAMETER && parameter_line_read(&p, line->text) &&
+           strcmp(p.is.name, PARAMETER_CLAIM) == 0;
+}
+
+uint64_t parameters_version_of_copies(const struct roster *r)
+{
+    uint64_t highest = r->parameters_floor;
+    for (const struct roster_line *line = r->line; line < r->line + r->n; line++)
+        if (roster_is_parameter(line->kind) && line->version > highest && !parameter_line_is_claim(line))
+            highest = line->version;
+    return highest + 1;
+}
+
 /* This must match the two-person rule for destructive commands in mesh/core/state/right.c. */
 bool parameters_take_two(const struct cluster *c)
 {
@@ -331,13 +347,14 @@ char *parameters_endorse(const struct roster *r, const struct cluster *c, const 
     char *lines = NULL, line[ROSTER_LINE_SIZE];
     size_t n = 0;
     struct parameter_line l;
-    uint64_t version = parameters_version(r);
     FILE *f = open_memstream(&lines, &n);
     if (f == NULL)
         return NULL;
     for (int i = 0; i < r->n; i++) {
         if (r->line[i].kind != ROSTER_PARAMETER || !parameter_line_read(&l, r->line[i].text))
             continue;
+        uint64_t version =
+            parameter_line_is_claim(&r->line[i]) ? parameters_version(r) : parameters_version_of_copies(r);
         parameter_sign(line, c, MEMBER_NONE, l.is.name, l.has_value ? l.is.value : NULL, false, version,
                        root);
         fprintf(f, "\n%s", line);

@@ -80,6 +80,11 @@ void parameters_of_roster(struct parameters *out, const struct roster *r);
 void parameters_read_regions(struct regions *out, const struct roster *r);
 /* Returns the version for the next parameter line. */
 uint64_t parameters_version(const struct roster *r);
+/* A command reserves a version by unsetting this parameter (roster_claim.h). */
+#define PARAMETER_CLAIM "pgmesh.claim"
+bool parameter_line_is_claim(const struct roster_line *line);
+/* Like parameters_version(), but ignores the claim, whose command may have failed on a member that is cut off. */
+uint64_t parameters_version_of_copies(const struct roster *r);
 /* Tells whether two-person approval is in force: it is set to on, or it is set to auto and there are at least two
  * admins. */
 bool parameters_take_two(const struct cluster *c);

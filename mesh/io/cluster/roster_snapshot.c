@@ -302,7 +302,7 @@ static void raise_floors(struct snapshot *s, struct compaction *k, const struct 
     struct site_key_line site_key;
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
-        if (l->kind == ROSTER_PARAMETER && parameter_line_read(&p, l->text)) {
+        if (l->kind == ROSTER_PARAMETER && !parameter_line_is_claim(l) && parameter_line_read(&p, l->text)) {
             k->parameters += !p.has_value;
             if (!p.has_value || snapshot_has_forgotten(s, p.who) || snapshot_has_forgotten(s, p.second))
                 raise_floor(&s->parameters_floor, l);

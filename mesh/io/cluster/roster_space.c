@@ -138,8 +138,9 @@ void roster_space_measure(struct roster_gauge gauges[static ROSTER_GAUGES], cons
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
         if (roster_is_parameter(l->kind) && parameter_line_read(&p, l->text)) {
-            add_usage(&names, 1, !p.has_value);
-            add_usage(&bytes, strlen(l->text) + 1, !p.has_value);
+            bool is_unset = !p.has_value && !parameter_line_is_claim(l);
+            add_usage(&names, 1, is_unset);
+            add_usage(&bytes, strlen(l->text) + 1, is_unset);
         } else if (l->kind == ROSTER_DOOR && site_key_line_read(&site_key, l->text)) {
             add_usage(&sites, 1, site_key.n_keys == 0);
         }

@@ -133,6 +133,15 @@ static void answer_question(const struct list_member *m, const struct list_task 
     send_piece(m, t->asker, &p, now);
 }
 
+static uint32_t find_voter_bit(const struct core *c, member_id id)
+{
+    const struct voters *voters = &c->disk.decided.proposal.record.voters;
+    for (int i = 0; i < voters->n; i++)
+        if (voters->v[i].id == id)
+            return 1U << i;
+    return 0;
+}
+
 bool list_exchange_is_packet(const struct packet *p)
 {
     return p->len >= sizeof(struct header) && memcmp(p->bytes, MAGIC, sizeof MAGIC) == 0;
@@ -153,7 +162,10 @@ void list_exchange_hear(struct list_exchange *x, const struct list_member *m, co
         memcpy(task->hash, piece.hash, HASH_SIZE);
         return;
     }
-    x->copied = x->copied || memcmp(piece.hash, x->sought, HASH_SIZE) == 0;
+    if (memcmp(piece.hash, x->sought, HASH_SIZE) == 0) {
+        x->copied = true;
+        x->holders |= find_voter_bit(m->core, p->from);
+    }
     /* The first member to answer is asked for the next piece.  The same piece from the others is dropped here. */
     if (!x->fetching || !append_piece(&x->fetched, &piece))
         return;
@@ -217,7 +229,7 @@ static bool take_upload(struct list_arrival *a, const struct list_member *m, con
 }
 
 /* Asks the other members for the beginning of the list, because only one that has all of it answers.  Returns true
- * once one has answered, or if there is no other member. */
+ * once a quorum has it, including another member if there is one. */
 static bool seek_copy(struct list_exchange *x, const struct list_member *m,
                       const uint8_t hash[static HASH_SIZE])
 {
@@ -225,16 +237,20 @@ static bool seek_copy(struct list_exchange *x, const struct list_member *m,
     struct piece question = {.bytes = ""};
     bool alone = true;
     x->copied = x->copied && memcmp(x->sought, hash, HASH_SIZE) == 0;
+    if (!x->copied)
+        x->holders = find_voter_bit(c, c->self);
+    bool is_safe = x->copied && quorum_reached(&c->disk.decided.proposal.record.voters, x->holders);
+
     memcpy(x->sought, hash, HASH_SIZE);
     memcpy(question.hash, hash, HASH_SIZE);
-    for (int i = 0; !x->copied && i < c->n_members; i++) {
+    for (int i = 0; !is_safe && i < c->n_members; i++) {
         if (i == c->self_index || role_is_person(c->members[i].role) || c->members[i].revoked)
             continue;
         alone = false;
         if (c->peers[i].beat.roster_reads >= ROSTER_READS_RULES)
             send_piece(m, c->members[i].id, &question, clock_now());
     }
-    return x->copied || alone;
+    return is_safe || alone;
 }
 
 json_t *list_exchange_answer(struct list_exchange *x, const struct list_member *m, const json_t *request,

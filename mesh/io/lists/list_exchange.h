@@ -30,10 +30,11 @@ struct list_arrival {
 struct list_exchange {
     struct list_arrival uploaded, fetched;
     uint8_t sought[HASH_SIZE];
-    bool copied;     /* Another member has the list `sought`. */
-    bool fetching;   /* fetched.hash is the list that is being asked for. */
-    uint64_t roster; /* the digest of the roster at the last check */
-    instant due;     /* when to check again that no list is missing */
+    bool copied;      /* Another member has the list `sought`. */
+    uint32_t holders; /* the voters among those members, by their positions in the cluster state */
+    bool fetching;    /* fetched.hash is the list that is being asked for. */
+    uint64_t roster;  /* the digest of the roster at the last check */
+    instant due;      /* when to check again that no list is missing */
     unsigned
         turn; /* Missing lists are asked for in turn, so that one that nobody has does not block the others. */
 };
@@ -80,7 +81,7 @@ bool list_exchange_is_packet(const struct packet *p);
 void list_exchange_hear(struct list_exchange *x, const struct list_member *m, const struct packet *p,
                         struct list_task *task, instant now);
 /* Answers {"command":"rules","hash":HEX}, which returns a list as "text".  With "offset", "length" and "text", the
- * request delivers a piece of a list instead.  With "seek", it returns whether another member has the list, as "copy".
+ * request delivers a piece of a list instead.  With "seek", it returns whether a quorum has the list, as "copy".
  * Returns NULL if the answer comes from the task. */
 struct json_t *list_exchange_answer(struct list_exchange *x, const struct list_member *m,
                                     const struct json_t *request, struct list_task *task);

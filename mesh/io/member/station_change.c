@@ -7,6 +7,7 @@
 #include "mesh/io/cluster/roster_change.h"
 #include "mesh/io/cluster/roster_snapshot.h"
 #include "mesh/io/member/loop_state.h"
+#include "mesh/io/member/station_settings.h"
 #include "mesh/io/status/recover.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
@@ -112,12 +113,18 @@ const struct errand_kind STATION_STORE_TOLD = {1, begin_told, station_store_chan
 static bool begin_request(struct errand *e)
 {
     const char *lines = json_string_value(json_object_get(e->request, "line"));
-    return lines == NULL || station_begin_change(e, lines, "the submitted change");
+    const struct station *s = e->owner;
+    if (lines == NULL || station_settings_is_outdated(s->core, &s->folder->roster, e->request))
+        return true;
+    return station_begin_change(e, lines, "the submitted change");
 }
 
 static void run_request(struct errand *e)
 {
-    if (e->data != NULL)
+    const struct roster_task *t = e->data;
+    if (t != NULL &&
+        (json_flag(e->request, "undo") ||
+         station_settings_check_unset(&t->roster, e->state_dir, json_text(e->request, "line"), &e->problem)))
         station_store_change(e);
     if (!json_flag(e->request, "key_history"))
         return;
@@ -132,6 +139,8 @@ static void end_request(struct errand *e)
     json_t *history = e->answer;
     bool is_good = e->data != NULL ? station_adopt_change(e) : e->has_run && s->running;
     e->answer = is_good ? station_roster_answer(s, e->request) : NULL;
+    if (is_good && e->data == NULL && json_object_get(e->request, "line") != NULL)
+        json_object_set_new(json_object_get(e->answer, "settings"), "overruled", json_true());
     json_object_update(e->answer, history);
     json_decref(history);
 }

@@ -5,6 +5,7 @@
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop_state.h"
+#include "mesh/io/member/station_settings.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/cluster/roster_space.h"
 #include "mesh/io/system/status_text.h"
@@ -108,7 +109,7 @@ static void tell_lines(struct station *s, const struct roster *before)
             known = strcmp(before->line[k].text, l->text) == 0;
         if (!known)
             station_tell_hosts(s, l);
-        if (known || !roster_is_parameter(l->kind) || !parameter_line_read(&p, l->text))
+        if (known || !roster_is_parameter(l->kind) || parameter_line_is_claim(l) || !parameter_line_read(&p, l->text))
             continue;
         const char *who = p.who == MEMBER_NONE ? "the root key" : cluster_member_name(&f->cluster, p.who);
         station_report(s, LOG_LEVEL_INFO, decided(s->core)->term, "+parameter",
@@ -268,7 +269,8 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
 
 bool station_admit_lines(const struct station *s, const char *lines, struct problem *err)
 {
-    return everybody_reads(s, lines, err) && persons_valid(s, lines, err);
+    return everybody_reads(s, lines, err) && persons_valid(s, lines, err) &&
+           station_settings_check_quorum(s->core, lines, err);
 }
 
 /* ---- requests ---------------------------------------------------------------------------------------------------------- */
@@ -317,8 +319,10 @@ json_t *station_roster_answer(struct station *s, const json_t *request)
                         "version", (json_int_t)s->folder->roster.version, "free_bytes",
                         (json_int_t)roster_space_free(&s->folder->roster, &s->folder->cluster), "behind",
                         members_behind(s->core));
-    if (out != NULL)
+    if (out != NULL) {
         add_space(out, s);
+        json_object_set_new(out, "settings", station_settings_describe(s->core, s->folder, request));
+    }
     if (out != NULL && json_flag(request, "record"))
         json_object_set_new(out, "record", status_certificate(&s->core->disk.decided));
     free(text);

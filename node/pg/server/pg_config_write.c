@@ -363,8 +363,25 @@ bool pg_config_write_apart(struct hand *h, const char *folder, const struct pg_c
            write_conf(h, folder, s, NULL, err);
 }
 
+/* A server that has never run has no previous values, so it would start with PostgreSQL's defaults in place of the whole list. */
+static bool awaits_first_parameters(struct hand *h)
+{
+    const struct pg_parameters *p = &h->parameters;
+
+    pthread_mutex_lock(&h->lock);
+    bool has_tried = !instant_is_never(p->tried_at) && !parameter_results_find(&p->apart, PARAMETER_REFUSED, PARAMETER_LIST);
+    bool awaits = !p->has_proven && !has_tried && parameters_find(&p->asked, PARAMETER_LIST) != NULL;
+    pthread_mutex_unlock(&h->lock);
+    return awaits;
+}
+
 bool pg_config_write_all(struct hand *h, const struct pg_config_state *s, struct problem *err)
 {
+    if (awaits_first_parameters(h)) {
+        problem_fact(err, "this server has not yet received and accepted the cluster-wide parameters");
+        return problem_hint(err, "If no member has their list, run \"pgmesh unset " PARAMETER_LIST "\".");
+    }
+
     const char *data = h->config->data_dir;
     char *pass = read_whole(h->config->pg_pass_file, 0);
     bool ok =

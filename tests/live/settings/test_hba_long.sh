@@ -102,8 +102,8 @@ second=0 first=0
 pgmesh_as db2 set app.b{,{1..40}}=1 &>"$work/log/second.txt" || second=$?
 wait $! || first=$?
 has_effect() { [ "$(shown "[.parameters[].name | select(. == \"app.${1}40\")] | length")" = 1 ]; } # a or b
-is_truthful() { [ "$1" = 0 ] || ! has_effect "$2"; }                                                # exit status, a or b
-expect 'a command whose values are stored does not fail' eval 'is_truthful "$first" a && is_truthful "$second" b'
-expect 'both keep a value when two commands move them at once' [ "$(shown '[.parameters[].name | select(test("^app.[ab]$"))] | length')" = 2 ]
+is_truthful() { [[ $1 == [03] ]] || ! has_effect "$2"; }                                            # exit status, a or b
+expect 'a command whose values are stored is not refused' eval 'is_truthful "$first" a && is_truthful "$second" b'
+expect 'both keep a value when two commands change them at once' [ "$(shown '[.parameters[].name | select(test("^app.[ab]$"))] | length')" = 2 ]
 expect 'no file was used on the thread of a lease' loops_used_no_file
 exit "$failed"
