@@ -31,7 +31,8 @@ enum parameter_state parameter_states_get(const struct parameter_states *states,
     if (group >= states->n)
         return PARAMETER_UNKNOWN;
 
-    uint64_t state = states->of[group].states >> (position % PARAMETER_GROUP_STATES * STATE_BITS) & STATE_MASK;
+    uint64_t state =
+        states->of[group].states >> (position % PARAMETER_GROUP_STATES * STATE_BITS) & STATE_MASK;
     return state < PARAMETER_OTHER ? (enum parameter_state)state : PARAMETER_OTHER;
 }
 
