@@ -100,6 +100,7 @@ expect 'nobody waits' await 30 state_is wit1 max_connections "$old" 'in force'
 must 'max_connections is lowered' exits 0 pgmesh_as wit1 set max_connections=90
 must 'a standby is restarted first' restart_standby "$third"
 expect 'it has as much as its primary' has "$third" max_connections 130
+must 'the primary sees it stream' await 60 whole 2
 must 'what waits is restarted' exits 0 pgmesh_as wit1 restart --pending
 expect 'the primary has the lower value' has "$old" max_connections 90
 expect 'it is still the primary' await 30 primary_is "$old"
