@@ -79,13 +79,15 @@ static bool add_each(struct pg_work_disk *disk, const char *pattern,
     return any;
 }
 
-void pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device)
+bool pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device)
 {
     char directory[64];
     snprintf(directory, sizeof directory, "/sys/dev/block/%u:%u", major(device), minor(device));
-    if (add_block_device(disk, directory))
-        return;
+    return add_block_device(disk, directory);
+}
 
+void pg_work_meter_read_host(struct pg_work_disk *disk)
+{
     /* Btrfs, ZFS and NFS have no device of their own.  They complete no more than the whole host does, so its counters can
      * delay a failover, but cannot cause one.  A process's counters would not do: they stand still during a long flush. */
     bool has_devices = add_each(disk, "/sys/block/*", add_block_device);
@@ -100,11 +102,38 @@ static char read_state(pid_t pid)
     return stat.state;
 }
 
+static FILE *open_children(pid_t postmaster)
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)postmaster, (int)postmaster);
+    return fopen(path, "re");
+}
+
+static uint64_t count_process_bytes(pid_t pid)
+{
+    char text[256] = "";
+    procfs_read(pid, "io", text, sizeof text);
+    return sum_values(text, "wchar: ") + sum_values(text, "read_bytes: ");
+}
+
+uint64_t pg_work_meter_count_bytes(pid_t postmaster)
+{
+    char word[16];
+    uint64_t bytes = count_process_bytes(postmaster); /* This includes the children that have exited. */
+    FILE *children = bytes != 0 ? open_children(postmaster) : NULL;
+    if (!children)
+        return 0;
+
+    for (int i = 0; i < CHILDREN_MAX && fscanf(children, "%15s", word) == 1; i++)
+        bytes += count_process_bytes((pid_t)strtol(word, NULL, 10));
+    fclose(children);
+    return bytes;
+}
+
 static void read_children(struct pg_work_reading *reading, pid_t postmaster)
 {
-    char path[64], word[16], times[96];
-    snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)postmaster, (int)postmaster);
-    FILE *children = fopen(path, "re");
+    char word[16], times[96];
+    FILE *children = open_children(postmaster);
     if (!children) {
         reading->awaits_disk = true;
         return;

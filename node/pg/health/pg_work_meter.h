@@ -7,8 +7,12 @@
 
 #include "node/pg/plan/pg_work.h"
 
-/* Adds to `disk` the counters of a block device or, if `device` is none, those of the whole host. */
-void pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device);
+/* Adds the counters of a block device to `disk`.  Returns false if `device` is none. */
+bool pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device);
+/* Adds those of the whole host instead. */
+void pg_work_meter_read_host(struct pg_work_disk *disk);
+/* Returns how much the server has read from disks and written since its start, or 0 if that is not known. */
+uint64_t pg_work_meter_count_bytes(pid_t postmaster);
 /* Sets everything in `reading` but its disks.  `cgroup` is "" if PostgreSQL has no cgroup. */
 void pg_work_meter_read_processes(struct pg_work_reading *reading, pid_t postmaster, const char *cgroup);
 

@@ -19,6 +19,8 @@ enum {
     PROMOTION_MS = 1000,
     SLOW_TEST_MS = 100,
     SUSPECT_TEST_MS = 1000,
+    COUNT_EVERY_MS = 60000,
+    HEAVY_BYTES = 100 * 1000 * 1000,
     STACK_BYTES = 128 * 1024
 };
 
@@ -34,6 +36,9 @@ struct pg_work_watch {
     instant read_at;     /* never: there is no reading since PostgreSQL became late */
     struct pg_work_reading reading;
     bool is_busy, is_loaded;
+    uint64_t
+        server_bytes[2]; /* what the server had read and written one to two minutes ago, and a minute later */
+    instant counted;
     struct disk_health health[PG_WORK_DISKS];
 };
 
@@ -67,6 +72,32 @@ static enum pg_late find_lateness(const struct hand *h)
     return PG_LATE_NOTHING;
 }
 
+/* The counts are kept while the server is late, because it adds nothing while it waits for its earlier writes. */
+static void count_server_bytes(struct pg_work_watch *w, enum pg_late late, pid_t server)
+{
+    if (server != w->tested_server) {
+        w->server_bytes[0] = w->server_bytes[1] = 0;
+        w->counted = instant_never();
+    }
+    if (server == 0 || late != PG_LATE_NOTHING || hand_ms_since(w->counted) < COUNT_EVERY_MS)
+        return;
+
+    w->server_bytes[0] = w->server_bytes[1];
+    w->server_bytes[1] = pg_work_meter_count_bytes(server);
+    w->counted = fence_now();
+}
+
+/* The host's traffic cannot be the work of a server that is known to have asked for little. */
+static void read_disk(const struct pg_work_watch *w, struct pg_work_disk *disk, dev_t device, pid_t server)
+{
+    if (pg_work_meter_read_disk(disk, device))
+        return;
+
+    uint64_t bytes = pg_work_meter_count_bytes(server);
+    if (bytes == 0 || bytes >= w->server_bytes[0] + HEAVY_BYTES)
+        pg_work_meter_read_host(disk);
+}
+
 /* Ends the current window and begins the next, if it is time.  Returns true if it has. */
 static bool advance_window(struct pg_work_watch *w, enum pg_late late, pid_t server)
 {
@@ -77,7 +108,7 @@ static bool advance_window(struct pg_work_watch *w, enum pg_late late, pid_t ser
     for (int i = 0; i < PG_WORK_DISKS; i++) {
         dev_t device = pg_disk_test_describe(&w->test, i, fence_now(), &reading.disks[i]);
         if (device != 0)
-            pg_work_meter_read_disk(&reading.disks[i], device);
+            read_disk(w, &reading.disks[i], device, server);
     }
     pg_work_meter_read_processes(&reading, server, cgroup);
     w->is_busy = !instant_is_never(w->read_at) &&
@@ -104,6 +135,7 @@ static int choose_pause_ms(const struct hand *h)
 /* `server` is the postmaster whose disks are to be tested, or 0. */
 static void observe_server(struct pg_work_watch *w, enum pg_late late, pid_t server, int pause_ms)
 {
+    count_server_bytes(w, late, server);
     if (w->tested_server != 0 && server != w->tested_server)
         pg_disk_test_release(&w->test);
     if (late == PG_LATE_NOTHING || server != w->tested_server) {

@@ -32,10 +32,10 @@ must 'the cluster recovers from a shared stall' await 60 whole 1
 must 'a session has survived it' commit_session
 expect "the standby's test has noticed it" grep -q 'disk_sick.*data disk is slow or stalled' "$work/log/db2.log"
 
-# Other traffic on this machine counts as the primary's work, for up to a minute.
+# This server has written little, so other traffic on this machine must not count as its work.
 began=$SECONDS
 stall_disks db1
-expect 'a primary whose disk alone stalls is replaced' await 70 primary_is db2
+expect 'a primary whose disk alone stalls is replaced' await 20 primary_is db2
 say "that took $((SECONDS - began)) s"
 mend_disks db1
 must 'the former primary rejoins' await 120 whole 1
