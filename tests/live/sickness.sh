@@ -172,7 +172,7 @@ run_cell() { # name, outcome, seconds, words of the status
 
     # Standbys that cannot connect again would leave nobody to switch over to.
     [ "$2" = waits ] || check_step "$1: the standbys restart" restart_standbys
-    if [ "$1" = primary/data/slow ]; then
+    if [[ $1 = primary/data/slow || $1 = primary/state/slow ]]; then
         switch_over db2 || :
         check_step "$1: writes go on, even if a switchover is canceled" writes_resume "$FOLLOW_UP_S"
     else

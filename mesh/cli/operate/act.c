@@ -67,9 +67,9 @@ static int check_state_disk(struct order *o)
     if (m == NULL || !(m->findings & PREFLIGHT_STATE_DISK) || FIELD_NUMBER(m->json, disk_ms, 0) < STALLED_MS)
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_REFUSED, text("cannot switch over from %s", m->name),
-                       "Its state disk is stalled, so it cannot store the change.",
-                       "It is replaced within about a minute if the other members can serve. \"pgmesh failover "
-                       "--allow-data-loss\" replaces it at once.");
+                       "Its state disk is stalled, or too slow to store the change.",
+                       "Stop its service to cause a failover. If the disk does not answer at all and the other "
+                       "members can serve, that failover happens by itself within about a minute.");
 }
 
 /* A script is told of the successor's defects, and a person is asked too. */
