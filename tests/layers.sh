@@ -24,7 +24,7 @@ status=0
 layers='
 pure    policy mesh/wire mesh/core/state mesh/core/trouble mesh/core/consensus mesh/core/primary mesh/core/commands mesh/core mesh/hosts
 io      mesh/io/util mesh/io/config mesh/io/crypto mesh/io/system mesh/io/cluster mesh/io/backup mesh/io/join mesh/io/storage
-io      mesh/io/transport mesh/io/lists mesh/io/client mesh/io/status mesh/io/member
+io      mesh/io/transport mesh/io/wal_log mesh/io/lists mesh/io/client mesh/io/status mesh/io/member
 cli     mesh/cli/common mesh/cli/pgconf mesh/cli/status mesh/cli/history mesh/cli/spec mesh/cli/kubernetes mesh/cli/join
 cli     mesh/cli/init mesh/cli/operate mesh/cli/upgrade mesh/cli/members mesh/cli/doctor mesh/cli
 http    mesh/http/model mesh/http/api mesh/http
