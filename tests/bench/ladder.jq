@@ -41,20 +41,22 @@ def column_name: {none: "no tool", patroni: "Patroni", pgmesh: "pgmesh"}[.tool]
     + (if .servers == 2 then "" else ", \(.servers) servers" end) + (if .durability == "sync" then "" else ", \(.durability)" end);
 
 # A rung that was measured more than once shows its worst run.
-def cell($unit): if . == [] then "–" else
-    [(max_by(.gap_ms) | (if .resumed then "" else "over " end) + (.gap_ms / 100 | round | "\(. / 10 | floor).\(. % 10)\($unit)")),
+def cell: if . == [] then "–" else
+    [(max_by(.gap_ms) | (if .resumed then "" else "over " end) + (.gap_ms / 100 | round | "\(. / 10 | floor).\(. % 10)")),
      (select(any(.sessions_kept | not)) | if any(.failovers > 0) then "failover, sessions lost" else "sessions lost" end),
      (select(any(.job_done == false)) | "job unfinished"),
      (select(all(.job_done)) | "job \(map(.job_s) | max) s")] | join(", ") end;
-def tabulate($corner; $unit): (unique_by(column_order)) as $columns | (pgmesh_commits | length > 1) as $is_mixed
-    | ([$corner, ($columns[] | column_name), (select($is_mixed) | "commit")] | @tsv),
+def tabulate: (unique_by(column_order)) as $columns | (pgmesh_commits | length > 1) as $is_mixed
+    | (["condition", ($columns[] | column_name), (select($is_mixed) | "commit")] | @tsv),
       (group_by(condition_order)[] | . as $row
-       | [(.[0] | condition_name), ($columns[] | column_order as $column | $row | map(select(column_order == $column)) | cell($unit)),
+       | [(.[0] | condition_name), ($columns[] | column_order as $column | $row | map(select(column_order == $column)) | cell),
           (select($is_mixed) | pgmesh_commits | join(", "))] | @tsv);
 
-def ladder: rungs | tabulate("condition"; "");
-def ladder_glance: rungs | map(select(is_usual and (.rung | IN("blackout:1.5", "pause_others:1.5", "pause:3", "disk_all:5", "disk:20", "bulk:25"))))
-    | tabulate("Condition"; " s");
+def ladder: rungs | tabulate;
+# The manual shows each kind of trouble, including those that pgmesh handles worse than the others.
+def ladder_excerpt: rungs | map(select(.rung | IN("blackout:1.5", "blackout:8", "loss:10", "pause_others:3", "pause:0.6", "pause:3",
+        "disk_others:5", "disk_all:20", "disk:3", "disk:20", "flush_all:300", "bulk:25", "index:25", "busy:80")
+        or test("^(oom|cut|flush_cut):"))) | tabulate;
 
 # Each result carries its own description, because several series write at once. This gives them the form of the other series.
 def ladder_series: [rungs[] | .measured, {system: .tool}];

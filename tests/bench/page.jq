@@ -118,6 +118,9 @@ def drivers_glance: driver_groups as $g | [systems[] as $s | select(any($g[]; .[
       (faults[] as $f | select(any($g[]; .[0].driver_fault == $f))
        | [($f | fault_name), ($have[] as $s | [$g[] | select(.[0].driver_fault == $f and .[0].system == $s) | map(.slowest_ms)]
            | if . == [] then "–" else "\(map(rank(50)) | max | human) (\(map(max) | max | human)); n = \(.[0] | length)" end)] | @tsv);
+def peer_drivers_origin: (reduce .[] as $line ({}; if $line.machine then .now = $line.commit
+        elif $line.driver and ($line.system | startswith("patroni")) then .all += [.now] else . end) | .all // [] | unique) - own_commits
+    | if . == [] then "" else " Patroni was measured separately, at commit \(join(", "))." end;
 def hops: (["path", "n", "round trip, µs", "CPU for a query, µs", "bulk, MB/s", "CPU for 100 MB, ms"] | @tsv),
     ([.[] | select(.hop)] | group_by(.hop)[]
      | [.[0].hop, length, (map(.round_trip_us) | rank(50)), (map(.query_cpu_ns) | rank(50) / 100 | round / 10),

@@ -46,15 +46,11 @@ section() { # title, query, columns of words, caption: left out if nothing was m
 {
     if [ "$(query drivers_glance | wc -l)" -gt 1 ]; then
         query drivers_glance | markdown 1
-        printf '\n%s\n\n' 'That is the slowest of the drivers, all with default settings. With our own client, which tries all servers at once:'
+        printf '\n%s\n' "The drivers have default settings, and each figure is that of the slowest.$(query peer_drivers_origin)"
+    else
+        query glance | markdown 1
     fi
-    query glance | markdown 1
     printf '\n%s\n' "$(query machine)"
-    if [ "$(query ladder_glance | wc -l)" -gt 1 ]; then
-        printf '\n%s\n\n' 'On a bad day, with two servers and default settings. Open sessions survive unless noted:'
-        query ladder_glance | markdown 1
-        printf '\n%s\n' "$(query 'ladder_origin | sub(": .*"; ".")')"
-    fi
 } >"$to/headline.md"
 
 {
@@ -63,7 +59,7 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
     section 'Phases of a failover' phases 2 'Median milliseconds, as the new primary saw them.'
     printf '![Median phases of a failover](../images/phases.svg)\n\n'
-    section 'A bad day' ladder 1 "The longest time without a commit, in seconds. Open sessions survive unless noted. $(query ladder_origin)"
+    section 'A bad day' ladder_excerpt 1 "The longest time without a commit, in seconds. Open sessions survive unless noted. $(query ladder_origin)"
     section 'Rejoining at real size' rejoins 3 'Seconds until the server is a synchronous standby again, and milliseconds without writes, under pgbench.'
     section 'Ordinary drivers' drivers 3 'Milliseconds that the slowest insert took, with its retries, and the errors of a pool of four connections.'
     section 'Cost of the local port' hops 1 'Medians for one client without TLS. The CPU time is that of the proxy alone.'
