@@ -15,6 +15,7 @@ enum {
     AGREE_LOOK_MS = 50,
     ANSWER_MS = 10000,
     LOOK_MS = 200,
+    RELOAD_MS = 5000,
     NOTICE_MS = 10000,
     WAIT_MS = 120000,
     UPLOAD_PIECE = 32 * 1024,
@@ -54,12 +55,28 @@ int parameter_unlock_root(struct order *o, const struct rootkey *root)
     return refresh_roster(o);
 }
 
+/* A reload replaces the member's agent.  That must not fail a command whose change is already stored. */
+static int ask_patiently(struct order *o, json_t **answer)
+{
+    struct output *out = &o->x->out;
+    bool was_quiet = out->quiet;
+    long long until = clock_ms() + RELOAD_MS;
+    int code;
+
+    out->quiet = true;
+    while ((code = parameter_ask(&o->client, answer)) == EXIT_NO_CONTACT && clock_ms() < until)
+        poll(NULL, 0, LOOK_MS);
+    out->quiet = was_quiet;
+
+    return code == EXIT_OK ? code : parameter_ask(&o->client, answer);
+}
+
 /* A server that is too slow is named in the result, and goes on by itself. */
 static int await_servers(struct order *o, json_t **answer)
 {
     int code;
     char named[NAME_SIZE] = "";
-    for (int waited = 0; (code = parameter_ask(&o->client, answer)) == EXIT_OK; waited += LOOK_MS) {
+    for (int waited = 0; (code = ask_patiently(o, answer)) == EXIT_OK; waited += LOOK_MS) {
         const char *pending = parameter_change_find_pending(*answer);
         if (pending == NULL || waited >= WAIT_MS)
             return EXIT_OK;

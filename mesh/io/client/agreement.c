@@ -13,6 +13,7 @@
 enum {
     YIELD_MS = 2000,       /* how long we leave another command's claim alone */
     UNREACHABLE_MS = 5000, /* A member that has just started needs a moment to hear the others. */
+    SILENT_MS = 5000,      /* A reload replaces the member's agent, which takes a moment. */
     STALLED_MS = 20000,
     TOTAL_MS = 55000
 };
@@ -216,6 +217,16 @@ static enum agreement_result advance_phase(struct agreement *a, uint64_t next_ba
     return send_claim(a, next_ballot);
 }
 
+/* A request that got no answer may or may not have been carried out, so the roster is read again before anything is stored. */
+static enum agreement_result await_member(struct agreement *a, bool has_sent, long long now_ms)
+{
+    if (now_ms - a->answered_ms < SILENT_MS)
+        return ask_member(a, has_sent ? AGREEMENT_READING : a->phase, NULL);
+
+    problem_fact(&a->problem, "the member did not answer");
+    return AGREEMENT_REFUSED;
+}
+
 static enum agreement_result take_answer(struct agreement *a, const json_t *answer, long long now_ms)
 {
     const json_t *state = FIELD(answer, settings);
@@ -225,15 +236,14 @@ static enum agreement_result take_answer(struct agreement *a, const json_t *answ
     if (has_sent && a->phase == AGREEMENT_WRITING && FIELD(answer, error) == NULL)
         a->is_written = true;
 
-    if (answer == NULL) {
-        problem_fact(&a->problem, "the member did not answer");
-        return AGREEMENT_REFUSED;
-    }
+    if (answer == NULL)
+        return await_member(a, has_sent, now_ms);
+    a->answered_ms = now_ms;
     if (!read_answer(a, answer))
         return AGREEMENT_REFUSED;
 
     /* A member of release 0.4 or older cannot tell who has its roster. */
-    if (state == NULL && (a->is_written || a->lines[0] == '\0'))
+    if (state == NULL && (a->phase == AGREEMENT_WRITING || a->lines[0] == '\0'))
         return AGREEMENT_STORED;
     if (state == NULL)
         return ask_member(a, AGREEMENT_WRITING, a->lines);
@@ -280,6 +290,6 @@ void agreement_begin(struct agreement *a, const char *lines, const struct roster
 
     a->is_undo = a->is_written = false;
     a->ballot = a->expected = a->seen = 0;
-    a->began_ms = a->reachable_ms = a->progress_ms = now_ms;
+    a->began_ms = a->answered_ms = a->reachable_ms = a->progress_ms = now_ms;
     ask_member(a, AGREEMENT_READING, NULL);
 }

@@ -29,7 +29,7 @@ struct agreement {
     json_t *request;
     struct problem problem; /* why the change has failed */
     bool is_undo;           /* The caller sets this if an unset is meant to bring back the previous value. */
-    bool is_written;        /* The member has stored the lines. */
+    bool is_written;        /* The member may have stored the lines. */
 
     enum agreement_phase phase;
     struct parameter_signer signer;
@@ -40,7 +40,7 @@ struct agreement {
     uint64_t ballot;
     uint64_t expected; /* the parameters_version() after our last request that stored anything */
     uint64_t seen;     /* the parameters_version() in the last answer */
-    long long began_ms, reachable_ms, progress_ms;
+    long long began_ms, answered_ms, reachable_ms, progress_ms;
 };
 
 /* `lines` were signed by `signer` on top of `base`.  If they are "", this only confirms that `base` has the latest settings. */

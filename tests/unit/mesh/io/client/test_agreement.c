@@ -31,6 +31,7 @@ static struct running {
     struct agreement agreement;
     bool is_running;
     int member, letter;
+    int unanswered; /* requests that are still to be lost */
 } commands[COMMANDS];
 static enum agreement_result results[LETTERS];
 static struct draw dice;
@@ -126,6 +127,7 @@ static void begin_command(struct running *c, int member, const char *name)
     const struct roster *roster = &folders[member].roster;
     c->is_running = true;
     c->member = member;
+    c->unanswered = 0;
     c->letter = n_letters++;
 
     snprintf(value, sizeof value, "%.40s%c", read_letters(member), 'a' + c->letter);
@@ -142,8 +144,14 @@ static bool step_commands(bool loses_answers)
         if (!c->is_running)
             continue;
 
-        json_auto_t *answer = answer_request(c->member, c->agreement.request);
-        bool is_lost = loses_answers && draw_below(&dice, 100) == 0;
+        if (loses_answers && draw_below(&dice, 100) == 0)
+            c->unanswered = 1 + (int)draw_below(&dice, 20);
+        bool is_lost = c->unanswered > 0;
+        c->unanswered -= is_lost;
+
+        json_auto_t *answer = NULL;
+        if (!is_lost || draw_below(&dice, 2) == 0)
+            answer = answer_request(c->member, c->agreement.request);
         results[c->letter] = agreement_step(&c->agreement, is_lost ? NULL : answer, now_ms);
         c->is_running = results[c->letter] <= AGREEMENT_WAIT;
         is_any_running = true;
@@ -236,6 +244,25 @@ START_TEST(simultaneous_plain_changes_succeed_with_a_bare_quorum)
 }
 END_TEST
 
+START_TEST(change_survives_a_reload_of_the_member)
+{
+    struct running *c = &commands[0];
+    flaw = FLAW_NONE;
+    open_members(1);
+
+    begin_command(c, DB1, NULL);
+    for (int tick = 0; tick < TICKS_MAX && !c->agreement.is_written; tick++) {
+        step_commands(false);
+        pass_time();
+    }
+    ck_assert(c->is_running);
+
+    c->unanswered = 3;
+    finish_commands();
+    ck_assert_int_eq(results[0], AGREEMENT_STORED);
+}
+END_TEST
+
 START_TEST(voter_without_its_state_confirms_nothing)
 {
     flaw = FLAW_NONE;
@@ -258,6 +285,7 @@ int main(void)
     tcase_add_test(tcase, no_result_is_false);
     tcase_add_loop_test(tcase, each_rule_is_needed, FLAW_NONE + 1, FLAWS);
     tcase_add_loop_test(tcase, simultaneous_plain_changes_succeed_with_a_bare_quorum, 0, 10);
+    tcase_add_test(tcase, change_survives_a_reload_of_the_member);
     tcase_add_test(tcase, voter_without_its_state_confirms_nothing);
     return suite_run(suite);
 }
