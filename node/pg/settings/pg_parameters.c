@@ -417,6 +417,8 @@ void pg_parameters_write(struct hand *h)
         h->parameters.told_us = told_us;
     bool refused = h->parameters.refused;
     pthread_mutex_unlock(&h->lock);
+    /* "restart --pending" acts on what the probe has last read, so the probe must not wait for its next turn. */
+    atomic_store(&h->parameters.late, true);
     hand_set_finding(h, PREFLIGHT_PARAMETER_REFUSED, refused);
     report_put_back(h);
 }
