@@ -142,7 +142,11 @@ for unit in "${units[@]}"; do
             for _ in $(seq 600); do alive "$unit" || break; sleep 0.1; done
             ! alive "$unit" || { echo "systemctl: $unit does not end" >&2; exit 1; }
             rm -f "/run/units/$unit" ;;
-        reload) kill -HUP "$(cat "/run/units/$unit")" ;;
+        reload)
+            case $unit in
+                pgmesh-node@*) pgmesh-guard --reload "$(cat "/run/units/$unit")" || exit ;;
+                *) kill -HUP "$(cat "/run/units/$unit")" ;;
+            esac ;;
         is-active | is-enabled) alive "$unit" || exit 3 ;;
         show) pgdg_environment "$unit" ;;
         daemon-reload | mask | unmask) ;;

@@ -13,7 +13,8 @@ begin_with_db1 2
 
 has_rows() { [ "$(sql "$1" 'SELECT count(*) FROM ledger' app 2>/dev/null)" = "$2" ]; } # name, number
 is_writable() { [ "$(sql "$1" 'SELECT pg_is_in_recovery()' 2>/dev/null)" = f ]; }      # name
-is_alone_in_set() { sql db1 'SHOW synchronous_standby_names' | grep -v db3 | grep -q db2; }
+# PostgreSQL's setting changes before the cluster state does, and a failover in between would need the seal of db3.
+is_alone_in_set() { [ "$(field db2 '.joint == null and .sync.members == ["db2"]')" = true ]; }
 
 stop db3
 rm "$work/db3/data/standby.signal"
