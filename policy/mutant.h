@@ -129,6 +129,16 @@
     X(GRANT_UNSETTLED, "L28", "a voter states a grant that only its stored or only its pending vote allows") \
     X(PENDING_ANNOUNCED, "L29", "a heartbeat announces a generation that is not on disk yet") \
     X(UNSTORED_VOTE_COUNTS, "L30", "a voter counts its own acceptance before it is on disk") \
+    X(LOG_UNSEALED, "I2", "a takeover needs no seal of a listed witness") \
+    X(LOG_APPENDS_SEALED, "I2", "a witness goes on appending after its seal") \
+    X(LOG_SEALS_SHORT, "I2", "a damaged log seals at the position that it can read") \
+    X(LOG_TRIMMED_EARLY, "L32", "the log is trimmed beyond what its base has flushed") \
+    X(LOG_GAP, "L32", "the log takes a piece that does not continue it") \
+    X(LOG_ROLLED_BACK, "I2", "a log that was lost or rolled back counts under its old id") \
+    X(LOG_WITHOUT_BASE, "L32", "the witness stands in although nothing could replay its log") \
+    X(ABSENT_WITNESS_KEPT, "L33", "a witness that is absent or sick stays in the sync set") \
+    X(LOG_RESTARTS_AT_FORK, "L32", "a primary that is elected again begins the log at its fork") \
+    X(LOG_APPLIES_EARLY, "L34", "the sender reports WAL as applied while a standby is listed") \
     X(FORMER_DATA_SERVED, "L22", "a directory from before an upgrade keeps its id and stays in use")
 
 enum mutant {

@@ -79,6 +79,25 @@ const struct sync_member *sync_set_find(const struct sync_set *s, member_id id)
     return NULL;
 }
 
+member_id record_find_witness(const struct record *r)
+{
+    for (int k = 0; k < 2; k++)
+        for (unsigned i = 0; i < r->sync[k].n && i < SYNC_MAX; i++)
+            if (dir_is_log(r->sync[k].m[i].dir))
+                return r->sync[k].m[i].id;
+    return MEMBER_NONE;
+}
+
+bool record_lists(const struct record *r, member_id id, dir_id dir)
+{
+    for (int k = 0; k <= (r->joint ? 1 : 0); k++) {
+        const struct sync_member *m = sync_set_find(&r->sync[k], id);
+        if (m && m->dir == dir)
+            return true;
+    }
+    return false;
+}
+
 bool sync_set_equal(const struct sync_set *a, const struct sync_set *b)
 {
     if (a->k != b->k || a->n != b->n)

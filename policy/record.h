@@ -33,6 +33,13 @@ struct sync_set {
     struct sync_member m[SYNC_MAX]; /* ascending by id */
 };
 
+/* The upper half of the id under which a set lists a witness log.  No data directory is given such an id. */
+enum { DIR_LOG_TAG = 0x77616c21 };
+static inline bool dir_is_log(dir_id dir)
+{
+    return dir >> 32 == DIR_LOG_TAG;
+}
+
 struct history_row {
     uint32_t timeline;
     lsn_t switch_lsn; /* where this timeline began; 0 for the first */
@@ -93,6 +100,10 @@ const struct voter *record_voter(const struct record *r, member_id id);
 /* Its position, or -1. */
 int record_voter_index(const struct record *r, member_id id);
 bool record_is_database(const struct record *r, member_id id);
+/* Returns the witness whose log a sync set lists, or MEMBER_NONE.  A record lists at most one. */
+member_id record_find_witness(const struct record *r);
+/* Tells whether a set that counts lists this member with this directory or log. */
+bool record_lists(const struct record *r, member_id id, dir_id dir);
 /* A pause with this reason never ends, and no term follows it: the primary may be serving without pgmesh.  It is a reason and not
  * a field, so that members of every version can store the record. */
 #define PAUSE_PERMANENT "permanently, because the primary leaves pgmesh"

@@ -348,6 +348,7 @@ void core_step(struct core *c, const struct event *e, struct effects *out)
     case EVENT_RELOAD_REFUSED: c->reload_refused = true; break;
     case EVENT_STORED: on_stored(c, e->stored); break;
     case EVENT_DISKS: c->disks = *e->disks; break;
+    case EVENT_LOG: break;
     case EVENT_FAREWELL: c->has_said_farewell = c->speech.beat_now = true; break;
     case EVENT_STEP: on_step(c, &e->search, e->bytes, e->len); break;
     }

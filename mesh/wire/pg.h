@@ -13,6 +13,7 @@
 #include "mesh/wire/commit_library.h"
 #include "mesh/wire/connect_test.h"
 #include "mesh/wire/finding.h"
+#include "mesh/wire/log_news.h"
 #include "mesh/wire/parameter_result.h"
 #include "policy/instant.h"
 #include "policy/record.h"
@@ -156,8 +157,9 @@ struct pg_goal {
     instant copy_turn;    /* CLONE: an idle primary is copied no sooner; never: at once */
     member_id remote[DATABASES_MAX]; /* CLONE: the databases in other regions, which are copied last */
     lsn_t certified;      /* PROMOTE, and SEAL of the same directory: where the record has `timeline` begin */
-    member_id fetch_from; /* SEAL: another sealed standby, whose WAL is copied up to fetch_to */
+    member_id fetch_from; /* SEAL: another sealed standby or a witness, whose WAL is copied up to fetch_to */
     lsn_t fetch_to;
+    uint32_t fetch_timeline; /* of fetch_to */
     struct pg_lineage lineage; /* a standby's */
     bool may_follow;           /* The cluster is new and has begun, so a foreign primary may be copied. */
     bool cutover_with_loss;    /* The order below holds without proof, too. */
@@ -250,6 +252,8 @@ struct pg_sample {
     lsn_t sync_lsn; /* at which it came into force */
     uint32_t commit_wait_ms; /* how long the oldest commit has been seen waiting for a standby */
     lsn_t commit_wait_lsn;   /* a standby that has flushed this far does not hold it up */
+    uint32_t flush_wait_ms;  /* how long no listed standby has flushed more although it lacks WAL; not while frozen */
+    struct sender_report sender; /* While it streams, it also has a row in `standbys`. */
     uint32_t timeline, timeline_max;
     lsn_t lsn, replay_lsn;
     lsn_t wal_end;             /* where the files in pg_wal ended when the server was last stopped; 0: not known */
@@ -310,6 +314,9 @@ struct pg_sample {
     uint64_t archived_s;    /* The archive has every commit before this Unix time; 0: not known. */
     uint32_t archive_age_s; /* the age of the oldest commit that it lacks; 0: there is none */
     uint8_t gap_cause;      /* enum gap_cause */
+    lsn_t archived_lsn;      /* The archive has the WAL before this position; 0: not known. */
+    bool archive_unverified; /* It may lack WAL of an earlier primary. */
+    lsn_t backup_reach;      /* A good backup and the archive lead up to here, and pg_wal has the rest; 0: they do not. */
     char archive_lacks[2][PG_SEGMENT_SIZE]; /* first and last segment that is missing in the archive; "" */
     uint8_t n_standbys;
     struct pg_standby standbys[DATABASES_MAX];

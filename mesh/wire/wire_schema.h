@@ -132,6 +132,17 @@
     X(NUM, attempt) X(NUM, exit_status) X(PART, backup_success, success) \
     X(LATER, success_timeline) X(LATER, success_lsn) X(LATER, success_term) X(LATER, success_system_id) \
     X(LATER, verdict) X(LATER, tested) X(REST, )
+/* This list is flat, because older versions skip values only down to REST_DEPTH. */
+#define LOG_NEWS(X) \
+    X(NUM, witness) X(NUM, dir) X(NUM, report.state.id) \
+    X(NUM, report.state.begin.term) X(NUM, report.state.begin.timeline) X(NUM, report.state.begin.lsn) \
+    X(NUM, report.state.end.term) X(NUM, report.state.end.timeline) X(NUM, report.state.end.lsn) \
+    X(NUM, report.state.complete.term) X(NUM, report.state.complete.timeline) X(NUM, report.state.complete.lsn) \
+    X(NUM, report.state.used_bytes) X(NUM, report.state.size_bytes) X(FLAG, report.state.is_damaged) \
+    X(NUM, report.base.term) X(NUM, report.base.member) X(NUM, report.base.dir) \
+    X(NUM, report.base.at.term) X(NUM, report.base.at.timeline) X(NUM, report.base.at.lsn) \
+    X(FLAG, report.is_full) X(NUM, report.disk_ms) X(NUM, report.bytes_per_s) X(TEXT, report.error) \
+    X(FLAG, sends) X(FLAG, stands_in) X(NUM, obstacle) X(REST, )
 #define HEARTBEAT(X) \
     X(PART, ballot, decided) X(PART, ballot, accepted) X(PART, ballot, promised) X(PART, ballot, sealed_for) \
     X(NUM, decided_term) X(NUM, accepted_term) X(FLAG, votes) X(FLAG, lost) X(NUM, request_term) X(NUM, request_ms) \
@@ -173,6 +184,7 @@
     X(ROWS, connect_failure, connect_failures) \
     X(LATER, trial_asked) X(LATER, trial_answered) X(WORDS, trial_error) \
     X(LATER, archived_s) X(LATER, archive_age_s) X(LATER, gap_cause) X(LATER, warm) \
+    X(ROWS, log_news, log) \
     X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
@@ -261,6 +273,7 @@
     X(connect_failure, struct connect_failure, CONNECT_FAILURE) \
     X(backup_success, struct backup_success, BACKUP_SUCCESS) \
     X(backup_run, struct backup_run, BACKUP_RUN) \
+    NESTED(log_news, struct log_news, LOG_NEWS) \
     NESTED(heartbeat_6, struct heartbeat, HEARTBEAT_6) \
     X(heartbeat, struct heartbeat, HEARTBEAT) \
     X(prepare, struct prepare, PREPARE) \

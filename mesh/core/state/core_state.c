@@ -149,6 +149,8 @@ static bool is_independent(enum effect_kind kind)
     case EFFECT_LEASE:
     case EFFECT_STAY_FROZEN:
     case EFFECT_STEP_FIND:
+    case EFFECT_SENDER:
+    case EFFECT_PERMIT:
     case EFFECT_ROUTE:
     case EFFECT_DECIDED:
     case EFFECT_EVENT:

@@ -34,6 +34,9 @@
  *   caveats.c    what is in doubt about the latest failovers                             (caveats)
  *   risks.c      keeps both across restarts                                              (caveats.stored)
  *   syncset.c    upkeep of the sync set                                                  (upkeep)
+ *   log_keeping.c a witness: who may write to its log                                    (log_keeping, log_news)
+ *   log_base.c   the primary: what could replay that log                                 (log_bases)
+ *   standing_in.c the primary: when the witness stands in                                (standing_in, log_news)
  *   right.c      who may order what                                                      (reads only)
  *   pending.c    orders that wait for a second person                                    (pending)
  *   forwarded.c  commands that another member executes                                   (forwarded)
@@ -397,6 +400,27 @@ struct sealing {
     enum pg_replay answered_replay;
 };
 
+struct log_keeping {
+    struct log_permit permit; /* the last one given */
+    uint64_t closed_at;       /* the number of the permit that last took the log from its writer */
+};
+
+struct log_bases {
+    struct log_base standby; /* the directory that is known to have the most of our WAL */
+    bool is_recalled;        /* Nothing more is to be learned from the witness about the time before our start. */
+};
+
+struct standing_in {
+    struct sender_order order; /* the last one given */
+    uint64_t runs;
+    struct log_base base;
+    enum log_obstacle obstacle;
+    bool lacks_standby, is_told;
+    instant needed, began; /* when the sender was last needed, and when its run began */
+    instant fit, unfit;    /* when the witness was last fit to be listed, and last not */
+    instant slow;          /* when it last held up a commit */
+};
+
 /* For people alone. */
 enum { OPINION_NONE = -1, OPINION_QUARANTINE = -2 };
 struct notice {
@@ -472,6 +496,10 @@ struct core {
     struct tending tending;
     struct departure departure;
     struct sealing sealing;
+    struct log_keeping log_keeping;
+    struct log_bases log_bases;
+    struct standing_in standing_in;
+    struct log_news_list log_news; /* for our heartbeats */
     struct failover failover;
     struct cutover_order cutover;
     struct executed executed;

@@ -154,7 +154,7 @@ struct disk_report {
 };
 
 enum event_kind { EVENT_TICK, EVENT_PACKET, EVENT_SAMPLE, EVENT_ROSTER, EVENT_HOSTS, EVENT_ADDRESSES, EVENT_BACKUPS, EVENT_STEP, EVENT_DEPARTURE,
-                  EVENT_RELOAD_REFUSED, EVENT_STORED, EVENT_DISKS, EVENT_FAREWELL /* the last step before the process ends */ };
+                  EVENT_RELOAD_REFUSED, EVENT_STORED, EVENT_DISKS, EVENT_LOG, EVENT_FAREWELL /* the last step before the process ends */ };
 struct event {
     enum event_kind kind;
     instant now;
@@ -171,6 +171,7 @@ struct event {
     const struct backup_runs *backups; /* BACKUPS: the ledger of each enum backup_kind */
     const struct vote_summary *stored; /* STORED: of the STORE that is on disk now */
     const struct disk_report *disks;   /* DISKS */
+    const struct log_report *log;      /* LOG: only on a witness that keeps WAL */
     struct step_search search;        /* STEP: what EFFECT_STEP_FIND asked for; `bytes` is what was found, NULL: nothing */
 };
 
@@ -188,6 +189,8 @@ enum effect_kind {
     EFFECT_STAY_FROZEN, /* the guard is not to kill the frozen primary of `term` before `until` */
     EFFECT_GOAL,    /* `goal` for the hand on PostgreSQL */
     EFFECT_SYNC,    /* `sync` for the hand */
+    EFFECT_SENDER,  /* `sender` for the hand */
+    EFFECT_PERMIT,  /* `permit` for the witness log */
     EFFECT_ROUTE,   /* `route`: where applications should go */
     EFFECT_DECIDED, /* `bytes`: a certificate (wire "decided") for the journal; `term` its term */
     EFFECT_EVENT,   /* `event`, and its stable `name`; for logs and the history.  Of an order
@@ -237,6 +240,8 @@ struct effect {
         struct emitted_event event;
         struct stored_risks risks;
         struct vote_summary vote;
+        struct sender_order sender;
+        struct log_permit permit;
     };
 };
 enum { EFFECTS_MAX = 96, EFFECTS_ARENA = 512 * 1024 };

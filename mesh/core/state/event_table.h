@@ -215,6 +215,18 @@
     X(STANDBY_SLOW, "+standby-slow", WARNING, "member waited_ms", \
       "A standby delayed a commit for twice standby_timeout. It stops being synchronous until it keeps up.", \
       "standby {member} has delayed a commit for {waited_ms} ms, and will be asynchronous until it keeps up") \
+    X(WITNESS_STANDS_IN, "+witness-stands-in", WARNING, "member", \
+      "The witness keeps the second copy of new commits, in place of a standby.", \
+      "witness {member} now keeps the second copy of each commit") \
+    X(WITNESS_RELIEVED, "-witness-stands-in", INFO, "member reason", \
+      "The witness no longer receives WAL.", \
+      "witness {member} no longer receives WAL, because {reason}") \
+    X(LOG_AWAITED, "+log-awaited", INFO, "member", \
+      "A failover waits until a standby has copied the last commits from the witness.", \
+      "witness {member} has the last commits; the failover continues when a standby has copied them") \
+    X(LOG_OUT_OF_REACH, "+operator-needed", WARNING, "member primary", \
+      "Only the witness has the last commits, and this server cannot replay its log.", \
+      "witness {member} has commits that this server cannot replay; bring {primary} back, or restore from a backup and the witness log") \
     X(SYNC_EMPTY, "+sync-empty", WARNING, "", \
       "No synchronous standby is left, so no automatic failover is possible.", \
       "no synchronous standby is left: automatic failover is not possible") \

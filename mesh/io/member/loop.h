@@ -29,6 +29,8 @@ struct loop_hand {
     void (*goal)(void *arg, const struct pg_goal *goal);
     void (*roster)(void *arg); /* the folder's cluster has more members, or revoked ones */
     void (*sync)(void *arg, const struct pg_sync_order *order);
+    void (*sender)(void *arg, const struct sender_order *order);
+    void (*permit)(void *arg, const struct log_permit *permit);
     void (*route)(void *arg, const struct routing *route);
     void (*taken)(void *arg, const struct pg_sample *sample, bool may_scrub, uint16_t warm_list); /* after all effects of that sample */
     /* These two may block.  A worker calls them, one at a time, and a call can outlast loop_run(). */

@@ -215,6 +215,14 @@ static void perform_effect(struct station *s, const struct effect *e, instant no
         if (good && h->sync)
             h->sync(h->arg, &e->sync);
         break;
+    case EFFECT_SENDER:
+        if (good && h->sender)
+            h->sender(h->arg, &e->sender);
+        break;
+    case EFFECT_PERMIT:
+        if (good && h->permit)
+            h->permit(h->arg, &e->permit);
+        break;
     case EFFECT_ROSTER:
         if (good)
             roster_effect(s, e);

@@ -1,0 +1,137 @@
+/* log_view.c: see log_view.h. */
+#include "mesh/core/state/log_view.h"
+
+#include "mesh/core/state/members.h"
+
+static const struct {
+    const char *name, *clause;
+} obstacles[] = {
+    [LOG_USABLE] = {"none", "it is not needed"},
+    [LOG_UNWANTED] = {"unwanted", "the cluster's settings exclude it"},
+    [LOG_ABSENT] = {"absent", "it is unreachable or no longer keeps WAL"},
+    [LOG_NO_VOTE] = {"no_vote", "it cannot vote"},
+    [LOG_SICK] = {"sick", "one of its disks is slow or has failed"},
+    [LOG_OLD_MEMBER] = {"old_member", "a database server runs an older pgmesh version"},
+    [LOG_FULL] = {"full", "its log is full"},
+    [LOG_SLOW] = {"slow", "it has delayed a commit for too long"},
+    [LOG_SENDER_FAILS] = {"sender_fails", "the primary cannot send WAL to it"},
+    [LOG_NO_BASE] = {"no_base", "no standby or backup could replay its log"},
+    [LOG_ABANDONED] = {"abandoned", "its log holds commits that a forced failover gave up"},
+};
+
+const char *log_view_name_obstacle(enum log_obstacle obstacle)
+{
+    return obstacle <= LOG_ABANDONED ? obstacles[obstacle].name : "unknown";
+}
+
+const char *log_view_explain_obstacle(enum log_obstacle obstacle)
+{
+    return obstacle <= LOG_ABANDONED ? obstacles[obstacle].clause : "a newer pgmesh version excludes it";
+}
+
+const struct log_news *log_view_find_news(const struct core *c, member_id id)
+{
+    int i = member_index(c, id);
+    if (i < 0)
+        return NULL;
+
+    const struct log_news_list *list = i == c->self_index ? &c->log_news : &c->peers[i].beat.log;
+    return list->n > 0 ? &list->of[0] : NULL;
+}
+
+static bool is_reachable(const struct core *c, member_id id)
+{
+    int i = member_index(c, id);
+    return i == c->self_index || (i >= 0 && peer_fresh(c, i, span_ms(c->set.lease_ms)));
+}
+
+member_id log_view_find_witness(const struct core *c)
+{
+    member_id found = record_find_witness(decided(c));
+    if (found != MEMBER_NONE)
+        return found;
+
+    for (int i = 0; i < c->n_members; i++) {
+        const struct member *m = &c->members[i];
+        const struct log_news *news = m->role == ROLE_WITNESS ? log_view_find_news(c, m->id) : NULL;
+        if (news == NULL || m->revoked)
+            continue;
+        if (news->dir != 0 && is_reachable(c, m->id))
+            return m->id;
+        found = m->id;
+    }
+    return found;
+}
+
+bool log_view_predict_seal(const struct core *c, struct sealed *seal)
+{
+    member_id witness = record_find_witness(decided(c));
+    const struct log_news *news = log_view_find_news(c, witness);
+    if (news == NULL || !is_reachable(c, witness) || !record_lists(decided(c), witness, news->dir))
+        return false;
+
+    struct wal_position end = witness_log_find_seal(&news->report.state, decided(c));
+    *seal = (struct sealed){
+        .id = witness, .dir = news->dir, .wal_term = end.term, .timeline = end.timeline, .lsn = end.lsn};
+    return true;
+}
+
+static bool can_replay(const struct core *c, const struct wal_log_state *log, struct wal_position from)
+{
+    struct wal_position seal = witness_log_find_seal(log, decided(c));
+    if (wal_position_cmp(from, seal) >= 0)
+        return true;
+    return !log->is_damaged && from.lsn >= log->begin.lsn && wal_position_cmp(log->end, seal) >= 0;
+}
+
+bool log_view_is_within_reach(const struct core *c, const struct pg_report *g)
+{
+    const struct log_news *news = log_view_find_news(c, record_find_witness(decided(c)));
+    if (news == NULL || lineage_join(decided(c), g->timeline, g->lsn) != JOIN_FOLLOW)
+        return false;
+
+    /* The log is trimmed by what the base has flushed, which can be more than its last heartbeat says. */
+    struct wal_position from = {g->wal_term, g->timeline, g->lsn};
+    if (g->dir == news->report.base.dir && from.lsn < news->report.state.begin.lsn)
+        from = news->report.state.begin;
+    return can_replay(c, &news->report.state, from);
+}
+
+bool log_view_describe(const struct core *c, struct log_status *status)
+{
+    const struct record *r = decided(c);
+    member_id witness = log_view_find_witness(c);
+    if (witness == MEMBER_NONE)
+        return false;
+
+    const struct log_news *log = log_view_find_news(c, witness);
+    *status = (struct log_status){.witness = witness,
+                                  .is_listed = record_find_witness(r) == witness,
+                                  .is_reachable = log != NULL && is_reachable(c, witness),
+                                  .sender_error = ""};
+    if (log != NULL) {
+        status->report = log->report;
+        status->base = log->report.base;
+    }
+
+    const struct log_news *primary = log_view_find_news(c, r->primary);
+    if (!is_reachable(c, r->primary)) {
+        status->obstacle = status->is_reachable ? LOG_USABLE : LOG_ABSENT;
+    } else if (primary == NULL) {
+        status->obstacle = LOG_OLD_MEMBER;
+    } else {
+        status->stands_in = primary->stands_in;
+        status->obstacle = primary->obstacle;
+        status->sender_error = primary->report.error;
+        status->base = primary->report.base;
+    }
+
+    const struct pg_report base = {.dir = status->base.dir,
+                                   .wal_term = status->base.at.term,
+                                   .timeline = status->base.at.timeline,
+                                   .lsn = status->base.at.lsn};
+    struct sealed seal;
+    status->allows_failover = status->base.member != MEMBER_NONE && status->base.term == r->term &&
+                              log_view_predict_seal(c, &seal) && log_view_is_within_reach(c, &base);
+    return true;
+}

@@ -1,0 +1,33 @@
+/* log_view.h: what any member knows about the witness log, from its record and the heartbeats. */
+#ifndef PGMESH_MESH_CORE_STATE_LOG_VIEW_H
+#define PGMESH_MESH_CORE_STATE_LOG_VIEW_H
+
+#include "mesh/core/state/core_state.h"
+
+struct log_status {
+    member_id witness;
+    bool is_listed;    /* A failover needs its seal. */
+    bool is_reachable; /* Otherwise `report` is the last that was heard. */
+    bool stands_in;
+    enum log_obstacle obstacle;
+    const char *sender_error;
+    struct log_report report;
+    struct log_base base;
+    bool allows_failover; /* The base is a standby that could replay the log.  A backup needs a restore. */
+};
+
+/* Returns the last news of that member, which may be this one, or NULL if it has sent none. */
+const struct log_news *log_view_find_news(const struct core *c, member_id id);
+/* Returns the witness that the record lists, or else one that offers a log, or MEMBER_NONE. */
+member_id log_view_find_witness(const struct core *c);
+/* Stores the seal that the listed witness would give now.  Returns false if none is to be expected. */
+bool log_view_predict_seal(const struct core *c, struct sealed *seal);
+/* Tells whether a server with this report has all that the listed log has acknowledged, or could copy the rest. */
+bool log_view_is_within_reach(const struct core *c, const struct pg_report *g);
+/* Returns false if no witness keeps WAL. */
+bool log_view_describe(const struct core *c, struct log_status *status);
+const char *log_view_name_obstacle(enum log_obstacle obstacle);
+/* Returns a clause that can follow "the witness cannot stand in, because". */
+const char *log_view_explain_obstacle(enum log_obstacle obstacle);
+
+#endif
