@@ -28,6 +28,8 @@ struct wal_access {
 struct address_book;
 
 void wal_access_list_readers(struct wal_readers *readers, const struct cluster *cluster);
+/* Returns the position of that key, or -1. */
+int wal_access_find_reader(const struct wal_readers *readers, const uint8_t key[static KEY_SIZE]);
 /* Does no I/O.  `book` may be NULL; host names are then resolved when connecting.  Two results can be compared
  * with memcmp(). */
 bool wal_access_fill(struct wal_access *access, const struct cluster *cluster,

@@ -11,18 +11,6 @@
 
 enum { WAL_WINDOW = 256 * 1024 }; /* unacknowledged WAL, limited because the lease shares its link */
 
-/* These numbers are sent by the witness. */
-enum wal_failure {
-    WAL_FAILURE_NONE,
-    WAL_FAILURE_LINK,    /* no connection or answer, or a key was refused */
-    WAL_FAILURE_REFUSED, /* the log is sealed, has another id, or does not know this primary and term */
-    WAL_FAILURE_GAP, /* the piece does not continue the log, or the log begins after the wanted position */
-    WAL_FAILURE_FULL,
-    WAL_FAILURE_DISK,
-    WAL_FAILURE_DAMAGED, /* a piece is unreadable or not authentic */
-    WAL_FAILURE_KEY,     /* the WAL was not encrypted for our key */
-};
-
 struct wal_client;
 
 /* Connects, and fetches the log's state.  `access` is copied, and `cancel_fd` may be -1. */

@@ -17,6 +17,23 @@ struct wal_piece {
     const uint8_t *bytes;
 };
 
+/* These numbers are sent by the witness. */
+enum wal_failure {
+    WAL_FAILURE_NONE,
+    WAL_FAILURE_LINK,    /* no connection or answer, or a key was refused */
+    WAL_FAILURE_REFUSED, /* the log is sealed, has another id, or does not know this primary and term */
+    WAL_FAILURE_GAP,     /* the piece does not continue the log, or was trimmed before it could be read */
+    WAL_FAILURE_FULL,
+    WAL_FAILURE_DISK,
+    WAL_FAILURE_DAMAGED, /* a piece is unreadable or not authentic */
+    WAL_FAILURE_KEY,     /* the WAL was not encrypted for our key */
+};
+
+static inline struct wal_position wal_piece_get_end(const struct wal_piece *piece)
+{
+    return (struct wal_position){piece->from.term, piece->from.timeline, piece->to};
+}
+
 /* The log's port follows from the mesh port, so that a restore finds it with the cluster file alone. */
 static inline uint16_t wal_log_port(uint16_t mesh_port)
 {
