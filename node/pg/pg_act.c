@@ -168,7 +168,8 @@ static void idle(struct hand *h, enum pg_state state)
         pg_slots_named_keep(h);
         pg_retain_wal_of_leaf(h);
         pg_contents_check(h);
-        hand_set_finding(h, PREFLIGHT_OLD_DATA_KEPT, pg_old_data_has_unmarked(h));
+        hand_set_finding(h, PREFLIGHT_OLD_DATA_KEPT,
+                         pg_old_data_has_unmarked(h, hand_has_finding(h, PREFLIGHT_OLD_DATA_KEPT)));
         hand_set_finding(h, PREFLIGHT_RESTORED_COPY, !pg_restore_beside_check(h, NULL));
         pg_upgrade_bundle_expire(h);
         if (state == STATE_RECOVERY)

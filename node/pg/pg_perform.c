@@ -239,7 +239,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     pg_parameters_start(h, &s);
     pg_standby_limits_of_standby(h, &s);
     if (s.upstream && !pg_slots_leave(h))
-        return hand_fail(h, "could not drop a logical replication slot");
+        return hand_fail(h, "could not read or drop a replication slot");
     pg_archive_timeline_set_aside(h);
     pg_promote_clean_history(h);
     if (!sealed) {

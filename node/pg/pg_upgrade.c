@@ -386,7 +386,10 @@ static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const str
     struct pg_control control;
     if (!pg_process_control_of(h, c->fresh, &control, err))
         return false;
-    struct pg_upgrade_end end = pg_upgrade_end_read(h, n->system_id);
+    struct pg_upgrade_end end;
+    if (!pg_upgrade_end_read(h, n->system_id, &end, err))
+        return false;
+
     snprintf(path, sizeof path, "%s/standby.signal", c->fresh);
     unlink(path);
     /* Crash recovery stays on pg_control's timeline, but a killed standby may have WAL of a later one. */
@@ -420,7 +423,10 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
                     const struct pg_control *stopped, struct pg_run *run, struct problem *err)
 {
     struct pg_control kept;
-    struct pg_upgrade_end end = pg_upgrade_end_read(h, n->system_id);
+    struct pg_upgrade_end end;
+    if (!pg_upgrade_end_read(h, n->system_id, &end, err))
+        return false;
+
     if ((rmdir(c->fresh) < 0 && errno != ENOENT) || !pg_dir_mark(c, n->kept) ||
         rename(n->kept, c->fresh) < 0 || !pg_dir_sync_parent(c->fresh) ||
         !pg_process_control_of(h, c->fresh, &kept, err))

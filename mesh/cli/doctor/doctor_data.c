@@ -1,5 +1,6 @@
 /* doctor_data.c: what pgmesh keeps beside the data directory. */
 #include <dirent.h>
+#include <errno.h>
 #include <fnmatch.h>
 #include <ftw.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 #include <sys/statvfs.h>
 
 #include "mesh/cli/init/adopt_find.h"
+#include "mesh/io/util/listing.h"
 #include "mesh/cli/doctor/doctor.h"
 
 static unsigned long long bytes_seen; /* nftw takes no argument along */
@@ -108,10 +110,13 @@ void doctor_kept(struct doctor *d)
     memcpy(parent, d->config.data_dir, n);
     strcpy(parent + n, n == 0 ? "/" : "");
     bool tight = statvfs(parent, &room) == 0 && room.f_bavail < room.f_blocks / 100 * 15;
-    DIR *dir = opendir(parent);
-    for (struct dirent *e; dir != NULL && (e = readdir(dir)) != NULL;)
-        if (strncmp(e->d_name, name, length) == 0 && file_path(path, parent, e->d_name))
-            tell_kept(d, path, e->d_name + length, tight);
-    if (dir != NULL)
-        closedir(dir);
+
+    struct listing siblings = listing_open(parent, "");
+    for (const char *entry; (entry = listing_next(&siblings)) != NULL;)
+        if (strncmp(entry, name, length) == 0 && file_path(path, parent, entry))
+            tell_kept(d, path, entry + length, tight);
+    if (!listing_close(&siblings))
+        doctor_say(d, "disk", FINDING_NOTE,
+                   text("could not look for old copies of the data in %s: %s", parent, strerror(errno)),
+                   "Run this command as a user who can read that directory.");
 }

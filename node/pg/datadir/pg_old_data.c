@@ -10,6 +10,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
 
@@ -55,22 +56,25 @@ static bool is_kept_name(const char *name, const char *data)
     return !rest[0] || (rest[0] == '.' && rest[1] && !rest[1 + strspn(rest + 1, "0123456789")]);
 }
 
-bool pg_old_data_has_unmarked(struct hand *h)
+bool pg_old_data_has_unmarked(struct hand *h, bool last_answer)
 {
     char path[PG_DIR_PATH];
     bool found = false;
     char *parent = realpath(h->config->data_dir, NULL);
     char *slash = parent ? strrchr(parent, '/') : NULL;
-    if (slash)
-        *slash = '\0';
-    DIR *dir = slash ? opendir(parent[0] ? parent : "/") : NULL;
-    for (struct dirent *d; dir && !found && (d = readdir(dir));) {
-        snprintf(path, sizeof path, "%s/" MARK, d->d_name);
-        found = is_kept_name(d->d_name, slash + 1) && faccessat(dirfd(dir), path, F_OK, 0) < 0;
+    if (!slash) {
+        free(parent);
+        return last_answer;
     }
-    file_close_directory(dir);
+    *slash = '\0';
+
+    struct listing siblings = listing_open(parent, "");
+    for (const char *name; !found && (name = listing_next(&siblings));) {
+        snprintf(path, sizeof path, "%s/" MARK, name);
+        found = is_kept_name(name, slash + 1) && faccessat(dirfd(siblings.dir), path, F_OK, 0) < 0;
+    }
     free(parent);
-    return found;
+    return listing_close(&siblings) ? found : last_answer;
 }
 
 bool pg_old_data_find(struct hand *h, enum pg_old_data_kind kind, char path[static PG_DIR_PATH],

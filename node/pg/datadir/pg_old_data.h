@@ -15,8 +15,9 @@ struct json_t;
 bool pg_old_data_mark(struct hand *h, uint64_t next) __attribute__((warn_unused_result));
 /* Removes the "replaced" mark from the current data directory, which still has it after a rollback. */
 void pg_old_data_unmark(struct hand *h);
-/* Tells whether there is a DATA.old without that mark.  Nobody asked for it, so the operator must be told. */
-bool pg_old_data_has_unmarked(struct hand *h);
+/* Tells whether there is a DATA.old without that mark.  Nobody asked for it, so the operator must be told.
+ * Returns `last_answer` if that cannot be determined. */
+bool pg_old_data_has_unmarked(struct hand *h, bool last_answer);
 
 enum pg_old_data_kind { PG_OLD_DATA_ANY, PG_OLD_DATA_UPGRADE, PG_OLD_DATA_RESTORE };
 /* Finds the newest directory on this host that the current data have replaced, and returns its path and system

@@ -1,6 +1,7 @@
 #include "node/pg/datadir/pg_slot_file.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -8,7 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/util/file.h"
 #include "mesh/io/util/file_tree.h"
 
 /* The start of pg_replslot/NAME/state: ReplicationSlotOnDisk in PostgreSQL's slot.c, versions 15 to 18. */
@@ -29,32 +29,47 @@ static bool is_name(const char *name)
     return name[0] != '.' && n < PG_SLOT_NAME_SIZE && (n <= 4 || strcmp(name + n - 4, ".tmp") != 0);
 }
 
-bool pg_slot_file_read(int slots, const char *name, struct pg_slot_file *out)
+/* Returns 0 or an error number. */
+static int read_state(int slots, const char *name, struct pg_slot_file *out)
 {
     char path[PG_SLOT_NAME_SIZE + 16];
     struct layout s = {0};
-    if (!is_name(name))
-        return false;
     snprintf(path, sizeof path, "%.*s/state", PG_SLOT_NAME_SIZE - 1, name);
     int fd = openat(slots, path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    bool whole = fd >= 0 && read(fd, &s, sizeof s) >= (ssize_t)offsetof(struct layout, positions);
+    ssize_t n = fd < 0 ? -1 : read(fd, &s, sizeof s);
     file_close(fd);
+
     *out = (struct pg_slot_file){
         .logical = s.database != 0, .copied = s.copied != 0, .lasts = s.persistency == 0};
-    return whole;
+    if (n < 0)
+        return errno;
+    return n < (ssize_t)offsetof(struct layout, positions) ? ENODATA : 0;
 }
 
-struct pg_slot_files pg_slot_files_count(const char *data_dir)
+const char *pg_slot_file_next(struct listing *slots, struct pg_slot_file *out)
 {
-    char path[FILE_PATH_SIZE];
-    struct pg_slot_files n = {0};
+    for (const char *name; (name = listing_next(slots));) {
+        int error = is_name(name) ? read_state(dirfd(slots->dir), name, out) : ENOENT;
+        if (error == 0)
+            return name;
+
+        /* A slot can be dropped at any moment, and PostgreSQL ignores stray files. */
+        if (error != ENOENT && error != ENOTDIR)
+            slots->error = error;
+    }
+    return NULL;
+}
+
+bool pg_slot_files_count(const char *data_dir, struct pg_slot_files *n, struct problem *err)
+{
     struct pg_slot_file s;
-    DIR *dir = file_path(path, data_dir, "pg_replslot") ? opendir(path) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (pg_slot_file_read(dirfd(dir), d->d_name, &s) && s.lasts) {
-            n.all++;
-            n.logical += s.logical;
-        }
-    file_close_directory(dir);
-    return n;
+    struct listing slots = listing_open(data_dir, "pg_replslot");
+
+    *n = (struct pg_slot_files){0};
+    while (pg_slot_file_next(&slots, &s)) {
+        n->all += s.lasts;
+        n->logical += s.lasts && s.logical;
+    }
+    return listing_close(&slots) ||
+           problem_fact(err, "could not read the slots in \"%s/pg_replslot\": %s", data_dir, strerror(errno));
 }

@@ -33,7 +33,7 @@ static bool history_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32
 void pg_promote_clean_history(struct hand *h)
 {
     char path[FILE_PATH_SIZE];
-    for (uint32_t top; (top = pg_process_timeline_max(h)) > 0;) {
+    for (uint32_t top; pg_process_timeline_max(h, &top) && top > 0;) {
         if (!history_path(h, path, top) || !wal_is_filler(h->config->data_dir, top) || unlink(path) < 0)
             return;
         /* A later placeholder of that name must not inherit the mark. */
@@ -99,7 +99,9 @@ uint32_t pg_promote_identify(struct hand *h)
  * the WAL, this passes only after an operator has accepted the loss of the rest. */
 static enum pg_outcome check_replay(struct hand *h, const struct pg_seal_proof *proof, uint32_t timeline)
 {
-    uint32_t top = pg_process_timeline_max(h);
+    uint32_t top;
+    if (!pg_process_timeline_max(h, &top))
+        return hand_fail(h, "could not read directory \"pg_wal\": %s", strerror(errno));
     if (timeline >= h->goal.timeline || top >= h->goal.timeline)
         return hand_fail(h, "timeline %u is already in use, so the promotion cannot start timeline %u",
                          timeline > top ? timeline : top, h->goal.timeline);
@@ -247,7 +249,9 @@ static uint32_t identify_from_files(struct hand *h)
     bool promoted = h->promote_asked == h->goal.term;
     if ((!promoted && hand_ms_since(h->phase_since) < ASK_MS) || !read_primary_control(h, &control))
         return 0;
-    uint32_t highest = pg_process_timeline_max(h);
+    uint32_t highest;
+    if (!pg_process_timeline_max(h, &highest))
+        return 0;
     uint32_t timeline = promoted ? highest : control.timeline;
     hand_edit(h);
     h->sample.timeline = timeline;

@@ -61,7 +61,7 @@ enum pg_outcome pg_switch_follow(struct hand *h)
             return OUTCOME_LATER;
         /* The next start may be a sealed one, which keeps the slots and would lead here again. */
         return starting && pg_slots_leave(h) ? OUTCOME_AGAIN
-                                             : hand_fail(h, "could not drop a logical replication slot");
+                                             : hand_fail(h, "could not read or drop a replication slot");
     }
     hand_edit(h);
     h->sample.sealed = false;

@@ -123,7 +123,11 @@ bool pg_cutover_abandon(struct hand *h)
 {
     struct data_record r = pg_record_get(h->config->state_dir);
     pg_promote_clean_history(h);
-    data_abandon_cutover(&r, pg_process_timeline_max(h));
+
+    uint32_t top = 0;
+    if (r.cutover.is_set && !pg_process_timeline_max(h, &top))
+        return false;
+    data_abandon_cutover(&r, top);
     return pg_record_write(h->config->state_dir, &r);
 }
 
@@ -163,7 +167,9 @@ static const char *prepare_promotion(struct follower *f, bool proven)
     pg_process_reload(h);
     if (!await_settings(f, &s))
         return "PostgreSQL did not apply the configuration for the promotion in time; see the PostgreSQL log";
-    uint32_t top = pg_process_timeline_max(h), own = f->local.timeline;
+    uint32_t top, own = f->local.timeline;
+    if (!pg_process_timeline_max(h, &top))
+        return "could not read directory \"pg_wal\"; check its disk and permissions";
     top = top > f->source.timeline ? top : f->source.timeline;
     const struct pg_shortfall expected = {.opened = (top > own ? top : own) + CUTOVER_TIMELINES_SKIPPED,
                                           .parent = own,

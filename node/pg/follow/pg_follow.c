@@ -236,7 +236,7 @@ static void start_standby(struct follower *f)
     write_lines(f, f->lines, sizeof f->lines);
     pg_parameters_start(h, &s);
     pg_standby_limits_of_standby(h, &s);
-    problem_fact(&why, "could not write to state_dir; check its free space and permissions");
+    problem_fact(&why, "could not write to state_dir or read pg_wal; check their disks and permissions");
     f->lines_written =
         pg_process_signal_file(h, true, &why) && pg_cutover_abandon(h) && pg_config_write_all(h, &s, &why);
     pg_commit_library_prepare(h);

@@ -7,7 +7,7 @@
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/state/hand_state.h"
 
-enum { ASK_MS = 1000 };
+enum { ASK_MS = 1000, TRIES = 3, REPORT_EVERY_MS = 3600000 };
 
 /* Selects the first database from the given OID on, wrapping around to the lowest OID.  The column "sorts" is true if
  * the collation version of any database differs from this host's. */
@@ -20,7 +20,8 @@ static const char MISSING_SQL[] =
     "SELECT string_agg(extname, ', ' ORDER BY extname) AS missing FROM pg_extension"
     " WHERE extname NOT IN (SELECT name FROM pg_available_extensions())";
 
-static void check_extensions(struct hand *h, const char *database)
+/* Returns false if the database did not answer. */
+static bool check_extensions(struct hand *h, const char *database)
 {
     PGconn *c = pg_conn_open_database(h, database, ASK_MS);
     PGresult *r = c ? pg_conn_query(h, c, MISSING_SQL, ASK_MS, true) : NULL;
@@ -30,10 +31,33 @@ static void check_extensions(struct hand *h, const char *database)
         log_event(LOG_LEVEL_WARNING, "extension_missing",
                   "database \"%s\" uses extensions that are not installed on this host: %s", database,
                   missing);
-    if (PQresultStatus(r) == PGRES_TUPLES_OK)
+
+    bool is_known = PQresultStatus(r) == PGRES_TUPLES_OK;
+    if (is_known)
         hand_set_finding(h, PREFLIGHT_EXTENSION, lacks);
     PQclear(r);
     PQfinish(c);
+    return is_known;
+}
+
+/* Returns false if the database must be asked again.  One that never answers must not keep the others from their turn. */
+static bool visit_database(struct hand *h, const char *database)
+{
+    static int failures; /* Only the worker thread uses these. */
+    static instant reported;
+
+    bool is_known = check_extensions(h, database);
+    if (!is_known && ++failures < TRIES)
+        return false;
+    failures = 0;
+
+    if (!is_known && hand_ms_since(reported) >= REPORT_EVERY_MS) {
+        reported = fence_now();
+        log_event(LOG_LEVEL_WARNING, "extension_unchecked",
+                  "could not query database \"%s\", so it is unknown whether its extensions are installed",
+                  database);
+    }
+    return !hand_has_finding(h, PREFLIGHT_EXTENSION);
 }
 
 void pg_contents_check(struct hand *h)
@@ -50,8 +74,7 @@ void pg_contents_check(struct hand *h)
          * there only if it is installed. */
         if (hand_phase_now(h) == PG_RECOVERY || hand_has_finding(h, PREFLIGHT_EXTENSION)) {
             next_oid = pg_conn_number(r, 0, "oid");
-            check_extensions(h, pg_conn_text(r, 0, "datname"));
-            if (!hand_has_finding(h, PREFLIGHT_EXTENSION))
+            if (visit_database(h, pg_conn_text(r, 0, "datname")))
                 next_oid++;
         }
     }

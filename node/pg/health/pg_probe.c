@@ -542,7 +542,7 @@ void *pg_probe_status(void *hand)
             pg_log_trim(s.h);
         }
         if (s.turn % SLOW_TURNS == 0)
-            top = pg_process_timeline_max(s.h);
+            pg_process_timeline_max(s.h, &top);
         if (!pg_liveness_check(phase))
             status_close(&s);
         else if (instant_due_any(fence_now(), s.preflight_at) ||

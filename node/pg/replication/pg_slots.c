@@ -66,28 +66,25 @@ static void make_room_for_copy(struct hand *h, int slots, const char *name)
 
 bool pg_slots_leave(struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
     bool all = true, asked = false;
     int major = 0;
     PGresult *theirs = NULL; /* the new primary's slots, read only on version 17 and later */
-    DIR *dir = hand_path(path, h->config->data_dir, "pg_replslot") ? opendir(path) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        struct pg_slot_file s;
-        if (!pg_slot_file_read(dirfd(dir), d->d_name, &s) || !s.logical || s.copied)
+    struct pg_slot_file s;
+    struct listing slots = listing_open(h->config->data_dir, "pg_replslot");
+    for (const char *name; (name = pg_slot_file_next(&slots, &s));) {
+        if (!s.logical || s.copied)
             continue; /* Only logical slots that were created on this server matter. */
         major = major ? major : pg_install_version_of(h->config->data_dir);
         if (major >= COPIES_SINCE && !asked)
             theirs = pg_slots_named_ask(h);
         asked = true;
         if (major < INVALIDATES_SINCE)
-            all = abandon_slot(h, dirfd(dir), d->d_name, false) && all;
-        else if (pg_slots_named_follows(theirs, d->d_name))
-            make_room_for_copy(h, dirfd(dir), d->d_name);
+            all = abandon_slot(h, dirfd(slots.dir), name, false) && all;
+        else if (pg_slots_named_follows(theirs, name))
+            make_room_for_copy(h, dirfd(slots.dir), name);
     }
     PQclear(theirs);
-    if (dir)
-        closedir(dir);
-    return all;
+    return listing_close(&slots) && all;
 }
 
 /* ---- pgmesh's own slots ---- */

@@ -20,6 +20,7 @@
 #include "mesh/io/system/postmaster_pid.h"
 #include "mesh/io/system/procfs.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_exit.h"
@@ -85,17 +86,19 @@ bool pg_process_signal_file(struct hand *h, bool present, struct problem *err)
            problem_fact(err, "could not %s \"%s\": %s", present ? "write" : "remove", path, strerror(errno));
 }
 
-uint32_t pg_process_timeline_max(struct hand *h)
+bool pg_process_timeline_max(struct hand *h, uint32_t *top)
 {
-    char path[FILE_PATH_SIZE];
     struct wal_file file;
-    uint32_t top = 0;
-    DIR *dir = hand_path(path, h->config->data_dir, "pg_wal") ? opendir(path) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (wal_file_parse(&file, d->d_name) && file.history && file.timeline > top)
-            top = file.timeline;
-    file_close_directory(dir);
-    return top;
+    uint32_t highest = 0;
+    struct listing wal = listing_open(h->config->data_dir, "pg_wal");
+    for (const char *name; (name = listing_next(&wal));)
+        if (wal_file_parse(&file, name) && file.history && file.timeline > highest)
+            highest = file.timeline;
+    if (!listing_close(&wal))
+        return false;
+
+    *top = highest;
+    return true;
 }
 
 /* ---- pg_control ------------------------------------------------------------------------------------------------- */
@@ -323,7 +326,8 @@ void pg_process_look(struct hand *h)
     bool present = named && (access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR));
     bool known = present && pg_process_control(h, &control, &why);
     pid_t foreign = pg_process_foreign(h);
-    uint32_t top = pg_process_timeline_max(h);
+    uint32_t top = hand_sample(h).timeline_max;
+    pg_process_timeline_max(h, &top);
     lsn_t end = known ? pg_process_recall_wal_end(h, &control) : 0;
     if (known && control.clean && !control.standby && !foreign && !pg_process_adopts(h)) /* those are not ours yet */
         pg_archive_mark_write(h, control.timeline);

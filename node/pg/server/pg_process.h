@@ -30,8 +30,9 @@ struct pg_control {
 bool pg_process_control(struct hand *h, struct pg_control *out, struct problem *err);
 /* The same of another directory than ours. */
 bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_control *out, struct problem *err);
-/* The highest id of which pg_wal holds a .history file. */
-uint32_t pg_process_timeline_max(struct hand *h);
+/* Finds the highest timeline that has a history file in pg_wal, or 0.  If pg_wal cannot be read, returns false with errno
+ * and leaves *top unchanged. */
+bool pg_process_timeline_max(struct hand *h, uint32_t *top);
 
 /* Can we run at all: programs, paths.  Whether they are of the version of the data is asked at each start. */
 bool pg_process_check(struct hand *h, struct problem *err);

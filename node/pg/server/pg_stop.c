@@ -154,6 +154,7 @@ struct sender {
 static struct {
     int n;
     struct sender senders[SENDERS_MAX];
+    bool is_complete;          /* The list has all senders. */
     bool cascades;             /* the successor gets its WAL through another standby */
     bool sent_away, cut_short; /* told */
     instant done_at;           /* when pg_control was seen to say "shut down"; never: not yet */
@@ -182,6 +183,7 @@ static void note_senders(struct hand *h)
         stop.senders[stop.n++] =
             (struct sender){.pid = (pid_t)pg_conn_number(r, i, "pid"),
                             .to = receiver_of(h, pg_conn_text(r, i, "application_name"))};
+    stop.is_complete = PQresultStatus(r) == PGRES_TUPLES_OK && stop.n == PQntuples(r);
     PQclear(r);
     stop.cascades = hand_phase_now(h) == PG_PRIMARY;
     for (int i = 0; i < stop.n; i++)
@@ -225,6 +227,10 @@ static void send_away(struct hand *h)
 /* A walsender ends when its receiver has confirmed all WAL, the last checkpoint included. */
 static bool successor_has_all(const struct hand *h, int64_t ms)
 {
+    /* The successor's sender may be one that we do not know, so all of them get time to finish. */
+    if (!stop.is_complete && hand_ms_since(stop.done_at) < STANDBYS_MS)
+        return false;
+
     int left = 0, done = 0;
     for (int i = 0; i < stop.n; i++)
         if (is_needed(h, &stop.senders[i]))
@@ -295,7 +301,8 @@ static void cut_short(struct hand *h)
     if (!stop.cut_short)
         log_event(
             LOG_LEVEL_WARNING, "stop_cut_short",
-            "PostgreSQL has shut down and the next primary has all WAL: killing remaining process %d (%s)",
+            "PostgreSQL has shut down%s: killing remaining process %d (%s)",
+            stop.is_complete ? " and the next primary has all WAL" : "",
             (int)l.pid, l.title);
     stop.cut_short = true;
     pg_process_kill(h, KILL_WAIT_MS);

@@ -1,6 +1,7 @@
 /* pg_hazards.c: see pg_hazards.h. */
 #include "node/pg/settings/pg_hazards.h"
 
+#include <errno.h>
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
@@ -36,20 +37,29 @@ static bool is_program_replaced(struct hand *h, pid_t postmaster)
     return n > length && memcmp(program + n - length, mark, (size_t)length) == 0;
 }
 
-static bool find_files(const struct hand *h, const char *pattern, glob_t *found)
+/* A database can be dropped during the search. */
+static int is_search_spoiled(const char *path, int error)
+{
+    (void)path;
+    return error != ENOENT && error != ENOTDIR;
+}
+
+/* Returns the result of glob(). */
+static int find_files(const struct hand *h, const char *pattern, glob_t *found)
 {
     char path[2 * FILE_PATH_SIZE];
     struct text t = {path, sizeof path, 0};
     for (const char *p = h->config->data_dir; *p != '\0'; p++)
         text_put(&t, strchr("*?[\\", *p) != NULL ? "\\%c" : "%c", *p);
     text_put(&t, "/%s", pattern);
-    return text_length(&t) > 0 && glob(path, GLOB_NOSORT, NULL, found) == 0;
+    return text_length(&t) > 0 ? glob(path, GLOB_NOSORT, is_search_spoiled, found) : GLOB_ABORTED;
 }
 
-static bool has_file(const struct hand *h, const char *pattern)
+/* A needless warning is better than a table that is emptied without one. */
+static bool may_have_file(const struct hand *h, const char *pattern)
 {
     glob_t found = {0};
-    bool any = find_files(h, pattern, &found);
+    bool any = find_files(h, pattern, &found) != GLOB_NOMATCH;
     globfree(&found);
     return any;
 }
@@ -58,7 +68,7 @@ static bool has_file(const struct hand *h, const char *pattern)
 static uint64_t sum_directories(const struct hand *h, const char *pattern)
 {
     glob_t found = {0};
-    size_t n = find_files(h, pattern, &found) ? found.gl_pathc : 0;
+    size_t n = find_files(h, pattern, &found) == 0 ? found.gl_pathc : 0;
     uint64_t sum = n;
     time_t now = time(NULL);
 
@@ -89,7 +99,8 @@ static void find_unlogged(struct hand *h, struct pg_hazards *w)
     uint64_t sum = sum_directories(h, "base/[0-9]*") + sum_directories(h, "pg_tblspc/*/PG_*/[0-9]*");
     sum += (uint64_t)time(NULL) / SEARCH_AGAIN_S; /* A search may have failed to read a directory. */
     if (sum != w->directories)
-        w->has_unlogged = has_file(h, "base/*/*_init") || has_file(h, "pg_tblspc/*/PG_*/*/*_init");
+        w->has_unlogged =
+            may_have_file(h, "base/[0-9]*/*_init") || may_have_file(h, "pg_tblspc/*/PG_*/[0-9]*/*_init");
     w->directories = sum;
     hand_files_as_postgres(h, false);
     hand_set_finding(h, PREFLIGHT_UNLOGGED, w->has_unlogged);

@@ -1,6 +1,5 @@
 #include "node/pg/settings/pg_requirements.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +22,24 @@ bool pg_requirements_ask(struct hand *h, const char *folder, const char *paramet
                                   "--log_line_prefix=", "-C", parameter, NULL},
                          .lasting = true,
                          .limit_ms = PG_TRIAL_MS};
-    return pg_run(h, r) == 0;
+    int status = pg_run(h, r);
+    r->interrupted |= status < 0;
+    return status == 0;
+}
+
+/* A check is skipped if PostgreSQL rejects its question, as it does for a parameter of another version.  A question that
+ * gets no answer at all ends the series, and check_answers() reports it. */
+static bool ask(struct hand *h, const char *folder, const char *parameter, struct pg_run *r)
+{
+    return !r->interrupted && pg_requirements_ask(h, folder, parameter, r);
+}
+
+static bool check_answers(const struct pg_run *r, struct problem *err)
+{
+    if (!r->interrupted)
+        return true;
+    problem_fact(err, "could not check the settings, because \"postgres -C\" was killed or took too long");
+    return problem_hint(err, "Check the host's load and free memory, and try again.");
 }
 
 /* Returns a value from /proc/meminfo, usually in kB, or 0 if it is missing. */
@@ -60,7 +76,7 @@ static unsigned long long map_limit(void)
 static bool check_memory(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     unsigned long long there = map_limit(), wanted;
-    if (!pg_requirements_ask(h, folder, "shared_memory_size", r))
+    if (!ask(h, folder, "shared_memory_size", r))
         return true;
     wanted = strtoull(pg_run_last_line(r), NULL, 10);
     if (there == 0 || wanted <= there)
@@ -74,11 +90,12 @@ bool pg_requirements_check_trial(struct hand *h, const char *folder, struct pg_r
 {
     enum { BLOCK_KB = 8 }; /* the unit of shared_buffers */
     unsigned long long bears = read_meminfo("MemAvailable") / 1024 / 2, wanted, buffers;
-    if (bears == 0 || !pg_requirements_ask(h, folder, "shared_memory_size", r))
-        return true;
+    r->interrupted = false;
+    if (bears == 0 || !ask(h, folder, "shared_memory_size", r))
+        return check_answers(r, err);
     wanted = strtoull(pg_run_last_line(r), NULL, 10);
-    if (wanted <= bears || !pg_requirements_ask(h, folder, "shared_buffers", r))
-        return true;
+    if (wanted <= bears || !ask(h, folder, "shared_buffers", r))
+        return check_answers(r, err);
     buffers = strtoull(pg_run_last_line(r), NULL, 10) * BLOCK_KB / 1024;
     buffers += buffers / 32; /* Allow for the bookkeeping of each buffer. */
     if (wanted <= buffers + bears)
@@ -96,9 +113,9 @@ bool pg_requirements_check_trial(struct hand *h, const char *folder, struct pg_r
 static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     unsigned long long there = read_meminfo("HugePages_Total"), wanted;
-    if (!pg_requirements_ask(h, folder, "huge_pages", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
-        !pg_requirements_ask(h, folder, "huge_page_size", r) || strcmp(pg_run_last_line(r), "0") != 0 ||
-        !pg_requirements_ask(h, folder, "shared_memory_size_in_huge_pages", r))
+    if (!ask(h, folder, "huge_pages", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
+        !ask(h, folder, "huge_page_size", r) || strcmp(pg_run_last_line(r), "0") != 0 ||
+        !ask(h, folder, "shared_memory_size_in_huge_pages", r))
         return true;
     wanted = strtoull(pg_run_last_line(r), NULL, 10);
     unsigned long long more = read_number("/proc/sys/vm/nr_overcommit_hugepages");
@@ -114,8 +131,8 @@ static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *
 static bool check_log_folder(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     char log[FILE_PATH_SIZE], parent[FILE_PATH_SIZE];
-    if (!pg_requirements_ask(h, folder, "logging_collector", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
-        !pg_requirements_ask(h, folder, "log_directory", r))
+    if (!ask(h, folder, "logging_collector", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
+        !ask(h, folder, "log_directory", r))
         return true;
     snprintf(log, sizeof log, "%s", pg_run_last_line(r));
     snprintf(parent, sizeof parent, "%s", log);
@@ -135,15 +152,14 @@ static bool check_log_folder(struct hand *h, const char *folder, struct pg_run *
 
 /* Counts the open prepared transactions.  Those prepared since the last checkpoint have no file yet, and are
  * missed. */
-static unsigned count_prepared(const char *data_dir)
+static bool count_prepared(const char *data_dir, unsigned *n, struct problem *err)
 {
-    char path[FILE_PATH_SIZE];
-    unsigned n = 0;
-    DIR *dir = file_path(path, data_dir, "pg_twophase") ? opendir(path) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        n += d->d_name[0] != '.';
-    file_close_directory(dir);
-    return n;
+    struct listing files = listing_open(data_dir, "pg_twophase");
+    *n = 0;
+    for (const char *name; (name = listing_next(&files));)
+        *n += name[0] != '.';
+    return listing_close(&files) ||
+           problem_fact(err, "could not read directory \"%s/pg_twophase\": %s", data_dir, strerror(errno));
 }
 
 /* Checks that `parameter` is at least `there`, the number of existing objects, because PostgreSQL would otherwise
@@ -151,8 +167,7 @@ static unsigned count_prepared(const char *data_dir)
 static bool has_room(struct hand *h, const char *folder, const char *parameter, unsigned there,
                      const char *what, struct pg_run *r, struct problem *err)
 {
-    if (there == 0 || !pg_requirements_ask(h, folder, parameter, r) ||
-        strtoul(pg_run_last_line(r), NULL, 10) >= there)
+    if (there == 0 || !ask(h, folder, parameter, r) || strtoul(pg_run_last_line(r), NULL, 10) >= there)
         return true;
     problem_fact(err, "PostgreSQL would fail to start with %s = %s, because there are %u %s", parameter,
                  pg_run_last_line(r), there, what);
@@ -162,9 +177,13 @@ static bool has_room(struct hand *h, const char *folder, const char *parameter, 
 bool pg_requirements_check_data(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     const char *data = h->config->data_dir;
-    struct pg_slot_files slots = pg_slot_files_count(data);
-    if (slots.logical && pg_requirements_ask(h, folder, "wal_level", r) &&
-        strcmp(pg_run_last_line(r), "logical") != 0) {
+    struct pg_slot_files slots;
+    unsigned prepared;
+    if (!pg_slot_files_count(data, &slots, err) || !count_prepared(data, &prepared, err))
+        return false;
+
+    r->interrupted = false;
+    if (slots.logical && ask(h, folder, "wal_level", r) && strcmp(pg_run_last_line(r), "logical") != 0) {
         problem_fact(
             err,
             "PostgreSQL would fail to start with wal_level = %s, because a logical replication slot exists",
@@ -172,8 +191,8 @@ bool pg_requirements_check_data(struct hand *h, const char *folder, struct pg_ru
         return problem_hint(err, "Drop the slot first, or keep wal_level = logical.");
     }
     return has_room(h, folder, "max_replication_slots", slots.all, "replication slots", r, err) &&
-           has_room(h, folder, "max_prepared_transactions", count_prepared(data), "prepared transactions", r,
-                    err);
+           has_room(h, folder, "max_prepared_transactions", prepared, "prepared transactions", r, err) &&
+           check_answers(r, err);
 }
 
 bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
@@ -183,20 +202,22 @@ bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r,
         const char *name;
         unsigned least;
     } needs[] = {{"max_wal_senders", least.senders}, {"max_replication_slots", least.slots}};
-    if (pg_requirements_ask(h, folder, "wal_level", r) && strcmp(pg_run_last_line(r), "minimal") == 0) {
+
+    r->interrupted = false;
+    if (ask(h, folder, "wal_level", r) && strcmp(pg_run_last_line(r), "minimal") == 0) {
         problem_fact(err, "wal_level is minimal, which does not support standbys");
         return problem_hint(
             err,
             "Set pg.wal_level = replica in node.conf. That overrides postgresql.conf, but not ALTER SYSTEM.");
     }
-    if (pg_requirements_ask(h, folder, "db_user_namespace", r) && strcmp(pg_run_last_line(r), "on") == 0) {
+    if (ask(h, folder, "db_user_namespace", r) && strcmp(pg_run_last_line(r), "on") == 0) {
         problem_fact(err,
                      "db_user_namespace is on: PostgreSQL would look up pgmesh's roles under names such as "
                      "\"pgmesh@postgres\"");
         return problem_hint(err, "Set db_user_namespace to off. The parameter was removed in PostgreSQL 17.");
     }
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
-        if (!needs[i].least || !pg_requirements_ask(h, folder, needs[i].name, r) ||
+        if (!needs[i].least || !ask(h, folder, needs[i].name, r) ||
             strtoul(pg_run_last_line(r), NULL, 10) >= needs[i].least)
             continue;
         problem_fact(err, "%s is %s, but this cluster needs %u or more", needs[i].name, pg_run_last_line(r),
@@ -206,5 +227,5 @@ bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r,
             needs[i].name, needs[i].least > 16 ? needs[i].least : 16);
     }
     return check_memory(h, folder, r, err) && check_huge_pages(h, folder, r, err) &&
-           check_log_folder(h, folder, r, err);
+           check_log_folder(h, folder, r, err) && check_answers(r, err);
 }

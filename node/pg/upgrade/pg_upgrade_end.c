@@ -1,9 +1,10 @@
 #include "node/pg/upgrade/pg_upgrade_end.h"
 
-#include <dirent.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
+#include "mesh/io/util/listing.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
@@ -18,7 +19,8 @@ const char *pg_upgrade_end_format(char out[static PG_UPGRADE_END_SIZE], const st
     return out;
 }
 
-static void read_history(const char *path, const char *prefix, struct pg_upgrade_end *end)
+/* Sets *error if the file exists but cannot be read. */
+static void read_history(const char *path, const char *prefix, struct pg_upgrade_end *end, int *error)
 {
     char line[256];
     FILE *f = fopen(path, "re");
@@ -28,24 +30,34 @@ static void read_history(const char *path, const char *prefix, struct pg_upgrade
             sscanf(line + strlen(prefix), "%u at %X/%X", &end->timeline, &high, &low) == 3)
             end->lsn = (lsn_t)high << 32 | low;
     }
+    if (f ? ferror(f) : errno != ENOENT)
+        *error = errno;
     if (f)
         fclose(f);
 }
 
-struct pg_upgrade_end pg_upgrade_end_read(const struct hand *h, uint64_t system_id)
+bool pg_upgrade_end_read(const struct hand *h, uint64_t system_id, struct pg_upgrade_end *end,
+                         struct problem *err)
 {
     char path[FILE_PATH_SIZE], prefix[64];
-    struct pg_upgrade_end end = {0};
+    int error = 0;
+
+    *end = (struct pg_upgrade_end){0};
     snprintf(prefix, sizeof prefix, LINE, system_id);
     if (hand_path(path, h->config->data_dir, PG_RESTORES_FILE))
-        read_history(path, prefix, &end);
-    DIR *dir = hand_path(path, h->config->data_dir, "pg_wal") ? opendir(path) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (strstr(d->d_name, ".history") && hand_path(path, h->config->data_dir, "pg_wal/%s", d->d_name))
-            read_history(path, prefix, &end);
-    if (dir)
-        closedir(dir);
-    return end;
+        read_history(path, prefix, end, &error);
+
+    struct listing wal = listing_open(h->config->data_dir, "pg_wal");
+    for (const char *name; (name = listing_next(&wal));)
+        if (strstr(name, ".history") && hand_path(path, h->config->data_dir, "pg_wal/%s", name))
+            read_history(path, prefix, end, &error);
+    if (!listing_close(&wal))
+        error = errno;
+
+    if (end->lsn != 0 || error == 0)
+        return true;
+    problem_fact(err, "could not read where the WAL of the old data ended: %s", strerror(error));
+    return problem_hint(err, "Check " PG_RESTORES_FILE " and the history files in pg_wal.");
 }
 
 static bool has_record(struct hand *h, const char *kept, struct pg_upgrade_end end)
@@ -67,7 +79,10 @@ bool pg_upgrade_end_check(struct hand *h, const char *kept, const char *deed, bo
     struct pg_control control;
     if (!pg_process_control_of(h, kept, &control, err))
         return false;
-    struct pg_upgrade_end end = pg_upgrade_end_read(h, control.data_id);
+    struct pg_upgrade_end end;
+    if (!pg_upgrade_end_read(h, control.data_id, &end, err))
+        return false;
+
     /* If no end position was recorded, only data from a cleanly stopped primary are known to be complete. */
     *verified = end.lsn != 0 || (control.clean && !control.standby);
     if (end.lsn == 0 || (control.timeline >= end.timeline && control.lsn >= end.lsn) ||

@@ -21,8 +21,10 @@ struct pg_upgrade_end {
 
 enum { PG_UPGRADE_END_SIZE = 96 };
 const char *pg_upgrade_end_format(char out[static PG_UPGRADE_END_SIZE], const struct pg_control *old);
-/* Returns the end position of the old data with `system_id`, as recorded in the current data directory. */
-struct pg_upgrade_end pg_upgrade_end_read(const struct hand *h, uint64_t system_id);
+/* Reads the end position of the old data with `system_id`, as recorded in the current data directory.  Fails if the
+ * position may be in a file that cannot be read. */
+bool pg_upgrade_end_read(const struct hand *h, uint64_t system_id, struct pg_upgrade_end *end,
+                         struct problem *err);
 /* Checks that the old data in `kept` have all WAL up to the end position, and returns false with `err` if not.
  * *verified is set to false if that cannot be determined.  `deed` is "upgrade" or "restore", for the messages. */
 bool pg_upgrade_end_check(struct hand *h, const char *kept, const char *deed, bool *verified,

@@ -148,9 +148,12 @@ bool pg_upgrade_server_renew_slots(struct hand *h, const struct pg_upgrade_progr
                                    struct pg_run *run, struct problem *err)
 {
     struct problem why = {.fact = "some slots are missing from the upgraded data directory"};
-    unsigned slots = pg_slot_files_count(fresh).logical;
-    if (slots == 0 || (run_script(h, t, fresh, SLOTS, "slots", NULL, run, &why) == 0 &&
-                       pg_slot_files_count(fresh).logical == slots))
+    struct pg_slot_files before, after;
+    if (!pg_slot_files_count(fresh, &before, err))
+        return false;
+
+    if (before.logical == 0 || (run_script(h, t, fresh, SLOTS, "slots", NULL, run, &why) == 0 &&
+                                pg_slot_files_count(fresh, &after, &why) && after.logical == before.logical))
         return true;
     return problem_fact(err, "could not create the logical replication slots: %s", why.fact);
 }

@@ -185,6 +185,12 @@ static void report_backups(struct survey *s)
 
 /* ---- each database ------------------------------------------------------------------------------------- */
 
+static bool may_have_logical_slots(const char *data_dir)
+{
+    struct pg_slot_files slots;
+    return !pg_slot_files_count(data_dir, &slots, NULL) || slots.logical > 0;
+}
+
 static bool visit_databases(struct survey *s, int major, struct pg_upgrade_survey *out)
 {
     char sql[256], name[DATABASE_SIZE], *rest;
@@ -192,7 +198,7 @@ static bool visit_databases(struct survey *s, int major, struct pg_upgrade_surve
                                         "SELECT current_setting('max_locks_per_transaction')::bigint"
                                         " * current_setting('max_connections')::int"),
                                   NULL, 10);
-    bool has_slots = major >= FIRST_WITH_REPLICATION && pg_slot_files_count(s->h->config->data_dir).logical;
+    bool has_slots = major >= FIRST_WITH_REPLICATION && may_have_logical_slots(s->h->config->data_dir);
     *out = (struct pg_upgrade_survey){.may_dump = true};
     for (unsigned long oid = 0;;) {
         snprintf(sql, sizeof sql,
@@ -225,7 +231,7 @@ bool pg_upgrade_survey_run(struct hand *h, struct pg_upgrade_survey *out, struct
 void pg_upgrade_survey_back(struct hand *h, const char *kept, struct json_t *found)
 {
     struct survey s = {.h = h, .found = found};
-    if (pg_slot_files_count(kept).logical || pg_slot_files_count(h->config->data_dir).logical)
+    if (may_have_logical_slots(kept) || may_have_logical_slots(h->config->data_dir))
         pg_upgrade_survey_add(found, true,
                               "Drop them afterwards, and give their consumers a new copy of the data.",
                               "logical replication slots cannot be used after the rollback");

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/listing.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/datadir/pg_dir.h"
@@ -28,22 +29,22 @@ static struct pg_run run; /* used only by the worker */
 
 /* ---- where the timeline histories diverge ---- */
 
-/* Returns the timeline of the newest segment.  pg_control names an older one if a standby was stopped before
+/* Finds the timeline of the newest segment.  pg_control names an older one if a standby was stopped before
  * it flushed anything of the new timeline. */
-static uint32_t newest_timeline(struct hand *h, const struct pg_control *control)
+static bool find_newest_timeline(struct hand *h, const struct pg_control *control, uint32_t *newest)
 {
-    char wal[FILE_PATH_SIZE], id[9] = "";
-    uint32_t newest = control->timeline;
-    DIR *dir = hand_path(wal, h->config->data_dir, "pg_wal") ? opendir(wal) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        if (strspn(d->d_name, "0123456789ABCDEF") < SEGMENT_NAME)
+    char id[9] = "";
+    struct listing wal = listing_open(h->config->data_dir, "pg_wal");
+
+    *newest = control->timeline;
+    for (const char *name; (name = listing_next(&wal));) {
+        if (strspn(name, "0123456789ABCDEF") < SEGMENT_NAME)
             continue;
-        memcpy(id, d->d_name, 8);
+        memcpy(id, name, 8);
         uint32_t one = (uint32_t)strtoul(id, NULL, 16);
-        newest = one > newest ? one : newest;
+        *newest = one > *newest ? one : *newest;
     }
-    file_close_directory(dir);
-    return newest;
+    return listing_close(&wal);
 }
 
 /* Returns where a timeline history left `timeline`, or 0 if it was never on it.  Each line of a history is
@@ -98,7 +99,12 @@ static bool compare_histories(struct hand *h, PGconn *source, uint32_t theirs, s
 bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const struct pg_control *control,
                       struct pg_fork *out, char *why, size_t why_size)
 {
-    *out = (struct pg_fork){.timeline = newest_timeline(h, control)};
+    *out = (struct pg_fork){0};
+    if (!find_newest_timeline(h, control, &out->timeline)) {
+        snprintf(why, why_size, "could not read this server's directory \"pg_wal\": %s", strerror(errno));
+        return false;
+    }
+
     PGconn *c = pg_conn_open(h, PG_CONN_UPSTREAM, source, SOURCE_MS, true, NULL, why, why_size);
     if (!c)
         return false;

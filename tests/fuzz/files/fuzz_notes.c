@@ -72,7 +72,7 @@ static void read_other_notes(struct hand *h)
         assert(note.how <= PG_UPGRADE_RESTORE && !strchr(note.kept, '\n'));
     }
     pg_swap_observe(h, &record, &facts);
-    pg_upgrade_end_read(h, SYSTEM);
+    pg_upgrade_end_read(h, SYSTEM, &(struct pg_upgrade_end){0}, NULL);
     pg_stamp_check(h);
     pg_archive_doubt(h);
     pg_archive_gap_forget(h);
