@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # With switchover_on_stop, SIGTERM to the primary is a planned switchover, which a local port drains. /readiness?whole allows
 # one member to be taken down, and never a second. Stopping all members is a clean shutdown in any order.
+# Without a cgroup, too, a session survives a brief loss of the lease.
 . "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../stalls.sh"
 live_begin stop_switchover
 member db1 database fra switchover_on_stop=on
 member db2 database ams switchover_on_stop=on
@@ -110,6 +112,30 @@ check_quiet_stop
 
 prepare_stop
 must 'all members stop at once' stop db1 db2 wit1
+# The next part needs this setting, which takes a restart.
+for name in db1 db2; do echo 'cgroup = none' >>"$work/mesh/$name/node.conf"; done
 start_again
 must 'writes flow again' await 60 writes_flow
+
+# ---- the lease lapses without a cgroup -----------------------------------------------------------------------------------
+
+# A process in a frozen cgroup does not have this state, so it shows that the guard used a signal.
+is_suspended() { grep -q '^State:.T' "/proc/$1/status"; } # process ID
+
+must 'all have settled without a cgroup' await 60 settled 1
+was=$(primary) before=$(term)
+must 'a transaction is left open' open_session "$was"
+backend=$(sql "$was" "SELECT pid FROM pg_stat_activity WHERE application_name = 'open_session'")
+
+# The observer reaches every site, and would relay the lease.
+unplug app
+must 'all links between the sites fail' part_sites
+must 'a signal suspends the session' await 10 is_suspended "$backend"
+expect 'it stays suspended while there is no lease' never 3 not is_suspended "$backend"
+must 'the links return' join_sites
+plug app
+
+must 'writes resume' await 60 writes_flow
+expect 'the open transaction commits' commit_session
+expect 'in the same term' test "$(term)" = "$before"
 prove
