@@ -161,7 +161,7 @@ static void flushes(struct doctor *d, const char *what, const char *folder)
                text("%s: writing and flushing 8 kB takes %.1f ms, at worst %.1f ms (%d samples)", what,
                     ms[PROBES / 2], ms[PROBES - 1], PROBES),
                slow
-                   ? "Votes and heartbeats wait for this disk, so a flush should take less than a quarter of "
+                   ? "A failover must wait for this disk, so a flush should take less than a quarter of "
                      "the lease. Use a faster disk."
                    : NULL);
 }
