@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# "pgmesh restore" gives what docs/runbooks/restore.md promises, or refuses before writes stop. Types that page's "One table".
+# "pgmesh restore" gives what docs/runbooks/restore.md promises, or refuses before writes stop. Types the first part
+# of docs/runbooks/dropped-table.md.
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../migrate.sh"
@@ -25,7 +26,7 @@ has_rows() { [ "$(rows "${@:2}" 2>&1)" = "$1" ]; }        # count, table, databa
 in_copy() { as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1/data.beside" -p 5432 -c "$1" "${2:-postgres}"; }
 step() { # block, program...: the page's commands, with this test's names and paths
     local commands
-    commands=$(block "$LIVE_ROOT/docs/runbooks/restore.md" "$1" |
+    commands=$(block "$LIVE_ROOT/docs/runbooks/dropped-table.md" "$1" |
         sed "s|'2026-11-21 18:04:00+00'|'$target' --from $work/base|; s|/var/lib/postgresql/15/orders|$work/db1/data|")
     logged restore.txt "${@:2}" "${commands:-false}" || said 'no error'
 }
