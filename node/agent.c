@@ -21,9 +21,11 @@
 #include "node/pg/restore/pg_backup_runner.h"
 #include "node/pg/archive/pg_checkpoint.h"
 #include "node/pg/hand.h"
+#include "node/pg/replication/pg_sender.h"
 #include "node/routing/observer.h"
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_revoked.h"
+#include "node/pg/state/pg_witness.h"
 #include "node/routing/promote_program.h"
 #include "node/routing/route_hook.h"
 
@@ -173,6 +175,7 @@ static void on_goal(void *arg, const struct pg_goal *goal)
     if (goal->kind != GOAL_PROMOTE &&
         goal->kind != GOAL_KEEP) /* KEEP: the lease is not here for the moment */
         promote_program_cancel(a->permit);
+    pg_witness_update(a->hand, goal->fetch_from, a->folder);
     pthread_mutex_lock(&a->gate);
     a->has_held = starts_something(goal) && route_hook_gated(a->hook);
     a->held = *goal;
@@ -196,6 +199,14 @@ static void on_taken(void *arg, const struct pg_sample *sample, bool may_scrub, 
 {
     struct agent *a = arg;
     hand_sample_taken(a->hand, sample, may_scrub, warm_list);
+    pg_witness_update(a->hand, MEMBER_NONE, a->folder); /* Our own key changes without a call of on_roster(). */
+}
+
+static void on_sender(void *arg, const struct sender_order *order)
+{
+    struct agent *a = arg;
+    pg_witness_update(a->hand, order->witness, a->folder);
+    pg_sender_order(a->hand, order);
 }
 
 static void on_sync(void *arg, const struct pg_sync_order *order)
@@ -446,6 +457,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
                                 .stay_frozen = on_stay_frozen,
                                 .goal = on_goal,
                                 .sync = on_sync,
+                                .sender = on_sender,
                                 .taken = on_taken,
                                 .backup = on_backup,
                                 .checkpoint_timeline = on_checkpoint_timeline,

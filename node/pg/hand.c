@@ -41,6 +41,7 @@
 #include "node/pg/server/pg_version.h"
 #include "node/pg/settings/pg_config_watch.h"
 #include "node/pg/upgrade/pg_version_trial.h"
+#include "node/pg/replication/pg_sender.h"
 #include "node/pg/warm/pg_warm.h"
 
 enum { STACK_BYTES = 256 * 1024, LEAVE_TICK_MS = 5 };
@@ -391,6 +392,7 @@ void hand_close(struct hand **hand)
     eventfd_write(h->wake, 1);
     for (int i = 0; i < HAND_NUDGES; i++)
         eventfd_write(h->nudge[i], 1);
+    pg_sender_close(h);
     for (int i = 0; i < h->n_threads; i++)
         pthread_join(h->threads[i], NULL);
     pg_conn_cache_forget(h);

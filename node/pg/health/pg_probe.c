@@ -38,6 +38,8 @@ enum {
     STATUS_CLOSED_MS = 10,
     STATUS_CALM_MS = 250,
     STATUS_CALM_LEAST_MS = 150,
+    STATUS_WITNESS_MS = 120, /* A witness stands in only when we have seen the standby stop. */
+    FLUSH_WAIT_NEWS_MS = 1000,
     EAGER_TURNS = 100, /* so many at the first pace after a change; then at the calm one */
     POST_EVERY_MS = 200,
     PREFLIGHT_EVERY_MS = 5000,
@@ -58,6 +60,8 @@ struct status {
     instant transactions_read;
     struct pg_commits commits;
     bool commits_wait;
+    struct pg_flush_wait flush_wait;
+    bool lists_witness;
     instant defaults_at;
     struct pg_defaults defaults;
     struct pg_cancel_log cancels;
@@ -81,6 +85,8 @@ static void status_close(struct status *s)
     s->sql = s->walsender = NULL;
     s->heard[0] = '\0';
     s->commits = (struct pg_commits){0};
+    s->flush_wait = (struct pg_flush_wait){0};
+    s->lists_witness = false;
     pg_standbys_forget(&s->senders);
     s->preflight_at = s->defaults_at = instant_never();
     s->preflight &= ~(uint64_t)PREFLIGHT_RESTART; /* the next server has begun with the new values */
@@ -240,6 +246,7 @@ static void status_primary(struct status *s, uint32_t top)
     PGresult *r = ask_primary(s);
     if (r)
         watch_transactions(s, r);
+    uint32_t epoch = hand_read_epoch(h);
     hand_edit(h);
     struct pg_sample old = h->sample;
     bool settled = s->settled;
@@ -250,13 +257,15 @@ static void status_primary(struct status *s, uint32_t top)
             pg_standbys_read(h, &s->senders, r);
             h->sample.lsn = h->sample.replay_lsn = pg_conn_lsn(r, 0, "flushed");
             pg_admission_observe(h);
+            s->lists_witness = pg_standbys_time_flush(h, &s->flush_wait, epoch);
         }
         h->sample.timeline_max = top > h->sample.timeline ? top : h->sample.timeline;
         h->sample.commit_wait_ms = s->commits.waited_ms;
         h->sample.commit_wait_lsn = s->commits.lsn;
         h->sample.preflight = s->preflight | find_blocked(h) | (s->commits_wait ? PREFLIGHT_COMMITS_WAIT : 0);
     }
-    post_if_new(s, !pg_standbys_same(&old, &h->sample) || old.preflight != h->sample.preflight ||
+    bool begins_to_wait = h->sample.flush_wait_ms > 0 && h->sample.flush_wait_ms < FLUSH_WAIT_NEWS_MS;
+    post_if_new(s, begins_to_wait || !pg_standbys_same(&old, &h->sample) || old.preflight != h->sample.preflight ||
                        pg_commit_wait_nears_limit(&s->commits, h->config->core.standby_timeout_ms) ||
                        old.timeline != h->sample.timeline);
     settle(s, settled);
@@ -562,6 +571,8 @@ void *pg_probe_status(void *hand)
         if (pg_liveness_check(phase))
             look_at_defaults(&s);
         int ms = !pg_liveness_check(phase) ? POST_EVERY_MS : s.turn < EAGER_TURNS ? STATUS_EVERY_MS : calm_pace_ms(s.h);
+        if (s.lists_witness && ms > STATUS_WITNESS_MS)
+            ms = STATUS_WITNESS_MS;
         if (phase == PG_PRIMARY && s.h->closed && s.turn < EAGER_TURNS) /* Applications are waiting. */
             ms = STATUS_CLOSED_MS;
         if (pg_file_events_rest(s.h, s.file_events, ms)) {

@@ -39,12 +39,15 @@ void pg_standbys_forget(struct pg_senders *senders)
 
 /* Finds a member by name, searching from the end, because a replaced member of the same name precedes its
  * successor. */
-static const struct hand_member *member_named(const struct hand *h, const char *name)
+static member_id find_member(const struct hand *h, const char *name, dir_id dir)
 {
+    if (dir_is_log(dir) && dir == h->sender_order.dir)
+        return h->sender_order.witness;
+
     for (unsigned i = h->setup.n_members; i-- > 0;)
         if (strcmp(h->setup.members[i].name, name) == 0)
-            return &h->setup.members[i];
-    return NULL;
+            return h->setup.members[i].id;
+    return MEMBER_NONE;
 }
 
 /* Adds a standby to the sample, at most once.  While a standby reconnects over another network, PostgreSQL also shows a
@@ -70,14 +73,33 @@ void pg_standbys_read(struct hand *h, const struct pg_senders *senders, const PG
         struct pg_standby row = {.streaming = strcmp(pg_conn_text(r, i, "state"), "streaming") == 0,
                                  .flush_lsn = pg_conn_lsn(r, i, "flush_lsn"),
                                  .replay_lsn = pg_conn_lsn(r, i, "replay_lsn")};
-        const struct hand_member *m = NULL;
         if (pg_config_parse_application(pg_conn_text(senders->named, i, "application_name"), name, &row.dir))
-            m = member_named(h, name);
-        if (m) {
-            row.id = m->id;
+            row.id = find_member(h, name, row.dir);
+        if (row.id != MEMBER_NONE)
             put_standby(&h->sample, &row);
-        }
     }
+}
+
+static lsn_t find_flushed(const struct pg_sample *s, const struct sync_set *set)
+{
+    lsn_t most = 0;
+    for (unsigned i = 0; i < s->n_standbys; i++) {
+        const struct pg_standby *row = &s->standbys[i];
+        const struct sync_member *listed = sync_set_find(set, row->id);
+        if (listed && listed->dir == row->dir && !dir_is_log(row->dir) && row->flush_lsn > most)
+            most = row->flush_lsn;
+    }
+    return most;
+}
+
+bool pg_standbys_time_flush(struct hand *h, struct pg_flush_wait *wait, uint32_t epoch)
+{
+    struct pg_sample *s = &h->sample;
+    bool lists_witness = pg_config_find_witness(&h->conf) != MEMBER_NONE;
+    lsn_t flushed = lists_witness ? find_flushed(s, &h->conf.sync) : s->lsn;
+
+    s->flush_wait_ms = pg_commit_wait_for_flush(wait, s->lsn, flushed, epoch, fence_now());
+    return lists_witness;
 }
 
 bool pg_standbys_have_replayed(const PGresult *r, lsn_t lsn)

@@ -35,3 +35,17 @@ bool pg_commit_wait_nears_limit(const struct pg_commits *c, uint32_t standby_tim
     return c->waited_ms > 0 && c->waited_ms + NEAR_MS > 2 * standby_timeout_ms &&
            c->waited_ms < 2 * standby_timeout_ms + NEAR_MS;
 }
+
+uint32_t pg_commit_wait_for_flush(struct pg_flush_wait *w, lsn_t primary_lsn, lsn_t standby_lsn,
+                                  uint32_t epoch, instant now)
+{
+    if (standby_lsn >= primary_lsn)
+        w->since = instant_never();
+    else if (instant_is_never(w->since) || standby_lsn > w->standby_lsn || epoch != w->epoch)
+        w->since = now;
+    w->standby_lsn = standby_lsn;
+    w->epoch = epoch;
+
+    int64_t ms = instant_is_never(w->since) ? 0 : span_to_ms(instant_elapsed_least(now, w->since));
+    return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+}

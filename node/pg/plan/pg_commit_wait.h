@@ -28,4 +28,15 @@ void pg_commit_wait_note(struct pg_commits *c, const char *oldest, lsn_t flushed
  * caller should then report every measurement to the core, so that it acts without delay. */
 bool pg_commit_wait_nears_limit(const struct pg_commits *c, uint32_t standby_timeout_ms);
 
+/* How long the standbys have flushed nothing, although they lack WAL.  Slow replay does not count, and neither does a
+ * standby that is behind but advances. */
+struct pg_flush_wait {
+    lsn_t standby_lsn;
+    uint32_t epoch;
+    instant since; /* never: they lacked nothing at the last look */
+};
+/* Returns the wait in milliseconds.  It begins again if `epoch` has changed. */
+uint32_t pg_commit_wait_for_flush(struct pg_flush_wait *w, lsn_t primary_lsn, lsn_t standby_lsn,
+                                  uint32_t epoch, instant now);
+
 #endif

@@ -129,6 +129,42 @@ static bool release_slot(struct hand *h, const char *name)
     return pg_conn_is_true(h, pg_conn_cache_control(h), sql, ASK_MS);
 }
 
+/* Names the slot for which logical clients wait while a witness stands in; "" if none is needed. */
+static void name_witness_slot(struct hand *h, char slot[static PG_APPLICATION_SIZE])
+{
+    member_id witness = pg_config_find_witness(&h->conf);
+    pthread_mutex_lock(&h->lock);
+    if (h->sender_order.witness != MEMBER_NONE)
+        witness = h->sender_order.witness;
+    bool is_needed = witness != MEMBER_NONE && h->sample.copies_slots;
+    pthread_mutex_unlock(&h->lock);
+
+    slot[0] = '\0';
+    if (is_needed)
+        pg_config_slot(slot, witness);
+}
+
+/* An idle sender's slot is created anew, so that it keeps no WAL.  It must exist before it is needed, because some
+ * releases of PostgreSQL reject a synchronized_standby_slots that names a missing slot. */
+static void keep_witness_slot(struct hand *h, const char *slot, const PGresult *have)
+{
+    char sql[PG_APPLICATION_SIZE + 48];
+    int row = 0;
+    while (row < PQntuples(have) && strcmp(pg_conn_text(have, row, "slot_name"), slot) != 0)
+        row++;
+
+    if (row < PQntuples(have)) {
+        if (!pg_conn_bool(have, row, "stale") && !pg_conn_bool(have, row, "was_used"))
+            return;
+        snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT %s", slot);
+        if (!pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true))
+            return;
+    }
+
+    snprintf(sql, sizeof sql, "CREATE_REPLICATION_SLOT %s PHYSICAL", slot);
+    pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true);
+}
+
 void pg_slots_keep(struct hand *h)
 {
     char sql[256], slot[PG_APPLICATION_SIZE];
@@ -136,6 +172,7 @@ void pg_slots_keep(struct hand *h)
     PGresult *have = pg_conn_query(h, pg_conn_cache_control(h),
                                    "SELECT slot_name, active, wal_status = 'lost' OR (pg_is_in_recovery()"
                                    " AND NOT active AND restart_lsn IS NOT NULL) AS stale,"
+                                   " NOT active AND restart_lsn IS NOT NULL AS was_used,"
                                    " NOT active AND xmin IS NOT NULL AND NOT pg_is_in_recovery() AS holds"
                                    " FROM pg_replication_slots"
                                    " WHERE slot_name ~ '^pgmesh_[1-9][0-9]*$' AND slot_type = 'physical'",
@@ -144,8 +181,15 @@ void pg_slots_keep(struct hand *h)
         PQclear(have);
         return;
     }
+
+    name_witness_slot(h, slot);
+    if (slot[0] != '\0')
+        keep_witness_slot(h, slot, have);
+
     for (int row = 0; row < PQntuples(have); row++) {
         const char *name = pg_conn_text(have, row, "slot_name");
+        if (strcmp(name, slot) == 0)
+            continue;
         int reader = find_reader(h, name);
         snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT %s", name);
         if (reader < 0) {

@@ -137,6 +137,9 @@ static enum part find_part(const struct change *c, const char *application)
             if (c->order.before[k].id == m->id)
                 return PART_LEAVES;
     }
+    for (unsigned k = 0; dir_is_log(dir) && k < c->order.set.n; k++)
+        if (c->order.set.m[k].dir == dir)
+            return PART_STAYS;
     for (unsigned k = 0; k < c->order.n_before; k++) /* An agent does not know those revoked before its start. */
         if (c->order.before[k].dir == dir)
             return PART_LEAVES;

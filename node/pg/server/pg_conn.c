@@ -74,8 +74,9 @@ static void add_options(const struct hand *h, struct conninfo *i, enum pg_conn_k
     bool later = local && pg_install_version_of(h->config->data_dir) >= FIRST_WITH_LOGIN_TRIGGERS;
     /* A statement that gives up on a lock keeps its session, and no other could be opened meanwhile. */
     bool impatient = kind == PG_CONN_LOCAL || kind == PG_CONN_DUTY || kind == PG_CONN_PROBE;
-    snprintf(i->options, sizeof i->options, "%s%s%s%s%s%s",
+    snprintf(i->options, sizeof i->options, "%s%s%s%s%s%s%s",
              kind == PG_CONN_PROBE ? PG_LINK_READ_OPTIONS : PG_LINK_OPTIONS,
+             kind == PG_CONN_SENDER ? " -c wal_sender_timeout=0" : "",
              impatient ? " -c lock_timeout=100" : "",
              local && kind != PG_CONN_PROBE ? " -c synchronous_commit=local" : "", super ? superuser : "",
              later ? " -c transaction_timeout=0" : "", later && super ? " -c event_triggers=off" : "");
@@ -92,6 +93,7 @@ static void add_identity(const struct hand *h, struct conninfo *i, enum pg_conn_
     case PG_CONN_SPARE: add(i, "user", h->config->user); break;
     case PG_CONN_REWIND: add(i, "user", "pgmesh_rewind"); break;
     case PG_CONN_WALSENDER:
+    case PG_CONN_SENDER:
     case PG_CONN_UPSTREAM:
         add(i, "user", "pgmesh_replication");
         add(i, "replication", "true");
@@ -119,7 +121,7 @@ static PGconn *dial(struct hand *h, enum pg_conn_kind kind, const struct hand_me
         add(&i, tls.keys[k], tls.values[k]);
     add(&i, "port", number);
     add(&i, "passfile", h->config->pg_pass_file);
-    add(&i, "application_name", "pgmesh");
+    add(&i, "application_name", kind == PG_CONN_SENDER ? h->sender_name : "pgmesh");
     add(&i, "client_encoding", "UTF8");
     add_identity(h, &i, kind, database);
     if (at[0] != '/') {
@@ -363,7 +365,8 @@ static PGconn *log_in(struct hand *h, enum pg_conn_kind kind, const struct hand_
 /* The same at our own server, unless an earlier session still waits there for a lock. */
 static PGconn *log_in_here(struct hand *h, enum pg_conn_kind kind, int timeout_ms, bool worker, struct attempt *a)
 {
-    enum pg_session_kind session = kind == PG_CONN_WALSENDER ? PG_SESSION_REPLICATION : PG_SESSION_SQL;
+    bool replicates = kind == PG_CONN_WALSENDER || kind == PG_CONN_SENDER;
+    enum pg_session_kind session = replicates ? PG_SESSION_REPLICATION : PG_SESSION_SQL;
     if (!pg_lock_wait_holds(h, session)) {
         instant began = fence_now();
         PGconn *c = log_in(h, kind, NULL, timeout_ms, worker, a);

@@ -31,6 +31,7 @@ enum pg_conn_kind {
     PG_CONN_SUPERUSER, /* role `user` over the socket: what the mesh's own roles may not, or cannot */
     PG_CONN_SPARE,     /* the same on a place of max_wal_senders, where SQL works too: clients cannot take those */
     PG_CONN_WALSENDER, /* role pgmesh_replication over the socket, and SPARE where that is refused */
+    PG_CONN_SENDER,    /* role pgmesh_replication over the socket, named as a witness log (pg_sender.h) */
     PG_CONN_REWIND,    /* role pgmesh_rewind at another member */
     PG_CONN_UPSTREAM,  /* role pgmesh_replication at another member: the replication protocol */
 };

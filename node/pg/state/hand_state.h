@@ -21,6 +21,7 @@
 #include "node/pg/plan/pg_step.h"
 #include "node/pg/plan/pg_clone_backoff.h"
 #include "node/pg/state/pg_restores.h"
+#include "node/pg/state/pg_witness.h"
 
 enum { HAND_THREADS = 9, HAND_GROUPS = 64, HAND_HOME_SIZE = 256 };
 enum {
@@ -30,6 +31,7 @@ enum {
     HAND_NUDGE_ARCHIVE,
     HAND_NUDGE_WATCH,
     HAND_NUDGE_WORK,
+    HAND_NUDGE_SENDER,
     HAND_NUDGES
 };
 
@@ -179,6 +181,14 @@ struct hand {
     /* ---- Only the thread that opens and closes the hand uses these. */
     pthread_t threads[HAND_THREADS];
     int n_threads;
+    struct pg_sender *sender; /* NULL until a witness keeps WAL (pg_sender.h) */
+
+    /* ---- Only the sender's thread uses this. */
+    char sender_name[PG_APPLICATION_SIZE];
+
+    /* ---- The event loop writes these with the lock held, and may read them without it.  Other threads read them with it. */
+    struct sender_order sender_order;
+    struct pg_witness witness;
 
     /* ---- Atomic: any thread uses these without the lock. */
     _Atomic bool interrupt; /* the goal under way is no longer wanted */

@@ -35,6 +35,29 @@ bool pg_config_parse_application(const char *text, char member[static NAME_SIZE]
     return true;
 }
 
+void pg_config_name_sender(char out[static PG_APPLICATION_SIZE], member_id witness, dir_id dir)
+{
+    char name[NAME_SIZE];
+    snprintf(name, sizeof name, "witness.%u", (unsigned)witness);
+    pg_config_application(out, name, dir);
+}
+
+member_id pg_config_find_witness(const struct pg_config_state *s)
+{
+    for (unsigned i = 0; !s->nobody && i < s->sync.n; i++)
+        if (dir_is_log(s->sync.m[i].dir))
+            return s->sync.m[i].id;
+    return MEMBER_NONE;
+}
+
+bool pg_config_lists_standby(const struct pg_config_state *s, member_id self)
+{
+    for (unsigned i = 0; !s->nobody && i < s->sync.n; i++)
+        if (s->sync.m[i].id != self && !dir_is_log(s->sync.m[i].dir))
+            return true;
+    return false;
+}
+
 void pg_config_slot(char out[static PG_APPLICATION_SIZE], member_id id)
 {
     snprintf(out, PG_APPLICATION_SIZE, "pgmesh_%u", (unsigned)id);
@@ -54,6 +77,8 @@ bool pg_config_names(char out[static PG_NAMES_SIZE], const struct pg_config_stat
         const struct hand_member *m = hand_member_find(members, n, s->sync.m[i].id);
         /* A revoked member may still be in the set.  No standby has this name, so no commit returns sooner. */
         pg_config_application(application, m ? m->name : "0", s->sync.m[i].dir);
+        if (dir_is_log(s->sync.m[i].dir))
+            pg_config_name_sender(application, s->sync.m[i].id, s->sync.m[i].dir);
         at += snprintf(out + at, (size_t)(PG_NAMES_SIZE - at), "%s\"%s\"", i ? ", " : "", application);
         if (at >= PG_NAMES_SIZE - 2)
             return false;
@@ -155,6 +180,9 @@ static void put_synchronized_slots(struct text *t, const struct pg_config_state 
     text_put(t, "synchronized_standby_slots = '");
     for (unsigned i = 0; !s->nobody && i < s->sync.n; i++) {
         if (s->sync.m[i].id == self) /* at the very beginning of a term */
+            continue;
+        /* PostgreSQL waits for all these slots, and that of an idle sender does not advance. */
+        if (dir_is_log(s->sync.m[i].dir) && pg_config_lists_standby(s, self))
             continue;
         pg_config_slot(slot, s->sync.m[i].id);
         text_put(t, "%s%s", between, slot);

@@ -80,6 +80,12 @@ struct pg_config_state {
 void pg_config_application(char out[static PG_APPLICATION_SIZE], const char *member, dir_id dir);
 /* The reverse; false when it is not such a name. */
 bool pg_config_parse_application(const char *text, char member[static NAME_SIZE], dir_id *dir);
+/* "pgmesh_witness.ID_DIR16": how the sender to a witness log is known.  No member's name has a dot. */
+void pg_config_name_sender(char out[static PG_APPLICATION_SIZE], member_id witness, dir_id dir);
+/* Returns the witness whose log the setting lists, or MEMBER_NONE. */
+member_id pg_config_find_witness(const struct pg_config_state *s);
+/* Tells whether the setting lists the data directory of another server. */
+bool pg_config_lists_standby(const struct pg_config_state *s, member_id self);
 /* The replication slot of a member. */
 void pg_config_slot(char out[static PG_APPLICATION_SIZE], member_id id);
 

@@ -57,6 +57,22 @@ START_TEST(a_freeze_or_a_stall_of_the_primary_is_excused)
 }
 END_TEST
 
+START_TEST(only_a_standby_that_flushes_nothing_is_waited_for)
+{
+    static const struct {
+        lsn_t primary, standby;
+        uint32_t epoch, waited_ms;
+    } steps[] = {{10, 10, 0, 0},   {10, 10, 0, 0},  {90, 10, 0, 0}, {90, 20, 0, 0},  {90, 30, 0, 0},
+                 {90, 30, 0, 100}, {95, 0, 0, 200}, {95, 0, 2, 0},  {95, 0, 2, 100}, {95, 95, 2, 0}};
+    struct pg_flush_wait w = {0};
+    instant now = {.boot_ns = 1000000000, .raw_ns = 1000000000};
+    for (int i = 0; i < ROWS(steps); i++, now = instant_add(now, span_ms(100)))
+        ck_assert_uint_eq(
+            pg_commit_wait_for_flush(&w, steps[i].primary, steps[i].standby, steps[i].epoch, now),
+            steps[i].waited_ms);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_commits");
@@ -64,5 +80,6 @@ int main(void)
     tcase_add_loop_test(tcase, the_same_one_has_waited, 0, ROWS(looks));
     tcase_add_test(tcase, a_pause_of_the_primary_is_not_held_against_a_standby);
     tcase_add_test(tcase, a_freeze_or_a_stall_of_the_primary_is_excused);
+    tcase_add_test(tcase, only_a_standby_that_flushes_nothing_is_waited_for);
     return suite_run(suite);
 }

@@ -136,6 +136,18 @@ START_TEST(failover_slots_wait_for_the_sync_set)
 }
 END_TEST
 
+START_TEST(a_witness_log_is_named_by_its_member_id)
+{
+    char out[PG_NAMES_SIZE];
+    struct pg_config_state s = {.sync = {.k = 1, .n = 2, .m = {{2, 0xb}, {7, (dir_id)DIR_LOG_TAG << 32 | 5}}}};
+    ck_assert(pg_config_names(out, &s, members, 3));
+    ck_assert_ptr_nonnull(strstr(out, "_000000000000000b\", \"pgmesh_witness.7_77616c2100000005\")"));
+    ck_assert_uint_eq(pg_config_find_witness(&s), 7);
+    ck_assert(pg_config_lists_standby(&s, 1));
+    ck_assert(!pg_config_lists_standby(&s, 2));
+}
+END_TEST
+
 START_TEST(a_follower_names_itself_and_its_upstream)
 {
     write_text(&(struct pg_config_state){.nobody = true, .dir = 0xa1, .upstream = &members[1]});
@@ -431,6 +443,7 @@ int main(void)
     tcase_add_checked_fixture(texts, set_up, NULL);
     tcase_add_loop_test(texts, failover_slots_wait_for_the_sync_set, 0, ROWS(slots_rows));
     tcase_add_test(texts, a_follower_names_itself_and_its_upstream);
+    tcase_add_test(texts, a_witness_log_is_named_by_its_member_id);
     tcase_add_test(texts, a_leaf_connects_to_the_only_address_of_its_feeder);
     tcase_add_test(texts, sealed_receives_and_restores_nothing);
     tcase_add_test(texts, after_a_failed_start_the_log_can_be_read);
