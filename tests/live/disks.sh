@@ -4,7 +4,7 @@
 #     disks_possible                 false, with the reason in SKIP, if this machine cannot make such disks
 #     make_disks HOST...             after live_begin, and before anything is put into the hosts' directories
 #     move_votes_to_disks HOST...    after live_init; an installation has the vote file on that disk, too
-#     stall_disks, throttle_disks, slow_flushes, fail_disks, mend_disks
+#     stall_disks, throttle_disks, slow_flushes, fail_disks, mend_disks, cut_power
 #
 # A disk is ext4 on a loop device. Behind that is memory (disks/fuse_disk.c), so the machine's own disk plays no part.
 # make_disks replaces the trap of live_begin. A script with a trap of its own must call release_disks before live_end.
@@ -57,6 +57,27 @@ move_votes_to_disks() { # host...
     for name in "$@"; do
         cp -a "$work/mesh/$name/state" "$work/$name/state" && mount --bind "$work/$name/state" "$work/mesh/$name/state" || return 1
     done
+}
+
+# The file system shuts down without flushing its log (FS_IOC_SHUTDOWN), so every write that was not flushed is lost.
+cut_power() { # member...
+    local name device
+    crash_now "$@"
+    python3 -c 'import fcntl, os, struct, sys
+for place in sys.argv[1:]: fcntl.ioctl(os.open(place, os.O_RDONLY), 0x8004587D, struct.pack("I", 2))' "${@/#/$work/}" || return 1
+    crash "$@" && mend_disks "${DISK_HOSTS[@]}" || return 1
+    for name in "$@"; do
+        device=$(findmnt -n -o SOURCE --mountpoint "$work/$name")
+        # shellcheck disable=SC2094 # The open descriptor keeps the loop device attached.
+        mount_disk_again "$name" "$device" <"$device" || return 1
+    done
+}
+# Removing a mount point also ends the mount in the namespaces of the other hosts.
+unmount_everywhere() { await 20 umount "$1" && rm -r "$1" && mkdir "$1"; } # directory
+mount_disk_again() { # member, device
+    [ ! -d "$work/$1/state" ] || unmount_everywhere "$work/mesh/$1/state" || return 1
+    unmount_everywhere "$work/$1" && await 20 test ! -e "/sys/fs/ext4/${2##*/}" && mount "$2" "$work/$1" || return 1
+    [ ! -d "$work/$1/state" ] || mount --bind "$work/$1/state" "$work/mesh/$1/state"
 }
 
 # A process that waits for a stalled disk cannot be killed.

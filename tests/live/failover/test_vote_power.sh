@@ -30,27 +30,6 @@ has_more_lines() { [ "$(count_lines "$1" "$2")" -gt "$3" ]; } # member, pattern,
 has_lost_votes() { grep -aq store-lost "$work"/log/{db1,db2,wit1}.log; }
 has_outcome() { acks_after "${WRITER_LOGS[0]}" "$1" || has_lost_votes; } # since
 
-# The file system shuts down without flushing its log (FS_IOC_SHUTDOWN), so every write that was not flushed is lost.
-cut_power() { # member...
-    local name device
-    crash_now "$@"
-    python3 -c 'import fcntl, os, struct, sys
-for place in sys.argv[1:]: fcntl.ioctl(os.open(place, os.O_RDONLY), 0x8004587D, struct.pack("I", 2))' "${@/#/$work/}" || return 1
-    crash "$@" && mend_disks db1 db2 wit1 || return 1
-    for name in "$@"; do
-        device=$(findmnt -n -o SOURCE --mountpoint "$work/$name")
-        # shellcheck disable=SC2094 # The open descriptor keeps the loop device attached.
-        mount_disk_again "$name" "$device" <"$device" || return 1
-    done
-}
-# Removing a mount point also ends the mount in the namespaces of the other hosts.
-unmount_everywhere() { await 20 umount "$1" && rm -r "$1" && mkdir "$1"; } # directory
-mount_disk_again() { # member, device
-    unmount_everywhere "$work/mesh/$1/state" && unmount_everywhere "$work/$1" &&
-        await 20 test ! -e "/sys/fs/ext4/${2##*/}" &&
-        mount "$2" "$work/$1" && mount --bind "$work/$1/state" "$work/mesh/$1/state"
-}
-
 # The observer stays up and remembers the generations that the voters announced, so it would expose a vote that was not flushed.
 for event in +sealed +decided 'PostgreSQL: promoting'; do
     must 'the cluster is at rest, with vote files of the released format' await 90 is_at_rest
