@@ -6,6 +6,7 @@
 #include "mesh/io/system/process.h"
 
 #include "mesh/io/system/reexec.h"
+#include "witness/keeper.h"
 #include "witness/signals.h"
 
 #include <errno.h>
@@ -17,7 +18,7 @@ static const char program[] = "pgmesh-witness";
 static void help(void)
 {
     printf(
-        "%s votes in elections of the primary, and stores no data.\n"
+        "%s votes in elections of the primary. It stores no data, except encrypted WAL with keep_wal.\n"
         "Run it in a third site, so that a majority remains if either of the other two is lost.\n\n"
         "Usage:\n"
         "  %s --config DIR/node.conf [--config OTHER/node.conf ...]\n\n"
@@ -82,17 +83,18 @@ static int serve(struct loop_options *options, char *const *argv, bool *again, s
     process_harden(first->realtime);
     options->realtime = first->realtime;
     signals_block();
-    struct loop *loop = loop_open(options, problem);
+    struct loop *loop = keeper_prepare_all(options, problem) ? loop_open(options, problem) : NULL;
     if (loop == NULL) {
         log_refusal(program, first->file, false, problem);
         return 1;
     }
-    if (!signals_watch(loop, argv, first->state_dir)) {
+    if (!keeper_start_all(loop) || !signals_watch(loop, argv, first->state_dir)) {
         log_event(LOG_LEVEL_ERROR, "start", "could not start a thread: %s", strerror(errno));
         return 1;
     }
     enum loop_end end = loop_run(loop);
     *again = signals_leave();
+    keeper_detach_all();
     loop_close(&loop);
     return end == LOOP_STOPPED ? 0 : end == LOOP_FATAL ? 3 : 1;
 }
@@ -131,6 +133,8 @@ int main(int argc, char **argv)
     const char *show = NULL;
 
     process_begin();
+    if (argc == 3 && strcmp(argv[1], KEEPER_CHILD_OPTION) == 0)
+        return keeper_run_child();
     if (!arguments(argc, argv, files, &n, &check, &show, &status))
         return process_end(program, status);
     if (show)

@@ -187,6 +187,10 @@ bool config_check_cluster(const struct config *c, const struct cluster *cluster,
         return problem_hint(err, "Standbys replicate from that address. Add pg=HOST:PORT to the member's "
                                  "line.");
     }
+    if (m->member.role != ROLE_WITNESS && c->keep_wal_mb > 0) {
+        problem_fact_at(err, c->file, 0, "\"keep_wal\" is set, but member \"%s\" is not a witness", c->member);
+        return problem_hint(err, "Set \"keep_wal\" only in the node.conf of a witness.");
+    }
     if (c->core.lease_ms > cluster->first.lease_ms_max) {
         problem_fact_at(err, c->file, 0, "\"lease\" is longer than the cluster allows");
         return problem_detail(err, "The lease is %u ms, and the cluster's maximum is %u ms. Lower \"lease\" to "

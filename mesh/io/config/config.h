@@ -60,6 +60,9 @@ struct config {
     bool realtime;
     enum config_profile profile; /* whose defaults stand where a file says nothing */
 
+    /* witnesses, which also use wal_dir */
+    uint32_t keep_wal_mb; /* 0: off */
+
     /* databases and observers */
     char data_dir[FILE_PATH_SIZE], bin_dir[FILE_PATH_SIZE],
         socket_dir[FILE_PATH_SIZE]; /* data_dir "": not set */
@@ -79,6 +82,7 @@ struct config {
     char restore_from[CONFIG_PARAMETER_SIZE]; /* a shell command, or a folder */
     char follow_from[CONFIG_PARAMETER_SIZE];  /* a connection string; "": the archive alone is followed */
     char restore_to[CONFIG_TEXT_SIZE];        /* as timestamp_parse() reads it, or "latest" */
+    char restore_wal[FILE_PATH_SIZE];         /* "": none */
     char slots[CONFIG_TEXT_SIZE];             /* NAME[,NAME...] */
     char initdb_options[FILE_PATH_SIZE];      /* words of initdb's command line; "": none */
     char wal_dir[FILE_PATH_SIZE];             /* "": WAL is in data_dir */

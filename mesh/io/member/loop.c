@@ -181,6 +181,11 @@ static void wake(struct loop *l)
         errno = kept; /* full: it is awake already */
 }
 
+void loop_wake(struct loop *l)
+{
+    wake(l);
+}
+
 void loop_post_sample(struct loop *l, int cluster, const struct pg_sample *sample)
 {
     pthread_mutex_lock(&l->lock);

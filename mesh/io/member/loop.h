@@ -31,6 +31,7 @@ struct loop_hand {
     void (*sync)(void *arg, const struct pg_sync_order *order);
     void (*sender)(void *arg, const struct sender_order *order);
     void (*permit)(void *arg, const struct log_permit *permit);
+    bool (*take_log_report)(void *arg, struct log_report *report); /* in each turn; false: nothing is new */
     void (*route)(void *arg, const struct routing *route);
     void (*taken)(void *arg, const struct pg_sample *sample, bool may_scrub, uint16_t warm_list); /* after all effects of that sample */
     /* These two may block.  A worker calls them, one at a time, and a call can outlast loop_run(). */
@@ -42,7 +43,7 @@ enum { LOOP_CLUSTERS_MAX = HUB_CLUSTERS_MAX };
 struct loop_options {
     int n;
     struct folder *folders[LOOP_CLUSTERS_MAX]; /* stay the caller's, and must outlive the loop */
-    struct loop_hand hands[LOOP_CLUSTERS_MAX]; /* all zero for a witness */
+    struct loop_hand hands[LOOP_CLUSTERS_MAX]; /* all zero for a witness that keeps no WAL */
     bool realtime;                             /* ZeroMQ's threads; the calling thread: process_harden() */
 };
 
@@ -61,6 +62,8 @@ struct loop *loop_open(const struct loop_options *options, struct problem *err);
 enum loop_end loop_run(struct loop *loop);
 void loop_close(struct loop **loop);
 
+/* From any thread: gives every cluster a turn. */
+void loop_wake(struct loop *loop);
 /* From any thread: the newest sample of that cluster's PostgreSQL; replaces one not yet looked at. */
 void loop_post_sample(struct loop *loop, int cluster, const struct pg_sample *sample);
 /* From any thread, for a process with one cluster: a primary switches over (mesh/core/commands/departure.h).  Call it until

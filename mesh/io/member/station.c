@@ -207,6 +207,8 @@ void station_stop(struct station *s)
 {
     s->running = false;
     s->is_closing = true;
+    if (s->hand.permit)
+        s->hand.permit(s->hand.arg, &(struct log_permit){0});
     effect_queue_clear(&s->waiting);
     step_cache_clear(&s->step_cache);
     free(s->cluster_text);
@@ -346,6 +348,7 @@ void station_drain(struct station *s)
 {
     struct packet p;
     struct pg_sample sample;
+    struct log_report log;
     instant now = clock_now();
     enum transport_got got = TRANSPORT_PACKET;
     for (int i = 0; i < PACKETS_PER_TURN && s->running && got != TRANSPORT_NOTHING; i++) {
@@ -360,6 +363,8 @@ void station_drain(struct station *s)
         now = clock_now();
     }
     s->more = s->running && got != TRANSPORT_NOTHING;
+    if (s->running && s->hand.take_log_report && s->hand.take_log_report(s->hand.arg, &log))
+        station_step(s, &(struct event){.kind = EVENT_LOG, .now = now, .log = &log});
     if (!s->running || !take_sample(s, &sample))
         return;
     station_step(s, &(struct event){.kind = EVENT_SAMPLE, .now = now, .sample = &sample});

@@ -1,0 +1,294 @@
+/* The witness log on disk: whatever happens to its files, an id never comes back with a lower seal. */
+// LINK: witness/ring.c witness/ring_file.c witness/stamp.c
+#include "witness/ring.h"
+
+#include <errno.h>
+#include <fcntl.h>
+
+#include "mesh/io/crypto/keys.h"
+#include "mesh/io/system/log.h"
+#include "tests/unit/support/scratch.h"
+#include "tests/unit/support/suite.h"
+
+enum {
+    CAPACITY = 3 * RING_BLOCK_SIZE,
+    FILE_SIZE = RING_START + CAPACITY,
+    SECTOR = 512,
+    FIRST = 1000,
+    PIECE = 20000
+};
+
+static struct ring ring;
+static struct ring_setup setup;
+static struct ring_header *const header = &ring.file.header;
+static uint8_t image[FILE_SIZE];
+static unsigned seed;
+
+static struct {
+    bool is_modeled; /* `image` is what a power cut would leave. */
+    int flushes_left;
+    bool fails;
+} disk;
+
+/* The flush during which the power fails writes only some of its sectors. */
+int fdatasync(int fd)
+{
+    static uint8_t cached[FILE_SIZE];
+
+    if (fd == ring.file.fd && disk.is_modeled && !disk.fails) {
+        disk.fails = disk.flushes_left-- == 0;
+        int lose_one_in = 2 << rand_r(&seed) % 8;
+        ck_assert(ring_file_read(fd, cached, FILE_SIZE, 0));
+        for (size_t at = 0; at < FILE_SIZE; at += SECTOR)
+            if (!disk.fails || rand_r(&seed) % lose_one_in != 0)
+                memcpy(image + at, cached + at, SECTOR);
+    }
+    errno = EIO;
+    return disk.fails ? -1 : 0;
+}
+
+static struct wal_position at(lsn_t lsn)
+{
+    return (struct wal_position){1, 1, lsn};
+}
+
+static enum wal_failure append(struct wal_position from, size_t n)
+{
+    uint8_t packed[WAL_PACKED_MAX];
+
+    memset(packed, rand_r(&seed), sizeof packed);
+    wal_put_number(wal_put_number(wal_put_position(packed, from), from.lsn + n), from.lsn + n);
+    return ring_append(&ring, packed, WAL_PIECE_OVERHEAD + n);
+}
+
+static void commit(int n_pieces)
+{
+    for (int i = 0; i < n_pieces; i++)
+        ck_assert_int_eq(append(header->end, PIECE), WAL_FAILURE_NONE);
+    ck_assert(ring_flush(&ring));
+}
+
+/* Returns how far the log can be read without a gap. */
+static lsn_t read_from(lsn_t lsn)
+{
+    uint8_t bytes[WAL_PAYLOAD_MAX];
+    struct wal_piece piece;
+    uint64_t offset;
+    size_t size;
+
+    if (ring_seek(&ring, at(lsn), &offset) != WAL_FAILURE_NONE)
+        return lsn;
+    while (ring_read(&ring, &offset, bytes, &size) == WAL_FAILURE_NONE && size > 0)
+        for (size_t done = 0; done < size; lsn = piece.to) {
+            done += wal_parse_piece(&piece, bytes + done);
+            ck_assert(piece.from.lsn <= lsn && lsn < piece.to);
+        }
+    return lsn;
+}
+
+static void reopen(void)
+{
+    ring_close(&ring);
+    ck_assert_msg(ring_open(&ring, &setup), "%s", ring.error);
+    ring_scrub(&ring, 0, CAPACITY);
+}
+
+static void set_up(void)
+{
+    keys_begin();
+    scratch_open();
+    ck_assert_ptr_nonnull(freopen(scratch_path("messages"), "w", stderr));
+    strcpy(setup.path, scratch_path("log"));
+    strcpy(setup.stamp_path, scratch_path("stamp"));
+    setup.capacity = CAPACITY;
+    ck_assert(ring_open(&ring, &setup) && ring_reset(&ring, at(FIRST)));
+    ck_assert(ring_write_keys(&ring, (const uint8_t *)"keys", 4));
+}
+
+static void flip_byte(int fd, uint64_t offset)
+{
+    uint8_t byte;
+
+    ck_assert(ring_file_read(fd, &byte, 1, offset));
+    byte ^= 1;
+    ck_assert(ring_file_write(fd, &byte, 1, offset));
+}
+
+static bool take_random_step(void)
+{
+    int choice = rand_r(&seed) % 8;
+
+    if (choice == 0 || ring_is_full(&ring))
+        return ring_trim(&ring, at(header->begin.lsn + (lsn_t)rand_r(&seed) % RING_BLOCK_SIZE));
+    if (choice == 1)
+        return ring_write_keys(&ring, image + RING_START + rand_r(&seed) % CAPACITY / 2, 4000);
+
+    for (int i = 0; i < choice * choice; i++)
+        append(header->end, 1 + (size_t)rand_r(&seed) % WAL_PIECE_MAX);
+    return ring_flush(&ring);
+}
+
+START_TEST(a_power_cut_loses_nothing_that_was_flushed)
+{
+    int n_torn = 0;
+
+    for (int cut = 0; cut < 150; cut++) {
+        struct wal_log_state flushed;
+
+        ck_assert(ring_file_read(ring.file.fd, image, FILE_SIZE, 0));
+        disk.is_modeled = true;
+        disk.flushes_left = rand_r(&seed) % 4;
+        do
+            flushed = ring_get_state(&ring);
+        while (take_random_step());
+
+        disk.is_modeled = disk.fails = false;
+        ck_assert(ring_file_write(ring.file.fd, image, FILE_SIZE, 0));
+        reopen();
+        ck_assert(header->id == flushed.id && !ring_get_state(&ring).is_damaged);
+        ck_assert_uint_ge(header->complete.lsn, flushed.complete.lsn);
+        ck_assert_uint_ge(header->end.lsn, flushed.end.lsn);
+        ck_assert_uint_eq(read_from(header->begin.lsn), header->end.lsn);
+        n_torn += header->end.lsn < header->complete.lsn;
+    }
+    ck_assert(n_torn > 10 && header->tail > 3ULL * CAPACITY);
+}
+END_TEST
+
+enum fault { FIRST_PIECE, LAST_PIECE, KEYS, TRUNCATED, HEADER, REMOVED, ROLLED_BACK, STAMP };
+
+static const struct fault_row {
+    const char *name;
+    enum fault fault;
+    bool keeps_id, is_damaged;
+} faults[] = {
+    {"the first piece is damaged", FIRST_PIECE, true, true},
+    {"the last flush is damaged", LAST_PIECE, true, false},
+    {"the keyring is damaged", KEYS, true, true},
+    {"the file is truncated", TRUNCATED, true, true},
+    {"the header is damaged", HEADER, false, false},
+    {"the file is removed", REMOVED, false, false},
+    {"one commit is rolled back", ROLLED_BACK, false, false},
+    {"the stamp is damaged", STAMP, false, false},
+};
+
+START_TEST(no_fault_lowers_the_seal)
+{
+    const struct fault_row *row = &faults[_i];
+    int fd = ring.file.fd;
+
+    commit(100);
+    ck_assert(ring_file_read(fd, image, FILE_SIZE, 0));
+    commit(1);
+    struct wal_log_state before = ring_get_state(&ring);
+
+    switch (row->fault) {
+    case FIRST_PIECE: flip_byte(fd, RING_START + 200); break;
+    case LAST_PIECE: flip_byte(fd, RING_START + header->tail - 1); break;
+    case KEYS: flip_byte(fd, RING_KEYS_START + header->keys_slot * WAL_PAYLOAD_MAX); break;
+    case TRUNCATED: ck_assert_int_eq(ftruncate(fd, RING_BLOCK_SIZE), 0); break;
+    case HEADER: flip_byte(fd, 100); break;
+    case REMOVED: unlink(setup.path); break;
+    case ROLLED_BACK: ck_assert(ring_file_write(fd, image, FILE_SIZE, 0)); break;
+    case STAMP: flip_byte(ring.stamp.fd, 20); break;
+    }
+    if (row->fault == REMOVED || row->fault == ROLLED_BACK)
+        EXPECT(!ring_test(&ring), row);
+
+    for (int start = 0; start < 2; start++) {
+        reopen();
+        EXPECT_INT(header->id == before.id, row->keeps_id, row);
+        EXPECT(!row->keeps_id || header->complete.lsn == before.complete.lsn, row);
+        EXPECT_INT(ring_get_state(&ring).is_damaged, row->is_damaged, row);
+    }
+}
+END_TEST
+
+START_TEST(a_log_whose_disk_was_not_mounted_keeps_its_id)
+{
+    commit(1);
+    dir_id id = header->id;
+
+    ck_assert_int_eq(rename(setup.path, scratch_path("away")), 0);
+    reopen();
+    ck_assert_uint_ne(header->id, id);
+
+    ck_assert_int_eq(rename(scratch_path("away"), setup.path), 0);
+    reopen();
+    ck_assert_uint_eq(header->id, id);
+}
+END_TEST
+
+START_TEST(damage_is_never_skipped_but_can_be_trimmed)
+{
+    commit(150);
+    flip_byte(ring.file.fd, RING_START + RING_BLOCK_SIZE + 200);
+
+    lsn_t stop = read_from(FIRST), late = header->end.lsn - PIECE;
+    ck_assert(stop > FIRST && stop < FIRST + RING_BLOCK_SIZE && ring_get_state(&ring).is_damaged);
+    ck_assert_uint_eq(read_from(stop), stop);
+    ck_assert_uint_eq(read_from(late), header->end.lsn);
+    ck_assert(ring_trim(&ring, at(late)) && !ring_get_state(&ring).is_damaged);
+}
+END_TEST
+
+START_TEST(a_full_log_overwrites_nothing)
+{
+    for (int lap = 0; lap < 6; lap++) {
+        while (!ring_is_full(&ring))
+            commit(1);
+        ck_assert_int_eq(append(header->end, 1), WAL_FAILURE_FULL);
+        reopen();
+        ck_assert_uint_eq(read_from(header->begin.lsn), header->complete.lsn);
+        ck_assert(ring_trim(&ring, at(header->begin.lsn + 1234567)) && !ring_is_full(&ring));
+    }
+}
+END_TEST
+
+START_TEST(only_appends_move_the_seal)
+{
+    commit(1);
+    ck_assert_int_eq(append(at(FIRST + PIECE + 1), 1), WAL_FAILURE_GAP);
+    ck_assert(ring_trim(&ring, at(999999)) && ring_reset(&ring, at(FIRST)));
+    ck_assert_int_eq(append(at(FIRST), 100), WAL_FAILURE_NONE);
+    ck_assert_uint_eq(header->complete.lsn, FIRST + PIECE);
+
+    ck_assert_int_eq(append((struct wal_position){2, 2, FIRST + 50}, 10), WAL_FAILURE_NONE);
+    ck_assert(header->complete.timeline == 2 && header->complete.lsn == FIRST + 60);
+}
+END_TEST
+
+START_TEST(a_new_size_waits_until_the_log_is_empty)
+{
+    commit(100);
+    setup.capacity = RING_BLOCK_SIZE;
+    reopen();
+    ck_assert_uint_eq(read_from(FIRST), header->complete.lsn);
+
+    ck_assert(ring_trim(&ring, header->end) && ring_test(&ring));
+    commit(40);
+    ck_assert_int_eq(lseek(ring.file.fd, 0, SEEK_END), RING_START + RING_BLOCK_SIZE);
+    ck_assert_uint_eq(read_from(header->begin.lsn), header->complete.lsn);
+
+    setup.capacity = 1ULL << 60;
+    reopen();
+    ck_assert(ring_trim(&ring, header->end) && ring_test(&ring) && header->capacity == RING_BLOCK_SIZE);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("ring");
+    TCase *tcase = suite_case(suite, "ring");
+
+    tcase_set_timeout(tcase, 120);
+    tcase_add_checked_fixture(tcase, set_up, scratch_close);
+    tcase_add_test(tcase, a_power_cut_loses_nothing_that_was_flushed);
+    tcase_add_loop_test(tcase, no_fault_lowers_the_seal, 0, ROWS(faults));
+    tcase_add_test(tcase, a_log_whose_disk_was_not_mounted_keeps_its_id);
+    tcase_add_test(tcase, damage_is_never_skipped_but_can_be_trimmed);
+    tcase_add_test(tcase, a_full_log_overwrites_nothing);
+    tcase_add_test(tcase, only_appends_move_the_seal);
+    tcase_add_test(tcase, a_new_size_waits_until_the_log_is_empty);
+    return suite_run(suite);
+}
