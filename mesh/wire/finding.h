@@ -173,11 +173,14 @@ enum finding_effect {
       "its state disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", \
       "The disk of the member's state directory is [stalled, slow, full or failing](faults.md#one-sick-member)") \
     X(DATA_DISK, 53, "data_disk", FINDING_SICK_DISK, \
-      "its data disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", "") \
+      "its data disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", \
+      "The disk of the data directory, or of a tablespace, is stalled, slow, full or failing") \
     X(WAL_DISK, 54, "wal_disk", FINDING_SICK_DISK, \
       "its WAL disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", "") \
     X(LOG_DISK, 41, "log_disk", FINDING_SICK_DISK, \
-      "its log disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", "") \
+      "its log disk is stalled or slow", "see \"disk_sick\" in its log", "") \
+    X(LOG_UNWRITABLE, 26, "log_unwritable", FINDING_SICK_DISK, \
+      "its log disk is full or failing", "see \"disk_sick\" in its log", "") \
     X(DISK_UNTESTED, 46, "disk_untested", FINDING_SICK_DISK, \
       "one of its disks cannot be tested, so its health is unknown", "see \"disk_sick\" in its log", "") \
     X(PORT_CLOSED, 29, "port_closed", FINDING_UNHEALTHY | FINDING_WARNS_PRIMARY, \
@@ -196,6 +199,8 @@ enum preflight { FINDING_LIST(FINDING_BIT) };
 #define FINDING_IF_SICK(c, bit, n, e, ...)       FINDING_IF(bit, e, FINDING_SICK)
 /* The findings that have each effect. */
 static const uint64_t PREFLIGHT_SICK = 0 FINDING_LIST(FINDING_IF_SICK);
+/* The sicknesses that can keep a member from its work.  PostgreSQL runs without its log. */
+static const uint64_t PREFLIGHT_HINDERS = (0 FINDING_LIST(FINDING_IF_SICK)) & ~(uint64_t)PREFLIGHT_LOG_UNWRITABLE;
 static const uint64_t PREFLIGHT_BARS = 0 FINDING_LIST(FINDING_IF_BARS);
 static const uint64_t PREFLIGHT_DEFECTS = 0 FINDING_LIST(FINDING_IF_DEFECT);
 static const uint64_t PREFLIGHT_UNHEALTHY = 0 FINDING_LIST(FINDING_IF_UNHEALTHY);

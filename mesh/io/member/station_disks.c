@@ -36,8 +36,11 @@ static void test_log_disk(void *arg)
     struct station_disk *disk = arg;
     struct stat state, log;
     disk->job_error = 0;
-    if (fstat(disk->dir_fd, &state) != 0 || fstatat(disk->dir_fd, "postgresql.log", &log, 0) != 0 ||
-        !S_ISREG(log.st_mode) || log.st_dev == state.st_dev)
+    if (fstat(disk->dir_fd, &state) != 0 || fstatat(disk->dir_fd, "postgresql.log", &log, 0) != 0) {
+        disk->job_error = disk_health_is_failure(errno) ? errno : 0;
+        return;
+    }
+    if (!S_ISREG(log.st_mode) || log.st_dev == state.st_dev)
         return;
 
     int fd = openat(disk->dir_fd, "postgresql.log", O_RDONLY | O_CLOEXEC | O_NONBLOCK);

@@ -40,9 +40,10 @@ static uint64_t choose_finding(const struct disk_health *health, const struct di
     bool is_full = facts->error == ENOSPC || facts->error == EDQUOT;
     bool is_recovering =
         health->finding == facts->finding && lateness_count(&health->lateness, RECOVERY_TICKS) > 0;
-    if (is_full || is_recovering || disk_health_is_failure(facts->error) ||
-        lateness_is_notable(&health->lateness))
+    if (is_recovering || lateness_is_notable(&health->lateness))
         return facts->finding;
+    if (is_full || disk_health_is_failure(facts->error))
+        return facts->finding == PREFLIGHT_LOG_DISK ? PREFLIGHT_LOG_UNWRITABLE : facts->finding;
     return facts->error != 0 ? PREFLIGHT_DISK_UNTESTED : 0;
 }
 
@@ -50,13 +51,18 @@ uint64_t disk_health_judge(struct disk_health *health, const struct disk_facts *
 {
     lateness_note(&health->lateness, now, facts->waited_ms, facts->patience_ms);
     uint64_t finding = choose_finding(health, facts);
-    if (finding == health->finding)
-        return finding;
+    bool is_new = finding != health->finding;
     health->finding = finding;
 
-    if (finding == 0)
-        log_event(LOG_LEVEL_INFO, "disk_cleared", "the %s disk no longer fails its test", facts->name);
-    else if (facts->error != 0)
+    if (finding == 0 && health->reported != NULL && !facts->is_untested && facts->waited_ms == 0) {
+        log_event(LOG_LEVEL_INFO, "disk_cleared", "the %s disk has passed its test", health->reported);
+        health->reported = NULL;
+    }
+    if (finding == 0 || !is_new)
+        return finding;
+
+    health->reported = facts->name;
+    if (facts->error != 0)
         log_event(LOG_LEVEL_WARNING, "disk_sick", "could not complete the test of the %s disk: %s",
                   facts->name, strerror(facts->error));
     else

@@ -6,13 +6,15 @@
 
 struct disk_health {
     struct lateness lateness;
-    uint64_t finding; /* enum preflight; 0: the disk is sound */
+    uint64_t finding;     /* enum preflight; 0: the disk is sound */
+    const char *reported; /* the name under which the log has called it sick; NULL: it has not */
 };
 
 struct disk_facts {
-    const char *name; /* "state", "data", "WAL" or "log" */
+    const char *name; /* "state", "data", "WAL", "log" or "tablespace" */
     uint64_t finding; /* that stands for this disk */
     int error;        /* of the last test; 0: it succeeded */
+    bool is_untested; /* No recent test has ended, so the lack of an error means nothing. */
     int64_t waited_ms, patience_ms;
 };
 

@@ -90,13 +90,14 @@ static int open_file(struct pg_disk_test *t, int disk, bool is_stopped)
 
 /* Returns 0 or an error number.  While the server runs, the file stays open, because overwriting a block costs the file
  * system's journal nothing, whereas a new file would force a commit each time. */
-static int write_and_flush(struct pg_disk_test *t, int disk, bool is_stopped)
+static int write_and_flush(struct pg_disk_test *t, int disk, bool is_stopped, bool *has_written)
 {
     int error = t->files[disk] < 0 ? open_file(t, disk, is_stopped) : 0;
     if (t->files[disk] < 0)
         return error;
 
     error = disk_health_write_block(t->files[disk]);
+    *has_written = error == 0;
     int lack = error == 0 ? disk_health_check_space(t->files[disk]) : 0;
     if (error != 0 || is_stopped)
         close_file(t, disk);
@@ -109,13 +110,14 @@ static void test_disk(struct pg_disk_test *t, int disk)
     struct pg_disk_result *result = &t->results[disk];
     t->began = fence_now();
     result->is_tested = true;
-    bool is_stopped = t->is_stopped;
+    bool is_stopped = t->is_stopped, has_written = false;
     pthread_mutex_unlock(&t->lock);
-    int error = write_and_flush(t, disk, is_stopped);
+    int error = write_and_flush(t, disk, is_stopped, &has_written);
     pthread_mutex_lock(&t->lock);
     result->is_tested = false;
     result->tests++;
     result->error = error;
+    result->has_written = has_written;
     result->took_ms = span_to_ms(instant_elapsed_least(fence_now(), t->began));
 }
 
@@ -239,6 +241,7 @@ dev_t pg_disk_test_describe(struct pg_disk_test *t, int disk, instant now, struc
                                  .is_tested = result.is_tested,
                                  .has_failed = disk_health_is_failure(result.error),
                                  .error = result.error,
+                                 .has_written = result.has_written,
                                  .waited_ms = waited_ms};
     return result.device;
 }

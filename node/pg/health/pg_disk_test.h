@@ -34,7 +34,7 @@ struct pg_disk_test {
         uint64_t tests;
         int64_t took_ms;
         int error;
-        bool is_tested;
+        bool is_tested, has_written;
     } results[PG_WORK_DISKS];
 };
 

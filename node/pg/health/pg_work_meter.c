@@ -13,14 +13,28 @@
 
 enum { TEXT_BYTES = 4096, SECTOR_BYTES = 512, CHILDREN_MAX = 4096 };
 /* The columns of a block device's stat file. */
-enum { STAT_READS = 0, STAT_SECTORS_READ = 2, STAT_WRITES = 4, STAT_SECTORS_WRITTEN = 6, STAT_COLUMNS };
+enum {
+    STAT_READS = 0,
+    STAT_SECTORS_READ = 2,
+    STAT_WRITES = 4,
+    STAT_SECTORS_WRITTEN = 6,
+    STAT_IN_FLIGHT = 8,
+    STAT_COLUMNS
+};
+/* The columns of an NFS operation in mountstats. */
+enum { NFS_COMPLETED = 0, NFS_BYTES_SENT = 3, NFS_BYTES_RECEIVED = 4, NFS_COLUMNS };
+
+static FILE *open_file(const char *directory, const char *name)
+{
+    char path[FENCE_PATH + 32];
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return directory[0] ? fopen(path, "re") : NULL;
+}
 
 /* Reads the beginning of a file.  `text` is empty if that fails. */
 static bool read_text(const char *directory, const char *name, char text[static TEXT_BYTES])
 {
-    char path[FENCE_PATH + 32];
-    snprintf(path, sizeof path, "%s/%s", directory, name);
-    FILE *file = directory[0] ? fopen(path, "re") : NULL;
+    FILE *file = open_file(directory, name);
     size_t n = file ? fread(text, 1, TEXT_BYTES - 1, file) : 0;
     if (file)
         fclose(file);
@@ -49,6 +63,12 @@ static bool add_block_device(struct pg_work_disk *disk, const char *directory)
     disk->writes += columns[STAT_WRITES];
     disk->operations += columns[STAT_READS] + columns[STAT_WRITES];
     disk->bytes += (columns[STAT_SECTORS_READ] + columns[STAT_SECTORS_WRITTEN]) * SECTOR_BYTES;
+
+    if (columns[STAT_IN_FLIGHT] > 0 && disk->n_queues < PG_WORK_QUEUES) {
+        struct pg_work_queue *queue = &disk->queues[disk->n_queues++];
+        snprintf(queue->name, sizeof queue->name, "%s", strrchr(directory, '/') + 1);
+        queue->operations = columns[STAT_READS] + columns[STAT_WRITES];
+    }
     return true;
 }
 
@@ -86,10 +106,70 @@ bool pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device)
     return add_block_device(disk, directory);
 }
 
+/* Finds the words by which mountstats introduces the NFS mount of that device. */
+static bool find_nfs_heading(char heading[static TEXT_BYTES], dev_t device, const char *proc)
+{
+    char line[TEXT_BYTES], wanted[32], number[32], point[1024];
+    FILE *mounts = open_file(proc, "mountinfo");
+    if (!mounts)
+        return false;
+
+    bool is_found = false;
+    snprintf(wanted, sizeof wanted, "%u:%u", major(device), minor(device));
+    while (!is_found && fgets(line, sizeof line, mounts))
+        is_found = strstr(line, " - nfs") && sscanf(line, "%*s %*s %31s %*s %1023s", number, point) == 2 &&
+                   strcmp(number, wanted) == 0;
+    fclose(mounts);
+
+    if (is_found)
+        snprintf(heading, TEXT_BYTES, " mounted on %s with fstype nfs", point);
+    return is_found;
+}
+
+/* Returns false if the line is not about reads or writes. */
+static bool add_nfs_operation(struct pg_work_disk *disk, char *line)
+{
+    char name[16];
+    if (sscanf(line, "%15s", name) != 1)
+        return false;
+
+    bool is_write = strcmp(name, "WRITE:") == 0 || strcmp(name, "COMMIT:") == 0;
+    if (!is_write && strcmp(name, "READ:") != 0)
+        return false;
+
+    uint64_t columns[NFS_COLUMNS];
+    char *at = strchr(line, ':') + 1;
+    for (int i = 0; i < NFS_COLUMNS; i++)
+        columns[i] = strtoull(at, &at, 10);
+
+    disk->writes += is_write ? columns[NFS_COMPLETED] : 0;
+    disk->operations += columns[NFS_COMPLETED];
+    disk->bytes += columns[NFS_BYTES_SENT] + columns[NFS_BYTES_RECEIVED];
+    return true;
+}
+
+bool pg_work_meter_read_nfs(struct pg_work_disk *disk, dev_t device, const char *proc)
+{
+    char line[TEXT_BYTES], heading[TEXT_BYTES];
+    FILE *stats = find_nfs_heading(heading, device, proc) ? open_file(proc, "mountstats") : NULL;
+    if (!stats)
+        return false;
+
+    bool is_ours = false, any = false;
+    while (fgets(line, sizeof line, stats)) {
+        if (strstr(line, " mounted on "))
+            is_ours = strstr(line, heading) != NULL;
+        else if (is_ours)
+            any |= add_nfs_operation(disk, line);
+    }
+    fclose(stats);
+    return any;
+}
+
 void pg_work_meter_read_host(struct pg_work_disk *disk)
 {
-    /* Btrfs, ZFS and NFS have no device of their own.  They complete no more than the whole host does, so its counters can
-     * delay a failover, but cannot cause one.  A process's counters would not do: they stand still during a long flush. */
+    /* Btrfs and ZFS have no device of their own.  They complete no more than the whole host does, so a load
+     * shows in its counters.  A process's counters would not do: they stand still during a long flush. */
     bool has_devices = add_each(disk, "/sys/block/*", add_block_device);
     bool has_writeback = add_each(disk, "/sys/devices/system/node/node[0-9]*", add_writeback);
     disk->is_unmetered = !has_devices || !has_writeback;

@@ -9,6 +9,8 @@
 
 /* Adds the counters of a block device to `disk`.  Returns false if `device` is none. */
 bool pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device);
+/* Adds the counters of an NFS mount.  Returns false if `device` is none.  `proc` is "/proc/self". */
+bool pg_work_meter_read_nfs(struct pg_work_disk *disk, dev_t device, const char *proc);
 /* Adds those of the whole host instead. */
 void pg_work_meter_read_host(struct pg_work_disk *disk);
 /* Returns how much the server has read from disks and written since its start, or 0 if that is not known. */

@@ -7,6 +7,7 @@
 #include "mesh/io/system/workers.h"
 #include "node/pg/health/pg_disk_test.h"
 #include "node/pg/health/pg_liveness.h"
+#include "node/pg/health/pg_tablespace_test.h"
 #include "node/pg/health/pg_work_meter.h"
 #include "node/pg/state/hand_state.h"
 
@@ -28,6 +29,7 @@ struct pg_work_watch {
     struct hand *h;
     pthread_t tester, watcher;
     struct pg_disk_test test;
+    struct pg_tablespace_test *tablespaces;
 
     /* Only the watching thread uses these. */
     pid_t tested_server; /* the postmaster for which the test files are open; 0: they are closed */
@@ -90,7 +92,7 @@ static void count_server_bytes(struct pg_work_watch *w, enum pg_late late, pid_t
 /* The host's traffic cannot be the work of a server that is known to have asked for little. */
 static void read_disk(const struct pg_work_watch *w, struct pg_work_disk *disk, dev_t device, pid_t server)
 {
-    if (pg_work_meter_read_disk(disk, device))
+    if (pg_work_meter_read_disk(disk, device) || pg_work_meter_read_nfs(disk, device, "/proc/self"))
         return;
 
     uint64_t bytes = pg_work_meter_count_bytes(server);
@@ -169,9 +171,15 @@ static uint64_t judge_disks(struct pg_work_watch *w, instant now)
         struct disk_facts facts = {.name = is_wal ? "WAL" : "data",
                                    .finding = is_wal ? PREFLIGHT_WAL_DISK : PREFLIGHT_DATA_DISK,
                                    .error = is_outdated ? 0 : disks[i].error,
+                                   .is_untested = is_outdated || !disks[i].has_written,
                                    .waited_ms = disks[i].waited_ms,
                                    .patience_ms = w->h->config->core.answer_timeout_ms};
-        findings |= disk_health_judge(&w->health[i], &facts, now);
+
+        /* A stop or start of the server discards the results, but does not cure the disk. */
+        if (disks[i].tests == 0 && !is_outdated && w->health[i].finding != 0 && disks[i].waited_ms == 0)
+            findings |= w->health[i].finding;
+        else
+            findings |= disk_health_judge(&w->health[i], &facts, now);
     }
     return findings;
 }
@@ -205,7 +213,7 @@ static bool report(struct pg_work_watch *w, enum pg_late late)
                    h->sample.disk_test_ms >= SLOW_TEST_MS || h->sample.frozen ||
                    atomic_load(&h->setup.page->frozen);
 
-    uint64_t findings = judge_disks(w, now);
+    uint64_t findings = judge_disks(w, now) | pg_tablespace_test_judge(w->tablespaces, now);
     is_news |= findings != h->sample.disk_findings;
     h->sample.disk_findings = findings;
     h->sample.frozen_ms = measure_freeze(h);
@@ -246,6 +254,7 @@ static void *test_disks(void *watch)
 
 static void free_watch(struct pg_work_watch *w, bool has_tester)
 {
+    pg_tablespace_test_end(w->tablespaces);
     pg_disk_test_end(&w->test);
     if (has_tester)
         pthread_join(w->tester, NULL);
@@ -261,7 +270,8 @@ struct pg_work_watch *pg_work_watch_start(struct hand *h)
     w->h = h;
     w->requested = fence_now();
     pg_disk_test_init(&w->test, h->config->data_dir);
-    bool has_tester = workers_start_joinable(&w->tester, test_disks, w, STACK_BYTES);
+    w->tablespaces = pg_tablespace_test_start(h);
+    bool has_tester = w->tablespaces && workers_start_joinable(&w->tester, test_disks, w, STACK_BYTES);
     if (has_tester && workers_start_joinable(&w->watcher, watch_work, w, STACK_BYTES))
         return w;
     free_watch(w, has_tester);

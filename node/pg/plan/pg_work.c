@@ -1,6 +1,8 @@
 /* pg_work.c: see pg_work.h. */
 #include "node/pg/plan/pg_work.h"
 
+#include <string.h>
+
 enum {
     /* These are well below the limits of the smallest cloud volumes. */
     LEAST_OPERATIONS_PER_S = 20,
@@ -24,6 +26,17 @@ static int64_t count_growth(uint64_t before, uint64_t after)
 static bool is_stuck(const struct pg_work_disk *before, const struct pg_work_disk *after)
 {
     return after->is_tested && after->tests == before->tests;
+}
+
+/* A device that keeps requests waiting and completes none explains a stuck test better than the others' traffic does. */
+static bool has_hung_device(const struct pg_work_disk *before, const struct pg_work_disk *after)
+{
+    for (int i = 0; i < before->n_queues; i++)
+        for (int k = 0; k < after->n_queues; k++)
+            if (before->queues[i].operations == after->queues[k].operations &&
+                strcmp(before->queues[i].name, after->queues[k].name) == 0)
+                return true;
+    return false;
 }
 
 static bool has_traffic(const struct pg_work_disk *before, const struct pg_work_disk *after,
@@ -64,7 +77,7 @@ bool pg_work_is_seen(enum pg_late late, const struct pg_work_reading *before,
         bool traffic = has_traffic(from, to, window_ms), stuck = is_stuck(from, to);
         bool writes = to->writes > from->writes || to->is_unmetered;
         /* A device counts failed requests as completed, and a frozen file system goes on reading. */
-        if (to->has_failed || (stuck && !(traffic && writes)))
+        if (to->has_failed || (stuck && (!traffic || !writes || has_hung_device(from, to))))
             return false;
         any_traffic |= traffic;
         any_stuck |= stuck;

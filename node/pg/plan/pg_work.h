@@ -9,9 +9,16 @@
 #include <stdint.h>
 
 enum { PG_WORK_DISKS = 2 }; /* the WAL's, and the data directory's */
+enum { PG_WORK_QUEUES = 32 };
 
 /* What PostgreSQL has not done in time. */
 enum pg_late { PG_LATE_NOTHING, PG_LATE_LOGIN, PG_LATE_WRITE, PG_LATE_START };
+
+/* A block device that has requests in flight. */
+struct pg_work_queue {
+    char name[32];
+    uint64_t operations; /* completed so far */
+};
 
 struct pg_work_disk {
     uint64_t operations, writes, bytes; /* completed so far; all 0 if that is not known */
@@ -20,7 +27,12 @@ struct pg_work_disk {
     bool has_failed;                    /* The last one ended with an I/O error. */
     bool is_unmetered;                  /* The kernel has no counters that cover this disk. */
     int error;                          /* of the last test */
+    bool has_written;                   /* The last one reached the disk. */
     int64_t waited_ms;                  /* by the one that is under way */
+
+    /* If the counters are those of the whole host, these are its busy devices. */
+    int n_queues;
+    struct pg_work_queue queues[PG_WORK_QUEUES];
 };
 
 struct pg_work_reading {

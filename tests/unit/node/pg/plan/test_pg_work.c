@@ -82,6 +82,21 @@ START_TEST(the_first_counters_of_a_device_are_no_work)
 }
 END_TEST
 
+START_TEST(the_traffic_of_a_host_does_not_hide_a_hung_device)
+{
+    const struct pg_work_reading before = {
+        .disks = {{.operations = 1, .n_queues = 2, .queues = {{"sda", 50}, {"sdb", 70}}}}};
+    struct pg_work_reading after = {.disks = {STUCK(900, 900, 9000)}};
+
+    after.disks[0].n_queues = 1;
+    after.disks[0].queues[0] = (struct pg_work_queue){"sdb", 70};
+    ck_assert(!pg_work_is_seen(PG_LATE_WRITE, &before, &after, WINDOW_MS));
+
+    after.disks[0].queues[0].operations++;
+    ck_assert(pg_work_is_seen(PG_LATE_WRITE, &before, &after, WINDOW_MS));
+}
+END_TEST
+
 static const struct load_row {
     const char *name;
     bool is_load;
@@ -111,5 +126,6 @@ int main(void)
     tcase_add_loop_test(tcase, work_is_seen, 0, ROWS(rows));
     tcase_add_test(tcase, the_first_counters_of_a_device_are_no_work);
     tcase_add_loop_test(tcase, a_load_is_told_from_a_limping_disk, 0, ROWS(load_rows));
+    tcase_add_test(tcase, the_traffic_of_a_host_does_not_hide_a_hung_device);
     return suite_run(suite);
 }
