@@ -200,7 +200,11 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     FIELD_SET(out, replay_lsn,
               h->pg.replay_lsn ? json_string(status_lsn(lsn, h->pg.replay_lsn)) : json_null());
     FIELD_SET(out, lag_bytes, json_number_or_null(lag));
-    bool lag_is_known = h->pg.phase == PG_RECOVERY && s->presence != MEMBER_SILENT;
+
+    /* A standby also reports 0 until it has measured its lag. */
+    bool is_held_back = (h->pg.preflight & PREFLIGHT_REPLAY_PAUSED) && h->pg.replay_lsn < primary_lsn;
+    bool is_unmeasured = h->pg.lag_ms == 0 && (is_held_back || h->pg.replay_lsn == 0);
+    bool lag_is_known = h->pg.phase == PG_RECOVERY && s->presence != MEMBER_SILENT && !is_unmeasured;
     FIELD_SET(out, lag_ms, lag_is_known ? json_integer(h->pg.lag_ms) : json_null());
     FIELD_SET(out, streaming, json_boolean(h->pg.streaming));
     FIELD_SET(out, upstream,
