@@ -32,7 +32,10 @@ static bool silence_is_cured(const struct trouble_facts *f)
     int64_t limit_ms = longer(patience_ms, GIVE_UP_SILENT_MS);
     bool works =
         f->idle_ms <= patience_ms && (f->lasted_ms <= limit_ms || repeats > 0) && !MUTANT(WORK_IGNORED);
-    bool has_successor = f->has_successor || MUTANT(ONLY_COPY_KILLED);
+
+    /* Commits would wait for the same slow disk afterward, and for a rewind on it too. */
+    bool is_futile = f->is_needed_as_standby && f->own_disk_ms <= patience_ms && f->lasted_ms <= limit_ms;
+    bool has_successor = (f->has_successor && !is_futile) || MUTANT(ONLY_COPY_KILLED);
     return (has_successor && f->lasted_ms > patience_ms && !works) || is_stuck(f, limit_ms);
 }
 

@@ -39,10 +39,11 @@ struct trouble_facts {
     bool
         has_sound_successor; /* Another server would take over and commit, and needs no sick disk for that. */
     bool has_successor; /* Another server would take over, and every disk that the election needs is quick. */
-    bool needs_order;   /* No election would follow, because of a pause or of observe_only. */
-    bool is_forced;     /* An operator has asked for a failover, and accepts a loss of data. */
-    bool voters_left;   /* So many voters were shut down that no election is possible. */
-    unsigned repeats;   /* recent terms that were given up for silence or lateness */
+    bool is_needed_as_standby; /* A successor would commit nothing until this server has rejoined. */
+    bool needs_order;          /* No election would follow, because of a pause or of observe_only. */
+    bool is_forced;            /* An operator has asked for a failover, and accepts a loss of data. */
+    bool voters_left;          /* So many voters were shut down that no election is possible. */
+    unsigned repeats;          /* recent terms that were given up for silence or lateness */
 };
 
 enum remedy { REMEDY_WAIT, REMEDY_SHUT_DOWN, REMEDY_KILL };

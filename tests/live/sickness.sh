@@ -71,6 +71,7 @@ is_synchronous() { [ "$(field wit2 ".joint == null and any(.sync.members[]; . ==
 switch_over() { is_led_by "$1" || pgmesh_as wit2 switchover --to "$1" >>"$work/log/switchover.txt" 2>&1; } # server
 is_named() { { pgmesh_as wit2 status || :; } >"$work/log/status.txt" 2>&1 && grep -q "$1: .*$2" "$work/log/status.txt"; }
 has_stopped_voting() { [ $((EPOCHSECONDS - $(stat -c %Y "$work/mesh/$1/state/store"))) -gt 3 ]; } # host
+count_repairs() { grep -ac disk_cleared "$work/log/$1.log" || :; } # host
 writes_resume() { in_time "$1" acks_after "${WRITER_LOGS[0]}" "$(clock)"; } # seconds
 
 # ---- sickness and cure ----
@@ -118,7 +119,8 @@ cure() { # resource, sickness, disk, host
     case $1/$2 in
     archive/*) rm "$work/archive-$2" ;;
     port/*) heal db1 ;;
-    */full) rm "$work/$3"/ballast* ;;
+    # A witness has no reserve of space, so it has stopped. In production, systemd starts it again.
+    */full) rm "$work/$3"/ballast* && { [ "$4" != wit1 ] || { crash wit1 && start wit1; }; } ;;
     */failing) mend_disks "$3" && reboot_host "$4" "$3" ;;
     *) mend_disks "$3" ;;
     esac
@@ -135,6 +137,14 @@ restart_standbys() {
 }
 # A primary that cannot switch over is replaced within this time.
 move_to_heir() { in_time 80 switch_over "$(find_heir)" && writes_resume "$FOLLOW_UP_S"; }
+# The target is not the standby that a failover would choose by itself.
+force_switchover() {
+    local since
+    since=$(clock)
+    await 20 is_synchronous db3 && pgmesh_as wit2 switchover --to db3 --force >>"$work/log/switchover.txt" 2>&1 &&
+        is_led_by db3 && writes_resume "$FOLLOW_UP_S" && outage_below $((FOLLOW_UP_S * SLACK * 1000)) "$since"
+}
+suggests_force() { ! logged refusal.txt pgmesh_as wit2 switchover --to db3 && grep -q -- --force "$work/log/refusal.txt"; }
 crash_leader() {
     local leader status=0
     in_time 20 is_synchronous "$(find_heir)" && leader=$(find_leader) && [ -n "$leader" ] && crash "$leader" || return 1
@@ -151,7 +161,7 @@ check_step() { # name, command...
 }
 
 run_cell() { # name, outcome, seconds, words of the status
-    local role resource sickness host=db1 disk before named_s=20
+    local role resource sickness host=db1 disk before repairs named_s=20
     IFS=/ read -r role resource sickness <<<"$1"
     [ "$role" != witness ] || host=wit1
     [ "$resource" != archive ] || named_s=80
@@ -161,7 +171,7 @@ run_cell() { # name, outcome, seconds, words of the status
     if [ "$role" = primary ]; then await 30 switch_over db1; elif is_led_by db1; then await 30 switch_over db2; fi
     must "$1: the cluster is healthy at first" await 60 settled 2
     [ "$resource" != state ] || await 30 has_stopped_voting "$host"
-    before=$(find_leader)
+    before=$(find_leader) repairs=$(count_repairs "$host")
     make_sick "$resource" "$sickness" "$disk"
 
     [ "$2" != replaced ] || check_step "$1: the primary is replaced" in_time "$3" is_not_led_by db1
@@ -172,13 +182,15 @@ run_cell() { # name, outcome, seconds, words of the status
 
     # Standbys that cannot connect again would leave nobody to switch over to.
     [ "$2" = waits ] || check_step "$1: the standbys restart" restart_standbys
-    if [[ $1 = primary/data/slow || $1 = primary/state/slow ]]; then
-        switch_over db2 || :
-        check_step "$1: writes go on, even if a switchover is canceled" writes_resume "$FOLLOW_UP_S"
+    if [[ $1 =~ ^primary/(state|data)/slow$ ]]; then
+        check_step "$1: a clean switchover names the way out" in_time 60 suggests_force
+        check_step "$1: a forced switchover" force_switchover
     else
         check_step "$1: a switchover" move_to_heir
     fi
     check_step "$1: a crash of the primary" crash_leader
+    # PostgreSQL can free some space on a full disk.
+    [[ $4 != *disk* || $sickness = full ]] || expect "$1: no repair is reported" [ "$(count_repairs "$host")" = "$repairs" ]
 
     must "$1: the resource is repaired" cure "$resource" "$sickness" "$disk" "$host"
     # A server remembers that it has given up, and would be more patient in the next cell.

@@ -8,10 +8,11 @@
 #include "mesh/cli/operate/restart.h"
 #include "mesh/cli/operate/warm_wait.h"
 #include "mesh/cli/status/versions.h"
+#include "mesh/core/commands/switchover.h"
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/io/system/json_fields.h"
 
-enum { TO_TO, TO_REGION, TO_AT, TO_CANCEL, TO_YES, TO_WARM };
+enum { TO_TO, TO_REGION, TO_AT, TO_CANCEL, TO_YES, TO_WARM, TO_FORCE };
 const struct option_row options_to[] = {
     [TO_TO] = {"to", "MEMBER", "standby to promote (default: the best one, after confirmation)"},
     [TO_REGION] = {"region", "NAME", "promote the best standby in this region"},
@@ -19,6 +20,7 @@ const struct option_row options_to[] = {
     [TO_CANCEL] = {"cancel", NULL, "cancel the scheduled switchover"},
     [TO_YES] = {"yes", NULL, "do not ask for confirmation"},
     [TO_WARM] = {"warm", "SECONDS", WARM_WAIT_HELP},
+    [TO_FORCE] = {"force", NULL, "ignore failed disk and connection tests; kill a slow primary"},
     {NULL, NULL, NULL},
 };
 enum { FAILOVER_TO, FAILOVER_REGION, FAILOVER_LOSS, FAILOVER_CLUSTER, FAILOVER_TERM };
@@ -68,8 +70,8 @@ static int check_state_disk(struct order *o)
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_REFUSED, text("cannot switch over from %s", m->name),
                        "Its state disk is stalled, or too slow to store the change.",
-                       "Stop its service to cause a failover. If the disk does not answer at all and the other "
-                       "members can serve, that failover happens by itself within about a minute.");
+                       "With --force, a switchover that takes too long becomes a failover. In async mode, stop the "
+                       "primary's service instead.");
 }
 
 /* A script is told of the successor's defects, and a person is asked too. */
@@ -162,6 +164,9 @@ int command_switchover(struct inspect *x)
                 "--at.");
     if (x->given[TO_WARM] != NULL && (at != NULL || cancel))
         return usage(x, "--warm cannot be used with --at or --cancel", NULL);
+    bool force = x->given[TO_FORCE];
+    if (force && (at != NULL || cancel))
+        return usage(x, "--force cannot be used with --at or --cancel", NULL);
     long long warm_ms;
     if ((code = warm_wait_parse(x, x->given[TO_WARM], &warm_ms)) != EXIT_OK)
         return code;
@@ -184,7 +189,8 @@ int command_switchover(struct inspect *x)
         return output_fail(&x->out, EXIT_NO_PRIMARY, text("cannot switch over to %s", to),
                            "There is no primary to switch from.",
                            text("Use \"pgmesh failover --to %s\" instead.", to));
-    if ((code = check_takeover(&order, m, "switch over", false)) != EXIT_OK || (code = check_state_disk(&order)) != EXIT_OK)
+    if ((code = check_takeover(&order, m, "switch over", false)) != EXIT_OK ||
+        (!force && (code = check_state_disk(&order)) != EXIT_OK))
         return code;
     const struct view_member *target = view_find(&order.view, m->member.name);
     const char *sorts = target == NULL ? NULL : versions_sort_differently(&order.view, target);
@@ -204,6 +210,8 @@ int command_switchover(struct inspect *x)
     member_id id = m->member.id;
     if ((code = warm_wait_for_target(&order, m->member.name, &warm_ms)) != EXIT_OK)
         return code;
+    if (force)
+        snprintf(order.command.why, sizeof order.command.why, SWITCHOVER_FORCED_WHY);
     return order_execute(&order, COMMAND_SWITCHOVER, "switch over to", id);
 }
 

@@ -7,7 +7,7 @@
 
 #include "mesh/core/state/core_state.h"
 
-void forwarded_add(struct core *c, uint64_t command_id, member_id executor);
+void forwarded_add(struct core *c, const struct command *m, member_id executor);
 /* Forgets a command whose executor has sent its final answer. */
 void forwarded_remove(struct core *c, uint64_t command_id);
 void forwarded_drive(struct core *c);

@@ -545,7 +545,7 @@ enum reject on_command(struct core *c, const struct command *m, const uint8_t *b
     else if (!reaches(c, to) || !hears_us(c, to) || !has_link_to(c, to))
         not_heard(c, m, to);
     else {
-        forwarded_add(c, m->id, to);
+        forwarded_add(c, m, to);
         frame_pass_on(c, bytes, n, mask_of(c, to));
     }
     return REJECT_NONE;

@@ -11,6 +11,7 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/primary/primary.h"
+#include "mesh/core/primary/trouble.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/takeover.h"
 #include "mesh/core/state/reachability.h"
@@ -41,8 +42,6 @@ static enum answer_code unfit(const struct core *c, member_id target, char *deta
     const char *barred = database_barred(c, i);
     if (!barred && !g->streaming)
         barred = "The target is not streaming from the primary yet.";
-    if (!barred && (g->preflight & PREFLIGHT_SICK) && !(member_report(c, c->self_index).preflight & PREFLIGHT_SICK))
-        barred = finding_first(g->preflight & PREFLIGHT_SICK)->refusal;
     if (barred) {
         snprintf(detail, size, "%s", barred);
         return ANSWER_TARGET_UNFIT;
@@ -80,6 +79,60 @@ static bool is_unreachable(const struct core *c, member_id target, char *detail,
     return true;
 }
 
+static bool is_hindered(const struct core *c)
+{
+    return (member_report(c, c->self_index).preflight & PREFLIGHT_HINDERS) != 0;
+}
+
+/* Tells whether a sick disk rules out the target.  It does not if the primary is no better, or is leaving anyway. */
+static bool is_sick(const struct core *c, member_id target, char *detail, size_t size)
+{
+    uint64_t findings = member_report(c, member_index(c, target)).preflight & PREFLIGHT_HINDERS;
+
+    if (findings == 0 || is_hindered(c) || c->departure.phase != DEPARTURE_NONE)
+        return false;
+
+    snprintf(detail, size, "%s", finding_first(findings)->refusal);
+    return true;
+}
+
+bool switchover_is_forced(const struct command *m)
+{
+    return m->kind == COMMAND_SWITCHOVER && strcmp(m->why, SWITCHOVER_FORCED_WHY) == 0;
+}
+
+static bool could_fail_over(const struct core *c)
+{
+    const struct command *m = &c->operation.command;
+    int i = member_index(c, m->target);
+
+    return m->kind == COMMAND_SWITCHOVER && m->term == decided(c)->term && lease_held(c) && !c->hold.failing &&
+           i >= 0 && database_eligible(c, i) && !takeover_waits(c, m->target) && trouble_is_replaceable(c);
+}
+
+/* Turns a forced switchover whose time is over into a failover.  Only an operator can ask for that, because it loses the
+ * transactions that did not wait for a standby, and because a large checkpoint looks just like a sick disk. */
+static bool fail_over_instead(struct core *c)
+{
+    struct operation *o = &c->operation;
+
+    if (!switchover_is_forced(&o->command) || !could_fail_over(c))
+        return false;
+
+    o->phase = OPERATION_RELEASED;
+    o->started = c->now;
+    o->has_killed = true;
+    primary_yield_to(c, o->command.target);
+    return true;
+}
+
+static const char *choose_hint(const struct core *c, const char *usual)
+{
+    if (is_hindered(c) && could_fail_over(c))
+        return "A disk of the primary is sick or overloaded. With --force, a switchover that takes too long becomes a failover.";
+    return usual;
+}
+
 /* Why it cannot be done now, or NULL. */
 static enum answer_code busy(const struct core *c, const char **detail)
 {
@@ -99,6 +152,8 @@ enum answer_code switchover_barred(const struct core *c, member_id target, char 
     enum answer_code why = unfit(c, target, detail, size);
     if (why == ANSWER_NONE && (member_report(c, member_index(c, target)).preflight & PREFLIGHT_CHECKSUM))
         return ANSWER_TARGET_UNFIT; /* Only a person can accept damaged pages, and nobody is asked here. */
+    if (why == ANSWER_NONE && is_sick(c, target, detail, size))
+        return ANSWER_TARGET_UNFIT;
     if (why == ANSWER_NONE && is_unreachable(c, target, detail, size))
         return ANSWER_TARGET_CLOSED;
     if (why == ANSWER_NONE && (why = busy(c, &moment)) != ANSWER_NONE)
@@ -135,8 +190,13 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
                          "another standby.");
         return;
     }
+    if (!switchover_is_forced(m) && is_sick(c, m->target, detail, sizeof detail)) {
+        operation_refuse(c, from, m, ANSWER_TARGET_UNFIT, detail,
+                         "Repair that disk, choose another standby, or use --force.");
+        return;
+    }
     why = busy(c, &moment);
-    if (why) {
+    if (why && !switchover_is_forced(m)) { /* A sick primary may never finish what it is busy with. */
         operation_refuse(c, from, m, why, moment, "Try again in a moment.");
         return;
     }
@@ -228,6 +288,9 @@ static void announce(struct core *c)
     if (catches_up(c))
         return;
     enum answer_code why = unfit(c, o->command.target, detail, sizeof detail);
+    bool is_forced = switchover_is_forced(&o->command);
+    if (!why && !is_forced && is_sick(c, o->command.target, detail, sizeof detail))
+        why = ANSWER_TARGET_UNFIT;
     /* The slots were counted with the checkpoint.  If one is new, a rolling restart falls back to restarting in place. */
     const struct care *care = &decided(c)->care;
     if (!why && c->sample.slots_left > 0 && care->planned && care->work.kind != WORK_SWITCHOVER &&
@@ -237,9 +300,9 @@ static void announce(struct core *c)
         give_up(c, why, detail, "Nothing was changed.");
         return;
     }
-    if (is_unreachable(c, o->command.target, detail, sizeof detail)) { /* It was tested with the checkpoint. */
+    if (!is_forced && is_unreachable(c, o->command.target, detail, sizeof detail)) { /* It was tested with the checkpoint. */
         give_up(c, ANSWER_TARGET_CLOSED, detail,
-                "Check the target's firewall, pg_listen and TLS certificate. To leave the primary anyway, stop its service.");
+                "Check the target's firewall, pg_listen and TLS certificate. To switch over anyway, use --force.");
         return;
     }
     if (is_delayed(c) || takeover_waits(c, o->command.target))
@@ -267,9 +330,9 @@ static void drive_checkpoint(struct core *c)
                 c, waits,
                 "A member that has just started cannot take part in an election yet. Nothing was changed.",
                 "Try again after the time that \"pgmesh status\" shows in the VOTE column.");
-        else
+        else if (!fail_over_instead(c))
             give_up(c, ANSWER_CHECKPOINT_LATE, "Nothing was changed.",
-                    "Raise switchover_timeout, or run CHECKPOINT first.");
+                    choose_hint(c, "Raise switchover_timeout, or run CHECKPOINT first."));
     } else if (written) {
         announce(c);
     }
@@ -282,8 +345,8 @@ static void undo(struct core *c, enum answer_code code, const char *detail)
     struct operation o = c->operation;
     event_emit(c, EV_SWITCHOVER_UNDONE, .code = code);
     operation_answer(c, o.reply_to, &o.command, false, code, detail,
-                     "This operation did not change the primary. Check \"pgmesh status\" and the primary's "
-                     "log before you try again.");
+                     choose_hint(c, "This operation did not change the primary. Check \"pgmesh status\" and the "
+                                    "primary's log before you try again."));
     c->operation.phase = OPERATION_UNDO;
     c->hold.restarted = true;
     c->hold.fine = c->now;
@@ -402,6 +465,11 @@ static void await_poolers(struct core *c)
 static void finish_well(struct core *c)
 {
     char detail[TEXT_SIZE * 2] = "";
+    if (c->operation.has_killed) {
+        operation_finish(c, true, ANSWER_SWITCHED_OVER, SWITCHOVER_KILLED_DETAIL, "");
+        return;
+    }
+
     uint32_t n = c->sample.slots_left;
     if (n > 0)
         snprintf(detail, sizeof detail,
@@ -474,7 +542,8 @@ static void drive_announced(struct core *c)
         return;
     }
     if (late) {
-        undo_late(c);
+        if (o->phase == OPERATION_HANDOVER || !fail_over_instead(c))
+            undo_late(c);
         return;
     }
     if (o->phase == OPERATION_RECORD)

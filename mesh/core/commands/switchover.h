@@ -5,6 +5,15 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/wire/planned_loss.h"
 
+/* The `why` of a switchover that accepts a target which fails its tests, and that becomes a failover if the primary is
+ * too slow.  Version 0.4 ignores it. */
+#define SWITCHOVER_FORCED_WHY "with --force"
+bool switchover_is_forced(const struct command *m);
+
+/* Answers a forced switchover that has become a failover. */
+#define SWITCHOVER_KILLED_DETAIL \
+    "The former primary was too slow to stop cleanly, so its PostgreSQL was killed."
+
 /* Begins a switchover on the primary, or refuses the command if the target cannot take over now. */
 void switchover_begin(struct core *c, const struct command *m, member_id from);
 /* Returns why a switchover to `target` would be refused now, or ANSWER_NONE. */

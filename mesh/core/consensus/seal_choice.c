@@ -1,6 +1,7 @@
 #include "mesh/core/consensus/seal_choice.h"
 
 #include "mesh/core/consensus/data_loss.h"
+#include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/members.h"
 
 #include <string.h>
@@ -75,8 +76,7 @@ static struct candidate as_candidate(const struct core *c, const struct record *
         .sealed = seal_find_fork(c, s), .eligible = true, .backlog_bytes = s->backlog_bytes};
     int i = member_index(c, s->sealed.id), primary = member_index(c, base->primary);
     k.named = c->proposer.has_command ? c->proposer.command.target == s->sealed.id
-                                      : c->disk.has_release && c->disk.release.term == base->term &&
-                                            c->disk.release.successor == s->sealed.id;
+                                      : trouble_news_find_heir(c, base->term) == s->sealed.id;
     struct pg_report report = member_report(c, i);
     k.priority = report.priority;
     k.defects = finding_count_defects(report.preflight);

@@ -11,6 +11,7 @@
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/sealing.h"
 #include "mesh/core/state/vote_file.h"
+#include "mesh/core/trouble/trouble_news.h"
 #include "policy/give_up.h"
 
 #include <string.h>
@@ -53,8 +54,7 @@ static struct candidate candidate_of(const struct core *c, int i)
         .defects = finding_count_defects(g.preflight),
         .priority = g.priority};
     int primary = member_index(c, decided(c)->primary);
-    k.named = c->disk.has_release && c->disk.release.term == decided(c)->term &&
-              c->disk.release.successor == c->members[i].id;
+    k.named = trouble_news_find_heir(c, decided(c)->term) == c->members[i].id;
     k.remote = member_is_remote(c, c->members[i].id, decided(c)->primary);
     k.same_site = primary >= 0 && strcmp(c->members[i].site, c->members[primary].site) == 0;
     return k;

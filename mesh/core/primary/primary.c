@@ -178,14 +178,24 @@ static int64_t silent_ms(const struct core *c)
     return longer ? s->unanswered_ms : ms;
 }
 
-/* Gives up the term for that reason, if killing PostgreSQL helps against the trouble. */
-static void consider_giving_up_after(struct core *c, enum trouble trouble, int64_t lasted_ms, const char *why)
+static void give_up_term(struct core *c, const char *why)
 {
-    if (c->hold.failing || !trouble_needs_kill(c, trouble, lasted_ms, patience_ms(c)))
-        return;
     c->hold.failing = why;
     c->speech.beat_now = true;
     event_emit(c, EV_PRIMARY_FAILING, .reason = why, .term = decided(c)->term);
+}
+
+void primary_yield_to(struct core *c, member_id heir)
+{
+    snprintf(c->hold.reason, sizeof c->hold.reason, TROUBLE_FORCED "%s", member_name(c, heir));
+    give_up_term(c, c->hold.reason);
+}
+
+/* Gives up the term for that reason, if killing PostgreSQL helps against the trouble. */
+static void consider_giving_up_after(struct core *c, enum trouble trouble, int64_t lasted_ms, const char *why)
+{
+    if (!c->hold.failing && trouble_needs_kill(c, trouble, lasted_ms, patience_ms(c)))
+        give_up_term(c, why);
 }
 
 static void consider_giving_up(struct core *c, enum trouble trouble, const char *why)
@@ -235,10 +245,10 @@ static void health(struct core *c)
         consider_giving_up(c, TROUBLE_UNFIT, CONTENT_PRIMARY_IS_SHORT);
     bool forbidden = goal_failed && c->goal.kind == GOAL_PROMOTE && (s->preflight & PREFLIGHT_FORBIDDEN);
     if (forbidden && !h->failing) /* what the operator's program said goes to everybody, with the release */
-        snprintf(h->forbidden, sizeof h->forbidden, "%s", s->detail);
+        snprintf(h->reason, sizeof h->reason, "%s", s->detail);
     if (goal_failed)
         consider_giving_up(c, TROUBLE_UNFIT,
-                           forbidden ? h->forbidden : "PostgreSQL did not reach the state that the cluster requires");
+                           forbidden ? h->reason : "PostgreSQL did not reach the state that the cluster requires");
     if (s->phase == PG_BROKEN)
         consider_giving_up(c, TROUBLE_UNFIT, "PostgreSQL could not be started");
     if (s->system_id != 0 && decided(c)->system_id != 0 && s->system_id != decided(c)->system_id &&

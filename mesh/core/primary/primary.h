@@ -7,5 +7,7 @@
 
 void primary_drive(struct core *c);
 void release_term(struct core *c, member_id successor, const char *reason);
+/* Kills PostgreSQL and gives up the term, in favor of `heir`.  This needs none of our disks. */
+void primary_yield_to(struct core *c, member_id heir);
 
 #endif

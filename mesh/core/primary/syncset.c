@@ -217,7 +217,7 @@ static bool agent_is_silent(const struct core *c, int i)
 static bool could_be_sealed(const struct core *c, int i)
 {
     int m = member_index(c, decided(c)->databases[i]);
-    bool is_sick = m >= 0 && (c->peers[m].beat.pg.preflight & PREFLIGHT_SICK) && !MUTANT(SICK_STANDBY_KEPT);
+    bool is_sick = m >= 0 && (c->peers[m].beat.pg.preflight & PREFLIGHT_HINDERS) && !MUTANT(SICK_STANDBY_KEPT);
     return !agent_is_silent(c, i) && !is_sick;
 }
 

@@ -37,7 +37,7 @@ static uint32_t find_sound_members(const struct core *c)
     uint32_t mask = find_quick_members(c, 0);
     for (int i = 0; i < c->n_members; i++) {
         struct pg_report report = member_report(c, i);
-        uint64_t relevant = i == c->self_index ? PREFLIGHT_STATE_DISK : PREFLIGHT_SICK;
+        uint64_t relevant = i == c->self_index ? PREFLIGHT_STATE_DISK : PREFLIGHT_HINDERS;
 
         /* A standby has less to write than it would as the primary, so its disk needs a margin. */
         bool is_strained =
@@ -70,6 +70,12 @@ static bool could_commit_without_us(const struct core *c)
     for (int i = 0; i < c->n_members; i++)
         standbys += is_standby(c, i) && database_confirms(c, i);
     return decided(c)->durability != DURABILITY_STRICT || standbys > decided(c)->sync[0].k;
+}
+
+bool trouble_is_replaceable(const struct core *c)
+{
+    return decided(c)->durability != DURABILITY_ASYNC && !takeover_needs_order(c) &&
+           takeover_is_open_to(c, find_quick_members(c, 0)) && could_commit_without_us(c);
 }
 
 /* Returns the longest current wait for one of this server's disks. */
@@ -195,7 +201,7 @@ void trouble_observe(struct core *c, int64_t silent_ms)
 
     observe_lateness(c, is_late ? silent_ms : 0);
     if (is_late && !c->hold.failing)
-        vote_file_test(c);
+        vote_file_test(c, silent_ms);
 }
 
 /* Tells whether the voters that have not said that they shut down are too few for an election. */
@@ -244,6 +250,7 @@ static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int
                                 .late_percent = late_percent,
                                 .has_sound_successor = is_sound,
                                 .has_successor = disks_are_quick && takeover_is_open_to(c, UINT32_MAX),
+                                .is_needed_as_standby = !could_commit_without_us(c),
                                 .needs_order = takeover_needs_order(c),
                                 .is_forced = is_forced(c),
                                 .voters_left = have_voters_left(c),

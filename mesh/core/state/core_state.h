@@ -209,6 +209,8 @@ struct trouble_news {
     uint64_t failing_term, paused_term; /* the last ones that were logged */
     uint64_t silent_term;               /* the last one that was given up for silence */
     instant silent_at;
+    instant ailing_since; /* The primary has said so without a break; never: it does not. */
+    member_id heir;       /* the successor that the primary of failing_term has named, if any */
     unsigned repeats;
 };
 
@@ -251,7 +253,7 @@ struct hold {
     lsn_t recovered;        /* where its WAL ended when it was first seen writable in this start */
     lsn_t standbys;         /* the furthest that a standby of this term was before that */
     const char *failing;    /* why PostgreSQL is being killed and the term given up; NULL: it is not */
-    char forbidden[TEXT_SIZE]; /* room for one that an operator's program gave */
+    char reason[TEXT_SIZE]; /* room for one that is not a constant */
     struct trouble_watch watch;
 };
 
@@ -279,6 +281,7 @@ struct operation {
     lsn_t replay_mark; /* a switchover: what the target had received at replay_marked */
     instant replay_marked;
     bool replay_is_near, told_wait;
+    bool has_killed; /* A forced switchover has become a failover. */
     char awaited[TEXT_SIZE]; /* a switchover: the hosts whose applications delayed it noticeably */
     uint64_t system_id; /* an upgrade: of the data that are to come, */
     uint32_t timeline;  /* and on which they begin */
@@ -312,6 +315,7 @@ struct forwarded {
     uint64_t id;
     member_id executor;   /* MEMBER_NONE: the entry is free */
     uint64_t term, nonce; /* the term, and the executor's start, when the command was passed on */
+    bool is_forced_switchover;
 };
 
 /* An order with one signature of two; id 0: none. */

@@ -29,6 +29,9 @@ void operation_deliver(struct core *c, const struct answer *a, enum answer_code 
     struct effect *e = effect_add(c, EFFECT_ANSWER);
     e->answer = *a;
     e->code = code;
+
+    /* A quorum has stored that outcome, so it need not wait for a disk of ours that may never answer. */
+    e->at_once = code == ANSWER_SWITCHED_OVER && (c->disks.findings & PREFLIGHT_STATE_DISK);
 }
 
 void operation_answer(struct core *c, member_id to, const struct command *m, bool done, enum answer_code code,

@@ -1,7 +1,7 @@
 /* vote_file.c: see vote_file.h. */
 #include "mesh/core/state/vote_file.h"
 
-enum { TEST_EVERY_MS = 400, REMEMBER_MS = 2 * TEST_EVERY_MS };
+enum { TEST_EVERY_MS = 400, REMEMBER_MS = 2 * TEST_EVERY_MS, PAUSE_SHARE = 10, PAUSE_MAX_MS = 60000 };
 
 /* Copies the newest counter that we have heard from each member into our vote file, so that we can later tell a member
  * whose counter has decreased that its own vote file was rolled back. */
@@ -102,11 +102,14 @@ bool vote_file_is_settled(const struct core *c)
     return c->vote_file.stored.number >= c->vote_file.settles_at || MUTANT(GRANT_UNSETTLED);
 }
 
-void vote_file_test(struct core *c)
+void vote_file_test(struct core *c, int64_t lasted_ms)
 {
-    if (!c->vote_file.stores_later || vote_file_is_pending(c) ||
-        count_ms_since(c, c->vote_file.since) < TEST_EVERY_MS)
+    int64_t paused_ms = count_ms_since(c, c->vote_file.since);
+    bool is_due =
+        paused_ms >= TEST_EVERY_MS && (paused_ms >= lasted_ms / PAUSE_SHARE || paused_ms >= PAUSE_MAX_MS);
+    if (!c->vote_file.stores_later || vote_file_is_pending(c) || !is_due)
         return;
+
     c->disk.counter--; /* A new generation would make every other voter write too. */
     state_store(c);
 }

@@ -13,8 +13,9 @@ void vote_file_note_stored(struct core *c, const struct vote_summary *stored);
 bool vote_file_is_pending(const struct core *c);
 /* Tells whether the stored state and all pending ones agree on everything that a grant or a lease depends on. */
 bool vote_file_is_settled(const struct core *c);
-/* Writes the file again without a new generation, to learn how quick the disk is. */
-void vote_file_test(struct core *c);
+/* Writes the file again without a new generation, to learn how quick the disk is.  The longer the trouble has
+ * lasted, the rarer these tests become. */
+void vote_file_test(struct core *c, int64_t lasted_ms);
 /* Returns how long the current write, or the current test of its disk, has waited. */
 uint32_t vote_file_measure_wait(const struct core *c);
 /* Returns how long the last write took if it was recent, or how long the current one has waited. */

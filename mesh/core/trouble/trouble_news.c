@@ -36,6 +36,26 @@ static void note_reason(struct core *c, uint64_t term, const char *reason)
     c->news.silent_at = c->now;
 }
 
+static member_id parse_heir(const struct core *c, const char *reason)
+{
+    size_t n = strlen(TROUBLE_FORCED);
+    if (strncmp(reason, TROUBLE_FORCED, n) != 0)
+        return MEMBER_NONE;
+
+    const struct record *r = decided(c);
+    for (int i = 0; i < r->n_databases; i++)
+        if (strcmp(reason + n, member_name(c, r->databases[i])) == 0)
+            return r->databases[i];
+    return MEMBER_NONE;
+}
+
+member_id trouble_news_find_heir(const struct core *c, uint64_t term)
+{
+    if (c->news.failing_term == term && c->news.heir != MEMBER_NONE)
+        return c->news.heir;
+    return c->disk.has_release && c->disk.release.term == term ? c->disk.release.successor : MEMBER_NONE;
+}
+
 /* ---- pauses ---------------------------------------------------------------------------------------------------- */
 
 void trouble_news_note_step(struct core *c, instant now)
@@ -100,13 +120,20 @@ void trouble_news_hear(struct core *c, member_id from, const struct heartbeat *h
     if (from != decided(c)->primary || h->decided_term != decided(c)->term)
         return;
 
+    if (!h->ailing)
+        c->news.ailing_since = instant_never();
+    else if (instant_is_never(c->news.ailing_since))
+        c->news.ailing_since = c->now;
+
     /* A primary may serve with a sick disk for days.  The routine tests of our disk are enough then. */
     bool is_chronic = h->pg.ready && (h->pg.preflight & PREFLIGHT_SICK);
     if (h->ailing && !is_chronic && may_vote(c))
-        vote_file_test(c);
+        vote_file_test(c, count_ms_since(c, c->news.ailing_since));
+
     if (h->failing[0] == '\0' || h->decided_term <= c->news.failing_term)
         return;
     c->news.failing_term = h->decided_term;
+    c->news.heir = parse_heir(c, h->failing);
     note_reason(c, h->decided_term, h->failing);
     event_emit(c, EV_PRIMARY_GIVES_UP, .primary = member_name(c, from), .term = h->decided_term,
                .reason = h->failing);

@@ -14,6 +14,8 @@ extern const char TROUBLE_NO_ANSWER[];
 extern const char TROUBLE_OFTEN_LATE[];
 /* The same after a stall.  The name of the disk precedes it. */
 #define TROUBLE_DISK_STALLED " disk does not answer"
+/* The same after a forced switchover has run out of time.  The name of its target follows it. */
+#define TROUBLE_FORCED       "too slow for the forced switchover to "
 
 /* Looks for a pause of this process between the last step and `now`.  Call it before c->now advances. */
 void trouble_news_note_step(struct core *c, instant now);
@@ -21,6 +23,8 @@ void trouble_news_fill(const struct core *c, struct heartbeat *h);
 void trouble_news_hear(struct core *c, member_id from, const struct heartbeat *h);
 /* Tells whether the primary, which is another member, says that its PostgreSQL or one of its disks is late. */
 bool trouble_news_is_ailing(const struct core *c);
+/* Returns the successor that the primary of `term` has named, in a heartbeat or in its RELEASE, or MEMBER_NONE. */
+member_id trouble_news_find_heir(const struct core *c, uint64_t term);
 void trouble_news_drive(struct core *c);
 /* Returns the number of terms in the current series of those that were given up for silence. */
 unsigned trouble_news_count_repeats(const struct core *c);

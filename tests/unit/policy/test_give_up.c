@@ -84,6 +84,25 @@ START_TEST(a_slow_disk_is_better_than_a_dead_one)
 }
 END_TEST
 
+START_TEST(a_slow_disk_is_awaited_if_the_successor_would_need_it_too)
+{
+    struct trouble_facts f = {.trouble = TROUBLE_SILENT,
+                              .lasted_ms = GIVE_UP_SILENT_MS,
+                              .patience_ms = PATIENCE,
+                              .idle_ms = LONG,
+                              .has_successor = true,
+                              .is_needed_as_standby = true};
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
+    f.lasted_ms++;
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
+
+    /* A server that hangs on a working disk rejoins at once. */
+    f.lasted_ms = PATIENCE + 1;
+    f.own_disk_ms = LONG;
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("give up");
@@ -93,5 +112,6 @@ int main(void)
     tcase_add_loop_test(t, nothing_is_killed_for_an_election_that_would_not_follow, 0, n);
     tcase_add_test(t, a_server_whose_voters_were_shut_down_is_shut_down);
     tcase_add_test(t, a_slow_disk_is_better_than_a_dead_one);
+    tcase_add_test(t, a_slow_disk_is_awaited_if_the_successor_would_need_it_too);
     return suite_run(s);
 }

@@ -258,6 +258,34 @@ START_TEST(a_stall_that_blocks_no_commit_is_borne_for_a_minute)
 }
 END_TEST
 
+START_TEST(a_lasting_trouble_costs_the_voters_few_writes)
+{
+    struct rig *r = rig_running(W1);
+    r->core->vote_file.stores_later = true;
+    r->beat[DB1].ailing = 1;
+
+    int writes = 0;
+    for (int ms = 0; ms < 60000; ms += 200) {
+        wait_long(r, 200);
+        if (vote_file_is_pending(r->core)) {
+            vote_file_note_stored(r->core, &r->core->vote_file.newest);
+            writes += ms >= 30000;
+        }
+    }
+    ck_assert(writes > 0 && writes < 10);
+}
+END_TEST
+
+START_TEST(the_target_of_a_forced_switchover_is_learned_from_a_heartbeat)
+{
+    struct rig *r = rig_running(DB2);
+    snprintf(r->beat[DB1].failing, sizeof r->beat[DB1].failing, TROUBLE_FORCED "db3");
+    rig_run(r, 300);
+    ck_assert_int_eq(trouble_news_find_heir(r->core, RIG_TERM), DB3);
+    ck_assert_int_eq(trouble_news_find_heir(r->core, RIG_TERM + 1), MEMBER_NONE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("trouble");
@@ -279,5 +307,7 @@ int main(void)
     tcase_add_test(t, an_untested_disk_is_not_quick);
     tcase_add_test(t, a_stall_that_blocks_no_commit_is_borne_for_a_minute);
     tcase_add_test(t, disks_that_are_late_in_turn_cause_no_failover);
+    tcase_add_test(t, a_lasting_trouble_costs_the_voters_few_writes);
+    tcase_add_test(t, the_target_of_a_forced_switchover_is_learned_from_a_heartbeat);
     return suite_run(s);
 }
