@@ -13,6 +13,11 @@ static bool has_seal(const struct sealed *seals, size_t n, member_id id, dir_id 
     return false;
 }
 
+bool seal_has_place(const struct record *base, const struct sealed *s)
+{
+    return record_is_database(base, s->id) || record_lists(base, s->id, s->dir);
+}
+
 bool seal_counts(const struct record *base, const struct sealed *s)
 {
     if (s->timeline == 0)
@@ -30,7 +35,7 @@ unsigned seals_missing(const struct sync_set *set, const struct sealed *seals, s
         wanted--;
     unsigned have = 0;
     for (unsigned i = 0; i < set->n; i++)
-        have += has_seal(seals, n, set->m[i].id, set->m[i].dir);
+        have += has_seal(seals, n, set->m[i].id, set->m[i].dir) || (MUTANT(LOG_UNSEALED) && dir_is_log(set->m[i].dir));
     return have >= wanted ? 0 : wanted - have;
 }
 

@@ -17,6 +17,9 @@ struct sealed {
     lsn_t lsn;
 };
 
+/* Tells whether the seal is of a database server, or of a witness log that the record lists. */
+bool seal_has_place(const struct record *base, const struct sealed *s);
+
 /* A seal without a timeline shows no WAL: it counts only where no primary was ever ready. */
 bool seal_counts(const struct record *base, const struct sealed *s);
 

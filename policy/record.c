@@ -174,7 +174,10 @@ static const char *wrong_set(const struct record *r, const struct sync_set *s)
             return "the list of synchronous standbys is not sorted by member ID";
         if (s->m[i].dir == 0)
             return "the cluster state records no data directory for a synchronous standby";
-        if (!record_is_database(r, s->m[i].id))
+        bool is_witness = dir_is_log(s->m[i].dir) && s->m[i].id == record_find_witness(r) && s->m[i].id != MEMBER_NONE;
+        if (is_witness && !record_is_database(r, s->m[i].id) && r->n_databases == DATABASES_MAX)
+            return "there are too many database servers for a witness to keep WAL";
+        if (!is_witness && !record_is_database(r, s->m[i].id))
             return "a synchronous standby is not a database server of the cluster";
     }
     return NULL;

@@ -29,6 +29,8 @@
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/version.h"
 #include "mesh/core/commands/schedule_run.h"
+#include "mesh/core/consensus/log_keeping.h"
+#include "mesh/core/primary/standing_in.h"
 
 #include <assert.h>
 #include <string.h>
@@ -74,6 +76,7 @@ static void tell_decision(struct core *c)
     if (decided(c)->term != before->term) {
         hold_reset(c, is_primary(c));
         memset(&c->upkeep, 0, sizeof c->upkeep);
+        standing_in_begin_term(c, before);
     } else if (is_primary(c)) {
         hold_voters(c, &before->voters, &d->own);
         if (!record_databases_equal(before, decided(c)))
@@ -227,7 +230,9 @@ static enum reject dispatch(struct core *c, const struct frame *f, const struct 
         READ(seal, struct seal) return database ? on_seal(c, &x, f->origin) : REJECT_ROLE;
     }
     case FRAME_SEALED: {
-        READ(sealed, struct sealed_statement) return database ? on_sealed(c, &x) : REJECT_ROLE;
+        READ(sealed, struct sealed_statement)
+        bool is_log = member_of(c, f->origin)->role == ROLE_WITNESS && dir_is_log(x.sealed.dir);
+        return database || is_log ? on_sealed(c, &x) : REJECT_ROLE;
     }
     case FRAME_ACCEPT: {
         READ(accept, struct accept) return database ? on_accept(c, &x, f->origin) : REJECT_ROLE;
@@ -294,12 +299,14 @@ static void react(struct core *c)
     data_loss_hear(c);
     primary_drive(c);
     trouble_news_drive(c);
+    log_keeping_drive(c);
     struct sealed_statement own;
     if (sealing_drive(c, &own))
         on_sealed(c, &own); /* we had asked ourselves */
     takeover_consider(c);
     proposer_drive(c);
     tell_decision(c); /* our own vote may have been the last */
+    standing_in_drive(c);
     syncset_drive(c);
     operate_drive(c);
     schedule_run(c);
@@ -348,7 +355,7 @@ void core_step(struct core *c, const struct event *e, struct effects *out)
     case EVENT_RELOAD_REFUSED: c->reload_refused = true; break;
     case EVENT_STORED: on_stored(c, e->stored); break;
     case EVENT_DISKS: c->disks = *e->disks; break;
-    case EVENT_LOG: break;
+    case EVENT_LOG: log_keeping_take_report(c, e->log); break;
     case EVENT_FAREWELL: c->has_said_farewell = c->speech.beat_now = true; break;
     case EVENT_STEP: on_step(c, &e->search, e->bytes, e->len); break;
     }

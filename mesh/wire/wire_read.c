@@ -207,6 +207,19 @@ static bool get_fields(struct reader *r, uint64_t *later, size_t known, size_t m
     return true;
 }
 
+/* Takes a listed witness off the end of the databases.  Returns false if no writer produces such a list. */
+static bool remove_witness(struct record *x)
+{
+    member_id witness = record_find_witness(x);
+    if (witness == MEMBER_NONE)
+        return true;
+    if (x->n_databases == 0 || x->databases[x->n_databases - 1] != witness)
+        return record_is_database(x, witness); /* An older primary has added a server after it. */
+
+    x->databases[--x->n_databases] = MEMBER_NONE;
+    return !record_is_database(x, witness);
+}
+
 #define REFUSE_UNLESS(got) \
     if (!(got)) \
     return false
@@ -240,6 +253,9 @@ static bool get_fields(struct reader *r, uint64_t *later, size_t known, size_t m
         REFUSE_UNLESS(get_unsigned(r, &v, (__typeof__(x->field[0]))-1)); \
         x->field[i] = (__typeof__(x->field[0]))v; \
     }
+#define GET_SERVERS(field, n) \
+    GET_NUMS(field, n) \
+    REFUSE_UNLESS(remove_witness(x));
 #define GET_MAYBE(schema, field, has) \
     x->has = !get_nil(r); \
     if (x->has) \
@@ -314,6 +330,7 @@ SCHEMA_LIST(READER)
 #define FILL_PAIR(schema, field)       {},
 #define FILL_LIST(schema, field, n)    0, {},
 #define FILL_NUMS(field, n)            0, {},
+#define FILL_SERVERS(field, n)         0, {},
 #define FILL_MAYBE(schema, field, has) false, {},
 #define FILL_LATER(field)              1,
 #define FILL_WORDS(field)              {},

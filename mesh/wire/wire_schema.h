@@ -15,6 +15,8 @@
  *   PAIR(schema, field)           both elements of an array of two
  *   LIST(schema, field, n)        the first `n` elements of an array
  *   NUMS(field, n)                the same, of unsigned integers
+ *   SERVERS(field, n)             the same, of a record's databases, followed by the witness that a sync set lists.  Older
+ *                                 programs, including application hosts, refuse a set with a member that is not in this list
  *   MAYBE(schema, field, has)     a struct, or nil where `has` is false
  *   LATER(field)                  a number at the end that a writer of an older version leaves out: 0 then
  *   WORDS(field)                  the same for a text: "" then
@@ -63,7 +65,7 @@
     X(BYTES, nonce) X(NUM, version) X(NUM, term) X(NUM, primary) X(NUM, primary_dir) X(NUM, timeline) \
     X(ENUM, durability, DURABILITY_ASYNC, DURABILITY_STRICT) \
     X(FLAG, joint) X(PAIR, sync_set, sync) X(PART, voters, voters) \
-    X(NUMS, databases, n_databases) X(NUM, lease_ms_max) X(FLAG, paused) X(TEXT, paused_why) \
+    X(SERVERS, databases, n_databases) X(NUM, lease_ms_max) X(FLAG, paused) X(TEXT, paused_why) \
     X(NUM, switchover_from) X(NUM, switchover_to) X(NUM, switchover_deadline_ms) X(NUM, system_id) \
     X(LIST, history_row, history, n_history) X(SOME, commit_sites) X(TAIL, care, care, has_care)
 
@@ -310,6 +312,7 @@ enum { REST_MAX = 64, REST_DEPTH = 3 };
 #define VALUES_PAIR         (2 * ALWAYS)
 #define VALUES_LIST         ALWAYS
 #define VALUES_NUMS         ALWAYS
+#define VALUES_SERVERS      ALWAYS
 #define VALUES_MAYBE        ALWAYS
 #define VALUES_LATER        MAY_LACK
 #define VALUES_WORDS        MAY_LACK

@@ -70,6 +70,19 @@ static void put_text(struct writer *w, const char *text, size_t size)
     msgpack_pack_str_body(PACKER(w), clean, n);
 }
 
+static void put_servers(struct writer *w, const struct record *r)
+{
+    assert(r->n_databases <= DATABASES_MAX);
+    member_id witness = record_find_witness(r);
+    bool is_added = witness != MEMBER_NONE && !record_is_database(r, witness);
+
+    put_array(w, r->n_databases + (size_t)is_added);
+    for (size_t i = 0; i < r->n_databases; i++)
+        put_unsigned(w, r->databases[i]);
+    if (is_added)
+        put_unsigned(w, witness);
+}
+
 #define PUT_NUM(field)               put_unsigned(w, x->field);
 #define PUT_ENUM(field, first, last) put_enum(w, x->field, first, last);
 #define PUT_FLAG(field)              put_flag(w, x->field);
@@ -90,6 +103,7 @@ static void put_text(struct writer *w, const char *text, size_t size)
     put_array(w, x->n); \
     for (size_t i = 0; i < x->n; i++) \
         put_unsigned(w, x->field[i]);
+#define PUT_SERVERS(field, n) put_servers(w, x);
 #define PUT_MAYBE(schema, field, has) \
     if (x->has) \
         put_##schema(w, &x->field); \
@@ -122,6 +136,7 @@ static void put_text(struct writer *w, const char *text, size_t size)
 #define THERE_PAIR(schema, field)
 #define THERE_LIST(schema, field, n)
 #define THERE_NUMS(field, n)
+#define THERE_SERVERS(field, n)
 #define THERE_MAYBE(schema, field, has)
 #define THERE_LATER(field)
 #define THERE_WORDS(field)

@@ -397,6 +397,8 @@ void hand_op(struct world *w, int i, uint32_t op_seq)
     case OP_FETCH:
         if (seal_copy_wal(w, i))
             p->sealed = false;
+        else if (world_index(w, p->goal.fetch_from) == w->log.host)
+            p->fetched_seq = 0; /* It is tried again. */
         break;
     case OP_REPLAY:
         if (!p->delay_ns)
@@ -430,6 +432,8 @@ void hand_agent_lost(struct world *w, int i)
     p->sample_due = false;
     memset(&p->goal, 0, sizeof p->goal);
     p->goal.kind = GOAL_KEEP; /* a promotion under way ends as it began */
+    sender_stop(w, i);
+    w->m[i].sender = (struct sim_sender){0};
     p->fetched_seq = 0;
     p->started_sealed = false;
 }

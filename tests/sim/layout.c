@@ -224,6 +224,7 @@ void layout_make(struct world *w, const struct layout *l)
         clocks_draw(w, i, boot, extreme || l->quiet ? boot : rate(w, false));
     }
     links(w, l);
+    log_make(w, l->keeps_wal, l->has_backup);
     roles_draw(w, l);
 }
 
@@ -346,6 +347,9 @@ void layout_draw(struct world *w)
         memset(l.site_of, 0, sizeof l.site_of);
     }
     draw_regions(w, &l);
+    /* A quarter of the seeds of every kind have a witness log. */
+    l.keeps_wal = b ? b->keeps_wal : w->seed / 64 % 4 == 3;
+    l.has_backup = l.keeps_wal && !(b && b->directed) && rng_chance(&w->rng, 400);
     layout_make(w, &l);
     program_draw(w);
 }

@@ -139,7 +139,7 @@ static void give_up_silent(struct world *w, int i)
     struct pg *p = &w->m[i].pg;
     if (p->conn && w->now - p->last_msg > SECONDS(1))
         wal_disconnect(w, i);
-    for (int k = 0; k < w->n_databases; k++)
+    for (int k = 0; k < w->n; k++)
         if (p->sender[k].up && w->now - p->sender[k].last_heard > SECONDS(1)) {
             p->sender[k].up = false;
             hand_changed(w, i);
@@ -173,6 +173,7 @@ void pg_tick(struct world *w, int i)
     }
     if (w->m[i].up) {
         disobey_poll(w, i);
+        sender_poll(w, i);
         hand_poll_order(w, i);
         if (!w->m[i].paused_until)
             hand_admit(w, i);

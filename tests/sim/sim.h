@@ -20,6 +20,7 @@
 #include "tests/sim/sim_base.h"
 #include "tests/sim/sim_fault.h"
 #include "tests/sim/sim_host.h"
+#include "tests/sim/witness/log.h"
 
 /* ---- members -------------------------------------------------------------------------------------------------------- */
 enum { SENT_KEPT = 256 };
@@ -76,6 +77,7 @@ struct sim_member {
     struct guard guard;
     struct disk disk;
     struct pg pg;
+    struct sim_sender sender;
     /* what the invariants keep about it */
     bool amnesiac; /* lost its store, not admitted again yet */
     bool rolled_back;
@@ -186,6 +188,7 @@ struct world {
     struct branch branch[SIM_BRANCHES];
     int n_branches;
     uint32_t conn_next;
+    struct sim_log log;
     uint64_t commits, acks;
     /* faults */
     struct fault fault[SIM_FAULTS];
@@ -305,6 +308,7 @@ struct layout {
     uint32_t barred;       /* by index: configured never to be the primary */
     bool bounded;          /* async may lose so much */
     uint32_t max_loss_kb;
+    bool keeps_wal, has_backup; /* The first witness has a log; a good backup and an archive exist. */
 };
 void layout_make(struct world *w, const struct layout *l);
 

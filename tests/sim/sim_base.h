@@ -75,6 +75,8 @@ enum ev_kind {
     EV_ORPHANS, /* who: somebody notices that the guard is gone */
     EV_WRITTEN, /* who: a write in the background ends; a: life */
     EV_STOP,    /* end of the seed */
+    EV_LOG_REPORT, /* who: the witness; a: life, b: whether another report follows */
+    EV_LOG_PIECE,  /* who: the witness, from: primary, a: connection, b: its first and last LSN, 32 bits each */
 };
 struct ev {
     ns_t at;

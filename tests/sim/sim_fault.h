@@ -93,7 +93,12 @@ struct world;
     X(DISK_STALL, "disk-stall", HEALED)                 \
     X(LOAD, "load", HEALED)                             \
     X(LIMP, "limp", HEALED)                             \
-    X(STATE_STALL, "state-stall", BY_ITSELF)
+    X(STATE_STALL, "state-stall", BY_ITSELF)            \
+    X(LOG_LOST, "log-lost", AT_ONCE)                    \
+    X(LOG_DAMAGED, "log-damaged", AT_ONCE)              \
+    X(LOG_FULL, "log-full", HEALED)                     \
+    X(LOG_STALL, "log-stall", HEALED)                   \
+    X(LOG_OFF, "log-off", HEALED)
 enum fault_kind {
 #define X(name, text, end) FAULT_##name,
     FAULT_LIST(X)
@@ -150,6 +155,7 @@ struct bias {
     uint8_t roles;                    /* every standby may have a role of its own, and one is delayed */
     uint8_t two_sites;                /* commits are on two sites, over layouts where that matters */
     uint8_t regions;                  /* three regions, 80 ms apart; 2: with "durability near" */
+    uint8_t keeps_wal;                /* the first witness has a log */
     uint8_t quiet;                    /* one site, a network and clocks that do as they should */
     uint8_t short_grace;              /* a boot grace below the lease: it is no safety rule */
     uint8_t moment;                   /* enum when: most of what waits, waits for this */

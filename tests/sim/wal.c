@@ -238,6 +238,7 @@ void wal_broadcast(struct world *w, int i)
     struct pg *p = &w->m[i].pg;
     if (!can_send(w, i))
         return;
+    sender_send(w, i);
     for (int k = 0; k < w->n_databases; k++) {
         if (!p->sender[k].up)
             continue;
@@ -262,6 +263,7 @@ void wal_disconnect(struct world *w, int standby)
 
 void wal_disconnect_all(struct world *w, int i)
 {
+    sender_stop(w, i);
     for (int k = 0; k < w->n_databases; k++) {
         struct sender *x = &w->m[i].pg.sender[k];
         if (x->up && w->m[k].pg.conn == x->conn)
@@ -398,7 +400,7 @@ void wal_confirm(struct world *w, int i, int standby, uint32_t conn, lsn_t lsn)
 bool wal_drained(const struct world *w, int i)
 {
     const struct pg *p = &w->m[i].pg;
-    for (int k = 0; k < w->n_databases; k++)
+    for (int k = 0; k < w->n; k++)
         if (p->sender[k].up && p->sender[k].flush < p->flushed)
             return false;
     return true;
@@ -436,7 +438,7 @@ static bool concerns(const struct pg_sync_order *o, member_id id, dir_id dir)
 static void check_proof_needless(struct world *w, int i)
 {
     const struct pg *p = &w->m[i].pg;
-    for (int k = 0; k < w->n_databases && !p->altered; k++)
+    for (int k = 0; k < w->n && !p->altered; k++)
         if (p->sender[k].up && p->setting_now - p->sender[k].view < 16 &&
             !sync_set_equal(setting(p, p->sender[k].view), &p->order.set) && world_record(w)->joint)
             violate(w, "L10", "%s takes a set for in force that its walsender for %s does not know",
@@ -463,7 +465,7 @@ void hand_poll_order(struct world *w, int i)
     if (p->order.from_empty && p->order.set.n > 0 && !p->waits_known)
         return;
     bool late = w->now - p->order_since > MS(500);
-    for (int k = 0; k < w->n_databases && !p->order_proven; k++) {
+    for (int k = 0; k < w->n && !p->order_proven; k++) {
         struct sender *x = &p->sender[k];
         if (!x->up || !concerns(&p->order, w->m[k].id, x->dir) || x->flush >= p->order_mark)
             continue;

@@ -167,6 +167,7 @@ void agent_boot(struct world *w, int i)
     m->is_starting = true;
     effects_perform(w, i);
     m->is_starting = false;
+    log_start(w, i);
     arm(w, i);
     if (m->role == ROLE_DATABASE)
         hand_changed(w, i);
@@ -229,7 +230,8 @@ static bool waits(struct world *w, const struct ev *e)
         return false;
     struct sim_member *m = &w->m[e->who];
     ns_t until = 0;
-    bool agents = e->kind == EV_PACKET || e->kind == EV_WAKE || e->kind == EV_SAMPLE || e->kind == EV_WRITTEN;
+    bool agents = e->kind == EV_PACKET || e->kind == EV_WAKE || e->kind == EV_SAMPLE || e->kind == EV_WRITTEN ||
+                  e->kind == EV_LOG_REPORT || e->kind == EV_LOG_PIECE;
     bool hosts = agents || e->kind == EV_GUARD || e->kind == EV_ORPHANS || e->kind == EV_FREEZE ||
                  e->kind == EV_OP || e->kind == EV_PG_TICK || e->kind == EV_WAL || e->kind == EV_CONFIRM ||
                  e->kind == EV_CLIENT || e->kind == EV_FLUSHED || e->kind == EV_LEARN || e->kind == EV_BOOT;
@@ -348,6 +350,11 @@ static void handle(struct world *w, const struct ev *e)
         if (w->m[e->who].up && w->m[e->who].life == e->a)
             writer_finish(w, e->who);
         break;
+    case EV_LOG_REPORT:
+        if (w->m[e->who].up && w->m[e->who].life == e->a)
+            log_tell_core(w, e->b);
+        break;
+    case EV_LOG_PIECE: log_take_piece(w, e->from, e->a, e->b >> 32, e->b & UINT32_MAX); break;
     case EV_STOP:
         if (w->serves_from != NEVER)
             inv_i14_serves(w);

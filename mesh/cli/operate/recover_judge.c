@@ -233,13 +233,15 @@ static int choose_data(struct recovery *r)
             told = (long long)m->wal.lsn;
         if (m->database && m->heard && m->end_unknown && (m->wal.dir != 0 || !m->whole))
             r->unread = m;
+        if (m->votes && dir_is_log(m->wal.dir)) /* The election copies what only its log has. */
+            seals[n++] = m->wal;
         if (!usable(r, m))
             continue;
         seals[n++] = m->wal;
         if (r->most == NULL || sealed_cmp(&m->wal, &r->most->wal) > 0)
             r->most = m;
     }
-    r->complete = n > 0 && !r->unread && r->most->wal.wal_term <= base(r)->term && seals_suffice(base(r), seals, n);
+    r->complete = r->most && !r->unread && r->most->wal.wal_term <= base(r)->term && seals_suffice(base(r), seals, n);
     r->behind = r->most && told >= 0 ? told - (long long)r->most->wal.lsn : -1;
     if (r->behind < 0 && r->most && told >= 0)
         r->behind = 0;

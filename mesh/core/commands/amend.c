@@ -301,7 +301,8 @@ static const char *awaited(const struct core *c, const struct command *m)
         return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is in progress" : NULL;
     if (!durability && m->kind != COMMAND_DATABASE_ADD && of_voters && !instant_due_all(c->now, passed))
         return "the voters were changed too recently";
-    if (m->kind == COMMAND_MEMBER_REMOVE && listed(r, m->target))
+    bool ends_log = m->kind == COMMAND_VOTE_TAKE && m->target == record_find_witness(r);
+    if ((m->kind == COMMAND_MEMBER_REMOVE || ends_log) && listed(r, m->target))
         return "the member is still a synchronous standby";
     if (durability && m->kind != COMMAND_ASYNC && r->joint)
         return "the synchronous standbys are changing";

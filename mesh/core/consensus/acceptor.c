@@ -148,7 +148,7 @@ static bool grantable(const struct core *c, member_id holder, uint64_t term)
         return false;
     if (c->disk.has_release && c->disk.release.term >= term && !MUTANT(RELEASE_NOT_FINAL))
         return false;
-    return c->role != ROLE_DATABASE || ballot_cmp(decided_ballot(c), c->disk.sealed_for) >= 0;
+    return ballot_cmp(decided_ballot(c), c->disk.sealed_for) >= 0;
 }
 
 /* A heartbeat newer than any before asks for the lease (docs/protocol.md, "Grant"). */

@@ -90,7 +90,7 @@ static bool standbys_stream(const struct core *c, const struct record *r)
 {
     for (int k = 0; k < r->sync[0].n; k++) {
         int i = member_index(c, r->sync[0].m[k].id);
-        if (i < 0 || r->sync[0].m[k].id == r->primary)
+        if (i < 0 || r->sync[0].m[k].id == r->primary || dir_is_log(r->sync[0].m[k].dir))
             continue;
         bool streams = i == c->self_index ? c->sample.upstream != MEMBER_NONE : c->peers[i].beat.pg.streaming;
         if (!streams)

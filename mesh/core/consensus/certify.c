@@ -42,7 +42,7 @@ static bool seals_justify(const struct core *c, const struct proposal *p, const 
     for (int i = 0; i < p->why.n_seals; i++) {
         const struct sealed_statement *s = &p->why.seals[i];
         *why = "a standby's signed WAL position (seal) is not valid";
-        if (ballot_cmp(s->ballot, p->why.built) != 0 || !record_is_database(&p->record, s->sealed.id))
+        if (ballot_cmp(s->ballot, p->why.built) != 0 || !seal_has_place(&p->record, &s->sealed))
             return false;
         if (!sealed_holds(c, s, false))
             return false;

@@ -192,6 +192,10 @@ static void send_seal(struct core *c)
         else
             send_to(c, FRAME_SEAL, to, wire_put_seal(body_find_room(c), &m));
     }
+
+    member_id witness = record_find_witness(base_record(c));
+    if (witness != MEMBER_NONE && !seal_find(&c->proposer, witness))
+        send_to(c, FRAME_SEAL, witness, wire_put_seal(body_find_room(c), &m));
 }
 
 static void send_accept(struct core *c)

@@ -3,6 +3,7 @@
 #include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/members.h"
+#include "mesh/core/state/log_view.h"
 
 #include <string.h>
 
@@ -98,7 +99,7 @@ static bool seal_is_better(const struct core *c, const struct record *base, cons
 
 static bool seal_is_usable(const struct record *base, const struct sealed_statement *s)
 {
-    return record_is_database(base, s->sealed.id) && seal_counts(base, &s->sealed);
+    return seal_has_place(base, &s->sealed) && seal_counts(base, &s->sealed);
 }
 
 /* After "pgmesh recover", the record may be older than the last commits, so seals that satisfy it prove too little.  Tells
@@ -206,6 +207,8 @@ static bool seals_are_expected(const struct core *c, const struct record *base, 
             *backlog = g.lsn - g.replay_lsn;
         }
     }
+    if (n < DATABASES_MAX && log_view_predict_seal(c, &all[n]) && !seal_find(p, all[n].id))
+        n++;
     return n > p->n_seals && seals_prove(c, base, all, n);
 }
 
@@ -319,6 +322,24 @@ static bool await_seals(struct core *c, const struct record *base)
     return true;
 }
 
+/* The witness's seal is ahead of all others. */
+static void tell_log(struct core *c, member_id witness)
+{
+    struct proposer *p = &c->proposer;
+    const struct pg_report own = member_report(c, c->self_index);
+    if (seal_find(p, c->self) == NULL)
+        return;
+
+    if (!log_view_is_within_reach(c, &own)) {
+        p->told_short = true;
+        event_emit(c, EV_LOG_OUT_OF_REACH, .member = member_name(c, witness),
+                   .primary = member_name(c, decided(c)->primary));
+    } else if (!p->told_replay) {
+        p->told_replay = true;
+        event_emit(c, EV_LOG_AWAITED, .member = member_name(c, witness));
+    }
+}
+
 void seal_shortage_tell(struct core *c, const struct record *base)
 {
     struct proposer *p = &c->proposer;
@@ -333,6 +354,10 @@ void seal_shortage_tell(struct core *c, const struct record *base)
         return;
     }
     member_id barred = seals_barred(c, base);
+    if (barred != MEMBER_NONE && barred == record_find_witness(base)) {
+        tell_log(c, barred);
+        return;
+    }
     if (tell_replay(c, barred) || (barred == MEMBER_NONE && await_seals(c, base)))
         return;
     p->told_short = true;

@@ -10,12 +10,16 @@
  * not heed that, and is answered only when replay is done.
  *
  * The first primary of a cluster whose start failed has no WAL of this cluster to show.  To itself alone it seals at 0 without
- * PostgreSQL, so an adopted server that still runs is left alone.  Such a seal counts only where no primary was ever ready. */
+ * PostgreSQL, so an adopted server that still runs is left alone.  Such a seal counts only where no primary was ever ready.
+ *
+ * A witness that keeps WAL seals its log in the same order (log_keeping.h). */
 #include "mesh/core/consensus/sealing.h"
 
 #include "mesh/core/consensus/acceptor.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/send.h"
+#include "mesh/core/consensus/log_keeping.h"
+#include "mesh/core/state/log_view.h"
 
 #include <stdio.h>
 
@@ -42,7 +46,7 @@ static enum nack_reason seal_barred(struct core *c, const struct seal *s, member
         return NACK_VERDICT;
     struct pg_report own = member_report(c, c->self_index);
     bool repeats_start = own.dir != 0 && origin == c->self && start_repeatable(c);
-    if (!report_can_seal(&own) && !repeats_start)
+    if (!report_can_seal(&own) && !repeats_start && !log_keeping_can_seal(c))
         return NACK_CANNOT_SEAL;
     return 0;
 }
@@ -50,7 +54,7 @@ static enum nack_reason seal_barred(struct core *c, const struct seal *s, member
 enum reject sealing_begin(struct core *c, const struct seal *s, member_id origin, enum nack_reason *refused)
 {
     *refused = 0;
-    if (c->role != ROLE_DATABASE || s->ballot.member != origin)
+    if ((c->role != ROLE_DATABASE && c->log_news.n == 0) || s->ballot.member != origin)
         return REJECT_ROLE;
     round_see(c, s->ballot);
     *refused = seal_barred(c, s, origin);
@@ -96,7 +100,9 @@ static struct sealed_statement seal_sign(const struct core *c)
 {
     struct sealed_statement s = {.ballot = c->sealing.ballot};
     s.sealed = (struct sealed){.id = c->self, .dir = c->disk.dir};
-    if (!sealed_at_zero(c)) {
+    if (c->role == ROLE_WITNESS) {
+        s.sealed = log_keeping_make_seal(c);
+    } else if (!sealed_at_zero(c)) {
         s.timeline_max = c->sample.timeline_max;
         s.sealed.timeline = sealed_timeline(c);
         s.sealed.lsn = c->sample.lsn;
@@ -129,6 +135,9 @@ static bool is_off_record(const struct core *c)
 
 static bool may_answer(const struct core *c)
 {
+    if (c->role == ROLE_WITNESS)
+        return log_keeping_is_closed(c);
+
     int asker = member_index(c, c->sealing.asked_by);
     bool understood = asker == c->self_index || (asker >= 0 && c->peers[asker].beat.seal_replay != 0);
     return cut(c) && !is_off_record(c) && !wal_is_suspect(c) &&
@@ -165,9 +174,12 @@ bool sealing_drive(struct core *c, struct sealed_statement *own)
         if (!MUTANT(SEAL_NOT_DURABLE))
             state_store(c);
         char lsn[sizeof "FFFFFFFF/FFFFFFFF"];
-        snprintf(lsn, sizeof lsn, "%X/%X", (unsigned)(c->sample.lsn >> 32), (unsigned)c->sample.lsn);
+        struct sealed end = {.timeline = c->sample.timeline, .lsn = c->sample.lsn};
+        if (c->role == ROLE_WITNESS)
+            end = log_keeping_make_seal(c);
+        snprintf(lsn, sizeof lsn, "%X/%X", (unsigned)(end.lsn >> 32), (unsigned)end.lsn);
         if (!sealed_at_zero(c))
-            event_emit(c, EV_SEALED, .lsn = lsn, .timeline = c->sample.timeline,
+            event_emit(c, EV_SEALED, .lsn = lsn, .timeline = end.timeline,
                        .member = member_name(c, s->ballot.member));
     }
     s->active = false;
@@ -190,6 +202,14 @@ static bool is_sealed_in_vain(const struct core *c, int i)
            (ballot_cmp(h->sealed_for, decided_ballot(c)) > 0 && !database_is_willing(c, i));
 }
 
+/* Tells whether WAL of that timeline can continue ours. */
+static bool continues_our_wal(const struct core *c, uint32_t timeline)
+{
+    const struct pg_sample *s = &c->sample;
+    return timeline == s->timeline ||
+           (timeline > s->timeline && lineage_join(decided(c), s->timeline, s->lsn) == JOIN_FOLLOW);
+}
+
 /* Tells whether a takeover needs that member's WAL, and cannot promote that member now. */
 static bool is_source(const struct core *c, int i)
 {
@@ -198,29 +218,67 @@ static bool is_source(const struct core *c, int i)
     bool needed = reform_in_force(c) || (r->durability != DURABILITY_ASYNC && seal_needed(r, c->members[i].id));
     return i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && needed &&
            (h->seal_replay == 1 + PG_REPLAY_RUNS || is_sealed_in_vain(c, i)) && h->decided_term == r->term &&
-           h->pg.system_id == r->system_id && h->pg.timeline == c->sample.timeline && h->pg.wal_term != 0 &&
+           h->pg.system_id == r->system_id && continues_our_wal(c, h->pg.timeline) && h->pg.wal_term != 0 &&
            report_can_seal(&h->pg);
+}
+
+static void choose_standby(const struct core *c, struct pg_goal *g)
+{
+    const struct pg_sample *s = &c->sample;
+    for (int i = 0; i < c->n_members; i++) {
+        const struct pg_report *source = &c->peers[i].beat.pg;
+        lsn_t end = source->lsn;
+        if (end > s->lsn + FETCH_BYTES_MAX && is_sealed_in_vain(c, i)) /* The rest follows in further copies. */
+            end = (s->lsn + FETCH_BYTES_MAX) / FETCH_UNIT * FETCH_UNIT;
+        bool wanted = end > s->lsn ? end - s->lsn <= FETCH_BYTES_MAX : end == c->goal.fetch_to;
+        if (!is_source(c, i) || !wanted)
+            continue;
+
+        /* A part of the source's WAL can end on an ancestor of its timeline. */
+        uint32_t timeline = witness_log_locate(decided(c), end).timeline;
+        if (timeline > source->timeline || timeline < s->timeline)
+            timeline = source->timeline;
+        if (timeline > g->fetch_timeline || (timeline == g->fetch_timeline && end > g->fetch_to)) {
+            g->fetch_from = c->members[i].id;
+            g->fetch_to = end;
+            g->fetch_timeline = timeline;
+        }
+    }
+}
+
+/* The copy is tried even if the log seems to begin too late, because our files can have more than our seal says. */
+static void choose_log(const struct core *c, struct pg_goal *g)
+{
+    const struct pg_sample *s = &c->sample;
+    struct sealed log;
+    if (!log_view_predict_seal(c, &log) || log.wal_term == 0 || !continues_our_wal(c, log.timeline))
+        return;
+
+    lsn_t readable = s->replay == PG_REPLAY_STUCK ? s->replay_lsn : s->lsn;
+    bool is_ahead = log.timeline > s->timeline || log.lsn > readable;
+    bool was_copied = c->goal.fetch_from == log.id && c->goal.fetch_to == log.lsn;
+    const struct pg_report own = member_report(c, c->self_index);
+    bool standby_goes_first = g->fetch_to > s->lsn && !(is_ahead && log_view_is_within_reach(c, &own));
+    if ((is_ahead || was_copied) && !standby_goes_first) {
+        g->fetch_from = log.id;
+        g->fetch_to = log.lsn;
+        g->fetch_timeline = log.timeline;
+    }
 }
 
 void sealing_choose_source(const struct core *c, struct pg_goal *g)
 {
     const struct pg_sample *s = &c->sample;
-    bool done = cut(c) && s->replay == PG_REPLAY_DONE;
-    if (!done) { /* A copy that is under way goes on. */
+    if (!cut(c) || s->replay != PG_REPLAY_DONE) { /* A copy that is under way goes on. */
         g->fetch_from = c->goal.fetch_from;
         g->fetch_to = c->goal.fetch_to;
-        return;
+        g->fetch_timeline = c->goal.fetch_timeline;
     }
-    if (!database_is_willing(c, c->self_index) || g->delayed || MUTANT(NO_WAL_COPY))
+    if (!cut(c) || !database_is_willing(c, c->self_index) || g->delayed || MUTANT(NO_WAL_COPY))
         return;
-    for (int i = 0; i < c->n_members; i++) {
-        lsn_t end = c->peers[i].beat.pg.lsn;
-        if (end > s->lsn + FETCH_BYTES_MAX && is_sealed_in_vain(c, i)) /* The rest follows in further copies. */
-            end = (s->lsn + FETCH_BYTES_MAX) / FETCH_UNIT * FETCH_UNIT;
-        bool wanted = end > s->lsn ? end - s->lsn <= FETCH_BYTES_MAX : end == c->goal.fetch_to;
-        if (is_source(c, i) && wanted && end > g->fetch_to) {
-            g->fetch_from = c->members[i].id;
-            g->fetch_to = end;
-        }
-    }
+
+    if (s->replay == PG_REPLAY_DONE)
+        choose_standby(c, g);
+    if (s->replay != PG_REPLAY_RUNS)
+        choose_log(c, g);
 }

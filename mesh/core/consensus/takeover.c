@@ -13,6 +13,7 @@
 #include "mesh/core/state/vote_file.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "policy/give_up.h"
+#include "mesh/core/state/log_view.h"
 
 #include <string.h>
 
@@ -144,6 +145,20 @@ instant takeover_deadline(const struct core *c)
     return !instant_is_never(at) && instant_due_all(c->now, at) ? instant_never() : at;
 }
 
+/* Adds the listed witness's seal to the n of standbys, if one of those that may be promoted could replay its log. */
+static size_t add_log_seal(const struct core *c, struct sealed seals[static DATABASES_MAX], size_t n)
+{
+    if (n == DATABASES_MAX || !log_view_predict_seal(c, &seals[n]))
+        return n;
+
+    for (size_t k = 0; k < n; k++) {
+        int i = member_index(c, seals[k].id);
+        if (database_eligible(c, i) && log_view_is_within_reach(c, &c->peers[i].beat.pg))
+            return n + 1;
+    }
+    return n;
+}
+
 /* Do those of the others suffice that are fit, and in quarantine no longer than that? */
 static bool others_suffice(const struct core *c, uint32_t quarantine_max_ms)
 {
@@ -153,6 +168,10 @@ static bool others_suffice(const struct core *c, uint32_t quarantine_max_ms)
         if (i != c->self_index && database_eligible(c, i) &&
             c->peers[i].beat.quarantine_ms <= quarantine_max_ms)
             alive[n++] = (struct sealed){.id = c->members[i].id, .dir = c->peers[i].beat.pg.dir};
+
+    int witness = member_index(c, record_find_witness(decided(c)));
+    if (witness >= 0 && c->peers[witness].beat.quarantine_ms <= quarantine_max_ms)
+        n = add_log_seal(c, alive, n);
     return n && seals_suffice(decided(c), alive, n);
 }
 
@@ -183,6 +202,8 @@ static bool seals_are_open_to(const struct core *c, uint32_t members)
             g->phase == PG_RECOVERY && report_can_seal(g) && g->lsn <= end)
             standbys[n++] = (struct sealed){.id = c->members[i].id, .dir = g->dir};
     }
+    if (members & mask_of(c, record_find_witness(decided(c))))
+        n = add_log_seal(c, standbys, n);
     return candidate != MEMBER_NONE && seals_suffice(decided(c), standbys, n);
 }
 

@@ -34,7 +34,7 @@ static bool may_be_needed(const struct core *c, const struct record *r)
         return true;
     for (int k = 0; k <= (r->joint ? 1 : 0); k++)
         for (int i = 0; i < r->sync[k].n; i++) {
-            if (member_is_remote(c, r->sync[k].m[i].id, r->primary))
+            if (!dir_is_log(r->sync[k].m[i].dir) && member_is_remote(c, r->sync[k].m[i].id, r->primary))
                 return true;
             near += k == 0 && streams_from_primary(c, r, r->sync[k].m[i].id);
         }

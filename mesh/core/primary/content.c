@@ -2,6 +2,7 @@
 
 #include "mesh/core/state/members.h"
 #include "policy/durability.h"
+#include "mesh/core/state/log_view.h"
 
 /* After the primary restarts, standbys check that their WAL matches its WAL, and those with more WAL go first.  This is
  * the longest that a standby waits for the others, in units of standby_timeout.  It is shorter than the time that the
@@ -26,6 +27,10 @@ static void note_positions(struct core *c)
         if (is_trusted && g->wal_term == decided(c)->term && g->lsn > c->hold.standbys)
             c->hold.standbys = g->lsn;
     }
+
+    struct sealed log;
+    if (log_view_predict_seal(c, &log) && log.wal_term == decided(c)->term && log.lsn > c->hold.standbys)
+        c->hold.standbys = log.lsn;
 }
 
 /* Tells whether a standby reports that its WAL differs from ours.  A restarted primary may have lost WAL, so it
@@ -33,6 +38,11 @@ static void note_positions(struct core *c)
  * election, and believes only them.  Otherwise one standby with foreign WAL could depose every good server in turn. */
 static bool is_contradicted(const struct core *c)
 {
+    const struct sender_order *o = &c->standing_in.order;
+    if (c->hold.restarted && c->sample.sender.state == SENDER_DIFFERS &&
+        record_lists(decided(c), o->witness, o->dir))
+        return true;
+
     for (int i = 0; i < c->n_members; i++) {
         const struct heartbeat *h = &c->peers[i].beat;
         if (!c->hold.restarted && !seal_needed(decided(c), c->members[i].id))
@@ -102,7 +112,8 @@ static int count_timeouts(const struct core *c, const struct record *r)
     int timeouts = 0;
     for (int i = 0; i < c->n_members; i++) {
         const struct pg_report *g = &c->peers[i].beat.pg;
-        if (i == c->self_index || c->members[i].id == r->primary || !seal_needed(r, c->members[i].id))
+        if (i == c->self_index || c->members[i].id == r->primary || !seal_needed(r, c->members[i].id) ||
+            c->members[i].role == ROLE_WITNESS)
             continue;
         bool may_be_ahead = g->phase != PG_RECOVERY || (g->timeline == r->timeline && g->lsn > c->sample.lsn);
         if (!peer_fresh(c, i, span_ms(c->set.lease_ms)) || g->phase == PG_NONE)

@@ -18,6 +18,7 @@
 #include "mesh/core/state/notice.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/primary/syncset.h"
+#include "mesh/core/primary/sync_order.h"
 
 #include <string.h>
 
@@ -29,7 +30,7 @@ static dir_id draw(const struct core *c, uint64_t salt)
 {
     dir_id d = (c->entropy + salt) * 0x9E3779B97F4A7C15u;
     d ^= d >> 29;
-    return d ? d : 1;
+    return d && !dir_is_log(d) ? d : 1;
 }
 
 /* A copy or rewind has finished: its directory gets the id that was drawn for it.  One that failed is copied whole. */
@@ -365,7 +366,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
            a->copy_orders == b->copy_orders && clone_turn_same(a->copy_turn, b->copy_turn) &&
            a->may_follow == b->may_follow && a->cutover == b->cutover && a->reinit_order == b->reinit_order &&
            a->gently == b->gently && a->distrust == b->distrust && a->defer == b->defer && a->feeder == b->feeder && a->n_slots == b->n_slots &&
-           a->version_trial == b->version_trial &&
+           a->version_trial == b->version_trial && a->fetch_timeline == b->fetch_timeline &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }
 

@@ -15,10 +15,12 @@
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/primary/near.h"
 #include "mesh/core/primary/two_sites.h"
+#include "mesh/core/primary/standing_in.h"
+#include "mesh/core/primary/sync_order.h"
 
 #include <string.h>
 
-enum { SETTLE_MS = 200, ORDER_MS = 5000, LAG_MAX = 16 << 20, STALLS = 5 /* times standby_timeout */ };
+enum { SETTLE_MS = 200, LAG_MAX = 16 << 20, STALLS = 5 /* times standby_timeout */ };
 /* In units of standby_timeout: how long a commit may wait under sync, and how long a standby that made it wait longer must keep up. */
 enum { COMMIT_WAITS = 2, PROBATION = 3 };
 enum { KEEPS_UP_LEAST_MS = 600 }; /* two samples of a primary at rest */
@@ -39,6 +41,9 @@ static dir_id listed_dir(const struct core *c, member_id id)
 
 static const struct pg_standby *standby_row(const struct core *c, member_id id)
 {
+    if (id == c->standing_in.order.witness)
+        return standing_in_find_row(c);
+
     int i = member_index(c, id);
     /* An agent that has just started knows the directories of the others only from the record. */
     dir_id dir = i < 0 ? 0 : c->peers[i].heard ? c->peers[i].beat.pg.dir : listed_dir(c, id);
@@ -313,8 +318,10 @@ static bool form_of_heirs(const struct core *c, const struct sync_member *could,
     return n_heirs < n && two_sites_form(c, heirs, near_keep(c, heirs, n_heirs), want) && !MUTANT(BARRED_CONFIRMS);
 }
 
-/* The set that the standbys seen now deserve; false when it should stay as it is. */
-static bool desired(const struct core *c, struct sync_set *want)
+enum supply { SUPPLY_UNSETTLED, SUPPLY_SHORT, SUPPLY_ENOUGH };
+
+/* Forms the set that the standbys seen now deserve. */
+static enum supply form_of_standbys(const struct core *c, struct sync_set *want)
 {
     const struct record *r = decided(c);
     const struct sync_set *now = &r->sync[0];
@@ -326,15 +333,35 @@ static bool desired(const struct core *c, struct sync_set *want)
             continue;
         const struct pg_standby *row = standby_row(c, r->databases[i]);
         if (!row)
-            return false; /* gone for a moment: it comes back or goes, but no joint names what is not streaming */
+            return SUPPLY_UNSETTLED; /* gone for a moment: it comes back or goes, but no joint names what is not streaming */
         could[n++] = (struct sync_member){.id = r->databases[i], .dir = row->dir};
     }
-    if (!form_of_heirs(c, could, n, want) && !two_sites_form(c, could, near_keep(c, could, n), want) &&
-        durability == DURABILITY_STRICT)
+    bool is_enough = form_of_heirs(c, could, n, want) || two_sites_form(c, could, near_keep(c, could, n), want);
+    return is_enough || (want->n > 0 && durability != DURABILITY_STRICT) ? SUPPLY_ENOUGH : SUPPLY_SHORT;
+}
+
+static bool lacks_standby(const struct core *c)
+{
+    struct sync_set want;
+    return form_of_standbys(c, &want) == SUPPLY_SHORT && !any_is_arriving(c);
+}
+
+/* The set that should be next; false when it should stay as it is. */
+static bool desired(const struct core *c, struct sync_set *want)
+{
+    enum supply supply = form_of_standbys(c, want);
+    if (supply == SUPPLY_UNSETTLED)
         return false;
-    if (want->n == 0 && may_go_alone(c) && any_is_arriving(c) && !commit_is_overdue(c))
-        return false;
-    return !sync_set_equal(want, now);
+
+    if (supply == SUPPLY_ENOUGH) {
+        standing_in_add_witness(c, want);
+    } else if (!c->standing_in.lacks_standby || !standing_in_form_set(c, want)) {
+        if (operation_durability(c) == DURABILITY_STRICT)
+            return false;
+        if (may_go_alone(c) && (any_is_arriving(c) || standing_in_is_expected(c)) && !commit_is_overdue(c))
+            return false;
+    }
+    return !sync_set_equal(want, &decided(c)->sync[0]);
 }
 
 bool syncset_is_settled(const struct core *c)
@@ -347,68 +374,6 @@ static const struct sync_set *target(const struct core *c)
 {
     const struct record *r = decided(c);
     return r->joint && !c->upkeep.backwards ? &r->sync[1] : &r->sync[0];
-}
-
-struct sync_set syncset_setting(const struct core *c, const struct record *r)
-{
-    struct sync_set s = r->joint && !c->upkeep.backwards ? r->sync[1] : r->sync[0];
-    if (r->durability != DURABILITY_STRICT)
-        return s;
-    /* A name that nobody has: commits wait.  After a takeover the inherited set may lie in the new primary's site. */
-    if (s.n == 0 || (r->commit_sites == 2 && !two_sites_set_holds(c, r, &s) && !MUTANT(STRICT_STAYS_HOME)))
-        s = (struct sync_set){.k = 1};
-    return s;
-}
-
-static void order(struct core *c)
-{
-    const struct sync_set set = syncset_setting(c, decided(c));
-    const struct record *r = decided(c);
-    struct upkeep *u = &c->upkeep;
-    struct pg_sync_order *o = &c->sync_order;
-    uint64_t seq = o->seq + 1;
-    bool maybe_empty =
-        u->known ? u->in_pg.k == 0 : r->joint && r->sync[0].n == 0 && r->durability != DURABILITY_STRICT;
-    memset(o, 0, sizeof *o);
-    o->seq = seq;
-    o->set = set;
-    o->from_empty = set.k && (maybe_empty || c->drift.unproven_wait);
-    /* A set stands alone in the record only after it was in force, and PostgreSQL is started or promoted with it. */
-    o->unchanged = set.n && (!r->joint || MUTANT(JOINT_UNPROVEN)) && !o->from_empty;
-    for (int k = 0; k <= (r->joint ? 1 : 0); k++)
-        for (int i = 0; i < r->sync[k].n; i++)
-            o->before[o->n_before++] = r->sync[k].m[i];
-    u->known = false;
-    u->running = true;
-    u->ordered = c->now;
-    u->in_pg = set;
-    effect_add(c, EFFECT_SYNC)->sync = *o;
-}
-
-/* Follows the order under way; true once PostgreSQL runs with the target, in force. */
-static bool in_force(struct core *c)
-{
-    struct upkeep *u = &c->upkeep;
-    if (u->running && c->sample.sync_seq == c->sync_order.seq && c->sample.sync_progress != PG_GOAL_RUNNING) {
-        u->running = false;
-        u->known = c->sample.sync_progress == PG_GOAL_REACHED;
-        u->in_force = c->sample.sync_lsn;
-        c->drift.unproven_wait &= !u->known;
-    }
-    if (u->running && instant_elapsed_most(c->now, u->ordered).ns > span_ms(ORDER_MS).ns)
-        u->running = false;
-    const struct sync_set want = syncset_setting(c, decided(c));
-    if (want.k == 0 && u->in_pg.k != 0) /* commits do not wait for the proof of a set that was given up */
-        u->running = false;
-    if (u->running)
-        return false;
-    if (u->known && sync_set_equal(&u->in_pg, &want))
-        return true;
-    if (!u->known && !instant_is_never(u->ordered) &&
-        instant_elapsed_most(c->now, u->ordered).ns < span_ms(SETTLE_MS).ns)
-        return false;
-    order(c);
-    return false;
 }
 
 static bool caught_up(const struct core *c, const struct sync_set *set)
@@ -424,6 +389,9 @@ static bool caught_up(const struct core *c, const struct sync_set *set)
 
 static bool member_is_slow(const struct core *c, member_id id)
 {
+    if (id == c->standing_in.order.witness)
+        return c->standing_in.obstacle == LOG_SLOW;
+
     for (int i = 0; i < decided(c)->n_databases; i++)
         if (decided(c)->databases[i] == id)
             return is_slow(c, i);
@@ -461,6 +429,9 @@ static void leave_joint(struct core *c, const struct sync_set *to)
  * formed it is left for nothing: those that are listed may come back, and from an empty set nobody takes over. */
 static bool another_could_confirm(const struct core *c)
 {
+    if (standing_in_find_row(c) != NULL && !c->sample.closed)
+        return true;
+
     return decided(c)->commit_sites == 2 ? syncset_streaming_elsewhere(c, MEMBER_NONE)
                                          : syncset_streaming(c, MEMBER_NONE) > 0;
 }
@@ -485,8 +456,27 @@ static void joint_stuck(struct core *c)
         u->backwards = !u->backwards;
         u->turned = c->now;
         u->running = false;
-        order(c);
+        sync_order_give(c);
     }
+}
+
+/* A primary of an earlier release takes a listed witness for a database server, and leaves it among those.  Its
+ * replication slot would retain WAL for ever. */
+static bool drop_stray_witness(struct core *c)
+{
+    const struct record *r = decided(c);
+    for (int i = 0; i < r->n_databases; i++) {
+        const struct member *m = member_of(c, r->databases[i]);
+        if (m == NULL || m->role != ROLE_WITNESS || seal_needed(r, m->id))
+            continue;
+
+        struct record want = *r;
+        want.version++;
+        want.n_databases--;
+        memmove(&want.databases[i], &want.databases[i + 1], (size_t)(want.n_databases - i) * sizeof(member_id));
+        return propose_change(c, &want);
+    }
+    return false;
 }
 
 static void change_set(struct core *c)
@@ -515,9 +505,10 @@ bool syncset_precedes_promotion(const struct core *c)
     const struct record *r = decided(c);
     const struct release *last = &c->disk.release;
     bool is_handover = c->disk.has_release && last->term + 1 == r->term && last->successor != MEMBER_NONE;
+    int n_standbys = r->sync[0].n - (record_find_witness(r) != MEMBER_NONE);
     if (c->sample.phase != PG_RECOVERY || c->goal.kind == GOAL_PROMOTE || c->disk.served_term == r->term ||
-        c->hold.failing || !may_go_alone(c) || r->joint || r->sync[0].n != 1 || !directory_is_listed(c, r) ||
-        is_handover || ms_since(c, c->hold.began) > c->set.promote_timeout_ms / 4)
+        c->hold.failing || !may_go_alone(c) || r->joint || n_standbys != 1 || !directory_is_listed(c, r) ||
+        standing_in_is_expected(c) || is_handover || ms_since(c, c->hold.began) > c->set.promote_timeout_ms / 4)
         return false;
     for (int i = 0; i < c->n_members; i++)
         if (i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.pg.phase == PG_RECOVERY)
@@ -545,6 +536,7 @@ void syncset_drive(struct core *c)
     if (r->system_id == 0 || c->sample.timeline != r->timeline)
         return;
     two_sites_tell(c);
+    c->standing_in.lacks_standby = c->standing_in.order.witness != MEMBER_NONE && lacks_standby(c);
     bool withdrawn = c->drift.withdraw;
     if (drift_withdraw_set(c))
         return;
@@ -555,11 +547,11 @@ void syncset_drive(struct core *c)
         return;
     if (instant_is_never(c->upkeep.began))
         c->upkeep.began = c->now;
-    bool force = in_force(c);
+    bool force = sync_order_follow(c);
     if (!r->joint) {
         c->upkeep.turned = instant_never();
         c->upkeep.backwards = false;
-        if (force)
+        if (force && !drop_stray_witness(c))
             change_set(c);
         return;
     }

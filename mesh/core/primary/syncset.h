@@ -12,9 +12,6 @@ int syncset_streaming(const struct core *c, member_id but);
 /* Tells whether a standby in another site, other than `but`, streams and may acknowledge commits. */
 bool syncset_streaming_elsewhere(const struct core *c, member_id but);
 void syncset_sampled(struct core *c);
-/* Returns the set that synchronous_standby_names should name now.  Under durability strict, an empty set makes every
- * commit wait. */
-struct sync_set syncset_setting(const struct core *c, const struct record *r);
 /* Tells whether no change of the sync set is in progress or due. */
 bool syncset_is_settled(const struct core *c);
 /* Tells whether a standby that was elected must first have its set emptied, because no other standby is in sight. */

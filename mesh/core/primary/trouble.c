@@ -5,6 +5,7 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/vote_file.h"
+#include "mesh/core/state/log_view.h"
 
 /* The PostgreSQL manager needs a moment to begin a clean shutdown, and the guard must not kill the server before. */
 enum { SHUT_DOWN_MS = 2000 };
@@ -107,6 +108,10 @@ int64_t trouble_measure_stall(const struct core *c, const char **why)
 
 static lsn_t find_received(const struct core *c, member_id standby)
 {
+    const struct log_news *news = log_view_find_news(c, standby);
+    if (news != NULL && news->witness == standby)
+        return log_view_make_seal(c, news).lsn;
+
     int i = member_index(c, standby);
     return i < 0 || i == c->self_index ? 0 : c->peers[i].beat.pg.lsn;
 }

@@ -420,6 +420,8 @@ struct standing_in {
     struct log_base base;
     enum log_obstacle obstacle;
     bool lacks_standby, is_told;
+    bool has_succeeded;    /* This term began with our promotion in another server's place. */
+    instant streamed;      /* when the sender was last seen to stream */
     instant needed, began; /* when the sender was last needed, and when its run began */
     instant fit, unfit;    /* when the witness was last fit to be listed, and last not */
     instant slow;          /* when it last held up a commit */

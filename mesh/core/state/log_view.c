@@ -63,6 +63,16 @@ member_id log_view_find_witness(const struct core *c)
     return found;
 }
 
+struct sealed log_view_make_seal(const struct core *c, const struct log_news *news)
+{
+    struct wal_position end = witness_log_find_seal(&news->report.state, decided(c));
+    return (struct sealed){.id = news->witness,
+                           .dir = news->dir,
+                           .wal_term = end.term,
+                           .timeline = end.timeline,
+                           .lsn = end.lsn};
+}
+
 bool log_view_predict_seal(const struct core *c, struct sealed *seal)
 {
     member_id witness = record_find_witness(decided(c));
@@ -70,9 +80,7 @@ bool log_view_predict_seal(const struct core *c, struct sealed *seal)
     if (news == NULL || !is_reachable(c, witness) || !record_lists(decided(c), witness, news->dir))
         return false;
 
-    struct wal_position end = witness_log_find_seal(&news->report.state, decided(c));
-    *seal = (struct sealed){
-        .id = witness, .dir = news->dir, .wal_term = end.term, .timeline = end.timeline, .lsn = end.lsn};
+    *seal = log_view_make_seal(c, news);
     return true;
 }
 

@@ -20,6 +20,7 @@ struct log_status {
 const struct log_news *log_view_find_news(const struct core *c, member_id id);
 /* Returns the witness that the record lists, or else one that offers a log, or MEMBER_NONE. */
 member_id log_view_find_witness(const struct core *c);
+struct sealed log_view_make_seal(const struct core *c, const struct log_news *news);
 /* Stores the seal that the listed witness would give now.  Returns false if none is to be expected. */
 bool log_view_predict_seal(const struct core *c, struct sealed *seal);
 /* Tells whether a server with this report has all that the listed log has acknowledged, or could copy the rest. */

@@ -220,12 +220,7 @@ uint64_t heard_seq(const struct heartbeat *h, member_id who, uint64_t nonce)
 
 bool directory_is_listed(const struct core *c, const struct record *r)
 {
-    for (int k = 0; k <= (r->joint ? 1 : 0); k++) {
-        const struct sync_member *m = sync_set_find(&r->sync[k], c->self);
-        if (m && m->dir == c->disk.dir)
-            return true;
-    }
-    return false;
+    return record_lists(r, c->self, c->disk.dir);
 }
 
 /* A standby that differs from its primary is trusted only as far as the sync set vouches for it.  Under async nothing

@@ -295,7 +295,7 @@ void notice_followers(struct core *c)
         return;
     }
     for (int i = 0; i < s->n_standbys; i++)
-        if (s->standbys[i].streaming && member_index(c, s->standbys[i].id) >= 0)
+        if (s->standbys[i].streaming && !dir_is_log(s->standbys[i].dir))
             now |= mask_of(c, s->standbys[i].id);
     for (int i = 0; i < c->n_members; i++)
         if ((now & ~n->followers) & 1u << i)

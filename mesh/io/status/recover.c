@@ -4,6 +4,7 @@
 #include "mesh/core/state/members.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/status_text.h"
+#include "mesh/core/state/log_view.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -62,6 +63,23 @@ static void add_data(const struct status_view *v, int i, json_t *out)
     }
 }
 
+/* A witness's log counts only if a surviving server could replay it. */
+static void add_log(const struct status_view *v, json_t *out)
+{
+    const struct core *c = v->core;
+    struct sealed seal;
+    if (!log_view_predict_seal(c, &seal))
+        return;
+
+    for (int i = 0; i < c->n_members; i++) {
+        struct sealed end;
+        member_find_wal_end(c, i, &end);
+        const struct pg_report g = {.dir = end.dir, .timeline = end.timeline, .wal_term = end.wal_term, .lsn = end.lsn};
+        if (heard(v, i) && end.dir != 0 && log_view_is_within_reach(c, &g))
+            add_hex(out, "dir", seal.dir);
+    }
+}
+
 static json_t *member_json(const struct status_view *v, int i)
 {
     const struct core *c = v->core;
@@ -85,6 +103,8 @@ static json_t *member_json(const struct status_view *v, int i)
               json_boolean(!self && ballot_cmp(h->accepted, c->disk.accepted.ballot) > 0));
     if (c->members[i].role == ROLE_DATABASE)
         add_data(v, i, out);
+    else if (c->members[i].id == record_find_witness(decided(c)))
+        add_log(v, out);
     return out;
 }
 

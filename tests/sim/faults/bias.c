@@ -10,6 +10,7 @@
 #define SYNC    .durability = DURABILITY_SYNC + 1
 #define ASYNC   .durability = DURABILITY_ASYNC + 1
 #define ONLY    .only = 1
+#define LOG     .keeps_wal = 1, .databases = 2, .witnesses = 1
 #define CRASHES [FAULT_AGENT_CRASH] = 20, [FAULT_AGENT_CRASH_MID] = 40, [FAULT_AGENTS_RESTART] = 20
 #define CUTS    [FAULT_CUT_MEMBER] = 20, [FAULT_CUT_OUT] = 20, [FAULT_CUT_IN] = 20, [FAULT_CUT_SOME] = 30, [FAULT_CUT_ONE_WAY] = 20
 #define LATE_WAL [FAULT_HOST_CRASH] = 40, [FAULT_CUT_REPLICATION] = 30
@@ -135,6 +136,16 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_GRANT_UNSETTLED, ONLY, .weight = {CUTS, CRASHES, STALLS}, .when = 1},
     {.mutant = MUTANT_PENDING_ANNOUNCED, ONLY, .weight = {CUTS, CRASHES, STALLS, CHANGES}, .when = 1},
     {.mutant = MUTANT_UNSTORED_VOTE_COUNTS, ONLY, .weight = {CUTS, CRASHES, STALLS, CHANGES}, .when = 1},
+    {.mutant = MUTANT_LOG_UNSEALED, LOG, SYNC, .directed = plan_log_takes_over},
+    {.mutant = MUTANT_LOG_APPENDS_SEALED, LOG, SYNC, .directed = plan_log_outlasts_pause},
+    {.mutant = MUTANT_LOG_SEALS_SHORT, LOG, SYNC, .directed = plan_log_is_harmed},
+    {.mutant = MUTANT_LOG_TRIMMED_EARLY, LOG, .when = 1},
+    {.mutant = MUTANT_LOG_GAP, LOG, SYNC, .directed = plan_log_takes_over},
+    {.mutant = MUTANT_LOG_ROLLED_BACK, LOG, .durability = DURABILITY_STRICT + 1, .directed = plan_log_is_harmed},
+    {.mutant = MUTANT_LOG_WITHOUT_BASE, LOG, .durability = DURABILITY_STRICT + 1, .directed = plan_log_after_failover},
+    {.mutant = MUTANT_ABSENT_WITNESS_KEPT, LOG, SYNC, .directed = plan_witness_is_lost},
+    {.mutant = MUTANT_LOG_RESTARTS_AT_FORK, LOG, SYNC, .directed = plan_log_takes_over},
+    {.mutant = MUTANT_LOG_APPLIES_EARLY, LOG, .durability = DURABILITY_STRICT + 1, .weight = {LATE_WAL}},
     {.mutant = MUTANT_GUARD_SLEEPS, ONLY, .weight = {[FAULT_CUT_MEMBER] = 50, [FAULT_PAUSE_AGENT] = 50}},
 };
 // clang-format on

@@ -4,6 +4,7 @@
  *   layout 3 1 sites a b a c durability sync k 1      databases, witnesses (and observers: layout 3 1 1 ...)
  *                                                     (confirms-off db4; candidate-off db2; max-loss 0, in kB)
  *                                                     (commit-sites 2: each commit is to be on two)
+ *                                                     (keep-wal: w1 has a log; backup: a good one exists)
  *   seed 7                                            ("fresh" behind the layout: no primary was ever ready)
  *   at 2.000 host-crash db1 for 1.500                  any fault's name; `for` heals it
  *   at 3.000 cut-one-way db1 w1 for 1
@@ -59,6 +60,10 @@ static bool parse_layout(struct script *s, char *rest)
         } else if (strcmp(word, "max-loss") == 0 && (word = strtok_r(NULL, " ", &save))) {
             l->bounded = true;
             l->max_loss_kb = (uint32_t)atoi(word);
+        } else if (strcmp(word, "keep-wal") == 0) {
+            l->keeps_wal = true;
+        } else if (strcmp(word, "backup") == 0) {
+            l->has_backup = true;
         } else if (strcmp(word, "fresh") == 0) {
             l->fresh = true;
         } else if (strcmp(word, "k") == 0 && (word = strtok_r(NULL, " ", &save))) {

@@ -13,7 +13,7 @@ static uint32_t timeline_told(const struct world *w, const struct pg *p)
 
 static void list_standbys(const struct world *w, const struct pg *p, struct pg_sample *s)
 {
-    for (int k = 0; k < w->n_databases && p->phase == PG_PRIMARY; k++) {
+    for (int k = 0; k < w->n && p->phase == PG_PRIMARY; k++) {
         const struct sender *x = &p->sender[k];
         if (!x->up)
             continue;
@@ -82,6 +82,7 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
     disobey_sample(w, i, s);
     operator_sample_source(w, i, s);
     slow_sample(w, i, s);
+    sender_sample(w, i, s);
     regions_check_leaf(w, i);
     if (w->now < p->forbidden) {
         s->preflight = PREFLIGHT_FORBIDDEN;

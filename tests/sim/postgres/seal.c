@@ -34,6 +34,9 @@ bool seal_copy_wal(struct world *w, int i)
 {
     struct pg *p = &w->m[i].pg;
     int from = world_index(w, p->goal.fetch_from);
+    if (from == w->log.host)
+        return log_copy_wal(w, i);
+
     const struct pg *source = &w->m[from].pg;
     bool answers = w->m[from].host_up && !w->m[from].vm_until && source->phase == PG_RECOVERY &&
                    !source->hung && !source->no_sessions && !w->repl[i][from].cut && !w->repl[from][i].cut;

@@ -95,6 +95,7 @@ static const uint8_t draw_blob[HOSTS_TEXT_MAX];
     DRAW_COUNT(field, n) \
     for (size_t i = 0; i < x->n; i++) \
     DRAW_NUM(field[i])
+#define DRAW_SERVERS(field, n) DRAW_NUMS(field, n)
 #define DRAW_MAYBE(schema, field, has) \
     DRAW_FLAG(has) \
     if (x->has) \

@@ -236,6 +236,8 @@ static void gather(struct rig *r)
             r->lease = e->until;
             r->leases++;
             break;
+        case EFFECT_SENDER:
+        case EFFECT_PERMIT: break;
         case EFFECT_STAY_FROZEN: r->stay_frozen = e->until; break;
         case EFFECT_GOAL:
             r->goal = e->goal;

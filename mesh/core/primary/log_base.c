@@ -1,0 +1,110 @@
+/* log_base.c: see log_base.h. */
+#include "mesh/core/primary/log_base.h"
+
+#include "mesh/core/state/members.h"
+
+/* Tells whether the standby, for all we know, still has that directory, and could replay our WAL in it. */
+static bool is_usable(const struct core *c, const struct log_base *base)
+{
+    const struct record *r = decided(c);
+    int i = member_index(c, base->member);
+    if (i < 0 || i == c->self_index || base->dir == 0 || !record_is_database(r, base->member) ||
+        c->members[i].revoked || lineage_join(r, base->at.timeline, base->at.lsn) != JOIN_FOLLOW)
+        return false;
+
+    bool is_listed = record_lists(r, base->member, base->dir);
+    if (!c->peers[i].heard)
+        return is_listed || !seal_needed(r, base->member);
+
+    const struct heartbeat *h = &c->peers[i].beat;
+    return h->pg.dir == base->dir && report_can_seal(&h->pg) && !(h->pg.preflight & PREFLIGHT_WAL_DIVERGED) &&
+           (is_listed || !h->confirms_off);
+}
+
+static void consider_standby(struct core *c, member_id id, dir_id dir, lsn_t lsn)
+{
+    const struct log_base base = {.member = id, .dir = dir, .at = witness_log_locate(decided(c), lsn)};
+
+    if (lsn > c->log_bases.standby.at.lsn && is_usable(c, &base))
+        c->log_bases.standby = base;
+}
+
+void log_base_begin_term(struct core *c, const struct record *before)
+{
+    const struct record *r = decided(c);
+    bool is_next = is_primary(c) && r->term == before->term + 1;
+
+    /* A primary that is elected again has all the WAL that it sent, so its standbys are still on the history. */
+    if (!is_next || before->primary_dir != r->primary_dir)
+        c->log_bases = (struct log_bases){0};
+    if (!is_primary(c))
+        return;
+
+    const struct justification *why = &c->disk.decided.proposal.why;
+    for (int i = 0; i < why->n_seals; i++) {
+        const struct sealed *s = &why->seals[i].sealed;
+        if (lineage_join(r, s->timeline, s->lsn) == JOIN_FOLLOW)
+            consider_standby(c, s->id, s->dir, s->lsn);
+    }
+
+    /* In a switchover we have received all WAL of the former primary, whose host may now be rebooted. */
+    const struct release *last = &c->disk.release;
+    if (is_next && c->disk.has_release && last->term == before->term && last->successor == c->self &&
+        lineage_join(r, before->timeline, last->lsn) == JOIN_FOLLOW)
+        consider_standby(c, before->primary, before->primary_dir, last->lsn);
+}
+
+/* An agent that starts while the standby is away learns from the witness what its predecessor knew. */
+static void recall_standby(struct core *c, const struct log_news *log)
+{
+    if (c->log_bases.is_recalled || log == NULL || log->dir == 0)
+        return;
+
+    const struct log_base *base = &log->report.base;
+    c->log_bases.is_recalled = true;
+    if (base->term == decided(c)->term && base->at.lsn >= log->report.state.begin.lsn)
+        consider_standby(c, base->member, base->dir, base->at.lsn);
+}
+
+/* Injects deliberate bugs to test the simulator.  Otherwise this returns `lsn`. */
+static lsn_t apply_mutants(const struct core *c, lsn_t lsn)
+{
+    const struct record *r = decided(c);
+    lsn_t fork = r->n_history > 0 ? r->history[r->n_history - 1].switch_lsn : 0;
+
+    if (MUTANT(LOG_TRIMMED_EARLY) && lsn != 0)
+        return c->sample.lsn;
+    if (MUTANT(LOG_WITHOUT_BASE) && lsn == 0)
+        return fork;
+    if (MUTANT(LOG_RESTARTS_AT_FORK) && lsn != 0 && lsn < fork)
+        return fork;
+    return lsn;
+}
+
+struct log_base log_base_choose(struct core *c, const struct log_news *log)
+{
+    const struct pg_sample *s = &c->sample;
+    struct log_base *standby = &c->log_bases.standby;
+
+    if (!is_usable(c, standby))
+        *standby = (struct log_base){0};
+    recall_standby(c, log);
+    if (s->phase == PG_PRIMARY && s->timeline == decided(c)->timeline)
+        for (int k = 0; k < s->n_standbys; k++)
+            if (s->standbys[k].flush_lsn <= s->lsn)
+                consider_standby(c, s->standbys[k].id, s->standbys[k].dir, s->standbys[k].flush_lsn);
+
+    /* A standby is preferred, because it needs no operator.  But a backup stays the base until the standby has reached
+     * the log, since commits would wait while the log is filled again from further back. */
+    lsn_t begin = c->standing_in.order.base.lsn;
+    if (begin == 0 && log != NULL && !wal_log_is_empty(&log->report.state))
+        begin = log->report.state.begin.lsn;
+    struct log_base base = *standby;
+    bool is_of_use = standby->member != MEMBER_NONE && standby->at.lsn >= begin;
+    if (!is_of_use && s->backup_reach > standby->at.lsn && s->system_id == decided(c)->system_id)
+        base = (struct log_base){.at.lsn = s->backup_reach};
+
+    base.at = witness_log_locate(decided(c), apply_mutants(c, base.at.lsn));
+    base.term = c->log_bases.is_recalled ? decided(c)->term : 0;
+    return base;
+}

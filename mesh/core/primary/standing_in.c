@@ -1,0 +1,373 @@
+/* standing_in.c: see standing_in.h. */
+#include "mesh/core/primary/standing_in.h"
+
+#include "mesh/core/primary/log_base.h"
+#include "mesh/core/primary/two_sites.h"
+#include "mesh/core/state/log_view.h"
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/operation.h"
+
+#include <string.h>
+
+enum { FLUSH_WAIT_MS = 200, LINGER_MS = 10000, LAG_MAX = 1 << 20 };
+/* These are in units of standby_timeout. */
+enum { COMMIT_WAITS = 2, PROBATION = 3, SLOW_PROBATION = 10 };
+
+static bool is_within(const struct core *c, instant since, uint32_t timeouts)
+{
+    return !instant_is_never(since) &&
+           count_ms_since(c, since) < timeouts * (uint64_t)c->set.standby_timeout_ms;
+}
+
+static bool is_listed(const struct core *c)
+{
+    return record_lists(decided(c), c->standing_in.order.witness, c->standing_in.order.dir);
+}
+
+static bool is_serving(const struct core *c)
+{
+    return lease_held(c) && c->sample.phase == PG_PRIMARY && c->sample.answering && !c->sample.frozen;
+}
+
+static bool lists_standby(const struct core *c)
+{
+    const struct record *r = decided(c);
+
+    for (int i = 0; i < r->n_databases; i++)
+        if (r->databases[i] != c->self && seal_needed(r, r->databases[i]))
+            return true;
+    return false;
+}
+
+static const struct pg_standby *find_listed_row(const struct core *c, member_id id)
+{
+    for (const struct pg_standby *s = c->sample.standbys; s < c->sample.standbys + c->sample.n_standbys; s++)
+        if (s->id == id && s->streaming && record_lists(decided(c), id, s->dir))
+            return s;
+    return NULL;
+}
+
+const struct pg_standby *standing_in_find_row(const struct core *c)
+{
+    const struct sender_order *o = &c->standing_in.order;
+
+    for (const struct pg_standby *s = c->sample.standbys; s < c->sample.standbys + c->sample.n_standbys; s++)
+        if (o->run != 0 && s->id == o->witness && s->dir == o->dir && s->streaming)
+            return s;
+    return NULL;
+}
+
+/* ---- judging the witness ---- */
+
+static bool is_wanted(const struct core *c, member_id witness)
+{
+    const struct record *r = decided(c);
+    const struct command *m = &c->operation.command;
+    bool is_leaving = c->operation.phase == OPERATION_AMEND && m->target == witness &&
+                      (m->kind == COMMAND_MEMBER_REMOVE || m->kind == COMMAND_VOTE_TAKE);
+    bool is_too_near = operation_commit_sites(c) == 2 && two_sites_same_site(c, witness, c->self);
+
+    return r->durability != DURABILITY_ASYNC && c->set.sync_standbys == 1 && r->n_databases < DATABASES_MAX &&
+           !record_is_database(r, witness) && !is_leaving && !is_too_near;
+}
+
+/* A server of an earlier release takes no seal from a witness, so it could not win an election. */
+static bool has_old_member(const struct core *c)
+{
+    for (int i = 0; i < c->n_members; i++)
+        if (c->peers[i].heard && c->peers[i].beat.log.n == 0 &&
+            record_is_database(decided(c), c->members[i].id))
+            return true;
+    return false;
+}
+
+/* Tells whether the log has commits that a forced failover gave up.  A restore may yet want them. */
+static bool holds_abandoned_wal(const struct record *r, const struct wal_log_state *log)
+{
+    return !wal_log_is_empty(log) &&
+           lineage_join(r, log->complete.timeline, log->complete.lsn) == JOIN_REWIND;
+}
+
+/* Returns what forbids any writing to the log, and any trimming except of a full one. */
+static enum log_obstacle find_bar(const struct core *c, const struct log_news *log)
+{
+    const struct log_base *base = &c->standing_in.base;
+
+    if (base->at.lsn == 0)
+        return LOG_NO_BASE;
+    if (base->member == MEMBER_NONE && holds_abandoned_wal(decided(c), &log->report.state))
+        return LOG_ABANDONED;
+    return log->report.is_full ? LOG_FULL : LOG_USABLE;
+}
+
+static enum log_obstacle find_obstacle(const struct core *c, member_id witness, const struct log_news *log)
+{
+    if (!is_wanted(c, witness))
+        return LOG_UNWANTED;
+
+    int i = member_index(c, witness);
+    if (log == NULL || !peer_fresh(c, i, span_ms(c->set.lease_ms / 2)) || c->peers[i].beat.farewell)
+        return LOG_ABSENT;
+
+    const struct heartbeat *h = &c->peers[i].beat;
+    if (!h->votes || !record_voter(decided(c), witness))
+        return LOG_NO_VOTE;
+    if (log->dir == 0 || log->report.error[0] != '\0' || (h->pg.preflight & PREFLIGHT_SICK) ||
+        log->report.disk_ms > c->set.standby_timeout_ms || h->disk_ms > c->set.standby_timeout_ms)
+        return LOG_SICK;
+    if (has_old_member(c))
+        return LOG_OLD_MEMBER;
+
+    enum log_obstacle bar = find_bar(c, log);
+    if (bar != LOG_USABLE)
+        return bar;
+    if (is_within(c, c->standing_in.slow, SLOW_PROBATION) && decided(c)->durability == DURABILITY_SYNC)
+        return LOG_SLOW;
+    return c->sample.sender.state >= SENDER_FAILED ? LOG_SENDER_FAILS : LOG_USABLE;
+}
+
+/* A sender that never catches up releases no commit, and keeps a restarted primary's gate closed. */
+static void note_slowness(struct core *c)
+{
+    struct standing_in *s = &c->standing_in;
+    const struct pg_standby *row = standing_in_find_row(c);
+    if (s->order.run == 0 || !is_serving(c) || !is_listed(c))
+        s->began = c->now;
+    if (row != NULL)
+        s->streamed = c->now;
+    if (is_within(c, s->began, COMMIT_WAITS))
+        return;
+
+    bool is_overdue = c->sample.commit_wait_ms > COMMIT_WAITS * (uint64_t)c->set.standby_timeout_ms;
+    bool holds_up = is_overdue && (row == NULL || row->flush_lsn < c->sample.commit_wait_lsn);
+    if (holds_up || !is_within(c, s->streamed, COMMIT_WAITS))
+        s->slow = c->now;
+}
+
+static void judge_witness(struct core *c, member_id witness, const struct log_news *log)
+{
+    struct standing_in *s = &c->standing_in;
+
+    note_slowness(c);
+    s->base = log_base_choose(c, log);
+    s->obstacle = find_obstacle(c, witness, log);
+
+    /* While we have no lease, the silence may be our own. */
+    if (s->obstacle == LOG_USABLE || instant_is_never(s->fit) || !lease_held(c))
+        s->fit = c->now;
+    else if (s->obstacle == LOG_SICK || s->obstacle == LOG_ABSENT)
+        s->unfit = c->now;
+}
+
+/* ---- the sync set ---- */
+
+/* Tells whether a listed witness stays.  Troubles that often pass get as much time as a standby's. */
+static bool may_stay(const struct core *c)
+{
+    const struct standing_in *s = &c->standing_in;
+
+    switch (s->obstacle) {
+    case LOG_USABLE: return true;
+    case LOG_ABSENT:
+    case LOG_NO_VOTE:
+    case LOG_SICK:
+    case LOG_OLD_MEMBER:
+    case LOG_SENDER_FAILS: return is_within(c, s->fit, 1) || MUTANT(ABSENT_WITNESS_KEPT);
+    case LOG_NO_BASE: return is_within(c, c->started, 1); /* The first samples do not know of a backup. */
+    case LOG_UNWANTED:
+    case LOG_FULL:
+    case LOG_SLOW:
+    case LOG_ABANDONED: break;
+    }
+    return false;
+}
+
+/* Only the sender compares the log with our WAL.  An idle log must therefore have nothing that a failover would copy. */
+static bool may_join_set(const struct core *c)
+{
+    const struct standing_in *s = &c->standing_in;
+    const struct log_news *log = log_view_find_news(c, s->order.witness);
+    if (log == NULL || s->obstacle != LOG_USABLE || is_within(c, s->unfit, PROBATION))
+        return false;
+
+    return standing_in_find_row(c) != NULL ||
+           wal_position_cmp(witness_log_find_seal(&log->report.state, decided(c)), s->base.at) <= 0;
+}
+
+/* Returns the entry of a witness that stays listed, or NULL.  A witness that has just started states no id yet. */
+static const struct sync_member *find_staying(const struct core *c)
+{
+    const struct sender_order *o = &c->standing_in.order;
+    const struct sync_member *m = sync_set_find(&decided(c)->sync[0], o->witness);
+
+    return m != NULL && (o->dir == m->dir || o->dir == 0) && may_stay(c) ? m : NULL;
+}
+
+void standing_in_add_witness(const struct core *c, struct sync_set *set)
+{
+    const struct sync_member *staying = find_staying(c);
+    if (set->n != 1)
+        return;
+
+    if (staying != NULL)
+        sync_set_add(set, staying->id, staying->dir);
+    else if (may_join_set(c))
+        sync_set_add(set, c->standing_in.order.witness, c->standing_in.order.dir);
+}
+
+bool standing_in_form_set(const struct core *c, struct sync_set *set)
+{
+    const struct standing_in *s = &c->standing_in;
+    const struct sync_set alone = {.k = 1, .n = 1, .m = {{s->order.witness, s->order.dir}}};
+
+    if (c->sample.closed && decided(c)->durability == DURABILITY_STRICT) {
+        /* Only a listed standby or log can show that a restarted primary has lost WAL. */
+        if (lists_standby(c) || (record_find_witness(decided(c)) != MEMBER_NONE && !is_listed(c)))
+            return false;
+
+        /* A standby that was promoted from the log lists itself, and so admits readers as any other would. */
+        if (s->has_succeeded && is_listed(c) && s->order.run == 0) {
+            *set = alone;
+            return sync_set_add(set, c->self, c->disk.dir);
+        }
+    }
+
+    const struct pg_standby *row = standing_in_find_row(c);
+    if (row == NULL)
+        return false;
+    if (find_staying(c) == NULL && !(may_join_set(c) && row->flush_lsn + LAG_MAX >= c->sample.lsn))
+        return false;
+
+    *set = alone;
+    return true;
+}
+
+bool standing_in_is_expected(const struct core *c)
+{
+    return find_staying(c) != NULL && (c->standing_in.base.at.lsn != 0 || is_within(c, c->started, 1));
+}
+
+/* ---- the sender ---- */
+
+/* While the log acknowledges, no commit waits for the standby, so its lag is judged by the sync set's marks. */
+static bool has_timely_standby(const struct core *c)
+{
+    const struct record *r = decided(c);
+
+    for (int i = 0; i < r->n_databases; i++)
+        if (find_listed_row(c, r->databases[i]) != NULL &&
+            (c->standing_in.order.run == 0 || is_within(c, c->upkeep.marked[i], 1)))
+            return true;
+    return false;
+}
+
+static bool should_send(struct core *c, const struct log_news *log)
+{
+    struct standing_in *s = &c->standing_in;
+    if (find_bar(c, log) != LOG_USABLE)
+        return false;
+    if (!record_lists(decided(c), log->witness, log->dir))
+        return s->lacks_standby && (s->obstacle == LOG_USABLE || s->obstacle == LOG_SENDER_FAILS);
+
+    /* After a blackout, WAL must not compete with the lease for the witness's link. */
+    bool is_late = is_serving(c) && c->sample.flush_wait_ms >= FLUSH_WAIT_MS;
+    bool is_awake = lease_held(c) && !c->sample.frozen && c->sample.phase != PG_NONE;
+    if (is_awake && (is_late || s->lacks_standby || c->sample.closed || !has_timely_standby(c)))
+        s->needed = c->now;
+    return !instant_is_never(s->needed) && count_ms_since(c, s->needed) < LINGER_MS;
+}
+
+static struct sender_order make_order(struct core *c, member_id witness, const struct log_news *log)
+{
+    const struct record *r = decided(c);
+    struct standing_in *s = &c->standing_in;
+    struct sender_order o = {.witness = witness, .term = r->term, .n_history = r->n_history};
+
+    memcpy(o.history, r->history, sizeof o.history);
+    o.is_alone = record_find_witness(r) == witness && (!lists_standby(c) || MUTANT(LOG_APPLIES_EARLY));
+    if (log == NULL || !dir_is_log(log->dir))
+        return o;
+    o.log_id = log->report.state.id;
+    o.dir = log->dir;
+
+    /* A clean shutdown would wait for the sender.  An agent without a lease may not know that it was replaced. */
+    bool is_stopping = term_is_released(c) || c->hold.failing || operation_wants_stop(c) ||
+                       c->operation.phase == OPERATION_UPGRADE || c->disk.dir != r->primary_dir;
+    if (is_stopping || !c->hold.confirmed)
+        return o;
+
+    if (should_send(c, log)) {
+        bool goes_on = s->order.run != 0 && s->order.term == o.term && s->order.dir == o.dir &&
+                       wal_position_cmp(s->base.at, s->order.base) >= 0;
+        o.run = goes_on ? s->order.run : ++s->runs;
+    }
+
+    bool has_wal = o.run != 0 || !wal_log_is_empty(&log->report.state) || log->report.is_full;
+    if (has_wal && find_bar(c, log) != LOG_ABANDONED)
+        o.base = s->base.at;
+    return o;
+}
+
+static void give_order(struct core *c, const struct sender_order *o)
+{
+    struct sender_order *last = &c->standing_in.order;
+    if (o->witness == last->witness && o->dir == last->dir && o->log_id == last->log_id &&
+        o->term == last->term && o->run == last->run && o->is_alone == last->is_alone &&
+        wal_position_cmp(o->base, last->base) == 0)
+        return;
+
+    c->speech.beat_now |= o->run != last->run;
+    *last = *o;
+    effect_add(c, EFFECT_SENDER)->sender = *o;
+}
+
+/* ---- telling the others ---- */
+
+static void tell_news(struct core *c, struct log_news *news)
+{
+    struct standing_in *s = &c->standing_in;
+
+    news->report.base = s->base;
+    memcpy(news->report.error, c->sample.sender.error, sizeof news->report.error);
+    news->obstacle = (uint8_t)s->obstacle;
+    news->sends = s->order.run != 0;
+    news->stands_in = is_listed(c) && standing_in_find_row(c) != NULL;
+
+    if (news->stands_in && !s->is_told) {
+        s->is_told = true;
+        event_emit(c, EV_WITNESS_STANDS_IN, .member = member_name(c, news->witness));
+    } else if (!news->sends && s->is_told) {
+        s->is_told = false;
+        event_emit(c, EV_WITNESS_RELIEVED, .member = member_name(c, news->witness),
+                   .reason = log_view_explain_obstacle(s->obstacle));
+    }
+}
+
+void standing_in_begin_term(struct core *c, const struct record *before)
+{
+    struct standing_in *s = &c->standing_in;
+
+    give_order(c, &(struct sender_order){0});
+    *s = (struct standing_in){.runs = s->runs, .has_succeeded = before->primary != c->self};
+    log_base_begin_term(c, before);
+}
+
+void standing_in_drive(struct core *c)
+{
+    if (c->role != ROLE_DATABASE)
+        return;
+
+    member_id witness = log_view_find_witness(c);
+    c->log_news = (struct log_news_list){.n = witness != MEMBER_NONE, .of = {{.witness = witness}}};
+    if (witness == MEMBER_NONE || !is_primary(c)) {
+        if (c->standing_in.order.witness != MEMBER_NONE)
+            give_order(c, &(struct sender_order){0});
+        return;
+    }
+
+    const struct log_news *log = log_view_find_news(c, witness);
+    judge_witness(c, witness, log);
+    const struct sender_order order = make_order(c, witness, log);
+    give_order(c, &order);
+    tell_news(c, &c->log_news.of[0]);
+}

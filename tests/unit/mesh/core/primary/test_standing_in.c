@@ -1,0 +1,182 @@
+/* When a witness is listed and receives WAL, and what older programs see of that.  The simulator has the failovers. */
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+#include "mesh/core/state/log_view.h"
+#include "tests/unit/support/rig_rows.h"
+#include "tests/unit/support/suite.h"
+
+enum { LOG_ID = 7, ARCHIVED_LSN = 0x480 };
+
+static struct log_news *get_log(struct rig *r)
+{
+    return &r->beat[W1].log.of[0];
+}
+
+/* PostgreSQL and the sender do at once what they are told. */
+static void run_obeying(struct rig *r, int ms)
+{
+    for (int t = 0; t < ms; t += 50) {
+        const struct sender_order *order = &r->core->standing_in.order;
+        r->pg.standbys[1] = (struct pg_standby){W1, order->dir, order->run != 0, RIG_LSN, 0};
+        rig_run(r, 50);
+        if (r->core->upkeep.running)
+            rig_obey(r);
+        rig_sample(r);
+    }
+}
+
+/* Only db2 streams, and w1 offers a log. */
+static struct rig *start_whole(enum durability durability, void (*edit)(struct durable *))
+{
+    struct rig *r = rig_new(DB1);
+    only_db2(&r->disk);
+    r->disk.decided.proposal.record.durability = durability;
+    if (edit != NULL)
+        edit(&r->disk);
+    r->accepted = r->disk.decided.proposal;
+
+    r->beat[DB2].log.n = r->beat[DB3].log.n = r->beat[W1].log.n = 1;
+    *get_log(r) =
+        (struct log_news){.witness = W1, .dir = witness_log_derive_dir(LOG_ID, 0), .report.state.id = LOG_ID};
+    rig_start(r);
+    run_obeying(r, 5000);
+
+    ck_assert_int_eq(record_find_witness(decided(r->core)), W1);
+    ck_assert_int_eq(r->core->standing_in.runs, 0);
+    return r;
+}
+
+enum upset {
+    STANDBY_AWAY = 1 << 0,
+    STANDBY_CLONED = 1 << 1,
+    STANDBY_OLD = 1 << 2,
+    FLUSH_WAITS = 1 << 3,
+    APPLY_WAITS = 1 << 4,
+    FROZEN = 1 << 5,
+    RESTARTED = 1 << 6,
+    BACKUP = 1 << 7,
+    FULL = 1 << 8,
+    HUNG = 1 << 9,
+    TURNED_OFF = 1 << 10,
+    GIVEN_UP = 1 << 11,
+};
+
+static void upset(struct rig *r, unsigned what)
+{
+    struct log_report *log = &get_log(r)->report;
+
+    r->pg.standbys[0].streaming = !(what & (STANDBY_AWAY | STANDBY_CLONED));
+    r->pg.flush_wait_ms = what & FLUSH_WAITS ? 200 : 0;
+    r->pg.commit_wait_ms = what & APPLY_WAITS ? 5000 : 0;
+    r->pg.frozen = what & FROZEN;
+    r->pg.closed = what & RESTARTED;
+    r->pg.backup_reach = what & BACKUP ? ARCHIVED_LSN : 0;
+    r->beat[DB2].log.n = !(what & STANDBY_OLD);
+    r->beat[DB2].pg.dir = what & STANDBY_CLONED ? 0 : 102;
+    r->beat[W1].log.n = !(what & TURNED_OFF);
+    log->is_full = what & FULL;
+    log->disk_ms = what & HUNG ? 5000 : 0;
+    if (what & GIVEN_UP)
+        log->state.end = log->state.complete = (struct wal_position){RIG_TERM - 1, RIG_TIMELINE - 1, 0x450};
+}
+
+static const struct row {
+    const char *name;
+    enum durability durability;
+    unsigned upsets;
+    bool lists_standby, lists_witness, sends;
+    enum log_obstacle obstacle;
+} rows[] = {
+    {"a whole cluster", DURABILITY_STRICT, 0, true, true, false, LOG_USABLE},
+    {"a late flush", DURABILITY_STRICT, FLUSH_WAITS, true, true, true, LOG_USABLE},
+    {"remote_apply waits for replay", DURABILITY_SYNC, APPLY_WAITS, true, true, false, LOG_USABLE},
+    {"a frozen primary", DURABILITY_STRICT, FLUSH_WAITS | FROZEN, true, true, false, LOG_USABLE},
+    {"the standby is away", DURABILITY_STRICT, STANDBY_AWAY, false, true, true, LOG_USABLE},
+    {"a restart needs the standby", DURABILITY_STRICT, STANDBY_AWAY | RESTARTED, true, true, true,
+     LOG_USABLE},
+    {"a clone, strict", DURABILITY_STRICT, STANDBY_CLONED, true, true, false, LOG_NO_BASE},
+    {"a clone, sync", DURABILITY_SYNC, STANDBY_CLONED, false, false, false, LOG_NO_BASE},
+    {"a clone and a backup", DURABILITY_STRICT, STANDBY_CLONED | BACKUP, false, true, true, LOG_USABLE},
+    {"given up WAL", DURABILITY_SYNC, STANDBY_CLONED | BACKUP | GIVEN_UP, false, false, false, LOG_ABANDONED},
+    {"full, strict", DURABILITY_STRICT, STANDBY_AWAY | FULL, true, true, false, LOG_FULL},
+    {"full, sync", DURABILITY_SYNC, STANDBY_AWAY | FULL, false, false, false, LOG_FULL},
+    {"a hung disk", DURABILITY_STRICT, HUNG, true, false, false, LOG_SICK},
+    {"a downgraded standby", DURABILITY_STRICT, STANDBY_OLD, true, false, false, LOG_OLD_MEMBER},
+    {"the option is turned off", DURABILITY_STRICT, TURNED_OFF, true, false, false, LOG_ABSENT},
+};
+
+START_TEST(follows_the_rules_and_recovers)
+{
+    const struct row *row = &rows[_i];
+    struct rig *r = start_whole(row->durability, NULL);
+    const struct record *record = decided(r->core);
+    const struct standing_in *s = &r->core->standing_in;
+
+    upset(r, row->upsets);
+    run_obeying(r, 3000);
+    EXPECT_INT(seal_needed(record, DB2), row->lists_standby, row);
+    EXPECT_INT(seal_needed(record, W1), row->lists_witness, row);
+    EXPECT_INT(s->order.run != 0, row->sends, row);
+    EXPECT_INT(s->order.is_alone, row->lists_witness && !row->lists_standby, row);
+    EXPECT_INT(s->obstacle, row->obstacle, row);
+
+    upset(r, 0);
+    run_obeying(r, 11000);
+    EXPECT(seal_needed(record, DB2) && seal_needed(record, W1) && s->order.run == 0, row);
+}
+END_TEST
+
+START_TEST(leaves_the_set_before_the_voters)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+    const struct record *record = decided(r->core);
+    struct command command = rig_command(r, _i == 0 ? COMMAND_VOTE_TAKE : COMMAND_MEMBER_REMOVE, W1);
+
+    rig_submit(r, &command);
+    for (int t = 0; t < 2000; t += 50) {
+        run_obeying(r, 50);
+        ck_assert(record_voter(record, W1) != NULL || !seal_needed(record, W1));
+    }
+    ck_assert_ptr_null(record_voter(record, W1));
+}
+END_TEST
+
+static void add_witness_to_databases(struct durable *d)
+{
+    struct record *record = &d->decided.proposal.record;
+    record->databases[record->n_databases++] = W1;
+}
+
+START_TEST(is_no_database_after_an_older_primary)
+{
+    struct rig *r = start_whole(DURABILITY_SYNC, add_witness_to_databases);
+    ck_assert(!record_is_database(decided(r->core), W1));
+}
+END_TEST
+
+START_TEST(is_a_database_on_the_wire)
+{
+    static uint8_t ours[FRAME_BODY_MAX], theirs[FRAME_BODY_MAX];
+    struct record record = *decided(start_whole(DURABILITY_SYNC, NULL)->core);
+    size_t n = wire_put_record(ours, &record);
+
+    struct record read;
+    ck_assert(wire_get_record(&read, ours, n));
+    ck_assert_int_eq(record_classify(&record, &read, NULL), CHANGE_NONE);
+
+    record.databases[record.n_databases++] = W1;
+    ck_assert_uint_eq(wire_put_record(theirs, &record), n);
+    ck_assert_mem_eq(ours, theirs, n);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("standing_in");
+    TCase *tcase = suite_case(suite, "standing_in");
+    tcase_set_timeout(tcase, 60);
+    tcase_add_loop_test(tcase, follows_the_rules_and_recovers, 0, ROWS(rows));
+    tcase_add_loop_test(tcase, leaves_the_set_before_the_voters, 0, 2);
+    tcase_add_test(tcase, is_no_database_after_an_older_primary);
+    tcase_add_test(tcase, is_a_database_on_the_wire);
+    return suite_run(suite);
+}
