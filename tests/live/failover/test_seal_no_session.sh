@@ -17,7 +17,11 @@ fail_over() { # what is wrong, primary, standby
     must "$1: the standby takes over" await 40 primary_is "$3"
     expect "$1: writes flow again" await 20 writes_flow 1000
     start "$2"
-    must "$1: the former primary follows" await 60 settled 1
+    must "$1: the former primary follows" await 60 is_standby "$2"
+
+    # A primary without a free connection is not healthy.
+    rm -f "$work/hold"
+    must "$1: the cluster is healthy" await 60 settled 1
 }
 keeps_sessions_out() { # name
     ! PGCONNECT_TIMEOUT=2 sql "$1" 'SELECT 1' >/dev/null 2>&1
@@ -59,11 +63,12 @@ must 'db1 replays the lock on pg_authid' await 20 keeps_sessions_out db1
 fail_over 'pg_authid is locked' db2 db1
 
 take_all_connections() { # name: ordinary ones, and those for replication
-    local database
+    local database hold="DO \$\$ BEGIN WHILE (pg_stat_file('$work/hold', true)).size = 0 LOOP PERFORM pg_sleep(0.5); END LOOP; END \$\$"
+    touch "$work/hold"
     for database in postgres 'dbname=postgres replication=database'; do
         for _ in $(seq 30); do
             sql "$1" 'SELECT 1' "$database" >/dev/null 2>&1 || break
-            sql "$1" 'SELECT pg_sleep(300)' "$database" >/dev/null 2>&1 &
+            sql "$1" "$hold" "$database" >/dev/null 2>&1 &
             disown
         done
     done

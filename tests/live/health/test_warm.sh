@@ -30,6 +30,7 @@ hot=$(table_file db2 hot) elsewhere=$(table_file db2 elsewhere) unread=$(table_f
 is_cached() { [ "$(cached_percent "$1")" = 100 ]; } # file
 is_warm() { [ "$(warm_field db2 warm_percent)" = 100 ]; }
 is_cold_and_reading() { [ "$(warm_field db2 warm)" = reading ] && [ "$(warm_field db2 warm_percent)" -lt 70 ]; }
+is_paused() { [ "$(warm_field db2 warm)" = paused ]; }
 says() { grep -q "$1" <<<"$("${@:2}" 2>&1 | tr -s '\n ' ' ')"; } # pattern, command...
 evict "$hot" "$elsewhere"
 expect 'the standby caches a table that the primary reads' await 60 is_cached "$hot"
@@ -49,8 +50,13 @@ must 'the standby is the successor' await 30 eval 'whole 1 && is_successor'
 expect 'and stays so while it reads from a slow disk' never 8 not is_successor
 expect 'a table that nobody reads stays out of the cache' [ "$(cached_percent "$unread")" = 0 ]
 
+slow_flushes 300 db2
+expect 'slow flushes pause the reading' await 30 is_paused
+throttle_disks 25 db2
+must 'it goes on with the slowest disk of the ladder' await 30 eval '! is_paused'
+expect 'and the standby stays the successor' never 3 not is_successor
+
 expect 'an invalid time is refused' says 'invalid time "soon"' pgmesh_as wit1 switchover --to db2 --warm soon
-set_disk_limits '0 500 8 0' db2 # At 1 MB/s, the promotion alone would take seconds.
 expect 'a switchover does not insist on a warm cache' logged switchover.txt pgmesh_as wit1 switchover --to db2 --warm 2s
 mend_disks db2
 expect 'the new primary completes the pass' await 60 eval 'is_cached "$hot" && is_cached "$elsewhere"'
