@@ -11,7 +11,7 @@ tree=$(tests/released.sh) && own=$(realpath "${PGMESH_BUILD:-build/default}") ||
 
 # The clients and checkers stay those of the release, because its tests are written for them.
 export PGMESH_BUILD=${own%/*}/for-${tree##*/}
-mkdir -p "$PGMESH_BUILD" && cp -pu "$own"/pgmesh* "$PGMESH_BUILD" && ln -sf "$tree/build/default/live" "$PGMESH_BUILD" || exit 1
+mkdir -p "$PGMESH_BUILD" && cp -rpu "$own"/pgmesh* "$tree/build/default/live" "$PGMESH_BUILD" || exit 1
 
 judge_output() { # part; its output on standard input
     awk -v again="tests/released-tests.sh $1" '
