@@ -29,6 +29,7 @@ stay_on_db1
 firewall db2 -A app DROP
 expect 'a port that is closed only to applications is found' await 40 tells status 'app cannot connect to PostgreSQL on db2: connection timed out'
 expect 'and prevents a switchover' not switch_to db2
+expect 'unless it is forced' logged said.txt pgmesh_as wit1 switchover --to db2 --force
 firewall db2 -D app DROP
 stay_on_db1
 expect 'the warning ends' await 20 answers_without wit1 'cannot connect' status

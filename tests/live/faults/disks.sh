@@ -67,7 +67,11 @@ end_state_inodes() { unfill "$(state_of "$1")"; }
 fs_error() { # name, what fails, what is to be told of it
     remember_logs "$1"
     echo "$2" >"$work/$1.fserror"
-    something_to_store && await 5 logged_since "$1" "could not write vote file.*$3"
+    # Just after an election, a vote is written in place, which needs no rename.
+    for _ in 1 2; do
+        something_to_store && await 5 logged_since "$1" "store-failed.*$3" && return
+    done
+    return 1
 }
 fs_right() { rm -f "$work/$1.fserror"; }
 begin_state_rename() { fs_error "$1" rename 'No space left on device'; }

@@ -14,7 +14,7 @@ member wit1 witness lux
 member app client -
 live_network
 unset 'MEMBERS[3]' # The application's host runs no member.
-must 'each server gets a disk' make_disks db1 db2
+must 'each server gets a disk' make_disks db1 db2 other
 for name in db1 db2; do must "$name has no O_TMPFILE" bindfs --multithreaded "$work/$name" "$work/$name"; done
 live_init --set lease=2s
 start_all
@@ -32,11 +32,16 @@ must 'the cluster recovers from a shared stall' await 60 whole 1
 must 'a session has survived it' commit_session
 expect "the standby's test has noticed it" grep -q 'disk_sick.*data disk is slow or stalled' "$work/log/db2.log"
 
-# This server has written little, so other traffic on this machine must not count as its work.
+# The server has written so much that the host's traffic could be its work.
+SQL_SECONDS=60 sql db1 "COPY (SELECT repeat('x', 1000000) FROM generate_series(1, 120)) TO '/dev/null'" >/dev/null
+throttle_disks 10 other
+on_host app dd if=/dev/zero of="$work/other/noise" bs=64k count=8000 oflag=direct 2>/dev/null &
+disown
 began=$SECONDS
 stall_disks db1
 expect 'a primary whose disk alone stalls is replaced' await 20 primary_is db2
 say "that took $((SECONDS - began)) s"
+expect 'the traffic of another disk has not delayed that by a minute' [ $((SECONDS - began)) -lt 45 ]
 mend_disks db1
 must 'the former primary rejoins' await 120 whole 1
 prove
