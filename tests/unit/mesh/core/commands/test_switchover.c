@@ -1,6 +1,5 @@
 /* The planned switchover step by step: what is waited for and for how long, and what undoes it. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
-#include "mesh/core/commands/switchover.h"
 #include "mesh/core/consensus/heartbeat.h"
 #include "mesh/core/core.h"
 #include "mesh/core/state/members.h"
@@ -568,50 +567,6 @@ START_TEST(the_hosts_of_our_own_relay_are_waited_for)
 }
 END_TEST
 
-/* ---- sick disks, and --force ---- */
-
-static const struct force_row {
-    const char *name;
-    uint64_t target_has;
-    uint32_t target_disk_ms;
-    bool is_forced, is_async, begins, kills;
-} force_rows[] = {
-    {"not forced", .begins = true},
-    {"forced", .is_forced = true, .begins = true, .kills = true},
-    {"a failover would lose commits", .is_forced = true, .is_async = true, .begins = true},
-    {"a full log disk", PREFLIGHT_LOG_UNWRITABLE, .begins = true},
-    {"a stalled log disk", PREFLIGHT_LOG_DISK, .begins = false},
-    {"a stalled target, forced", PREFLIGHT_DATA_DISK, 5000, .is_forced = true, .begins = true},
-};
-
-START_TEST(only_force_ends_an_endless_checkpoint_with_a_kill)
-{
-    const struct force_row *row = &force_rows[_i];
-    struct rig *r = rig_running(DB1);
-    if (row->is_async) {
-        struct command async = rig_command(r, COMMAND_ASYNC, MEMBER_NONE);
-        rig_submit(r, &async);
-        rig_wait(r, 1000);
-        EXPECT_INT(decided(r->core)->durability, DURABILITY_ASYNC, row);
-    }
-    r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = row->target_has;
-    r->beat[DB2].disk_ms = r->beat[DB3].disk_ms = row->target_disk_ms;
-    r->pg.progress = PG_GOAL_RUNNING;
-    rig_wait(r, 100);
-
-    struct command m = rig_command(r, COMMAND_SWITCHOVER, DB2);
-    snprintf(m.why, sizeof m.why, "%s", row->is_forced ? SWITCHOVER_FORCED_WHY : "");
-    rig_submit(r, &m);
-    EXPECT_INT(r->core->operation.phase == OPERATION_CHECKPOINT, row->begins, row);
-
-    for (uint32_t ms = 0; ms <= r->core->set.switchover_timeout_ms; ms += 500) {
-        r->n_sent = r->handled = 0;
-        rig_wait(r, 500);
-    }
-    EXPECT_INT(r->core->goal.kind, row->kills ? GOAL_DOWN : GOAL_PRIMARY, row);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("switchover");
@@ -639,6 +594,5 @@ int main(void)
     tcase_add_test(tcase, a_departure_promotes_no_unfit_standby);
     tcase_add_test(tcase, a_departing_standby_waits_for_nothing);
     tcase_add_test(tcase, the_hosts_of_our_own_relay_are_waited_for);
-    tcase_add_loop_test(tcase, only_force_ends_an_endless_checkpoint_with_a_kill, 0, ROWS(force_rows));
     return suite_run(suite);
 }

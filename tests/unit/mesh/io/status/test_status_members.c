@@ -133,6 +133,20 @@ START_TEST(a_standby_whose_receiver_hangs_does_not_stream)
 }
 END_TEST
 
+/* The loop's index says how far the paused replay is behind. */
+START_TEST(a_lag_that_is_not_measured_yet_is_not_zero)
+{
+    struct rig *r = rig_running(W1);
+    r->beat[DB2].pg.preflight = PREFLIGHT_REPLAY_PAUSED;
+    r->beat[DB2].pg.replay_lsn = r->beat[DB1].pg.lsn - (lsn_t)_i;
+    rig_beat(r, DB2);
+
+    json_t *seen = describe_db2(r);
+    ck_assert_int_eq(json_number(seen, "lag_ms", -1), _i == 0 ? 0 : -1);
+    json_decref(seen);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("status of members");
@@ -140,5 +154,6 @@ int main(void)
     tcase_add_loop_test(t, a_member_and_its_peer_agree, 0, ROWS(rows));
     tcase_add_loop_test(t, the_reason_predicts_whether_it_tries_to_take_over, 0, ROWS(rows));
     tcase_add_test(t, a_standby_whose_receiver_hangs_does_not_stream);
+    tcase_add_loop_test(t, a_lag_that_is_not_measured_yet_is_not_zero, 0, 2);
     return suite_run(s);
 }
