@@ -108,6 +108,8 @@ enum wal_failure ring_append(struct ring *ring, const uint8_t *packed, size_t si
         return WAL_FAILURE_REFUSED;
     if (!witness_log_is_continued_by(&state, piece.from))
         return WAL_FAILURE_GAP;
+    if (ring->lacks_keys)
+        return WAL_FAILURE_DAMAGED;
     if (ring_is_full(ring))
         return WAL_FAILURE_FULL;
     if (ring->error[0] != '\0' || !ring_file_write_entry(&ring->file, packed, size)) {
@@ -167,6 +169,7 @@ bool ring_write_keys(struct ring *ring, const uint8_t *keys, size_t size)
     if (!ring_file_write(ring->file.fd, keys, size, locate_keys(slot)) || fdatasync(ring->file.fd) != 0)
         return fail(ring, "write the log");
 
+    ring->lacks_keys = false;
     h->keys_slot = slot;
     h->keys_size = size;
     h->keys_checksum = wal_compute_checksum(keys, size);
@@ -179,8 +182,9 @@ size_t ring_read_keys(struct ring *ring, uint8_t keys[static WAL_PAYLOAD_MAX])
 {
     const struct ring_header *h = &ring->file.header;
 
-    if (ring_file_read(ring->file.fd, keys, h->keys_size, locate_keys(h->keys_slot)) &&
-        wal_compute_checksum(keys, h->keys_size) == h->keys_checksum)
+    ring->lacks_keys = !ring_file_read(ring->file.fd, keys, h->keys_size, locate_keys(h->keys_slot)) ||
+                       wal_compute_checksum(keys, h->keys_size) != h->keys_checksum;
+    if (!ring->lacks_keys)
         return h->keys_size;
 
     note_damage(ring, h->tail);

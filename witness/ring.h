@@ -22,6 +22,7 @@ struct ring {
     struct ring_file file;
     struct stamp stamp;
     uint8_t sector[RING_HEADER_SIZE]; /* the header as last written */
+    bool lacks_keys; /* Nobody could decrypt a new piece, until a writer stores the keyring again. */
     char error[TEXT_SIZE];
 };
 

@@ -78,6 +78,7 @@ bool wal_access_fill(struct wal_access *access, const struct cluster *cluster,
         add_address(access, &entry->mesh[i], address_book_find(book, witness, entry->mesh[i].host));
 
     wal_access_list_readers(&access->readers, cluster);
+    access->next_id = cluster_next_id(cluster);
     for (int i = 0; i < cluster->n; i++)
         add_signer(access, &cluster->members[i].member);
     for (size_t i = cluster->n_past; i-- > 0;)

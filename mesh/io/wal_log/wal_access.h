@@ -21,7 +21,8 @@ struct wal_access {
     int n_addresses;
     struct address addresses[ADDRESSES_MAX];
     struct wal_readers readers;
-    int n_signers; /* every known key of a database, because a log outlives the primary that wrote it */
+    member_id next_id; /* grows with each member that is added */
+    int n_signers;     /* every known key of a database, because a log outlives the primary that wrote it */
     uint8_t signers[WAL_SIGNERS_MAX][KEY_SIZE];
 };
 

@@ -279,7 +279,7 @@ static bool append_part(struct wal_client *c, const struct wal_piece *part, stru
             return false;
 
     size_t size = wal_keyring_encrypt(&c->write_keys, part, c->request + 1);
-    c->n_bytes += n;
+    c->n_bytes += size - WAL_PIECE_OVERHEAD;
     return send_request(c, WAL_REQUEST_APPEND, c->request + 1 + size, err);
 }
 

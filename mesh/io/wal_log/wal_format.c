@@ -79,11 +79,12 @@ size_t wal_parse_piece(struct wal_piece *piece, const uint8_t head[static WAL_PI
     piece->to = wal_get_number(&in);
     piece->record_end = wal_get_number(&in);
     piece->bytes = NULL;
+    bool is_zeros = wal_get_number(&in) != 0;
 
     if (piece->from.timeline == 0 || piece->to <= piece->from.lsn ||
         piece->to - piece->from.lsn > WAL_PIECE_MAX || piece->record_end > piece->to)
         return 0;
-    return WAL_PIECE_OVERHEAD + (piece->to - piece->from.lsn);
+    return WAL_PIECE_OVERHEAD + (is_zeros ? 0 : piece->to - piece->from.lsn);
 }
 
 uint64_t wal_compute_checksum(const void *bytes, size_t n)

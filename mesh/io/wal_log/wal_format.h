@@ -11,8 +11,9 @@ enum {
     WAL_NUMBER_SIZE = 8,
     WAL_POSITION_SIZE = 3 * WAL_NUMBER_SIZE,
 
-    /* A piece is `from`, `to`, `record_end` and the id of its key, and then a nonce, the ciphertext and a tag. */
-    WAL_PIECE_HEAD = WAL_POSITION_SIZE + 3 * WAL_NUMBER_SIZE,
+    /* A piece is `from`, `to`, `record_end`, whether it is all zeros, and the id of its key; and then a nonce, the
+     * ciphertext and a tag.  Zeros need no ciphertext, because each segment switch writes megabytes of them. */
+    WAL_PIECE_HEAD = WAL_POSITION_SIZE + 4 * WAL_NUMBER_SIZE,
     WAL_NONCE_SIZE = 24,
     WAL_TAG_SIZE = 16,
     WAL_PIECE_OVERHEAD = WAL_PIECE_HEAD + WAL_NONCE_SIZE + WAL_TAG_SIZE,
@@ -38,7 +39,7 @@ enum wal_request {
 /* One answer covers all the appends that were flushed together.  After a failure, further requests are ignored. */
 struct wal_answer {
     enum wal_failure failure;
-    uint64_t n_requests, n_bytes; /* the requests and the WAL that this connection has completed */
+    uint64_t n_requests, n_bytes; /* the requests and the ciphertext that this connection has completed */
     struct wal_log_state state;
 };
 

@@ -76,9 +76,13 @@ void wal_keyring_load(struct wal_keyring *ring, const struct wal_access *access,
                                 open_envelope(&ring->envelopes[i], &access->key, ring->keys[i].bytes);
 }
 
-static void digest_readers(uint8_t digest[static HASH_SIZE], const struct wal_readers *readers)
+/* A server that came and went leaves the same readers behind, but knows their key. */
+static void digest_readers(uint8_t digest[static HASH_SIZE], const struct wal_access *access)
 {
-    sign_hash(digest, readers->keys, (size_t)readers->n * KEY_SIZE);
+    uint8_t bytes[WAL_NUMBER_SIZE + sizeof access->readers.keys];
+
+    memcpy(wal_put_number(bytes, access->next_id), access->readers.keys, sizeof access->readers.keys);
+    sign_hash(digest, bytes, sizeof bytes);
 }
 
 bool wal_keyring_is_current(const struct wal_keyring *ring, const struct wal_access *access)
@@ -89,7 +93,7 @@ bool wal_keyring_is_current(const struct wal_keyring *ring, const struct wal_acc
         return false;
 
     const struct wal_envelope *newest = &ring->envelopes[ring->n - 1];
-    digest_readers(digest, &access->readers);
+    digest_readers(digest, access);
     return memcmp(digest, newest->drawn_for, HASH_SIZE) == 0 &&
            wal_access_find_reader(&access->readers, newest->signer) >= 0;
 }
@@ -123,7 +127,7 @@ bool wal_keyring_renew(struct wal_keyring *ring, const struct wal_access *access
     struct wal_envelope *newest = &ring->envelopes[ring->n++];
     keys_random(newest->id, sizeof newest->id);
     wal_put_position(newest->first, log->end);
-    digest_readers(newest->drawn_for, &access->readers);
+    digest_readers(newest->drawn_for, access);
     keys_random(ring->keys[kept].bytes, KEY_SIZE);
     ring->keys[kept].is_open = true;
 
@@ -139,11 +143,15 @@ size_t wal_keyring_encrypt(const struct wal_keyring *ring, const struct wal_piec
 {
     size_t n = piece->to - piece->from.lsn;
 
-    assert(n <= WAL_PIECE_MAX && ring->n > 0 && ring->keys[ring->n - 1].is_open);
+    assert(n > 0 && n <= WAL_PIECE_MAX && ring->n > 0 && ring->keys[ring->n - 1].is_open);
+
+    if (piece->bytes[0] == 0 && memcmp(piece->bytes, piece->bytes + 1, n - 1) == 0)
+        n = 0;
 
     uint8_t *out = wal_put_position(packed, piece->from);
     out = wal_put_number(out, piece->to);
     out = wal_put_number(out, piece->record_end);
+    out = wal_put_number(out, n == 0);
     uint8_t *nonce = mempcpy(out, ring->envelopes[ring->n - 1].id, WAL_NUMBER_SIZE);
 
     keys_random(nonce, WAL_NONCE_SIZE);
@@ -165,6 +173,8 @@ enum wal_failure wal_keyring_decrypt(const struct wal_keyring *ring, const uint8
     if (!ring->keys[i].is_open)
         return WAL_FAILURE_KEY;
 
+    if (size == WAL_PIECE_OVERHEAD)
+        memset(plain, 0, WAL_PIECE_MAX);
     if (crypto_aead_xchacha20poly1305_ietf_decrypt(plain, NULL, NULL, nonce + WAL_NONCE_SIZE,
                                                    size - WAL_PIECE_HEAD - WAL_NONCE_SIZE, packed,
                                                    WAL_PIECE_HEAD, nonce, ring->keys[i].bytes) != 0)

@@ -262,6 +262,23 @@ START_TEST(a_changed_piece_with_a_good_checksum_is_refused)
 }
 END_TEST
 
+START_TEST(zeros_take_almost_no_space)
+{
+    struct wal_position from = wal_client_get_state(writer)->end;
+    uint64_t used = wal_client_get_state(writer)->used_bytes;
+    const uint8_t *sent = wal + from.lsn % PERIOD;
+    struct wal_piece piece;
+
+    memset(wal + 100, 0, CHUNK - 200);
+    ck_assert(commit(writer) && wal_client_seek(writer, from, &problem));
+    ck_assert_uint_lt(wal_client_get_state(writer)->used_bytes - used, CHUNK / 4);
+    do {
+        ck_assert_int_eq(wal_client_read(writer, &piece, &problem), WAL_READ_PIECE);
+        ck_assert(memcmp(piece.bytes, sent + (piece.from.lsn - from.lsn), piece.to - piece.from.lsn) == 0);
+    } while (piece.to < from.lsn + CHUNK);
+}
+END_TEST
+
 START_TEST(idle_connections_displace_no_member)
 {
     for (int i = 0; i < 50; i++)
@@ -313,6 +330,7 @@ int main(void)
     tcase_add_test(rules, new_keys_can_read_earlier_wal);
     tcase_add_test(rules, a_key_that_no_database_has_signed_is_not_used);
     tcase_add_loop_test(rules, a_changed_piece_with_a_good_checksum_is_refused, 0, 2);
+    tcase_add_test(rules, zeros_take_almost_no_space);
     tcase_add_test(rules, idle_connections_displace_no_member);
 
     tcase_set_timeout(full, 900);

@@ -57,6 +57,7 @@ static enum wal_failure append(struct wal_position from, size_t n)
     uint8_t packed[WAL_PACKED_MAX];
 
     memset(packed, rand_r(&seed), sizeof packed);
+    memset(packed, 0, WAL_PIECE_HEAD);
     wal_put_number(wal_put_number(wal_put_position(packed, from), from.lsn + n), from.lsn + n);
     return ring_append(&ring, packed, WAL_PIECE_OVERHEAD + n);
 }
@@ -232,6 +233,17 @@ START_TEST(damage_is_never_skipped_but_can_be_trimmed)
 }
 END_TEST
 
+START_TEST(nothing_is_appended_without_a_keyring)
+{
+    flip_byte(ring.file.fd, RING_KEYS_START + header->keys_slot * WAL_PAYLOAD_MAX);
+    ring_scrub(&ring, 0, CAPACITY);
+    ck_assert_int_eq(append(header->end, 1), WAL_FAILURE_DAMAGED);
+
+    ck_assert(ring_write_keys(&ring, (const uint8_t *)"keys", 4));
+    commit(1);
+}
+END_TEST
+
 START_TEST(a_full_log_overwrites_nothing)
 {
     for (int lap = 0; lap < 6; lap++) {
@@ -287,6 +299,7 @@ int main(void)
     tcase_add_loop_test(tcase, no_fault_lowers_the_seal, 0, ROWS(faults));
     tcase_add_test(tcase, a_log_whose_disk_was_not_mounted_keeps_its_id);
     tcase_add_test(tcase, damage_is_never_skipped_but_can_be_trimmed);
+    tcase_add_test(tcase, nothing_is_appended_without_a_keyring);
     tcase_add_test(tcase, a_full_log_overwrites_nothing);
     tcase_add_test(tcase, only_appends_move_the_seal);
     tcase_add_test(tcase, a_new_size_waits_until_the_log_is_empty);
