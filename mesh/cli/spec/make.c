@@ -103,6 +103,8 @@ static bool overridden(const struct plan_member *m, const char *name)
 static bool concerns(const struct plan_member *m, const char *name)
 {
     const char *group = config_find_option(name)->group;
+    if (strcmp(name, "keep_wal") == 0)
+        return m->role == ROLE_WITNESS;
     return m->role == ROLE_DATABASE ||
            (group != config_find_option("data_dir")->group && group != config_find_option("cgroup")->group);
 }

@@ -15,6 +15,7 @@ pgmesh_hba: null
 pgmesh_users: {}
 pgmesh_databases: {}
 pgmesh_dashboard: false
+pgmesh_keep_wal: ""
 pgmesh_wait: 600
 
 pgmesh_tls: false
