@@ -354,6 +354,58 @@ tests:
       - expr: 'count(ALERTS{alertname="PgmeshSyncEmpty", alertstate="firing"}) or vector(0)'
         eval_time: 3m
         exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshWitnessStandsIn fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_witness_stands_in{cluster="orders",member="db1"}', values: '1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshWitnessStandsIn", alertstate="firing"}) or vector(0)'
+        eval_time: 4m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshWitnessStandsIn stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_witness_stands_in{cluster="orders",member="db1"}', values: '0+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshWitnessStandsIn", alertstate="firing"}) or vector(0)'
+        eval_time: 4m
+        exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshWitnessLogFilling fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_witness_log_used_bytes{cluster="orders",member="db1"}', values: '60+0x40'}
+      - {series: 'pgmesh_witness_log_size_bytes{cluster="orders",member="db1"}', values: '100+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshWitnessLogFilling", alertstate="firing"}) or vector(0)'
+        eval_time: 4m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshWitnessLogFilling stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_witness_log_used_bytes{cluster="orders",member="db1"}', values: '40+0x40'}
+      - {series: 'pgmesh_witness_log_size_bytes{cluster="orders",member="db1"}', values: '100+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshWitnessLogFilling", alertstate="firing"}) or vector(0)'
+        eval_time: 4m
+        exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshWitnessLogUnusable fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_witness_log_usable{cluster="orders",member="db1"}', values: '0+0x40'}
+      - {series: 'pgmesh_primary{cluster="orders",member="db1"}', values: '1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshWitnessLogUnusable", alertstate="firing"}) or vector(0)'
+        eval_time: 4m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshWitnessLogUnusable stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_witness_log_usable{cluster="orders",member="db1"}', values: '1+0x40'}
+      - {series: 'pgmesh_primary{cluster="orders",member="db1"}', values: '1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshWitnessLogUnusable", alertstate="firing"}) or vector(0)'
+        eval_time: 4m
+        exp_samples: [{labels: '{}', value: 0}]
   - name: "PgmeshOneSite fires"
     interval: 1m
     input_series:

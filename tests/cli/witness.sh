@@ -41,3 +41,34 @@ wit=$!
 verdict 'a witness with 61 files starts' await "$pgmesh" members --config c1/wit1/node.conf
 kill -HUP "$wit"
 verdict 'a mistake in the last one refuses a reload' await grep -q 'reload_refused.*leese' many.log
+
+# Each cluster has a log and a process of its own, also in a shared directory.
+for i in 4 5 6; do
+    "$pgmesh" init --open-root-key --cluster "c$i" --out "c$i" --member "db1,database,fra,$net.1:740$i" --member "db2,database,ams,$net.2:740$i,data=/d" \
+        --member "wit1,witness,lux,$net.3:740$i,wal_dir=$PWD/logs" --set realtime=off --set "keep_wal=${i}MB" >/dev/null 2>&1
+done
+sed -i "s|^wal_dir.*|wal_dir = '$PWD/no/such'|" c6/wit1/node.conf
+log_is() { "$pgmesh" status --config "$1/wit1/node.conf" --output json >log.json; jq -e ".witness_log | $2" log.json >/dev/null; } # cluster, condition
+has_opened() { [ "$(grep -c wal_log_opened keeps.log)" = "$1" ]; }
+has_no_logs_open() { for file in logs/*; do flock -n "$file" true || return 1; done; }
+verdict 'without keep_wal, the status has no log' log_is c1 '. == null'
+verdict 'and the witness has no child' await eval '! pgrep -P "$wit"'
+verdict '--set gives keep_wal only to the witness' [ "$(grep -l '^keep_wal' c4/*/node.conf)" = c4/wit1/node.conf ]
+echo 'keep_wal = 1GB' >>c4/db2/node.conf
+run config check c4/db2/node.conf
+verdict 'a database server refuses the option' grep -q 'is not a witness' <<<"$out $err"
+
+start keeps "$witness" --config c4/wit1/node.conf --config c5/wit1/node.conf --config c6/wit1/node.conf
+wit=$!
+verdict 'one cluster has its log' await log_is c4 '.size_bytes == 4194304'
+verdict 'and so has another' await log_is c5 '.size_bytes == 5242880'
+verdict 'a log that cannot be created is reported' await log_is c6 '.error | test("could not create")'
+mkdir no
+verdict 'and is created once that is possible' await log_is c6 '.size_bytes > 0 and .error == null'
+kill -KILL "$(pgrep -o -P "$wit")"
+verdict 'the process of a log is restarted' await has_opened 4
+kill -HUP "$wit"
+verdict 'a reload opens all logs again' await has_opened 7
+verdict 'none of that has lost a log' eval '! grep wal_log_lost keeps.log'
+kill -KILL "$wit"
+verdict 'the processes end with the witness' await has_no_logs_open

@@ -470,6 +470,7 @@ int command_doctor(struct inspect *x)
     if (d.status != NULL) {
         doctor_tls(&d);
         doctor_commit_library(&d);
+        doctor_witness_log(&d);
     }
     if (x->from == NULL)
         check_clock(&d);

@@ -34,6 +34,7 @@ void doctor_say(struct doctor *d, const char *area, enum finding level, const ch
 void doctor_roster(struct doctor *d);
 void doctor_tls(struct doctor *d);
 void doctor_commit_library(struct doctor *d);
+void doctor_witness_log(struct doctor *d);
 
 /* Each takes for granted that d->host. */
 void doctor_files(struct doctor *d);

@@ -171,7 +171,7 @@ static void verify_seals(struct dossier *d, const struct cluster *c)
         const struct sealed_statement *s = &p->why.seals[i];
         seals[i] = s->sealed;
         d->seal_holds[i] =
-            record_is_database(&p->record, s->sealed.id) && ballot_cmp(s->ballot, p->why.built) == 0 &&
+            seal_has_place(&p->record, &s->sealed) && ballot_cmp(s->ballot, p->why.built) == 0 &&
             vouched(c, s->sealed.id, s->ballot.round, bytes, sealed_bytes(bytes, &c->id, s), s->signature);
         if (!d->seal_holds[i])
             wrong(d, "the seal of %s is invalid", cluster_member_name(c, s->sealed.id));

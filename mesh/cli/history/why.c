@@ -127,8 +127,9 @@ static void print_data(const struct why *w)
     const struct proposal *p = &d->certificate.proposal;
     struct line l = {0};
     for (int i = 0; i < p->why.n_seals; i++)
-        line_add(&l, "%s%s sealed its WAL at %s on timeline %u%s", i == 0 ? "" : ", ",
-                 why_name(w, p->why.seals[i].sealed.id), text_lsn(p->why.seals[i].sealed.lsn),
+        line_add(&l, "%s%s sealed its %s at %s on timeline %u%s", i == 0 ? "" : ", ",
+                 why_name(w, p->why.seals[i].sealed.id),
+                 dir_is_log(p->why.seals[i].sealed.dir) ? "witness log" : "WAL", text_lsn(p->why.seals[i].sealed.lsn),
                  p->why.seals[i].sealed.timeline, d->seal_holds[i] ? "" : " (SIGNATURE NOT VALID)");
     if (p->record.durability == DURABILITY_ASYNC)
         line_add(&l, " · in async mode, commits that had not been replicated are lost");
@@ -144,8 +145,10 @@ static void print_data(const struct why *w)
     else if (d->seals_enough)
         line_add(&l,
                  " · no acknowledged commit is missing: the certificate has the required seals, from "
-                 "%u of %u synchronous standbys%s",
+                 "%u of %u %s%s",
                  d->seals_needed[0], p->record.sync[0].n,
+                 record_find_witness(&p->record) != MEMBER_NONE ? "members that acknowledged commits"
+                                                                : "synchronous standbys",
                  d->seals_needed[1] > 0
                      ? text(" and from %u of %u in a second set", d->seals_needed[1], p->record.sync[1].n)
                      : "");

@@ -2,6 +2,7 @@
 #include "mesh/cli/status/ready.h"
 
 #include "mesh/io/client/status_warnings.h"
+#include "mesh/io/client/witness_log_summary.h"
 #include "mesh/cli/status/links.h"
 #include "mesh/cli/status/versions.h"
 #include "mesh/io/system/json_fields.h"
@@ -93,8 +94,10 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
             find(list, text("%s: %s", v->members[i].name, status_warnings_find_cause(&v->members[i])));
     if (!serves && view_one_site(v) != NULL) /* else it stands among the concerns */
         find(list, view_one_site(v));
-    if (!serves)
+    if (!serves) {
+        witness_log_summary_add(list, v, false);
         return READY_NOT;
+    }
     for (int i = 0; i < v->n; i++) {
         judge_voter(&v->members[i], list);
         judge_database(v, &v->members[i], list);

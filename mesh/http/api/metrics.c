@@ -295,6 +295,36 @@ static void put_lease(struct text *t, const struct http *h, instant now)
               (double)FIELD_NUMBER(v->json, grants, 0));
 }
 
+static double count_sync_standbys(const struct view *v)
+{
+    const json_t *names = FIELD(FIELD(v->json, sync), members);
+
+    return (double)json_array_size(names) - (v->log.witness != NULL && view_is_listed(names, v->log.witness->name));
+}
+
+static void put_witness_log(struct text *t, const struct view *v)
+{
+    const json_t *log = v->log.json;
+
+    if (log == NULL || FIELD_IS(log, obstacle, WORD(obstacle, unwanted)))
+        return;
+
+    gauge(t, "pgmesh_witness_log_usable", "Whether the witness can stand in for a standby; absent without keep_wal.",
+          v->log.is_usable && !FIELD_FLAG(log, damaged));
+    gauge(t, "pgmesh_witness_stands_in", "Whether the witness acknowledges commits.", v->log.stands_in);
+    gauge(t, "pgmesh_witness_log_allows_failover", "Whether a standby could replay the witness log in a failover.",
+          FIELD_FLAG(log, allows_failover));
+    if (FIELD(log, size_bytes) == NULL)
+        return;
+
+    gauge(t, "pgmesh_witness_log_size_bytes", "Size of the witness log.", (double)FIELD_NUMBER(log, size_bytes, 0));
+    gauge(t, "pgmesh_witness_log_used_bytes", "Space in use in the witness log.",
+          (double)FIELD_NUMBER(log, used_bytes, 0));
+    if (FIELD(log, left_s) != NULL)
+        gauge(t, "pgmesh_witness_log_left_seconds", "Time until the witness log is full; absent if it does not grow.",
+              (double)FIELD_NUMBER(log, left_s, 0));
+}
+
 static void put_cluster(struct text *t, const struct view *v)
 {
     static const char *const verdicts[] = {"alive", "released", "unfenced", "gone", "unknown"};
@@ -322,7 +352,7 @@ static void put_cluster(struct text *t, const struct view *v)
           "Whether the primary accepts writes, all voters vote and all standbys stream.", v->healthy);
     gauge(t, "pgmesh_paused", "Whether automatic failover is paused.", v->paused);
     gauge(t, "pgmesh_sync_standbys", "Number of synchronous standbys.",
-          (double)json_array_size(FIELD(FIELD(v->json, sync), members)));
+          count_sync_standbys(v));
     gauge(t, "pgmesh_sync_needed", "Standbys that must acknowledge each commit.", (double)v->sync_k);
     if (v->sites_now > 0) {
         gauge(t, "pgmesh_commit_sites",
@@ -499,6 +529,7 @@ void metrics_answer(struct http *h, const struct request *r, struct reply *out)
         put_backups(&t, v);
         put_lease(&t, h, r->now);
         put_cluster(&t, v);
+        put_witness_log(&t, v);
         put_peers(&t, v);
         put_hosts(&t, v);
         put_round_trips(&t, v);

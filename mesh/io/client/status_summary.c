@@ -256,6 +256,16 @@ static const char *explain_standstill(const struct view *v, const struct view_es
                 e->blocked, advice);
 }
 
+/* Only a database server knows whether a backup could replay the witness log. */
+static const char *describe_commits(const struct view *v, const struct view_estimate *e)
+{
+    if (!e->commits_wait)
+        return "";
+    if (v->log.is_usable && FIELD(v->log.json, has_backup) == NULL)
+        return " Without a good backup, commits then wait until a standby returns (strict mode).";
+    return " Commits then wait until a standby returns (strict mode).";
+}
+
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e)
 {
     if (!e->known)
@@ -288,8 +298,7 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
                 e->bytes_at_risk < 0    ? "an unknown number of bytes"
                 : e->bytes_at_risk == 0 ? "0 bytes"
                                         : text_bytes(e->bytes_at_risk),
-                warm >= 0 ? text(" Its cache is %lld%% warm.", warm) : "",
-                e->commits_wait ? " Commits then wait until a standby returns (strict mode)." : "");
+                warm >= 0 ? text(" Its cache is %lld%% warm.", warm) : "", describe_commits(v, e));
 }
 
 /* ---- one member ------------------------------------------------------------------------------------------------------ */
@@ -298,6 +307,8 @@ const char *summary_postgres(const struct view *v, const struct view_member *m)
 {
     if (!m->is_self && m->heard_ms < 0)
         return "?";
+    if (m == v->log.witness && v->log.stands_in)
+        return "stands in";
     if (!m->is_database)
         return *m->postgres_text == '\0' || m->postgres == PG_NONE ? "–" : m->postgres_text;
     if (!m->is_self && (m->state == MEMBER_SILENT || m->state == MEMBER_REVOKED))

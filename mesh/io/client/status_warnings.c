@@ -4,6 +4,7 @@
 
 #include "mesh/io/client/archive_summary.h"
 #include "mesh/io/client/fault_tolerance.h"
+#include "mesh/io/client/witness_log_summary.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/format.h"
 #include "policy/give_up.h"
@@ -190,6 +191,7 @@ json_t *status_warnings_list(const struct view *v, bool notes)
 {
     json_t *list = json_array();
     add_membership(list, v, notes);
+    witness_log_summary_add(list, v, notes);
     status_relays_warn(list, v, notes);
     if (!notes && FIELD_FLAG(FIELD(v->json, backup), none_good))
         json_array_append_new(list, json_string("no scheduled backup is known to lead to the present data: "

@@ -177,6 +177,19 @@ static void hosts_read(struct view *v, const json_t *hosts)
     }
 }
 
+static void read_log(struct view *v)
+{
+    struct view_log *log = &v->log;
+
+    log->json = FIELD(v->json, witness_log);
+    log->witness = log->json != NULL ? view_find(v, FIELD_TEXT(log->json, member)) : NULL;
+    if (log->witness == NULL || !log->witness->heard)
+        return;
+
+    log->stands_in = FIELD_FLAG(log->json, stands_in);
+    log->is_usable = FIELD(log->json, obstacle) == NULL && FIELD(log->json, size_bytes) != NULL;
+}
+
 void view_read(struct view *v, const json_t *answer)
 {
     const json_t *members = FIELD(answer, members);
@@ -212,6 +225,7 @@ void view_read(struct view *v, const json_t *answer)
     for (int i = 0; i < v->n; i++)
         v->has_regions = v->has_regions || strcmp(v->members[i].region, v->members[i].site) != 0;
     hosts_read(v, FIELD(answer, hosts));
+    read_log(v);
     const struct view_member *primary = view_find(v, v->primary);
     v->serving = primary != NULL && primary->heard && primary->ready;
 }
@@ -272,7 +286,7 @@ const char *view_older(const struct view *v)
 static bool set_waits(const struct view *v, const char *key)
 {
     const json_t *set = json_object_get(v->json, key);
-    int streaming = 0;
+    int streaming = v->log.stands_in && view_is_listed(FIELD(set, members), v->log.witness->name);
     for (int i = 0; i < v->n; i++)
         streaming += v->members[i].heard && view_may_stream(&v->members[i]) &&
                      view_is_listed(FIELD(set, members), v->members[i].name);

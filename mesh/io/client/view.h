@@ -47,6 +47,12 @@ struct view_hosts { /* application hosts of one site */
     const char *site;
     long long up, connected, stalled, connecting;
 };
+struct view_log { /* of a witness that keeps WAL */
+    const json_t *json;
+    const struct view_member *witness; /* NULL: there is none */
+    bool stands_in;
+    bool is_usable; /* It acknowledges commits for the present primary, or would if the standbys were lost. */
+};
 struct view {
     const json_t *json; /* the answer; strings point into it */
     const char *cluster, *durability_text, *primary, *self, *verdict_text;
@@ -64,6 +70,7 @@ struct view {
     struct view_member members[MEMBERS_MAX];
     int n_hosts; /* sites that have any */
     struct view_hosts hosts[HOST_SITES_MAX];
+    struct view_log log;
 };
 void view_read(struct view *v, const json_t *answer);
 const struct view_member *view_find(const struct view *v, const char *name);
@@ -96,6 +103,8 @@ struct view_side {
 void view_side(const struct view *v, uint32_t there, struct view_side *s);
 /* Tells whether this member can be a synchronous standby. */
 bool view_may_acknowledge(const struct view *v, const struct view_member *m);
+/* Tells whether a witness in `there` would acknowledge the commits of `primary` in the place of a standby. */
+bool view_could_stand_in(const struct view *v, uint32_t there, const struct view_member *primary);
 /* Tells whether strict mode would block commits on `primary`, for lack of standbys in `there`. */
 bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *primary);
 

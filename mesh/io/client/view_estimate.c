@@ -57,6 +57,20 @@ static void base_read(const struct view *v, struct record *base)
     set_read(v, KEY(joint), &base->sync[1]);
 }
 
+static bool has_witness(const struct view *v, uint32_t there)
+{
+    return v->log.witness != NULL && there >> (v->log.witness - v->members) & 1;
+}
+
+/* Adds the seal of a listed witness, if it would give one.  Returns the new number of seals. */
+static size_t add_log_seal(const struct view *v, uint32_t there, struct sealed seals[static DATABASES_MAX],
+                           size_t n)
+{
+    if (n < DATABASES_MAX && has_witness(v, there) && FIELD_FLAG(v->log.json, sealable))
+        seals[n++] = (struct sealed){.id = v->log.witness->id, .dir = 1};
+    return n;
+}
+
 /* Would the databases of this side be enough to be sealed?  The policy's own arithmetic. */
 static void count_seals(const struct view *v, struct view_side *s)
 {
@@ -74,15 +88,20 @@ static void count_seals(const struct view *v, struct view_side *s)
         else if (strcmp(m->name, v->primary) != 0)
             unfit = m->name;
     }
-    s->seals = seals_suffice(&base, seals, n);
+    size_t with_log = add_log_seal(v, s->there, seals, n);
+    s->seals = seals_suffice(&base, seals, with_log);
     s->wanted = base.durability == DURABILITY_ASYNC ? 0 : base.sync[0].k;
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < (v->log.is_usable ? with_log : n); i++)
         s->confirming += sync_set_find(&base.sync[0], seals[i].id) != NULL;
     if (s->seals)
         return;
     if (base.sync[0].n == 0 || (base.joint && base.sync[1].n == 0))
         snprintf(s->blocked, sizeof s->blocked,
                  "no standby is known to have every commit, so only %s can resume as primary", v->primary);
+    else if (with_log == n && v->log.witness != NULL && v->log.witness->in_sync)
+        snprintf(s->blocked, sizeof s->blocked,
+                 "the log of %s may hold acknowledged commits, but is unreachable or was lost",
+                 v->log.witness->name);
     else if (unfit)
         snprintf(
             s->blocked, sizeof s->blocked,
@@ -205,10 +224,33 @@ static void bound_barred(const struct view *v, struct view_side *s)
             ahead = m;
     }
     base_read(v, &base);
-    if (ahead == NULL || seals_suffice(&base, fit, n))
+    if (ahead == NULL || seals_suffice(&base, fit, add_log_seal(v, s->there, fit, n)))
         return;
     snprintf(s->blocked, sizeof s->blocked, "%s has commits that %s lacks, but is not eligible for promotion",
              ahead->name, s->who->name);
+    s->who = NULL;
+}
+
+/* The successor must first copy what only the witness has. */
+static void require_log_reach(const struct view *v, struct view_side *s)
+{
+    const struct view_member *witness = v->log.witness, *base = view_find(v, FIELD_TEXT(v->log.json, base));
+    if (witness == NULL || !witness->in_sync || v->durability == DURABILITY_ASYNC)
+        return;
+    if (s->who != NULL && view_is_listed(FIELD(v->log.json, within_reach), s->who->name))
+        return;
+
+    if (s->who != NULL)
+        snprintf(s->blocked, sizeof s->blocked, "%s cannot replay the commits that are in the log of %s",
+                 s->who->name, witness->name);
+    else if (base != NULL && !(s->there >> (base - v->members) & 1) &&
+             FIELD_FLAG(v->log.json, allows_failover))
+        snprintf(s->blocked, sizeof s->blocked,
+                 "%s must return first, and can then copy the latest commits from %s", base->name,
+                 witness->name);
+    else if (FIELD_FLAG(v->log.json, base_is_backup))
+        snprintf(s->blocked, sizeof s->blocked,
+                 "the data would have to be restored from a backup and the log of %s", witness->name);
     s->who = NULL;
 }
 
@@ -259,11 +301,14 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
         s->blocked[0] = '\0';
     else if (v->paused)
         snprintf(s->blocked, sizeof s->blocked, "failover is paused");
-    else if (!s->quorum)
+    else if (!s->quorum) {
         snprintf(s->blocked, sizeof s->blocked, "too few voters are left to form a quorum");
-    else if (s->seals) {
+        if (s->seals && s->voters == 3) /* The standby's return also restores the quorum. */
+            require_log_reach(v, s);
+    } else if (s->seals) {
         choose(v, s);
         bound_barred(v, s);
+        require_log_reach(v, s);
         const struct view_member *starter = find_starter(v, there);
         if (starter != NULL) {
             bound_loss(v, s, starter->max_loss_kb);
@@ -272,6 +317,14 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
             s->who = NULL;
         }
     }
+}
+
+/* A lost primary may have diverged, so only a backup could replay the log of its successor. */
+bool view_could_stand_in(const struct view *v, uint32_t there, const struct view_member *primary)
+{
+    return v->log.is_usable && has_witness(v, there) &&
+           (primary->is_primary || FIELD_FLAG(v->log.json, has_backup)) &&
+           (v->sites_wanted != 2 || strcmp(v->log.witness->site, primary->site) != 0);
 }
 
 /* A former primary that is still there becomes a standby.  The two-site rule can raise sync_k above sync_standbys for
@@ -290,7 +343,8 @@ bool view_would_wait(const struct view *v, uint32_t there, const struct view_mem
         standbys++;
         sites_suffice = sites_suffice || strcmp(m->site, primary->site) != 0;
     }
-    return v->durability == DURABILITY_STRICT && (standbys == 0 || standbys < needed || !sites_suffice);
+    return v->durability == DURABILITY_STRICT && (standbys == 0 || standbys < needed || !sites_suffice) &&
+           !view_could_stand_in(v, there, primary);
 }
 
 bool view_quorum(const struct view *v)
@@ -386,6 +440,8 @@ void view_estimate(const struct view *v, struct view_estimate *e)
     e->ms += e->stalled != NULL ? FIELD_NUMBER(e->stalled->json, disk_ms, 0) : 0;
     e->commits_wait = view_would_wait(v, others.there, e->who);
     e->replay_bytes = view_backlog(e->who);
+    if (v->log.stands_in && e->who->lag_bytes > BACKLOG_BYTES)
+        e->replay_bytes += e->who->lag_bytes;
     e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
     if (v->durability == DURABILITY_ASYNC)
         e->bytes_at_risk = primary->lsn < 0 || e->who->lsn < 0 ? -1

@@ -268,6 +268,7 @@ json_t *status_json(const struct status_view *v)
     FIELD_SET(out, members, status_members(v));
     FIELD_SET(out, hosts, status_hosts(v));
     FIELD_SET(out, relays, status_relays(v));
+    status_add_witness_log(out, v);
     add_care(out, v);
     add_route(out, v);
     FIELD_SET(out, counters, counters_json(v));

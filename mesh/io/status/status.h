@@ -20,6 +20,8 @@ struct status_view {
 
 struct json_t *status_json(const struct status_view *v); /* {"command":"status"} */
 void status_add_versions(struct json_t *status, const struct status_view *v); /* to its members */
+/* Adds nothing unless a witness keeps WAL. */
+void status_add_witness_log(struct json_t *status, const struct status_view *v);
 /* {"command":"persons"}: who may order what, and the orders that wait for a second person. */
 struct json_t *status_persons(const struct status_view *v);
 /* {"command":"parameters"}: those of PostgreSQL that are set for the whole cluster. */

@@ -31,6 +31,7 @@ struct json_keys {
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,
         failing, not_serving, released, withdrawn, scrub, scrubbed_at, archived_until, archive_gap_cause, warm,
+        base, obstacle,
         upstream, valid_until, value, verdict, verdict_rule, what, who, why, write_error, wrong, xmin_slots;
     field_number age_ms, age_s, all, archive_age_s, archive_wait_s, asked_ms, at_us, attempt, backlog_bytes, bytes,
         cancelled_waits, connected, connecting, connections, connections_max, delay_ms, down_since_us,
@@ -43,7 +44,7 @@ struct json_keys {
         recoveries, refused_key, refused_rate, refused_sender, refused_size, removed, replayed_location,
         replicas_port, resets, reused, room, round, rtt_us, schema_ms, seal_wait_ms, sealed_round,
         send_failed, sent, sent_back, server_version_num, silent_ms, sql_seen_ms, stagger_ms, stalled, step_s,
-        store_us, sum, sync_standbys, term, through, timeline, timeline_max, uptime_ms, used,
+        store_us, sum, sync_standbys, term, through, timeline, timeline_max, uptime_ms, used, used_bytes, size_bytes,
         blocked_ms, disk_ms, paused_ms, version, voters_agreed, votes, wait_s, waited_ms, wal_bytes, wal_term, warm_percent, wanted, xid_age;
     field_flag active, after, allow_data_loss, answering, blocked, certificate_lacks_app, commits_at_risk,
         commits_held, compacted, confirms, copy, current, direct, done, fails, fatal, final, follows,
@@ -51,7 +52,7 @@ struct json_keys {
         lsn_unknown, maintenance, near, nothing_lost_proven, observe_only, ok, overdue, overruled, own_rules_differ,
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
-        missed, none_good, scrub_overdue,
+        missed, none_good, scrub_overdue, allows_failover, base_is_backup, damaged, has_backup, stands_in,
         acknowledged_kept, ailing, busy, frozen, listed, supports_parameter_list, supports_restore,
         two_persons, undecided, unset, valid, verified, vote, voter;
     field_other accepted, addresses, apart, archive, archive_command, archiver, backup, ballot, behind,
@@ -62,7 +63,8 @@ struct json_keys {
         parameters, persons, pg_hba, pg_installed, planned, postgresql, preflight, promises, record,
         refused_parameters, rejected, relays, replicas, replication_addresses, route, rules, schedules, seals,
         server, sessions, since, sites, slot, slots, steps, sync, unserved_s, unsupported, voters,
-        restore_test, cause, connect_failures, version_trial, unconfirmed, votes_refused, within;
+        restore_test, cause, connect_failures, version_trial, unconfirmed, votes_refused, within,
+        within_reach, witness_log;
     field_mixed candidate, command, from, id, lsn, member, pending_restart, postgres, settings, to, until, up,
         waiting;
 };
@@ -75,6 +77,7 @@ struct json_words {
     struct { char off, missing, loaded; } library;
     struct { char unavailable, idle, paused, reading; } warm;
     struct { char own, altered, primary, refused, other, away, looking, restart, unsupported, managed, unknown; } parameter;
+    struct { char unwanted; } obstacle;
     struct { char waits, goes, stopped; } planned;
     struct { char none, open, held; } pooler;
     struct { char none, opening, up; } relay;

@@ -226,11 +226,38 @@ groups:
         expr: >
           max by (cluster) (pgmesh_sync_standbys) == 0
           and on (cluster) max by (cluster) (pgmesh_durability{mode="async"}) == 0
+          unless on (cluster) pgmesh_witness_stands_in == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} has no synchronous standby"
           description: "Commits are not protected by a standby, and automatic failover is not possible."
+
+      - alert: PgmeshWitnessStandsIn
+        expr: max by (cluster) (pgmesh_witness_stands_in) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "the second copy of each commit of {{ $labels.cluster }} is on the witness"
+          description: "A failover needs the standby, so bring it back. `pgmesh status` shows how long the witness log will last, and whether a failover could use it."
+          runbook: "docs/guides/witness-wal.md"
+
+      - alert: PgmeshWitnessLogFilling
+        expr: max by (cluster) (pgmesh_witness_log_used_bytes / pgmesh_witness_log_size_bytes) > 0.5
+        labels: {severity: critical}
+        annotations:
+          summary: "the witness log of {{ $labels.cluster }} is more than half full"
+          description: "When the log is full, commits wait in strict mode, and have only one copy in sync mode. Bring the standby back."
+          runbook: "docs/guides/witness-wal.md"
+
+      - alert: PgmeshWitnessLogUnusable
+        expr: max by (cluster) (pgmesh_witness_log_usable and on (cluster, member) pgmesh_primary == 1) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "the witness of {{ $labels.cluster }} cannot stand in for a standby"
+          description: "`pgmesh status` shows the reason."
+          runbook: "docs/guides/witness-wal.md"
 
       - alert: PgmeshOneSite
         expr: >

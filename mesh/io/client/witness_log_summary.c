@@ -1,0 +1,71 @@
+/* witness_log_summary.c: see witness_log_summary.h. */
+#include "mesh/io/client/witness_log_summary.h"
+
+#include "mesh/io/util/format.h"
+
+static const char *describe_space(const json_t *log)
+{
+    long long left_s = FIELD_NUMBER(log, left_s, -1);
+    const char *used = text("its log holds %s of %s", text_bytes(FIELD_NUMBER(log, used_bytes, 0)),
+                            text_bytes(FIELD_NUMBER(log, size_bytes, 0)));
+
+    if (left_s <= 0)
+        return used;
+    return text("%s, and will be full in about %s at the current rate", used, text_duration(left_s * 1000));
+}
+
+static const char *describe_use(const json_t *log)
+{
+    if (FIELD_FLAG(log, allows_failover))
+        return text("a failover to %s could use it", FIELD_TEXT(log, base));
+    if (FIELD_FLAG(log, base_is_backup))
+        return "only a restore from a backup could use it";
+    return "no failover could use it now";
+}
+
+static json_t *describe_obstacle(const struct view_log *log)
+{
+    const char *error = FIELD_TEXT(log->json, error);
+
+    return json_sprintf("%s cannot stand in for a standby, because %s%s%s", log->witness->name,
+                        FIELD_TEXT(log->json, reason), *error != '\0' ? ": " : "", error);
+}
+
+static bool has_synchronous_standby(const struct view *v)
+{
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (m->is_database && !m->is_primary && m->in_sync && m->heard && view_may_stream(m))
+            return true;
+    return false;
+}
+
+void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
+{
+    const struct view_log *log = &v->log;
+
+    if (log->witness == NULL)
+        return;
+
+    const char *name = log->witness->name;
+    bool has_obstacle = FIELD(log->json, obstacle) != NULL;
+    if (has_obstacle && notes == FIELD_IS(log->json, obstacle, WORD(obstacle, unwanted)))
+        json_array_append_new(list, describe_obstacle(log));
+    if (FIELD_FLAG(log->json, damaged) && !notes)
+        json_array_append_new(list, json_sprintf("the log of %s is damaged: check its disk", name));
+
+    /* The witness goes on for a while after the standby has returned, which is no cause for a warning. */
+    if (log->stands_in || (log->witness->in_sync && FIELD_NUMBER(log->json, used_bytes, 0) > 0)) {
+        bool is_spare = has_synchronous_standby(v);
+        const char *state = "has the second copy of recent commits";
+        if (log->stands_in)
+            state = is_spare ? "acknowledges commits alongside the standby"
+                             : "stands in, and has the second copy of each commit";
+        if (notes == is_spare)
+            json_array_append_new(list, json_sprintf("%s %s: %s; %s", name, state, describe_space(log->json),
+                                                     describe_use(log->json)));
+    } else if (!has_obstacle && notes && log->witness->heard && FIELD(log->json, size_bytes) != NULL) {
+        json_array_append_new(
+            list, json_sprintf("%s keeps up to %s of WAL whenever no standby can acknowledge commits", name,
+                               text_bytes(FIELD_NUMBER(log->json, size_bytes, 0))));
+    }
+}

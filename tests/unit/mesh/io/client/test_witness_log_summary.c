@@ -1,0 +1,84 @@
+/* What the status says of two servers in strict mode whose witness keeps WAL. */
+#include "mesh/io/client/status_fault.h"
+#include "mesh/io/client/status_summary.h"
+#include "tests/unit/support/suite.h"
+
+#define BOTH  "'db2','wit1'"
+#define ALONE "'wit1'"
+#define BUSY  "'stands_in':true,'used_bytes':2048,'left_s':600"
+
+static const struct row {
+    const char *name, *set, *standby, *log;
+    const char *said, *not_said;
+} rows[] = {
+    {"healthy", BOTH, "up", "'has_backup':true", "wit1 keeps up to 1.0 MB", "wait"},
+    {"no backup", BOTH, "up", "'has_backup':false", "0 bytes at risk. Commits then wait", "cannot"},
+    {"asked on the witness", BOTH, "up", "'listed':true", "Without a good backup, commits then wait",
+     "cannot"},
+    {"two copies", ALONE, "silent", BUSY, "each commit has at least 2 copies", "blocked"},
+    {"the time left", ALONE, "silent", BUSY,
+     "about 10 min at the current rate; a failover to db2 could use it", "cannot"},
+    {"the standby is away", ALONE, "silent", BUSY, "db2 must return first", "takes over"},
+    {"the standby catches up", ALONE, "up", BUSY, "db2 takes over", "blocked"},
+    {"the log begins too late", ALONE, "up", BUSY ",'within_reach':[]", "db2 cannot replay", "takes over"},
+    {"a backup is the base", ALONE, "silent",
+     BUSY ",'base':null,'base_is_backup':true,'allows_failover':false",
+     "restored from a backup and the log of wit1", "must return"},
+    {"a lost log", BOTH, "up", "'sealable':false", "is unreachable or was lost", "takes over"},
+    {"a full log", ALONE, "silent", "'obstacle':'full','reason':'its log is full'", "Writes are blocked",
+     "keeps up to"},
+    {"a sick log that has left", "'db2'", "up",
+     "'sealable':false,'obstacle':'sick','reason':'of its disk','error':'EIO'",
+     "wit1 cannot stand in for a standby, because of its disk: EIO", "no automatic failover"},
+};
+
+static json_t *build_status(const struct row *row)
+{
+    char json[2048];
+
+    snprintf(
+        json, sizeof json,
+        "{'self':'db1','primary':'db1','durability':'strict','voters':['db1','db2','wit1'],"
+        "'sync':{'k':1,'members':[%s]},'members':["
+        "{'id':1,'name':'db1','role':'database','state':'up','vote':true,'ready':true},"
+        "{'id':2,'name':'db2','role':'database','state':'%s','vote':true,'streaming':true,'postgres':'%s'},"
+        "{'id':3,'name':'wit1','role':'witness','state':'up','vote':true}],"
+        "'witness_log':{'member':'wit1','sealable':true,'size_bytes':1048576,'base':'db2',"
+        "'allows_failover':true,'within_reach':['db2'],%s}}",
+        row->set, row->standby, pg_phase_name(PG_RECOVERY), row->log);
+    for (char *quote = json; (quote = strchr(quote, '\'')) != NULL;)
+        *quote = '"';
+    return json_loads(json, 0, NULL);
+}
+
+static void print_line(void *out, enum tone tone, const char *line)
+{
+    fprintf(out, "%s: %s\n", tone_name(tone), line);
+}
+
+START_TEST(says_where_the_second_copy_is)
+{
+    static struct view v;
+    const struct row *row = &rows[_i];
+    json_auto_t *status = build_status(row);
+    struct view_estimate estimate;
+    char said[4096];
+    FILE *out = fmemopen(said, sizeof said, "w");
+
+    view_read(&v, status);
+    view_estimate(&v, &estimate);
+    summary_lines(&v, print_line, out);
+    fprintf(out, "%s %s", view_estimate_text(&v, &estimate), status_fault_describe_writes(&v));
+    fclose(out);
+    ck_assert_msg(strstr(said, row->said) != NULL && strstr(said, row->not_said) == NULL, "%s: %s", row->name,
+                  said);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("witness_log_summary");
+
+    tcase_add_loop_test(suite_case(suite, "status"), says_where_the_second_copy_is, 0, ROWS(rows));
+    return suite_run(suite);
+}
