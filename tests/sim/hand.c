@@ -209,6 +209,7 @@ static void step_shutdown(struct world *w, int i)
         p->start++; /* the clients are sent away */
         p->at.lsn += 100;
         p->flushed = p->at.lsn;
+        sender_stop(w, i);
         pg_set_phase(w, i, PG_STOPPING);
         wal_broadcast(w, i);
         hand_start_op(w, i, OP_STOP, MS(rng_range(&w->rng, 5, 40)));

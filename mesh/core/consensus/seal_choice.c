@@ -124,6 +124,21 @@ static bool passes_over_wal(const struct core *c, const struct record *base, con
     return false;
 }
 
+/* An operator's acceptance of a loss gives up only what cannot be had.  Tells whether we are copying commits from the
+ * witness log that `chosen` lacks, or have not had the time to begin. */
+static bool is_copying_log(const struct core *c, const struct sealed *chosen)
+{
+    enum { BEGIN_MS = 5000 };
+    const struct pg_report own = member_report(c, c->self_index);
+    struct sealed log;
+    if (!log_view_predict_seal(c, &log) || sealed_cmp(&log, chosen) <= 0 ||
+        !log_view_is_within_reach(c, &own))
+        return false;
+
+    bool is_busy = c->goal.fetch_from == log.id && (!c->sample.sealed || c->sample.replay == PG_REPLAY_RUNS);
+    return is_busy || count_ms_since(c, c->proposer.started) < BEGIN_MS;
+}
+
 /* Chooses the best server that may be promoted, and puts into `use` the seals (signed final WAL positions) that justify
  * the choice.  Only seals that are not ahead of the chosen server count, and they must prove that it has every
  * acknowledged commit.  Seals of servers that must not be promoted are included only if the proof needs them.  Returns
@@ -139,7 +154,7 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
     for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
         if (seal_is_usable(base, s) && seal_eligible(c, s) && (!chosen || seal_is_better(c, base, s, chosen)))
             chosen = s;
-    if (!chosen ||
+    if (!chosen || (loss && is_copying_log(c, &chosen->sealed)) ||
         (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
         return 0;
     for (int pass = 0; pass < 2; pass++) {

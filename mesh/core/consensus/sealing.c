@@ -216,6 +216,10 @@ static bool is_source(const struct core *c, int i)
     const struct heartbeat *h = &c->peers[i].beat;
     const struct record *r = decided(c);
     bool needed = reform_in_force(c) || (r->durability != DURABILITY_ASYNC && seal_needed(r, c->members[i].id));
+
+    /* A witness log begins where the WAL of its base ends, whether or not that standby is listed. */
+    const struct log_news *log = log_view_find_news(c, record_find_witness(r));
+    needed |= log != NULL && log->report.base.dir == h->pg.dir;
     return i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && needed &&
            (h->seal_replay == 1 + PG_REPLAY_RUNS || is_sealed_in_vain(c, i)) && h->decided_term == r->term &&
            h->pg.system_id == r->system_id && continues_our_wal(c, h->pg.timeline) && h->pg.wal_term != 0 &&

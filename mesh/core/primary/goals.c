@@ -19,6 +19,7 @@
 #include "mesh/core/state/operation.h"
 #include "mesh/core/primary/syncset.h"
 #include "mesh/core/primary/sync_order.h"
+#include "mesh/core/state/log_view.h"
 
 #include <string.h>
 
@@ -145,6 +146,19 @@ static bool sealed_above(const struct core *c)
     return c->sealing.active || ballot_cmp(c->disk.sealed_for, decided_ballot(c)) > 0;
 }
 
+/* Tells whether a mere suspicion of lost WAL should make way for another server.  With only a witness in the set there
+ * may be none, and its log shows exactly what was acknowledged.  Strict mode relies on that only if it has heard the log. */
+static bool is_replaceable(const struct core *c, const struct record *r)
+{
+    if (r->durability == DURABILITY_ASYNC)
+        return r->n_databases > 1;
+    if (r->joint || r->sync[0].n != 1 || !dir_is_log(r->sync[0].m[0].dir))
+        return r->sync[0].n != 0;
+
+    struct sealed log;
+    return r->durability == DURABILITY_STRICT && !(log_view_predict_seal(c, &log) && log.lsn <= c->hold.standbys);
+}
+
 static void goal_primary(struct core *c, const struct record *r, struct pg_goal *g)
 {
     bool allowed = lease_held(c) || (MUTANT(PROMOTE_UNDECIDED) && r != decided(c));
@@ -159,7 +173,7 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
     g->sync = syncset_setting(c, r);
     g->recorded = r->sync[r->joint && !c->upkeep.backwards];
     g->reported = c->hold.standbys;
-    g->replaceable = r->durability == DURABILITY_ASYNC ? r->n_databases > 1 : r->sync[0].n != 0;
+    g->replaceable = is_replaceable(c, r);
     g->distrust = c->hold.failing == CONTENT_PRIMARY_IS_SHORT && own;
     g->checkpoint = c->operation.phase == OPERATION_CHECKPOINT;
     g->successor = g->checkpoint ? operation_successor(c) : MEMBER_NONE;

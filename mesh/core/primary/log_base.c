@@ -3,6 +3,9 @@
 
 #include "mesh/core/state/members.h"
 
+/* An agent that has just started does not know yet whether a backup leads to the log. */
+enum { BACKUP_KNOWN_MS = 3000 };
+
 /* Tells whether the standby, for all we know, still has that directory, and could replay our WAL in it. */
 static bool is_usable(const struct core *c, const struct log_base *base)
 {
@@ -27,6 +30,18 @@ static void consider_standby(struct core *c, member_id id, dir_id dir, lsn_t lsn
 
     if (lsn > c->log_bases.standby.at.lsn && is_usable(c, &base))
         c->log_bases.standby = base;
+}
+
+/* A directory that was just cloned or rewound streams before it is consistent, and could not be promoted yet. */
+static void consider_row(struct core *c, const struct pg_standby *row)
+{
+    int i = member_index(c, row->id);
+    bool is_consistent = row->dir == c->log_bases.standby.dir ||
+                         record_lists(decided(c), row->id, row->dir) ||
+                         (i >= 0 && c->peers[i].beat.pg.phase == PG_RECOVERY);
+
+    if (is_consistent && row->flush_lsn <= c->sample.lsn)
+        consider_standby(c, row->id, row->dir, row->flush_lsn);
 }
 
 void log_base_begin_term(struct core *c, const struct record *before)
@@ -74,9 +89,7 @@ static lsn_t apply_mutants(const struct core *c, lsn_t lsn)
 
     if (MUTANT(LOG_TRIMMED_EARLY) && lsn != 0)
         return c->sample.lsn;
-    if (MUTANT(LOG_WITHOUT_BASE) && lsn == 0)
-        return fork;
-    if (MUTANT(LOG_RESTARTS_AT_FORK) && lsn != 0 && lsn < fork)
+    if (lsn < fork && ((lsn == 0 && MUTANT(LOG_WITHOUT_BASE)) || (lsn != 0 && MUTANT(LOG_RESTARTS_AT_FORK))))
         return fork;
     return lsn;
 }
@@ -91,8 +104,7 @@ struct log_base log_base_choose(struct core *c, const struct log_news *log)
     recall_standby(c, log);
     if (s->phase == PG_PRIMARY && s->timeline == decided(c)->timeline)
         for (int k = 0; k < s->n_standbys; k++)
-            if (s->standbys[k].flush_lsn <= s->lsn)
-                consider_standby(c, s->standbys[k].id, s->standbys[k].dir, s->standbys[k].flush_lsn);
+            consider_row(c, &s->standbys[k]);
 
     /* A standby is preferred, because it needs no operator.  But a backup stays the base until the standby has reached
      * the log, since commits would wait while the log is filled again from further back. */
@@ -100,9 +112,12 @@ struct log_base log_base_choose(struct core *c, const struct log_news *log)
     if (begin == 0 && log != NULL && !wal_log_is_empty(&log->report.state))
         begin = log->report.state.begin.lsn;
     struct log_base base = *standby;
-    bool is_of_use = standby->member != MEMBER_NONE && standby->at.lsn >= begin;
+    bool is_of_use =
+        standby->member != MEMBER_NONE && standby->at.lsn >= begin && s->sender.state != SENDER_WAL_GONE;
     if (!is_of_use && s->backup_reach > standby->at.lsn && s->system_id == decided(c)->system_id)
         base = (struct log_base){.at.lsn = s->backup_reach};
+    else if (standby->at.lsn < begin && count_ms_since(c, c->started) < BACKUP_KNOWN_MS)
+        base = (struct log_base){0};
 
     base.at = witness_log_locate(decided(c), apply_mutants(c, base.at.lsn));
     base.term = c->log_bases.is_recalled ? decided(c)->term : 0;

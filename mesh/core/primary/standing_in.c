@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-enum { FLUSH_WAIT_MS = 200, LINGER_MS = 10000, LAG_MAX = 1 << 20 };
+enum { FLUSH_WAIT_MS = 200, LINGER_MS = 10000, LAG_MAX = 1 << 20, AWAITED_BYTES_MAX = 64 << 20 };
 /* These are in units of standby_timeout. */
 enum { COMMIT_WAITS = 2, PROBATION = 3, SLOW_PROBATION = 10 };
 
@@ -244,21 +244,38 @@ bool standing_in_form_set(const struct core *c, struct sync_set *set)
 
 bool standing_in_is_expected(const struct core *c)
 {
-    return find_staying(c) != NULL && (c->standing_in.base.at.lsn != 0 || is_within(c, c->started, 1));
+    const struct log_news *log = log_view_find_news(c, c->standing_in.order.witness);
+    lsn_t from = c->standing_in.base.at.lsn;
+    if (find_staying(c) == NULL)
+        return false;
+    if (from == 0)
+        return is_within(c, c->started, 1);
+
+    /* Behind a stalled archive, the sender would need too long to catch up. */
+    if (log != NULL && !witness_log_needs_reset(&log->report.state, c->standing_in.base.at))
+        from = log->report.state.end.lsn;
+    return from + AWAITED_BYTES_MAX >= c->sample.lsn;
 }
 
 /* ---- the sender ---- */
 
-/* While the log acknowledges, no commit waits for the standby, so its lag is judged by the sync set's marks. */
+/* A standby that lags by standby_timeout is harmless only while no commit waits, which a running sender would hide. */
 static bool has_timely_standby(const struct core *c)
 {
     const struct record *r = decided(c);
+    bool may_lag = c->standing_in.order.run == 0 && c->sample.commit_wait_ms < FLUSH_WAIT_MS;
 
     for (int i = 0; i < r->n_databases; i++)
-        if (find_listed_row(c, r->databases[i]) != NULL &&
-            (c->standing_in.order.run == 0 || is_within(c, c->upkeep.marked[i], 1)))
+        if (find_listed_row(c, r->databases[i]) != NULL && (may_lag || is_within(c, c->upkeep.marked[i], 1)))
             return true;
     return false;
+}
+
+static bool is_standby_missed(const struct core *c)
+{
+    bool is_late = is_serving(c) && c->sample.flush_wait_ms >= FLUSH_WAIT_MS;
+
+    return is_late || c->standing_in.lacks_standby || !has_timely_standby(c);
 }
 
 static bool should_send(struct core *c, const struct log_news *log)
@@ -270,9 +287,8 @@ static bool should_send(struct core *c, const struct log_news *log)
         return s->lacks_standby && (s->obstacle == LOG_USABLE || s->obstacle == LOG_SENDER_FAILS);
 
     /* After a blackout, WAL must not compete with the lease for the witness's link. */
-    bool is_late = is_serving(c) && c->sample.flush_wait_ms >= FLUSH_WAIT_MS;
     bool is_awake = lease_held(c) && !c->sample.frozen && c->sample.phase != PG_NONE;
-    if (is_awake && (is_late || s->lacks_standby || c->sample.closed || !has_timely_standby(c)))
+    if (is_awake && (c->sample.closed || is_standby_missed(c)))
         s->needed = c->now;
     return !instant_is_never(s->needed) && count_ms_since(c, s->needed) < LINGER_MS;
 }
@@ -290,10 +306,8 @@ static struct sender_order make_order(struct core *c, member_id witness, const s
     o.log_id = log->report.state.id;
     o.dir = log->dir;
 
-    /* A clean shutdown would wait for the sender.  An agent without a lease may not know that it was replaced. */
-    bool is_stopping = term_is_released(c) || c->hold.failing || operation_wants_stop(c) ||
-                       c->operation.phase == OPERATION_UPGRADE || c->disk.dir != r->primary_dir;
-    if (is_stopping || !c->hold.confirmed)
+    /* An agent that has just started may not know that it was replaced. */
+    if (term_is_released(c) || c->hold.failing || c->disk.dir != r->primary_dir || !c->hold.confirmed)
         return o;
 
     if (should_send(c, log)) {
@@ -331,7 +345,7 @@ static void tell_news(struct core *c, struct log_news *news)
     memcpy(news->report.error, c->sample.sender.error, sizeof news->report.error);
     news->obstacle = (uint8_t)s->obstacle;
     news->sends = s->order.run != 0;
-    news->stands_in = is_listed(c) && standing_in_find_row(c) != NULL;
+    news->stands_in = is_listed(c) && standing_in_find_row(c) != NULL && is_standby_missed(c);
 
     if (news->stands_in && !s->is_told) {
         s->is_told = true;

@@ -64,12 +64,14 @@ static bool has_standby(const struct core *c)
     return false;
 }
 
-/* Under strict, a successor commits nothing unless it has enough standbys without this server. */
+/* Under strict, a successor commits nothing unless it has enough standbys without this server, or a witness and a backup. */
 static bool could_commit_without_us(const struct core *c)
 {
     uint32_t standbys = 0;
     for (int i = 0; i < c->n_members; i++)
         standbys += is_standby(c, i) && database_confirms(c, i);
+    standbys += record_find_witness(decided(c)) != MEMBER_NONE && c->standing_in.obstacle == LOG_USABLE &&
+                c->sample.backup_reach != 0;
     return decided(c)->durability != DURABILITY_STRICT || standbys > decided(c)->sync[0].k;
 }
 

@@ -89,8 +89,8 @@ static void check_base(struct world *w, int writer)
 
     for (int i = 0; i < w->n_databases; i++) {
         const struct pg *p = &w->m[i].pg;
-        bool can_replay =
-            p->exists && p->at.lsn >= l->readable_from && wal_holds(w, w->m[writer].pg.at, p->at);
+        bool can_replay = p->exists && p->at.lsn >= p->consistent && p->at.lsn >= l->readable_from &&
+                          wal_holds(w, w->m[writer].pg.at, p->at);
         if (i != writer && (can_replay || w->m[i].ever_lost || p->phase == PG_BUSY))
             return;
     }

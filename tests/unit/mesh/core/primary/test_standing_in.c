@@ -125,6 +125,54 @@ START_TEST(follows_the_rules_and_recovers)
 }
 END_TEST
 
+START_TEST(starts_for_a_lagging_standby_only_if_commits_wait)
+{
+    struct rig *r = start_whole(DURABILITY_SYNC, NULL);
+
+    r->pg.lsn += 0x1000;
+    run_obeying(r, 1500);
+    ck_assert_int_eq(r->core->standing_in.order.run, 0);
+
+    r->pg.commit_wait_ms = 300;
+    run_obeying(r, 100);
+    ck_assert_int_ne(r->core->standing_in.order.run, 0);
+}
+END_TEST
+
+START_TEST(turns_to_the_backup_only_if_wal_is_gone)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+    const struct sender_order *order = &r->core->standing_in.order;
+
+    upset(r, STANDBY_AWAY);
+    r->pg.backup_reach = r->pg.lsn = RIG_LSN + 0x100;
+    run_obeying(r, 500);
+    ck_assert_uint_eq(order->base.lsn, RIG_LSN);
+
+    r->pg.sender.state = SENDER_WAL_GONE;
+    run_obeying(r, 100);
+    r->pg.sender.state = SENDER_STREAMING;
+    run_obeying(r, 500);
+    ck_assert_uint_eq(order->base.lsn, r->pg.backup_reach);
+}
+END_TEST
+
+START_TEST(a_clone_is_no_base_until_it_is_consistent)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+
+    r->pg.backup_reach = ARCHIVED_LSN;
+    r->beat[DB2].pg.dir = r->pg.standbys[0].dir = 202;
+    r->beat[DB2].pg.phase = PG_STARTING;
+    run_obeying(r, 500);
+    ck_assert_uint_eq(r->core->standing_in.order.base.lsn, ARCHIVED_LSN);
+
+    r->beat[DB2].pg.phase = PG_RECOVERY;
+    run_obeying(r, 500);
+    ck_assert_uint_eq(r->core->standing_in.order.base.lsn, RIG_LSN);
+}
+END_TEST
+
 START_TEST(leaves_the_set_before_the_voters)
 {
     struct rig *r = start_whole(DURABILITY_STRICT, NULL);
@@ -175,6 +223,9 @@ int main(void)
     TCase *tcase = suite_case(suite, "standing_in");
     tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, follows_the_rules_and_recovers, 0, ROWS(rows));
+    tcase_add_test(tcase, starts_for_a_lagging_standby_only_if_commits_wait);
+    tcase_add_test(tcase, turns_to_the_backup_only_if_wal_is_gone);
+    tcase_add_test(tcase, a_clone_is_no_base_until_it_is_consistent);
     tcase_add_loop_test(tcase, leaves_the_set_before_the_voters, 0, 2);
     tcase_add_test(tcase, is_no_database_after_an_older_primary);
     tcase_add_test(tcase, is_a_database_on_the_wire);
