@@ -14,6 +14,7 @@
 enum {
     STACK_BYTES = 256 * 1024,
     STREAM_TICK_MS = 50,
+    LAST_COMMITS_MS = 50,
     UPKEEP_MS = 1000,
     /* The witness may learn of an election a moment after us, so a new failure is retried quickly and not logged. */
     BRIEF_FAILURE_MS = 1000,
@@ -36,6 +37,7 @@ struct pg_sender {
     struct wal_position trimmed;
     instant tended, failing_since;
     enum sender_state state;
+    uint64_t differing_run; /* in which the log was found to have WAL that we lack */
     struct hand_told told;
 };
 
@@ -78,6 +80,8 @@ static void report_failure(struct pg_sender *s, const struct sender_failure *fai
     enum wal_failure of_log = s->client ? wal_client_get_failure(s->client) : WAL_FAILURE_NONE;
     s->is_unreadable |= of_log == WAL_FAILURE_DAMAGED || of_log == WAL_FAILURE_KEY;
     s->state = of_log == WAL_FAILURE_FULL ? SENDER_FULL : failure->state;
+    if (s->state == SENDER_DIFFERS)
+        s->differing_run = s->order.run;
     if (instant_is_never(s->failing_since))
         s->failing_since = fence_now();
     post_report(s->h, s->state, failure->problem.fact);
@@ -112,7 +116,11 @@ static void take_order(struct pg_sender *s)
         memcmp((const void *)&s->access, (const void *)&h->witness.access, sizeof s->access) != 0;
     bool must_restart = s->order.run != h->sender_order.run;
     s->order = h->sender_order;
-    s->should_stream = s->order.run != 0 && h->sample.phase == PG_PRIMARY;
+
+    /* Sessions commit until a shutdown has reached them, and their waits would be canceled. */
+    bool has_last_commits = s->stream && s->order.is_alone && h->sample.phase == PG_STOPPING &&
+                            hand_ms_since(h->phase_since) < LAST_COMMITS_MS;
+    s->should_stream = s->order.run != 0 && (h->sample.phase == PG_PRIMARY || has_last_commits);
     pthread_mutex_unlock(&h->lock);
 
     if (must_reconnect)
@@ -136,6 +144,10 @@ static bool trim_log(struct pg_sender *s, struct problem *err)
 {
     const struct wal_log_state *log = wal_client_get_state(s->client);
     if (wal_log_is_empty(log) || s->state == SENDER_DIFFERS)
+        return true;
+
+    /* The last piece must be there until it has been compared with our WAL. */
+    if (s->should_stream && !(s->stream && sender_stream_has_succeeded(s->stream)))
         return true;
 
     /* A trim beyond the log's end would move that end away from the stream. */
@@ -175,6 +187,11 @@ static bool await_news(struct pg_sender *s, int timeout_ms, struct problem *err)
 
 static bool stream_wal(struct pg_sender *s, struct sender_failure *failure)
 {
+    /* Our WAL soon grows beyond the log's end, and the loss might then go unnoticed. */
+    if (!s->stream && s->order.run == s->differing_run &&
+        wal_position_cmp(s->order.base, wal_client_get_state(s->client)->complete) < 0)
+        return sender_stream_fail_as_different(failure);
+
     if (!s->stream) {
         if (instant_is_never(s->failing_since))
             report_success(s, SENDER_STARTING);

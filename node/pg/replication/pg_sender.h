@@ -1,8 +1,8 @@
 /* pg_sender.h: the thread that sends a primary's WAL to a witness log, when the core orders it.
  *
  * It exists only once an order has named a witness.  While idle it stays connected to the log, to trim it and to
- * notice that it cannot be reached, but has no session with PostgreSQL.  It streams only while the server is a
- * running primary, so a clean shutdown never waits for the witness. */
+ * notice that it cannot be reached, but has no session with PostgreSQL.  It ends that session when a shutdown
+ * begins, which would otherwise wait for the witness. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_SENDER_H
 #define PGMESH_NODE_PG_REPLICATION_PG_SENDER_H
 

@@ -181,7 +181,7 @@ static bool read_last_piece(struct sender_stream *s, struct problem *err)
     return true;
 }
 
-static bool fail_as_different(struct sender_failure *failure)
+bool sender_stream_fail_as_different(struct sender_failure *failure)
 {
     failure->state = SENDER_DIFFERS;
     return problem_fact(&failure->problem, "the witness log has WAL that this server lacks");
@@ -196,7 +196,7 @@ static bool choose_start(struct sender_stream *s, struct wal_position base, stru
     case START_RESET: s->must_reset = true; return true;
     case START_CONTINUE: return true;
     case START_COMPARE: return read_last_piece(s, &failure->problem);
-    case START_DIFFERS: return fail_as_different(failure);
+    case START_DIFFERS: return sender_stream_fail_as_different(failure);
     case START_UNRELATED: break;
     }
     return problem_fact(&failure->problem, "the witness log or its base is not in this server's history");
@@ -350,7 +350,7 @@ static bool pass_part(struct sender_stream *s, struct sender_failure *failure)
     if (at >= s->from.lsn)
         return append_piece(s, at, bytes, &failure->problem);
     if (at >= expected_from && memcmp(bytes, s->expected + (at - expected_from), n) != 0)
-        return fail_as_different(failure);
+        return sender_stream_fail_as_different(failure);
     return true;
 }
 

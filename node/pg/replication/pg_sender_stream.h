@@ -16,6 +16,9 @@ struct sender_failure {
     struct problem problem;
 };
 
+/* Describes SENDER_DIFFERS, and returns false. */
+bool sender_stream_fail_as_different(struct sender_failure *failure);
+
 /* `client` is the log's writer, and must outlive the stream.  An unreadable log is refilled, as a damaged one is. */
 struct sender_stream *sender_stream_open(struct hand *h, struct wal_client *client,
                                          const struct sender_order *order, bool is_unreadable,

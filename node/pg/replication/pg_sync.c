@@ -151,7 +151,10 @@ static bool may_end(struct change *c, pid_t pid)
 {
     for (int i = 0; i < c->n_senders; i++)
         if (c->senders[i] == pid) {
-            c->senders[i] = 0;
+            /* Commits through a witness fill a lost standby's socket.  Its walsender then blocks on its last message,
+             * until it gets another signal. */
+            if (pg_config_find_witness(&c->h->conf) == MEMBER_NONE)
+                c->senders[i] = 0;
             return pid > 1 && fence_has(&c->h->setup.fence, pid);
         }
     return false;
