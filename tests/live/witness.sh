@@ -16,6 +16,7 @@ count_senders() { # primary, [condition]
 }
 sender_is_idle() { [ "$(count_senders "$1")" = 0 ]; }                                       # primary
 sender_counts() { [ "$(count_senders "$1" "state = 'streaming' AND sync_state = 'quorum'")" = 1 ]; } # primary
+witness_is_listed() { [[ $(list_synchronous "$1") == *pgmesh_witness.* && -z $(field "$1" .joint) ]]; } # primary
 witness_is_alone() { [[ $(list_synchronous "$1") != *pgmesh_db* ]] && sender_counts "$1"; } # primary
 witness_has_left() { local names; names=$(list_synchronous "$1") && [[ $names != *pgmesh_witness.* ]]; } # primary
 

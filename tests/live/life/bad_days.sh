@@ -60,3 +60,25 @@ step_one_copy() { # failover or recover
     [ "$1" = failover ] || { step_recover; return; }
     order_now "was_promoted $S $(count_promotions "$S")" failover --to "$S" --allow-data-loss --cluster live --term "$(term)"
 }
+
+has_all_payments() { # server
+    local missing
+    missing=$(list_missing "$1" payments app <"$work/expected" | wc -l)
+    evidence="$1 lacks $missing payments that the primary had when the witness stood in"
+    [ "$missing" = 0 ]
+}
+# The primary stays away until the repair, so only the witness log can supply its last commits.
+step_standby_away() {
+    local standbys successor timeline
+    mapfile -t standbys < <(hosts_of standbys)
+    [[ $keep_wal == on && $layout != six && $strain_before == 0 && ${#AT_WHOLE[@]} == 0 && -z $crash_during ]] && is_undisturbed &&
+        [ "$(field "$P" .durability)" != async ] && timeline=$(sql "$P" "SELECT $TIMELINE_SQL") && [ $((damaged++)) = 0 ] || return 1
+
+    cut_power "${standbys[@]}" || return 1
+    evidence='the witness does not stand in for the standbys'
+    demand witness 30 eval 'witness_is_alone "$P" && witness_is_listed "$P"' && await_later_payment >/dev/null &&
+        list_payments >"$work/expected" || return 1
+
+    cut_power "$P" wit1 && start_again wit1 "${standbys[@]}" || return 1
+    demand witness 60 find_successor && demand witness 5 has_all_payments "$successor"
+}

@@ -4,7 +4,7 @@
 name_of_life=$1 plan=$2 objections=$3
 LIFE=$(cd "$(dirname "$0")" && pwd)
 layout_wanted=three durability_wanted=sync postgres=default regions=off crowd=off library=off production=off archive=pgbackrest
-repositories=1 filled=0
+repositories=1 filled=0 keep_wal=off
 read -ra settings < <(sed -n 's/^cluster//p' "$plan" | sed 's/\(layout\|durability\)=/\1_wanted=/g')
 for setting in "${settings[@]}"; do declare "$setting"; done
 if [ "$postgres" != default ]; then
@@ -14,7 +14,7 @@ fi
 export PGMESH_LIVE_LOGS=$LIFE_LOGS WRITER_EVERY_MS=100
 
 . "$LIFE/../lib.sh"
-for part in faults arena drivers commit_library life/{world,production,barman,judges,judges_harm,commands,mishaps,bad_days,rebuilds}; do
+for part in faults arena drivers commit_library witness life/{world,production,barman,judges,judges_harm,commands,mishaps,bad_days,rebuilds}; do
     # shellcheck source=/dev/null
     . "$LIVE_ROOT/tests/live/$part.sh"
 done

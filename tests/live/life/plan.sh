@@ -21,8 +21,9 @@ declare -A CLUSTER_CHOICES=(
     [archive]='pgbackrest pgbackrest pgbackrest cp stream barman'
     [repositories]='1 2'             # of pgBackRest
     [filled]='0 0 70'                # the percentage to which the data disks are filled
+    [keep_wal]='off on'              # wit1 keeps WAL
 )
-CLUSTER_KEYS=(layout durability postgres regions crowd library production archive repositories filled)
+CLUSTER_KEYS=(layout durability postgres regions crowd library production archive repositories filled keep_wal)
 
 rows_of() { sed '/^#/d; /^$/d; s/ *| */|/g' "$1"; } # file of a table
 
@@ -39,7 +40,8 @@ draw_plan() { # seed, episodes, KEY=VALUE...; `only` may list the steps to draw 
     dice=$(($(cksum <<<"$1" | cut -d' ' -f1) % 2147483646 + 1))
     for key in "${CLUSTER_KEYS[@]}"; do
         read -ra choices <<<"${CLUSTER_CHOICES[$key]}"
-        pick "${choices[@]}"
+        # Of two consecutive lives, exactly one has a witness that keeps WAL.
+        if [ "$key" = keep_wal ]; then picked=${choices[10#$1 % 2]}; else pick "${choices[@]}"; fi
         line+=" $key=$picked"
     done
     for setting in "${@:3}"; do line="$(sed -E "s/ ${setting%%=*}=[^ ]*//" <<<"$line") $setting"; done

@@ -213,6 +213,11 @@ fill_data_disks() {
     done
 }
 
+configure_witness_log() {
+    [ "$disks" = 0 ] || disk wit1.data 400 "$work/wit1"
+    printf '%s\n' 'keep_wal = 256MB' "wal_dir = $work/wit1/wal" >>"$work/mesh/wit1/node.conf"
+}
+
 make_world() { # name
     local init=(--set pg.wal_level=logical --set standby_timeout=3s --set switchover_timeout=15s)
     live_begin "$1"
@@ -222,7 +227,7 @@ make_world() { # name
     [ "$library" = off ] || { use_commit_library; history=1 history_options=(--held); }
     disks=0
     while read -r step fault; do [ "$step" != fault ] || ! needs_disk "$fault" || disks=1; done <"$plan"
-    ! grep -qE '^(power-loss|disks-)' "$plan" || disks=1
+    ! grep -qE '^(power-loss|disks-|standby-away|successor-lost)' "$plan" || disks=1
     [ "$filled" = 0 ] || disks=1
     ! grep -q '^disks-slow' "$plan" || slow_disks=1
     [ "$archive" != stream ] || { archive_mode=off init+=(--set slots=archive --set 'pg_hba=host replication app 10.77.0.0/16 trust'); }
@@ -242,6 +247,7 @@ make_world() { # name
     say "$(grep '^cluster' "$plan"), PostgreSQL $major"
     arena_make "$1" "${init[@]}"
     configure_tls
+    [ "$keep_wal" = off ] || configure_witness_log
     [ "$production" = off ] || configure_production
     echo 'http_listen = 127.0.0.1:8008' >>"$work/mesh/app/node.conf"
     ! grep -q '^programs-replaced' "$plan" || install_programs
