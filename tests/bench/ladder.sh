@@ -12,6 +12,7 @@
 #     LADDER_JOBS=1        clusters at a time; each needs up to 6 GB of memory for the heavy rungs
 #     LADDER_MINUTES       no rung begins after this time; by default there is no limit
 #     LADDER_SETUPS        which are measured, as in the default below
+#     KEEP_WAL             a size, such as 1GB: the witness of pgmesh keeps WAL; the results then go to build/bench/keep_wal
 #     BENCH_OUT            gets a line of JSON as each rung ends (build/bench/ladder.jsonl); the logs go to ladder-logs beside it
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)

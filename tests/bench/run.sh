@@ -11,6 +11,7 @@
 #     BENCH_REGIONS='80 150'            round trips between two regions, for switchovers and the loss of one; '' for none
 #     BENCH_CUTOVERS=3                  cutovers from Patroni to new hosts (cutover.sh); 0: none
 #     BENCH_REJOIN_MB='1500'            sizes of a database whose primary crashes under pgbench and rejoins (rejoin.sh); '' for none
+#     BENCH_KEEP_WAL_MB='1500'          sizes of a database in strict mode whose witness keeps WAL (keep_wal.sh); '' for none
 #     BENCH_RESTORE_GB='1.5'            sizes of a database that is restored, beside pgBackRest alone (restore.sh); '' for none
 #     BENCH_BACKGROUND=1                commit latency during a test restore and a scrub (background.sh); 0: none
 #     BENCH_GOOD_DAY=1                  idle servers, short requests and a warm cache, beside the last release (good_day.sh); 0: none
@@ -41,7 +42,7 @@ mkdir -p "$dir"
 export BENCH_OUT=$dir/results.jsonl
 failed=0
 
-[ "${BENCH_KEEP:-0}" = 1 ] || rm -f "$dir"/*.jsonl
+[ "${BENCH_KEEP:-0}" = 1 ] || rm -f "$dir"/*.jsonl "$dir/keep_wal/results.jsonl"
 
 for durability in ${BENCH_DURABILITIES-sync async strict}; do
     BENCH_DURABILITY=$durability tests/bench/pgmesh.sh || failed=1
@@ -72,6 +73,10 @@ BENCH_N=4 tests/bench/regions.sh || failed=1
 for megabytes in ${BENCH_REJOIN_MB-1500}; do
     [ -n "${BENCH_PEERS-fastest}" ] && systems='pgmesh patroni' || systems=pgmesh
     BENCH_MB=$megabytes BENCH_N=3 BENCH_SYSTEMS=$systems tests/bench/rejoin.sh || failed=1
+done
+for megabytes in ${BENCH_KEEP_WAL_MB-1500}; do
+    [ -n "${BENCH_PEERS-fastest}" ] && systems='pgmesh patroni' || systems=pgmesh
+    BENCH_MB=$megabytes BENCH_N=5 BENCH_SYSTEMS=$systems BENCH_OUT=$dir/keep_wal/results.jsonl tests/bench/keep_wal.sh || failed=1
 done
 for gb in ${BENCH_RESTORE_GB-1.5}; do BENCH_GB=$gb BENCH_N=3 BENCH_OUT=$dir/restore.txt tests/bench/restore.sh || failed=1; done
 [ "${BENCH_BACKGROUND:-1}" = 0 ] || BENCH_OUT=$dir/background.txt tests/bench/background.sh || failed=1

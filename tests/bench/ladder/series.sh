@@ -9,6 +9,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../../live/lib.sh"
 . "$here/../../live/disks.sh"
 . "$here/../../live/stalls.sh"
+. "$here/../../live/witness.sh"
 . "$here/../describe.sh"
 . "$here/../patroni_yml.sh"
 . "$here/conditions.sh"
@@ -23,7 +24,7 @@ for rung in "${@:4}"; do
     [[ $rung =~ ^[a-z_]+:[0-9]+(\.[0-9]+)?$ && $(type -t "impose_${rung%:*}") = function ]] ||
         { echo "ladder: there is no rung \"$rung\"" >&2; exit 2; }
 done
-out=${BENCH_OUT:-$LIVE_BIN/../bench/ladder.jsonl}
+out=${BENCH_OUT:-$LIVE_BIN/../bench/${KEEP_WAL:+keep_wal/}ladder.jsonl}
 logs=$(dirname "$out")/ladder-logs/$1-$2-$3
 RECOVERY_LIMIT_S=75
 LIVE_POLL=0.1
@@ -109,7 +110,7 @@ description=$(describe)
 mount -t tmpfs -o mode=755 none "$work/log" # A service logs to a pipe, and does not wait for this machine's disk.
 member db1 database fra
 member db2 database ams
-if [ "$standbys" = 2 ]; then member db3 database lux; else member wit1 witness lux; fi
+if [ "$standbys" = 2 ]; then member db3 database lux; else member wit1 witness lux "${KEEP_WAL:+keep_wal=$KEEP_WAL}"; fi
 member app client -
 live_network
 unset 'MEMBERS[3]' # The application's host runs no member.

@@ -19,7 +19,7 @@ make_certificate() {
 }
 has_all_standbys() { # server
     [ "$(query "$1" "SELECT count(*) = $standbys AND bool_or(sync_state IN ('sync', 'quorum'))
-                     FROM pg_stat_replication WHERE state = 'streaming'")" = t ]
+                     FROM pg_stat_replication WHERE state = 'streaming' AND application_name NOT LIKE 'pgmesh_witness.%'")" = t ]
 }
 find_leader() {
     for leader in "${servers[@]}"; do ! has_all_standbys "$leader" || return 0; done
@@ -94,7 +94,7 @@ patroni_start_standby() { run_as_postgres "$1" patroni patroni.yml; }
 pgmesh_begin() {
     live_init --durability "$durability" && move_votes_to_disks "${MEMBERS[@]}" && start_all && await 90 pgmesh_is_whole
 }
-pgmesh_is_whole() { settled "$standbys" && find_leader; }
+pgmesh_is_whole() { settled "$standbys" && find_leader && { [ -z "${EXTRA[wit1]:-}" ] || witness_is_listed "$leader"; }; }
 pgmesh_reaction_s() { echo 1; }
 pgmesh_stop_standby() { stop "$1"; }
 pgmesh_start_standby() { start "$1"; }
@@ -108,7 +108,7 @@ has_usual_lease() { [ "$(field "$leader" '.lease_ms <= .settings.lease_ms * 1.05
 has_quick_disks() { [ "$(field "$leader" 'all(.members[]; (.disk_ms // 0) < 500)')" = true ]; }
 pgmesh_forget() {
     local name failures
-    within 10 has_quick_disks || return 1
+    within 10 has_quick_disks && within 30 sender_is_idle "$leader" || return 1
     failures=$(count_failures)
     if [ "$failures" != "$known_failures" ]; then
         known_failures=$failures
