@@ -35,7 +35,7 @@ make_cluster() {
     member db1 database fra "wal_dir=$work/db1-wal/wal"
     member db2 database ams
     member db3 database ams
-    member wit1 witness lux
+    member wit1 witness lux "${KEEP_WAL:+keep_wal=$KEEP_WAL}"
     member wit2 witness lux
     member app client -
     live_network

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Every cell of the manual's table "One sick member" is true. CELLS selects some, as in CELLS='standby/.*/hung'.
+# With KEEP_WAL=256MB, the witness that gets sick keeps a log of that size on its state disk.
 # DEEP
 # LIMIT: 3600
 . "$(dirname "$0")/../lib.sh"
