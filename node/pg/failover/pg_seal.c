@@ -336,7 +336,7 @@ static enum pg_outcome prove_in_session(struct hand *h, bool report_early, struc
         proof->end.timeline = proof->timeline;
         return OUTCOME_REACHED;
     }
-    if (!find_end(h, v.received, false, proof))
+    if (!find_end(h, h->seal.left_timeline ? 0 : v.received, false, proof))
         return fail_reading(h);
     o = await_replay(h, &v, report_early, proof, answered);
     if (o == OUTCOME_REACHED && proof->replay == PG_REPLAY_STUCK &&
@@ -373,25 +373,47 @@ enum pg_outcome pg_seal_cut(struct hand *h)
     return OUTCOME_AGAIN;
 }
 
-/* Copies missing WAL from another standby if the goal asks for that.  Returns true if WAL may have been added, in
+/* Copies missing WAL from another member if the goal asks for that.  Returns true if WAL may have been added, in
  * which case the caller must find the end of the WAL again. */
 static bool catch_up(struct hand *h, const struct pg_seal_proof *proof)
 {
+    struct wal_point end = {proof->end.timeline, proof->end.complete};
+    struct wal_point target = {h->goal.fetch_timeline ? h->goal.fetch_timeline : end.timeline,
+                               h->goal.fetch_to};
+    lsn_t reached = proof->end.lsn;
+
     if (h->goal.fetch_from == MEMBER_NONE || h->seal.fetched_for == h->goal.seq ||
-        proof->replay != PG_REPLAY_DONE || proof->end.lsn >= h->goal.fetch_to)
+        proof->replay == PG_REPLAY_RUNS)
         return false;
+
+    /* The copy replaces what replay cannot read. */
+    if (proof->replay == PG_REPLAY_STUCK) {
+        end = (struct wal_point){proof->timeline, proof->replayed};
+        reached = proof->replayed;
+    }
+    if (end.timeline > target.timeline || (end.timeline == target.timeline && reached >= target.lsn))
+        return false;
+
     h->seal.fetched_for = h->goal.seq;
-    enum pg_catchup result = pg_wal_catchup(h, proof->end.timeline, proof->end.complete);
+    bool has_changed = pg_wal_catchup(h, &end, target);
     h->seal.fetched_at = fence_now();
-    if (result == PG_CATCHUP_WRITTEN)
-        remember_received(h, proof->end.timeline, h->goal.fetch_to);
-    return result != PG_CATCHUP_NOTHING;
+    if (!has_changed)
+        return false;
+
+    h->seal.stuck_at = 0;
+    h->seal.left_timeline |= end.timeline > proof->end.timeline;
+    if (end.timeline >= proof->end.timeline)
+        remember_received(h, end.timeline, end.lsn);
+    return true;
 }
 
 bool pg_seal_retry_copy(struct hand *h)
 {
     const struct pg_sample s = hand_sample(h);
-    const struct pg_seal_proof proof = {.end = {s.lsn, s.replay_lsn, s.sealed_timeline}, .replay = s.replay};
+    const struct pg_seal_proof proof = {.end = {s.lsn, s.replay_lsn, s.sealed_timeline},
+                                        .replayed = s.replay_lsn,
+                                        .timeline = s.timeline,
+                                        .replay = s.replay};
     if (!s.sealed || h->seal.fetched_for != h->goal.seq || hand_ms_since(h->seal.fetched_at) < FETCH_AGAIN_MS)
         return false;
     h->seal.fetched_for = 0;
@@ -447,7 +469,7 @@ void pg_seal_note_start(struct hand *h, bool sealed)
 {
     struct pg_seal_proof proof;
     h->seal.started_sealed = sealed;
-    h->seal.sessionless = false;
+    h->seal.sessionless = h->seal.left_timeline = false;
     h->seal.silent_since = instant_never();
     h->seal.stuck_at = 0;
     if (sealed)
@@ -461,7 +483,7 @@ void pg_seal_note_start(struct hand *h, bool sealed)
 bool pg_seal_leave(struct hand *h)
 {
     bool stuck = h->seal.stuck_at != 0 && !h->seal.started_sealed;
-    h->seal.started_sealed = h->seal.sessionless = h->seal.restarted = false;
+    h->seal.started_sealed = h->seal.sessionless = h->seal.restarted = h->seal.left_timeline = false;
     h->seal.silent_since = instant_never();
     h->seal.stuck_at = 0;
     if (!stuck)

@@ -1,141 +1,237 @@
 #include "node/pg/failover/pg_wal_catchup.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "mesh/io/system/log.h"
-#include "mesh/io/util/file_tree.h"
-#include "mesh/io/util/lsn.h"
-#include "node/pg/wal/pg_wal_end.h"
+#include "mesh/io/wal_log/wal_client.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_witness.h"
 
-enum { CONNECT_MS = 2000, PIECE_MS = 5000, PIECE_BYTES = 1 << 20 /* the smallest possible segment size */ };
+enum {
+    CONNECT_MS = 2000,
+    PIECE_MS = 5000,
+    PIECE_BYTES = 1 << 20, /* the smallest possible segment size */
+    OVERLAP_BYTES = 256 << 10
+};
 
 struct catchup {
     struct hand *h;
-    struct wal_reader *reader;
-    uint32_t timeline;
-    lsn_t from, to;
-    uint8_t *bytes;
-    char why[160];
+    const char *source; /* the member's name */
+    struct wal_extension wal;
+    bool has_written;
+    struct problem why;
 };
 
-/* Returns how many bytes to copy from `at` up to the next multiple of `unit`, or to the end of the range. */
-static size_t count_bytes(const struct catchup *c, lsn_t at, uint64_t unit)
+static void withdraw_seal(void *arg)
 {
-    lsn_t end = at - at % unit + unit;
-    return (size_t)((end < c->to ? end : c->to) - at);
+    struct catchup *c = arg;
+
+    c->has_written = true;
+    hand_edit(c->h);
+    c->h->sample.sealed = false;
+    hand_post(c->h);
+    hand_progress(c->h, PG_GOAL_RUNNING, "copying WAL from %s: %" PRIu64 " of %" PRIu64 " MB", c->source,
+                  (c->wal.to - c->wal.start.lsn) >> 20, (c->wal.target.lsn - c->wal.start.lsn) >> 20);
 }
 
-static bool fetch_piece(struct catchup *c, PGconn *source, lsn_t at, size_t n)
+static bool add_wal(struct catchup *c, struct wal_bytes wal)
 {
-    char name[WAL_SEGMENT_NAME_SIZE], sql[160];
-    size_t got = 0;
-    wal_reader_name_segment(c->reader, name, c->timeline, at);
-    snprintf(sql, sizeof sql, "SELECT pg_read_binary_file('pg_wal/%s', %u, %zu, true) AS wal", name,
-             (unsigned)(at % c->reader->segment_bytes), n);
+    hand_files_as_postgres(c->h, true);
+    bool is_added = !atomic_load(&c->h->interrupt) && wal_extend_add(&c->wal, wal, &c->why);
+    hand_files_as_postgres(c->h, false);
+    return is_added;
+}
+
+/* ---- from a standby ---- */
+
+/* Reads up to *n bytes of a file in the source's pg_wal, and sets *n to their number. */
+static uint8_t *fetch_file(struct catchup *c, PGconn *source, const char *name, uint32_t offset, size_t *n)
+{
+    char sql[160];
+
+    snprintf(sql, sizeof sql, "SELECT pg_read_binary_file('pg_wal/%s', %u, %zu, true) AS wal", name, offset,
+             *n);
     PGresult *r = pg_conn_query(c->h, source, sql, PIECE_MS, true);
-    unsigned char *bytes = PQunescapeBytea((const unsigned char *)pg_conn_text(r, 0, "wal"), &got);
-    bool complete = bytes && got == n;
-    if (complete)
-        memcpy(c->bytes + (at - c->from), bytes, n);
-    else
-        snprintf(c->why, sizeof c->why, "could not read segment %s on that server", name);
-    PQfreemem(bytes);
+    uint8_t *bytes = PQunescapeBytea((const unsigned char *)pg_conn_text(r, 0, "wal"), n);
+
     PQclear(r);
-    return complete;
+    if (!bytes)
+        *n = 0;
+    return bytes;
 }
 
-static bool fetch_wal(struct catchup *c, const struct hand_member *source)
-{
-    PGconn *conn = pg_conn_open(c->h, PG_CONN_REWIND, source, CONNECT_MS, true, NULL, c->why, sizeof c->why);
-    bool complete = conn != NULL;
-    for (lsn_t at = c->from; complete && at < c->to; at += count_bytes(c, at, PIECE_BYTES))
-        complete = fetch_piece(c, conn, at, count_bytes(c, at, PIECE_BYTES));
-    PQfinish(conn);
-    return complete;
-}
-
-static bool check_wal(struct catchup *c)
-{
-    wal_reader_set_overlay(c->reader, c->bytes, c->from, c->to);
-    lsn_t readable = wal_reader_walk(c->reader, c->from, c->to);
-    snprintf(c->why, sizeof c->why, "that server's WAL is unreadable at %X/%X", LSN_ARGS(readable));
-    return wal_end_is_reached(c->reader, readable, c->to);
-}
-
-/* Opens a segment for writing, and creates it if necessary.  A new one gets its name only once it has its
- * full size, because PostgreSQL refuses a short segment. */
-static int open_segment(const struct catchup *c, const char *name)
-{
-    static const char temporary[] = "pgmesh-catchup.tmp";
-    const int flags = O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, dir = c->reader->dir;
-    int fd = openat(dir, name, flags);
-    if (fd >= 0 || errno != ENOENT)
-        return fd;
-    fd = openat(dir, temporary, flags | O_CREAT | O_TRUNC, 0600);
-    bool made = fd >= 0 && (errno = posix_fallocate(fd, 0, c->reader->segment_bytes)) == 0 &&
-                fsync(fd) == 0 && linkat(dir, temporary, dir, name, 0) == 0 && fsync(dir) == 0;
-    int cause = errno;
-    unlinkat(dir, temporary, 0);
-    if (!made)
-        file_close(fd);
-    errno = cause;
-    return made ? fd : -1;
-}
-
-static bool write_wal(struct catchup *c)
+/* Returns the number of timelines that lead to the target, or 0 after a failure. */
+static int fetch_history(struct catchup *c, PGconn *source, struct wal_timeline out[static WAL_TIMELINES_MAX])
 {
     char name[WAL_SEGMENT_NAME_SIZE];
-    const uint32_t segment = c->reader->segment_bytes;
-    bool written = true;
-    hand_files_as_postgres(c->h, true);
-    for (lsn_t at = c->from; written && at < c->to; at += count_bytes(c, at, segment)) {
-        size_t n = count_bytes(c, at, segment);
-        wal_reader_name_segment(c->reader, name, c->timeline, at);
-        int fd = open_segment(c, name);
-        written = fd >= 0 && pwrite(fd, c->bytes + (at - c->from), n, (off_t)(at % segment)) == (ssize_t)n &&
-                  fdatasync(fd) == 0;
-        if (!written)
-            snprintf(c->why, sizeof c->why, "could not write segment %s: %s", name, strerror(errno));
-        file_close(fd);
+    size_t size = PIECE_BYTES;
+    int n = 0;
+
+    if (c->wal.target.timeline == c->wal.start.timeline)
+        return wal_reader_parse_history(NULL, c->wal.target.timeline, out);
+
+    snprintf(name, sizeof name, "%08X.history", c->wal.target.timeline);
+    uint8_t *text = fetch_file(c, source, name, 0, &size);
+    FILE *file = size > 0 ? fmemopen(text, size, "r") : NULL;
+
+    if (file) {
+        n = wal_reader_parse_history(file, c->wal.target.timeline, out);
+        fclose(file);
+    } else {
+        problem_fact(&c->why, "could not read file %s on that server", name);
     }
-    hand_files_as_postgres(c->h, false);
-    return written;
+    PQfreemem(text);
+    return n;
 }
 
-enum pg_catchup pg_wal_catchup(struct hand *h, uint32_t timeline, lsn_t from)
+/* Fetches WAL within one segment.  Of a segment with a fork, only the newest timeline's file is sure to exist. */
+static bool fetch_piece(struct catchup *c, PGconn *source, const struct wal_timeline *newest,
+                        struct wal_bytes wal)
 {
-    const struct hand_member *source = hand_member(h, h->goal.fetch_from);
-    if (!source)
-        return PG_CATCHUP_NOTHING;
-    struct catchup c = {.h = h,
-                        .reader = wal_reader_open(h->config->data_dir, timeline),
-                        .timeline = timeline,
-                        .from = from,
-                        .to = h->goal.fetch_to,
-                        .bytes = malloc(h->goal.fetch_to - from),
-                        .why = "could not prepare to read the WAL"};
-    enum pg_catchup result = PG_CATCHUP_NOTHING;
-    if (c.reader && c.bytes && fetch_wal(&c, source) && check_wal(&c) && !atomic_load(&h->interrupt)) {
-        hand_edit(h);
-        h->sample.sealed = false;
-        hand_post(h);
-        result = write_wal(&c) ? PG_CATCHUP_WRITTEN : PG_CATCHUP_PARTLY;
+    const uint32_t segment_bytes = c->wal.reader->segment_bytes;
+    char name[WAL_SEGMENT_NAME_SIZE];
+    size_t n = wal.to - wal.from;
+
+    while (newest->begin / segment_bytes > wal.from / segment_bytes)
+        newest--;
+    wal_reader_name_segment(c->wal.reader, name, newest->id, wal.from);
+
+    uint8_t *bytes = fetch_file(c, source, name, (uint32_t)(wal.from % segment_bytes), &n);
+    wal.bytes = bytes;
+    bool is_added = n == wal.to - wal.from
+                        ? add_wal(c, wal)
+                        : problem_fact(&c->why, "could not read segment %s on that server", name);
+    PQfreemem(bytes);
+    return is_added;
+}
+
+/* No overlap is fetched, because damage in the WAL that we have too may be the reason for the copy. */
+static bool fetch_timelines(struct catchup *c, PGconn *source)
+{
+    struct wal_timeline history[WAL_TIMELINES_MAX];
+    int n = fetch_history(c, source, history);
+
+    for (int i = 0; i < n; i++) {
+        struct wal_bytes wal = {.timeline = history[i].id, .from = history[i].begin};
+        lsn_t end = i + 1 < n ? history[i + 1].begin : c->wal.target.lsn;
+
+        if (wal.timeline < c->wal.start.timeline)
+            continue;
+        if (wal.timeline == c->wal.start.timeline && wal.from < c->wal.start.lsn)
+            wal.from = c->wal.start.lsn;
+
+        for (; wal.from < end; wal.from = wal.to) {
+            wal.to = wal.from - wal.from % PIECE_BYTES + PIECE_BYTES;
+            if (wal.to > end)
+                wal.to = end;
+            if (!fetch_piece(c, source, &history[n - 1], wal))
+                return false;
+        }
     }
-    if (result == PG_CATCHUP_WRITTEN)
+    return n > 0;
+}
+
+static bool fetch_from_standby(struct catchup *c, const struct hand_member *standby)
+{
+    PGconn *source =
+        pg_conn_open(c->h, PG_CONN_REWIND, standby, CONNECT_MS, true, NULL, c->why.fact, sizeof c->why.fact);
+    bool is_fetched = source && fetch_timelines(c, source);
+
+    PQfinish(source);
+    return is_fetched;
+}
+
+/* ---- from a witness log ---- */
+
+/* Seeks to a little before the end of our WAL.  The log is ordered by terms, so we first find that of our timeline. */
+static bool seek_overlap(struct catchup *c, struct wal_client *client)
+{
+    struct wal_piece piece = {.from = wal_client_get_state(client)->begin};
+
+    for (int i = 0; i < WAL_TIMELINES_MAX && piece.from.timeline < c->wal.start.timeline; i++) {
+        problem_fact(&c->why, "its log ends before timeline %u", c->wal.start.timeline);
+        if (!wal_client_seek(client, (struct wal_position){.term = piece.from.term + 1}, &c->why) ||
+            wal_client_read(client, &piece, &c->why) != WAL_READ_PIECE)
+            return false;
+    }
+
+    if (piece.from.timeline == c->wal.start.timeline)
+        piece.from.lsn = c->wal.start.lsn - OVERLAP_BYTES;
+    return wal_client_seek(client, piece.from, &c->why);
+}
+
+static bool read_log(struct catchup *c, struct wal_client *client)
+{
+    struct wal_piece piece;
+
+    while (!wal_extend_has_all(&c->wal)) {
+        enum wal_read result = wal_client_read(client, &piece, &c->why);
+
+        if (result != WAL_READ_PIECE)
+            return result == WAL_READ_END;
+        if (!add_wal(c, (struct wal_bytes){piece.from.timeline, piece.from.lsn, piece.to, piece.bytes}))
+            return false;
+    }
+    return true;
+}
+
+static bool fetch_from_witness(struct catchup *c, const struct wal_access *access)
+{
+    struct wal_client *client = wal_client_open(access, PIECE_MS, c->h->end, &c->why);
+    bool is_fetched = client && seek_overlap(c, client) && read_log(c, client);
+
+    wal_client_close(&client);
+    return is_fetched;
+}
+
+/* ---- the copy ---- */
+
+static bool copy_wal(struct catchup *c, const struct hand_member *standby, const struct wal_access *witness)
+{
+    if (!wal_extend_begin(&c->wal, &c->why))
+        return false;
+
+    bool is_fetched = witness ? fetch_from_witness(c, witness) : fetch_from_standby(c, standby);
+    if (atomic_load(&c->h->interrupt))
+        return false;
+
+    hand_files_as_postgres(c->h, true);
+    bool is_complete = wal_extend_finish(&c->wal, is_fetched ? &c->why : NULL);
+    hand_files_as_postgres(c->h, false);
+    return is_complete;
+}
+
+bool pg_wal_catchup(struct hand *h, struct wal_point *end, struct wal_point target)
+{
+    struct wal_access access;
+    const struct hand_member *standby = hand_member(h, h->goal.fetch_from);
+    bool is_witness = pg_witness_get_access(h, h->goal.fetch_from, &access, NULL);
+
+    if (!standby && !is_witness)
+        return false;
+
+    struct catchup c = {.h = h,
+                        .source = is_witness ? access.witness : standby->name,
+                        .wal = {.data_dir = h->config->data_dir,
+                                .lineage = &h->goal.lineage,
+                                .start = *end,
+                                .target = target,
+                                .before_write = withdraw_seal,
+                                .arg = &c}};
+
+    if (copy_wal(&c, standby, is_witness ? &access : NULL))
         log_event(LOG_LEVEL_INFO, "wal_copied", "copied the last %" PRIu64 " bytes of WAL from %s",
-                  c.to - from, source->name);
+                  target.lsn - end->lsn, c.source);
     else if (!atomic_load(&h->interrupt))
-        log_event(LOG_LEVEL_WARNING, "wal_not_copied", "could not copy the last WAL from %s: %s",
-                  source->name, c.why);
-    wal_reader_close(c.reader);
-    free(c.bytes);
-    return result;
+        log_event(LOG_LEVEL_WARNING, "wal_not_copied", "could not copy the last WAL from %s: %s", c.source,
+                  c.why.fact);
+
+    if (c.has_written)
+        *end = c.wal.written;
+    wal_extend_close(&c.wal);
+    keys_wipe(&access, sizeof access);
+    return c.has_written;
 }

@@ -1,24 +1,18 @@
-/* pg_wal_catchup.h: during a failover, copies the last WAL that this standby lacks from another standby.  Both have
- * stopped receiving WAL (pg_seal.h).
+/* pg_wal_catchup.h: during a failover, copies the WAL that this standby lacks from another standby or from a witness
+ * log.  Both sides have stopped receiving WAL (pg_seal.h).
  *
- * The standby that received a few bytes more may have much left to replay, or be barred from promotion.  With those
- * bytes, our standby can be promoted instead.  No WAL receiver is involved, so nothing is acknowledged to any
- * primary.  We write nothing unless every record continues our WAL and has a correct checksum. */
+ * The member with the most WAL may be a witness, have much left to replay, or be barred from promotion.  With its WAL,
+ * our standby can be promoted instead.  No WAL receiver is involved, so nothing is acknowledged to any primary.
+ * pg_wal_extend.h verifies and writes what is fetched here. */
 #ifndef PGMESH_NODE_PG_FAILOVER_PG_WAL_CATCHUP_H
 #define PGMESH_NODE_PG_FAILOVER_PG_WAL_CATCHUP_H
 
-#include "policy/base.h"
+#include "node/pg/wal/pg_wal_extend.h"
 
 struct hand;
 
-enum pg_catchup {
-    PG_CATCHUP_NOTHING, /* pg_wal is unchanged */
-    PG_CATCHUP_PARTLY,
-    PG_CATCHUP_WRITTEN
-};
-
-/* Copies the WAL between `from`, the end of our last record, and h->goal.fetch_to.  Clears h->sample.sealed before it
- * writes, because the reported end of the WAL is about to change. */
-enum pg_catchup pg_wal_catchup(struct hand *h, uint32_t timeline, lsn_t from);
+/* Copies the WAL between *end, the end of our last readable record, and `target`, and advances *end over what it has
+ * written.  Returns true if pg_wal may have changed, even after a failure.  h->sample.sealed is cleared before that. */
+bool pg_wal_catchup(struct hand *h, struct wal_point *end, struct wal_point target);
 
 #endif

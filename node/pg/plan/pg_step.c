@@ -69,7 +69,8 @@ enum pg_goal_kind pg_step_find_meaning(const struct pg_goal *goal, struct pg_sta
 {
     if (goal->kind == GOAL_DOWN && goal->gently) /* The guard thaws the server for this, or else kills it. */
         return GOAL_SHUTDOWN;
-    bool is_copied = (goal->kind == GOAL_REWIND || goal->kind == GOAL_CLONE) && goal->dir && s.dir == goal->dir;
+    bool is_copied =
+        (goal->kind == GOAL_REWIND || goal->kind == GOAL_CLONE) && goal->dir && s.dir == goal->dir;
     return is_copied ? GOAL_FOLLOW : goal->kind;
 }
 
@@ -80,6 +81,7 @@ bool pg_step_same(const struct pg_goal *a, const struct pg_goal *b)
            a->system_id == b->system_id && a->back == b->back && a->replaced == b->replaced &&
            a->upstream == b->upstream && a->checkpoint == b->checkpoint && a->successor == b->successor &&
            a->delayed == b->delayed && a->fetch_from == b->fetch_from && a->fetch_to == b->fetch_to &&
-           a->feeder == b->feeder && a->copy_orders == b->copy_orders && a->n_slots == b->n_slots &&
+           a->fetch_timeline == b->fetch_timeline && a->feeder == b->feeder &&
+           a->copy_orders == b->copy_orders && a->n_slots == b->n_slots &&
            memcmp(a->slots, b->slots, a->n_slots * sizeof a->slots[0]) == 0;
 }

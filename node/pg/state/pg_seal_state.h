@@ -10,10 +10,11 @@
 #include "policy/instant.h"
 
 struct pg_seal_state {
-    /* These four describe the running server. */
+    /* These five describe the running server. */
     bool started_sealed;  /* The server has had no primary_conninfo or restore_command since its start. */
     bool sessionless;     /* The last attempt got no SQL session, and read the files instead. */
     instant silent_since; /* when queries began to fail, or "never" if the last succeeded */
+    bool left_timeline;   /* Copied WAL has taken it off the timeline on which it last received WAL. */
     lsn_t stuck_at;       /* the position that replay was found unable to pass, or 0 */
 
     /* The remaining fields survive a restart of PostgreSQL, which forgets how much WAL it had received. */
@@ -22,7 +23,7 @@ struct pg_seal_state {
     uint32_t timeline;
     lsn_t received;
 
-    uint64_t fetched_for; /* the goal for which WAL was last fetched from another standby */
+    uint64_t fetched_for; /* the goal for which WAL was last fetched from another member */
     instant fetched_at;
 };
 

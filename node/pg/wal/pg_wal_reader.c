@@ -175,6 +175,19 @@ void wal_reader_copy(struct wal_reader *r, lsn_t at, void *out, size_t n)
     }
 }
 
+void wal_reader_copy_raw(struct wal_reader *r, lsn_t at, uint8_t *out, size_t n)
+{
+    while (n > 0) {
+        size_t offset = at % r->page_bytes;
+        size_t piece = n < r->page_bytes - offset ? n : r->page_bytes - offset;
+
+        memcpy(out, load_page(r, at) + offset, piece);
+        at += piece;
+        out += piece;
+        n -= piece;
+    }
+}
+
 lsn_t wal_reader_find_end(const struct wal_reader *r, lsn_t start, const struct wal_header *header)
 {
     bool switches = header->rmid == RM_XLOG && (header->info & INFO_KIND) == INFO_SWITCH;
@@ -315,17 +328,12 @@ lsn_t wal_reader_walk_from_redo(struct wal_reader *r, lsn_t redo, lsn_t until)
 
 /* ---- timelines ---- */
 
-/* Reads the history file of `timeline`.  Fills `out` with its most recent ancestors followed by `timeline` itself,
- * and returns the number of entries. */
-static int read_history(int dir, uint32_t timeline, struct wal_timeline out[static WAL_TIMELINES_MAX])
+int wal_reader_parse_history(FILE *file, uint32_t timeline, struct wal_timeline out[static WAL_TIMELINES_MAX])
 {
-    char name[WAL_SEGMENT_NAME_SIZE], line[1024], *end;
+    char line[1024], *end;
     int n = 0;
     lsn_t begin = 0;
-    snprintf(name, sizeof name, "%08X.history", timeline);
-    int fd = openat(dir, name, READ_FLAGS);
-    FILE *f = fd >= 0 ? fdopen(fd, "r") : NULL;
-    while (f && fgets(line, sizeof line, f)) {
+    while (file && fgets(line, sizeof line, file)) {
         uint32_t id = (uint32_t)strtoul(line, &end, 10);
         lsn_t high = strtoul(end, &end, 16);
         if (id == 0 || *end != '/')
@@ -335,12 +343,32 @@ static int read_history(int dir, uint32_t timeline, struct wal_timeline out[stat
         out[n++] = (struct wal_timeline){.id = id, .begin = begin};
         begin = high << 32 | strtoul(end + 1, NULL, 16);
     }
-    if (f)
-        fclose(f);
-    else
-        file_close(fd);
     out[n++] = (struct wal_timeline){.id = timeline, .begin = begin};
     return n;
+}
+
+static int read_history(int dir, uint32_t timeline, struct wal_timeline out[static WAL_TIMELINES_MAX])
+{
+    char name[WAL_SEGMENT_NAME_SIZE];
+
+    snprintf(name, sizeof name, "%08X.history", timeline);
+    int fd = openat(dir, name, READ_FLAGS);
+    FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
+    int n = wal_reader_parse_history(file, timeline, out);
+
+    if (file)
+        fclose(file);
+    else
+        file_close(fd);
+    return n;
+}
+
+void wal_reader_add_timeline(struct wal_reader *r, uint32_t timeline, lsn_t fork)
+{
+    if (r->n_timelines == WAL_TIMELINES_MAX)
+        memmove(r->timelines, r->timelines + 1, (size_t)--r->n_timelines * sizeof *r->timelines);
+    r->timelines[r->n_timelines++] = (struct wal_timeline){.id = timeline, .begin = fork};
+    r->has_page = false;
 }
 
 uint32_t wal_reader_find_timeline(const struct wal_reader *r, lsn_t end)

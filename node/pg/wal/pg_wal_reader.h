@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "policy/base.h"
 
@@ -62,6 +63,12 @@ struct wal_reader *wal_reader_open_folder(const char *folder, uint32_t timeline)
 void wal_reader_close(struct wal_reader *r);
 void wal_reader_set_overlay(struct wal_reader *r, const uint8_t *bytes, lsn_t from, lsn_t to);
 
+/* Makes the reader follow a further timeline, which need not have a history file yet. */
+void wal_reader_add_timeline(struct wal_reader *r, uint32_t timeline, lsn_t fork);
+/* Reads the history file of `timeline`, which may be NULL.  Fills `out` with its most recent ancestors followed by
+ * `timeline` itself, and returns the number of entries. */
+int wal_reader_parse_history(FILE *file, uint32_t timeline,
+                             struct wal_timeline out[static WAL_TIMELINES_MAX]);
 /* Returns the timeline of the last byte before `end`. */
 uint32_t wal_reader_find_timeline(const struct wal_reader *r, lsn_t end);
 /* Returns the position at which `timeline` forked from its parent, or 0 if its history file cannot be read. */
@@ -81,6 +88,8 @@ lsn_t wal_reader_skip_header(const struct wal_reader *r, lsn_t at);
 lsn_t wal_reader_advance(const struct wal_reader *r, lsn_t at, uint64_t n);
 /* Copies `n` bytes of a record, leaving page headers out.  Missing pages read as zeros. */
 void wal_reader_copy(struct wal_reader *r, lsn_t at, void *out, size_t n);
+/* Does the same, but includes the page headers. */
+void wal_reader_copy_raw(struct wal_reader *r, lsn_t at, uint8_t *out, size_t n);
 /* Returns the end of the record at `start`, as pg_last_wal_replay_lsn() would report it. */
 lsn_t wal_reader_find_end(const struct wal_reader *r, lsn_t start, const struct wal_header *header);
 /* Returns the position of the first record that begins on the page at `page`, or after it. */
