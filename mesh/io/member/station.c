@@ -367,6 +367,7 @@ void station_drain(struct station *s)
         station_step(s, &(struct event){.kind = EVENT_LOG, .now = now, .log = &log});
     if (!s->running || !take_sample(s, &sample))
         return;
+    station_find_backup_reach(s, &sample);
     station_step(s, &(struct event){.kind = EVENT_SAMPLE, .now = now, .sample = &sample});
     station_confirm_sample(s, &sample);
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/status/status_backup.h"
@@ -100,16 +101,38 @@ static void merge_ledger(const struct station *s, struct station_backups *b)
     }
 }
 
+/* Returns the newest timeline to which the archive may not lead, according to a primary's sample, or 0. */
+static uint32_t find_gap(const struct station *s, const struct pg_sample *sample)
+{
+    const struct core *c = s->core;
+
+    /* We cannot see what a streamed archive has missed in a failover, or give it the history files of skipped timelines. */
+    bool is_planned = s->backups[BACKUP_TAKE].handed_timeline + 1 == decided(c)->timeline;
+    bool has_gap = sample->preflight & PREFLIGHT_ARCHIVE_GAP || (sample->archives_nothing && !is_planned);
+    bool lacks_history = sample->preflight & PREFLIGHT_ARCHIVE_HISTORY || sample->archives_nothing;
+
+    /* With a witness log, commits are acknowledged on the strength of a backup, so a doubt counts as a gap. */
+    bool is_in_doubt = sample->archive_unverified && log_view_find_witness(c) != MEMBER_NONE;
+    return backup_ledger_find_gap(decided(c), has_gap || is_in_doubt, lacks_history);
+}
+
+void station_find_backup_reach(const struct station *s, struct pg_sample *sample)
+{
+    const struct backup_runs *runs = &s->backups[BACKUP_TAKE].runs, *tests = &s->backups[BACKUP_TEST].runs;
+    uint32_t gap = is_primary(s->core) ? find_gap(s, sample) : 0;
+
+    sample->backup_reach = 0;
+    for (int i = 0; i < runs->n; i++)
+        if (backup_ledger_judge(&runs->of[i], &tests->of[i], decided(s->core), gap) == BACKUP_GOOD)
+            sample->backup_reach = sample->archived_lsn;
+}
+
 /* Only a primary that holds the lease stores a verdict, because any other member's record may be out of date. */
 static void update_ledgers(struct station *s)
 {
     struct station_backups *b = &s->backups[BACKUP_TAKE], *tests = &s->backups[BACKUP_TEST];
     const struct core *c = s->core;
-    /* We cannot see what a streamed archive has missed in a failover, or give it the history files of skipped timelines. */
-    bool is_planned = b->handed_timeline + 1 == decided(c)->timeline;
-    bool has_gap = c->sample.preflight & PREFLIGHT_ARCHIVE_GAP || (c->sample.archives_nothing && !is_planned);
-    bool lacks_history = c->sample.preflight & PREFLIGHT_ARCHIVE_HISTORY || c->sample.archives_nothing;
-    uint32_t gap = is_leading(c) ? backup_ledger_find_gap(decided(c), has_gap, lacks_history) : 0;
+    uint32_t gap = is_leading(c) ? find_gap(s, &c->sample) : 0;
     /* A physical slot may feed an archive, as Barman's does.  A server that has just started reports its archive late. */
     bool lacks_archive = c->sample.archives_nothing && !s->folder->config.slots[0];
     track_condition(&b->archive_since, is_leading(c) && lacks_archive == b->lacks_archive, c->sampled);

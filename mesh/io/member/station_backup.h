@@ -11,6 +11,7 @@
 
 struct station;
 struct json_t;
+struct pg_sample;
 
 /* One call of the agent's backup functions.  They use files, so a worker calls them, with copies of what they need. */
 struct backup_call {
@@ -53,6 +54,8 @@ struct station_backups {
 
 void station_start_backups(struct station *s);
 void station_tend_backups(struct station *s, instant now);
+/* Sets sample->backup_reach, before the core sees the sample. */
+void station_find_backup_reach(const struct station *s, struct pg_sample *sample);
 /* Has a worker write the ledger, if it has changed. */
 void station_save_backups(struct station *s);
 bool station_backups_are_busy(const struct station *s);

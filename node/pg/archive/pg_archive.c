@@ -181,6 +181,7 @@ static bool end_tenure(struct hand *h)
 
 bool pg_archive_forget(struct hand *h)
 {
+    pg_archive_age_set_reach(h, 0);
     pthread_mutex_lock(&answer_lock);
     last_answer = (struct archived){.of = MEMBER_NONE};
     pthread_mutex_unlock(&answer_lock);
@@ -329,6 +330,25 @@ static void follow_archiver(struct archive *a)
     fetch_older(a, up, now.said.open, wal_place(lsn, a->segment_bytes));
 }
 
+/* Our own marks are reliable from a promotion on, and stay so until we follow another primary. */
+static lsn_t find_reach(struct hand *h, const struct wal_folder *wal)
+{
+    const struct pg_sample s = hand_sample(h);
+    const struct archived last = load_archived(h);
+    bool is_own = s.phase == PG_PRIMARY || has_tenure(h, s.timeline);
+    return pg_archive_age_find_reach(h, wal, &s, is_own ? NULL : &last.said);
+}
+
+/* The last result stays true while the server is down, and cannot advance while it is in the current segment. */
+static void watch_reach(struct archive *a)
+{
+    const struct pg_sample s = hand_sample(a->h);
+    if (!a->archives)
+        pg_archive_age_set_reach(a->h, 0);
+    else if (s.replay_lsn != 0 && s.timeline != 0 && s.replay_lsn - s.archived_lsn > a->segment_bytes)
+        pg_archive_age_set_reach(a->h, find_reach(a->h, &a->wal));
+}
+
 /* ---- before a promotion -------------------------------------------------------------------------------- */
 
 /* Returns the WAL segment size if this server will archive once it is promoted, and otherwise 0. */
@@ -363,6 +383,10 @@ bool pg_archive_doubt(struct hand *h)
                               .end = wal_place(hand_sample(h).lsn, bytes),
                               .reelected = has_tenure(h, timeline),
                               .answer = &last.said}};
+    pg_archive_age_set_reach(h, find_reach(h, &wal));
+    hand_edit(h);
+    h->sample.archive_unverified = !m.e.reelected && last.said.timeline != timeline;
+    pthread_mutex_unlock(&h->lock);
     /* The directory is flushed, or a power failure would bring the false marks back. */
     if (!mark_files(&m) || !hand_path(path, wal.data_dir, "pg_wal/archive_status") ||
         (m.changed[WAL_STATUS_NONE] > 0 && !file_tree_sync_directory(path)))
@@ -537,6 +561,7 @@ static void run_turn(struct archive *a)
         watch_backlog(a, asked && phase == PG_PRIMARY);
     if (!asked)
         return;
+    watch_reach(a);
     pg_archive_check_watch(a->h, a->any);
     if (instant_due_any(fence_now(), a->timelines_at)) {
         pg_archive_timeline_look(a->h, phase == PG_PRIMARY);
