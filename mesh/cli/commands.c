@@ -291,7 +291,7 @@ const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh readmit wit1",
      options_none, command_readmit},
-    {"restore", "--to TARGET [--beside] | --undo | --cancel", "restore the data to a point in time, or undo the restore",
+    {"restore", "--to TARGET [--beside] | --undo | --cancel | --save-wal FILE", "restore the data to a point in time, or undo the restore",
      "Run this as root on the primary's host, or through a control_command that leads there.\n"
      "It fetches a base backup and replays the WAL archive up to the target while PostgreSQL is still\n"
      "running. Then writes stop, the data is replaced, and the cluster resumes with the\n"

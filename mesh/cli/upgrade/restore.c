@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "mesh/cli/upgrade/restore_save.h"
 #include "mesh/cli/upgrade/upgrade.h"
 #include "mesh/core/state/restore.h"
 #include "mesh/io/cluster/roster_parameters.h"
@@ -23,6 +24,7 @@ enum {
     RESTORE_BESIDE,
     RESTORE_REMOVE,
     RESTORE_DRY,
+    RESTORE_SAVE,
     RESTORE_NODE,
     RESTORE_ROOT_KEY,
     RESTORE_PASSPHRASE,
@@ -42,7 +44,10 @@ const struct option_row options_restore[] = {
                                         "no key"},
     [RESTORE_REMOVE] = {"remove", NULL, "with --beside: stop that server and delete its data"},
     [RESTORE_DRY] = {"dry-run", NULL, "restore into a separate directory, and remove it again; requires no key"},
-    [RESTORE_NODE] = {"node", "FILE", "the primary's node.conf, if it is not found automatically"},
+    [RESTORE_SAVE] = {"save-wal", "FILE", "only save the WAL that a witness keeps, for a restore into a new cluster; "
+                                          "requires the root key or a database server's node.conf"},
+    [RESTORE_NODE] = {"node", "FILE", "the primary's node.conf, if it is not found automatically; with --save-wal, "
+                                      "any member's"},
     [RESTORE_ROOT_KEY] = {"root-key", "FILE", "root key file, needed to authorize the restore"},
     [RESTORE_PASSPHRASE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's passphrase "
                                                        "(default: prompt)"},
@@ -111,7 +116,12 @@ static bool read_options(struct upgrade *u, int *code)
     u->confirm = given[RESTORE_CONFIRM];
     bool targeted = u->to_text || source.from || source.timeline;
     int modes = u->back + source.cancel + source.beside;
-    if (modes > 1 || (u->dry && (source.cancel || source.beside)))
+    if (given[RESTORE_SAVE])
+        *code = targeted || modes > 0 || u->dry || source.remove
+                    ? usage(u->x, "--save-wal cannot be combined with a restore",
+                            "Save the WAL first, and then follow docs/runbooks/restore-witness.md.")
+                    : EXIT_OK;
+    else if (modes > 1 || (u->dry && (source.cancel || source.beside)))
         *code =
             usage(u->x, "--cancel and --beside cannot be used with each other, --undo or --dry-run", NULL);
     else if (source.remove && !source.beside)
@@ -324,5 +334,7 @@ int command_restore(struct inspect *x)
     u = (struct upgrade){.x = x, .restore = true};
     if (!read_options(&u, &code))
         return code;
+    if (x->given[RESTORE_SAVE])
+        return restore_save_wal(x, x->given[RESTORE_SAVE], u.node, &u.root);
     return upgrade_execute(&u, source.cancel ? cancel_restore : source.remove ? remove_copy : run_restore);
 }

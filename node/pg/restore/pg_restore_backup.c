@@ -1,6 +1,5 @@
 #include "node/pg/restore/pg_restore_backup.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -24,6 +23,7 @@
 #include "node/pg/state/pg_config.h"
 #include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/restore/pg_restore_damage.h"
+#include "node/pg/restore/pg_restore_saved.h"
 #include "node/pg/restore/pg_restore_scan.h"
 #include "node/pg/restore/pg_restore_stage.h"
 #include "node/pg/datadir/pg_dir.h"
@@ -402,22 +402,12 @@ void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
         "        rm -rf \"$made\"\n"
         "    done\n"
         "done\n";
-    char path[PG_DIR_PATH + 300];
-    struct stat st;
     bool interrupted = run.interrupted;
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", script, "sh", c->fresh, c->root, NULL}};
     pg_run(h, &run);
     run.interrupted = interrupted;
     pg_restore_stage_remove_mapped(h, c);
-    snprintf(path, sizeof path, "%s/pg_wal", c->fresh);
-    if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
-        unlink(path);
-    snprintf(path, sizeof path, "%s/pg_tblspc", c->fresh);
-    DIR *dir = file_tree_open_directory(AT_FDCWD, path, O_NOFOLLOW);
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        unlinkat(dirfd(dir), d->d_name, 0); /* This fails for a directory, which stays. */
-    if (dir)
-        closedir(dir);
+    pg_restore_stage_remove_links(c);
 }
 
 /* Creates an empty directory for the restore, after removing what an interrupted attempt has left there. */
@@ -439,7 +429,7 @@ bool pg_restore_backup_fetch(struct pg_restore_job *r)
 
     /* A new cluster may fill a location that was emptied for it, and to which the old data still link. */
     r->runner.owns_links = r->timeline == 0;
-    return true;
+    return pg_restore_saved_add(r, &run);
 }
 
 bool pg_restore_backup_reach(struct pg_restore_job *r)
@@ -491,9 +481,9 @@ bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *contr
 static bool run_restore(struct pg_restore_job *r)
 {
     struct pg_control control;
-    if (!make_room(r, r->h->goal.dir) || !pg_restore_backup_fetch(r) ||
+    if (!make_room(r, r->h->goal.dir) || !pg_restore_saved_check_file(r) || !pg_restore_backup_fetch(r) ||
         (r->to[0] && !pg_restore_backup_reach(r)) || !pg_restore_backup_replay(r, &control) ||
-        !put_in_place(r, true))
+        !pg_restore_saved_check_end(r, control.timeline) || !put_in_place(r, true))
         return false;
     log_event(LOG_LEVEL_INFO, "restored",
               "restored the backup on timeline %u; time of the last transaction: %s", control.timeline,
@@ -583,6 +573,7 @@ enum pg_outcome pg_restore_backup(struct hand *h)
     if (last.failed && hand_ms_since(last.at) < last.took_ms)
         return hand_fail(h, "%s", last.why);
     r = (struct pg_restore_job){.h = h, .from = h->config->restore_from};
+    r.saved_wal = h->config->restore_wal[0] ? h->config->restore_wal : NULL;
     if (text_choice("latest", h->config->restore_to) != 0) {
         if (!timestamp_parse(&r.to_us, h->config->restore_to, &why))
             return hand_fail(h, "restore_to: %s", why.fact);

@@ -28,6 +28,7 @@ struct pg_restore_job {
     struct pg_copy_runner runner;
     bool is_derived;           /* pgmesh has written the command in `from`. */
     const char *from;          /* a directory or a command, as in the setting restore_from */
+    const char *saved_wal;     /* as in the setting restore_wal, or NULL */
     char to[MOMENT_TEXT_SIZE]; /* the target time or LSN, or "" for the end of the archive */
     int64_t to_us;             /* the target time in microseconds, or 0 if `to` is not a time */
     bool by_position;

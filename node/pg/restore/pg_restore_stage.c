@@ -172,3 +172,19 @@ void pg_restore_stage_remove_mapped(const struct hand *h, const struct pg_dir_co
             remove_tablespaces_below(c, path);
     hand_files_as_postgres(h, false);
 }
+
+void pg_restore_stage_remove_links(const struct pg_dir_copy *c)
+{
+    char path[PG_RESTORE_STAGE_PATH];
+    struct stat st;
+
+    snprintf(path, sizeof path, "%s/pg_wal", c->fresh);
+    if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
+        unlink(path);
+    snprintf(path, sizeof path, "%s/pg_tblspc", c->fresh);
+    DIR *dir = file_tree_open_directory(AT_FDCWD, path, O_NOFOLLOW);
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        unlinkat(dirfd(dir), d->d_name, 0); /* This fails for a directory, which stays. */
+    if (dir)
+        closedir(dir);
+}

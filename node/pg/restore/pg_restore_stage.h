@@ -23,5 +23,7 @@ void pg_restore_stage_tidy(const struct pg_restore_job *r);
 void pg_restore_stage_note_mapped(const struct pg_restore_job *r, const char *command);
 /* Removes those tablespaces of a copy that is discarded, so that the same command can run again. */
 void pg_restore_stage_remove_mapped(const struct hand *h, const struct pg_dir_copy *c);
+/* Removes the copy's links to its WAL and tablespaces, but not their targets. */
+void pg_restore_stage_remove_links(const struct pg_dir_copy *c);
 
 #endif

@@ -71,6 +71,22 @@ bool pg_restore_timeline_has_file(struct pg_restore_job *r, const char *name, st
     return ask_restore_command(r, conf, run) && fetch_file(r, run->output, name, run);
 }
 
+bool pg_restore_timeline_copy_history(struct pg_restore_job *r, uint32_t timeline, struct pg_run *run)
+{
+    static const char script[] = "mv -f " FETCHED " pg_wal/$1 && : >pg_wal/archive_status/$1.done";
+    char name[32];
+
+    snprintf(name, sizeof name, "%08X.history", timeline);
+    if (!pg_restore_timeline_has_file(r, name, run))
+        return false;
+
+    *run = (struct pg_run){.program = "/bin/sh",
+                           .folder = r->copy.fresh,
+                           .steady = true,
+                           .args = {"-c", script, "sh", name, NULL}};
+    return pg_run(r->h, run) == 0;
+}
+
 /* Fetches the history file of `timeline` from the archive.  Returns HISTORY_OF_UPGRADE if it has the upgrade mark
  * and does not list `own`, the backup's timeline, as an ancestor.  Each ancestor's line begins with its number. */
 static enum history fetch_history(struct pg_restore_job *r, const char *command, uint32_t timeline,

@@ -19,6 +19,8 @@ struct pg_run;
 const char *pg_restore_timeline_choose(struct pg_restore_job *r, const char *conf, struct pg_run *run);
 /* Tells whether the restore_command of a fetched backup delivers the WAL file `name`. */
 bool pg_restore_timeline_has_file(struct pg_restore_job *r, const char *name, struct pg_run *run);
+/* Copies a history file from the archive into the pg_wal of a fetched backup. */
+bool pg_restore_timeline_copy_history(struct pg_restore_job *r, uint32_t timeline, struct pg_run *run);
 /* Confines the WAL of a copy.  Any other replay, and a dry run, fails on a segment that creates a tablespace where some server
  * has one.  This treats the WAL in pg_wal, and returns an option that treats the WAL that is fetched, or NULL. */
 const char *pg_restore_timeline_confine(struct pg_restore_job *r, const char *conf, struct pg_run *run);
