@@ -341,7 +341,8 @@ leave_as_primary() { # node.conf, options of "pgmesh pause"
     if [ -e "$data/pgmesh.conf" ]; then # The owner's corrections survive a repeated command, because it is gone by then.
         put_configuration
         sync -f "$conf"
-        as_owner rm -f "$data/pgmesh.conf" "$data/pgmesh_hba.conf" "$data/pgmesh_ident.conf" "$data/pgmesh.pass" "$data/pg_wal/pgmesh.stamp"
+        (cd / && as_owner find "$data/pg_wal/" "$data/pg_stat_tmp/" -maxdepth 1 -type f -name 'pgmesh[-.]*' -delete) || :
+        as_owner rm -f "$data/pgmesh.conf" "$data/pgmesh_hba.conf" "$data/pgmesh_ident.conf" "$data/pgmesh.pass"
     fi
     start_cluster
     { drop_slots && drop_roles; } ||

@@ -108,6 +108,7 @@ must 'and has reached the server' await 30 value "SELECT count(*) FROM pg_file_s
 expect 'at a terminal, the primary does not leave without a yes' eval 'not on db1 "echo n |
     script -qec \"pgmesh-member leave db1 --key orders/operator/operator.key\" /dev/null" && grep -qF "[y/N]" "$work/log/commands.txt"'
 expect 'and nothing has changed' eval 'mesh_whole db1 1 && [ -z "$(at db1 pg_lsclusters -h)" ]'
+must 'the primary has listed its cache' await 90 at db1 test -e "$data/pg_stat_tmp/pgmesh.warm"
 step leave db1
 expect 'it names the schedule that it ends' grep -qxF "    full (0 2 29 2 *): printf 'a;b\\n'" "$work/log/leave.txt"
 expect "Debian's cluster is online" eval 'at db1 pg_lsclusters -h | grep -q "^15 *main *5432 online "'
