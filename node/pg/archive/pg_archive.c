@@ -217,9 +217,7 @@ static const char OWN_SQL[] =
     "SELECT current_setting('archive_mode') = 'on' AS archives,"
     " EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '" SLOT "') AS holds,"
     " current_setting('archive_mode') <> 'off' AS any, pg_size_bytes(current_setting('wal_segment_size')) AS bytes,"
-    " CASE WHEN current_setting('max_slot_wal_keep_size') = '-1' THEN 0"
-    "  ELSE greatest(pg_size_bytes(current_setting('max_slot_wal_keep_size')),"
-    "   pg_size_bytes(current_setting('wal_keep_size'))) END AS kept";
+    " " PG_ARCHIVE_KEPT_SQL " AS kept";
 
 /* Creates or drops the slot that retains WAL for the archive.  A standby removes the WAL that it has
  * replayed, and what its primary has not archived would then be lost with the primary.  An unused slot
@@ -489,6 +487,16 @@ static bool ask_own(struct archive *a)
     return a->known;
 }
 
+/* Unlike the other settings, the limit can change while the server runs. */
+static void refresh_limit(struct archive *a)
+{
+    PGresult *r = pg_archive_ask(a->h, NULL, OWN_SQL);
+
+    if (PQresultStatus(r) == PGRES_TUPLES_OK)
+        a->kept_bytes = pg_conn_number(r, 0, "kept");
+    PQclear(r);
+}
+
 /* Warns when the unarchived WAL reaches half of what standbys retain, which leaves time to repair the
  * archive. */
 static void tell_far(struct hand *h, uint64_t waits, uint64_t kept)
@@ -511,6 +519,8 @@ static void watch_backlog(struct archive *a, bool primary)
     uint32_t n = primary && a->any ? wal_waiting(&a->wal, &since) : 0;
     int64_t wait_s = since && now > since ? now - since : 0;
     a->watched = fence_now();
+    if (n > 1 || (a->known && a->holds))
+        refresh_limit(a);
     hand_edit(h);
     h->sample.archive_files = n;
     h->sample.archive_wait_s = !primary || !a->any ? EVIDENCE_NEVER : (uint32_t)wait_s;

@@ -12,6 +12,13 @@
 struct hand;
 struct hand_member;
 
+/* An SQL expression for the bytes of WAL that a standby retains, or 0 if there is no limit.  The value with which we
+ * suspend all removal is not the operator's, and so does not count. */
+#define PG_ARCHIVE_KEPT_SQL \
+    "CASE WHEN current_setting('max_slot_wal_keep_size') = '-1' THEN 0" \
+    " ELSE greatest(pg_size_bytes(current_setting('max_slot_wal_keep_size'))," \
+    " pg_size_bytes(nullif(current_setting('wal_keep_size'), '2147483647MB'))) END"
+
 /* Returns the listing for pg_archive_rule_find_need(), which the caller frees.  Returns NULL if the server does not
  * answer as a primary.  The listing is empty unless its archive_mode is "on". */
 char *pg_archive_keep_list_primary(struct hand *h, const struct hand_member *primary, bool is_worker);
