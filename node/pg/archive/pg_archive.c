@@ -35,7 +35,6 @@ enum {
     DOUBT_MS = 15000,    /* how long a new primary waits to ask the former one what it had archived */
     WATCH_MS = 5000,
     LATE_S = 60,
-    SURVEY_MAX = 1 << 17,
     FAILS_S = 3,     /* an archiving delay that counts as failure; PostgreSQL has tried three times by then */
     KEPT_MARGIN = 2, /* segments by which fetch_older() stays below the slot's limit, as WAL keeps arriving */
 };
@@ -77,35 +76,6 @@ struct archive {
     instant watched;
     struct archive_age age;
 };
-
-/* The segments before number `end` that are in pg_wal, as one bit for each, the newest first. */
-struct survey {
-    uint64_t end;
-    uint32_t segment_bytes;
-    uint8_t present[SURVEY_MAX / 8];
-};
-
-static void survey_file(void *arg, const struct wal_file *f)
-{
-    struct survey *s = arg;
-    uint64_t back = s->end - 1 - wal_number(f->place, s->segment_bytes);
-
-    if (!f->history && back < SURVEY_MAX)
-        s->present[back / 8] |= (uint8_t)(1 << back % 8);
-}
-
-/* Returns the position from which we have every segment up to position `end`.  WAL that we keep for a gap may be
- * older still. */
-static uint64_t find_first_segment(const struct wal_folder *wal, uint64_t end, uint32_t segment_bytes)
-{
-    struct survey s = {.end = wal_number(end, segment_bytes), .segment_bytes = segment_bytes};
-    uint64_t n = 0;
-
-    wal_each(wal, survey_file, &s);
-    while (n < SURVEY_MAX && s.present[n / 8] >> n % 8 & 1)
-        n++;
-    return wal_place_of(s.end - n, segment_bytes);
-}
 
 /* ---- the primary's last answer ------------------------------------------------------------------------- */
 
@@ -164,7 +134,7 @@ static bool begin_tenure(struct archive *a, uint32_t timeline, lsn_t lsn)
     if (has_tenure(a->h, timeline))
         return true;
 
-    uint64_t first = find_first_segment(&a->wal, wal_place(lsn, a->segment_bytes), a->segment_bytes);
+    uint64_t first = wal_find_first(&a->wal, wal_place(lsn, a->segment_bytes), a->segment_bytes);
     snprintf(text, sizeof text, PG_ARCHIVE_SINCE "%08X%016" PRIX64, (unsigned)timeline, first);
     pg_archive_mark_replace(a->h, PG_ARCHIVE_SINCE, text);
 
@@ -281,8 +251,7 @@ static bool ask_primary(struct archive *a, const struct hand_member *up, struct 
  * which would be lost with the primary.  At most as much is fetched as a slot would retain. */
 static void fetch_older(struct archive *a, const struct hand_member *up, uint64_t open, uint64_t end)
 {
-    uint64_t kept = a->kept_bytes / a->segment_bytes,
-             first = find_first_segment(&a->wal, end, a->segment_bytes);
+    uint64_t kept = a->kept_bytes / a->segment_bytes, first = wal_find_first(&a->wal, end, a->segment_bytes);
     struct wal_range range = {wal_number(open, a->segment_bytes), wal_number(end, a->segment_bytes),
                               a->segment_bytes};
     if (a->kept_bytes && range.to - range.from + KEPT_MARGIN > kept)
@@ -373,6 +342,7 @@ bool pg_archive_doubt(struct hand *h)
     struct wal_folder wal = pg_archive_wal_folder(h);
     struct archived last = load_archived(h);
     uint32_t bytes = find_archived_bytes(h), timeline = hand_sample(h).timeline;
+    wal_unpark_all(&wal);
     if (!bytes)
         return true;
     struct marking m = {.wal = &wal,
@@ -389,13 +359,21 @@ bool pg_archive_doubt(struct hand *h)
     if (!mark_files(&m) || !hand_path(path, wal.data_dir, "pg_wal/archive_status") ||
         (m.changed[WAL_STATUS_NONE] > 0 && !file_tree_sync_directory(path)))
         return false;
-    if (!m.e.reelected && last.said.timeline == timeline)
-        pg_archive_gap_note(h, timeline,
-                            pg_archive_rule_find_gap(&last.said, find_first_segment(&wal, m.e.end, bytes)));
-    else if (!m.e.reelected)
+    if (m.e.reelected)
+        return true;
+
+    uint64_t first = wal_find_first(&wal, m.e.end, bytes);
+    struct wal_gap gap = {.from = first, .to = first, .is_unverified = wal_number(first, bytes) > 1};
+    if (last.said.timeline == timeline)
+        gap = pg_archive_rule_find_gap(&last.said, first);
+    else
         log_event(LOG_LEVEL_WARNING, "archive_unverified",
                   "the previous primary did not report how far it had archived: if its archiving was behind, "
                   "WAL that this server lacks is missing in the archive, so take a base backup");
+
+    if (gap.inherited) /* We may be the server that has kept its WAL. */
+        gap.to = wal_find_first(&wal, gap.to, bytes);
+    pg_archive_gap_note(h, timeline, gap);
     return true;
 }
 

@@ -1,6 +1,5 @@
 #include "node/pg/archive/pg_archive_duplicate.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/run.h"
+#include "node/pg/archive/pg_archive_places.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
@@ -22,7 +22,6 @@ enum {
     AGAIN_MS = 60000,  /* the pause between two attempts to fetch the same file */
     FETCH_MS = 120000, /* the time limit for fetching one file from the archive */
     COMMAND_SIZE = 4096,
-    BLOCK = 65536,
     /* The most WAL files whose "done" archive status we remember across a rewind.  Even with 4 MB segments this covers
      * 16 GB, which is more than a standby retains. */
     NOTES_MAX = 4096
@@ -86,23 +85,6 @@ void pg_archive_duplicate_restore(struct hand *h)
 
 /* ---- what the archive has ------------------------------------------------------------------------------ */
 
-static bool is_same(const char *one, const char *other)
-{
-    static char a[BLOCK], b[BLOCK]; /* used only by the archive thread */
-    int in = open(one, O_RDONLY | O_CLOEXEC | O_NOFOLLOW),
-        with = open(other, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    ssize_t n = -1, m = 0;
-    while (in >= 0 && with >= 0) {
-        n = read(in, a, sizeof a);
-        m = read(with, b, sizeof b);
-        if (n <= 0 || n != m || memcmp(a, b, (size_t)n) != 0)
-            break;
-    }
-    close(in);
-    close(with);
-    return n == 0 && m == 0;
-}
-
 enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *restore_command, const char *name,
                                               int limit_ms)
 {
@@ -124,7 +106,7 @@ enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *restor
     unlink(fetched);
     enum archive_found has = ARCHIVE_NO_ANSWER;
     if (pg_run(h, &run) == 0 && access(fetched, F_OK) == 0)
-        has = is_same(fetched, here) ? ARCHIVE_HAS_IT : ARCHIVE_HAS_ANOTHER;
+        has = pg_archive_places_compare(fetched, here) ? ARCHIVE_HAS_IT : ARCHIVE_HAS_ANOTHER;
     unlink(fetched);
     return has;
 }
@@ -140,9 +122,10 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
     PGresult *r = pg_archive_ask(h, NULL, sql);
     bool told = PQresultStatus(r) == PGRES_TUPLES_OK;
     const char *get = pg_restore_filter_skip(pg_conn_text(r, 0, "get"));
-    const char *push = pg_conn_text(r, 0, "push"), *path = strstr(push, "%p");
+    const char *push = pg_conn_text(r, 0, "push");
     bool is_pgbackrest = pgbackrest_inspect(&tool, push, (const char *const *)environ);
-    out->knows_best = is_pgbackrest || (path && strstr(path + 1, "%p"));
+    out->accepts_duplicates = is_pgbackrest;
+    snprintf(out->push, sizeof out->push, "%s", push);
     if (!get[0] && is_pgbackrest && pgbackrest_put_command(&t, &tool))
         text_put(&t, "--pg1-path=\"$PWD\" --no-archive-async archive-get %%f %%p");
     else
@@ -251,6 +234,41 @@ static bool is_inherited(struct hand *h, const struct wal_file *file)
            written.st_mtime <= s.started_us / 1000000;
 }
 
+/* Tells the operator once why a file stays unarchived although restore_command finds it. */
+static void report_one_copy(const char *name, const char *lacking)
+{
+    static char told[WAL_NAME_SIZE]; /* used only by the archive thread */
+
+    if (strcmp(told, name) == 0)
+        return;
+    snprintf(told, sizeof told, "%s", name);
+
+    if (lacking[0])
+        log_event(LOG_LEVEL_WARNING, "archive_incomplete",
+                  "archive_command refuses %s, but \"%s\" is missing or differs: archive that copy by hand",
+                  name, lacking);
+    else
+        log_event(
+            LOG_LEVEL_WARNING, "archive_incomplete",
+            "archive_command fails for %s, which may not have reached every destination: if they all work, "
+            "change the command so that it accepts a file that is already archived",
+            name);
+}
+
+static bool is_in_all_places(struct hand *h, const struct archive_reader *reader, const char *name)
+{
+    char lacking[FILE_PATH_SIZE];
+
+    hand_files_as_postgres(h, true);
+    bool is_everywhere =
+        pg_archive_places_have(reader->push, h->config->data_dir, reader->last, name, lacking);
+    hand_files_as_postgres(h, false);
+
+    if (!is_everywhere)
+        report_one_copy(name, lacking);
+    return is_everywhere;
+}
+
 void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
                                uint32_t timeline)
 {
@@ -269,7 +287,7 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
                                  .placeholder = file.history && wal_is_filler(wal->data_dir, file.timeline)};
     e.accepts_others = deferred.is_retried && is_deferred(file.name) && !is_deferred(reader.last);
     if (e.accepts_others)
-        e.found = ARCHIVE_HAS_IT;
+        e.found = is_in_all_places(h, &reader, file.name) ? ARCHIVE_HAS_IT : ARCHIVE_NO_ANSWER;
     else if (pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) != WAL_STATUS_DONE)
         e.found = ask_archive(h, reader.command, &file, e.placeholder);
     bool is_archived = pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) == WAL_STATUS_DONE;
@@ -284,6 +302,10 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
         return;
     }
 
-    if (e.found == ARCHIVE_HAS_IT && is_inherited(h, &file) && !reader.knows_best)
+    if (e.found != ARCHIVE_HAS_IT || reader.accepts_duplicates)
+        return;
+    if (is_inherited(h, &file))
         defer_file(h, wal, &file, &reader);
+    else
+        report_one_copy(file.name, "");
 }

@@ -6,7 +6,7 @@
  *
  * An identical copy from restore_command does not suffice, because the command may have a second destination that is
  * down.  The file then lets the later ones pass.  It counts as archived only if the command accepts one of those, and
- * then refuses this file again. */
+ * then refuses this file again, and if each destination that it names has the file (pg_archive_places.h). */
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 
@@ -37,7 +37,8 @@ struct archive_reader {
         [4096];    /* restore_command, or else pgBackRest's archive-get as archive_command implies, or "" */
     char last[64]; /* the file that was archived last, or "" */
     char refused[64]; /* the file for which archive_command last failed, unless it has succeeded since */
-    bool knows_best;  /* archive_command accepts duplicates, or may have several destinations. */
+    char push[4096];  /* archive_command */
+    bool accepts_duplicates; /* That command is known to succeed for a file that it has archived before. */
 };
 /* Asks our server how to read the archive.  Only the archive thread calls this. */
 bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out);

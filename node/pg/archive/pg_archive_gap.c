@@ -21,7 +21,7 @@ struct gap {
     uint32_t timeline;
     uint64_t from, to; /* the missing range of WAL positions; `to` is exclusive */
     int64_t since;     /* when the gap was found, in Unix time */
-    bool inherited;
+    bool inherited, is_unverified;
 };
 
 /* The gap that could not be stored.  A failover must not wait for a full state_dir, so it is kept here. */
@@ -33,10 +33,11 @@ static bool is_unsaved;
 static void store_gap(struct hand *h, const struct gap *g)
 {
     char text[96], name[64], old[96];
-    bool some = g->to > g->from;
+    bool some = g->to > g->from || g->is_unverified;
     snprintf(name, sizeof name, PG_ARCHIVE_LACKS "%016" PRIX64 "-%016" PRIX64, g->from, g->to);
-    snprintf(text, sizeof text, "%u %016" PRIX64 " %016" PRIX64 " %" PRId64 "%s\n", (unsigned)g->timeline,
-             g->from, g->to, g->since, g->inherited ? " inherited" : "");
+    snprintf(text, sizeof text, "%u %016" PRIX64 " %016" PRIX64 " %" PRId64 "%s%s\n", (unsigned)g->timeline,
+             g->from, g->to, g->since, g->inherited ? " inherited" : "",
+             g->is_unverified ? " unverified" : "");
     pthread_mutex_lock(&unsaved_lock);
     bool same = pg_process_noted(h, "archive_gap", old, sizeof old) ? strcmp(old, text) == 0
                                                                     : errno == ENOENT && !some;
@@ -58,6 +59,7 @@ static bool load_gap(struct hand *h, struct gap *g)
     if (known || !pg_process_noted(h, "archive_gap", text, sizeof text))
         return known || errno == ENOENT || pg_archive_mark_fail("hand.archive_gap");
     g->inherited = strstr(text, " inherited") != NULL;
+    g->is_unverified = strstr(text, " unverified") != NULL;
     errno = EBADMSG;
     return sscanf(text, "%" SCNu32 " %" SCNx64 " %" SCNx64 " %" SCNd64, &g->timeline, &g->from, &g->to,
                   &g->since) == 4 ||
@@ -66,7 +68,8 @@ static bool load_gap(struct hand *h, struct gap *g)
 
 void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap)
 {
-    store_gap(h, &(struct gap){timeline, gap.from, gap.to, (int64_t)time(NULL), gap.inherited});
+    store_gap(
+        h, &(struct gap){timeline, gap.from, gap.to, (int64_t)time(NULL), gap.inherited, gap.is_unverified});
 }
 
 void pg_archive_gap_forget(struct hand *h)
@@ -164,6 +167,39 @@ static struct search look_for(struct hand *h, const struct wal_folder *wal, uint
     return search;
 }
 
+/* Asks a standby for its oldest segment that waits for the archive, and extends the gap to it.  Returns false unless the
+ * server streams our timeline, because only then is its WAL part of our history. */
+static bool ask_waiting(struct hand *h, const struct hand_member *m, struct gap *g)
+{
+    static const char sql[] =
+        "SELECT received_tli, (SELECT min(left(s, 24) COLLATE \"C\") FROM pg_ls_dir('pg_wal/archive_status', true, false) s"
+        " WHERE s ~ '^[0-9A-F]{24}[.]ready$') AS oldest FROM pg_stat_wal_receiver";
+    struct wal_file file;
+    PGresult *r = pg_archive_ask(h, m, sql);
+    bool follows = PQntuples(r) == 1 && pg_conn_number(r, 0, "received_tli") == hand_sample(h).timeline;
+
+    if (follows && wal_file_parse(&file, pg_conn_text(r, 0, "oldest")) && file.place < g->from)
+        *g = (struct gap){file.timeline, file.place, g->to, (int64_t)time(NULL), .inherited = true};
+
+    PQclear(r);
+    return follows;
+}
+
+/* Finds out whether there is a gap at all.  That stays unknown until a server has WAL for it, or all have answered. */
+static void verify_gap(struct hand *h, struct gap *g)
+{
+    bool have_all_answered = true;
+
+    for (unsigned i = 0; i < h->setup.n_members; i++) {
+        const struct hand_member *m = &h->setup.members[i];
+        if (m->id != h->setup.self && m->pg.host[0] && !ask_waiting(h, m, g))
+            have_all_answered = false;
+    }
+
+    if (have_all_answered)
+        g->is_unverified = false;
+}
+
 void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t segment_bytes,
                           const struct hand_member *former)
 {
@@ -176,6 +212,8 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
     if (!load_gap(h, &g))
         return;
     before = g;
+    if (g.is_unverified)
+        verify_gap(h, &g);
     if (g.to > g.from)
         search = look_for(h, wal, segment_bytes, former, &g);
     int64_t age_s = (int64_t)time(NULL) - g.since;
@@ -183,8 +221,9 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
         log_event(LOG_LEVEL_INFO, "archive_gap_closed", "the WAL archive no longer has a gap");
     if (g.to != before.to)
         atomic_store(&h->reload, true); /* A reload wakes the archiver. */
-    bool over = g.to <= g.from || wal_last_backup(wal) >= before.to || age_s >= TOLD_S;
+    bool is_empty = g.to <= g.from;
+    bool over = (is_empty && !g.is_unverified) || wal_last_backup(wal) >= before.to || age_s >= TOLD_S;
     store_gap(h, over ? &(struct gap){0} : &g);
     if (over || age_s * 1000 >= TELL_MS)
-        report_gap(h, over ? NULL : &g, segment_bytes, search);
+        report_gap(h, over || is_empty ? NULL : &g, segment_bytes, search);
 }

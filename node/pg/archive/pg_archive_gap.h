@@ -13,8 +13,8 @@
 struct hand;
 struct hand_member;
 
-/* Saves the gap in state_dir and creates its marker file, or removes both if `gap` is empty.  The worker thread
- * calls this before a promotion.  If a write fails, pg_archive_gap_close() repeats it. */
+/* Saves the gap in state_dir and creates its marker file, or removes both if `gap` is known to be empty.
+ * The worker thread calls this before a promotion.  If a write fails, pg_archive_gap_close() repeats it. */
 void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap);
 /* Forgets the gap on a standby, since its primary keeps track of it.  Only the worker thread calls this. */
 void pg_archive_gap_forget(struct hand *h);

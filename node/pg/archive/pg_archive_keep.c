@@ -2,7 +2,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/archive/pg_archive_gap.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
@@ -11,8 +13,30 @@
 
 enum { LOOK_MS = 5000, ASK_MS = 3000 };
 
-/* What the primary has last said about our WAL as a whole.  The archive thread writes it, and the worker reads it. */
-static _Atomic enum wal_need answered;
+/* Which of our segments must stay.  The archive thread writes this, and the worker reads it. */
+struct keep_verdict {
+    bool is_answered;      /* Without the primary's answer, every segment that waits must stay. */
+    struct wal_gap sought; /* the segments here that the primary is looking for */
+    uint64_t expired;      /* Our server has no other use for the segments before this position. */
+};
+static pthread_mutex_t verdict_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct keep_verdict last_verdict;
+
+static struct keep_verdict get_verdict(void)
+{
+    pthread_mutex_lock(&verdict_lock);
+    struct keep_verdict verdict = last_verdict;
+    pthread_mutex_unlock(&verdict_lock);
+
+    return verdict;
+}
+
+static void set_verdict(struct keep_verdict verdict)
+{
+    pthread_mutex_lock(&verdict_lock);
+    last_verdict = verdict;
+    pthread_mutex_unlock(&verdict_lock);
+}
 
 char *pg_archive_keep_list_primary(struct hand *h, const struct hand_member *primary, bool is_worker)
 {
@@ -35,46 +59,73 @@ char *pg_archive_keep_list_primary(struct hand *h, const struct hand_member *pri
 struct survey {
     struct wal_folder wal;
     const char *listing;
-    uint32_t segment_bytes;
-    bool waits, is_wanted;
+    struct keep_verdict verdict;
+    bool waits;      /* A segment waits for the archive. */
+    bool is_exposed; /* A segment that must stay is not parked. */
 };
 
-/* The primary may never fetch a file that is marked as done, so that one counts only if the gap ends with it. */
+static bool is_waiting(const struct survey *s, const struct wal_file *f)
+{
+    return !f->history && wal_status(&s->wal, f->name) == WAL_STATUS_READY;
+}
+
 static void survey_file(void *arg, const struct wal_file *f)
 {
     struct survey *s = arg;
-    bool waits = !f->history && wal_status(&s->wal, f->name) == WAL_STATUS_READY;
-    enum wal_need need = pg_archive_rule_find_need(f->name, s->listing, s->segment_bytes);
+    struct wal_gap *sought = &s->verdict.sought;
+    bool waits = is_waiting(s, f);
 
     if (waits)
         s->waits = true;
-    if (need == WAL_NEED_NEWEST || (need == WAL_NEED_GAP && waits))
-        s->is_wanted = true;
+    if (pg_archive_rule_find_need(f->name, waits, s->listing) != WAL_NEED_GAP)
+        return;
+
+    sought->from = sought->to == 0 ? f->place : MIN(sought->from, f->place);
+    sought->to = MAX(sought->to, f->place + 1);
+}
+
+static bool survey_files(struct survey *s)
+{
+    return wal_each(&s->wal, survey_file, s) && wal_each_parked(&s->wal, survey_file, s);
 }
 
 bool pg_archive_waits(struct hand *h)
 {
     struct survey s = {.wal = pg_archive_wal_folder(h)};
 
-    wal_each(&s.wal, survey_file, &s);
+    survey_files(&s);
     return s.waits;
 }
 
 void pg_archive_keep_forget(void)
 {
-    answered = WAL_NEED_UNKNOWN;
+    set_verdict((struct keep_verdict){0});
+}
+
+/* Returns the position before which a restartpoint would remove WAL even if a slot needed it, or 0. */
+static uint64_t ask_expired(struct hand *h, uint32_t segment_bytes)
+{
+    static const char sql[] = "SELECT redo_lsn, " PG_ARCHIVE_KEPT_SQL " AS kept FROM pg_control_checkpoint()";
+    PGresult *r = pg_archive_ask(h, NULL, sql);
+    lsn_t redo = pg_conn_lsn(r, 0, "redo_lsn"), end = hand_sample(h).lsn;
+    uint64_t kept = pg_conn_number(r, 0, "kept");
+
+    PQclear(r);
+    return kept > 0 && kept < end ? wal_place(MIN(redo, end - kept), segment_bytes) : 0;
 }
 
 void pg_archive_keep_ask(struct hand *h, uint32_t segment_bytes, bool has_gap)
 {
     static instant asked;
+    struct keep_verdict verdict = get_verdict();
+    bool is_sought = has_gap || verdict.sought.to != 0;
 
-    if ((answered == WAL_NEED_NONE && !has_gap) || hand_ms_since(asked) < LOOK_MS)
+    if ((verdict.is_answered && !is_sought) || hand_ms_since(asked) < LOOK_MS)
         return;
     asked = fence_now();
 
-    if (!has_gap && !pg_archive_waits(h)) {
-        answered = WAL_NEED_NONE;
+    if (!is_sought && !pg_archive_waits(h)) {
+        set_verdict((struct keep_verdict){.is_answered = true});
         return;
     }
 
@@ -83,10 +134,39 @@ void pg_archive_keep_ask(struct hand *h, uint32_t segment_bytes, bool has_gap)
     pthread_mutex_unlock(&h->lock);
 
     char *listing = pg_archive_keep_list_primary(h, primary, false);
-    struct survey s = {.wal = pg_archive_wal_folder(h), .listing = listing, .segment_bytes = segment_bytes};
-    if (listing && wal_each(&s.wal, survey_file, &s))
-        answered = s.is_wanted ? WAL_NEED_GAP : WAL_NEED_NONE;
+    struct survey s = {.wal = pg_archive_wal_folder(h), .listing = listing, .verdict.is_answered = true};
+    if (listing && survey_files(&s))
+        verdict = s.verdict;
     free(listing);
+
+    verdict.expired = ask_expired(h, segment_bytes);
+    set_verdict(verdict);
+}
+
+static bool must_stay(const struct survey *s, const struct wal_file *f)
+{
+    if (!s->verdict.is_answered)
+        return is_waiting(s, f);
+    return !f->history && f->place >= s->verdict.sought.from && f->place < s->verdict.sought.to;
+}
+
+static void park_file(void *arg, const struct wal_file *f)
+{
+    struct survey *s = arg;
+
+    if (!must_stay(s, f))
+        s->waits = s->waits || is_waiting(s, f);
+    else if (f->place >= s->verdict.expired || !wal_set_parked(&s->wal, f->name, true))
+        s->is_exposed = true;
+}
+
+/* The next restartpoint removes the segment. */
+static void release_file(void *arg, const struct wal_file *f)
+{
+    struct survey *s = arg;
+
+    if (s->verdict.is_answered && !must_stay(s, f))
+        wal_set_parked(&s->wal, f->name, false);
 }
 
 void pg_archive_keep_wal(struct hand *h)
@@ -98,9 +178,12 @@ void pg_archive_keep_wal(struct hand *h)
     looked = fence_now();
     pg_archive_gap_forget(h);
 
-    enum wal_need need = answered;
-    bool keeps = need == WAL_NEED_GAP || pg_archive_waits(h);
-    bool limits = keeps && need == WAL_NEED_NONE;
+    struct survey survey = {.wal = pg_archive_wal_folder(h), .verdict = get_verdict()};
+    if (!wal_each_parked(&survey.wal, release_file, &survey) || !wal_each(&survey.wal, park_file, &survey))
+        return;
+
+    bool keeps = survey.is_exposed || survey.waits;
+    bool limits = keeps && !survey.is_exposed;
     if (keeps == h->conf.keeps_wal && limits == h->conf.limits_wal)
         return;
 

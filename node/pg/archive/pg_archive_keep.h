@@ -2,7 +2,10 @@
  *
  * PostgreSQL removes a standby's old WAL whatever its archive status.  A standby with unarchived WAL therefore removes
  * none at all, until the primary has answered that it is not looking for that WAL.  From then on it keeps as much as a
- * slot would, because it may be promoted before the archive works again. */
+ * slot would, because it may be promoted before the archive works again.
+ *
+ * A segment that is still needed when it passes that limit is parked (pg_wal_status.h).  So the standby holds no more than
+ * the limit and the missing WAL itself, however long the primary takes to fetch it. */
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_KEEP_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_KEEP_H
 
@@ -30,7 +33,7 @@ void pg_archive_keep_ask(struct hand *h, uint32_t segment_bytes, bool has_gap);
 
 /* Tells whether a local segment is still waiting to be archived. */
 bool pg_archive_waits(struct hand *h);
-/* Adjusts a standby's wal_keep_size.  Only the worker thread calls this. */
+/* Adjusts a standby's wal_keep_size, and parks or releases segments.  Only the worker thread calls this. */
 void pg_archive_keep_wal(struct hand *h);
 
 #endif

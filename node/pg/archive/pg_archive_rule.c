@@ -14,16 +14,25 @@ static bool parse_gap(const char *names, struct wal_gap *out)
     return at && sscanf(at + strlen(PG_ARCHIVE_LACKS), "%16" SCNx64 "-%16" SCNx64, &out->from, &out->to) == 2;
 }
 
-static bool is_in_answer(const struct wal_file *f, const struct archive_answer *a)
+/* Tells whether the primary's marker among `names` covers a segment.  If it does not know where its gap begins, only
+ * our own status can tell. */
+static bool is_in_gap(const struct wal_file *f, bool is_ready, const char *names)
 {
     struct wal_gap gap;
+
+    if (!parse_gap(names, &gap) || f->place >= gap.to)
+        return false;
+    return gap.from == gap.to ? is_ready : f->place >= gap.from;
+}
+
+static bool is_in_answer(const struct wal_file *f, enum wal_status now, const struct archive_answer *a)
+{
     if (!a || (f->timeline > a->timeline && !BROKEN(ANSWER_TIMELINE)))
         return false;
     if (f->history) /* A list that fills its buffer may have been cut off. */
         return BROKEN(HISTORY) ||
                (!strstr(a->histories, f->name) && strlen(a->histories) < sizeof a->histories - 1);
-    if (parse_gap(a->histories, &gap) && f->place >= gap.from && f->place < gap.to &&
-        !BROKEN(GAP_IS_NOT_DONE))
+    if (is_in_gap(f, now == WAL_STATUS_READY, a->histories) && !BROKEN(GAP_IS_NOT_DONE))
         return false;
     return f->place < a->open + BROKEN(OPEN);
 }
@@ -40,7 +49,7 @@ static bool is_archived(const struct wal_file *f, enum wal_status now, const str
     if (e->former && (f->timeline <= e->former_timeline || BROKEN(FORMER_TIMELINE)) &&
         wal_is_done_in(e->former, f->name))
         return true;
-    return !e->reelected && is_in_answer(f, e->answer);
+    return !e->reelected && is_in_answer(f, now, e->answer);
 }
 
 enum wal_status pg_archive_rule_mark(const struct wal_file *f, enum wal_status now,
@@ -69,6 +78,12 @@ struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uin
     struct wal_gap gap = {.from = answer->open + BROKEN(GAP), .to = first}, older;
     if (!parse_gap(answer->histories, &older) || BROKEN(INHERIT))
         return gap;
+    if (older.from == older.to && first > answer->open)
+        return gap;
+    if (older.from == older.to) {
+        uint64_t to = older.to < first ? older.to : first;
+        return (struct wal_gap){.from = to, .to = to, .is_unverified = true};
+    }
     if (first <= answer->open)
         gap.to = older.to < first ? older.to : first;
     gap.from = older.from;
@@ -76,11 +91,10 @@ struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uin
     return gap;
 }
 
-enum wal_need pg_archive_rule_find_need(const char *name, const char *listing, uint32_t segment_bytes)
+enum wal_need pg_archive_rule_find_need(const char *name, bool is_ready, const char *listing)
 {
     char word[128];
     struct wal_file f;
-    struct wal_gap gap;
     uint64_t since;
 
     if (!listing)
@@ -92,10 +106,8 @@ enum wal_need pg_archive_rule_find_need(const char *name, const char *listing, u
     if (!wal_file_parse(&f, name) || f.history)
         return WAL_NEED_UNKNOWN;
 
-    if (parse_gap(listing, &gap) && f.place >= gap.from && f.place < gap.to) {
-        bool is_newest = wal_number(f.place, segment_bytes) + 1 == wal_number(gap.to, segment_bytes);
-        return is_newest ? WAL_NEED_NEWEST : WAL_NEED_GAP;
-    }
+    if (is_in_gap(&f, is_ready, listing))
+        return WAL_NEED_GAP;
 
     /* A primary removes a segment only after it has been archived. */
     const char *marker = strstr(listing, PG_ARCHIVE_SINCE);

@@ -46,6 +46,8 @@ enum wal_status pg_archive_rule_mark(const struct wal_file *f, enum wal_status n
 struct wal_gap {
     uint64_t from, to;
     bool inherited; /* The former primary lacked this WAL too, and its archiver has gone on without it. */
+    /* Nobody has said how far the WAL before `to` is archived.  The range is empty, and so is that of its marker. */
+    bool is_unverified;
 };
 /* Returns the WAL that neither the archive nor this server has, given the position of our oldest segment. */
 struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uint64_t first);
@@ -53,11 +55,10 @@ struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uin
 /* Whether the archive can still need a standby's copy of a file. */
 enum wal_need {
     WAL_NEED_UNKNOWN,
-    WAL_NEED_NONE,  /* The primary has the file, or has had it since its promotion. */
-    WAL_NEED_GAP,   /* The primary is looking for it. */
-    WAL_NEED_NEWEST /* The same, and it is the last of the gap, which shrinks from there. */
+    WAL_NEED_NONE, /* The primary has the file, or has had it since its promotion. */
+    WAL_NEED_GAP   /* The primary is looking for it. */
 };
 /* `listing` has the names in the primary's pg_wal, each between spaces.  It is NULL if the primary gave no answer. */
-enum wal_need pg_archive_rule_find_need(const char *name, const char *listing, uint32_t segment_bytes);
+enum wal_need pg_archive_rule_find_need(const char *name, bool is_ready, const char *listing);
 
 #endif

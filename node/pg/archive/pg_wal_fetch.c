@@ -60,7 +60,7 @@ static bool fetch_piece(struct fetch *f, const char *name, uint32_t offset, int 
 
 /* Fetches one segment.  It is renamed into place only when it is complete and flushed, or the archiver could
  * archive a partial file. */
-static bool fetch_file(struct fetch *f, const char *name)
+static bool fetch_file(struct fetch *f, const char *source, const char *name)
 {
     char path[FILE_PATH_SIZE], tmp[FILE_PATH_SIZE];
     if (!has_room(f) || !hand_path(path, f->wal->data_dir, "pg_wal/%s", name) ||
@@ -71,7 +71,7 @@ static bool fetch_file(struct fetch *f, const char *name)
     hand_files_as_postgres(f->h, false);
     bool whole = fd >= 0;
     for (uint32_t at = 0; whole && at < f->segment_bytes; at += PIECE_BYTES)
-        whole = goes_on(f) && fetch_piece(f, name, at, fd);
+        whole = goes_on(f) && fetch_piece(f, source, at, fd);
     whole = whole && fsync(fd) == 0;
     if (fd >= 0)
         close(fd);
@@ -90,13 +90,14 @@ static PGresult *list_files(struct fetch *f, const struct wal_range *range)
 {
     static const char format[] =
         "WITH noted AS (SELECT s FROM pg_ls_dir('pg_wal/archive_status', true, false) s)"
-        " SELECT f, f || '.done' IN (SELECT s FROM noted) AS done,"
+        " SELECT f AS source, left(f, 24) AS name, left(f, 24) || '.done' IN (SELECT s FROM noted) AS done,"
         " '" WAL_ARCHIVED_NONE "' IN (SELECT pg_ls_dir('pg_wal', true, false)) AS copied"
-        " FROM (SELECT 1) one LEFT JOIN pg_ls_dir('pg_wal', true, false) f ON f ~ '^[0-9A-F]{24}$'"
-        " AND right(f, 16) COLLATE \"C\" >= '%016" PRIX64 "'"
-        " AND right(f, 16) COLLATE \"C\" < '%016" PRIX64 "'"
+        " FROM (SELECT 1) one LEFT JOIN pg_ls_dir('pg_wal', true, false) f"
+        " ON replace(f, '" WAL_PARKED "', '') ~ '^[0-9A-F]{24}$'"
+        " AND substr(f, 9, 16) COLLATE \"C\" >= '%016" PRIX64 "'"
+        " AND substr(f, 9, 16) COLLATE \"C\" < '%016" PRIX64 "'"
         " WHERE NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '%X/%X'"
-        " ORDER BY right(f, 16) COLLATE \"C\" DESC, f COLLATE \"C\" DESC LIMIT %d";
+        " ORDER BY substr(f, 9, 16) COLLATE \"C\" DESC, f COLLATE \"C\" DESC LIMIT %d";
     char sql[sizeof format + 80];
     uint64_t to = wal_place_of(range->to, range->segment_bytes);
     snprintf(sql, sizeof sql, format, wal_place_of(range->from, range->segment_bytes), to,
@@ -122,7 +123,7 @@ enum gap_cause pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const 
     PGresult *r = f.c ? list_files(&f, range) : NULL;
     int rows = PQresultStatus(r) == PGRES_TUPLES_OK ? PQntuples(r) : 0;
     for (int i = 0; i < rows && good; i++) {
-        if (!wal_file_parse(&file, pg_conn_text(r, i, "f")))
+        if (!wal_file_parse(&file, pg_conn_text(r, i, "name")))
             continue;
         uint64_t number = wal_number(file.place, range->segment_bytes);
         /* At a timeline switch, the same segment exists on both timelines, and a standby may have only part of the
@@ -132,7 +133,7 @@ enum gap_cause pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const 
         bool reliable = archived_it && !pg_conn_bool(r, i, "copied");
         bool wanted = reliable ? !pg_conn_bool(r, i, "done") : !older_timeline;
         if (wanted && !is_here(wal, file.name)) {
-            good = fetch_file(&f, file.name);
+            good = fetch_file(&f, pg_conn_text(r, i, "source"), file.name);
             n += good;
         }
         if (good && number + 1 == whole_from)

@@ -20,6 +20,7 @@
 #include "node/pg/clone/pg_clone_relink.h"
 #include "node/pg/clone/pg_copy.h"
 #include "node/pg/clone/pg_copy_runner.h"
+#include "node/pg/clone/pg_wal_carry.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/datadir/pg_old_data.h"
 
@@ -422,6 +423,8 @@ static enum data_result offer_copy(struct hand *h, struct data_run *run)
         pg_dir_discard(&run->copy);
         return RESULT_FAILED;
     }
+    if (attempt.is_ours && !pg_evidence_find_objection(&run->facts.evidence))
+        pg_wal_carry_move(h, pg_clone_source(h), run->copy.fresh);
     return RESULT_DONE;
 }
 

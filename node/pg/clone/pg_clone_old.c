@@ -107,7 +107,7 @@ static enum wal_fate judge_wal(const void *arg, const char *name, bool is_ready)
 {
     const struct wal_facts *facts = arg;
     const struct pg_control *control = &facts->control;
-    enum wal_need need = pg_archive_rule_find_need(name, facts->listing, control->segment_bytes);
+    enum wal_need need = pg_archive_rule_find_need(name, is_ready, facts->listing);
     struct wal_file file;
 
     if (need == WAL_NEED_NONE || (need == WAL_NEED_UNKNOWN && !is_ready))

@@ -17,6 +17,7 @@
 #include "node/pg/clone/pg_clone.h"
 #include "node/pg/clone/pg_clone_old.h"
 #include "node/pg/clone/pg_clone_check.h"
+#include "node/pg/clone/pg_wal_carry.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/wal/pg_diverged.h"
 #include "node/pg/datadir/pg_host_only.h"
@@ -426,8 +427,10 @@ enum data_result pg_rewind_run(struct hand *h, struct data_run *run)
     pg_local_files_make_plain(h);
     pg_archive_duplicate_save(h);
     hold_wal(h, &examined.control, &examined.fork, &held);
+    pg_wal_carry_hold(h, examined.listing);
     int status = run_rewind(h, from);
     release_wal(h, &held, status == 0);
+    pg_wal_carry_put_back(h);
     if (status == 0)
         return finish_rewind(h, run, from);
     bool untouched = !has_written() && undo_preparations(h, run);

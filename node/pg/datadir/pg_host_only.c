@@ -173,6 +173,8 @@ static void save_wal(struct saving *s, struct saving *returning, const char *fro
     char path[FILE_PATH_SIZE];
     struct dirent **names = NULL;
     const struct wal_folder folder = {.data_dir = from};
+
+    wal_unpark_all(&folder);
     int wal = file_path(path, from, "pg_wal") ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     int n = wal >= 0 ? scandirat(wal, ".", &names, NULL, alphasort) : 0;
 

@@ -137,6 +137,74 @@ bool wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct 
     return dir && closedir(dir) == 0;
 }
 
+bool wal_each_parked(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file),
+                     void *arg)
+{
+    struct wal_file file;
+    DIR *dir = open_folder(w, "pg_wal");
+
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        char *suffix = strchr(d->d_name, '.');
+        if (!suffix || strcmp(suffix, WAL_PARKED) != 0)
+            continue;
+
+        *suffix = '\0';
+        if (wal_file_parse(&file, d->d_name))
+            visit(arg, &file);
+    }
+    return dir && closedir(dir) == 0;
+}
+
+bool wal_set_parked(const struct wal_folder *w, const char *name, bool is_parked)
+{
+    char plain[FILE_PATH_SIZE + 64], parked[sizeof plain + sizeof WAL_PARKED];
+
+    snprintf(plain, sizeof plain, "%s/pg_wal/%s", w->data_dir, name);
+    snprintf(parked, sizeof parked, "%s" WAL_PARKED, plain);
+    return (is_parked ? rename(plain, parked) : rename(parked, plain)) == 0;
+}
+
+static void unpark_file(void *folder, const struct wal_file *file)
+{
+    wal_set_parked(folder, file->name, false);
+}
+
+void wal_unpark_all(const struct wal_folder *w)
+{
+    struct wal_folder folder = *w;
+
+    wal_each_parked(w, unpark_file, &folder);
+}
+
+enum { SURVEY_MAX = 1 << 17 };
+
+/* The segments before number `end` that are in pg_wal, as one bit for each, the newest first. */
+struct survey {
+    uint64_t end;
+    uint32_t segment_bytes;
+    uint8_t present[SURVEY_MAX / 8];
+};
+
+static void survey_file(void *arg, const struct wal_file *f)
+{
+    struct survey *s = arg;
+    uint64_t back = s->end - 1 - wal_number(f->place, s->segment_bytes);
+
+    if (!f->history && back < SURVEY_MAX)
+        s->present[back / 8] |= (uint8_t)(1 << back % 8);
+}
+
+uint64_t wal_find_first(const struct wal_folder *wal, uint64_t end, uint32_t segment_bytes)
+{
+    struct survey s = {.end = wal_number(end, segment_bytes), .segment_bytes = segment_bytes};
+    uint64_t n = 0;
+
+    wal_each(wal, survey_file, &s);
+    while (n < SURVEY_MAX && s.present[n / 8] >> n % 8 & 1)
+        n++;
+    return wal_place_of(s.end - n, segment_bytes);
+}
+
 static bool describes_clone(DIR *dir, const char *history_file)
 {
     char text[1024];

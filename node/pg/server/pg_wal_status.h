@@ -59,6 +59,19 @@ bool wal_status_set(const struct wal_folder *w, const char *name, enum wal_statu
 /* Calls `visit` for each segment and history file in pg_wal.  Returns false if pg_wal cannot be read. */
 bool wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file), void *arg);
 
+/* Returns the position from which we have every segment up to position `end`.  WAL that we keep for a gap may be
+ * older still. */
+uint64_t wal_find_first(const struct wal_folder *wal, uint64_t end, uint32_t segment_bytes);
+
+/* A standby "parks" an old segment under this suffix, where PostgreSQL does not remove it.  Its status file stays. */
+#define WAL_PARKED ".kept"
+bool wal_set_parked(const struct wal_folder *w, const char *name, bool is_parked);
+/* Like wal_each(), for the parked segments, which are passed without the suffix. */
+bool wal_each_parked(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file),
+                     void *arg);
+/* Gives every parked segment its name back. */
+void wal_unpark_all(const struct wal_folder *w);
+
 #define WAL_CLONE_LABEL "pgmesh clone" /* the label of the base backups that become standbys */
 
 /* Returns the segment position at which this server's newest base backup began, from its backup history file,

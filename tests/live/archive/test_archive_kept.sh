@@ -15,26 +15,7 @@ live_cluster --set initdb_options=--wal-segsize=1 --set pg.wal_keep_size=6MB --s
     --set "pg.archive_command=test ! -e $work/down && cp %p $archive/%f.tmp && mv $archive/%f.tmp $archive/%f"
 begin_with_db1 1
 
-write_segments() { # primary, number: both servers then remove what they can
-    local i standby
-    standby=$(other_than "$1")
-    for i in $(seq "$2"); do segment "$1" >/dev/null; done
-    await 30 is_caught_up "$standby" "$(sql "$1" 'SELECT pg_current_wal_lsn()')" >/dev/null &&
-        sql "$1" CHECKPOINT && await 20 has_checkpoint "$1" "$standby" >/dev/null && sql "$standby" CHECKPOINT
-}
-is_caught_up() { [ "$(sql "$1" "SELECT pg_last_wal_replay_lsn() >= '$2'")" = t ]; } # standby, position
-lose() { # primary: sets `backlog`
-    mapfile -t backlog < <(find "$work/$1/data/pg_wal/archive_status" -name '*.ready' -printf '%f\n' | sed 's/.ready$//' | sort)
-    in_net "$1" iptables -A OUTPUT -p tcp --sport 5432 -j DROP
-    sql "$1" 'SET synchronous_commit = local; CREATE TABLE unconfirmed ()'
-    crash "$1"
-    heal "$1"
-    await 30 primary_is "$(other_than "$1")"
-}
-have_backlog() { # directories
-    local file
-    for file in "${backlog[@]}"; do [ -n "$(find "$@" -name "$file")" ] || return 1; done
-}
+lose() { crash_with_backlog "$1"; await 30 primary_is "$(other_than "$1")"; } # primary
 says() { { pgmesh_as wit1 status || :; } | tr -s '\n ' ' ' | grep "$1" >/dev/null; }
 has_saved_wal() { [ -n "$(find "$work/$1/data.saved" -path '*/pg_wal/*')" ]; }
 for name in db1 db2; do as_postgres sh -c 'mkdir -p "$1" && echo audit >"$1/$2.log"' sh "$work/$name/data/log" "$name"; done
@@ -52,10 +33,14 @@ start db1
 must 'db1 is rewound' await 60 eval 'grep -q " rewound " "$work/log/db1.log" && settled 1'
 expect 'the status then says that there is no room' await 40 says 'no room to fetch it'
 must 'more is written' write_segments db2 10
+later=$(segment db2)
+has_removed_later() { write_segments db2 2 && [ ! -e "$work/db1/data/pg_wal/$later" ]; }
+expect 'db1 does not keep all later WAL too' await 40 eval 'sleep 1; has_removed_later'
 expect 'no unarchived segment has left both servers' have_backlog "$work"/db?/data/pg_wal
 before=$(copies db1)
 must 'db1 is re-cloned' logged reinit.txt pgmesh_as db2 reinit db1
 must '... and follows' await 60 copied_since db1 "$before"
+expect '... with the missing WAL parked again' await 30 test -e "$work/db1/data/pg_wal/${backlog[0]}.kept"
 
 mount -o remount,size=900m "$work/db2"
 rm "$work/down"
@@ -63,6 +48,7 @@ expect 'with room, the whole backlog is archived' await 90 have_backlog "$archiv
 expect '... the gap is closed' await 30 not says 'missing in the archive'
 expect '... db1 keeps no more than usual' await 60 not grep -q 'waits for the archive' "$work/db1/data/pgmesh.conf"
 expect '... and no WAL is left beside its data' not has_saved_wal db1
+expect '... or parked' await 30 not compgen -G "$work/db1/data/pg_wal/*.kept"
 
 # ---- the successor has archived the backlog, and has even removed it
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # An archive_command that refuses what it has, as the example of PostgreSQL's manual does. The primary is lost between the copy of a file
-# and the note of it: its successor archives that file once more, and all later WAL waits behind.
+# and the note of it: its successor archives that file once more, and all later WAL waits behind. The command has two destinations.
 # LIMIT: 200
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../archive.sh"
@@ -9,10 +9,9 @@ member db1 database fra
 member db2 database ams
 member wit1 witness lux
 archive=$work/archive
-mkdir -p "$archive"
-chown postgres: "$archive"
+install -d -o postgres "$archive" "$work/second"
 live_cluster --set pg.archive_mode=on \
-    --set "pg.archive_command=test ! -f $archive/%f && cp %p $archive/%f && while test -e $archive/lingers; do sleep 0.1; done"
+    --set "pg.archive_command=test ! -f $archive/%f && cp %p $work/second/%f && cp %p $archive/%f && while test -e $archive/lingers; do sleep 0.1; done"
 begin_with_db1 1
 
 lose_noted() { # name: it has archived $file, and its successor has not heard of that

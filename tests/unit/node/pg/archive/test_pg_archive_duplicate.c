@@ -1,5 +1,5 @@
 /* What a former primary has archived is known after a rewind, which brings another server's notes. */
-// LINK: tests/unit/support/hand_path.c node/fence/fence_page.c node/pg/archive/pg_archive_duplicate.c node/pg/archive/pg_archive_rule.c node/pg/state/pg_restore_filter.c node/pg/server/pg_archive_mark.c node/pg/server/pg_wal_status.c
+// LINK: tests/unit/support/hand_path.c node/fence/fence_page.c node/pg/archive/pg_archive_duplicate.c node/pg/archive/pg_archive_places.c node/pg/archive/pg_archive_rule.c node/pg/state/pg_restore_filter.c node/pg/server/pg_archive_mark.c node/pg/server/pg_wal_status.c
 #define _GNU_SOURCE /* nftw */
 #include "node/pg/archive/pg_archive_duplicate.h"
 

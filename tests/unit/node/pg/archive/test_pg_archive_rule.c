@@ -435,7 +435,7 @@ static const struct need_row {
     {"before the primary's WAL", "0000000100000000000000FF", SINCE, WAL_NEED_UNKNOWN},
     {"before the gap", "0000000100000000000000EF", GAP SINCE, WAL_NEED_UNKNOWN},
     {"the first of the gap", "0000000100000000000000F0", GAP SINCE, WAL_NEED_GAP},
-    {"the last of the gap", "0000000100000000000000FF", GAP SINCE, WAL_NEED_NEWEST},
+    {"the last of the gap", "0000000100000000000000FF", GAP SINCE, WAL_NEED_GAP},
     {"fetched", "0000000100000000000000F0", GAP "0000000100000000000000F0 ", WAL_NEED_NONE},
     {"a history file", "00000002.history", SINCE, WAL_NEED_UNKNOWN},
     {"a backup history file", "000000010000000100000000.00000028.backup", SINCE, WAL_NEED_UNKNOWN},
@@ -444,7 +444,26 @@ static const struct need_row {
 START_TEST(a_copy_is_spare_only_on_the_word_of_the_primary)
 {
     const struct need_row *row = &needs[_i];
-    EXPECT(pg_archive_rule_find_need(row->file, row->listing, 16 << 20) == row->need, row);
+    EXPECT(pg_archive_rule_find_need(row->file, true, row->listing) == row->need, row);
+}
+END_TEST
+
+START_TEST(an_unverified_primary_excuses_no_segment_that_waits)
+{
+    static const struct archive_answer answer = {2, 9, PG_ARCHIVE_LACKS "0000000000000007-0000000000000007"};
+    struct archive_evidence e = {.role = ARCHIVE_AS_STANDBY, .answer = &answer};
+    struct wal_file older, own;
+
+    broken = NO_RULE;
+    ck_assert(wal_file_parse(&older, "000000010000000000000006") &&
+              wal_file_parse(&own, "000000010000000000000007"));
+    ck_assert_int_eq(pg_archive_rule_mark(&older, WAL_STATUS_READY, &e), WAL_STATUS_READY);
+    ck_assert_int_eq(pg_archive_rule_mark(&own, WAL_STATUS_READY, &e), WAL_STATUS_DONE);
+    ck_assert_int_eq(pg_archive_rule_find_need(older.name, true, answer.histories), WAL_NEED_GAP);
+    ck_assert_int_eq(pg_archive_rule_find_need(older.name, false, answer.histories), WAL_NEED_UNKNOWN);
+
+    struct wal_gap next = pg_archive_rule_find_gap(&answer, 8);
+    ck_assert(next.is_unverified && next.from == 7 && next.to == 7);
 }
 END_TEST
 
@@ -458,5 +477,6 @@ int main(void)
     tcase_add_test(histories, a_list_that_was_cut_off_proves_nothing);
     tcase_add_loop_test(histories, a_copy_is_spare_only_on_the_word_of_the_primary, 0, ROWS(needs));
     tcase_add_test(histories, the_segment_in_which_a_timeline_was_left_is_no_backlog);
+    tcase_add_test(histories, an_unverified_primary_excuses_no_segment_that_waits);
     return suite_run(suite);
 }
