@@ -12,6 +12,7 @@ enum { OPTIONS_MAX = 64, OPTION_SIZE = 32, SCRIPT_MAX = 64 * 1024 };
 enum source { GLOBAL, GLOBAL_COMMAND, STANZA, STANZA_COMMAND, ENVIRONMENT, ASSIGNMENT, COMMAND_LINE };
 
 struct options {
+    bool is_restore; /* They are those of restore, and not of archive-push. */
     int n;
     struct option {
         char name[OPTION_SIZE], value[FILE_PATH_SIZE];
@@ -59,7 +60,8 @@ static void put_option(struct options *o, const char *setting, size_t n, enum so
     int at = 0;
     while (at < o->n && strcmp(o->of[at].name, new.name) != 0)
         at++;
-    if (!is_wanted(new.name) || at == OPTIONS_MAX || (at < o->n && o->of[at].source > source))
+    bool is_link = o->is_restore && text_choice("link-all|link-map", new.name) >= 0;
+    if (!(is_wanted(new.name) || is_link) || at == OPTIONS_MAX || (at < o->n && o->of[at].source > source))
         return;
     o->of[at] = new;
     o->n += at == o->n;
@@ -171,8 +173,8 @@ static bool read_script(struct options *o, const char *command, struct pgbackres
     return found;
 }
 
-/* Returns false for a section that does not apply to archive-push of this stanza. */
-static bool rank_section(const char *line, const char *stanza, enum source *source)
+/* Returns false for a section that does not apply to this stanza and command.  `ending` is like ":restore]". */
+static bool rank_section(const char *line, const char *stanza, const char *ending, enum source *source)
 {
     size_t n = strcspn(line + 1, ":]\n");
     bool global = n == 6 && strncmp(line + 1, "global", n) == 0, plain = line[1 + n] == ']';
@@ -181,7 +183,7 @@ static bool rank_section(const char *line, const char *stanza, enum source *sour
     else
         *source = plain ? STANZA : STANZA_COMMAND;
     return (global || (n == strlen(stanza) && strncmp(line + 1, stanza, n) == 0)) &&
-           (plain || strncmp(line + 1 + n, ":archive-push]", 14) == 0);
+           (plain || strncmp(line + 1 + n, ending, strlen(ending)) == 0);
 }
 
 static bool read_config(struct options *o, const char *path, const char *stanza)
@@ -196,7 +198,7 @@ static bool read_config(struct options *o, const char *path, const char *stanza)
     while (text_lines_next(&lines)) {
         const char *line = lines.line + strspn(lines.line, " \t");
         if (*line == '[')
-            applies = rank_section(line, stanza, &source);
+            applies = rank_section(line, stanza, o->is_restore ? ":restore]" : ":archive-push]", &source);
         else if (applies && *line != '#')
             put_option(o, line, (size_t)(lines.line_end - line), source);
     }
@@ -276,6 +278,31 @@ bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char 
     }
     free(o);
     return found;
+}
+
+bool pgbackrest_restores_links(const char *command, const char *const *environment)
+{
+    struct {
+        struct options options;
+        struct pgbackrest tool;
+    } *found = calloc(1, sizeof *found);
+
+    if (found == NULL)
+        return true;
+
+    struct options *o = &found->options;
+    o->is_restore = true;
+    for (; *environment != NULL; environment++)
+        put_variable(o, *environment, ENVIRONMENT);
+    read_command(o, command, &found->tool);
+    snprintf(found->tool.stanza, sizeof found->tool.stanza, "%s", get_option(o, "stanza", ""));
+    read_configs(o, &found->tool);
+
+    /* The command line overrides both options, also with --no-link-all and --reset-link-map. */
+    bool restores = (get_option(o, "link-all", "n")[0] == 'y' && !strstr(command, "-link-all")) ||
+                    (get_option(o, "link-map", NULL) && !strstr(command, "-link-map"));
+    free(found);
+    return restores && strstr(command, "pgbackrest");
 }
 
 void pgbackrest_put_word(struct text *t, const char *word)

@@ -29,6 +29,8 @@ struct pgbackrest {
 /* `environment` is a list of NAME=VALUE that ends with NULL.  Returns false if the command does not run archive-push, or if only
  * the shell can tell with which options.  A script that the command begins with is searched too. */
 bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char *const *environment);
+/* Tells whether a restore command runs pgBackRest, and its files or variables have it write to the targets of links. */
+bool pgbackrest_restores_links(const char *command, const char *const *environment);
 /* Builds the beginning of a shell command that runs pgBackRest with the same repositories and stanza.  Returns false
  * if those are unknown, or if it does not fit. */
 bool pgbackrest_put_command(struct text *t, const struct pgbackrest *tool);

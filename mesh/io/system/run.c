@@ -68,16 +68,15 @@ static void exec_child(const struct run *r, const char *const *argv, const struc
         _exit(126);
     if (grouped)
         setpgid(0, 0);
-    run_become(r->user, r->mask, 0);
     int errors = p->errors[1] >= 0 ? p->errors[1] : p->out[1];
+    if (r->confine && !r->confine(r->confine_arg)) {
+        dprintf(errors, "could not confine \"%s\": %s\n", r->program, strerror(errno));
+        _exit(126);
+    }
+    run_become(r->user, r->mask, 0);
     if (dup2(p->in[0], STDIN_FILENO) < 0 || (p->out[1] >= 0 && dup2(p->out[1], STDOUT_FILENO) < 0) ||
         (errors >= 0 && dup2(errors, STDERR_FILENO) < 0) || (r->folder && chdir(r->folder) < 0))
         _exit(126);
-    if (r->ruleset_fd > 0 && (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ||
-                              syscall(SYS_landlock_restrict_self, r->ruleset_fd, 0) < 0)) {
-        dprintf(STDERR_FILENO, "could not apply the Landlock rules: %s\n", strerror(errno));
-        _exit(126);
-    }
     close_range(3, ~0U, 0);
     execvpe(r->program, (char *const *)argv, r->env ? (char *const *)r->env : environ);
     dprintf(STDERR_FILENO, "could not execute \"%s\": %s\n", r->program, strerror(errno));

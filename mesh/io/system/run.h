@@ -40,9 +40,11 @@ struct run {
     const struct run_user *user; /* NULL: as we are */
     mode_t mask;                 /* its umask; 0: ours */
     int fence_fd;                /* cgroup.procs of the control group that it begins in; 0: none */
-    int ruleset_fd;              /* the Landlock ruleset that restricts it; 0: none */
-    int look_ms;                 /* how often `stop` is asked, if once a second is not enough */
-    uint32_t timeout_ms;         /* 0: none */
+    bool (*confine)(
+        const void *arg); /* called in the child while it has our privileges; sets errno if it fails */
+    const void *confine_arg;
+    int look_ms;         /* how often `stop` is asked, if once a second is not enough */
+    uint32_t timeout_ms; /* 0: none */
     /* Called with `arg`: `stop` when `wake_fd` can be read, and once a second (true: kill it); `heard` with each piece of
      * output.  Either may be NULL. */
     int wake_fd;

@@ -19,7 +19,7 @@ enum {
     COUNT_PRIMARY_MS = 1800000,
     DEFAULT_TABLESPACE = 1663,
     IDLE_BYTES = 1 << 20,
-    SPARE_BYTES = 64 << 20,
+    SPARE_BYTES = 64 << 20, /* for the WAL that the base backup includes */
     NEAR_BYTES = 64 << 20
 };
 
@@ -280,6 +280,26 @@ static struct disk *disk_of(struct disk *disks, int *n, const char *folder)
     return &disks[(*n)++];
 }
 
+/* Returns false with errno if the disk cannot be measured now.  One that never reports its space must not prevent the
+ * clone forever. */
+static bool add_need(struct disk *disks, int *n, const char *folder, uint64_t bytes)
+{
+    struct disk *d = disk_of(disks, n, folder);
+
+    if (d) {
+        d->needed += bytes;
+        return true;
+    }
+    if (errno != ENOSYS)
+        return false;
+
+    log_event(
+        LOG_LEVEL_WARNING, "clone_size_unknown",
+        "cannot check that the clone fits in \"%s\", because that file system does not report its free space",
+        folder);
+    return true;
+}
+
 static void put_size(char out[static 24], uint64_t bytes)
 {
     bool large = bytes >> 30 >= 10;
@@ -296,17 +316,16 @@ bool pg_clone_check_fits(const struct pg_source *s, const struct pg_dir_copy *to
 
     struct disk disks[PG_DIR_SPACES + 2];
     int n = 0;
-    struct disk *d = disk_of(disks, &n, to->fresh);
-    if (d)
-        d->needed += s->bytes;
-    d = disk_of(disks, &n, to->wal[0] ? to->wal : to->fresh);
-    if (d)
-        d->needed += SPARE_BYTES; /* for the WAL that the base backup includes */
-    for (int i = 0; i < s->n_spaces; i++) {
-        d = disk_of(disks, &n, to->spaces[i]);
-        if (d)
-            d->needed += s->space_bytes[i];
+    bool is_measured = add_need(disks, &n, to->fresh, s->bytes) &&
+                       add_need(disks, &n, to->wal[0] ? to->wal : to->fresh, SPARE_BYTES);
+    for (int i = 0; is_measured && i < s->n_spaces; i++)
+        is_measured = add_need(disks, &n, to->spaces[i], s->space_bytes[i]);
+    if (!is_measured) {
+        snprintf(why, why_size, "could not determine the free space for the clone of \"%s\": %s", to->root,
+                 strerror(errno));
+        return false;
     }
+
     for (int i = 0; i < n; i++)
         if (disks[i].needed > disks[i].free) {
             char needed[24], left[24];

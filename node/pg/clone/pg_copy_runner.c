@@ -9,9 +9,11 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/clone/pg_wall.h"
+#include "node/pg/clone/pg_wall_mounts.h"
 #include "node/pg/datadir/pg_remove.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
@@ -22,7 +24,7 @@ enum { ASK_MS = 5000, KILL_WAIT_MS = 5000, SPACE_NAME_SIZE = 64 };
 #define RESERVE_MAX (UINT64_C(8) << 30)
 
 /* These have a process outside the wall do the work. */
-#define DELEGATING  PG_COPY_PRIVILEGED "|ssh|--remote-ssh-command|docker|kubectl|systemd-run"
+#define DELEGATING  "ssh|--remote-ssh-command|docker|podman|kubectl|systemd-run"
 
 #define SEE_MANUAL  "See docs/runbooks/restore.md#protection-of-the-live-data."
 
@@ -34,6 +36,8 @@ struct attempt {
     const char *command;
     struct pg_used *used;
     enum pg_wall_strength strength;
+    struct pg_wall_mounts *mounts; /* The wall consists of these, or else of Landlock rules. */
+    int ruleset;
     char unmoved[SPACE_NAME_SIZE]; /* a live tablespace that the command does not move, or "" */
     uint64_t oid_sum;              /* of the live tablespaces, before the wall was built */
 };
@@ -148,6 +152,8 @@ static bool is_used(const struct attempt *a, const char *path)
     return stat(path, &st) == 0 && pg_used_classify(a->used, st.st_dev, st.st_ino) == PG_USE_WHOLE;
 }
 
+/* Tells whether a live tablespace or WAL directory has this location.  After a clone, it is in a subdirectory. */
+// NOLINTNEXTLINE(misc-no-recursion)
 static bool is_live_location(const struct attempt *a, const char *directory)
 {
     char path[PATH_MAX + NAME_MAX + 1];
@@ -156,7 +162,10 @@ static bool is_live_location(const struct attempt *a, const char *directory)
 
     for (struct dirent *entry; dir && !is_live && (entry = readdir(dir));) {
         snprintf(path, sizeof path, "%s/%s", directory, entry->d_name);
-        is_live = strncmp(entry->d_name, "PG_", 3) == 0 && is_used(a, path);
+        if (pg_remove_is_own_name(path))
+            is_live = is_used(a, path) || is_live_location(a, path);
+        else
+            is_live = strncmp(entry->d_name, "PG_", 3) == 0 && is_used(a, path);
     }
 
     file_close_directory(dir);
@@ -172,11 +181,25 @@ static bool is_live_path(const struct attempt *a, const char *word)
         return false;
 
     snprintf(path, sizeof path, "%s", word);
-    for (; path[0] && !pg_remove_is_own_name(path); *strrchr(path, '/') = '\0')
+    for (; path[0]; *strrchr(path, '/') = '\0') {
         if (is_used(a, path))
             return true;
+        if (pg_remove_is_own_name(path))
+            break;
+    }
 
     return is_live_location(a, word);
+}
+
+/* --tablespace-map-all appends each tablespace's name, which can lead to where an earlier restore has put it. */
+static bool is_mapped_to_live(const struct attempt *a, const char *name)
+{
+    char moved[FILE_PATH_SIZE], directory[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
+
+    for (const char *at = a->command; pg_tool_command_read_mapping(&at, moved, directory);)
+        if (moved[0] == '\0' && file_path(path, directory, name) && is_live_path(a, path))
+            return true;
+    return false;
 }
 
 static void find_unmoved_tablespace(struct attempt *a)
@@ -188,9 +211,22 @@ static void find_unmoved_tablespace(struct attempt *a)
             continue;
 
         name_tablespace(a->h, links.oid, name);
-        if (!pg_tool_command_moves(a->command, links.oid, name))
+        if (!pg_tool_command_moves(a->command, links.oid, name) || is_mapped_to_live(a, name))
             memcpy(a->unmoved, name, sizeof name);
     }
+}
+
+/* A backup of a server whose pg_wal is a link may contain that link, and the command could write through it. */
+static bool endangers_wal(const struct attempt *a)
+{
+    char wal[PATH_MAX], target;
+
+    snprintf(wal, sizeof wal, "%s/pg_wal", a->copy->root);
+    if (readlink(wal, &target, 1) < 0 || !is_used(a, wal))
+        return false;
+
+    return !pg_tool_command_spares_wal(a->command) ||
+           pgbackrest_restores_links(a->command, (const char *const *)environ);
 }
 
 /* Refuses a command that could reach a live directory, unless the wall will stop it. */
@@ -200,7 +236,6 @@ static bool check_command(struct attempt *a)
     char word[FILE_PATH_SIZE];
     bool delegates = pg_tool_command_has(a->command, DELEGATING);
 
-    find_unmoved_tablespace(a);
     if (a->strength == PG_WALL_COMPLETE && !delegates)
         return true;
 
@@ -215,15 +250,22 @@ static bool check_command(struct attempt *a)
                          word);
             problem_hint(why, "Name only the backup and new directories. " SEE_MANUAL);
         }
+    if (!why->fact[0] && endangers_wal(a)) {
+        problem_fact(why, "the command was not run, because it could follow the link pg_wal to the live WAL");
+        problem_hint(
+            why,
+            "Remove the restored link before you write to pg_wal, or give pgBackRest --no-link-all and "
+            "--reset-link-map. For a script, see docs/runbooks/restore.md#without-the-kernels-protection.");
+    }
     if (!why->fact[0])
         return true;
 
     a->runner->verdict = PG_COPY_DENIED;
     if (delegates)
-        return problem_detail(why,
-                              "The kernel cannot restrict what is written through ssh, sudo or a container.");
+        return problem_detail(why, "The kernel cannot restrict what is written through ssh or a container.");
     return problem_detail(
-        why, "Protection by the kernel requires Landlock as of Linux 6.2, and a service that may use it.");
+        why,
+        "Protection by the kernel requires root, or Landlock as of Linux 6.2 and a service that may use it.");
 }
 
 /* Behind the wall, the tool could not create these directories next to a live one.  It reports any that are missing. */
@@ -254,6 +296,10 @@ static void explain_denial(struct attempt *a, const struct pg_run *run)
     struct problem *why = &a->runner->why;
     const char *line = strstr(run->output, "Permission denied");
 
+    if (!line && a->mounts)
+        line = strstr(run->output, "Read-only file system");
+    if (!line && a->mounts)
+        line = strstr(run->output, "Device or resource busy");
     if (!line)
         line = strstr(run->output, "Unable to create write check file"); /* Barman omits the cause. */
     if (!line)
@@ -273,7 +319,10 @@ static void explain_denial(struct attempt *a, const struct pg_run *run)
         problem_fact(why, "the command failed: %.*s", length, line);
         problem_hint(
             why,
-            "It cannot change the live data, create files next to them, or use sudo in a script. " SEE_MANUAL);
+            a->mounts
+                ? "It cannot change the live data. " SEE_MANUAL
+                : "It cannot change the live data. Unless root runs the restore on this host, it also cannot use sudo, "
+                  "or create files next to those data: create them beforehand. " SEE_MANUAL);
     }
 }
 
@@ -305,34 +354,44 @@ uint64_t pg_copy_measure_room(const struct pg_copy_runner *runner, const char *d
     return read_free_bytes(directory, &bytes) ? bytes - choose_reserve(runner, bytes) : 0;
 }
 
+static bool fail_measure(struct pg_copy_runner *runner, const char *path)
+{
+    runner->verdict = PG_COPY_STOPPED;
+    return problem_fact(&runner->why, "could not determine the free space in \"%s\": %s", path,
+                        strerror(errno));
+}
+
 /* A disk's reserve is fixed when it is first seen, or it would shrink with every program. */
-static void reserve_disk(struct pg_copy_runner *runner, const char *path)
+static bool reserve_disk(struct pg_copy_runner *runner, const char *path)
 {
     struct stat st;
     uint64_t bytes;
 
-    if (runner->n_disks == PG_COPY_DISKS || stat(path, &st) < 0 || !read_free_bytes(path, &bytes))
-        return;
+    if (stat(path, &st) < 0 || !read_free_bytes(path, &bytes))
+        return errno == ENOENT || fail_measure(runner, path);
     for (int i = 0; i < runner->n_disks; i++)
         if (runner->disks[i].device == st.st_dev)
-            return;
+            return true;
+    if (runner->n_disks == PG_COPY_DISKS) /* Such a server could not be cloned either. */
+        return true;
 
     struct pg_copy_disk *disk = &runner->disks[runner->n_disks++];
     snprintf(disk->path, sizeof disk->path, "%.*s", PG_DIR_PATH - 1, path);
     disk->device = st.st_dev;
     disk->reserve = choose_reserve(runner, bytes);
+    return true;
 }
 
-static void reserve_disks(const struct attempt *a)
+static bool reserve_disks(const struct attempt *a)
 {
     char wal[PATH_MAX];
 
     snprintf(wal, sizeof wal, "%s/pg_wal", a->copy->root);
-    reserve_disk(a->runner, a->copy->root);
-    reserve_disk(a->runner, wal);
-    reserve_disk(a->runner, a->h->config->state_dir);
+    bool ok = reserve_disk(a->runner, a->copy->root) && reserve_disk(a->runner, wal) &&
+              reserve_disk(a->runner, a->h->config->state_dir);
     for (struct links links = {.data_dir = a->copy->root}; read_link(&links);)
-        reserve_disk(a->runner, links.path);
+        ok = ok && reserve_disk(a->runner, links.path);
+    return ok;
 }
 
 static bool must_stop(void *arg)
@@ -366,15 +425,15 @@ static bool must_stop(void *arg)
 
 /* ---- running ---- */
 
-static bool allow_own_directories(const struct attempt *a, int ruleset)
+static bool allow_own_directories(const struct attempt *a, const char *const *own)
 {
     const struct pg_dir_copy *copy = a->copy;
     char wal[PATH_MAX];
-    bool ok = pg_wall_allow(ruleset, a->strength, a->runner->scratch ? a->runner->scratch : copy->fresh) &&
-              pg_wall_allow(ruleset, a->strength, copy->wal);
+    int ruleset = a->ruleset;
+    bool ok = true;
 
-    for (int i = 0; i < copy->n_spaces; i++)
-        ok = ok && pg_wall_allow(ruleset, a->strength, copy->spaces[i]);
+    for (; *own; own++)
+        ok = ok && pg_wall_allow(ruleset, a->strength, *own);
     if (!a->runner->owns_links)
         return ok;
 
@@ -403,39 +462,62 @@ static struct pg_used *find_protected(const struct config *config)
     return used ? pg_used_add(used, config->state_dir) : NULL;
 }
 
-/* Sets *ruleset, unless the program has to run without a wall.  Returns false if it must not run. */
-static bool prepare_wall(struct attempt *a, int *ruleset)
+/* Builds the best wall that this process can have, if any.  Returns false if the program must not run. */
+static bool prepare_wall(struct attempt *a)
 {
+    const char *own[PG_DIR_SPACES + 3] = {a->runner->scratch ? a->runner->scratch : a->copy->fresh,
+                                          a->copy->wal};
+
+    for (int i = 0; i < a->copy->n_spaces; i++)
+        own[i + 2] = a->copy->spaces[i];
+
     a->oid_sum = sum_oids(a->copy->root);
     a->used = find_protected(a->h->config);
     if (!a->used)
         return fail_wall(a);
 
-    bool is_privileged =
-        a->runner->needs_privileges || (a->command && pg_tool_command_has(a->command, PG_COPY_PRIVILEGED));
-    a->strength = is_privileged ? PG_WALL_NONE : pg_wall_probe();
+    /* A script can hide its use of ssh from check_command(). */
+    if (a->command)
+        find_unmoved_tablespace(a);
+    bool denies_ssh = a->unmoved[0] != '\0';
+
+    /* Our own programs create nothing next to the live files, so Landlock does not hinder them. */
+    a->mounts = a->command ? pg_wall_mounts_plan(a->used, own, denies_ssh) : NULL;
+    a->strength = a->mounts ? PG_WALL_COMPLETE : pg_wall_probe();
     if (a->command && !check_command(a))
         return false;
-    if (a->strength == PG_WALL_NONE)
+    if (a->mounts || a->strength == PG_WALL_NONE)
         return true;
 
     if (a->command)
         create_mapped_directories(a);
+    a->ruleset = pg_wall_build(a->strength, a->used, denies_ssh);
+    return (a->ruleset >= 0 && allow_own_directories(a, own)) || fail_wall(a);
+}
 
-    /* A script can hide its use of ssh from check_command(). */
-    *ruleset = pg_wall_build(a->strength, a->used, a->unmoved[0] != '\0');
-    return (*ruleset >= 0 && allow_own_directories(a, *ruleset)) || fail_wall(a);
+static bool enter_wall(const void *arg)
+{
+    const struct attempt *a = arg;
+
+    if (a->mounts)
+        return pg_wall_mounts_enter(a->mounts);
+    return a->strength == PG_WALL_NONE || pg_wall_enter(&a->ruleset);
 }
 
 static int run_watched(struct attempt *a, struct pg_run *run)
 {
     if (is_beside_server(a->h)) {
-        reserve_disks(a);
+        if (!reserve_disks(a))
+            return -1;
         run->must_stop = must_stop;
         run->must_stop_arg = a;
     }
 
+    run->confine = enter_wall;
+    run->confine_arg = a;
     int status = pg_run(a->h, run);
+    run->confine = NULL;
+    run->confine_arg = NULL;
     run->must_stop = NULL;
     run->must_stop_arg = NULL;
 
@@ -454,18 +536,14 @@ static int run_watched(struct attempt *a, struct pg_run *run)
 int pg_copy_run(struct hand *h, struct pg_copy_runner *runner, const struct pg_dir_copy *copy,
                 struct pg_run *run, const char *command)
 {
-    struct attempt a = {.h = h, .runner = runner, .copy = copy, .command = command};
-    int ruleset = -1, status = -1;
+    struct attempt a = {.h = h, .runner = runner, .copy = copy, .command = command, .ruleset = -1};
 
     runner->verdict = PG_COPY_UNHINDERED;
     runner->why = (struct problem){0};
 
-    if (prepare_wall(&a, &ruleset)) {
-        run->ruleset_fd = MAX(ruleset, 0);
-        status = run_watched(&a, run);
-        run->ruleset_fd = 0;
-    }
-    file_close(ruleset);
+    int status = prepare_wall(&a) ? run_watched(&a, run) : -1;
+    file_close(a.ruleset);
+    pg_wall_mounts_free(a.mounts);
     pg_used_free(a.used);
 
     if (runner->verdict != PG_COPY_UNHINDERED)

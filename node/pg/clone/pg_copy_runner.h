@@ -1,27 +1,24 @@
 /* pg_copy_runner.h: runs the programs that make a copy from a backup, so that they cannot harm this host's server.
  *
- * The kernel denies them writes to its data, WAL and tablespaces, to each DATA.old and to state_dir (pg_wall.h).  Where
- * it cannot, a user's command is refused if it could reach them.  Beside a running server, the programs are also killed
- * before they fill one of its disks. */
+ * The kernel denies them writes to its data, WAL and tablespaces, to each DATA.old and to state_dir (pg_wall.h,
+ * pg_wall_mounts.h).  Where it cannot, a user's command is refused if it could reach them.  Beside a running server,
+ * the programs are also killed before they fill one of its disks. */
 #ifndef PGMESH_NODE_PG_CLONE_PG_COPY_RUNNER_H
 #define PGMESH_NODE_PG_CLONE_PG_COPY_RUNNER_H
 
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_run.h"
 
-enum { PG_COPY_DISKS = 16 };
+enum { PG_COPY_DISKS = PG_DIR_SPACES + 3 };
 
-/* These programs gain privileges, which is impossible behind the wall. */
-#define PG_COPY_PRIVILEGED "sudo|doas|podman"
 #define PG_COPY_MOVE_HINT \
     "Restore each tablespace into a new directory, with pgBackRest's --tablespace-map-all or Barman's " \
     "--tablespace. See docs/runbooks/restore.md#tablespaces."
 
-/* One copy uses the same runner throughout.  It starts as all zeros, apart from the first three fields. */
+/* One copy uses the same runner throughout.  It starts as all zeros, apart from the first two fields. */
 struct pg_copy_runner {
-    const char *scratch;   /* for a test restore, the directory that holds the copy; otherwise NULL */
-    bool owns_links;       /* No server runs, and the copy's links are known to lead to its own files. */
-    bool needs_privileges; /* restore_command runs one of PG_COPY_PRIVILEGED. */
+    const char *scratch; /* for a test restore, the directory that holds the copy; otherwise NULL */
+    bool owns_links;     /* No server runs, and the copy's links are known to lead to its own files. */
     int n_disks;
     struct pg_copy_disk {
         char path[PG_DIR_PATH];

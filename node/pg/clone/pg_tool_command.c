@@ -60,3 +60,25 @@ bool pg_tool_command_moves(const char *command, const char *oid, const char *nam
 
     return strstr(command, "PGMESH_COPY_SPACES") || (oid[0] && has_number(command, oid));
 }
+
+bool pg_tool_command_spares_wal(const char *command)
+{
+    char word[FILE_PATH_SIZE];
+    bool removes = false;
+
+    /* The first path through pg_wal must be that of the link's removal. */
+    for (const char *at = command; pg_tool_command_read_word(&at, word);) {
+        bool is_link = strcmp(basename(word), "pg_wal") == 0;
+
+        if (strstr(word, "pg_wal/") || (is_link && (removes || strchr(word, '/'))))
+            return is_link && removes;
+        if (word[0] != '-')
+            removes = text_choice("rm|unlink", basename(word)) >= 0;
+    }
+
+    /* These tools restore a directory, or the bare link.  The author of a script has to vouch for it. */
+    return pg_tool_command_has(command,
+                               "pgbackrest|barman|barman-cloud-restore|wal-g|pg_probackup|pg_basebackup|"
+                               "pg_combinebackup|tar|cp|rsync") ||
+           strstr(command, "PGMESH_COPY_WAL");
+}

@@ -15,5 +15,7 @@ bool pg_tool_command_read_mapping(const char **at, char name[static FILE_PATH_SI
 bool pg_tool_command_has(const char *command, const char *words);
 /* Tells whether the command takes care of a tablespace.  With "" for both, it must take care of any tablespace. */
 bool pg_tool_command_moves(const char *command, const char *oid, const char *name);
+/* Tells whether the command is known to write nothing through a link pg_wal that it restores. */
+bool pg_tool_command_spares_wal(const char *command);
 
 #endif

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <linux/landlock.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
@@ -153,6 +154,15 @@ int pg_wall_build(enum pg_wall_strength strength, const struct pg_used *used, bo
 
     file_close(ruleset);
     return -1;
+}
+
+bool pg_wall_enter(const void *ruleset)
+{
+    int fd = *(const int *)ruleset;
+
+    if (syscall(SYS_landlock_restrict_self, fd, 0) == 0)
+        return true;
+    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall(SYS_landlock_restrict_self, fd, 0) == 0;
 }
 
 bool pg_wall_allow(int ruleset, enum pg_wall_strength strength, const char *directory)

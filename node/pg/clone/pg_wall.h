@@ -22,5 +22,7 @@ enum pg_wall_strength pg_wall_probe(void);
 int pg_wall_build(enum pg_wall_strength strength, const struct pg_used *used, bool denies_ssh);
 /* Allows writes below a directory, even within `used`.  A missing directory and a link are skipped. */
 bool pg_wall_allow(int ruleset, enum pg_wall_strength strength, const char *directory);
+/* Restricts the calling process, for struct run.  Afterwards, sudo works only if the caller was root. */
+bool pg_wall_enter(const void *ruleset);
 
 #endif

@@ -174,6 +174,19 @@ static char *write_test_order(const struct backup_order *o)
     return text;
 }
 
+/* A retry can begin a minute later, long before anybody has read why the command failed. */
+static void keep_failed_log(const struct pg_backup_runner *r, const struct hand *h)
+{
+    char log[FILE_PATH_SIZE], kept[FILE_PATH_SIZE], status;
+    int fd = open_state_file(r, h, "status", O_RDONLY);
+    bool has_failed = fd >= 0 && read(fd, &status, 1) == 1 && status != '0';
+
+    close(fd);
+    if (has_failed && hand_path(log, h->config->state_dir, "%s.log", file_names[r->kind]) &&
+        hand_path(kept, h->config->state_dir, "%s.failed.log", file_names[r->kind]))
+        rename(log, kept);
+}
+
 static bool start_command(struct pg_backup_runner *r, const struct hand *h, const struct backup_order *order)
 {
     static struct command_environment environment;
@@ -183,6 +196,7 @@ static bool start_command(struct pg_backup_runner *r, const struct hand *h, cons
     const char *const test_argv[] = {
         "sh", "-c", WRAPPER, "pgmesh-restore-test", self, "--config", r->config, "--upgrade", test, NULL};
     reexec_find_sibling(self, "pgmesh-node");
+    keep_failed_log(r, h);
     int log = open_state_file(r, h, "log", O_WRONLY | O_CREAT | O_EXCL);
     int status = log < 0 ? -1 : open_state_file(r, h, "status", O_WRONLY | O_CREAT | O_EXCL);
     make_environment(&environment, h, order ? order->schedule->name : "");

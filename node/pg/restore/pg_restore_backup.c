@@ -423,7 +423,7 @@ static bool make_room(struct pg_restore_job *r, dir_id id)
 
 bool pg_restore_backup_fetch(struct pg_restore_job *r)
 {
-    r->runner.owns_links = r->runner.needs_privileges = false;
+    r->runner.owns_links = false;
     if (!fetch_backup(r) || !check_backup(r) || !prepare_replay(r))
         return false;
 

@@ -69,7 +69,6 @@ bool pg_restore_beside_start(struct pg_restore_job *r, json_t *found, struct pro
     char log[PG_DIR_PATH + 32];
     if (rename(fresh, path) < 0)
         return problem_fact(err, "could not rename \"%s\": %s", fresh, strerror(errno));
-    r->runner.needs_privileges = false;
     memcpy(fresh, path, sizeof path);
     json_object_set_new(found, "kept", json_string(path));
     json_object_set_new(found, "role", json_string(r->h->config->user));

@@ -20,6 +20,7 @@
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/restore/pg_restore.h"
+#include "node/pg/wal/pg_wal_reader.h"
 
 enum { ASK_MS = 5000, MEASURE_MS = 120000, KILL_WAIT_MS = 5000, CLOCK_SLACK_S = 2 };
 /* Barman moves streamed WAL into its archive once a minute. */
@@ -31,6 +32,7 @@ struct restore_test {
     struct pg_control present, backup;
     char dir[FILE_PATH_SIZE + 32], mark[FILE_PATH_SIZE], command[PG_RESTORE_COMMAND_SIZE];
     const json_t *order;
+    lsn_t recent; /* the position that the replay must reach */
 };
 
 static bool find_paths(struct restore_test *t, struct problem *err)
@@ -200,7 +202,8 @@ static bool await_archive(struct restore_test *t, lsn_t segment, bool is_replaye
                         "Check that archiving works, and that restore_command reads from the same archive.");
 }
 
-/* The target is the start of the primary's last complete segment, or the end of the backup if that is later. */
+/* The replay must reach the start of the primary's last complete segment.  PostgreSQL refuses a target within the backup,
+ * and --test-from may have restored an older backup than the schedule's, so in doubt the whole archive is replayed. */
 static bool choose_target(struct restore_test *t, struct problem *err)
 {
     lsn_t backup_end = (lsn_t)json_number(t->order, "lsn", 0);
@@ -209,13 +212,17 @@ static bool choose_target(struct restore_test *t, struct problem *err)
     if (open == 0)
         return problem_fact(err, "could not ask the primary for its WAL position");
 
-    lsn_t target = open - t->present.segment_bytes;
-    t->job.by_position = true;
-    snprintf(t->job.to, sizeof t->job.to, target > backup_end ? "%X/%X" : PG_RESTORE_IMMEDIATE,
-             LSN_ARGS(target));
-    printf("recovery target: %s\n", t->job.to);
+    t->recent = open - t->present.segment_bytes;
+    bool is_replayed = t->recent > t->backup.redo;
 
-    return open <= backup_end || await_archive(t, target, target > backup_end, err);
+    t->job.by_position = true;
+    if (!is_replayed)
+        snprintf(t->job.to, sizeof t->job.to, PG_RESTORE_IMMEDIATE);
+    else if (t->recent > backup_end)
+        snprintf(t->job.to, sizeof t->job.to, "%X/%X", LSN_ARGS(t->recent));
+    printf("recovery target: %s\n", t->job.to[0] ? t->job.to : "latest");
+
+    return (!is_replayed && open <= backup_end) || await_archive(t, t->recent, is_replayed, err);
 }
 
 static bool replay_archive(struct restore_test *t, struct problem *err)
@@ -229,7 +236,16 @@ static bool replay_archive(struct restore_test *t, struct problem *err)
     if (pg_restore_run(&t->job, &run) != 0)
         return problem_fact(err, "%s", pg_run_first_error(&run));
 
-    return pg_restore_backup_replay(&t->job, &made) || pg_restore_backup_explain(&t->job, err);
+    if (!pg_restore_backup_replay(&t->job, &made))
+        return pg_restore_backup_explain(&t->job, err);
+
+    lsn_t end = wal_reader_find_fork(t->job.copy.fresh, made.timeline);
+    if (end > t->recent)
+        return true;
+    problem_fact(err, "the replay ended at %X/%X, before the primary's last complete WAL segment at %X/%X",
+                 LSN_ARGS(end), LSN_ARGS(t->recent));
+    return problem_hint(
+        err, "Check that the command restores the newest backup, and that the archive has no gap.");
 }
 
 static bool verify_pages(struct restore_test *t, struct problem *err)

@@ -9,7 +9,6 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
-#include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
@@ -36,10 +35,7 @@ static bool ask_setting(struct hand *h, const char *folder, const char *conf, co
 
 static bool ask_restore_command(struct pg_restore_job *r, const char *conf, struct pg_run *run)
 {
-    bool is_set = ask_setting(r->h, r->copy.fresh, conf, "restore_command", run);
-
-    r->runner.needs_privileges = is_set && pg_tool_command_has(run->output, PG_COPY_PRIVILEGED);
-    return is_set;
+    return ask_setting(r->h, r->copy.fresh, conf, "restore_command", run);
 }
 
 /* Fetches the file `name` from the archive, as FETCHED in the copy. */

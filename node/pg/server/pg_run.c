@@ -144,7 +144,8 @@ int pg_run(struct hand *h, struct pg_run *r)
                                 .user = &user,
                                 .mask = 077,
                                 .fence_fd = fence_fd > 0 ? fence_fd : 0,
-                                .ruleset_fd = r->ruleset_fd,
+                                .confine = r->confine,
+                                .confine_arg = r->confine_arg,
                                 .look_ms = r->must_stop ? WATCH_MS : 0,
                                 .wake_fd = lasting ? h->end : h->wake, /* what comes then stays unread */
                                 .stop = r->steady ? NULL

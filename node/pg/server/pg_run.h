@@ -22,7 +22,8 @@ struct pg_run {
     int limit_ms;                  /* killed after so long; 0: never */
     bool lasting;                  /* only the agent's own end cuts it short; from any thread */
     bool in_fence;                 /* it writes to the data directory: fenced with the server */
-    int ruleset_fd;                /* the Landlock ruleset that restricts it; 0: none */
+    bool (*confine)(const void *); /* as in struct run */
+    const void *confine_arg;
     bool (*must_stop)(void *arg);  /* asked every few milliseconds, unless it is NULL or `steady` is set */
     void *must_stop_arg;
     int (*progress)(struct hand *h,

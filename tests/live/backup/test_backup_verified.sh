@@ -100,6 +100,9 @@ gap=$(switch_wal)
 for _ in 1 2; do last=$(switch_wal); done
 must 'the archive gets a gap' eval 'await 30 is_archived "$last" && rm "$archive/$gap"'
 expect 'which disproves the backup too' gives 3 'does not reach' "$copy"
+renew_schedule
+expect 'an old backup that ends at the gap does not prove a new one' gives 1 'the replay ended at' "$copy"
+expect '... and the log of the earlier failure is kept' grep -q 'does not reach' "${report%log}failed.log"
 logged schedule.txt pgmesh_as db1 backup unschedule "run$runs"
 
 echo "rm -r $space/PG_* && $clone" >"$work/copy"

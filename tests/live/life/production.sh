@@ -91,9 +91,6 @@ name_restore_command() { # label of the backup
     elif [ "$archive" = barman ]; then
         name_barman_command "$1" --tablespace "fast:$to"
     else
-        # A command cannot create a directory next to the live tablespace, so the runbook has the operator do that.
-        install -d -o postgres "$work/$P/space/restored$line_number"
-        to+=/fast
         echo "cp -a $work/repository/backup/orders/$1/. %d && for l in %d/pg_tblspc/*; do cp -aL \$l $to && ln -sfn $to \$l; done"
     fi
 }

@@ -16,13 +16,14 @@ live_cluster --durability async --set pg.archive_mode=on --set initdb_options=--
 unit=$LIVE_ROOT/packaging/systemd/pgmesh-node@.service
 grep -v landlock "$unit" >"$work/old.service"
 restore() {
-    logged restore.txt in_net db1 python3 "$LIVE_ROOT/tests/live/restore/unit_filter.py" "$unit" "$LIVE_BIN/pgmesh" restore \
+    logged restore.txt in_net db1 ${unit:+python3 "$LIVE_ROOT/tests/live/restore/unit_filter.py" "$unit"} "$LIVE_BIN/pgmesh" restore \
         --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/db1/state/control.sock" --node "$work/mesh/db1/node.conf" "$@"
 }
 said() { tr -s '\n ' ' ' <"$work/log/restore.txt" | grep -qF -- "$1" || { sed 's/^/# /' "$work/log/restore.txt"; return 1; }; }
 restores() { restore --to latest "$@" || said 'no error'; }
 refuses() { ! restore --to latest --dry-run --from "$2" && said "$1"; } # words, command
 without_landlock() { unit=$work/old.service "$@"; }
+as_root() { unit='' "$@"; } # The filter forbids mounts and new privileges.
 has_payments() { [ "$(sql db1 'SELECT count(*) FROM payment')" = 1000 ]; }
 
 sql db1 "CREATE TABLESPACE fast LOCATION '$space'"
@@ -39,9 +40,10 @@ expect 'without Landlock, a command that moves the tablespace runs' without_land
 expect '... and so does one that uses ssh' restores --dry-run --from "ssh -V && $fetch"
 with_restore_command() { echo "$fetch && echo \"restore_command = '$1 && cp $archive/%%f %%p'\" >>%d/postgresql.auto.conf"; }
 expect 'restore_command can use ssh' restores --dry-run --from "$(with_restore_command 'ssh -V')"
-# The unit's filter would itself forbid new privileges.
-expect '... and gain privileges if it names sudo' logged restore.txt pgmesh_as db1 restore --node "$work/mesh/db1/node.conf" --to latest \
-    --dry-run --from "$(with_restore_command ": sudo; grep -qx $(grep NoNewPrivs /proc/self/status | tr '\t' .) /proc/self/status")"
+can_sudo="grep -qx $(grep NoNewPrivs /proc/self/status | tr '\t' .) /proc/self/status"
+expect 'as root, a command can create files next to the live ones, and gain privileges' as_root restores --dry-run \
+    --from "$can_sudo && date >$work/disks/tool.log && cp -a $base/. %d && for l in %d/pg_tblspc/*; do cp -aL \$l $space/new && ln -sfn $space/new \$l; done"
+rm -rf "$space/new"
 mount -o "remount,size=$(($(du -sm "$work/db1" | cut -f1) + 190))m" "$work/db1"
 expect 'a copy that fits on a small disk is made' restores --dry-run --from "$fetch"
 
@@ -53,9 +55,16 @@ in_place="touch $work/logs/ran; false %d"
 expect 'without Landlock, the tablespace must be moved' without_landlock refuses 'could overwrite tablespace "fast"' "$in_place"
 expect '... and not to where it is' without_landlock refuses 'could lead it to the live data' "$in_place --tablespace fast:$space"
 expect 'the same holds for ssh' refuses 'through ssh' "ssh -V; $in_place"
+expect '... also by way of its name' without_landlock refuses 'could overwrite tablespace' "$in_place --tablespace-map-all=$work/disks"
+expect 'nor may it write through the link pg_wal' without_landlock refuses 'the link pg_wal' "$in_place && $fetch && rm -f %d/pg_wal/0*"
+printf '[global:restore]\nlink-all=y\n' >"$work/links.conf"
+backrest="pgbackrest --config=$work/links.conf --pg1-path=%d --tablespace-map-all=$work/store/moved --delta restore"
+expect '... as pgBackRest is configured to' without_landlock refuses 'the link pg_wal' "$in_place && $backrest"
+expect '... unless the command overrides that' without_landlock refuses 'exited with status 1' "false && $backrest --no-link-all"
 expect 'none of these has run' [ ! -e "$work/logs/ran" ]
 echo 'ssh -V' >"$work/wrapper"
 expect 'a script cannot hide ssh' refuses 'must restore tablespace "fast"' "sh $work/wrapper %d"
+expect '... from root either' as_root refuses 'must restore tablespace "fast"' "sh $work/wrapper %d"
 install -d -o postgres "$work/disks/late"
 expect 'a new tablespace stops the command' refuses 'created or dropped meanwhile' \
     "$PG_BIN/psql -h $work/db1 -c \"CREATE TABLESPACE late LOCATION '$work/disks/late'\"; sleep 20 # %d"
@@ -70,6 +79,8 @@ as_postgres touch "$work/mesh/db1/state/owned/file"
 careless="$work/careless $work/db1/data $work/disks/wal $space $work/mesh/db1/state/owned"
 echo "restore_command = '$careless >>$work/logs/replay.log 2>&1; cp $archive/%f %p'" >>"$base/postgresql.auto.conf"
 must 'a dry run denies them' restores --dry-run --from "$careless && $fetch"
+must '... also as root, and if they can use sudo' as_root restores --dry-run \
+    --from ": sudo; $careless && $(with_restore_command ": sudo; $can_sudo && $careless")"
 must '... and so does --beside' restores --beside --from "$careless && $fetch"
 expect '... which does not call the slot lost' not grep -q slots "$work/log/restore.txt"
 expect '... and whose server is restricted too' as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1/data.beside" -p 5432 \

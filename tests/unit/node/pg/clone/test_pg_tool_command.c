@@ -1,4 +1,4 @@
-/* Which commands count as moving the tablespace "fast", whose OID is 16385. */
+/* Which commands count as moving the tablespace "fast", whose OID is 16385, and which as sparing a linked pg_wal. */
 // LINK: node/pg/clone/pg_tool_command.c
 #include "node/pg/clone/pg_tool_command.h"
 #include "tests/unit/support/suite.h"
@@ -28,10 +28,33 @@ START_TEST(recognizes_a_move)
 }
 END_TEST
 
+static const struct wal_row {
+    const char *name, *command;
+    bool spares;
+} wal_rows[] = {
+    {"pgBackRest", "pgbackrest --stanza=orders --delta --pg1-path=\"$PGMESH_COPY_DATA\" restore", true},
+    {"WAL-G", "wal-g backup-fetch /new LATEST", true},
+    {"Barman", "ssh backup \"barman recover --remote-ssh-command 'ssh db1' orders latest /new\"", true},
+    {"emptying the link", "cp -a /backup/. /new && rm -rf /new/pg_wal/*", false},
+    {"filling it", "tar -xf base.tar -C /new && tar -xf pg_wal.tar -C /new/pg_wal", false},
+    {"replacing it first", "cp -a /backup/. /new && rm -rf /new/pg_wal && cp -a /wal /new/pg_wal", true},
+    {"a script", "fetch.sh /new", false},
+    {"a script that is vouched for", "fetch.sh /new $PGMESH_COPY_WAL", true},
+};
+
+START_TEST(recognizes_writes_through_pg_wal)
+{
+    const struct wal_row *row = &wal_rows[_i];
+
+    EXPECT_INT(pg_tool_command_spares_wal(row->command), row->spares, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_tool_command");
 
     tcase_add_loop_test(suite_case(suite, "all"), recognizes_a_move, 0, ROWS(rows));
+    tcase_add_loop_test(suite_case(suite, "WAL"), recognizes_writes_through_pg_wal, 0, ROWS(wal_rows));
     return suite_run(suite);
 }
