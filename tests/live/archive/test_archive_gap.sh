@@ -60,6 +60,7 @@ expect 'nothing is said to be missing' not found db1 archive_gap
 # ---- the same, and the primary is lost
 
 must 'both stand again' await 60 settled 1
+must 'the former primary removes WAL again' await 30 eval '[ "$(sql db2 "SHOW wal_keep_size")" = 8MB ]'
 must 'the archive is far behind again' stands_still db1 14
 must 'which is told' await 20 found db1 archive_far
 crash db1
