@@ -371,8 +371,10 @@ bool pg_archive_doubt(struct hand *h)
                   "the previous primary did not report how far it had archived: if its archiving was behind, "
                   "WAL that this server lacks is missing in the archive, so take a base backup");
 
-    if (gap.inherited) /* We may be the server that has kept its WAL. */
-        gap.to = wal_find_first(&wal, gap.to, bytes);
+    /* We may be the server that has kept the WAL of the former primary's own gap. */
+    struct wal_gap older = pg_archive_rule_find_gap(&last.said, last.said.open);
+    if (gap.inherited && wal_find_first(&wal, older.to, bytes) <= older.from)
+        gap = (struct wal_gap){.from = last.said.open, .to = first};
     pg_archive_gap_note(h, timeline, gap);
     return true;
 }
