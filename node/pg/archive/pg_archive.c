@@ -179,6 +179,9 @@ static void mark_file(void *arg, const struct wal_file *f)
 
 static bool mark_files(struct marking *m)
 {
+    /* A parked segment must not come back with an outdated status. */
+    if (m->e.role == ARCHIVE_AS_STANDBY)
+        wal_each_parked(m->wal, mark_file, m);
     return (wal_each(m->wal, mark_file, m) || pg_archive_mark_fail("pg_wal")) && !m->failed;
 }
 
