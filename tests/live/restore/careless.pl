@@ -1,6 +1,7 @@
 #!/usr/bin/perl
 # careless.pl DIRECTORY...: a restore tool gone wrong, for a test's own servers. It tries to overwrite, truncate, rename and
 # delete every file in the directories, and to add files. Fails at the first attempt that is not denied.
+# With MAY_CREATE_BESIDE, it adds nothing next to the server's directory in a tablespace's location.
 use strict;
 use warnings;
 use Fcntl;
@@ -20,8 +21,10 @@ sub visit {
     return if $path =~ m{/(pgmesh-[0-9a-f]{16}|pgsql_tmp\.pgmesh\.\w+)$};
 
     if (-d $path) {
-        expect_denial('create a file in', $path, scalar open($file, '>', "$path/careless"));
-        expect_denial('create a directory in', $path, mkdir("$path/careless"));
+        unless ($ENV{MAY_CREATE_BESIDE} && grep { -d } glob("'$path'/PG_*")) {
+            expect_denial('create a file in', $path, scalar open($file, '>', "$path/careless"));
+            expect_denial('create a directory in', $path, mkdir("$path/careless"));
+        }
         visit($_) for glob("'$path'/*");
         expect_denial('remove', $path, rmdir($path));
     } elsif (-f $path) {

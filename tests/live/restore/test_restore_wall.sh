@@ -80,7 +80,7 @@ careless="$work/careless $work/db1/data $work/disks/wal $space $work/mesh/db1/st
 echo "restore_command = '$careless >>$work/logs/replay.log 2>&1; cp $archive/%f %p'" >>"$base/postgresql.auto.conf"
 must 'a dry run denies them' restores --dry-run --from "$careless && $fetch"
 must '... also as root, and if they can use sudo' as_root restores --dry-run \
-    --from ": sudo; $careless && $(with_restore_command ": sudo; $can_sudo && $careless")"
+    --from ": sudo; MAY_CREATE_BESIDE=1 $careless && $(with_restore_command ": sudo; $can_sudo && $careless")"
 must '... and so does --beside' restores --beside --from "$careless && $fetch"
 expect '... which does not call the slot lost' not grep -q slots "$work/log/restore.txt"
 expect '... and whose server is restricted too' as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1/data.beside" -p 5432 \
