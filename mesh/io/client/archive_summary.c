@@ -34,7 +34,7 @@ static const char *explain_gap(const json_t *member)
     if (FIELD_IS(member, archive_gap_cause, WORD(gap, not_found)))
         return ", and in every server's pg_wal:";
     if (FIELD_IS(member, archive_gap_cause, WORD(gap, unasked)))
-        return ", and a server that may have it could not be asked: bring that server back with its WAL, or";
+        return ", and a server that may have it could not be asked: bring it back with its WAL, or";
     if (FIELD_IS(member, archive_gap_cause, WORD(gap, no_room)))
         return ", and there is no room to fetch it from a standby: free some disk space here, or";
     return ":";
