@@ -184,7 +184,7 @@ static void keep_failed_log(const struct pg_backup_runner *r, const struct hand 
     close(fd);
     if (has_failed && hand_path(log, h->config->state_dir, "%s.log", file_names[r->kind]) &&
         hand_path(kept, h->config->state_dir, "%s.failed.log", file_names[r->kind]))
-        rename(log, kept);
+        (void)rename(log, kept);
 }
 
 static bool start_command(struct pg_backup_runner *r, const struct hand *h, const struct backup_order *order)
