@@ -264,8 +264,7 @@ static bool check_command(struct attempt *a)
     if (delegates)
         return problem_detail(why, "The kernel cannot restrict what is written through ssh or a container.");
     return problem_detail(
-        why,
-        "Protection by the kernel requires root, or Landlock as of Linux 6.2 and a service that may use it.");
+        why, "Protection by the kernel requires Landlock as of Linux 6.2, and a service that may use it.");
 }
 
 /* Behind the wall, the tool could not create these directories next to a live one.  It reports any that are missing. */
@@ -321,8 +320,8 @@ static void explain_denial(struct attempt *a, const struct pg_run *run)
             why,
             a->mounts
                 ? "It cannot change the live data. " SEE_MANUAL
-                : "It cannot change the live data. Unless root runs the restore on this host, it also cannot use sudo, "
-                  "or create files next to those data: create them beforehand. " SEE_MANUAL);
+                : "It cannot change the live data, create files next to them, or use sudo. Create such files "
+                  "beforehand, or fetch the backup yourself and name its directory. " SEE_MANUAL);
     }
 }
 
