@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# `make demo`: a cluster on this machine, five things that go wrong with it, and the proof that nothing was lost.
+# `make demo`: a cluster on this machine, six things that go wrong with it, and the proof that nothing was lost.
 #
 # Nothing is left behind: hosts are network namespaces, files are in one directory below /tmp, and both go at the end,
 # on Ctrl-C as well.
 . "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/witness.sh"
 
 bold='' faint='' green='' red='' plain=''
 if [ -t 1 ] && [ -z "${NO_COLOR:-}" ] && [ "${TERM:-dumb}" != dumb ]; then
@@ -174,6 +175,37 @@ scene_site() {
     wait_whole
 }
 
+scene_witness() {
+    local heir last
+    read -r heir last < <(databases | grep -vx "$(primary)" | xargs)
+    scene 'Both standbys are away, and then the primary is destroyed' \
+        'wit1 keeps the WAL meanwhile, which it cannot read, so every commit is still on two machines.'
+    began_us=$(clock)
+    crash "$last"
+    await 30 witness_is_listed "$was" || bad 'wit1 did not get ready'
+    event "$last is dead, and wit1 is ready to stand in for $heir"
+
+    local lost_us
+    lost_us=$(clock)
+    crash "$heir"
+    await 30 witness_is_alone "$was" || bad 'wit1 did not stand in'
+    event "$heir is dead too, and wit1 acknowledges the commits"
+    tell_outage "$lost_us"
+    echo
+    pgmesh_says status
+    echo
+
+    crash "$was"
+    rm -r "$work/$was/data"
+    event "$was is destroyed, with its data"
+    start "$heir"
+    event "$heir is started again, and lacks the latest commits"
+    watch_takeover || :
+    if has_every_row "$heir"; then good "$heir has copied them from wit1."; else bad 'Acknowledged rows are missing.'; fi
+    start "$was" "$last"
+    wait_whole
+}
+
 # The client records which server answered behind the port. It sets no short timeout: resets are the port's job.
 start_client() {
     local name behind=() log=$work/log/writer0.acks
@@ -203,6 +235,7 @@ printf '%spgmesh: a mesh that keeps a PostgreSQL writable%s\n\n' "$bold" "$plain
 introduction
 heading 'From an empty folder to a cluster'
 three_databases local_port=5432
+EXTRA[wit1]=keep_wal=64MB
 live_network
 line "\$ pgmesh init --cluster live --out mesh --member db1,database,fra,${ADDRESS[db1]}:7400 ..."
 live_init
@@ -222,6 +255,7 @@ scene_postmaster
 scene_agent
 scene_switchover
 scene_site
+scene_witness
 
 heading 'What is left of it'
 pgmesh_says history

@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# The standby loses power, and the primary goes on in strict mode through the witness. Then the primary is destroyed while the
+# witness loses power too. The standby returns, and takes over with every commit and without an operator.
+# LIMIT: 240
+. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../disks.sh"
+. "$(dirname "$0")/../witness.sh"
+live_begin stand_in
+disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
+
+keeping_members 64MB
+live_network
+must 'each voter gets a disk' make_disks db1 db2 wit1
+live_init --durability strict
+move_votes_to_disks db1 db2 wit1
+start_all
+must 'a whole cluster lists the witness, and sends it no WAL' await 90 is_at_rest
+must 'the application makes its table' make_ledger "$leader"
+writer_start
+
+since=$(clock)
+unplug "$standby"
+must 'the standby loses power' cut_power "$standby"
+must 'writes go on' writes_go_on
+say "the application waited for $(outage "$since" "$(clock)" | cut -d' ' -f1) ms"
+must 'the witness alone acknowledges them' await 20 witness_is_alone "$leader"
+
+sql "$leader" "CREATE TABLE secrets AS SELECT 'for-your-eyes-only' FROM generate_series(1, 100);
+    SELECT pg_switch_wal(), pg_logical_emit_message(true, 'test', repeat('x', 1000000))" >/dev/null
+expect "the primary's WAL shows the rows" grep -rqa for-your-eyes-only "$work/$leader/data/pg_wal"
+expect "the witness's disk does not" not grep -rqa for-your-eyes-only "$work/wit1"
+
+former=$(agent_of "$leader")
+kill -HUP "$(guard_of "$leader")"
+must 'a reload replaces the agent' await 20 has_other_agent "$leader" "$former"
+must 'the new one continues the log' writes_go_on
+
+must 'the primary and the witness lose power' cut_power "$leader" wit1
+rm -r "$work/$leader/data"
+plug "$standby"
+start wit1 "$standby"
+must 'the standby takes over' await 60 primary_is "$standby"
+must 'it has every acknowledged row' has_every_row "$standby"
+expect 'the failover is called proven' [ "$(pgmesh_as "$standby" history --output json | jq '.history | max_by(.term).nothing_lost_proven')" = true ]
+expect 'strict mode acknowledges nothing that only this server could replay' never 3 acks_after "${WRITER_LOGS[0]}" "$last_start_us"
+
+start "$leader"
+must 'the former primary is cloned' await 90 is_protected
+must 'writes return' writes_go_on
+prove
