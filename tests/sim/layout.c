@@ -178,7 +178,8 @@ void layout_make(struct world *w, const struct layout *l)
     w->renewals.n = 0;
     for (int k = 0; k < SIM_UPGRADES; k++)
         renewals_add(&w->renewals, (struct renewal){w->system_id + (uint64_t)k, w->system_id + (uint64_t)k + 1});
-    bool adopted = !l->fresh && (l->quiet || rng_chance(&w->rng, 850));
+    bool needs_standby = l->keeps_wal && w->bias && w->bias->directed; /* A first clone can fail. */
+    bool adopted = !l->fresh && (l->quiet || needs_standby || rng_chance(&w->rng, 850));
     first_record(w, l, &roster, dirs, adopted);
     if (w->bias && w->bias->long_lease_max)
         w->first.lease_ms_max = 1200;

@@ -87,7 +87,7 @@ static lsn_t apply_mutants(const struct core *c, lsn_t lsn)
     const struct record *r = decided(c);
     lsn_t fork = r->n_history > 0 ? r->history[r->n_history - 1].switch_lsn : 0;
 
-    if (MUTANT(LOG_TRIMMED_EARLY) && lsn != 0)
+    if (MUTANT(LOG_TRIMMED_EARLY) && lsn != 0 && count_ms_since(c, c->started) >= BACKUP_KNOWN_MS)
         return c->sample.lsn;
     if (lsn < fork && ((lsn == 0 && MUTANT(LOG_WITHOUT_BASE)) || (lsn != 0 && MUTANT(LOG_RESTARTS_AT_FORK))))
         return fork;

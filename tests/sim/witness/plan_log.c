@@ -86,7 +86,9 @@ void plan_witness_is_lost(struct world *w)
 {
     static const enum fault_kind losses[] = {FAULT_HOST_CRASH, FAULT_LOG_STALL, FAULT_LOG_OFF,
                                              FAULT_STATE_STALL};
-    ns_t lost = MS(BEGIN_MS) + draw_ms(w, 2500, 3000);
+
+    /* A stall counts after one standby_timeout, the witness stays for another, and a joint can take a third. */
+    ns_t lost = MS(BEGIN_MS) + draw_ms(w, 3000, 3500);
     enum fault_kind loss = losses[rng_below(&w->rng, 4)];
 
     add_fault(w, loss, WITNESS, MS(BEGIN_MS), SECONDS(FOR_EVER_S));
