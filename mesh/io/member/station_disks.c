@@ -3,11 +3,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "mesh/core/state/vote_file.h"
 #include "mesh/io/member/loop_state.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/file_tree.h"
 
 enum { CALM_EVERY_MS = 10000, ALERT_EVERY_MS = 1000, WAIT_STEP_MS = 250, CLUSTERS_PER_STEP = 20 };
 
@@ -29,33 +32,62 @@ static void test_state_disk(void *arg)
     close(fd);
 }
 
-/* The log is often a link to another file system.  It is only flushed, because its directory is not ours.  A log that
- * cannot be opened is not in use. */
-static void test_log_disk(void *arg)
-{
-    struct station_disk *disk = arg;
-    struct stat state, log;
-    disk->job_error = 0;
-    if (fstat(disk->dir_fd, &state) != 0 || fstatat(disk->dir_fd, "postgresql.log", &log, 0) != 0) {
-        disk->job_error = disk_health_is_failure(errno) ? errno : 0;
-        return;
-    }
-    if (!S_ISREG(log.st_mode) || log.st_dev == state.st_dev)
-        return;
-
-    int fd = openat(disk->dir_fd, "postgresql.log", O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) {
-        disk->job_error = disk_health_is_failure(errno) ? errno : 0;
-        return;
-    }
-
-    disk->job_error = fdatasync(fd) == 0 ? disk_health_check_space(fd) : errno;
-    close(fd);
-}
-
 static int64_t count_ms(instant now, instant since)
 {
     return span_to_ms(instant_elapsed_least(now, since));
+}
+
+/* Finds the current file of logging_collector, if that runs, and the data directory's device.  A line of current_logfiles
+ * is "FORMAT PATH". */
+static bool find_collected_log(const char *data_dir, char path[static FILE_PATH_SIZE], dev_t *data_device)
+{
+    char line[FILE_PATH_SIZE];
+    struct stat data;
+    if (!file_path(path, data_dir, "current_logfiles") ||
+        file_tree_read_start_at(AT_FDCWD, path, line, sizeof line) <= 0 || stat(data_dir, &data) != 0)
+        return false;
+    *data_device = data.st_dev;
+
+    line[strcspn(line, "\n")] = '\0';
+    const char *blank = strchr(line, ' ');
+    return blank != NULL && file_path(path, blank[1] == '/' ? "/." : data_dir, blank + 1);
+}
+
+/* Returns 0 or an error number.  A log is only flushed, because its directory is not ours.  One that cannot be opened is
+ * not in use.  The disks of the state directory and of `data_device` have tests of their own. */
+static int flush_log(int state_fd, const char *path, dev_t data_device)
+{
+    struct stat state, log;
+    if (fstat(state_fd, &state) != 0 || fstatat(state_fd, path, &log, 0) != 0)
+        return disk_health_is_failure(errno) ? errno : 0;
+    if (!S_ISREG(log.st_mode) || log.st_dev == state.st_dev || log.st_dev == data_device)
+        return 0;
+
+    int fd = openat(state_fd, path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    if (fd < 0)
+        return disk_health_is_failure(errno) ? errno : 0;
+
+    int error = fdatasync(fd) == 0 ? disk_health_check_space(fd) : errno;
+    close(fd);
+    return error;
+}
+
+static void test_log_disk(void *arg)
+{
+    struct station_disk *disk = arg;
+    char collected[FILE_PATH_SIZE];
+    dev_t data_device = 0;
+    instant began = clock_now();
+
+    atomic_store(&disk->awaits_data, true);
+    bool is_collected = find_collected_log(disk->data_dir, collected, &data_device);
+    if (count_ms(clock_now(), began) > ALERT_EVERY_MS)
+        return;
+    atomic_store(&disk->awaits_data, false);
+
+    disk->job_error = flush_log(disk->dir_fd, "postgresql.log", 0);
+    if (disk->job_error == 0 && is_collected)
+        disk->job_error = flush_log(disk->dir_fd, collected, data_device);
 }
 
 static bool is_test_due(const struct station *s, const struct station_disk *disk, instant now)
@@ -81,10 +113,12 @@ static uint32_t tend_disk(struct station *s, struct station_disk *disk, job_func
     if (!disk->job.is_busy && is_test_due(s, disk, now)) {
         disk->began = now;
         disk->dir_fd = s->store.dir_fd;
+        disk->data_dir = s->folder->config.data_dir;
         workers_submit(s->loop->chores, &disk->job, test, disk);
     }
 
-    int64_t waited_ms = disk->job.is_busy ? count_ms(now, disk->began) : 0;
+    int64_t waited_ms =
+        disk->job.is_busy && !atomic_load(&disk->awaits_data) ? count_ms(now, disk->began) : 0;
     if (waited_ms > facts.waited_ms)
         facts.waited_ms = waited_ms;
     facts.error = disk->error;

@@ -5,6 +5,8 @@
 #ifndef PGMESH_MESH_IO_MEMBER_STATION_DISKS_H
 #define PGMESH_MESH_IO_MEMBER_STATION_DISKS_H
 
+#include <stdatomic.h>
+
 #include "mesh/io/system/disk_health.h"
 #include "mesh/io/system/workers.h"
 
@@ -13,8 +15,10 @@ struct station;
 struct station_disk {
     struct job job;
     int dir_fd, job_error; /* These belong to the job while it runs. */
-    int error;             /* of the last test */
-    instant began;         /* of the current test or the last one; never: there has been none */
+    const char *data_dir;
+    atomic_bool awaits_data; /* The job is using the data disk, so its wait says nothing about this one. */
+    int error;               /* of the last test */
+    instant began;           /* of the current test or the last one; never: there has been none */
     struct disk_health health;
 };
 
