@@ -106,10 +106,10 @@ static const char *find_error(const struct service *s)
     return s->log.ring.error[0] != '\0' ? s->log.ring.error : s->listen_error;
 }
 
-/* This is the average of the last one or two windows, or of the time since the log was last empty. */
+/* This is the growth in the last one or two windows, or since the log was last empty. */
 static uint64_t measure_rate(struct service *s, const struct wal_log_state *state)
 {
-    struct rate_mark now = {clock_ms(), s->log.n_bytes};
+    struct rate_mark now = {clock_ms(), state->used_bytes};
 
     if (state->used_bytes == 0 || s->newer.at_ms == 0)
         s->older = s->newer = now;
@@ -119,7 +119,9 @@ static uint64_t measure_rate(struct service *s, const struct wal_log_state *stat
     }
 
     uint64_t elapsed_ms = (uint64_t)(now.at_ms - s->older.at_ms);
-    return elapsed_ms < 1000 ? 0 : (now.n_bytes - s->older.n_bytes) * 1000 / elapsed_ms;
+    if (elapsed_ms < 1000 || now.n_bytes < s->older.n_bytes)
+        return 0;
+    return (now.n_bytes - s->older.n_bytes) * 1000 / elapsed_ms;
 }
 
 static void send_report(struct service *s)

@@ -57,12 +57,10 @@ static bool admit_request(struct session *s, struct session_log *log, const stru
 
 static enum wal_failure append_piece(struct session *s, struct session_log *log, struct request request)
 {
-    uint64_t tail = log->ring.file.header.tail;
     enum wal_failure failure = ring_append(&log->ring, request.arguments, request.size);
 
     if (failure == WAL_FAILURE_NONE)
         s->answer.n_bytes += request.size - WAL_PIECE_OVERHEAD;
-    log->n_bytes += log->ring.file.header.tail - tail;
     return failure;
 }
 

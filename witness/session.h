@@ -18,7 +18,6 @@ struct session_rules {
 struct session_log {
     struct ring ring;
     uint64_t n_writers; /* Only the latest may write. */
-    uint64_t n_bytes;   /* of the ring that appends have used */
 };
 
 struct session {

@@ -314,7 +314,7 @@ static void layout_members(struct doctor *d, const struct view *all)
     if (n_databases < 2)
         doctor_say(d, "layout", FINDING_BAD, "there is only one database server, so no failover is possible",
                    "Add a standby.");
-    if (n_databases == 2 && all->durability != DURABILITY_ASYNC)
+    if (n_databases == 2 && all->durability != DURABILITY_ASYNC && !all->log.is_usable)
         doctor_say(d, "layout", FINDING_NOTE,
                    "there is only one standby: if it fails, commits continue without replication in sync "
                    "mode, and are blocked in strict mode",

@@ -28,12 +28,12 @@ static void check_port(struct doctor *d, const struct view_member *witness)
     int fd = wal_socket_connect(addresses, n, CONNECT_TIMEOUT_MS, -1);
     if (fd < 0) {
         const char *fact = text("could not connect to the log of %s: %s", witness->name, strerror(errno));
-        doctor_say(d, "network", FINDING_BAD, fact,
+        doctor_say(d, "witness", FINDING_BAD, fact,
                    text("Open TCP port %u of the witness to every database server.", addresses[0].port));
         return;
     }
     close(fd);
-    doctor_say(d, "network", FINDING_GOOD, text("this host reaches the log of %s", witness->name), NULL);
+    doctor_say(d, "witness", FINDING_GOOD, text("this host reaches the log of %s", witness->name), NULL);
 }
 
 void doctor_witness_log(struct doctor *d)
@@ -47,18 +47,18 @@ void doctor_witness_log(struct doctor *d)
     if (d->host && d->x->from == NULL && d->config.data_dir[0] != '\0' && log->witness->heard)
         check_port(d, log->witness);
     if (log->is_usable)
-        doctor_say(d, "failover", FINDING_GOOD,
+        doctor_say(d, "witness", FINDING_GOOD,
                    text("%s can stand in for a standby, with a log of %s", name,
                         text_bytes(FIELD_NUMBER(log->json, size_bytes, 0))),
                    NULL);
     if (json_is_false(FIELD(log->json, has_backup)))
         doctor_say(
-            d, "failover", FINDING_NOTE,
+            d, "witness", FINDING_NOTE,
             text(
                 "%s cannot stand in after a failover or during a clone, because no backup could replay its log",
                 name),
             "Archive the WAL, and run \"pgmesh backup schedule\" (docs/guides/witness-wal.md).");
     if (d->host && d->config.keep_wal_mb > 0 && d->config.wal_dir[0] == '\0')
-        doctor_say(d, "member", FINDING_NOTE, "the witness log shares a disk with the vote file",
+        doctor_say(d, "witness", FINDING_NOTE, "the witness log shares a disk with the vote file",
                    "Set \"wal_dir\" to a directory on another disk, so that WAL cannot delay a vote.");
 }

@@ -187,7 +187,7 @@ const char *why_skipped(const struct why *w, int i)
     const char *chosen = why_name(w, d->certificate.proposal.record.primary);
     lsn_t ahead = seals[d->chosen].sealed.lsn, behind = seals[i].sealed.lsn;
     if (dir_is_log(seals[i].sealed.dir))
-        return "it is a witness, which only keeps WAL for the new primary to copy";
+        return text("it is a witness; %s first copied any WAL that only its log had", chosen);
     if (strcmp(step, "wal") == 0 && seals[i].sealed.wal_term == seals[d->chosen].sealed.wal_term &&
         ahead >= behind)
         return text("it was %s behind %s", text_bytes(ahead - behind), chosen);

@@ -232,6 +232,10 @@ static const char *under_way(const struct view *v, const struct view_estimate *e
     bool holds_term = primary->heard && v->verdict != VERDICT_RELEASED && view_quorum(v);
     if (holds_term && (primary->postgres == PG_RECOVERY || primary->postgres == PG_PROMOTING))
         return text("%s is taking over: its PostgreSQL is being promoted.", v->primary);
+    if (holds_term && primary->postgres == PG_PRIMARY && v->log.is_usable && *primary->trouble == '\0' &&
+        *FIELD_TEXT(primary->json, failing) == '\0' && e->who == NULL)
+        return text("%s is the primary, and accepts writes once %s or a standby has caught up.", v->primary,
+                    v->log.witness->name);
     if (e->who == NULL && !primary->heard && primary->heard_ms >= 0 && primary->heard_ms < DECIDING_MS &&
         view_quorum(v))
         return text("%s became unreachable %s ago: the other members are electing a new primary.", v->primary,
@@ -252,8 +256,20 @@ static const char *explain_standstill(const struct view *v, const struct view_es
                              ? ""
                              : " If starting the missing servers does not help, run \"pgmesh failover "
                                "--to MEMBER\" (docs/runbooks/standby-not-promoted.md).";
+    if (!holds_term && FIELD_FLAG(v->log.json, base_is_backup) &&
+        FIELD_NUMBER(v->log.json, used_bytes, 0) > 0)
+        advice = " Do not force a failover; see docs/runbooks/restore-witness.md.";
+    else if (!view_quorum(v) && FIELD_NUMBER(v->log.json, used_bytes, 0) > 0)
+        advice = " Start the missing voters. A quorum recovery could lose the commits in the witness log.";
     return text("%s is not accepting writes, and there is no automatic failover: %s.%s", v->primary,
                 e->blocked, advice);
+}
+
+static long long count_bytes_to_copy(const struct view *v, const struct view_member *successor)
+{
+    if (v->log.witness == NULL || !v->log.witness->in_sync || successor->lsn <= 0)
+        return 0;
+    return view_lsn(FIELD_TEXT(FIELD(v->log.json, to), lsn)) - successor->lsn;
 }
 
 /* Only a database server knows whether a backup could replay the witness log. */
@@ -262,7 +278,7 @@ static const char *describe_commits(const struct view *v, const struct view_esti
     if (!e->commits_wait)
         return "";
     if (v->log.is_usable && FIELD(v->log.json, has_backup) == NULL)
-        return " Without a good backup, commits then wait until a standby returns (strict mode).";
+        return " The witness then stands in, provided that a backup can replay its log.";
     return " Commits then wait until a standby returns (strict mode).";
 }
 
@@ -281,6 +297,11 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
     if (e->who == NULL)
         return v->serving ? text("If %s died now: no automatic failover; %s.", v->primary, e->blocked)
                           : explain_standstill(v, e);
+    if (!v->serving && count_bytes_to_copy(v, e->who) > 0)
+        return text(
+            "%s is not accepting writes; %s takes over by itself once it has copied and replayed %s of "
+            "WAL from %s. Do not force a failover.",
+            v->primary, e->who->name, text_bytes(count_bytes_to_copy(v, e->who)), v->log.witness->name);
     if (!v->serving)
         return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
     if (e->who->findings & PREFLIGHT_UNREACHABLE)

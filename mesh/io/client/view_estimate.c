@@ -246,11 +246,12 @@ static void require_log_reach(const struct view *v, struct view_side *s)
     else if (base != NULL && !(s->there >> (base - v->members) & 1) &&
              FIELD_FLAG(v->log.json, allows_failover))
         snprintf(s->blocked, sizeof s->blocked,
-                 "%s must return first, and can then copy the latest commits from %s", base->name,
+                 "%s must return first, and can then take over with the latest commits from %s", base->name,
                  witness->name);
     else if (FIELD_FLAG(v->log.json, base_is_backup))
         snprintf(s->blocked, sizeof s->blocked,
-                 "the data would have to be restored from a backup and the log of %s", witness->name);
+                 "only if %s never returns must the data be restored from a backup and the log of %s",
+                 v->primary, witness->name);
     s->who = NULL;
 }
 

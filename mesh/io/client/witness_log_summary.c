@@ -53,17 +53,17 @@ void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
     if (FIELD_FLAG(log->json, damaged) && !notes)
         json_array_append_new(list, json_sprintf("the log of %s is damaged: check its disk", name));
 
-    /* The witness goes on for a while after the standby has returned, which is no cause for a warning. */
-    if (log->stands_in || (log->witness->in_sync && FIELD_NUMBER(log->json, used_bytes, 0) > 0)) {
-        bool is_spare = has_synchronous_standby(v);
-        const char *state = "has the second copy of recent commits";
-        if (log->stands_in)
-            state = is_spare ? "acknowledges commits alongside the standby"
-                             : "stands in, and has the second copy of each commit";
-        if (notes == is_spare)
-            json_array_append_new(list, json_sprintf("%s %s: %s; %s", name, state, describe_space(log->json),
-                                                     describe_use(log->json)));
-    } else if (!has_obstacle && notes && log->witness->heard && FIELD(log->json, size_bytes) != NULL) {
+    if (!notes)
+        return;
+
+    /* The log is still in use for a while after the standby has returned, but nothing depends on it. */
+    bool has_wal = log->witness->in_sync && FIELD_NUMBER(log->json, used_bytes, 0) > 0;
+    if (log->stands_in || (has_wal && !has_synchronous_standby(v))) {
+        const char *state = log->stands_in ? "stands in, and has the second copy of each commit"
+                                           : "has the second copy of recent commits";
+        json_array_append_new(list, json_sprintf("%s %s: %s; %s", name, state, describe_space(log->json),
+                                                 describe_use(log->json)));
+    } else if (log->is_usable) {
         json_array_append_new(
             list, json_sprintf("%s keeps up to %s of WAL whenever no standby can acknowledge commits", name,
                                text_bytes(FIELD_NUMBER(log->json, size_bytes, 0))));

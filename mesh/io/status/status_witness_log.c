@@ -68,6 +68,8 @@ void status_add_witness_log(json_t *status, const struct status_view *v)
     FIELD_SET(out, listed, json_boolean(log.is_listed));
     FIELD_SET(out, sealable, json_boolean(log_view_predict_seal(v->core, &seal)));
     FIELD_SET(out, stands_in, json_boolean(log.stands_in));
+    if (!log.stands_in)
+        log.report.bytes_per_s = 0;
     add_contents(out, &log.report);
 
     const char *error = log.report.error[0] != '\0' ? log.report.error : log.sender_error;

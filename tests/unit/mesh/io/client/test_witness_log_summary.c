@@ -13,8 +13,7 @@ static const struct row {
 } rows[] = {
     {"healthy", BOTH, "up", "'has_backup':true", "wit1 keeps up to 1.0 MB", "wait"},
     {"no backup", BOTH, "up", "'has_backup':false", "0 bytes at risk. Commits then wait", "cannot"},
-    {"asked on the witness", BOTH, "up", "'listed':true", "Without a good backup, commits then wait",
-     "cannot"},
+    {"asked on the witness", BOTH, "up", "'listed':true", "provided that a backup can replay", "cannot"},
     {"two copies", ALONE, "silent", BUSY, "each commit has at least 2 copies", "blocked"},
     {"the time left", ALONE, "silent", BUSY,
      "about 10 min at the current rate; a failover to db2 could use it", "cannot"},
@@ -75,10 +74,52 @@ START_TEST(says_where_the_second_copy_is)
 }
 END_TEST
 
+START_TEST(says_what_a_failover_must_copy)
+{
+    static struct view v;
+    const struct row row = {.set = ALONE, .standby = "up", .log = "'to':{'lsn':'0/03000000'}"};
+    json_auto_t *status = build_status(&row);
+    struct view_estimate estimate;
+
+    FIELD_SET(status, self, json_string("wit1"));
+    FIELD_SET(json_array_get(FIELD(status, members), 0), state, json_string("silent"));
+    FIELD_SET(json_array_get(FIELD(status, members), 1), lsn, json_string("0/01000000"));
+    view_read(&v, status);
+    view_estimate(&v, &estimate);
+    ck_assert_ptr_nonnull(
+        strstr(view_estimate_text(&v, &estimate), "copied and replayed 32 MB of WAL from wit1"));
+}
+END_TEST
+
+START_TEST(suggests_a_restore_only_if_the_primary_is_gone)
+{
+    static struct view v;
+    const struct row row = {
+        .set = ALONE, .standby = "silent", .log = BUSY ",'base':null,'base_is_backup':true"};
+    json_auto_t *status = build_status(&row);
+    json_t *primary = json_array_get(FIELD(status, members), 0);
+    struct view_estimate estimate;
+
+    FIELD_SET(primary, ready, json_false());
+    FIELD_SET(primary, postgres, json_string(pg_phase_name(PG_PRIMARY)));
+    view_read(&v, status);
+    view_estimate(&v, &estimate);
+    ck_assert_ptr_nonnull(strstr(view_estimate_text(&v, &estimate), "once wit1 or a standby has caught up"));
+
+    FIELD_SET(status, self, json_string("wit1"));
+    FIELD_SET(primary, state, json_string("silent"));
+    view_read(&v, status);
+    view_estimate(&v, &estimate);
+    ck_assert_ptr_nonnull(strstr(view_estimate_text(&v, &estimate), "restore-witness.md"));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("witness_log_summary");
 
     tcase_add_loop_test(suite_case(suite, "status"), says_where_the_second_copy_is, 0, ROWS(rows));
+    tcase_add_test(suite_case(suite, "failover"), says_what_a_failover_must_copy);
+    tcase_add_test(suite_case(suite, "promotion"), suggests_a_restore_only_if_the_primary_is_gone);
     return suite_run(suite);
 }
