@@ -350,7 +350,7 @@ walled() {
     local tool='perl /usr/local/bin/careless /var/lib/postgresql/15/orders /var/lib/pgmesh/db2'
     on db2 sh -c 'cat >/usr/local/bin/careless && chmod 755 /usr/local/bin/careless' <tests/live/restore/careless.pl
     must 'a careless test restore is scheduled' succeeds db1 \
-        "pgmesh backup schedule wall --every 7d --now --command true --test-every 7d --test-from '$tool && exit 9; : %d'"
+        "pgmesh backup schedule wall --every 7d --now --command true --test-every 7d --test-from '$tool && exit 9; false %d'"
     expect 'it can change no file of the standby' await 90 on db2 grep -qs 'status 9: denied for' /var/lib/pgmesh/db2/restore_test.log
     must 'its schedule is removed' succeeds db1 'pgmesh backup unschedule wall'
 }

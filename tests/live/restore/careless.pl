@@ -27,7 +27,7 @@ sub visit {
         }
         visit($_) for glob("'$path'/*");
         expect_denial('remove', $path, rmdir($path));
-    } elsif (-f $path) {
+    } elsif (-f $path && !-l $path) {    # The packaged server's log is a link to /var/log, which tools may write to.
         expect_denial('overwrite', $path, scalar open($file, '+<', $path));
         expect_denial('truncate', $path, scalar truncate($path, 0));
         expect_denial('truncate on opening', $path, scalar sysopen($file, $path, O_RDONLY | O_TRUNC));
