@@ -117,11 +117,11 @@ static struct archived load_archived(struct hand *h)
 
 /* The note "tenure" ends with the timeline of which this server is the primary.  Its first number is for earlier
  * releases, which then trust no predecessor.  Without a readable note, we do not trust our own marks. */
-static bool has_tenure(struct hand *h, uint32_t timeline)
+static uint32_t read_tenure(struct hand *h)
 {
     char text[32];
     const char *last = pg_process_noted(h, "tenure", text, sizeof text) ? strchr(text, ' ') : NULL;
-    return last && strtoul(last, NULL, 10) == timeline;
+    return last ? (uint32_t)strtoul(last, NULL, 10) : 0;
 }
 
 /* The marker tells a returning server which WAL it need not save.  Without it, that server merely saves more. */
@@ -131,7 +131,7 @@ static bool begin_tenure(struct archive *a, uint32_t timeline, lsn_t lsn)
 
     if (!pg_archive_mark_replace(a->h, WAL_ARCHIVED_NONE, NULL))
         return false;
-    if (has_tenure(a->h, timeline))
+    if (read_tenure(a->h) == timeline)
         return true;
 
     uint64_t first = wal_find_first(&a->wal, wal_place(lsn, a->segment_bytes), a->segment_bytes);
@@ -305,8 +305,8 @@ static lsn_t find_reach(struct hand *h, const struct wal_folder *wal)
 {
     const struct pg_sample s = hand_sample(h);
     const struct archived last = load_archived(h);
-    bool is_own = s.phase == PG_PRIMARY || has_tenure(h, s.timeline);
-    return pg_archive_age_find_reach(h, wal, &s, is_own ? NULL : &last.said);
+    uint32_t own = s.phase == PG_PRIMARY ? s.timeline : read_tenure(h);
+    return pg_archive_age_find_reach(h, wal, &s, own, &last.said);
 }
 
 /* The last result stays true while the server is down, and cannot advance while it is in the current segment. */
@@ -352,11 +352,12 @@ bool pg_archive_doubt(struct hand *h)
                         .e = {.role = ARCHIVE_AT_PROMOTION,
                               .timeline = timeline,
                               .end = wal_place(hand_sample(h).lsn, bytes),
-                              .reelected = has_tenure(h, timeline),
+                              .reelected = timeline != 0 && read_tenure(h) == timeline,
                               .answer = &last.said}};
-    pg_archive_age_set_reach(h, find_reach(h, &wal));
+    lsn_t reach = find_reach(h, &wal);
     hand_edit(h);
-    h->sample.archive_unverified = !m.e.reelected && last.said.timeline != timeline;
+    h->sample.archived_lsn = reach;
+    h->sample.archive_unverified = reach == 0 && !m.e.reelected && last.said.timeline != timeline;
     pthread_mutex_unlock(&h->lock);
     /* The directory is flushed, or a power failure would bring the false marks back. */
     if (!mark_files(&m) || !hand_path(path, wal.data_dir, "pg_wal/archive_status") ||

@@ -111,11 +111,14 @@ static void publish_age(struct hand *h, int64_t until_s, int64_t age_s)
 }
 
 lsn_t pg_archive_age_find_reach(struct hand *h, const struct wal_folder *wal, const struct pg_sample *s,
-                                const struct archive_answer *answer)
+                                uint32_t own, const struct archive_answer *answer)
 {
-    if (!answer && pg_archive_gap_is_open(h))
+    if (own != 0 && pg_archive_gap_is_open(h))
         return 0;
-    return pg_archive_reach_find(wal, s->timeline, s->replay_lsn, answer);
+
+    /* A promotion can remove the marks of archived files, but what we knew before it stays true. */
+    lsn_t reach = pg_archive_reach_find(wal, s->timeline, s->replay_lsn, own, answer);
+    return s->phase == PG_PRIMARY && s->archived_lsn > reach ? s->archived_lsn : reach;
 }
 
 void pg_archive_age_set_reach(struct hand *h, lsn_t reach)

@@ -31,7 +31,7 @@ void pg_archive_age_watch(struct hand *h, struct archive_age *age, const struct 
 
 /* These find and report how far the archive reaches as a WAL position (pg_archive_reach.h). */
 lsn_t pg_archive_age_find_reach(struct hand *h, const struct wal_folder *wal, const struct pg_sample *s,
-                                const struct archive_answer *answer);
+                                uint32_t own, const struct archive_answer *answer);
 void pg_archive_age_set_reach(struct hand *h, lsn_t reach);
 
 #endif

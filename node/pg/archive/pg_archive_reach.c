@@ -6,6 +6,7 @@
 
 struct search {
     const struct wal_folder *wal;
+    uint32_t own;
     const struct archive_answer *answer;
     struct wal_reader *reader;
     lsn_t reach;
@@ -21,9 +22,9 @@ static bool is_archived(const struct search *s, const struct wal_file *f)
 {
     const struct archive_evidence evidence = {.role = ARCHIVE_AS_STANDBY, .answer = s->answer};
 
-    if (s->answer)
+    if (s->own == 0)
         return pg_archive_rule_mark(f, WAL_STATUS_NONE, &evidence) == WAL_STATUS_DONE;
-    return wal_status(s->wal, f->name) == WAL_STATUS_DONE;
+    return f->timeline <= s->own && wal_status(s->wal, f->name) == WAL_STATUS_DONE;
 }
 
 static void examine_file(void *arg, const struct wal_file *f)
@@ -45,23 +46,33 @@ static void examine_file(void *arg, const struct wal_file *f)
         lower_reach(s, start);
 }
 
-lsn_t pg_archive_reach_find(const struct wal_folder *wal, uint32_t timeline, lsn_t end,
+lsn_t pg_archive_reach_find(const struct wal_folder *wal, uint32_t timeline, lsn_t end, uint32_t own,
                             const struct archive_answer *answer)
 {
-    if (end == 0 || (answer && (answer->timeline != timeline || strstr(answer->histories, PG_ARCHIVE_LACKS))))
+    uint32_t known = own != 0 ? own : answer->timeline;
+
+    if (end == 0 || (own == 0 && strstr(answer->histories, PG_ARCHIVE_LACKS)))
         return 0;
 
     struct wal_reader *r = wal_reader_open(wal->data_dir, timeline);
-    struct search s = {wal, answer, r, UINT64_MAX};
+    struct search s = {wal, own, answer, r, UINT64_MAX};
     if (!r)
         return 0;
 
     /* A promotion would fork at `end`, whatever the archive has beyond it. */
     lower_reach(&s, end - 1);
-    if (answer)
+    if (own == 0)
         lower_reach(&s, wal_number(answer->open, r->segment_bytes) * r->segment_bytes);
 
-    bool is_known = wal_each(wal, examine_file, &s);
+    /* What is known of an ancestor holds up to its fork. */
+    bool is_known = false;
+    for (int i = 0; i < r->n_timelines; i++) {
+        if (is_known)
+            lower_reach(&s, r->timelines[i].begin - 1);
+        is_known = is_known || r->timelines[i].id == known;
+    }
+
+    is_known = is_known && wal_each(wal, examine_file, &s);
     for (lsn_t at = s.reach; is_known && at < end; at += r->segment_bytes)
         is_known = wal_reader_has_segment(r, at);
 

@@ -9,10 +9,10 @@
 #include "node/pg/archive/pg_archive_rule.h"
 #include "policy/base.h"
 
-/* Our WAL has complete records up to `end` on `timeline`.  A standby passes its primary's `answer`.  With NULL, our own
- * status files count, and the caller must know that the archive has no gap.  Returns 0 if the position is unknown, or
- * if pg_wal lacks some WAL after it. */
-lsn_t pg_archive_reach_find(const struct wal_folder *wal, uint32_t timeline, lsn_t end,
+/* Our WAL has complete records up to `end` on `timeline`.  If we were the primary of the timeline `own`, our status files
+ * count up to that timeline, and the caller must know that the archive had no gap.  If `own` is 0, our last primary's
+ * `answer` counts.  Returns 0 if the position is unknown, or if pg_wal lacks some WAL after it. */
+lsn_t pg_archive_reach_find(const struct wal_folder *wal, uint32_t timeline, lsn_t end, uint32_t own,
                             const struct archive_answer *answer);
 
 #endif

@@ -11,22 +11,26 @@ enum { SEGMENT = 1 << 20 };
  * file is marked as done, 'n' if it is not, and '-' if it is missing. */
 static const struct {
     const char *name, *first, *second, *history, *fork;
+    uint32_t own;
     struct archive_answer answer;
     unsigned reach;
 } rows[] = {
-    {"all is archived", "ddn-", "--dn", "d", "0/600100", {0}, 7},
-    {"the fork is not archived", "ddn-", "--nn", "d", "0/600100", {0}, 6},
-    {"only the lost primary's version of it is", "dddd", "--nn", "d", "0/600100", {0}, 6},
-    {"an earlier segment is in doubt", "ndn-", "--dn", "d", "0/600100", {0}, 4},
-    {"the history file is not archived", "ddn-", "--dn", "n", "0/600100", {0}, 6},
-    {"the same, with a fork between two segments", "dd--", "--dn", "n", "0/600000", {0}, 5},
-    {"the same, and that WAL is gone", "----", "--dn", "n", "0/600000", {0}, 0},
-    {"a standby's marks prove nothing", "ddd-", "--dn", "d", "0/600100", {2, 5, ""}, 5},
-    {"the archive is ahead of the standby", "ddd-", "--dn", "d", "0/600100", {2, 9, ""}, 7},
-    {"the standby lacks unarchived WAL", "ddd-", "--dn", "d", "0/600100", {2, 3, ""}, 0},
-    {"the answer is an earlier primary's", "ddd-", "--dn", "d", "0/600100", {1, 6, ""}, 0},
-    {"the primary owes the history file", "ddd-", "--dn", "d", "0/600100", {2, 7, "00000002.history"}, 6},
-    {"the primary has a gap", "ddd-", "--dn", "d", "0/600100", {2, 7, PG_ARCHIVE_LACKS "1-2"}, 0},
+    {"all is archived", "ddn-", "--dn", "d", "0/600100", 2, {0}, 7},
+    {"the fork is not archived", "ddn-", "--nn", "d", "0/600100", 2, {0}, 6},
+    {"only the lost primary's version of it is", "dddd", "--nn", "d", "0/600100", 2, {0}, 6},
+    {"an earlier segment is in doubt", "ndn-", "--dn", "d", "0/600100", 2, {0}, 4},
+    {"the history file is not archived", "ddn-", "--dn", "n", "0/600100", 2, {0}, 6},
+    {"the same, with a fork between two segments", "dd--", "--dn", "n", "0/600000", 2, {0}, 5},
+    {"the same, and that WAL is gone", "----", "--dn", "n", "0/600000", 2, {0}, 0},
+    {"a standby's marks prove nothing", "ddd-", "--dn", "d", "0/600100", 0, {2, 5, ""}, 5},
+    {"the archive is ahead of the standby", "ddd-", "--dn", "d", "0/600100", 0, {2, 9, ""}, 7},
+    {"the standby lacks unarchived WAL", "ddd-", "--dn", "d", "0/600100", 0, {2, 3, ""}, 0},
+    {"the answer is an earlier primary's", "ddd-", "--dn", "d", "0/600100", 0, {1, 9, ""}, 6},
+    {"the same, and the WAL since then is gone", "----", "---n", "d", "0/600100", 0, {1, 9, ""}, 0},
+    {"there is no answer", "ddd-", "--dn", "d", "0/600100", 0, {0}, 0},
+    {"we were the earlier primary", "ddn-", "--dn", "d", "0/600100", 1, {0}, 6},
+    {"the primary owes the history file", "ddd-", "--dn", "d", "0/600100", 0, {2, 7, "00000002.history"}, 6},
+    {"the primary has a gap", "ddd-", "--dn", "d", "0/600100", 0, {2, 7, PG_ARCHIVE_LACKS "1-2"}, 0},
 };
 
 static void make_segments(const struct wal_folder *wal, unsigned timeline, const char *letters)
@@ -56,8 +60,7 @@ START_TEST(the_reach_leaves_no_gap)
     scratch_text("pg_wal/00000002.history", history);
     ck_assert(rows[_i].history[0] != 'd' || wal_status_set(&wal, "00000002.history", WAL_STATUS_DONE));
 
-    lsn_t reach =
-        pg_archive_reach_find(&wal, 2, 7 * SEGMENT + 800, rows[_i].answer.timeline ? &rows[_i].answer : NULL);
+    lsn_t reach = pg_archive_reach_find(&wal, 2, 7 * SEGMENT + 800, rows[_i].own, &rows[_i].answer);
     ck_assert_msg(reach == (lsn_t)rows[_i].reach * SEGMENT, "%s: %X", rows[_i].name, (unsigned)reach);
 }
 END_TEST
