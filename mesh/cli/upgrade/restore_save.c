@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -10,7 +11,6 @@
 
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/cluster/key_history.h"
-#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/wal_log/wal_client.h"
 #include "mesh/io/wal_log/wal_saved.h"
@@ -162,6 +162,14 @@ static bool copy_pieces(struct saving *s, int fd, struct problem *err)
     }
 
     *err = s->damage;
+    if (wal_client_get_failure(s->client) == WAL_FAILURE_KEY) {
+        problem_detail(
+            err,
+            "Either the key is newer than the log, or the log was signed by a member that is not known here.");
+        problem_hint(
+            err,
+            "Copy the witness's configuration and state directory to this host, and pass its node.conf with --node.");
+    }
     return result != WAL_READ_FAILED ||
            (s->saved.n > 0 && wal_client_get_failure(s->client) == WAL_FAILURE_DAMAGED);
 }
@@ -182,21 +190,27 @@ static bool check_log_is_still(struct saving *s, struct problem *err)
     return problem_hint(err, "Stop that server first, or keep using it.");
 }
 
+/* The file gets its name last, so that an interrupted command can be repeated. */
 static bool write_file(struct saving *s, struct problem *err)
 {
-    int fd = open(s->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    char temporary[PATH_MAX];
 
+    if (access(s->path, F_OK) == 0) {
+        problem_fact(err, "file \"%s\" already exists", s->path);
+        return problem_hint(err, "Choose another name, or remove that file.");
+    }
+
+    snprintf(temporary, sizeof temporary, "%s.pgmesh-part", s->path);
+    unlink(temporary);
+    int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
-        return problem_fact(err, "could not create \"%s\": %s", s->path, strerror(errno));
+        return problem_fact(err, "could not create \"%s\": %s", temporary, strerror(errno));
 
     bool is_written = check_log_is_still(s, err) && copy_pieces(s, fd, err) &&
                       (s->damage.fact[0] || check_log_is_still(s, err)) &&
-                      wal_saved_finish(fd, &s->saved, err) &&
-                      (file_tree_sync_parent(s->path) ||
-                       problem_fact(err, "could not flush \"%s\": %s", s->path, strerror(errno)));
+                      wal_saved_finish(fd, &s->saved, err) && file_rename(temporary, s->path, err);
     close(fd);
-    if (!is_written)
-        unlink(s->path);
+    unlink(temporary);
     return is_written;
 }
 

@@ -13,6 +13,7 @@
 enum {
     CONNECT_MS = 2000,
     PIECE_MS = 5000,
+    PROGRESS_MS = 3000,
     PIECE_BYTES = 1 << 20, /* the smallest possible segment size */
     OVERLAP_BYTES = 256 << 10
 };
@@ -22,6 +23,7 @@ struct catchup {
     const char *source; /* the member's name */
     struct wal_extension wal;
     bool has_written;
+    instant logged;
     struct problem why;
 };
 
@@ -39,6 +41,13 @@ static void withdraw_seal(void *arg)
 
 static bool add_wal(struct catchup *c, struct wal_bytes wal)
 {
+    if (hand_ms_since(c->logged) >= PROGRESS_MS) {
+        c->logged = fence_now();
+        log_event(LOG_LEVEL_INFO, "wal_copying",
+                  "copying WAL from %s for the failover: %" PRIu64 " MB are left", c->source,
+                  (c->wal.target.lsn - c->wal.to) >> 20);
+    }
+
     hand_files_as_postgres(c->h, true);
     bool is_added = !atomic_load(&c->h->interrupt) && wal_extend_add(&c->wal, wal, &c->why);
     hand_files_as_postgres(c->h, false);
@@ -214,6 +223,7 @@ bool pg_wal_catchup(struct hand *h, struct wal_point *end, struct wal_point targ
         return false;
 
     struct catchup c = {.h = h,
+                        .logged = fence_now(),
                         .source = is_witness ? access.witness : standby->name,
                         .wal = {.data_dir = h->config->data_dir,
                                 .lineage = &h->goal.lineage,
