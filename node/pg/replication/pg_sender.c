@@ -15,6 +15,8 @@ enum {
     STACK_BYTES = 256 * 1024,
     STREAM_TICK_MS = 50,
     LAST_COMMITS_MS = 50,
+    PROGRESS_FIRST_MS = 1000,
+    PROGRESS_EVERY_MS = 10000,
     UPKEEP_MS = 1000,
     /* The witness may learn of an election a moment after us, so a new failure is retried quickly and not logged. */
     BRIEF_FAILURE_MS = 1000,
@@ -35,7 +37,7 @@ struct pg_sender {
     struct wal_client *client;
     struct sender_stream *stream;
     struct wal_position trimmed;
-    instant tended, failing_since;
+    instant tended, failing_since, progress_at;
     enum sender_state state;
     uint64_t differing_run; /* in which the log was found to have WAL that we lack */
     struct hand_told told;
@@ -91,6 +93,19 @@ static void report_failure(struct pg_sender *s, const struct sender_failure *fai
     if (matters && hand_told_failed(&s->told, GOAL_PRIMARY, failure->problem.fact, fence_now(), &times))
         log_event(LOG_LEVEL_WARNING, "witness_send_failed", "cannot send WAL to the witness: %s",
                   failure->problem.fact);
+}
+
+/* PostgreSQL counts a sender only once it has caught up, so commits may be waiting meanwhile. */
+static void report_progress(struct pg_sender *s)
+{
+    uint64_t backlog = sender_stream_count_backlog(s->stream);
+    if (backlog == 0 || !instant_due_any(fence_now(), s->progress_at))
+        return;
+
+    s->progress_at = instant_add(fence_now(), span_ms(PROGRESS_EVERY_MS));
+    log_event(LOG_LEVEL_INFO, "witness_catching_up",
+              "witness %s needs at least %llu more bytes of WAL before it can acknowledge commits",
+              s->access.witness, (unsigned long long)backlog);
 }
 
 /* ---- the thread ---- */
@@ -195,6 +210,7 @@ static bool stream_wal(struct pg_sender *s, struct sender_failure *failure)
     if (!s->stream) {
         if (instant_is_never(s->failing_since))
             report_success(s, SENDER_STARTING);
+        s->progress_at = instant_add(fence_now(), span_ms(PROGRESS_FIRST_MS));
         s->stream = sender_stream_open(s->h, s->client, &s->order, s->is_unreadable, failure);
     }
     if (!s->stream || !sender_stream_advance(s->stream, s->order.is_alone, failure))
@@ -202,6 +218,7 @@ static bool stream_wal(struct pg_sender *s, struct sender_failure *failure)
 
     if (sender_stream_has_succeeded(s->stream))
         report_success(s, SENDER_STREAMING);
+    report_progress(s);
     return await_news(s, STREAM_TICK_MS, &failure->problem);
 }
 

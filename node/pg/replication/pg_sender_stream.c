@@ -418,3 +418,9 @@ bool sender_stream_has_succeeded(const struct sender_stream *s)
     bool is_ours = end.lsn <= sender_start_find_end(&s->wal, end.timeline);
     return has_joined_log(s) && is_ours && (end.lsn > s->from.lsn || end.lsn >= s->wal.flushed);
 }
+
+uint64_t sender_stream_count_backlog(const struct sender_stream *s)
+{
+    lsn_t end = has_joined_log(s) ? wal_client_get_state(s->client)->end.lsn : s->from.lsn;
+    return s->wal.flushed - find_lower(end, s->wal.flushed);
+}

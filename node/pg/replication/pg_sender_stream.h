@@ -32,5 +32,7 @@ void sender_stream_receive(struct sender_stream *s);
 bool sender_stream_advance(struct sender_stream *s, bool is_alone, struct sender_failure *failure);
 /* Tells whether the log has acknowledged WAL of this stream, or already had all that there was. */
 bool sender_stream_has_succeeded(const struct sender_stream *s);
+/* Returns how many bytes the log still lacks of the WAL that existed when the stream was opened. */
+uint64_t sender_stream_count_backlog(const struct sender_stream *s);
 
 #endif

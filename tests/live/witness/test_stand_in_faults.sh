@@ -78,6 +78,9 @@ case_sync() {
     stall_disks wit1
     must 'a witness with a hung disk leaves the set' await 30 witness_has_left "$leader"
     must 'the primary goes on alone' writes_go_on
+    sql "$leader" "SELECT pg_logical_emit_message(true, 'test', repeat('x', 20000000))" >/dev/null
+    slow_flushes 30 wit1
+    expect 'a long catch-up is reported' await 40 has_logged "$leader" witness_catching_up
     mend_disks wit1
     must 'the repaired witness stands in again' await 60 witness_is_alone "$leader"
     start "$standby"
