@@ -11,6 +11,7 @@
 #include "mesh/core/commands/cutover.h"
 #include "mesh/core/commands/first_start.h"
 #include "mesh/core/consensus/data_loss.h"
+#include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/operation.h"
@@ -295,6 +296,12 @@ static void drive_failover(struct core *c)
         return;
     c->failover.armed = false;
     bool alone = instant_is_never(c->quorum_since);
+    if (!alone && log_view_is_copying(c)) {
+        operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME,
+                         "The target is still copying acknowledged commits from the witness log.",
+                         "Run the same command again. The copy continues where it was.");
+        return;
+    }
     if (!alone && m->allow_data_loss) {
         answer_forced_failover(c, m);
         return;

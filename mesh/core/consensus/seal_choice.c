@@ -128,15 +128,14 @@ static bool passes_over_wal(const struct core *c, const struct record *base, con
  * witness log that `chosen` lacks, or have not had the time to begin. */
 static bool is_copying_log(const struct core *c, const struct sealed *chosen)
 {
-    enum { BEGIN_MS = 5000 };
     const struct pg_report own = member_report(c, c->self_index);
     struct sealed log;
     if (!log_view_predict_seal(c, &log) || sealed_cmp(&log, chosen) <= 0 ||
         !log_view_is_within_reach(c, &own))
         return false;
 
-    bool is_busy = c->goal.fetch_from == log.id && (!c->sample.sealed || c->sample.replay == PG_REPLAY_RUNS);
-    return is_busy || count_ms_since(c, c->proposer.started) < BEGIN_MS;
+    return log_view_is_copying(c) ||
+           count_ms_since(c, c->proposer.started) < c->set.switchover_timeout_ms / 2;
 }
 
 /* Chooses the best server that may be promoted, and puts into `use` the seals (signed final WAL positions) that justify

@@ -143,3 +143,9 @@ bool log_view_describe(const struct core *c, struct log_status *status)
                               log_view_predict_seal(c, &seal) && log_view_is_within_reach(c, &base);
     return true;
 }
+
+bool log_view_is_copying(const struct core *c)
+{
+    return c->goal.fetch_from != MEMBER_NONE && c->goal.fetch_from == record_find_witness(decided(c)) &&
+           (!c->sample.sealed || c->sample.replay == PG_REPLAY_RUNS);
+}

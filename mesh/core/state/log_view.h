@@ -30,5 +30,7 @@ bool log_view_describe(const struct core *c, struct log_status *status);
 const char *log_view_name_obstacle(enum log_obstacle obstacle);
 /* Returns a clause that can follow "the witness cannot stand in, because". */
 const char *log_view_explain_obstacle(enum log_obstacle obstacle);
+/* Tells whether this server is copying the log for a failover, or replaying the copy. */
+bool log_view_is_copying(const struct core *c);
 
 #endif
