@@ -21,6 +21,7 @@
 #include "node/pg/restore/pg_backup_runner.h"
 #include "node/pg/archive/pg_checkpoint.h"
 #include "node/pg/hand.h"
+#include "node/pg/health/pg_tablespace_test.h"
 #include "node/pg/replication/pg_sender.h"
 #include "node/routing/observer.h"
 #include "node/pg/state/pg_config.h"
@@ -335,6 +336,8 @@ static void reload(struct agent *a)
 {
     struct problem why = {0};
     enum agent_reload_answer answer = agent_reload_take(&a->reload, &why);
+    if (answer == AGENT_RELOAD_GOOD && !pg_tablespace_test_await_idle(&why))
+        answer = AGENT_RELOAD_BAD;
     if (answer == AGENT_RELOAD_BAD) {
         log_problem(LOG_LEVEL_ERROR, "reload_refused", &why);
         agent_reload_tell(&a->folder->config, &why);

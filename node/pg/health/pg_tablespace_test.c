@@ -19,6 +19,8 @@
 enum {
     CALM_EVERY_MS = 10000,
     ALERT_EVERY_MS = 1000,
+    IDLE_WITHIN_MS = 2000,
+    IDLE_LOOK_MS = 10,
     RECENT_TICKS = 3,
     DEVICES_MAX = 64,
     STACK_BYTES = 128 * 1024
@@ -36,6 +38,8 @@ struct pg_tablespace_test {
     bool has_run;
     struct disk_health health;
 };
+
+static atomic_bool is_testing;
 
 struct devices {
     int n;
@@ -95,6 +99,7 @@ static void note_start(struct pg_tablespace_test *t, instant began)
 {
     pthread_mutex_lock(&t->h->lock);
     t->began = began;
+    atomic_store(&is_testing, !instant_is_never(began));
     t->paused_ms = t->h->paused_ms;
     pthread_mutex_unlock(&t->h->lock);
 }
@@ -165,6 +170,19 @@ struct pg_tablespace_test *pg_tablespace_test_start(struct hand *h)
     file_close(t->end_fd);
     free(t);
     return NULL;
+}
+
+bool pg_tablespace_test_await_idle(struct problem *err)
+{
+    for (int waited_ms = 0; waited_ms < IDLE_WITHIN_MS; waited_ms += IDLE_LOOK_MS) {
+        if (!atomic_load(&is_testing))
+            return true;
+        poll(NULL, 0, IDLE_LOOK_MS);
+    }
+
+    problem_fact(err, "the disk of a tablespace does not respond");
+    problem_detail(err, "The agent cannot be replaced while it waits for that disk.");
+    return problem_hint(err, "Repair the disk, and reload again.");
 }
 
 void pg_tablespace_test_end(struct pg_tablespace_test *t)

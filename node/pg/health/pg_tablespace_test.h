@@ -9,11 +9,14 @@
 
 struct hand;
 struct pg_tablespace_test;
+struct problem;
 
 /* Starts a thread that runs the tests while PostgreSQL is up.  Returns NULL on failure. */
 struct pg_tablespace_test *pg_tablespace_test_start(struct hand *h);
 /* Returns the finding, or 0.  The caller holds the lock of `h`.  This never waits for a disk. */
 uint64_t pg_tablespace_test_judge(struct pg_tablespace_test *t, instant now);
+/* Waits briefly for a test that is under way.  If that fails, the agent could not exit, and would lose its lease trying. */
+bool pg_tablespace_test_await_idle(struct problem *err);
 /* Accepts NULL. */
 void pg_tablespace_test_end(struct pg_tablespace_test *t);
 
