@@ -367,7 +367,7 @@ static bool reserve_disk(struct pg_copy_runner *runner, const char *path)
     uint64_t bytes;
 
     if (stat(path, &st) < 0 || !read_free_bytes(path, &bytes))
-        return errno == ENOENT || fail_measure(runner, path);
+        return errno == ENOENT || errno == ENOSYS || fail_measure(runner, path);
     for (int i = 0; i < runner->n_disks; i++)
         if (runner->disks[i].device == st.st_dev)
             return true;

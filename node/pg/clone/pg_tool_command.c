@@ -64,14 +64,15 @@ bool pg_tool_command_moves(const char *command, const char *oid, const char *nam
 bool pg_tool_command_spares_wal(const char *command)
 {
     char word[FILE_PATH_SIZE];
-    bool removes = false;
+    bool removes = false, excludes = false;
 
     /* The first path through pg_wal must be that of the link's removal. */
     for (const char *at = command; pg_tool_command_read_word(&at, word);) {
         bool is_link = strcmp(basename(word), "pg_wal") == 0;
 
-        if (strstr(word, "pg_wal/") || (is_link && (removes || strchr(word, '/'))))
+        if (strstr(word, "pg_wal/") || (is_link && (!excludes || strchr(word, '/'))))
             return is_link && removes;
+        excludes = strcmp(word, "--exclude") == 0;
         if (word[0] != '-')
             removes = text_choice("rm|unlink", basename(word)) >= 0;
     }

@@ -37,6 +37,8 @@ static const struct wal_row {
     {"Barman", "ssh backup \"barman recover --remote-ssh-command 'ssh db1' orders latest /new\"", true},
     {"emptying the link", "cp -a /backup/. /new && rm -rf /new/pg_wal/*", false},
     {"filling it", "tar -xf base.tar -C /new && tar -xf pg_wal.tar -C /new/pg_wal", false},
+    {"a relative path", "cp -a /backup/. /new && cd /new && rsync --delete -a /wal/ pg_wal", false},
+    {"leaving it out", "rsync -a --exclude pg_wal /backup/ /new", true},
     {"replacing it first", "cp -a /backup/. /new && rm -rf /new/pg_wal && cp -a /wal /new/pg_wal", true},
     {"a script", "fetch.sh /new", false},
     {"a script that is vouched for", "fetch.sh /new $PGMESH_COPY_WAL", true},
