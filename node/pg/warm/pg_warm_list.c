@@ -19,13 +19,15 @@ enum {
     CONNECT_MS = 5000,
     CREATE_MS = 120000,
     FETCH_MS = 10000,
+    FIRST_TO_UPGRADE_SLOTS = 17,
     PIECE_BYTES = 128 << 10,
     LIST_MAX_BYTES = 64 << 20
 };
 
 static const char SUPPORTED_SQL[] =
     "SELECT (current_setting('block_size'), current_setting('segment_size')) = ('8192', '1GB')"
-    " AND coalesce(current_setting('debug_io_direct', true), '') !~* 'data' AS supported";
+    " AND coalesce(current_setting('debug_io_direct', true), '') !~* 'data' AS supported,"
+    " EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT active) AS has_idle_slot";
 
 /* The function of pg_buffercache is declared only for this transaction, which is rolled back.  An installed extension
  * would appear in dumps, and every standby and major upgrade would then depend on it.  A call in the select list, unlike
@@ -86,6 +88,11 @@ static bool check_support(struct hand *h, PGconn *c, struct problem *err)
     bool ok = check_result(h, r, err);
     if (ok && !pg_conn_bool(r, 0, "supported"))
         ok = problem_fact(err, "direct I/O and nondefault block or segment sizes are not supported");
+
+    /* pg_upgrade takes a rollback in any database for a change that the slot has yet to deliver, and refuses to run. */
+    if (ok && PQserverVersion(c) / 10000 >= FIRST_TO_UPGRADE_SLOTS && pg_conn_bool(r, 0, "has_idle_slot"))
+        ok = problem_fact(err, "a logical replication slot has no consumer");
+
     PQclear(r);
     return ok;
 }

@@ -33,6 +33,7 @@ for i in $(seq 11); do
 done
 sql db1 "SELECT pg_replication_origin_advance('pg_' || oid, '1/0') FROM pg_subscription" >/dev/null
 sql db1 "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput'), pg_create_physical_replication_slot('tape')" app >/dev/null
+sql db1 'CREATE TABLE pages (t char(900)) WITH (fillfactor = 10); INSERT INTO pages SELECT generate_series(1, 2100); DROP TABLE pages'
 
 upgrade() { logged "upgrade-$1.txt" pgmesh_as db1 upgrade --node "$work/mesh/db1/node.conf" --to 18 "${@:2}"; } # log, options
 says() { grep -qF -- "$2" "$work/log/upgrade-$1.txt"; }                                                         # log, words
@@ -53,6 +54,7 @@ expect '... and names the object' says view '(VIEW syncs postgres)'
 expect '... and the logs are kept' grep -q wal_sync "$work/mesh/db1/state/upgrade-logs/rehearsal.log"
 sql db1 'DROP VIEW syncs'
 
+expect 'cache warming leaves the idle slot nothing to consume' await 60 grep -q 'warm_failed.*no consumer' "$work/log/db1.log"
 sql db1 'CREATE TABLE seen AS SELECT 1' app
 consume >/dev/null
 must 'the cluster is upgraded' upgrade made --root-key "$work/mesh/root.key"
