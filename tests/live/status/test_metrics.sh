@@ -84,6 +84,7 @@ readarray -t exceptions < <(table <<'ROWS'
 ^pgmesh_postgres_xid_age:                             | tests/live/status/test_hazards.sh
 ^pgmesh_archived_until_seconds:                       | tests/live/archive/test_archive_age.sh
 ^pgmesh_scrub_completed_seconds:                      | tests/live/health/test_scrub.sh
+^pgmesh_witness_log_.*_(bytes|seconds):               | tests/live/witness/test_stand_in.sh
 ^pgmesh_cache_warm_ratio:                             | tests/live/health/test_warm.sh
 ^pgmesh_restore_test_(age|duration)_seconds:          | tests/live/backup/test_backup_proven.sh
 ^pgmesh_http_certificate_end_seconds:                 | tests/cli/http.sh

@@ -4,11 +4,12 @@
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
+. "$(dirname "$0")/../numbers.sh"
 . "$(dirname "$0")/../witness.sh"
 live_begin stand_in
 disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
 
-keeping_members 64MB
+keeping_members 64MB http_listen=127.0.0.1:8008
 live_network
 must 'each voter gets a disk' make_disks db1 db2 wit1
 live_init --durability strict
@@ -17,6 +18,7 @@ start_all
 must 'a whole cluster lists the witness, and sends it no WAL' await 90 is_at_rest
 must 'the application makes its table' make_ledger "$leader"
 writer_start
+http_start app
 
 since=$(clock)
 unplug "$standby"
@@ -29,6 +31,13 @@ sql "$leader" "CREATE TABLE secrets AS SELECT 'for-your-eyes-only' FROM generate
     SELECT pg_switch_wal(), pg_logical_emit_message(true, 'test', repeat('x', 1000000))" >/dev/null
 expect "the primary's WAL shows the rows" grep -rqa for-your-eyes-only "$work/$leader/data/pg_wal"
 expect "the witness's disk does not" not grep -rqa for-your-eyes-only "$work/wit1"
+
+# The log has that megabyte and at most a segment more. It has grown for at least a second, and at most since the cable was pulled.
+read_metric() { in_net app curl -s http://127.0.0.1:8008/metrics | series "$1"; } # name
+bound_time_left() { echo 2 $((68 * ($(clock) - since) / 1000000)); }
+expect 'a metric says how long the log will last' await 10 agrees 0 bound_time_left 'read_metric pgmesh_witness_log_left_seconds'
+expect '... how much it holds' await 10 agrees 0 'echo 1000000 20000000' 'read_metric pgmesh_witness_log_used_bytes'
+expect '... and how large it is' await 10 agrees 1048576 'stat -c %s "$work"/wit1/wal/*.wal' 'read_metric pgmesh_witness_log_size_bytes'
 
 former=$(agent_of "$leader")
 kill -HUP "$(guard_of "$leader")"
