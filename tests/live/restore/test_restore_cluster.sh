@@ -39,9 +39,10 @@ must 'the standby takes over' await 60 primary_is db2
 start db1
 must 'the former primary follows' await 90 settled 1
 insert 2
+verifier=$(sql db2 "SELECT rolpassword FROM pg_authid WHERE rolname = 'pgmesh_replication'")
 sql db2 "ALTER ROLE pgmesh_replication NOLOGIN PASSWORD 'of that time'"
 second=$(now)
-sql db2 'ALTER ROLE pgmesh_replication LOGIN'
+sql db2 "ALTER ROLE pgmesh_replication LOGIN PASSWORD '$verifier'"
 insert 3
 third=$(now)
 insert 4
