@@ -49,7 +49,8 @@ if [ "$version" -ge 170000 ]; then
     sql "$was" "CREATE EVENT TRIGGER keep_out ON login EXECUTE FUNCTION public.keep_out()"
     sql "$was" 'SELECT pg_reload_conf()' >/dev/null
 fi
-sql "$was" 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC'
+# The agent is repairing its privileges by now, and PostgreSQL fails one of two simultaneous changes.
+await 10 sql "$was" 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC'
 sql "$was" "ALTER DATABASE postgres SET session_preload_libraries = 'gone'"
 # An open transaction that holds one of the roles: what is to be put right waits, the sync set does not.
 (sql "$was" "BEGIN; ALTER ROLE pgmesh_observer VALID UNTIL '2002-02-02'; SELECT pg_sleep(12)" app >/dev/null 2>&1) &
