@@ -339,7 +339,7 @@ const struct command_row commands[] = {
      "A member is NAME,ROLE,SITE,ADDRESS[,ADDRESS...][,pg=ADDRESS[,ADDRESS]][,app=ADDRESS][,data=DIR]\n"
      "[,OPTION=VALUE...].\n"
      "\n"
-     "ROLE is database, witness (votes, holds no data) or observer (measures outages and routes\n"
+     "ROLE is database, witness (votes; no PostgreSQL) or observer (measures outages and routes\n"
      "applications; no vote). ADDRESS is the HOST[:PORT] at which the other members reach it; the default\n"
      "port is 7400. If PostgreSQL uses a different address, pg= gives it, for one or two networks. app=\n"
      "gives the address that applications connect to. The default port for both is 5432. OPTION is any\n"
