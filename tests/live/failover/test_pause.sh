@@ -67,10 +67,11 @@ for name in db1 db2 db3; do
 done
 all_observe() { [ "$(field "$was" '[.members[] | select(.observe_only)] | length')" = 3 ]; }
 must 'the primary knows that' await 10 all_observe
+must 'the new agents find the cluster whole' await 30 whole 2
 expect 'observe_only bars a switchover too' is_refused 'observe_only = off'
 term=$(field app .term) postmaster=$(postmaster_of "$was")
 kill_postmaster "$was"
-is_restarted() { [ "$(postmaster_of "$was")" != "$postmaster" ] && whole 2; }
+is_restarted() { has_other_postmaster "$was" "$postmaster" && sql "$was" 'SELECT 1' >/dev/null 2>&1 && whole 2; }
 expect 'a crashed PostgreSQL is then restarted in place' await 60 is_restarted
 expect 'in the same term' [ "$(field app .term)" = "$term" ]
 

@@ -31,7 +31,7 @@ crash db1
 damage_wal db2 "$segment" "$offset"
 postmaster=$(postmaster_of db2)
 kill_postmaster db2
-has_restarted() { [ "$(postmaster_of db2)" != "$postmaster" ] && sql db2 'SELECT 1' >/dev/null 2>&1; }
+has_restarted() { has_other_postmaster db2 "$postmaster" && sql db2 'SELECT 1' >/dev/null 2>&1; }
 must 'its PostgreSQL starts again' await 30 has_restarted
 touch "$work/go"
 must 'db3 takes over' await 60 primary_is db3

@@ -26,7 +26,7 @@ truncate -s "$offset" "$file"
 truncate -s "$size" "$file"
 before=$(postmaster_of db2)
 kill_postmaster db2
-has_restarted() { [ "$(postmaster_of db2)" != "$before" ] && sql db2 'SELECT 1' >/dev/null 2>&1; }
+has_restarted() { has_other_postmaster db2 "$before" && sql db2 'SELECT 1' >/dev/null 2>&1; }
 must 'db2 runs again' await 30 has_restarted
 crash db1
 

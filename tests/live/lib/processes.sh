@@ -127,3 +127,4 @@ kill_agent() {
     kill -KILL "$(agent_of "$1")"
 }
 has_other_agent() { local now; now=$(agent_of "$1") && [ "$now" != "$2" ]; } # name, pid of the former
+has_other_postmaster() { local now; now=$(postmaster_of "$1") && [ "$now" != "$2" ]; } # name, pid of the former

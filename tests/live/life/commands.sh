@@ -81,7 +81,6 @@ count_promotions() { # name; a rewind moves a log inside the data directory asid
     grep -asho 'selected new timeline.*' "$(state_of "$1")/postgresql.log" "$work/$1"/data{,.*,.saved/*}/log/"$1.log" | sort -u | wc -l
 }
 was_promoted() { is_primary "$1" || [ "$(count_promotions "$1")" -gt "$2" ]; } # name, promotions before
-was_restarted() { [ "$(postmaster_of "$1")" != "$2" ]; }                       # name, postmaster before
 data_inode() { stat -c %i.%W "$work/$1/data/PG_VERSION"; }
 was_cloned() { [ "$(data_inode "$1")" != "$2" ]; }                             # name, inode before
 # A planned change of primary empties unlogged tables, and must say so. The manual allows a minute to notice a new one.
@@ -102,9 +101,9 @@ step_switchover_later() {
 }
 step_restart() {
     if [ "$1" = all ]; then
-        keeping_slot order_now "was_restarted $P '$(postmaster_of "$P")'" restart --yes
+        keeping_slot order_now "has_other_postmaster $P '$(postmaster_of "$P")'" restart --yes
     else
-        order_now "was_restarted ${!1} '$(postmaster_of "${!1}")'" restart "${!1}" --yes
+        order_now "has_other_postmaster ${!1} '$(postmaster_of "${!1}")'" restart "${!1}" --yes
     fi
 }
 # The command only begins the clone. If a fault makes that fail, status must say so, which ends the promise.
