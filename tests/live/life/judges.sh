@@ -323,7 +323,9 @@ judge_subscriber() {
         sql "$P" 'SELECT id FROM payments ORDER BY id' app >"$work/expected"
         if await 20 has_row other-server payments "$(tail -n 1 "$work/expected")" >/dev/null; then
             skipped=$(list_missing other-server payments <"$work/expected" | wc -l)
-            sql other-server 'SELECT id FROM payments' >"$work/expected"
+            sql other-server 'SELECT id FROM payments ORDER BY id' >"$work/expected"
+            # A commit can reach the subscriber before it becomes visible on the primary.
+            await 5 has_row "$P" payments "$(tail -n 1 "$work/expected")" app >/dev/null || :
             extra=$(list_missing "$P" payments app <"$work/expected" | wc -l)
             [ $((skipped + extra)) != 0 ] || { decided subscriber; return; }
             evidence="the subscriber lacks $skipped payments of the cluster, and has $extra that the cluster lacks"
