@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A database whose PostgreSQL does not start: each member tells the cause, whole, in status, members and ready.
-# A primary that was paused: each member gives that as the cause of the failover.
+# A primary that was paused: the other members give that as the cause of the failover.
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
 live_begin causes
@@ -88,9 +88,13 @@ if [ -n "$cgroup" ]; then
     expect 'a paused primary is replaced' await 20 replaced
     expect 'only the lease is named while it is paused' await 10 explains wit1 "$primary's lease expired"
     echo 0 >"$cgroup/$primary/cgroup.freeze"
-    for asked in wit1 db1 db2; do
+    for asked in wit1 "$(field wit1 .primary)"; do
         expect "\"pgmesh why\" on $asked reports the pause" await 20 explains "$asked" "$primary was paused for"
     done
-    expect 'and a lease that is long enough' explains wit1 'ms would have avoided the failover'
+    # The paused member may have missed the votes, and then it cannot explain the election.
+    explains_or_refers() { explains "$primary" "$primary was paused for" || explains "$primary" 'on another member'; }
+    expect 'the paused member logs its pause' await 20 grep -qF +was-paused "$work/log/$primary.log"
+    expect 'and reports it, or refers to the others' await 20 explains_or_refers
+    expect 'a lease that is long enough is named' explains wit1 'ms would have avoided the failover'
     expect '"pgmesh history" reports it too' tells wit1 'the primary was paused for' history
 fi
