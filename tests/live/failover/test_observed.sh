@@ -18,8 +18,8 @@ shows() { [ "$(sql "$1" "SHOW $2" 2>/dev/null)" = "$3" ]; } # name, setting, val
 sql db2 'SELECT pg_promote(false)' >/dev/null
 expect 'a standby that is promoted by hand is noticed' await 5 has_logged db2 'promoted_by_hand\|target state: rewind'
 expect 'and fenced' await 5 not is_writable db2
+expect 'it is rewound' await 60 has_logged db2 ' rewound '
 must 'it follows again' await 60 whole 1
-expect 'after a rewind' has_logged db2 ' rewound '
 expect 'no segment of its own timeline is left to be replayed after a failover' \
     not compgen -G "$work/db2/data/pg_wal/00000002????????????????"
 expect 'the primary and its term have stayed' [ "$(primary) $(term)" = 'db1 1' ]

@@ -18,7 +18,11 @@ restore() { # options: typed on the primary's host
         --confirm live "$@"
 }
 restores() { restore "$@" || { sed 's/^/# /' "$work/log/restore.txt"; return 1; }; }
-refuses() { ! restore "${@:2}" && tr -s '\n ' ' ' <"$work/log/restore.txt" | grep -qF -- "$1"; } # words, options
+refuses() { # words, options
+    ! restore "${@:2}" && grep -qF -- "$1" <<<"$(tr -s '\n ' ' ' <"$work/log/restore.txt")" && return
+    sed 's/^/# /' "$work/log/restore.txt"
+    return 1
+}
 through_port() { in_net app timeout 30 "$PG_BIN/psql" -XAtq 'host=localhost user=app dbname=app' -c "$1" 2>/dev/null; }
 insert() { must "row $1 is written" await 30 through_port "INSERT INTO ledger SELECT $1 WHERE NOT EXISTS (SELECT FROM ledger WHERE id = $1)"; }
 rows="SELECT string_agg(id::text, ' ' ORDER BY id) FROM ledger"
