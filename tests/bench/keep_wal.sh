@@ -67,9 +67,12 @@ set_option() { # on or off
     await_whole
 }
 has_backup() { [ -n "$(field "$standby" .backup.last_success.finished_at)" ]; }
+# The backup is compressed and the WAL before it is deleted, to save space.
 take_backup() {
+    find "$work/store/wal" -name '0*' -delete
     logged backup.txt pgmesh_as "$leader" backup schedule full --every 7d --now \
-        --command "$PG_BIN/pg_basebackup -U pgmesh_replication -c fast -D $work/store/backup" && await "$limit_s" has_backup
+        --command "$PG_BIN/pg_basebackup -U pgmesh_replication -c fast -Ft -Z lz4 -D $work/store/backup" &&
+        await "$limit_s" has_backup
 }
 
 # ---- measurements ----
