@@ -10,6 +10,7 @@
 #     BENCH_RATE=2000                   the most transactions a second around a fault
 #     BENCH_AWAY=5                      seconds until a lost standby returns; a lost primary returns so long after the promotion
 #     BENCH_LOG_MB=8192                 size of the log, which is filled at the end to measure the witness's memory
+#     BENCH_OFF=1                       0: pgmesh is measured only with the option on
 #     BENCH_SYSTEMS='pgmesh patroni'
 #     BENCH_OUT=build/bench/keep_wal/results.jsonl
 #
@@ -150,6 +151,7 @@ for round in $(seq "$runs"); do
     [ "$tool" = pgmesh ] || { measure_round "$round"; continue; }
     # The order alternates, and the last turn has the option on.
     if [ $(((runs - round) % 2)) = 0 ]; then turns=(off on); else turns=(on off); fi
+    [ "${BENCH_OFF:-1}" = 1 ] || turns=(on)
     for option in "${turns[@]}"; do
         must "keep_wal is $option" set_option "$option"
         measure_round "$round"
