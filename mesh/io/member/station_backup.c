@@ -156,11 +156,12 @@ static void update_ledgers(struct station *s)
     }
 }
 
-/* The file is not flushed, because after a crash the other members still know its contents. */
+/* After a crash, the other servers usually still know the file's contents.  With a witness log, a server may have to go on
+ * without them, and acknowledges commits only if this file shows a good backup. */
 static void write_ledger(void *arg)
 {
     const struct station_backups *b = arg;
-    file_replace_at_once(b->path, b->saving, strlen(b->saving), 0600, NULL);
+    (b->must_flush ? file_replace : file_replace_at_once)(b->path, b->saving, strlen(b->saving), 0600, NULL);
 }
 
 void station_save_backups(struct station *s)
@@ -172,6 +173,7 @@ void station_save_backups(struct station *s)
         if (!b->is_unsaved || b->save.is_busy)
             continue;
         b->is_unsaved = false;
+        b->must_flush = b->has_witness_log;
         memcpy(b->saving, b->saved, sizeof b->saving);
         workers_submit(s->loop->chores, &b->save, write_ledger, b);
     }
@@ -185,6 +187,7 @@ static void publish_ledger(struct station *s, struct station_backups *b, instant
         return;
     memcpy(b->saved, text, sizeof text);
     b->is_unsaved = true;
+    b->has_witness_log = log_view_find_witness(s->core) != MEMBER_NONE;
     const struct backup_runs both[BACKUP_KINDS] = {s->backups[0].runs, s->backups[1].runs};
     station_take_event(s, &(struct event){.kind = EVENT_BACKUPS, .now = now, .backups = both});
 }

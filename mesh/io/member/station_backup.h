@@ -34,8 +34,10 @@ struct station_backups {
     struct backup_runs runs;
     char saved[BACKUP_LEDGER_TEXT]; /* the runs as the core has them */
     bool is_unsaved;                /* the disk does not have them yet */
+    bool has_witness_log;           /* noted with them, because the last save comes after the core has gone */
     struct job save;
     char saving[BACKUP_LEDGER_TEXT], path[FILE_PATH_SIZE]; /* of that job */
+    bool must_flush;                                       /* likewise */
     struct backup_call call;
     bool needs_timeline; /* a run is due, so the next call reads the timeline of the last checkpoint */
     instant tended;
