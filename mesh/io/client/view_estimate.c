@@ -255,6 +255,29 @@ static void require_log_reach(const struct view *v, struct view_side *s)
     s->who = NULL;
 }
 
+/* Tells whether the log and its base would have every commit.  While the sync set changes, it can still list a server
+ * that is away, so the side's own seals need not suffice. */
+static bool is_log_sufficient(const struct view *v, const struct view_side *s)
+{
+    const struct view_member *base = view_find(v, FIELD_TEXT(v->log.json, base));
+    struct view_side with_base = {.there = s->there};
+
+    if (base != NULL)
+        with_base.there |= 1U << (base - v->members);
+    count_seals(v, &with_base);
+    if (with_base.seals)
+        return true;
+
+    /* A successor that is still listed does not acknowledge its own commits. */
+    struct record record;
+    struct sealed seals[DATABASES_MAX];
+    base_read(v, &record);
+    seals[0] = (struct sealed){.id = record.primary, .dir = 1};
+    record.primary = MEMBER_NONE;
+    return FIELD_FLAG(v->log.json, base_is_backup) &&
+           seals_suffice(&record, seals, add_log_seal(v, s->there, seals, 1));
+}
+
 /* Any fit standby may start a failover, by its own settings, and then proposes the best one.  Returns the one that
  * tolerates the largest loss, or NULL if none would start. */
 static const struct view_member *find_starter(const struct view *v, uint32_t there)
@@ -304,7 +327,7 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
         snprintf(s->blocked, sizeof s->blocked, "failover is paused");
     else if (!s->quorum) {
         snprintf(s->blocked, sizeof s->blocked, "too few voters are left to form a quorum");
-        if (s->seals && s->voters == 3) /* The standby's return also restores the quorum. */
+        if (s->voters == 3 && is_log_sufficient(v, s)) /* The standby's return also restores the quorum. */
             require_log_reach(v, s);
     } else if (s->seals) {
         choose(v, s);
@@ -317,6 +340,8 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
             snprintf(s->blocked, sizeof s->blocked, "observe_only is set on every eligible standby");
             s->who = NULL;
         }
+    } else if (is_log_sufficient(v, s)) {
+        require_log_reach(v, s);
     }
 }
 

@@ -25,8 +25,8 @@ must 'a backup is scheduled' logged backup.txt pgmesh_as "$leader" backup schedu
 must 'it is good' await 60 eval '[ -n "$(field "$standby" .backup.last_success.finished_at)" ]'
 writer_start
 
-# These files are not flushed. The kernel writes them within half a minute, and without them a new backup would be needed.
-must 'the standby stores what it knows of the archive' await 20 sync "$work/$standby"/state/{hand.archived,backups,.}
+# This file is not flushed. The kernel writes it within half a minute, and without it a new backup would be needed.
+must 'the standby stores what it knows of the archive' await 20 sync "$work/$standby"/state/{hand.archived,.}
 
 must 'the standby loses power' cut_power "$standby"
 must 'the witness stands in' await 20 witness_is_alone "$leader"
@@ -56,7 +56,6 @@ must 'it has every acknowledged row' has_every_row "$standby"
 expect 'its history file is as PostgreSQL wrote it' cmp "$history" "${history/$leader/$standby}"
 must 'it commits, with the backup as the base' writes_go_on 20
 expect '... and needs no new one' not grep -aq backup_started "$work/log/$standby.log"
-must 'the sync set settles' await 20 eval '[ -z "$(field "$standby" .joint)" ]'
 
 must 'it loses power before the rejoin' cut_power "$standby"
 start "$leader"

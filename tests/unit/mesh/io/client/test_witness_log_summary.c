@@ -3,9 +3,12 @@
 #include "mesh/io/client/status_summary.h"
 #include "tests/unit/support/suite.h"
 
-#define BOTH  "'db2','wit1'"
-#define ALONE "'wit1'"
-#define BUSY  "'stands_in':true,'used_bytes':2048,'left_s':600"
+#define BOTH    "'db2','wit1'"
+#define ALONE   "'wit1'"
+#define BUSY    "'stands_in':true,'used_bytes':2048,'left_s':600"
+/* This ends one sync set, and begins the one that replaces it. */
+#define BECOMES "]},'joint':{'k':1,'members':["
+#define BACKUP  BUSY ",'base':null,'base_is_backup':true,'allows_failover':false"
 
 static const struct row {
     const char *name, *set, *standby, *log;
@@ -20,9 +23,14 @@ static const struct row {
     {"the standby is away", ALONE, "silent", BUSY, "db2 must return first", "takes over"},
     {"the standby catches up", ALONE, "up", BUSY, "db2 takes over", "blocked"},
     {"the log begins too late", ALONE, "up", BUSY ",'within_reach':[]", "db2 cannot replay", "takes over"},
-    {"a backup is the base", ALONE, "silent",
-     BUSY ",'base':null,'base_is_backup':true,'allows_failover':false",
-     "restored from a backup and the log of wit1", "must return"},
+    {"a backup is the base", ALONE, "silent", BACKUP, "restored from a backup and the log of wit1",
+     "must return"},
+    {"the standby is leaving", BOTH BECOMES ALONE, "silent", BUSY, "db2 must return first", "too few voters"},
+    {"a successor is leaving", "'db1','wit1'" BECOMES ALONE, "up", BACKUP, "restored from a backup",
+     "to prove"},
+    {"a successor with a lost log", "'db1','wit1'" BECOMES ALONE, "up", BACKUP ",'sealable':false",
+     "was lost", "restored from"},
+    {"commits had one copy", BECOMES ALONE, "up", BACKUP, "only db1 can resume", "restored from"},
     {"a lost log", BOTH, "up", "'sealable':false", "is unreachable or was lost", "takes over"},
     {"a full log", ALONE, "silent", "'obstacle':'full','reason':'its log is full'", "Writes are blocked",
      "keeps up to"},
