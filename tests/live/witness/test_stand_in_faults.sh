@@ -57,6 +57,28 @@ case_lost_wal() {
     must 'every acknowledged row is there' has_every_row "$(primary)"
 }
 
+case_other_wal() {
+    local segment offset file rule=(INPUT -p tcp --dport 17400 -j REJECT --reject-with tcp-reset)
+    must 'the witness stands in' lose_standby
+    in_net wit1 iptables -I "${rule[@]}"
+    must 'writes stop while its port is closed' writes_stop
+    read -r segment offset < <(locate_wal "$leader" "'$(field wit1 .witness_log.to.lsn)'::pg_lsn - 8")
+
+    # PostgreSQL must not write that page again, or send it from memory.
+    sql "$leader" "SET synchronous_commit = local;
+        SELECT pg_logical_emit_message(true, 'test', repeat('x', 17000000)); CHECKPOINT" >/dev/null
+    file=$work/$leader/data/pg_wal/$segment
+    cp "$file" "$work/intact"
+    damage_wal "$leader" "$segment" "$offset"
+    in_net wit1 iptables -D "${rule[@]}"
+    expect "the sender notices that the log's last bytes differ" await 20 eval \
+        '[[ $(field "$leader" .witness_log.error) == *"WAL that this server lacks"* ]]'
+    expect '... and acknowledges nothing' never 3 writes_flow 2000
+
+    dd if="$work/intact" of="$file" conv=notrunc status=none
+    start "$standby"
+}
+
 case_switchover() {
     must 'the witness stands in' lose_standby
     start "$standby"
@@ -107,7 +129,7 @@ case_rollback() {
     start "$leader"
 }
 
-for name in ${CASES:-restarts switchover full sync sick rollback lost_wal}; do
+for name in ${CASES:-restarts switchover full sync sick rollback other_wal lost_wal}; do
     must "$name: the cluster is whole at first" await 90 is_protected
     must "$name: and accepts writes" writes_go_on
     "case_$name"
