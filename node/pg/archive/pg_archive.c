@@ -345,7 +345,8 @@ bool pg_archive_doubt(struct hand *h)
     struct wal_folder wal = pg_archive_wal_folder(h);
     struct archived last = load_archived(h);
     uint32_t bytes = find_archived_bytes(h), timeline = hand_sample(h).timeline;
-    wal_unpark_all(&wal);
+    if (!wal_unpark_all(&wal))
+        pg_archive_mark_fail("pg_wal");
     if (!bytes)
         return true;
     struct marking m = {.wal = &wal,

@@ -174,13 +174,21 @@ static void save_wal(struct saving *s, struct saving *returning, const char *fro
     struct dirent **names = NULL;
     const struct wal_folder folder = {.data_dir = from};
 
-    wal_unpark_all(&folder);
+    if (!wal_unpark_all(&folder))
+        count_lost(s);
+
     int wal = file_path(path, from, "pg_wal") ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     int n = wal >= 0 ? scandirat(wal, ".", &names, NULL, alphasort) : 0;
+    if (n < 0)
+        count_lost(s);
 
     for (int i = 0; i < n; free(names[i++])) {
         const char *name = names[i]->d_name;
-        enum wal_fate fate = judge(arg, name, wal_status(&folder, name) == WAL_STATUS_READY);
+        enum wal_status status = wal_status(&folder, name);
+        if (status == WAL_STATUS_NONE && errno != ENOENT)
+            count_lost(s);
+
+        enum wal_fate fate = judge(arg, name, status == WAL_STATUS_READY);
         if (fate != WAL_FATE_NONE)
             save_file(fate == WAL_FATE_RETURN ? returning : s, wal, name, "pg_wal", fate != WAL_FATE_COPY);
     }

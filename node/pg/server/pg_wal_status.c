@@ -11,6 +11,7 @@
 
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/listing.h"
 
 static const char HEX[] = "0123456789ABCDEF";
 
@@ -127,32 +128,38 @@ static DIR *open_folder(const struct wal_folder *w, const char *name)
     return n > 0 && n < (int)sizeof path ? opendir(path) : NULL;
 }
 
+/* Visits the WAL files that have `suffix` after their names. */
+static bool visit_files(const struct wal_folder *w, const char *suffix,
+                        void (*visit)(void *arg, const struct wal_file *file), void *arg)
+{
+    struct listing files = {.dir = open_folder(w, "pg_wal")};
+    if (!files.dir)
+        return false;
+
+    for (const char *entry; (entry = listing_next(&files));) {
+        int length = (int)strlen(entry) - (int)strlen(suffix);
+        if (length <= 0 || length >= WAL_NAME_SIZE || strcmp(entry + length, suffix) != 0)
+            continue;
+
+        char name[WAL_NAME_SIZE];
+        struct wal_file file;
+        snprintf(name, sizeof name, "%.*s", length, entry);
+        if (wal_file_parse(&file, name))
+            visit(arg, &file);
+    }
+
+    return listing_close(&files);
+}
+
 bool wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file), void *arg)
 {
-    struct wal_file file;
-    DIR *dir = open_folder(w, "pg_wal");
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (wal_file_parse(&file, d->d_name))
-            visit(arg, &file);
-    return dir && closedir(dir) == 0;
+    return visit_files(w, "", visit, arg);
 }
 
 bool wal_each_parked(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file),
                      void *arg)
 {
-    struct wal_file file;
-    DIR *dir = open_folder(w, "pg_wal");
-
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        char *suffix = strchr(d->d_name, '.');
-        if (!suffix || strcmp(suffix, WAL_PARKED) != 0)
-            continue;
-
-        *suffix = '\0';
-        if (wal_file_parse(&file, d->d_name))
-            visit(arg, &file);
-    }
-    return dir && closedir(dir) == 0;
+    return visit_files(w, WAL_PARKED, visit, arg);
 }
 
 bool wal_set_parked(const struct wal_folder *w, const char *name, bool is_parked)
@@ -164,16 +171,28 @@ bool wal_set_parked(const struct wal_folder *w, const char *name, bool is_parked
     return (is_parked ? rename(plain, parked) : rename(parked, plain)) == 0;
 }
 
-static void unpark_file(void *folder, const struct wal_file *file)
+struct unparking {
+    const struct wal_folder *folder;
+    int error;
+};
+
+static void unpark_file(void *arg, const struct wal_file *file)
 {
-    wal_set_parked(folder, file->name, false);
+    struct unparking *u = arg;
+
+    if (!wal_set_parked(u->folder, file->name, false) && errno != ENOENT)
+        u->error = errno;
 }
 
-void wal_unpark_all(const struct wal_folder *w)
+bool wal_unpark_all(const struct wal_folder *w)
 {
-    struct wal_folder folder = *w;
+    struct unparking u = {.folder = w};
 
-    wal_each_parked(w, unpark_file, &folder);
+    if (!wal_each_parked(w, unpark_file, &u))
+        return errno == ENOENT;
+
+    errno = u.error;
+    return u.error == 0;
 }
 
 enum { SURVEY_MAX = 1 << 17 };

@@ -42,6 +42,7 @@ struct wal_folder {
     uid_t uid;
     gid_t gid;
 };
+/* With WAL_STATUS_NONE, errno is ENOENT unless the status could not be read. */
 enum wal_status wal_status(const struct wal_folder *w, const char *name);
 /* The name prefix of an empty marker file that pgmesh leaves in pg_wal after a primary has stopped cleanly.
  * The rest of the name is the first segment that was not archived.  The marker is needed because the server,
@@ -69,8 +70,8 @@ bool wal_set_parked(const struct wal_folder *w, const char *name, bool is_parked
 /* Like wal_each(), for the parked segments, which are passed without the suffix. */
 bool wal_each_parked(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file),
                      void *arg);
-/* Gives every parked segment its name back. */
-void wal_unpark_all(const struct wal_folder *w);
+/* Gives every parked segment its name back.  Returns false with errno if one may still be parked. */
+bool wal_unpark_all(const struct wal_folder *w);
 
 #define WAL_CLONE_LABEL "pgmesh clone" /* the label of the base backups that become standbys */
 
