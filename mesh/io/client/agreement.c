@@ -198,6 +198,10 @@ static enum agreement_result advance_phase(struct agreement *a, uint64_t next_ba
     if (a->phase == AGREEMENT_WRITING && (!has_derived_line(a) || (is_newest && !is_replaced(a))))
         return AGREEMENT_STORED;
 
+    /* Our lines never arrived, and nothing else did.  The claim still stands, so the same request is as safe as before. */
+    if (a->seen == a->unanswered && is_replaced(a) && !is_stale(a) && now_ms - a->began_ms < TOTAL_MS)
+        return send_lines(a);
+
     if (a->is_written ? is_replaced(a) : is_stale(a)) {
         problem_fact(&a->problem, "the settings were changed by another command in the meantime");
         problem_detail(&a->problem, "Nothing was changed by this command.");
@@ -233,8 +237,10 @@ static enum agreement_result take_answer(struct agreement *a, const json_t *answ
     bool has_sent = FIELD(a->request, line) != NULL;
     if (has_sent && FIELD_FLAG(state, overruled))
         a->phase = AGREEMENT_READING;
-    if (has_sent && a->phase == AGREEMENT_WRITING && FIELD(answer, error) == NULL)
+    if (has_sent && a->phase == AGREEMENT_WRITING && FIELD(answer, error) == NULL) {
         a->is_written = true;
+        a->unanswered = answer == NULL ? a->seen : 0;
+    }
 
     if (answer == NULL)
         return await_member(a, has_sent, now_ms);
@@ -289,7 +295,7 @@ void agreement_begin(struct agreement *a, const char *lines, const struct roster
     parameters_of_roster(&a->base, base);
 
     a->is_undo = a->is_written = false;
-    a->ballot = a->expected = a->seen = 0;
+    a->ballot = a->expected = a->seen = a->unanswered = 0;
     a->began_ms = a->answered_ms = a->reachable_ms = a->progress_ms = now_ms;
     ask_member(a, AGREEMENT_READING, NULL);
 }

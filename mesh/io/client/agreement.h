@@ -40,6 +40,8 @@ struct agreement {
     uint64_t ballot;
     uint64_t expected; /* the parameters_version() after our last request that stored anything */
     uint64_t seen;     /* the parameters_version() in the last answer */
+    /* the value of `seen` when we sent the lines, if that request got no answer; otherwise 0 */
+    uint64_t unanswered;
     long long began_ms, answered_ms, reachable_ms, progress_ms;
 };
 

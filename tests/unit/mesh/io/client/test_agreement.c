@@ -263,6 +263,48 @@ START_TEST(change_survives_a_reload_of_the_member)
 }
 END_TEST
 
+/* The member is reloaded before it reads the request that has the lines. */
+static void swallow_lines(struct running *c)
+{
+    for (int tick = 0; tick < TICKS_MAX && c->agreement.phase != AGREEMENT_WRITING; tick++) {
+        step_commands(false);
+        pass_time();
+    }
+    ck_assert_int_eq(agreement_step(&c->agreement, NULL, now_ms), AGREEMENT_WAIT);
+}
+
+START_TEST(swallowed_change_is_sent_again)
+{
+    const char *name = _i == 0 ? SETTING : "app.a";
+    flaw = FLAW_NONE;
+    open_members(1);
+
+    begin_command(&commands[0], DB1, name);
+    swallow_lines(&commands[0]);
+    finish_commands();
+    ck_assert_int_eq(results[0], AGREEMENT_STORED);
+    ck_assert_ptr_nonnull(parameter_line_find(&folders[DB2].roster, name));
+}
+END_TEST
+
+START_TEST(swallowed_change_does_not_replace_a_later_one)
+{
+    flaw = FLAW_NONE;
+    open_members(1);
+
+    begin_command(&commands[0], DB1, NULL);
+    swallow_lines(&commands[0]);
+    commands[0].is_running = false;
+    begin_command(&commands[1], DB2, NULL);
+    finish_commands();
+
+    commands[0].is_running = true;
+    finish_commands();
+    ck_assert_int_eq(results[0], AGREEMENT_UNCERTAIN);
+    ck_assert_str_eq(read_letters(DB1), "b");
+}
+END_TEST
+
 START_TEST(voter_without_its_state_confirms_nothing)
 {
     flaw = FLAW_NONE;
@@ -286,6 +328,8 @@ int main(void)
     tcase_add_loop_test(tcase, each_rule_is_needed, FLAW_NONE + 1, FLAWS);
     tcase_add_loop_test(tcase, simultaneous_plain_changes_succeed_with_a_bare_quorum, 0, 10);
     tcase_add_test(tcase, change_survives_a_reload_of_the_member);
+    tcase_add_loop_test(tcase, swallowed_change_is_sent_again, 0, 2);
+    tcase_add_test(tcase, swallowed_change_does_not_replace_a_later_one);
     tcase_add_test(tcase, voter_without_its_state_confirms_nothing);
     return suite_run(suite);
 }
