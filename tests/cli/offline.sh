@@ -286,6 +286,12 @@ doctor 'a primary that could not be rewound' 1 'neither wal_log_hints nor data c
 doctor 'too few senders' 1 'max_wal_senders is 2 for 3 database servers' '.postgres.settings.max_wal_senders = "2"'
 doctor 'synchronous_commit off for a role' 1 'synchronous_commit is off for role batch' '.postgres.overrides = [{"role": "batch", "database": "", "setting": "synchronous_commit=off"}]'
 doctor 'remote_write for a role is its own choice' 0 '0 warnings' '.postgres.overrides = [{"role": "batch", "database": "", "setting": "synchronous_commit=remote_write"}]'
+buffers() { echo ".postgres += {shared_bytes: $(($1 << 20)), memory_bytes: $(($2 << 20))}"; } # both in MB
+doctor 'default buffers on a large host' 0 'shared_buffers=16GB' "$(buffers 128 64000)"
+doctor 'default buffers on a small host' 0 '0 warnings' "$(buffers 128 2048)"
+verdict 'they are not mentioned' [ "${out/shared_buffers/}" = "$out" ]
+doctor 'chosen buffers on a large host' 0 '0 warnings' "$(buffers 256 64000)"
+verdict 'nor are these' [ "${out/shared_buffers/}" = "$out" ]
 doctor 'fsync off' 1 'fsync is off' '.postgres.settings.fsync = "off"'
 doctor 'slots without a limit' 0 'max_slot_wal_keep_size is -1' '.postgres.settings.max_slot_wal_keep_size = "-1"'
 doctor 'little WAL is kept' 1 'at most 64 MB of WAL is retained' '.postgres.settings.max_slot_wal_keep_size = "64"'

@@ -44,6 +44,7 @@ void doctor_debian(struct doctor *d);
 void doctor_postgres(struct doctor *d);
 /* The judgement alone: `answer` is what PostgreSQL said, {"settings": {...}, "overrides": [...]}. */
 void doctor_settings(struct doctor *d, const json_t *answer);
+void doctor_check_buffers(struct doctor *d, const json_t *answer);
 void doctor_sessions(struct doctor *d, const json_t *answer); /* of "sessions" */
 
 #endif

@@ -17,6 +17,7 @@
 #include "mesh/cli/doctor/doctor.h"
 #include "mesh/cli/pgconf/passfile.h"
 #include "mesh/io/config/config_line.h"
+#include "mesh/io/system/host_memory.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/postmaster_pid.h"
@@ -188,6 +189,7 @@ static const char question[] =
     "'restore_command','max_slot_wal_keep_size','fsync','full_page_writes','wal_level','hot_standby','archive_mode',"
     "'recovery_min_apply_delay','max_connections','superuser_reserved_connections','archive_command',"
     "'archive_library','archive_timeout','sync_replication_slots')),"
+    "'shared_bytes', pg_size_bytes(current_setting('shared_buffers')),"
     "'archiver', (SELECT json_build_object('failed_wal', last_failed_wal, 'fails', last_failed_time IS NOT NULL"
     " AND last_failed_time >= coalesce(last_archived_time, '-infinity')) FROM pg_stat_archiver),"
     "'overrides', COALESCE((SELECT json_agg(o) FROM (SELECT COALESCE(r.rolname, '') AS role,"
@@ -509,6 +511,7 @@ void doctor_settings(struct doctor *d, const json_t *answer)
     settings_failover(d, answer);
     settings_data(d, answer);
     collations(d, answer);
+    doctor_check_buffers(d, answer);
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
         say(d, FINDING_GOOD, "PostgreSQL's settings allow a failover without data loss", NULL);
 }
@@ -581,6 +584,7 @@ void doctor_postgres(struct doctor *d)
             "Check that PostgreSQL is running, and run this command as root or as that user. pg_hba.conf "
             "must allow the user to connect over the socket.");
     else {
+        json_object_set_new(answer, "memory_bytes", json_integer(host_memory_find_bytes()));
         doctor_settings(d, answer);
         doctor_sessions(d, answer);
     }

@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include "mesh/io/system/host_memory.h"
 #include "mesh/io/system/log.h"
 #include "node/pg/plan/pg_pace.h"
 #include "node/pg/state/hand_state.h"
@@ -147,7 +148,7 @@ static bool count_missing_pages(struct warmer *w, struct pass *p)
 static bool load_missing_pages(struct warmer *w, struct pass *p)
 {
     /* Half of the kernel's cache is left to replay, and to the standby's own readers. */
-    int64_t room = (pg_warm_cache_find_memory() - (int64_t)hand_sample(w->h).shared_bytes) / 2;
+    int64_t room = (host_memory_find_bytes() - (int64_t)hand_sample(w->h).shared_bytes) / 2;
     instant began = fence_now();
     struct pg_warm_chunk chunk;
     bool has_failed = false;

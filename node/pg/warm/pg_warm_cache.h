@@ -11,7 +11,5 @@ uint32_t pg_warm_cache_find_missing(struct hand *h, const struct pg_warm_chunk *
 bool pg_warm_cache_load(struct hand *h, const struct pg_warm_chunk *chunk, uint32_t pages);
 /* Returns the size of that request. */
 int64_t pg_warm_cache_count_bytes(uint32_t pages);
-/* Returns the memory of this host, or the limit of our cgroup if that is lower. */
-int64_t pg_warm_cache_find_memory(void);
 
 #endif
