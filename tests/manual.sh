@@ -67,6 +67,7 @@ admit.yml members/replace.c it is running
 applications.yml members/hosts_key.c no member of the cluster is in site
 create.yml join/join_server.c pgmesh join
 schedules.yml operate/backup.c is unchanged
+../library/pgmesh_key.py ../io/crypto/keys_sealed.c could not decrypt
 ROWS
 }
 

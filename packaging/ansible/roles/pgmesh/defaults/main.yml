@@ -7,6 +7,8 @@ pgmesh_postgresql: ""
 
 pgmesh_cluster: "{{ pgmesh_group }}"
 pgmesh_keys: ""
+pgmesh_root_passphrase: ""
+pgmesh_operator_passphrase: ""
 pgmesh_passphrase: ""
 pgmesh_settings: []
 pgmesh_init_options: []

@@ -1,6 +1,7 @@
 """Runs the pgmesh command with a secret on its standard input."""
 
 import json
+import os
 
 from ansible.module_utils.basic import AnsibleModule  # type: ignore
 
@@ -23,11 +24,25 @@ options:
     description: A passphrase or a token, which the command can read from C(fd:0).
     type: str
     default: ""
+  root_secret:
+    description: The passphrase of the root key, which the command gets as C(--passphrase-file).
+    type: str
+    default: ""
   limit:
     description: The number of seconds after which the command is ended, or 0 for no limit.
     type: int
     default: 0
 """
+
+OPENINGS = 8
+
+
+def offer_passphrase(passphrase: str) -> int:
+    """Returns a descriptor with one line for each time that a key is opened, because a command remembers only the last passphrase."""
+    reader, writer = os.pipe()
+    os.write(writer, (passphrase.encode().splitlines()[0][:255] + b"\n") * OPENINGS)
+    os.close(writer)
+    return reader
 
 
 def main() -> None:
@@ -36,6 +51,7 @@ def main() -> None:
             "arguments": {"type": "list", "elements": "str", "required": True},
             "config": {"type": "path"},
             "secret": {"type": "str", "default": "", "no_log": True},
+            "root_secret": {"type": "str", "default": "", "no_log": True},
             "limit": {"type": "int", "default": 0},
         }
     )
@@ -44,8 +60,13 @@ def main() -> None:
     if program is None:
         module.fail_json(msg='The command "pgmesh" was not found. With pgmesh_keys, the control node needs the package pgmesh.')
     argv = [program] + given["arguments"]
+    descriptors = []
+    if given["root_secret"]:
+        descriptors.append(offer_passphrase(given["root_secret"]))
+        argv += ["--passphrase-file", "fd:%d" % descriptors[-1]]
     if given["config"]:
-        argv += ["--config", given["config"], "--key-passphrase-file", "fd:0"]
+        descriptors.append(offer_passphrase(given["secret"] + "\n"))
+        argv += ["--config", given["config"], "--key-passphrase-file", "fd:%d" % descriptors[-1]]
     if given["limit"]:
         argv = ["timeout", str(given["limit"])] + argv
 
@@ -53,7 +74,7 @@ def main() -> None:
     # "member replace" recognizes the role by these three values.
     environment = {"PGMESH_KEY_CACHE": "off", "PGMESH_OPERATOR_KEY": "", "COLUMNS": "1000"}
     rc, stdout, stderr = module.run_command(
-        argv, data=given["secret"] + "\n", binary_data=True, expand_user_and_vars=False, environ_update=environment
+        argv, data=given["secret"] + "\n", binary_data=True, expand_user_and_vars=False, environ_update=environment, pass_fds=descriptors
     )
     result = {"changed": True, "rc": rc, "stderr": stderr}
     try:

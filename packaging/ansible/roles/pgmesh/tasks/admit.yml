@@ -6,7 +6,7 @@
     arguments: "{{ ['member', 'replace', pgmesh_name] if 'replacing' in pgmesh_unfinished
       else ['member', 'add', pgmesh_spec, '--start', '--out=' ~ pgmesh_dir ~ '/' ~ pgmesh_name] + [pgmesh_settings] | pgmesh_share_settings }}"
     config: "{{ pgmesh_dir }}/pgmesh.conf"
-    secret: "{{ pgmesh_passphrase }}"
+    secret: "{{ pgmesh_operator_secret }}"
   delegate_to: localhost
   become: false
   throttle: 1

@@ -10,7 +10,7 @@
       pgmesh_command:
         arguments: [hosts, key, "--site={{ pgmesh_site }}", --output=json]
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
       delegate_to: localhost
       become: false
       throttle: 1
@@ -24,7 +24,7 @@
       pgmesh_command:
         arguments: [hosts, key, "--site={{ pgmesh_site }}", --new, --output=json]
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
       delegate_to: localhost
       become: false
       throttle: 1

@@ -47,7 +47,7 @@
     provider: ownca
     ownca_path: "{{ pgmesh_ca_file }}"
     ownca_privatekey_path: "{{ [playbook_dir, pgmesh_tls_ca_key | expanduser] | path_join if pgmesh_tls_ca_key else pgmesh_dir ~ '/ca.key' }}"
-    ownca_privatekey_passphrase: "{{ pgmesh_tls_ca_passphrase | default(omit, true) if pgmesh_tls_ca_key else pgmesh_passphrase }}"
+    ownca_privatekey_passphrase: "{{ pgmesh_tls_ca_passphrase | default(omit, true) if pgmesh_tls_ca_key else pgmesh_ca_secret }}"
     ownca_not_before: -1d
     ownca_not_after: +{{ pgmesh_tls_days }}d
   delegate_to: localhost

@@ -1,4 +1,9 @@
 ---
+- name: Begin to measure outages
+  ansible.builtin.include_tasks: measure.yml
+  vars:
+    pgmesh_measures: true
+
 - name: Run the drill from the control node
   delegate_to: localhost
   become: false
@@ -8,7 +13,7 @@
       pgmesh_command:
         arguments: [drill]
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
       register: pgmesh_drilled
 
     # Later plays restart nothing unasked.
@@ -20,3 +25,8 @@
     - name: Show the result of the drill
       ansible.builtin.debug:
         msg: "{{ pgmesh_drilled.stdout_lines | select | list }}"
+
+- name: Stop measuring
+  ansible.builtin.include_tasks: measure.yml
+  vars:
+    pgmesh_measures: false

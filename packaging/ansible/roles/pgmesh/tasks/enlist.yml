@@ -46,7 +46,8 @@
       pgmesh_command:
         arguments: "{{ ['member', 'add', pgmesh_spec] + pgmesh_arguments }}"
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
+        root_secret: "{{ pgmesh_root_secret }}"
       throttle: 1
       when: pgmesh_enlists and pgmesh_name not in pgmesh_known
 
@@ -56,7 +57,8 @@
       pgmesh_command:
         arguments: "{{ ['member', 'replace', pgmesh_name, [pgmesh_address, pgmesh_member_options] | select | join(',')] + pgmesh_arguments }}"
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
+        root_secret: "{{ pgmesh_root_secret }}"
         limit: 120
       register: pgmesh_revoked
       failed_when: pgmesh_revoked.rc | default(1) not in [0, 124]

@@ -17,7 +17,7 @@
         arguments: "{{ ['init', '--cluster=' ~ pgmesh_cluster, '--out=' ~ pgmesh_dir, '--passphrase-file=fd:0']
           + pgmesh_members | map(attribute='host') | map('extract', hostvars, 'pgmesh_spec') | map('regex_replace', '^', '--member=') | list
           + pgmesh_servers | map(attribute='settings') | list | pgmesh_share_settings + pgmesh_init_options }}"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_root_secret }}"
 
     - name: Note that the cluster is new
       ansible.builtin.file:
@@ -29,6 +29,9 @@
       ansible.builtin.file:
         path: "{{ pgmesh_dir }}"
         mode: "0700"
+
+- name: Give the operator's key its own passphrase
+  ansible.builtin.include_tasks: keys.yml
 
 - name: Connect the pgmesh command of the control node
   ansible.builtin.include_tasks: connect.yml

@@ -17,7 +17,8 @@
       pgmesh_command:
         arguments: "{{ ['member', 'remove', item, '--yes'] + pgmesh_root_key }}"
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
+        root_secret: "{{ pgmesh_root_secret }}"
       loop: "{{ pgmesh_to_remove | select('in', pgmesh_known) | list }}"
       delegate_to: localhost
       become: false

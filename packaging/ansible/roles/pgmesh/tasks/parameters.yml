@@ -33,7 +33,7 @@
       pgmesh_command:
         arguments: "{{ [item] + pgmesh_changes[item] }}"
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
       loop: [set, unset]
       when: pgmesh_changes[item] | length > 0
 
@@ -59,7 +59,7 @@
           pgmesh_command:
             arguments: [hba, set, "{{ pgmesh_dir }}/rules.conf", --output=json]
             config: "{{ pgmesh_dir }}/pgmesh.conf"
-            secret: "{{ pgmesh_passphrase }}"
+            secret: "{{ pgmesh_operator_secret }}"
           register: pgmesh_new_rules
           changed_when: pgmesh_new_rules.json.rules | default(none) != pgmesh_rules.json.rules
 

@@ -21,16 +21,21 @@
     creates: "{{ item }}"
   loop: "{{ pgmesh_backup | pgmesh_list_repository_paths }}"
 
-- name: Allow the service to write there
+- name: Create the service's list of repositories
   ansible.builtin.copy:
     dest: /etc/systemd/system/{{ pgmesh_unit }}.service.d/pgbackrest.conf
     content: |
       # Written by Ansible, from pgmesh_backup.
       [Service]
-      {% for path in pgmesh_backup | pgmesh_list_repository_paths %}
-      ReadWritePaths="-{{ path }}"
-      {% endfor %}
+    force: false
     mode: "0644"
+
+# A former repository stays in the list, because it remains in use if the new options fail.
+- name: Allow the service to write there
+  ansible.builtin.lineinfile:
+    path: /etc/systemd/system/{{ pgmesh_unit }}.service.d/pgbackrest.conf
+    line: ReadWritePaths="-{{ item }}"
+  loop: "{{ pgmesh_backup | pgmesh_list_repository_paths }}"
 
 # Only a restart changes what a running service can write, so this asks the service, and not its files.
 - name: Find out whether the running service can write there
@@ -80,48 +85,56 @@
   check_mode: true
   register: pgmesh_stanza_file
 
-# A wrong option would stop archiving, so the options are tried on a copy of the configuration.
-- name: Try the new configuration  # noqa: no-handler
-  when: pgmesh_stanza_file.changed
-  vars:
-    pgmesh_trial: /etc/pgbackrest/pgmesh-{{ pgmesh_cluster }}.new
+- name: Check that all servers will use the same repository
+  ansible.builtin.assert:
+    that: pgmesh_has_all_servers or not pgmesh_exists or not pgmesh_stanza_file.changed
+    fail_msg: The role changes pgBackRest's options only if all database servers take part in the play. Check pgmesh_backup.
+    quiet: true
+
+- name: Read the repositories with the wanted options
+  ansible.builtin.import_tasks: repository.yml
+
+# A wrong option would stop archiving. In a new cluster nothing archives yet, and stanza.yml makes the first push.
+- name: Try the new configuration
+  when: pgmesh_servers | map(attribute='host') | map('extract', hostvars, ['pgmesh_stanza_file', 'changed']) is any
+  any_errors_fatal: true
   block:
-    - name: Check that all servers will use the same repository
+    - name: Check that every repository can be read
       ansible.builtin.assert:
-        that: pgmesh_has_all_servers or not pgmesh_exists
-        fail_msg: The role changes pgBackRest's options only if all database servers take part in the play. Check pgmesh_backup.
+        that: pgmesh_info.errors | length == 0
+        fail_msg: pgBackRest cannot read a repository. Check pgmesh_backup. {{ pgmesh_info.errors | join(' ') }}
         quiet: true
 
-    - name: Copy the present configuration
-      ansible.builtin.command:
-        argv: [cp, -aT, /etc/pgbackrest/conf.d, "{{ pgmesh_trial }}"]
-      changed_when: false
+    - name: Create the stanza in the repositories that lack it
+      pgmesh_pgbackrest:
+        step: create
+        stanza: "{{ pgmesh_cluster }}"
+        content: "{{ lookup('ansible.builtin.template', 'pgbackrest.conf.j2') }}"
+        server: "{{ pgmesh_options }}"
+      when:
+        - pgmesh_info.missing | length > 0
+        - inventory_hostname in (pgmesh_servers | selectattr('exists') | map(attribute='host') | map('extract', hostvars)
+          | selectattr('pgmesh_info.has_data') | map(attribute='inventory_hostname') | list)[:1]
 
-    - name: Change the copy
-      ansible.builtin.template:
-        src: pgbackrest.conf.j2
-        dest: "{{ pgmesh_trial }}/pgmesh-{{ pgmesh_cluster }}.conf"
-        group: postgres
-        mode: "0640"
-      diff: false
+    - name: Check that the other servers find it
+      ansible.builtin.import_tasks: repository.yml
 
-    # An unknown option is only a warning, and a repository that cannot be read has the status 99.
-    - name: Read the repository with it
-      ansible.builtin.command:
-        argv: "{{ pgmesh_pgbackrest + ['--config-include-path=' ~ pgmesh_trial, '--output=json', 'info'] }}"
-        chdir: /
-      register: pgmesh_tried
-      changed_when: false
-      failed_when: pgmesh_tried.rc != 0 or 'WARN:' in pgmesh_tried.stdout ~ pgmesh_tried.stderr or '"code":99' in pgmesh_tried.stdout
-  always:
-    - name: Remove the copy
-      ansible.builtin.file:
-        path: "{{ pgmesh_trial }}"
-        state: absent
+    - name: Push a file to every repository
+      pgmesh_pgbackrest:
+        step: push
+        stanza: "{{ pgmesh_cluster }}"
+        content: "{{ lookup('ansible.builtin.template', 'pgbackrest.conf.j2') }}"
+        server: "{{ pgmesh_options }}"
+      when: pgmesh_stanza.exists
+
+    - name: Have the primary archive WAL with the new options, or else keep the former ones
+      pgmesh_pgbackrest:
+        step: archive
+        stanza: "{{ pgmesh_cluster }}"
+        content: "{{ lookup('ansible.builtin.template', 'pgbackrest.conf.j2') }}"
+        server: "{{ pgmesh_options }}"
+      when: pgmesh_exists and pgmesh_stanza_file.changed
 
 - name: Configure the stanza
   ansible.builtin.template: *stanza
   diff: false
-
-- name: Check the repository before a new server starts
-  ansible.builtin.import_tasks: repository.yml

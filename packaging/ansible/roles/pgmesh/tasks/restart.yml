@@ -2,6 +2,11 @@
 - name: Wait until the cluster can spare a server
   ansible.builtin.import_tasks: ready.yml
 
+- name: Begin to measure outages
+  ansible.builtin.include_tasks: measure.yml
+  vars:
+    pgmesh_measures: true
+
 - name: Restart from the control node
   delegate_to: localhost
   become: false
@@ -12,7 +17,7 @@
       pgmesh_command:
         arguments: [restart, --pending, --yes, --output=json]
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
       loop: [first round, second round]
       register: pgmesh_restarted
       changed_when: pgmesh_restarted.json.restarted | default([]) | length > 0
@@ -21,7 +26,7 @@
       pgmesh_command:
         arguments: [switchover, "--to={{ pgmesh_status.json.primary }}", --yes]
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
       register: pgmesh_returned
       until: pgmesh_returned.rc == 0
       retries: 10
@@ -30,3 +35,8 @@
 
 - name: Ask which server is the primary now
   ansible.builtin.import_tasks: status.yml
+
+- name: Stop measuring
+  ansible.builtin.include_tasks: measure.yml
+  vars:
+    pgmesh_measures: false

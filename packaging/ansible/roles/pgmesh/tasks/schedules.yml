@@ -21,7 +21,7 @@
           + {'command': 'pgbackrest --stanza=' ~ pgmesh_cluster ~ ' --type=' ~ item ~ ' backup'}
           | combine(pgmesh_backup_schedules[item]) | pgmesh_format_options }}"
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
       loop: "{{ pgmesh_wanted_schedules }}"
       register: pgmesh_scheduled
       changed_when: "'is unchanged' not in pgmesh_scheduled.stdout"
@@ -30,7 +30,7 @@
       pgmesh_command:
         arguments: [backup, unschedule, "{{ item }}"]
         config: "{{ pgmesh_dir }}/pgmesh.conf"
-        secret: "{{ pgmesh_passphrase }}"
+        secret: "{{ pgmesh_operator_secret }}"
       loop: "{{ pgmesh_schedules | map(attribute='name') | select('in', pgmesh_backup_schedules) | reject('in', pgmesh_wanted_schedules) | list }}"
 
     # The drill would interrupt it.

@@ -15,3 +15,10 @@
 
 - name: Check that the other servers find it
   ansible.builtin.import_tasks: repository.yml
+
+- name: Push a file to every repository
+  pgmesh_pgbackrest:
+    step: push
+    stanza: "{{ pgmesh_cluster }}"
+    content: "{{ lookup('ansible.builtin.template', 'pgbackrest.conf.j2') }}"
+    server: "{{ pgmesh_options }}"

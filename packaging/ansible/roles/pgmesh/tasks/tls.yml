@@ -23,19 +23,16 @@
         quiet: true
 
     - name: Generate the authority's key
-      community.crypto.openssl_privatekey:
+      pgmesh_key:
         path: "{{ pgmesh_dir }}/ca.key"
-        type: ECC
-        curve: secp256r1
-        passphrase: "{{ pgmesh_passphrase }}"
-        cipher: auto
-        regenerate: never
-        mode: "0600"
+        kind: tls
+        secret: "{{ pgmesh_ca_secret }}"
+        variable: pgmesh_tls_ca_passphrase
 
     - name: Describe the authority
       community.crypto.openssl_csr_pipe:
         privatekey_path: "{{ pgmesh_dir }}/ca.key"
-        privatekey_passphrase: "{{ pgmesh_passphrase }}"
+        privatekey_passphrase: "{{ pgmesh_ca_secret }}"
         common_name: pgmesh cluster {{ pgmesh_cluster }}
         use_common_name_for_san: false
         basic_constraints: ["CA:TRUE", "pathlen:0"]
@@ -49,7 +46,7 @@
         path: "{{ pgmesh_dir }}/ca.crt"
         csr_content: "{{ pgmesh_ca_request.csr }}"
         privatekey_path: "{{ pgmesh_dir }}/ca.key"
-        privatekey_passphrase: "{{ pgmesh_passphrase }}"
+        privatekey_passphrase: "{{ pgmesh_ca_secret }}"
         provider: selfsigned
         selfsigned_not_before: -1d
         selfsigned_not_after: +7300d

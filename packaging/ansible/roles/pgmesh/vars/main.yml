@@ -2,7 +2,10 @@
 # Names for what several task files need. None of them is meant to be set by the user.
 pgmesh_has_keys: "{{ pgmesh_keys | length > 0 }}"
 pgmesh_dir: "{{ [playbook_dir, pgmesh_keys | expanduser] | path_join }}"
-pgmesh_root_key: ["--root-key={{ pgmesh_dir }}/root.key", "--passphrase-file=fd:0"]
+pgmesh_root_key: ["--root-key={{ pgmesh_dir }}/root.key"]
+pgmesh_root_secret: "{{ (pgmesh_root_passphrase or pgmesh_passphrase) | string }}"
+pgmesh_operator_secret: "{{ (pgmesh_operator_passphrase or pgmesh_passphrase) | string }}"
+pgmesh_ca_secret: "{{ (pgmesh_tls_ca_passphrase or pgmesh_passphrase) | string }}"
 
 pgmesh_is_member: "{{ pgmesh_role != 'application' }}"
 pgmesh_is_el: "{{ ansible_facts.os_family == 'RedHat' }}"
