@@ -14,14 +14,14 @@
   block:
     - name: Create the root key, the operator's key and the members' files
       pgmesh_command:
-        arguments: "{{ ['init', '--cluster=' ~ pgmesh_cluster, '--out=' ~ pgmesh_dir, '--passphrase-file=fd:0']
+        arguments: "{{ ['init', '--cluster=' ~ pgmesh_cluster, '--out=' ~ pgmesh_out | default(pgmesh_dir), '--passphrase-file=fd:0']
           + pgmesh_members | map(attribute='host') | map('extract', hostvars, 'pgmesh_spec') | map('regex_replace', '^', '--member=') | list
-          + pgmesh_servers | map(attribute='settings') | list | pgmesh_share_settings + pgmesh_init_options }}"
+          + pgmesh_servers | map(attribute='settings') | list | pgmesh_share_settings + pgmesh_init_options + pgmesh_plan.init_options }}"
         secret: "{{ pgmesh_root_secret }}"
 
     - name: Note that the cluster is new
       ansible.builtin.file:
-        path: "{{ pgmesh_dir }}/cluster.new"
+        path: "{{ pgmesh_out | default(pgmesh_dir) }}/cluster.new"
         state: touch
         mode: "0600"
 
@@ -32,6 +32,5 @@
 
 - name: Give the operator's key its own passphrase
   ansible.builtin.include_tasks: keys.yml
-
-- name: Connect the pgmesh command of the control node
-  ansible.builtin.include_tasks: connect.yml
+  vars:
+    pgmesh_has_new_keys: true

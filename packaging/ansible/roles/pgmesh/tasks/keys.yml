@@ -4,29 +4,33 @@
   delegate_to: localhost
   become: false
   run_once: true
+  vars:
+    pgmesh_key_dir: "{{ pgmesh_out | default(pgmesh_dir) }}"
+    # A lost passphrase must not prevent a rebuild that does not use the former keys.
+    pgmesh_uses_keys: "{{ not pgmesh_creates or pgmesh_has_new_keys | default(false) or pgmesh_plan.saves_wal | default(false) }}"
   block:
     - name: Protect the root key
       pgmesh_key:
-        path: "{{ pgmesh_dir }}/root.key"
+        path: "{{ pgmesh_key_dir }}/root.key"
         kind: pgmesh
         secret: "{{ pgmesh_root_secret }}"
         former: "{{ [pgmesh_passphrase] | select | list }}"
         variable: pgmesh_root_passphrase
       when:
         - pgmesh_root_passphrase | length > 0 or (pgmesh_needs_root | default(false) and not pgmesh_creates)
-        - (pgmesh_dir ~ '/root.key') is exists
+        - pgmesh_uses_keys and (pgmesh_key_dir ~ '/root.key') is exists
 
     # "pgmesh init" gives this key the root key's passphrase.
     - name: Protect the operator's key
       pgmesh_key:
-        path: "{{ pgmesh_dir }}/operator/operator.key"
+        path: "{{ pgmesh_key_dir }}/operator/operator.key"
         kind: pgmesh
         secret: "{{ pgmesh_operator_secret }}"
         former: "{{ [pgmesh_passphrase, pgmesh_root_passphrase] | select | list }}"
         variable: pgmesh_operator_passphrase
       when:
         - (pgmesh_operator_passphrase ~ pgmesh_root_passphrase) | length > 0
-        - (pgmesh_dir ~ '/operator/operator.key') is exists
+        - pgmesh_uses_keys and (pgmesh_key_dir ~ '/operator/operator.key') is exists
 
     # A key that is no longer used must not stop the play, but in a weak format it would still give away its passphrase.
     - name: Protect the authority's key

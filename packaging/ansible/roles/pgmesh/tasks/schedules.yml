@@ -6,7 +6,8 @@
   vars:
     pgmesh_schedules: "{{ pgmesh_status.json.backup.schedules | default([]) }}"
     pgmesh_wanted_schedules: "{{ pgmesh_backup_schedules | dict2items | selectattr('value') | map(attribute='key') | list }}"
-    pgmesh_needs_backup: "{{ not hostvars[pgmesh_servers[0].host].pgmesh_stanza.has_backup
+    pgmesh_needs_backup: "{{ (not hostvars[pgmesh_servers[0].host].pgmesh_stanza.has_backup
+      or (pgmesh_is_new and pgmesh_status.json.backup.last_success | default(none) is none))
       and pgmesh_schedules | selectattr('last_run') | selectattr('last_run.state', 'in', ['starting', 'running']) | list | length == 0 }}"
   block:
     - name: Check that the servers archive their WAL
