@@ -1,7 +1,7 @@
 ---
 # docs/deploy/ansible.md describes each.
 pgmesh_group: pgmesh
-pgmesh_packages: ""
+pgmesh_packages: "{{ pgmesh_built if not pgmesh_repository and pgmesh_built is directory else '' }}"
 pgmesh_repository: ""
 pgmesh_postgresql: ""
 
@@ -40,6 +40,7 @@ pgmesh_restart: false
 pgmesh_drill: false
 pgmesh_replace: []
 pgmesh_remove: []
+pgmesh_restore: ""
 
 pgmesh_name: "{{ inventory_hostname_short }}"
 pgmesh_role: database

@@ -1,6 +1,7 @@
 """Filters for the formats of pgmesh. They only transform text."""
 
 import ipaddress
+import json
 import re
 from typing import Any
 
@@ -45,6 +46,34 @@ def apply_settings(conf: str, settings: list[str], member_options: str) -> str:
     if wanted:
         lines += [BEGIN] + ["%s = '%s'" % (name, value.replace("'", "''")) for name, value in wanted] + [END]
     return "\n".join(lines) + "\n"
+
+
+def read_settings(conf: str) -> list[tuple[str, str]]:
+    return [split_setting(line) for line in conf.splitlines() if re.match(r"\s*[\w.]+\s*=", line)]
+
+
+def name_changes(conf: str, wanted: str) -> str:
+    """Names the options in which two versions of a file differ, without their values, which can be secret."""
+    if conf == wanted:
+        return ""
+    names = {name for name, _ in set(read_settings(conf)) ^ set(read_settings(wanted))}
+    return ", ".join(sorted(names)) or "the order of the lines"
+
+
+def name_missing(conf: str, settings: list[str]) -> str:
+    return ", ".join(name for name, value in map(split_setting, settings) if (name, value) not in read_settings(conf))
+
+
+def read_logins(conf: str) -> dict[str, str]:
+    """Returns the command that leads to each member's host. The line of a removed member is a comment until its host is clean."""
+    pattern = r"(?m)^(?:# removed: )?control_command = (.*) pgmesh control --config /etc/pgmesh/([^/]+)/node\.conf$"
+    return {name: login for login, name in re.findall(pattern, conf)}
+
+
+def read_statuses(outputs: list[str]) -> list[object]:
+    """Returns those outputs of "pgmesh status" that come from a member. A login script may have printed something first."""
+    found = [json.JSONDecoder().raw_decode(output, output.index("{"))[0] for output in outputs if '"members"' in output]
+    return [status for status in found if "members" in status]
 
 
 def share_settings(lists: list[list[str]]) -> list[str]:
@@ -131,6 +160,13 @@ def describe_hosts(hosts: list[str], hostvars: Any) -> list[dict[str, str]]:
     return described
 
 
+def list_differing(items: list[str], hosts: list[str], hostvars: Any, registered: str) -> list[str]:
+    """Returns the items of a loop, except those that it has found in order on some host."""
+    results = [result for host in hosts for result in hostvars[host].get(registered, {}).get("results", [])]
+    equal = [result["item"] for result in results if not result.get("changed") and not result.get("failed")]
+    return [item for item in items if item not in equal]
+
+
 class FilterModule:
     def filters(self) -> dict[str, object]:
         functions = (
@@ -140,7 +176,12 @@ class FilterModule:
             format_alt_name,
             format_options,
             list_addresses,
+            list_differing,
             list_repository_paths,
+            name_changes,
+            name_missing,
+            read_logins,
+            read_statuses,
             share_settings,
             strip_settings,
         )

@@ -14,3 +14,6 @@ galaxy_info:
     - postgresql
     - database
 dependencies: []
+# The modules in library/ belong to this namespace; see tasks/plugins.yml.
+collections:
+  - ansible.legacy

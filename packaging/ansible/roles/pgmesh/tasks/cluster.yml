@@ -1,12 +1,25 @@
 ---
+- name: Wait for the restore
+  ansible.builtin.include_tasks: restore_wait.yml
+  when: pgmesh_plan.restores and pgmesh_role == 'database'
+
 - name: Wait for the primary
   ansible.builtin.import_tasks: status.yml
 
 - name: Finish the changes of members
   ansible.builtin.import_tasks: membership.yml
 
+# Their ports measure the outage of a restart.
+- name: Join the application hosts
+  ansible.builtin.include_tasks: applications.yml
+  when: not pgmesh_is_member
+
 - name: Apply the parameters and rules
   ansible.builtin.import_tasks: parameters.yml
+
+- name: Remove what only the restore needed
+  ansible.builtin.include_tasks: restore_end.yml
+  when: pgmesh_plan.restores and pgmesh_archives and pgmesh_role == 'database'
 
 - name: Create the roles and databases
   ansible.builtin.include_tasks: databases.yml
@@ -16,18 +29,10 @@
   ansible.builtin.include_tasks: schedules.yml
   when: pgmesh_archives
 
-- name: Join the application hosts
-  ansible.builtin.include_tasks: applications.yml
-  when: not pgmesh_is_member
-
 - name: Report what this play leaves as it is
   ansible.builtin.debug:
     msg: "{{ item.note }}"
-  vars:
-    pgmesh_unlisted: "{{ pgmesh_known | reject('in', pgmesh_listed | map(attribute='name') | list + pgmesh_to_remove) | list }}"
   loop:
-    - if: "{{ pgmesh_unlisted | length > 0 }}"
-      note: "These members are not in the inventory, and stay in the cluster unless pgmesh_remove names them: {{ pgmesh_unlisted | join(', ') }}."
     - if: "{{ pgmesh_pending | length > 0 }}"
       note: "These parameters take effect when you run the playbook with -e pgmesh_restart=true: {{ pgmesh_pending | join(', ') }}."
     - if: "{{ pgmesh_backup | length > 0 and not pgmesh_archives }}"

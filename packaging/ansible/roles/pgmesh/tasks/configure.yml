@@ -1,12 +1,6 @@
 ---
 - name: Change node.conf
   vars:
-    pgmesh_listen: "{{ pgmesh_address | pgmesh_list_addresses | first | regex_replace('^(.*:.*)$', '[\\1]') }}"
-    pgmesh_certificate: [pg.ssl=on, "pg.ssl_cert_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.crt", "pg.ssl_key_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.key"]
-    pgmesh_implied: "{{ pgmesh_certificate * (pgmesh_has_tls and pgmesh_role == 'database')
-      + ['pg_tls=verify-full', 'pg_tls_ca=' ~ pgmesh_tls_dir ~ '/ca.crt'] * (pgmesh_has_tls and pgmesh_verifies)
-      + ['keep_wal=' ~ pgmesh_keep_wal] * (pgmesh_role == 'witness' and pgmesh_keep_wal | string | length > 0)
-      + ['http_listen=' ~ pgmesh_listen ~ ':8008,127.0.0.1:8008'] * (pgmesh_dashboard | bool) }}"
     pgmesh_wanted: "{{ pgmesh_conf | pgmesh_apply_settings(pgmesh_implied + pgmesh_settings, pgmesh_member_options) }}"
   when: pgmesh_wanted != pgmesh_conf
   block:

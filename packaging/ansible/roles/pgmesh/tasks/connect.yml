@@ -1,9 +1,4 @@
 ---
-# In a delegated task, the variables of the connection would be those of the control node.
-- name: Find out how Ansible reaches this host
-  ansible.builtin.set_fact:
-    pgmesh_login: "{{ pgmesh_ssh | regex_replace('  +', ' ') | trim }}"
-
 # A host that is missing from this play keeps its line.
 - name: Write pgmesh.conf on the control node
   delegate_to: localhost

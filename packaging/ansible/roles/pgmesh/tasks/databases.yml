@@ -18,6 +18,7 @@
         login_unix_socket: "{{ pgmesh_socket }}"
         login_port: "{{ pgmesh_options.pg_port }}"
       loop: "{{ pgmesh_users | list }}"
+      register: pgmesh_made_users
 
     - name: Create the database
       community.postgresql.postgresql_db:
@@ -26,3 +27,4 @@
         login_unix_socket: "{{ pgmesh_socket }}"
         login_port: "{{ pgmesh_options.pg_port }}"
       loop: "{{ pgmesh_databases | list }}"
+      register: pgmesh_made_databases

@@ -11,10 +11,10 @@
     # The files depend on each other's very version, which the module apt cannot resolve.
     - name: Install the files
       ansible.builtin.command:
-        argv: "{{ ['apt-get', 'install', '--yes', '--no-install-recommends', '-o', 'DPkg::Lock::Timeout=300'] + pgmesh_paths + pgmesh_others }}"
+        argv: "{{ ['apt-get', 'install', '--yes', '--no-install-recommends', '-o', 'DPkg::Lock::Timeout=300'] + pgmesh_paths + pgmesh_chosen.others }}"
       vars:
-        pgmesh_paths: "{{ pgmesh_files | map('regex_replace', '^(.+)$', '/var/cache/pgmesh/\\1.deb') | list
-          + (['pgmesh-common' ~ pgmesh_pin] if pgmesh_pin else []) }}"
+        pgmesh_paths: "{{ pgmesh_chosen.files | map('regex_replace', '^(.+)$', '/var/cache/pgmesh/\\1.deb') | list
+          + (['pgmesh-common' ~ pgmesh_chosen.pin] if pgmesh_chosen.pin else []) }}"
       environment:
         DEBIAN_FRONTEND: noninteractive
       register: pgmesh_apt
@@ -32,14 +32,14 @@
 
     - name: Install the packages of the repository
       ansible.builtin.apt:
-        name: "{{ pgmesh_own | map('regex_replace', '$', pgmesh_pin) | list + pgmesh_others }}"
-        state: "{{ 'latest' if pgmesh_upgrading | default(false) else 'present' }}"
+        name: "{{ pgmesh_chosen.own | map('regex_replace', '$', pgmesh_chosen.pin) | list + pgmesh_chosen.others }}"
+        state: "{{ 'latest' if pgmesh_upgrading else 'present' }}"
         install_recommends: false
         update_cache: true
 
     - name: Install the commit library, if the repository has it
       ansible.builtin.apt:
-        name: "{{ pgmesh_library }}"
+        name: "{{ pgmesh_chosen.library }}"
       register: pgmesh_apt
       failed_when: pgmesh_apt is failed and 'No package matching' not in pgmesh_apt.msg
-      when: pgmesh_library | length > 0
+      when: pgmesh_chosen.library | length > 0

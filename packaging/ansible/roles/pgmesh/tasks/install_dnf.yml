@@ -2,8 +2,8 @@
 # PostgreSQL and pgBackRest come from PGDG's repository, which the host must know already.
 - name: Install PostgreSQL and the tools
   ansible.builtin.dnf:
-    name: "{{ pgmesh_others }}"
-  when: pgmesh_others | length > 0
+    name: "{{ pgmesh_chosen.others }}"
+  when: pgmesh_chosen.others | length > 0
 
 - name: Keep PGDG's service from taking the port
   ansible.builtin.systemd:
@@ -13,12 +13,12 @@
 
 - name: Install the files
   ansible.builtin.dnf:
-    name: "{{ pgmesh_files | map('regex_replace', '^(.+)$', '/var/cache/pgmesh/\\1.rpm') | list }}"
+    name: "{{ pgmesh_chosen.files | map('regex_replace', '^(.+)$', '/var/cache/pgmesh/\\1.rpm') | list }}"
     disable_gpg_check: true # "make portable" does not sign them.
-  when: pgmesh_packages | length > 0 and pgmesh_own | length > 0
+  when: pgmesh_packages | length > 0 and pgmesh_chosen.own | length > 0
 
 - name: Install from a repository
-  when: pgmesh_repository | length > 0 and pgmesh_own | length > 0
+  when: pgmesh_repository | length > 0 and pgmesh_chosen.own | length > 0
   block:
     - name: Add the repository to dnf
       ansible.builtin.get_url:
@@ -29,6 +29,6 @@
 
     - name: Install the packages of the repository
       ansible.builtin.dnf:
-        name: "{{ (pgmesh_own + pgmesh_library) | map('regex_replace', '$', pgmesh_pin) | list }}"
-        state: "{{ 'latest' if pgmesh_upgrading | default(false) else 'present' }}"
+        name: "{{ (pgmesh_chosen.own + pgmesh_chosen.library) | map('regex_replace', '$', pgmesh_chosen.pin) | list }}"
+        state: "{{ 'latest' if pgmesh_upgrading else 'present' }}"
         update_cache: true

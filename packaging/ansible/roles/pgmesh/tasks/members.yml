@@ -1,7 +1,23 @@
 ---
+- name: Create the directory of the keys
+  ansible.builtin.file:
+    path: "{{ pgmesh_dir }}"
+    state: directory
+    mode: "0700"
+  delegate_to: localhost
+  become: false
+  run_once: true
+
 - name: Create the keys and the members' files
   ansible.builtin.include_tasks: init.yml
-  when: pgmesh_creates
+  when: pgmesh_creates and not pgmesh_plan.rebuilds
+
+- name: Set the lost cluster aside, and create another
+  ansible.builtin.include_tasks: rebuild.yml
+  when: pgmesh_plan.rebuilds
+
+- name: Connect the pgmesh command of the control node
+  ansible.builtin.include_tasks: connect.yml
 
 # Before a member is added, because the cluster would miss it if its certificate could not be issued.
 - name: Install the certificates
@@ -10,11 +26,11 @@
 
 - name: Add or replace members
   ansible.builtin.include_tasks: enlist.yml
-  when: ansible_play_hosts | map('extract', hostvars, 'pgmesh_enlists') is any
+  when: (pgmesh_plan.replace + pgmesh_plan.add) | length > 0
 
 - name: Move the member's files to its host
   ansible.builtin.include_tasks: deliver.yml
-  when: pgmesh_is_member and (pgmesh_has_files or not pgmesh_exists)
+  when: pgmesh_is_member and ((pgmesh_name ~ '/member.key') in pgmesh_kept or not pgmesh_exists)
 
 - name: Read node.conf
   ansible.builtin.slurp:
@@ -27,17 +43,7 @@
   when: pgmesh_is_member
   vars:
     pgmesh_conf: "{{ pgmesh_read.content | b64decode }}"
-    pgmesh_has_tls: "{{ pgmesh_tls | bool and pgmesh_role != 'witness' }}"
-    pgmesh_begins_tls: "{{ pgmesh_has_tls and pgmesh_exists and pgmesh_conf is not search('(?m)^ *pg_tls *= *.?verify-full') }}"
   block:
-    - name: Check that the change of TLS breaks no connection
-      ansible.builtin.assert:
-        that:
-          - pgmesh_has_tls or pgmesh_tls_dir not in pgmesh_conf or pgmesh_tls_dir in pgmesh_conf | pgmesh_strip_settings
-          - pgmesh_has_all_servers or not pgmesh_begins_tls
-        fail_msg: The role turns on verified TLS only if all database servers take part in the play, and never turns it off. Check pgmesh_tls.
-        quiet: true
-
     # Every server must present its certificate before any of them verifies one.
     - name: Present the certificate
       ansible.builtin.include_tasks: configure.yml
@@ -47,8 +53,6 @@
 
     - name: Apply the settings
       ansible.builtin.include_tasks: configure.yml
-      vars:
-        pgmesh_verifies: true
 
 - name: Read the options of the database server
   ansible.builtin.command:
@@ -67,3 +71,7 @@
 - name: Configure pgBackRest
   ansible.builtin.include_tasks: pgbackrest.yml
   when: pgmesh_backup | length > 0 and pgmesh_role == 'database'
+
+- name: Tell the servers what to restore
+  ansible.builtin.include_tasks: restore_target.yml
+  when: pgmesh_plan.restores and pgmesh_role == 'database'

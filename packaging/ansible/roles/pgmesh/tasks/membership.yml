@@ -5,12 +5,17 @@
   vars:
     pgmesh_notes: "{{ query('ansible.builtin.fileglob', pgmesh_dir ~ '/' ~ pgmesh_name ~ '.*') | map('splitext') | map('last') | map('trim', '.') | list }}"
 
-- name: Give the new member its place and its vote
+# A lost member's vote moves first. With a further voter beside a dead one, the cluster could not lose another host.
+- name: Give the replacement its place and its vote
   ansible.builtin.include_tasks: admit.yml
-  when: pgmesh_unfinished | length > 0
+  when: "'replacing' in pgmesh_unfinished"
+
+- name: Give the added member its place and its vote
+  ansible.builtin.include_tasks: admit.yml
+  when: pgmesh_unfinished == ['adding']
 
 - name: Remove the members that pgmesh_remove names
-  when: pgmesh_to_remove | length > 0
+  when: (pgmesh_plan.remove + pgmesh_plan.clean) | length > 0
   block:
     # A new standby may have to clone the data before the cluster can spare the old one.
     - name: Remove the member and revoke its key, but leave its data
@@ -28,15 +33,8 @@
       retries: "{{ pgmesh_wait | int // 10 + 1 }}"
       delay: 10
 
-    - name: Remove the way to that member from pgmesh.conf
-      ansible.builtin.lineinfile:
-        path: "{{ pgmesh_dir }}/pgmesh.conf"
-        search_string: " /etc/pgmesh/{{ item }}/node.conf"
-        state: absent
-      loop: "{{ pgmesh_to_remove }}"
-      delegate_to: localhost
-      become: false
-      run_once: true
+    - name: Clean the hosts of the removed members
+      ansible.builtin.include_tasks: clean.yml
 
     # The new member may have been refused a vote for as long as the old one had its own.
     - name: Offer the new member a vote again

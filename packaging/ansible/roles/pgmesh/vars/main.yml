@@ -3,9 +3,9 @@
 pgmesh_has_keys: "{{ pgmesh_keys | length > 0 }}"
 pgmesh_dir: "{{ [playbook_dir, pgmesh_keys | expanduser] | path_join }}"
 pgmesh_root_key: ["--root-key={{ pgmesh_dir }}/root.key"]
-pgmesh_root_secret: "{{ (pgmesh_root_passphrase or pgmesh_passphrase) | string }}"
-pgmesh_operator_secret: "{{ (pgmesh_operator_passphrase or pgmesh_passphrase) | string }}"
-pgmesh_ca_secret: "{{ (pgmesh_tls_ca_passphrase or pgmesh_passphrase) | string }}"
+pgmesh_root_secret: "{{ pgmesh_root_passphrase or pgmesh_passphrase }}"
+pgmesh_operator_secret: "{{ pgmesh_operator_passphrase or pgmesh_passphrase }}"
+pgmesh_ca_secret: "{{ pgmesh_tls_ca_passphrase or pgmesh_passphrase }}"
 
 pgmesh_is_member: "{{ pgmesh_role != 'application' }}"
 pgmesh_is_el: "{{ ansible_facts.os_family == 'RedHat' }}"
@@ -14,7 +14,7 @@ pgmesh_etc: /etc/pgmesh/{{ pgmesh_name }}
 pgmesh_unit: pgmesh-{{ 'node' if pgmesh_role == 'database' else pgmesh_role }}@{{ pgmesh_name }}
 pgmesh_tls_dir: /etc/ssl/pgmesh/{{ pgmesh_cluster }}
 
-# The hosts that take part in this play, as main.yml describes them. Unreachable hosts and those outside --limit are not among them.
+# The hosts that take part in this play, as survey.yml describes them. Unreachable hosts and those outside --limit are not among them.
 pgmesh_hosts: "{{ ansible_play_hosts | map('extract', hostvars, 'pgmesh_host') | list }}"
 pgmesh_members: "{{ pgmesh_hosts | rejectattr('role', 'eq', 'application') | list }}"
 pgmesh_servers: "{{ pgmesh_hosts | selectattr('role', 'eq', 'database') | list }}"
@@ -28,3 +28,22 @@ pgmesh_known: "{{ pgmesh_status.json.members | rejectattr('state', 'eq', 'revoke
 pgmesh_pgbackrest: [runuser, -u, postgres, --, pgbackrest, "--stanza={{ pgmesh_cluster }}"]
 pgmesh_pending: "{{ (pgmesh_status.json.members | selectattr('pending_restart', 'defined') | selectattr('pending_restart')
   | map(attribute='restart_for') | join(',')).split(',') | map('trim') | select | unique | list }}"
+
+# This is where "make deb" puts the packages, if the role runs from the source tree.
+pgmesh_built: "{{ (role_path ~ '/../../../../build/deb') | realpath }}"
+pgmesh_entry_points: "{{ (lookup('ansible.builtin.file', role_path ~ '/meta/argument_specs.yml') | from_yaml).argument_specs }}"
+pgmesh_target: "{{ pgmesh_restore | default('', true) | string }}"
+pgmesh_upgrading: "{{ pgmesh_upgrade | bool and pgmesh_exists }}"
+pgmesh_units: "{{ ([pgmesh_unit] + ['pgmesh-relay@' ~ pgmesh_name] * (pgmesh_relay | bool) + ['pgmesh-http@' ~ pgmesh_name] * (pgmesh_dashboard | bool))
+  * pgmesh_is_member }}"
+pgmesh_saved_wal: /var/lib/{{ 'pgsql' if pgmesh_is_el else 'postgresql' }}/{{ pgmesh_cluster }}-witness.wal
+
+# The options of node.conf that follow from other variables.
+pgmesh_has_tls: "{{ pgmesh_tls | bool and pgmesh_role != 'witness' }}"
+pgmesh_http_host: "{{ pgmesh_address | pgmesh_list_addresses | first | regex_replace('^(.*:.*)$', '[\\1]') }}"
+pgmesh_tls_files: [pg.ssl=on, "pg.ssl_cert_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.crt", "pg.ssl_key_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.key"]
+pgmesh_implied: "{{ pgmesh_tls_files * (pgmesh_has_tls and pgmesh_role == 'database')
+  + ['pg_tls=verify-full', 'pg_tls_ca=' ~ pgmesh_tls_dir ~ '/ca.crt'] * (pgmesh_has_tls and pgmesh_verifies | default(true))
+  + ['keep_wal=' ~ pgmesh_keep_wal] * (pgmesh_role == 'witness' and pgmesh_keep_wal | string | length > 0)
+  + ['http_listen=' ~ pgmesh_http_host ~ ':8008,127.0.0.1:8008'] * (pgmesh_dashboard | bool) }}"
+pgmesh_begins_tls: "{{ pgmesh_has_tls and pgmesh_is_member and pgmesh_exists and pgmesh_seen.conf is not search('(?m)^ *pg_tls *= *.?verify-full') }}"

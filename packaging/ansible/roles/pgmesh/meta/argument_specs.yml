@@ -1,0 +1,150 @@
+---
+argument_specs:
+  main:
+    short_description: Create, change or rebuild a PostgreSQL cluster under pgmesh
+    description: The role also takes the variables of the entry point "secrets". See docs/deploy/ansible.md.
+    options:
+      pgmesh_group:
+        type: str
+        description: The inventory group of the cluster's hosts.
+      pgmesh_cluster:
+        type: str
+        description: The cluster's name; by default that of the group.
+      pgmesh_packages:
+        type: str
+        description: The directory with pgmesh's packages; by default build/deb of the source tree.
+      pgmesh_repository:
+        type: str
+        description: The URL of a repository with pgmesh's packages.
+      pgmesh_postgresql:
+        type: raw
+        description: The major version of PostgreSQL for a new cluster.
+      pgmesh_keys:
+        type: str
+        description: The directory of the keys on the control node.
+      pgmesh_settings:
+        type: list
+        elements: str
+        description: OPTION=VALUE entries for node.conf.
+      pgmesh_init_options:
+        type: list
+        elements: str
+        description: Further options of pgmesh init.
+      pgmesh_parameters:
+        type: dict
+        description: Cluster-wide parameters. The value null unsets one.
+      pgmesh_hba:
+        type: raw
+        description: The list of all cluster-wide pg_hba rules. The value null leaves the rules as they are.
+      pgmesh_databases:
+        type: dict
+        description: Databases, with their owners.
+      pgmesh_dashboard:
+        type: bool
+        description: Whether each member serves the dashboard.
+      pgmesh_keep_wal:
+        type: raw
+        description: The size of the witness log, such as 8GB.
+      pgmesh_wait:
+        type: int
+        description: Seconds to wait for the cluster to be ready.
+      pgmesh_tls:
+        type: bool
+        description: Whether the servers use and verify TLS.
+      pgmesh_tls_ca:
+        type: str
+        description: The certificate of your own authority.
+      pgmesh_tls_ca_key:
+        type: str
+        description: The key of your own authority.
+      pgmesh_tls_cert:
+        type: str
+        description: A certificate that your authority has issued for this host.
+      pgmesh_tls_key:
+        type: str
+        description: The key of that certificate.
+      pgmesh_tls_alt_names:
+        type: list
+        elements: str
+        description: Further names in the certificates.
+      pgmesh_tls_days:
+        type: int
+        description: The lifetime of a certificate.
+      pgmesh_tls_renew_days:
+        type: int
+        description: How many days before its expiry a certificate is renewed.
+      pgmesh_backup_schedules:
+        type: dict
+        description: Options of pgmesh backup schedule for each type of backup.
+      pgmesh_upgrade:
+        type: bool
+        description: Whether to upgrade pgmesh.
+      pgmesh_restart:
+        type: bool
+        description: Whether the play may restart PostgreSQL.
+      pgmesh_drill:
+        type: bool
+        description: Whether to switch over and back.
+      pgmesh_replace:
+        type: list
+        elements: str
+        description: Lost members whose names now belong to empty hosts.
+      pgmesh_remove:
+        type: list
+        elements: str
+        description: Members to remove.
+      pgmesh_restore:
+        type: raw
+        description: Rebuilds a cluster that has lost all database servers, up to this time or to latest.
+      pgmesh_name:
+        type: str
+        description: The member's name.
+      pgmesh_role:
+        type: str
+        choices: [database, witness, observer, application]
+        description: What runs on this host.
+      pgmesh_relay:
+        type: bool
+        description: Whether this witness or observer runs a relay.
+      pgmesh_site:
+        type: str
+        description: The host's site.
+      pgmesh_address:
+        type: str
+        description: The address at which the other hosts reach this one.
+      pgmesh_member_options:
+        type: str
+        description: Further fields of a new member's description.
+      pgmesh_local_port:
+        type: int
+        description: An application host's port to the primary.
+      pgmesh_host_settings:
+        type: list
+        elements: str
+        description: OPTION=VALUE entries for host.conf.
+      pgmesh_ssh:
+        type: str
+        description: A command that runs its arguments as root on this host.
+
+  # Ansible checks the variables of "main" by itself, and quotes a value that it cannot evaluate.
+  secrets:
+    short_description: Check the variables that contain secrets, as the entry point "main" does
+    options:
+      pgmesh_root_passphrase:
+        type: str
+        description: The passphrase of the root key, needed only when members change.
+      pgmesh_operator_passphrase:
+        type: str
+        description: The passphrase of the operator's key.
+      pgmesh_tls_ca_passphrase:
+        type: str
+        description: The passphrase of the authority's key.
+      pgmesh_passphrase:
+        type: str
+        description: The passphrase of each key that has none of its own.
+      pgmesh_users:
+        type: dict
+        description: Roles, with their passwords.
+      pgmesh_backup:
+        type: dict
+        description: The options of pgBackRest.
