@@ -518,10 +518,17 @@ $(B)/man/made: $(PROGRAMS) $(wildcard packaging/man/*) packaging/deb/changelog M
 
 # ---- packages -------------------------------------------------------------------------------------------------
 
-.PHONY: deb rpm portable arm64 arm64-test repo release release-test packages-check packages-test story-test ansible-test ansible-story-test
+.PHONY: ansible collection deb rpm portable arm64 arm64-test repo release release-test packages-check packages-test story-test ansible-test ansible-story-test
 deb: ## Debian packages, in build/deb/
 	$(Q)packaging/install-deps.sh package
 	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
+ansible: deb ## those, and installs Ansible and the pgmesh command here, so that this machine can play the role
+	$(Q)packaging/install-deps.sh control
+	$(Q)$$([ "$$(id -u)" = 0 ] || echo sudo) apt-get install --yes --reinstall --no-remove --no-install-recommends \
+	    $(abspath $(BUILDDIR))/deb/pgmesh_*.deb
+collection: ## the Ansible collection, as a file for ansible-galaxy in build/
+	$(Q)packaging/install-deps.sh control
+	$(Q)packaging/collection.sh $(BUILDDIR)
 rpm: ## rpm packages for EL 9 and 10, and a source rpm, in build/rpm/
 	$(Q)packaging/install-deps.sh package
 	$(Q)packaging/rpm/build.sh $(BUILDDIR)/rpm
@@ -568,7 +575,8 @@ story-test: ## the manual's pages, typed one after another on one cluster of boo
 	$(Q)tests/packages/test-story.sh
 ansible-test: ## the Ansible role makes a production cluster on hosts that boot Debian
 	$(Q)packaging/install-deps.sh ansible
-	+$(Q)$(MAKE) --no-print-directory live-build
+	+$(Q)$(MAKE) --no-print-directory all live-build
+	$(Q)tests/live/run.sh test_role_keys.sh test_role_cluster.sh
 	$(Q)tests/packages/test-ansible.sh
 ansible-story-test: ## the Ansible role edits a cluster under writes: settings, certificates, hosts and an upgrade
 	$(Q)packaging/install-deps.sh ansible

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what is missing from Debian's own packages (12 or later), and nothing else.
 #
-#   packaging/install-deps.sh [build|demo|live|test|package|repo|release|arm64|ansible|container|pgbackrest|appliance|peers|bench|fuzz|format|lint|all]      (default: build)
+#   packaging/install-deps.sh [build|demo|live|test|package|repo|release|arm64|control|ansible|container|pgbackrest|appliance|peers|bench|fuzz|format|lint|all]      (default: build)
 #
 # Each group holds the one before it where that makes sense: build < demo < live < test. When every package is
 # there already, nothing is asked of apt and no privilege is needed, so it may stand before every target.
@@ -24,7 +24,9 @@ packaging=("${packagers[@]}" lintian rpmlint man-db patchelf)
 repository=(apt-utils createrepo-c gnupg rpm)
 # What runs programs for that processor here; the compiler is in a root of its own (packaging/arm64.sh).
 arm64=(mmdebstrap qemu-user)
-ansible=(ansible ansible-lint openssh-client openssl python3-cryptography)
+# What plays the Ansible role, and what also tests it.
+control=(ansible jq openssh-client openssl python3-cryptography)
+ansible=("${control[@]}" ansible-lint git)
 container=(podman crun netavark docker-compose python3-yaml)
 # What builds pgBackRest for the images of PostgreSQL 16 and later.
 pgbackrest=(debhelper dpkg-dev gcc libbz2-dev liblz4-dev libpq-dev libssh2-1-dev libssl-dev libxml-checker-perl libxml2-dev libyaml-dev
@@ -64,8 +66,9 @@ case $group in
     test)   wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${lint[@]}") ;;
     package) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}") ;;
     repo)   wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}" "${repository[@]}") ;;
-    release) wanted=("${build[@]}" "${packagers[@]}" "${repository[@]}" git) ;;
+    release) wanted=("${build[@]}" "${packagers[@]}" "${repository[@]}" ansible-core git) ;;
     arm64)  wanted=("${build[@]}" "${demo[@]}" "${arm64[@]}") ;;
+    control) wanted=("${control[@]}") ;;
     ansible) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}" "${repository[@]}" "${ansible[@]}") ;;
     container) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}" "${container[@]}") ;;
     pgbackrest) wanted=("${pgbackrest[@]}") ;;
@@ -77,7 +80,7 @@ case $group in
     lint)   wanted=("${lint[@]}") ;;
     all)    wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${packaging[@]}" "${repository[@]}" "${arm64[@]}" "${ansible[@]}" "${container[@]}" "${pgbackrest[@]}" "${appliance[@]}" "${peers[@]}" "${drivers[@]}" "${fuzz[@]}" "${lint[@]}") ;;
     -h | --help) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0"; exit 0 ;;
-    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, release, arm64, ansible, container, pgbackrest, appliance, peers, bench, fuzz, format, lint and all." \
+    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, release, arm64, control, ansible, container, pgbackrest, appliance, peers, bench, fuzz, format, lint and all." \
             "Try: packaging/install-deps.sh test" ;;
 esac
 

@@ -151,6 +151,7 @@ unset BUILDDIR DIST PACKAGE_ARCH PACKAGE_VERSION PORTABLE
 build_packages
 list_packages >"$components"
 build_chart
+[ ! -e packaging/collection.sh ] || packaging/collection.sh "$new" >/dev/null
 for major in $images; do build_image "$major"; done
 write_checksums
 mv "$new" "$out/pgmesh-$version"

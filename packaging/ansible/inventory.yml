@@ -7,6 +7,7 @@ pgmesh:
     wit1: {ansible_host: 10.0.3.1, pgmesh_site: lux, pgmesh_role: witness, pgmesh_relay: true}
     app1: {ansible_host: 10.0.1.9, pgmesh_site: fra, pgmesh_role: application}
   vars:
+    ansible_ssh_extra_args: -o StrictHostKeyChecking=accept-new # trusts each host's key at first sight
     pgmesh_cluster: orders
     pgmesh_keys: ~/pgmesh/orders
     pgmesh_tls: true
