@@ -125,6 +125,7 @@ compute_main() {
     stage manual 60 tests/manual.sh
     stage events 60 tests/events.sh
     stage sentences 60 tests/sentences.sh
+    needs ansible-plan python3 && stage ansible-plan 60 tests/packages/test-ansible-plan.py
     stage sim-scenarios 180 "$sim" --scenarios tests/sim/scenarios
     stage sim-replay 60 "$sim" --self-test
     stage sim-seeds 300 "$sim" --seeds 8000 --jobs 0

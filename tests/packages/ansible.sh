@@ -8,6 +8,8 @@ also_installed=python3-apt,sudo
 also_offered=(python3-cryptography python3-psycopg2 acl)
 login=root
 chapters=0
+playbook=$PWD/packaging/ansible/site.yml
+packages=$(realpath -m --relative-to=packaging/ansible "$work/deb")
 export PYTHONDONTWRITEBYTECODE=1
 
 # The later version has the same programs, which saves a second build.
@@ -25,7 +27,7 @@ make_later_version() {
 }
 
 # The laptop has the package pgmesh, a key for ssh and a vault. It is on the hosts' network, but is not booted.
-set_up() {
+set_up() { # lines of the vault...
     local why
     why=$(possible) || { skip ansible "$why"; exit 0; }
     [ "${PACKAGES_BUILT:-0}" = 1 ] || must 'the packages are built' quietly packaging/deb/build.sh "$work/deb"
@@ -37,7 +39,7 @@ set_up() {
     install -m 600 "$scratch/base/root/.ssh/id_ed25519" "$laptop/key"
     : >"$laptop/ansible.cfg"
     echo 'opens the vault' >"$laptop/vault-password"
-    printf 'pgmesh_passphrase: %s\napp_password: change me\n' "$passphrase" >"$laptop/secrets.yml"
+    printf '%s\n' "$@" 'app_password: change me' >"$laptop/secrets.yml"
     must 'the secrets are in a vault' quietly on_laptop ansible-vault encrypt secrets.yml 2>&1
 }
 
@@ -50,6 +52,14 @@ boot_host() { # name
         echo \"127.0.1.1 $1\" >>/etc/hosts && rm /root/.ssh/authorized_keys; }"
 }
 
+destroy() { # name: an empty host takes its place
+    ip -n "$prefix-net" link set "h-$1" down
+    [ -z "${INIT[$1]:-}" ] || power_off "$1"
+    replace_disk "$1"
+    share_storage "$1" /srv/backup
+    boot_host "$1"
+}
+
 on_laptop() { # command...
     nsenter --net="/run/netns/$prefix-laptop" -- env -C "$laptop" HOME="$laptop" PATH="$laptop/usr/bin:$PATH" LC_ALL=C.UTF-8 \
         ANSIBLE_HOST_KEY_CHECKING=False ANSIBLE_NOCOLOR=1 ANSIBLE_PIPELINING=True ANSIBLE_VAULT_PASSWORD_FILE=vault-password \
@@ -60,8 +70,8 @@ play() { # name, options of ansible-playbook...
     local name=$1 sockets status=0 began=$SECONDS
     sockets=$(mktemp -d) # The path of a socket must be short.
     on_laptop env ANSIBLE_SSH_CONTROL_PATH_DIR="$sockets" ansible-playbook -vvv -i inventory.yml --user "$login" --private-key key \
-        -e @secrets.yml -e pgmesh_wait=90 -e pgmesh_packages="$(realpath --relative-to=packaging/ansible "$work/deb")" "${@:2}" \
-        "$PWD/packaging/ansible/site.yml" >"$scratch/$name.txt" 2>&1 || status=$?
+        -e @secrets.yml -e pgmesh_wait=90 -e pgmesh_packages="$packages" "${@:2}" \
+        "$playbook" >"$scratch/$name.txt" 2>&1 || status=$?
     rm -r "$sockets"
     say "the play \"$name\" took $((SECONDS - began)) s"
     return "$status"
@@ -79,7 +89,16 @@ refuses() { # name, words, options of ansible-playbook...
 changes_nothing() { # play
     says "$1" 'PLAY RECAP' && empty "$(awk '/^TASK/ { task = $0 } /^changed:/ { print task, $2 }' "$scratch/$1.txt")"
 }
-edit_inventory() { sed -i "$@" "$laptop/inventory.yml"; } # arguments of sed
+plans() { # play, pattern
+    local plan
+    plan=$(sed -n '/^TASK.*Show the plan/,/^}/p' "$scratch/$1.txt" | tr -s ' \n' ' ')
+    [[ $plan =~ $2 ]] || { say "$plan"; return 1; }
+}
+edit_inventory() { sed -i "$@" "$laptop/inventory.yml"; }             # arguments of sed
+add_variables() { printf '    %s\n' "$@" >>"$laptop/inventory.yml"; } # line...
+list_files() { # Prints the checksums of the keys, and of every host's configuration and list of packages.
+    find "$keys" "$scratch"/*/upper/{etc,var/lib/dpkg/status} -type f -exec cksum {} + 2>/dev/null | sort || :
+}
 
 version_of() { on "$1" dpkg-query -W -f='${Version}' "${2:-pgmesh-common}"; } # name, [package]
 has_member() { on "$1" test -e "/etc/pgmesh/$1/node.conf"; }                  # name

@@ -12,12 +12,11 @@
 # shellcheck source=tests/packages/ansible.sh
 . tests/packages/ansible.sh
 
-hosts=(db1 db2 db3 wit1 app1 laptop)
+hosts=(db1 db2 db3 wit1 wit2 app1 laptop)
 members=(db1 db2 wit1)
-declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [db3]=10.0.4.1 [wit1]=10.0.3.1 [app1]=10.0.1.9 [laptop]=10.0.9.9)
+declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [db3]=10.0.4.1 [wit1]=10.0.3.1 [wit2]=10.0.5.1 [app1]=10.0.1.9 [laptop]=10.0.9.9)
 
-add_variables() { printf '    %s\n' "$@" >>"$laptop/inventory.yml"; } # line...
-add_host() { edit_inventory "/^  vars:/i\\    $1"; }                  # line
+add_host() { edit_inventory "/^  vars:/i\\    $1"; } # line
 state_of() { status wit1 | jq -r --arg n "$1" '[.members[] | select(.name == $n) | .state] | sort | join(" ")'; }
 has_vote() { status wit1 | jq -e --arg n "$1" 'any(.members[]; .name == $n and .state == "up" and .vote)' >/dev/null; }
 served_certificate() { # name
@@ -25,6 +24,12 @@ served_certificate() { # name
 }
 serves_other_certificate() { local now; now=$(served_certificate "$1") && [ "$now" != "$2" ]; } # name, serial number
 digest() { on "$1" cksum "${@:2}"; }                                                          # name, file...
+
+find_remains() { # name
+    on "$1" sh -c 'pgrep -l "pgmesh|postgres"; find /etc/systemd/system -type l -name "pgmesh*@*"
+        find /etc/pgbackrest /etc/pgmesh /var/lib/pgmesh* -name "*.key" -o -name "pgmesh-*.conf" 2>/dev/null
+        grep -rlsE "PRIVATE KEY|:pgmesh_replication:" /etc/pgmesh /etc/ssl/pgmesh /var/lib/pgmesh* /var/lib/postgresql'
+}
 
 offer_later_version() {
     local name
@@ -41,7 +46,7 @@ offer_later_version() {
 begin() {
     local name
     login='admin'
-    set_up
+    set_up "pgmesh_passphrase: $passphrase"
     for name in db1 db2 db3; do
         share_storage "$name" /srv/backup
     done
@@ -85,6 +90,7 @@ take_over() {
     local before
     add_variables 'pgmesh_keys: ~/pgmesh/orders'
     expect 'the role makes no new keys for a cluster that exists' refuses no-keys 'does not contain the keys of its cluster'
+    mkdir -p "$keys"
     must 'the keys move to the laptop' mv "$scratch"/db1/root/root/orders/{root.key,operator} "$keys/"
     must 'the company has an authority' on_laptop openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=company -days 3650 \
         -keyout company.key -out company.crt 2>/dev/null
@@ -112,6 +118,8 @@ edit_and_renew() {
     add_variables 'pgmesh_tls_renew_days: 120' 'pgmesh_hba: [hostssl app app 10.0.1.0/24 scram-sha-256]' \
         'pgmesh_backup_schedules: {full: {cron: 0 3 * * *}, diff: null}'
     must 'the inventory is edited' played edited
+    expect 'the plan has named each edit' plans edited \
+        'issue a certificate.*standby_timeout.*Set work_mem.*Unset lock_timeout.*Add the rule.*schedules: full.*schedules: diff'
     expect 'one parameter is changed, and one unset' prints '32MB|0' ask "SELECT current_setting('work_mem'), current_setting('lock_timeout')"
     expect 'the play names the one that needs a restart' says edited 'pgmesh_restart=true: max_connections'
     expect 'node.conf has the setting' on db2 grep -qx "standby_timeout = '2s'" /etc/pgmesh/db2/node.conf
@@ -151,14 +159,19 @@ add() {
 replace() {
     local lost=db1 key
     key=$(digest "$lost" "/etc/pgmesh/$lost/member.key")
-    ip -n "$prefix-net" link set "h-$lost" down
-    power_off "$lost"
-    replace_disk "$lost"
-    share_storage "$lost" /srv/backup
-    boot_host "$lost"
+    destroy "$lost"
     expect 'an empty host does not replace a member unasked' refuses empty "-e pgmesh_replace=$lost"
     expect 'so its key is still valid' prints silent state_of "$lost"
-    must 'it does when asked' played replaced -e "pgmesh_replace=$lost"
+    boot_host wit2
+    add_host 'wit2: {ansible_host: 10.0.5.1, pgmesh_site: ber, pgmesh_role: witness}'
+    add_variables "pgmesh_root_passphrase: $passphrase 1"
+    edit_inventory "/^    $lost:/a\\      pgmesh_member_options: leese=1s"
+    expect 'a replacement with a wrong option fails' refuses wrong-option leese -e "pgmesh_replace=$lost"
+    expect 'which stops the play for the host that was to be added' prints '' state_of wit2
+    expect 'and for all others' not says wrong-option 'Read node.conf'
+    edit_inventory /leese/d
+    must 'one play replaces a member and adds another' played replaced -e "pgmesh_replace=$lost"
+    expect 'the added one has a vote' has_vote wit2
     expect 'the new member has another key' not prints "$key" digest "$lost" "/etc/pgmesh/$lost/member.key"
     expect 'and the vote' has_vote "$lost"
     expect 'the cluster is ready' is_ready
@@ -175,8 +188,16 @@ remove() {
     boot_host app1
     members=(db1 db2 wit1)
     offer_later_version
-    must 'the member is removed when asked' played removed -e pgmesh_remove=db3 "${repository[@]}"
-    expect 'it has no vote' not has_vote db3
+    edit_inventory '/^    wit2:/d'
+    power_off wit2
+    must 'the member is removed when asked, and a dead one too' played removed -e pgmesh_remove=db3,wit2 "${repository[@]}"
+    expect 'the living host has no service or secret left' empty "$(find_remains db3)"
+    expect 'the play says that the dead one keeps its secrets' says removed 'wit2 was removed, but its host could not be cleaned'
+    boot_host wit2
+    must 'the play is repeated when it is back' played cleaned -e pgmesh_remove=db3,wit2 --limit wit1 "${repository[@]}"
+    expect 'now it has none either' empty "$(find_remains wit2)"
+    power_off wit2
+    expect 'db3 has no vote' not has_vote db3
     expect 'its data is kept' on db3 test -s /var/lib/postgresql/15/orders/global/pg_control
     expect 'the cluster is whole' whole
     expect 'the newer version of the repository was not installed unasked' not prints "$next" version_of db1

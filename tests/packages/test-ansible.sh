@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # `make ansible-test`: the role of packaging/ansible makes the cluster of the example's inventory, on four hosts that boot Debian 12's own
-# systemd, in namespaces. It is played with mistakes, and again under writes. test-ansible-story.sh edits a running cluster.
+# systemd, in namespaces. It is played with mistakes, and again under writes as a collection. Then it rebuilds the cluster
+# after the loss of both servers. test-ansible-story.sh edits a running cluster.
 #
 #     tests/packages/test-ansible.sh           PACKAGES_BUILT=1: with the packages of the last run
 #
@@ -16,9 +17,15 @@ hosts=(db1 db2 wit1 app1 laptop)
 members=(db1 db2 wit1)
 declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [wit1]=10.0.3.1 [app1]=10.0.1.9 [laptop]=10.0.9.9) # of the example
 
+has_measured_outages() {
+    on wit1 pgmesh history --output json | jq -e '[.history[] | select(.kind == "switchover") | .outage_ms] | length > 1 and all' >/dev/null
+}
+log_has() { status db1 | jq -e ".witness_log | $1" >/dev/null; } # condition
+is_archived() { prints t sql db1 "SELECT last_archived_wal >= '$1' FROM pg_stat_archiver"; }
+
 begin() {
     local name
-    set_up
+    set_up "pgmesh_root_passphrase: $passphrase 1" "pgmesh_operator_passphrase: $passphrase 2" "pgmesh_tls_ca_passphrase: $passphrase 3"
     cp packaging/ansible/inventory.yml "$laptop/"
     share_storage db1 /srv/backup
     share_storage db2 /srv/backup
@@ -27,11 +34,26 @@ begin() {
     done
 }
 
+previewed() {
+    local before
+    before=$(list_files)
+    must 'a new cluster is previewed' played preview --check -e '{"pgmesh_team": "dba", "pgmesh_user": "app", "owner": "{{ pgmesh_user }}"}'
+    expect 'the plan has its steps in order' plans preview 'install .*postgresql-15.*Create the cluster orders.*Set work_mem.*drill'
+    expect 'and names the variable that nothing uses' plans preview 'no variable pgmesh_team'
+    expect 'no file has changed' prints "$before" list_files
+}
+
 refused() {
-    expect 'without a passphrase nothing is made' refuses passphrase 'Set pgmesh_passphrase' -e pgmesh_passphrase=
+    expect 'without a passphrase nothing is made' refuses passphrase 'Set pgmesh_operator_passphrase' -e pgmesh_operator_passphrase=
     expect 'nor on some of the hosts' refuses limited 'these are missing: wit1' --limit db1,db2
     expect 'nor with a relay beside a database' refuses relay 'Only witnesses and observers can set pgmesh_relay' -e pgmesh_relay=true
     expect 'nor without a place for the keys' refuses keyless 'Set pgmesh_keys' -e pgmesh_keys=
+    expect 'nor with a mistyped variable' refuses variable 'no variable pgmesh_backups' -e pgmesh_backups=x
+    expect 'nor with a secret that is a broken template' refuses template '!unsafe' -e '{"app_password": "change me {{"}'
+    expect 'nor with a PostgreSQL that the hosts cannot get' refuses version "postgresql-17. Enable PGDG" -e pgmesh_postgresql=17
+    edit_inventory 's/role: application/role: app/'
+    expect 'nor with a wrong value on one host' refuses value 'pgmesh_role must be one of'
+    edit_inventory 's/role: app/role: application/'
     expect 'nothing is installed by then' not quietly on db1 sh -c 'command -v pgmesh'
     expect 'nor with a setting that does not exist' refuses setting leese -e '{"pgmesh_settings": ["leese=1s"]}'
     expect 'and there is no key by then' not test -e "$keys/root.key"
@@ -42,6 +64,7 @@ made() {
     expect 'it is whole' whole
     expect 'the play has ended with a drill' says made 'TASK [pgmesh : Show the result of the drill]'
     expect 'which has returned to the first primary' serves db1
+    expect 'the outage of every switchover was measured' has_measured_outages
     expect 'the root key is on the laptop' test -s "$keys/root.key"
     expect 'and no host has it, the key of the operator or that of the authority' empty "$(find_keys_on_hosts)"
     expect 'no secret is left behind, logged or printed' empty "$(find_secrets)"
@@ -59,12 +82,65 @@ made() {
     further_servers=(--behind "db1=${ADDRESS[db1]}" --behind "db2=${ADDRESS[db2]}" port=127.0.0.1:5432)
 }
 
+installed() {
+    local file
+    file=$(packaging/collection.sh "$laptop")
+    must 'the collection is installed from its file' quietly on_laptop ansible-galaxy collection install --offline "$file" 2>&1
+    expect 'and from Git' quietly on_laptop ansible-galaxy collection install --no-deps --force -p from-git "git+file://$PWD#/packaging/ansible" 2>&1
+    expect 'ansible-doc shows its variables' grep -q pgmesh_restore <<<"$(on_laptop ansible-doc -t role pgmesh.cluster.pgmesh 2>&1)"
+    playbook=$laptop/site.yml packages=$work/deb
+    sed -n 's/^    //p' packaging/ansible/README.md >"$playbook"
+}
+
 repeated() {
     local before
-    before="$(term) $(postmaster db1) $(cksum "$keys"/*.key)"
-    must 'it is played again' played again
+    mv "$keys/root.key" "$laptop/"
+    before="$(term) $(postmaster db1) $(list_files)"
+    must 'it is played again, without the root key' played again -e pgmesh_root_passphrase=
     expect 'and changes nothing' changes_nothing again
-    expect 'the term, the server and the keys are the same' [ "$(term) $(postmaster db1) $(cksum "$keys"/*.key)" = "$before" ]
+    expect 'as it has planned' plans again 'Nothing needs to change'
+    expect 'a living cluster is not rebuilt' refuses alive 'a member is installed on db1, db2' -e pgmesh_restore=latest
+    expect 'nor if the inventory has only an empty server' refuses elsewhere 'these are running: db1, db2' -e pgmesh_restore=latest \
+        -e '{"pgmesh_name": "new-{{ inventory_hostname }}"}'
+    must 'an edit is previewed' played edit --check -e pgmesh_keep_wal=64MB -e app_password=another -e '{"pgmesh_parameters": {"work_mem": "1MB"}}'
+    expect 'with exactly its steps' plans edit '"1. wit1: change keep_wal in node.conf", "2. Set work_mem = .1MB.", "3. [^"]*passwords: app" ]'
+    expect 'the password and the parameter are the same' prints 16MB ask 'SHOW work_mem'
+    expect 'so are the term, the server and the files' [ "$(term) $(postmaster db1) $(list_files)" = "$before" ]
+    mv "$laptop/root.key" "$keys/"
+}
+
+stands_in() {
+    add_variables 'pgmesh_keep_wal: 256MB'
+    must 'the witness is told to keep WAL' played keep-wal
+    must 'the primary counts on it' await 60 log_has '.listed and .obstacle == null'
+    power_off db2
+    must 'it stands in for a lost standby' await 60 log_has .stands_in
+    expect 'a play does not wait for that standby' refuses degraded 'Start, replace or remove db2' --limit wit1
+    must 'the archive reaches its log' await 60 is_archived "$(sql db1 'SELECT pg_walfile_name(pg_switch_wal())')"
+}
+
+rebuilt() {
+    local authority
+    authority=$(cksum "$keys/ca.crt")
+    must 'a last commit is acknowledged' ask 'CREATE TABLE last AS SELECT 42'
+    destroy db1
+    destroy db2
+    expect 'the cluster is not rebuilt unasked' refuses lost '-e pgmesh_restore=latest'
+    expect 'nor from an empty repository' refuses no-backup 'finds no backup' -e pgmesh_restore=latest -e '{"pgmesh_backup": {"repo1-path": "/srv/none"}}'
+    expect 'so the witness still runs' on wit1 systemctl is-active --quiet pgmesh-witness@wit1
+    expect 'a target before the first backup fails' refuses too-early 'unable to find backup' -e pgmesh_restore=2001-01-01T00:00:00Z
+    must 'the play is repeated with another' played rebuilt -e pgmesh_restore=latest
+    expect 'the cluster is ready' is_ready
+    expect 'no acknowledged row is missing' check_ledger
+    expect 'the application finds the commit that only the witness had' prints 42 ask 'TABLE last'
+    expect 'with the authority that it knew' prints "$authority" cksum "$keys/ca.crt"
+    expect 'there is a new backup' has_backup
+    expect 'the old keys are kept' test -s "$keys"/lost-*/root.key
+    expect 'the decrypted log is not' empty "$(find "$keys" "$scratch"/db?/upper -name '*witness.wal')"
+    expect 'no secret is left behind, logged or printed' empty "$(find_secrets)"
+    expect 'a leftover pgmesh_restore is refused' refuses leftover 'omit the variable' -e pgmesh_restore=latest
+    must 'the rebuilt cluster is played again' played settled
+    expect 'which changes nothing' changes_nothing settled
 }
 
 if command -v ansible-lint >/dev/null; then
@@ -73,7 +149,11 @@ else
     skip 'ansible-lint finds nothing' 'it is not installed'
 fi
 begin
+previewed
 refused
 made
+installed
 under_writes repeated
+under_writes stands_in
+rebuilt
 exit "$failed"

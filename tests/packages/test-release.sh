@@ -60,6 +60,8 @@ expect 'the repository has packages for Debian, Ubuntu and EL' \
     [ "$(find "$first/repo" -name 'pgmesh-node[-_][0-9]*' | wc -l)" = 3 ]
 expect 'the bundled libraries are listed' lists_component 'portable packages' zeromq
 for major in $IMAGES; do check_image "$major"; done
+expect 'ansible-galaxy installs the collection' quietly ansible-galaxy collection install --no-deps -p "$scratch/collections" \
+    "$first"/pgmesh-cluster-*.tar.gz </dev/null 2>/dev/null
 must 'Helm is installed' quietly with_network tests/kube/kube.sh tools
 expect 'Helm accepts the chart' quietly "${PGMESH_TEST_CACHE:-/var/cache/pgmesh-tests}/kube/tools/bin/helm" lint "$first"/pgmesh-*.tgz
 

@@ -1,0 +1,239 @@
+#!/usr/bin/env python3
+"""Table tests of the decisions of the Ansible role. They need neither Ansible nor a host."""
+
+import importlib
+import re
+import sys
+from pathlib import Path
+
+TREE = Path(__file__).resolve().parents[2]
+ROLE = TREE / "packaging/ansible/roles/pgmesh"
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROLE / "filter_plugins"))
+planner, packages, variables = (importlib.import_module("pgmesh_" + name) for name in ("plan", "packages", "variables"))
+failures = []
+
+
+def check(name, result, expected):
+    """A text is a pattern for the joined list; any other value must be equal. No problem is expected unless one is named."""
+    wrong = {}
+    for key, wanted in {"problems": [], **expected}.items():
+        found = result.get(key, [])
+        if isinstance(wanted, str) and isinstance(found, list):
+            is_right = re.search(wanted, " | ".join(found))
+        else:
+            is_right = found == wanted
+        if not is_right:
+            wrong[key] = found
+    print(f"not ok {name}: {wrong}" if wrong else f"ok {name}")
+    failures.extend(wrong)
+
+
+# ---- the plan ----
+
+
+def role_of(name):
+    return {"d": "database", "w": "witness", "a": "application"}[name[0]]
+
+
+def hosts(text, **more):
+    """NAME has its member, NAME+ is an empty host, and NAME- takes no part."""
+    return [
+        dict(host=name, name=name, role=role_of(name), takes_part=mark != "-", exists=not mark, cluster="ours", login="ssh " + name)
+        | more.get(name, {})
+        for name, mark in re.findall(r"(\w+)([-+]?)", text)
+    ]
+
+
+def status(text, **more):
+    """NAME is up, NAME- is silent, and NAME! is revoked."""
+    states = {"": "up", "-": "silent", "!": "revoked"}
+    members = [dict(name=name, role=role_of(name), state=states[mark]) for name, mark in re.findall(r"([\w~]+)([-!]?)", text)]
+    return dict(self="wit1", primary="db1", uptime_ms=60000, members=members) | more
+
+
+def kept(*more):
+    return dict.fromkeys(("operator/cluster", "root.key") + more, "ours")
+
+
+def logins(text):
+    return {name: "ssh " + name for name in text.split()}
+
+
+STEADY = dict(
+    cluster="orders", group="pgmesh", directory="/keys", hosts=hosts("db1 db2 wit1 app1"), kept=kept(), logins=logins("db1 db2 wit1"),
+    status=status("db1 db2 wit1"), statuses=[], replace=[], remove=[], restore="", upgrade=False, restart=False, drill=False,
+    has_backup=True, parameters={"set": [], "unset": []}, rules=["a", "b"], wanted_rules=None, schedules={}, users=[], databases=[],
+)
+NEW = dict(hosts=hosts("db1+ db2+ wit1+"), kept={}, logins={}, status={})
+ONE_LOST = dict(hosts=hosts("db1 db2+ wit1"), status=status("db1 db2- wit1"))
+ONE_DOWN = ONE_LOST | dict(hosts=hosts("db1 db2- wit1"))
+UNLISTED = dict(status=status("db1 db2 db3 wit1"), logins=logins("db1 db2 db3 wit1"))
+BOTH_LOST = dict(hosts=hosts("db1+ db2+ wit1 app1"), status={}, statuses=[status("db1- db2- wit1")], restore="latest")
+ALL_LOST = BOTH_LOST | dict(hosts=hosts("db1+ db2+ wit1+"), statuses=[])
+ELSEWHERE = ALL_LOST | dict(logins={"db1": "ssh old1", "db2": "ssh db2"})
+LOGGED = BOTH_LOST | dict(statuses=[status("db1- db2- wit1", witness_log={"to": {"lsn": "0/1"}})])
+SCHEDULED = dict(status=status("db1 db2 wit1", backup={"schedules": [{"name": "full", "cron": "0 2 * * *", "on": "standby"}]}))
+
+PLANS = [
+    ("a cluster in order needs nothing", {}, dict(steps=[], notes=[], needs_root=False, creates=False)),
+    ("empty hosts get a cluster", NEW, dict(creates=True, is_new=True, needs_root=True, steps="Create the cluster.*drill")),
+    ("but only all at once", NEW | dict(hosts=hosts("db1+ db2+ wit1-")), dict(problems="missing: wit1")),
+    ("an application host may come later", NEW | dict(hosts=hosts("db1+ db2+ wit1+ app1-")), dict(creates=True)),
+    ("an interrupted first play continues", dict(hosts=hosts("db1 db2+ wit1"), status={}, kept=kept("cluster.new", "db2/member.key")),
+     dict(creates=False, is_new=True, add=[])),
+    ("members get no new keys", dict(kept={}), dict(problems="does not contain the keys")),
+    ("a member of another cluster is refused", dict(hosts=hosts("db1 db2", db2={"cluster": "other"})), dict(problems="member on db2,")),
+    ("so is a name that is used twice", dict(hosts=hosts("db1 db2", db2={"name": "db1"})), dict(problems="Several hosts")),
+    ("a problem of one host stops all", dict(hosts=hosts("db1 db2", db2={"problems": ["x"]})), dict(problems=["db2: x"])),
+    ("an inventory of 0.3 creates, without a drill", NEW | dict(directory=""), dict(creates=True, is_new=False)),
+    ("and is repeated", dict(directory="", kept={}), dict(steps=[])),
+    ("and adds no host", ONE_LOST | dict(directory="", kept={}), dict(problems="set pgmesh_keys")),
+
+    ("a new host is added", dict(hosts=hosts("db1 db2 db3+ wit1")), dict(add=["db3"], needs_root=True)),
+    ("but not to a silent cluster", dict(hosts=hosts("db1 db3+"), status={}), dict(problems="No member answers")),
+    ("and not twice", dict(hosts=hosts("db1 db3+"), status=status("db1 db3-"), kept=kept("db3.adding", "db3/member.key")),
+     dict(add=[], steps=["Finish admitting db3"])),
+    ("an empty host replaces nobody unasked", ONE_LOST, dict(problems="pgmesh_replace=db2")),
+    ("it does when asked", ONE_LOST | dict(replace=["db2"]), dict(replace=["db2"], down=[], needs_root=True)),
+    ("unless the member runs", dict(hosts=hosts("db1 db2+"), replace=["db2"]), dict(problems="is running")),
+    ("a leftover pgmesh_replace does nothing", dict(replace=["db2"]), dict(steps=[], needs_root=False)),
+    ("a mistyped one is refused", dict(replace=["db9"]), dict(problems="names db9")),
+    ("two replacements need two plays", dict(hosts=hosts("db1 db2+ db3+"), status=status("db1 db2- db3-"), replace=["db2", "db3"]),
+     dict(problems="--limit")),
+    ("replace, add, remove: in that order",
+     dict(hosts=hosts("db4+ db1 db2+"), status=status("db1 db2- db3"), replace=["db2"], remove=["db3"]),
+     dict(steps="Replace db2.*Add db4.*Remove db3")),
+    ("an unlisted member stays", UNLISTED, dict(steps=[], notes="names them: db3")),
+    ("it is removed and cleaned when asked", UNLISTED | dict(remove=["db3"]), dict(remove=["db3"], clean=["db3"], needs_root=True)),
+    ("its host can be cleaned later", UNLISTED | dict(remove=["db3"], status=status("db1 db3!")),
+     dict(remove=[], clean=["db3"], needs_root=False)),
+    ("but not without the cluster's word", UNLISTED | dict(remove=["db3"], status={}), dict(clean=[], problems="cannot be removed")),
+    ("a listed member is not removed", dict(remove=["db2"]), dict(problems="still in the group")),
+    ("nor is the primary", dict(hosts=hosts("db2 wit1"), remove=["db1"]), dict(problems="is the primary")),
+    ("a leftover pgmesh_remove does nothing", dict(remove=["db3"]), dict(steps=[], notes="not a member")),
+    ("a dead member is not waited for", ONE_DOWN, dict(down=["db2"])),
+    ("and prevents an upgrade", ONE_DOWN | dict(upgrade=True), dict(problems="healthy cluster")),
+    ("one outside --limit does not", dict(hosts=hosts("db1 db2- wit1"), upgrade=True), dict(down=[], steps="time: db1, wit1")),
+
+    ("lost servers are not rebuilt unasked", BOTH_LOST | dict(restore=""), dict(problems="pgmesh_restore=latest")),
+    ("they are with one variable", BOTH_LOST, dict(rebuilds=True, saves_wal=False, steps="has a backup.*wit1, app1: stop.*Create.*Restore")),
+    ("also to a time", BOTH_LOST | dict(restore="2026-11-21 18:04:00+00"), dict(init_options="--type=time")),
+    ("which needs its zone", BOTH_LOST | dict(restore="2026-11-21 18:04:00"), dict(problems="with its zone")),
+    ("true is no target", BOTH_LOST | dict(restore="True"), dict(problems="must be latest")),
+    ("a rebuild needs backups", BOTH_LOST | dict(has_backup=False), dict(problems="needs pgmesh_backup")),
+    ("a living cluster is never rebuilt", dict(restore="latest", replace=["db1", "db2", "wit1"]), dict(problems="installed on db1, db2")),
+    ("nor one with a stopped server", BOTH_LOST | dict(hosts=hosts("db1+ db2 wit1")), dict(problems="installed on db2")),
+    ("nor with an unreachable one", BOTH_LOST | dict(hosts=hosts("db1+ db2- wit1")), dict(problems="missing: db2")),
+    ("nor if the witness hears one", BOTH_LOST | dict(statuses=[status("db1- db2- db3 wit1")]), dict(problems="running: db3")),
+    ("nor if a former host answers, whatever was given up",
+     ELSEWHERE | dict(statuses=[status("db1 db2- wit1-", self="db1")], replace=["db1", "db2"], kept=kept("cluster.lost")),
+     dict(problems="running: db1")),
+    ("the witness of another cluster is left alone", BOTH_LOST | dict(hosts=hosts("db1+ wit1", wit1={"cluster": "other"})),
+     dict(problems="member on wit1,")),
+    ("a stopped witness is no evidence", BOTH_LOST | dict(statuses=[]), dict(problems="wit1 may know")),
+    ("nor is one that has just started", BOTH_LOST | dict(statuses=[status("db1- wit1", uptime_ms=5)]), dict(problems="wit1 may know")),
+    ("nor is the silence of former hosts", ELSEWHERE, dict(problems="pgmesh_replace=db1,db2")),
+    ("nor an empty directory of keys", ALL_LOST | dict(kept={}, logins={}), dict(problems="No member of the old")),
+    ("the operator's word is", ELSEWHERE | dict(replace=["db1", "db2"]), dict(rebuilds=True, replace=[])),
+    ("and so are former hosts that are all empty", ALL_LOST, dict(rebuilds=True)),
+    ("the witness log is saved first", LOGGED, dict(saves_wal=True, steps="Save the commits.*stop the lost")),
+    ("which needs the old root key", LOGGED | dict(kept={}), dict(problems="old root key")),
+    ("unless it is given up", LOGGED | dict(kept={}, replace=["wit1"]), dict(saves_wal=False, gives_up_wal=True)),
+    ("a rebuild continues without its witness", ELSEWHERE | dict(kept=kept("cluster.lost")), dict(rebuilds=True)),
+    ("and never turns into an empty cluster", NEW | dict(kept={"cluster.lost": ""}), dict(problems="interrupted")),
+    ("new members are not set aside again", dict(restore="latest", kept=kept("cluster.restoring", "cluster.new")),
+     dict(rebuilds=False, creates=False, restores=True)),
+
+    ("parameters are shown", dict(parameters={"set": ["a = '1'"], "unset": ["b"]}), dict(steps=["Set a = '1'", "Unset b"])),
+    ("so is a restart that is allowed", dict(parameters={"set": ["a"], "unset": []}, restart=True), dict(steps="Restart")),
+    ("rules are compared", dict(wanted_rules=[" a ", "c"]), dict(steps=["Remove the rule: b", "Add the rule: c"])),
+    ("in their order", dict(wanted_rules=["b", "a"]), dict(steps=["Reorder the rules"])),
+    ("without their passwords", dict(wanted_rules=["a", "b", "ldapbindpasswd=x"]), dict(steps=["Add the rule: ldapbindpasswd=..."])),
+    ("an equal schedule is no step", SCHEDULED | dict(schedules={"full": {"cron": "0 2 * * *", True: "standby"}}), dict(steps=[])),
+    ("others are", SCHEDULED | dict(schedules={"full": None, "diff": {"every": "1d"}}), dict(steps="Set .*diff.*Remove .*full")),
+]
+
+# ---- the packages ----
+
+DEBIAN = dict(
+    family="Debian", role="database", exists=False, upgrades=False, purposes=["backup"], installed={}, running_major=0, wanted_major=0,
+    allows_untested=False, directory="", files=[],
+)
+EL = dict(family="RedHat")
+PGDG = "postgresql17-server postgresql17-contrib pgbackrest"
+MEMBER = dict(exists=True, installed=dict.fromkeys(["pgmesh-common", "pgmesh-node", "pgmesh", "pgmesh-pg15", "pgbackrest"], "0.4"))
+DASHBOARD = MEMBER | dict(purposes=["dashboard"], directory="d")
+
+PACKAGES = [
+    ("Debian gets its own version", {}, "default=15 postgresql-15 postgresql-18 pgbackrest",
+     dict(others=["postgresql-15", "pgbackrest"], unavailable=[])),
+    ("or else the newest that is supported", {}, "default=19 postgresql-17 postgresql-18 postgresql-19", dict(major=18)),
+    ("an old version is refused", {}, "default=14 postgresql-14", dict(problems="15 to 18, not 14")),
+    ("so is an untested one", dict(wanted_major=19), "", dict(problems="not 19")),
+    ("unless it is allowed", dict(wanted_major=19, allows_untested=True), "", dict(major=19)),
+    ("a new member gets the cluster's version", dict(running_major=19, wanted_major=15), "", dict(major=19)),
+    ("which a newer one would hide", dict(running_major=15, installed={"postgresql-17": "17"}), "", dict(problems="Remove the newer")),
+    ("empty package lists are noticed", {}, "", dict(unavailable="postgresql")),
+    ("EL gets contrib", EL, PGDG + " libssh2", dict(others="postgresql17-contrib", unavailable=[])),
+    ("and needs EPEL for backups", EL, PGDG, dict(unavailable="libssh2. Enable EPEL")),
+    ("unless it has pgBackRest", EL | dict(installed={"pgbackrest": "2"}), PGDG, dict(unavailable=[])),
+    ("and needs PGDG", EL, "", dict(unavailable="postgresql17-server. Enable PGDG")),
+    ("a witness needs neither", EL | dict(role="witness"), "", dict(others=[], unavailable=[])),
+    ("a member needs nothing", MEMBER | dict(directory="d"), "", dict(own=[], others=[])),
+    ("a further package does not upgrade it", DASHBOARD | dict(files=["d/pgmesh-http_0.4_amd64.deb"]), "", dict(own=["pgmesh-http"], pin="=0.4")),
+    ("an upgrade includes the library", MEMBER | dict(upgrades=True), "", dict(own="pgmesh-pg15", pin="")),
+    ("two versions of a file are refused", DASHBOARD | dict(files=["pgmesh-http_1.deb", "pgmesh-http_2.deb"]), "", dict(problems="one version")),
+    ("a source rpm is ignored", DASHBOARD | EL | dict(files=["pgmesh-http-1.src.rpm", "pgmesh-http-1.x86_64.rpm"]), "", {}),
+]
+
+VARIABLES = [
+    ("pgmesh_tls", dict(notes=[])),
+    ("pgmesh_backups", dict(problems="Use pgmesh_backup,")),
+    ("pgmesh_backup_schedule", dict(problems="Use pgmesh_backup_schedules")),
+    ("pgmesh_ssl", dict(problems="Use pgmesh_tls")),
+    ("pgmesh_durability", dict(problems="--durability")),
+    ("pgmesh_backup_mount", dict(notes="pgmesh_backup_mount")),
+]
+
+DATABASE = {"id": 1, "repo-key": 1, "version": "15"}
+STANZA = dict(name="orders", db=[DATABASE], backup=[{"database": DATABASE}], repo=[{"status": {"message": "no valid backups"}}])
+BACKUPS = [
+    ("a backup of the server's version will do", STANZA, 15, {}),
+    ("one of another version will not", STANZA, 17, dict(problems="pgmesh_postgresql=15")),
+    ("nor will an empty repository", STANZA | dict(backup=[]), 15, dict(problems="no valid backups")),
+]
+
+
+def find(pattern, path):
+    return sorted(set(re.findall(pattern, path.read_text(), re.MULTILINE)))
+
+
+def check_copies(known):
+    """Some facts must be written down twice."""
+    version = find(r"^VERSION *:= (.*)", TREE / "Makefile")[0]
+    for name, found, wanted in [
+        ("every variable has a specification", find(r"^ +(pgmesh_\w+):", ROLE / "meta/argument_specs.yml"), known),
+        ("and is in the manual", find(r"\bpgmesh_\w+", TREE / "docs/deploy/ansible.md"), known),
+        ("the collection has pgmesh's version", find(r"^version: (\S+)", ROLE / "../../galaxy.yml"), [version + ".0" * (version.count(".") == 1)]),
+        ("the role knows the supported versions", find(r"INSTALLED_(?:OLDEST|TESTED) = (\d+)", TREE / "mesh/io/system/pg_install.h"),
+         [str(packages.OLDEST), str(packages.NEWEST)]),
+    ]:
+        check(name, {"problems": sorted(set(found) ^ set(wanted))}, {})
+
+
+def main():
+    known = find(r"^(pgmesh_\w+):", ROLE / "defaults/main.yml")
+    for name, facts, expected in PLANS:
+        check("plan: " + name, planner.make_plan(STEADY | facts), expected)
+    for name, stanza, major, expected in BACKUPS:
+        check("rebuild: " + name, {"problems": planner.check_backups([stanza], major).splitlines()}, expected)
+    for name, facts, offer, expected in PACKAGES:
+        check("packages: " + name, packages.choose_packages(DEBIAN | facts, offer.split()), expected)
+    for name, expected in VARIABLES:
+        check("variable: " + name, variables.judge_variables([name], known), expected)
+    check_copies(known)
+    return 1 if failures else 0
+
+
+sys.exit(main())
