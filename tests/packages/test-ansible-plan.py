@@ -33,7 +33,7 @@ def check(name, result, expected):
 
 
 def role_of(name):
-    return {"d": "database", "w": "witness", "a": "application"}[name[0]]
+    return {"d": "database", "w": "witness", "o": "observer", "a": "application"}[name[0]]
 
 
 def hosts(text, **more):
@@ -73,6 +73,8 @@ BOTH_LOST = dict(hosts=hosts("db1+ db2+ wit1 app1"), status={}, statuses=[status
 ALL_LOST = BOTH_LOST | dict(hosts=hosts("db1+ db2+ wit1+"), statuses=[])
 ELSEWHERE = ALL_LOST | dict(logins={"db1": "ssh old1", "db2": "ssh db2"})
 LOGGED = BOTH_LOST | dict(statuses=[status("db1- db2- wit1", witness_log={"to": {"lsn": "0/1"}})])
+RESTORED = dict(hosts=hosts("db1", db1={"target": "latest"}), kept=kept("cluster.restoring"),
+                status=status("", members=[dict(name="db1", role="database", state="up", ready=True)]))
 SCHEDULED = dict(status=status("db1 db2 wit1", backup={"schedules": [{"name": "full", "cron": "0 2 * * *", "on": "standby"}]}))
 
 PLANS = [
@@ -134,7 +136,7 @@ PLANS = [
     ("a stopped witness is no evidence", BOTH_LOST | dict(statuses=[]), dict(problems="wit1 may know")),
     ("nor is one that has just started", BOTH_LOST | dict(statuses=[status("db1- wit1", uptime_ms=5)]), dict(problems="wit1 may know")),
     ("nor is the silence of former hosts", ELSEWHERE, dict(problems="pgmesh_replace=db1,db2")),
-    ("nor an empty directory of keys", ALL_LOST | dict(kept={}, logins={}), dict(problems="No member of the old")),
+    ("nor an empty directory of keys", ALL_LOST | dict(kept={}, logins={}), dict(problems="No witness of the old")),
     ("the operator's word is", ELSEWHERE | dict(replace=["db1", "db2"]), dict(rebuilds=True, replace=[])),
     ("and so are former hosts that are all empty", ALL_LOST, dict(rebuilds=True)),
     ("the witness log is saved first", LOGGED, dict(saves_wal=True, steps="Save the commits.*stop the lost")),
@@ -144,6 +146,17 @@ PLANS = [
     ("and never turns into an empty cluster", NEW | dict(kept={"cluster.lost": ""}), dict(problems="interrupted")),
     ("new members are not set aside again", dict(restore="latest", kept=kept("cluster.restoring", "cluster.new")),
      dict(rebuilds=False, creates=False, restores=True)),
+    ("nor those that wait for their hosts", BOTH_LOST | dict(kept=kept("cluster.restoring", "db1/member.key", "db2/member.key")),
+     dict(rebuilds=False, restores=True)),
+    ("a restore that loses its servers begins again", BOTH_LOST | dict(kept=kept("cluster.restoring")), dict(rebuilds=True)),
+    ("a finished restore is not announced again", RESTORED | dict(restore="latest"), dict(steps=[])),
+    ("and takes no other target", RESTORED | dict(restore="2026-11-21T18:04Z"), dict(problems="already been restored")),
+    ("an observer is no evidence", ELSEWHERE | dict(statuses=[status("db1- wit1- obs1", self="obs1")]), dict(problems="No witness")),
+    ("former hosts are named", BOTH_LOST | dict(logins={"db1": "ssh old1"}), dict(notes="stay off: db1")),
+    ("an unreadable log is not given up unasked", BOTH_LOST | dict(statuses=[status("wit1", witness_log={"listed": True})]),
+     dict(problems="cannot be read")),
+    ("an empty one is no obstacle", BOTH_LOST | dict(statuses=[status("wit1", witness_log={"listed": True, "used_bytes": 0})]),
+     dict(saves_wal=False)),
 
     ("parameters are shown", dict(parameters={"set": ["a = '1'"], "unset": ["b"]}), dict(steps=["Set a = '1'", "Unset b"])),
     ("so is a restart that is allowed", dict(parameters={"set": ["a"], "unset": []}, restart=True), dict(steps="Restart")),
@@ -232,6 +245,8 @@ def main():
         check("packages: " + name, packages.choose_packages(DEBIAN | facts, offer.split()), expected)
     for name, expected in VARIABLES:
         check("variable: " + name, variables.judge_variables([name], known), expected)
+    left = planner.drop_bootstrap(["--bootstrap", "follow", "--durability=strict", "--from=host=old"])
+    check("rebuild: the first source of the data is forgotten", {"options": left}, dict(options=["--durability=strict"]))
     check_copies(known)
     return 1 if failures else 0
 

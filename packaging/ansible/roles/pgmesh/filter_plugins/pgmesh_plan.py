@@ -29,6 +29,7 @@ class Host:
     exists: bool = False
     cluster: str = ""  # The checksum of its cluster file.
     login: str = ""
+    target: str = ""  # Its option restore_to.
     packages: list[str] = field(default_factory=list)
     edits: list[str] = field(default_factory=list)
     services: list[str] = field(default_factory=list)  # Those that are stopped or disabled.
@@ -193,10 +194,12 @@ def check_loss(survey: Survey) -> list[str]:
     )
     emptied = {host.login for host in survey.members if host.takes_part and not host.exists}
     servers = [host.name for host in survey.servers]
-    if silent or answering or (survey.logins and set(survey.logins.values()) <= emptied) or set(servers) <= set(survey.replace):
+    # An observer has no vote, so the others do not notice if it is cut off.
+    witnesses = {member["name"] for status in survey.statuses for member in status["members"] if member["role"] == "witness"}
+    if silent or witnesses & set(answering) or (survey.logins and set(survey.logins.values()) <= emptied) or set(servers) <= set(survey.replace):
         return silent
     return [
-        "No member of the old cluster confirms that its servers are lost. A rebuild beside a running cluster would spoil its backups. "
+        "No witness of the old cluster confirms that its servers are lost. A rebuild beside a running cluster would spoil its backups. "
         f"If the servers are gone for good, or the repository is a copy, also pass -e pgmesh_replace={','.join(servers)}."
     ]
 
@@ -218,6 +221,27 @@ def check_backups(info: list[Json], major: int) -> str:
 # ---- decisions ----
 
 
+def drop_bootstrap(options: list[str]) -> list[str]:
+    """Returns the options of "pgmesh init" without those that say where the cluster's first data came from."""
+    names = ("--bootstrap", "--from", "--to")
+    return [option for before, option in zip([""] + options, options) if before not in names and option.partition("=")[0] not in names]
+
+
+def has_restored(survey: Survey) -> bool:
+    return any(member.get("ready") for member in survey.roster.values())
+
+
+def plan_witness_log(survey: Survey, plan: Plan) -> None:
+    logs = [status["witness_log"] for status in survey.statuses if status.get("witness_log")]
+    plan.saves_wal = any("to" in log for log in logs)
+
+    otherwise = "or give its commits up by naming the witness in pgmesh_replace."
+    if plan.saves_wal and "root.key" not in survey.kept:
+        plan.problems.append(f"Only the old root key can read the witness log. Put the keys into {survey.directory}, {otherwise}")
+    if not plan.saves_wal and any(log.get("listed") and (log.get("damaged") or "used_bytes" not in log) for log in logs):
+        plan.problems.append(f"The witness log cannot be read. Check its disk, {otherwise}")
+
+
 def plan_restore(survey: Survey, plan: Plan) -> None:
     if not survey.has_backup:
         plan.problems.append("pgmesh_restore needs pgmesh_backup, which says where the backups are.")
@@ -229,20 +253,24 @@ def plan_restore(survey: Survey, plan: Plan) -> None:
     plan.restore_from = f"{tool} --pg1-path=%d{target} restore"
     plan.gives_up_wal = any(host.role == "witness" and host.name in survey.replace for host in survey.members)
     if not plan.rebuilds:
+        if survey.restore and has_restored(survey):
+            plan.problems += mention(
+                "The data has already been restored up to %s. Finish with that value. For another time, use pgmesh restore afterwards.",
+                (host.target for host in survey.servers if host.exists and host.target != survey.restore),
+            )
         return
 
     plan.problems += check_loss(survey)
-    has_wal = any("to" in (status.get("witness_log") or {}) for status in survey.statuses)
-    plan.saves_wal = has_wal and not plan.gives_up_wal
-    if plan.saves_wal and "root.key" not in survey.kept:
-        plan.problems.append(
-            f"The witness has commits that only the old root key can read. Put the keys into {survey.directory}, "
-            "or give those commits up by naming the witness in pgmesh_replace."
-        )
+    if not plan.gives_up_wal:
+        plan_witness_log(survey, plan)
 
     # The server must archive from its first start, or the history of its new timeline would be missing.
     plan.init_options = ["--bootstrap=restore", "--to=" + survey.restore, "--from=" + plan.restore_from]
     plan.init_options += ["--set=pg.archive_mode=on", f"--set=pg.archive_command={tool} archive-push %p"]
+    plan.notes += mention(
+        "The former hosts of these members are not in this play. Make sure that they are off, and stay off: %s.",
+        (name for name, login in survey.logins.items() if login not in [host.login for host in survey.hosts]),
+    )
     plan.notes += mention(
         "These hosts cannot join the new cluster until you remove the old one there (docs/guides/application-hosts.md): %s.",
         (host.host for host in survey.hosts if not host.takes_part),
@@ -347,7 +375,7 @@ def describe_members(survey: Survey, plan: Plan) -> list[str]:
     steps += mention("Replace %s, and revoke the old key", plan.replace) + mention("Add %s", plan.add)
     steps += group_by_text((host.host, edit) for host in present for edit in host.edits)
     steps += mention("Start and enable %s", (service for host in present for service in host.services))
-    if plan.restores:
+    if plan.restores and not has_restored(survey):
         steps.append(f"Restore the data from the backups, up to: {survey.restore or 'the target of the last play'}")
 
     steps += mention("Finish admitting %s", (host.name for host in present if is_unfinished(survey, host.name) and not plan.creates))
@@ -395,8 +423,10 @@ def describe_settings(survey: Survey, plan: Plan) -> list[str]:
     return steps
 
 
-def is_rebuild(restore: str, kept: dict[str, str]) -> bool:
-    return bool(restore) and "cluster.restoring" not in kept
+def is_rebuild(restore: str, kept: dict[str, str], servers: dict[str, bool]) -> bool:
+    """An unfinished restore continues as long as one of its servers is installed, or can be. Otherwise it begins again."""
+    has_server = any(exists or name + "/member.key" in kept for name, exists in servers.items())
+    return bool(restore) and not ("cluster.restoring" in kept and "cluster.lost" not in kept and has_server)
 
 
 def make_plan(facts: Json) -> Json:
@@ -404,7 +434,7 @@ def make_plan(facts: Json) -> Json:
     hosts = {host["host"]: Host(**host) for host in facts["hosts"]}
     survey = Survey(**{**facts, "hosts": list(hosts.values())})
 
-    plan = Plan(rebuilds=is_rebuild(survey.restore, survey.kept))
+    plan = Plan(rebuilds=is_rebuild(survey.restore, survey.kept, {host.name: host.exists for host in survey.servers}))
     plan.restores = plan.rebuilds or "cluster.restoring" in survey.kept
     if survey.directory:
         plan.creates = plan.rebuilds or "operator/cluster" not in survey.kept
@@ -449,5 +479,5 @@ def format_plan(plan: Json) -> list[str]:
 
 class FilterModule:
     def filters(self) -> dict[str, object]:
-        functions = (check_backups, choose_view, find_major, format_plan, is_rebuild, make_plan)
+        functions = (check_backups, choose_view, drop_bootstrap, find_major, format_plan, is_rebuild, make_plan)
         return {"pgmesh_" + function.__name__: function for function in functions}

@@ -69,7 +69,7 @@ def read_view(module: Any, config: str) -> dict[str, object]:
     def pick(source: dict[str, object], names: str) -> dict[str, object]:
         return {name: source[name] for name in names.split() if name in source}
 
-    members = [pick(member, "name role state server_version_num pending_restart restart_for") for member in status["members"]]
+    members = [pick(member, "name role state ready server_version_num pending_restart restart_for") for member in status["members"]]
     return {
         "status": {**pick(status, "self term version primary uptime_ms backup witness_log"), "members": members},
         "parameters": [pick(one, "name value") for one in ask(module, "show", "--config=" + config).get("parameters", [])],
@@ -79,7 +79,7 @@ def read_view(module: Any, config: str) -> dict[str, object]:
 
 def read_options(module: Any, config: str) -> dict[str, object]:
     options = ask(module, "config", "show", config).get("options", []) if config else []
-    return {option["name"]: option["value"] for option in options if option["name"] in ("data_dir", "pg_port", "socket_dir")}
+    return {option["name"]: option["value"] for option in options if option["name"] in ("data_dir", "pg_port", "socket_dir", "restore_to")}
 
 
 def read_certificate(module: Any, path: str) -> dict[str, object]:

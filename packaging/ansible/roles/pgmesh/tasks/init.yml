@@ -16,7 +16,8 @@
       pgmesh_command:
         arguments: "{{ ['init', '--cluster=' ~ pgmesh_cluster, '--out=' ~ pgmesh_out | default(pgmesh_dir), '--passphrase-file=fd:0']
           + pgmesh_members | map(attribute='host') | map('extract', hostvars, 'pgmesh_spec') | map('regex_replace', '^', '--member=') | list
-          + pgmesh_servers | map(attribute='settings') | list | pgmesh_share_settings + pgmesh_init_options + pgmesh_plan.init_options }}"
+          + pgmesh_servers | map(attribute='settings') | list | pgmesh_share_settings
+          + (pgmesh_init_options | pgmesh_drop_bootstrap + pgmesh_plan.init_options if pgmesh_plan.rebuilds else pgmesh_init_options) }}"
         secret: "{{ pgmesh_root_secret }}"
 
     - name: Note that the cluster is new

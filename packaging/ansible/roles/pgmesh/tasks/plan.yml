@@ -9,6 +9,7 @@
       takes_part: true
       exists: "{{ pgmesh_seen.exists }}"
       cluster: "{{ pgmesh_seen.cluster }}"
+      target: "{{ pgmesh_seen.options.restore_to | default('', true) }}"
       login: "{{ pgmesh_login }}"
       packages: "{{ pgmesh_chosen.own | reject('in', pgmesh_seen.installed if pgmesh_exists else []) | list + pgmesh_chosen.others }}"
       services: "{{ pgmesh_seen.stopped if pgmesh_exists else pgmesh_units }}"

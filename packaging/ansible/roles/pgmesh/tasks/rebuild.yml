@@ -29,6 +29,10 @@
           else 'pgBackRest could not read the repository: ' ~ pgmesh_catalog.stderr }}"
       when: pgmesh_objection | length > 0
 
+- name: Connect the pgmesh command to the surviving members
+  ansible.builtin.include_tasks: connect.yml
+  when: pgmesh_plan.saves_wal and pgmesh_seen.exists
+
 - name: Prepare the directory of the keys
   delegate_to: localhost
   become: false
@@ -36,9 +40,16 @@
   block:
     - name: Remove what an interrupted play has left
       ansible.builtin.file:
-        path: "{{ pgmesh_dir }}/{{ item }}"
+        path: "{{ pgmesh_dir }}/new.tmp"
         state: absent
-      loop: "{{ ['new.tmp'] + ['witness.wal'] * (pgmesh_plan.saves_wal or 'cluster.lost' not in pgmesh_kept) }}"
+
+    # The file of an unfinished rebuild stays, because its witness may be gone by now.
+    - name: Set an outdated copy of the witness log aside
+      ansible.builtin.command:
+        argv: [mv, --backup=numbered, witness.wal, witness.wal.unused]
+        chdir: "{{ pgmesh_dir }}"
+        removes: witness.wal
+      when: pgmesh_plan.saves_wal or not ('cluster.lost' in pgmesh_kept or 'cluster.restoring' in pgmesh_kept)
 
     - name: Save the commits in the witness log
       pgmesh_command:
@@ -87,6 +98,12 @@
       ! ls /etc/pgmesh/hosts/*/host.conf 2>/dev/null || systemctl start pgmesh-hosts
   changed_when: true
   when: not pgmesh_is_member and pgmesh_seen.exists
+
+- name: Make the host forget an authority that was lost too
+  ansible.builtin.command:
+    argv: [mv, --backup=numbered, "{{ pgmesh_tls_dir }}/ca.crt", "{{ pgmesh_tls_dir }}/ca.crt.lost"]
+    removes: "{{ pgmesh_tls_dir }}/ca.crt"
+  when: pgmesh_has_tls and not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept
 
 # The certificate authority stays, so that applications trust the new servers.
 - name: Exchange the keys

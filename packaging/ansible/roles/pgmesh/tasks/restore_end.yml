@@ -7,10 +7,12 @@
   changed_when: true
   when: pgmesh_read.content | b64decode | pgmesh_strip_settings is search('(?ms)^pg.archive_mode *=.*^pg.archive_command *=')
 
-- name: Delete the saved witness log on the control node, because it is not encrypted
-  ansible.builtin.file:
-    path: "{{ pgmesh_dir }}/witness.wal"
-    state: absent
+# The file is not encrypted.
+- name: Delete the saved witness log if all of it was replayed, or else set it aside
+  ansible.builtin.command:
+    cmd: "{{ 'rm witness.wal' if pgmesh_target == 'latest' and not pgmesh_plan.gives_up_wal else 'mv --backup=numbered witness.wal witness.wal.unused' }}"
+    chdir: "{{ pgmesh_dir }}"
+    removes: witness.wal
   delegate_to: localhost
   become: false
   run_once: true

@@ -46,12 +46,20 @@
 - name: Remember its files
   ansible.builtin.set_fact:
     pgmesh_kept: "{{ pgmesh_checksums }}"
-    pgmesh_rebuilding: "{{ pgmesh_target | pgmesh_is_rebuild(pgmesh_checksums) }}"
+    pgmesh_rebuilding: "{{ pgmesh_target | pgmesh_is_rebuild(pgmesh_checksums, dict(pgmesh_present | map(attribute='name')
+      | zip(pgmesh_present | map(attribute='host') | map('extract', hostvars, ['pgmesh_seen', 'exists'])))) }}"
     pgmesh_logins: "{{ lookup('ansible.builtin.file', pgmesh_dir ~ '/pgmesh.conf') | pgmesh_read_logins if 'pgmesh.conf' in pgmesh_checksums else {} }}"
     pgmesh_views: "{{ ansible_play_hosts | map('extract', hostvars, ['pgmesh_seen', 'view']) | list }}"
   vars:
+    pgmesh_present: "{{ pgmesh_listed | selectattr('role', 'eq', 'database') | selectattr('host', 'in', ansible_play_hosts) | list }}"
     pgmesh_files: "{{ pgmesh_found.files | default([]) }}"
     pgmesh_checksums: "{{ dict(pgmesh_files | map(attribute='path') | map('relpath', pgmesh_dir) | zip(pgmesh_files | map(attribute='checksum'))) }}"
+  run_once: true
+  no_log: true
+
+- name: Choose the member that knows best
+  ansible.builtin.set_fact:
+    pgmesh_view: "{{ ([] if pgmesh_rebuilding else pgmesh_views) | pgmesh_choose_view }}"
   run_once: true
   no_log: true
 
@@ -59,7 +67,6 @@
 - name: Tell the other hosts about this one
   ansible.builtin.set_fact:
     pgmesh_exists: "{{ pgmesh_seen.exists and not pgmesh_rebuilding }}"
-    pgmesh_view: "{{ ([] if pgmesh_rebuilding else pgmesh_views) | pgmesh_choose_view }}"
     pgmesh_options: "{{ pgmesh_seen.options }}"
     pgmesh_is_first: "{{ inventory_hostname == groups[pgmesh_group] | first }}"
     pgmesh_spec: "{{ [pgmesh_name, pgmesh_role, pgmesh_site, pgmesh_address, pgmesh_member_options] | select | join(',') }}"
