@@ -94,12 +94,12 @@ def convert_tls_key(module: Any, key: bytes, old: str, new: str) -> Optional[byt
 
 def convert_pgmesh_key(module: Any, key: bytes, old: str, new: str) -> Optional[bytes]:
     """A key that was made without a passphrase stays so, because a service may use it."""
-    if b"pgmesh-sealed-key" not in key:
-        return key
-
     sealed = reseal_key(module, key, old, new)
     if sealed is None:
         return None
+    if b"pgmesh-sealed-key" not in key:
+        module.warn('%s is not encrypted. "pgmesh root passphrase" or "pgmesh operator passphrase" encrypts it.' % module.params["path"])
+        return key
     if old == new:
         return key
     return sealed if reseal_key(module, sealed, new, new) else None

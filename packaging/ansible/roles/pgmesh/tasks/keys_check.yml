@@ -15,6 +15,12 @@
       otherwise: Set pgmesh_tls_ca_passphrase, in a vault. It protects the key of the certificate authority.
     - that: "{{ [pgmesh_root_passphrase, pgmesh_operator_passphrase] | select | map('trim') | reject('match', '.{8,255}$') | list | length == 0 }}"
       otherwise: pgmesh_root_passphrase and pgmesh_operator_passphrase must each be one line of 8 to 255 characters.
+    - that: "{{ pgmesh_tls_ca_passphrase | length not in range(1, 8) or pgmesh_tls_ca | length > 0 }}"
+      otherwise: pgmesh_tls_ca_passphrase must have at least 8 characters.
+    - that: "{{ pgmesh_creates or pgmesh_passphrase in ['', pgmesh_root_secret] or (pgmesh_dir ~ '/root.key') is exists }}"
+      otherwise: >-
+        The root key may still have pgmesh_passphrase, and is not in {{ pgmesh_dir }}. Put root.key there, so that it gets
+        pgmesh_root_passphrase, or run the playbook without that variable.
   loop_control:
     label: ""
   run_once: true
