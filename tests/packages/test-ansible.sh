@@ -84,6 +84,8 @@ made() {
 
 installed() {
     local file
+    export ANSIBLE_COLLECTIONS_PATH=$work/collections # Ansible treats a path with a dot differently.
+    rm -rf "$ANSIBLE_COLLECTIONS_PATH"
     file=$(packaging/collection.sh "$laptop")
     must 'the collection is installed from its file' quietly on_laptop ansible-galaxy collection install --offline "$file" 2>&1
     expect 'and from Git' quietly on_laptop ansible-galaxy collection install --no-deps --force -p from-git "git+file://$PWD#/packaging/ansible" 2>&1

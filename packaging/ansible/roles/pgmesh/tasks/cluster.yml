@@ -40,6 +40,6 @@
     - if: "{{ (pgmesh_users | length + pgmesh_databases | length > 0) and pgmesh_status.json.primary not in pgmesh_servers | map(attribute='name') }}"
       note: Roles and databases were not checked, because the primary is missing from this play.
   loop_control:
-    label: ""
+    label: note
   run_once: true
   when: item.if

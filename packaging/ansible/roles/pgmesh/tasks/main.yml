@@ -1,7 +1,7 @@
 ---
 - name: Load the role's plugins
   ansible.builtin.include_role:
-    name: "{{ role_path }}"
+    name: "{{ role_path }}/../pgmesh" # Without a dot, Ansible would take the path for a role of the collection.
     tasks_from: plugins
   when: ansible_collection_name | default('', true) | length > 0
 

@@ -10,7 +10,7 @@
 # The file is not encrypted.
 - name: Delete the saved witness log if all of it was replayed, or else set it aside
   ansible.builtin.command:
-    cmd: "{{ 'rm witness.wal' if pgmesh_target == 'latest' and not pgmesh_plan.gives_up_wal else 'mv --backup=numbered witness.wal witness.wal.unused' }}"
+    cmd: "{{ 'rm witness.wal' if pgmesh_target == 'latest' else 'mv --backup=numbered witness.wal witness.wal.unused' }}"
     chdir: "{{ pgmesh_dir }}"
     removes: witness.wal
   delegate_to: localhost

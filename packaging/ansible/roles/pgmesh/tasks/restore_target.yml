@@ -1,8 +1,18 @@
 ---
 # A repeated play can correct the target of a restore that has failed, or give up the witness log.
+- name: Set a witness log aside that is given up
+  ansible.builtin.command:
+    argv: [mv, --backup=numbered, witness.wal, witness.wal.unused]
+    chdir: "{{ pgmesh_dir }}"
+    removes: witness.wal
+  delegate_to: localhost
+  become: false
+  run_once: true
+  when: pgmesh_plan.gives_up_wal
+
 - name: Configure the restore
   vars:
-    pgmesh_replays: "{{ (pgmesh_dir ~ '/witness.wal') is exists and not pgmesh_plan.gives_up_wal }}"
+    pgmesh_replays: "{{ (pgmesh_dir ~ '/witness.wal') is exists }}"
   block:
     - name: Copy the saved witness log
       ansible.builtin.copy:
