@@ -432,7 +432,7 @@ def is_rebuild(restore: str, kept: dict[str, str], servers: dict[str, bool]) -> 
 def make_plan(facts: Json) -> Json:
     # A host that takes part is described twice, and the later description is the complete one.
     hosts = {host["host"]: Host(**host) for host in facts["hosts"]}
-    survey = Survey(**{**facts, "hosts": list(hosts.values())})
+    survey = Survey(**dict(facts, hosts=list(hosts.values())))
 
     plan = Plan(rebuilds=is_rebuild(survey.restore, survey.kept, {host.name: host.exists for host in survey.servers}))
     plan.restores = plan.rebuilds or "cluster.restoring" in survey.kept

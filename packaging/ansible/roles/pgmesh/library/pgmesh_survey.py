@@ -66,7 +66,7 @@ def read_view(module: Any, config: str) -> dict[str, object]:
     if "members" not in status:
         return {"status": {}}
 
-    def pick(source: dict[str, object], names: str) -> dict[str, object]:
+    def pick(source: dict[str, object], names: str) -> dict[str, Any]:
         return {name: source[name] for name in names.split() if name in source}
 
     members = [pick(member, "name role state ready server_version_num pending_restart restart_for") for member in status["members"]]
