@@ -4,6 +4,7 @@
 # LIMIT: 600
 [ -n "${HAS_OWN_MOUNTS:-}" ] || HAS_OWN_MOUNTS=1 exec unshare --mount bash "$0" "$@"
 . "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../drivers.sh"
 . "$(dirname "$0")/role.sh"
 live_begin role_cluster
 mkdir -p "$work"/{etc/{upper,work},bin,private}

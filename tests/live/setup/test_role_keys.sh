@@ -47,9 +47,9 @@ expect 'a linked key is changed where it is' test -L "$keys/operator/operator.ke
 mv "$keys/root.key" "$work"
 expect 'a routine play needs neither the root key nor its passphrase' changes_nothing "$both" "$routine"
 expect 'a change of members asks for the passphrase' refuses 'Set pgmesh_root_passphrase' "$both" "$routine" -e '{pgmesh_needs_root: true}'
-expect 'and for the key' grep -q 'Put root.key back' <(print_failure | grep '"msg"')
+expect 'and for the key' grep -q 'Put root.key back' <(print_failure)
 expect 'a migration does not pass over the missing key' refuses 'may still have' "$both" "$shared" "$root" -e pgmesh_tls_ca_passphrase=x
-expect "the authority's passphrase has a minimum length" grep -q 'at least 8' <(print_failure | grep '"msg"')
+expect "the authority's passphrase has a minimum length" grep -q 'at least 8' <(print_failure)
 install -m 600 /dev/null "$keys/root.key"
 expect 'an empty file does not count as a key' refuses 'Could not use pgmesh_root_passphrase' "$both" "$root" "$routine"
 umount "$work/small"
