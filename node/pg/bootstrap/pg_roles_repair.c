@@ -93,7 +93,10 @@ static bool repair_and_log(struct hand *h, struct problem *err)
  * nothing else would show this before the next failover. */
 static bool is_locked_out(struct hand *h)
 {
-    return pg_conn_is_true(h, pg_conn_cache_control(h), LOCKED_OUT_SQL, CHECK_MS);
+    PGresult *r = pg_conn_repeat(h, pg_conn_cache_control(h), LOCKED_OUT_SQL, CHECK_MS, true);
+    bool locked_out = pg_conn_bool(r, 0, "locked_out");
+    PQclear(r);
+    return locked_out;
 }
 
 void pg_roles_repair(struct hand *h)

@@ -169,14 +169,14 @@ void pg_slots_keep(struct hand *h)
 {
     char sql[256], slot[PG_APPLICATION_SIZE];
     uint32_t there = 0, holding = 0;
-    PGresult *have = pg_conn_query(h, pg_conn_cache_control(h),
-                                   "SELECT slot_name, active, wal_status = 'lost' OR (pg_is_in_recovery()"
-                                   " AND NOT active AND restart_lsn IS NOT NULL) AS stale,"
-                                   " NOT active AND restart_lsn IS NOT NULL AS was_used,"
-                                   " NOT active AND xmin IS NOT NULL AND NOT pg_is_in_recovery() AS holds"
-                                   " FROM pg_replication_slots"
-                                   " WHERE slot_name ~ '^pgmesh_[1-9][0-9]*$' AND slot_type = 'physical'",
-                                   ASK_MS, true);
+    PGresult *have = pg_conn_repeat(h, pg_conn_cache_control(h),
+                                    "SELECT slot_name, active, wal_status = 'lost' OR (pg_is_in_recovery()"
+                                    " AND NOT active AND restart_lsn IS NOT NULL) AS stale,"
+                                    " NOT active AND restart_lsn IS NOT NULL AS was_used,"
+                                    " NOT active AND xmin IS NOT NULL AND NOT pg_is_in_recovery() AS holds"
+                                    " FROM pg_replication_slots"
+                                    " WHERE slot_name ~ '^pgmesh_[1-9][0-9]*$' AND slot_type = 'physical'",
+                                    ASK_MS, true);
     if (PQresultStatus(have) != PGRES_TUPLES_OK) {
         PQclear(have);
         return;

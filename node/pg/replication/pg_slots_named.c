@@ -251,7 +251,7 @@ void pg_slots_named_keep(struct hand *h)
         return;
     h->slots.named_at = fence_now();
     bool standby = hand_phase_now(h) == PG_RECOVERY, failover = standby && copies_slots(h, control);
-    PGresult *ours = pg_conn_query(h, control, SLOTS_SQL, ASK_MS, true);
+    PGresult *ours = pg_conn_repeat(h, control, SLOTS_SQL, ASK_MS, true);
     PGresult *theirs = standby && (failover || h->config->slots[0]) ? pg_slots_named_ask(h) : NULL;
     if (PQresultStatus(ours) == PGRES_TUPLES_OK) {
         keep_physical(h, ours, theirs);

@@ -18,6 +18,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/preload/commit_library.h"
 #include "node/connect/pg_link.h"
+#include "node/connect/pg_prepared.h"
 #include "node/connect/pg_sqlstate.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/state/pg_network.h"
@@ -347,7 +348,7 @@ bool pg_conn_may(struct hand *h, PGconn *c, int timeout_ms, bool worker)
         "  AND pronamespace = 'pg_catalog'::regnamespace AND NOT has_function_privilege(oid, 'EXECUTE'))"
         " AND NOT EXISTS (SELECT FROM pg_class WHERE relname IN (" PG_CONN_VIEWS ")"
         "  AND relnamespace = 'pg_catalog'::regnamespace AND NOT has_table_privilege(oid, 'SELECT')) AS may";
-    PGresult *r = pg_conn_query(h, c, sql, timeout_ms, worker);
+    PGresult *r = pg_conn_repeat(h, c, sql, timeout_ms, worker);
     bool may = pg_conn_bool(r, 0, "may") || pg_conn_result(h, r, NULL, 0) == PG_CONN_LOCKED; /* not known */
     PQclear(r);
     return may;
@@ -479,6 +480,11 @@ enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms)
 PGresult *pg_conn_query(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker)
 {
     return pg_link_query(c, sql, within(h, timeout_ms, worker));
+}
+
+PGresult *pg_conn_repeat(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker)
+{
+    return pg_prepared_query(c, sql, within(h, timeout_ms, worker));
 }
 
 PGresult *pg_conn_answer(struct hand *h, PGconn *c, int timeout_ms)

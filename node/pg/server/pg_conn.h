@@ -69,6 +69,8 @@ enum pg_conn_knock { PG_KNOCK_ANSWERED, PG_KNOCK_SILENT, PG_KNOCK_UNSURE };
 enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms);
 /* The last result of the command (to be PQclear'ed), or NULL: time is up, interrupted, or the connection broke. */
 PGresult *pg_conn_query(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker);
+/* As pg_conn_query(), for a constant query that a lasting session repeats.  It is planned only once (pg_prepared.h). */
+PGresult *pg_conn_repeat(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker);
 /* Waits longer for the answer to a query whose time was up. */
 PGresult *pg_conn_answer(struct hand *h, PGconn *c, int timeout_ms);
 /* As pg_conn_query(), with its values in binary, for the contents of files. */
