@@ -22,6 +22,13 @@ begin_with_db1 2
 has_finding() { status app | jq -e --arg n "$1" --arg f "$2" '.members[] | select(.name == $n) | .preflight | index($f)' >/dev/null; }
 ready_says() { [[ $(pgmesh_as app ready 2>&1) == *"$1"* ]]; }
 
+# The agent checks the database "postgres" in the session that it keeps there, and logs in to the others.
+sql db1 'DROP EXTENSION plpgsql; CREATE EXTENSION citext' postgres
+expect 'db2 misses the only extension of "postgres"' await 40 grep -q 'extension_missing.*"postgres".*citext' "$work/log/db2.log"
+must 'that is a finding' await 10 has_finding db2 extension
+sql db1 'DROP EXTENSION citext; CREATE EXTENSION plpgsql' postgres
+must 'which ends when the extension is dropped' await 30 not has_finding db2 extension
+
 sql db1 'CREATE EXTENSION citext; CREATE TABLE users (mail citext PRIMARY KEY)' app
 must 'db2 finds that it lacks an extension' await 40 has_finding db2 extension
 expect 'its log names it' grep -q 'extension_missing.*"app".*citext' "$work/log/db2.log"
