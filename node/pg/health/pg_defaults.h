@@ -20,6 +20,7 @@ struct hand;
  * logical_ahead: logical replication could get ahead of the standbys.  The expression must also work before version 17,
  * which lacks failover slots.
  * hidden: a setting of our own role or database hides the server's synchronous_commit from this session.
+ * log_override: the prefixes are compared first, because the regular expression is slow.
  * read_only: false if any role or database sets default_transaction_read_only, because the administrator has then
  * chosen who may write.
  * weak_session: a session began between the times $1 and $2, in seconds, when a weak default was in force. */
@@ -42,7 +43,8 @@ struct hand;
     " current_setting('default_transaction_read_only')::bool AND bool_or(c ^@ 'default_transaction_read_only=') IS NOT TRUE" \
     "  AND (SELECT source = 'configuration file' FROM pg_settings WHERE name = 'default_transaction_read_only')" \
     " AS read_only," \
-    " bool_or(c ~* '^(log_min_messages=(.*[ ,])?(backend:)?(error|log|fatal|panic)|lc_messages=(?!C$|C[.]|POSIX$|en_))')" \
+    " bool_or((c ^@ 'log_min_messages=' OR c ^@ 'lc_messages=')" \
+    "  AND c ~* '^(log_min_messages=(.*[ ,])?(backend:)?(error|log|fatal|panic)|lc_messages=(?!C$|C[.]|POSIX$|en_))')" \
     " AS log_override FROM pg_db_role_setting, unnest(setconfig) c"
 #define PG_DEFAULTS_WAITING "('on', 'remote_apply', 'true', 'yes', '1')"
 #define PG_DEFAULTS_SESSIONS \

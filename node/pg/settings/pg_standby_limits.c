@@ -73,8 +73,9 @@ static bool raise_to_primary(struct hand *h, struct pg_config_state *s)
  * takes a restart and not a switchover, because the promoted standby would keep the old one. */
 static void tell_lowered(struct hand *h)
 {
-    struct least runs, wants = read_configured(h, &h->conf);
+    struct least runs;
     bool lowered = false, known = read_running_primary(h, &runs);
+    struct least wants = known ? read_configured(h, &h->conf) : runs;
     for (int i = 0; known && i < LEAST_COUNT; i++)
         lowered = lowered || (wants.of[i] < runs.of[i] && (wants.of[i] || i == LEAST_PREPARED));
     hand_edit(h);
