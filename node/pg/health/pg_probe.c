@@ -31,6 +31,7 @@
 enum {
     COMMITS_EVERY_MS = 500,
     COMMITS_MS_PER_SESSION = 1,
+    NOTABLE_LASTS_MS = 30000,
     DEFAULTS_EVERY_MS = 1000,
     DEFAULTS_REFUSED_MS = 30000,
     CANCELS_TOLD_EVERY_MS = 10000,
@@ -57,7 +58,7 @@ struct status {
     instant preflight_at, looked, posted;
     uint64_t preflight;
     struct pg_senders senders;
-    instant transactions_read;
+    instant transactions_read, notable_found;
     struct pg_commits commits;
     bool commits_wait;
     struct pg_flush_wait flush_wait;
@@ -212,6 +213,23 @@ static PGresult *ask_primary(struct status *s)
     return r;
 }
 
+/* The full query is costly to start even if it finds nothing, so a quiet server is first asked whether it would find
+ * anything.  The columns that this answer lacks read as empty. */
+static PGresult *ask_transactions(struct status *s, bool may_wait)
+{
+    if (may_wait)
+        return ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE transactions (true)");
+
+    if (hand_ms_since(s->notable_found) >= NOTABLE_LASTS_MS) {
+        PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE any_notable (false)");
+        if (!pg_conn_bool(r, 0, "found"))
+            return r;
+        PQclear(r);
+        s->notable_found = fence_now();
+    }
+    return ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE transactions (false)");
+}
+
 /* Looks for waiting commits and long transactions.  While the standbys keep up, no commit can be waiting for long.  The
  * interval then grows with the number of sessions, which keeps the cost constant. */
 static void watch_transactions(struct status *s, const PGresult *senders)
@@ -226,7 +244,7 @@ static void watch_transactions(struct status *s, const PGresult *senders)
     if (s->commits.waited_ms == 0 && hand_ms_since(s->transactions_read) < every_ms)
         return;
 
-    PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, may_wait ? "EXECUTE transactions (true)" : "EXECUTE transactions (false)");
+    PGresult *r = ask_transactions(s, may_wait);
     s->transactions_read = fence_now();
     if (!r)
         return;

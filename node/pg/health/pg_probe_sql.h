@@ -26,10 +26,11 @@
 
 /* The sessions that have a long transaction or wait for a standby.  A session with track_activities = off shows no
  * transaction, so $1 asks for the wait events of all sessions, which is expensive. */
-#define NOTABLE_SESSIONS \
-    PG_SESSIONS_WHERE("CASE WHEN pg_stat_get_backend_xact_start(id) < now() - interval '1 s' THEN true" \
-                      " WHEN $1 OR pg_stat_get_backend_xact_start(id) IS NOT NULL" \
-                      " THEN pg_stat_get_backend_wait_event(id) = 'SyncRep' END")
+#define NOTABLE_SESSIONS PG_SESSIONS_WHERE(IS_NOTABLE)
+#define IS_NOTABLE \
+    "CASE WHEN pg_stat_get_backend_xact_start(id) < now() - interval '1 s' THEN true" \
+    " WHEN $1 OR pg_stat_get_backend_xact_start(id) IS NOT NULL" \
+    " THEN pg_stat_get_backend_wait_event(id) = 'SyncRep' END"
 
 /* Identifies the commit of an application that has waited longest.  The identity has several parts, because a procedure
  * commits several times in one statement, and COMMIT PREPARED has no transaction ID. */
@@ -57,6 +58,9 @@ static const char PREPARE_SQL[] =
     " WHERE pg_get_userbyid(usesysid) NOT LIKE 'pgmesh%' AND (client_port, application_name) <> (-1, 'pgmesh'))"
     " SELECT (" OLDEST_COMMIT ") AS oldest, (" LONG_TRANSACTIONS ") AS long_transactions,"
     " pg_current_wal_flush_lsn() AS flushed;"
+    "PREPARE any_notable (bool) AS SELECT EXISTS (SELECT FROM pg_stat_get_backend_idset() id WHERE " IS_NOTABLE
+    ")"
+    " AS found, pg_current_wal_flush_lsn() AS flushed;"
     "PREPARE as_standby AS SELECT " AS_STANDBY ";"
     "PREPARE as_standby_and_conflict AS SELECT " PG_SWITCH_HELD_UP " AS held_up, " AS_STANDBY
     " LEFT JOIN " PG_SESSIONS_BACKGROUND " s ON s.backend_type = 'startup';"
