@@ -384,18 +384,6 @@ static void look_at_versions(struct status *s)
     PQclear(r);
 }
 
-/* A list that does not fit ends with a whole name and an ellipsis. */
-static void copy_names(char out[static PG_RESTART_SIZE], const char *names)
-{
-    static const char more[] = ", ...";
-    if (snprintf(out, PG_RESTART_SIZE, "%s", names) < PG_RESTART_SIZE)
-        return;
-
-    char *last = memrchr(out, ',', PG_RESTART_SIZE - sizeof more);
-    if (last)
-        memcpy(last, more, sizeof more);
-}
-
 static void preflight(struct status *s, enum pg_phase phase)
 {
     struct hand *h = s->h;
@@ -458,7 +446,7 @@ static void preflight(struct status *s, enum pg_phase phase)
     h->sample.certificate_until = until;
     h->sample.certificate_lacks_app = s->tls.lacks_app;
     snprintf(h->sample.slot, sizeof h->sample.slot, "%s", pg_conn_text(r, 0, "slot"));
-    copy_names(h->sample.restart_for, pg_conn_text(r, 0, "restart_for"));
+    pg_parameters_note_pending(h, pg_conn_text(r, 0, "restart_for"));
     h->sample.slot_bytes = pg_conn_number(r, 0, "kept");
     h->sample.connections = (uint32_t)pg_conn_number(r, 0, "clients");
     h->sample.connections_max = (uint32_t)pg_conn_number(r, 0, "c");

@@ -436,3 +436,16 @@ void pg_parameters_tell(struct hand *h, int64_t loaded_us)
         h->sample.parameter_states.n = 0;
     eventfd_write(h->nudge[HAND_NUDGE_WATCH], 1);
 }
+
+/* A list that does not fit ends with a whole name and an ellipsis. */
+void pg_parameters_note_pending(struct hand *h, const char *names)
+{
+    static const char more[] = ", ...";
+    char *out = h->sample.restart_for;
+    if (snprintf(out, PG_RESTART_SIZE, "%s", names) < PG_RESTART_SIZE)
+        return;
+
+    char *last = memrchr(out, ',', PG_RESTART_SIZE - sizeof more);
+    if (last)
+        memcpy(last, more, sizeof more);
+}

@@ -40,5 +40,7 @@ void pg_parameters_write(struct hand *h);
 /* Records when PostgreSQL last loaded its configuration.  After each load, pg_in_force.h reports the states of the
  * parameters.  The caller must hold h->lock. */
 void pg_parameters_tell(struct hand *h, int64_t loaded_us);
+/* Records the names of the parameters that wait for a restart.  The caller holds the lock. */
+void pg_parameters_note_pending(struct hand *h, const char *names);
 
 #endif
