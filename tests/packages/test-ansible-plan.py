@@ -155,7 +155,8 @@ PLANS = [
     ("former hosts are named", BOTH_LOST | dict(logins={"db1": "ssh old1"}), dict(notes="stay off: db1")),
     ("an unreadable log is not given up unasked", BOTH_LOST | dict(statuses=[status("wit1", witness_log={"listed": True})]),
      dict(problems="cannot be read")),
-    ("an empty one is no obstacle", BOTH_LOST | dict(statuses=[status("wit1", witness_log={"listed": True, "used_bytes": 0})]),
+    ("damage is reported", BOTH_LOST | dict(statuses=[status("wit1", witness_log={"to": {}, "damaged": True})]), dict(notes="may be lost")),
+    ("an empty log is no obstacle", BOTH_LOST | dict(statuses=[status("wit1", witness_log={"listed": True, "used_bytes": 0})]),
      dict(saves_wal=False)),
 
     ("parameters are shown", dict(parameters={"set": ["a = '1'"], "unset": ["b"]}), dict(steps=["Set a = '1'", "Unset b"])),

@@ -84,8 +84,9 @@ made() {
 
 installed() {
     local file
-    export ANSIBLE_COLLECTIONS_PATH=$work/collections # Ansible treats a path with a dot differently.
-    rm -rf "$ANSIBLE_COLLECTIONS_PATH"
+    # Ansible treats a path with a dot differently. The second directory has Debian's copies of the dependencies.
+    export ANSIBLE_COLLECTIONS_PATH=$work/collections:/usr/lib/python3/dist-packages
+    rm -rf "$work/collections"
     file=$(packaging/collection.sh "$laptop")
     must 'the collection is installed from its file' quietly on_laptop ansible-galaxy collection install --offline "$file" 2>&1
     expect 'and from Git' quietly on_laptop ansible-galaxy collection install --no-deps --force -p from-git "git+file://$PWD#/packaging/ansible" 2>&1
@@ -145,8 +146,9 @@ rebuilt() {
     expect 'which changes nothing' changes_nothing settled
 }
 
+# The collection has pgmesh's release notes, and its version, which is below 1.0.
 if command -v ansible-lint >/dev/null; then
-    expect 'ansible-lint finds nothing' ansible-lint --offline -q packaging/ansible
+    expect 'ansible-lint finds nothing' ansible-lint --offline -q -x 'galaxy[no-changelog],galaxy[version-incorrect]' packaging/ansible
 else
     skip 'ansible-lint finds nothing' 'it is not installed'
 fi

@@ -238,6 +238,8 @@ def plan_witness_log(survey: Survey, plan: Plan) -> None:
     otherwise = "or give its commits up by naming the witness in pgmesh_replace."
     if plan.saves_wal and "root.key" not in survey.kept:
         plan.problems.append(f"Only the old root key can read the witness log. Put the keys into {survey.directory}, {otherwise}")
+    if plan.saves_wal and any(log.get("damaged") for log in logs):
+        plan.notes.append("The witness log is damaged. Only its readable part can be replayed, so the last commits may be lost.")
     if not plan.saves_wal and any(log.get("listed") and (log.get("damaged") or "used_bytes" not in log) for log in logs):
         plan.problems.append(f"The witness log cannot be read. Check its disk, {otherwise}")
 

@@ -82,5 +82,5 @@
 
 - name: Stop if the cluster has refused the member
   ansible.builtin.fail:
-    msg: "{{ pgmesh_revoked.msg if pgmesh_revoked is failed else pgmesh_added.msg }}"
+    msg: "{{ pgmesh_revoked.msg if pgmesh_revoked.failed | default(false) else pgmesh_added.msg }}"
   when: pgmesh_revoked is failed or pgmesh_added is failed

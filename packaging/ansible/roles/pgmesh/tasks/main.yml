@@ -1,5 +1,5 @@
 ---
-- name: Load the role's plugins
+- name: Load the role's plugins  # noqa: role-name[path]
   ansible.builtin.include_role:
     name: "{{ role_path }}/../pgmesh" # Without a dot, Ansible would take the path for a role of the collection.
     tasks_from: plugins

@@ -36,7 +36,7 @@
         text: install the certificate {{ pgmesh_tls_cert }}
       - if: "{{ pgmesh_differing | length > 0 }}"
         text: change {{ pgmesh_differing }} in {{ 'node.conf' if pgmesh_is_member else 'host.conf' }}
-      - if: "{{ pgmesh_backup | length > 0 and pgmesh_role == 'database' and (not pgmesh_exists or pgmesh_backup_preview is changed) }}"
+      - if: "{{ pgmesh_backup | length > 0 and pgmesh_role == 'database' and (not pgmesh_exists or pgmesh_backup_preview.changed) }}"
         text: test and install the options of pgBackRest
     pgmesh_obstacles:
       - if: "{{ pgmesh_has_keys and pgmesh_is_member and not pgmesh_has_tls
@@ -44,7 +44,7 @@
         text: the role never turns verified TLS off. Check pgmesh_tls.
       - if: "{{ pgmesh_begins_tls and not pgmesh_has_all_servers }}"
         text: the role turns on verified TLS only if all database servers take part in the play.
-      - if: "{{ pgmesh_backup_preview is changed and not pgmesh_has_all_servers }}"
+      - if: "{{ pgmesh_backup_preview.changed and not pgmesh_has_all_servers }}"
         text: the role changes pgBackRest's options only if all database servers take part in the play.
       - if: "{{ not pgmesh_has_keys and not pgmesh_exists and not pgmesh_passphrase }}"
         text: Set pgmesh_passphrase, in a vault. It protects the root key and the operator's key.

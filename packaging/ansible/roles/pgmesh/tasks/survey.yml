@@ -2,7 +2,7 @@
 - name: Check that the role can work on this host
   ansible.builtin.fail:
     msg: >-
-      {{ pgmesh_contact.msg if pgmesh_contact is failed else 'The role needs Debian, Ubuntu or Enterprise Linux.' }}
+      {{ pgmesh_contact.msg if pgmesh_contact.failed else 'The role needs Debian, Ubuntu or Enterprise Linux.' }}
       To go on without this host, use --limit.
   when: pgmesh_contact is failed or ansible_facts.os_family not in ['Debian', 'RedHat']
 
