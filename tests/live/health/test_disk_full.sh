@@ -33,7 +33,7 @@ leave_free db1 2000
 leave_free db2 4000
 expect 'the statement fails for lack of space' not logged insert.txt \
     sql db1 "INSERT INTO big SELECT repeat('x', 1000) FROM generate_series(1, 3000)" app
-must '... as PostgreSQL says' grep -q 'No space left on device' "$work/log/insert.txt"
+must '... as PostgreSQL says' grep -q 'Check free disk space' "$work/log/insert.txt"
 
 # Every member saves its vote file when it hears that another one has restarted.
 for round in 1 2 3; do
