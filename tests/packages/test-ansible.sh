@@ -84,11 +84,13 @@ made() {
 
 installed() {
     local file
-    # Ansible treats a path with a dot differently. The second directory has Debian's copies of the dependencies.
-    export ANSIBLE_COLLECTIONS_PATH=$work/collections:/usr/lib/python3/dist-packages
+    # Ansible treats a path with a dot differently.
+    export ANSIBLE_COLLECTIONS_PATH=$work/collections
     rm -rf "$work/collections"
     file=$(packaging/collection.sh "$laptop")
-    must 'the collection is installed from its file' quietly on_laptop ansible-galaxy collection install --offline "$file" 2>&1
+    expect 'the collection asks for its dependencies' grep -q 'community.*dependency of pgmesh.cluster' \
+        <<<"$(on_laptop ansible-galaxy collection install --offline "$file" 2>&1)"
+    must 'it is installed from its file' quietly on_laptop ansible-galaxy collection install --no-deps "$file" 2>&1
     expect 'and from Git' quietly on_laptop ansible-galaxy collection install --no-deps --force -p from-git "git+file://$PWD#/packaging/ansible" 2>&1
     expect 'ansible-doc shows its variables' grep -q pgmesh_restore <<<"$(on_laptop ansible-doc -t role pgmesh.cluster.pgmesh 2>&1)"
     playbook=$laptop/site.yml packages=$work/deb

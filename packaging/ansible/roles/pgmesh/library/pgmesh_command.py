@@ -73,8 +73,11 @@ def main() -> None:
     # A cached key would outlive the play, and would let a wrong passphrase pass.
     # "member replace" recognizes the role by these three values.
     environment = {"PGMESH_KEY_CACHE": "off", "PGMESH_OPERATOR_KEY": "", "COLUMNS": "1000"}
+
+    # Writing to a command that has ended without reading its input would fail the task.
+    data = given["secret"] + "\n" if given["secret"] and not given["config"] else None
     rc, stdout, stderr = module.run_command(
-        argv, data=given["secret"] + "\n", binary_data=True, expand_user_and_vars=False, environ_update=environment, pass_fds=descriptors
+        argv, data=data, binary_data=True, expand_user_and_vars=False, environ_update=environment, pass_fds=descriptors
     )
     result = {"changed": True, "rc": rc, "stderr": stderr}
     try:

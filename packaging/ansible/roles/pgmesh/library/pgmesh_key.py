@@ -65,7 +65,7 @@ def reseal_key(module: Any, key: bytes, old: str, new: str) -> Optional[bytes]:
 
 def run_openssl(module: Any, arguments: list[str], key: bytes = b"", secret: str = "", check: bool = True) -> bytes:
     argv = [module.get_bin_path("openssl", required=True)] + arguments
-    rc, stdout, _ = module.run_command(argv, data=key + b"\n", binary_data=True, environ_update={"SECRET": secret}, check_rc=check)
+    rc, stdout, _ = module.run_command(argv, data=key or None, binary_data=True, environ_update={"SECRET": secret}, check_rc=check)
     return str(stdout).encode() if rc == 0 else b""
 
 
