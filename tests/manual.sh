@@ -66,6 +66,7 @@ reworded_messages() {
 admit.yml members/replace.c it is running
 applications.yml members/hosts_key.c no member of the cluster is in site
 create.yml join/join_server.c pgmesh join
+restore_wait.yml ../../node/pg/restore/pg_restore_backup.c restored the backup
 schedules.yml operate/backup.c is unchanged
 ../library/pgmesh_key.py ../io/crypto/keys_sealed.c could not decrypt
 ROWS

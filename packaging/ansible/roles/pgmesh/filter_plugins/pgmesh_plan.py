@@ -422,6 +422,7 @@ def describe_settings(survey: Survey, plan: Plan) -> list[str]:
         steps += mention("Create the databases, or change their owners: %s", survey.databases)
     if survey.has_backup and all(host.takes_part for host in survey.servers):
         steps += describe_schedules(survey.status, survey.schedules)
+        steps += ["Take a first backup"] * (plan.creates and any(survey.schedules.values()))
     return steps
 
 

@@ -51,6 +51,12 @@
   run_once: true
   when: pgmesh_plan.restores and pgmesh_archives
 
+- name: Ask for a backup of the new keys
+  ansible.builtin.debug:
+    msg: Back up {{ pgmesh_dir }} now. Its root.key is new, and must not be overwritten with an earlier copy.
+  run_once: true
+  when: pgmesh_is_new
+
 - name: Report that the cluster is not ready
   ansible.builtin.fail:
     msg: The plan was carried out, but the cluster is not ready for the loss of a host. Start, replace or remove {{ pgmesh_plan.down | join(', ') }}.

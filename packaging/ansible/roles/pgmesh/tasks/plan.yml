@@ -11,7 +11,7 @@
       cluster: "{{ pgmesh_seen.cluster }}"
       target: "{{ pgmesh_seen.options.restore_to | default('', true) }}"
       login: "{{ pgmesh_login }}"
-      packages: "{{ pgmesh_chosen.own | reject('in', pgmesh_seen.installed if pgmesh_exists else []) | list + pgmesh_chosen.others }}"
+      packages: "{{ pgmesh_chosen.own | reject('in', pgmesh_seen.installed) | list + pgmesh_chosen.others }}"
       services: "{{ pgmesh_seen.stopped if pgmesh_exists else pgmesh_units }}"
       edits: "{{ pgmesh_edits | selectattr('if') | map(attribute='text') | list if pgmesh_has_keys else [] }}"
       # --check does not update the package lists, so a package may only seem to be missing.

@@ -29,3 +29,14 @@
           The restore has not finished: {{ pgmesh_progress.json.detail | default(pgmesh_progress.stderr) }}.
           {{ pgmesh_name }} keeps working on it. Repeat the play to wait again, if necessary with another value of pgmesh_restore.
       when: pgmesh_progress.rc != 0
+
+    - name: Read how far the restore has come
+      ansible.builtin.command:
+        argv: [journalctl, "--unit={{ pgmesh_unit }}", --output=cat, --grep=restored the backup]
+      register: pgmesh_reached
+      changed_when: false
+      failed_when: false
+
+    - name: Show the time of the last restored transaction
+      ansible.builtin.debug:
+        msg: "{{ pgmesh_reached.stdout | regex_findall('restored the backup.*') | last | default('The journal no longer has it.') }}"
