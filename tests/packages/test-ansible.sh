@@ -136,7 +136,7 @@ rebuilt() {
     expect 'a target before the first backup fails' refuses too-early 'unable to find backup' -e pgmesh_restore=2001-01-01T00:00:00Z
     must 'the play is repeated with another' played rebuilt -e pgmesh_restore=latest
     expect 'the cluster is ready' is_ready
-    expect 'the plan has listed only missing packages, and the backup' plans too-early '"1. db1, db2: install[^"]*", "2. Check.*Take a first backup'
+    expect 'the plan has listed only missing packages, and the backup' plans no-backup '"1. db1, db2: install[^"]*", "2. Check.*Take a first backup'
     expect 'the play shows the time that it has reached' grep -q '"msg": "restored the backup.*last transaction: 2' "$scratch/rebuilt.txt"
     expect 'and asks for a backup of the keys' says rebuilt 'Its root.key is new'
     expect 'no acknowledged row is missing' check_ledger
