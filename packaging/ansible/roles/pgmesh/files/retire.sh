@@ -29,7 +29,7 @@ has_other_server() {
 
 delete_secrets() {
     if data=$(pgmesh-node --config "$etc/node.conf" --show data_dir 2>/dev/null) && [ -n "$data" ]; then
-        rm -f "$data/pgmesh.pass" "$data".old*/pgmesh.pass
+        rm -f "$data/pgmesh.pass" "$data".old*/pgmesh.pass "$data/pgmesh_tls.pem" "$data".old*/pgmesh_tls.pem
     fi
     has_other_server || rm -f "/etc/pgbackrest/conf.d/pgmesh-$cluster.conf"
     rm -f "/etc/ssl/pgmesh/$cluster/$member.key" "/etc/ssl/pgmesh/$cluster/$member".key.*~
