@@ -607,6 +607,7 @@ appliance: ## the witness as a bootable image and an OCI image, in build/applian
 appliance-test: appliance ## boots it (software emulation) as a voter of a real mesh, and cuts its power
 	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)tests/appliance.sh
+	$(Q)tests/appliance-wal.sh
 
 clean: ## removes what was built
 	rm -rf $(BUILDDIR)

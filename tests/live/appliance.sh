@@ -9,10 +9,11 @@
 # Its network is that of the host wit1: what the machine sends leaves from there, and the mesh's port there leads to it.
 
 boots=0 powered_us=0
+pack_seed() { xorriso -as mkisofs -quiet -R -V PGMESHSEED -o "$work/seed.iso" "$work/seed" >/dev/null 2>&1; }
 appliance_seed() {
     mkdir -p "$work/seed"
     cp -r "$work/mesh/wit1" "$work/seed/wit1"
-    xorriso -as mkisofs -quiet -R -V PGMESHSEED -o "$work/seed.iso" "$work/seed" >/dev/null 2>&1
+    pack_seed
     votes=$work/votes.img
     truncate -s 64M "$votes"
 }
@@ -24,7 +25,8 @@ power_on() { # what to boot, more options of QEMU
     powered_us=$(now_us)
     on_host wit1 qemu-system-x86_64 -accel tcg,thread=single -cpu max -m 256 -display none -no-reboot \
         -serial stdio -chardev file,id=firmware,path=/dev/fd/3 -device isa-debugcon,iobase=0x402,chardev=firmware \
-        -drive "file=$votes,format=raw,if=virtio" -netdev "user,id=n,hostfwd=tcp:${ADDRESS[wit1]}:7400-:7400" \
+        -drive "file=$votes,format=raw,if=virtio" \
+        -netdev "user,id=n,hostfwd=tcp:${ADDRESS[wit1]}:7400-:7400,hostfwd=tcp:${ADDRESS[wit1]}:17400-:17400" \
         -device virtio-net-pci,netdev=n,romfile= -netdev user,id=second,net=10.0.5.0/24 -device virtio-net-pci,netdev=second,romfile= \
         "$@" </dev/null 2>>"$work/log/qemu.txt" > >(stamped >>"$console") 3> >(stamped >>"$console") &
     PID[wit1]=$!
