@@ -160,8 +160,13 @@ static void update_ledgers(struct station *s)
  * without them, and acknowledges commits only if this file shows a good backup. */
 static void write_ledger(void *arg)
 {
-    const struct station_backups *b = arg;
-    (b->must_flush ? file_replace : file_replace_at_once)(b->path, b->saving, strlen(b->saving), 0600, NULL);
+    struct station_backups *b = arg;
+    size_t size = strlen(b->saving);
+
+    if (b->must_flush)
+        b->has_failed = !file_replace(b->path, b->saving, size, 0600, NULL);
+    else
+        b->has_failed = !file_replace_at_once(b->path, b->saving, size, 0600, NULL);
 }
 
 void station_save_backups(struct station *s)
@@ -182,6 +187,11 @@ void station_save_backups(struct station *s)
 static void publish_ledger(struct station *s, struct station_backups *b, instant now)
 {
     char text[BACKUP_LEDGER_TEXT];
+
+    /* The next change may be days away, so a failed write is repeated without one. */
+    if (!b->save.is_busy && b->has_failed)
+        b->is_unsaved = true;
+
     backup_ledger_print(text, &b->runs);
     if (strcmp(text, b->saved) == 0)
         return;

@@ -37,7 +37,7 @@ struct station_backups {
     bool has_witness_log;           /* noted with them, because the last save comes after the core has gone */
     struct job save;
     char saving[BACKUP_LEDGER_TEXT], path[FILE_PATH_SIZE]; /* of that job */
-    bool must_flush;                                       /* likewise */
+    bool must_flush, has_failed;                           /* likewise */
     struct backup_call call;
     bool needs_timeline; /* a run is due, so the next call reads the timeline of the last checkpoint */
     instant tended;

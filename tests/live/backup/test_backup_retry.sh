@@ -30,8 +30,14 @@ set_clock $((day / 2))
 must 'and repeated half a day later' apply --every 1d
 expect 'which changes nothing' grep -q 'is unchanged' "$work/log/backup.txt"
 
+ledger=$work/mesh/db2/state/backups
+must 'one server cannot write its ledger' await 10 eval 'rm -f "$ledger" && mkdir "$ledger"'
 must 'a backup is requested' backup run
 must 'and taken' await 30 has_run succeeded 1 1
+must 'that server learns the final verdict' await 30 eval '[ "$(field db2 .backup.none_good)" = true ]'
+must 'and stays healthy' never 1 not whole 1
+rmdir "$ledger"
+expect 'it writes the ledger once it can' await 10 cmp -s "$ledger" "$work/mesh/db1/state/backups"
 expect 'the next regular one is still due at its time' [ "$(daily .next_at)" = "$next" ]
 must 'the schedule is repeated again' apply --every 1d
 expect 'which still changes nothing' grep -q 'is unchanged' "$work/log/backup.txt"
