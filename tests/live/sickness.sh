@@ -72,6 +72,7 @@ switch_over() { is_led_by "$1" || pgmesh_as wit2 switchover --to "$1" >>"$work/l
 is_named() { { pgmesh_as wit2 status || :; } >"$work/log/status.txt" 2>&1 && grep -q "$1: .*$2" "$work/log/status.txt"; }
 has_stopped_voting() { [ $((EPOCHSECONDS - $(stat -c %Y "$work/mesh/$1/state/store"))) -gt 3 ]; } # host
 count_repairs() { grep -ac disk_cleared "$work/log/$1.log" || :; } # host
+count_silences() { grep -ac 'postgres_silent.*timed out' "$work/log/db1.log" || :; }
 writes_resume() { in_time "$1" acks_after "${WRITER_LOGS[0]}" "$(clock)"; } # seconds
 
 # ---- sickness and cure ----
@@ -152,6 +153,10 @@ crash_leader() {
     start "$leader"
     return "$status"
 }
+# A process that writes to a hung log can block others. The primary may then be replaced, but only after a test has timed out.
+stays_while_answering() { # cell, primary, earlier count of silences
+    is_led_by "$2" || { [ "$1" = primary/log/hung ] && [ "$(count_silences)" -gt "$3" ]; }
+}
 # Like expect, and reports how long the step took and how long the application waited.
 check_step() { # name, command...
     local since began=$SECONDS
@@ -161,7 +166,7 @@ check_step() { # name, command...
 }
 
 run_cell() { # name, outcome, seconds, words of the status
-    local role resource sickness host=db1 disk before repairs named_s=20
+    local role resource sickness host=db1 disk before repairs silences named_s=20
     IFS=/ read -r role resource sickness <<<"$1"
     [ "$role" != witness ] || host=wit1
     [ "$resource" != archive ] || named_s=80
@@ -171,14 +176,14 @@ run_cell() { # name, outcome, seconds, words of the status
     if [ "$role" = primary ]; then await 30 switch_over db1; elif is_led_by db1; then await 30 switch_over db2; fi
     must "$1: the cluster is healthy at first" await 60 settled 2
     [ "$resource" != state ] || await 30 has_stopped_voting "$host"
-    before=$(find_leader) repairs=$(count_repairs "$host")
+    before=$(find_leader) repairs=$(count_repairs "$host") silences=$(count_silences)
     make_sick "$resource" "$sickness" "$disk"
 
     [ "$2" != replaced ] || check_step "$1: the primary is replaced" in_time "$3" is_not_led_by db1
     check_step "$1: writes go on" writes_resume "$3"
     check_step "$1: status names the member and the resource" in_time "$named_s" is_named "$host" "$4"
     [[ $4 != *disk* ]] || expect "$1: the cluster is not healthy" [ -z "$(field wit2 .healthy)" ]
-    [ "$2" = replaced ] || expect "$1: the primary stays" in_time 10 is_led_by "$before"
+    [ "$2" = replaced ] || expect "$1: the primary stays" in_time 10 stays_while_answering "$1" "$before" "$silences"
 
     # Standbys that cannot connect again would leave nobody to switch over to.
     [ "$2" = waits ] || check_step "$1: the standbys restart" restart_standbys

@@ -20,6 +20,7 @@ enum {
     PROMOTION_MS = 1000,
     SLOW_TEST_MS = 100,
     SUSPECT_TEST_MS = 1000,
+    SUSPECT_TICKS = 10,
     COUNT_EVERY_MS = 60000,
     HEAVY_BYTES = 100 * 1000 * 1000,
     STACK_BYTES = 128 * 1024
@@ -121,17 +122,30 @@ static bool advance_window(struct pg_work_watch *w, enum pg_late late, pid_t ser
     return true;
 }
 
-/* Returns the pause between two tests while nothing is late, or 0 if there are to be none.  The caller holds the lock. */
-static int choose_pause_ms(const struct hand *h)
+static bool was_disk_late(const struct pg_work_watch *w)
 {
-    enum pg_phase phase = h->sample.phase;
-    if (phase == PG_RECOVERY)
-        return STANDBY_EVERY_MS;
-    if (phase != PG_PRIMARY && phase != PG_DOWN && phase != PG_BROKEN)
-        return 0;
+    for (int i = 0; i < PG_WORK_DISKS; i++)
+        if (lateness_count(&w->health[i].lateness, SUSPECT_TICKS) > 0)
+            return true;
+    return false;
+}
 
-    bool is_suspect = h->sample.disk_findings != 0 || h->sample.disk_test_ms >= SUSPECT_TEST_MS;
-    return is_suspect ? STANDBY_EVERY_MS : ROUTINE_EVERY_MS;
+/* Returns the pause between two tests while nothing is late, or 0 if there are to be none.  The caller holds the lock. */
+static int choose_pause_ms(const struct pg_work_watch *w)
+{
+    const struct pg_sample *sample = &w->h->sample;
+    bool is_suspect = sample->disk_findings != 0 || sample->disk_test_ms >= SUSPECT_TEST_MS;
+
+    if (sample->phase == PG_RECOVERY)
+        return STANDBY_EVERY_MS;
+    if (sample->phase == PG_PRIMARY || sample->phase == PG_DOWN || sample->phase == PG_BROKEN)
+        return is_suspect ? STANDBY_EVERY_MS : ROUTINE_EVERY_MS;
+
+    /* A clone or rewind can make a healthy disk slow, so we only follow up an earlier suspicion.  That disk may be the
+     * reason why this server lost its role. */
+    if (sample->phase == PG_BUSY && (is_suspect || was_disk_late(w)))
+        return STANDBY_EVERY_MS;
+    return 0;
 }
 
 /* `server` is the postmaster whose disks are to be tested, or 0. */
@@ -234,7 +248,7 @@ static void *watch_work(void *watch)
         enum pg_late late = find_lateness(h);
         bool is_tested =
             late != PG_LATE_NOTHING || pg_liveness_check(h->sample.phase) || h->sample.phase == PG_PROMOTING;
-        int pause_ms = choose_pause_ms(h);
+        int pause_ms = choose_pause_ms(w);
         pthread_mutex_unlock(&h->lock);
         if (late == PG_LATE_WRITE)
             pg_liveness_check_overdue(h);
