@@ -74,7 +74,7 @@ case $group in
     pgbackrest) wanted=("${pgbackrest[@]}") ;;
     appliance) wanted=("${build[@]}" "${demo[@]}" "${appliance[@]}") ;;
     peers)  wanted=("${build[@]}" "${demo[@]}" "${peers[@]}") ;;
-    bench)  wanted=("${build[@]}" "${demo[@]}" "${peers[@]}" "${routes[@]}" "${drivers[@]}" util-linux-extra) ;;
+    bench)  wanted=("${build[@]}" "${demo[@]}" "${server[@]}" "${peers[@]}" "${routes[@]}" "${drivers[@]}" util-linux-extra) ;;
     fuzz)   wanted=("${build[@]}" "${fuzz[@]}") ;;
     format) wanted=("${format[@]}") ;;
     lint)   wanted=("${lint[@]}") ;;

@@ -21,6 +21,17 @@ go_back_to_patroni() {
         await 60 is_led_by old1 && ctl resume --wait >/dev/null && sql old1 'TRUNCATE ledger' app
 }
 
+# The manual's commands use the system's PostgreSQL, so each new server sees the library in that one's directory.
+add_commit_library() {
+    local name libraries
+    libraries=$("$PG_BIN/pg_config" --pkglibdir)
+    install_commit_library "$PG_BIN" "$work/private" || return 1
+    for name in db1 db2; do
+        at "$name" mount -t overlay -o "lowerdir=$work/private/lib:$libraries" overlay "$libraries" || return 1
+    done
+}
+
+must 'the new servers have the commit library' add_commit_library
 for run in $(seq "$runs"); do
     [ "$run" = 1 ] || must 'Patroni serves again' go_back_to_patroni
     WRITER_LOGS=()

@@ -3,35 +3,28 @@
 # The slope of the medians, from the shortest to the longest flush, is the number of flushes that a failover waits for in a row.
 #
 #     BENCH_FLUSH_MS='0 10 20'     milliseconds for one flush
-#     BENCH_FLUSH_N=5              runs with each
+#     BENCH_FLUSH_N=3              runs with each
 #     PGMESH_RELEASED=DIRECTORY    the release's programs, compiled as this tree's were; by default they are built
-#     BENCH_DIR=build/bench        gets the table, flushes.txt, and the figures and logs in flushes/
+#     BENCH_DIR=build/bench        gets the table, flushes.txt, the figures in flushes.jsonl, and logs in flushes/
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 dir=${BENCH_DIR:-build/bench} failed=0 rungs=()
 released=${PGMESH_RELEASED:-$(tests/released.sh)/build/default} || exit 1
-rm -rf "$dir/flushes"
-mkdir -p "$dir"/flushes/{released,tree}
+rm -rf "$dir"/flushes{,.jsonl}
+mkdir -p "$dir"/flushes/{released,pgmesh}
 dir=$(cd "$dir" && pwd)
 
-for _ in $(seq "${BENCH_FLUSH_N:-5}"); do
+for _ in $(seq "${BENCH_FLUSH_N:-3}"); do
     for ms in ${BENCH_FLUSH_MS:-0 10 20}; do rungs+=("flush_cut:$ms"); done
 done
 measure_build() { # name, directory of programs
-    PGMESH_BUILD=$2 BENCH_OUT=$dir/flushes/$1/runs.jsonl tests/bench/ladder/series.sh pgmesh 2 sync "${rungs[@]}"
+    local runs=$dir/flushes/$1/runs.jsonl
+    PGMESH_BUILD=$2 BENCH_OUT=$runs tests/bench/ladder/series.sh pgmesh 2 sync "${rungs[@]}" || failed=1
+    jq -cs --arg system "$1" '.[0].measured, (.[] | {$system, flush_ms: (.rung | ltrimstr("flush_cut:") | tonumber), gap_ms})' \
+        "$runs" >>"$dir/flushes.jsonl" || failed=1
 }
-measure_build released "$released" || failed=1
-measure_build tree "${PGMESH_BUILD:-build/default}" || failed=1
+measure_build released "$released"
+measure_build pgmesh "${PGMESH_BUILD:-build/default}"
 
-jq -rn --slurpfile released "$dir/flushes/released/runs.jsonl" --slurpfile tree "$dir/flushes/tree/runs.jsonl" '
-    def flush_ms: .rung | ltrimstr("flush_cut:") | tonumber;
-    def gaps($ms): map(select(flush_ms == $ms) | .gap_ms | round) | sort;
-    def median: .[length / 2 | floor];
-    def row($what; cell): "| \($what) | \($released | cell) | \($tree | cell) |";
-    ($tree | map(flush_ms) | unique) as $all
-    | "| measurement | last release | this tree |", "|---|--:|--:|",
-      ($all[] as $ms | row("flushes of \($ms) ms, ms without writes"; gaps($ms) | "\(median) (max \(.[-1]), n \(length))")),
-      (select($all | length > 1)
-       | row("flushes in a row"; ((gaps($all[-1]) | median) - (gaps($all[0]) | median)) / ($all[-1] - $all[0]) | round))' |
-    tee "$dir/flushes.txt" || failed=1
+jq -L tests/bench -rs 'include "page"; flushes' "$dir/flushes.jsonl" | tee "$dir/flushes.txt" || failed=1
 exit "$failed"

@@ -1,14 +1,19 @@
 #!/usr/bin/env bash
 # One measurement of one build for good_day.sh, which describes the variables. Each figure is a line of BENCH_OUT.
 #
-#     tests/bench/good_day_series.sh BUILD MEASUREMENT
+#     tests/bench/good_day_series.sh pgmesh|released MEASUREMENT
 . "$(dirname "$0")/../live/lib.sh"
 . "$LIVE_ROOT/tests/live/cache.sh"
+. "$LIVE_ROOT/tests/live/commit_library.sh"
 . "$LIVE_ROOT/tests/live/disks.sh"
 . "$LIVE_ROOT/tests/live/drivers.sh"
-build=$1 sessions=${BENCH_SESSIONS:-2000} idle_s=${BENCH_IDLE_S:-15}
+. "$LIVE_ROOT/tests/bench/describe.sh"
+system=$1 sessions=${BENCH_SESSIONS:-2000} idle_s=${BENCH_IDLE_S:-30}
 live_begin "good_day_$2"
-record() { printf '%s\t%s\t%s\n' "$build" "$1" "$2" >>"$BENCH_OUT"; } # measurement, figure
+describe >>"$BENCH_OUT"
+record() { # measurement, figure
+    jq -cn --arg system "$system" --arg good_day "$1" --argjson value "$2" '{$system, $good_day, $value}' >>"$BENCH_OUT"
+}
 switch_over() { must "a switchover to $1 is done" logged switchover.txt pgmesh_as wit1 switchover --to "$1"; } # to
 
 used_us() { awk '$1 == "usage_usec" { print $2 }' "$cgroup/$1/cpu.stat"; } # name
@@ -98,6 +103,7 @@ count_reads() { # name: in the third second
         awk '$1 == "progress:" && $2 < 3.5 { tps = $4 } END { print int(tps) }'
 }
 
+use_commit_library
 member db1 database fra
 member db2 database ams
 member wit1 witness lux

@@ -2,7 +2,9 @@
 # Two servers and a witness in strict mode, under pgbench: what keep_wal gains and costs. One cluster is measured with the option
 # on and off in turns, and another under Patroni. A table of all runs in BENCH_OUT is printed at the end.
 #
-#     tests/bench/keep_wal.sh [--short]     --short: one small round of pgmesh, in about three minutes
+#     tests/bench/keep_wal.sh
+#     tests/bench/keep_wal.sh --short       one small round of pgmesh, in about three minutes
+#     tests/bench/keep_wal.sh --cost        only the whole cluster's throughput, in many short rounds and in memory
 #
 #     BENCH_MB=1500                     size of the database
 #     BENCH_N=5                         rounds
@@ -20,6 +22,10 @@ if [ "${1:-}" = --short ]; then
     export BENCH_MB=${BENCH_MB:-60} BENCH_N=${BENCH_N:-1} BENCH_LOAD=${BENCH_LOAD:-5} BENCH_AWAY=${BENCH_AWAY:-3} \
         BENCH_LOG_MB=${BENCH_LOG_MB:-256} BENCH_SYSTEMS=${BENCH_SYSTEMS:-pgmesh}
     shift
+elif [ "${1:-}" = --cost ]; then
+    export BENCH_MB=${BENCH_MB:-30} BENCH_N=${BENCH_N:-40} BENCH_LOAD=${BENCH_LOAD:-2} BENCH_LOG_MB=256 BENCH_SYSTEMS=pgmesh \
+        BENCH_WHOLE=1 PGMESH_LIVE_TMP=${PGMESH_LIVE_TMP:-/dev/shm}
+    shift
 fi
 export BENCH_OUT=${BENCH_OUT:-$(dirname "$0")/../../build/bench/keep_wal/results.jsonl} BENCH_N=${BENCH_N:-5}
 if [ $# = 0 ]; then
@@ -31,7 +37,7 @@ if [ $# = 0 ]; then
         "| \(.[0] | "\(.figure) | \(.megabytes) | \(.system)") | \($median) | \($v[0]) | \($v[-1]) | \($n) |"' "$BENCH_OUT"
     exit "$failed"
 fi
-[[ $1 == pgmesh || $1 == patroni ]] || { echo 'usage: tests/bench/keep_wal.sh [--short]' >&2; exit 2; }
+[[ $1 == pgmesh || $1 == patroni ]] || { echo 'usage: tests/bench/keep_wal.sh [--short|--cost]' >&2; exit 2; }
 
 . "$(dirname "$0")/../live/lib.sh"
 . "$(dirname "$0")/../live/witness.sh"
@@ -118,8 +124,15 @@ measure_lost_primary() {
 
 measure_round() { # number
     must "$system, round $1: the whole cluster" measure_throughput 'Whole cluster: transactions/s'
+    [ -z "${BENCH_WHOLE:-}" ] || return 0
     must "$system, round $1: the standby is lost" measure_lost_standby
     must "$system, round $1: the primary is lost" measure_lost_primary
+}
+
+# The machine's speed drifts, so only the two runs of one round are compared.
+print_cost() {
+    tail -n $((2 * runs)) "$out" | jq -L "$LIVE_ROOT/tests/bench" -rs 'include "page";
+        group_by(.system) | transpose | map(.[1].value / .[0].value) | "# Throughput with keep_wal: " + median_and_interval'
 }
 
 sum_peak_memory() { pids_of "$1" | xargs -I{} cat /proc/{}/status | awk '$1 == "VmHWM:" { kb += $2 } END { print kb }'; } # host
@@ -153,7 +166,8 @@ for round in $(seq "$runs"); do
     if [ $(((runs - round) % 2)) = 0 ]; then turns=(off on); else turns=(on off); fi
     [ "${BENCH_OFF:-1}" = 1 ] || turns=(on)
     for option in "${turns[@]}"; do
-        must "keep_wal is $option" set_option "$option"
+        [ "$option" = "${in_force:-}" ] || must "keep_wal is $option" set_option "$option"
+        in_force=$option
         measure_round "$round"
     done
 done
@@ -161,5 +175,9 @@ done
 must 'the writer ends' writers_stop
 # What Patroni loses is a result, and not a failure of the measurement.
 nothing_lost "$leader" || [ "$tool" != pgmesh ] || not_ok 'every acknowledged row is there'
-[ "$tool" != pgmesh ] || must 'the log is filled' measure_memory
+if [ -n "${BENCH_WHOLE:-}" ]; then
+    print_cost
+elif [ "$tool" = pgmesh ]; then
+    must 'the log is filled' measure_memory
+fi
 exit "$failed"

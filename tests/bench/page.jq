@@ -105,6 +105,18 @@ def rejoins: (["after", "system", "rejoined by", "MB", "n", "rejoin, s: median",
      | [.[0].rejoin, (.[0].system | system_name), (group_by(.way) | map("\(length) \(.[0].way)") | join(", ")), .[0].megabytes, length,
         (map(.rejoin_ms) | (rank(50), max) / 100 | round / 10), (map(.stop_ms) | (rank(50), max) | round)] | @tsv);
 
+# One row of a comparison with the last release.
+def beside_release($what; cell): [$what, (("pgmesh", "released") as $s | map(select(.system == $s)) | if . == [] then "–" else cell end)] | @tsv;
+def flushes_in_a_row: group_by(.flush_ms) | map([.[0].flush_ms, (map(.gap_ms) | rank(50))])
+    | if length < 2 then "–" else (last[1] - first[1]) / (last[0] - first[0]) | round end;
+def flushes: (["delay of each flush", "pgmesh", "last release"] | @tsv),
+    (map(select(.flush_ms)) | select(. != [])
+     | (group_by(.flush_ms)[] | beside_release("\(.[0].flush_ms) ms"; map(.gap_ms) | "\(rank(50) | human) (\(max | human)); n = \(length)")),
+       beside_release("flushes in a row, by the slope"; flushes_in_a_row));
+def good_day: (["measurement", "pgmesh", "last release"] | @tsv),
+    (map(select(.good_day)) | (.[] | select(.system == "pgmesh").good_day) as $what
+     | map(select(.good_day == $what)) | beside_release($what; .[0].value));
+
 # Ordinary drivers: through a local port for pgmesh, through HAProxy for Patroni.
 def driver_name: {psycopg: "psycopg 3", hikari: "JDBC with HikariCP", "node-pg": "node-postgres"}[.] // .;
 def driver_groups: [.[] | select(.driver)]

@@ -78,12 +78,14 @@ phases() { # wall-clock microseconds of the fault
          decide_ms: span($sealed // $verdict; $decided), promote_ms: span($decided; $ready)}}' 2>/dev/null || :
 }
 
+use_commit_library
 three_databases
 work_members
 mapfile -t options < <(work_options)
 [ -z "${BENCH_SET:-}" ] || options+=(--set "$BENCH_SET")
 live_cluster --durability "$durability" "${options[@]}"
 await 20 in_order || :
+[[ ${BENCH_SET:-} == hold_commits=* ]] || must 'the commit library is loaded' has_commit_library "$(primary)"
 must 'the servers have something to do' work_prepare
 [ "$idle" -eq 0 ] || footprint
 writer_start

@@ -16,6 +16,7 @@ BENCH_OUT=${BENCH_DIR:-$LIVE_BIN/../bench}/port.jsonl connections=${BENCH_CONNEC
 QUERIES=5000 BULK_MB=300 IDLE_SECONDS=5
 ulimit -n "$(ulimit -Hn)"
 
+use_commit_library
 member db1 database fra
 member db2 database ams
 member wit1 witness lux

@@ -115,6 +115,7 @@ measure_processor_time() {
         '{$system, price: "processor time", $round, $durability, all_ms_per_s: ($all * 10 / $us | round / 10), primary_ms_per_s: ($host * 10 / $us | round / 10)}' >>"$out"
 }
 
+use_commit_library
 three_databases
 live_cluster --durability "$durability" ${BENCH_SET:+--set "$BENCH_SET"}
 must 'the cluster is whole' await 30 settled 2

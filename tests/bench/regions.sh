@@ -18,6 +18,7 @@ BENCH_N=${BENCH_N:-4} round_trip=$1
 . "$(dirname "$0")/common.sh"
 . "$LIVE_ROOT/tests/live/faults.sh"
 . "$LIVE_ROOT/tests/live/regions.sh"
+use_commit_library
 
 has_one_standby() { [ "$(field wit1 'select(.joint == null) | .sync.members | length')" = 1 ] && all_stream; }
 measure_commit_us() {

@@ -46,7 +46,7 @@ three_databases
 live_cluster
 must 'the cluster is whole' await 30 settled 2
 must 'pgbench makes its tables' logged pgbench-init.txt run_pgbench -i -q -s 2
-[ "$has_library" = 0 ] || must 'the commit library is loaded' grep -q pgmesh_commit <<<"$(sql "$(primary)" 'SHOW shared_preload_libraries')"
+[ "$has_library" = 0 ] || must 'the commit library is loaded' has_commit_library "$(primary)"
 # Neither build is measured while the other one is still being set up.
 [ $# -gt 1 ] || echo >&8
 must 'the other cluster is ready' in_turn true

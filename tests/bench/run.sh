@@ -1,95 +1,102 @@
 #!/usr/bin/env bash
-# `make bench`: distributions of a client's write outage over network namespaces, what pgmesh costs, and Patroni with etcd
-# on the same faults in the same run.
+# `make bench`: measures the figures that publish.sh puts into the manual, beside Patroni and the last release. The machine must
+# have nothing else to do. For each variable below, 0 or an empty list leaves the measurement out.
 #
-#     BENCH_N=30                        runs of each fault for pgmesh
-#     BENCH_DURABILITIES='sync async strict'
-#     BENCH_WORK_N=10                   runs of each fault on servers that work (work.sh): busy, then at full speed; 0: none
-#     BENCH_HELD_N=10                   runs of an orderly stop of a primary with all that PostgreSQL would wait for; 0: none
-#     BENCH_STANDBY_N=10                cut hosts beside a standby that confirms nothing: one that follows, and one that hangs; 0: none
-#     BENCH_BETWEEN='1 10 50'           milliseconds between two sites, for the time of a commit on one and on two; '' for none
-#     BENCH_REGIONS='80 150'            round trips between two regions, for switchovers and the loss of one; '' for none
-#     BENCH_CUTOVERS=3                  cutovers from Patroni to new hosts (cutover.sh); 0: none
-#     BENCH_REJOIN_MB='1500'            sizes of a database whose primary crashes under pgbench and rejoins (rejoin.sh); '' for none
-#     BENCH_KEEP_WAL_MB='1500'          sizes of a database in strict mode whose witness keeps WAL (keep_wal.sh); '' for none
-#     BENCH_RESTORE_GB='1.5'            sizes of a database that is restored, beside pgBackRest alone (restore.sh); '' for none
-#     BENCH_BACKGROUND=1                commit latency during a test restore and a scrub (background.sh); 0: none
-#     BENCH_GOOD_DAY=1                  idle servers, short requests and a warm cache, beside the last release (good_day.sh); 0: none
-#     BENCH_PEERS='fastest default'     '' for none
-#     BENCH_PEER_N=5                    runs of each fault for a peer (a cut host costs it half a minute)
-#     BENCH_ROUNDS=30                   runs of pgbench for the price; 0: none
-#     BENCH_DIR=build/bench             results.jsonl, summary.txt and pictures; publish.sh puts them into the manual
-#     BENCH_LOSSES=5                    losses of the site of the primary in each layout (layouts.sh), and restarts of all databases
-#                                       (daily.sh, with an upgrade to a newer major version); 0: none
-#     BENCH_NEWS=10                     changes of the primary that application hosts are told of, beside Serf (news.sh), and what
-#                                       2,000 of them cost a relay (hosts.sh); 0: none
-#     BENCH_PORT_N=10                   runs of each fault with ordinary drivers (port.sh), and the cost of the local port
-#                                       (port_cost.sh); 0: none
-#     BENCH_SWITCHOVERS=100             switchovers under default pools, beside the last release (port_release.sh); 0: none
-#     BENCH_RELEASE_N=10                runs of each fault, and of pgbench, in turns with the last release (release.sh); 0: none
-#     BENCH_FLUSH_N=5                   failovers with flushes of 0, 10 and 20 ms, beside the last release (flushes.sh); 0: none
-#     BENCH_LADDER=1                    stalls, pauses, blackouts and heavy jobs, beside Patroni and no tool (ladder.sh); 0: none
-#     BENCH_BULK_GB=10                  size of a load into three servers, which must cause no failover (bulk_load.sh); 0: none
-#     and those of ladder.sh, pgmesh.sh, sites.sh, layouts.sh, daily.sh, patroni.sh and price.sh
+#     BENCH_N=10                        runs of each fault for pgmesh (pgmesh.sh)
+#     BENCH_FAULTS='host_cut postmaster_kill switchover'
+#     BENCH_DURABILITIES=sync
+#     BENCH_PEERS='fastest default'     Patroni's timeouts (patroni.sh)
+#     BENCH_PEER_N=3                    runs of each fault for Patroni
+#     BENCH_PORT_N=5                    runs of each fault with ordinary drivers (port.sh), and the local port's cost (port_cost.sh)
+#     BENCH_FLUSH_N=3                   failovers with flushes of 0, 10 and 20 ms (flushes.sh)
+#     BENCH_GOOD_DAY=1                  idle servers, short requests and a warm cache (good_day.sh)
+#     BENCH_ROUNDS=10                   runs of pgbench for the cost in throughput (price.sh)
+#     BENCH_REGIONS='80 150'            round trips between two regions, for switchovers and the loss of one (regions.sh)
+#     BENCH_CUTOVERS=3                  cutovers from Patroni to new hosts (cutover.sh)
 #
-# The machine must have nothing else to do. Interrupted, it keeps what was measured; BENCH_KEEP=1 adds to it. The same in
-# pieces: each script below adds its lines to BENCH_OUT, and page.sh makes the page of what is there.
+# The following take hours together, and run only if their variable is set, as in these examples.
+#
+#     BENCH_WORK_N=10                   runs of each fault on busy servers, and on servers at full speed (work.sh)
+#     BENCH_HELD_N=10                   orderly stops of a primary, with everything that PostgreSQL would wait for
+#     BENCH_STANDBY_N=10                lost hosts beside an asynchronous standby, which first follows and then hangs
+#     BENCH_BETWEEN='1 10 50'           milliseconds between two sites, for the time of a commit (sites.sh)
+#     BENCH_LOSSES=5                    lost sites in each layout (layouts.sh); restarts and a major upgrade (daily.sh)
+#     BENCH_NEWS=10                     changes of primary that application hosts learn of (news.sh), and their cost (hosts.sh)
+#     BENCH_SWITCHOVERS=100             switchovers under default pools, beside an earlier release (port_release.sh)
+#     BENCH_RELEASE_N=10                runs of each fault and of pgbench, in turns with an earlier release (release.sh)
+#     BENCH_REJOIN_MB=1500              sizes of a database whose primary crashes and rejoins (rejoin.sh)
+#     BENCH_KEEP_WAL_MB=1500            sizes of a database whose witness keeps WAL (keep_wal.sh)
+#     BENCH_RESTORE_GB=1.5              sizes of a database that is restored, beside pgBackRest alone (restore.sh)
+#     BENCH_BACKGROUND=1                commit latency during a test restore and a scrub (background.sh)
+#     BENCH_LADDER=1                    stalls, pauses, blackouts and heavy jobs (ladder.sh)
+#     BENCH_BULK_GB=10                  size of a load that must cause no failover (bulk_load.sh)
+#
+# The results, summary.txt and the pictures go to BENCH_DIR (build/bench). An interrupted run keeps what it has measured, and
+# BENCH_KEEP=1 adds to that.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 export PGMESH_BUILD=${PGMESH_BUILD:-build/default}
 dir=${BENCH_DIR:-build/bench}
 mkdir -p "$dir"
 export BENCH_OUT=$dir/results.jsonl
-failed=0
+export BENCH_FAULTS=${BENCH_FAULTS:-host_cut postmaster_kill switchover} BENCH_DIR=$dir
+peers=${BENCH_PEERS-fastest default} peer_runs=${BENCH_PEER_N:-3} systems='pgmesh patroni' failed=0
+[ -n "$peers" ] || peer_runs=0 systems=pgmesh
+
+# The amount is also the script's number of runs, unless a setting says otherwise.
+measure() { # amount, script, VARIABLE=VALUE...
+    local began=$SECONDS
+    [ "${1:-0}" != 0 ] || return 0
+    env BENCH_N="$1" "${@:3}" "tests/bench/$2" || failed=1
+    echo "# $2 took $((SECONDS - began)) s" >&2
+}
+
+measure_published() {
+    local durability peer idle_s=${BENCH_IDLE:-60}
+
+    for durability in ${BENCH_DURABILITIES-sync}; do
+        measure "${BENCH_N:-10}" pgmesh.sh BENCH_DURABILITY="$durability" BENCH_IDLE="$idle_s"
+        idle_s=0
+    done
+    for peer in $peers; do measure "$peer_runs" patroni.sh BENCH_PEER="$peer" BENCH_IDLE="${BENCH_IDLE:-0}"; done
+
+    measure "${BENCH_PORT_N:-5}" port.sh BENCH_PEER_N="$peer_runs"
+    measure "${BENCH_PORT_N:-5}" port_cost.sh BENCH_ROUNDS=7
+    measure "${BENCH_FLUSH_N:-3}" flushes.sh
+    measure "${BENCH_GOOD_DAY:-1}" good_day.sh
+    measure "${BENCH_ROUNDS:-10}" price.sh BENCH_ROUNDS="${BENCH_ROUNDS:-10}"
+    measure 4 regions.sh
+    measure "${BENCH_CUTOVERS:-3}" cutover.sh
+}
+
+measure_requested() {
+    local work size
+
+    for work in busy full; do measure "${BENCH_WORK_N:-}" pgmesh.sh BENCH_IDLE=0 BENCH_WORK="$work"; done
+    measure "${BENCH_HELD_N:-}" pgmesh.sh BENCH_IDLE=0 BENCH_WORK=held BENCH_FAULTS='switchover host_stop'
+    for work in beside hanging; do measure "${BENCH_STANDBY_N:-}" pgmesh.sh BENCH_IDLE=0 BENCH_WORK="$work" BENCH_FAULTS=host_cut; done
+
+    measure "${BENCH_BETWEEN:-}" sites.sh
+    measure "${BENCH_LOSSES:-}" layouts.sh BENCH_OUT="$dir/layouts.txt"
+    measure "${BENCH_LOSSES:-}" daily.sh BENCH_OUT="$dir/daily.txt"
+    measure "${BENCH_NEWS:-}" news.sh BENCH_IDLE=60 NEWS_RUNS="${BENCH_NEWS:-}" BENCH_OUT="$dir/news.txt"
+    [ "${BENCH_NEWS:-0}" = 0 ] || measure 1 hosts.sh >"$dir/hosts.txt"
+    measure "${BENCH_SWITCHOVERS:-}" port_release.sh
+    measure "${BENCH_RELEASE_N:-}" release.sh
+
+    for size in ${BENCH_REJOIN_MB-}; do measure 3 rejoin.sh BENCH_MB="$size" BENCH_SYSTEMS="$systems"; done
+    for size in ${BENCH_KEEP_WAL_MB-}; do
+        measure 5 keep_wal.sh BENCH_MB="$size" BENCH_SYSTEMS="$systems" BENCH_OUT="$dir/keep_wal/results.jsonl"
+    done
+    for size in ${BENCH_RESTORE_GB-}; do measure 3 restore.sh BENCH_GB="$size" BENCH_OUT="$dir/restore.txt"; done
+    measure "${BENCH_BACKGROUND:-}" background.sh BENCH_OUT="$dir/background.txt"
+    measure "${BENCH_LADDER:-}" ladder.sh BENCH_OUT="$dir/ladder.jsonl"
+    measure "${BENCH_BULK_GB:-}" bulk_load.sh BENCH_GB="${BENCH_BULK_GB:-}" BENCH_OUT="$dir/bulk_load.txt"
+}
 
 [ "${BENCH_KEEP:-0}" = 1 ] || rm -f "$dir"/*.jsonl "$dir/keep_wal/results.jsonl"
-
-for durability in ${BENCH_DURABILITIES-sync async strict}; do
-    BENCH_DURABILITY=$durability tests/bench/pgmesh.sh || failed=1
-    export BENCH_IDLE=0 # once is enough
-done
-[ "${BENCH_WORK_N:-10}" = 0 ] || for work in busy full; do
-    BENCH_WORK=$work BENCH_N=${BENCH_WORK_N:-10} BENCH_FAULTS=${BENCH_FAULTS:-host_cut postmaster_kill switchover} tests/bench/pgmesh.sh || failed=1
-done
-[ "${BENCH_HELD_N:-10}" = 0 ] || BENCH_WORK=held BENCH_N=${BENCH_HELD_N:-10} BENCH_FAULTS='switchover host_stop' tests/bench/pgmesh.sh || failed=1
-[ "${BENCH_STANDBY_N:-10}" = 0 ] || for work in beside hanging; do
-    BENCH_WORK=$work BENCH_N=${BENCH_STANDBY_N:-10} BENCH_FAULTS=host_cut tests/bench/pgmesh.sh || failed=1
-done
-[ -z "${BENCH_BETWEEN-1 10 50}" ] || tests/bench/sites.sh || failed=1
-[ "${BENCH_LOSSES:-5}" = 0 ] || BENCH_N=${BENCH_LOSSES:-5} BENCH_OUT=$dir/layouts.txt tests/bench/layouts.sh || failed=1
-[ "${BENCH_LOSSES:-5}" = 0 ] || BENCH_N=${BENCH_LOSSES:-5} BENCH_OUT=$dir/daily.txt tests/bench/daily.sh || failed=1
-[ "${BENCH_NEWS:-10}" = 0 ] || BENCH_IDLE=60 NEWS_RUNS=${BENCH_NEWS:-10} BENCH_OUT=$dir/news.txt tests/bench/news.sh || failed=1
-[ "${BENCH_NEWS:-10}" = 0 ] || tests/bench/hosts.sh >"$dir/hosts.txt" || failed=1
-if [ "${BENCH_PORT_N:-10}" != 0 ]; then
-    [ -n "${BENCH_PEERS-fastest}" ] && peer_runs=${BENCH_PEER_N:-5} || peer_runs=0
-    BENCH_DIR=$dir BENCH_N=${BENCH_PORT_N:-10} BENCH_PEER_N=$peer_runs tests/bench/port.sh || failed=1
-    BENCH_DIR=$dir BENCH_ROUNDS=7 tests/bench/port_cost.sh || failed=1
-fi
-[ "${BENCH_SWITCHOVERS:-100}" = 0 ] || BENCH_DIR=$dir tests/bench/port_release.sh || failed=1
-[ "${BENCH_RELEASE_N:-10}" = 0 ] || BENCH_DIR=$dir tests/bench/release.sh || failed=1
-[ "${BENCH_FLUSH_N:-5}" = 0 ] || BENCH_DIR=$dir tests/bench/flushes.sh || failed=1
-BENCH_N=4 tests/bench/regions.sh || failed=1
-[ "${BENCH_CUTOVERS:-3}" = 0 ] || BENCH_N=${BENCH_CUTOVERS:-3} tests/bench/cutover.sh || failed=1
-for megabytes in ${BENCH_REJOIN_MB-1500}; do
-    [ -n "${BENCH_PEERS-fastest}" ] && systems='pgmesh patroni' || systems=pgmesh
-    BENCH_MB=$megabytes BENCH_N=3 BENCH_SYSTEMS=$systems tests/bench/rejoin.sh || failed=1
-done
-for megabytes in ${BENCH_KEEP_WAL_MB-1500}; do
-    [ -n "${BENCH_PEERS-fastest}" ] && systems='pgmesh patroni' || systems=pgmesh
-    BENCH_MB=$megabytes BENCH_N=5 BENCH_SYSTEMS=$systems BENCH_OUT=$dir/keep_wal/results.jsonl tests/bench/keep_wal.sh || failed=1
-done
-for gb in ${BENCH_RESTORE_GB-1.5}; do BENCH_GB=$gb BENCH_N=3 BENCH_OUT=$dir/restore.txt tests/bench/restore.sh || failed=1; done
-[ "${BENCH_BACKGROUND:-1}" = 0 ] || BENCH_OUT=$dir/background.txt tests/bench/background.sh || failed=1
-[ "${BENCH_GOOD_DAY:-1}" = 0 ] || BENCH_DIR=$dir tests/bench/good_day.sh || failed=1
-[ "${BENCH_LADDER:-1}" = 0 ] || BENCH_OUT=$dir/ladder.jsonl tests/bench/ladder.sh || failed=1
-[ "${BENCH_BULK_GB:-10}" = 0 ] || BENCH_GB=${BENCH_BULK_GB:-10} BENCH_OUT=$dir/bulk_load.txt tests/bench/bulk_load.sh || failed=1
-unset BENCH_IDLE
-for peer in ${BENCH_PEERS-fastest default}; do
-    BENCH_PEER=$peer BENCH_N=${BENCH_PEER_N:-5} tests/bench/patroni.sh || failed=1
-    # Its arrangement is another one.
-    [ -n "${BENCH_FAULTS-}" ] || BENCH_PEER=$peer BENCH_N=${BENCH_PEER_N:-5} BENCH_IDLE=0 BENCH_FAULTS=site_loss tests/bench/patroni.sh || failed=1
-done
-[ "${BENCH_ROUNDS:-30}" = 0 ] || for sham in 0 1; do BENCH_SHAM=$sham tests/bench/price.sh || failed=1; done
+measure_published
+measure_requested
 
 echo
 tests/bench/page.sh "$dir"

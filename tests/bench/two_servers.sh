@@ -8,6 +8,7 @@ pgmesh_begin() { # options of pgmesh init
     for parameter in "${parameters[@]}"; do options+=(--set "pg.$parameter"); done
     member wit1 witness lux
     member app observer -
+    use_commit_library
     live_cluster "${options[@]}" "$@"
 }
 pgmesh_start() { start "$1"; }

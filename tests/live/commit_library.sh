@@ -38,3 +38,5 @@ use_commit_library() {
     must 'the commit library builds' install_commit_library "$PG_BIN" "$copy"
     PG_BIN=$copy/bin
 }
+
+has_commit_library() { [[ $(sql "$1" 'SHOW shared_preload_libraries') == *pgmesh_commit* ]]; } # server

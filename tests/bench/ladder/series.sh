@@ -7,6 +7,7 @@
 # is the longest time without a commit, from the start of the condition until the cluster is whole again.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../../live/lib.sh"
+. "$here/../../live/commit_library.sh"
 . "$here/../../live/disks.sh"
 . "$here/../../live/stalls.sh"
 . "$here/../../live/witness.sh"

@@ -92,6 +92,7 @@ patroni_start_standby() { run_as_postgres "$1" patroni patroni.yml; }
 # ---- pgmesh ----
 
 pgmesh_begin() {
+    use_commit_library
     live_init --durability "$durability" && move_votes_to_disks "${MEMBERS[@]}" && start_all && await 90 pgmesh_is_whole
 }
 pgmesh_is_whole() { settled "$standbys" && find_leader && { [ -z "${EXTRA[wit1]:-}" ] || witness_is_listed "$leader"; }; }
