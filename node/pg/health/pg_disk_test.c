@@ -77,6 +77,8 @@ static int open_file(struct pg_disk_test *t, int disk, bool is_stopped)
         return 0;
 
     t->files[disk] = open(path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    if (t->files[disk] < 0 && is_stopped && errno == ENOENT)
+        return 0;
     t->has_name[disk] = t->files[disk] < 0 && errno == EOPNOTSUPP;
     if (t->has_name[disk]) {
         /* A stopped server's directory can be replaced at any moment, and a stray file would be in the way. */

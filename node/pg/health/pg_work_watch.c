@@ -21,6 +21,7 @@ enum {
     SLOW_TEST_MS = 100,
     SUSPECT_TEST_MS = 1000,
     SUSPECT_TICKS = 10,
+    FOLLOW_UP_MS = 15000,
     COUNT_EVERY_MS = 60000,
     HEAVY_BYTES = 100 * 1000 * 1000,
     STACK_BYTES = 128 * 1024
@@ -130,6 +131,11 @@ static bool was_disk_late(const struct pg_work_watch *w)
     return false;
 }
 
+static bool is_long_busy(const struct hand *h)
+{
+    return h->sample.phase == PG_BUSY && hand_ms_since(h->phase_since) > FOLLOW_UP_MS;
+}
+
 /* Returns the pause between two tests while nothing is late, or 0 if there are to be none.  The caller holds the lock. */
 static int choose_pause_ms(const struct pg_work_watch *w)
 {
@@ -141,9 +147,9 @@ static int choose_pause_ms(const struct pg_work_watch *w)
     if (sample->phase == PG_PRIMARY || sample->phase == PG_DOWN || sample->phase == PG_BROKEN)
         return is_suspect ? STANDBY_EVERY_MS : ROUTINE_EVERY_MS;
 
-    /* A clone or rewind can make a healthy disk slow, so we only follow up an earlier suspicion.  That disk may be the
-     * reason why this server lost its role. */
-    if (sample->phase == PG_BUSY && (is_suspect || was_disk_late(w)))
+    /* A suspect disk may be the reason why this server lost its role, so it should be named.  But a clone can make any
+     * disk slow, and a slow primary does not count on the vote of a member with a slow disk, so the tests end soon. */
+    if (sample->phase == PG_BUSY && !is_long_busy(w->h) && (is_suspect || was_disk_late(w)))
         return STANDBY_EVERY_MS;
     return 0;
 }
@@ -249,7 +255,10 @@ static void *watch_work(void *watch)
         bool is_tested =
             late != PG_LATE_NOTHING || pg_liveness_check(h->sample.phase) || h->sample.phase == PG_PROMOTING;
         int pause_ms = choose_pause_ms(w);
+        bool has_stale_time = is_long_busy(h) && h->sample.disk_test_ms != 0;
         pthread_mutex_unlock(&h->lock);
+        if (has_stale_time)
+            pg_disk_test_release(&w->test);
         if (late == PG_LATE_WRITE)
             pg_liveness_check_overdue(h);
         observe_server(w, late, is_tested ? atomic_load(&h->postmaster) : 0, pause_ms);
