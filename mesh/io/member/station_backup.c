@@ -17,6 +17,7 @@ enum {
     LISTEN_MS = 2000,    /* a new primary first learns what the others know */
     SPREAD_MS = 2000,    /* the standbys confirm a new roster within this time */
     SAMPLE_AGE_MS = 600, /* the WAL position in a sample of a server that answers is no older than this */
+    SAVE_AGAIN_MS = 3000,
     ARCHIVE_KNOWN_MS = 8000,
     PRIMARY_STOPS_MS = 3000,
     PRIMARY_LOST_MS = 12000,
@@ -73,7 +74,7 @@ void station_start_backups(struct station *s)
         *b = (struct station_backups){.station = s, .kind = kind, .active = -1};
         b->save.mark = b->call.job.mark = s->write.mark;
         b->tended = b->archive_since = b->roster_since = b->leads_since = b->active_since = b->unfit_since =
-            instant_never();
+            b->failed_since = instant_never();
         char *text = file_path(b->path, s->folder->config.state_dir, kind ? "restore_tests" : "backups")
                          ? file_read(b->path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, NULL, NULL)
                          : NULL;
@@ -189,8 +190,11 @@ static void publish_ledger(struct station *s, struct station_backups *b, instant
     char text[BACKUP_LEDGER_TEXT];
 
     /* The next change may be days away, so a failed write is repeated without one. */
-    if (!b->save.is_busy && b->has_failed)
+    track_condition(&b->failed_since, !b->save.is_busy && b->has_failed, now);
+    if (has_lasted(b->failed_since, now, SAVE_AGAIN_MS)) {
         b->is_unsaved = true;
+        b->failed_since = now;
+    }
 
     backup_ledger_print(text, &b->runs);
     if (strcmp(text, b->saved) == 0)

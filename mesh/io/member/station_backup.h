@@ -40,7 +40,7 @@ struct station_backups {
     bool must_flush, has_failed;                           /* likewise */
     struct backup_call call;
     bool needs_timeline; /* a run is due, so the next call reads the timeline of the last checkpoint */
-    instant tended;
+    instant tended, failed_since;
     uint64_t term;
     uint32_t handed_timeline; /* the last one on which a switchover to this member was ordered */
     uint64_t postponed_in;    /* the last term in which a postponed run was logged */
