@@ -23,7 +23,7 @@ member app observer -
 live_network
 live_init --durability strict
 appliance_seed
-truncate -s 256M "$votes"
+truncate -s $((64 + 128 * 12 / 10))M "$votes" # The manual asks for this much.
 start db1 db2 app
 
 boot_with_seed plenty
