@@ -24,7 +24,8 @@ if [ "${1:-}" = --short ]; then
     shift
 elif [ "${1:-}" = --cost ]; then
     export BENCH_MB=${BENCH_MB:-30} BENCH_N=${BENCH_N:-40} BENCH_LOAD=${BENCH_LOAD:-2} BENCH_LOG_MB=256 BENCH_SYSTEMS=pgmesh \
-        BENCH_WHOLE=1 PGMESH_LIVE_TMP=${PGMESH_LIVE_TMP:-/dev/shm}
+        BENCH_OFF=1 BENCH_WHOLE=1 PGMESH_LIVE_TMP=${PGMESH_LIVE_TMP:-/dev/shm} \
+        BENCH_OUT=${BENCH_OUT:-$(dirname "$0")/../../build/bench/keep_wal/cost.jsonl}
     shift
 fi
 export BENCH_OUT=${BENCH_OUT:-$(dirname "$0")/../../build/bench/keep_wal/results.jsonl} BENCH_N=${BENCH_N:-5}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `make bench`: measures the figures that publish.sh puts into the manual, beside Patroni and the last release. The machine must
-# have nothing else to do. For each variable below, 0 or an empty list leaves the measurement out.
+# have nothing else to do. A count of 0 leaves a measurement out, and so does an empty list of peers, modes, sizes or times.
 #
 #     BENCH_N=10                        runs of each fault for pgmesh (pgmesh.sh)
 #     BENCH_FAULTS='host_cut postmaster_kill switchover'
@@ -32,7 +32,7 @@
 #     BENCH_BULK_GB=10                  size of a load that must cause no failover (bulk_load.sh)
 #
 # The results, summary.txt and the pictures go to BENCH_DIR (build/bench). An interrupted run keeps what it has measured, and
-# BENCH_KEEP=1 adds to that.
+# BENCH_KEEP=1 adds to that, except that flushes.sh and good_day.sh replace their own results.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 export PGMESH_BUILD=${PGMESH_BUILD:-build/default}

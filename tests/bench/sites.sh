@@ -9,6 +9,7 @@
 . "$(dirname "$0")/../live/lib.sh"
 live_begin sites
 . "$(dirname "$0")/common.sh"
+use_commit_library
 . "$LIVE_ROOT/tests/live/faults.sh"
 
 on_sites() { # number: it is in force
