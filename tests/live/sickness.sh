@@ -120,8 +120,9 @@ cure() { # resource, sickness, disk, host
     case $1/$2 in
     archive/*) rm "$work/archive-$2" ;;
     port/*) heal db1 ;;
+    # Without the flush, a later failure of the disk could bring the ballast back.
     # A witness has no reserve of space, so it has stopped. In production, systemd starts it again.
-    */full) rm "$work/$3"/ballast* && { [ "$4" != wit1 ] || { crash wit1 && start wit1; }; } ;;
+    */full) rm "$work/$3"/ballast* && sync -f "$work/$3" && { [ "$4" != wit1 ] || { crash wit1 && start wit1; }; } ;;
     */failing) mend_disks "$3" && reboot_host "$4" "$3" ;;
     *) mend_disks "$3" ;;
     esac
