@@ -331,6 +331,13 @@ static void take_packet(struct core *c, const struct event *e)
         proposer_stop(c, true);
 }
 
+/* Everybody is told of a finding at once.  The primary may answer it with a change that we cannot store, and then we stop. */
+static void take_disk_report(struct core *c, const struct disk_report *report)
+{
+    c->speech.beat_now |= report->findings != c->disks.findings;
+    c->disks = *report;
+}
+
 void core_step(struct core *c, const struct event *e, struct effects *out)
 {
     out->n = 0;
@@ -354,7 +361,7 @@ void core_step(struct core *c, const struct event *e, struct effects *out)
     case EVENT_DEPARTURE: departure_begin(c); break;
     case EVENT_RELOAD_REFUSED: c->reload_refused = true; break;
     case EVENT_STORED: on_stored(c, e->stored); break;
-    case EVENT_DISKS: c->disks = *e->disks; break;
+    case EVENT_DISKS: take_disk_report(c, e->disks); break;
     case EVENT_LOG: log_keeping_take_report(c, e->log); break;
     case EVENT_FAREWELL: c->has_said_farewell = c->speech.beat_now = true; break;
     case EVENT_STEP: on_step(c, &e->search, e->bytes, e->len); break;

@@ -342,6 +342,11 @@ void rig_tick(struct rig *r)
     step(r, &(struct event){.kind = EVENT_TICK});
 }
 
+void rig_disks(struct rig *r, const struct disk_report *report)
+{
+    step(r, &(struct event){.kind = EVENT_DISKS, .disks = report});
+}
+
 /* The hand repeats the goal that it was given; tests set `progress` and the rest. */
 void rig_sample(struct rig *r)
 {

@@ -101,6 +101,7 @@ struct rig *rig_running_with(member_id self, void (*edit)(struct durable *d));
 void rig_clear(struct rig *r);
 void rig_tick(struct rig *r);
 void rig_sample(struct rig *r);
+void rig_disks(struct rig *r, const struct disk_report *report);
 void rig_roster(struct rig *r, const struct roster_news *news);
 /* The answer to EFFECT_STEP_FIND. */
 void rig_found(struct rig *r, const uint8_t *bytes, size_t n);

@@ -158,6 +158,21 @@ START_TEST(an_answer_that_lacks_brings_the_next_heartbeat_forward)
 }
 END_TEST
 
+START_TEST(a_sick_disk_is_announced_at_once_and_only_once)
+{
+    struct rig *r = rig_running(DB2);
+
+    rig_clear(r);
+    rig_disks(r, &(struct disk_report){.findings = PREFLIGHT_STATE_DISK});
+    ck_assert_int_eq(rig_count(r, FRAME_HEARTBEAT), 1);
+    ck_assert(rig_sent(r, FRAME_HEARTBEAT)->to & 1u << (W2 - 1));
+
+    rig_clear(r);
+    rig_disks(r, &(struct disk_report){.findings = PREFLIGHT_STATE_DISK, .state_ms = 250});
+    ck_assert_int_eq(rig_count(r, FRAME_HEARTBEAT), 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pace");
@@ -165,5 +180,6 @@ int main(void)
     tcase_add_loop_test(tcase, paces, 0, ROWS(pace_rows));
     tcase_add_test(tcase, an_answer_that_lacks_brings_the_next_heartbeat_forward);
     tcase_add_test(tcase, who_is_not_heard_by_the_primary_speaks_to_all);
+    tcase_add_test(tcase, a_sick_disk_is_announced_at_once_and_only_once);
     return suite_run(suite);
 }
