@@ -50,7 +50,7 @@ describe_libraries() {
     local name
     ln -s /usr/include/{czmq*.h,jansson*.h,microhttpd.h,msgpack,msgpack.h,sodium,sodium.h} "$out/include/"
     dpkg-query -L libczmq-dev | grep '^/usr/include/z.*\.h$' | xargs ln -s -t "$out/include"
-    ln -s "$system"/include/{curl,gnutls,gssapi,openssl,libpq-fe.h,pg_config_ext.h,postgres_ext.h,zmq.h} "$out/include/"
+    ln -s "$system"/include/{curl,gnutls,gssapi,openssl,libpq-*.h,pg_config_ext.h,postgres_ext.h,zmq.h} "$out/include/"
     echo '#include <locale.h>' >"$out/include/xlocale.h" # conda-forge configures PostgreSQL for an older glibc
     ln -s "$system"/lib/lib{crypto,curl,gnutls,pq}.so "$out/lib/"
     for name in libzmq libczmq libsodium libpq libcrypto jansson libmicrohttpd gnutls libcurl; do
