@@ -130,9 +130,9 @@ measure_round() { # number
     must "$system, round $1: the primary is lost" measure_lost_primary
 }
 
-# The machine's speed drifts, so only the two runs of one round are compared.
+# The machine's speed drifts, so only the two runs of one round are compared. The quick jq of the tests lacks "transpose" here.
 print_cost() {
-    tail -n $((2 * runs)) "$out" | jq -L "$LIVE_ROOT/tests/bench" -rs 'include "page";
+    tail -n $((2 * runs)) "$out" | command jq -L "$LIVE_ROOT/tests/bench" -rs 'include "page";
         group_by(.system) | transpose | map(.[1].value / .[0].value) | "# Throughput with keep_wal: " + median_and_interval'
 }
 
