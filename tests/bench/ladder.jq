@@ -2,10 +2,6 @@
 include "page";
 
 def rungs: [.[] | select(.rung)];
-def cell_key: [.rung, .tool, .servers, .durability];
-# Yields the published results, with those of $measured in place of all that belong to the same cells.
-def replace_cells($measured): ($measured | rungs) as $new | (rungs[] | select(cell_key | IN($new[] | cell_key) | not)), $new[];
-def pgmesh_commits: map(select(.tool == "pgmesh") | .measured.commit) | unique;
 
 # The conditions in the order of the table. # stands for a rung's argument.
 def conditions: [
@@ -46,20 +42,19 @@ def cell: if . == [] then "–" else
      (select(any(.sessions_kept | not)) | if any(.failovers > 0) then "failover, sessions lost" else "sessions lost" end),
      (select(any(.job_done == false)) | "job unfinished"),
      (select(all(.job_done)) | "job \(map(.job_s) | max) s")] | join(", ") end;
-def tabulate: (unique_by(column_order)) as $columns | (pgmesh_commits | length > 1) as $is_mixed
-    | (["condition", ($columns[] | column_name), (select($is_mixed) | "commit")] | @tsv),
+def tabulate: unique_by(column_order) as $columns
+    | (["condition", ($columns[] | column_name)] | @tsv),
       (group_by(condition_order)[] | . as $row
-       | [(.[0] | condition_name), ($columns[] | column_order as $column | $row | map(select(column_order == $column)) | cell),
-          (select($is_mixed) | pgmesh_commits | join(", "))] | @tsv);
+       | [(.[0] | condition_name), ($columns[] | column_order as $column | $row | map(select(column_order == $column)) | cell)] | @tsv);
 
 def ladder: rungs | tabulate;
 # The manual shows each kind of trouble, including those that pgmesh handles worse than the others.
-def ladder_excerpt: rungs | map(select(.rung | IN("blackout:1.5", "blackout:8", "loss:10", "pause_others:3", "pause:0.6", "pause:3",
-        "disk_others:5", "disk_all:20", "disk:3", "disk:20", "flush_all:300", "bulk:25", "index:25", "busy:80")
-        or test("^(oom|cut|flush_cut):"))) | tabulate;
+def is_published: IN("blackout:1.5", "blackout:8", "loss:10", "pause_others:3", "pause:0.6", "pause:3", "disk_others:5", "disk_all:20",
+    "disk:3", "disk:20", "flush_all:300", "bulk:25", "index:25", "busy:80", "oom:1", "cut:40", "flush_cut:300");
+def ladder_excerpt: rungs | map(select(.rung | is_published)) | tabulate;
 
 # Each result carries its own description, because several series write at once. This gives them the form of the other series.
-def ladder_series: [rungs[] | .measured, {system: .tool}];
+def ladder_series: [rungs[].measured];
 def ladder_origin: (rungs | group_by([condition_order, column_order]) | map(length) | max) as $runs
     | (if $runs == 1 then "Each figure is one run. " else "Each figure is the worst of up to \($runs) runs. " end)
       + (ladder_series | machine | sub("^Measured"; "Measured separately from the other figures,"));

@@ -4,6 +4,7 @@
 #
 #     tests/bench/ladder.sh                 measures everything
 #     tests/bench/ladder.sh --plan          prints the plan of that
+#     tests/bench/ladder.sh --published     measures only the rungs that the manual shows
 #     tests/bench/ladder.sh PLAN            follows a plan in a file; "-" is the standard input
 #
 # A line of a plan is a series on a cluster of its own: the arguments of ladder/series.sh, such as "pgmesh 2 sync disk:5 cut:40".
@@ -36,6 +37,10 @@ print_plan() {
     done
 }
 
+select_published() { # filters a plan
+    jq -L "$here" -Rr 'include "ladder"; split(" ") | .[:3] + (.[3:] | map(select(is_published))) | join(" ")'
+}
+
 has_time() { [ -z "${LADDER_DEADLINE:-}" ] || [ "$EPOCHSECONDS" -lt "$LADDER_DEADLINE" ]; }
 
 # A series ends when its cluster does not recover from a rung. The remaining rungs then get a new cluster.
@@ -58,6 +63,7 @@ run_series() { # line of the plan
 
 case ${1:-} in
     --plan) print_plan; exit ;;
+    --published) mapfile -t plan < <(print_plan | select_published) ;;
     '') mapfile -t plan < <(print_plan) ;;
     *) lines=$(cat -- "$1") || exit 2; mapfile -t plan <<<"$lines" ;;
 esac

@@ -19,12 +19,11 @@ def groups: runs | group_by(order);
 # For people: 87 ms, 0.81 s, 22 s.
 def human: if . < 100 then "\(round) ms" elif . < 10000 then (. / 10 | round | tostring | if length < 3 then "0" + . else . end | .[:-2] + "." + .[-2:] + " s") else "\(. / 100 | round / 10) s" end;
 
-# Each series begins with a line that names the machine and the commit. A peer's figures do not depend on the commit.
-def own_commits: reduce .[] as $line ({}; if $line.machine then .now = $line.commit
-        elif ($line.system // "" | startswith("pgmesh")) then .all += [.now // "unknown"] else . end) | .all // [] | unique;
+# Each series begins with a line that names the machine and the commit.
+def measured_commits: [.[] | select(.machine).commit] | unique;
 def hardware: [.[].machine | select(.memory_gib != null) | "\(.cpus) × \(.model), \(.memory_gib) GiB, Linux \(.kernel | sub("-.*"; ""))"] | unique;
 
-def machine: own_commits as $commits | hardware as $hardware | [.[] | select(.machine)] as $m | if $m == [] then "The machine was not recorded." else
+def machine: measured_commits as $commits | hardware as $hardware | [.[] | select(.machine)] as $m | if $m == [] then "The machine was not recorded." else
     def said($k): [$m[].machine[$k] | select(. != null and . != "")] | unique;
     "Measured " + ([$m[].day | select(. != null)] | unique | if length == 1 then "on \(.[0])" else "from \(.[0]) to \(.[-1])" end)
       + ($commits | if length == 0 then "" elif length == 1 then " at commit \(.[0])" else " at commits " + join(", ") end)
@@ -94,7 +93,8 @@ def kubernetes: (["API server and DNS", "n", "min", "median", "max", "our own cl
     ([.[] | select(.node_outage_ms)] | group_by(.control_plane) | reverse[]
      | [.[0].control_plane, length, (map(.node_outage_ms) | (min, rank(50), max) | round), (map(.own_ms) | rank(50) | round)] | @tsv);
 
-def kubernetes_origin: [.[] | select(.node_outage_ms) | .origin // empty | ., {system: "pgmesh"} | del(.machine.patroni, .machine.etcd)] | machine;
+def kubernetes_series: [.[] | select(.node_outage_ms).origin | del(.machine.patroni, .machine.etcd)];
+def kubernetes_origin: kubernetes_series | machine;
 
 def cutover: (["n", "median", "max", "acknowledged rows", "runs that lost one"] | @tsv),
     ([.[] | select(.cutover_outage_ms)] | select(length > 0)
@@ -130,9 +130,6 @@ def drivers_glance: driver_groups as $g | [systems[] as $s | select(any($g[]; .[
       (faults[] as $f | select(any($g[]; .[0].driver_fault == $f))
        | [($f | fault_name), ($have[] as $s | [$g[] | select(.[0].driver_fault == $f and .[0].system == $s) | map(.slowest_ms)]
            | if . == [] then "–" else "\(map(rank(50)) | max | human) (\(map(max) | max | human)); n = \(.[0] | length)" end)] | @tsv);
-def peer_drivers_origin: (reduce .[] as $line ({}; if $line.machine then .now = $line.commit
-        elif $line.driver and ($line.system | startswith("patroni")) then .all += [.now] else . end) | .all // [] | unique) - own_commits
-    | if . == [] then "" else " Patroni was measured separately, at commit \(join(", "))." end;
 def hops: (["path", "n", "round trip, µs", "CPU for a query, µs", "bulk, MB/s", "CPU for 100 MB, ms"] | @tsv),
     ([.[] | select(.hop)] | group_by(.hop)[]
      | [.[0].hop, length, (map(.round_trip_us) | rank(50)), (map(.query_cpu_ns) | rank(50) / 100 | round / 10),

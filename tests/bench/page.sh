@@ -46,7 +46,7 @@ section() { # title, query, columns of words, caption: left out if nothing was m
 {
     if [ "$(query drivers_glance | wc -l)" -gt 1 ]; then
         query drivers_glance | markdown 1
-        printf '\n%s\n' "The drivers have default settings, and each figure is that of the slowest.$(query peer_drivers_origin)"
+        printf '\n%s\n' 'The drivers have default settings, and each figure is that of the slowest.'
     else
         query glance | markdown 1
     fi

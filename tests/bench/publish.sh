@@ -4,11 +4,10 @@
 #     tests/bench/publish.sh DIRECTORY      reads every *.jsonl there, as "make bench" leaves them in build/bench
 #
 # It writes tests/bench/results.jsonl, two pictures, and the figures of docs/reference/benchmarks.md and README.md. It refuses
-# measurements from several machines, or from several commits of pgmesh.
+# measurements from several machines, or from several commits.
 #
 # The results of ladder.sh, of kube.sh and of all the others are three parts, each with its own machine and commit. A part
-# that DIRECTORY lacks stays as it was published. Of the ladder, only the cells that DIRECTORY has are replaced, and each
-# row of the table then names its commits.
+# that DIRECTORY lacks stays as it was published.
 set -euo pipefail
 if [ $# != 1 ] || ! compgen -G "$1/*.jsonl" >/dev/null; then
     echo 'usage: tests/bench/publish.sh DIRECTORY, where DIRECTORY contains *.jsonl files' >&2
@@ -22,25 +21,20 @@ cd "$(dirname "$0")/../.."
 select_newest() { grep "$@" "$work/measured" || grep "$@" tests/bench/results.jsonl || :; } # arguments of grep
 select_newest -vE '^\{"(rung|control_plane)":' >"$work/results.jsonl"
 select_newest '^{"control_plane":' >>"$work/results.jsonl"
-jq -L tests/bench -cs --slurpfile measured "$work/measured" 'include "ladder"; replace_cells($measured)' tests/bench/results.jsonl \
-    >>"$work/results.jsonl"
+select_newest '^{"rung":' >>"$work/results.jsonl"
 
-require_one() { # what, query that lists them, [file]
+require_one() { # what, query that lists them
     local found
-    found=$(jq -L tests/bench -cs "include \"page\"; include \"ladder\"; $2" "${3:-$work/results.jsonl}")
-    if [ "$(jq 'length == 1 and .[0] != "" and .[0] != "unknown"' <<<"$found")" != true ]; then
+    found=$(jq -L tests/bench -cs "include \"page\"; include \"ladder\"; $2" "$work/results.jsonl")
+    if [ "$(jq 'length == 1 and .[0] != "" and .[0] != null' <<<"$found")" != true ]; then
         echo "publish: the measurements must be from exactly one $1, but are from $found" >&2
         exit 1
     fi
 }
-require_one machine hardware
-require_one commit own_commits
-if grep -q '^{"rung":' "$work/results.jsonl"; then
-    require_one machine 'ladder_series | hardware'
-fi
-if grep -q '^{"rung":.*"tool":"pgmesh"' "$work/measured"; then
-    require_one commit 'ladder_series | own_commits' "$work/measured"
-fi
+for part in . ladder_series kubernetes_series; do
+    require_one machine "$part | hardware"
+    require_one commit "$part | measured_commits"
+done
 tests/bench/page.sh "$work"
 
 replace_figures() { # page, file with the figures
