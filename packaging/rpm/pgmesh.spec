@@ -288,7 +288,7 @@ fi
 %{_datadir}/pgmesh/pgbouncer
 
 %changelog
-* Sat Dec 26 2026 pgmesh contributors <pgmesh@example.org> - @VERSION@-1
+* Fri Jan 01 2027 pgmesh contributors <pgmesh@example.org> - @VERSION@-1
 - See docs/release-notes.md.
 
 * Sat Nov 21 2026 pgmesh contributors <pgmesh@example.org> - 0.1-1
