@@ -18,6 +18,7 @@
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../jobs.sh"
+. "$here/describe.sh"
 
 setups='pgmesh:2:sync patroni:2:sync none:2:sync pgmesh:3:sync pgmesh:2:strict pgmesh:3:strict'
 [ -n "${BENCH_PEERS-default}" ] || setups=${setups/patroni:2:sync /}
@@ -69,7 +70,7 @@ case ${1:-} in
 esac
 [ -z "${LADDER_MINUTES:-}" ] || export LADDER_DEADLINE=$((EPOCHSECONDS + LADDER_MINUTES * 60))
 # A commit that is made meanwhile does not change the programs that are measured.
-export BENCH_COMMIT=${BENCH_COMMIT:-$(git -C "$here" rev-parse --short HEAD 2>/dev/null)}
+export BENCH_COMMIT=${BENCH_COMMIT:-$(describe_commit "$here/../..")}
 failed=0 stage=()
 for line in "${plan[@]}" ''; do
     [ -z "$line" ] || { stage+=("$line"); continue; }

@@ -4,7 +4,7 @@
 #     tests/bench/publish.sh DIRECTORY      reads every *.jsonl there, as "make bench" leaves them in build/bench
 #
 # It writes tests/bench/results.jsonl, two pictures, and the figures of docs/reference/benchmarks.md and README.md. It refuses
-# measurements from several machines, or from several commits.
+# measurements from several machines, from several commits, or from edited sources.
 #
 # The results of ladder.sh, of kube.sh and of all the others are three parts, each with its own machine and commit. A part
 # that DIRECTORY lacks stays as it was published.
@@ -26,7 +26,7 @@ select_newest '^{"rung":' >>"$work/results.jsonl"
 require_one() { # what, query that lists them
     local found
     found=$(jq -L tests/bench -cs "include \"page\"; include \"ladder\"; $2" "$work/results.jsonl")
-    if [ "$(jq 'length == 1 and .[0] != "" and .[0] != null' <<<"$found")" != true ]; then
+    if [ "$(jq 'length == 1 and (.[0] // "" | test("^$|-edited$") | not)' <<<"$found")" != true ]; then
         echo "publish: the measurements must be from exactly one $1, but are from $found" >&2
         exit 1
     fi

@@ -35,6 +35,9 @@
 # BENCH_KEEP=1 adds to that, except that flushes.sh and good_day.sh replace their own results.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
+. tests/bench/describe.sh
+# A commit that is made meanwhile does not change the programs that are measured.
+export BENCH_COMMIT=${BENCH_COMMIT:-$(describe_commit .)}
 export PGMESH_BUILD=${PGMESH_BUILD:-build/default}
 dir=${BENCH_DIR:-build/bench}
 mkdir -p "$dir"
