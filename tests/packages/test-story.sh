@@ -323,13 +323,14 @@ major_upgrade() {
     expect 'and that the commit library would be lost' has_said 'Install the package pgmesh-pg17'
     follow 'pgmesh ready'
     follow '--to 17 --root-key'
+    must 'the standby returns, although archiving fails' await 180 whole
+    step stanza-upgrade /root db1
+    take_backup run
     await_ready db1
     expect 'the standby has the new version' prints 17 sql db2 "SELECT current_setting('server_version_num')::int / 10000"
     expect 'and has kept its table files' has_logged db2 relinked
     await_port db1
     expect_no_refusal
-    step stanza-upgrade /root db1
-    take_backup run
 }
 
 listens_locally() { [ -n "$(on app1 ss -Hltn 'sport = 5432')" ]; }
