@@ -188,6 +188,7 @@ serves() { status "$1" | jq -e --arg n "$1" '.primary == $n and ([.members[] | s
 as_postgres() { on "$1" setpriv --reuid=postgres --regid=postgres --init-groups "${@:2}"; }
 sql() { as_postgres "$1" psql -h /run/postgresql -XAtqc "$2" "${@:3}"; }
 prints() { [ "$("${@:2}" 2>/dev/null)" = "$1" ]; } # text, command...
+answer() { printf '%s\n' "$1" >&"$silence"; } # to the question that the next command asks
 succeeds() { # name, command line: typed in /root
     typed "$1" "cd /root && $2" >"$scratch/last.txt" 2>&1 || { tail -n 25 "$scratch/last.txt" | sed 's/^/# /'; return 1; }
 }

@@ -138,11 +138,13 @@ left() {
     local name last
     last=$(primary)
     cp -a "$scratch/db1/root/root/orders" "$scratch/$last/root/root/"
+    answer y
     must "$last leaves" succeeds "$last" "pgmesh-member leave $last --key orders/operator/operator.key"
     expect 'it is a plain Debian cluster' is_plain "$last"
     must 'the application works there' works "$last"
     for name in "${members[@]}"; do
         [ "$name" != "$last" ] || continue
+        answer y
         step leave-others /root "$name"
         expect "nothing runs on $name" empty "$(on "$name" pgrep -l 'pgmesh|postgres' || :)"
     done

@@ -23,7 +23,6 @@ declare -A UNIT=([db1]=pgmesh-node@db1 [db2]=pgmesh-node@db2 [wit1]=pgmesh-witne
 # ---- the reader ----------------------------------------------------------------------------------------------------------
 
 open_page() { pages=("docs/$1.md") edit=${2:-}; } # page, [sed script that adapts its examples]
-answer() { printf '%s\n' "$1" >&"$silence"; }     # to the question that the next command asks
 
 # Types the first command of the open page that stands behind a host's prompt and has these words. The admin sits at db2.
 follow() { # words

@@ -73,7 +73,9 @@ upgrade_under_writes() {
     local before servers count
     must 'writes flow' writer_start
     before=$(term) servers="$(postmaster db1) $(postmaster db2)"
-    expect 'the old pgmesh command, which "pgmesh-member leave" cannot use, may not stay behind' old_command_is_refused db2
+    if dpkg --compare-versions "$earlier" lt 0.3; then
+        expect 'the old pgmesh command, which "pgmesh-member leave" cannot use, may not stay behind' old_command_is_refused db2
+    fi
     upgrade_host db2
     upgrade_host db1
     upgrade_host wit1
@@ -106,12 +108,18 @@ leave_after_a_loss() {
     power_off wit1
     on db1 systemctl stop pgmesh-node@db1
     expect 'a stopped database does not leave unasked' not quietly succeeds db1 'pgmesh-member leave db1'
+    answer y
     must 'it leaves as the primary' succeeds db1 'pgmesh-member leave db1 --as-primary'
     survivor=db1
 }
 leave_in_order() {
+    local name
+    answer y
     must 'the primary leaves' succeeds db2 'pgmesh-member leave db2 --key orders/operator/operator.key'
-    step leave-others /root db1 wit1
+    for name in db1 wit1; do
+        answer y
+        step leave-others /root "$name"
+    done
     expect 'nothing runs on db1' empty "$(on db1 pgrep -l 'pgmesh|postgres' || :)"
     survivor=db2
 }
