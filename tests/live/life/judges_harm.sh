@@ -143,7 +143,7 @@ is_true_of_cluster() { # finding
 is_calm() {
     local answer finding
     answer=$(ask "$P" ready --output json) && return
-    evidence='a repaired cluster is not ready'
+    evidence="a repaired cluster is not ready: $(jq -c '[.findings[], (.candidates[].why_not | values)]' <<<"$answer")"
     [[ $answer == *'"state": "degraded"'* ]] || return 1
     while read -r finding; do
         evidence="a repaired cluster is not ready: $finding"
