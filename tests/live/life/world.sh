@@ -213,6 +213,19 @@ fill_data_disks() {
     done
 }
 
+# A restore or an upgrade keeps DATA.old until an operator deletes it, but later steps may need it. So a disk that is almost full
+# gains that much room instead, once. Anything else that piles up still fills it.
+make_room_for_old_data() {
+    local name dir
+    for name in $(databases); do
+        dir=$work/$name
+        [[ -e $dir/other-data && -d $dir/data.old && $(df -m --output=avail "$dir" | tail -n 1) -le 64 ]] || continue
+        say "  the disk of $name is almost full, and gains the room of data.old"
+        truncate -s "-$(du -sm "$dir/data.old" | cut -f 1)M" "$dir/other-data"
+        mv "$dir/other-data" "$dir/other-data.reduced"
+    done
+}
+
 configure_witness_log() {
     [ "$disks" = 0 ] || disk wit1.data 400 "$work/wit1"
     printf '%s\n' 'keep_wal = 256MB' "wal_dir = $work/wit1/wal" >>"$work/mesh/wit1/node.conf"
