@@ -1,6 +1,8 @@
 /* ready.c: pgmesh ready: if the primary died now. */
 #include "mesh/cli/status/ready.h"
 
+#include <string.h>
+
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/io/client/witness_log_summary.h"
 #include "mesh/cli/status/links.h"
@@ -62,6 +64,20 @@ static void add_untold(const struct view *v, const struct view_member *m, bool n
     }
 }
 
+/* An operator whose primary does not serve needs to know whether its successor would do better. */
+static void add_defects(const struct view *v, const struct view_member *m, json_t *list)
+{
+    if (m == NULL)
+        return;
+
+    for (const struct finding_row *f = finding_rows; f->name != NULL; f++) {
+        bool is_defect = (m->findings & f->bit) && (f->effects & FINDING_DEFECT);
+
+        if (is_defect && strcmp(status_warnings_find_cause(m), f->text) != 0)
+            find(list, text("%s: %s", m->name, status_warnings_describe(v, m, f)));
+    }
+}
+
 static void judge_best(const struct view *v, const struct view_estimate *e, json_t *list)
 {
     if (e->stalled != NULL)
@@ -95,6 +111,7 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
     if (!serves && view_one_site(v) != NULL) /* else it stands among the concerns */
         find(list, view_one_site(v));
     if (!serves) {
+        add_defects(v, e->who, list);
         witness_log_summary_add(list, v, false);
         return READY_NOT;
     }

@@ -63,7 +63,11 @@ alter_system() { sql "$1" "ALTER SYSTEM $2" && sql "$1" 'SELECT pg_reload_conf()
 alter_system db3 'SET default_transaction_read_only = on'
 expect '"ready" warns of a standby that would refuse writes' await 20 ready_says 'db3: default_transaction_read_only is on'
 expect '... and is not "ready"' not logged ready.txt pgmesh_as app ready
-alter_system db3 'RESET default_transaction_read_only'
+for name in db1 db2; do alter_system "$name" 'SET default_transaction_read_only = on'; done
+must 'the primary refuses writes too' await 20 ready_says 'db1: PostgreSQL refuses to write'
+expect '"ready" still warns that its successor would' await 20 ready_says 'would refuse writes as the primary'
+for name in db1 db2 db3; do alter_system "$name" 'RESET default_transaction_read_only'; done
+must 'the primary accepts writes again' await 20 not ready_says 'default_transaction_read_only'
 expect 'the finding ends with the setting' await 20 not has_finding db3 read_only
 
 logged set.txt pgmesh_as db1 set shared_preload_libraries=auth_delay || :
