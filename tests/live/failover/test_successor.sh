@@ -65,7 +65,7 @@ expect '"ready" warns of a standby that would refuse writes' await 20 ready_says
 expect '... and is not "ready"' not logged ready.txt pgmesh_as app ready
 for name in db1 db2; do alter_system "$name" 'SET default_transaction_read_only = on'; done
 must 'the primary refuses writes too' await 20 ready_says 'db1: PostgreSQL refuses to write'
-expect '"ready" still warns that its successor would' await 20 ready_says 'would refuse writes as the primary'
+expect '"ready" still warns that its successor would' await 20 ready_says ': default_transaction_read_only is on, so it would'
 for name in db1 db2 db3; do alter_system "$name" 'RESET default_transaction_read_only'; done
 must 'the primary accepts writes again' await 20 not ready_says 'default_transaction_read_only'
 expect 'the finding ends with the setting' await 20 not has_finding db3 read_only
