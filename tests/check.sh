@@ -161,6 +161,7 @@ check_sources() {
     fi
     stage layers-self-test 120 tests/layers.sh --self-test
     stage manual-self-test 60 tests/manual.sh --self-test
+    stage publish-test 300 tests/bench/publish-test.sh
 }
 
 check_more() {

@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# Tests publish.sh in a copy of the manual: a mixture of commits or machines changes nothing, and a complete part is accepted.
+set -uo pipefail
+cd "$(dirname "$0")/../.." || exit 1
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+published=(README.md docs/reference/benchmarks.md docs/images/{outage,phases}.svg tests/bench/results.jsonl)
+failed=0
+
+expect() { # name, command...
+    if "${@:2}"; then
+        echo "ok publish: $1"
+    else
+        echo "not ok publish: $1"
+        sed 's/^/# /' "$work/output"
+        failed=1
+    fi
+}
+
+publish_edited() { # jq filter for the array of published results
+    cp --parents "${published[@]}" tests/bench/{publish.sh,page.sh,*.jq} "$work"
+    jq -cs "$1 | .[]" tests/bench/results.jsonl >"$work/edited.jsonl" && "$work/tests/bench/publish.sh" "$work" >"$work/output" 2>&1
+}
+
+is_unchanged() {
+    local file
+    for file in "${published[@]}"; do cmp -s "$file" "$work/$file" || return 1; done
+}
+is_refused() { ! publish_edited "$2" && grep -q "exactly one $1" "$work/output" && is_unchanged; } # what is mixed, jq filter
+
+expect 'the published results are accepted' publish_edited .
+expect 'they yield the figures of the manual' is_unchanged
+
+declare -A ORIGIN=([main]='select(.machine)' [ladder]='select(.rung).measured' [Kubernetes]='select(.control_plane).origin')
+for part in main ladder Kubernetes; do
+    origins=".[] | ${ORIGIN[$part]}"
+    expect "$part: two commits are refused" is_refused commit "first($origins).commit = \"0badc0de\""
+    expect "$part: two machines are refused" is_refused machine "first($origins).machine.cpus += 1"
+    expect "$part: an unknown commit is refused" is_refused commit "($origins).commit = \"\""
+    expect "$part: edited sources are refused" is_refused commit "($origins).commit += \"-edited\""
+    expect "$part: a commit of its own is accepted" publish_edited "($origins).commit = \"0badc0de\""
+    expect "$part: the page names that commit" grep -q 'at commit 0badc0de:' "$work/docs/reference/benchmarks.md"
+done
+exit "$failed"
