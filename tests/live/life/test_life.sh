@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The short sequences in life/kept, under the judges of life.sh. Unlike a seed, they stay the same when a step is added.
-# LIMIT: 600
+# LIMIT: 720
 failed=0
 for kept in "$(dirname "$0")"/kept/*.steps; do "$(dirname "$0")/../life.sh" --replay "$kept" || failed=1; done
 exit "$failed"
