@@ -72,8 +72,8 @@ must 'each site has a line by which its hosts join' test -n "${LINE[fra]}" -a -n
 for name in "${ALL[@]}"; do POOLER_AT=$name pooler_prepare; done
 must 'two hosts join' host_start f1 f2
 must 'they know the primary' await 20 follow f1 f2
-sleep 5 # so that sessions that are there to stay are old enough to be counted
-before=$(sessions)
+before=5 # The agent has three sessions, and each standby has one.
+must 'those sessions are old enough to be counted' await 30 has_sessions "$before"
 must 'eighteen more join' host_start "${ALL[@]:2}" # f1 and f2 are the first ones
 must 'all know the primary' await 30 follow "${ALL[@]}"
 expect "PostgreSQL has the same $before sessions of ours with 20 hosts as with 2" await 20 has_sessions "$before"
