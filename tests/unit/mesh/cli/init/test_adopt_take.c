@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 
 #include "mesh/cli/init/adopt.h"
+#include "mesh/io/system/procfs.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
@@ -221,13 +222,25 @@ START_TEST(a_directory_has_many_names)
 }
 END_TEST
 
+/* The kernel publishes a program's arguments late in exec, after it has closed the O_CLOEXEC descriptors. */
+static void await_arguments(pid_t pid, const char *program)
+{
+    char first[300];
+
+    for (int i = 0; i < 30000; i++) {
+        if (procfs_read(pid, "cmdline", first, sizeof first) > 0 && strcmp(first, program) == 0)
+            return;
+        usleep(1000);
+    }
+    ck_abort_msg("%s did not start", program);
+}
+
 /* A process called postgres, with the arguments that pg_ctl would give it. It is a copy of echo, which accepts
  * any arguments and then waits for room in a full pipe. A copy of this program would not do, because under an
  * emulator the kernel reports the emulator as the program. */
 static pid_t start_server(void)
 {
-    int begun[2], full[2];
-    char byte;
+    int full[2];
     const char *program = scratch_path("bin/postgres"), *data = scratch_path("data"),
                *etc = scratch_path("etc");
     mkdir(scratch_path("bin"), 0755);
@@ -237,7 +250,6 @@ static pid_t start_server(void)
     }
     close(from);
     close(to);
-    ck_assert_int_eq(pipe2(begun, O_CLOEXEC), 0);
     ck_assert_int_eq(pipe2(full, O_NONBLOCK), 0);
     while (write(full[1], "........", 8) > 0) {
     }
@@ -249,9 +261,7 @@ static pid_t start_server(void)
                   "-B64", NULL);
         _exit(1);
     }
-    close(begun[1]);
-    ck_assert_int_eq(read(begun[0], &byte, 1), 0); /* it has become the other program */
-    close(begun[0]);
+    await_arguments(pid, program);
     return pid;
 }
 
