@@ -158,7 +158,7 @@ bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_contr
         return problem_fact(err, "could not read \"%s/" PG_RESTORES_FILE "\"", data_dir);
     out->data_id = pg_restores_map_id(id, out->system_id);
     out->timeline = number_of(t, "Latest checkpoint's TimeLineID");
-    out->lsn = lsn_of(t, "Latest checkpoint location");
+    out->lsn = out->checkpoint = lsn_of(t, "Latest checkpoint location");
     uint32_t end_timeline = number_of(t, "Min recovery ending loc's timeline");
     lsn_t end = lsn_of(t, "Minimum recovery ending location");
     if (end_timeline > out->timeline)

@@ -16,6 +16,7 @@ struct pg_control {
     uint64_t data_id;  /* what the cluster has in its place (node/pg/state/pg_restores.h) */
     uint32_t timeline; /* of the last WAL that this directory is known to hold */
     lsn_t lsn;         /* a lower bound of its end */
+    lsn_t checkpoint;  /* where the latest checkpoint record begins */
     lsn_t redo;        /* where recovery begins */
     bool clean;        /* "shut down" or "shut down in recovery" */
     bool standby;      /* "in archive recovery" or "shut down in recovery": a promotion has not finished */

@@ -202,8 +202,8 @@ static bool has_more(struct hand *h, struct wal_reader *r, const struct pg_contr
                      uint32_t timeline, lsn_t end)
 {
     struct wal_end found;
-    bool lacks_checkpoint = control->standby ? end < control->lsn : end <= control->lsn;
-    if (lacks_checkpoint && !control->in_backup)
+    bool lacks_checkpoint = !control->standby && end <= control->checkpoint;
+    if ((lacks_checkpoint || end < control->lsn) && !control->in_backup)
         return true;
     if (!wal_end_is_reached(r, end, pg_wal_trust_recall_flushed(h, timeline)))
         return true;
