@@ -18,7 +18,7 @@ struct change {
     instant by;
     struct problem why;
     bool superseded;
-    pid_t senders[SENDERS_MAX]; /* that had not confirmed at the first look, and were not ended */
+    pid_t senders[SENDERS_MAX]; /* that had not confirmed at the first look */
     int n_senders;
     bool senders_known;
 };
@@ -146,17 +146,13 @@ static enum part find_part(const struct change *c, const char *application)
     return PART_NONE;
 }
 
-/* Each is ended once, and none that was started after the record: its standby would never get to confirm. */
-static bool may_end(struct change *c, pid_t pid)
+/* A walsender that was started after the record is never ended, because its standby would never get to confirm.  The others are
+ * signaled until they exit: one whose socket is full blocks on its last message until it gets another signal. */
+static bool may_end(const struct change *c, pid_t pid)
 {
     for (int i = 0; i < c->n_senders; i++)
-        if (c->senders[i] == pid) {
-            /* Commits through a witness fill a lost standby's socket.  Its walsender then blocks on its last message,
-             * until it gets another signal. */
-            if (pg_config_find_witness(&c->h->conf) == MEMBER_NONE)
-                c->senders[i] = 0;
+        if (c->senders[i] == pid)
             return pid > 1 && fence_has(&c->h->setup.fence, pid);
-        }
     return false;
 }
 
