@@ -47,6 +47,10 @@ order_now() { # what is true then, words of the command...
     demand command 20 promise_is_kept now
     unset 'PROMISE[now]'
 }
+judge_hint() { # words of the command that was just typed as a hint had printed it
+    decided hint
+    [ "$status" != 2 ] || object hint "\"pgmesh $1\" does not work as printed: $(head -n 1 <<<"$output")"
+}
 # Types each complete command that a text quotes. A lone word only names a command, and capitals stand for something else.
 follow_hints() { # text
     local hint words
@@ -55,9 +59,8 @@ follow_hints() { # text
         [[ ${#words[@]} -gt 1 && $hint != *[A-Z]* && ${words[-1]} != --* && $hint == *@(db|wit)[0-9]* ]] || continue
         say "  following the hint: pgmesh $hint"
         PROMISE=()
-        decided hint
-        operate "${words[@]}" || [ "$status" != 2 ] ||
-            object hint "\"pgmesh $hint\" does not work as printed: $(head -n 1 <<<"$output")"
+        operate "${words[@]}"
+        judge_hint "$hint"
     done < <(tr -s ' \n' ' ' <<<"$1" | grep -o '"pgmesh [^"]*"' | sed 's/^"pgmesh //; s/"$//' | sort -u)
 }
 

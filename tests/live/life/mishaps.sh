@@ -72,7 +72,7 @@ step_wal_damaged() {
 }
 is_damage_named() { # standby
     sql "$P" CHECKPOINT && sql "$1" CHECKPOINT && sleep 1
-    [[ $(ask "$P" status | tr -s ' \n' ' ') == *"pgmesh reinit $1"* ]]
+    [[ $(ask "$P" status | tr -s ' \n' ' ') == *"\"pgmesh reinit $1\""* ]]
 }
 # A vacuum would send the standby a sound image of the page.
 step_page_damaged() {
@@ -87,6 +87,7 @@ step_page_damaged() {
     within 90 is_damage_named "$name" >/dev/null || object scrub "status does not name the damaged page of $name"
     sed -i 's/^scrub_every = 1s # //' "$work/mesh/$name/node.conf"
     step_reinit "$1"
+    judge_hint "reinit $name"
 }
 step_wal_held() {
     local name
