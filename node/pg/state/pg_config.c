@@ -234,6 +234,10 @@ static void put_upstream(struct text *t, const struct config *c, const struct ha
 #define WAL_TIMEOUT   "5s"
 #define SENDER_OPTION "-c wal_sender_timeout=" WAL_TIMEOUT
 
+/* wal_sender_timeout does not apply to a terminated walsender that waits to send its last message, and a shutdown waits for
+ * that process.  The kernel's timeout is the longer one, so that it ends no connection that PostgreSQL would keep. */
+static const char ONE_NETWORK_OPTIONS[] = SENDER_OPTION " -c tcp_user_timeout=6000";
+
 /* One connection at a time can use a standby's slot.  So the one that a network has swallowed must end soon on the primary's side,
  * too, or none is let in over the other network. */
 static const char WALSENDER_OPTIONS[] = SENDER_OPTION " -c tcp_user_timeout=1500 -c tcp_keepalives_idle=1"
@@ -254,7 +258,7 @@ void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_
              " connect_timeout=2 keepalives=1 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
              " tcp_user_timeout=%d",
              pg_network_is_choice(s->upstream) ? 1500 : 3000);
-    pg_tls_put_word(t, "options", pg_network_is_choice(s->upstream) ? WALSENDER_OPTIONS : SENDER_OPTION);
+    pg_tls_put_word(t, "options", pg_network_is_choice(s->upstream) ? WALSENDER_OPTIONS : ONE_NETWORK_OPTIONS);
 }
 
 static void put_conninfo_setting(struct text *t, const struct config *c, const struct pg_config_state *s)
