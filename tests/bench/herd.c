@@ -28,6 +28,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -446,6 +447,7 @@ int main(int argc, char **argv)
         wait_turn();
     fprintf(stderr, "herd: counting\n");
     counting = true;
+    clock_t cpu_before = clock();
     instant end = instant_add(clock_now(), span_ms(1000 * seconds));
     if (lose)
         lose_site();
@@ -454,6 +456,7 @@ int main(int argc, char **argv)
         wait_turn();
     printf("{\"clusters\": %d, \"serving\": %d, \"seconds\": %d, \"leases_lost\": %lu, ", clusters, serving(),
            seconds, losses);
+    printf("\"herd_cpu_percent\": %.1f, ", 100.0 * (double)(clock() - cpu_before) / CLOCKS_PER_SEC / seconds);
     if (lose)
         printf("\"all_serve_ms\": %lld, ", (long long)ms);
     print("grant", &waits);

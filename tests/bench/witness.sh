@@ -30,7 +30,8 @@ work=$(mktemp -d /tmp/pgmesh-witness.XXXXXX)
 witness='' herd='' realtime=(env)
 ! chrt -r 1 true 2>/dev/null || realtime=(chrt -r 1)
 end() {
-    local pid
+    local status=$? pid
+    [ "$status" = 0 ] || tail -n 20 "$work"/*.log >&2 || :
     for pid in $herd $witness; do kill "$pid" 2>/dev/null || :; done
     wait
     rm -rf "$work"
@@ -50,7 +51,7 @@ counting() { grep -q '^herd: counting' "$work/herd.log"; }
 ended() { ! kill -0 "$herd" 2>/dev/null; }
 
 measure() { # clusters
-    local options=() i before after herd_before herd_after
+    local options=() i before after
     for ((i = 1; i <= $1; i++)); do options+=(--config "$work/c$i/wit1/node.conf"); done
     for ((i = 1; i <= $1; i++)); do
         rm -f "$work/c$i"/*/state/store.1
@@ -64,9 +65,9 @@ measure() { # clusters
     "${realtime[@]}" "$build/bench/herd" "$work" "$1" "$seconds" "${WITNESS_SETTLE:-10}" ${WITNESS_LOSE:+lose} >"$work/herd.json" 2>"$work/herd.log" &
     herd=$!
     until counting || ended; do sleep 0.1; done
-    before=$(ticks "$witness") herd_before=$(ticks "$herd")
+    before=$(ticks "$witness")
     sleep "$((seconds - 1))"
-    after=$(ticks "$witness") herd_after=$(ticks "$herd")
+    after=$(ticks "$witness")
     local memory descriptors
     memory=$(awk '/^Pss:/ { print $2 }' "/proc/$witness/smaps_rollup")
     descriptors=$(find "/proc/$witness/fd" -mindepth 1 | wc -l)
@@ -75,9 +76,9 @@ measure() { # clusters
     kill "$witness"
     wait "$witness" || :
     witness=
-    jq -c --argjson cpu "$((after - before))" --argjson herd "$((herd_after - herd_before))" --argjson s "$((seconds - 1))" \
+    jq -c --argjson cpu "$((after - before))" --argjson s "$((seconds - 1))" \
         --argjson pss "$memory" --argjson fds "$descriptors" --argjson busy "$(awk '{ print $1 }' /proc/loadavg)" \
-        '. + {cpu_percent: ($cpu / $s), cpu_percent_per_cluster: ($cpu / $s / .clusters), herd_cpu_percent: ($herd / $s),
+        '. + {cpu_percent: ($cpu / $s), cpu_percent_per_cluster: ($cpu / $s / .clusters),
               pss_kb: $pss, descriptors: $fds, load: $busy}' "$work/herd.json"
 }
 for n in "$@"; do measure "$n" | tee -a "$work/results"; done
