@@ -246,7 +246,9 @@ step_replace() {
 refill_place() { # name, add or replace
     ! is_primary "$1" || return 0 # The command took no effect, and the cluster has come to need this server.
     if [ "$2" = replace ] && [ "$(field "$P" "any(.members[]; .name == \"$1\")")" = true ]; then replace_member "$1"; return; fi
-    operate root compact --root-key "$work/mesh/root.key" && install_member "$1" member add "$(spec_of "$1")" --like "$work/mesh/$P" --start
+    operate root compact --root-key "$work/mesh/root.key" && install_member "$1" member add "$(spec_of "$1")" --like "$work/mesh/$P" --start || return 1
+    # The witness of join-witness may fill this site's share of the votes, but it is about to be removed.
+    if [[ $output == *'was not given a vote'* ]] && ! is_dead spare; then operate member vote "$1" on; fi
 }
 step_remove_standby() { # S or T, add or replace
     local name=${!1} undisturbed=''
