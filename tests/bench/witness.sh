@@ -81,7 +81,11 @@ measure() { # clusters
         '. + {cpu_percent: ($cpu / $s), cpu_percent_per_cluster: ($cpu / $s / .clusters),
               pss_kb: $pss, descriptors: $fds, load: $busy}' "$work/herd.json"
 }
-for n in "$@"; do measure "$n" | tee -a "$work/results"; done
+# In a pipeline, measure would keep its process ids from the exit trap.
+for n in "$@"; do
+    measure "$n" >>"$work/results"
+    tail -n 1 "$work/results"
+done
 jq -cs --argjson n "${WITNESS_FOR:-500}" '
     map(select(.serving == .clusters and .leases_lost == 0)) as $good
     | ($good | length) as $k
