@@ -10,7 +10,8 @@
  * counting begins, so that all clusters vote at once: it had the primary of every other cluster, and the standby of the rest.
  *
  * One line of JSON at the end: how many clusters serve; for how long each of the primaries' heartbeats waited for the witness's
- * grant; how often a lease was lost; when all served again after a loss; how late this process itself was, which is part of that wait. */
+ * grant; how often a lease was lost; when all served again after a loss; how late this process itself was, which is part of that wait;
+ * and its own use of the processor. */
 #define _GNU_SOURCE
 #include "mesh/core/core.h"
 #include "mesh/core/state/core_state.h"
