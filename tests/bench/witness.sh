@@ -68,26 +68,28 @@ measure() { # clusters
     before=$(ticks "$witness")
     sleep "$((seconds - 1))"
     after=$(ticks "$witness")
-    local memory descriptors
+    local memory descriptors late=false
     memory=$(awk '/^Pss:/ { print $2 }' "/proc/$witness/smaps_rollup")
     descriptors=$(find "/proc/$witness/fd" -mindepth 1 | wc -l)
+    # A sample that was taken after the herd's end does not show the witness under its load.
+    ! ended || late=true
     wait "$herd" || { cat "$work/herd.log" >&2; tail -n 20 "$work/witness.log" >&2; }
     herd=
     kill "$witness"
     wait "$witness" || :
     witness=
-    jq -c --argjson cpu "$((after - before))" --argjson s "$((seconds - 1))" \
+    jq -c --argjson late "$late" --argjson cpu "$((after - before))" --argjson s "$((seconds - 1))" \
         --argjson pss "$memory" --argjson fds "$descriptors" --argjson busy "$(awk '{ print $1 }' /proc/loadavg)" \
-        '. + {cpu_percent: ($cpu / $s), cpu_percent_per_cluster: ($cpu / $s / .clusters),
-              pss_kb: $pss, descriptors: $fds, load: $busy}' "$work/herd.json"
+        'if $late then . + {sampled_late: true} else . + {cpu_percent: ($cpu / $s), cpu_percent_per_cluster: ($cpu / $s / .clusters),
+              pss_kb: $pss, descriptors: $fds, load: $busy} end' "$work/herd.json"
 }
-# In a pipeline, measure would keep its process ids from the exit trap.
+# A pipeline would run measure in a subshell, and the exit trap would not know which processes to stop.
 for n in "$@"; do
     measure "$n" >>"$work/results"
     tail -n 1 "$work/results"
 done
 jq -cs --argjson n "${WITNESS_FOR:-500}" '
-    map(select(.serving == .clusters and .leases_lost == 0)) as $good
+    map(select(.serving == .clusters and .leases_lost == 0 and (.sampled_late | not))) as $good
     | ($good | length) as $k
     | def line(f): ($good | map(.clusters) | add / $k) as $x | ($good | map(f) | add / $k) as $y
         | ($good | map((.clusters - $x) * (.clusters - $x)) | add) as $square
