@@ -1,5 +1,5 @@
 ---
-# An example: two database servers, a witness and an application host. docs/deploy/ansible.md describes the variables.
+# An example: two database servers, a witness and an application host. docs/reference/ansible-variables.md describes the variables.
 pgmesh:
   hosts:
     db1: {ansible_host: 10.0.1.1, pgmesh_site: fra}

@@ -440,6 +440,41 @@ def write_http(_: str) -> str:
     return "\n".join([*parts, "## Status codes\n\n" + format_table(["Status", "Possible causes"], meanings)])
 
 
+# ---- The Ansible role ----
+
+ROLE = "packaging/ansible/roles/pgmesh"
+
+
+def format_role_variable(name: str, specification: str, default: str) -> list[str]:
+    description = find_all(r"^ {8}description: ([^\n]+)\n\Z", specification, f"description on the last line of {name}")[0][1]
+    text = format_text(re.sub(r"\bC\((.*?)\)", r"`\1`", description))
+
+    choices = re.search(r"choices: \[(.*)\]", specification)
+    if choices:
+        text += f" One of {format_names(choices[1].split(', '))}."
+
+    # A default that is computed, or that takes several lines, is explained in the description.
+    is_shown = default not in ("", '""', "[]", "{}", ">-") and "{{" not in default
+    return [f"`{name}`", f"`{default}`" if is_shown else "", text]
+
+
+def write_role_variables(_: str) -> str:
+    """Reads the two files by their layout, so that building the manual needs no YAML library."""
+    found = find_all(r"^(pgmesh_\w+): ?([^\n]*)", read_source(f"{ROLE}/defaults/main.yml"), "defaults of the role")
+    defaults = {row[1]: row[2] for row in found}
+
+    parts = []
+    groups = re.split(r"^ {6}# (.*)\n", read_source(f"{ROLE}/meta/argument_specs.yml"), flags=re.MULTILINE)[1:]
+    for title, group in zip(groups[::2], groups[1::2]):
+        found = find_all(r"^ {6}(pgmesh_\w+):\n((?: {8}[^\n]*\n)+)", group, f"variables under {title}")
+        rows = [format_role_variable(row[1], row[2], defaults.pop(row[1], "")) for row in found]
+        parts.append(f"## {title}\n\n" + format_table(["Variable", "Default", "Meaning"], rows))
+
+    if defaults:
+        raise SourceError(f"found no specification of {', '.join(defaults)}")
+    return "\n".join(parts)
+
+
 SECTIONS: dict[str, Callable[[str], str]] = {
     "alerts": write_alerts,
     "commands": write_commands,
@@ -456,6 +491,7 @@ SECTIONS: dict[str, Callable[[str], str]] = {
     "options": write_options,
     "patroni-metrics": write_patroni_metrics,
     "result-codes": write_result_codes,
+    "role-variables": write_role_variables,
 }
 
 

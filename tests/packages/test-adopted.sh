@@ -9,7 +9,7 @@
 . "$(dirname "$0")/lib.sh"
 . tests/blocks.sh
 
-pages=(docs/start/adopt.md docs/start/quickstart.md docs/deploy/packages.md)
+pages=(docs/start/adopt.md docs/start/quickstart.md docs/guides/leave.md)
 hosts=(db1 db2 db3 wit1 app1)
 members=(db1 db2 wit1)
 declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [db3]=10.0.2.2 [wit1]=10.0.3.1 [app1]=10.0.9.1) # of those pages

@@ -226,9 +226,10 @@ def find(pattern, path):
 def check_copies(known):
     """Some facts must be written down twice."""
     version = find(r"^VERSION *:= (.*)", TREE / "Makefile")[0]
+    pages = ["deploy/ansible.md", "runbooks/rebuild.md", "reference/ansible-variables.md"]
     for name, found, wanted in [
         ("every variable has a specification", find(r"^ +(pgmesh_\w+):", ROLE / "meta/argument_specs.yml"), known),
-        ("and is in the manual", find(r"\bpgmesh_\w+", TREE / "docs/deploy/ansible.md"), known),
+        ("and is in the manual", [name for page in pages for name in find(r"\bpgmesh_\w+", TREE / "docs" / page)], known),
         ("the collection has pgmesh's version", find(r"^version: (\S+)", ROLE / "../../galaxy.yml"), [version + ".0" * (version.count(".") == 1)]),
         ("the role knows the supported versions", find(r"INSTALLED_(?:OLDEST|TESTED) = (\d+)", TREE / "mesh/io/system/pg_install.h"),
          [str(packages.OLDEST), str(packages.NEWEST)]),

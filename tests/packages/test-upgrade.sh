@@ -11,7 +11,7 @@
 . tests/blocks.sh
 
 releases=(42651bc a36c648 f3f98c50 830ca9e4 84e69377 4661e2d5)
-pages=(docs/guides/upgrades.md docs/deploy/packages.md)
+pages=(docs/guides/upgrades.md docs/guides/leave.md)
 hosts=(db1 db2 wit1 app1)
 members=(db1 db2 wit1)
 declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [wit1]=10.0.3.1 [app1]=10.0.3.9)

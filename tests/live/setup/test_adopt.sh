@@ -177,7 +177,7 @@ expect 'with the same archive' archives db3
 must 'all are whole' await 60 mesh_whole db1 2
 must 'db1 is the primary once more' await 30 logged switchover.txt at db1 pgmesh switchover --to db1 --key /root/orders/operator/operator.key
 must 'all are whole again' await 60 mesh_whole db1 2
-guide docs/deploy/packages.md
+guide docs/guides/leave.md
 step leave db1
 step leave-others db2 db3 wit1
 expect 'without pgmesh db1 is what it was' eval 'await 20 works db1 && [ "$(seen db1)" = "$before" ]'

@@ -11,7 +11,7 @@ if [ "$("$PG_BIN/postgres" --version | grep -o '[0-9]*' | head -n 1)" != 15 ] ||
     echo "ok $live_name # SKIP it is about Debian's PostgreSQL 15"
     exit 0
 fi
-guide docs/deploy/packages.md
+guide docs/guides/leave.md
 host db1 database fra 10.0.1.1
 host db2 database ams 10.0.2.1
 host wit1 witness lux 10.0.3.1

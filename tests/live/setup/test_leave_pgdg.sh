@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../migrate.sh"
 live_begin leave_pgdg
-guide docs/deploy/packages.md
+guide docs/guides/leave.md
 host db1 database fra 10.0.1.1
 host db2 database ams 10.0.2.1
 host wit1 witness lux 10.0.3.1

@@ -1,5 +1,5 @@
 ---
-# docs/deploy/ansible.md describes each.
+# meta/argument_specs.yml describes each.
 pgmesh_group: pgmesh
 pgmesh_packages: "{{ pgmesh_built if not pgmesh_repository and pgmesh_built is directory else '' }}"
 pgmesh_repository: ""

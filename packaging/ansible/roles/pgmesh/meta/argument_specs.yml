@@ -1,9 +1,11 @@
 ---
+# "make docs" writes docs/reference/ansible-variables.md from this file. The comments between the options become its headings.
 argument_specs:
   main:
     short_description: Create, change or rebuild a PostgreSQL cluster under pgmesh
     description: The role also takes the variables of the entry point "secrets". See docs/deploy/ansible.md.
     options:
+      # The cluster
       pgmesh_group:
         type: str
         description: The inventory group of the cluster's hosts.
@@ -12,54 +14,58 @@ argument_specs:
         description: The cluster's name; by default that of the group.
       pgmesh_packages:
         type: str
-        description: The directory with pgmesh's packages; by default build/deb of the source tree.
+        description: The directory with pgmesh's packages; by default C(build/deb) in the source tree.
       pgmesh_repository:
         type: str
-        description: The URL of a repository with pgmesh's packages.
+        description: The URL of a repository with pgmesh's packages, instead of pgmesh_packages.
       pgmesh_postgresql:
         type: raw
-        description: The major version of PostgreSQL for a new cluster.
+        description: The major version of PostgreSQL for a new cluster; by default an installed one, or that of the system.
       pgmesh_keys:
         type: str
-        description: The directory of the keys on the control node.
+        description: The directory on your machine that holds the cluster's keys.
       pgmesh_settings:
         type: list
         elements: str
-        description: OPTION=VALUE entries for node.conf.
+        description: C(OPTION=VALUE) entries for C(node.conf), applied by a reload.
       pgmesh_init_options:
         type: list
         elements: str
-        description: Further options of pgmesh init.
+        description: Further options of C(pgmesh init), such as C(--durability=strict).
       pgmesh_parameters:
         type: dict
-        description: Cluster-wide parameters. The value null unsets one.
+        description: Cluster-wide parameters. The value C(null) unsets one.
       pgmesh_hba:
         type: raw
-        description: The list of all cluster-wide pg_hba rules. The value null leaves the rules as they are.
+        description: The list of all cluster-wide pg_hba rules; others are removed. The value C(null) leaves the rules as they are.
       pgmesh_databases:
         type: dict
         description: Databases, with their owners.
+      pgmesh_backup_schedules:
+        type: dict
+        description: Options of C(pgmesh backup schedule) for each type of backup, or C(null) to unschedule it. By default C(full) on Sundays, with a test restore, and C(diff) on other days.
       pgmesh_dashboard:
         type: bool
-        description: Whether each member serves the dashboard.
+        description: Whether each member serves the read-only dashboard on port 8008, without TLS or login.
       pgmesh_keep_wal:
         type: raw
-        description: The size of the witness log, such as 8GB.
+        description: The size of the witness log, such as C(8GB); by default the witness keeps no WAL.
       pgmesh_wait:
         type: int
         description: Seconds to wait for the cluster to be ready.
+      # TLS
       pgmesh_tls:
         type: bool
         description: Whether the servers use and verify TLS.
       pgmesh_tls_ca:
         type: str
-        description: The certificate of your own authority.
+        description: The certificate of your own authority, instead of a generated one.
       pgmesh_tls_ca_key:
         type: str
         description: The key of your own authority.
       pgmesh_tls_cert:
         type: str
-        description: A certificate that your authority has issued for this host.
+        description: A certificate that your authority has issued for this host, instead of pgmesh_tls_ca_key.
       pgmesh_tls_key:
         type: str
         description: The key of that certificate.
@@ -69,13 +75,11 @@ argument_specs:
         description: Further names in the certificates.
       pgmesh_tls_days:
         type: int
-        description: The lifetime of a certificate.
+        description: The lifetime of a certificate, in days.
       pgmesh_tls_renew_days:
         type: int
         description: How many days before its expiry a certificate is renewed.
-      pgmesh_backup_schedules:
-        type: dict
-        description: Options of pgmesh backup schedule for each type of backup.
+      # Options of one play
       pgmesh_upgrade:
         type: bool
         description: Whether to upgrade pgmesh.
@@ -95,41 +99,43 @@ argument_specs:
         description: Members to remove.
       pgmesh_restore:
         type: raw
-        description: Rebuilds a cluster that has lost all database servers, up to this time or to latest.
+        description: Rebuilds a cluster that has lost all database servers, up to this time or to C(latest).
+      # Each host
       pgmesh_name:
         type: str
-        description: The member's name.
+        description: The member's name; by default the short inventory name.
       pgmesh_role:
         type: str
         choices: [database, witness, observer, application]
         description: What runs on this host.
       pgmesh_relay:
         type: bool
-        description: Whether this witness or observer runs a relay.
+        description: Whether this witness or observer runs a relay. Application hosts need one.
       pgmesh_site:
         type: str
         description: The host's site.
       pgmesh_address:
         type: str
-        description: The address at which the other hosts reach this one.
+        description: The address at which the other hosts reach this one; by default ansible_host.
       pgmesh_member_options:
         type: str
-        description: Further fields of a new member's description.
+        description: Further fields for a new member's --member option, such as C(data=/srv/orders).
       pgmesh_local_port:
         type: int
         description: An application host's port to the primary.
       pgmesh_host_settings:
         type: list
         elements: str
-        description: OPTION=VALUE entries for host.conf.
+        description: C(OPTION=VALUE) entries for C(host.conf), applied by a reload.
       pgmesh_ssh:
         type: str
-        description: A command that runs its arguments as root on this host.
+        description: A command that runs its arguments as root on this host; by default derived from Ansible's settings.
 
   # Ansible checks the variables of "main" by itself, and quotes a value that it cannot evaluate.
   secrets:
     short_description: Check the variables that contain secrets, as the entry point "main" does
     options:
+      # Secrets
       pgmesh_root_passphrase:
         type: str
         description: The passphrase of the root key, needed only when members change.
@@ -147,4 +153,4 @@ argument_specs:
         description: Roles, with their passwords.
       pgmesh_backup:
         type: dict
-        description: The options of pgBackRest.
+        description: The options of pgBackRest, for shared storage or an object store.
