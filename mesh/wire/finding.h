@@ -186,6 +186,14 @@ enum finding_effect {
     X(PORT_CLOSED, 29, "port_closed", FINDING_UNHEALTHY | FINDING_WARNS_PRIMARY, \
       "its standbys cannot open new connections to PostgreSQL's port", \
       "check its firewall, or switch over while they still stream", "") \
+    X(NO_VIRTUAL_ADDRESS, 24, "no_virtual_address", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
+      "its host cannot hold the virtual address, which applications need to reach it", \
+      "check virtual_address in its node.conf, and that the network interface exists and is up", \
+      "The server [cannot hold the virtual address](../guides/applications.md#a-virtual-address), or has none although another has") \
+    X(WITNESS_UNREACHABLE, 25, "witness_log_unreachable", FINDING_DEFECT | FINDING_WARNS_STANDBY, \
+      "it cannot connect to the witness log, which it may need to take over and to commit", \
+      "check the firewall for the log's port", \
+      "The standby cannot connect to the [witness log](../guides/witness-wal.md)") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),

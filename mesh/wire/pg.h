@@ -215,6 +215,14 @@ enum drift {
     DRIFT_UNCOUNTED = 1 << 6,        /* cancelled waits could not be counted; only the core sets this */
 };
 
+/* Whether this host holds its virtual addresses, or could if it were the primary's. */
+enum virtual_address_state {
+    VIRTUAL_ADDRESS_UNCHECKED,
+    VIRTUAL_ADDRESS_NOT_SET,
+    VIRTUAL_ADDRESS_USABLE,
+    VIRTUAL_ADDRESS_UNUSABLE
+};
+
 /* What the hand saw.  Sent to the core whenever something changed, and every few hundred milliseconds anyway. */
 struct pg_sample {
     enum pg_phase phase;
@@ -295,6 +303,7 @@ struct pg_sample {
     bool scrub_overdue;                /* A scrub has been due for a week. */
     int64_t scrubbed_s;                /* wall clock: the end of the last complete scrub; 0: there was none */
     uint32_t warm;                     /* a packed struct warm_report */
+    enum virtual_address_state virtual_address;
     uint64_t shared_bytes;             /* shared_buffers */
     uint64_t buffer_allocations;       /* how often a shared buffer was given a new page */
     bool restart_here; /* a primary's: one of them went down, which only a restart as the primary brings: standbys keep what it has */

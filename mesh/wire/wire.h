@@ -313,6 +313,7 @@ struct heartbeat {
     uint8_t gap_cause;
     uint32_t warm; /* databases: a packed struct warm_report */
     struct log_news_list log; /* empty unless a witness keeps WAL */
+    uint8_t has_virtual_address; /* databases: its node.conf names one */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

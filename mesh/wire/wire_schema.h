@@ -187,6 +187,7 @@
     X(LATER, trial_asked) X(LATER, trial_answered) X(WORDS, trial_error) \
     X(LATER, archived_s) X(LATER, archive_age_s) X(LATER, gap_cause) X(LATER, warm) \
     X(ROWS, log_news, log) \
+    X(LATER, has_virtual_address) \
     X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

@@ -42,8 +42,10 @@ static bool is_credible(const struct core *c, int i)
     const struct heartbeat *h = &c->peers[i].beat;
     bool is_self = i == c->self_index;
 
+    /* Members do not connect through the virtual address. */
+    uint64_t doubts = PREFLIGHT_UNHEALTHY & ~(uint64_t)PREFLIGHT_NO_VIRTUAL_ADDRESS;
     if (c->members[i].id == decided(c)->primary)
-        return !((is_self ? c->sample.preflight : h->pg.preflight) & PREFLIGHT_UNHEALTHY);
+        return !((is_self ? c->sample.preflight : h->pg.preflight) & doubts);
 
     if (!is_self &&
         (!c->peers[i].heard || instant_elapsed_most(c->now, c->peers[i].at).ns > span_ms(RECENT_MS).ns))
