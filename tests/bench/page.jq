@@ -37,15 +37,19 @@ def glance: [groups[] | select(.[0].durability == "sync")] as $g | [systems[] as
        | [($f | fault_name), ($have[] as $s | [$g[] | select(.[0].fault == $f and .[0].system == $s)] | if . == [] then "–" else
             (.[0] | ([.[].outage_ms] | "\(rank(50) | human) (\(max | human)); n = \(length)")) end)] | @tsv);
 
-def outages: (["fault", "system", "durability", "n", "min", "median", "p95", "p99", "max", "failovers"] | @tsv),
+# Takes an array of rows, of which the first has the headings.
+def without_empty_columns: transpose | map(select(length == 1 or any(.[1:][]; . != "–"))) | transpose;
+
+def outages: [["fault", "system", "durability", "n", "min", "median", "p95", "p99", "max", "failovers"],
     (groups[] | . as $g | [.[] | .outage_ms] as $ms
-     | [$g[0].fault, $g[0].system, $g[0].durability, ($g | length), ($ms | min | round), ($ms | rank(50) | round), ($ms | percentile(95)), ($ms | percentile(99)),
-        ($ms | max | round), ([$g[] | select(.failover)] | length)] | @tsv);
+     | [($g[0].fault | fault_name), ($g[0].system | system_name), $g[0].durability, ($g | length), ($ms | min | round), ($ms | rank(50) | round),
+        ($ms | percentile(95)), ($ms | percentile(99)), ($ms | max | round), ([$g[] | select(.failover)] | length)])]
+    | without_empty_columns[] | @tsv;
 
 def median_of($k): [.[] | .phases[$k]? | select(. != null)] | if length == 0 then null else rank(50) | round + 0 end;
 def with_phases: [groups[] | [.[] | select(.phases != null)] | select(. != [])];
 def phases: (["fault", "durability", "n", "detect", "seal", "decide", "promote", "route"] | @tsv),
-    (with_phases[] | . as $g | [$g[0].fault, $g[0].durability, ($g | length)] + [steps[] as $k | $g | median_of($k) // "–"] | @tsv);
+    (with_phases[] | . as $g | [($g[0].fault | fault_name), $g[0].durability, ($g | length)] + [steps[] as $k | $g | median_of($k) // "–"] | @tsv);
 
 # The member of each role that needs most, in the median of what was taken.
 def footprints: (["role", "system", "n", "PSS MiB", "RSS MiB", "CPU %", "kB/s"] | @tsv),
@@ -102,7 +106,7 @@ def cutover: (["n", "median", "max", "acknowledged rows", "runs that lost one"] 
 
 def rejoins: (["after", "system", "rejoined by", "MB", "n", "rejoin, s: median", "max", "writes stop, ms: median", "max"] | @tsv),
     ([.[] | select(.rejoin)] | group_by([.megabytes, .rejoin, (.system as $s | systems | index($s))])[]
-     | [.[0].rejoin, (.[0].system | system_name), (group_by(.way) | map("\(length) \(.[0].way)") | join(", ")), .[0].megabytes, length,
+     | [(.[0].rejoin | fault_name), (.[0].system | system_name), (group_by(.way) | map("\(length) \(.[0].way)") | join(", ")), .[0].megabytes, length,
         (map(.rejoin_ms) | (rank(50), max) / 100 | round / 10), (map(.stop_ms) | (rank(50), max) | round)] | @tsv);
 
 # One row of a comparison with the last release.
@@ -122,17 +126,18 @@ def driver_name: {psycopg: "psycopg 3", hikari: "JDBC with HikariCP", "node-pg":
 def driver_groups: [.[] | select(.driver)]
     | group_by([(.driver_fault as $f | faults | index($f)), (.system as $s | systems | index($s)), .driver]);
 def drivers: (["fault", "system", "driver", "n", "median", "max", "our own client", "most errors"] | @tsv),
-    (driver_groups[] | [.[0].driver_fault, .[0].system, (.[0].driver | driver_name), length, (map(.slowest_ms) | rank(50), max),
-                        (map(.own_ms) | rank(50) | round), (map(.errors) | max)] | @tsv);
+    (driver_groups[] | [(.[0].driver_fault | fault_name), (.[0].system | system_name), (.[0].driver | driver_name), length,
+                        (map(.slowest_ms) | rank(50), max), (map(.own_ms) | rank(50) | round), (map(.errors) | max)] | @tsv);
 # For each fault and system: the median of its slowest driver, and the worst run of any.
 def drivers_glance: driver_groups as $g | [systems[] as $s | select(any($g[]; .[0].system == $s)) | $s] as $have
     | (["Failure, with ordinary drivers", ($have[] | system_name + (if startswith("pgmesh") then ", local port" else ", HAProxy" end))] | @tsv),
       (faults[] as $f | select(any($g[]; .[0].driver_fault == $f))
        | [($f | fault_name), ($have[] as $s | [$g[] | select(.[0].driver_fault == $f and .[0].system == $s) | map(.slowest_ms)]
            | if . == [] then "–" else "\(map(rank(50)) | max | human) (\(map(max) | max | human)); n = \(.[0] | length)" end)] | @tsv);
+def hop_name: {haproxy: "HAProxy", pgbouncer: "PgBouncer", port: "local port"}[.] // .;
 def hops: (["path", "n", "round trip, µs", "CPU for a query, µs", "bulk, MB/s", "CPU for 100 MB, ms"] | @tsv),
     ([.[] | select(.hop)] | group_by(.hop)[]
-     | [.[0].hop, length, (map(.round_trip_us) | rank(50)), (map(.query_cpu_ns) | rank(50) / 100 | round / 10),
+     | [(.[0].hop | hop_name), length, (map(.round_trip_us) | rank(50)), (map(.query_cpu_ns) | rank(50) / 100 | round / 10),
         (map(.bulk_mb_per_s) | rank(50)), (map(.cpu_ms_per_100mb) | rank(50))] | @tsv);
 def idle_port: (["idle connections", "RSS MiB", "CPU, µs a second"] | @tsv),
     (.[] | select(.idle_connections) | [.idle_connections, (.rss_kb / 102.4 | round / 10), .cpu_us_per_s] | @tsv);

@@ -55,7 +55,7 @@ section() { # title, query, columns of words, caption: left out if nothing was m
 
 {
     printf '%s\n\n' "$(query machine)"
-    section 'Write outage' outages 3 'Milliseconds without an acknowledged write. A percentile is shown only if there are enough runs for it.'
+    section 'Write outage' outages 3 'Milliseconds without an acknowledged write.'
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
     section 'Phases of a failover' phases 2 'Median milliseconds, as the new primary saw them.'
     printf '![Median phases of a failover](../images/phases.svg)\n\n'
