@@ -613,7 +613,7 @@ clean: ## removes what was built
 	rm -rf $(BUILDDIR)
 
 help: ## this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	@awk -F ':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 -include $(patsubst %.o,%.d,$(call object,$(CORE_SRC) $(IO_SRC) $(NODE_SRC) $(GUARD_SRC) $(WITNESS_SRC) \
     $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(PORT_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/acklog.c tests/live/test_hand.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))
