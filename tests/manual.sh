@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Does the manual fit the tree?  Every source file that a page names exists, every link from one page to another arrives, the
 # JSON reference has every field of the recorded replies, and the generated sections of docs/reference are what
-# "make docs" writes now.  The messages that the Ansible role looks for exist too.
+# "make docs" writes now.  The messages that the Ansible role looks for exist too, and a README's table of
+# directories is complete.
 #
 #   tests/manual.sh               checks this tree
 #   tests/manual.sh --self-test   breaks each of these in a copy, and demands that it is reported
@@ -72,6 +73,15 @@ schedules.yml operate/backup.c is unchanged
 ROWS
 }
 
+unlisted_directories() {
+    local readme directory
+    grep -rl --include=README.md '^| Directory |' policy mesh node witness | while read -r readme; do
+        for directory in "${readme%README.md}"*/; do
+            grep -q "^|[^|]*\`$(basename "$directory")/\`" "$readme" || echo "$readme has no row for $directory"
+        done
+    done
+}
+
 # The keys of "rejected" and "refused" are reasons, not fields.
 undocumented_fields() {
     local fields known
@@ -112,6 +122,7 @@ sed -i '/generated: alerts/d' docs/reference/alerts.md|no page of docs/reference
 sed -i 's/VOTERS_MAX/VOTES_MAX/' policy/base.h|found no VOTERS_MAX in policy/base.h
 sed -i 's/: it is running/: it runs/' mesh/cli/members/replace.c|do not both have "it is running"
 sed -i 's/uptime_ms//' docs/reference/json.md|the field "uptime_ms" is not in docs/reference/json.md
+mkdir mesh/io/new|mesh/io/README.md has no row for mesh/io/new/
 ROWS
 }
 
@@ -124,5 +135,6 @@ verdict 'files that the manual names exist' "$(missing_files)"
 verdict 'links of the manual arrive' "$(broken_links)"
 verdict 'every field of the recorded replies is documented' "$(undocumented_fields)"
 verdict 'the messages that the Ansible role looks for exist' "$(reworded_messages)"
+verdict 'each directory has its row in a README' "$(unlisted_directories)"
 verdict 'the generated reference is current' "$(packaging/docs/generate.py --check "$pgmesh" 2>&1 || echo "exit status $?")"
 exit "$status"
