@@ -7,6 +7,7 @@
 #   - A source or script has at most 600 lines.
 #   - The readers of the status name keys and state words through json_fields.h, and some program writes each key.
 #   - No source calls a function that the msgpack or Jansson of EL 9 or Ubuntu 22.04 lacks.
+#   - Directories are read through listing.h, which tells an error from the end.
 #
 #   tests/layers.sh               checks this tree, and builds the objects that it needs first
 #   tests/layers.sh --root DIR    checks another tree, with the objects that it has
@@ -149,6 +150,13 @@ check_library_versions() {
     list_sources '*.[ch]' | { xargs -r grep -HnoE "\b($newer)\b" || :; } | sed 's/$/ is too new for EL 9 or Ubuntu 22.04/'
 }
 
+# The fence reads only /proc, and the guard cannot link listing.c. The other two delete nothing for what they miss.
+check_listings() {
+    local allowed='mesh/io/util/listing\.[ch]|node/fence/fence(_shutdown)?\.c|mesh/cli/spec/make\.c|mesh/io/join/invites\.c'
+    list_sources '*.[ch]' | grep -vxE "$allowed" | { xargs -r grep -HnoE '\b(readdir|getdents)(64)?(_r)?\b' || :; } |
+        sed 's|$| can take an error for the end; use mesh/io/util/listing.h|'
+}
+
 # Prints "uses A B NAME" where A may call NAME in B, and a line that begins with "wrong" for each violation.
 list_references() {
     # shellcheck disable=SC2016
@@ -192,6 +200,7 @@ check_tree() {
     report 'includes point down' "$(check_includes)"
     report 'the compiler checks the keys and words of the status' "$(check_fields)"
     report 'the libraries of EL 9 and Ubuntu 22.04 suffice' "$(check_library_versions)"
+    report 'directories are read through listing.h' "$(check_listings)"
     [ ! -d "$objects" ] || built=true
     [ -n "${MAKEFLAGS:-}" ] || jobs=(-j"$(nproc)")
     if [ -e Makefile ] && [ -n "$(find_unbuilt)" ]; then
@@ -283,6 +292,8 @@ reported|mesh/http/planted.c|#include <sodium.h>
 reported|mesh/wire/planted.c|msgpack_pack_str_with_body(packer, text, n);
 reported|mesh/cli/planted.c|json_object_getn(object, key, n);
 reported|mesh/cli/planted.h|json_object_setn_new(object, key, n, value);
+reported|node/planted.c|while ((entry = readdir(dir)))
+silent|node/planted.c|while ((name = listing_next(&entries)))
 silent|mesh/wire/planted.c|msgpack_pack_str_body(packer, text, n);
 silent|mesh/cli/planted.c|json_object_set_new(object, key, value);
 silent|policy/planted.c|#include <stdint.h>

@@ -1,5 +1,4 @@
 /* doctor_data.c: what pgmesh keeps beside the data directory. */
-#include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>
 #include <ftw.h>
@@ -32,11 +31,10 @@ static unsigned long long tree_size(const char *path)
 static int count_folders(const char *path)
 {
     int n = 0;
-    DIR *dir = opendir(path);
-    for (struct dirent *e; dir != NULL && (e = readdir(dir)) != NULL;)
-        n += e->d_name[0] != '.';
-    if (dir != NULL)
-        closedir(dir);
+    struct listing entries = listing_open(path, "");
+    for (const char *name; (name = listing_next(&entries));)
+        n += name[0] != '.';
+    listing_abandon(&entries);
     return n;
 }
 

@@ -2,7 +2,7 @@
  * PostgreSQL and its commands.  Both become files beside node.conf, which pgmesh-member and the service read. */
 #include "mesh/cli/init/adopt.h"
 
-#include <dirent.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,6 +10,7 @@
 
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/config/pgbackrest.h"
+#include "mesh/io/util/listing.h"
 #include "mesh/io/util/text.h"
 
 enum { TOOL_VARIABLES_MAX = 32 };
@@ -78,18 +79,22 @@ static void put_link(FILE *out, const char *link)
 }
 
 /* WAL on a disk of its own, and tablespaces. */
-static void put_data(FILE *out, const char *data)
+static void put_data(FILE *out, struct adoption *a, const char *data)
 {
     char path[FILE_PATH_SIZE], link[FILE_PATH_SIZE];
     put_folder(out, data);
     if (file_path(path, data, "pg_wal"))
         put_link(out, path);
-    DIR *spaces = file_path(path, data, "pg_tblspc") ? opendir(path) : NULL;
-    for (struct dirent *d; spaces != NULL && (d = readdir(spaces)) != NULL;)
-        if (d->d_name[0] != '.' && file_path(link, path, d->d_name))
+
+    struct listing spaces = listing_open(data, "pg_tblspc");
+    for (const char *oid; (oid = listing_next(&spaces));)
+        if (file_path(path, data, "pg_tblspc") && file_path(link, path, oid))
             put_link(out, link);
-    if (spaces != NULL)
-        closedir(spaces);
+    if (!listing_close(&spaces))
+        adopt_add_note(
+            a,
+            "The tablespaces of %.200s could not be listed: %s. Make sure that the service may write to them.",
+            data, strerror(errno));
 }
 
 /* pgBackRest's variables in the server's environment file, whose lines are NAME="VALUE". */
@@ -184,7 +189,7 @@ static void find_folders(struct adoption *a, struct plan *p, const struct pgconf
     put_pgbackrest(out, a, p,
                    pgconf_value(automatic, "archive_command", pgconf_value(conf, "archive_command", "")));
     put_folder(out, a->from.socket);
-    put_data(out, a->from.data);
+    put_data(out, a, a->from.data);
     fclose(out);
     drop_repeated(lines);
     if (lines[0] == '\0') {

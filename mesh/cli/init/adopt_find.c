@@ -4,9 +4,9 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/postmaster_pid.h"
 #include "mesh/io/system/procfs.h"
+#include "mesh/io/util/listing.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <glob.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -237,11 +237,10 @@ int adopt_find(struct adopt_found found[static ADOPT_FOUND_MAX])
 {
     struct adopt_found f;
     int n = add_pgdg(found, find_debian(found));
-    DIR *proc = opendir("/proc");
-    for (struct dirent *d; proc != NULL && (d = readdir(proc)) != NULL;)
-        if (isdigit((unsigned char)d->d_name[0]) && take_running(&f, d->d_name))
+    struct listing processes = listing_open("/proc", "");
+    for (const char *pid; (pid = listing_next(&processes));)
+        if (isdigit((unsigned char)pid[0]) && take_running(&f, pid))
             n = add_running(found, n, &f);
-    if (proc != NULL)
-        closedir(proc);
+    listing_abandon(&processes);
     return n;
 }

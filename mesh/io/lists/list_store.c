@@ -1,7 +1,6 @@
 /* list_store.c: see list_store.h. */
 #include "mesh/io/lists/list_store.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/listing.h"
 #include "mesh/io/util/text.h"
 
 /* A change that a server rejects is undone, so the lists that were replaced last must still be there. */
@@ -102,26 +102,26 @@ static void remove_oldest_spare(const char *state_dir, const struct roster *r)
     int spares = 0;
     uint8_t accepted[HASH_SIZE];
     bool has_accepted = list_store_find_accepted(accepted, state_dir);
-    DIR *dir = opendir(state_dir);
-    if (dir == NULL)
-        return;
-    for (const struct dirent *d; (d = readdir(dir)) != NULL;) {
+    struct listing files = listing_open(state_dir, "");
+    for (const char *name; (name = listing_next(&files));) {
         uint8_t hash[HASH_SIZE];
         struct stat st;
-        const char *hex = d->d_name + sizeof PREFIX - 1;
-        if (strncmp(d->d_name, PREFIX, sizeof PREFIX - 1) != 0 || !hex_get(hash, HASH_SIZE, hex, strlen(hex)))
+        const char *hex = name + sizeof PREFIX - 1;
+        if (strncmp(name, PREFIX, sizeof PREFIX - 1) != 0 || !hex_get(hash, HASH_SIZE, hex, strlen(hex)))
             continue;
         if (is_named(r, hash) || (has_accepted && memcmp(hash, accepted, HASH_SIZE) == 0)) {
-            utimensat(dirfd(dir), d->d_name, NULL, AT_SYMLINK_NOFOLLOW);
-        } else if (fstatat(dirfd(dir), d->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+            utimensat(files.fd, name, NULL, AT_SYMLINK_NOFOLLOW);
+        } else if (fstatat(files.fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
                    (spares++ == 0 || is_older(st.st_mtim, oldest_time))) {
-            memcpy(oldest, d->d_name, sizeof oldest);
+            memcpy(oldest, name, sizeof oldest);
             oldest_time = st.st_mtim;
         }
     }
-    if (spares >= SPARE_LISTS)
-        unlinkat(dirfd(dir), oldest, 0);
-    closedir(dir);
+
+    /* The oldest of a partial listing may be a list that is about to be named. */
+    if (files.error == 0 && spares >= SPARE_LISTS)
+        unlinkat(files.fd, oldest, 0);
+    listing_abandon(&files);
 }
 
 bool list_store_save(const char *state_dir, const struct roster *r, const char *rules, struct problem *err)

@@ -3,10 +3,10 @@
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/system/procfs.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -133,15 +133,15 @@ static bool holds_socket(const char *pid, const char *socket)
 {
     char folder[300], path[600], target[64];
     snprintf(folder, sizeof folder, "/proc/%s/fd", pid);
-    DIR *dir = opendir(folder);
+    struct listing descriptors = listing_open(folder, "");
     bool found = false;
-    for (struct dirent *d; dir && !found && (d = readdir(dir));) {
-        snprintf(path, sizeof path, "%s/%s", folder, d->d_name);
+    for (const char *name; !found && (name = listing_next(&descriptors));) {
+        snprintf(path, sizeof path, "%s/%s", folder, name);
         ssize_t n = readlink(path, target, sizeof target - 1);
         target[n < 0 ? 0 : n] = '\0';
         found = strcmp(target, socket) == 0;
     }
-    file_close_directory(dir);
+    listing_abandon(&descriptors);
     return found;
 }
 
@@ -177,12 +177,15 @@ static pid_t holder_of_port(const char *hex, uint16_t port)
     char socket[64];
     pid_t found = 0;
     unsigned long long inode = socket_of_port(hex, port);
+    if (inode == 0)
+        return LISTENER_HIDDEN;
+
     snprintf(socket, sizeof socket, "socket:[%llu]", inode);
-    DIR *dir = inode ? opendir("/proc") : NULL;
-    for (struct dirent *d; dir && !found && (d = readdir(dir));)
-        if (isdigit((unsigned char)d->d_name[0]) && holds_socket(d->d_name, socket))
-            found = (pid_t)atoi(d->d_name);
-    file_close_directory(dir);
+    struct listing processes = listing_open("/proc", "");
+    for (const char *pid; !found && (pid = listing_next(&processes));)
+        if (isdigit((unsigned char)pid[0]) && holds_socket(pid, socket))
+            found = (pid_t)atoi(pid);
+    listing_abandon(&processes);
     return found ? first_holder(found, socket) : LISTENER_HIDDEN;
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/listing.h"
 
 void file_close(int fd)
 {
@@ -17,23 +18,6 @@ void file_close(int fd)
     if (fd >= 0)
         close(fd);
     errno = error;
-}
-
-void file_close_directory(DIR *dir)
-{
-    int error = errno;
-    if (dir)
-        closedir(dir);
-    errno = error;
-}
-
-DIR *file_tree_open_directory(int at, const char *name, int flags)
-{
-    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
-    if (!dir)
-        file_close(fd);
-    return dir;
 }
 
 bool file_tree_copy_file(int from, int to)
@@ -61,13 +45,12 @@ static bool remove_entry(int at, const char *name, const struct stat *parent)
         errno = EBUSY;
         return false;
     }
-    DIR *dir = file_tree_open_directory(at, name, O_NOFOLLOW);
+
+    struct listing entries = listing_open_at(at, name, O_NOFOLLOW);
     bool ok = true;
-    for (struct dirent *d; dir && ok && (d = readdir(dir));)
-        ok = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 ||
-             remove_entry(dirfd(dir), d->d_name, &st);
-    file_close_directory(dir);
-    return ok && unlinkat(at, name, AT_REMOVEDIR) == 0;
+    for (const char *entry; ok && (entry = listing_next(&entries));)
+        ok = remove_entry(entries.fd, entry, &st);
+    return listing_close(&entries) && ok && unlinkat(at, name, AT_REMOVEDIR) == 0;
 }
 
 bool file_tree_remove(int at, const char *name)

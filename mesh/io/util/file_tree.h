@@ -6,16 +6,11 @@
 #ifndef PGMESH_MESH_IO_UTIL_FILE_TREE_H
 #define PGMESH_MESH_IO_UTIL_FILE_TREE_H
 
-#include <dirent.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* These accept -1 and NULL, and leave errno unchanged, so that they can be called after a failure. */
+/* Accepts -1, and leaves errno unchanged, so that it can be called after a failure. */
 void file_close(int fd);
-void file_close_directory(DIR *dir);
-
-/* Opens the directory `name` in `at` for reading.  `flags` is 0 or O_NOFOLLOW.  Returns NULL with errno on failure. */
-DIR *file_tree_open_directory(int at, const char *name, int flags);
 
 /* Copies the rest of the file `from` to `to`, without flushing it.  Returns false with errno on failure. */
 bool file_tree_copy_file(int from, int to);

@@ -502,13 +502,13 @@ static void watch_backlog(struct archive *a, bool primary)
     struct hand *h = a->h;
     int64_t since = 0, now = (int64_t)time(NULL);
     uint32_t n = primary && a->any ? wal_waiting(&a->wal, &since) : 0;
-    int64_t wait_s = since && now > since ? now - since : 0;
+    int64_t wait_s = since > 0 && now > since ? now - since : 0;
     a->watched = fence_now();
     if (n > 1 || (a->known && a->holds))
         refresh_limit(a);
     hand_edit(h);
     h->sample.archive_files = n;
-    h->sample.archive_wait_s = !primary || !a->any ? EVIDENCE_NEVER : (uint32_t)wait_s;
+    h->sample.archive_wait_s = !primary || !a->any || since < 0 ? EVIDENCE_NEVER : (uint32_t)wait_s;
     h->sample.archives_nothing = primary && a->known && !a->any;
     h->sample.archive_bytes = (uint64_t)n * a->segment_bytes;
     h->sample.archive_kept_bytes = a->kept_bytes;
@@ -523,7 +523,7 @@ static void watch_backlog(struct archive *a, bool primary)
         pg_archive_duplicate_look(h, &a->wal, hand_member(h, a->former), a->former_timeline);
     tell_far(h, (uint64_t)n * a->segment_bytes, a->archives ? a->kept_bytes : 0);
     bool late = wait_s >= LATE_S;
-    if (late == atomic_exchange(&h->archive_late, late))
+    if (since < 0 || late == atomic_exchange(&h->archive_late, late))
         return;
     if (late)
         log_event(LOG_LEVEL_WARNING, "archive_late",

@@ -1,6 +1,5 @@
 #include "node/pg/archive/pg_archive_timeline.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +7,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/server/pg_archive_mark.h"
@@ -145,16 +145,14 @@ bool pg_archive_timeline_set_aside_segments(struct hand *h)
     struct wal_file f;
     if (h->goal.timeline == 0)
         return true;
-    DIR *wal = hand_path(path, h->config->data_dir, "%s", "pg_wal") ? opendir(path) : NULL;
-    if (wal == NULL)
-        return false;
+
+    struct listing wal = listing_open(h->config->data_dir, "pg_wal");
     bool done = true;
-    for (const struct dirent *entry; done && (entry = readdir(wal)) != NULL;)
-        if (wal_file_parse(&f, entry->d_name) && !f.history && f.timeline > h->goal.timeline)
+    for (const char *name; done && (name = listing_next(&wal));)
+        if (wal_file_parse(&f, name) && !f.history && f.timeline > h->goal.timeline)
             done = hand_path(path, h->config->data_dir, "pg_wal/%s", f.name) &&
                    hand_path(aside, h->config->data_dir, "pg_wal/%s.foreign", f.name) &&
                    rename(path, aside) == 0;
-    done = done && fsync(dirfd(wal)) == 0;
-    closedir(wal);
-    return done;
+    done = done && fsync(wal.fd) == 0;
+    return listing_close(&wal) && done;
 }

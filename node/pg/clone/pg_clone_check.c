@@ -1,6 +1,5 @@
 #include "node/pg/clone/pg_clone_check.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 #include <sys/statvfs.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 
@@ -154,15 +154,12 @@ static bool is_near(const struct pg_source *primary, const struct pg_source *sta
 
 bool pg_clone_check_has_spaces(struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
+    struct listing links = listing_open(h->config->data_dir, "pg_tblspc");
     bool found = false;
-    DIR *dir = hand_path(path, h->config->data_dir, "pg_tblspc") ? opendir(path) : NULL;
-    if (!dir)
-        return errno != ENOENT;
-    for (struct dirent *d; !found && (d = readdir(dir));)
-        found = d->d_name[0] != '.';
-    closedir(dir);
-    return found;
+
+    for (const char *oid; !found && (oid = listing_next(&links));)
+        found = oid[0] != '.';
+    return !listing_close(&links) || found;
 }
 
 /* Identifies the source over a replication connection, for when it refuses an SQL session.  A base backup still works

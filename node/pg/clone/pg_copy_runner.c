@@ -11,6 +11,7 @@
 
 #include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/clone/pg_wall.h"
 #include "node/pg/clone/pg_wall_mounts.h"
@@ -46,6 +47,12 @@ struct attempt {
 static bool is_beside_server(const struct hand *h)
 {
     return h->wake < 0;
+}
+
+static bool fail_wall(struct attempt *a)
+{
+    a->runner->verdict = PG_COPY_STOPPED;
+    return problem_fact(&a->runner->why, "could not protect the live data: %s", strerror(errno));
 }
 
 /* ---- settings ---- */
@@ -91,41 +98,39 @@ const char *pg_copy_get_override(const struct hand *h, const struct pg_copy_runn
 
 /* ---- tablespaces ---- */
 
-/* Iterates over the links in pg_tblspc.  The caller sets `data_dir`, and continues to the end. */
+/* Iterates over the links in pg_tblspc. */
 struct links {
     const char *data_dir;
-    DIR *dir;
+    struct listing listing;
     const char *oid;
     char path[PATH_MAX]; /* This ends with a slash, so that it names the link's target. */
 };
+
+static struct links open_links(const char *data_dir)
+{
+    return (struct links){.data_dir = data_dir, .listing = listing_open(data_dir, "pg_tblspc")};
+}
 
 static bool read_link(struct links *links)
 {
     char target;
 
-    if (!links->dir) {
-        snprintf(links->path, sizeof links->path, "%s/pg_tblspc", links->data_dir);
-        links->dir = opendir(links->path);
-    }
-
-    for (struct dirent *entry; links->dir && (entry = readdir(links->dir));)
-        if (readlinkat(dirfd(links->dir), entry->d_name, &target, 1) > 0) {
-            links->oid = entry->d_name;
+    while ((links->oid = listing_next(&links->listing)))
+        if (readlinkat(links->listing.fd, links->oid, &target, 1) > 0 ||
+            (errno != EINVAL && errno != ENOENT)) {
             snprintf(links->path, sizeof links->path, "%s/pg_tblspc/%s/", links->data_dir, links->oid);
             return true;
         }
-
-    file_close_directory(links->dir);
     return false;
 }
 
-static uint64_t sum_oids(const char *data_dir)
+static bool sum_oids(const char *data_dir, uint64_t *sum)
 {
-    uint64_t sum = 0;
+    struct links links = open_links(data_dir);
 
-    for (struct links links = {.data_dir = data_dir}; read_link(&links);)
-        sum += strtoull(links.oid, NULL, 10);
-    return sum;
+    for (*sum = 0; read_link(&links);)
+        *sum += strtoull(links.oid, NULL, 10);
+    return listing_close(&links.listing);
 }
 
 /* Falls back on the OID if no server answers. */
@@ -158,18 +163,18 @@ static bool is_live_location(const struct attempt *a, const char *directory)
 {
     char path[PATH_MAX + NAME_MAX + 1];
     bool is_live = false;
-    DIR *dir = opendir(directory);
+    struct listing entries = listing_open(directory, "");
 
-    for (struct dirent *entry; dir && !is_live && (entry = readdir(dir));) {
-        snprintf(path, sizeof path, "%s/%s", directory, entry->d_name);
+    for (const char *name; !is_live && (name = listing_next(&entries));) {
+        snprintf(path, sizeof path, "%s/%s", directory, name);
         if (pg_remove_is_own_name(path))
             is_live = is_used(a, path) || is_live_location(a, path);
         else
-            is_live = strncmp(entry->d_name, "PG_", 3) == 0 && is_used(a, path);
+            is_live = strncmp(name, "PG_", 3) == 0 && is_used(a, path);
     }
 
-    file_close_directory(dir);
-    return is_live;
+    /* Most words name no directory.  But one that cannot be read to its end may hide a live one. */
+    return (!listing_close(&entries) && !pg_used_is_out_of_reach(errno)) || is_live;
 }
 
 /* Tells whether a word is an absolute path in a live directory, or the location of a live tablespace. */
@@ -202,11 +207,12 @@ static bool is_mapped_to_live(const struct attempt *a, const char *name)
     return false;
 }
 
-static void find_unmoved_tablespace(struct attempt *a)
+static bool find_unmoved_tablespace(struct attempt *a)
 {
     char name[SPACE_NAME_SIZE];
+    struct links links = open_links(a->copy->root);
 
-    for (struct links links = {.data_dir = a->copy->root}; read_link(&links);) {
+    while (read_link(&links)) {
         if (a->unmoved[0] || !is_live_location(a, links.path))
             continue;
 
@@ -214,6 +220,7 @@ static void find_unmoved_tablespace(struct attempt *a)
         if (!pg_tool_command_moves(a->command, links.oid, name) || is_mapped_to_live(a, name))
             memcpy(a->unmoved, name, sizeof name);
     }
+    return listing_close(&links.listing);
 }
 
 /* A backup of a server whose pg_wal is a link may contain that link, and the command could write through it. */
@@ -388,16 +395,18 @@ static bool reserve_disks(const struct attempt *a)
     snprintf(wal, sizeof wal, "%s/pg_wal", a->copy->root);
     bool ok = reserve_disk(a->runner, a->copy->root) && reserve_disk(a->runner, wal) &&
               reserve_disk(a->runner, a->h->config->state_dir);
-    for (struct links links = {.data_dir = a->copy->root}; read_link(&links);)
-        ok = ok && reserve_disk(a->runner, links.path);
-    return ok;
+
+    struct links links = open_links(a->copy->root);
+    while (ok && read_link(&links))
+        ok = reserve_disk(a->runner, links.path);
+    return (listing_close(&links.listing) || fail_measure(a->runner, a->copy->root)) && ok;
 }
 
 static bool must_stop(void *arg)
 {
     struct attempt *a = arg;
     struct pg_copy_runner *runner = a->runner;
-    uint64_t bytes;
+    uint64_t bytes, oid_sum;
 
     for (const struct pg_copy_disk *disk = runner->disks; disk < runner->disks + runner->n_disks; disk++)
         if (read_free_bytes(disk->path, &bytes) && bytes < disk->reserve) {
@@ -412,7 +421,13 @@ static bool must_stop(void *arg)
         }
 
     /* The wall cannot be extended to a new tablespace, and the backup may have a dropped one in the same location. */
-    if (a->command && sum_oids(a->copy->root) != a->oid_sum && !pg_tool_command_moves(a->command, "", "")) {
+    if (!a->command || pg_tool_command_moves(a->command, "", ""))
+        return false;
+    if (!sum_oids(a->copy->root, &oid_sum)) {
+        fail_wall(a);
+        return true;
+    }
+    if (oid_sum != a->oid_sum) {
         runner->verdict = PG_COPY_STOPPED;
         problem_fact(&runner->why,
                      "the command was stopped, because a tablespace was created or dropped meanwhile");
@@ -437,15 +452,10 @@ static bool allow_own_directories(const struct attempt *a, const char *const *ow
         return ok;
 
     snprintf(wal, sizeof wal, "%s/pg_wal/", copy->fresh);
-    for (struct links links = {.data_dir = copy->fresh}; read_link(&links);)
-        ok = ok && pg_wall_allow(ruleset, a->strength, links.path);
-    return ok && pg_wall_allow(ruleset, a->strength, wal);
-}
-
-static bool fail_wall(struct attempt *a)
-{
-    a->runner->verdict = PG_COPY_STOPPED;
-    return problem_fact(&a->runner->why, "could not protect the live data: %s", strerror(errno));
+    struct links links = open_links(copy->fresh);
+    while (ok && read_link(&links))
+        ok = pg_wall_allow(ruleset, a->strength, links.path);
+    return listing_close(&links.listing) && ok && pg_wall_allow(ruleset, a->strength, wal);
 }
 
 static struct pg_used *find_protected(const struct config *config)
@@ -470,14 +480,13 @@ static bool prepare_wall(struct attempt *a)
     for (int i = 0; i < a->copy->n_spaces; i++)
         own[i + 2] = a->copy->spaces[i];
 
-    a->oid_sum = sum_oids(a->copy->root);
-    a->used = find_protected(a->h->config);
+    a->used = sum_oids(a->copy->root, &a->oid_sum) ? find_protected(a->h->config) : NULL;
     if (!a->used)
         return fail_wall(a);
 
     /* A script can hide its use of ssh from check_command(). */
-    if (a->command)
-        find_unmoved_tablespace(a);
+    if (a->command && !find_unmoved_tablespace(a))
+        return fail_wall(a);
     bool denies_ssh = a->unmoved[0] != '\0';
 
     /* Our own programs create nothing next to the live files, so Landlock does not hinder them. */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/datadir/pg_remove.h"
 
 /* Older kernel headers lack these two rights. */
@@ -71,24 +72,20 @@ static bool allow_unless_denied(struct walk *walk, int fd, int depth);
 /* Returns true if all entries of the directory are allowed.  What cannot be examined stays denied. */
 static bool allow_entries(struct walk *walk, int directory, int depth) // NOLINT(misc-no-recursion)
 {
-    DIR *dir = depth < DEPTH_MAX ? file_tree_open_directory(directory, ".", 0) : NULL;
-    bool is_all_allowed = true;
-
-    if (!dir)
+    if (depth >= DEPTH_MAX)
         return false;
 
-    for (struct dirent *entry; errno = 0, (entry = readdir(dir));) {
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
-            continue;
+    struct listing entries = listing_open_at(directory, ".", 0);
+    bool is_all_allowed = true;
 
-        int fd = openat(directory, entry->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    for (const char *name; (name = listing_next(&entries));) {
+        int fd = openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
         if (fd < 0 || !allow_unless_denied(walk, fd, depth + 1))
             is_all_allowed = false;
         file_close(fd);
     }
 
-    file_close_directory(dir);
-    return is_all_allowed && errno == 0;
+    return listing_close(&entries) && is_all_allowed;
 }
 
 /* Allows as much of a tree as possible, and returns true if that is all of it. */

@@ -14,6 +14,7 @@
 
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/datadir/pg_remove.h"
 
 enum { MOUNTS_MAX = 512 };
@@ -44,16 +45,12 @@ static bool plan_entry(struct pg_wall_mounts *mounts, const struct pg_used *used
 static bool plan_directory(struct pg_wall_mounts *mounts, const struct pg_used *used, const char *directory)
 {
     char path[FILE_PATH_SIZE];
-    DIR *dir = opendir(directory);
-    bool ok = dir != NULL;
+    struct listing entries = listing_open_at(AT_FDCWD, directory, 0);
+    bool ok = true;
 
-    for (struct dirent *entry; ok && (errno = 0, entry = readdir(dir));)
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-            ok = file_path(path, directory, entry->d_name) && plan_entry(mounts, used, path);
-    ok = ok && errno == 0;
-
-    file_close_directory(dir);
-    return ok;
+    for (const char *name; ok && (name = listing_next(&entries));)
+        ok = file_path(path, directory, name) && plan_entry(mounts, used, path);
+    return listing_close(&entries) && ok;
 }
 
 // NOLINTNEXTLINE(misc-no-recursion)

@@ -1,6 +1,5 @@
 #include "node/pg/datadir/pg_dir.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -13,7 +12,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
-#include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir_parts.h"
 #include "node/pg/datadir/pg_owner.h"
@@ -135,22 +134,17 @@ static bool read_link(const char *path, char out[static PG_DIR_PATH])
     return n > 0 && n < FILE_PATH_SIZE && out[0] == '/';
 }
 
-static bool is_entry(const struct dirent *d)
-{
-    return strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0 && strcmp(d->d_name, LOST_FOUND) != 0;
-}
-
 /* Tells whether a directory is missing, or holds nothing but lost+found and our own temporary directories. */
 bool pg_dir_is_empty_at(const char *path)
 {
-    bool empty = true;
-    DIR *dir = opendir(path);
-    for (struct dirent *d; dir && empty && (d = readdir(dir));)
-        empty = !is_entry(d) || strncmp(d->d_name, INSIDE, strlen(INSIDE)) == 0;
-    if (!dir)
-        return errno == ENOENT;
-    closedir(dir);
-    return empty;
+    struct listing entries = listing_open_at(AT_FDCWD, path, 0);
+    bool is_empty = true;
+
+    for (const char *name; is_empty && (name = listing_next(&entries));)
+        is_empty = strcmp(name, LOST_FOUND) == 0 || strncmp(name, INSIDE, strlen(INSIDE)) == 0;
+
+    /* The caller may remove an empty directory, so one that could not be listed does not count. */
+    return (listing_close(&entries) || errno == ENOENT) && is_empty;
 }
 
 /* Tells whether a name is free to use.  An empty directory counts as free, because a crash between mkdir() and
@@ -238,6 +232,14 @@ bool pg_dir_remove_unused(const struct pg_dir_copy *c, const char *path)
     return ok;
 }
 
+/* What a failed listing has missed stays on the disk, and no link will lead to it. */
+static void close_removed(struct listing *entries, const char *path)
+{
+    if (!listing_close(entries) && errno != ENOTDIR)
+        log_event(LOG_LEVEL_WARNING, "old_data_kept",
+                  "old files may remain, because \"%s\" could not be listed: %s", path, strerror(errno));
+}
+
 /* Removes one server's files from the directory to which `link` leads.  Other versions, later clones and the
  * operator may have files there too, so only matching names are removed: those that begin with `version` in a
  * tablespace, or WAL files if `version` is NULL.  Files created before `since` are kept, unless the directory
@@ -247,16 +249,20 @@ static void remove_linked(const struct pg_used *used, const char *link, const ch
     char path[PG_DIR_PATH];
     struct stat s;
     char *place = lstat(link, &s) == 0 && S_ISLNK(s.st_mode) ? realpath(link, NULL) : NULL;
-    DIR *dir = place ? opendir(place) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        if (version ? strncmp(d->d_name, version, strlen(version)) != 0 : !is_wal(d->d_name))
+    if (!place)
+        return;
+
+    struct listing entries = listing_open(place, "");
+    for (const char *name; (name = listing_next(&entries));) {
+        if (version ? strncmp(name, version, strlen(version)) != 0 : !is_wal(name))
             continue;
-        join_path(path, place, d->d_name);
+        join_path(path, place, name);
         if (path[0] && (own_part(place) || pg_remove_read_birth(path) >= since))
             pg_remove_unused(used, path);
     }
-    file_close_directory(dir);
-    if (place && own_part(place) && !pg_used_includes(used, place))
+    close_removed(&entries, place);
+
+    if (own_part(place) && !pg_used_includes(used, place))
         rmdir(place);
     free(place);
 }
@@ -273,13 +279,14 @@ static bool remove_server(const struct pg_used *used, const char *path, int64_t 
     pg_remove_read_prefix(path, version);
     join_path(link, path, "pg_wal");
     remove_linked(used, link, NULL, since);
+
     join_path(spaces, path, "pg_tblspc");
-    DIR *dir = version[0] ? opendir(spaces) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        join_path(link, spaces, d->d_name);
+    struct listing links = listing_open(path, "pg_tblspc");
+    for (const char *oid; version[0] && (oid = listing_next(&links));) {
+        join_path(link, spaces, oid);
         remove_linked(used, link, version, since);
     }
-    file_close_directory(dir);
+    close_removed(&links, spaces);
     return pg_remove_unused(used, path);
 }
 

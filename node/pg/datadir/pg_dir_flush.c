@@ -1,5 +1,4 @@
 /* pg_dir_flush.c: flushes a data directory, whose parts may lie on several file systems (node/pg/datadir/pg_dir.h). */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -7,6 +6,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/datadir/pg_dir.h"
 
 bool pg_dir_sync_file_system(const char *path)
@@ -23,15 +23,13 @@ bool pg_dir_sync_server(const char *data_dir)
     snprintf(wal, sizeof wal, "%s/pg_wal", data_dir);
     snprintf(spaces, sizeof spaces, "%s/pg_tblspc", data_dir);
     bool ok = pg_dir_sync_file_system(data_dir) && (pg_dir_sync_file_system(wal) || errno == ENOENT);
-    DIR *dir = opendir(spaces);
-    if (dir == NULL && errno != ENOENT)
-        return false;
-    for (struct dirent *d; dir && ok && (d = readdir(dir));) {
-        snprintf(link, sizeof link, "%s/%s", spaces, d->d_name);
-        ok = d->d_name[0] == '.' || pg_dir_sync_file_system(link) || errno == ENOENT || errno == ENOTDIR;
+
+    struct listing links = listing_open(spaces, "");
+    for (const char *oid; ok && (oid = listing_next(&links));) {
+        snprintf(link, sizeof link, "%s/%s", spaces, oid);
+        ok = oid[0] == '.' || pg_dir_sync_file_system(link) || errno == ENOENT || errno == ENOTDIR;
     }
-    file_close_directory(dir);
-    return ok;
+    return listing_close(&links) && ok;
 }
 
 /* Flushes the clone.  We also follow its tablespace links, as pg_upgrade writes into some that `c` does not list. */

@@ -1,7 +1,6 @@
 #include "node/pg/datadir/pg_host_only.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -17,6 +16,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 
 enum {
     SHARE = 4,
@@ -44,12 +44,16 @@ static uint64_t count_bytes(int at, const char *name, int depth)
     struct stat s;
     if (fstatat(at, name, &s, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(s.st_mode))
         return (uint64_t)s.st_size;
+    if (depth == 0)
+        return 0;
+
+    /* A missed file only leaves more room for saving. */
     uint64_t bytes = 0;
-    DIR *dir = depth > 0 ? file_tree_open_directory(at, name, O_NOFOLLOW) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (d->d_name[0] != '.' && (depth != DEPTH - 1 || strcmp(d->d_name, "pg_wal") == 0))
-            bytes += count_bytes(dirfd(dir), d->d_name, depth - 1);
-    file_close_directory(dir);
+    struct listing entries = listing_open_at(at, name, O_NOFOLLOW);
+    for (const char *entry; (entry = listing_next(&entries));)
+        if (entry[0] != '.' && (depth != DEPTH - 1 || strcmp(entry, "pg_wal") == 0))
+            bytes += count_bytes(entries.fd, entry, depth - 1);
+    listing_abandon(&entries);
     return bytes;
 }
 
@@ -396,18 +400,20 @@ void pg_host_only_return_wal(const struct wal_folder *wal, uint64_t data_id)
 static void drop_files(int at, const char *name, int depth)
 {
     struct stat s;
-    DIR *dir = depth > 0 ? file_tree_open_directory(at, name, O_NOFOLLOW) : NULL;
+    if (depth == 0)
+        return;
 
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        if (d->d_name[0] == '.' || strncmp(d->d_name, "PG_", 3) == 0 ||
-            fstatat(dirfd(dir), d->d_name, &s, AT_SYMLINK_NOFOLLOW) != 0)
+    struct listing entries = listing_open_at(at, name, O_NOFOLLOW);
+    for (const char *entry; (entry = listing_next(&entries));) {
+        if (entry[0] == '.' || strncmp(entry, "PG_", 3) == 0 ||
+            fstatat(entries.fd, entry, &s, AT_SYMLINK_NOFOLLOW) != 0)
             continue;
         if (S_ISREG(s.st_mode))
-            unlinkat(dirfd(dir), d->d_name, 0);
+            unlinkat(entries.fd, entry, 0);
         else
-            drop_files(dirfd(dir), d->d_name, depth - 1);
+            drop_files(entries.fd, entry, depth - 1);
     }
-    file_close_directory(dir);
+    listing_abandon(&entries);
 }
 
 /* A log directory of any other name is replaced by this host's own (pg_local_files.h). */

@@ -1,7 +1,6 @@
 #include "node/pg/datadir/pg_local_files.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,6 +10,7 @@
 
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_host_only.h"
 #include "node/pg/state/hand_state.h"
@@ -19,6 +19,14 @@
 /* Limits on the host's files that we save.  Configuration files and certificates are small.  A larger file is probably
  * a dump, and could fill the disk of state_dir, where this member must be able to record its votes. */
 enum { FILE_MAX = 1024 * 1024, TOTAL_MAX = 8 * 1024 * 1024, DEPTH_MAX = 4, SEARCH_MAX = 32 };
+
+/* The state of one copy operation.  The agent may be root, so all copying uses directory descriptors and the
+ * permissions of PostgreSQL's user.  Otherwise that user could redirect root's writes with a symbolic link. */
+struct copy {
+    uid_t uid;
+    size_t total;
+    int error; /* A search has failed, so it is not known which files are the host's. */
+};
 
 /* ---- which files belong to the host -------------------------------------------------------------------- */
 
@@ -41,42 +49,32 @@ static bool is_linked_log(int at, const char *name)
 
 /* Tells whether a directory may contain a tablespace, which shows as a name like PG_15_202209061 at any
  * depth.  One that cannot be searched counts too, because removing it could destroy data. */
-static bool may_hold_tablespace(int at, const char *name, int depth)
+static bool may_hold_tablespace(struct copy *c, int at, const char *name, int depth)
 {
-    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    if (fd < 0)
-        return errno != ENOTDIR && errno != ELOOP && errno != ENOENT;
-    DIR *dir = depth < SEARCH_MAX ? fdopendir(fd) : NULL;
-    if (!dir) {
-        close(fd);
-        return true;
-    }
-    bool found = false;
-    struct dirent *d = NULL;
-    while (!found && (errno = 0, d = readdir(dir)))
-        found = strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0 &&
-                ((strncmp(d->d_name, "PG_", 3) == 0 && isdigit((unsigned char)d->d_name[3])) ||
-                 may_hold_tablespace(fd, d->d_name, depth + 1));
-    found = found || errno != 0;
-    closedir(dir);
-    return found;
+    struct listing entries = listing_open_at(at, name, O_NOFOLLOW);
+    if (entries.error == ENOTDIR || entries.error == ELOOP || entries.error == ENOENT)
+        return false;
+
+    bool found = depth >= SEARCH_MAX;
+    for (const char *entry; !found && (entry = listing_next(&entries));)
+        found = (strncmp(entry, "PG_", 3) == 0 && isdigit((unsigned char)entry[3])) ||
+                may_hold_tablespace(c, entries.fd, entry, depth + 1);
+    if (listing_close(&entries))
+        return found;
+
+    if (errno != EACCES)
+        c->error = errno;
+    return true;
 }
 
 /* Tells whether the entry `name` in the directory `at` belongs to the host.  `host` is this host's data
  * directory, or the saved copy of its files. */
-static bool is_own(int at, int host, const char *name)
+static bool is_own(struct copy *c, int at, int host, const char *name)
 {
-    return is_linked_log(host, name) || (!is_servers(name) && !may_hold_tablespace(at, name, 0));
+    return is_linked_log(host, name) || (!is_servers(name) && !may_hold_tablespace(c, at, name, 0));
 }
 
 /* ---- copying ------------------------------------------------------------------------------------------- */
-
-/* The state of one copy operation.  The agent may be root, so all copying uses directory descriptors and the
- * permissions of PostgreSQL's user.  Otherwise that user could redirect root's writes with a symbolic link. */
-struct copy {
-    uid_t uid;
-    size_t total;
-};
 
 /* Returns the mode for a copy.  A file of another user, such as root's key with group access, becomes
  * private, because PostgreSQL refuses a key of its own that others can read. */
@@ -100,16 +98,18 @@ static bool copy_entry(struct copy *c, int from, int to, const char *name, int d
 
 static bool copy_folder(struct copy *c, int from, int to, const char *name, const struct stat *s, int depth)
 {
-    DIR *dir = file_tree_open_directory(from, name, O_NOFOLLOW);
-    bool ok = dir && mkdirat(to, name, 0700) == 0;
+    struct listing entries = listing_open_at(from, name, O_NOFOLLOW);
+    if (entries.error == EACCES)
+        return true;
+
+    bool ok = mkdirat(to, name, 0700) == 0;
     int out = ok ? openat(to, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW) : -1;
-    for (struct dirent *d; out >= 0 && ok && (d = readdir(dir));)
-        ok = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 ||
-             copy_entry(c, dirfd(dir), out, d->d_name, depth + 1);
+    for (const char *entry; out >= 0 && ok && (entry = listing_next(&entries));)
+        ok = copy_entry(c, entries.fd, out, entry, depth + 1);
     ok = ok && out >= 0 && fchmod(out, mode_for_us(c, s)) == 0;
+
     file_close(out);
-    file_close_directory(dir);
-    return ok || (!dir && errno == EACCES);
+    return listing_close(&entries) && ok;
 }
 
 /* Copies a file, link or directory.  Special files, and anything too large or too deep, are skipped. */
@@ -137,16 +137,17 @@ static bool copy_entry(struct copy *c, int from, int to, const char *name, int d
 static bool exchange_entries(struct copy *c, int from, int to)
 {
     bool ok = true;
-    for (int pass = 0; pass < 3; pass++) {
-        DIR *dir = file_tree_open_directory(pass ? from : to, ".", 0);
-        ok = ok && dir;
-        for (struct dirent *d; ok && (d = readdir(dir));)
-            if ((pass == 0 || (pass == 2) == (d->d_type == DT_DIR)) &&
-                is_own(pass ? from : to, from, d->d_name))
-                ok = pass ? copy_entry(c, from, to, d->d_name, 0) : file_tree_remove(to, d->d_name);
-        file_close_directory(dir);
+    for (int pass = 0; ok && pass < 3; pass++) {
+        struct listing entries = listing_open_at(pass ? from : to, ".", 0);
+        for (const char *name; ok && (name = listing_next(&entries));)
+            if ((pass == 0 || (pass == 2) == (entries.type == DT_DIR)) && is_own(c, entries.fd, from, name))
+                ok = pass ? copy_entry(c, from, to, name, 0) : file_tree_remove(to, name);
+        ok = listing_close(&entries) && ok;
     }
-    return ok;
+
+    if (c->error != 0)
+        errno = c->error;
+    return ok && c->error == 0;
 }
 
 static bool copy_own(struct hand *h, const char *from, const char *to)
@@ -190,11 +191,12 @@ static void make_plain(const struct copy *c, int at, const char *name, int depth
         replace_file(at, name);
     if (!S_ISDIR(s.st_mode) || depth >= DEPTH_MAX)
         return;
-    DIR *dir = file_tree_open_directory(at, name, O_NOFOLLOW);
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0)
-            make_plain(c, dirfd(dir), d->d_name, depth + 1);
-    file_close_directory(dir);
+
+    /* A missed file stays as it is, which at worst makes the rewind fail. */
+    struct listing entries = listing_open_at(at, name, O_NOFOLLOW);
+    for (const char *entry; (entry = listing_next(&entries));)
+        make_plain(c, entries.fd, entry, depth + 1);
+    listing_abandon(&entries);
 }
 
 /* ---- saving and restoring ------------------------------------------------------------------------------ */
@@ -228,13 +230,13 @@ bool pg_local_files_restore(struct hand *h, const char *dir)
 void pg_local_files_make_plain(struct hand *h)
 {
     struct copy c = {.uid = h->uid};
-    DIR *dir = opendir(h->config->data_dir);
+    struct listing entries = listing_open(h->config->data_dir, "");
     hand_files_as_postgres(h, true);
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (is_own(dirfd(dir), dirfd(dir), d->d_name))
-            make_plain(&c, dirfd(dir), d->d_name, 0);
+    for (const char *name; (name = listing_next(&entries));)
+        if (is_own(&c, entries.fd, entries.fd, name))
+            make_plain(&c, entries.fd, name, 0);
     hand_files_as_postgres(h, false);
-    file_close_directory(dir);
+    listing_abandon(&entries);
 }
 
 void pg_local_files_forget(struct hand *h)

@@ -1,6 +1,5 @@
 #include "node/pg/datadir/pg_remove.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -13,6 +12,7 @@
 
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/listing.h"
 
 enum { SEARCH_DEPTH = 5, LINKS_MAX = 40, MARK_SIZE = 64, ID_DIGITS = 16 };
 
@@ -25,7 +25,7 @@ struct node {
 struct pg_used {
     struct node *nodes;
     size_t n;
-    bool failed;
+    int error; /* The search is incomplete, because of this errno. */
 };
 
 static bool join(char out[static PATH_MAX], const char *directory, const char *name)
@@ -34,11 +34,6 @@ static bool join(char out[static PATH_MAX], const char *directory, const char *n
         return true;
     errno = ENAMETOOLONG;
     return false;
-}
-
-static bool is_dot(const char *name)
-{
-    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
 }
 
 void pg_remove_read_prefix(const char *data_dir, char out[static 24])
@@ -79,7 +74,7 @@ static struct node *add_node(struct pg_used *used, const struct stat *st)
         return node;
     node = realloc(used->nodes, (used->n + 1) * sizeof *node);
     if (!node) {
-        used->failed = true;
+        used->error = ENOMEM;
         return NULL;
     }
     used->nodes = node;
@@ -87,12 +82,25 @@ static struct node *add_node(struct pg_used *used, const struct stat *st)
     return &node[used->n++];
 }
 
-/* Marks the search for files in use as failed, because the error in errno may hide one.  Errors that show a path that
- * PostgreSQL could not use either are ignored. */
+bool pg_used_is_out_of_reach(int error)
+{
+    return error == ENOENT || error == ENOTDIR || error == EACCES || error == ELOOP;
+}
+
+/* Marks the search for files in use as failed, if the error in errno may hide one. */
 static void note_error(struct pg_used *used)
 {
-    if (errno != ENOENT && errno != ENOTDIR && errno != EACCES && errno != ELOOP)
-        used->failed = true;
+    if (!pg_used_is_out_of_reach(errno))
+        used->error = errno;
+}
+
+/* A directory that could be opened is within reach, so any later error fails the search. */
+static void close_listing(struct pg_used *used, struct listing *entries)
+{
+    bool is_open = entries->fd >= 0;
+
+    if (!listing_close(entries) && (is_open || !pg_used_is_out_of_reach(errno)))
+        used->error = errno;
 }
 
 /* Adds every directory and link that the kernel passes when it resolves `path`. */
@@ -116,7 +124,7 @@ static void add_way(struct pg_used *used, const char *path, int *links)
         target[n < 0 ? 0 : n] = '\0';
         int length = snprintf(next, sizeof next, "%.*s%s", target[0] == '/' ? 0 : (int)begin, path, target);
         if (n <= 0 || length >= PATH_MAX)
-            used->failed = true;
+            used->error = n < 0 ? errno : ENAMETOOLONG;
         else
             add_way(used, next, links);
     }
@@ -128,42 +136,45 @@ static bool add_whole(struct pg_used *used, const char *path)
     struct stat st;
     int links = 0;
     add_way(used, path, &links);
-    struct node *node = stat(path, &st) == 0 ? add_node(used, &st) : NULL;
+    if (stat(path, &st) < 0) {
+        note_error(used);
+        return false;
+    }
+
+    struct node *node = add_node(used, &st);
     if (!node || node->whole)
         return false;
     node->whole = true;
     return true;
 }
 
-static DIR *open_directory(struct pg_used *used, const char *path)
-{
-    DIR *dir = opendir(path);
-    if (!dir)
-        note_error(used);
-    return dir;
-}
-
-static bool is_link(const char *path)
+static bool is_link(struct pg_used *used, const char *path)
 {
     struct stat st;
-    return lstat(path, &st) == 0 && S_ISLNK(st.st_mode);
+    if (lstat(path, &st) == 0)
+        return S_ISLNK(st.st_mode);
+
+    note_error(used);
+    return false;
 }
 
 /* Adds what the links below `directory` lead to, except for those in pg_tblspc. */
 static void add_links(struct pg_used *used, const char *directory, int depth)
 {
     char path[PATH_MAX];
-    DIR *dir = depth > 0 ? open_directory(used, directory) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        if (d->d_type == DT_REG || is_dot(d->d_name) || pg_remove_is_own_name(d->d_name) ||
-            strcmp(d->d_name, "pg_tblspc") == 0)
+    if (depth == 0)
+        return;
+
+    struct listing entries = listing_open(directory, "");
+    for (const char *name; (name = listing_next(&entries));) {
+        if (entries.type == DT_REG || pg_remove_is_own_name(name) || strcmp(name, "pg_tblspc") == 0)
             continue;
-        if (!join(path, directory, d->d_name))
-            used->failed = true;
-        else if (!is_link(path) || add_whole(used, path))
+        if (!join(path, directory, name))
+            note_error(used);
+        else if (!is_link(used, path) || add_whole(used, path))
             add_links(used, path, depth - 1);
     }
-    file_close_directory(dir);
+    close_listing(used, &entries);
 }
 
 /* Adds this server's directory in the tablespace at `link`, whose name begins with `prefix`.  The directories of
@@ -173,12 +184,16 @@ static void add_tablespace(struct pg_used *used, const char *link, const char *p
     char path[PATH_MAX];
     int links = 0;
     add_way(used, link, &links);
-    DIR *dir = open_directory(used, link);
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (strncmp(d->d_name, prefix, strlen(prefix)) == 0 && join(path, link, d->d_name) &&
-            add_whole(used, path))
+
+    /* PostgreSQL can use a location that it may not list, so any of its entries may be the one. */
+    struct listing entries = listing_open(link, "");
+    if (entries.error == EACCES)
+        add_whole(used, link);
+
+    for (const char *name; (name = listing_next(&entries));)
+        if (strncmp(name, prefix, strlen(prefix)) == 0 && join(path, link, name) && add_whole(used, path))
             add_links(used, path, SEARCH_DEPTH);
-    file_close_directory(dir);
+    close_listing(used, &entries);
 }
 
 static void add_server(struct pg_used *used, const char *data_dir)
@@ -187,11 +202,12 @@ static void add_server(struct pg_used *used, const char *data_dir)
     add_whole(used, data_dir);
     add_links(used, data_dir, SEARCH_DEPTH);
     pg_remove_read_prefix(data_dir, prefix);
-    DIR *dir = join(spaces, data_dir, "pg_tblspc") ? open_directory(used, spaces) : NULL;
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (!is_dot(d->d_name) && join(link, spaces, d->d_name))
+
+    struct listing links = listing_open(data_dir, "pg_tblspc");
+    for (const char *oid; (oid = listing_next(&links));)
+        if (join(spaces, data_dir, "pg_tblspc") && join(link, spaces, oid))
             add_tablespace(used, link, prefix[0] ? prefix : "PG_");
-    file_close_directory(dir);
+    close_listing(used, &links);
 }
 
 /* Adds the directories that are kept for the operator: DATA.old, DATA.old.2 and so on. */
@@ -200,15 +216,25 @@ static void add_kept(struct pg_used *used, char *real)
     char path[PATH_MAX], *name = strrchr(real, '/');
     *name++ = '\0';
     size_t n = strlen(name);
-    DIR *dir = open_directory(used, real[0] ? real : "/");
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        if (strncmp(d->d_name, name, n) != 0 || strncmp(d->d_name + n, ".old", 4) != 0)
+    struct listing siblings = listing_open(real, "");
+    for (const char *sibling; (sibling = listing_next(&siblings));) {
+        if (strncmp(sibling, name, n) != 0 || strncmp(sibling + n, ".old", 4) != 0)
             continue;
-        const char *rest = d->d_name + n + 4;
-        if (rest[strspn(rest, ".0123456789")] == '\0' && join(path, real, d->d_name))
+        const char *rest = sibling + n + 4;
+        if (rest[strspn(rest, ".0123456789")] == '\0' && join(path, real, sibling))
             add_server(used, path);
     }
-    file_close_directory(dir);
+    close_listing(used, &siblings);
+}
+
+static struct pg_used *end_search(struct pg_used *used)
+{
+    if (used->error == 0)
+        return used;
+
+    errno = used->error;
+    pg_used_free(used);
+    return NULL;
 }
 
 struct pg_used *pg_used_find(const char *data_dir)
@@ -218,14 +244,13 @@ struct pg_used *pg_used_find(const char *data_dir)
     if (!used)
         return NULL;
     add_server(used, data_dir);
-    if (!realpath(data_dir, real))
+    if (!realpath(data_dir, real)) {
+        note_error(used);
         snprintf(real, sizeof real, "%s", data_dir);
+    }
     if (strchr(real, '/'))
         add_kept(used, real);
-    if (!used->failed)
-        return used;
-    pg_used_free(used);
-    return NULL;
+    return end_search(used);
 }
 
 void pg_used_free(struct pg_used *used)
@@ -245,11 +270,7 @@ struct pg_used *pg_used_add(struct pg_used *used, const char *path)
         return NULL;
 
     add_whole(used, path);
-    if (!used->failed)
-        return used;
-
-    pg_used_free(used);
-    return NULL;
+    return end_search(used);
 }
 
 enum pg_use pg_used_classify(const struct pg_used *used, dev_t device, ino_t inode)
@@ -314,12 +335,12 @@ static bool remove_at(const struct pg_used *used, int at, const char *name, dev_
         errno = EBUSY;
         return false;
     }
-    DIR *dir = file_tree_open_directory(at, name, O_NOFOLLOW);
+
+    struct listing entries = listing_open_at(at, name, O_NOFOLLOW);
     bool ok = true;
-    for (struct dirent *d; dir && ok && (d = readdir(dir));)
-        ok = is_dot(d->d_name) || remove_at(used, dirfd(dir), d->d_name, device);
-    file_close_directory(dir);
-    return ok && unlinkat(at, name, AT_REMOVEDIR) == 0;
+    for (const char *entry; ok && (entry = listing_next(&entries));)
+        ok = remove_at(used, entries.fd, entry, device);
+    return listing_close(&entries) && ok && unlinkat(at, name, AT_REMOVEDIR) == 0;
 }
 
 bool pg_remove_unused(const struct pg_used *used, const char *path)

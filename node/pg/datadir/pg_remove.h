@@ -18,8 +18,8 @@
 
 struct pg_used;
 
-/* Finds everything that the data directory uses.  Returns NULL if the search failed, and everything then
- * counts as in use. */
+/* Finds everything that the data directory uses.  Returns NULL with errno if the search failed, and everything
+ * then counts as in use. */
 struct pg_used *pg_used_find(const char *data_dir);
 void pg_used_free(struct pg_used *used);
 /* Adds `path`, and everything below it, to `used`, or to a new set if that is NULL.  Frees the set and returns NULL on
@@ -28,6 +28,8 @@ struct pg_used *pg_used_add(struct pg_used *used, const char *path);
 /* Tells whether a file is in use with everything below it, or only lies on a path that is in use. */
 enum pg_use { PG_USE_NONE, PG_USE_ON_PATH, PG_USE_WHOLE };
 enum pg_use pg_used_classify(const struct pg_used *used, dev_t device, ino_t inode);
+/* Tells whether an errno shows a path that PostgreSQL could not use either.  Any other may hide a file in use. */
+bool pg_used_is_out_of_reach(int error);
 /* Whether removing `path` would take away anything that is in use. */
 bool pg_used_includes(const struct pg_used *used, const char *path);
 

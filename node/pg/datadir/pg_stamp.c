@@ -1,6 +1,5 @@
 #include "node/pg/datadir/pg_stamp.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -11,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_remove.h"
 
@@ -59,11 +59,10 @@ static bool has_data(const struct hand *h)
     bool found = false;
     if (!hand_path(path, h->config->data_dir, "global/pg_control") || access(path, F_OK) < 0)
         return false;
-    DIR *dir = hand_path(path, h->config->data_dir, "pg_wal") ? opendir(path) : NULL;
-    for (struct dirent *d; dir && !found && (d = readdir(dir));)
-        found = strspn(d->d_name, "0123456789ABCDEF") == SEGMENT_NAME;
-    file_close_directory(dir);
-    return found;
+    struct listing wal = listing_open(h->config->data_dir, "pg_wal");
+    for (const char *name; !found && (name = listing_next(&wal));)
+        found = strspn(name, "0123456789ABCDEF") == SEGMENT_NAME;
+    return listing_close(&wal) && found;
 }
 
 struct pg_stamp_finding pg_stamp_check(const struct hand *h)

@@ -1,7 +1,6 @@
 /* pg_swap.c: the two renames that replace the old data directory with a complete new one (node/pg/datadir/pg_dir.h).
  *
  * Each is flushed before it counts as done, and can be repeated after a crash. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,6 +10,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir_parts.h"
 #include "node/pg/datadir/pg_owner.h"
@@ -75,21 +75,19 @@ bool pg_dir_is_between(struct hand *h)
 
 static bool stays(const char *name)
 {
-    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0 ||
-           strncmp(name, PG_REMOVE_INSIDE, strlen(PG_REMOVE_INSIDE)) == 0;
+    return strcmp(name, "lost+found") == 0 || strncmp(name, PG_REMOVE_INSIDE, strlen(PG_REMOVE_INSIDE)) == 0;
 }
 
 static bool move_entries(const char *from, const char *to)
 {
     bool ok = true;
-    DIR *dir = opendir(from);
-    int into = dir ? open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    for (struct dirent *d; into >= 0 && ok && (d = readdir(dir));)
-        ok = stays(d->d_name) || renameat(dirfd(dir), d->d_name, into, d->d_name) == 0;
-    ok = ok && into >= 0 && fsync(into) == 0 && fsync(dirfd(dir)) == 0;
+    struct listing entries = listing_open_at(AT_FDCWD, from, 0);
+    int into = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (const char *name; into >= 0 && ok && (name = listing_next(&entries));)
+        ok = stays(name) || renameat(entries.fd, name, into, name) == 0;
+    ok = ok && into >= 0 && fsync(into) == 0 && fsync(entries.fd) == 0;
     file_close(into);
-    file_close_directory(dir);
-    return ok;
+    return listing_close(&entries) && ok;
 }
 
 static bool move_out(const struct pg_dir_copy *c, bool keep)

@@ -8,7 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/datadir/pg_owner.h"
@@ -49,16 +51,12 @@ void pg_restore_stage_open(const struct pg_restore_job *r, char target[static PG
 static bool move_entries_up(const char *stage)
 {
     char above[FILE_PATH_SIZE];
-    DIR *dir = file_tree_open_directory(AT_FDCWD, stage, O_NOFOLLOW);
-    bool ok = dir != NULL;
+    struct listing entries = listing_open_at(AT_FDCWD, stage, O_NOFOLLOW);
+    bool ok = true;
 
-    for (struct dirent *entry; ok && (entry = readdir(dir));)
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-            ok = file_path(above, "..", entry->d_name) &&
-                 renameat(dirfd(dir), entry->d_name, dirfd(dir), above) == 0;
-
-    file_close_directory(dir);
-    return ok && rmdir(stage) == 0 && symlink(".", stage) == 0;
+    for (const char *name; ok && (name = listing_next(&entries));)
+        ok = file_path(above, "..", name) && renameat(entries.fd, name, entries.fd, above) == 0;
+    return listing_close(&entries) && ok && rmdir(stage) == 0 && symlink(".", stage) == 0;
 }
 
 bool pg_restore_stage_close(const struct pg_restore_job *r, const char *target)
@@ -121,13 +119,13 @@ static void remove_tablespace(const struct pg_dir_copy *c, const char *location)
         return;
 
     struct pg_used *used = pg_used_find(c->root);
-    DIR *dir = opendir(location);
-    for (struct dirent *entry; dir && (entry = readdir(dir));) {
-        snprintf(path, sizeof path, "%s/%s", location, entry->d_name);
-        if (strncmp(entry->d_name, version, strlen(version)) == 0 && pg_remove_read_birth(path) >= began)
+    struct listing entries = listing_open(location, "");
+    for (const char *name; (name = listing_next(&entries));) {
+        snprintf(path, sizeof path, "%s/%s", location, name);
+        if (strncmp(name, version, strlen(version)) == 0 && pg_remove_read_birth(path) >= began)
             pg_remove_unused(used, path);
     }
-    file_close_directory(dir);
+    listing_abandon(&entries);
     pg_used_free(used);
 }
 
@@ -144,18 +142,17 @@ static void remove_tablespaces_below(const struct pg_dir_copy *c, const char *ma
     char link[PATH_MAX], location[PATH_MAX];
     size_t n = strlen(mapped);
 
-    snprintf(link, sizeof link, "%s/pg_tblspc", c->fresh);
-    DIR *dir = opendir(link);
-    for (struct dirent *entry; dir && (entry = readdir(dir));) {
-        snprintf(link, sizeof link, "%s/pg_tblspc/%s", c->fresh, entry->d_name);
-        if (entry->d_name[0] == '.' || !realpath(link, location) || strncmp(location, mapped, n) != 0 ||
+    struct listing links = listing_open(c->fresh, "pg_tblspc");
+    for (const char *oid; (oid = listing_next(&links));) {
+        snprintf(link, sizeof link, "%s/pg_tblspc/%s", c->fresh, oid);
+        if (!realpath(link, location) || strncmp(location, mapped, n) != 0 ||
             (location[n] != '/' && location[n] != '\0'))
             continue;
 
         remove_tablespace(c, location);
         remove_if_new_and_empty(c, location);
     }
-    file_close_directory(dir);
+    listing_abandon(&links);
 
     remove_if_new_and_empty(c, mapped);
 }
@@ -175,16 +172,22 @@ void pg_restore_stage_remove_mapped(const struct hand *h, const struct pg_dir_co
 
 void pg_restore_stage_remove_links(const struct pg_dir_copy *c)
 {
-    char path[PG_RESTORE_STAGE_PATH];
+    char path[PG_RESTORE_STAGE_PATH], aside[PG_RESTORE_STAGE_PATH];
     struct stat st;
 
     snprintf(path, sizeof path, "%s/pg_wal", c->fresh);
     if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
         unlink(path);
     snprintf(path, sizeof path, "%s/pg_tblspc", c->fresh);
-    DIR *dir = file_tree_open_directory(AT_FDCWD, path, O_NOFOLLOW);
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        unlinkat(dirfd(dir), d->d_name, 0); /* This fails for a directory, which stays. */
-    if (dir)
-        closedir(dir);
+    struct listing links = listing_open_at(AT_FDCWD, path, O_NOFOLLOW);
+    for (const char *oid; (oid = listing_next(&links));)
+        unlinkat(links.fd, oid, 0); /* This fails for a directory, which stays. */
+    if (listing_close(&links) || pg_used_is_out_of_reach(errno))
+        return;
+
+    /* A link that was missed must not be followed when the copy is discarded. */
+    snprintf(aside, sizeof aside, "%s/pgmesh.restore.links", c->fresh);
+    if (rename(path, aside) < 0)
+        log_event(LOG_LEVEL_WARNING, "old_data_kept", "could not remove the links in \"%s\": %s", path,
+                  strerror(errno));
 }

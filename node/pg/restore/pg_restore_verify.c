@@ -11,6 +11,7 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/datadir/pg_page.h"
 #include "node/pg/datadir/pg_remove.h"
@@ -44,22 +45,23 @@ static bool is_of_earlier_backup(const struct pg_restore_job *r, const char *man
     return strstr(text, "\"Start-LSN\"") && !strstr(text, wanted);
 }
 
-/* Barman appends the backup's ID to the name. */
+/* Sets `path` to "" if the backup has no manifest.  Barman appends the backup's ID to the name. */
 static bool find_manifest(const struct pg_restore_job *r, lsn_t redo, char path[static PATH_MAX])
 {
     bool is_found = false;
 
     hand_files_as_postgres(r->h, true);
-    DIR *dir = opendir(r->copy.fresh);
-    for (struct dirent *entry; dir && !is_found && (entry = readdir(dir));) {
-        snprintf(path, PATH_MAX, "%s/%s", r->copy.fresh, entry->d_name);
-        is_found = strncmp(entry->d_name, "backup_manifest", strlen("backup_manifest")) == 0 &&
+    struct listing files = listing_open_at(AT_FDCWD, r->copy.fresh, 0);
+    for (const char *name; !is_found && (name = listing_next(&files));) {
+        snprintf(path, PATH_MAX, "%s/%s", r->copy.fresh, name);
+        is_found = strncmp(name, "backup_manifest", strlen("backup_manifest")) == 0 &&
                    !is_of_earlier_backup(r, path, redo);
     }
-    file_close_directory(dir);
     hand_files_as_postgres(r->h, false);
 
-    return is_found;
+    if (!is_found)
+        path[0] = '\0';
+    return listing_close(&files);
 }
 
 static bool judge_report(struct pg_restore_job *r, const char *path, struct problem *err)
@@ -94,7 +96,9 @@ bool pg_restore_verify_manifest(struct pg_restore_job *r, lsn_t redo, struct pro
     static struct pg_run run;
     char manifest[PATH_MAX], report[PATH_MAX], program[PATH_MAX], bin[FILE_PATH_SIZE];
 
-    if (!find_manifest(r, redo, manifest)) {
+    if (!find_manifest(r, redo, manifest))
+        return problem_fact(err, "could not read directory \"%s\": %s", r->copy.fresh, strerror(errno));
+    if (!manifest[0]) {
         printf("manifest: none\n");
         return true;
     }
@@ -175,20 +179,23 @@ static bool verify_tree(struct page_check *c, const char *name, int levels) // N
 
     snprintf(path, sizeof path, "%s/%s", c->job->copy.fresh, name);
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    DIR *dir = fd >= 0 && levels > 0 ? file_tree_open_directory(fd, ".", 0) : NULL;
-
-    if (fd < 0 || (levels > 0 && !dir))
-        ok = problem_fact(c->err, "could not open \"%s\" in the copy: %s", name, strerror(errno));
-    else if (levels == 0)
+    if (fd < 0)
+        return problem_fact(c->err, "could not open \"%s\" in the copy: %s", name, strerror(errno));
+    if (levels == 0) {
         ok = verify_file(c, fd, name);
+        close(fd);
+        return ok;
+    }
 
-    for (struct dirent *entry; ok && dir && (entry = readdir(dir));)
-        if (is_verified(c, entry->d_name, levels) &&
-            snprintf(below, sizeof below, "%s/%s", name, entry->d_name) < FILE_NAME_SIZE)
+    struct listing entries = listing_open_at(fd, ".", 0);
+    close(fd);
+    for (const char *entry; ok && (entry = listing_next(&entries));)
+        if (is_verified(c, entry, levels) &&
+            snprintf(below, sizeof below, "%s/%s", name, entry) < FILE_NAME_SIZE)
             ok = verify_tree(c, below, levels - 1);
 
-    file_close_directory(dir);
-    file_close(fd);
+    if (!listing_close(&entries))
+        return problem_fact(c->err, "could not read directory \"%s\" in the copy: %s", name, strerror(errno));
     return ok;
 }
 

@@ -1,6 +1,5 @@
 #include "node/pg/restore/pg_throttle.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -13,6 +12,7 @@
 
 #include "mesh/io/system/procfs.h"
 #include "mesh/io/util/clock.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 
 enum { DISK_SHARE = 20, SLICE_BYTES = 128 << 10, SLICES_MAX = 256, SLOWEST_MAX_US = 15000, DECAY = 64 };
@@ -40,13 +40,13 @@ static void flush_files(struct pg_throttle *t, pid_t pid)
     char path[FILE_PATH_SIZE];
     struct stat st;
     snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
-    DIR *dir = opendir(path);
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        ssize_t n = readlinkat(dirfd(dir), d->d_name, path, sizeof path);
+    struct listing descriptors = listing_open(path, "");
+    for (const char *name; (name = listing_next(&descriptors));) {
+        ssize_t n = readlinkat(descriptors.fd, name, path, sizeof path);
         if (n < (ssize_t)strlen(t->dir) || strncmp(path, t->dir, strlen(t->dir)) != 0 ||
-            fstatat(dirfd(dir), d->d_name, &st, 0) < 0 || st.st_mtime < t->resumed_s - 1)
+            fstatat(descriptors.fd, name, &st, 0) < 0 || st.st_mtime < t->resumed_s - 1)
             continue;
-        int fd = openat(dirfd(dir), d->d_name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+        int fd = openat(descriptors.fd, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
         off_t slice = (st.st_size / SLICES_MAX / SLICE_BYTES + 1) * SLICE_BYTES;
         for (off_t at = 0; fd >= 0 && at < st.st_size; at += slice) {
             instant began = clock_now();
@@ -55,8 +55,7 @@ static void flush_files(struct pg_throttle *t, pid_t pid)
         }
         close(fd);
     }
-    if (dir)
-        closedir(dir);
+    listing_abandon(&descriptors);
 }
 
 enum visit { COUNT_BYTES, COUNT_WAITING, FLUSH };

@@ -1,6 +1,5 @@
 #include "node/pg/server/pg_archive_mark.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 
 struct wal_folder pg_archive_wal_folder(const struct hand *h)
@@ -31,18 +31,18 @@ bool pg_archive_mark_fail(const char *name)
 /* An existing marker is left alone, so that the directory of a server that accepted no writes stays unchanged. */
 bool pg_archive_mark_replace(struct hand *h, const char *prefix, const char *name)
 {
-    char folder[FILE_PATH_SIZE];
     hand_files_as_postgres(h, true);
-    DIR *dir = hand_path(folder, h->config->data_dir, "pg_wal") ? opendir(folder) : NULL;
-    bool changed = dir && name && faccessat(dirfd(dir), name, F_OK, 0) != 0;
-    int fd = changed ? openat(dirfd(dir), name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
-    bool ok = dir && (!changed || (fd >= 0 && close(fd) == 0));
-    for (struct dirent *d; ok && (d = readdir(dir));)
-        if (strncmp(d->d_name, prefix, strlen(prefix)) == 0 && (!name || strcmp(d->d_name, name) != 0))
-            ok = changed = unlinkat(dirfd(dir), d->d_name, 0) == 0;
-    ok = (ok && (!changed || fsync(dirfd(dir)) == 0)) || pg_archive_mark_fail(name ? name : prefix);
-    if (dir)
-        closedir(dir);
+    struct listing wal = listing_open(h->config->data_dir, "pg_wal");
+    bool changed = wal.fd >= 0 && name && faccessat(wal.fd, name, F_OK, 0) != 0;
+    int fd = changed ? openat(wal.fd, name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
+    bool ok = wal.fd >= 0 && (!changed || (fd >= 0 && close(fd) == 0));
+
+    for (const char *entry; ok && (entry = listing_next(&wal));)
+        if (strncmp(entry, prefix, strlen(prefix)) == 0 && (!name || strcmp(entry, name) != 0))
+            ok = changed = unlinkat(wal.fd, entry, 0) == 0;
+    ok = ok && (!changed || fsync(wal.fd) == 0);
+
+    ok = (listing_close(&wal) && ok) || pg_archive_mark_fail(name ? name : prefix);
     hand_files_as_postgres(h, false);
     return ok;
 }

@@ -1,6 +1,5 @@
 #include "node/pg/server/pg_wal_status.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -121,19 +120,12 @@ bool wal_status_set(const struct wal_folder *w, const char *name, enum wal_statu
 
 /* ---- searching pg_wal ---------------------------------------------------------------------------------- */
 
-static DIR *open_folder(const struct wal_folder *w, const char *name)
-{
-    char path[FILE_PATH_SIZE];
-    int n = snprintf(path, sizeof path, "%s/%s", w->data_dir, name);
-    return n > 0 && n < (int)sizeof path ? opendir(path) : NULL;
-}
-
 /* Visits the WAL files that have `suffix` after their names. */
 static bool visit_files(const struct wal_folder *w, const char *suffix,
                         void (*visit)(void *arg, const struct wal_file *file), void *arg)
 {
-    struct listing files = {.dir = open_folder(w, "pg_wal")};
-    if (!files.dir)
+    struct listing files = listing_open(w->data_dir, "pg_wal");
+    if (files.fd < 0)
         return false;
 
     for (const char *entry; (entry = listing_next(&files));) {
@@ -224,10 +216,10 @@ uint64_t wal_find_first(const struct wal_folder *wal, uint64_t end, uint32_t seg
     return wal_place_of(s.end - n, segment_bytes);
 }
 
-static bool describes_clone(DIR *dir, const char *history_file)
+static bool describes_clone(int wal, const char *history_file)
 {
     char text[1024];
-    return file_tree_read_start_at(dirfd(dir), history_file, text, sizeof text) > 0 &&
+    return file_tree_read_start_at(wal, history_file, text, sizeof text) > 0 &&
            strstr(text, "\nLABEL: " WAL_CLONE_LABEL "\n") != NULL;
 }
 
@@ -235,35 +227,38 @@ uint64_t wal_last_backup(const struct wal_folder *w)
 {
     uint64_t last = 0;
     struct wal_file file;
-    DIR *dir = open_folder(w, "pg_wal");
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        const char *dot = strchr(d->d_name, '.'); /* SEGMENT.OFFSET.backup */
-        if (!dot || dot - d->d_name != WAL_NAME_SIZE - 1 || !strstr(dot + 1, ".backup") ||
-            describes_clone(dir, d->d_name))
+    struct listing files = listing_open(w->data_dir, "pg_wal");
+    for (const char *name; (name = listing_next(&files));) {
+        const char *dot = strchr(name, '.'); /* SEGMENT.OFFSET.backup */
+        if (!dot || dot - name != WAL_NAME_SIZE - 1 || !strstr(dot + 1, ".backup") ||
+            describes_clone(files.fd, name))
             continue;
-        d->d_name[WAL_NAME_SIZE - 1] = '\0';
-        if (wal_file_parse(&file, d->d_name) && file.place > last)
+
+        char segment[WAL_NAME_SIZE];
+        snprintf(segment, sizeof segment, "%.*s", WAL_NAME_SIZE - 1, name);
+        if (wal_file_parse(&file, segment) && file.place > last)
             last = file.place;
     }
-    file_close_directory(dir);
+    listing_abandon(&files);
     return last;
 }
 
 uint32_t wal_waiting(const struct wal_folder *w, int64_t *since)
 {
     uint32_t n = 0;
-    DIR *dir = open_folder(w, "pg_wal/archive_status");
+    struct listing files = listing_open(w->data_dir, "pg_wal/archive_status");
     *since = 0;
-    for (struct dirent *d; dir && (d = readdir(dir));) {
+    for (const char *name; (name = listing_next(&files));) {
         struct stat s;
-        size_t length = strlen(d->d_name);
-        if (length < 6 || strcmp(d->d_name + length - 6, ".ready") != 0 ||
-            fstatat(dirfd(dir), d->d_name, &s, AT_SYMLINK_NOFOLLOW) != 0)
+        size_t length = strlen(name);
+        if (length < 6 || strcmp(name + length - 6, ".ready") != 0 ||
+            fstatat(files.fd, name, &s, AT_SYMLINK_NOFOLLOW) != 0)
             continue;
         n++;
         if (*since == 0 || s.st_mtim.tv_sec < *since)
             *since = s.st_mtim.tv_sec;
     }
-    file_close_directory(dir);
+    if (!listing_close(&files))
+        *since = -1;
     return n;
 }

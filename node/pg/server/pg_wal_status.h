@@ -79,8 +79,8 @@ bool wal_unpark_all(const struct wal_folder *w);
  * or 0 if there is none.  A clone does not count, because nobody can restore it later. */
 uint64_t wal_last_backup(const struct wal_folder *w);
 
-/* Counts the files that wait for the archive.  *since is when the oldest became ready, in Unix time, or 0 if
- * none waits. */
+/* Counts the files that wait for the archive.  *since is when the oldest became ready, in Unix time, 0 if none
+ * waits, or -1 if the files could not all be listed. */
 uint32_t wal_waiting(const struct wal_folder *w, int64_t *since);
 
 #endif

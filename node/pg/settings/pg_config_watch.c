@@ -1,6 +1,5 @@
 #include "node/pg/settings/pg_config_watch.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/settings/pg_hazards.h"
 #include "node/pg/settings/pg_in_force.h"
 #include "node/pg/state/hand_state.h"
@@ -31,15 +31,14 @@ static uint64_t sum_of_file(int folder, const char *name)
 static uint64_t sum_of_files(const char *folder)
 {
     uint64_t sum = 0;
-    DIR *dir = opendir(folder);
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        size_t n = strlen(d->d_name);
-        if (n >= 5 && strcmp(d->d_name + n - 5, ".conf") == 0 && strncmp(d->d_name, "pgmesh", 6) != 0)
+    struct listing files = listing_open(folder, "");
+    for (const char *name; (name = listing_next(&files));) {
+        size_t n = strlen(name);
+        if (n >= 5 && strcmp(name + n - 5, ".conf") == 0 && strncmp(name, "pgmesh", 6) != 0)
             /* A sum does not depend on the order of the entries. */
-            sum += sum_of_file(dirfd(dir), d->d_name);
+            sum += sum_of_file(files.fd, name);
     }
-    if (dir)
-        closedir(dir);
+    listing_abandon(&files);
     return sum;
 }
 

@@ -1,6 +1,5 @@
 #include "node/pg/settings/pg_drift_watch.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -302,23 +301,6 @@ void pg_drift_review(struct hand *h)
 
 /* ---- flushing ------------------------------------------------------------------------------------------------- */
 
-/* Flushes the file systems of the data directory, its WAL and every tablespace. */
-static bool sync_file_systems(struct hand *h)
-{
-    char path[FILE_PATH_SIZE];
-    bool ok = pg_dir_sync_file_system(h->config->data_dir) &&
-              hand_path(path, h->config->data_dir, "pg_wal") && pg_dir_sync_file_system(path) &&
-              hand_path(path, h->config->data_dir, "pg_tblspc");
-    DIR *dir = ok ? opendir(path) : NULL;
-    for (struct dirent *d; ok && dir && (d = readdir(dir));)
-        if (d->d_name[0] >= '0' && d->d_name[0] <= '9')
-            ok = hand_path(path, h->config->data_dir, "pg_tblspc/%s", d->d_name) &&
-                 pg_dir_sync_file_system(path);
-    if (dir)
-        closedir(dir);
-    return ok && dir;
-}
-
 static bool run_checkpoint(struct hand *h)
 {
     PGconn *c = pg_conn_open(h, PG_CONN_DUTY, NULL, CONNECT_MS, false, NULL, NULL, 0);
@@ -338,7 +320,7 @@ void pg_drift_flush(struct hand *h)
     pthread_mutex_unlock(&h->lock);
     if (!owed || !restored || (phase != PG_PRIMARY && phase != PG_RECOVERY))
         return;
-    if (owed & FSYNC && !sync_file_systems(h))
+    if (owed & FSYNC && !pg_dir_sync_server(h->config->data_dir))
         return;
     /* Only a primary needs a checkpoint, because a standby writes no WAL. */
     if (owed & FULL_PAGE_WRITES && phase == PG_PRIMARY && !run_checkpoint(h))

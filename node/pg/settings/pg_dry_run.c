@@ -1,12 +1,12 @@
 #include "node/pg/settings/pg_dry_run.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/settings/pg_host_check.h"
 #include "node/pg/settings/pg_requirements.h"
@@ -257,7 +257,7 @@ static bool make_folders(const char *folder)
 
 /* Links the real data directory's entries into `folder`, because parameters may name certificates and
  * included files by relative paths. */
-static void link_own_files(struct hand *h, const char *folder)
+static bool link_own_files(struct hand *h, const char *folder, struct problem *err)
 {
     static const char *const left[] = {"postmaster.pid",
                                        "postmaster.opts",
@@ -266,18 +266,18 @@ static void link_own_files(struct hand *h, const char *folder)
                                        "backup_label",
                                        "tablespace_map",
                                        NULL};
-    DIR *dir = opendir(h->config->data_dir);
-    for (struct dirent *d; dir && (d = readdir(dir));) {
+    struct listing entries = listing_open(h->config->data_dir, "");
+    for (const char *name; (name = listing_next(&entries));) {
         char from[FILE_PATH_SIZE], to[FILE_PATH_SIZE];
         const char *const *l = left;
-        while (*l && strcmp(*l, d->d_name) != 0)
+        while (*l && strcmp(*l, name) != 0)
             l++;
-        if (!*l && d->d_name[0] != '.' && hand_path(from, h->config->data_dir, "%s", d->d_name) &&
-            hand_path(to, folder, "%s", d->d_name))
+        if (!*l && name[0] != '.' && hand_path(from, h->config->data_dir, "%s", name) &&
+            hand_path(to, folder, "%s", name))
             (void)!symlink(from, to); /* This fails for the entries that the dry run has created itself. */
     }
-    if (dir)
-        closedir(dir);
+    return listing_close(&entries) ||
+           problem_fact(err, "could not read directory \"%s\": %s", h->config->data_dir, strerror(errno));
 }
 
 static bool write_word(const char *folder, const char *name, const char *word)
@@ -325,8 +325,7 @@ static bool write_configuration(struct hand *h, const char *folder, const struct
                                 struct problem *err)
 {
     hand_files_as_postgres(h, true);
-    bool ok = pg_config_write_apart(h, folder, s, err);
-    link_own_files(h, folder);
+    bool ok = pg_config_write_apart(h, folder, s, err) && link_own_files(h, folder, err);
     hand_files_as_postgres(h, false);
     return ok;
 }

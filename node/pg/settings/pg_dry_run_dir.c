@@ -1,6 +1,5 @@
 #include "node/pg/settings/pg_dry_run_dir.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
 
@@ -22,14 +22,12 @@ static int open_folder(const char *path)
     return open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 }
 
-static bool is_empty(const char *path)
+static bool has_entries(const char *path)
 {
-    int n = 0;
-    DIR *dir = opendir(path);
-    while (dir && n < 3 && readdir(dir))
-        n++;
-    file_close_directory(dir);
-    return n < 3; /* Every directory contains "." and "..". */
+    struct listing entries = listing_open(path, "");
+    bool is_found = listing_next(&entries) != NULL;
+
+    return listing_close(&entries) && is_found;
 }
 
 /* Removes the directories of dry runs that were killed.  It acts as PostgreSQL's user, and only on that
@@ -39,20 +37,20 @@ static void remove_left(const struct hand *h)
     char path[sizeof PLACE + 64];
     struct stat st;
     uid_t owner = h->drop ? h->uid : geteuid();
-    DIR *dir = opendir(PLACE);
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        if (strncmp(d->d_name, NAME, strlen(NAME)) != 0 || strlen(d->d_name) != strlen(NAME) + 6)
+    struct listing entries = listing_open(PLACE, "");
+    for (const char *name; (name = listing_next(&entries));) {
+        if (strncmp(name, NAME, strlen(NAME)) != 0 || strlen(name) != strlen(NAME) + 6)
             continue;
-        snprintf(path, sizeof path, PLACE "/%.60s", d->d_name);
+        snprintf(path, sizeof path, PLACE "/%.60s", name);
         hand_files_as_postgres(h, true);
         int fd = open_folder(path);
         if (fd >= 0 && fstat(fd, &st) == 0 && st.st_uid == owner && flock(fd, LOCK_EX | LOCK_NB) == 0 &&
-            !is_empty(path))
+            has_entries(path))
             pg_process_remove_tree(path);
         file_close(fd);
         hand_files_as_postgres(h, false);
     }
-    file_close_directory(dir);
+    listing_abandon(&entries);
 }
 
 bool pg_dry_run_dir_make(struct hand *h, struct pg_trial_folder *out)

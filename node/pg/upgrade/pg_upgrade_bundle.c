@@ -1,6 +1,5 @@
 #include "node/pg/upgrade/pg_upgrade_bundle.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/clone/pg_bundle.h"
 #include "node/pg/clone/pg_clone_check.h"
@@ -158,8 +158,8 @@ static bool put_file(struct bundle *b, const char *path, const struct stat *file
 
 static bool is_left_out(const char *name)
 {
-    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0 ||
-           strcmp(name, "postmaster.opts") == 0 || strncmp(name, "pgsql_tmp", strlen("pgsql_tmp")) == 0;
+    return strcmp(name, "lost+found") == 0 || strcmp(name, "postmaster.opts") == 0 ||
+           strncmp(name, "pgsql_tmp", strlen("pgsql_tmp")) == 0;
 }
 
 /* Adds a directory tree to the bundle.  Like a base backup, this omits replication slots, and all symbolic links except
@@ -168,24 +168,21 @@ static bool put_directory(struct bundle *b, const char *folder)
 {
     char path[FILE_PATH_SIZE];
     struct stat s;
-    struct dirent *d;
-    DIR *dir = file_tree_open_directory(b->fresh, folder[0] ? folder : ".", 0);
-    bool ok = dir != NULL;
-    while (ok && (errno = 0, d = readdir(dir))) {
-        if (is_left_out(d->d_name))
+    struct listing entries = listing_open_at(b->fresh, folder[0] ? folder : ".", 0);
+    bool ok = true;
+    for (const char *name; ok && (name = listing_next(&entries));) {
+        if (is_left_out(name))
             continue;
-        ok =
-            snprintf(path, sizeof path, "%s%s%s", folder, folder[0] ? "/" : "", d->d_name) < FILE_PATH_SIZE &&
-            !strchr(path, '\n') &&
-            fstatat(b->fresh, path, &s, strcmp(path, "pg_wal") == 0 ? 0 : AT_SYMLINK_NOFOLLOW) == 0;
+        ok = snprintf(path, sizeof path, "%s%s%s", folder, folder[0] ? "/" : "", name) < FILE_PATH_SIZE &&
+             !strchr(path, '\n') &&
+             fstatat(b->fresh, path, &s, strcmp(path, "pg_wal") == 0 ? 0 : AT_SYMLINK_NOFOLLOW) == 0;
         if (ok && S_ISDIR(s.st_mode))
             ok = put_entry(b, PG_BUNDLE_DIRECTORY, 0, 0, path) &&
                  (strcmp(path, "pg_replslot") == 0 || put_directory(b, path));
         else if (ok && S_ISREG(s.st_mode))
             ok = put_file(b, path, &s);
     }
-    file_close_directory(dir);
-    return ok && errno == 0;
+    return listing_close(&entries) && ok;
 }
 
 /* Writes the bundle file into `fresh`.  If `reason` is not empty, the file has only the header and that text, which

@@ -1,6 +1,5 @@
 #include "node/pg/upgrade/pg_upgrade_space.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <ftw.h>
 #include <inttypes.h>
@@ -11,7 +10,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "node/pg/datadir/pg_dir.h"
 
 /* A file system on which the copy of the data needs `need` bytes. */
@@ -62,14 +61,13 @@ static bool add_space(struct disks *d, const char *place, int major)
 {
     char path[PG_DIR_PATH], version[16];
     bool ok = true;
-    DIR *dir = opendir(place);
+    struct listing entries = listing_open_at(AT_FDCWD, place, 0);
     snprintf(version, sizeof version, "PG_%d_", major);
-    for (struct dirent *e; dir && ok && (e = readdir(dir));)
-        if (strncmp(e->d_name, version, strlen(version)) == 0)
-            ok = snprintf(path, sizeof path, "%s/%s", place, e->d_name) < PG_DIR_PATH &&
-                 add_folder(d, place, path);
-    file_close_directory(dir);
-    return ok && dir;
+    for (const char *name; ok && (name = listing_next(&entries));)
+        if (strncmp(name, version, strlen(version)) == 0)
+            ok =
+                snprintf(path, sizeof path, "%s/%s", place, name) < PG_DIR_PATH && add_folder(d, place, path);
+    return listing_close(&entries) && ok;
 }
 
 static bool add_spaces(struct disks *d, const char *root, int major, struct problem *err)
@@ -78,13 +76,11 @@ static bool add_spaces(struct disks *d, const char *root, int major, struct prob
     size_t n = strlen(root);
     bool ok = true;
     snprintf(path, sizeof path, "%s/pg_tblspc", root);
-    DIR *dir = opendir(path);
-    if (dir == NULL && errno != ENOENT)
-        return problem_fact(err, "could not read \"%s\": %s", path, strerror(errno));
-    for (struct dirent *e; dir && ok && (e = readdir(dir));) {
-        if (e->d_name[0] == '.')
+    struct listing links = listing_open(path, "");
+    for (const char *oid; ok && (oid = listing_next(&links));) {
+        if (oid[0] == '.')
             continue;
-        snprintf(link, sizeof link, "%s/%s", path, e->d_name);
+        snprintf(link, sizeof link, "%s/%s", path, oid);
         if (!realpath(link, place) || strlen(place) >= PG_DIR_PATH) {
             ok = problem_fact(err, "could not read the tablespace that \"%s\" points to", link);
         } else if (strncmp(place, root, n) == 0 && place[n] == '/') {
@@ -96,7 +92,8 @@ static bool add_spaces(struct disks *d, const char *root, int major, struct prob
             ok = problem_fact(err, "could not read the tablespace in \"%s\"", place);
         }
     }
-    file_close_directory(dir);
+    if (!listing_close(&links))
+        return problem_fact(err, "could not read \"%s\": %s", path, strerror(errno));
     return ok;
 }
 

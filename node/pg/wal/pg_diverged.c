@@ -1,6 +1,5 @@
 #include "node/pg/wal/pg_diverged.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -263,11 +262,11 @@ static int copy_segments(struct hand *h, const char *to, const char *first, cons
 {
     char wal[FILE_PATH_SIZE], from_path[FILE_PATH_SIZE + 64], to_path[FILE_PATH_SIZE + 128];
     int copied = 0;
-    DIR *dir = hand_path(wal, h->config->data_dir, "pg_wal") ? opendir(wal) : NULL;
-    if (!dir)
+    if (!hand_path(wal, h->config->data_dir, "pg_wal"))
         return -1;
-    for (struct dirent *d; copied >= 0 && (d = readdir(dir));) {
-        const char *name = d->d_name;
+
+    struct listing files = listing_open_at(AT_FDCWD, wal, 0);
+    for (const char *name; copied >= 0 && (name = listing_next(&files));) {
         bool wanted = strspn(name, "0123456789ABCDEF") >= SEGMENT_NAME && strncmp(name, first, 8) >= 0 &&
                       strncmp(name + 8, first + 8, 16) >= 0 && strncmp(name + 8, last + 8, 16) <= 0;
         bool is_history = strspn(name, "0123456789ABCDEF") == 8 && strcmp(name + 8, ".history") == 0 &&
@@ -278,8 +277,7 @@ static int copy_segments(struct hand *h, const char *to, const char *first, cons
         snprintf(to_path, sizeof to_path, "%s/%.40s", to, name);
         copied = copy_file(from_path, to_path) ? copied + wanted : -1;
     }
-    closedir(dir);
-    return copied;
+    return listing_close(&files) ? copied : -1;
 }
 
 /* Tells whether the files in `folder` hold every record from the fork to `end`. */
@@ -298,15 +296,15 @@ static bool kept_before(const char *base, const char *head, const struct pg_fork
 {
     char path[FILE_PATH_SIZE + 80], line[HEAD_SIZE];
     bool found = false;
-    DIR *dir = opendir(base);
-    for (struct dirent *d; dir && !found && (d = readdir(dir));) {
-        snprintf(path, sizeof path, "%s/%.40s/summary.txt", base, d->d_name);
-        found = d->d_name[0] != '.' && file_tree_read_start(path, line, sizeof line) > 0 &&
+    struct listing attempts = listing_open(base, "");
+    for (const char *name; !found && (name = listing_next(&attempts));) {
+        snprintf(path, sizeof path, "%s/%.40s/summary.txt", base, name);
+        found = name[0] != '.' && file_tree_read_start(path, line, sizeof line) > 0 &&
                 strncmp(line, head, strlen(head)) == 0;
-        snprintf(path, sizeof path, "%s/%.40s", base, d->d_name);
+        snprintf(path, sizeof path, "%s/%.40s", base, name);
         found = found && holds_chain(path, fork, end);
     }
-    file_close_directory(dir);
+    listing_abandon(&attempts); /* If one is missed, the WAL is merely saved again. */
     return found;
 }
 

@@ -1,6 +1,5 @@
 #include "node/pg/wal/pg_wal_reader.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -11,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 
 enum {
     SHORT_HEADER = 24,
@@ -461,23 +461,22 @@ static void read_sizes(struct wal_reader *r, const char *name)
     close(fd);
 }
 
-/* Scans pg_wal to learn the segment and page sizes.  Returns the highest timeline that has a segment there. */
-static uint32_t list_segments(struct wal_reader *r)
+/* Scans pg_wal to learn the segment and page sizes.  Raises *newest to the highest timeline that has a segment
+ * there.  A missed timeline would hide its WAL, so a partial listing fails. */
+static bool list_segments(struct wal_reader *r, uint32_t *newest)
 {
-    uint32_t newest = 0;
-    DIR *dir = file_tree_open_directory(r->dir, ".", 0);
-    for (struct dirent *d; dir && (d = readdir(dir));) {
+    struct listing files = listing_open_at(r->dir, ".", 0);
+    for (const char *name; (name = listing_next(&files));) {
         char id[9];
-        if (strspn(d->d_name, "0123456789ABCDEF") != SEGMENT_NAME_LENGTH || d->d_name[SEGMENT_NAME_LENGTH])
+        if (strspn(name, "0123456789ABCDEF") != SEGMENT_NAME_LENGTH || name[SEGMENT_NAME_LENGTH])
             continue;
-        snprintf(id, sizeof id, "%.8s", d->d_name);
+        snprintf(id, sizeof id, "%.8s", name);
         uint32_t timeline = (uint32_t)strtoul(id, NULL, 16);
-        newest = timeline > newest ? timeline : newest;
+        *newest = timeline > *newest ? timeline : *newest;
         if (!r->page_bytes)
-            read_sizes(r, d->d_name);
+            read_sizes(r, name);
     }
-    file_close_directory(dir);
-    return newest;
+    return listing_close(&files);
 }
 
 static void fill_crc_table(struct wal_reader *r)
@@ -505,15 +504,15 @@ struct wal_reader *wal_reader_open_folder(const char *folder, uint32_t timeline)
         return NULL;
     r->file = -1;
     r->dir = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    uint32_t newest = r->dir >= 0 ? list_segments(r) : 0;
-    if (r->segment_bytes < SEGMENT_MIN || timeline == 0) {
+    uint32_t newest = timeline;
+    if (r->dir < 0 || !list_segments(r, &newest) || r->segment_bytes < SEGMENT_MIN || timeline == 0) {
         wal_reader_close(r);
         return NULL;
     }
     if (!r->page_bytes)
         r->page_bytes = PAGE_DEFAULT;
     fill_crc_table(r);
-    choose_timelines(r, timeline, newest > timeline ? newest : timeline);
+    choose_timelines(r, timeline, newest);
     return r;
 }
 

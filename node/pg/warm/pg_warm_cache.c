@@ -1,6 +1,5 @@
 #include "node/pg/warm/pg_warm_cache.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -8,6 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 
 enum {
@@ -23,20 +23,18 @@ static bool find_in_tablespace(struct hand *h, const struct pg_warm_chunk *chunk
                                char out[static FILE_PATH_SIZE])
 {
     char space[FILE_PATH_SIZE], prefix[24];
-    DIR *dir =
-        hand_path(space, h->config->data_dir, "pg_tblspc/%u", chunk->tablespace) ? opendir(space) : NULL;
-    if (!dir)
+    if (!hand_path(space, h->config->data_dir, "pg_tblspc/%u", chunk->tablespace))
         return false;
 
+    struct listing entries = listing_open(space, "");
     bool found = false;
     snprintf(prefix, sizeof prefix, "PG_%u_", hand_sample(h).version / 10000);
-    for (const struct dirent *d; !found && (d = readdir(dir));)
-        if (strncmp(d->d_name, prefix, strlen(prefix)) == 0)
-            found = hand_path(out, space, "%s/%u", d->d_name, chunk->database);
+    for (const char *name; !found && (name = listing_next(&entries));)
+        if (strncmp(name, prefix, strlen(prefix)) == 0)
+            found = hand_path(out, space, "%s/%u", name, chunk->database);
 
-    closedir(dir);
     errno = ENOENT;
-    return found;
+    return listing_close(&entries) && found;
 }
 
 static bool find_directory(struct hand *h, const struct pg_warm_chunk *chunk, char out[static FILE_PATH_SIZE])
