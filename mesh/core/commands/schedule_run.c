@@ -347,6 +347,13 @@ static member_id rests_no_more(const struct core *c)
     return MEMBER_NONE;
 }
 
+/* A compacted roster no longer lists a revoked operator.  A switchover that has begun cannot be taken back. */
+static bool is_disowned(const struct core *c, const struct work *k)
+{
+    const struct member *by = member_of(c, k->by);
+    return (by == NULL || by->revoked) && (k->state == WORK_WAITS || k->kind != WORK_SWITCHOVER);
+}
+
 void schedule_run(struct core *c)
 {
     const struct record *r = decided(c);
@@ -366,6 +373,8 @@ void schedule_run(struct core *c)
         propose_change(c, &want);
     } else if (!r->care.planned || k.state == WORK_STOPPED) {
         return;
+    } else if (is_disowned(c, &k)) {
+        stop_work(c, "the key of the operator who requested it was revoked");
     } else if (k.state == WORK_WAITS) {
         await_time(c, &k);
     } else if (k.kind != WORK_SWITCHOVER) {

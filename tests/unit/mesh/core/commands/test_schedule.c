@@ -253,7 +253,7 @@ static void our_turn(struct durable *d)
     struct record *x = &d->decided.proposal.record;
     x->care.planned = true;
     x->care.work = (struct work){
-        .kind = WORK_RESTART, .state = WORK_GOES, .id = 7, .turn = DB2, .n_left = 1, .left = {DB2}};
+        .kind = WORK_RESTART, .state = WORK_GOES, .id = 7, .by = OP, .turn = DB2, .n_left = 1, .left = {DB2}};
     record_settle_care(x);
 }
 static void our_turn_outside(struct durable *d)
@@ -294,6 +294,38 @@ START_TEST(it_waits_for_its_time)
     rig_wait(r, 200);
     ck_assert_int_eq(decided(r->core)->switchover_to, DB2);
     ck_assert_int_eq(work(r)->state, WORK_GOES); /* in one record: begun once */
+}
+END_TEST
+
+static const struct revoked_row {
+    const char *name;
+    enum command_kind kind;
+    uint64_t in_s;
+    bool is_forgotten, has_expired;
+} revoked_rows[] = {
+    {"a switchover", COMMAND_SWITCHOVER_AT, .in_s = 3},
+    {"a restart", COMMAND_RESTART, .in_s = 3},
+    {"a restart that has begun", COMMAND_RESTART, .in_s = 0},
+    {"the roster was compacted", COMMAND_SWITCHOVER_AT, .in_s = 3, .is_forgotten = true},
+    {"the key has merely expired", COMMAND_SWITCHOVER_AT, .in_s = 3, .has_expired = true},
+};
+
+START_TEST(a_revocation_cancels_it)
+{
+    const struct revoked_row *row = &revoked_rows[_i];
+    struct rig *r = order(running(), row->kind, MEMBER_NONE, row->in_s);
+    struct member *by = &r->core->members[member_index(r->core, work(r)->by)];
+
+    by->expired = row->has_expired;
+    by->revoked = !row->has_expired && !row->is_forgotten;
+    if (row->is_forgotten)
+        by->id += 100;
+    wait(r, 4000);
+
+    EXPECT_INT(work(r)->state == WORK_STOPPED && strstr(work(r)->why, "revoked") != NULL, !row->has_expired,
+               row);
+    EXPECT_INT(r->core->goal.checkpoint, row->has_expired, row);
+    EXPECT(confirms(r, DB2) && confirms(r, DB3), row);
 }
 END_TEST
 
@@ -339,8 +371,8 @@ static void we_are_meant(struct durable *d)
 {
     struct record *x = &d->decided.proposal.record;
     x->care.planned = true;
-    x->care.work =
-        (struct work){.kind = WORK_SWITCHOVER, .state = WORK_WAITS, .id = 7, .at = RIG_WALL_S, .target = DB1};
+    x->care.work = (struct work){
+        .kind = WORK_SWITCHOVER, .state = WORK_WAITS, .id = 7, .by = OP, .at = RIG_WALL_S, .target = DB1};
     record_settle_care(x);
 }
 
@@ -411,6 +443,7 @@ static struct work planned_work(enum work_state state, member_id turn, uint64_t 
     return (struct work){.kind = WORK_RESTART,
                          .state = state,
                          .id = 7,
+                         .by = OP,
                          .at = RIG_WALL_S - ago_s,
                          .turn = turn,
                          .n_left = 2,
@@ -552,6 +585,7 @@ static Suite *suite(void)
     tcase_add_test(turn, the_cause_of_a_failed_restart_is_logged_in_full);
     tcase_add_test(turn, a_standby_leaves_the_sync_set_first);
     tcase_add_test(time, it_waits_for_its_time);
+    tcase_add_loop_test(time, a_revocation_cancels_it, 0, sizeof revoked_rows / sizeof *revoked_rows);
     tcase_add_test(time, not_while_somebody_is_missing);
     tcase_add_loop_test(time, observe_only_is_named_as_the_reason, 0, 2);
     tcase_add_test(time, not_while_failover_is_paused);
