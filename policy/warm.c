@@ -30,3 +30,11 @@ bool warm_is_worth_waiting(struct warm_report report)
 {
     return report.state == WARM_READING && report.percent >= 0 && report.percent < ENOUGH_PERCENT;
 }
+
+bool warm_is_current(struct warm_report report, uint16_t offered, int64_t outdated_ms)
+{
+    enum { MEASURE_MS = 10000 }; /* enough to fetch and measure the next list */
+
+    /* A cold standby reads on in its list for some minutes, and a switchover must still wait for that. */
+    return offered != 0 && (outdated_ms < MEASURE_MS || warm_is_worth_waiting(report));
+}

@@ -35,5 +35,8 @@ struct warm_facts {
 bool warm_may_read(const struct warm_facts *facts);
 /* Tells whether a planned switchover to this server gains by waiting.  A cold cache never bars or ranks a candidate. */
 bool warm_is_worth_waiting(struct warm_report report);
+/* Tells whether a standby may report its percentage.  `offered` is the primary's present list, and `outdated_ms` is how long
+ * ago that was the one which the standby has measured. */
+bool warm_is_current(struct warm_report report, uint16_t offered, int64_t outdated_ms);
 
 #endif

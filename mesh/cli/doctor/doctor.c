@@ -248,8 +248,8 @@ static void check_member(struct doctor *d)
     if (primary != NULL && FIELD_IS(primary->json, warm, WORD(warm, unavailable)))
         doctor_say(d, "member", FINDING_WARN,
                    text("the standbys cannot warm their caches, because %s cannot list its buffers", primary->name),
-                   "See \"warm_failed\" in its log. If pg_buffercache is missing, install PostgreSQL's contrib "
-                   "package, or set warm = off.");
+                   "See \"warm_failed\" in its log. The usual causes are a logical replication slot without a "
+                   "consumer, and a missing contrib package. To do without warming, set warm = off.");
     for (int k = 0; k < v->n; k++)
         if (FIELD_NUMBER(v->members[k].json, flush_us, 0) > 50000)
             doctor_say(d, "disk", FINDING_WARN,

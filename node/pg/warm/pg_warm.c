@@ -38,7 +38,8 @@ struct warmer {
     enum pg_phase phase;
     instant list_at, pass_at;
     uint64_t listed_allocations;
-    uint16_t fetched;
+    uint16_t fetched, measured; /* the lists in our file, and behind report.percent */
+    instant current_at;         /* when the primary last offered the measured one */
     int failures;
     bool has_passed;
 
@@ -61,9 +62,17 @@ void pg_warm_note_offer(uint16_t list)
 
 static void report_state(struct warmer *w, enum warm_state state)
 {
+    uint16_t offered = atomic_load(&offered_list);
+    if (offered != 0 && offered == w->measured)
+        w->current_at = fence_now();
+
     w->report.state = state;
+    struct warm_report report = w->report;
+    if (!warm_is_current(report, offered, hand_ms_since(w->current_at)))
+        report.percent = -1;
+
     hand_edit(w->h);
-    w->h->sample.warm = warm_pack_report(w->report);
+    w->h->sample.warm = warm_pack_report(report);
     pthread_mutex_unlock(&w->h->lock);
 }
 
@@ -123,6 +132,7 @@ static bool pace_pass(struct warmer *w, struct pass *p, int64_t bytes)
 
 static void update_percent(struct warmer *w, const struct pass *p)
 {
+    w->measured = w->fetched;
     if (p->pages == 0 || (w->is_cache_hidden && p->missing > 0))
         w->report.percent = -1;
     else
@@ -209,18 +219,30 @@ static void note_failure(struct warmer *w, const char *action, const struct prob
         w->list_at = instant_add(fence_now(), span_ms(READ_MAX_MS));
 }
 
+static bool has_new_buffers(const struct warmer *w, const struct pg_sample *seen)
+{
+    /* After a reset of the statistics the difference wraps around, which causes a new list. */
+    uint64_t filled = seen->buffer_allocations - w->listed_allocations;
+    return filled >= (w->report.list == 0 ? FIRST_LIST_BUFFERS : NEXT_LIST_BUFFERS);
+}
+
+/* The standbys must not go on measuring themselves against a list that is no longer renewed. */
+static void withdraw_list(struct warmer *w)
+{
+    w->report.list = 0;
+    w->listed_allocations = 0;
+}
+
 static void offer_list(struct warmer *w)
 {
     const struct pg_sample seen = hand_sample(w->h);
     struct problem why = {0};
-
-    /* After a reset of the statistics the difference wraps around, which causes a new list. */
-    uint64_t filled = seen.buffer_allocations - w->listed_allocations;
-    if (filled < (w->report.list == 0 ? FIRST_LIST_BUFFERS : NEXT_LIST_BUFFERS))
+    if (!has_new_buffers(w, &seen))
         return;
 
     if (!pg_warm_list_create(w->h, &why)) {
         note_failure(w, "list the shared buffers", &why);
+        withdraw_list(w);
         return;
     }
 
@@ -277,6 +299,17 @@ static enum warm_state tend_standby(struct warmer *w)
     return WARM_IDLE;
 }
 
+/* A primary makes no list during a pause, however long that lasts. */
+static enum warm_state pause_warming(struct warmer *w)
+{
+    const struct pg_sample seen = hand_sample(w->h);
+    bool is_overdue = instant_due_any(fence_now(), instant_add(w->list_at, span_ms(LIST_EVERY_MS)));
+
+    if (is_overdue && has_new_buffers(w, &seen))
+        withdraw_list(w);
+    return WARM_PAUSED;
+}
+
 static bool is_wanted(const struct warmer *w)
 {
     const struct config *c = w->h->config;
@@ -304,7 +337,7 @@ void *pg_warm_thread(void *hand)
         if (!is_wanted(&w))
             report_state(&w, WARM_OFF);
         else if (!may_read(w.h))
-            report_state(&w, WARM_PAUSED);
+            report_state(&w, pause_warming(&w));
         else
             report_state(&w, w.phase == PG_PRIMARY ? tend_primary(&w) : tend_standby(&w));
     }

@@ -39,6 +39,20 @@ START_TEST(the_stricter_of_rate_and_disk_time_sets_the_pace)
 }
 END_TEST
 
+START_TEST(a_percentage_refers_to_the_present_list)
+{
+    const struct warm_report warm = {WARM_IDLE, 100, 0}, cold = {WARM_READING, 20, 0};
+
+    ck_assert(warm_is_current(warm, 7, 0));
+    ck_assert(warm_is_current(warm, 8, 2000));
+    ck_assert(!warm_is_current(warm, 8, 60000));
+    ck_assert(!warm_is_current(warm, 0, 0));
+    ck_assert(!warm_is_current((struct warm_report){WARM_READING, 95, 0}, 8, 60000));
+    ck_assert(warm_is_current(cold, 8, 60000));
+    ck_assert(!warm_is_current(cold, 0, 0));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("warm");
@@ -47,5 +61,6 @@ int main(void)
     tcase_add_test(t, other_versions_report_nothing_known);
     tcase_add_test(t, it_yields_to_elections_flushes_and_replay);
     tcase_add_test(t, the_stricter_of_rate_and_disk_time_sets_the_pace);
+    tcase_add_test(t, a_percentage_refers_to_the_present_list);
     return suite_run(suite);
 }
