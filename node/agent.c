@@ -16,6 +16,7 @@
 #include "mesh/io/system/mutex.h"
 #include "mesh/io/system/process.h"
 #include "mesh/io/system/reexec.h"
+#include "node/agent_address.h"
 #include "node/agent_reload.h"
 #include "node/guard/guard.h"
 #include "node/pg/restore/pg_backup_runner.h"
@@ -271,10 +272,12 @@ static enum hand_permit on_permit(void *arg, uint64_t term, char *why, size_t si
 static void on_post(void *arg, const struct pg_sample *sample)
 {
     struct agent *a = arg;
+    struct pg_sample completed = *sample;
+    completed.virtual_address = agent_address_judge(sample);
     tell_address(a, sample->phase);
     struct loop *loop = atomic_load(&a->loop);
     if (loop)
-        loop_post_sample(loop, 0, sample);
+        loop_post_sample(loop, 0, &completed);
 }
 
 /* ---- signals, and the guard's death ------------------------------------------------------------------------------------------ */
@@ -446,6 +449,8 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
                        (unsigned)atomic_load(&setup.page->layout), FENCE_PAGE_LAYOUT);
         return problem_hint(err, "Restart the member's service. PostgreSQL will be shut down cleanly first.");
     }
+    if (!agent_address_start(&a->folder->config))
+        return problem_fact(err, "could not start a thread: %s", strerror(errno));
     fence_attach(&a->fence, cgroup, a->folder->config.data_dir);
     setup.fence = a->fence;
     setup.n_members = (uint8_t)hand_member_resolved(a->folder, setup.members);

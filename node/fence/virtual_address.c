@@ -239,6 +239,20 @@ int virtual_address_device(const struct virtual_addresses *v, const struct virtu
     return list_addresses(look_at_network, &s) ? s.device : 0;
 }
 
+bool virtual_address_has_link(const struct virtual_addresses *v, const struct virtual_address *a)
+{
+    struct ifreq r = {0};
+    int device = virtual_address_device(v, a);
+    if (device == 0 || !if_indextoname((unsigned)device, r.ifr_name))
+        return false;
+
+    int fd = open_netlink(NETLINK_ROUTE);
+    bool has_link = fd >= 0 && ioctl(fd, SIOCGIFFLAGS, &r) == 0 && (r.ifr_flags & IFF_RUNNING);
+    if (fd >= 0)
+        close(fd);
+    return has_link;
+}
+
 /* ---- added and taken away ---------------------------------------------------------------------------------------------- */
 
 static struct request build_request(const struct virtual_address *a, unsigned short type, int device,
@@ -276,6 +290,13 @@ static void look_at_address(void *arg, const struct own *o)
     struct found *f = arg;
     if (is_same(&o->a, f->a) && f->n < FOUND_MAX)
         f->of[f->n++] = *o;
+}
+
+bool virtual_address_is_held(const struct virtual_address *a)
+{
+    struct found f = {.a = a};
+    list_addresses(look_at_address, &f);
+    return f.n > 0;
 }
 
 /* One for good, and the first of its network: others may depend on it.  What we or a hook added is another's second, ends by itself, or

@@ -39,6 +39,10 @@ const char *virtual_address_lacks(const struct virtual_addresses *v, char out[st
 
 /* The index of its device; 0: there is none now. */
 int virtual_address_device(const struct virtual_addresses *v, const struct virtual_address *a);
+/* Tells whether that device exists, is up and has a carrier. */
+bool virtual_address_has_link(const struct virtual_addresses *v, const struct virtual_address *a);
+/* Tells whether this host has the address now. */
+bool virtual_address_is_held(const struct virtual_address *a);
 
 /* Adds it, or lets it live on.  false, with errno. */
 bool virtual_address_add(const struct virtual_address *a, int device);

@@ -311,6 +311,8 @@ struct pg_report member_report(const struct core *c, int i)
         findings |= PREFLIGHT_UNREACHABLE;
     if (c->hold.ready && reachability_is_own_port_closed(c))
         findings |= PREFLIGHT_PORT_CLOSED;
+    if (reachability_lacks_virtual_address(c) && (is_primary(c) || (may_be_promoted(c) && !c->set.delay_ms)))
+        findings |= PREFLIGHT_NO_VIRTUAL_ADDRESS;
     member_id upstream = receiver_hangs(s) ? MEMBER_NONE : s->upstream;
     return (struct pg_report){.phase = s->phase,
                               .ready = c->hold.ready,

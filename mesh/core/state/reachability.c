@@ -105,3 +105,15 @@ bool reachability_is_own_port_closed(const struct core *c)
     }
     return has_failed;
 }
+
+bool reachability_lacks_virtual_address(const struct core *c)
+{
+    if (c->sample.virtual_address != VIRTUAL_ADDRESS_NOT_SET)
+        return c->sample.virtual_address == VIRTUAL_ADDRESS_UNUSABLE;
+
+    /* A lost primary's last heartbeat still counts, because the applications go on using its address. */
+    for (int i = 0; i < c->n_members; i++)
+        if (c->peers[i].beat.has_virtual_address && record_is_database(decided(c), c->members[i].id))
+            return true;
+    return false;
+}

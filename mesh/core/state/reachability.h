@@ -21,4 +21,7 @@ int reachability_find_objector(const struct core *c, int target);
 /* Tells whether standbys stream from this server, and none of them can open another connection to it. */
 bool reachability_is_own_port_closed(const struct core *c);
 
+/* Tells whether applications could not reach this server by the virtual address, if it were the primary. */
+bool reachability_lacks_virtual_address(const struct core *c);
+
 #endif

@@ -57,6 +57,35 @@ START_TEST(failover_stays_possible)
 }
 END_TEST
 
+static const struct address_row {
+    const char *name;
+    enum virtual_address_state own;
+    bool has_other, is_never_promoted, is_lacking;
+} address_rows[] = {
+    {"no server has an address", VIRTUAL_ADDRESS_NOT_SET, .is_lacking = false},
+    {"only another server has one", VIRTUAL_ADDRESS_NOT_SET, .has_other = true, .is_lacking = true},
+    {"it is not checked yet", VIRTUAL_ADDRESS_UNCHECKED, .has_other = true},
+    {"it works", VIRTUAL_ADDRESS_USABLE, .has_other = true},
+    {"the interface is missing", VIRTUAL_ADDRESS_UNUSABLE, .is_lacking = true},
+    {"the server is never promoted", VIRTUAL_ADDRESS_NOT_SET, .has_other = true, .is_never_promoted = true},
+};
+
+START_TEST(virtual_address)
+{
+    const struct address_row *row = &address_rows[_i];
+    struct rig *r = rig_running(DB2);
+
+    r->pg.virtual_address = row->own;
+    r->beat[DB1].has_virtual_address = row->has_other;
+    r->core->set.candidate = !row->is_never_promoted;
+    rig_wait(r, 300);
+
+    bool is_lacking = member_report(r->core, r->core->self_index).preflight & PREFLIGHT_NO_VIRTUAL_ADDRESS;
+    ck_assert_msg(is_lacking == row->is_lacking, "%s", row->name);
+    ck_assert(row->is_never_promoted || database_bar(r->core, r->core->self_index) == BAR_NONE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("reachability");
@@ -64,6 +93,7 @@ int main(void)
 
     tcase_add_loop_test(all, planned_change, 0, sizeof rows / sizeof *rows);
     tcase_add_test(all, failover_stays_possible);
+    tcase_add_loop_test(all, virtual_address, 0, sizeof address_rows / sizeof *address_rows);
     suite_add_tcase(s, all);
     return suite_run(s);
 }

@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# A server that cannot hold the virtual address is reported before it is needed. It still replaces a dead primary, and the
+# cluster is then not called healthy.
+. "$(dirname "$0")/../lib.sh"
+live_begin virtual_address_missing
+vip=10.77.99.99
+member db1 database fra "virtual_address=$vip"
+member db2 database ams
+member wit1 witness lux
+live_cluster --primary db1 --set lease=2s
+
+says() { logged said.txt pgmesh_as wit1 "$1" || :; tr -s '\n ' ' ' <"$work/log/said.txt" | grep -q "$2"; } # command, pattern
+is_named() { says "$1" 'db2: its host cannot hold the virtual address'; }                                   # command
+is_healthy() { [ "$(field wit1 .healthy)" = true ]; }
+is_ready() { logged ready.txt pgmesh_as wit1 ready; }
+
+expect 'a server without the option is named' await 10 is_named ready
+expect '... and the cluster is not ready' not is_ready
+
+stop db2
+printf '%s\n' "virtual_address = $vip" 'virtual_address_device = front0' >>"$work/mesh/db2/node.conf"
+start db2
+must 'the standby returns' await 60 settled 1
+expect 'a server without the interface is named' await 10 is_named ready
+expect '... by doctor too' is_named doctor
+
+in_net db2 ip link add front0 type veth peer name front1
+expect 'an interface that is down does not help' never 2 not is_named status
+in_net db2 sh -c 'ip link set front0 up && ip link set front1 up'
+expect 'with the interface up, the cluster is ready' await 15 is_ready
+
+in_net db2 ip link delete front0
+must 'its loss is noticed' await 10 is_named status
+crash db1
+expect 'the server still replaces a dead primary' await 20 primary_is db2
+start db1
+must 'the former primary returns' await 60 is_standby db1
+must 'and is synchronous' await 30 eval '[ "$(field wit1 .if_primary_died.takes_over)" = db1 ]'
+expect 'the status names the primary' is_named status
+expect '... and calls the cluster degraded' says status DEGRADED
+expect 'the cluster is not healthy' not is_healthy
+
+in_net db2 sh -c 'ip link add front0 type veth peer name front1 && ip link set front0 up && ip link set front1 up'
+expect 'it is healthy after the repair' await 15 is_healthy
