@@ -11,6 +11,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "mesh/io/system/disk_tester.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop.h"
 #include "mesh/io/system/mutex.h"
@@ -22,7 +23,6 @@
 #include "node/pg/restore/pg_backup_runner.h"
 #include "node/pg/archive/pg_checkpoint.h"
 #include "node/pg/hand.h"
-#include "node/pg/health/pg_tablespace_test.h"
 #include "node/pg/replication/pg_sender.h"
 #include "node/routing/observer.h"
 #include "node/pg/state/pg_config.h"
@@ -339,8 +339,6 @@ static void reload(struct agent *a)
 {
     struct problem why = {0};
     enum agent_reload_answer answer = agent_reload_take(&a->reload, &why);
-    if (answer == AGENT_RELOAD_GOOD && !pg_tablespace_test_await_idle(&why))
-        answer = AGENT_RELOAD_BAD;
     if (answer == AGENT_RELOAD_BAD) {
         log_problem(LOG_LEVEL_ERROR, "reload_refused", &why);
         agent_reload_tell(&a->folder->config, &why);
@@ -449,6 +447,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
                        (unsigned)atomic_load(&setup.page->layout), FENCE_PAGE_LAYOUT);
         return problem_hint(err, "Restart the member's service. PostgreSQL will be shut down cleanly first.");
     }
+    disk_tester_set_lock_file(page);
     if (!agent_address_start(&a->folder->config))
         return problem_fact(err, "could not start a thread: %s", strerror(errno));
     fence_attach(&a->fence, cgroup, a->folder->config.data_dir);

@@ -1,16 +1,21 @@
 #include "node/agent_reload.h"
 
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 
 #include "mesh/io/config/objection.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/system/process.h"
+#include "mesh/io/system/procfs.h"
+#include "mesh/io/util/listing.h"
 #include "node/agent_check.h"
 #include "node/guard/guard_service.h"
 
 enum { DROP_MS = 1000 }; /* for what cannot be cut short, such as a directory service that does not answer */
+/* Even on a busy disk, there is a moment within this time at which no thread is waiting. */
+enum { IDLE_WITHIN_MS = 2000, IDLE_LOOK_MS = 10 };
 
 bool agent_reload_open(struct agent_reload *r, const struct config *now, const char *path)
 {
@@ -20,12 +25,39 @@ bool agent_reload_open(struct agent_reload *r, const struct config *now, const c
     return r->answered >= 0 && r->cut >= 0;
 }
 
+static bool is_thread_blocked(void)
+{
+    struct listing threads = listing_open("/proc/self", "task");
+    struct procfs_stat thread;
+    bool is_blocked = false;
+
+    for (const char *id; !is_blocked && (id = listing_next(&threads));)
+        is_blocked = procfs_read_stat(atoi(id), &thread) && thread.state == 'D';
+    listing_abandon(&threads);
+    return is_blocked;
+}
+
+/* A thread that waits for a disk, as in a scrub, would keep the agent from exiting until its lease had expired. */
+static bool check_can_exit(struct problem *err)
+{
+    for (int waited_ms = 0; waited_ms < IDLE_WITHIN_MS; waited_ms += IDLE_LOOK_MS) {
+        if (!is_thread_blocked())
+            return true;
+        poll(NULL, 0, IDLE_LOOK_MS);
+    }
+
+    problem_fact(err, "the agent is waiting for a disk that does not respond");
+    problem_detail(err, "It cannot be replaced until that read or write has ended.");
+    return problem_hint(err, "Repair the disk, and reload again.");
+}
+
 static void *check_reload(void *arg)
 {
     struct agent_reload *r = arg;
     struct folder *f = folder_open(r->path, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER, &r->why);
     r->good = f && objection_check_none(r->now->state_dir, &r->why) &&
-              agent_check_reload(r->now, &f->config, &r->why) && agent_check_whole(f, r->cut, &r->why);
+              agent_check_reload(r->now, &f->config, &r->why) && agent_check_whole(f, r->cut, &r->why) &&
+              check_can_exit(&r->why);
     folder_close(&f);
     eventfd_write(r->answered, 1);
     return NULL;

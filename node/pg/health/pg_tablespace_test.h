@@ -5,19 +5,22 @@
 #ifndef PGMESH_NODE_PG_HEALTH_PG_TABLESPACE_TEST_H
 #define PGMESH_NODE_PG_HEALTH_PG_TABLESPACE_TEST_H
 
-#include "policy/instant.h"
+#include "mesh/io/system/disk_health.h"
+#include "mesh/io/system/disk_tester.h"
 
-struct hand;
-struct pg_tablespace_test;
-struct problem;
+struct pg_tablespace_test {
+    struct disk_tester tester; /* It tests one file system after the other. */
+    instant requested;
+    int error;
+    bool has_run;
+    struct disk_health health;
+};
 
-/* Starts a thread that runs the tests while PostgreSQL is up.  Returns NULL on failure. */
-struct pg_tablespace_test *pg_tablespace_test_start(struct hand *h);
-/* Returns the finding, or 0.  The caller holds the lock of `h`.  This never waits for a disk. */
-uint64_t pg_tablespace_test_judge(struct pg_tablespace_test *t, instant now);
-/* Waits briefly for a test that is under way.  If that fails, the agent could not exit, and would lose its lease trying. */
-bool pg_tablespace_test_await_idle(struct problem *err);
-/* Accepts NULL. */
-void pg_tablespace_test_end(struct pg_tablespace_test *t);
+/* Requests a test if one is due and PostgreSQL is up. */
+void pg_tablespace_test_request(struct pg_tablespace_test *t, const char *data_dir, bool is_up, instant now);
+/* Takes in the results that have arrived. */
+void pg_tablespace_test_collect(struct pg_tablespace_test *t);
+/* Returns the finding, or 0. */
+uint64_t pg_tablespace_test_judge(struct pg_tablespace_test *t, int64_t patience_ms, instant now);
 
 #endif

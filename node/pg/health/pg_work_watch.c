@@ -29,11 +29,11 @@ enum {
 
 struct pg_work_watch {
     struct hand *h;
-    pthread_t tester, watcher;
-    struct pg_disk_test test;
-    struct pg_tablespace_test *tablespaces;
+    pthread_t watcher;
 
     /* Only the watching thread uses these. */
+    struct pg_disk_test test;
+    struct pg_tablespace_test tablespaces;
     pid_t tested_server; /* the postmaster for which the test files are open; 0: they are closed */
     instant requested;   /* the last test */
     int64_t paused_ms;   /* the part of h->paused_ms that has been discounted */
@@ -158,6 +158,7 @@ static int choose_pause_ms(const struct pg_work_watch *w)
 static void observe_server(struct pg_work_watch *w, enum pg_late late, pid_t server, int pause_ms)
 {
     count_server_bytes(w, late, server);
+    pg_disk_test_collect(&w->test);
     if (w->tested_server != 0 && server != w->tested_server)
         pg_disk_test_release(&w->test);
     if (late == PG_LATE_NOTHING || server != w->tested_server) {
@@ -173,8 +174,17 @@ static void observe_server(struct pg_work_watch *w, enum pg_late late, pid_t ser
     /* A disk that stalls during a rest must still be noticed before a silent primary is given up. */
     if (is_due && !pg_disk_test_is_resting(&w->test, w->h->config->core.answer_timeout_ms / 2, fence_now())) {
         w->requested = fence_now();
+        hand_files_as_postgres(w->h, true);
         pg_disk_test_request(&w->test, server == 0);
+        hand_files_as_postgres(w->h, false);
     }
+}
+
+static void observe_tablespaces(struct pg_work_watch *w, bool is_up)
+{
+    hand_files_as_postgres(w->h, true);
+    pg_tablespace_test_request(&w->tablespaces, w->h->config->data_dir, is_up, fence_now());
+    hand_files_as_postgres(w->h, false);
 }
 
 /* Returns the findings of both disks.  If the WAL has no disk of its own, its test stands for the data disk. */
@@ -223,17 +233,23 @@ static bool report(struct pg_work_watch *w, enum pg_late late)
     struct hand *h = w->h;
     instant now =
         fence_now(); /* A pause after this moment is not measured, and one before it is discounted. */
+    pg_disk_test_collect(&w->test);
+    pg_tablespace_test_collect(&w->tablespaces);
+
     hand_edit(h);
     hand_note_awake(h);
-    if (h->paused_ms != w->paused_ms)
+    if (h->paused_ms != w->paused_ms) {
         pg_disk_test_discount(&w->test, h->paused_ms - w->paused_ms, fence_now());
+        disk_tester_discount(&w->tablespaces.tester, h->paused_ms - w->paused_ms, fence_now());
+    }
     w->paused_ms = h->paused_ms;
     uint32_t test_ms = pg_disk_test_measure_ms(&w->test, now);
     bool is_news = late != PG_LATE_NOTHING || h->sample.busy || test_ms >= SLOW_TEST_MS ||
                    h->sample.disk_test_ms >= SLOW_TEST_MS || h->sample.frozen ||
                    atomic_load(&h->setup.page->frozen);
 
-    uint64_t findings = judge_disks(w, now) | pg_tablespace_test_judge(w->tablespaces, now);
+    uint64_t findings = judge_disks(w, now) |
+                        pg_tablespace_test_judge(&w->tablespaces, h->config->core.answer_timeout_ms, now);
     is_news |= findings != h->sample.disk_findings;
     h->sample.disk_findings = findings;
     h->sample.frozen_ms = measure_freeze(h);
@@ -252,8 +268,8 @@ static void *watch_work(void *watch)
         pthread_mutex_lock(&h->lock);
         hand_note_awake(h);
         enum pg_late late = find_lateness(h);
-        bool is_tested =
-            late != PG_LATE_NOTHING || pg_liveness_check(h->sample.phase) || h->sample.phase == PG_PROMOTING;
+        bool is_up = pg_liveness_check(h->sample.phase);
+        bool is_tested = late != PG_LATE_NOTHING || is_up || h->sample.phase == PG_PROMOTING;
         int pause_ms = choose_pause_ms(w);
         bool has_stale_time = is_long_busy(h) && h->sample.disk_test_ms != 0;
         pthread_mutex_unlock(&h->lock);
@@ -262,27 +278,10 @@ static void *watch_work(void *watch)
         if (late == PG_LATE_WRITE)
             pg_liveness_check_overdue(h);
         observe_server(w, late, is_tested ? atomic_load(&h->postmaster) : 0, pause_ms);
+        observe_tablespaces(w, is_up);
         pg_liveness_rest(h, HAND_NUDGE_WORK, report(w, late) ? ALERT_TICK_MS : CALM_TICK_MS);
     }
     return NULL;
-}
-
-static void *test_disks(void *watch)
-{
-    struct pg_work_watch *w = watch;
-    hand_files_as_postgres(w->h, true);
-    pg_disk_test_serve(&w->test);
-    return NULL;
-}
-
-static void free_watch(struct pg_work_watch *w, bool has_tester)
-{
-    pg_tablespace_test_end(w->tablespaces);
-    pg_disk_test_end(&w->test);
-    if (has_tester)
-        pthread_join(w->tester, NULL);
-    pg_disk_test_destroy(&w->test);
-    free(w);
 }
 
 struct pg_work_watch *pg_work_watch_start(struct hand *h)
@@ -291,13 +290,11 @@ struct pg_work_watch *pg_work_watch_start(struct hand *h)
     if (!w)
         return NULL;
     w->h = h;
-    w->requested = fence_now();
+    w->requested = w->tablespaces.requested = fence_now();
     pg_disk_test_init(&w->test, h->config->data_dir);
-    w->tablespaces = pg_tablespace_test_start(h);
-    bool has_tester = w->tablespaces && workers_start_joinable(&w->tester, test_disks, w, STACK_BYTES);
-    if (has_tester && workers_start_joinable(&w->watcher, watch_work, w, STACK_BYTES))
+    if (workers_start_joinable(&w->watcher, watch_work, w, STACK_BYTES))
         return w;
-    free_watch(w, has_tester);
+    free(w);
     return NULL;
 }
 
@@ -306,5 +303,7 @@ void pg_work_watch_join(struct pg_work_watch *watch)
     if (!watch)
         return;
     pthread_join(watch->watcher, NULL);
-    free_watch(watch, true);
+    pg_disk_test_close(&watch->test);
+    disk_tester_close(&watch->tablespaces.tester);
+    free(watch);
 }

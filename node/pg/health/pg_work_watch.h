@@ -1,6 +1,6 @@
 /* pg_work_watch.h: reports the health and the work of the disks, by which the core tells a slow server from a dead one.
  *
- * One thread tests the disks (pg_disk_test.h).  Another, which never touches them, posts the samples, so that these
+ * Child processes test the disks (disk_tester.h).  A thread that never touches them posts the samples, so that these
  * keep arriving while every other thread waits for a stalled disk.  A standby is tested twice a second, a primary that is
  * late or starting more often, and any other server every few seconds. */
 #ifndef PGMESH_NODE_PG_HEALTH_PG_WORK_WATCH_H
@@ -9,9 +9,9 @@
 struct hand;
 struct pg_work_watch;
 
-/* Starts both threads.  Returns NULL if that fails. */
+/* Starts the thread.  Returns NULL if that fails. */
 struct pg_work_watch *pg_work_watch_start(struct hand *h);
-/* Waits for the threads, which end once h->closing is set, and frees the watch.  `watch` may be NULL. */
+/* Waits for the thread, which ends once h->closing is set, and frees the watch.  `watch` may be NULL. */
 void pg_work_watch_join(struct pg_work_watch *watch);
 
 #endif

@@ -60,13 +60,15 @@ stall_disks db2-space
 expect 'a hung tablespace is named' await 30 status_says 'db2: its data disk'
 expect 'the log says which disk it is' grep -q 'disk_sick.*tablespace disk' "$work/log/db2.log"
 reload_standby() { logged reload.txt "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of db2)"; }
-expect 'a reload is refused meanwhile' eval '! reload_standby && grep -q "tablespace does not respond" "$work/log/reload.txt"'
-expect '... and the agent goes on' await 10 is_standby db2
+agent=$(agent_of db2)
+expect 'a reload does not wait for the test' reload_standby
+expect '... and starts another agent' await 10 has_other_agent db2 "$agent"
+expect '... which names the disk again' await 30 eval '[ "$(grep -c "disk_sick.*tablespace disk" "$work/log/db2.log")" = 2 ]'
+expect '... to the other members too' await 10 status_says 'db2: its data disk'
 expect 'a switchover to it is refused' not switch_to db2
 expect 'the refusal names the override' grep -q -- --force "$work/log/switchover.txt"
 mend_disks db2-space
 expect 'the repair is noticed' await 30 grep -q 'disk_cleared.*tablespace' "$work/log/db2.log"
-expect 'a reload then works' reload_standby
 must 'the cluster is healthy again' return_to_db1
 
 fill_disk db2-space
