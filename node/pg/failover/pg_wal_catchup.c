@@ -96,17 +96,16 @@ static int fetch_history(struct catchup *c, PGconn *source, struct wal_timeline 
     return n;
 }
 
-/* Fetches WAL within one segment.  Of a segment with a fork, only the newest timeline's file is sure to exist. */
-static bool fetch_piece(struct catchup *c, PGconn *source, const struct wal_timeline *newest,
-                        struct wal_bytes wal)
+/* Fetches WAL within one segment. */
+static bool fetch_piece(struct catchup *c, PGconn *source, const struct wal_timeline *history,
+                        int n_timelines, struct wal_bytes wal)
 {
     const uint32_t segment_bytes = c->wal.reader->segment_bytes;
     char name[WAL_SEGMENT_NAME_SIZE];
     size_t n = wal.to - wal.from;
 
-    while (newest->begin / segment_bytes > wal.from / segment_bytes)
-        newest--;
-    wal_reader_name_segment(c->wal.reader, name, newest->id, wal.from);
+    uint32_t timeline = segment_file_choose(history, n_timelines, wal.from, segment_bytes);
+    wal_reader_name_segment(c->wal.reader, name, timeline, wal.from);
 
     uint8_t *bytes = fetch_file(c, source, name, (uint32_t)(wal.from % segment_bytes), &n);
     wal.bytes = bytes;
@@ -136,7 +135,7 @@ static bool fetch_timelines(struct catchup *c, PGconn *source)
             wal.to = wal.from - wal.from % PIECE_BYTES + PIECE_BYTES;
             if (wal.to > end)
                 wal.to = end;
-            if (!fetch_piece(c, source, &history[n - 1], wal))
+            if (!fetch_piece(c, source, history, n, wal))
                 return false;
         }
     }

@@ -21,9 +21,17 @@ enum sender_start {
     START_UNRELATED /* The position to begin at is not in our history. */
 };
 
+struct sender_request {
+    uint32_t timeline;
+    lsn_t from;
+};
+
 /* For the first three results, *from is the position of the first byte to append. */
 enum sender_start sender_start_choose(const struct sender_wal *wal, const struct wal_log_state *log,
                                       struct wal_position base, struct wal_position *from);
+/* Returns the arguments of START_REPLICATION with which PostgreSQL sends the WAL from `lsn`, or from a little earlier.
+ * It sends at least the rest of that segment.  Where it stops, with or without an error, make another request. */
+struct sender_request sender_start_make_request(const struct sender_wal *wal, lsn_t lsn);
 /* Returns the position of the byte at `lsn`, or zeros if the history does not go back so far. */
 struct wal_position sender_start_locate(const struct sender_wal *wal, lsn_t lsn);
 /* Returns where `timeline` ends: UINT64_MAX for the current one, and 0 for one that is not in the history. */

@@ -35,7 +35,8 @@ struct sender_stream {
     size_t n_expected; /* the log's last piece, which ends at `from` */
     uint8_t expected[WAL_PIECE_MAX];
 
-    uint32_t timeline; /* that PostgreSQL is sending */
+    uint32_t timeline; /* that was requested; its file also has the earlier timelines' WAL */
+    lsn_t received;    /* where the next message must begin */
     struct wal_framing framing;
     char *message; /* NULL, or one whose bytes from `taken` on are still to be passed on */
     size_t length, taken;
@@ -82,28 +83,33 @@ static PGresult *await_result(struct sender_stream *s)
     return PQgetResult(s->conn);
 }
 
-/* Requests the WAL from framing.at on, on the timeline that contains `lsn`. */
-static bool start_replication(struct sender_stream *s, lsn_t lsn, struct sender_failure *failure)
+/* Requests the WAL from framing.at on. */
+static bool start_replication(struct sender_stream *s, struct sender_failure *failure)
 {
     char command[PG_APPLICATION_SIZE + 96];
-    s->timeline = sender_start_locate(&s->wal, lsn).timeline;
+    const struct sender_request request = sender_start_make_request(&s->wal, s->framing.at);
+
+    s->timeline = request.timeline;
+    s->received = request.from;
     snprintf(command, sizeof command, "START_REPLICATION %s%s PHYSICAL %X/%X TIMELINE %u",
-             s->slot[0] ? "SLOT " : "", s->slot, LSN_ARGS(s->framing.at), s->timeline);
+             s->slot[0] ? "SLOT " : "", s->slot, LSN_ARGS(request.from), request.timeline);
     return check_result(PQsendQuery(s->conn, command) ? await_result(s) : NULL, PGRES_COPY_BOTH, failure);
 }
 
-/* PostgreSQL has ended the stream, which is right only at the end of an earlier timeline. */
+/* PostgreSQL has ended the stream, which is right only in a segment that a later timeline's file has. */
 static bool start_next_timeline(struct sender_stream *s, struct sender_failure *failure)
 {
-    if (!check_result(await_result(s), PGRES_COPY_IN, failure))
-        return false;
-    if (s->framing.at != sender_start_find_end(&s->wal, s->timeline))
-        return problem_fact(&failure->problem, "timeline %u ends at %X/%X, contrary to its history file",
+    PGresult *r = await_result(s);
+    if (r == NULL || sender_start_make_request(&s->wal, s->framing.at).timeline == s->timeline)
+        return check_result(r, PGRES_COPY_IN, failure) &&
+               problem_fact(&failure->problem, "timeline %u ends at %X/%X, contrary to its history file",
                             s->timeline, LSN_ARGS(s->framing.at));
 
-    if (PQputCopyEnd(s->conn, NULL) == 1)
+    bool has_ended = PQresultStatus(r) != PGRES_COPY_IN || PQputCopyEnd(s->conn, NULL) == 1;
+    PQclear(r);
+    if (has_ended)
         PQclear(pg_conn_answer(s->h, s->conn, ASK_MS));
-    return start_replication(s, s->framing.at, failure);
+    return start_replication(s, failure);
 }
 
 /* ---- opening ---- */
@@ -239,7 +245,7 @@ static bool begin_stream(struct sender_stream *s, const struct sender_order *ord
     s->framing = (struct wal_framing){.page_bytes = s->wal.page_bytes,
                                       .segment_bytes = s->wal.segment_bytes,
                                       .at = first - first % s->wal.page_bytes};
-    return start_replication(s, first, failure);
+    return start_replication(s, failure);
 }
 
 struct sender_stream *sender_stream_open(struct hand *h, struct wal_client *client,
@@ -304,17 +310,22 @@ static bool fetch_message(struct sender_stream *s, struct sender_failure *failur
 
         uint64_t start;
         memcpy(&start, s->message + 1, sizeof start);
-        s->length = (size_t)n;
-        s->taken = DATA_HEADER;
-        lsn_t end = s->framing.at + s->length - DATA_HEADER;
-        if (be64toh(start) != s->framing.at || end > sender_start_find_end(&s->wal, s->timeline))
+        lsn_t end = s->received + (size_t)n - DATA_HEADER;
+        if (be64toh(start) != s->received || end > sender_start_find_end(&s->wal, s->timeline))
             return problem_fact(&failure->problem, "PostgreSQL sent unexpected WAL at %X/%X",
                                 LSN_ARGS(be64toh(start)));
-        return true;
+
+        /* The stream can begin before the WAL that we need. */
+        s->received = end;
+        if (end > s->framing.at) {
+            s->length = (size_t)n;
+            s->taken = s->length - (end - s->framing.at);
+            return true;
+        }
     }
 }
 
-/* Returns where the next part of the message ends.  A piece is cut only between pages, as a flush is. */
+/* Returns where the next part of the message ends.  A piece is cut only at a fork, or between pages as a flush is. */
 static lsn_t find_end_of_part(const struct sender_stream *s)
 {
     lsn_t at = s->framing.at, end = at + s->length - s->taken;
@@ -322,7 +333,9 @@ static lsn_t find_end_of_part(const struct sender_stream *s)
         return find_lower(end, s->from.lsn - s->n_expected);
     if (at < s->from.lsn)
         return find_lower(end, s->from.lsn);
-    return find_lower(end, at - at % WAL_PIECE_MAX + WAL_PIECE_MAX);
+
+    lsn_t fork = sender_start_find_end(&s->wal, sender_start_locate(&s->wal, at).timeline);
+    return find_lower(find_lower(end, fork), at - at % WAL_PIECE_MAX + WAL_PIECE_MAX);
 }
 
 static bool append_piece(struct sender_stream *s, lsn_t at, const uint8_t *bytes, struct problem *err)

@@ -96,16 +96,21 @@ static bool write_segments(const struct pg_restore_job *r, const struct pg_contr
                            struct problem *err)
 {
     const lsn_t size = backup->segment_bytes;
+    struct wal_timeline history[WAL_SAVED_TIMELINES_MAX] = {0};
     uint8_t *bytes = calloc(1, size);
     bool is_written = true;
 
     if (!bytes)
         return problem_fact(err, "out of memory");
 
+    for (uint32_t i = 0; i < saved.n; i++)
+        history[i] = (struct wal_timeline){saved.timelines[i], saved.begins[i]};
+
     for (lsn_t from = (saved.begins[0] + size - 1) / size * size; is_written && from < saved.end;
          from += size) {
         lsn_t to = from + size < saved.end ? from + size : saved.end;
-        const struct wal_bytes wal = {wal_saved_find_timeline(&saved, to), from, to, bytes};
+        uint32_t timeline = segment_file_choose(history, (int)saved.n, from, backup->segment_bytes);
+        const struct wal_bytes wal = {timeline, from, to, bytes};
 
         if (hand_ends(r->h))
             is_written = problem_fact(err, "the member is stopping");

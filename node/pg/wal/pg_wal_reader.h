@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "policy/base.h"
+#include "node/pg/plan/pg_segment_file.h"
 
 enum {
     WAL_PAGE_MAX = 65536,
@@ -19,11 +19,6 @@ enum {
     WAL_RECORD_HEADER = 24,
     WAL_SEGMENT_NAME_SIZE = 32,
     WAL_RM_XACT = 1 /* the resource manager of commit and prepare records */
-};
-
-struct wal_timeline {
-    uint32_t id;
-    lsn_t begin;
 };
 
 struct wal_reader {

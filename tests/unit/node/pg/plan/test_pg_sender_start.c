@@ -1,6 +1,8 @@
 /* The sender leaves no gap in a witness log, and never builds on WAL that the primary lacks. */
 // LINK: node/pg/plan/pg_sender_start.c
+#include "node/pg/plan/pg_segment_file.h"
 #include "node/pg/plan/pg_sender_start.h"
+#include "tests/unit/support/draw.h"
 #include "tests/unit/support/suite.h"
 
 /* Each timeline has the number of its term.  Timeline 4 was abandoned, and timeline 1 precedes the record. */
@@ -57,9 +59,112 @@ START_TEST(the_start_is_chosen)
 }
 END_TEST
 
+/* ---- any history ---- */
+
+enum { PAGE = 8192, MESSAGE = 16 * PAGE, HISTORIES = 2000 };
+
+/* Forks crowd into few segments, and often lie on the boundary of a page or a segment. */
+static struct sender_wal draw_wal(struct draw *d)
+{
+    struct sender_wal w = {.n_timelines = 1 + (int)draw_below(d, 8),
+                           .page_bytes = PAGE,
+                           .segment_bytes = 1u << (20 + 2 * draw_below(d, 4))};
+    const lsn_t units[] = {8, 8, PAGE, w.segment_bytes};
+    uint32_t timeline = 0;
+
+    w.flushed = w.segment_bytes;
+    for (int i = 0; i < w.n_timelines; i++) {
+        timeline += 1 + (uint32_t)draw_below(d, 2);
+        w.timelines[i] =
+            (struct history_row){.timeline = timeline, .term = timeline, .switch_lsn = w.flushed};
+
+        lsn_t unit = units[draw_below(d, ROWS(units))];
+        w.flushed += draw_below(d, draw_below(d, 3) == 0 ? 3 * w.segment_bytes : 4 * PAGE);
+        w.flushed += unit - w.flushed % unit;
+    }
+    return w;
+}
+
+static lsn_t find_end_of_row(const struct sender_wal *w, int row)
+{
+    return row + 1 < w->n_timelines ? w->timelines[row + 1].switch_lsn : w->flushed;
+}
+
+static int find_row(const struct sender_wal *w, uint32_t timeline)
+{
+    int row = 0;
+    while (w->timelines[row].timeline != timeline)
+        ck_assert_int_lt(++row, w->n_timelines);
+    return row;
+}
+
+/* This is the least that pg_wal has: each promotion has renamed the file of the segment in which it ended a timeline. */
+static bool has_file(const struct sender_wal *w, int row, lsn_t at)
+{
+    lsn_t segment = at / w->segment_bytes;
+    return segment >= w->timelines[row].switch_lsn / w->segment_bytes &&
+           (row + 1 == w->n_timelines || segment < find_end_of_row(w, row) / w->segment_bytes);
+}
+
+/* Returns how far PostgreSQL's WAL sender gets, following XLogSendPhysical() and WalSndSegmentOpen(). */
+static lsn_t run_wal_sender(const struct sender_wal *w, struct sender_request request)
+{
+    int row = find_row(w, request.timeline);
+    lsn_t end = find_end_of_row(w, row), at = request.from;
+
+    while (at < end) {
+        lsn_t to = at + MESSAGE < end ? (at + MESSAGE) / PAGE * PAGE : end;
+        bool reads_next = row + 1 < w->n_timelines && (to - 1) / w->segment_bytes == end / w->segment_bytes;
+        if (!has_file(w, row + reads_next, to - 1))
+            break;
+        at = to;
+    }
+    return at;
+}
+
+START_TEST(every_segment_has_a_file)
+{
+    for (int seed = 0; seed < HISTORIES; seed++) {
+        struct draw d = {.state = (uint64_t)seed};
+        const struct sender_wal w = draw_wal(&d);
+        struct wal_timeline history[HISTORY_MAX];
+        for (int i = 0; i < w.n_timelines; i++)
+            history[i] = (struct wal_timeline){w.timelines[i].timeline, w.timelines[i].switch_lsn};
+
+        for (lsn_t at = w.segment_bytes; at < w.flushed; at += w.segment_bytes / 2) {
+            uint32_t timeline = segment_file_choose(history, w.n_timelines, at, w.segment_bytes);
+            if (!has_file(&w, find_row(&w, timeline), at))
+                ck_abort_msg("seed %d: timeline %u lacks %#llx", seed, timeline, (unsigned long long)at);
+        }
+    }
+}
+END_TEST
+
+START_TEST(requests_lead_to_the_end_of_any_history)
+{
+    for (int seed = 0; seed < HISTORIES; seed++) {
+        struct draw d = {.state = (uint64_t)seed};
+        const struct sender_wal w = draw_wal(&d);
+
+        for (lsn_t at = w.segment_bytes + draw_below(&d, w.flushed - w.segment_bytes); at < w.flushed;) {
+            const struct sender_request request = sender_start_make_request(&w, at);
+            lsn_t reached = run_wal_sender(&w, request);
+            bool has_next = sender_start_make_request(&w, reached).timeline != request.timeline;
+
+            if (request.from > at || reached <= at || (reached < w.flushed && !has_next))
+                ck_abort_msg("seed %d: the sender is stuck at %#llx", seed, (unsigned long long)reached);
+            at = reached;
+        }
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_sender_start");
     tcase_add_loop_test(suite_case(suite, "start"), the_start_is_chosen, 0, ROWS(starts));
+    TCase *any = suite_case(suite, "any history");
+    tcase_add_test(any, every_segment_has_a_file);
+    tcase_add_test(any, requests_lead_to_the_end_of_any_history);
     return suite_run(suite);
 }
