@@ -82,6 +82,11 @@ struct log_news {
     bool sends;               /* the primary: the sender is meant to run */
     bool stands_in;           /* the primary: the log acknowledges commits */
     uint8_t obstacle;         /* the primary: enum log_obstacle */
+    uint8_t is_leaving;       /* a standby: its data are about to be replaced by a clone */
+
+    /* A good backup and the archive lead up to here; zeros: not known.  A witness repeats the highest that it has
+     * heard from a primary, for a successor that was away. */
+    struct wal_position backup_reach;
 };
 
 struct log_news_list {

@@ -314,6 +314,7 @@ struct heartbeat {
     uint32_t warm; /* databases: a packed struct warm_report */
     struct log_news_list log; /* empty unless a witness keeps WAL */
     uint8_t has_virtual_address; /* databases: its node.conf names one */
+    uint8_t allows_log;          /* witnesses: its node.conf does not say "keep_wal = 0" */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

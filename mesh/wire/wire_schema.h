@@ -144,7 +144,8 @@
     X(NUM, report.base.term) X(NUM, report.base.member) X(NUM, report.base.dir) \
     X(NUM, report.base.at.term) X(NUM, report.base.at.timeline) X(NUM, report.base.at.lsn) \
     X(FLAG, report.is_full) X(NUM, report.disk_ms) X(NUM, report.bytes_per_s) X(TEXT, report.error) \
-    X(FLAG, sends) X(FLAG, stands_in) X(NUM, obstacle) X(REST, )
+    X(FLAG, sends) X(FLAG, stands_in) X(NUM, obstacle) X(LATER, is_leaving) \
+    X(LATER, backup_reach.term) X(LATER, backup_reach.timeline) X(LATER, backup_reach.lsn) X(REST, )
 #define HEARTBEAT(X) \
     X(PART, ballot, decided) X(PART, ballot, accepted) X(PART, ballot, promised) X(PART, ballot, sealed_for) \
     X(NUM, decided_term) X(NUM, accepted_term) X(FLAG, votes) X(FLAG, lost) X(NUM, request_term) X(NUM, request_ms) \
@@ -187,7 +188,7 @@
     X(LATER, trial_asked) X(LATER, trial_answered) X(WORDS, trial_error) \
     X(LATER, archived_s) X(LATER, archive_age_s) X(LATER, gap_cause) X(LATER, warm) \
     X(ROWS, log_news, log) \
-    X(LATER, has_virtual_address) \
+    X(LATER, has_virtual_address) X(LATER, allows_log) \
     X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

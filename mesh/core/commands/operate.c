@@ -17,6 +17,7 @@
 #include "mesh/core/state/operation.h"
 #include "mesh/core/commands/forwarded.h"
 #include "mesh/core/commands/pending.h"
+#include "mesh/core/commands/reinit.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/state/restore.h"
 #include "mesh/core/state/right.h"
@@ -373,20 +374,6 @@ static member_id executor(const struct core *c, const struct command *m)
     return m->kind == COMMAND_RESUME ? choose_elector(c) : MEMBER_NONE;
 }
 
-static void reinit(struct core *c, const struct command *m, member_id from)
-{
-    if (c->role != ROLE_DATABASE || is_primary(c)) {
-        operation_refuse(c, from, m, ANSWER_NOT_STANDBY, "", "");
-        return;
-    }
-    c->directory.reclone = true;
-    if (c->goal.kind != GOAL_CLONE || c->sample.phase != PG_BUSY) /* else it is being made */
-        c->directory.orders++;
-    event_emit(c, EV_REINIT);
-    operation_answer(c, from, m, true, ANSWER_COPYING, "",
-                     "\"pgmesh status\" shows the progress.");
-}
-
 /* A replayed command does nothing: most change the record that they were signed for; this catches the others. */
 static bool seen(struct core *c, uint64_t id)
 {
@@ -442,7 +429,7 @@ static void execute(struct core *c, const struct command *m, member_id from)
             failover(c, m, from);
         break;
     case COMMAND_FAILOVER: failover(c, m, from); break;
-    case COMMAND_REINIT: reinit(c, m, from); break;
+    case COMMAND_REINIT: reinit_begin(c, m, from); break;
     case COMMAND_ASYNC:
     case COMMAND_SYNC:
     case COMMAND_STRICT:
@@ -569,6 +556,8 @@ void operate_drive(struct core *c)
         amend_drive(c);
     else if (c->operation.phase == OPERATION_UPGRADE)
         upgrade_drive(c);
+    else if (c->operation.phase == OPERATION_REINIT)
+        reinit_drive(c);
     else
         switchover_drive(c);
 }

@@ -584,6 +584,7 @@ void switchover_drive(struct core *c)
         break;
     case OPERATION_WAIT_RECORD:
     case OPERATION_AMEND:
+    case OPERATION_REINIT:
     case OPERATION_UPGRADE: break; /* other files' */
     }
 }

@@ -66,6 +66,8 @@ void log_keeping_drive(struct core *c)
     struct log_permit next = {last->number + 1, choose_writer(c), r->term, last->base};
     const struct log_news *primary = log_view_find_news(c, r->primary);
     if (primary != NULL && primary->report.base.term == r->term) {
+        if (wal_position_cmp(primary->backup_reach, news->backup_reach) > 0)
+            news->backup_reach = primary->backup_reach;
         news->report.base = primary->report.base;
         if (primary->sends || news->report.base.dir != last->base.dir)
             next.base = news->report.base;

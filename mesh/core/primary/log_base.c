@@ -1,6 +1,7 @@
 /* log_base.c: see log_base.h. */
 #include "mesh/core/primary/log_base.h"
 
+#include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
 
 /* An agent that has just started does not know yet whether a backup leads to the log. */
@@ -114,8 +115,9 @@ struct log_base log_base_choose(struct core *c, const struct log_news *log)
     struct log_base base = *standby;
     bool is_of_use =
         standby->member != MEMBER_NONE && standby->at.lsn >= begin && s->sender.state != SENDER_WAL_GONE;
-    if (!is_of_use && s->backup_reach > standby->at.lsn && s->system_id == decided(c)->system_id)
-        base = (struct log_base){.at.lsn = s->backup_reach};
+    lsn_t reach = s->system_id == decided(c)->system_id ? log_view_find_backup_reach(c, log) : 0;
+    if ((!is_of_use && reach > standby->at.lsn) || log_view_is_leaving(c, standby->member))
+        base = (struct log_base){.at.lsn = reach};
     else if (standby->at.lsn < begin && count_ms_since(c, c->started) < BACKUP_KNOWN_MS)
         base = (struct log_base){0};
 

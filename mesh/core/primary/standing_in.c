@@ -2,16 +2,17 @@
 #include "mesh/core/primary/standing_in.h"
 
 #include "mesh/core/primary/log_base.h"
-#include "mesh/core/primary/two_sites.h"
+#include "mesh/core/primary/witness_choice.h"
 #include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
-#include "mesh/core/state/operation.h"
 
 #include <string.h>
 
 enum { FLUSH_WAIT_MS = 200, LINGER_MS = 10000, LAG_MAX = 1 << 20, AWAITED_BYTES_MAX = 64 << 20 };
 /* These are in units of standby_timeout. */
-enum { COMMIT_WAITS = 2, PROBATION = 3, SLOW_PROBATION = 10 };
+enum { COMMIT_WAITS = 2, SLOW_PROBATION = 10 };
+/* A working archiver needs less than this time for a segment or two.  A smaller log is quicker to send again. */
+enum { ARCHIVE_WAIT_MS = 3000, RESENT_BYTES_MAX = 16 << 20 };
 
 static bool is_within(const struct core *c, instant since, uint32_t timeouts)
 {
@@ -59,18 +60,6 @@ const struct pg_standby *standing_in_find_row(const struct core *c)
 
 /* ---- judging the witness ---- */
 
-static bool is_wanted(const struct core *c, member_id witness)
-{
-    const struct record *r = decided(c);
-    const struct command *m = &c->operation.command;
-    bool is_leaving = c->operation.phase == OPERATION_AMEND && m->target == witness &&
-                      (m->kind == COMMAND_MEMBER_REMOVE || m->kind == COMMAND_VOTE_TAKE);
-    bool is_too_near = operation_commit_sites(c) == 2 && two_sites_same_site(c, witness, c->self);
-
-    return r->durability != DURABILITY_ASYNC && c->set.sync_standbys == 1 && r->n_databases < DATABASES_MAX &&
-           !record_is_database(r, witness) && !is_leaving && !is_too_near;
-}
-
 /* A server of an earlier release takes no seal from a witness, so it could not win an election. */
 static bool has_old_member(const struct core *c)
 {
@@ -102,19 +91,9 @@ static enum log_obstacle find_bar(const struct core *c, const struct log_news *l
 
 static enum log_obstacle find_obstacle(const struct core *c, member_id witness, const struct log_news *log)
 {
-    if (!is_wanted(c, witness))
-        return LOG_UNWANTED;
-
-    int i = member_index(c, witness);
-    if (log == NULL || !peer_fresh(c, i, span_ms(c->set.lease_ms / 2)) || c->peers[i].beat.farewell)
-        return LOG_ABSENT;
-
-    const struct heartbeat *h = &c->peers[i].beat;
-    if (!h->votes || !record_voter(decided(c), witness))
-        return LOG_NO_VOTE;
-    if (log->dir == 0 || log->report.error[0] != '\0' || (h->pg.preflight & PREFLIGHT_SICK) ||
-        log->report.disk_ms > c->set.standby_timeout_ms || h->disk_ms > c->set.standby_timeout_ms)
-        return LOG_SICK;
+    enum log_obstacle own = witness_choice_find_obstacle(c, witness);
+    if (own != LOG_USABLE)
+        return own;
     if (has_old_member(c))
         return LOG_OLD_MEMBER;
 
@@ -155,8 +134,8 @@ static void judge_witness(struct core *c, member_id witness, const struct log_ne
     /* While we have no lease, the silence may be our own. */
     if (s->obstacle == LOG_USABLE || instant_is_never(s->fit) || !lease_held(c))
         s->fit = c->now;
-    else if (s->obstacle == LOG_SICK || s->obstacle == LOG_ABSENT)
-        s->unfit = c->now;
+    if (c->sample.phase != PG_PRIMARY)
+        s->recovered = c->now;
 }
 
 /* ---- the sync set ---- */
@@ -187,7 +166,7 @@ static bool may_join_set(const struct core *c)
 {
     const struct standing_in *s = &c->standing_in;
     const struct log_news *log = log_view_find_news(c, s->order.witness);
-    if (log == NULL || s->obstacle != LOG_USABLE || is_within(c, s->unfit, PROBATION))
+    if (log == NULL || s->obstacle != LOG_USABLE || witness_choice_is_on_probation(c, s->order.witness))
         return false;
 
     return standing_in_find_row(c) != NULL ||
@@ -203,10 +182,19 @@ static const struct sync_member *find_staying(const struct core *c)
     return m != NULL && (o->dir == m->dir || o->dir == 0) && may_stay(c) ? m : NULL;
 }
 
+/* A record cannot list two witnesses, not even in a joint. */
+static bool lists_other_witness(const struct core *c)
+{
+    member_id listed = record_find_witness(decided(c));
+
+    return listed != MEMBER_NONE && listed != c->standing_in.order.witness;
+}
+
 void standing_in_add_witness(const struct core *c, struct sync_set *set)
 {
     const struct sync_member *staying = find_staying(c);
-    if (set->n != 1)
+    if (set->n != 1 || lists_other_witness(c) ||
+        witness_choice_blocks_failover(c, c->standing_in.order.witness, set->m[0].id))
         return;
 
     if (staying != NULL)
@@ -238,7 +226,10 @@ bool standing_in_form_set(const struct core *c, struct sync_set *set)
     if (find_staying(c) == NULL && !(may_join_set(c) && row->flush_lsn + LAG_MAX >= c->sample.lsn))
         return false;
 
+    /* Commits wait while the set lists only us, as they did for the witness that has failed. */
     *set = alone;
+    if (lists_other_witness(c))
+        set->m[0] = (struct sync_member){c->self, c->disk.dir};
     return true;
 }
 
@@ -265,9 +256,11 @@ static bool has_timely_standby(const struct core *c)
     const struct record *r = decided(c);
     bool may_lag = c->standing_in.order.run == 0 && c->sample.commit_wait_ms < FLUSH_WAIT_MS;
 
-    for (int i = 0; i < r->n_databases; i++)
-        if (find_listed_row(c, r->databases[i]) != NULL && (may_lag || is_within(c, c->upkeep.marked[i], 1)))
+    for (int i = 0; i < r->n_databases; i++) {
+        bool stays = find_listed_row(c, r->databases[i]) != NULL && !log_view_is_leaving(c, r->databases[i]);
+        if (stays && (may_lag || is_within(c, c->upkeep.marked[i], 1)))
             return true;
+    }
     return false;
 }
 
@@ -278,10 +271,22 @@ static bool is_standby_missed(const struct core *c)
     return is_late || c->standing_in.lacks_standby || !has_timely_standby(c);
 }
 
+/* The sender would erase a log that begins after the archive's end, and send all of it again.  A successor's archiver
+ * gets a moment to close that gap, since it may only have to confirm what the former primary has archived. */
+static bool awaits_archive(const struct core *c, const struct wal_log_state *log)
+{
+    const struct standing_in *s = &c->standing_in;
+    bool is_too_short = s->base.member == MEMBER_NONE && s->base.at.lsn < log->begin.lsn;
+    bool is_worth_keeping = !log->is_damaged && log->end.lsn > log->begin.lsn + RESENT_BYTES_MAX;
+
+    return s->order.run == 0 && is_too_short && is_worth_keeping && !instant_is_never(s->recovered) &&
+           count_ms_since(c, s->recovered) < ARCHIVE_WAIT_MS;
+}
+
 static bool should_send(struct core *c, const struct log_news *log)
 {
     struct standing_in *s = &c->standing_in;
-    if (find_bar(c, log) != LOG_USABLE)
+    if (find_bar(c, log) != LOG_USABLE || awaits_archive(c, &log->report.state))
         return false;
     if (!record_lists(decided(c), log->witness, log->dir))
         return s->lacks_standby && (s->obstacle == LOG_USABLE || s->obstacle == LOG_SENDER_FAILS);
@@ -344,6 +349,7 @@ static void tell_news(struct core *c, struct log_news *news)
     news->report.base = s->base;
     memcpy(news->report.error, c->sample.sender.error, sizeof news->report.error);
     news->obstacle = (uint8_t)s->obstacle;
+    news->backup_reach = witness_log_locate(decided(c), c->sample.backup_reach);
     news->sends = s->order.run != 0;
     news->stands_in = is_listed(c) && standing_in_find_row(c) != NULL && is_standby_missed(c);
 
@@ -363,7 +369,22 @@ void standing_in_begin_term(struct core *c, const struct record *before)
 
     give_order(c, &(struct sender_order){0});
     *s = (struct standing_in){.runs = s->runs, .has_succeeded = before->primary != c->self};
+    c->witness_choice = (struct witness_choice){0};
     log_base_begin_term(c, before);
+}
+
+static member_id choose_witness(struct core *c)
+{
+    struct standing_in *s = &c->standing_in;
+    member_id witness = witness_choice_update(c, s->order.run == 0 && has_timely_standby(c));
+
+    /* What we know of the previous witness must not count against this one. */
+    if (s->order.witness != MEMBER_NONE && s->order.witness != witness) {
+        give_order(c, &(struct sender_order){0});
+        s->fit = s->slow = s->needed = instant_never();
+        s->is_told = false;
+    }
+    return witness;
 }
 
 void standing_in_drive(struct core *c)
@@ -371,8 +392,10 @@ void standing_in_drive(struct core *c)
     if (c->role != ROLE_DATABASE)
         return;
 
-    member_id witness = log_view_find_witness(c);
-    c->log_news = (struct log_news_list){.n = witness != MEMBER_NONE, .of = {{.witness = witness}}};
+    member_id witness = is_primary(c) ? choose_witness(c) : log_view_find_witness(c);
+    bool is_leaving = c->operation.phase == OPERATION_REINIT || c->directory.reclone;
+    c->log_news = (struct log_news_list){.n = witness != MEMBER_NONE,
+                                         .of = {{.witness = witness, .is_leaving = is_leaving}}};
     if (witness == MEMBER_NONE || !is_primary(c)) {
         if (c->standing_in.order.witness != MEMBER_NONE)
             give_order(c, &(struct sender_order){0});

@@ -36,6 +36,7 @@
  *   syncset.c    upkeep of the sync set                                                  (upkeep)
  *   log_keeping.c a witness: who may write to its log                                    (log_keeping, log_news)
  *   log_base.c   the primary: what could replay that log                                 (log_bases)
+ *   witness_choice.c the primary: whose log is used                                      (witness_choice)
  *   standing_in.c the primary: when the witness stands in                                (standing_in, log_news)
  *   right.c      who may order what                                                      (reads only)
  *   pending.c    orders that wait for a second person                                    (pending)
@@ -43,6 +44,7 @@
  *   operation.c  the operation that a command has begun, and its answer                  (operation)
  *   operate.c    who executes a command; what is one change of the record                (operation, failover, executed)
  *   switchover.c the planned switchover                                                  (operation)
+ *   reinit.c     a clone that an operator has asked for                                  (operation, directory)
  *   amend.c      an operator's changes of durability, databases and voters               (operation)
  *   schedule.c       what is ordered for later, or member by member, in the record              (reads only)
  *   schedule_run.c how the primary carries that out                                        (tending)
@@ -268,7 +270,8 @@ enum operation_phase {
     OPERATION_RELEASED,
     OPERATION_WAIT_RECORD,
     OPERATION_AMEND,
-    OPERATION_UPGRADE
+    OPERATION_UPGRADE,
+    OPERATION_REINIT
 };
 struct operation {
     enum operation_phase phase;
@@ -414,6 +417,13 @@ struct log_bases {
     bool is_recalled;        /* Nothing more is to be learned from the witness about the time before our start. */
 };
 
+struct witness_choice {
+    member_id witness;
+    instant changed;             /* when it took another's place */
+    instant unfit[MEMBERS_MAX];  /* when each witness was last absent or sick */
+    instant failed[MEMBERS_MAX]; /* when it last failed in use */
+};
+
 struct standing_in {
     struct sender_order order; /* the last one given */
     uint64_t runs;
@@ -423,7 +433,8 @@ struct standing_in {
     bool has_succeeded;    /* This term began with our promotion in another server's place. */
     instant streamed;      /* when the sender was last seen to stream */
     instant needed, began; /* when the sender was last needed, and when its run began */
-    instant fit, unfit;    /* when the witness was last fit to be listed, and last not */
+    instant fit;           /* when the witness was last fit to be listed */
+    instant recovered;     /* when PostgreSQL was last seen not to be a primary */
     instant slow;          /* when it last held up a commit */
 };
 
@@ -504,6 +515,7 @@ struct core {
     struct sealing sealing;
     struct log_keeping log_keeping;
     struct log_bases log_bases;
+    struct witness_choice witness_choice;
     struct standing_in standing_in;
     struct log_news_list log_news; /* for our heartbeats */
     struct failover failover;

@@ -45,9 +45,18 @@ static bool is_reachable(const struct core *c, member_id id)
     return i == c->self_index || (i >= 0 && peer_fresh(c, i, span_ms(c->set.lease_ms)));
 }
 
+static member_id find_choice_of_primary(const struct core *c)
+{
+    const struct log_news *primary = log_view_find_news(c, decided(c)->primary);
+
+    return primary != NULL && is_reachable(c, decided(c)->primary) ? primary->witness : MEMBER_NONE;
+}
+
 member_id log_view_find_witness(const struct core *c)
 {
     member_id found = record_find_witness(decided(c));
+    if (found == MEMBER_NONE)
+        found = find_choice_of_primary(c);
     if (found != MEMBER_NONE)
         return found;
 
@@ -61,6 +70,54 @@ member_id log_view_find_witness(const struct core *c)
         found = m->id;
     }
     return found;
+}
+
+uint32_t log_view_find_wanted_mb(const struct core *c, uint32_t remembered_mb)
+{
+    uint64_t largest = 0;
+    bool has_witness = false, may_have_log = false, is_turned_off = false;
+
+    for (int i = 0; i < c->n_members; i++) {
+        const struct member *m = &c->members[i];
+        if (m->role != ROLE_WITNESS || m->revoked)
+            continue;
+
+        /* A log that cannot be opened has no size. */
+        const struct log_news *news = log_view_find_news(c, m->id);
+        if (news != NULL && news->report.state.size_bytes > largest)
+            largest = news->report.state.size_bytes;
+
+        bool is_self = i == c->self_index;
+        has_witness = true;
+        may_have_log |= news != NULL || !(is_self || c->peers[i].heard);
+        is_turned_off |= is_self ? !c->set.allows_log : !c->peers[i].beat.allows_log;
+    }
+
+    if (largest != 0)
+        return (uint32_t)(largest >> 20);
+    if (!has_witness)
+        return decided(c)->n_databases >= 3 ? 0 : remembered_mb;
+    return is_turned_off && !may_have_log ? 0 : remembered_mb;
+}
+
+lsn_t log_view_find_backup_reach(const struct core *c, const struct log_news *log)
+{
+    lsn_t own = c->sample.backup_reach;
+    if (own == 0 || log == NULL)
+        return own;
+
+    /* What was archived beyond a fork says nothing about our WAL.  The log is trimmed only by what we know ourselves. */
+    const struct wal_position heard = log->backup_reach, begin = log->report.state.begin;
+    bool is_ours = witness_log_locate(decided(c), heard.lsn).timeline == heard.timeline;
+    bool reaches_log = heard.lsn >= begin.lsn && wal_position_cmp(begin, log->report.state.complete) < 0;
+    return is_ours && reaches_log && begin.lsn > own ? begin.lsn : own;
+}
+
+bool log_view_is_leaving(const struct core *c, member_id standby)
+{
+    const struct log_news *news = log_view_find_news(c, standby);
+
+    return news != NULL && news->is_leaving && is_reachable(c, standby) && c->sample.backup_reach != 0;
 }
 
 struct sealed log_view_make_seal(const struct core *c, const struct log_news *news)
@@ -108,7 +165,9 @@ bool log_view_is_within_reach(const struct core *c, const struct pg_report *g)
 bool log_view_describe(const struct core *c, struct log_status *status)
 {
     const struct record *r = decided(c);
-    member_id witness = log_view_find_witness(c);
+    member_id witness = find_choice_of_primary(c);
+    if (witness == MEMBER_NONE)
+        witness = log_view_find_witness(c);
     if (witness == MEMBER_NONE)
         return false;
 

@@ -18,8 +18,17 @@ struct log_status {
 
 /* Returns the last news of that member, which may be this one, or NULL if it has sent none. */
 const struct log_news *log_view_find_news(const struct core *c, member_id id);
-/* Returns the witness that the record lists, or else one that offers a log, or MEMBER_NONE. */
+/* Returns the witness that the record lists, or else the primary's choice, or else one that offers a log, or
+ * MEMBER_NONE. */
 member_id log_view_find_witness(const struct core *c);
+/* Returns the size of the largest log that a witness offers.  Without any, that is still `remembered_mb`, until the option
+ * is turned off or three database servers have no witness left. */
+uint32_t log_view_find_wanted_mb(const struct core *c, uint32_t remembered_mb);
+/* Returns how far a good backup and the archive lead, or 0.  That is at least to the beginning of `log`, which may be
+ * NULL, if an earlier primary has said so. */
+lsn_t log_view_find_backup_reach(const struct core *c, const struct log_news *log);
+/* Tells whether that standby is waiting for the log to be filled, so that a backup can be the base during its clone. */
+bool log_view_is_leaving(const struct core *c, member_id standby);
 struct sealed log_view_make_seal(const struct core *c, const struct log_news *news);
 /* Stores the seal that the listed witness would give now.  Returns false if none is to be expected. */
 bool log_view_predict_seal(const struct core *c, struct sealed *seal);

@@ -16,7 +16,7 @@ static void run_obeying(struct rig *r, int ms)
 {
     for (int t = 0; t < ms; t += 50) {
         const struct sender_order *order = &r->core->standing_in.order;
-        r->pg.standbys[1] = (struct pg_standby){W1, order->dir, order->run != 0, RIG_LSN, 0};
+        r->pg.standbys[1] = (struct pg_standby){order->witness, order->dir, order->run != 0, RIG_LSN, 0};
         rig_run(r, 50);
         if (r->core->upkeep.running)
             rig_obey(r);
@@ -173,6 +173,206 @@ START_TEST(a_clone_is_no_base_until_it_is_consistent)
 }
 END_TEST
 
+/* The log begins after the end of the archive, as far as we know that ourselves. */
+static const struct successor_row {
+    const char *name;
+    struct wal_position heard;
+    lsn_t own, base;
+} successors[] = {
+    {"the archive has reached the log", {RIG_TERM, RIG_TIMELINE, 0x4c0}, ARCHIVED_LSN, 0x4a0},
+    {"it has not", {RIG_TERM, RIG_TIMELINE, 0x490}, ARCHIVED_LSN, ARCHIVED_LSN},
+    {"the witness has heard nothing", {0}, ARCHIVED_LSN, ARCHIVED_LSN},
+    {"it has heard of WAL beyond a fork",
+     {RIG_TERM - 1, RIG_TIMELINE - 1, 0x4c0},
+     ARCHIVED_LSN,
+     ARCHIVED_LSN},
+    {"no backup is good any more", {RIG_TERM, RIG_TIMELINE, 0x4c0}, 0, 0},
+};
+
+static void fill_log(struct rig *r, lsn_t end)
+{
+    struct wal_log_state *log = &get_log(r)->report.state;
+
+    log->begin = (struct wal_position){RIG_TERM, RIG_TIMELINE, 0x4a0};
+    log->end = log->complete = (struct wal_position){RIG_TERM, RIG_TIMELINE, end};
+}
+
+START_TEST(continues_a_log_that_the_archive_has_reached)
+{
+    const struct successor_row *row = &successors[_i];
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+
+    upset(r, STANDBY_CLONED);
+    fill_log(r, RIG_LSN);
+    get_log(r)->backup_reach = row->heard;
+    r->pg.backup_reach = row->own;
+    run_obeying(r, 500);
+    EXPECT_INT(r->core->standing_in.base.at.lsn, row->base, row);
+}
+END_TEST
+
+START_TEST(erases_a_large_log_only_if_the_archive_stays_behind)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+    const struct sender_order *order = &r->core->standing_in.order;
+    const bool does_archive = _i == 0;
+
+    upset(r, STANDBY_CLONED);
+    fill_log(r, r->pg.lsn = 50 << 20);
+    run_obeying(r, 100);
+    r->core->standing_in.recovered = r->core->now;
+    r->pg.backup_reach = ARCHIVED_LSN;
+    run_obeying(r, 1000);
+    ck_assert_int_eq(order->run, 0);
+
+    r->pg.backup_reach = does_archive ? 16 << 20 : ARCHIVED_LSN;
+    run_obeying(r, does_archive ? 100 : 2100);
+    ck_assert_int_ne(order->run, 0);
+    ck_assert_uint_eq(order->base.lsn, r->pg.backup_reach);
+}
+END_TEST
+
+START_TEST(fills_the_log_for_a_standby_that_is_leaving)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+    const struct sender_order *order = &r->core->standing_in.order;
+
+    r->beat[DB2].log.of[0].is_leaving = true;
+    run_obeying(r, 500);
+    ck_assert_int_eq(order->run, 0);
+
+    upset(r, BACKUP);
+    run_obeying(r, 500);
+    ck_assert(r->core->log_news.of[0].stands_in && seal_needed(decided(r->core), DB2));
+    ck_assert_uint_eq(order->base.lsn, ARCHIVED_LSN);
+
+    r->beat[DB2].log.of[0].is_leaving = false;
+    run_obeying(r, 100);
+    ck_assert_uint_eq(order->base.lsn, RIG_LSN);
+}
+END_TEST
+
+/* ---- several witnesses ---- */
+
+static void offer_second_log(struct rig *r)
+{
+    r->beat[W2].log = (struct log_news_list){
+        1, {{.witness = W2, .dir = witness_log_derive_dir(LOG_ID + 1, 0), .report.state.id = LOG_ID + 1}}};
+}
+
+static void move_to_site(struct rig *r, member_id id, const char *site)
+{
+    strcpy(r->core->members[member_index(r->core, id)].site, site);
+}
+
+enum mishap { NO_MISHAP, LOST, SICK_DISK, CLOSED_PORT, LOG_IS_FULL, BLIP };
+
+/* The primary is in site a, and its standby in site b. */
+static const struct choice_row {
+    const char *name;
+    enum durability durability;
+    bool stands_in;
+    const char *first_site, *second_site;
+    enum mishap mishap; /* of the first witness */
+    member_id listed;
+} choices[] = {
+    {"equals", DURABILITY_STRICT, false, "c", "c", NO_MISHAP, W1},
+    {"one is with the primary", DURABILITY_STRICT, false, "a", "b", NO_MISHAP, W2},
+    {"one is with the standby", DURABILITY_STRICT, false, "b", "c", NO_MISHAP, W2},
+    {"a worse one stands in", DURABILITY_STRICT, true, "a", "c", NO_MISHAP, W1},
+    {"an idle one is lost", DURABILITY_STRICT, false, "c", "b", LOST, W2},
+    {"the one that stands in is lost", DURABILITY_STRICT, true, "c", "a", LOST, W2},
+    {"the same in sync mode", DURABILITY_SYNC, true, "c", "a", LOST, W2},
+    {"its disk hangs", DURABILITY_STRICT, true, "c", "c", SICK_DISK, W2},
+    {"its port is closed", DURABILITY_STRICT, true, "c", "b", CLOSED_PORT, W2},
+    {"the port of an idle one is closed", DURABILITY_STRICT, false, "c", "b", CLOSED_PORT, W2},
+    {"its log is full", DURABILITY_STRICT, true, "c", "c", LOG_IS_FULL, W1},
+    {"it stalls for a moment", DURABILITY_STRICT, true, "c", "c", BLIP, W1},
+    {"only one with the primary is left", DURABILITY_STRICT, false, "c", "a", LOST, MEMBER_NONE},
+};
+
+START_TEST(chooses_the_best_witness)
+{
+    const struct choice_row *row = &choices[_i];
+    struct rig *r = start_whole(row->durability, NULL);
+    const struct record *record = decided(r->core);
+    const struct sender_order *order = &r->core->standing_in.order;
+
+    upset(r, row->stands_in ? STANDBY_AWAY : 0);
+    run_obeying(r, 2000);
+    move_to_site(r, DB2, "b");
+    move_to_site(r, W1, row->first_site);
+    move_to_site(r, W2, row->second_site);
+    offer_second_log(r);
+
+    if (row->mishap == LOST)
+        r->alive &= ~(1u << (W1 - 1));
+    get_log(r)->report.is_full = row->mishap == LOG_IS_FULL;
+    for (int ms = 0; ms < 8000; ms += 100) {
+        bool is_closed = row->mishap == CLOSED_PORT && order->witness == W1;
+        r->pg.sender.state = is_closed ? SENDER_FAILED : SENDER_IDLE;
+        get_log(r)->report.disk_ms = row->mishap == SICK_DISK || (row->mishap == BLIP && ms < 500) ? 5000 : 0;
+        run_obeying(r, 100);
+
+        /* The choice is stable, and commits never stop waiting for somebody. */
+        EXPECT(ms < 4000 || (record_find_witness(record) == row->listed && !record->joint), row);
+        EXPECT(row->durability != DURABILITY_STRICT || r->sync.set.k == 1, row);
+    }
+    EXPECT_INT(seal_needed(record, DB2), !row->stands_in, row);
+    EXPECT(sync_set_find(&record->sync[0], DB1) == NULL, row);
+}
+END_TEST
+
+/* Three of the five voters would survive the loss of the primary's site, and could fail over without that witness. */
+START_TEST(a_witness_in_the_primarys_site_is_listed_only_when_needed)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+    const struct record *record = decided(r->core);
+
+    move_to_site(r, DB2, "b");
+    move_to_site(r, W1, "a");
+    run_obeying(r, 1000);
+    ck_assert(seal_needed(record, DB2) && !seal_needed(record, W1));
+
+    upset(r, STANDBY_AWAY);
+    run_obeying(r, 2500);
+    ck_assert(!seal_needed(record, DB2) && seal_needed(record, W1));
+
+    upset(r, 0);
+    run_obeying(r, 1500);
+    ck_assert(seal_needed(record, DB2) && !seal_needed(record, W1));
+
+    /* Without a quorum elsewhere, there is no failover to protect. */
+    move_to_site(r, W2, "a");
+    run_obeying(r, 1000);
+    ck_assert(seal_needed(record, DB2) && seal_needed(record, W1));
+}
+END_TEST
+
+START_TEST(the_size_is_remembered_until_the_option_is_turned_off)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+
+    ck_assert_uint_eq(log_view_find_wanted_mb(r->core, 32), 32);
+    get_log(r)->report.state.size_bytes = 64 << 20;
+    run_obeying(r, 100);
+    ck_assert_uint_eq(log_view_find_wanted_mb(r->core, 32), 64);
+
+    r->beat[W1].log.n = 0;
+    r->beat[W1].allows_log = r->beat[W2].allows_log = true;
+    run_obeying(r, 100);
+    ck_assert_uint_eq(log_view_find_wanted_mb(r->core, 64), 64);
+
+    r->beat[W1].allows_log = false;
+    run_obeying(r, 100);
+    ck_assert_uint_eq(log_view_find_wanted_mb(r->core, 64), 0);
+
+    /* A witness that we have not heard since our start may have the log. */
+    r->core->peers[member_index(r->core, W2)].heard = false;
+    ck_assert_uint_eq(log_view_find_wanted_mb(r->core, 64), 64);
+}
+END_TEST
+
 START_TEST(leaves_the_set_before_the_voters)
 {
     struct rig *r = start_whole(DURABILITY_STRICT, NULL);
@@ -226,6 +426,12 @@ int main(void)
     tcase_add_test(tcase, starts_for_a_lagging_standby_only_if_commits_wait);
     tcase_add_test(tcase, turns_to_the_backup_only_if_wal_is_gone);
     tcase_add_test(tcase, a_clone_is_no_base_until_it_is_consistent);
+    tcase_add_loop_test(tcase, continues_a_log_that_the_archive_has_reached, 0, ROWS(successors));
+    tcase_add_loop_test(tcase, erases_a_large_log_only_if_the_archive_stays_behind, 0, 2);
+    tcase_add_test(tcase, fills_the_log_for_a_standby_that_is_leaving);
+    tcase_add_loop_test(tcase, chooses_the_best_witness, 0, ROWS(choices));
+    tcase_add_test(tcase, a_witness_in_the_primarys_site_is_listed_only_when_needed);
+    tcase_add_test(tcase, the_size_is_remembered_until_the_option_is_turned_off);
     tcase_add_loop_test(tcase, leaves_the_set_before_the_voters, 0, 2);
     tcase_add_test(tcase, is_no_database_after_an_older_primary);
     tcase_add_test(tcase, is_a_database_on_the_wire);
