@@ -20,7 +20,9 @@
 #include "mesh/io/client/answer_code.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/status_text.h"
+#include "mesh/io/wal_log/wal_log.h"
 
 enum { SPREAD_TRIES = 25, SPREAD_MS = 200 };
 
@@ -382,6 +384,23 @@ static int bring_in(struct order *o, struct enlist *e, const struct cluster_memb
     return voters_admit(o, begun->member.id, m->name);
 }
 
+/* A new witness gets the cluster's log, unless the command says otherwise.  A member of release 0.5 knows the size
+ * only from the witness's last heartbeat. */
+static bool plan_witness_log(const struct order *o, struct plan *p, struct problem *err)
+{
+    struct plan_member *m = &p->members[0];
+    long long bytes = FIELD_NUMBER(o->view.json, keep_wal_bytes, FIELD_NUMBER(o->view.log.json, size_bytes, 0));
+    const char *domain = strrchr(m->mesh[0].host, '.');
+    bool is_pod = domain != NULL && strcmp(domain, ".svc") == 0;
+
+    if (m->role != ROLE_WITNESS || is_pod || bytes <= 0 || plan_value(p, m, "keep_wal") != NULL)
+        return true;
+
+    output_text(&o->x->out, 2, "%s will keep up to %s of WAL, and needs TCP port %u open to the database servers.",
+                m->name, text_bytes(bytes), wal_log_port(m->mesh[0].port));
+    return plan_put_value(m, "keep_wal", text("%lldMB", bytes >> 20), err);
+}
+
 int enlist_run(struct order *o, struct enlist *e)
 {
     static struct made made;
@@ -394,7 +413,7 @@ int enlist_run(struct order *o, struct enlist *e)
     int code = check_new(o, &e->plan.members[0], e->replaces);
     if (code == EXIT_OK &&
         (!make_target_free(e->plan.out, &err) || !plan_place_data(&e->plan, &e->plan.members[0], &err) ||
-         !inherit_check_data(&e->like, &e->plan, &o->cluster, &err)))
+         !inherit_check_data(&e->like, &e->plan, &o->cluster, &err) || !plan_witness_log(o, &e->plan, &err)))
         code = output_problem(&o->x->out, EXIT_REFUSED, &err);
     if (code == EXIT_OK && e->root_signs == NULL)
         code = order_unlock(o);

@@ -306,7 +306,7 @@ static void put_witness_log(struct text *t, const struct view *v)
 {
     const json_t *log = v->log.json;
 
-    if (log == NULL || FIELD_IS(log, obstacle, WORD(obstacle, unwanted)))
+    if ((log == NULL && FIELD(v->json, keep_wal_bytes) == NULL) || FIELD_IS(log, obstacle, WORD(obstacle, unwanted)))
         return;
 
     gauge(t, "pgmesh_witness_log_usable", "Whether the witness can stand in for a standby; absent without keep_wal.",

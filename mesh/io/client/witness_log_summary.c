@@ -39,16 +39,28 @@ static bool has_synchronous_standby(const struct view *v)
     return false;
 }
 
+static void add_missing_log(json_t *list, const struct view *v)
+{
+    long long bytes = FIELD_NUMBER(v->json, keep_wal_bytes, 0);
+
+    if (bytes > 0)
+        json_array_append_new(list,
+                              json_sprintf("the cluster's witness log is missing: set keep_wal = %lldMB on a "
+                                           "witness, or keep_wal = 0 to do without it",
+                                           bytes >> 20));
+}
+
 void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
 {
     const struct view_log *log = &v->log;
 
+    if (log->witness == NULL && !notes)
+        add_missing_log(list, v);
     if (log->witness == NULL)
         return;
 
     const char *name = log->witness->name;
-    bool has_obstacle = FIELD(log->json, obstacle) != NULL;
-    if (has_obstacle && notes == FIELD_IS(log->json, obstacle, WORD(obstacle, unwanted)))
+    if (FIELD(log->json, obstacle) != NULL && !notes)
         json_array_append_new(list, describe_obstacle(log));
     if (FIELD_FLAG(log->json, damaged) && !notes)
         json_array_append_new(list, json_sprintf("the log of %s is damaged: check its disk", name));

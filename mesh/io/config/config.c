@@ -432,6 +432,7 @@ bool config_parse(const char *text, size_t n, const char *path, struct config *c
         return false;
     }
     apply_profile(c, seen);
+    c->core.allows_log = c->keep_wal_mb > 0 || !seen[config_find_option("keep_wal") - config_options];
     for (size_t i = 0; i < config_options_n; i++)
         if (config_options[i].fallback == NULL && !seen[i]) {
             problem_fact_at(err, path, 0, "\"%s\" is not set", config_options[i].name);

@@ -6,6 +6,7 @@
 #include "mesh/io/transport/roster_parts.h"
 #include "mesh/io/member/station_backup.h"
 #include "mesh/io/member/station_disks.h"
+#include "mesh/io/member/station_keep_wal.h"
 #include "mesh/io/util/timer_heap.h"
 #include "mesh/io/system/control.h"
 #include "mesh/io/system/log.h"
@@ -93,6 +94,7 @@ struct station {
     struct awaited awaited[CONTROL_CLIENTS_MAX];
     struct station_past past;
     struct station_disk state_disk, log_disk;
+    struct station_keep_wal keep_wal;
     control_client recoverer; /* gets the survey when the recovered state is on disk; 0: nobody */
     struct follower followers[FOLLOWERS_MAX];
     struct query_server *queries;

@@ -3,6 +3,7 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
+#include "mesh/io/system/json_fields.h"
 #include "mesh/io/storage/risk_file.h"
 #include "mesh/io/storage/store_reserve.h"
 #include "mesh/io/system/log.h"
@@ -187,6 +188,7 @@ bool station_start(struct station *s, struct problem *err)
     s->more = true;
     s->search.to = MEMBER_NONE;
     station_start_backups(s);
+    station_start_keep_wal(s, number);
     bool good = store_open(&s->store, c->state_dir, err) && journal_open(&s->journal, c->state_dir, err) &&
                 steps_start(s, c->state_dir) && (s->control = control_open(c->control_socket, on_request, s, err)) != NULL &&
                 start_transport(s, err) && start_core(s, err);
@@ -229,7 +231,8 @@ void station_stop(struct station *s)
 bool station_is_busy(const struct station *s)
 {
     return s->write.is_busy || s->errands.first != NULL || station_backups_are_busy(s) ||
-           station_past_is_busy(s) || s->state_disk.job.is_busy || s->log_disk.job.is_busy;
+           station_past_is_busy(s) || s->state_disk.job.is_busy || s->log_disk.job.is_busy ||
+           s->keep_wal.write.is_busy;
 }
 
 /* The lock is kept while a write runs, so that no later start can be overtaken by it. */
@@ -342,6 +345,7 @@ void station_tend_files(struct station *s, instant now)
     station_tend_store(s, now);
     station_tend_past(s, now);
     station_save_backups(s);
+    station_tend_keep_wal(s);
 }
 
 void station_drain(struct station *s)
@@ -507,6 +511,8 @@ static json_t *answer_status(struct station *s, const struct status_view *view)
     json_t *status = status_json(view);
     status_add_versions(status, view);
     json_object_set_new(status, "backup", station_describe_backups(s));
+    if (s->keep_wal.wanted_mb != 0)
+        FIELD_SET(status, keep_wal_bytes, json_integer((json_int_t)s->keep_wal.wanted_mb << 20));
     return status;
 }
 

@@ -81,6 +81,9 @@ at db2 systemctl start pgmesh-node@db2
 expect 'the old host comes back, and its key is refused' await 30 shows '.counters.refused_key > 0'
 expect 'it hears nobody' logged old.txt jq -e 'all(.members[]; .name == "db2" or .state == "never")' <(mesh_status db2)
 
+has_log() { shows '.witness_log | .listed and .size_bytes == 67108864'; }
+at wit1 sh -c "echo 'keep_wal = 64MB' >>/etc/pgmesh/wit1/node.conf && systemctl reload pgmesh-witness@wit1"
+must 'the witness gets a log' await 30 has_log
 crash wit1
 must 'the witness is lost' await 20 shows 'any(.members[]; .name == "wit1" and .heard_ms > 2000)'
 at db1 sh -c "echo 'key = /root/orders/operator/operator.key' >>/etc/pgmesh/pgmesh.conf"
@@ -97,6 +100,7 @@ expect 'the Ansible role, which finishes it, sees no failure' replaces_from_afar
 
 before=$(at db1 pgmesh operator list --output json | jq '.persons | length')
 replace_by elsewhere new3
+expect 'the new witness has a log too' await 30 has_log
 expect 'with an operator key, no admin is added' persons "(.persons | length) == $before"
 must 'the cluster is ready for a failover' await 30 logged ready.txt at db1 pgmesh ready
 step verify db1

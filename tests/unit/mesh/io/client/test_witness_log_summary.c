@@ -1,6 +1,7 @@
 /* What the status says of two servers in strict mode whose witness keeps WAL. */
 #include "mesh/io/client/status_fault.h"
 #include "mesh/io/client/status_summary.h"
+#include "mesh/io/client/witness_log_summary.h"
 #include "tests/unit/support/suite.h"
 
 #define BOTH    "'db2','wit1'"
@@ -122,6 +123,34 @@ START_TEST(suggests_a_restore_only_if_the_primary_is_gone)
 }
 END_TEST
 
+static bool has_warning(const struct view *v, const char *words)
+{
+    json_auto_t *list = json_array();
+
+    witness_log_summary_add(list, v, false);
+    return json_array_size(list) > 0 && strstr(json_string_value(json_array_get(list, 0)), words) != NULL;
+}
+
+START_TEST(warns_if_the_option_has_no_effect)
+{
+    static struct view v;
+    const struct row row = {
+        .set = "'db2'", .standby = "up", .log = "'obstacle':'unwanted','reason':'of async'"};
+    json_auto_t *status = build_status(&row);
+
+    view_read(&v, status);
+    ck_assert(has_warning(&v, "because of async"));
+
+    json_object_del(status, KEY(witness_log));
+    view_read(&v, status);
+    ck_assert(!has_warning(&v, ""));
+
+    FIELD_SET(status, keep_wal_bytes, json_integer(64 << 20));
+    view_read(&v, status);
+    ck_assert(has_warning(&v, "set keep_wal = 64MB"));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("witness_log_summary");
@@ -129,5 +158,6 @@ int main(void)
     tcase_add_loop_test(suite_case(suite, "status"), says_where_the_second_copy_is, 0, ROWS(rows));
     tcase_add_test(suite_case(suite, "failover"), says_what_a_failover_must_copy);
     tcase_add_test(suite_case(suite, "promotion"), suggests_a_restore_only_if_the_primary_is_gone);
+    tcase_add_test(suite_case(suite, "warnings"), warns_if_the_option_has_no_effect);
     return suite_run(suite);
 }

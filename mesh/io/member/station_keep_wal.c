@@ -1,0 +1,50 @@
+/* station_keep_wal.c: see station_keep_wal.h. */
+#include "mesh/io/member/station_keep_wal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/core/state/log_view.h"
+#include "mesh/io/member/loop_state.h"
+#include "mesh/io/util/file.h"
+
+static const char NAME[] = "keep_wal";
+
+void station_start_keep_wal(struct station *s, int mark)
+{
+    char path[FILE_PATH_SIZE], *text = NULL;
+
+    if (file_path(path, s->folder->config.state_dir, NAME))
+        text = file_read(path, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+    uint32_t mb = text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 0;
+    free(text);
+
+    s->keep_wal = (struct station_keep_wal){.write.mark = mark, .wanted_mb = mb, .stored_mb = mb};
+}
+
+/* A failure is left to the test of the state disk to report.  The other members remember the size too. */
+static void write_size(void *arg)
+{
+    const struct station *s = arg;
+    char path[FILE_PATH_SIZE], text[16];
+
+    snprintf(text, sizeof text, "%" PRIu32 "\n", s->keep_wal.stored_mb);
+    if (file_path(path, s->folder->config.state_dir, NAME))
+        file_replace(path, text, strlen(text), 0600, NULL);
+}
+
+void station_tend_keep_wal(struct station *s)
+{
+    struct station_keep_wal *k = &s->keep_wal;
+
+    job_finish(&k->write);
+    if (s->running)
+        k->wanted_mb = log_view_find_wanted_mb(s->core, k->wanted_mb);
+    if (k->write.is_busy || k->wanted_mb == k->stored_mb)
+        return;
+
+    k->stored_mb = k->wanted_mb;
+    workers_submit(s->loop->chores, &k->write, write_size, s);
+}
