@@ -134,6 +134,7 @@ judge_physical() {
 # Some findings are true of a repaired cluster. Each is excused only while PostgreSQL or the disk confirms it.
 is_true_of_cluster() { # finding
     case $1 in
+        *'settings exclude it'*) [ "$(field "$P" '.durability == "async" or .commit_sites.wanted == 2')" = true ] && witness_has_left "$P" ;;
         *async* | *'does not wait for a standby'*) is_true "$P" "SELECT current_setting('synchronous_standby_names') = ''" ;;
         *logical*slot*) is_true "$P" "SELECT count(*) > 0 FROM pg_replication_slots s WHERE slot_type = 'logical' AND
             NOT coalesce((to_jsonb(s)->>'failover')::bool, false)" ;;
