@@ -13,6 +13,7 @@ pgmesh:
     pgmesh_tls: true
     pgmesh_dashboard: true
     pgmesh_backup: {repo1-path: /srv/backup/pgbackrest}
+    # pgmesh_keep_wal: 8GB # recommended for two servers, with wit1's port 17400 open to both: docs/guides/witness-wal.md
     pgmesh_parameters:
       max_connections: 200
       work_mem: 16MB
