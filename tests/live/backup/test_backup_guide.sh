@@ -34,6 +34,8 @@ is_archived() { [ "$(sql "$1" "SELECT last_archived_wal >= '$2' FROM pg_stat_arc
 logged init.txt at db1 pgmesh init --open-root-key --start --cluster orders --out orders \
     --member db1,database,fra,10.0.1.1 --member db2,database,ams,10.0.2.1 --member wit1,witness,lux,10.0.3.1 &
 join_others init $!
+guide docs/start/quickstart.md
+step operator db1
 guide docs/guides/backup.md
 sql db1 'CREATE TABLE orders AS SELECT generate_series(1, 100) AS id'
 

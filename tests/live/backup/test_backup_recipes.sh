@@ -62,6 +62,7 @@ must 'a cluster is created' on wit1 "
     scp -pr orders/db1 root@db1: && scp -pr orders/db2 root@db2: && pgmesh-member add orders/wit1 --start"
 for name in db1 db2; do must "$name starts" on "$name" "pgmesh-member add $name --start"; done
 must 'the cluster is whole' await 90 mesh_whole wit1 1
+GUIDE=$LIVE_ROOT/docs/start/quickstart.md step operator wit1
 first=$(serving)
 second=$(other_than "$first")
 sql "$first" 'CREATE TABLE filler (n int)'
