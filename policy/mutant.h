@@ -127,6 +127,7 @@
     X(SICK_SUCCESSOR, "I13", "a primary with a stalled disk gives up although the others' disks are no better") \
     X(LEASE_WAITS_FOR_DISK, "L31", "a member sends no heartbeat while it writes its vote file") \
     X(GRANT_UNSETTLED, "L28", "a voter states a grant that only its stored or only its pending vote allows") \
+    X(RESTARTS_CATCH_UP, "I7", "a start raises the generation of a vote file as much as a vote does") \
     X(PENDING_ANNOUNCED, "L29", "a heartbeat announces a generation that is not on disk yet") \
     X(UNSTORED_VOTE_COUNTS, "L30", "a voter counts its own acceptance before it is on disk") \
     X(LOG_UNSEALED, "I2", "a takeover needs no seal of a listed witness") \

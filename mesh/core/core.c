@@ -28,6 +28,7 @@
 #include "mesh/core/consensus/takeover.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/version.h"
+#include "mesh/core/commands/first_start.h"
 #include "mesh/core/commands/schedule_run.h"
 #include "mesh/core/consensus/log_keeping.h"
 #include "mesh/core/primary/standing_in.h"
@@ -309,6 +310,7 @@ static void react(struct core *c)
     standing_in_drive(c);
     syncset_drive(c);
     operate_drive(c);
+    first_start_admit_witness(c);
     schedule_run(c);
     departure_drive(c);
     goals_drive(c);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "mesh/core/core.h"
+#include "mesh/core/state/vote_file.h"
 #include "policy/quorum.h"
 
 #include "tests/sim/sim.h"
@@ -90,6 +91,7 @@ static void store_make(struct world *w, int i, dir_id dir)
     d.lease_ms_max = w->first.lease_ms_max;
     d.decided.proposal.record = w->first;
     d.dir = dir;
+    d.counter = w->first.timeline ? GENERATION_STEP : 0; /* A cluster that begins with data has voted before. */
     if (i == 0 && w->first.timeline)
         d.served_term = 1;
     w->m[i].disk.len = wire_put_durable(w->m[i].disk.bytes, &d);

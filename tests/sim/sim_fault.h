@@ -184,6 +184,7 @@ void plan_agent_deaf(struct world *w);
 void plan_two_steps(struct world *w);
 void plan_forged_voters(struct world *w);
 void plan_former_life(struct world *w);
+void plan_old_copy_restarts(struct world *w);
 void plan_former_grant(struct world *w);
 void plan_known_admission(struct world *w);
 void plan_retired_key(struct world *w);

@@ -2,11 +2,17 @@
 #include "mesh/core/commands/first_start.h"
 
 #include "mesh/core/consensus/lease_grants.h"
+#include "mesh/core/consensus/proposer.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
+#include "mesh/core/state/vote_file.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* A witness misses an admission that comes before it has learned its epoch, so the primary tries again.  The limit keeps a
+ * witness that never learns it from changing the cluster state without end. */
+enum { ADMISSIONS_MAX = 4 };
 
 static const char STARTED[] = "reports that the cluster was started before";
 static const char STARTED_HINT[] =
@@ -107,4 +113,39 @@ void first_start_execute(struct core *c, const struct command *m, member_id from
     c->speech.beat_now = true;
     operation_begin(c, OPERATION_NONE, m, from);
     operation_finish(c, true, ANSWER_STARTED, "", "");
+}
+
+/* The witness must know our record, so that anything it may have forgotten predates the admission.  One that is known to
+ * have voted has lost a disk or has a twin, and is left to an operator. */
+static bool awaits_first_vote(const struct core *c, const struct voter *v)
+{
+    int i = member_index(c, v->id);
+    if (i < 0 || c->members[i].role != ROLE_WITNESS || !peer_fresh(c, i, span_ms(c->set.lease_ms)))
+        return false;
+
+    const struct peer *p = &c->peers[i];
+    bool knows_record = ballot_cmp(p->beat.decided, decided_ballot(c)) == 0;
+    return p->beat.lost && knows_record && !generation_has_voted(p->counter) && v->epoch < ADMISSIONS_MAX;
+}
+
+void first_start_admit_witness(struct core *c)
+{
+    const struct record *r = decided(c);
+    if (!is_primary(c) || !lease_held(c) || c->disk.has_own || c->operation.phase != OPERATION_NONE)
+        return;
+
+    /* This gives the witness time to report that the last admission has reached it. */
+    if (!instant_due_all(c->now, instant_add(c->judged.voters_changed, span_ms(c->disk.lease_ms_max))))
+        return;
+
+    for (int v = 0; v < r->voters.n; v++) {
+        if (!awaits_first_vote(c, &r->voters.v[v]))
+            continue;
+
+        struct record want = *r;
+        want.version++;
+        want.voters.v[v].epoch++;
+        propose_change(c, &want);
+        return;
+    }
 }

@@ -65,8 +65,7 @@ void members_keep(struct core *c)
     /* Every write includes the generations.  Votes come in bursts, and the next one must not wait behind this write. */
     if (!news || vote_file_is_pending(c) || count_ms_since(c, c->vote_file.since) < KEEP_MS)
         return;
-    c->disk.counter--;
-    state_store(c);
+    vote_file_rewrite(c);
 }
 
 bool members_form_quorum(const struct core *c, bool (*counts)(const struct core *c, int index))
@@ -93,8 +92,13 @@ void members_vouch(struct core *c)
     if (c->vouching.done)
         return;
     c->vouching.done = members_form_quorum(c, can_vouch);
-    if (c->vouching.done)
-        c->speech.beat_now = true;
+    if (!c->vouching.done)
+        return;
+    c->speech.beat_now = true;
+
+    /* Until its first step, a new file or one of an earlier release could be overtaken by a copy of itself. */
+    if (!c->disk.lost && !generation_has_voted(c->disk.counter))
+        state_store(c);
 }
 
 void members_recall(struct core *c)

@@ -54,10 +54,28 @@ static bool allow_same_grants(const struct vote_summary *a, const struct vote_su
     return same_primary && same_election && same_member;
 }
 
+bool generation_has_voted(uint64_t generation)
+{
+    return generation >= GENERATION_STEP;
+}
+
 void state_store(struct core *c)
 {
+    uint64_t next_step = (c->disk.counter / GENERATION_STEP + 1) * GENERATION_STEP;
+
+    /* Where the small steps run out, two starts share a generation.  A member that heard both then reports this file
+     * as rolled back, which is the safe side. */
+    if ((c->vouching.done && !c->disk.lost) || MUTANT(RESTARTS_CATCH_UP))
+        c->disk.counter = next_step;
+    else if (c->disk.counter + 1 < next_step)
+        c->disk.counter++;
+
+    vote_file_rewrite(c);
+}
+
+void vote_file_rewrite(struct core *c)
+{
     struct vote_file *f = &c->vote_file;
-    c->disk.counter++;
     keep_generations(c);
     uint8_t *bytes = arena_find_room(c, DURABLE_MAX);
     size_t n = wire_put_durable(bytes, &c->disk);
@@ -110,8 +128,7 @@ void vote_file_test(struct core *c, int64_t lasted_ms)
     if (!c->vote_file.stores_later || vote_file_is_pending(c) || !is_due)
         return;
 
-    c->disk.counter--; /* A new generation would make every other voter write too. */
-    state_store(c);
+    vote_file_rewrite(c);
 }
 
 uint32_t vote_file_measure_wait(const struct core *c)

@@ -8,6 +8,14 @@
 
 #include "mesh/core/state/core_state.h"
 
+/* A write that could hold a vote takes the generation to the next multiple of this.  Any other write adds one and never
+ * reaches that multiple, so an old copy of the file cannot catch up by restarting.  There is room for 2^40 votes. */
+enum { GENERATION_STEP = 1 << 24 };
+
+/* Tells whether a member whose vote file has this generation was ever able to vote. */
+bool generation_has_voted(uint64_t generation);
+/* Writes the file without a new generation, which would make every other voter write too. */
+void vote_file_rewrite(struct core *c);
 /* Takes note that the caller has written the STORE with that summary, and every one before it. */
 void vote_file_note_stored(struct core *c, const struct vote_summary *stored);
 bool vote_file_is_pending(const struct core *c);

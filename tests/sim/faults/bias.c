@@ -69,6 +69,7 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_JOINT_NO_WAY_BACK, SYNC, .databases = 3, .witnesses = 2, .k = 2, .directed = plan_joint_lost},
     {.mutant = MUTANT_AMNESIAC_VOTES, ONLY, .weight = {[FAULT_STORE_LOST] = 60, [FAULT_HOST_CRASH] = 30, [FAULT_CMD_READMIT] = 50, CUTS}},
     {.mutant = MUTANT_RENEWED_ON_OLD_RECORD, .databases = 2, .witnesses = 1, .directed = plan_stores_lost},
+    {.mutant = MUTANT_RESTARTS_CATCH_UP, .databases = 2, .witnesses = 1, .directed = plan_old_copy_restarts},
     {.mutant = MUTANT_NO_INCARNATION_CHECK, ONLY, .weight = {[FAULT_ROLLBACK] = 60, [FAULT_HOST_CRASH] = 30, CUTS}},
     {.mutant = MUTANT_NEXT_AT_ONCE, .directed = plan_rolling_upgrade},
     {.mutant = MUTANT_REFORM_IGNORED, .directed = plan_majority_lost},

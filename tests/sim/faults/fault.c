@@ -1,7 +1,7 @@
 /* fault.c: what goes wrong, begun and healed. */
 #include <string.h>
 
-#include "mesh/core/state/core_state.h"
+#include "mesh/core/state/vote_file.h"
 #include "tests/sim/sim.h"
 
 static const struct {
@@ -181,12 +181,8 @@ static uint64_t known_everywhere(struct world *w, int i)
     return least == UINT64_MAX ? 0 : least;
 }
 
-/* Each start raises the generation, heard or not: a copy that is older by fewer generations than its owner then starts
- * without being heard cannot be told from the newest.  Likewise a forgetful voter whose votes only members that are down
- * remember: more faults at once than a quorum survives (docs/protocol.md). */
-enum { STARTS_UNHEARD = 6 };
-
-/* The disk comes back as it once was: the store, and with it the data directory as far as anybody can tell. */
+/* The disk comes back as it once was: the store, and with it the data directory as far as anybody can tell.  Every other voter
+ * must know of a later vote.  If only members that are down did, that would be more faults than a quorum survives. */
 static void roll_back(struct world *w, int i)
 {
     struct sim_member *m = &w->m[i];
@@ -195,7 +191,7 @@ static void roll_back(struct world *w, int i)
     as_it_was = m->disk;
     if (!disk_roll_back(w, i) || !wire_get_durable(&d, m->disk.bytes, m->disk.len))
         return;
-    if (d.counter + STARTS_UNHEARD > known_everywhere(w, i)) {
+    if (d.counter / GENERATION_STEP >= known_everywhere(w, i) / GENERATION_STEP) {
         m->disk = as_it_was;
         return;
     }

@@ -10,6 +10,7 @@
 #define PGMESH_TESTS_UNIT_SUPPORT_RIG_H
 
 #include "mesh/core/state/core_state.h"
+#include "mesh/core/state/vote_file.h"
 
 #include <string.h>
 
@@ -26,7 +27,7 @@ enum {
     RIG_SYSTEM = 99,
     RIG_LSN = 0x500
 };
-enum { RIG_ROUND = 10, RIG_TERM = 3, RIG_TIMELINE = 5, RIG_COUNTER = 50 };
+enum { RIG_ROUND = 10, RIG_TERM = 3, RIG_TIMELINE = 5, RIG_COUNTER = 50 * GENERATION_STEP };
 #define RIG_WALL_S    1800000000u
 #define RIG_NONCE(id) (7000u + (id))
 
