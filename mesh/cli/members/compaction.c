@@ -1,18 +1,17 @@
 /* compaction.c: see compaction.h. */
 #include "mesh/cli/members/compaction.h"
 
+#include "mesh/cli/members/voter_steps.h"
 #include "mesh/core/state/quorum_proof.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/cluster/roster_snapshot.h"
 #include "mesh/io/cluster/roster_space.h"
 #include "mesh/io/util/text.h"
-#include "mesh/wire/wire_hosts.h"
 #include "mesh/io/system/json_fields.h"
 
 #include <string.h>
 
 enum {
-    REQUESTS_MAX = 1000,
     LOW_BYTES = 1536, /* more than any one line needs */
     LIST_SIZE = VOTERS_MAX * (NAME_SIZE + 1)
 };
@@ -23,24 +22,6 @@ struct proof {
     struct step proven; /* the newest record that follows from the cluster file and the roster */
     struct step shown;  /* the newest one that the member has shown */
 };
-
-static int fetch_steps(struct order *o, struct ballot above, struct hosts_news *news)
-{
-    static uint8_t bytes[HOSTS_MESSAGE_MAX];
-    json_auto_t *answer = NULL;
-    json_t *request =
-        json_pack("{s:s, s:{s:I, s:s, s:i}}", "command", "follow", "ballot", "round", (json_int_t)above.round,
-                  "nonce", text("%016llx", (unsigned long long)above.nonce), "member", above.member);
-    int code = client_ask(&o->client, request, &answer);
-    const char *hex = FIELD_TEXT(answer, news);
-    size_t n = strlen(hex) / 2;
-    if (code == EXIT_OK &&
-        (n > sizeof bytes || !hex_get(bytes, n, hex, strlen(hex)) || !wire_get_hosts_news(news, bytes, n)))
-        code = output_fail(&o->x->out, EXIT_REFUSED,
-                           "could not read the history of voter changes from the member", NULL,
-                           "Check that the member runs the same pgmesh version as this command.");
-    return code;
-}
 
 static bool is_proven(const struct cluster *c, const struct step *known, const struct step *next)
 {
@@ -61,23 +42,12 @@ static bool is_proven(const struct cluster *c, const struct step *known, const s
 }
 
 /* One member's word is not enough, because every member and host that is behind will believe the snapshot. */
-static int follow_voters(struct order *o, struct proof *p)
+static void verify_step(const struct order *o, const struct step *step, void *arg)
 {
-    static struct hosts_news news;
-    p->shown = p->proven = (struct step){.record = o->cluster.first};
-    for (int i = 0; i < REQUESTS_MAX; i++) {
-        int code = fetch_steps(o, p->shown.ballot, &news);
-        if (code != EXIT_OK)
-            return code;
-        for (int k = 0; k < news.n_steps; k++) {
-            p->shown = news.steps[k];
-            if (is_proven(&o->cluster, &p->proven, &p->shown))
-                p->proven = p->shown;
-        }
-        if (!news.more && news.n_steps < NEWS_STEPS_MAX)
-            break;
-    }
-    return EXIT_OK;
+    struct proof *p = arg;
+    p->shown = *step;
+    if (is_proven(&o->cluster, &p->proven, &p->shown))
+        p->proven = p->shown;
 }
 
 static void list_voters(char list[static LIST_SIZE], const struct cluster *c, const struct voters *voters)
@@ -93,7 +63,8 @@ static int find_record(struct order *o, struct proof *p, const char *vouched)
 {
     char voters[LIST_SIZE];
     const char *why;
-    int code = follow_voters(o, p);
+    p->shown = p->proven = (struct step){.record = o->cluster.first};
+    int code = voter_steps_visit(o, verify_step, p);
     if (code != EXIT_OK)
         return code;
     if (ballot_epoch(p->shown.ballot) != cluster_reform(&o->cluster).epoch ||

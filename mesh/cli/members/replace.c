@@ -9,6 +9,7 @@
 
 #include "mesh/cli/common/stand_in.h"
 #include "mesh/cli/members/compaction.h"
+#include "mesh/cli/members/voter_steps.h"
 #include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/voters.h"
@@ -23,7 +24,11 @@ enum { POLL_MS = 250, UP_MS = 120000, RUNNING_MS = 2000, SPEC_SIZE = 2048 };
 struct predecessors {
     int n;
     member_id id[VOTERS_MAX + DATABASES_MAX];
-    bool vote;
+    bool vote; /* One of them has a vote, or has just lost it to this command. */
+};
+
+struct last_change {
+    struct voters before, after;
 };
 
 static struct stand_in stand_in;
@@ -40,20 +45,52 @@ static int read_record(struct order *o, struct record *record)
     return code;
 }
 
-static struct predecessors find_predecessors(const struct cluster *c, const struct record *r,
-                                             const char *name)
+static void note_change(const struct order *o, const struct step *step, void *arg)
 {
-    struct predecessors found = {0};
-    for (int i = 0; i < c->n; i++) {
-        const struct cluster_member *m = &c->members[i];
-        bool votes = record_voter(r, m->member.id) != NULL;
-        if (strcmp(m->member.name, name) != 0 || m == cluster_find(c, name) ||
-            (!votes && !record_is_database(r, m->member.id)))
+    struct last_change *change = arg;
+
+    (void)o;
+    if (!voters_same(&change->after, &step->record.voters))
+        *change = (struct last_change){.before = change->after, .after = step->record.voters};
+}
+
+static bool is_listed(const struct voters *voters, member_id id)
+{
+    for (int i = 0; i < voters->n; i++)
+        if (voters->v[i].id == id)
+            return true;
+    return false;
+}
+
+static bool differ_by(const struct voters *more, const struct voters *fewer, member_id id)
+{
+    return more->n == fewer->n + 1 && is_listed(more, id) && !is_listed(fewer, id);
+}
+
+static int find_predecessors(struct order *o, const struct record *r, const char *name,
+                             struct predecessors *found)
+{
+    const struct cluster *c = &o->cluster;
+    const struct cluster_member *newest = cluster_find(c, name);
+    const struct view_member *seen = view_find(&o->view, name);
+    struct last_change change = {.after = c->first.voters};
+    int code = voter_steps_visit(o, note_change, &change);
+
+    *found = (struct predecessors){0};
+    for (const struct cluster_member *m = c->members; m < c->members + c->n; m++) {
+        if (strcmp(m->member.name, name) != 0 || m == newest)
             continue;
-        found.id[found.n++] = m->member.id;
-        found.vote = found.vote || votes;
+
+        bool votes = record_voter(r, m->member.id) != NULL;
+        if (votes || record_is_database(r, m->member.id))
+            found->id[found->n++] = m->member.id;
+
+        /* The command may have stopped after taking the old vote, or before the new member could use its own. */
+        bool was_moving = differ_by(&change.before, &change.after, m->member.id) ||
+                          differ_by(&change.after, &change.before, newest->member.id);
+        found->vote = found->vote || votes || (was_moving && seen != NULL && !seen->votes);
     }
-    return found;
+    return code;
 }
 
 /* The state alone would miss a database outside the record, and a member that stalls for a moment. */
@@ -257,26 +294,23 @@ static int change_all(struct order *o, enum command_kind kind, const struct pred
     return code;
 }
 
-/* The new vote comes first, so that an interrupted command can still see that the old member had one. */
-static int move_vote(struct order *o, const struct record *record, const struct predecessors *old,
-                     const struct cluster_member *successor)
+/* The old vote goes first.  It can never be cast, so beside the new one it would only raise the quorum. */
+static int move_vote(struct order *o, const struct predecessors *old, const struct cluster_member *successor)
 {
     const char *name = successor->member.name;
-    int code = record->voters.n == VOTERS_MAX ? change_all(o, COMMAND_VOTE_TAKE, old, name) : EXIT_OK;
-    if (code == EXIT_OK)
-        code = change_record(o, COMMAND_VOTE_GIVE, successor->member.id, name);
-    return code == EXIT_OK ? change_all(o, COMMAND_VOTE_TAKE, old, name) : code;
+    int code = change_all(o, COMMAND_VOTE_TAKE, old, name);
+    return code == EXIT_OK ? change_record(o, COMMAND_VOTE_GIVE, successor->member.id, name) : code;
 }
 
-static int take_over(struct order *o, const struct record *record, const struct predecessors *old,
-                     const struct cluster_member *successor, bool no_vote)
+static int take_over(struct order *o, const struct predecessors *old, const struct cluster_member *successor,
+                     bool no_vote)
 {
     const char *name = successor->member.name;
     int code = EXIT_OK;
-    if (old->n == 0 && !no_vote && successor->member.role != ROLE_OBSERVER)
+    if (old->n == 0 && !old->vote && !no_vote && successor->member.role != ROLE_OBSERVER)
         code = voters_admit(o, successor->member.id, name);
     if (code == EXIT_OK && old->vote && !no_vote)
-        code = move_vote(o, record, old, successor);
+        code = move_vote(o, old, successor);
     if (code == EXIT_OK && (successor->member.role == ROLE_DATABASE || no_vote))
         code = change_all(o, COMMAND_MEMBER_REMOVE, old, name);
     return code;
@@ -290,13 +324,14 @@ static int finish(struct order *o, const char *name, bool no_vote, const struct 
     if (code != EXIT_OK || (code = read_record(o, &record)) != EXIT_OK)
         return code;
     const struct cluster_member successor = *cluster_find(&o->cluster, name);
-    const struct predecessors old = find_predecessors(&o->cluster, &record, name);
-    if ((code = await_successor(o, name)) != EXIT_OK)
+    struct predecessors old;
+    if ((code = find_predecessors(o, &record, name, &old)) != EXIT_OK ||
+        (code = await_successor(o, name)) != EXIT_OK)
         return code;
     if (root != NULL)
         code = stand_in_begin(&stand_in, o, root, true);
     if (code == EXIT_OK)
-        code = take_over(o, &record, &old, &successor, no_vote);
+        code = take_over(o, &old, &successor, no_vote);
     if (root != NULL)
         code = stand_in_end(&stand_in, o, code);
     if (code == EXIT_WAITS)
@@ -360,7 +395,10 @@ static int replace(struct order *o, struct enlist *e, const char *name, const ch
     const struct cluster_member *old = order_target(o, name, false, &code);
     if (old == NULL || (code = read_record(o, &record)) != EXIT_OK)
         return code;
-    if (is_running(view_find(&o->view, name)) && find_predecessors(&o->cluster, &record, name).n > 0)
+    struct predecessors earlier;
+    if ((code = find_predecessors(o, &record, name, &earlier)) != EXIT_OK)
+        return code;
+    if (is_running(view_find(&o->view, name)) && (earlier.n > 0 || earlier.vote))
         return (code = unlock(o, e, root)) == EXIT_OK ? finish(o, name, e->no_vote, e->root_signs) : code;
     if ((code = check_cluster(o, old, &record)) != EXIT_OK ||
         (code = plan_successor(o, e, old, addresses)) != EXIT_OK)
