@@ -608,6 +608,7 @@ appliance-test: appliance ## boots it (software emulation) as a voter of a real 
 	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)tests/appliance.sh
 	$(Q)tests/appliance-wal.sh
+	$(Q)tests/appliance-faults.sh
 
 clean: ## removes what was built
 	rm -rf $(BUILDDIR)

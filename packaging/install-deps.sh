@@ -16,7 +16,7 @@ build=(gcc libc6-dev make pkg-config libpq-dev libssl-dev libzmq3-dev libczmq-de
 demo=('postgresql-15|postgresql|postgresql-16|postgresql-17|postgresql-18' curl iproute2 iptables jq procps util-linux mount)
 # The commit library is built against these headers.
 server=('postgresql-server-dev-15|postgresql-server-dev-17|postgresql-server-dev-18|postgresql-server-dev-16')
-check=(bindfs ccache check spin prometheus util-linux-extra)
+check=(bindfs 'busybox-static|busybox' ccache check spin prometheus util-linux-extra)
 # What applications are routed by; dnsmasq serves host names, and arping announces a virtual address. python3 answers webhooks as PagerDuty does.
 routes=(dnsmasq-base pgbouncer haproxy iputils-arping python3 python3-psycopg python3-psycopg-pool openssl)
 packagers=("${server[@]}" debhelper fakeroot dpkg-dev file rpm cpio mmdebstrap jq)

@@ -7,6 +7,7 @@
 
 #include "mesh/io/system/reexec.h"
 #include "witness/keeper.h"
+#include "witness/seed.h"
 #include "witness/signals.h"
 
 #include <errno.h>
@@ -135,6 +136,8 @@ int main(int argc, char **argv)
     process_begin();
     if (argc == 3 && strcmp(argv[1], KEEPER_CHILD_OPTION) == 0)
         return keeper_run_child();
+    if (argc == 4 && strcmp(argv[1], SEED_OPTION) == 0)
+        return process_end(program, seed_install(argv[2], argv[3]));
     if (!arguments(argc, argv, files, &n, &check, &show, &status))
         return process_end(program, status);
     if (show)

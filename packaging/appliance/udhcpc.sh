@@ -1,14 +1,12 @@
 #!/bin/sh
-# What udhcpc found out, applied. Of several cards the first one's way out is taken.
+# What udhcpc found out, applied.
 . /etc/say.sh
+. /etc/network.sh
 case $1 in
     deconfig) ip addr flush dev "$interface" ;;
     bound | renew)
-        ip addr replace "$ip/${mask:-24}" dev "$interface"
-        for gateway in $router; do
-            ip route replace default via "$gateway" dev "$interface" metric "$(cat "/sys/class/net/$interface/ifindex")"
-            break
-        done
+        # A server that sends routes includes the default route among them (RFC 3442).
+        apply_network "$interface" "$ip/${mask:-24}" "${staticroutes:-${router:+0.0.0.0/0 ${router%% *}}}" "$mtu" "$dns"
         [ "$1" = renew ] || say "$interface has the address $ip."
         ;;
 esac

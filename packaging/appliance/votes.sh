@@ -1,0 +1,89 @@
+# shellcheck shell=sh disable=SC2154
+# votes.sh: finds, formats and mounts the disk of the votes, at $votes. Part of init.
+
+# This stands near the end of a disk, beyond its file system, from before the formatting begins until it is complete.
+FORMATTING='pgmesh is formatting this disk'
+# Mounting again does not help if the kernel has given the device up. A restart does, but it erases the console's messages.
+RESTART_AFTER_SECONDS=600
+
+list_disks() {
+    for path in /sys/class/block/*; do
+        case ${path##*/} in vd[a-z] | sd[a-z] | xvd[a-z] | nvme*n[0-9]) echo "${path##*/}" ;; esac
+    done
+}
+count_sectors() { cat "/sys/class/block/$1/size"; } # disk
+
+# An empty disk is writable, and has at least 8 MiB, no partition, and nothing in its first MiB.
+is_empty() { # disk
+    [ "$(cat "/sys/class/block/$1/ro")" = 0 ] && [ "$(count_sectors "$1")" -ge 16384 ] || return 1
+    for part in "/sys/class/block/$1/$1"*; do [ ! -d "$part" ] || return 1; done
+    [ "$(head -c 1048576 "/dev/$1" | md5sum)" = "$(head -c 1048576 /dev/zero | md5sum)" ]
+}
+
+write_mark() { # disk, text
+    printf '%s' "$2" | dd of="/dev/$1" bs=512 seek=$(($(count_sectors "$1") - 1)) conv=sync,fsync 2>/dev/null
+}
+is_half_formatted() { # disk
+    [ "$(dd if="/dev/$1" bs=512 skip=$(($(count_sectors "$1") - 1)) 2>/dev/null | tr -d '\0')" = "$FORMATTING" ]
+}
+format_disk() { # disk
+    say "Formatting the empty disk $1 to store the witness's votes."
+    write_mark "$1" "$FORMATTING" &&
+        /sbin/mke2fs -q -F -t ext4 -L pgmesh-votes "/dev/$1" "$(($(count_sectors "$1") / 2 - 128))k" &&
+        write_mark "$1" formatted
+}
+
+# Sets $device.
+find_votes() {
+    device=$(findfs LABEL=pgmesh-votes 2>/dev/null) && ! is_half_formatted "${device##*/}" && return
+
+    # A disk that cannot be read may be the one with the votes.
+    for disk in $(list_disks); do
+        [ "$(count_sectors "$disk")" = 0 ] || dd if="/dev/$disk" of=/dev/null bs=4096 count=1 2>/dev/null || return 1
+    done
+
+    for disk in $(list_disks); do
+        is_half_formatted "$disk" || is_empty "$disk" || continue
+        format_disk "$disk" && device=/dev/$disk && return
+    done
+    return 1
+}
+
+# Opening a file for writing fails once the kernel has found an error, and writes nothing to a healthy disk.
+can_write_votes() { true 2>/dev/null >>"$votes/members/.probe"; }
+
+try_mount() {
+    mount -t ext4 -o nosuid,nodev,noexec,noatime,errors=remount-ro "$device" "$votes" 2>/dev/null || return 1
+    if mkdir -p "$votes/members" && can_write_votes; then
+        rm -f "$votes"/members/*/state/control.sock
+        say "The witness stores its votes on $device."
+        return 0
+    fi
+    umount "$votes"
+    return 1
+}
+
+mount_votes() {
+    # A disk may appear a moment after its driver.
+    tries=0
+    until drivers; find_votes && try_mount; do
+        tries=$((tries + 1))
+        if [ "$tries" = 10 ] && [ -n "$device" ]; then
+            say "Could not mount the disk of the votes, $device, for writing. The appliance keeps trying."
+        elif [ "$tries" = 10 ]; then
+            say 'The witness needs a disk to store its votes. Attach an empty disk, or its existing disk labelled pgmesh-votes.'
+        fi
+        if [ "$tries" -lt 10 ]; then usleep 100000; else : >/run/show && sleep 2; fi
+    done
+}
+
+# Unmounting discards what the disk did not take, so the witness starts again as after a power cut.
+remount_votes() {
+    say "The disk of the votes, $device, has failed. The appliance keeps trying to mount it again."
+    waited=0
+    until { ! grep -q " $votes " /proc/mounts || umount "$votes" 2>/dev/null; } && try_mount; do
+        [ "$waited" -lt "$RESTART_AFTER_SECONDS" ] || /sbin/reboot
+        sleep 2
+        waited=$((waited + 2))
+    done
+}

@@ -1,0 +1,81 @@
+#!/usr/bin/env bash
+# The witness appliance needs no administrator: not after a power cut while it formats, a mistake on its seed, a storage error,
+# or a replacement of its member.
+. "$(dirname "$0")/live/lib.sh"
+. "$(dirname "$0")/live/appliance.sh"
+live_begin appliance_faults
+image=${APPLIANCE:-build/appliance/pgmesh-witness.iso}
+must 'the image is built (make appliance)' [ -s "$image" ]
+
+# With this signal ignored, a limit on the emulator's file size becomes an I/O error of its guest.
+trap '' XFSZ
+mkfifo "$work"/monitor.{in,out}
+
+boot() {
+    local options
+    pack_seed
+    mapfile -t options < <(as_kernel; with_seed)
+    power_on "${options[@]}" -monitor "pipe:$work/monitor"
+}
+tell_emulator() { echo "$*" 1<>"$work/monitor.in"; }
+type_word() { # letters...
+    local key
+    for key in "$@" ret; do tell_emulator "sendkey $key"; done
+}
+console_has() { grep -aqF -- "$1" "$console"; }
+screen_has() { tail -n 25 "$console" | grep -aqF -- "$1"; }
+is_running() { kill -0 "${PID[wit1]}" 2>/dev/null; }
+witness_is() { [ "$(field db1 ".members[] | select(.name == \"wit1\") | $1")" = true ]; } # condition
+witness_votes() { witness_is '.state == "up" and .vote'; }
+replace_witness() { pgmesh_as db1 member replace wit1 --root-key "$work/mesh/root.key" --out "$work/new" --timeout "$1"; }
+
+member db1 database fra
+member db2 database ams
+member wit1 witness lux listen=0.0.0.0:7400
+live_network
+live_init --primary db1 --set lease=3s
+appliance_seed
+start db1 db2
+
+votes=$votes,throttling.iops-write=1 boot
+must 'the appliance begins to format its disk' await 120 not cmp -s -n 1048576 "$votes" /dev/zero
+crash wit1
+expect 'and loses power before it has finished' not console_has 'stores its votes on'
+
+cp "$work/seed/wit1/node.conf" "$work/node.conf"
+echo 'lisen = 0.0.0.0:7400' >>"$work/seed/wit1/node.conf"
+boot
+must 'it formats the disk again' await 120 console_has 'stores its votes on'
+must 'the console keeps showing a mistake on the seed' await 60 eval 'screen_has "Seed and network" && screen_has lisen'
+type_word h e l p
+expect 'typing "help" does not turn it off' never 4 not is_running
+tell_emulator system_powerdown
+must 'the request to shut down does' await 30 not is_running
+
+cp "$work/node.conf" "$work/seed/wit1/node.conf"
+boot
+must 'with a corrected seed the witness gets its vote, without a command' await 120 witness_votes
+
+prlimit --pid "${PID[wit1]}" --fsize=0:unlimited
+must 'the console shows a storage error' await 90 screen_has 'it has no working disk'
+expect 'and the last messages' await 20 screen_has 'has failed'
+prlimit --pid "${PID[wit1]}" --fsize=unlimited:unlimited
+must 'when the storage works again, so does the witness' await 90 logged ready.txt pgmesh_as db1 ready
+
+type_word p o w e r o f f
+must 'typing "poweroff" turns it off' await 30 not is_running
+must 'the cluster misses the witness' await 30 witness_is '.state != "up" and .heard_ms > 4000'
+logged replace.txt replace_witness 2 || :
+must 'a replacement is begun' test -s "$work/new/member.key"
+rm -r "$work/seed/wit1"
+mv "$work/new" "$work/seed/replacement"
+echo 'listen = 0.0.0.0:7400' >>"$work/seed/replacement/node.conf"
+boot
+must 'the new member starts in the place of the old one' await 120 witness_is '.state == "up"'
+must 'the replacement is finished' logged replace.txt replace_witness 60
+must 'and the new member votes' await 30 witness_votes
+
+must 'the cluster is ready for a failover' await 60 logged ready.txt pgmesh_as db1 ready
+crash db1
+expect 'the standby takes over' await 60 primary_is db2
+exit "$failed"
