@@ -55,4 +55,8 @@ must 'it has every acknowledged row' has_every_row "$standby"
 start "$leader"
 must 'the former primary is cloned' await 90 is_protected
 must 'writes return' writes_go_on
+
+crash wit1
+boot_with_seed 0
+expect 'a log that is turned off is deleted' await 180 grep -aq 'Deleted the log of member wit1' "$console"
 prove

@@ -77,6 +77,16 @@ mount_votes() {
     done
 }
 
+# A log that was turned off may hold the only second copy of some commits until its cluster is healthy without it.
+remove_unused_logs() {
+    for log in "$votes"/members/*/state/*.wal; do
+        folder=${log%/state/*}
+        [ -f "$log" ] && [ "$(as_witness pgmesh-witness --config "$folder/node.conf" --show keep_wal 2>&1)" = 0 ] || continue
+        timeout 2 pgmesh status --control "$folder/state/control.sock" 2>&1 | head -n 1 | grep -q ' healthy$' || continue
+        rm "$log" && say "Deleted the log of member ${folder##*/}, which no longer keeps WAL."
+    done
+}
+
 # Unmounting discards what the disk did not take, so the witness starts again as after a power cut.
 remount_votes() {
     say "The disk of the votes, $device, has failed. The appliance keeps trying to mount it again."
