@@ -81,7 +81,8 @@ mount_votes() {
 remove_unused_logs() {
     for log in "$votes"/members/*/state/*.wal; do
         folder=${log%/state/*}
-        [ -f "$log" ] && [ "$(as_witness pgmesh-witness --config "$folder/node.conf" --show keep_wal 2>&1)" = 0 ] || continue
+        [ -f "$log" ] || continue
+        [ "$(as_witness pgmesh-witness --config "$folder/node.conf" --show keep_wal 2>&1)" = 0 ] || continue
         timeout 2 pgmesh status --control "$folder/state/control.sock" 2>&1 | head -n 1 | grep -q ' healthy$' || continue
         rm "$log" && say "Deleted the log of member ${folder##*/}, which no longer keeps WAL."
     done

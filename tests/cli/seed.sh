@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2154
 # The appliance's seed and its file "network", taken by the appliance's own scripts and shell, without a virtual machine.
 not() { ! "$@"; }
 has() { grep -qF -- "$1" <<<"$out"; }
