@@ -3,7 +3,7 @@
 
 # This stands near the end of a disk, beyond its file system, from before the formatting begins until it is complete.
 FORMATTING='pgmesh is formatting this disk'
-# Mounting again does not help if the kernel has given the device up. A restart does, but it erases the console's messages.
+# Only a restart helps if the kernel has given the device up. It erases the console's messages, so it is the last resort.
 RESTART_AFTER_SECONDS=600
 
 list_disks() {
@@ -49,18 +49,23 @@ find_votes() {
     return 1
 }
 
-# Opening a file for writing fails once the kernel has found an error, and writes nothing to a healthy disk.
-can_write_votes() { true 2>/dev/null >>"$votes/members/.probe"; }
+# After an error the file system stays read-only, though /proc/mounts need not say so.
+count_errors() { cat /sys/fs/ext4/*/errors_count 2>/dev/null; }
+can_write_votes() { [ -s /run/errors_at_mount ] && [ "$(count_errors)" = "$(cat /run/errors_at_mount)" ]; }
 
 try_mount() {
+    rm -f /run/errors_at_mount
     mount -t ext4 -o nosuid,nodev,noexec,noatime,errors=remount-ro "$device" "$votes" 2>/dev/null || return 1
-    if mkdir -p "$votes/members" && can_write_votes; then
-        rm -f "$votes"/members/*/state/control.sock
-        say "The witness stores its votes on $device."
-        return 0
+
+    errors=$(count_errors)
+    if ! mkdir -p "$votes/members" || ! touch "$votes/members"; then
+        umount "$votes"
+        return 1
     fi
-    umount "$votes"
-    return 1
+
+    rm -f "$votes"/members/*/state/control.sock
+    echo "$errors" >/run/errors_at_mount
+    say "The witness stores its votes on $device."
 }
 
 mount_votes() {
@@ -90,11 +95,27 @@ remove_unused_logs() {
 
 # Unmounting discards what the disk did not take, so the witness starts again as after a power cut.
 remount_votes() {
-    say "The disk of the votes, $device, has failed. The appliance keeps trying to mount it again."
-    waited=0
-    until { ! grep -q " $votes " /proc/mounts || umount "$votes" 2>/dev/null; } && try_mount; do
-        [ "$waited" -lt "$RESTART_AFTER_SECONDS" ] || /sbin/reboot
-        sleep 2
-        waited=$((waited + 2))
+    until { ! grep -q " $votes " /proc/mounts || umount "$votes" 2>/dev/null; } && try_mount; do sleep 2; done
+}
+
+# A witness that cannot store a vote still renews the primary's lease. So it is stopped, which lets init mount the disk again,
+# only when the disk works. The file system does not use its first sector, which is written back as a test.
+watch_votes() {
+    has_failed='' unreadable_s=0
+    while sleep 2; do
+        if can_write_votes; then
+            has_failed='' unreadable_s=0
+            continue
+        fi
+        [ -n "$has_failed" ] || say "The disk of the votes, $device, has failed. It will be mounted again when it works."
+        has_failed=yes
+
+        if dd if="$device" of=/run/sector bs=4096 count=1 iflag=direct 2>/dev/null; then
+            unreadable_s=0
+            ! dd if=/run/sector of="$device" bs=512 count=1 conv=fsync 2>/dev/null || can_write_votes || killall -q -KILL pgmesh-witness
+        else
+            unreadable_s=$((unreadable_s + 2))
+            [ "$unreadable_s" -lt "$RESTART_AFTER_SECONDS" ] || /sbin/reboot
+        fi
     done
 }
