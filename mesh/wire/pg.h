@@ -160,6 +160,7 @@ struct pg_goal {
     member_id fetch_from; /* SEAL: another sealed standby or a witness, whose WAL is copied up to fetch_to */
     lsn_t fetch_to;
     uint32_t fetch_timeline; /* of fetch_to */
+    member_id log_witness;   /* FOLLOW: the witness whose log may have WAL that the primary lacks */
     struct pg_lineage lineage; /* a standby's */
     bool may_follow;           /* The cluster is new and has begun, so a foreign primary may be copied. */
     bool cutover_with_loss;    /* The order below holds without proof, too. */
@@ -325,6 +326,7 @@ struct pg_sample {
     uint8_t gap_cause;      /* enum gap_cause */
     lsn_t archived_lsn;      /* The archive has the WAL before this position; 0: not known. */
     bool archive_unverified; /* It may lack WAL of an earlier primary. */
+    bool reads_archive;      /* A standby's restore_command has fetched a segment that equals its own. */
     lsn_t backup_reach;      /* A good backup and the archive lead up to here, and pg_wal has the rest; 0: they do not. */
     char archive_lacks[2][PG_SEGMENT_SIZE]; /* first and last segment that is missing in the archive; "" */
     uint8_t n_standbys;
