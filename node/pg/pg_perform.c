@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <string.h>
 
+#include "mesh/io/system/log.h"
 #include "node/pg/failover/pg_by_hand.h"
 #include "node/pg/settings/pg_admission.h"
 #include "node/pg/settings/pg_commit_library.h"
@@ -199,6 +200,23 @@ static enum pg_outcome step_start_primary(struct hand *h)
     return in_time;
 }
 
+/* The first failures may have a remedy, such as earlier parameters, and the very first is logged in the user's language. */
+static bool has_bad_rewind(struct hand *h)
+{
+    return h->start_failed && h->stillborn >= STILLBORN_MAX && pg_rewind_is_unproven(h) && pg_log_blames_data(h);
+}
+
+/* The rewind has saved whatever existed only here, so the clone that follows loses nothing. */
+static enum pg_outcome give_up_rewind(struct hand *h)
+{
+    const char *cause = pg_perform_read_failure(h);
+
+    log_event(LOG_LEVEL_WARNING, "rewind_failed",
+              "PostgreSQL does not start after the rewind: %s; taking a base backup instead", cause);
+    pg_rewind_abandon(h);
+    return hand_fail(h, "PostgreSQL does not start after the rewind: %s", cause);
+}
+
 static enum pg_outcome start_standby(struct hand *h, bool sealed)
 {
     struct problem why = {0};
@@ -206,6 +224,8 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     pg_seal_report_stopped(h);
     if (crash_held(h))
         return OUTCOME_LATER;
+    if (!sealed && has_bad_rewind(h))
+        return give_up_rewind(h);
     if (h->start_failed)
         hand_progress(h, PG_GOAL_RUNNING, "PostgreSQL does not start: %s", pg_perform_read_failure(h));
     if (h->goal.kind == GOAL_PROMOTE && pg_process_control(h, &control, NULL) &&

@@ -410,6 +410,7 @@ static enum data_result finish_rewind(struct hand *h, struct data_run *run, cons
     pg_archive_duplicate_restore(h);
     if (!pg_archive_timeline_set_aside_segments(h))
         return pg_data_fail(run, "the WAL of an abandoned timeline could not be set aside");
+    h->stillborn = 0; /* Earlier failures to start say nothing about these data. */
     log_event(LOG_LEVEL_INFO, "rewound", "rewound the data directory from %s", from->name);
     hand_progress(h, PG_GOAL_RUNNING, "rewound from %s: replaying WAL", from->name);
     return RESULT_DONE;
@@ -442,6 +443,27 @@ enum data_result pg_rewind_run(struct hand *h, struct data_run *run)
     return untouched ? RESULT_UNTOUCHED : RESULT_FAILED;
 }
 
+static bool is_label_of_rewind(struct hand *h, const char *name)
+{
+    char *label = pg_config_read_file(h, name, NULL);
+    bool is_of_rewind = label && strstr(label, "BACKUP METHOD: pg_rewind");
+
+    free(label);
+    return is_of_rewind;
+}
+
+/* A restarted agent calls an unfinished rewind a clone, and a failover can make it any other goal.  The label that pg_rewind
+ * wrote then shows it, which PostgreSQL renames once it has read the checkpoint. */
+bool pg_rewind_is_unproven(struct hand *h)
+{
+    char path[FILE_PATH_SIZE];
+
+    if (hand_path(path, h->config->data_dir, "backup_label") && access(path, F_OK) == 0)
+        return is_label_of_rewind(h, "backup_label");
+    return h->goal.kind == GOAL_REWIND ||
+           (h->goal.kind == GOAL_CLONE && is_label_of_rewind(h, "backup_label.old"));
+}
+
 void pg_rewind_abandon(struct hand *h)
 {
     struct data_record r = pg_record_get(h->config->state_dir);
@@ -449,6 +471,7 @@ void pg_rewind_abandon(struct hand *h)
     r.is_torn = true;
     if (!pg_recall_store(h, &r))
         return; /* The server is started again, and is found stalled again. */
+    h->stillborn = 0;
     pg_recall_record(h, &r);
     pg_process_look(h);
 }

@@ -22,6 +22,8 @@ enum data_result pg_rewind_examine(struct hand *h, struct data_run *run);
 enum data_result pg_rewind_prepare(struct hand *h, struct data_run *run);
 enum data_result pg_rewind_run(struct hand *h, struct data_run *run);
 enum pg_outcome pg_rewind_await_source(struct hand *h, const char *why);
+/* Tells whether the data directory has been rewound, and has not served since. */
+bool pg_rewind_is_unproven(struct hand *h);
 /* Marks a rewound or cloned data directory that cannot become consistent as unusable, like one whose rewind has failed.  The
  * clone that follows has the same directory ID, and would otherwise count as done. */
 void pg_rewind_abandon(struct hand *h);

@@ -159,6 +159,26 @@ void pg_log_find_cause(const char *text, char *out, size_t size)
         snprintf(out, size, "%.*s", n, fatal);
 }
 
+/* Recovery has hundreds of messages for bad data, so the few other reasons for its failure are listed instead. */
+bool pg_log_shows_bad_data(const char *text)
+{
+    static const char *const other_reasons[] = {
+        "No space left",   "quota exceeded",     "Permission denied", "Read-only file system",
+        "memory",          "Input/output error", "Too many open",     "insufficient parameter settings",
+        "recovery target", "from archive",       "not registered",    "\" does not exist",
+        "by signal 9",     "by signal 15",       NULL};
+    char cause[512];
+
+    pg_log_find_cause(text, cause, sizeof cause);
+    if (!cause[0] || !strstr(text, "LOG:  startup process (PID"))
+        return false;
+
+    for (const char *const *reason = other_reasons; *reason; reason++)
+        if (strstr(cause, *reason))
+            return false;
+    return true;
+}
+
 /* Reads the end of a file, but nothing before the offset `from`. `text` is "" if there is nothing. */
 static void read_end(const char *path, off_t from, char text[static PG_LOG_NEWEST])
 {
@@ -217,17 +237,27 @@ static void read_collected(struct hand *h, char text[static PG_LOG_NEWEST])
     memmove(text, start, strlen(start) + 1);
 }
 
-void pg_log_read_cause(struct hand *h, char *out, size_t size)
+/* Returns the output of the most recently started server, from the file that explains its end. */
+static const char *read_last_start(struct hand *h)
 {
     static char text[PG_LOG_NEWEST]; /* used only by the worker */
-    char path[FILE_PATH_SIZE];
+    char path[FILE_PATH_SIZE], cause[2];
     text[0] = '\0';
     if (find_log(h, path))
         read_end(path, h->log_from, text);
-    bool collected = strstr(text, "LOG:  redirecting log output to logging collector");
-    pg_log_find_cause(text, out, size);
-    if (out[0] || !collected)
-        return;
-    read_collected(h, text);
-    pg_log_find_cause(text, out, size);
+
+    pg_log_find_cause(text, cause, sizeof cause);
+    if (!cause[0] && strstr(text, "LOG:  redirecting log output to logging collector"))
+        read_collected(h, text);
+    return text;
+}
+
+void pg_log_read_cause(struct hand *h, char *out, size_t size)
+{
+    pg_log_find_cause(read_last_start(h), out, size);
+}
+
+bool pg_log_blames_data(struct hand *h)
+{
+    return pg_log_shows_bad_data(read_last_start(h));
 }

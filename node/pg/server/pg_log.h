@@ -18,6 +18,11 @@ void pg_log_trim(struct hand *h);
 void pg_log_read_cause(struct hand *h, char *out, size_t size);
 /* Like pg_log_read_cause(), but searches `text`, the log output of one server. */
 void pg_log_find_cause(const char *text, char *out, size_t size);
+/* Tells whether the most recently started server exited because recovery could not use its data or its WAL, and not for
+ * a reason that other data would meet too.  Only the worker thread may call this. */
+bool pg_log_blames_data(struct hand *h);
+/* Like pg_log_blames_data(), but searches `text`. */
+bool pg_log_shows_bad_data(const char *text);
 /* Tells whether a LOG message is routine in any start or stop, and so does not explain a failure. */
 bool pg_log_is_routine(const char *message);
 /* Tells whether a FATAL message only sums up earlier LOG or WARNING lines, which have the real cause. */

@@ -66,6 +66,31 @@ START_TEST(causes)
 }
 END_TEST
 
+#define EXITED  "LOG:  startup process (PID 9) exited with exit code 1\n"
+#define ABORTED "LOG:  startup process (PID 9) was terminated by signal 6: Aborted\n"
+
+static const struct blame_row {
+    const char *name, *text;
+    bool is_bad_data;
+} blames[] = {
+    {"no checkpoint", "FATAL:  could not locate required checkpoint record\n" EXITED, true},
+    {"another history", "FATAL:  requested timeline 3 is not a child of this server's history\n" EXITED, true},
+    {"pages that the WAL does not fit", "PANIC:  WAL contains references to invalid pages\n" ABORTED, true},
+    {"a full disk", "FATAL:  could not extend file \"base/5/1\": No space left on device\n" EXITED, false},
+    {"a low limit", "FATAL:  recovery aborted because of insufficient parameter settings\n" EXITED, false},
+    {"a killed command", "FATAL:  could not restore file \"0\" from archive: child process\n" EXITED, false},
+    {"a killed process", "LOG:  startup process (PID 9) was terminated by signal 9: Killed\n", false},
+    {"a port in use", "FATAL:  could not create any TCP/IP sockets\n", false},
+    {"a log that says nothing", EXITED, false},
+};
+
+START_TEST(only_bad_data_are_blamed)
+{
+    const struct blame_row *r = &blames[_i];
+    EXPECT(pg_log_shows_bad_data(r->text) == r->is_bad_data, r);
+}
+END_TEST
+
 START_TEST(zeros_of_a_power_loss_hide_nothing)
 {
     static const char written[] = "FATAL:  an old cause\n\0\0\0FATAL:  the new cause\n";
@@ -85,6 +110,7 @@ int main(void)
 {
     Suite *suite = suite_create("pg_log");
     tcase_add_loop_test(suite_case(suite, "causes"), causes, 0, ROWS(rows));
+    tcase_add_loop_test(suite_case(suite, "blame"), only_bad_data_are_blamed, 0, ROWS(blames));
     tcase_add_test(suite_case(suite, "files"), zeros_of_a_power_loss_hide_nothing);
     return suite_run(suite);
 }
