@@ -26,11 +26,12 @@ schedule() {
 }
 # A server in use recycles its WAL segments. A new one creates them, and the few stalls that this causes would decide the result.
 add_segments() { # server
-    local name file i
+    local name file i bytes
+    bytes=$(sql db1 "SELECT pg_size_bytes(current_setting('wal_segment_size'))")
     name=$(sql db1 'SELECT pg_walfile_name(pg_current_wal_insert_lsn())')
-    for i in {1..7}; do
+    for i in $(seq $(((112 << 20) / bytes))); do
         printf -v file '%s/pg_wal/%s%08X' "$work/$1/data" "${name:0:16}" $((16#${name:16} + i))
-        [ -e "$file" ] || as_postgres dd if=/dev/zero of="$file" bs=1M count=16 conv=fsync status=none || return 1
+        [ -e "$file" ] || as_postgres dd if=/dev/zero of="$file" bs="$bytes" count=1 conv=fsync status=none || return 1
     done
 }
 

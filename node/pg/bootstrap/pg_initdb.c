@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
@@ -14,7 +15,8 @@
 
 #define NO_CHECKSUMS "--no-data-checksums"
 /* 4 MB WAL segments make a failover faster.  A promotion copies the current segment, and each standby requests it again
- * from its first byte, which takes about 50 ms more with PostgreSQL's 16 MB. */
+ * from its first byte, which takes about 50 ms more with PostgreSQL's 16 MB.  They also make archive_within cheaper,
+ * because commits wait while the padding of a completed segment is sent to the standby, and slots retain it. */
 #define SEGMENTS     "--wal-segsize=4"
 enum { FIRST_WITH_CHECKSUMS = 18 };
 
@@ -25,13 +27,28 @@ static bool names_locale(const char *options)
     return strstr(options, "--locale=") || strstr(options, "--lc-ctype=") || strstr(options, "--encoding=");
 }
 
-/* Tells whether archiving is configured, in which case the default segment size is kept.  Some archiving tools
- * take half a second per segment, whatever its size, and WAL-G assumes 16 MB. */
-static bool has_archive(const struct config *c)
+/* Tells whether a command names WAL-G, or a script that does. */
+static bool runs_wal_g(const char *command)
+{
+    char words[CONFIG_PARAMETER_SIZE], script[16 * 1024], *rest = NULL;
+
+    if (strstr(command, "wal-g"))
+        return true;
+
+    snprintf(words, sizeof words, "%s", command);
+    for (char *word = strtok_r(words, " \t'\";", &rest); word; word = strtok_r(NULL, " \t'\";", &rest))
+        if (word[0] == '/' && file_tree_read_start(word, script, sizeof script) > 0 &&
+            strstr(script, "wal-g"))
+            return true;
+    return false;
+}
+
+/* WAL-G assumes segments of 16 MB. */
+static bool uses_wal_g(const struct config *c)
 {
     for (int i = 0; i < c->n_parameters; i++)
-        if (strcasecmp(c->parameters[i].name, "archive_mode") == 0)
-            return strcasecmp(c->parameters[i].value, "off") != 0;
+        if (strcasecmp(c->parameters[i].name, "archive_command") == 0)
+            return runs_wal_g(c->parameters[i].value);
     return false;
 }
 
@@ -69,7 +86,8 @@ int pg_initdb(struct hand *h, const char *folder, const char *wal, struct pg_run
     size_t n = 0;
     while (r->args[n])
         n++;
-    if (!has_archive(h->config))
+    bool has_small_segments = !uses_wal_g(h->config);
+    if (has_small_segments)
         r->args[n++] = SEGMENTS;
     char *without = strstr(options, NO_CHECKSUMS);
     if (!without)
@@ -90,7 +108,7 @@ int pg_initdb(struct hand *h, const char *folder, const char *wal, struct pg_run
         r->args[n++] = word; /* The user's options come last, so they override ours. */
     int status = pg_run(h, r);
     /* WAL sizes that the user set with --wal-segsize or --set are left alone. */
-    if (status == 0 && !has_archive(h->config) && !strstr(h->config->initdb_options, "wal"))
+    if (status == 0 && has_small_segments && !strstr(h->config->initdb_options, "wal"))
         keep_wal_sizes(h, folder);
     return status;
 }

@@ -70,12 +70,14 @@ static const struct archive_row {
     bool small;
 } archive_rows[] = {
     {"no archive", "work_mem", "64MB", true},
-    {"one that is off", "archive_mode", "off", true},
-    {"an archive", "archive_mode", "on", false},
-    {"one that standbys fill, too", "Archive_Mode", "always", false},
+    {"an archive", "archive_mode", "on", true},
+    {"pgBackRest", "archive_command", "pgbackrest --stanza=orders archive-push %p", true},
+    {"WAL-G", "Archive_Command", "envdir /etc/env /usr/bin/wal-g wal-push %p", false},
+    {"a script that runs WAL-G", "archive_command", "sh SCRATCH/wal_g.sh %p", false},
+    {"another script", "archive_command", "sh SCRATCH/copy.sh %p", true},
 };
 
-START_TEST(an_archive_gets_segments_of_the_usual_size)
+START_TEST(only_wal_g_gets_segments_of_the_usual_size)
 {
     const struct archive_row *r = &archive_rows[_i];
     static struct pg_run run;
@@ -83,6 +85,11 @@ START_TEST(an_archive_gets_segments_of_the_usual_size)
     config.n_parameters = 1;
     snprintf(config.parameters[0].name, sizeof config.parameters[0].name, "%s", r->parameter);
     snprintf(config.parameters[0].value, sizeof config.parameters[0].value, "%s", r->value);
+    if (strstr(r->value, "SCRATCH"))
+        snprintf(config.parameters[0].value, sizeof config.parameters[0].value, "sh %.200s%s", scratch,
+                 strchr(r->value, '/'));
+    scratch_text("wal_g.sh", "exec wal-g wal-push $1\n");
+    scratch_text("copy.sh", "cp $1 /archive\n");
     EXPECT_INT(pg_initdb(&hand, scratch, "", &run), 0, r);
     EXPECT_INT(small, r->small, r);
 }
@@ -94,6 +101,6 @@ int main(void)
     TCase *sizes = suite_case(suite, "sizes");
     tcase_add_checked_fixture(sizes, scratch_open, scratch_close);
     tcase_add_loop_test(sizes, small_segments_bring_no_more_checkpoints, 0, ROWS(size_rows));
-    tcase_add_loop_test(sizes, an_archive_gets_segments_of_the_usual_size, 0, ROWS(archive_rows));
+    tcase_add_loop_test(sizes, only_wal_g_gets_segments_of_the_usual_size, 0, ROWS(archive_rows));
     return suite_run(suite);
 }
