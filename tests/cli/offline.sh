@@ -299,6 +299,10 @@ doctor 'a restore command' 0 'restore_command is set' '.postgres.settings.restor
 doctor 'no archive' 0 'archive_mode is off' '.postgres.settings.archive_mode = "off"'
 doctor 'an archive without a command' 1 'but archive_command is not set' '.postgres.settings += {archive_command: "", archive_library: ""}'
 doctor 'an archive of any age' 0 'archive_within' '.postgres.settings += {archive_command: "true", archive_timeout: "0"}'
+padded='.postgres.settings += {archive_command: "true", archive_timeout: "60", wal_segment_size: "16777216", max_slot_wal_keep_size: "8192"}'
+doctor 'how long a slot lasts' 0 'slot of 8.0 GB lasts 8 h' "$padded"
+verdict '... and what follows' grep -q 're-cloned' <<<"$out"
+doctor 'smaller segments last longer' 0 'slot of 8.0 GB lasts 34 h' "$padded"' | .postgres.settings.wal_segment_size = "4194304"'
 doctor 'an archive that refuses' 1 'archive_command fails for 00000001000000000000000A' '.postgres.archiver = {failed_wal: "00000001000000000000000A", fails: true}'
 doctor "a former primary's old failure" 0 ' 0 bad' '.postgres.recovery = true | .postgres.archiver = {failed_wal: "00000001000000000000000A", fails: true}'
 doctor 'an archive that hangs' 1 '7 WAL files are waiting to be archived, the oldest for 90 s' '.status.server.archive = {files: 7, wait_s: 90}'

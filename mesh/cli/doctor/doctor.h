@@ -40,11 +40,13 @@ void doctor_witness_log(struct doctor *d);
 void doctor_files(struct doctor *d);
 void doctor_disks(struct doctor *d);
 void doctor_kept(struct doctor *d);
+void doctor_list_kept_wal(struct doctor *d);
 void doctor_debian(struct doctor *d);
 void doctor_postgres(struct doctor *d);
 /* The judgement alone: `answer` is what PostgreSQL said, {"settings": {...}, "overrides": [...]}. */
 void doctor_settings(struct doctor *d, const json_t *answer);
 void doctor_check_buffers(struct doctor *d, const json_t *answer);
+void doctor_check_slot_time(struct doctor *d, const json_t *answer);
 void doctor_sessions(struct doctor *d, const json_t *answer); /* of "sessions" */
 
 #endif

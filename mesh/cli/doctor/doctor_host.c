@@ -179,6 +179,7 @@ void doctor_disks(struct doctor *d)
         space(d, "pg_wal", wal);
         flushes(d, "pg_wal", wal);
     }
+    doctor_list_kept_wal(d);
 }
 
 /* ---- PostgreSQL ------------------------------------------------------------------------------------------------------------- */
@@ -188,7 +189,7 @@ static const char question[] =
     "'wal_log_hints','data_checksums','wal_keep_size','max_wal_senders','max_replication_slots','synchronous_commit',"
     "'restore_command','max_slot_wal_keep_size','fsync','full_page_writes','wal_level','hot_standby','archive_mode',"
     "'recovery_min_apply_delay','max_connections','superuser_reserved_connections','archive_command',"
-    "'archive_library','archive_timeout','sync_replication_slots')),"
+    "'archive_library','archive_timeout','wal_segment_size','sync_replication_slots')),"
     "'shared_bytes', pg_size_bytes(current_setting('shared_buffers')),"
     "'archiver', (SELECT json_build_object('failed_wal', last_failed_wal, 'fails', last_failed_time IS NOT NULL"
     " AND last_failed_time >= coalesce(last_archived_time, '-infinity')) FROM pg_stat_archiver),"
@@ -319,7 +320,7 @@ static void settings_failover(struct doctor *d, const json_t *a)
             "pgmesh needs a slot for every other database server. Raise max_replication_slots.");
     if (*setting(a, "restore_command") != '\0')
         say(d, FINDING_NOTE, "restore_command is set",
-            "PostgreSQL runs restore_command during each promotion. Make sure that it fails quickly "
+            "A standby runs it only for WAL that the primary no longer has. Make sure that it fails quickly "
             "for a missing file.");
     const struct view_member *self = view_find(&d->view, d->view.self);
     bool on_purpose = self != NULL && self->delay_ms > 0;
@@ -512,6 +513,7 @@ void doctor_settings(struct doctor *d, const json_t *answer)
     settings_data(d, answer);
     collations(d, answer);
     doctor_check_buffers(d, answer);
+    doctor_check_slot_time(d, answer);
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
         say(d, FINDING_GOOD, "PostgreSQL's settings allow a failover without data loss", NULL);
 }

@@ -41,6 +41,8 @@ before=$(copies db1)
 must 'db1 is re-cloned' logged reinit.txt pgmesh_as db2 reinit db1
 must '... and follows' await 60 copied_since db1 "$before"
 expect '... with the missing WAL parked again' await 30 test -e "$work/db1/data/pg_wal/${backlog[0]}.kept"
+logged doctor.txt in_net db1 "$LIVE_BIN/pgmesh" doctor --config "$work/mesh/db1/node.conf" || :
+expect '... which doctor lists' grep -q '[0-9A-F]\{24\}\.kept' "$work/log/doctor.txt"
 
 mount -o remount,size=900m "$work/db2"
 rm "$work/down"
