@@ -115,6 +115,15 @@ def quote_value(text: str) -> str:
     return "'%s'" % text.replace("\\", "\\\\").replace("'", "''")
 
 
+def add_archiving(wanted: dict[str, object], cluster: str, shown: list[dict[str, Any]]) -> dict[str, object]:
+    """Adds the parameters for pgBackRest to the wanted ones.  Commands that the user has chosen are left alone."""
+    tool = "pgbackrest --stanza=" + cluster
+    defaults: dict[str, object] = {"archive_mode": "on", "archive_command": tool + " archive-push %p"}
+    if "archive_command" not in wanted and not any(parameter["name"].lower() == "restore_command" for parameter in shown):
+        defaults["restore_command"] = tool + " archive-get %f %p"
+    return {**defaults, **wanted}
+
+
 def compare_parameters(wanted: dict[str, object], shown: list[dict[str, Any]]) -> dict[str, list[str]]:
     """Returns the arguments of "pgmesh set" and "pgmesh unset" that lead from the shown parameters to the wanted ones."""
     present = {parameter["name"].lower(): parameter["value"] for parameter in shown}
@@ -170,6 +179,7 @@ def list_differing(items: list[str], hosts: list[str], hostvars: Any, registered
 class FilterModule:
     def filters(self) -> dict[str, object]:
         functions = (
+            add_archiving,
             apply_settings,
             compare_parameters,
             describe_hosts,

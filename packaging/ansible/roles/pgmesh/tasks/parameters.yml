@@ -26,8 +26,8 @@
   become: false
   run_once: true
   vars:
-    pgmesh_archiving: "{{ {'archive_mode': 'on', 'archive_command': pgmesh_archive_command} if pgmesh_archives else {} }}"
-    pgmesh_changes: "{{ pgmesh_archiving | combine(pgmesh_parameters) | pgmesh_compare_parameters(pgmesh_shown.json.parameters) }}"
+    pgmesh_archiving: "{{ pgmesh_parameters | pgmesh_add_archiving(pgmesh_cluster, pgmesh_shown.json.parameters) }}"
+    pgmesh_changes: "{{ (pgmesh_archiving if pgmesh_archives else pgmesh_parameters) | pgmesh_compare_parameters(pgmesh_shown.json.parameters) }}"
   block:
     - name: Set and unset the parameters that differ
       pgmesh_command:

@@ -54,8 +54,8 @@
     pgmesh_plan: "{{ pgmesh_survey | combine({'wanted_rules': pgmesh_hba}) | pgmesh_make_plan }}"
   run_once: true
   vars:
-    pgmesh_archiving: "{{ {'archive_mode': 'on', 'archive_command': 'pgbackrest --stanza=' ~ pgmesh_cluster ~ ' archive-push %p'}
-      if pgmesh_backup and pgmesh_has_all_servers else {} }}"
+    pgmesh_archiving: "{{ pgmesh_parameters | pgmesh_add_archiving(pgmesh_cluster, pgmesh_view.parameters)
+      if pgmesh_backup and pgmesh_has_all_servers else pgmesh_parameters }}"
     pgmesh_survey:
       cluster: "{{ pgmesh_cluster }}"
       group: "{{ pgmesh_group }}"
@@ -72,7 +72,7 @@
       restart: "{{ pgmesh_restart | bool }}"
       drill: "{{ pgmesh_drill | bool }}"
       has_backup: "{{ pgmesh_backup | length > 0 }}"
-      parameters: "{{ pgmesh_archiving | combine(pgmesh_parameters) | pgmesh_compare_parameters(pgmesh_view.parameters) }}"
+      parameters: "{{ pgmesh_archiving | pgmesh_compare_parameters(pgmesh_view.parameters) }}"
       rules: "{{ pgmesh_view.rules }}"
       schedules: "{{ pgmesh_backup_schedules }}"
       users: "{{ pgmesh_users | list | pgmesh_list_differing(ansible_play_hosts, hostvars, 'pgmesh_made_users') }}"
