@@ -177,7 +177,7 @@ static void on_goal(void *arg, const struct pg_goal *goal)
     if (goal->kind != GOAL_PROMOTE &&
         goal->kind != GOAL_KEEP) /* KEEP: the lease is not here for the moment */
         promote_program_cancel(a->permit);
-    pg_witness_update(a->hand, goal->fetch_from, a->folder);
+    pg_witness_update(a->hand, goal->kind == GOAL_FOLLOW ? goal->log_witness : goal->fetch_from, a->folder);
     pthread_mutex_lock(&a->gate);
     a->has_held = starts_something(goal) && route_hook_gated(a->hook);
     a->held = *goal;

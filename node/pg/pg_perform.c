@@ -203,7 +203,8 @@ static enum pg_outcome step_start_primary(struct hand *h)
 /* The first failures may have a remedy, such as earlier parameters, and the very first is logged in the user's language. */
 static bool has_bad_rewind(struct hand *h)
 {
-    return h->start_failed && h->stillborn >= STILLBORN_MAX && pg_rewind_is_unproven(h) && pg_log_blames_data(h);
+    return h->start_failed && h->stillborn >= STILLBORN_MAX && pg_rewind_is_unproven(h) &&
+           pg_log_blames_data(h);
 }
 
 /* The rewind has saved whatever existed only here, so the clone that follows loses nothing. */

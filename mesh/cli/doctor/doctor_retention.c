@@ -37,14 +37,16 @@ void doctor_check_slot_time(struct doctor *d, const json_t *answer)
         return;
 
     bool restores = *json_text(settings, "restore_command") != '\0';
-    doctor_say(d, "postgres", FINDING_NOTE,
-               text("a replication slot of %s lasts %s at most, if a commit completes a segment of %s every %s",
-                    text_bytes(limit_bytes), text_duration(limit_bytes / segment_bytes * switch_ms),
-                    text_bytes(segment_bytes), text_duration(switch_ms)),
-               restores ? "A standby that is away for longer returns through the archive. For the reader of any other "
-                          "slot, raise max_slot_wal_keep_size."
-                        : "A standby that is away for longer is re-cloned. Set restore_command, so that it returns "
-                          "through the archive, or raise max_slot_wal_keep_size.");
+    doctor_say(
+        d, "postgres", FINDING_NOTE,
+        text("a replication slot of %s lasts %s at most, if a commit completes a segment of %s every %s",
+             text_bytes(limit_bytes), text_duration(limit_bytes / segment_bytes * switch_ms),
+             text_bytes(segment_bytes), text_duration(switch_ms)),
+        restores
+            ? "A standby that is away for longer returns through the archive. For the reader of any other "
+              "slot, raise max_slot_wal_keep_size."
+            : "A standby that is away for longer is re-cloned. Set restore_command, so that it returns "
+              "through the archive, or raise max_slot_wal_keep_size.");
 }
 
 void doctor_list_kept_wal(struct doctor *d)
@@ -68,12 +70,14 @@ void doctor_list_kept_wal(struct doctor *d)
     }
 
     if (!listing_close(&entries))
-        doctor_say(d, "disk", FINDING_NOTE, text("could not look for kept WAL in %s: %s", wal, strerror(errno)),
+        doctor_say(d, "disk", FINDING_NOTE,
+                   text("could not look for kept WAL in %s: %s", wal, strerror(errno)),
                    "Run this command as a user who can read that directory.");
     else if (files > 0)
-        doctor_say(d, "disk", FINDING_NOTE,
-                   text("%s has %s of WAL that is missing in the archive: %s%s%s", wal, text_bytes(bytes), first,
-                        files > 1 ? " to " : "", files > 1 ? last : ""),
-                   "Do not delete these files, which may be the only copies. pgmesh removes them when the gap in the "
-                   "archive has ended.");
+        doctor_say(
+            d, "disk", FINDING_NOTE,
+            text("%s has %s of WAL that is missing in the archive: %s%s%s", wal, text_bytes(bytes), first,
+                 files > 1 ? " to " : "", files > 1 ? last : ""),
+            "Do not delete these files, which may be the only copies. pgmesh removes them when the gap in the "
+            "archive has ended.");
 }

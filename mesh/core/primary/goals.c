@@ -365,6 +365,7 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
     }
     if (g->kind == GOAL_FOLLOW) {
         g->feeder = cascade_choose_feeder(c, r);
+        g->log_witness = log_view_find_witness(c);
         g->defer = content_standby_defers(c);
         g->same_wal = content_standby_matches(c);
         int primary = member_index(c, r->primary);
@@ -381,6 +382,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
            a->may_follow == b->may_follow && a->cutover == b->cutover && a->reinit_order == b->reinit_order &&
            a->gently == b->gently && a->distrust == b->distrust && a->defer == b->defer && a->feeder == b->feeder && a->n_slots == b->n_slots &&
            a->version_trial == b->version_trial && a->fetch_timeline == b->fetch_timeline &&
+           a->log_witness == b->log_witness &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }
 

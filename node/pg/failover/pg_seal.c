@@ -8,7 +8,8 @@
 #include "node/pg/replication/pg_delayed.h"
 #include "node/pg/failover/pg_fork_check.h"
 #include "node/pg/failover/pg_seal_view.h"
-#include "node/pg/failover/pg_wal_catchup.h"
+#include "node/pg/replication/pg_wal_catchup.h"
+#include "node/pg/replication/pg_wal_sources.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -394,8 +395,13 @@ static bool catch_up(struct hand *h, const struct pg_seal_proof *proof)
     if (end.timeline > target.timeline || (end.timeline == target.timeline && reached >= target.lsn))
         return false;
 
+    if (pg_wal_sources_reach_log(h, (struct wal_point){end.timeline, reached})) {
+        h->seal.stuck_at = 0;
+        return true;
+    }
+
     h->seal.fetched_for = h->goal.seq;
-    bool has_changed = pg_wal_catchup(h, &end, target);
+    bool has_changed = pg_wal_catchup(h, h->goal.fetch_from, &end, target);
     h->seal.fetched_at = fence_now();
     if (!has_changed)
         return false;

@@ -470,7 +470,8 @@ static void judge_promotion(struct follower *f)
 static void join_cluster(struct follower *f)
 {
     struct hand *h = f->h;
-    struct pg_config_state s = {.nobody = true, .upstream = hand_member(h, h->goal.upstream)};
+    struct pg_config_state s = {
+        .nobody = true, .reads_archive = true, .upstream = hand_member(h, h->goal.upstream)};
     uint32_t first = h->goal.lineage.timelines[0];
     if (instant_is_never(f->joining_since))
         f->joining_since = fence_now();

@@ -5,16 +5,19 @@
 
 enum {
     REPAIR_MS = 10000,
-    ARCHIVE_MS = 30000, /* how long replay may wait for restore_command before we clone the standby again */
-    NEAR_LINES = 12     /* more log lines than one attempt to fetch WAL produces */
+    SOURCE_MS =
+        30000,      /* how long the archive or the witness log may fail before we clone the standby again */
+    NEAR_LINES = 12 /* more log lines than one attempt to fetch WAL produces */
 };
 
 enum pg_stall_action pg_stall_judge(const struct pg_stall_facts *f)
 {
+    if (f->command_ms >= PG_STALL_COMMAND_MS)
+        return f->source == WAL_SOURCE_ARCHIVE ? STALL_WAIT : STALL_END_COMMAND;
     if (f->ms < REPAIR_MS)
         return STALL_WAIT;
-    if (f->gone)
-        return !f->restores || f->ms >= ARCHIVE_MS ? STALL_COPY : STALL_WAIT;
+    if (f->source != WAL_SOURCE_PRIMARY)
+        return f->source == WAL_SOURCE_NONE || f->ms >= SOURCE_MS ? STALL_COPY : STALL_WAIT;
     /* A clone would not help, because it would have the same trouble connecting. */
     if (f->cause == STALL_STREAM)
         return STALL_WAIT;

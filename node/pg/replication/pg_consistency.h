@@ -7,6 +7,7 @@
 #define PGMESH_NODE_PG_REPLICATION_PG_CONSISTENCY_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "policy/base.h"
 
@@ -16,6 +17,8 @@ struct pg_control;
 /* Tells whether the starting standby has replayed all its WAL, and whether that makes it consistent.  This
  * blocks the worker for up to half a second. */
 bool pg_consistency_is_reached(struct hand *h);
+/* Returns the restore_command for which replay is waiting, or 0. */
+pid_t pg_consistency_find_command(struct hand *h);
 /* Returns the position at which the starting standby waits for more WAL, or 0 if it is not known to wait.  `known` is an
  * earlier result since this start, or 0.  To block the worker only briefly, one call reads at most 64 MB of WAL, so the
  * result is final only when two calls agree. */

@@ -6,6 +6,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/replication/pg_consistency.h"
+#include "node/pg/replication/pg_wal_sources.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_log.h"
@@ -15,7 +16,8 @@
 
 enum {
     /* How long replay may stand still before we look for the cause.  A primary writes WAL several times a second. */
-    LOOK_MS = 3000,
+    LOOK_MS = 1000,
+    LOOK_AT_FILES_MS = 2000, /* Without a session, each look takes half a second. */
     TELL_MS = 5000,
     ASK_EVERY_MS = 1000,
     ASK_MS = 2000,
@@ -27,10 +29,9 @@ enum {
 #define STANDS   "replay is stuck at "
 #define WAL_GONE "the primary no longer has the WAL that this standby needs"
 
-enum startup_wait { WAIT_OTHER, WAIT_FOR_WAL, WAIT_FOR_RECEIVER, WAIT_FOR_CLOCK };
+enum startup_wait { WAIT_OTHER, WAIT_FOR_WAL, WAIT_FOR_RECEIVER, WAIT_FOR_COMMAND, WAIT_FOR_CLOCK };
 
-/* Finds out what the startup process waits for.  Replay that is paused, delayed, blocked by a query or running
- * restore_command is not a stall.
+/* Finds out what the startup process waits for.  Replay that is paused, delayed or blocked by a query is not a stall.
  *
  * A process that has run out of WAL alternates between waiting for a new receiver, and pausing for the rest of
  * wal_retrieve_retry_interval.  If connecting takes longer than that interval, it never pauses.
@@ -44,6 +45,7 @@ static enum startup_wait ask_startup_wait(struct hand *h)
         "SELECT wait_event = 'RecoveryRetrieveRetryInterval' AS for_wal,"
         " wait_event IN ('RecoveryWalStream', 'WalReceiverExit')"
         " AND NOT EXISTS (SELECT FROM pg_stat_wal_receiver) AS for_receiver,"
+        " wait_event = 'RestoreCommand' AS for_command,"
         " wait_event = 'RecoveryApplyDelay' AND current_setting('recovery_min_apply_delay') = '0'"
         " AND NOT pg_is_wal_replay_paused() AS for_clock"
         " FROM " PG_SESSIONS_BACKGROUND " s WHERE backend_type = 'startup'",
@@ -54,6 +56,8 @@ static enum startup_wait ask_startup_wait(struct hand *h)
         wait = WAIT_FOR_WAL;
     else if (pg_conn_bool(r, 0, "for_receiver"))
         wait = WAIT_FOR_RECEIVER;
+    else if (pg_conn_bool(r, 0, "for_command"))
+        wait = WAIT_FOR_COMMAND;
     else if (pg_conn_bool(r, 0, "for_clock"))
         wait = WAIT_FOR_CLOCK;
 
@@ -66,9 +70,10 @@ static enum startup_wait ask_startup_wait(struct hand *h)
  *
  * A primary sends the last segment of a timeline from the next timeline's file.  If that timeline ended in the same
  * segment, a promotion with archiving has renamed the file to *.partial, where the WAL sender does not look. */
-static bool ask_primary(struct hand *h, lsn_t at, uint64_t segment_bytes, struct pg_stall_facts *f)
+static bool ask_primary(struct hand *h, lsn_t at, bool *is_gone)
 {
     char sql[640];
+    const uint32_t segment_bytes = h->segment_bytes;
     const struct hand_member *up = hand_member(h, h->goal.upstream);
     if (!up || segment_bytes == 0)
         return false;
@@ -84,25 +89,57 @@ static bool ask_primary(struct hand *h, lsn_t at, uint64_t segment_bytes, struct
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
     bool ahead = pg_conn_bool(r, 0, "ahead");
-    f->gone = pg_conn_bool(r, 0, "gone");
-    if (PQntuples(r) == 1)
-        h->stall.is_gone = ahead && f->gone;
+    *is_gone = pg_conn_bool(r, 0, "gone");
     PQclear(r);
     PQfinish(c);
     return ahead;
 }
 
-/* Finds out whether there is a restore_command, and returns the size of a WAL segment, or 0 without an answer. */
-static uint64_t ask_wal_settings(struct hand *h, struct pg_stall_facts *f)
+/* Returns how long the present restore_command has been seen to run. */
+static int64_t time_command(struct hand *h)
 {
-    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h),
-                                "SELECT pg_size_bytes(current_setting('wal_segment_size')) AS bytes,"
-                                " current_setting('restore_command') <> '' AS restores",
-                                ASK_MS, true);
-    uint64_t bytes = pg_conn_number(r, 0, "bytes");
-    f->restores = pg_conn_bool(r, 0, "restores");
-    PQclear(r);
-    return bytes;
+    struct pg_stall *s = &h->stall;
+    pid_t command = pg_consistency_find_command(h);
+    bool is_same = command != 0 && command == s->command;
+
+    if (!is_same)
+        s->command_since = fence_now();
+    s->command = command;
+    return is_same ? hand_ms_since(s->command_since) : 0;
+}
+
+/* Finds a source for the WAL at which replay waits.  Returns false if the primary has no answer, or nothing newer. */
+static bool supply_wal(struct hand *h, struct pg_stall_facts *f)
+{
+    struct pg_stall *s = &h->stall;
+    bool is_gone;
+
+    if (!ask_primary(h, s->replayed, &is_gone))
+        return false;
+
+    /* Replay gets its time for WAL that has just been copied. */
+    f->source = pg_wal_sources_supply(h, s->replayed, !is_gone);
+    if (f->source == WAL_SOURCE_LOG && s->source != WAL_SOURCE_LOG)
+        s->since = fence_now();
+    s->source = f->source;
+
+    f->ms = hand_ms_since(s->since);
+    f->command_ms = time_command(h);
+    return true;
+}
+
+/* While the archive supplies WAL, replay does not wait, so nothing else would notice that the primary has the rest. */
+static void review_archive(struct hand *h)
+{
+    struct pg_stall *s = &h->stall;
+    bool is_gone;
+
+    if (!h->conf.reads_archive || s->replayed == 0 || !instant_due_any(fence_now(), s->next))
+        return;
+
+    s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
+    if (ask_primary(h, s->replayed, &is_gone) && !is_gone)
+        pg_wal_sources_leave_archive(h);
 }
 
 enum log_state { LOG_NOT_YET, LOG_PLAIN, LOG_OVERRIDDEN };
@@ -142,15 +179,27 @@ static enum pg_stall_cause read_cause(struct hand *h, char out[static CAUSE_SIZE
     return pg_stall_find_cause(text, out, CAUSE_SIZE);
 }
 
+static const char *describe_stall(const struct pg_stall_facts *f, const char *cause)
+{
+    if (f->command_ms >= PG_STALL_COMMAND_MS)
+        return "restore_command hangs";
+
+    switch (f->source) {
+    case WAL_SOURCE_PRIMARY: break;
+    case WAL_SOURCE_LOG: return "the WAL that was copied from the witness log cannot be replayed";
+    case WAL_SOURCE_ARCHIVE: return "neither its primary nor the archive has that WAL";
+    case WAL_SOURCE_UNANSWERED:
+        return "its primary no longer has that WAL, and the witness log cannot be read";
+    case WAL_SOURCE_NONE: return "its primary no longer has that WAL";
+    }
+    return cause[0] ? cause : "see the PostgreSQL log";
+}
+
 static void explain(struct hand *h, const struct pg_stall_facts *f, const char *cause)
 {
     char detail[PG_DETAIL_SIZE];
     lsn_t at = h->stall.replayed;
-    const char *why = !f->gone      ? cause
-                      : f->restores ? "neither its primary nor the archive has that WAL"
-                                    : "its primary no longer has that WAL";
-    snprintf(detail, sizeof detail, STANDS "%X/%X: %s", LSN_ARGS(at),
-             why[0] ? why : "see the PostgreSQL log");
+    snprintf(detail, sizeof detail, STANDS "%X/%X: %s", LSN_ARGS(at), describe_stall(f, cause));
     if (!h->stall.told)
         log_event(LOG_LEVEL_WARNING, "replay_stalled", "%s", detail);
     h->stall.told = true;
@@ -180,7 +229,8 @@ static void start_over(struct hand *h, lsn_t replayed)
             h->sample.detail[0] = '\0';
         hand_post(h);
     }
-    h->stall = (struct pg_stall){.replayed = replayed, .since = fence_now(), .restarted = h->stall.restarted};
+    h->stall = (struct pg_stall){
+        .replayed = replayed, .since = fence_now(), .next = h->stall.next, .restarted = h->stall.restarted};
 }
 
 static void restart_standby(struct hand *h, const char *why)
@@ -191,13 +241,22 @@ static void restart_standby(struct hand *h, const char *why)
     pg_process_kill(h, KILL_MS);
 }
 
+static void end_command(struct hand *h)
+{
+    log_event(LOG_LEVEL_WARNING, "restore_ended",
+              "restore_command hangs, and is not needed: restarting PostgreSQL to end it");
+    start_over(h, 0);
+    pg_process_kill(h, KILL_MS);
+}
+
 static void repair(struct hand *h, const struct pg_stall_facts *f, const char *cause)
 {
     switch (pg_stall_judge(f)) {
     case STALL_WAIT: break;
+    case STALL_END_COMMAND: end_command(h); break;
     case STALL_RESTART: restart_standby(h, "to fetch its WAL again"); break;
     case STALL_COPY:
-        if (f->gone)
+        if (f->source != WAL_SOURCE_PRIMARY)
             hand_fail(h, WAL_GONE);
         else
             hand_fail(h, "could not replay WAL: %s", cause);
@@ -205,36 +264,11 @@ static void repair(struct hand *h, const struct pg_stall_facts *f, const char *c
     }
 }
 
-void pg_stall_watch(struct hand *h)
+/* Reports a stall whose cause only PostgreSQL's log can show, and repairs it. */
+static void diagnose(struct hand *h, struct pg_stall_facts *f, enum startup_wait wait)
 {
-    struct pg_stall *s = &h->stall;
     char cause[CAUSE_SIZE];
-    const struct pg_sample seen = hand_sample(h);
-    lsn_t replayed = seen.replay_lsn;
-    if (replayed != s->replayed || replayed == 0 || (h->upstream.refuses && !s->is_gone) ||
-        hand_ms_since(h->phase_since) < hand_ms_since(s->since)) {
-        start_over(h, replayed);
-        return;
-    }
-    if (seen.progress != PG_GOAL_REACHED || hand_ms_since(s->since) < LOOK_MS)
-        return;
-    enum startup_wait wait = ask_startup_wait(h);
-    s->idle += wait != WAIT_OTHER;
-    if (wait == WAIT_OTHER || s->idle < IDLE_LEAST || hand_ms_since(s->since) < TELL_MS ||
-        !instant_due_any(fence_now(), s->next))
-        return;
-    if (wait == WAIT_FOR_CLOCK) {
-        restart_standby(h, "because it waits for the time of a commit, although replay is no longer delayed");
-        return;
-    }
-    struct pg_stall_facts f = {.ms = hand_ms_since(s->since), .restarted = s->restarted == replayed};
-    s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
-    if (!ask_primary(h, replayed, ask_wal_settings(h, &f), &f)) {
-        /* A late answer does not bring back WAL that was found to be gone. */
-        if (!atomic_load(&h->interrupt) && !s->is_gone)
-            start_over(h, replayed);
-        return;
-    }
+
     /* read_cause() needs untranslated messages on stderr.  Override PostgreSQL's log settings to get them, and read the
      * log at the next check, when PostgreSQL has repeated its replay error. */
     if (!h->conf.plain) {
@@ -243,30 +277,97 @@ void pg_stall_watch(struct hand *h)
         set_plain_log(h, true);
         return;
     }
-    f.cause = read_cause(h, cause);
-    explain(h, &f, cause);
+    f->cause = read_cause(h, cause);
+    explain(h, f, cause);
+
     /* A restart would not help a receiver that is merely slow to connect. */
-    if (f.gone || wait == WAIT_FOR_WAL)
-        repair(h, &f, cause);
+    if (wait == WAIT_FOR_WAL)
+        repair(h, f, cause);
+}
+
+/* A command that has not been seen for long enough may yet deliver the WAL, or turn out to hang. */
+static bool is_worth_telling(const struct pg_stall_facts *f)
+{
+    return f->ms >= TELL_MS && (f->command_ms == 0 || f->command_ms >= PG_STALL_COMMAND_MS);
+}
+
+void pg_stall_watch(struct hand *h)
+{
+    struct pg_stall *s = &h->stall;
+    const struct pg_sample seen = hand_sample(h);
+    lsn_t replayed = seen.replay_lsn;
+    if (hand_has_finding(h, PREFLIGHT_NO_SESSIONS)) {
+        pg_stall_watch_start(h); /* Its position is too uncertain to justify a clone. */
+        return;
+    }
+
+    if (replayed != s->replayed || replayed == 0 ||
+        (h->upstream.refuses && s->source == WAL_SOURCE_PRIMARY) ||
+        hand_ms_since(h->phase_since) < hand_ms_since(s->since)) {
+        start_over(h, replayed);
+        review_archive(h);
+        return;
+    }
+    if (seen.progress != PG_GOAL_REACHED || hand_ms_since(s->since) < LOOK_MS)
+        return;
+
+    enum startup_wait wait = ask_startup_wait(h);
+    s->idle += wait != WAIT_OTHER;
+    if (wait == WAIT_OTHER || s->idle < IDLE_LEAST || !instant_due_any(fence_now(), s->next))
+        return;
+    if (wait == WAIT_FOR_CLOCK) {
+        if (hand_ms_since(s->since) >= TELL_MS)
+            restart_standby(
+                h, "because it waits for the time of a commit, although replay is no longer delayed");
+        return;
+    }
+
+    struct pg_stall_facts f = {.restarted = s->restarted == replayed};
+    s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
+    if (!supply_wal(h, &f)) {
+        /* A late answer does not bring back WAL that was found to be gone. */
+        if (!atomic_load(&h->interrupt) && s->source == WAL_SOURCE_PRIMARY)
+            start_over(h, replayed);
+        return;
+    }
+    if (!is_worth_telling(&f))
+        return;
+
+    if (f.source == WAL_SOURCE_PRIMARY && f.command_ms == 0) {
+        diagnose(h, &f, wait);
+        return;
+    }
+    explain(h, &f, "");
+    repair(h, &f, "");
 }
 
 const char *pg_stall_watch_start(struct hand *h)
 {
     struct pg_stall *s = &h->stall;
+    struct pg_stall_facts f = {0};
     struct pg_control control;
     if (hand_ms_since(h->phase_since) < hand_ms_since(s->since))
         start_over(h, 0);
-    if (h->conf.sealed || hand_ms_since(h->phase_since) < LOOK_MS || !instant_due_any(fence_now(), s->next))
+    if (h->conf.sealed || hand_ms_since(h->phase_since) < LOOK_AT_FILES_MS ||
+        !instant_due_any(fence_now(), s->next))
         return NULL;
+
     lsn_t awaited =
         pg_process_control(h, &control, NULL) ? pg_consistency_find_awaited(h, &control, s->replayed) : 0;
-    if (awaited != 0 && awaited != s->replayed)
-        start_over(h, awaited);
-    s->next = instant_add(fence_now(), span_ms(LOOK_MS));
-    struct pg_stall_facts f = {.ms = hand_ms_since(s->since)};
-    if (awaited == 0 || f.ms < TELL_MS || !ask_primary(h, awaited, control.segment_bytes, &f) || !f.gone)
+    s->next = instant_add(fence_now(), span_ms(LOOK_AT_FILES_MS));
+    if (awaited != s->replayed) {
+        if (awaited != 0)
+            start_over(h, awaited);
+        return NULL;
+    }
+
+    if (awaited == 0 || !supply_wal(h, &f) || !is_worth_telling(&f) ||
+        (f.source == WAL_SOURCE_PRIMARY && f.command_ms == 0))
         return NULL;
     explain(h, &f, "");
-    f.restores = true; /* No session can tell us that there is no restore_command to wait for. */
-    return pg_stall_judge(&f) == STALL_COPY ? WAL_GONE : NULL;
+
+    enum pg_stall_action action = pg_stall_judge(&f);
+    if (action == STALL_END_COMMAND)
+        end_command(h);
+    return action == STALL_COPY ? WAL_GONE : NULL;
 }

@@ -1,5 +1,5 @@
-/* pg_stall_watch.h: detects a standby whose replay has stopped, reports why, and repairs it as pg_stall.h
- * decides. */
+/* pg_stall_watch.h: detects a standby whose replay has stopped, and finds it another source of WAL
+ * (pg_wal_sources.h).  If that does not help, it reports why, and repairs the standby as pg_stall.h decides. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_STALL_WATCH_H
 #define PGMESH_NODE_PG_REPLICATION_PG_STALL_WATCH_H
 

@@ -162,11 +162,21 @@ void pg_log_find_cause(const char *text, char *out, size_t size)
 /* Recovery has hundreds of messages for bad data, so the few other reasons for its failure are listed instead. */
 bool pg_log_shows_bad_data(const char *text)
 {
-    static const char *const other_reasons[] = {
-        "No space left",   "quota exceeded",     "Permission denied", "Read-only file system",
-        "memory",          "Input/output error", "Too many open",     "insufficient parameter settings",
-        "recovery target", "from archive",       "not registered",    "\" does not exist",
-        "by signal 9",     "by signal 15",       NULL};
+    static const char *const other_reasons[] = {"No space left",
+                                                "quota exceeded",
+                                                "Permission denied",
+                                                "Read-only file system",
+                                                "memory",
+                                                "Input/output error",
+                                                "Too many open",
+                                                "insufficient parameter settings",
+                                                "recovery target",
+                                                "from archive",
+                                                "not registered",
+                                                "\" does not exist",
+                                                "by signal 9",
+                                                "by signal 15",
+                                                NULL};
     char cause[512];
 
     pg_log_find_cause(text, cause, sizeof cause);

@@ -147,6 +147,13 @@ bool pg_config_find_archive_command(char out[static CONFIG_PARAMETER_SIZE], cons
     return archives;
 }
 
+bool pg_config_restores(const struct config *c, const struct pg_config_state *s)
+{
+    char value[CONFIG_PARAMETER_SIZE];
+    find_setting(value, c, s, "restore_command");
+    return value[0] != '\0';
+}
+
 bool pg_config_archives(const struct config *c, const struct pg_config_state *s)
 {
     char value[CONFIG_PARAMETER_SIZE];
@@ -455,8 +462,9 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     if (s->sealed)
         put_setting(&t, "restore_command", "");
     const struct config_parameter *restore = find_parameter(c, s, "restore_command");
-    if (s->upstream && !s->sealed)
-        pg_restore_filter_put(&t, &s->lineage, s->segment_bytes, restore ? restore->value : NULL, s->included);
+    if ((s->upstream || s->reads_archive) && !s->sealed)
+        pg_restore_filter_put(&t, s->reads_archive ? &s->lineage : NULL, s->segment_bytes,
+                              restore ? restore->value : NULL, s->included);
     put_conninfo_setting(&t, c, s);
     if (s->upstream && !s->sealed)
         put_setting(&t, "wal_receiver_timeout", WAL_TIMEOUT);

@@ -53,6 +53,7 @@ enum pg_least {
 struct pg_config_state {
     int major;            /* version of the data directory, whose parameters alone are written; 0: unknown */
     bool sealed;          /* no upstream, no restore_command, quick retries */
+    bool reads_archive;   /* A standby's restore_command is let through (replication/pg_wal_sources.h). */
     bool slow;            /* sealed for long: slow retries, each of which PostgreSQL logs */
     uint32_t delay_ms;    /* a standby replays so late */
     bool nobody;          /* synchronous_standby_names = a name that nobody bears */
@@ -120,6 +121,8 @@ bool pg_config_lacks_certificate(const struct config *c, const struct pg_config_
 /* Its archive_command, up to the first quote in it; false: archiving is off. */
 bool pg_config_find_archive_command(char out[static CONFIG_PARAMETER_SIZE], const struct config *c,
                                     const struct pg_config_state *s);
+/* Has the owner set a restore_command? */
+bool pg_config_restores(const struct config *c, const struct pg_config_state *s);
 /* Will it have archive_mode = on? */
 bool pg_config_archives(const struct config *c, const struct pg_config_state *s);
 /* The text of pgmesh_hba.conf; `adopted`: the lines of the directory's own pg_hba.conf, or NULL; `decodes`: members copy logical slots. */

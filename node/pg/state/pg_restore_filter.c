@@ -17,6 +17,15 @@ static void put_fork(struct text *t, uint32_t parent, lsn_t fork, uint32_t segme
              (uint32_t)fork / segment_bytes);
 }
 
+static void put_lineage(struct text *t, const struct pg_lineage *lineage, uint32_t segment_bytes)
+{
+    for (unsigned i = 0; i < lineage->n; i++)
+        text_put(t, "%s%08X.history", i ? "|" : "", lineage->timelines[i]);
+    text_put(t, ") ;; ");
+    for (unsigned i = 1; i < lineage->n; i++)
+        put_fork(t, lineage->timelines[i - 1], lineage->forks[i], segment_bytes);
+}
+
 void pg_restore_filter_put(struct text *t, const struct pg_lineage *lineage, uint32_t segment_bytes,
                            const char *value, const char *conf)
 {
@@ -25,14 +34,14 @@ void pg_restore_filter_put(struct text *t, const struct pg_lineage *lineage, uin
         pgconf_find_in_text(written, sizeof written, conf, "restore_command");
         value = written;
     }
-    if (lineage->n == 0 || value[0] == '\0')
+    if ((lineage != NULL && lineage->n == 0) || value[0] == '\0')
         return;
+
     text_put(t, "restore_command = '%s", FILTER_BEGIN);
-    for (unsigned i = 0; i < lineage->n; i++)
-        text_put(t, "%s%08X.history", i ? "|" : "", lineage->timelines[i]);
-    text_put(t, ") ;; ");
-    for (unsigned i = 1; i < lineage->n; i++)
-        put_fork(t, lineage->timelines[i - 1], lineage->forks[i], segment_bytes);
+    if (lineage != NULL)
+        put_lineage(t, lineage, segment_bytes);
+    else
+        text_put(t, "*) exit 1 ;; ");
     text_put(t, "%s", FILTER_END);
     for (const char *p = value; *p; p++)
         text_put(t, strchr("'\\\n", *p) ? "\\%c" : "%c", *p == '\n' ? 'n' : *p);

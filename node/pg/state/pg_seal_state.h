@@ -25,6 +25,7 @@ struct pg_seal_state {
 
     uint64_t fetched_for; /* the goal for which WAL was last fetched from another member */
     instant fetched_at;
+    instant archive_at; /* when the archive may be tried again, after it has supplied nothing */
 };
 
 #endif

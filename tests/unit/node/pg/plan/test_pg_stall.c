@@ -10,10 +10,19 @@ static const struct judge_row {
     struct pg_stall_facts facts;
     enum pg_stall_action action;
 } judgements[] = {
-    {"too early", {.ms = 9000, .cause = STALL_WAL, .gone = true}, STALL_WAIT},
-    {"WAL that is gone", {.ms = 10000, .cause = STALL_STREAM, .gone = true}, STALL_COPY},
-    {"the archive may still have it", {.ms = 29000, .gone = true, .restores = true}, STALL_WAIT},
-    {"it has not", {.ms = 30000, .gone = true, .restores = true}, STALL_COPY},
+    {"too early", {.ms = 9000, .cause = STALL_WAL, .source = WAL_SOURCE_NONE}, STALL_WAIT},
+    {"WAL that is gone", {.ms = 10000, .cause = STALL_STREAM, .source = WAL_SOURCE_NONE}, STALL_COPY},
+    {"the archive may still have it", {.ms = 29000, .source = WAL_SOURCE_ARCHIVE}, STALL_WAIT},
+    {"it has not", {.ms = 30000, .source = WAL_SOURCE_ARCHIVE}, STALL_COPY},
+    {"the witness may answer again", {.ms = 29000, .source = WAL_SOURCE_UNANSWERED}, STALL_WAIT},
+    {"it does not", {.ms = 30000, .source = WAL_SOURCE_UNANSWERED}, STALL_COPY},
+    {"copied WAL that cannot be replayed", {.ms = 30000, .source = WAL_SOURCE_LOG}, STALL_COPY},
+    {"a needed command hangs",
+     {.ms = 999000, .source = WAL_SOURCE_ARCHIVE, .command_ms = 999000},
+     STALL_WAIT},
+    {"a needless one is slow", {.ms = 4000, .command_ms = 4000}, STALL_WAIT},
+    {"it hangs", {.ms = 5000, .command_ms = 5000}, STALL_END_COMMAND},
+    {"it keeps replay from the log's WAL", {.source = WAL_SOURCE_LOG, .command_ms = 5000}, STALL_END_COMMAND},
     {"a damaged record", {.ms = 10000, .cause = STALL_WAL}, STALL_RESTART},
     {"the same after a restart", {.ms = 10000, .cause = STALL_WAL, .restarted = true}, STALL_COPY},
     {"no connection", {.ms = 999000, .cause = STALL_STREAM}, STALL_WAIT},

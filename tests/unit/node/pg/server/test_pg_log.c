@@ -74,7 +74,8 @@ static const struct blame_row {
     bool is_bad_data;
 } blames[] = {
     {"no checkpoint", "FATAL:  could not locate required checkpoint record\n" EXITED, true},
-    {"another history", "FATAL:  requested timeline 3 is not a child of this server's history\n" EXITED, true},
+    {"another history", "FATAL:  requested timeline 3 is not a child of this server's history\n" EXITED,
+     true},
     {"pages that the WAL does not fit", "PANIC:  WAL contains references to invalid pages\n" ABORTED, true},
     {"a full disk", "FATAL:  could not extend file \"base/5/1\": No space left on device\n" EXITED, false},
     {"a low limit", "FATAL:  recovery aborted because of insufficient parameter settings\n" EXITED, false},

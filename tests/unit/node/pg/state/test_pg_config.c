@@ -189,7 +189,11 @@ START_TEST(sealed_receives_and_restores_nothing)
     ck_assert_str_eq(setting("wal_retrieve_retry_interval"), "'5ms'");
     write_text(&(struct pg_config_state){.sealed = true, .slow = true, .nobody = true});
     ck_assert_str_eq(setting("wal_retrieve_retry_interval"), "'1s'");
+    write_text(&(struct pg_config_state){.sealed = true, .reads_archive = true, .nobody = true});
+    ck_assert_str_eq(setting("restore_command"), "''");
     write_text(&(struct pg_config_state){.nobody = true, .upstream = &members[1]});
+    ck_assert_ptr_nonnull(strstr(setting("restore_command"), "'case %f in *) exit 1 ;; "));
+    write_text(&(struct pg_config_state){.nobody = true, .reads_archive = true, .upstream = &members[1]});
     ck_assert_str_eq(setting("restore_command"), "'cp /archive/%f %p'");
 }
 END_TEST

@@ -79,6 +79,21 @@ START_TEST(the_shell_refuses_wal_beyond_the_fork)
 }
 END_TEST
 
+START_TEST(a_closed_filter_refuses_everything)
+{
+    const struct request_row *row = &requests[_i];
+    char room[512] = "", written[512], command[1024];
+    struct text t = {room, sizeof room, 0};
+    pg_restore_filter_put(&t, NULL, 16 << 20, "true", NULL);
+    pgconf_find_in_text(written, sizeof written, room, "restore_command");
+    ck_assert_str_eq(pg_restore_filter_skip(written), "true");
+    ck_assert(run_expand_command(command, sizeof command, written, "f", &row->name));
+    const char *const args[] = {"-c", command, NULL};
+    struct run shell = {.program = "/bin/sh", .args = args, .timeout_ms = 30000};
+    EXPECT(!run_program(&shell), row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_restore_filter");
@@ -86,5 +101,6 @@ int main(void)
     tcase_add_loop_test(tcase, the_users_command_is_kept, 0, ROWS(filters));
     tcase_add_test(tcase, the_filter_is_skipped);
     tcase_add_loop_test(tcase, the_shell_refuses_wal_beyond_the_fork, 0, ROWS(requests));
+    tcase_add_loop_test(tcase, a_closed_filter_refuses_everything, 0, ROWS(requests));
     return suite_run(suite);
 }

@@ -1,4 +1,4 @@
-#include "node/pg/failover/pg_wal_catchup.h"
+#include "node/pg/replication/pg_wal_catchup.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -32,6 +32,9 @@ static void withdraw_seal(void *arg)
     struct catchup *c = arg;
 
     c->has_written = true;
+    if (c->h->goal.kind != GOAL_SEAL)
+        return;
+
     hand_edit(c->h);
     c->h->sample.sealed = false;
     hand_post(c->h);
@@ -43,8 +46,8 @@ static bool add_wal(struct catchup *c, struct wal_bytes wal)
 {
     if (hand_ms_since(c->logged) >= PROGRESS_MS) {
         c->logged = fence_now();
-        log_event(LOG_LEVEL_INFO, "wal_copying",
-                  "copying WAL from %s for the failover: %" PRIu64 " MB are left", c->source,
+        log_event(LOG_LEVEL_INFO, "wal_copying", "copying WAL from %s%s: %" PRIu64 " MB are left", c->source,
+                  c->h->goal.kind == GOAL_SEAL ? " for the failover" : "",
                   (c->wal.target.lsn - c->wal.to) >> 20);
     }
 
@@ -195,6 +198,24 @@ static bool fetch_from_witness(struct catchup *c, const struct wal_access *acces
     return is_fetched;
 }
 
+bool pg_wal_catchup_ask_log(struct hand *h, member_id witness, struct wal_log_state *state)
+{
+    struct wal_access access;
+    struct problem why = {0};
+
+    if (!pg_witness_get_access(h, witness, &access, NULL))
+        return false;
+
+    struct wal_client *client = wal_client_open(&access, CONNECT_MS, h->end, &why);
+    bool has_answered = client != NULL;
+
+    if (has_answered)
+        *state = *wal_client_get_state(client);
+    wal_client_close(&client);
+    keys_wipe(&access, sizeof access);
+    return has_answered;
+}
+
 /* ---- the copy ---- */
 
 static bool copy_wal(struct catchup *c, const struct hand_member *standby, const struct wal_access *witness)
@@ -212,11 +233,11 @@ static bool copy_wal(struct catchup *c, const struct hand_member *standby, const
     return is_complete;
 }
 
-bool pg_wal_catchup(struct hand *h, struct wal_point *end, struct wal_point target)
+bool pg_wal_catchup(struct hand *h, member_id source, struct wal_point *end, struct wal_point target)
 {
     struct wal_access access;
-    const struct hand_member *standby = hand_member(h, h->goal.fetch_from);
-    bool is_witness = pg_witness_get_access(h, h->goal.fetch_from, &access, NULL);
+    const struct hand_member *standby = hand_member(h, source);
+    bool is_witness = pg_witness_get_access(h, source, &access, NULL);
 
     if (!standby && !is_witness)
         return false;
