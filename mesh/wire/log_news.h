@@ -4,7 +4,7 @@
 
 #include "policy/witness_log.h"
 
-/* A copy of the data that has all WAL before `at`, and so can replay a log that begins there. */
+/* A copy of the data that has, or can fetch from the archive, all WAL before `at`, and so can replay a log that begins there. */
 struct log_base {
     uint64_t term;    /* whose primary says so; 0: nobody has said anything */
     member_id member; /* MEMBER_NONE: a backup and the archive */
@@ -87,6 +87,10 @@ struct log_news {
     /* A good backup and the archive lead up to here; zeros: not known.  A witness repeats the highest that it has
      * heard from a primary, for a successor that was away. */
     struct wal_position backup_reach;
+
+    /* A standby's directory, if it has shown that it can read the archive; otherwise 0.  A witness repeats what it last
+     * heard from the log's base, for a primary whose agent restarts. */
+    dir_id archive_reader;
 };
 
 struct log_news_list {

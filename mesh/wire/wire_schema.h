@@ -145,7 +145,8 @@
     X(NUM, report.base.at.term) X(NUM, report.base.at.timeline) X(NUM, report.base.at.lsn) \
     X(FLAG, report.is_full) X(NUM, report.disk_ms) X(NUM, report.bytes_per_s) X(TEXT, report.error) \
     X(FLAG, sends) X(FLAG, stands_in) X(NUM, obstacle) X(LATER, is_leaving) \
-    X(LATER, backup_reach.term) X(LATER, backup_reach.timeline) X(LATER, backup_reach.lsn) X(REST, )
+    X(LATER, backup_reach.term) X(LATER, backup_reach.timeline) X(LATER, backup_reach.lsn) \
+    X(LATER, archive_reader) X(REST, )
 #define HEARTBEAT(X) \
     X(PART, ballot, decided) X(PART, ballot, accepted) X(PART, ballot, promised) X(PART, ballot, sealed_for) \
     X(NUM, decided_term) X(NUM, accepted_term) X(FLAG, votes) X(FLAG, lost) X(NUM, request_term) X(NUM, request_ms) \

@@ -73,6 +73,9 @@ void log_keeping_drive(struct core *c)
             next.base = news->report.base;
     }
 
+    const struct log_news *base = log_view_find_news(c, news->report.base.member);
+    news->archive_reader = base != NULL ? base->archive_reader : 0;
+
     bool has_same_base = next.base.term == last->base.term && next.base.dir == last->base.dir &&
                          next.base.at.lsn == last->base.at.lsn;
     if (next.writer == last->writer && next.term == last->term && has_same_base)

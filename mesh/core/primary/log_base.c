@@ -82,6 +82,30 @@ static void recall_standby(struct core *c, const struct log_news *log)
         consider_standby(c, base->member, base->dir, base->at.lsn);
 }
 
+static bool can_read_archive(const struct core *c, const struct log_base *standby, const struct log_news *log)
+{
+    bool is_heard = c->peers[member_index(c, standby->member)].heard;
+    const struct log_news *news = is_heard ? log_view_find_news(c, standby->member) : log;
+
+    return news != NULL && news->archive_reader == standby->dir;
+}
+
+/* Lets the archive stand for the WAL that the standby lacks, so that the log is trimmed.  A failover then depends on the
+ * archive, so this waits until three quarters of the log are used.  The rest takes the WAL that is not yet archived. */
+static void count_archive(struct core *c, const struct log_news *log)
+{
+    const struct log_base standby = c->log_bases.standby;
+    const struct pg_sample *s = &c->sample;
+    if (log == NULL || standby.member == MEMBER_NONE || !can_read_archive(c, &standby, log))
+        return;
+
+    const struct wal_log_state *state = &log->report.state;
+    bool is_filling = log->report.is_full || state->used_bytes > state->size_bytes / 4 * 3;
+    bool is_archive_whole = !s->archive_unverified && !(s->preflight & PREFLIGHT_ARCHIVE_GAP);
+    if (is_filling && is_archive_whole && s->archived_lsn <= s->lsn)
+        consider_standby(c, standby.member, standby.dir, s->archived_lsn);
+}
+
 /* Injects deliberate bugs to test the simulator.  Otherwise this returns `lsn`. */
 static lsn_t apply_mutants(const struct core *c, lsn_t lsn)
 {
@@ -103,9 +127,11 @@ struct log_base log_base_choose(struct core *c, const struct log_news *log)
     if (!is_usable(c, standby))
         *standby = (struct log_base){0};
     recall_standby(c, log);
-    if (s->phase == PG_PRIMARY && s->timeline == decided(c)->timeline)
+    if (s->phase == PG_PRIMARY && s->timeline == decided(c)->timeline) {
         for (int k = 0; k < s->n_standbys; k++)
             consider_row(c, &s->standbys[k]);
+        count_archive(c, log);
+    }
 
     /* A standby is preferred, because it needs no operator.  But a backup stays the base until the standby has reached
      * the log, since commits would wait while the log is filled again from further back. */

@@ -397,6 +397,7 @@ void standing_in_drive(struct core *c)
     c->log_news = (struct log_news_list){.n = witness != MEMBER_NONE,
                                          .of = {{.witness = witness, .is_leaving = is_leaving}}};
     if (witness == MEMBER_NONE || !is_primary(c)) {
+        c->log_news.of[0].archive_reader = c->sample.reads_archive ? c->disk.dir : 0;
         if (c->standing_in.order.witness != MEMBER_NONE)
             give_order(c, &(struct sender_order){0});
         return;

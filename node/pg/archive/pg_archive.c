@@ -12,6 +12,7 @@
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/archive/pg_archive_age.h"
 #include "node/pg/archive/pg_archive_check.h"
+#include "node/pg/archive/pg_archive_proof.h"
 #include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive_gap.h"
@@ -568,6 +569,8 @@ static void run_turn(struct archive *a)
     if (phase == PG_RECOVERY)
         pg_archive_keep_ask(a->h, a->segment_bytes,
                             a->archives && strstr(load_archived(a->h).said.histories, PG_ARCHIVE_LACKS));
+    if (phase == PG_RECOVERY)
+        pg_archive_proof_watch(a->h);
     if (phase == PG_RECOVERY && a->archives)
         follow_archiver(a);
     else if (phase == PG_PRIMARY && a->any)

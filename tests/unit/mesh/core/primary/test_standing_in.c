@@ -157,6 +157,37 @@ START_TEST(turns_to_the_backup_only_if_wal_is_gone)
 }
 END_TEST
 
+static const struct trim_row {
+    const char *name;
+    dir_id reader;
+    unsigned used_percent;
+    bool has_gap, is_trimmed;
+} trims[] = {
+    {"the log would fill", 102, 80, false, true},
+    {"it has room", 102, 70, false, false},
+    {"the standby has never read the archive", 0, 99, false, false},
+    {"another directory has", 202, 99, false, false},
+    {"the archive has a gap", 102, 99, true, false},
+};
+
+START_TEST(relies_on_the_archive_only_if_it_must_and_can)
+{
+    const struct trim_row *row = &trims[_i];
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+
+    r->beat[DB2].log.of[0].archive_reader = row->reader;
+    upset(r, STANDBY_AWAY);
+    r->pg.archived_lsn = r->pg.lsn = RIG_LSN + 0x100;
+    r->pg.preflight = row->has_gap ? PREFLIGHT_ARCHIVE_GAP : 0;
+    get_log(r)->report.state.size_bytes = 100;
+    get_log(r)->report.state.used_bytes = row->used_percent;
+    run_obeying(r, 500);
+
+    EXPECT_INT(r->core->standing_in.order.base.lsn, row->is_trimmed ? r->pg.archived_lsn : RIG_LSN, row);
+    EXPECT_INT(r->core->standing_in.base.dir, 102, row);
+}
+END_TEST
+
 START_TEST(a_clone_is_no_base_until_it_is_consistent)
 {
     struct rig *r = start_whole(DURABILITY_STRICT, NULL);
@@ -425,6 +456,7 @@ int main(void)
     tcase_add_loop_test(tcase, follows_the_rules_and_recovers, 0, ROWS(rows));
     tcase_add_test(tcase, starts_for_a_lagging_standby_only_if_commits_wait);
     tcase_add_test(tcase, turns_to_the_backup_only_if_wal_is_gone);
+    tcase_add_loop_test(tcase, relies_on_the_archive_only_if_it_must_and_can, 0, ROWS(trims));
     tcase_add_test(tcase, a_clone_is_no_base_until_it_is_consistent);
     tcase_add_loop_test(tcase, continues_a_log_that_the_archive_has_reached, 0, ROWS(successors));
     tcase_add_loop_test(tcase, erases_a_large_log_only_if_the_archive_stays_behind, 0, 2);

@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# A standby returns through the witness log. A log that would fill is trimmed to what the archive lacks, but only for a
+# standby that has read the archive, which then takes over with both.
+# LIMIT: 300
+. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../witness.sh"
+live_begin log_sources
+archive=$work/archive
+install -d -o postgres "$archive"
+keeping_members 8MB
+live_cluster --durability strict --set lease=2s --set initdb_options=--wal-segsize=1 --set pg.archive_mode=on \
+    --set pg.max_slot_wal_keep_size=4MB --set pg.wal_keep_size=2MB \
+    --set "pg.restore_command=test -e $work/readable && cp $archive/%f %p" \
+    --set "pg.archive_command=cmp -s %p $archive/%f || { cp %p $archive/\$\$ && mv $archive/\$\$ $archive/%f; }"
+must 'a whole cluster lists the witness' await 90 is_protected
+writer_start app --every-ms 50
+before=$(copies "$standby")
+write_megabytes() { # how many
+    for _ in $(seq "$1"); do
+        sql "$leader" "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'test', repeat('x', 1000000))" >/dev/null
+        await 20 not compgen -G "$work/$leader/data/pg_wal/archive_status/*.ready" >/dev/null
+    done
+}
+outrun() {
+    sql "$leader" "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'x', 'y'), pg_switch_wal()" >/dev/null
+    sql "$leader" CHECKPOINT
+    [ ! -e "$work/$leader/data/pg_wal/$needed" ]
+}
+has_logged() { grep -aq " $1 " "$work/log/$standby.log"; } # event
+is_full() { [[ $(pgmesh_as "$leader" status 2>&1 | tr -s '\n ' ' ') == *'log is full'* ]]; }
+
+crash "$standby"
+needed=$(sql "$leader" 'SELECT pg_walfile_name(pg_current_wal_lsn())')
+must 'the witness stands in' await 20 witness_is_alone "$leader"
+must 'the primary removes WAL that the standby lacks' await 60 outrun
+start "$standby"
+must 'the standby returns' await 60 is_protected
+expect '... through the log' has_logged wal_copied
+expect '... without a clone' [ "$(copies "$standby")" = "$before" ]
+expect '... and without the archive' not has_logged archive_reading
+
+crash "$standby"
+must 'the witness stands in again' await 20 witness_is_alone "$leader"
+write_megabytes 10
+expect 'for a standby that cannot read the archive, the log fills' await 20 is_full
+expect '... and is not trimmed' never 2 not is_full
+touch "$work/readable"
+start "$standby"
+must 'the standby returns again' await 90 is_protected
+write_megabytes 2
+must 'it shows that it can read the archive' await 30 has_logged archive_readable
+must 'the witness is relieved' await 30 is_at_rest
+
+crash "$standby"
+must 'the witness stands in a third time' await 20 witness_is_alone "$leader"
+write_megabytes 12
+agent=$(agent_of "$leader")
+kill -HUP "$(guard_of "$leader")"
+must "the primary's agent is replaced" await 20 has_other_agent "$leader" "$agent"
+write_megabytes 12
+must 'writes go on, after three times the size of the log' writes_go_on
+
+crash "$leader"
+start "$standby"
+must 'the standby takes over by itself' await 60 primary_is "$standby"
+expect '... through the archive and the log' grep -aq 'archive_reading.*witness log begins' "$work/log/$standby.log"
+expect '... with every acknowledged row' has_every_row "$standby"
+expect '... and was never cloned' [ "$(copies "$standby")" = "$before" ]
