@@ -11,7 +11,7 @@
 #include "mesh/io/system/procfs.h"
 #include "node/fence/fence.h"
 
-enum { TEXT_BYTES = 4096, SECTOR_BYTES = 512, CHILDREN_MAX = 4096 };
+enum { TEXT_BYTES = 4096, SECTOR_BYTES = 512, CHILDREN_MAX = 4096, BACKLOG_REQUESTS = 4 };
 /* The columns of a block device's stat file. */
 enum {
     STAT_READS = 0,
@@ -60,7 +60,9 @@ static bool add_block_device(struct pg_work_disk *disk, const char *directory)
     for (int i = 0; i < STAT_COLUMNS; i++)
         columns[i] = strtoull(at, &at, 10);
 
+    disk->reads += columns[STAT_READS];
     disk->writes += columns[STAT_WRITES];
+    disk->is_backlogged |= columns[STAT_IN_FLIGHT] >= BACKLOG_REQUESTS;
     disk->operations += columns[STAT_READS] + columns[STAT_WRITES];
     disk->bytes += (columns[STAT_SECTORS_READ] + columns[STAT_SECTORS_WRITTEN]) * SECTOR_BYTES;
 
@@ -142,7 +144,9 @@ static bool add_nfs_operation(struct pg_work_disk *disk, char *line)
     for (int i = 0; i < NFS_COLUMNS; i++)
         columns[i] = strtoull(at, &at, 10);
 
+    disk->reads += is_write ? 0 : columns[NFS_COMPLETED];
     disk->writes += is_write ? columns[NFS_COMPLETED] : 0;
+    disk->is_backlogged = true;
     disk->operations += columns[NFS_COMPLETED];
     disk->bytes += columns[NFS_BYTES_SENT] + columns[NFS_BYTES_RECEIVED];
     return true;

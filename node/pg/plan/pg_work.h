@@ -22,10 +22,12 @@ struct pg_work_queue {
 
 struct pg_work_disk {
     uint64_t operations, writes, bytes; /* completed so far; all 0 if that is not known */
+    uint64_t reads;                     /* likewise */
     uint64_t tests;                     /* our own test flushes that have ended */
     bool is_tested;                     /* One is under way. */
     bool has_failed;                    /* The last one ended with an I/O error. */
     bool is_unmetered;                  /* The kernel has no counters that cover this disk. */
+    bool is_backlogged;                 /* Several requests are waiting, or that is not known. */
     int error;                          /* of the last test */
     bool has_written;                   /* The last one reached the disk. */
     int64_t waited_ms;                  /* by the one that is under way */
@@ -50,7 +52,7 @@ struct pg_work_reading {
 bool pg_work_is_seen(enum pg_late late, const struct pg_work_reading *before,
                      const struct pg_work_reading *after, int64_t window_ms);
 /* Tells whether work that was seen explains the lateness.  It does not if PostgreSQL waits for a disk that completes less
- * than any sound one would. */
+ * than any sound one would, unless that disk is saturated with reads. */
 bool pg_work_is_load(const struct pg_work_reading *before, const struct pg_work_reading *after,
                      int64_t window_ms);
 

@@ -10,6 +10,10 @@ enum { WINDOW_MS = 250, KB = 1024 };
     { \
         .operations = (operations_), .writes = (writes_), .bytes = UINT64_C(kb) * KB, .tests = 1 \
     }
+#define READING(n, backlog) \
+    { \
+        .operations = (n), .reads = (n), .is_tested = true, .is_backlogged = (backlog) \
+    }
 #define STUCK(operations_, writes_, kb) \
     { \
         .operations = (operations_), .writes = (writes_), .bytes = UINT64_C(kb) * KB, .is_tested = true \
@@ -42,6 +46,7 @@ static const struct row {
      PG_LATE_WRITE,
      false,
      {.disks = {{.operations = 900, .writes = 900, .tests = 1, .has_failed = true}}, .awaits_disk = true}},
+    {"writes queue behind reads", PG_LATE_WRITE, true, {.disks = {READING(25, true)}}},
     {"only our own test", PG_LATE_WRITE, false, {.disks = {QUICK(6, 6, 48)}, .awaits_disk = true}},
     {"it waits for a quick disk", PG_LATE_WRITE, true, {.disks = {QUICK(90, 90, 9000)}, .awaits_disk = true}},
     {"a hang beside other traffic", PG_LATE_WRITE, false, {.disks = {QUICK(90, 90, 9000)}}},
@@ -106,6 +111,10 @@ static const struct load_row {
     {"300 IOPS", true, {.disks = {STUCK(75, 75, 600)}}},
     {"3 MB/s", false, {.disks = {STUCK(9, 9, 750)}}},
     {"100 IOPS", false, {.disks = {STUCK(25, 25, 400)}}},
+    {"100 reads a second", true, {.disks = {READING(25, true)}}},
+    {"a few reads beside slow flushes", false, {.disks = {READING(25, false)}}},
+    {"a backlog that hardly moves", false, {.disks = {READING(2, true)}}},
+    {"a slow disk beside one that reads", false, {.disks = {STUCK(9, 9, 750), READING(25, true)}}},
     {"a slow disk beside a fast one", false, {.disks = {QUICK(900, 900, 9000), STUCK(9, 9, 750)}}},
     {"a slow disk beside busy processors", false, {.disks = {STUCK(9, 9, 750)}, .is_crowded = true}},
     {"busy processors", true, {.disks = {QUICK(2, 2, 8)}, .is_crowded = true}},
