@@ -4,6 +4,8 @@
 #include "policy/mutant.h"
 
 enum { QUICKER = 3, LIMPING_PERCENT = 50 };
+/* On a slow disk, a commit can wait for several flushes of others before its own. */
+enum { QUEUED_FLUSHES = 5 };
 
 static int64_t longer(int64_t a, int64_t b)
 {
@@ -25,8 +27,20 @@ static bool is_stuck(const struct trouble_facts *f, int64_t limit_ms)
     return f->lasted_ms > limit_ms && f->idle_ms > limit_ms && f->own_disk_ms > limit_ms;
 }
 
+/* WAL that arrives at a standby shows either that open sessions commit, or that a kill would lose more now than later.  But
+ * other work writes WAL too, so it does not excuse a test write that never ends. */
+static bool may_still_commit(const struct trouble_facts *f)
+{
+    int64_t limit_ms = f->limped_ms < GIVE_UP_SILENT_MS ? QUEUED_FLUSHES * f->patience_ms : f->patience_ms;
+
+    return f->unsent_ms <= limit_ms && f->unwritten_ms <= longer(f->patience_ms, GIVE_UP_SILENT_MS);
+}
+
 static bool silence_is_cured(const struct trouble_facts *f)
 {
+    if (f->is_async && may_still_commit(f) && !MUTANT(COMMITTING_KILLED))
+        return false;
+
     unsigned repeats = MUTANT(UNDAMPED) ? 0 : f->repeats;
     int64_t patience_ms = damp_patience(f->patience_ms, repeats);
     int64_t limit_ms = longer(patience_ms, GIVE_UP_SILENT_MS);
@@ -39,45 +53,60 @@ static bool silence_is_cured(const struct trouble_facts *f)
     return (has_successor && f->lasted_ms > patience_ms && !works) || is_stuck(f, limit_ms);
 }
 
-/* If the last primary was given up too, the cause has probably followed it here. */
-static bool limp_is_cured(const struct trouble_facts *f)
+static enum remedy kill_if(const struct trouble_facts *f, bool helps)
 {
-    return f->has_sound_successor && f->late_percent >= LIMPING_PERCENT && f->repeats == 0 &&
-           !MUTANT(LIMPING_KEPT);
+    return helps && !f->needs_order ? REMEDY_KILL : REMEDY_WAIT;
 }
 
-/* A stall that harms nobody is borne for a while, but not for ever: the next loss of a standby would block all commits,
- * and there would be no successor then. */
-static bool stall_is_cured(const struct trouble_facts *f)
+/* Chooses the remedy for a primary that should go, but whose commits a kill would interrupt or lose. */
+static enum remedy choose_gentle_remedy(const struct trouble_facts *f)
 {
-    bool does_harm = f->blocked_ms > damp_patience(f->patience_ms, f->repeats) && !MUTANT(STALLED_KEPT);
-    bool is_lasting = f->lasted_ms > longer(f->patience_ms, GIVE_UP_SILENT_MS);
-    return f->has_sound_successor && f->idle_ms > f->patience_ms && (does_harm || is_lasting);
+    if (MUTANT(COMMITTING_KILLED))
+        return kill_if(f, true);
+    return f->can_switch_over && !f->has_switched_over && !f->needs_order ? REMEDY_SWITCH_OVER : REMEDY_WAIT;
+}
+
+static enum remedy choose_for_limp(const struct trouble_facts *f)
+{
+    /* If the last primary was given up too, the cause has probably followed it here. */
+    if (f->late_percent < LIMPING_PERCENT || f->repeats > 0 || MUTANT(LIMPING_KEPT))
+        return REMEDY_WAIT;
+    if (!f->has_sound_successor || !f->keeps_applications)
+        return REMEDY_WAIT;
+
+    return f->is_async ? choose_gentle_remedy(f) : kill_if(f, true);
+}
+
+static enum remedy choose_for_stall(const struct trouble_facts *f)
+{
+    if (!f->has_sound_successor || f->idle_ms <= f->patience_ms)
+        return REMEDY_WAIT;
+    if (!f->is_async && f->blocked_ms > damp_patience(f->patience_ms, f->repeats) && !MUTANT(STALLED_KEPT))
+        return kill_if(f, true);
+
+    /* The stall harms nobody yet, but sooner or later a process will wait for that disk. */
+    return f->lasted_ms > longer(f->patience_ms, GIVE_UP_SILENT_MS) ? choose_gentle_remedy(f) : REMEDY_WAIT;
 }
 
 enum remedy give_up_choose_remedy(const struct trouble_facts *f)
 {
-    bool helps = false;
+    bool is_ordered = f->is_forced && f->lasted_ms > f->patience_ms;
+
     switch (f->trouble) {
     case TROUBLE_UNFIT: return REMEDY_KILL;
-    case TROUBLE_HALTED: helps = f->has_successor; break;
-    case TROUBLE_LIMPING: helps = limp_is_cured(f); break;
-    case TROUBLE_SILENT:
-    case TROUBLE_STALLED:
-        if (f->is_forced && f->lasted_ms > f->patience_ms)
-            return REMEDY_KILL;
-        helps = f->trouble == TROUBLE_SILENT ? silence_is_cured(f) : stall_is_cured(f);
-        break;
+    case TROUBLE_HALTED: return kill_if(f, f->has_successor);
+    case TROUBLE_LIMPING: return choose_for_limp(f);
+    case TROUBLE_SILENT: return is_ordered ? REMEDY_KILL : kill_if(f, silence_is_cured(f));
+    case TROUBLE_STALLED: return is_ordered ? REMEDY_KILL : choose_for_stall(f);
     case TROUBLE_STARTING:
         /* Such a server has no sessions to lose, so its progress counts only if it is the only copy. */
-        helps = (f->has_successor && f->lasted_ms > f->patience_ms) || is_stuck(f, f->patience_ms);
-        break;
-    case TROUBLE_NO_LEASE:
-        if (f->lasted_ms < GIVE_UP_FROZEN_MS && !MUTANT(FROZEN_KILLED))
-            return REMEDY_WAIT;
-        return f->voters_left ? REMEDY_SHUT_DOWN : REMEDY_KILL;
+        return kill_if(f, (f->has_successor && f->lasted_ms > f->patience_ms) || is_stuck(f, f->patience_ms));
+    case TROUBLE_NO_LEASE: break;
     }
-    return helps && !f->needs_order ? REMEDY_KILL : REMEDY_WAIT;
+
+    if (f->lasted_ms < GIVE_UP_FROZEN_MS && !MUTANT(FROZEN_KILLED))
+        return REMEDY_WAIT;
+    return f->voters_left ? REMEDY_SHUT_DOWN : REMEDY_KILL;
 }
 
 bool give_up_disk_is_quick(int64_t write_ms, int64_t silent_ms, int64_t patience_ms)

@@ -125,6 +125,9 @@
     X(SICK_STANDBY_KEPT, "I14", "a standby that could not store a seal stays in the sync set") \
     X(LOAD_IS_LATENESS, "I13", "a primary that is late because of a load gives up") \
     X(SICK_SUCCESSOR, "I13", "a primary with a stalled disk gives up although the others' disks are no better") \
+    X(COMMITTING_KILLED, "I15", "a primary with a stalled disk is killed after a minute, although it commits") \
+    X(FINDING_DROPS, "I16", "a standby with any finding about a disk leaves the sync set if the others are as many") \
+    X(FULL_VOTER_COUNTS, "I17", "the forecast counts on a member that cannot store its vote") \
     X(LEASE_WAITS_FOR_DISK, "L31", "a member sends no heartbeat while it writes its vote file") \
     X(GRANT_UNSETTLED, "L28", "a voter states a grant that only its stored or only its pending vote allows") \
     X(RESTARTS_CATCH_UP, "I7", "a start raises the generation of a vote file as much as a vote does") \

@@ -172,6 +172,8 @@ enum finding_effect {
     X(STATE_DISK, 52, "state_disk", FINDING_SICK_DISK, \
       "its state disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", \
       "The disk of the member's state directory is [stalled, slow, full or failing](faults.md#one-sick-member)") \
+    X(STATE_UNWRITABLE, 31, "state_unwritable", FINDING_ANY_ROLE, "its state disk is full or failing", "", \
+      "In addition to `state_disk`: the member could not store a vote or a seal, so no failover counts on it") \
     X(DATA_DISK, 53, "data_disk", FINDING_SICK_DISK, \
       "its data disk is stalled, slow, full or failing", "see \"disk_sick\" in its log", \
       "The disk of the data directory, or of a tablespace, is stalled, slow, full or failing") \

@@ -137,7 +137,6 @@ restart_standbys() {
         writes_resume "$FOLLOW_UP_S" || return 1
     done
 }
-# A primary that cannot switch over is replaced within this time.
 move_to_heir() { in_time 80 switch_over "$(find_heir)" && writes_resume "$FOLLOW_UP_S"; }
 # The target is not the standby that a failover would choose by itself.
 force_switchover() {
@@ -154,9 +153,9 @@ crash_leader() {
     start "$leader"
     return "$status"
 }
-# A process that writes to a hung log can block others. The primary may then be replaced, but only after a test has timed out.
+# A process that waits for a hung disk can block others. The primary may then be replaced, but only after a test has timed out.
 stays_while_answering() { # cell, primary, earlier count of silences
-    is_led_by "$2" || { [ "$1" = primary/log/hung ] && [ "$(count_silences)" -gt "$3" ]; }
+    is_led_by "$2" || { [[ $1 = primary/@(log|data)/hung ]] && [ "$(count_silences)" -gt "$3" ]; }
 }
 # Like expect, and reports how long the step took and how long the application waited.
 check_step() { # name, command...
@@ -190,6 +189,8 @@ run_cell() { # name, outcome, seconds, words of the status
     [ "$2" = waits ] || check_step "$1: the standbys restart" restart_standbys
     if [[ $1 =~ ^primary/(state|data)/slow$ ]]; then
         check_step "$1: a clean switchover names the way out" in_time 60 suggests_force
+        check_step "$1: a forced switchover" force_switchover
+    elif [[ $1 =~ ^primary/(state|data)/hung$ ]] && is_led_by db1; then
         check_step "$1: a forced switchover" force_switchover
     else
         check_step "$1: a switchover" move_to_heir

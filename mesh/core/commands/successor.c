@@ -16,12 +16,12 @@ static struct candidate describe_candidate(const struct core *c, int i)
                               .synchronous = sync_set_find(&decided(c)->sync[0], c->members[i].id) != NULL};
 }
 
-member_id successor_choose(const struct core *c)
+member_id successor_choose_among(const struct core *c, uint32_t among)
 {
     struct candidate best = {.sealed.id = MEMBER_NONE};
     char detail[TEXT_SIZE * 2];
     for (int i = 0; i < c->n_members; i++) {
-        if (c->members[i].role != ROLE_DATABASE ||
+        if (!(among >> i & 1) || c->members[i].role != ROLE_DATABASE ||
             switchover_barred(c, c->members[i].id, detail, sizeof detail) != ANSWER_NONE)
             continue;
         struct candidate other = describe_candidate(c, i);
@@ -29,4 +29,9 @@ member_id successor_choose(const struct core *c)
             best = other;
     }
     return best.sealed.id;
+}
+
+member_id successor_choose(const struct core *c)
+{
+    return successor_choose_among(c, UINT32_MAX);
 }

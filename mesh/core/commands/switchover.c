@@ -7,14 +7,15 @@
  *   a deadline missed, or the target silent, before the RELEASE: UNDO (start again, clear the record) -> NONE */
 #include "mesh/core/commands/switchover.h"
 
+#include "mesh/core/commands/switchover_target.h"
 #include "mesh/core/commands/switchover_wait.h"
+#include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/primary/primary.h"
 #include "mesh/core/primary/trouble.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/takeover.h"
-#include "mesh/core/state/reachability.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,101 +23,40 @@
 enum { POOLERS_MS = 2000, NOTICEABLE_MS = 1000 };
 /* The target may take so long for the rest of a segment of WAL that the hand sends with the checkpoint. */
 enum { NEAR_MS = 1000, NEAR_BYTES = 1 << 20 };
-/* Who lacks more does not qualify: a clean stop would wait for it, and so would every client. */
-enum { FAR_BYTES = 16 << 20 };
 
 /* ---- begun: the checkpoint, while everybody still writes --------------------------------------------------------------- */
-
-/* Why the target does not qualify, or NULL. */
-static enum answer_code unfit(const struct core *c, member_id target, char *detail, size_t size)
-{
-    int i = member_index(c, target);
-    snprintf(detail, size, "%s", "");
-    if (i < 0 || !record_is_database(decided(c), target))
-        return ANSWER_TARGET_NOT_DATABASE;
-    if (target == c->self)
-        return ANSWER_TARGET_IS_PRIMARY;
-    if (!peer_fresh(c, i, span_ms(c->set.lease_ms)))
-        return ANSWER_TARGET_NOT_HEARD;
-    const struct pg_report *g = &c->peers[i].beat.pg;
-    const char *barred = database_barred(c, i);
-    if (!barred && !g->streaming)
-        barred = "The target is not streaming from the primary yet.";
-    if (barred) {
-        snprintf(detail, size, "%s", barred);
-        return ANSWER_TARGET_UNFIT;
-    }
-    if (takeover_needs_order(c)) {
-        snprintf(detail, size, "A switchover ends with an election, which no server starts while %s.",
-                 decided(c)->paused ? "failover is paused" : "observe_only is on");
-        return ANSWER_FAILOVER_OFF;
-    }
-    if (g->lsn + FAR_BYTES < c->sample.lsn) {
-        snprintf(detail, size, "The target is %llu MB of WAL behind, and the limit is %d MB.",
-                 (unsigned long long)((c->sample.lsn - g->lsn) >> 20), FAR_BYTES >> 20);
-        return ANSWER_TARGET_BEHIND;
-    }
-    if (!takeover_possible(c)) {
-        snprintf(detail, size, "A switchover needs the synchronous standbys to prove that no acknowledged "
-                               "commit is missing.");
-        return ANSWER_TOO_FEW_SYNC;
-    }
-    return ANSWER_NONE;
-}
-
-/* Tells whether failed connection tests rule out the target.  They do not if the primary is leaving anyway, because a
- * failover to the same standby would follow. */
-static bool is_unreachable(const struct core *c, member_id target, char *detail, size_t size)
-{
-    int i = member_index(c, target);
-    int objector = reachability_find_objector(c, i);
-
-    if (objector < 0 || c->departure.phase != DEPARTURE_NONE)
-        return false;
-
-    snprintf(detail, size, "%s cannot connect to PostgreSQL on %s: %s.", c->members[objector].name,
-             c->members[i].name, connect_test_describe(reachability_find_failure(c, objector, i)));
-    return true;
-}
-
-static bool is_hindered(const struct core *c)
-{
-    return (member_report(c, c->self_index).preflight & PREFLIGHT_HINDERS) != 0;
-}
-
-/* Tells whether a sick disk rules out the target.  It does not if the primary is no better, or is leaving anyway. */
-static bool is_sick(const struct core *c, member_id target, char *detail, size_t size)
-{
-    uint64_t findings = member_report(c, member_index(c, target)).preflight & PREFLIGHT_HINDERS;
-
-    if (findings == 0 || is_hindered(c) || c->departure.phase != DEPARTURE_NONE)
-        return false;
-
-    snprintf(detail, size, "%s", finding_first(findings)->refusal);
-    return true;
-}
 
 bool switchover_is_forced(const struct command *m)
 {
     return m->kind == COMMAND_SWITCHOVER && strcmp(m->why, SWITCHOVER_FORCED_WHY) == 0;
 }
 
+static bool is_for_ailment(const struct core *c)
+{
+    return c->operation.command.who == c->self && strcmp(c->operation.command.why, SWITCHOVER_AILING_WHY) == 0;
+}
+
+/* In async mode, the target is known to have every commit only after PostgreSQL has stopped accepting them. */
 static bool could_fail_over(const struct core *c)
 {
     const struct command *m = &c->operation.command;
     int i = member_index(c, m->target);
 
+    if (decided(c)->durability == DURABILITY_ASYNC && !is_for_ailment(c))
+        return false;
     return m->kind == COMMAND_SWITCHOVER && m->term == decided(c)->term && lease_held(c) && !c->hold.failing &&
-           i >= 0 && database_eligible(c, i) && !takeover_waits(c, m->target) && trouble_is_replaceable(c);
+           i >= 0 && database_eligible(c, i) && !takeover_waits(c, m->target) && trouble_is_replaceable_by(c, i);
 }
 
-/* Turns a forced switchover whose time is over into a failover.  Only an operator can ask for that, because it loses the
- * transactions that did not wait for a standby, and because a large checkpoint looks just like a sick disk. */
+/* Turns a switchover whose time is over into a failover.  An operator must ask for that, because it loses the transactions
+ * that did not wait for a standby, and because a large checkpoint looks just like a sick disk.  But an ailing server that
+ * was told to stop commits nothing any more, and might not start again. */
 static bool fail_over_instead(struct core *c)
 {
     struct operation *o = &c->operation;
+    bool is_stopping = is_for_ailment(c) && o->phase == OPERATION_STOP && c->sample.phase != PG_PRIMARY;
 
-    if (!switchover_is_forced(&o->command) || !could_fail_over(c))
+    if (!(switchover_is_forced(&o->command) || is_stopping) || !could_fail_over(c))
         return false;
 
     o->phase = OPERATION_RELEASED;
@@ -128,7 +68,7 @@ static bool fail_over_instead(struct core *c)
 
 static const char *choose_hint(const struct core *c, const char *usual)
 {
-    if (is_hindered(c) && could_fail_over(c))
+    if (member_fitness_assess(c, c->self_index, 0).disks != FITNESS_SOUND && could_fail_over(c))
         return "A disk of the primary is sick or overloaded. With --force, a switchover that takes too long becomes a failover.";
     return usual;
 }
@@ -149,12 +89,12 @@ static enum answer_code busy(const struct core *c, const char **detail)
 enum answer_code switchover_barred(const struct core *c, member_id target, char *detail, size_t size)
 {
     const char *moment;
-    enum answer_code why = unfit(c, target, detail, size);
+    enum answer_code why = switchover_target_check(c, target, detail, size);
     if (why == ANSWER_NONE && (member_report(c, member_index(c, target)).preflight & PREFLIGHT_CHECKSUM))
         return ANSWER_TARGET_UNFIT; /* Only a person can accept damaged pages, and nobody is asked here. */
-    if (why == ANSWER_NONE && is_sick(c, target, detail, size))
+    if (why == ANSWER_NONE && switchover_target_is_sick(c, target, detail, size))
         return ANSWER_TARGET_UNFIT;
-    if (why == ANSWER_NONE && is_unreachable(c, target, detail, size))
+    if (why == ANSWER_NONE && switchover_target_is_closed(c, target, detail, size))
         return ANSWER_TARGET_CLOSED;
     if (why == ANSWER_NONE && (why = busy(c, &moment)) != ANSWER_NONE)
         snprintf(detail, size, "%s", moment);
@@ -177,7 +117,7 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
 {
     char detail[TEXT_SIZE * 2];
     const char *moment;
-    enum answer_code why = unfit(c, m->target, detail, sizeof detail);
+    enum answer_code why = switchover_target_check(c, m->target, detail, sizeof detail);
     if (why == ANSWER_FAILOVER_OFF) {
         operation_refuse(c, from, m, why, detail,
                          decided(c)->paused ? "Run \"pgmesh resume\" first, and pause again after the switchover."
@@ -190,9 +130,9 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
                          "another standby.");
         return;
     }
-    if (!switchover_is_forced(m) && is_sick(c, m->target, detail, sizeof detail)) {
+    if (!switchover_is_forced(m) && switchover_target_is_sick(c, m->target, detail, sizeof detail)) {
         operation_refuse(c, from, m, ANSWER_TARGET_UNFIT, detail,
-                         "Repair that disk, choose another standby, or use --force.");
+                         "Repair that, choose another standby, or use --force.");
         return;
     }
     why = busy(c, &moment);
@@ -287,10 +227,12 @@ static void announce(struct core *c)
     }
     if (catches_up(c))
         return;
-    enum answer_code why = unfit(c, o->command.target, detail, sizeof detail);
+    enum answer_code why = switchover_target_check(c, o->command.target, detail, sizeof detail);
     bool is_forced = switchover_is_forced(&o->command);
-    if (!why && !is_forced && is_sick(c, o->command.target, detail, sizeof detail))
+    if (!why && !is_forced && switchover_target_is_sick(c, o->command.target, detail, sizeof detail))
         why = ANSWER_TARGET_UNFIT;
+    if (!why && is_for_ailment(c) && !trouble_is_caught_up(c, member_index(c, o->command.target)))
+        why = ANSWER_TARGET_BEHIND;
     /* The slots were counted with the checkpoint.  If one is new, a rolling restart falls back to restarting in place. */
     const struct care *care = &decided(c)->care;
     if (!why && c->sample.slots_left > 0 && care->planned && care->work.kind != WORK_SWITCHOVER &&
@@ -300,7 +242,7 @@ static void announce(struct core *c)
         give_up(c, why, detail, "Nothing was changed.");
         return;
     }
-    if (!is_forced && is_unreachable(c, o->command.target, detail, sizeof detail)) { /* It was tested with the checkpoint. */
+    if (!is_forced && switchover_target_is_closed(c, o->command.target, detail, sizeof detail)) { /* It was tested with the checkpoint. */
         give_up(c, ANSWER_TARGET_CLOSED, detail,
                 "Check the target's firewall, pg_listen and TLS certificate. To switch over anyway, use --force.");
         return;
@@ -552,7 +494,8 @@ static void drive_announced(struct core *c)
         await_poolers(c);
     if (o->phase == OPERATION_STOP && is_stopped(c)) {
         if (!c->sample.clean || c->sample.lsn == 0) {
-            undo(c, ANSWER_STOP_UNCLEAN, "");
+            if (!is_for_ailment(c) || !fail_over_instead(c))
+                undo(c, ANSWER_STOP_UNCLEAN, "");
             return;
         }
         o->stop_lsn = c->sample.lsn;

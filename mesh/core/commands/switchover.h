@@ -9,6 +9,8 @@
  * too slow.  Version 0.4 ignores it. */
 #define SWITCHOVER_FORCED_WHY "with --force"
 bool switchover_is_forced(const struct command *m);
+/* The `why` of one that the primary begins because it ails. */
+#define SWITCHOVER_AILING_WHY "the primary ails"
 
 /* Answers a forced switchover that has become a failover. */
 #define SWITCHOVER_KILLED_DETAIL \

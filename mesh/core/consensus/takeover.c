@@ -180,50 +180,10 @@ bool takeover_possible(const struct core *c)
     return others_suffice(c, UINT32_MAX);
 }
 
-/* A standby that may not be promoted still helps with its seal, unless it is ahead of those that may. */
-static bool seals_are_open_to(const struct core *c, uint32_t members)
-{
-    struct sealed standbys[DATABASES_MAX];
-    size_t n = 0;
-    member_id candidate = MEMBER_NONE;
-    lsn_t end = 0;
-    for (int i = 0; i < c->n_members; i++) {
-        const struct pg_report *g = &c->peers[i].beat.pg;
-        const struct sealed s = {.id = c->members[i].id, .dir = g->dir, .lsn = g->lsn};
-        if (i != c->self_index && (members >> i & 1) && database_eligible(c, i) && !data_loss_is_too_large(c, &s) &&
-            g->lsn >= end) {
-            candidate = s.id;
-            end = g->lsn;
-        }
-    }
-    for (int i = 0; i < c->n_members && n < DATABASES_MAX; i++) {
-        const struct pg_report *g = &c->peers[i].beat.pg;
-        if (i != c->self_index && (members >> i & 1) && peer_fresh(c, i, span_ms(c->set.lease_ms / 2)) &&
-            g->phase == PG_RECOVERY && report_can_seal(g) && g->lsn <= end)
-            standbys[n++] = (struct sealed){.id = c->members[i].id, .dir = g->dir};
-    }
-    if (members & mask_of(c, record_find_witness(decided(c))))
-        n = add_log_seal(c, standbys, n);
-    return candidate != MEMBER_NONE && seals_suffice(decided(c), standbys, n);
-}
-
 /* The standbys may lack acknowledged commits. */
 static bool set_is_withdrawn(const struct core *c)
 {
     return c->drift.withdraw && decided(c)->durability != DURABILITY_ASYNC;
-}
-
-bool takeover_is_open_to(const struct core *c, uint32_t members)
-{
-    const struct voters *v = &decided(c)->voters;
-    uint32_t have = 0;
-    for (int i = 0; i < v->n; i++) {
-        int m = member_index(c, v->v[i].id);
-        bool votes = m == c->self_index ? may_vote(c)
-                                        : m >= 0 && peer_fresh(c, m, span_ms(c->set.lease_ms)) && c->peers[m].beat.votes;
-        have |= votes && (members >> m & 1) ? 1u << i : 0;
-    }
-    return quorum_reached(v, have) && !set_is_withdrawn(c) && seals_are_open_to(c, members);
 }
 
 bool takeover_needs_order(const struct core *c)

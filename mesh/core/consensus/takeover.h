@@ -9,8 +9,6 @@ void takeover_consider(struct core *c);
 /* Tells whether a failover could succeed without this server.  Enough other servers must be alive and able to sign
  * their final WAL positions to prove that no commit is lost. */
 bool takeover_possible(const struct core *c);
-/* Tells whether the members in the mask could complete a failover without this server's data, by their seals and votes. */
-bool takeover_is_open_to(const struct core *c, uint32_t members);
 /* Tells whether no server would start an election if we gave up our term, because of a pause or of observe_only. */
 bool takeover_needs_order(const struct core *c);
 /* Tells whether another server would take over automatically if we gave up our term now. */

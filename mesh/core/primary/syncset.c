@@ -10,10 +10,12 @@
 
 #include "mesh/core/primary/content.h"
 #include "mesh/core/primary/drift.h"
+#include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/primary/near.h"
+#include "mesh/core/primary/sick_standbys.h"
 #include "mesh/core/primary/two_sites.h"
 #include "mesh/core/primary/standing_in.h"
 #include "mesh/core/primary/sync_order.h"
@@ -218,23 +220,20 @@ static bool agent_is_silent(const struct core *c, int i)
     return m >= 0 && !peer_fresh(c, m, span_ms(limit_ms));
 }
 
-/* A seal must also be stored. */
 static bool could_be_sealed(const struct core *c, int i)
 {
-    int m = member_index(c, decided(c)->databases[i]);
-    bool is_sick = m >= 0 && (c->peers[m].beat.pg.preflight & PREFLIGHT_HINDERS) && !MUTANT(SICK_STANDBY_KEPT);
-    return !agent_is_silent(c, i) && !is_sick;
+    return !agent_is_silent(c, i) && !sick_standbys_is_unsealable(c, decided(c)->databases[i]);
 }
 
-/* Are there as many others that stream as have to confirm? */
+/* Do enough standbys keep up that could also be sealed? */
 static bool enough_are_heard(const struct core *c)
 {
-    uint32_t n = 0;
+    uint32_t among = 0;
     for (int i = 0; i < decided(c)->n_databases; i++)
-        n += decided(c)->databases[i] != c->self && may_confirm(c, decided(c)->databases[i]) &&
-             standby_row(c, decided(c)->databases[i]) && could_be_sealed(c, i) && !stalled(c, i) &&
-             !lags(c, i) && !is_slow(c, i);
-    return n > 0 && n >= c->set.sync_standbys;
+        if (standby_row(c, decided(c)->databases[i]) && could_be_sealed(c, i) && !stalled(c, i) && !lags(c, i) &&
+            !is_slow(c, i))
+            among |= mask_of(c, decided(c)->databases[i]);
+    return member_fitness_assess(c, c->self_index, among).has_standbys;
 }
 
 /* It is to confirm no more.  Under strict it stays in the set until the others are enough: commits would wait for ever. */
@@ -336,6 +335,7 @@ static enum supply form_of_standbys(const struct core *c, struct sync_set *want)
             return SUPPLY_UNSETTLED; /* gone for a moment: it comes back or goes, but no joint names what is not streaming */
         could[n++] = (struct sync_member){.id = r->databases[i], .dir = row->dir};
     }
+    n = sick_standbys_leave_out(c, could, n);
     bool is_enough = form_of_heirs(c, could, n, want) || two_sites_form(c, could, near_keep(c, could, n), want);
     return is_enough || (want->n > 0 && durability != DURABILITY_STRICT) ? SUPPLY_ENOUGH : SUPPLY_SHORT;
 }

@@ -2,6 +2,7 @@
 #include "mesh/core/primary/trouble.h"
 
 #include "mesh/core/consensus/takeover.h"
+#include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/vote_file.h"
@@ -9,27 +10,38 @@
 
 /* The PostgreSQL manager needs a moment to begin a clean shutdown, and the guard must not kill the server before. */
 enum { SHUT_DOWN_MS = 2000 };
+/* Even a narrow link carries this much WAL in about a second. */
+enum { CAUGHT_UP_BYTES = 256 * 1024 };
 
 static int64_t count_ms(const struct core *c, instant since)
 {
     return instant_is_never(since) ? INT64_MAX : span_to_ms(instant_elapsed_least(c->now, since));
 }
 
-/* Returns the members whose disks are quick, as a mask.  An election needs only our vote, and not our data.  A released version does not report its disk, but it falls
- * silent if its vote file's disk stalls. */
+/* Returns the members that are heard, as a mask. */
+static uint32_t find_present_members(const struct core *c)
+{
+    uint32_t mask = 1U << c->self_index;
+    for (int i = 0; i < c->n_members; i++)
+        if (peer_fresh(c, i, span_ms(c->set.lease_ms)))
+            mask |= 1U << i;
+    return mask;
+}
+
+/* Returns those of them whose disks are not known to be slow.  An election needs only our vote, and not our data.  A released
+ * version does not report its disk, but it falls silent if its vote file's disk stalls. */
 static uint32_t find_quick_members(const struct core *c, int64_t silent_ms)
 {
-    uint32_t mask = 0;
+    uint32_t mask = find_present_members(c);
     for (int i = 0; i < c->n_members; i++) {
         uint32_t ms = i == c->self_index ? vote_file_measure_write(c) : c->peers[i].beat.disk_ms;
-        bool is_unknown = i != c->self_index && (c->peers[i].beat.pg.preflight & PREFLIGHT_DISK_UNTESTED);
-        if (!is_unknown && give_up_disk_is_quick(ms, silent_ms, c->set.answer_timeout_ms))
-            mask |= 1U << i;
+        if (!give_up_disk_is_quick(ms, silent_ms, c->set.answer_timeout_ms))
+            mask &= ~(1U << i);
     }
     return mask;
 }
 
-/* Returns the members whose disks are quick by any measure, and have been so of late. */
+/* Returns those whose disks are quick by any measure, and whose votes have been stored quickly of late. */
 static uint32_t find_sound_members(const struct core *c)
 {
     if (MUTANT(SICK_SUCCESSOR))
@@ -38,16 +50,61 @@ static uint32_t find_sound_members(const struct core *c)
     uint32_t mask = find_quick_members(c, 0);
     for (int i = 0; i < c->n_members; i++) {
         struct pg_report report = member_report(c, i);
-        uint64_t relevant = i == c->self_index ? PREFLIGHT_STATE_DISK : PREFLIGHT_HINDERS;
 
         /* A standby has less to write than it would as the primary, so its disk needs a margin. */
         bool is_strained =
             report.phase == PG_RECOVERY &&
             !give_up_disk_is_quick(2 * (int64_t)c->peers[i].beat.disk_ms, 0, c->set.answer_timeout_ms);
-        if ((report.preflight & relevant) || is_strained)
+        if ((report.preflight & PREFLIGHT_STATE_DISK) || is_strained)
             mask &= ~(1U << i);
     }
     return mask;
+}
+
+static bool is_caught_up(const struct fitness *fit)
+{
+    return fit->lag_bytes >= 0 && fit->lag_bytes <= CAUGHT_UP_BYTES;
+}
+
+/* The standbys that could replace this primary, as masks.  Each is a part of the one before. */
+struct successors {
+    uint32_t able, committing, sound, reachable, caught_up;
+};
+
+static struct successors find_successors(const struct core *c, uint32_t among)
+{
+    struct successors s = {0};
+    struct fitness_facts facts;
+
+    member_fitness_gather(c, &facts);
+    bool is_reached = fitness_assess(&facts, c->self_index, among).is_reachable;
+
+    for (int i = 0; i < c->n_members; i++) {
+        if (!facts.members[i].is_eligible)
+            continue;
+
+        struct fitness fit = fitness_assess(&facts, i, among);
+        uint32_t bit = 1U << i;
+        s.able |= fit.can_take_over ? bit : 0;
+        s.committing |= fit.can_commit ? s.able & bit : 0;
+        s.sound |= fit.disks != FITNESS_SICK || MUTANT(SICK_SUCCESSOR) ? s.committing & bit : 0;
+        s.reachable |= fit.is_reachable || !is_reached ? s.sound & bit : 0;
+        s.caught_up |= is_caught_up(&fit) ? s.reachable & bit : 0;
+    }
+    return s;
+}
+
+bool trouble_is_caught_up(const struct core *c, int i)
+{
+    struct fitness fit = member_fitness_assess(c, i, 0);
+    return is_caught_up(&fit);
+}
+
+bool trouble_is_replaceable_by(const struct core *c, int i)
+{
+    struct fitness fit = member_fitness_assess(c, i, UINT32_MAX);
+    return fit.loss_bytes == 0 && !takeover_needs_order(c) &&
+           find_successors(c, find_quick_members(c, 0)).committing != 0;
 }
 
 static bool is_standby(const struct core *c, int i)
@@ -62,23 +119,6 @@ static bool has_standby(const struct core *c)
         if (is_standby(c, i))
             return true;
     return false;
-}
-
-/* Under strict, a successor commits nothing unless it has enough standbys without this server, or a witness and a backup. */
-static bool could_commit_without_us(const struct core *c)
-{
-    uint32_t standbys = 0;
-    for (int i = 0; i < c->n_members; i++)
-        standbys += is_standby(c, i) && database_confirms(c, i);
-    standbys += record_find_witness(decided(c)) != MEMBER_NONE && c->standing_in.obstacle == LOG_USABLE &&
-                c->sample.backup_reach != 0;
-    return decided(c)->durability != DURABILITY_STRICT || standbys > decided(c)->sync[0].k;
-}
-
-bool trouble_is_replaceable(const struct core *c)
-{
-    return decided(c)->durability != DURABILITY_ASYNC && !takeover_needs_order(c) &&
-           takeover_is_open_to(c, find_quick_members(c, 0)) && could_commit_without_us(c);
 }
 
 /* Returns the longest current wait for one of this server's disks. */
@@ -147,6 +187,19 @@ static bool note_acknowledgments(struct core *c)
     return has_advanced;
 }
 
+/* A primary whose new sessions hang may go on committing in the open ones.  Only the standbys show that. */
+static void note_sent_wal(struct core *c)
+{
+    struct trouble_watch *w = &c->hold.watch;
+
+    for (int i = 0; i < c->n_members; i++) {
+        if (c->peers[i].beat.pg.lsn <= w->sent || !database_eligible(c, i))
+            continue;
+        w->sent = c->peers[i].beat.pg.lsn;
+        w->sent_at = c->now;
+    }
+}
+
 static void keep_since(const struct core *c, instant *since, bool holds)
 {
     if (!holds)
@@ -165,8 +218,8 @@ static void observe_lateness(struct core *c, int64_t late_ms)
     /* If both disks are slow, they are late in turn, so the standby is also watched between our own waits. */
     bool is_stalled = !instant_is_never(w->stalled);
     bool is_watched = late_ms > 0 || is_stalled || lateness_count(&w->lateness, LATENESS_TICKS) > 0;
-    bool is_open = is_watched && takeover_is_open_to(c, UINT32_MAX) && could_commit_without_us(c);
-    bool is_sound = is_open && takeover_is_open_to(c, find_sound_members(c));
+    bool is_open = is_watched && find_successors(c, find_present_members(c)).committing != 0;
+    bool is_sound = is_open && find_successors(c, find_sound_members(c)).sound != 0;
     if (is_watched && !is_sound)
         w->unsound = c->now;
     if (is_open && !is_sound) /* The others are slow too, so the cause is probably shared. */
@@ -185,21 +238,25 @@ void trouble_observe(struct core *c, int64_t silent_ms)
 {
     struct trouble_watch *w = &c->hold.watch;
     uint32_t quick = find_quick_members(c, silent_ms);
-    uint32_t all = (uint32_t)((1ULL << c->n_members) - 1);
+    uint32_t all = find_present_members(c);
     /* What happened while this process stood still is not known, so that time does not count as idleness. */
     if (c->sample.busy || c->pause.ended_now)
         w->worked = c->now;
     if (!give_up_disk_is_quick(vote_file_measure_disks(c), 0, c->set.answer_timeout_ms))
         w->own_disk_slow = c->now;
-    if (quick != all && takeover_is_open_to(c, all) && !takeover_is_open_to(c, quick) &&
+    if (quick != all && find_successors(c, all).able != 0 && find_successors(c, quick).able == 0 &&
         !MUTANT(SLOW_SUCCESSOR))
         w->successor_slow = c->now;
+    note_sent_wal(c);
 
     const char *why;
     bool is_writable = c->sample.phase == PG_PRIMARY;
     bool is_late = is_writable && !give_up_disk_is_quick(silent_ms, 0, c->set.answer_timeout_ms);
     bool is_stalled = is_writable && find_longest_wait(c, &why) > c->set.answer_timeout_ms / 2;
     keep_since(c, &w->stalled, is_stalled);
+    if (w->is_late && !is_late)
+        w->limped = c->now;
+    w->is_late = is_late;
 
     /* The voters' tests delay the votes on slow disks, which is not worth it if nobody could take over. */
     bool is_ailing = is_late || (is_stalled && has_standby(c));
@@ -242,26 +299,52 @@ static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int
                                  int64_t patience_ms)
 {
     const struct trouble_watch *w = &c->hold.watch;
+    struct successors any = find_successors(c, find_present_members(c));
+    struct successors sound = find_successors(c, find_sound_members(c));
+
     /* When a shared stall ends, the standby's disk answers a moment before the primary does. */
     bool disks_are_quick = count_ms(c, w->successor_slow) > c->set.answer_timeout_ms;
-    bool is_sound = w->is_ailing && count_ms(c, w->unsound) > c->set.answer_timeout_ms;
-    int late_percent = lateness_count(&w->lateness, LATENESS_TICKS) * 100 / LATENESS_TICKS;
+    bool has_been_sound = count_ms(c, w->unsound) > c->set.answer_timeout_ms;
 
-    return give_up_choose_remedy(
-        &(struct trouble_facts){.trouble = trouble,
-                                .lasted_ms = lasted_ms,
-                                .patience_ms = patience_ms,
-                                .idle_ms = count_ms(c, w->worked),
-                                .own_disk_ms = count_ms(c, w->own_disk_slow),
-                                .blocked_ms = instant_is_never(w->blocked) ? 0 : count_ms(c, w->blocked),
-                                .late_percent = late_percent,
-                                .has_sound_successor = is_sound,
-                                .has_successor = disks_are_quick && takeover_is_open_to(c, UINT32_MAX),
-                                .is_needed_as_standby = !could_commit_without_us(c),
-                                .needs_order = takeover_needs_order(c),
-                                .is_forced = is_forced(c),
-                                .voters_left = have_voters_left(c),
-                                .repeats = trouble_news_count_repeats(c)});
+    /* A switchover must store its steps and write a checkpoint, and on a failing disk that would crash the server. */
+    bool own_disks_answer = vote_file_measure_disks(c) < c->set.switchover_timeout_ms;
+
+    return give_up_choose_remedy(&(struct trouble_facts){
+        .trouble = trouble,
+        .lasted_ms = lasted_ms,
+        .patience_ms = patience_ms,
+        .idle_ms = count_ms(c, w->worked),
+        .own_disk_ms = count_ms(c, w->own_disk_slow),
+        .blocked_ms = instant_is_never(w->blocked) ? 0 : count_ms(c, w->blocked),
+        .late_percent = lateness_count(&w->lateness, LATENESS_TICKS) * 100 / LATENESS_TICKS,
+        .has_successor = disks_are_quick && any.able != 0,
+        .has_sound_successor = has_been_sound && sound.sound != 0,
+        .keeps_applications = sound.reachable != 0,
+        .can_switch_over = own_disks_answer && sound.caught_up != 0,
+        .has_switched_over = trouble_news_has_switched_over(c),
+        .is_async = decided(c)->durability == DURABILITY_ASYNC,
+        .unsent_ms = count_ms(c, w->sent_at),
+        .unwritten_ms = c->sample.unanswered_ms,
+        .limped_ms = count_ms(c, w->limped),
+        .is_needed_as_standby = any.committing == 0,
+        .needs_order = takeover_needs_order(c),
+        .is_forced = is_forced(c),
+        .voters_left = have_voters_left(c),
+        .repeats = trouble_news_count_repeats(c)});
+}
+
+uint32_t trouble_advise_switchover(const struct core *c, const char **why)
+{
+    int64_t patience_ms = c->set.answer_timeout_ms;
+    int64_t stalled_ms = trouble_measure_stall(c, why);
+
+    if (stalled_ms == 0 || choose_remedy(c, TROUBLE_STALLED, stalled_ms, patience_ms) != REMEDY_SWITCH_OVER) {
+        *why = TROUBLE_OFTEN_LATE;
+        if (!lateness_is_notable(&c->hold.watch.lateness) ||
+            choose_remedy(c, TROUBLE_LIMPING, 0, patience_ms) != REMEDY_SWITCH_OVER)
+            return 0;
+    }
+    return find_successors(c, find_sound_members(c)).caught_up;
 }
 
 bool trouble_needs_kill(const struct core *c, enum trouble trouble, int64_t lasted_ms, int64_t patience_ms)

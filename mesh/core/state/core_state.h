@@ -8,6 +8,7 @@
  *   vote_file.c  which STORE is on disk; how quick the disks are                         (vote_file)
  *   trouble_news.c the primary's account of its trouble; damping                         (news, pause)
  *   members.c    who is heard, in which incarnation; who could be promoted               (peers, vouching)
+ *   member_fitness.c what each server could do                                           (reads only)
  *   heartbeat.c  heartbeats in and out; which are passed on                              (peers, speech.answer, hosts)
  *   version.c    in which version of the protocol we speak                               (speech.version)
  *   send.c       frames leave                                                            (speech.seq, speech.sent_at)
@@ -214,6 +215,8 @@ struct trouble_news {
     instant ailing_since; /* The primary has said so without a break; never: it does not. */
     member_id heir;       /* the successor that the primary of failing_term has named, if any */
     unsigned repeats;
+    uint64_t switched_term; /* the last one whose primary began a switchover of its own accord */
+    instant switched_at;
 };
 
 struct own_pause {
@@ -230,8 +233,11 @@ struct trouble_watch {
     instant loaded, unsound;    /* a load; the lack of a sound successor */
     instant stalled, blocked;   /* since when a disk has not answered; since when commits have waited meanwhile */
     lsn_t acknowledged[2];      /* how far enough standbys of each sync set have received the WAL */
+    lsn_t sent;                 /* the furthest that an eligible standby has received it */
+    instant sent_at;
+    instant limped;             /* when a late test write last completed */
     struct lateness lateness;   /* of the test writes, unless it was excused */
-    bool is_ailing, shuts_down;
+    bool is_late, is_ailing, shuts_down;
 };
 
 /* The primary's side of its lease. */

@@ -279,6 +279,9 @@
     X(SWITCHOVER_DELAYED, "+switchover", INFO, "to code", \
       "A switchover has started and waits for a member that started recently.", \
       "the switchover to {to} is waiting: {code}") \
+    X(PRIMARY_AILING, "+primary-ailing", WARNING, "reason to", \
+      "The primary has a lasting trouble but still commits, so pgmesh tries a switchover.", \
+      "{reason}: trying a switchover to {to}") \
     X(SWITCHOVER_WAITS, "+switchover-waits", INFO, "reason", \
       "A switchover is waiting for a standby's replay or rewind. Writes continue meanwhile.", \
       "{reason}; writes continue meanwhile") \

@@ -36,6 +36,28 @@ static void note_reason(struct core *c, uint64_t term, const char *reason)
     c->news.silent_at = c->now;
 }
 
+void trouble_news_note_switchover(struct core *c, uint64_t term)
+{
+    c->news.switched_term = term;
+    c->news.switched_at = c->now;
+}
+
+bool trouble_news_has_switched_over(const struct core *c)
+{
+    return is_within(c, c->news.switched_at, GIVE_UP_DAMPED_MS);
+}
+
+/* A primary that switches over of its own accord names itself in the place of an operator. */
+static void note_release(struct core *c, const struct release *r)
+{
+    if (r->term == decided(c)->term)
+        note_reason(c, r->term, r->reason);
+
+    const char *by = release_ordered_by(r->reason);
+    if (by != NULL && r->term > c->news.switched_term && strcmp(by, member_name(c, r->who)) == 0)
+        trouble_news_note_switchover(c, r->term);
+}
+
 static member_id parse_heir(const struct core *c, const char *reason)
 {
     size_t n = strlen(TROUBLE_FORCED);
@@ -149,7 +171,7 @@ void trouble_news_drive(struct core *c)
 {
     if (is_primary(c) && c->hold.failing)
         note_reason(c, decided(c)->term, c->hold.failing);
-    if (c->disk.has_release && c->disk.release.term == decided(c)->term)
-        note_reason(c, decided(c)->term, c->disk.release.reason);
+    if (c->disk.has_release)
+        note_release(c, &c->disk.release);
     judge_pause(c);
 }

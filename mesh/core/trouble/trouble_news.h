@@ -14,7 +14,7 @@ extern const char TROUBLE_NO_ANSWER[];
 extern const char TROUBLE_OFTEN_LATE[];
 /* The same after a stall.  The name of the disk precedes it. */
 #define TROUBLE_DISK_STALLED " disk does not answer"
-/* The same after a forced switchover has run out of time.  The name of its target follows it. */
+/* The same after a forced or automatic switchover has run out of time.  The name of its target follows it. */
 #define TROUBLE_FORCED       "too slow for the forced switchover to "
 
 /* Looks for a pause of this process between the last step and `now`.  Call it before c->now advances. */
@@ -28,5 +28,9 @@ member_id trouble_news_find_heir(const struct core *c, uint64_t term);
 void trouble_news_drive(struct core *c);
 /* Returns the number of terms in the current series of those that were given up for silence. */
 unsigned trouble_news_count_repeats(const struct core *c);
+/* Notes that the primary of `term` has begun a switchover that no operator asked for. */
+void trouble_news_note_switchover(struct core *c, uint64_t term);
+/* Tells whether that has happened within GIVE_UP_DAMPED_MS. */
+bool trouble_news_has_switched_over(const struct core *c);
 
 #endif

@@ -304,7 +304,7 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
             v->primary, e->who->name, text_bytes(count_bytes_to_copy(v, e->who)), v->log.witness->name);
     if (!v->serving)
         return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
-    if (e->who->findings & PREFLIGHT_UNREACHABLE)
+    if (e->is_unreachable)
         return text("If %s died now: %s takes over, but applications may be unable to connect to it.",
                     v->primary, e->who->name);
     if (e->stalled != NULL)
@@ -376,10 +376,11 @@ enum tone summary_member_tone(const struct view_member *m)
 /* One that was started a moment ago grants leases, and takes no part in a takeover yet. */
 const char *summary_vote(const struct view_member *m)
 {
-    return !m->voter                ? "–"
-           : !m->heard || !m->votes ? "no"
-           : m->quarantine_ms > 0   ? text("in %s", text_duration(m->quarantine_ms))
-                                    : "yes";
+    if (!m->voter)
+        return "–";
+    if (!m->heard || !m->votes || (m->findings & PREFLIGHT_STATE_UNWRITABLE))
+        return "no";
+    return m->quarantine_ms > 0 ? text("in %s", text_duration(m->quarantine_ms)) : "yes";
 }
 
 /* ---- one change of the primary ------------------------------------------------------------------------------------- */

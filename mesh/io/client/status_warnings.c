@@ -248,6 +248,9 @@ static const char *explain_silence(const struct view *v, const struct view_estim
     if (is_self && FIELD_FLAG(FIELD(v->json, server), busy))
         return text("It is still working, so it is given more time; %s is next in line to take over.",
                     e->who->name);
+    if (v->durability == DURABILITY_ASYNC)
+        return text("%s takes over once %s has stopped committing, because async mode could lose commits.",
+                    e->who->name, v->primary);
     return text("%s takes over after answer_timeout, or later if %s is still working or a recent failover "
                 "had the same cause.",
                 e->who->name, v->primary);

@@ -132,6 +132,7 @@ struct view_estimate {
     long long ms, bytes_at_risk;
     long long replay_bytes; /* that it has to replay first, if that takes noticeably long; else 0 */
     bool commits_wait;      /* see view_would_wait() */
+    bool is_unreachable;    /* Applications might be unable to reach the successor. */
     char blocked[200]; /* why nobody */
 };
 /* The WAL that a standby has received and not replayed, if that would delay its promotion noticeably; else 0. */

@@ -4,35 +4,14 @@
 
 #include "mesh/io/client/view.h"
 #include "mesh/io/system/json_fields.h"
+#include "mesh/wire/fitness.h"
 #include "policy/candidate.h"
 #include "policy/durability.h"
-#include "policy/quorum.h"
 
 /* Promises, seals, the decision and the first lease take a round trip each.  Short ones are part of every estimate. */
 enum { ROUND_TRIPS = 4, NEGLIGIBLE_MS = 10 };
 /* How fast a standby replays is not known here; the estimate assumes a modest rate. */
 enum { REPLAY_BYTES_PER_MS = 50000 };
-
-static void count_votes(const struct view *v, struct view_side *s)
-{
-    struct voters voters = {.rule = v->rule};
-    uint32_t have = 0;
-    for (int i = 0; i < v->n && voters.n < VOTERS_MAX; i++) {
-        const struct view_member *m = &v->members[i];
-        if (!m->voter)
-            continue;
-        struct voter *voter = &voters.v[voters.n];
-        voter->id = m->id;
-        snprintf(voter->site, sizeof voter->site, "%s", m->site);
-        if (m->votes && s->there >> i & 1) {
-            have |= 1u << voters.n;
-            s->votes++;
-        }
-        voters.n++;
-    }
-    s->voters = voters.n;
-    s->quorum = quorum_reached(&voters, have);
-}
 
 /* A sync set as the answer names it.  All directories are 1: a member's answer tells none. */
 static void set_read(const struct view *v, const char *key, struct sync_set *set)
@@ -55,6 +34,15 @@ static void base_read(const struct view *v, struct record *base)
     base->primary_dir = 1;
     set_read(v, KEY(sync), &base->sync[0]);
     set_read(v, KEY(joint), &base->sync[1]);
+
+    base->voters.rule = v->rule;
+    for (int i = 0; i < v->n && base->voters.n < VOTERS_MAX; i++) {
+        if (!v->members[i].voter)
+            continue;
+        struct voter *voter = &base->voters.v[base->voters.n++];
+        voter->id = v->members[i].id;
+        snprintf(voter->site, sizeof voter->site, "%s", v->members[i].site);
+    }
 }
 
 static bool has_witness(const struct view *v, uint32_t there)
@@ -69,6 +57,84 @@ static size_t add_log_seal(const struct view *v, uint32_t there, struct sealed s
     if (n < DATABASES_MAX && has_witness(v, there) && FIELD_FLAG(v->log.json, sealable))
         seals[n++] = (struct sealed){.id = v->log.witness->id, .dir = 1};
     return n;
+}
+
+static struct fitness_member describe_member(const struct view *v, const struct view_member *m)
+{
+    bool is_witness = m == v->log.witness;
+    bool seals =
+        is_witness ? FIELD_FLAG(v->log.json, sealable) : m->is_database && !m->is_primary && m->sealable;
+
+    /* A former primary that is still there becomes a standby. */
+    return (struct fitness_member){.id = m->id,
+                                   .site = m->site,
+                                   .votes = m->votes,
+                                   .confirms = (m->postgres == PG_RECOVERY || m->is_primary) &&
+                                               view_may_acknowledge(v, m),
+                                   .is_eligible = m->is_database && m->bar == BAR_NONE,
+                                   .keeps_log = is_witness && v->log.is_usable,
+                                   .sealed_dir = seals ? 1 : 0,
+                                   .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn,
+                                   .findings = m->findings,
+                                   .disk_ms = (uint32_t)FIELD_NUMBER(m->json, disk_ms, 0)};
+}
+
+/* Any fit standby may start a failover, by its own settings, and then proposes the best one.  Returns the one that
+ * tolerates the largest loss, or NULL if none would start. */
+static const struct view_member *find_starter(const struct view *v, uint32_t there)
+{
+    const struct view_member *starter = NULL;
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
+        if (!m->is_database || m->is_primary || m->observe_only || view_unfit(v, m, there) != NULL)
+            continue;
+        /* As an unsigned number, "any amount" is the largest. */
+        if (starter == NULL || (uint64_t)m->max_loss_kb > (uint64_t)starter->max_loss_kb)
+            starter = m;
+    }
+    return starter;
+}
+
+/* The two-site rule can raise sync_k above sync_standbys for the present primary alone, so we use the setting then.  The
+ * witness's seal counts like a standby's here, because require_log_reach() explains what lies beyond reach. */
+static struct fitness assess(const struct view *v, const struct view_member *m, uint32_t there)
+{
+    const struct view_member *primary = view_find(v, v->primary), *starter = find_starter(v, there);
+    long long setting = FIELD_NUMBER(FIELD(v->json, settings), sync_standbys, v->sync_k);
+    long long needed = v->sites_wanted == 2 ? setting : v->sync_k;
+    struct record base;
+    struct fitness_facts facts = {
+        .record = &base,
+        .sync_standbys = needed > 1 ? (unsigned)needed : 1,
+        .needs_two_sites = v->sites_wanted == 2,
+        .has_backup = FIELD_FLAG(v->log.json, has_backup),
+        .max_loss_bytes = starter == NULL || starter->max_loss_kb < 0 ? -1 : starter->max_loss_kb * 1024,
+        .written = primary == NULL || primary->lsn < 0 ? 0 : (lsn_t)primary->lsn,
+        .n = v->n};
+
+    base_read(v, &base);
+    for (int i = 0; i < v->n; i++)
+        facts.members[i] = describe_member(v, &v->members[i]);
+    return fitness_assess(&facts, (int)(m - v->members), there);
+}
+
+static void count_votes(const struct view *v, struct view_side *s)
+{
+    for (int i = 0; i < v->n; i++) {
+        s->voters += v->members[i].voter;
+        s->votes += v->members[i].voter && v->members[i].votes && s->there >> i & 1;
+    }
+    s->quorum = v->n > 0 && assess(v, v->members, s->there).has_quorum;
+}
+
+/* Returns a member of that side which is heard, but would stop as soon as it had to store something. */
+static const struct view_member *find_unwritable(const struct view *v, uint32_t there)
+{
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        if (there >> i & 1 && (m->voter || m->in_sync) && (m->findings & PREFLIGHT_STATE_UNWRITABLE))
+            return m;
+    }
+    return NULL;
 }
 
 /* Would the databases of this side be enough to be sealed?  The policy's own arithmetic. */
@@ -132,6 +198,8 @@ const char *view_unfit(const struct view *v, const struct view_member *m, uint32
         return m->heard_ms < 0 ? "it has never been seen" : "it is not reachable";
     if (m->bar == BAR_NOT_STANDBY && m->is_primary)
         return "it is the primary";
+    if (m->bar == BAR_NONE && (m->findings & PREFLIGHT_STATE_UNWRITABLE))
+        return finding_first(PREFLIGHT_STATE_UNWRITABLE)->text;
     if (m->bar == BAR_FINDING && finding != NULL)
         return finding->text;
     return m->bar == BAR_NONE ? NULL : promotion_bar_rows[m->bar].clause;
@@ -207,27 +275,29 @@ static void choose(const struct view *v, struct view_side *s)
         snprintf(s->blocked, sizeof s->blocked, "no standby is eligible for promotion");
 }
 
-/* Are the databases that may be promoted too few to prove that none of them lacks a commit, and does one that may not be have more? */
-static void bound_barred(const struct view *v, struct view_side *s)
+/* The standbys that are there would suffice, but one of them cannot store its seal, or is ahead and may not be promoted. */
+static void require_seals(const struct view *v, struct view_side *s)
 {
-    struct record base;
-    struct sealed fit[DATABASES_MAX];
-    const struct view_member *ahead = NULL;
-    size_t n = 0;
-    for (int i = 0; i < v->n && s->who != NULL; i++) {
+    if (s->who == NULL || assess(v, s->who, s->there).has_seals)
+        return;
+
+    const struct view_member *unwritable = find_unwritable(v, s->there), *ahead = NULL;
+    for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
-        if (!m->is_database || m->is_primary || (s->there >> i & 1) == 0 || m->delay_ms > 0 || !m->sealable)
-            continue;
-        if (view_unfit(v, m, s->there) == NULL && n < DATABASES_MAX)
-            fit[n++] = (struct sealed){.id = m->id, .dir = 1};
-        else if (m->lsn > s->who->lsn)
+        if (m->is_database && !m->is_primary && s->there >> i & 1 && m->delay_ms <= 0 && m->sealable &&
+            m->bar != BAR_NONE && m->lsn > s->who->lsn)
             ahead = m;
     }
-    base_read(v, &base);
-    if (ahead == NULL || seals_suffice(&base, fit, add_log_seal(v, s->there, fit, n)))
+
+    if (ahead != NULL)
+        snprintf(s->blocked, sizeof s->blocked,
+                 "%s has commits that %s lacks, but is not eligible for promotion", ahead->name,
+                 s->who->name);
+    else if (unwritable != NULL)
+        snprintf(s->blocked, sizeof s->blocked, "%s is needed to prove that no commit would be lost, but %s",
+                 unwritable->name, finding_first(PREFLIGHT_STATE_UNWRITABLE)->text);
+    else
         return;
-    snprintf(s->blocked, sizeof s->blocked, "%s has commits that %s lacks, but is not eligible for promotion",
-             ahead->name, s->who->name);
     s->who = NULL;
 }
 
@@ -278,36 +348,20 @@ static bool is_log_sufficient(const struct view *v, const struct view_side *s)
            seals_suffice(&record, seals, add_log_seal(v, s->there, seals, 1));
 }
 
-/* Any fit standby may start a failover, by its own settings, and then proposes the best one.  Returns the one that
- * tolerates the largest loss, or NULL if none would start. */
-static const struct view_member *find_starter(const struct view *v, uint32_t there)
-{
-    const struct view_member *starter = NULL;
-    for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
-        if (!m->is_database || m->is_primary || m->observe_only || view_unfit(v, m, there) != NULL)
-            continue;
-        /* As an unsigned number, "any amount" is the largest. */
-        if (starter == NULL || (uint64_t)m->max_loss_kb > (uint64_t)starter->max_loss_kb)
-            starter = m;
-    }
-    return starter;
-}
-
 /* Under async the best may lack more than max_loss of what the primary was last heard to have written. */
 static void bound_loss(const struct view *v, struct view_side *s, long long most_kb)
 {
-    const struct view_member *primary = view_find(v, v->primary);
-    if (s->who == NULL || most_kb < 0 || v->durability != DURABILITY_ASYNC)
+    if (s->who == NULL)
         return;
-    bool known = primary != NULL && primary->lsn > 0 && s->who->lsn > 0;
-    long long missing = known ? primary->lsn - s->who->lsn : 0;
-    if (known && missing <= most_kb * 1024)
+
+    struct fitness fit = assess(v, s->who, s->there);
+    if (!fit.exceeds_max_loss)
         return;
-    if (known)
+    if (fit.loss_bytes >= 0)
         snprintf(s->blocked, sizeof s->blocked,
                  "%s is missing %lld kB of the WAL that %s wrote, which "
                  "exceeds max_loss (%lld kB)",
-                 s->who->name, (missing + 1023) / 1024, v->primary, most_kb);
+                 s->who->name, ((long long)fit.loss_bytes + 1023) / 1024, v->primary, most_kb);
     else
         snprintf(s->blocked, sizeof s->blocked,
                  "the amount of data at risk is unknown and could exceed max_loss (%lld kB)", most_kb);
@@ -326,12 +380,18 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
     else if (v->paused)
         snprintf(s->blocked, sizeof s->blocked, "failover is paused");
     else if (!s->quorum) {
-        snprintf(s->blocked, sizeof s->blocked, "too few voters are left to form a quorum");
+        const struct view_member *unwritable = find_unwritable(v, there);
+        if (unwritable != NULL)
+            snprintf(s->blocked, sizeof s->blocked,
+                     "too few voters are left to form a quorum; %s cannot vote, because %s", unwritable->name,
+                     finding_first(PREFLIGHT_STATE_UNWRITABLE)->text);
+        else
+            snprintf(s->blocked, sizeof s->blocked, "too few voters are left to form a quorum");
         if (s->voters == 3 && is_log_sufficient(v, s)) /* The standby's return also restores the quorum. */
             require_log_reach(v, s);
     } else if (s->seals) {
         choose(v, s);
-        bound_barred(v, s);
+        require_seals(v, s);
         require_log_reach(v, s);
         const struct view_member *starter = find_starter(v, there);
         if (starter != NULL) {
@@ -345,32 +405,14 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
     }
 }
 
-/* A lost primary may have diverged, so only a backup could replay the log of its successor. */
 bool view_could_stand_in(const struct view *v, uint32_t there, const struct view_member *primary)
 {
-    return v->log.is_usable && has_witness(v, there) &&
-           (primary->is_primary || FIELD_FLAG(v->log.json, has_backup)) &&
-           (v->sites_wanted != 2 || strcmp(v->log.witness->site, primary->site) != 0);
+    return primary != NULL && assess(v, primary, there).has_log;
 }
 
-/* A former primary that is still there becomes a standby.  The two-site rule can raise sync_k above sync_standbys for
- * the present primary alone, so we use the setting then. */
 bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *primary)
 {
-    bool sites_suffice = v->sites_wanted != 2;
-    long long needed =
-        sites_suffice ? v->sync_k : FIELD_NUMBER(FIELD(v->json, settings), sync_standbys, v->sync_k);
-    int standbys = 0;
-    for (int i = 0; i < v->n; i++) {
-        const struct view_member *m = &v->members[i];
-        bool runs = there >> i & 1 && (m->postgres == PG_RECOVERY || m->is_primary);
-        if (!runs || m == primary || !view_may_acknowledge(v, m))
-            continue;
-        standbys++;
-        sites_suffice = sites_suffice || strcmp(m->site, primary->site) != 0;
-    }
-    return v->durability == DURABILITY_STRICT && (standbys == 0 || standbys < needed || !sites_suffice) &&
-           !view_could_stand_in(v, there, primary);
+    return primary != NULL && !assess(v, primary, there).can_commit;
 }
 
 bool view_quorum(const struct view *v)
@@ -465,14 +507,12 @@ void view_estimate(const struct view *v, struct view_estimate *e)
     e->ms += view_distance_ms(v, e->who, others.there);
     e->ms += e->stalled != NULL ? FIELD_NUMBER(e->stalled->json, disk_ms, 0) : 0;
     e->commits_wait = view_would_wait(v, others.there, e->who);
+    e->is_unreachable = !assess(v, e->who, others.there).is_reachable;
     e->replay_bytes = view_backlog(e->who);
     if (v->log.stands_in && e->who->lag_bytes > BACKLOG_BYTES)
         e->replay_bytes += e->who->lag_bytes;
     e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
-    if (v->durability == DURABILITY_ASYNC)
-        e->bytes_at_risk = primary->lsn < 0 || e->who->lsn < 0 ? -1
-                           : primary->lsn > e->who->lsn        ? primary->lsn - e->who->lsn
-                                                               : 0;
+    e->bytes_at_risk = assess(v, e->who, others.there).loss_bytes;
     for (int i = 0; i < v->n; i++)
         if ((&v->members[i] == primary || v->members[i].in_sync) &&
             FIELD_FLAG(v->members[i].json, commits_at_risk))
@@ -485,10 +525,10 @@ void view_choose_successor(const struct view *v, struct view_estimate *e)
     if (!v->serving || v->paused)
         return;
 
-    /* A standby to which others cannot connect is refused, however much WAL it has. */
+    /* A standby that applications could not reach is refused, however much WAL it has. */
     uint32_t open = view_up(v);
     for (int i = 0; i < v->n; i++)
-        if (v->members[i].findings & PREFLIGHT_UNREACHABLE)
+        if (!assess(v, &v->members[i], open).is_reachable)
             open &= ~(1U << i);
     if (open != view_up(v) && view_best(v, open) != NULL)
         e->who = view_best(v, open);

@@ -133,6 +133,19 @@ static void collect_test(struct station_disk *disk)
         disk->error = disk->job_error;
 }
 
+/* Tells whether the next write of the vote file would stop this member.  A database server keeps a reserve of space for that
+ * file, and a write that has succeeded since is better evidence than the test. */
+static bool is_unwritable(struct station *s)
+{
+    struct station_disk *disk = &s->state_disk;
+    bool is_full = (disk->error == ENOSPC || disk->error == EDQUOT) && s->core->role != ROLE_DATABASE;
+    bool fails = is_full || disk_health_is_failure(disk->error);
+
+    if (!fails)
+        disk->stores_before = s->core->vote_file.stored.number;
+    return fails && disk->stores_before == s->core->vote_file.stored.number;
+}
+
 void station_tend_disks(struct station *s, instant now)
 {
     collect_test(&s->state_disk);
@@ -149,6 +162,8 @@ void station_tend_disks(struct station *s, instant now)
     if (s->core->role == ROLE_DATABASE)
         report.log_ms = tend_disk(s, &s->log_disk, test_log_disk, log, now);
     report.findings = s->state_disk.health.finding | s->log_disk.health.finding;
+    if (is_unwritable(s))
+        report.findings |= PREFLIGHT_STATE_UNWRITABLE;
 
     const struct disk_report *known = &s->core->disks;
     if (report.findings != known->findings || report.state_ms != known->state_ms ||

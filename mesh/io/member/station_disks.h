@@ -18,6 +18,7 @@ struct station_disk {
     const char *data_dir;
     atomic_bool awaits_data; /* The job is using the data disk, so its wait says nothing about this one. */
     int error;               /* of the last test */
+    uint64_t stores_before;  /* the number of the vote file's last write before the tests began to fail */
     instant began;           /* of the current test or the last one; never: there has been none */
     struct disk_health health;
 };

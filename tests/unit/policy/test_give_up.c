@@ -103,6 +103,50 @@ START_TEST(a_slow_disk_is_awaited_if_the_successor_would_need_it_too)
 }
 END_TEST
 
+START_TEST(async_mode_kills_only_a_primary_that_commits_nothing)
+{
+    struct trouble_facts f = {.trouble = TROUBLE_SILENT,
+                              .lasted_ms = LONG,
+                              .patience_ms = PATIENCE,
+                              .idle_ms = LONG,
+                              .unsent_ms = PATIENCE,
+                              .limped_ms = LONG,
+                              .has_successor = true,
+                              .is_async = true};
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
+    f.unsent_ms++;
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
+
+    /* It has completed a late write a moment ago. */
+    f.limped_ms = 2 * PATIENCE;
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
+    f.unwritten_ms = GIVE_UP_SILENT_MS + 1;
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
+}
+END_TEST
+
+START_TEST(a_primary_that_commits_is_switched_over_at_most_once)
+{
+    struct trouble_facts f = {.trouble = _i == 0 ? TROUBLE_STALLED : TROUBLE_LIMPING,
+                              .lasted_ms = LONG,
+                              .patience_ms = PATIENCE,
+                              .idle_ms = LONG,
+                              .late_percent = 100,
+                              .has_sound_successor = true,
+                              .keeps_applications = true,
+                              .is_async = true};
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
+    f.can_switch_over = true;
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_SWITCH_OVER);
+    f.has_switched_over = true;
+    f.blocked_ms = LONG;
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
+
+    f.is_async = false;
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("give up");
@@ -113,5 +157,7 @@ int main(void)
     tcase_add_test(t, a_server_whose_voters_were_shut_down_is_shut_down);
     tcase_add_test(t, a_slow_disk_is_better_than_a_dead_one);
     tcase_add_test(t, a_slow_disk_is_awaited_if_the_successor_would_need_it_too);
+    tcase_add_test(t, async_mode_kills_only_a_primary_that_commits_nothing);
+    tcase_add_loop_test(t, a_primary_that_commits_is_switched_over_at_most_once, 0, 2);
     return suite_run(s);
 }

@@ -232,29 +232,100 @@ START_TEST(disks_that_are_late_in_turn_cause_no_failover)
 }
 END_TEST
 
-START_TEST(an_untested_disk_is_not_quick)
+static const uint64_t harmless_findings[] = {PREFLIGHT_DISK_UNTESTED, PREFLIGHT_NO_VIRTUAL_ADDRESS,
+                                             PREFLIGHT_UNREACHABLE, PREFLIGHT_LOG_UNWRITABLE};
+
+START_TEST(a_finding_does_not_delay_the_replacement_of_a_silent_primary)
 {
     struct rig *r = rig_running(DB1);
     r->pg.answering = false;
-    r->beat[DB2].pg.preflight = PREFLIGHT_DISK_UNTESTED;
-    wait_long(r, 8000);
-    ck_assert(r->core->hold.asking);
+    r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = harmless_findings[_i];
+    wait_long(r, 3500);
+    ck_assert_ptr_eq(r->core->hold.failing, TROUBLE_NO_ANSWER);
 }
 END_TEST
 
-START_TEST(a_stall_that_blocks_no_commit_is_borne_for_a_minute)
+START_TEST(a_limping_primary_is_not_replaced_by_one_without_the_virtual_address)
 {
     struct rig *r = rig_running(DB1);
-    int seconds = 0;
-    for (; seconds < 70 && !r->core->hold.failing; seconds++) {
-        r->core->disks.state_ms += 1000;
-        r->beat[DB2].pg.lsn = r->beat[DB3].pg.lsn = ++r->pg.lsn;
+    r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = PREFLIGHT_NO_VIRTUAL_ADDRESS;
+    limp(r, 50);
+    ck_assert(r->core->hold.asking);
+
+    r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = PREFLIGHT_DISK_UNTESTED;
+    limp(r, 10);
+    ck_assert_ptr_eq(r->core->hold.failing, TROUBLE_OFTEN_LATE);
+}
+END_TEST
+
+/* Commits go on for that long, while the standbys are `lag_bytes` behind and the test of a disk waits. */
+static void commit_beside_stall(struct rig *r, int seconds, uint32_t *waited_ms, lsn_t lag_bytes)
+{
+    for (; seconds > 0; seconds--) {
+        *waited_ms += 1000;
+        if (r->pg.lsn < r->beat[DB2].pg.lsn + lag_bytes)
+            r->pg.lsn = r->beat[DB2].pg.lsn + lag_bytes;
+        r->beat[DB2].pg.lsn = r->beat[DB3].pg.lsn = ++r->pg.lsn - lag_bytes;
         for (int i = 0; i < r->pg.n_standbys; i++)
             r->pg.standbys[i].flush_lsn = r->pg.lsn;
         wait_long(r, 1000);
     }
-    ck_assert_int_gt(seconds, 60);
-    ck_assert_pstr_eq(r->core->hold.failing, "the state disk does not answer");
+}
+
+START_TEST(a_primary_that_could_not_complete_a_switchover_stays)
+{
+    struct rig *r = rig_running(DB1);
+    commit_beside_stall(r, 65, _i == 0 ? &r->core->disks.state_ms : &r->pg.disk_test_ms, 0);
+    ck_assert(r->core->hold.asking);
+    ck_assert(!rig_said(r, "+primary-ailing"));
+}
+END_TEST
+
+START_TEST(a_stall_that_blocks_no_commit_leads_to_one_switchover)
+{
+    struct rig *r = rig_running(DB1);
+    commit_beside_stall(r, 59, &r->core->disks.log_ms, 0);
+    commit_beside_stall(r, 6, &r->core->disks.log_ms, 1 << 20);
+    ck_assert(!rig_said(r, "+primary-ailing"));
+
+    commit_beside_stall(r, 1, &r->core->disks.log_ms, 0);
+    ck_assert(rig_said(r, "+primary-ailing: reason=the log disk does not answer to=db"));
+    ck_assert_int_eq(r->core->operation.phase, OPERATION_CHECKPOINT);
+
+    /* The checkpoint never ends. */
+    commit_beside_stall(r, 11, &r->core->disks.log_ms, 0);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_int_eq(r->core->operation.phase, OPERATION_NONE);
+        commit_beside_stall(r, 1, &r->core->disks.log_ms, 0);
+    }
+    ck_assert(r->core->hold.asking);
+}
+END_TEST
+
+START_TEST(in_async_mode_a_silent_primary_stays_while_its_wal_arrives)
+{
+    struct rig *r = rig_running(DB1);
+    uint32_t unused_ms = 0;
+    r->core->disk.decided.proposal.record.durability = DURABILITY_ASYNC;
+    r->pg.answering = false;
+    commit_beside_stall(r, 10, &unused_ms, 0);
+    ck_assert(r->core->hold.asking);
+
+    wait_long(r, 3000);
+    ck_assert_ptr_eq(r->core->hold.failing, TROUBLE_NO_ANSWER);
+}
+END_TEST
+
+START_TEST(in_async_mode_a_limping_primary_is_switched_over)
+{
+    struct rig *r = rig_running(DB1);
+    r->core->disk.decided.proposal.record.durability = DURABILITY_ASYNC;
+    for (int i = 0; i < 9; i++) {
+        r->beat[DB2].pg.lsn = r->beat[DB3].pg.lsn = ++r->pg.lsn;
+        limp(r, 5);
+    }
+    ck_assert(r->core->hold.asking);
+    ck_assert(rig_said(r, "+primary-ailing: reason=PostgreSQL has been too slow"));
 }
 END_TEST
 
@@ -304,8 +375,12 @@ int main(void)
     tcase_add_test(t, a_primary_that_is_mostly_late_gives_up);
     tcase_add_test(t, lateness_is_not_chased);
     tcase_add_test(t, shared_lateness_is_not_held_against_the_primary);
-    tcase_add_test(t, an_untested_disk_is_not_quick);
-    tcase_add_test(t, a_stall_that_blocks_no_commit_is_borne_for_a_minute);
+    tcase_add_loop_test(t, a_finding_does_not_delay_the_replacement_of_a_silent_primary, 0, 4);
+    tcase_add_test(t, a_limping_primary_is_not_replaced_by_one_without_the_virtual_address);
+    tcase_add_loop_test(t, a_primary_that_could_not_complete_a_switchover_stays, 0, 2);
+    tcase_add_test(t, a_stall_that_blocks_no_commit_leads_to_one_switchover);
+    tcase_add_test(t, in_async_mode_a_silent_primary_stays_while_its_wal_arrives);
+    tcase_add_test(t, in_async_mode_a_limping_primary_is_switched_over);
     tcase_add_test(t, disks_that_are_late_in_turn_cause_no_failover);
     tcase_add_test(t, a_lasting_trouble_costs_the_voters_few_writes);
     tcase_add_test(t, the_target_of_a_forced_switchover_is_learned_from_a_heartbeat);

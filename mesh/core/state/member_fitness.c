@@ -1,0 +1,78 @@
+/* member_fitness.c: see member_fitness.h. */
+#include "mesh/core/state/member_fitness.h"
+
+#include "mesh/core/state/log_view.h"
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/operation.h"
+
+/* A standby goes on acknowledging commits while its agent is away. */
+static bool is_streaming_from_us(const struct core *c, member_id id)
+{
+    for (int k = 0; k < c->sample.n_standbys; k++)
+        if (c->sample.standbys[k].id == id && c->sample.standbys[k].streaming)
+            return true;
+    return false;
+}
+
+static void describe_standby(const struct core *c, int i, struct fitness_member *m)
+{
+    const struct pg_report *g = &c->peers[i].beat.pg;
+    bool runs = g->phase == PG_RECOVERY && peer_fresh(c, i, span_ms(c->set.lease_ms));
+
+    m->lsn = g->lsn;
+    m->confirms = (runs || is_streaming_from_us(c, m->id)) && database_confirms(c, i);
+    m->is_eligible = database_eligible(c, i);
+    m->reaches_log = log_view_is_within_reach(c, g);
+
+    /* Under a sync set that is being withdrawn, the standbys may lack acknowledged commits. */
+    if (runs && report_can_seal(g) && peer_fresh(c, i, span_ms(c->set.lease_ms / 2)) && !c->drift.withdraw)
+        m->sealed_dir = g->dir;
+}
+
+static void describe_witness(const struct core *c, struct fitness_member *m)
+{
+    struct sealed seal;
+
+    m->keeps_log = m->id == c->standing_in.order.witness && c->standing_in.obstacle == LOG_USABLE;
+    if (log_view_predict_seal(c, &seal) && seal.id == m->id && !c->drift.withdraw)
+        m->sealed_dir = seal.dir;
+}
+
+void member_fitness_gather(const struct core *c, struct fitness_facts *f)
+{
+    f->record = decided(c);
+    f->sync_standbys = c->set.sync_standbys;
+    f->needs_two_sites = operation_commit_sites(c) == 2;
+    f->has_backup = c->sample.backup_reach != 0;
+    f->max_loss_bytes = c->set.max_loss_kb == MAX_LOSS_ANY ? -1 : (int64_t)c->set.max_loss_kb * 1024;
+    f->written = c->written.lsn;
+    f->n = c->n_members;
+
+    for (int i = 0; i < c->n_members; i++) {
+        struct fitness_member *m = &f->members[i];
+        const struct heartbeat *h = &c->peers[i].beat;
+
+        *m = (struct fitness_member){.id = c->members[i].id, .site = c->members[i].site};
+        if (i == c->self_index) {
+            m->votes = may_vote(c);
+            m->findings = member_report(c, i).preflight;
+            continue;
+        }
+
+        m->votes = h->votes && peer_fresh(c, i, span_ms(c->set.lease_ms));
+        m->findings = h->pg.preflight;
+        m->disk_ms = h->disk_ms;
+        if (c->members[i].role == ROLE_WITNESS)
+            describe_witness(c, m);
+        else if (record_is_database(f->record, m->id) && m->id != f->record->primary)
+            describe_standby(c, i, m);
+    }
+}
+
+struct fitness member_fitness_assess(const struct core *c, int server, uint32_t among)
+{
+    struct fitness_facts f;
+
+    member_fitness_gather(c, &f);
+    return fitness_assess(&f, server, among);
+}

@@ -1,0 +1,15 @@
+/* member_fitness.h: puts what this member has heard to the function of mesh/wire/fitness.h.
+ *
+ * Positions and masks are those of c->members.  The primary votes, but is not counted on as a standby or for a seal. */
+#ifndef PGMESH_MESH_CORE_STATE_MEMBER_FITNESS_H
+#define PGMESH_MESH_CORE_STATE_MEMBER_FITNESS_H
+
+#include "mesh/core/state/core_state.h"
+#include "mesh/wire/fitness.h"
+
+/* The facts point into `c`, and hold until the step changes it. */
+void member_fitness_gather(const struct core *c, struct fitness_facts *f);
+/* Gathers the facts for a single question. */
+struct fitness member_fitness_assess(const struct core *c, int server, uint32_t among);
+
+#endif
