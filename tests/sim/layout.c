@@ -353,6 +353,7 @@ void layout_draw(struct world *w)
     /* A quarter of the seeds of every kind have a witness log. */
     l.keeps_wal = b ? b->keeps_wal : w->seed / 64 % 4 == 3;
     l.has_backup = l.keeps_wal && !(b && b->directed) && rng_chance(&w->rng, 400);
+    w->lasting.is_on = plan_lasting_draw_layout(w, &l);
     layout_make(w, &l);
     program_draw(w);
 }

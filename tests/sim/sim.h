@@ -17,6 +17,7 @@
 
 #include "mesh/core/state/core_types.h"
 #include "tests/sim/invariants/inv.h"
+#include "tests/sim/plans/plan_lasting.h"
 #include "tests/sim/sim_base.h"
 #include "tests/sim/sim_fault.h"
 #include "tests/sim/sim_host.h"
@@ -217,6 +218,7 @@ struct world {
     ns_t harmless_from;           /* I13: from then on, no kill cures anything in this plan */
     bool bad_day;                 /* the plan is one of those */
     ns_t serves_from;             /* I14: commits return by then, although a fault lasts */
+    struct lasting lasting;          /* I15 to I17 */
     bool link_dirty;
     uint64_t released_term;
     int ready_now; /* index of the newest ready primary, -1 none yet */

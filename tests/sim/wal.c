@@ -62,6 +62,7 @@ static void answer_client(struct world *w, int i, int c)
 {
     struct pg *p = &w->m[i].pg;
     inv_i9_ack(w, i);
+    inv_i15_acked(w, i, p->wait[c]);
     p->wait[c] = 0;
     w->acks++;
     world_push(w, w->now + MS(rng_range(&w->rng, 2, 40)), EV_CLIENT, i, c, p->start, 0);

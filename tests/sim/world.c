@@ -276,6 +276,8 @@ static void on_sample_event(struct world *w, const struct ev *e)
     hand_sample(w, e->who, &s);
     struct event in = {.kind = EVENT_SAMPLE, .sample = &s};
     step(w, e->who, &in);
+    if (m->role == ROLE_DATABASE && m->up)
+        plan_lasting_report_disks(w, e->who);
     if (m->role == ROLE_OBSERVER && m->up)
         pg_observer_probe(w, e->who);
 }
@@ -356,7 +358,9 @@ static void handle(struct world *w, const struct ev *e)
         break;
     case EV_LOG_PIECE: log_take_piece(w, e->from, e->a, e->b >> 32, e->b & UINT32_MAX); break;
     case EV_STOP:
-        if (w->serves_from != NEVER)
+        if (w->lasting.is_on)
+            plan_lasting_advance(w);
+        else if (w->serves_from != NEVER)
             inv_i14_serves(w);
         else
             inv_i6_alive(w);

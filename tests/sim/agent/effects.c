@@ -23,6 +23,7 @@ static void look_at_heartbeat(struct world *w, int i, const struct frame *f)
         m->ready = true;
         inv_i12_ready(w, i);
         inv_i2_ready(w, i);
+        inv_i15_ready(w, i);
     }
     if (m->ready != ready)
         w->link_dirty = true;
@@ -123,6 +124,7 @@ static void effect_event(struct world *w, int i, const struct effect *e)
 {
     TELL(w, "%s: %s %s", world_name(w, i), e->name, event_format((char[EVENT_TEXT_SIZE]){0}, &e->event));
     inv_i13_event(w, i, &e->event);
+    inv_i15_event(w, i, &e->event);
 }
 
 void effects_perform_one(struct world *w, int i, const struct effect *e, ns_t at)

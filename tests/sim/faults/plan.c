@@ -133,6 +133,10 @@ void plan_draw(struct world *w)
         w->bias->directed(w);
         return;
     }
+    if (w->lasting.is_on) {
+        plan_lasting(w);
+        return;
+    }
     if (w->votes_change) {
         plan_votes(w);
         return;

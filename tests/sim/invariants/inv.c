@@ -14,6 +14,7 @@ void inv_reset(struct world *w)
     w->linked_since = NEVER;
     w->bearable = false;
     w->harmless_from = w->serves_from = NEVER;
+    memset(&w->lasting, 0, sizeof w->lasting);
     w->released_term = 0;
     w->takeovers = w->promotions = 0;
     w->ready_now = -1;

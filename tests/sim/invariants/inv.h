@@ -38,6 +38,14 @@ void inv_i13_observe(struct world *w);
 void inv_i13_event(struct world *w, int i, const struct emitted_event *e);
 void inv_i13_guard_kills(struct world *w, int i);
 void inv_i14_serves(struct world *w);
+void inv_i15_acked(struct world *w, int i, lsn_t lsn);
+void inv_i15_event(struct world *w, int i, const struct emitted_event *e);
+void inv_i15_ready(struct world *w, int i);
+void inv_i15_check(struct world *w);
+void inv_i16_begin(struct world *w);
+void inv_i16_check(struct world *w);
+void inv_i17_forecast(struct world *w);
+void inv_i17_check(struct world *w);
 /* write_lemmas.c */
 void lemma_grant_is_stored(struct world *w, int i, const struct frame *f, const struct heartbeat *h);
 void lemma_vote_is_stored(struct world *w, int i, const struct certificate *c);

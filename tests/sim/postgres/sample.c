@@ -72,10 +72,10 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
     s->flush_us = 300;
     s->busy = p->busy;
     s->loaded = p->busy && !p->limps;
-    if (m->disk.stalled_until > w->now && w->now - m->disk.stalled_since > SECONDS(4))
-        s->disk_findings = m->disk.spares_data ? PREFLIGHT_STATE_DISK : PREFLIGHT_DATA_DISK;
-    if (m->disk.stalled_until > w->now && !m->disk.spares_data)
+    if (m->disk.stalled_until > w->now && !m->disk.spares_data) {
         s->disk_test_ms = (uint32_t)((w->now - m->disk.stalled_since) / MS(1));
+        s->disk_findings = w->now - m->disk.stalled_since > SECONDS(4) ? PREFLIGHT_DATA_DISK : 0;
+    }
     inv_i13_observe(w);
     p->sample_due = false;
     p->sampled_at = w->now;
@@ -88,6 +88,7 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
         s->preflight = PREFLIGHT_FORBIDDEN;
         strcpy(s->detail, "promote_program forbids it: exit status 1");
     }
+    s->preflight |= plan_lasting_find_findings(w, i);
     list_standbys(w, p, s);
 }
 
