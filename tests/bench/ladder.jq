@@ -21,6 +21,7 @@ def conditions: [
     ["index", "an index built on disks of # MB/s"],
     ["vacuum", "a vacuum on disks of # MB/s"],
     ["checkpoint", "a checkpoint on disks of # MB/s"],
+    ["reads", "80 readers on disks of # operations a second"],
     ["full", "all connections taken for # s"],
     ["locks", "clients queue for a lock for # s"],
     ["busy", "# busy clients on half a processor"],
@@ -31,7 +32,7 @@ def conditions: [
 def condition_order: (.rung | split(":")) as [$kind, $argument] | [(conditions | map(.[0]) | index($kind)), ($argument | tonumber)];
 def condition_name: condition_order as [$at, $argument] | conditions[$at][1] | sub("#"; $argument | tostring);
 
-def column_order: [.servers, .durability != "sync", {none: 0, patroni: 1, pgmesh: 2}[.tool]];
+def column_order: [.servers, {sync: 0, strict: 1, async: 2}[.durability], {none: 0, patroni: 1, pgmesh: 2}[.tool]];
 def is_usual: .servers == 2 and .durability == "sync";
 def column_name: {none: "no tool", patroni: "Patroni", pgmesh: "pgmesh"}[.tool]
     + (if .servers == 2 then "" else ", \(.servers) servers" end) + (if .durability == "sync" then "" else ", \(.durability)" end);

@@ -20,12 +20,12 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../jobs.sh"
 . "$here/describe.sh"
 
-setups='pgmesh:2:sync patroni:2:sync none:2:sync pgmesh:3:sync pgmesh:2:strict pgmesh:3:strict'
+setups='pgmesh:2:sync patroni:2:sync none:2:sync pgmesh:3:sync pgmesh:2:strict pgmesh:3:strict pgmesh:2:async'
 [ -n "${BENCH_PEERS-default}" ] || setups=${setups/patroni:2:sync /}
 # The most important come first.
 STAGES=(
     'blackout:1.5 pause_others:1.5 disk:20 disk_witness:5 disk:5 disk_others:5 disk_all:5 blackout:8 disk_all:20 pause:3 disk_alone:5 cut:40'
-    'bulk:25 index:25 vacuum:25 checkpoint:25 bulk:125 busy:80 storm:100 storm:300 full:10 locks:10'
+    'bulk:25 index:25 vacuum:25 checkpoint:25 bulk:125 reads:120 busy:80 storm:100 storm:300 full:10 locks:10'
     'blackout:0.2 blackout:0.4 blackout:0.8 blackout:3 pause_others:0.6 pause_others:3 pause_all:3 disk:1 disk:2 disk:3 flush:300
      disk_others:1 disk_all:1 disk_all:2 flush_all:100 flush_all:300 loss:1 loss:5 loss:10 pause:0.3 pause:0.6 pause:1 pause:10 oom:1
      flush_cut:300')

@@ -110,6 +110,26 @@ prepare_checkpoint() {
 }
 impose_checkpoint() { run_job "$1" CHECKPOINT; }
 
+# Reads are not replicated, so the standby's equal disk looks idle. No cache may hold the table.
+READ_PAGES=50000 READ_S=70
+prepare_reads() {
+    local file
+    as_owner "CREATE TABLE IF NOT EXISTS cold WITH (fillfactor = 10, autovacuum_enabled = off) AS
+        SELECT g::text::char(500) AS t FROM generate_series(1, $READ_PAGES) g" &&
+        query "$leader" 'VACUUM FREEZE cold' app 120 && clean_disks &&
+        file=$(query "$leader" "SELECT current_setting('data_directory') || '/' || pg_relation_filepath('cold')" app) &&
+        dd if="$file" iflag=nocache count=0 status=none
+}
+impose_reads() { # operations a second
+    printf '%s\n' "\\set page random(0, $READ_PAGES - 1)" \
+        "SELECT length(t) FROM cold WHERE ctid = format('(%s,1)', :page)::tid" >"$work/read.sql"
+    set_disk_limits "0 $1 25 0" "${servers[@]}"
+    in_net app timeout $((READ_S + 20)) "$PG_BIN/pgbench" -n -c 80 -T "$READ_S" -f "$work/read.sql" "$(print_conninfo job)" \
+        >>"$work/log/job.txt" 2>&1 || :
+    mend_disks "${servers[@]}"
+    end_sessions job
+}
+
 # ---- crowds of clients ----
 
 run_clients() { # how many, statement, seconds

@@ -2,6 +2,7 @@
 # Measures rungs of the ladder on one cluster. ladder.sh describes the variables.
 #
 #     tests/bench/ladder/series.sh none|patroni|pgmesh 2|3 sync|strict RUNG...
+#     tests/bench/ladder/series.sh pgmesh 2|3 async RUNG...
 #
 # The cluster has two servers and a witness, or three servers, in three sites. A rung is KIND:ARGUMENT (conditions.sh). Its gap
 # is the longest time without a commit, from the start of the condition until the cluster is whole again.
@@ -16,8 +17,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/conditions.sh"
 . "$here/tools.sh"
 
-if ! [[ "${*:1:3}" =~ ^(none|patroni|pgmesh)\ [23]\ (sync|strict)$ ]]; then
-    echo 'usage: tests/bench/ladder/series.sh none|patroni|pgmesh 2|3 sync|strict RUNG...' >&2
+if ! [[ "${*:1:3}" =~ ^((none|patroni|pgmesh)\ [23]\ (sync|strict)|pgmesh\ [23]\ async)$ ]]; then
+    echo 'usage: tests/bench/ladder/series.sh none|patroni|pgmesh 2|3 sync|strict|async RUNG...' >&2
     exit 2
 fi
 tool=$1 standbys=$(($2 - 1)) durability=$3
@@ -101,7 +102,7 @@ measure_rung() { # rung
 }
 
 # In strict mode the only copy commits nothing, and of three servers it has no quorum.
-is_meaningful() { [ "${1%:*}" != disk_alone ] || [ "$standbys $durability" = '1 sync' ]; } # rung
+is_meaningful() { [ "${1%:*}" != disk_alone ] || [[ "$standbys $durability" = 1\ *sync ]]; } # rung
 
 live_begin "ladder_$1_$2_$3"
 disks_possible || { not_ok "$SKIP"; exit 1; }
@@ -136,7 +137,7 @@ done
 must 'the writer ends' writers_stop
 if nothing_lost "$(last_ack server)"; then
     ok 'every acknowledged row is there'
-elif [ "$tool" = pgmesh ]; then
+elif [ "$tool" = pgmesh ] && [[ $durability != async || " ${*:4}" != *@(cut| pause| oom):* ]]; then # Async mode may lose rows with a host.
     not_ok 'every acknowledged row is there'
 fi
 exit "$failed"
