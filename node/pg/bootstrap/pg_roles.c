@@ -300,18 +300,35 @@ static bool note_adopted(struct hand *h)
     return pg_process_note(h, "adopted", took);
 }
 
+/* The server already accepts sessions, so an operator's next restore may be changing the record too. */
+static bool note_made(struct hand *h)
+{
+    enum { ATTEMPTS = 3 }; /* That command changes it only once or twice. */
+
+    for (int i = 0; i < ATTEMPTS; i++) {
+        struct data_record r = pg_record_get(h->config->state_dir);
+
+        r.owes_roles = false;
+        r.is_adopted = r.is_adopted || pg_process_adopts(h);
+        if (pg_record_write(h->config->state_dir, &r))
+            return true;
+        if (errno != EAGAIN)
+            break;
+    }
+    return false;
+}
+
 bool pg_roles_ensure(struct hand *h, struct problem *err)
 {
-    struct data_record r = pg_record_get(h->config->state_dir);
-    if (!r.owes_roles)
+    if (!pg_record_get(h->config->state_dir).owes_roles)
         return true;
-    r.owes_roles = false;
-    r.is_adopted = r.is_adopted || pg_process_adopts(h);
     PGconn *c = pg_roles_connect(h, err);
     bool made = c && pg_roles_make(h, c, "COMMIT", err);
     PQfinish(c);
-    if (!made || (pg_process_adopts(h) && !note_adopted(h)) || !pg_record_write(h->config->state_dir, &r))
+    if (!made)
         return false;
+    if ((pg_process_adopts(h) && !note_adopted(h)) || !note_made(h))
+        return problem_fact(err, "could not write to state_dir: %s", strerror(errno));
     h->roles.term = h->goal.term;
     return true;
 }
