@@ -19,6 +19,13 @@ enum backup_verdict {
     BACKUP_UNRESTORABLE
 };
 
+/* Whether a backup can replay WAL.  For one backup this only increases. */
+enum backup_nature {
+    BACKUP_UNEXAMINED, /* An older version took it, or PostgreSQL could not be asked. */
+    BACKUP_UNSEEN,     /* PostgreSQL saw no base backup while the command ran, as with pg_dump. */
+    BACKUP_PHYSICAL
+};
+
 /* Within one run the state only increases. */
 enum backup_state {
     BACKUP_NEVER,
@@ -50,10 +57,15 @@ struct backup_run {
     struct backup_success success;
     uint32_t success_timeline; /* That backup needs no WAL beyond this timeline and position; 0: not known. */
     lsn_t success_lsn;
-    uint64_t success_term, success_system_id; /* when that backup began, and of which data; 0: not known */
-    uint8_t verdict;                          /* enum backup_verdict: what a primary has found against it */
+    uint64_t success_term,
+        success_system_id; /* when it began or was carried over a restore, and into which data; 0: not known */
+    uint8_t verdict;       /* enum backup_verdict: what a primary has found against it */
     uint64_t
         tested; /* the serial number of the backup that a test restores, or that a backup replaces after its test failed */
+    uint8_t nature;    /* enum backup_nature, of the success */
+    uint8_t is_repeat; /* pgmesh has started this run of its own accord, so it must expire nothing. */
+    /* A restore has discarded the success, and the backup of this time, which that restore used, counts in its place. */
+    uint64_t substitute_at;
 };
 
 struct backup_runs {

@@ -324,6 +324,8 @@ struct pg_sample {
     uint64_t archived_s;    /* The archive has every commit before this Unix time; 0: not known. */
     uint32_t archive_age_s; /* the age of the oldest commit that it lacks; 0: there is none */
     uint8_t gap_cause;      /* enum gap_cause */
+    lsn_t archive_gap_end;  /* The archive lacks WAL that ends here, whether or not that is still a warning; 0: it does not. */
+    char idle_slot[PG_SLOT_SIZE]; /* the slot of a streamed archive that is late because nobody reads it, or "" */
     lsn_t archived_lsn;      /* The archive has the WAL before this position; 0: not known. */
     bool archive_unverified; /* It may lack WAL of an earlier primary. */
     bool reads_archive;      /* A standby's restore_command has fetched a segment that equals its own. */

@@ -315,6 +315,7 @@ struct heartbeat {
     struct log_news_list log; /* empty unless a witness keeps WAL */
     uint8_t has_virtual_address; /* databases: its node.conf names one */
     uint8_t allows_log;          /* witnesses: its node.conf does not say "keep_wal = 0" */
+    char idle_slot[PG_SLOT_SIZE]; /* the primary: as in struct pg_sample */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -133,7 +133,7 @@
     X(NUM, schedule) X(NUM, term) X(NUM, serial) X(NUM, assigned_at) X(NUM, member) X(FLAG, on_primary) X(NUM, state) \
     X(NUM, attempt) X(NUM, exit_status) X(PART, backup_success, success) \
     X(LATER, success_timeline) X(LATER, success_lsn) X(LATER, success_term) X(LATER, success_system_id) \
-    X(LATER, verdict) X(LATER, tested) X(REST, )
+    X(LATER, verdict) X(LATER, tested) X(LATER, nature) X(LATER, is_repeat) X(LATER, substitute_at) X(REST, )
 /* This list is flat, because older versions skip values only down to REST_DEPTH. */
 #define LOG_NEWS(X) \
     X(NUM, witness) X(NUM, dir) X(NUM, report.state.id) \
@@ -190,6 +190,7 @@
     X(LATER, archived_s) X(LATER, archive_age_s) X(LATER, gap_cause) X(LATER, warm) \
     X(ROWS, log_news, log) \
     X(LATER, has_virtual_address) X(LATER, allows_log) \
+    X(WORDS, idle_slot) \
     X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

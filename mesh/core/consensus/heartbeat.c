@@ -178,6 +178,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
         h->archived_s = s->archived_s;
         h->archive_age_s = s->archive_age_s;
         h->gap_cause = s->gap_cause;
+        memcpy(h->idle_slot, s->idle_slot, sizeof h->idle_slot);
     }
     h->hba_own = s->hba_own;
     h->hba_own_count = s->hba_own_count;
