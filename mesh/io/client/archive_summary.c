@@ -32,12 +32,14 @@ const char *archive_summary_describe_time(const struct view_member *primary)
 static const char *explain_gap(const json_t *member)
 {
     if (FIELD_IS(member, archive_gap_cause, WORD(gap, not_found)))
-        return ", and in every server's pg_wal:";
+        return ", and in every server's pg_wal: take a base backup now";
     if (FIELD_IS(member, archive_gap_cause, WORD(gap, unasked)))
-        return ", and a server that may have it could not be asked: bring it back with its WAL, or";
+        return ", and a server that may have it could not be asked: bring it back with its WAL, or take a base "
+               "backup now";
     if (FIELD_IS(member, archive_gap_cause, WORD(gap, no_room)))
-        return ", and there is no room to fetch it from a standby: free some disk space here, or";
-    return ":";
+        return ", and there is no room to fetch it from a standby: free some disk space here, and take a "
+               "base backup unless one has been taken since";
+    return ": take a base backup now";
 }
 
 const char *archive_summary_describe_gap(const struct view *v, const struct view_member *primary)
@@ -48,6 +50,5 @@ const char *archive_summary_describe_gap(const struct view *v, const struct view
     if (primary->is_self && json_array_size(missing) == 2)
         range = text(" from %s to %s", json_string_value(json_array_get(missing, 0)),
                      json_string_value(json_array_get(missing, 1)));
-    return text("WAL%s is missing in the archive%s take a base backup now", range,
-                explain_gap(primary->json));
+    return text("WAL%s is missing in the archive%s", range, explain_gap(primary->json));
 }

@@ -37,6 +37,9 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
     const json_t *slot = FIELD(server, slot);
     if (f->bit == PREFLIGHT_ARCHIVE_GAP)
         return archive_summary_describe_gap(v, m);
+    if (f->bit == PREFLIGHT_ARCHIVE_LATE && *FIELD_TEXT(m->json, idle_slot) != '\0')
+        return text("%s: nothing reads replication slot \"%s\" (docs/guides/backup.md#barman)", f->text,
+                    FIELD_TEXT(m->json, idle_slot));
     if (f->bit == PREFLIGHT_SLOT_WAL && json_is_object(slot))
         return text("replication slot \"%s\" is retaining %s of WAL", FIELD_TEXT(slot, name),
                     text_bytes(FIELD_NUMBER(slot, wal_bytes, 0)));

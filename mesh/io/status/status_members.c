@@ -255,6 +255,8 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     FIELD_SET(out, connections, counted ? json_integer(h->connections) : json_null());
     FIELD_SET(out, connections_max, counted ? json_integer(h->connections_max) : json_null());
     FIELD_SET(out, archive_wait_s, h->archive_late ? json_integer(h->archive_late - 1) : json_null());
+    if (h->idle_slot[0])
+        FIELD_SET(out, idle_slot, status_text(h->idle_slot));
     static const char *const gap_causes[] = {"", WORD(gap, not_found), WORD(gap, unasked),
                                              WORD(gap, no_room)};
     char archived[CLOCK_TEXT_SIZE] = "";

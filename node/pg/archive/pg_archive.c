@@ -12,6 +12,7 @@
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/archive/pg_archive_age.h"
 #include "node/pg/archive/pg_archive_check.h"
+#include "node/pg/archive/pg_archive_late.h"
 #include "node/pg/archive/pg_archive_proof.h"
 #include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/state/hand_state.h"
@@ -35,7 +36,6 @@ enum {
     FAR = 8,             /* we also retain WAL if the archiver is this many segments behind */
     DOUBT_MS = 15000,    /* how long a new primary waits to ask the former one what it had archived */
     WATCH_MS = 5000,
-    LATE_S = 60,
     FAILS_S = 3,     /* an archiving delay that counts as failure; PostgreSQL has tried three times by then */
     KEPT_MARGIN = 2, /* segments by which fetch_older() stays below the slot's limit, as WAL keeps arriving */
 };
@@ -509,11 +509,11 @@ static void watch_backlog(struct archive *a, bool primary)
         refresh_limit(a);
     hand_edit(h);
     h->sample.archive_files = n;
-    h->sample.archive_wait_s = !primary || !a->any || since < 0 ? EVIDENCE_NEVER : (uint32_t)wait_s;
     h->sample.archives_nothing = primary && a->known && !a->any;
     h->sample.archive_bytes = (uint64_t)n * a->segment_bytes;
     h->sample.archive_kept_bytes = a->kept_bytes;
     pthread_mutex_unlock(&h->lock);
+    pg_archive_late_watch(h, (struct archive_backlog){primary, a->any, since >= 0, n, wait_s});
     if (primary && a->any) {
         pg_archive_age_watch(h, &a->age, &a->wal);
         pg_archive_duplicate_retry(h, &a->wal);
@@ -523,16 +523,6 @@ static void watch_backlog(struct archive *a, bool primary)
     if (wait_s >= FAILS_S && a->archives && a->settled)
         pg_archive_duplicate_look(h, &a->wal, hand_member(h, a->former), a->former_timeline);
     tell_far(h, (uint64_t)n * a->segment_bytes, a->archives ? a->kept_bytes : 0);
-    bool late = wait_s >= LATE_S;
-    if (since < 0 || late == atomic_exchange(&h->archive_late, late))
-        return;
-    if (late)
-        log_event(LOG_LEVEL_WARNING, "archive_late",
-                  "%u WAL files are waiting to be archived, the oldest for %lld s: archive_command fails or "
-                  "hangs; see the PostgreSQL log",
-                  (unsigned)n, (long long)wait_s);
-    else if (primary)
-        log_event(LOG_LEVEL_INFO, "archive_current", "WAL archiving has caught up");
 }
 
 static void run_turn(struct archive *a)

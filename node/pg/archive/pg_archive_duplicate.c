@@ -85,18 +85,18 @@ void pg_archive_duplicate_restore(struct hand *h)
 
 /* ---- what the archive has ------------------------------------------------------------------------------ */
 
-enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *restore_command, const char *name,
-                                              int limit_ms)
+/* Fetches a file as FETCHED, and sets `fetched` to that path.  The caller removes the file if this succeeds. */
+static bool fetch_file(struct hand *h, const char *restore_command, const char *name, int limit_ms,
+                       char fetched[static FILE_PATH_SIZE])
 {
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run; /* used only by the archive thread */
-    char command[COMMAND_SIZE], fetched[FILE_PATH_SIZE], here[FILE_PATH_SIZE];
+    char command[COMMAND_SIZE];
     /* Expands restore_command as PostgreSQL does: %f and %r become the file's name, and %p the destination. */
     const char *const values[] = {name, name, FETCHED};
     if (!run_expand_command(command, sizeof command, restore_command, "frp", values) ||
-        !hand_path(fetched, h->config->data_dir, FETCHED) ||
-        !hand_path(here, h->config->data_dir, "pg_wal/%s", name))
-        return ARCHIVE_NO_ANSWER;
+        !hand_path(fetched, h->config->data_dir, FETCHED))
+        return false;
     run =
         (struct pg_run){.program = "/bin/sh",
                         .args = {"-c", "cd \"$1\" && eval \"$2\"", "sh", h->config->data_dir, command, NULL},
@@ -104,11 +104,38 @@ enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *restor
                         .lasting = true,
                         .limit_ms = limit_ms};
     unlink(fetched);
-    enum archive_found has = ARCHIVE_NO_ANSWER;
     if (pg_run(h, &run) == 0 && access(fetched, F_OK) == 0)
-        has = pg_archive_places_compare(fetched, here) ? ARCHIVE_HAS_IT : ARCHIVE_HAS_ANOTHER;
+        return true;
     unlink(fetched);
-    return has;
+    return false;
+}
+
+enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *restore_command, const char *name,
+                                              int limit_ms)
+{
+    char fetched[FILE_PATH_SIZE], here[FILE_PATH_SIZE];
+
+    if (!hand_path(here, h->config->data_dir, "pg_wal/%s", name) ||
+        !fetch_file(h, restore_command, name, limit_ms, fetched))
+        return ARCHIVE_NO_ANSWER;
+
+    bool is_same = pg_archive_places_compare(fetched, here);
+    unlink(fetched);
+    return is_same ? ARCHIVE_HAS_IT : ARCHIVE_HAS_ANOTHER;
+}
+
+bool pg_archive_duplicate_has_whole(struct hand *h, const char *command, const char *name, uint32_t bytes,
+                                    int limit_ms)
+{
+    char fetched[FILE_PATH_SIZE];
+    struct stat st;
+
+    if (!fetch_file(h, command, name, limit_ms, fetched))
+        return false;
+
+    bool is_whole = stat(fetched, &st) == 0 && st.st_size == bytes;
+    unlink(fetched);
+    return is_whole;
 }
 
 bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out)

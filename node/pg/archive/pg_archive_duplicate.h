@@ -48,6 +48,10 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
 enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *command, const char *name,
                                               int limit_ms);
 
+/* Tells whether `command` fetches a file of this name and size.  Only the archive thread calls this. */
+bool pg_archive_duplicate_has_whole(struct hand *h, const char *command, const char *name, uint32_t bytes,
+                                    int limit_ms);
+
 /* These functions save and restore the "done" marks around a rewind, which replaces pg_wal with that of the source
  * server.  Otherwise this server would forget what it has archived.  Only the worker thread calls them. */
 void pg_archive_duplicate_save(struct hand *h);

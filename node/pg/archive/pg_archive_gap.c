@@ -14,14 +14,22 @@
 #include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/archive/pg_wal_fetch.h"
 #include "node/pg/server/pg_wal_status.h"
+#include "node/pg/wal/pg_wal_reader.h"
 
-enum { LOOK_MS = 10000, TELL_MS = 15000, TOLD_S = 7 * 86400 };
+enum {
+    LOOK_MS = 10000,
+    TELL_MS = 15000, /* A former primary that has only restarted is back by then. */
+    TOLD_S = 7 * 86400,
+    ANSWER_MS =
+        30000,      /* A restore from an archive that takes longer for one segment would be of little use. */
+    HUNG_MS = 30000 /* the pause after that, in which the archive thread does its other work */
+};
 
 struct gap {
     uint32_t timeline;
     uint64_t from, to; /* the missing range of WAL positions; `to` is exclusive */
     int64_t since;     /* when the gap was found, in Unix time */
-    bool inherited, is_unverified;
+    bool inherited, is_unverified, is_passed;
 };
 
 /* The gap that could not be stored.  A failover must not wait for a full state_dir, so it is kept here. */
@@ -34,10 +42,14 @@ static void store_gap(struct hand *h, const struct gap *g)
 {
     char text[96], name[64], old[96];
     bool some = g->to > g->from || g->is_unverified;
-    snprintf(name, sizeof name, PG_ARCHIVE_LACKS "%016" PRIX64 "-%016" PRIX64, g->from, g->to);
-    snprintf(text, sizeof text, "%u %016" PRIX64 " %016" PRIX64 " %" PRId64 "%s%s\n", (unsigned)g->timeline,
+    int n = snprintf(name, sizeof name, PG_ARCHIVE_LACKS "%016" PRIX64 "-%016" PRIX64, g->from, g->to);
+
+    if (g->is_passed)
+        snprintf(name + n, sizeof name - (size_t)n, PG_ARCHIVE_PASSED "%08" PRIX32, (uint32_t)g->since);
+    snprintf(text, sizeof text, "%u %016" PRIX64 " %016" PRIX64 " %" PRId64 "%s%s%s\n", (unsigned)g->timeline,
              g->from, g->to, g->since, g->inherited ? " inherited" : "",
-             g->is_unverified ? " unverified" : "");
+             g->is_unverified ? " unverified" : "", g->is_passed ? " passed" : "");
+
     pthread_mutex_lock(&unsaved_lock);
     bool same = pg_process_noted(h, "archive_gap", old, sizeof old) ? strcmp(old, text) == 0
                                                                     : errno == ENOENT && !some;
@@ -60,6 +72,7 @@ static bool load_gap(struct hand *h, struct gap *g)
         return known || errno == ENOENT || pg_archive_mark_fail("hand.archive_gap");
     g->inherited = strstr(text, " inherited") != NULL;
     g->is_unverified = strstr(text, " unverified") != NULL;
+    g->is_passed = strstr(text, " passed") != NULL;
     errno = EBADMSG;
     return sscanf(text, "%" SCNu32 " %" SCNx64 " %" SCNx64 " %" SCNd64, &g->timeline, &g->from, &g->to,
                   &g->since) == 4 ||
@@ -68,8 +81,11 @@ static bool load_gap(struct hand *h, struct gap *g)
 
 void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap)
 {
-    store_gap(
-        h, &(struct gap){timeline, gap.from, gap.to, (int64_t)time(NULL), gap.inherited, gap.is_unverified});
+    bool is_passed = gap.passed_since != 0;
+    int64_t since = is_passed ? gap.passed_since : (int64_t)time(NULL);
+
+    store_gap(h,
+              &(struct gap){timeline, gap.from, gap.to, since, gap.inherited, gap.is_unverified, is_passed});
 }
 
 void pg_archive_gap_forget(struct hand *h)
@@ -80,7 +96,7 @@ void pg_archive_gap_forget(struct hand *h)
 bool pg_archive_gap_is_open(struct hand *h)
 {
     struct gap g;
-    return !load_gap(h, &g) || g.to > g.from;
+    return !load_gap(h, &g) || (g.to > g.from && !g.is_passed);
 }
 
 /* ---- on the primary ------------------------------------------------------------------------------------ */
@@ -95,6 +111,11 @@ struct search {
 static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_bytes, struct search search)
 {
     char first[WAL_NAME_SIZE] = "", last[WAL_NAME_SIZE] = "";
+    lsn_t gap_end = g ? wal_number(g->to, segment_bytes) * segment_bytes : 0;
+
+    /* After a later backup, the warning stays only if the WAL is known to exist, and waits for the operator. */
+    if (g && g->is_passed && search.cause != GAP_NO_ROOM)
+        g = NULL;
     if (g) {
         uint64_t end = wal_place_of(wal_number(g->to, segment_bytes) - 1, segment_bytes);
         snprintf(first, sizeof first, "%08X%016" PRIX64, (unsigned)g->timeline, g->from);
@@ -103,6 +124,7 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
     hand_edit(h);
     snprintf(h->sample.archive_lacks[0], sizeof h->sample.archive_lacks[0], "%s", first);
     snprintf(h->sample.archive_lacks[1], sizeof h->sample.archive_lacks[1], "%s", last);
+    h->sample.archive_gap_end = gap_end;
     bool is_new = h->sample.gap_cause != search.cause;
     h->sample.gap_cause = (uint8_t)(g ? search.cause : GAP_UNEXPLAINED);
     pthread_mutex_unlock(&h->lock);
@@ -118,8 +140,8 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
     log_event(
         LOG_LEVEL_WARNING, "archive_gap",
         "WAL from %s to %s is missing in the archive, and %s: older backups cannot be restored past the "
-        "gap, so take a base backup now",
-        first, last, why);
+        "gap%s",
+        first, last, why, g->is_passed ? "" : ", so take a base backup now");
 }
 
 /* Returns the number of the first segment that the former primary has not archived, or 0 if unknown.  Its
@@ -167,6 +189,59 @@ static struct search look_for(struct hand *h, const struct wal_folder *wal, uint
     return search;
 }
 
+/* The state of one round of questions to the archive. */
+struct inquiry {
+    struct hand *h;
+    struct archive_reader archive;
+    struct wal_reader *history;
+    instant began;
+    bool has_hung;
+};
+
+static bool is_in_archive(struct inquiry *q, uint64_t number)
+{
+    char name[WAL_SEGMENT_NAME_SIZE];
+    uint32_t bytes = q->history->segment_bytes;
+    instant asked = fence_now();
+
+    if (q->has_hung || hand_ms_since(q->began) >= LOOK_MS)
+        return false;
+
+    /* Of a segment with a fork, a restore needs the later timeline's file. */
+    wal_reader_name_segment(q->history, name, wal_reader_find_timeline(q->history, (number + 1) * bytes),
+                            number * bytes);
+    bool is_found = pg_archive_duplicate_has_whole(q->h, q->archive.command, name, bytes, ANSWER_MS);
+
+    q->has_hung = !is_found && hand_ms_since(asked) >= ANSWER_MS;
+    return is_found;
+}
+
+/* Shrinks the gap from both ends by what the archive has.  The former primary may have archived more than it told us, and
+ * an operator may have archived the rest by hand.  Returns true if the archive was still delivering when our time was up. */
+static bool ask_archive(struct hand *h, const struct wal_folder *wal, struct gap *g)
+{
+    static instant hung; /* used only by the archive thread */
+    struct inquiry q = {.h = h, .began = fence_now()};
+
+    if (hand_ms_since(hung) < HUNG_MS || !pg_archive_duplicate_find_reader(h, &q.archive) ||
+        !q.archive.command[0] || !(q.history = wal_reader_open(wal->data_dir, hand_sample(h).timeline)))
+        return false;
+
+    uint32_t bytes = q.history->segment_bytes;
+    uint64_t from = wal_number(g->from, bytes), to = wal_number(g->to, bytes), missing = to - from;
+    while (from < to && is_in_archive(&q, from))
+        from++;
+    while (from + 1 < to && is_in_archive(&q, to - 1))
+        to--;
+    wal_reader_close(q.history);
+
+    g->from = wal_place_of(from, bytes);
+    g->to = wal_place_of(to, bytes);
+    if (q.has_hung)
+        hung = fence_now();
+    return !q.has_hung && to - from < missing && hand_ms_since(q.began) >= LOOK_MS;
+}
+
 /* Asks a standby for its oldest segment that waits for the archive, and extends the gap to it.  Returns false unless the
  * server streams our timeline, because only then is its WAL part of our history. */
 static bool ask_waiting(struct hand *h, const struct hand_member *m, struct gap *g)
@@ -179,7 +254,8 @@ static bool ask_waiting(struct hand *h, const struct hand_member *m, struct gap 
     bool follows = PQntuples(r) == 1 && pg_conn_number(r, 0, "received_tli") == hand_sample(h).timeline;
 
     if (follows && wal_file_parse(&file, pg_conn_text(r, 0, "oldest")) && file.place < g->from)
-        *g = (struct gap){file.timeline, file.place, g->to, (int64_t)time(NULL), .inherited = true};
+        *g = (struct gap){file.timeline,       file.place,        g->to,
+                          (int64_t)time(NULL), .inherited = true, .is_passed = g->is_passed};
 
     PQclear(r);
     return follows;
@@ -212,18 +288,37 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
     if (!load_gap(h, &g))
         return;
     before = g;
+
+    /* A restore has gone back to before the gap, whose positions the new timeline will use for other WAL. */
+    lsn_t end = hand_sample(h).lsn;
+    if (end != 0 && wal_place(end, segment_bytes) < g.to)
+        g = (struct gap){0};
+
+    /* The servers come first, because their WAL reaches every destination of archive_command. */
     if (g.is_unverified)
         verify_gap(h, &g);
     if (g.to > g.from)
         search = look_for(h, wal, segment_bytes, former, &g);
-    int64_t age_s = (int64_t)time(NULL) - g.since;
-    if (g.to <= g.from && atomic_load(&h->archive_gap))
-        log_event(LOG_LEVEL_INFO, "archive_gap_closed", "the WAL archive no longer has a gap");
     if (g.to != before.to)
         atomic_store(&h->reload, true); /* A reload wakes the archiver. */
+    bool is_shrinking = g.to > g.from && ask_archive(h, wal, &g);
+
+    /* The worker forgets the gap when we become a standby, which may have happened while we waited. */
+    if (hand_phase_now(h) != PG_PRIMARY)
+        return;
+
+    int64_t age_s = (int64_t)time(NULL) - g.since;
     bool is_empty = g.to <= g.from;
-    bool over = (is_empty && !g.is_unverified) || wal_last_backup(wal) >= before.to || age_s >= TOLD_S;
-    store_gap(h, over ? &(struct gap){0} : &g);
-    if (over || age_s * 1000 >= TELL_MS)
-        report_gap(h, over || is_empty ? NULL : &g, segment_bytes, search);
+    bool is_over = (is_empty && !g.is_unverified) || age_s >= TOLD_S;
+    bool is_certain = age_s * 1000 >= TELL_MS && !is_shrinking;
+
+    if (is_empty && hand_sample(h).archive_gap_end != 0)
+        log_event(LOG_LEVEL_INFO, "archive_gap_closed", "the WAL archive no longer has a gap");
+
+    /* The gap is reported before it is stored as passed, so that no older backup counts on the archive in between. */
+    if (is_certain && !is_over && wal_last_backup(wal) >= g.to)
+        g.is_passed = true;
+    if (is_over || is_certain)
+        report_gap(h, is_over || is_empty ? NULL : &g, segment_bytes, search);
+    store_gap(h, is_over ? &(struct gap){0} : &g);
 }

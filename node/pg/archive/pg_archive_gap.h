@@ -2,9 +2,11 @@
  *
  * This happens if the archive's backlog exceeds what standbys retain (max_slot_wal_keep_size), or if a new
  * standby is promoted before it has fetched the backlog.  Other servers, or the former primary when it
- * returns, may still have the WAL.  If none does, a restore of an older backup ends at the gap, so the gap is
- * reported until there is a newer backup, for at most a week.  An empty marker file in pg_wal tells the
- * standbys that this range is not archived. */
+ * returns, may still have the WAL.  If none does, a restore of an older backup ends at the gap.  So we
+ * look for the WAL for a week, and an empty marker file in pg_wal tells the standbys to keep it meanwhile.
+ *
+ * A later backup "passes" the gap.  That ends neither the search nor the retention, which serve the older backups, but
+ * the archive counts as whole for the later ones. */
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_GAP_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_GAP_H
 
@@ -18,7 +20,7 @@ struct hand_member;
 void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap);
 /* Forgets the gap on a standby, since its primary keeps track of it.  Only the worker thread calls this. */
 void pg_archive_gap_forget(struct hand *h);
-/* Tells whether WAL is missing, even if that has not been reported yet. */
+/* Tells whether WAL is missing and no backup has passed it, even if that has not been reported yet. */
 bool pg_archive_gap_is_open(struct hand *h);
 
 /* Tries to fetch the missing WAL, and reports what remains.  The archive thread calls this repeatedly on a

@@ -1,7 +1,5 @@
 #include "node/pg/archive/pg_archive_reach.h"
 
-#include <string.h>
-
 #include "node/pg/wal/pg_wal_reader.h"
 
 struct search {
@@ -51,7 +49,7 @@ lsn_t pg_archive_reach_find(const struct wal_folder *wal, uint32_t timeline, lsn
 {
     uint32_t known = own != 0 ? own : answer->timeline;
 
-    if (end == 0 || (own == 0 && strstr(answer->histories, PG_ARCHIVE_LACKS)))
+    if (end == 0 || (own == 0 && pg_archive_rule_has_open_gap(answer)))
         return 0;
 
     struct wal_reader *r = wal_reader_open(wal->data_dir, timeline);

@@ -11,7 +11,17 @@
 static bool parse_gap(const char *names, struct wal_gap *out)
 {
     const char *at = strstr(names, PG_ARCHIVE_LACKS);
-    return at && sscanf(at + strlen(PG_ARCHIVE_LACKS), "%16" SCNx64 "-%16" SCNx64, &out->from, &out->to) == 2;
+
+    *out = (struct wal_gap){0};
+    return at && sscanf(at, PG_ARCHIVE_LACKS "%16" SCNx64 "-%16" SCNx64 PG_ARCHIVE_PASSED "%8" SCNx32,
+                        &out->from, &out->to, &out->passed_since) >= 2;
+}
+
+bool pg_archive_rule_has_open_gap(const struct archive_answer *answer)
+{
+    struct wal_gap gap;
+
+    return parse_gap(answer->histories, &gap) && gap.passed_since == 0;
 }
 
 /* Tells whether the primary's marker among `names` covers a segment.  If it does not know where its gap begins, only
@@ -82,10 +92,15 @@ struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uin
         return gap;
     if (older.from == older.to) {
         uint64_t to = older.to < first ? older.to : first;
-        return (struct wal_gap){.from = to, .to = to, .is_unverified = true};
+        return (struct wal_gap){
+            .from = to, .to = to, .is_unverified = true, .passed_since = older.passed_since};
     }
-    if (first <= answer->open)
+
+    /* If we add no gap of our own, the backups that have passed the older one still lead to the present. */
+    if (first <= answer->open) {
         gap.to = older.to < first ? older.to : first;
+        gap.passed_since = older.passed_since;
+    }
     gap.from = older.from;
     gap.inherited = true;
     return gap;

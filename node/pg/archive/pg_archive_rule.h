@@ -9,6 +9,8 @@
 #include "node/pg/server/pg_wal_status.h"
 
 #define PG_ARCHIVE_LACKS "pgmesh-lacks-" /* the prefix of a gap's marker file, followed by FROM-TO */
+#define PG_ARCHIVE_PASSED \
+    "-passed-" /* and then by this and the time of the gap, once there is a later backup */
 #define PG_ARCHIVE_SINCE "pgmesh-since-" /* and of a primary's, followed by its timeline and first position */
 enum { ARCHIVE_HISTORIES_SIZE = 4096 };  /* room for 240 names; a quorum recovery alone adds 17 */
 
@@ -48,7 +50,11 @@ struct wal_gap {
     bool inherited; /* The former primary lacked this WAL too, and its archiver has gone on without it. */
     /* Nobody has said how far the WAL before `to` is archived.  The range is empty, and so is that of its marker. */
     bool is_unverified;
+    /* A base backup has begun after the gap, which was found at this Unix time; 0: none has. */
+    uint32_t passed_since;
 };
+/* Tells whether the answer names a gap that no backup has passed yet. */
+bool pg_archive_rule_has_open_gap(const struct archive_answer *answer);
 /* Returns the WAL that neither the archive nor this server has, given the position of our oldest segment. */
 struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uint64_t first);
 

@@ -81,5 +81,6 @@ must 'and learns of the gap' await 30 grep -qs pgmesh-lacks "$work/mesh/db1/stat
 must 'the primary is moved again' await 30 eval 'primary_is db1 || pgmesh_as db2 switchover --to db1 >/dev/null'
 expect 'the new primary reports the gap' await 60 found db1 archive_gap
 must 'a base backup is made' as_postgres "$PG_BIN/pg_basebackup" -h "$work/db1" -U postgres -D "$archive/base" -c fast -X none
-expect 'then nothing is missing any more' await 30 not found db1 archive_gap
+expect 'then the warning ends' await 30 not found db1 archive_gap
+expect 'and the archive has an age again' await 30 eval '[ -n "$(field db1 ".members[] | .archived_until")" ]'
 exit "$failed"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A former primary keeps the unarchived WAL that only it has, through a rewind, a clone and restartpoints, until its successor has
-# room for it. It saves no WAL that the successor has had, and no log of another host.
+# A former primary keeps the unarchived WAL that only it has, through a rewind, a clone and restartpoints, and despite a later backup,
+# until its successor has room for it. It saves no WAL that the successor has had, and no log of another host.
 # LIMIT: 360
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../archive.sh"
@@ -32,6 +32,9 @@ expect 'the status says that a server could not be asked' await 60 says 'a serve
 start db1
 must 'db1 is rewound' await 60 eval 'grep -q " rewound " "$work/log/db1.log" && settled 1'
 expect 'the status then says that there is no room' await 40 says 'no room to fetch it'
+as_postgres "$PG_BIN/psql" -XAtq -h "$work/db2" -d postgres -c "SELECT pg_backup_start('later', true)" -c 'SELECT pg_backup_stop(false)' >/dev/null
+expect 'a later backup passes the gap' await 40 grep -qs 'lacks-.*-passed' "$work/mesh/db1/state/hand.archived"
+expect '... but the operator is still asked for room' says 'no room to fetch it'
 must 'more is written' write_segments db2 10
 later=$(segment db2)
 has_removed_later() { write_segments db2 2 && [ ! -e "$work/db1/data/pg_wal/$later" ]; }

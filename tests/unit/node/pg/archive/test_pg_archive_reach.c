@@ -31,6 +31,14 @@ static const struct {
     {"we were the earlier primary", "ddn-", "--dn", "d", "0/600100", 1, {0}, 6},
     {"the primary owes the history file", "ddd-", "--dn", "d", "0/600100", 0, {2, 7, "00000002.history"}, 6},
     {"the primary has a gap", "ddd-", "--dn", "d", "0/600100", 0, {2, 7, PG_ARCHIVE_LACKS "1-2"}, 0},
+    {"a backup has passed it",
+     "ddd-",
+     "--dn",
+     "d",
+     "0/600100",
+     0,
+     {2, 7, PG_ARCHIVE_LACKS "1-2-passed-9"},
+     7},
 };
 
 static void make_segments(const struct wal_folder *wal, unsigned timeline, const char *letters)

@@ -467,6 +467,23 @@ START_TEST(an_unverified_primary_excuses_no_segment_that_waits)
 }
 END_TEST
 
+START_TEST(a_passed_gap_is_kept_and_handed_on)
+{
+    static const struct archive_answer answer = {
+        2, 9,
+        PG_ARCHIVE_LACKS "0000000000000003-0000000000000005" PG_ARCHIVE_PASSED "0000ABCD 00000002.history"};
+
+    broken = NO_RULE;
+    ck_assert(!pg_archive_rule_has_open_gap(&answer));
+    ck_assert_int_eq(pg_archive_rule_find_need("000000010000000000000004", true, answer.histories),
+                     WAL_NEED_GAP);
+
+    struct wal_gap same = pg_archive_rule_find_gap(&answer, 8), wider = pg_archive_rule_find_gap(&answer, 11);
+    ck_assert(same.from == 3 && same.to == 5 && same.passed_since == 0xABCD);
+    ck_assert(wider.from == 3 && wider.to == 11 && wider.passed_since == 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("archive rule");
@@ -478,5 +495,6 @@ int main(void)
     tcase_add_loop_test(histories, a_copy_is_spare_only_on_the_word_of_the_primary, 0, ROWS(needs));
     tcase_add_test(histories, the_segment_in_which_a_timeline_was_left_is_no_backlog);
     tcase_add_test(histories, an_unverified_primary_excuses_no_segment_that_waits);
+    tcase_add_test(histories, a_passed_gap_is_kept_and_handed_on);
     return suite_run(suite);
 }
