@@ -21,6 +21,7 @@
 #include "node/agent_reload.h"
 #include "node/guard/guard.h"
 #include "node/pg/restore/pg_backup_runner.h"
+#include "node/pg/restore/pg_restore_origin.h"
 #include "node/pg/archive/pg_checkpoint.h"
 #include "node/pg/hand.h"
 #include "node/pg/replication/pg_sender.h"
@@ -236,6 +237,26 @@ static uint32_t on_checkpoint_timeline(void *arg)
     uint32_t timeline = pg_checkpoint_read_timeline(a->hand);
     pthread_mutex_unlock(&backup_lock);
     return timeline;
+}
+
+static void on_read_origin(void *arg, struct backup_origin *origin)
+{
+    const struct agent *a = arg;
+
+    pthread_mutex_lock(&backup_lock);
+    pg_restore_origin_read(a->hand, origin);
+    pthread_mutex_unlock(&backup_lock);
+}
+
+static bool on_is_physical(void *arg, const struct backup_success *unexamined)
+{
+    const struct agent *a = arg;
+
+    pthread_mutex_lock(&backup_lock);
+    bool is_physical = pg_backup_watch_find_past(a->hand, unexamined);
+    pthread_mutex_unlock(&backup_lock);
+
+    return is_physical;
 }
 
 static void on_route(void *arg, const struct routing *route)
@@ -468,6 +489,8 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
                                 .taken = on_taken,
                                 .backup = on_backup,
                                 .checkpoint_timeline = on_checkpoint_timeline,
+                                .read_origin = on_read_origin,
+                                .is_physical = on_is_physical,
                                 .roster = on_roster,
                                 .route = on_route};
     if (a->hand && !hand_runs(a->hand))

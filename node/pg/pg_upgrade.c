@@ -16,6 +16,7 @@
 #include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_host_only.h"
+#include "node/pg/restore/pg_restore_origin.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
@@ -443,6 +444,8 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
     bool ok = (!undo || !kept.clean || kept.standby || pg_restore_move_unlogged(h, c, true, err)) &&
               (replays ? pg_restore_undo(h, c, end.timeline, end.lsn, err)
                        : wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err));
+    if (ok && replays)
+        pg_restore_origin_note(h, c->fresh, false);
     return ok && (!undo || pg_restore_record(h, c, stopped, err));
 }
 
@@ -482,9 +485,14 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
 static bool make_data(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
                       const struct pg_control *stopped, struct pg_run *run, struct problem *err)
 {
-    if (n->how == PG_UPGRADE_RESTORE)
-        return pg_restore_make(h, c, n->to, n->timeline, stopped, err) &&
-               pg_restore_record(h, c, stopped, err);
+    if (!pg_restore_origin_forget(h))
+        return problem_fact(err, "could not write to state_dir: %s", strerror(errno));
+    if (n->how == PG_UPGRADE_RESTORE) {
+        if (!pg_restore_make(h, c, n->to, n->timeline, stopped, err))
+            return false;
+        pg_restore_origin_note(h, c->fresh, true);
+        return pg_restore_record(h, c, stopped, err);
+    }
     bool back = n->how == PG_UPGRADE_BACK;
     hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "preparing the previous data" : "running pg_upgrade");
     return (back ? go_back : upgrade_data)(h, n, c, stopped, run, err);

@@ -81,6 +81,8 @@ static void print_schedules(struct output *out, const struct view *v, const json
     table_print(out, &t);
     if (*backup_summary_describe_test(v) != '\0')
         output_text(out, 2, "Last proven restore: %s", backup_summary_describe_test(v));
+    if (*backup_summary_describe_running_test(v) != '\0')
+        output_text(out, 2, "%s", backup_summary_describe_running_test(v));
     backup_summary_list_warnings(v, print_warning, out);
 }
 

@@ -117,6 +117,8 @@ void status_print(struct output *o, const struct view *v)
         output_text(o, 2, "Last good backup: %s", backup_summary_describe_last(v));
     if (*backup_summary_describe_test(v) != '\0')
         output_text(o, 2, "Last proven restore: %s", backup_summary_describe_test(v));
+    if (*backup_summary_describe_running_test(v) != '\0')
+        output_text(o, 2, "%s", backup_summary_describe_running_test(v));
     if (FIELD_IS(v->json, goal, pg_goal_name(GOAL_CLONE)) && *FIELD_TEXT(v->json, detail) != '\0') {
         output_blank(o);
         output_tone(o, TONE_PLAIN, 2, "%s is being cloned: %s", v->self, FIELD_TEXT(v->json, detail));

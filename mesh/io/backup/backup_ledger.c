@@ -33,10 +33,15 @@ static bool has_newer_success(const struct backup_run *a, const struct backup_ru
         return a->success.serial > b->success.serial;
     if (a->success.finished_at != b->success.finished_at)
         return a->success.finished_at > b->success.finished_at;
+
+    /* A later term means that the success was judged anew after a restore. */
+    if (a->success_term != b->success_term)
+        return a->success_term > b->success_term;
     if (a->verdict != b->verdict)
         return a->verdict > b->verdict;
-    /* Older versions pass a success on without its term, or without its position either. */
-    return a->success_timeline > b->success_timeline || a->success_term > b->success_term;
+
+    /* Older versions pass a success on without some of its fields. */
+    return a->success_timeline > b->success_timeline || a->substitute_at > b->substitute_at;
 }
 
 static void copy_success(struct backup_run *to, const struct backup_run *from)
@@ -47,13 +52,26 @@ static void copy_success(struct backup_run *to, const struct backup_run *from)
     to->success_term = from->success_term;
     to->success_system_id = from->success_system_id;
     to->verdict = from->verdict;
+    to->nature = from->nature;
+    to->substitute_at = from->substitute_at;
+}
+
+/* Any member may learn that a backup is physical, whatever else it knows of it. */
+static struct backup_run merge_success(const struct backup_run *a, const struct backup_run *b)
+{
+    struct backup_run latest = has_newer_success(a, b) ? *a : *b;
+
+    if (a->success.serial == b->success.serial && a->success.finished_at == b->success.finished_at)
+        latest.nature = a->nature > b->nature ? a->nature : b->nature;
+    return latest;
 }
 
 /* Times beyond the year 2106 are refused, so that arithmetic on them cannot overflow. */
 static bool is_plausible(const struct backup_run *run)
 {
     return run->state <= BACKUP_SUCCEEDED && run->assigned_at <= UINT32_MAX &&
-           run->success.finished_at <= UINT32_MAX && run->verdict <= BACKUP_UNRESTORABLE;
+           run->success.finished_at <= UINT32_MAX && run->verdict <= BACKUP_UNRESTORABLE &&
+           run->nature <= BACKUP_PHYSICAL && run->substitute_at <= UINT32_MAX;
 }
 
 void backup_ledger_merge(struct backup_runs *runs, const struct backup_runs *heard, bool from_primary,
@@ -65,7 +83,7 @@ void backup_ledger_merge(struct backup_runs *runs, const struct backup_runs *hea
             const struct backup_run *other = &heard->of[k];
             if (other->schedule != own->schedule || other->term > term || !is_plausible(other))
                 continue;
-            struct backup_run latest = has_newer_success(other, own) ? *other : *own;
+            struct backup_run latest = merge_success(other, own);
             bool starts = other->state == BACKUP_ASSIGNED && other->term == term;
             if (is_newer_run(other, own) && (from_primary || !starts))
                 *own = *other;
@@ -128,8 +146,12 @@ void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *ru
                           uint64_t now)
 {
     const struct backup_run before = *run;
-    bool repeats =
-        !s->is_owed && find_retry(run, now) != 0 && find_next_regular(s, run->assigned_at, now) > now;
+    bool is_early = find_next_regular(s, run->assigned_at, now) > now;
+    bool repeats = !s->is_owed && find_retry(run, now) != 0 && is_early;
+
+    /* A retry takes the place of the run that failed.  An interrupted one may have taken its backup all the same. */
+    bool is_repeat = is_early && (s->is_owed || run->is_repeat || run->state == BACKUP_INTERRUPTED);
+
     *run = (struct backup_run){
         .schedule = run->schedule,
         .term = term,
@@ -137,6 +159,7 @@ void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *ru
         .assigned_at = now,
         .state = BACKUP_ASSIGNED,
         .attempt = repeats ? (uint8_t)(run->attempt + 1) : 1,
+        .is_repeat = is_repeat,
         .tested = before.verdict == BACKUP_UNRESTORABLE ? before.success.serial : 0};
     copy_success(run, &before);
 }
@@ -151,12 +174,42 @@ void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t 
                                                .success_term = run->term});
 }
 
-uint32_t backup_ledger_find_gap(const struct record *record, bool has_gap, bool lacks_history)
+/* Returns the timeline that began with the first promotion after `lsn`, or 0 if the history does not show it. */
+static uint32_t find_timeline_after(const struct record *record, lsn_t lsn)
 {
-    for (int i = record->n_history - 1; !has_gap && lacks_history && i > 0; i--)
-        if (record->history[i].timeline != record->history[i - 1].timeline + 1)
-            return record->history[i].timeline;
-    return has_gap ? record->timeline : 0;
+    uint32_t timeline = 0;
+
+    for (int i = record->n_history - 1; lsn != 0 && i >= 0 && record->history[i].switch_lsn >= lsn; i--)
+        timeline = record->history[i].timeline;
+    return timeline;
+}
+
+/* Returns the newest timeline that may follow a skipped one.  The history does not show what came before its first row. */
+static uint32_t find_last_skip(const struct record *record)
+{
+    int i = record->n_history - 1;
+
+    while (i > 0 && record->history[i].timeline == record->history[i - 1].timeline + 1)
+        i--;
+    return i >= 0 ? record->history[i].timeline : 0;
+}
+
+uint32_t backup_ledger_find_gap(const struct record *record, struct backup_archive archive)
+{
+    uint32_t gap = find_timeline_after(record, archive.gap_end);
+    uint32_t skip = archive.lacks_history ? find_last_skip(record) : 0;
+
+    if (archive.is_in_doubt || (archive.has_gap && gap == 0))
+        return record->timeline;
+    return gap > skip ? gap : skip;
+}
+
+/* Tells whether backup_ledger_inherit() has found that the success leads to the first timeline of the history. */
+static bool is_inherited(const struct backup_run *run, const struct record *record)
+{
+    return record->n_history > 0 && run->success_term == record->history[0].term &&
+           run->success_system_id == record->system_id && run->success_timeline != 0 &&
+           run->success_timeline < record->history[0].timeline;
 }
 
 enum backup_verdict backup_ledger_judge(const struct backup_run *run, const struct backup_run *test,
@@ -173,33 +226,159 @@ enum backup_verdict backup_ledger_judge(const struct backup_run *run, const stru
     if ((run->success_system_id != 0 && run->success_system_id != record->system_id) ||
         (record->n_history > 0 && term < record->history[0].term))
         return BACKUP_REPLACED;
-    if (run->success_timeline == 0
-            ? is_before_timeline
-            : lineage_join(record, run->success_timeline, run->success_lsn) != JOIN_FOLLOW)
+    bool is_forked = run->success_timeline == 0
+                         ? is_before_timeline
+                         : lineage_join(record, run->success_timeline, run->success_lsn) != JOIN_FOLLOW;
+    if (is_forked && !is_inherited(run, record))
         return BACKUP_FORKED;
-    if (term < record_term_of_timeline(record, gap))
+    if (term < record_term_of_timeline(record, gap) || (gap != 0 && is_inherited(run, record)))
         return BACKUP_GAP;
     bool is_disproved = test->state == BACKUP_FAILED && test->exit_status == BACKUP_EXIT_UNRESTORABLE;
     return is_disproved && test->tested == run->success.serial ? BACKUP_UNRESTORABLE : BACKUP_GOOD;
 }
 
-/* Every backup can make an older one expire.  So there is one attempt in each term, with its usual retries, and none if the
- * replacement for an unrestorable backup has never passed a test either. */
-bool backup_ledger_is_owed(const struct backup_run *run, const struct backup_run *test, uint64_t term)
+/* ---- after a restore ---- */
+
+/* A gap or damage stays, whichever timeline the cluster is on. */
+static bool is_inheritable(const struct backup_run *run, const struct record *record)
+{
+    return run->success.serial != 0 && run->success_timeline != 0 &&
+           run->success_timeline < record->timeline && run->verdict != BACKUP_GAP &&
+           run->verdict != BACKUP_UNRESTORABLE;
+}
+
+static bool is_ancestor(const struct backup_run *run, const struct backup_origin *origin)
+{
+    for (int i = 0; i < origin->n_ancestors; i++)
+        if (origin->ancestors[i].timeline == run->success_timeline)
+            return run->success_lsn <= origin->ancestors[i].end;
+    return false;
+}
+
+/* The success keeps its own timeline and position, by which the next restore or undo judges it anew. */
+static void carry_over(struct backup_run *run, const struct record *record, uint64_t substitute_at)
+{
+    run->success_term = record->history[0].term;
+    run->success_system_id = record->system_id;
+    run->verdict = BACKUP_GOOD;
+    run->substitute_at = substitute_at;
+}
+
+void backup_ledger_inherit(struct backup_runs *runs, const struct record *record,
+                           const struct backup_origin *origin)
+{
+    struct backup_run *discarded = NULL;
+    bool has_heir = false, has_physical_heir = false;
+
+    /* This is done once, before a failover can have left a gap that nobody has held against the older backups. */
+    if (record->n_history != 1 || origin->timeline != record->timeline ||
+        origin->system_id != record->system_id)
+        return;
+    for (int i = 0; i < runs->n; i++)
+        if (runs->of[i].success_term >= record->history[0].term)
+            return;
+
+    for (struct backup_run *run = runs->of; run < runs->of + runs->n; run++) {
+        if (!is_inheritable(run, record))
+            continue;
+        if (is_ancestor(run, origin)) {
+            carry_over(run, record, 0);
+            has_heir = true;
+            has_physical_heir = has_physical_heir || run->nature != BACKUP_UNSEEN;
+        } else if (discarded == NULL ||
+                   (discarded->nature == BACKUP_UNSEEN && run->nature != BACKUP_UNSEEN)) {
+            discarded = run;
+        }
+    }
+
+    /* The ledger has only the last backup of each schedule, and the restore has used an earlier one. */
+    if (discarded == NULL || origin->backup_at == 0)
+        return;
+    if (discarded->nature == BACKUP_UNSEEN ? !has_heir : !has_physical_heir)
+        carry_over(discarded, record, origin->backup_at);
+}
+
+/* ---- after a withdrawal ---- */
+
+static bool is_good(const struct backup_run *run)
+{
+    return run->success.serial != 0 && run->verdict == BACKUP_GOOD;
+}
+
+bool backup_ledger_is_affected(const struct backup_schedule *s, const struct backup_run *run,
+                               const struct backup_damage *damage)
+{
+    uint64_t ended = run->substitute_at != 0 ? run->substitute_at : run->success.finished_at;
+    lsn_t end = run->substitute_at != 0 ? 0 : run->success_lsn;
+
+    if (!is_good(run) || run->nature == BACKUP_UNSEEN ||
+        !backup_command_may_share(s->tool.repository, damage->repository))
+        return false;
+    return end < damage->wal_end || (ended > damage->after_s && ended <= damage->until_s);
+}
+
+/* There is one attempt in each term, with its usual retries, and none if the replacement for an unrestorable backup has
+ * never passed a test either. */
+static bool needs_repeat(const struct backup_run *run, const struct backup_run *test, uint64_t term)
 {
     bool is_repeated = run->tested != 0 && test->success.finished_at < run->success.finished_at;
     bool is_curable = run->verdict == BACKUP_GAP || (run->verdict == BACKUP_UNRESTORABLE && !is_repeated);
+
     return (is_curable && run->serial == run->success.serial) ||
            (run->verdict != BACKUP_GOOD && run->term < term);
+}
+
+/* A dump does not make up for a physical backup. */
+static bool has_alternative(const struct backup_runs *runs, const struct backup_run *withdrawn)
+{
+    for (const struct backup_run *run = runs->of; run < runs->of + runs->n; run++)
+        if (is_good(run) && (run->nature != BACKUP_UNSEEN || withdrawn->nature == BACKUP_UNSEEN))
+            return true;
+    return false;
+}
+
+int backup_ledger_find_owed(const struct backup_runs *runs, const struct backup_runs *tests,
+                            const struct backup_schedules *schedules, uint64_t term, bool has_archive)
+{
+    int owed = -1;
+
+    for (int i = 0; i < runs->n; i++) {
+        const struct backup_run *run = &runs->of[i];
+
+        if (!schedules->of[i].valid || !needs_repeat(run, &tests->of[i], term) ||
+            (run->verdict == BACKUP_GAP && !has_archive))
+            continue;
+
+        /* An unknown tool may expire an older backup, which only the lack of any good one justifies. */
+        if (!schedules->of[i].tool.can_keep && has_alternative(runs, run))
+            continue;
+
+        /* The oldest comes first, because a later one may be a differential backup that builds on it. */
+        if (owed < 0 || run->success.finished_at < runs->of[owed].success.finished_at)
+            owed = i;
+    }
+    return owed;
+}
+
+bool backup_ledger_must_be_full(const struct backup_runs *runs, const struct backup_schedules *schedules,
+                                int index)
+{
+    for (int i = 0; i < runs->n; i++)
+        if (is_good(&runs->of[i]) && runs->of[i].nature != BACKUP_UNSEEN &&
+            backup_command_may_share(schedules->of[i].tool.repository, schedules->of[index].tool.repository))
+            return false;
+    return runs->of[index].verdict == BACKUP_UNRESTORABLE;
 }
 
 const char *backup_ledger_explain(enum backup_verdict verdict)
 {
     static const char *const reasons[BACKUP_UNRESTORABLE + 1] = {
-        [BACKUP_REPLACED] = "it is older than the last restore or upgrade, or than the recorded history",
+        [BACKUP_REPLACED] =
+            "it is of data that a restore or upgrade has replaced, or older than the recorded history",
         [BACKUP_FORKED] = "it may end in WAL that the present primary does not have",
         [BACKUP_GAP] = "the archive may have a gap after it",
-        [BACKUP_UNRESTORABLE] = "it failed a test restore"};
+        [BACKUP_UNRESTORABLE] =
+            "it failed a test restore, or needs what another backup's test found damaged"};
     return reasons[verdict];
 }
 
@@ -230,6 +409,8 @@ void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backu
     for (const struct backup_run *r = runs->of; r < runs->of + runs->n; r++)
         text_put(&t, "%" PRIu64 " %" PRIu64 " %d %" PRIu64 "\n", r->success_term, r->success_system_id,
                  r->verdict, r->tested);
+    for (const struct backup_run *r = runs->of; r < runs->of + runs->n; r++)
+        text_put(&t, "%d %d %" PRIu64 "\n", r->nature, r->is_repeat, r->substitute_at);
 }
 
 /* Advances `*text` only if its first line has exactly so many numbers. */
@@ -274,5 +455,11 @@ void backup_ledger_parse(struct backup_runs *runs, const char *text)
         runs->of[i].success_system_id = row[1];
         runs->of[i].verdict = (uint8_t)row[2];
         runs->of[i].tested = row[3];
+    }
+    for (int i = 0;
+         i < runs->n && read_row(&text, row, 3) && row[0] <= BACKUP_PHYSICAL && row[2] <= UINT32_MAX; i++) {
+        runs->of[i].nature = (uint8_t)row[0];
+        runs->of[i].is_repeat = row[1] != 0;
+        runs->of[i].substitute_at = row[2];
     }
 }

@@ -33,16 +33,37 @@ int backup_ledger_find_due(const struct backup_runs *runs, const struct backup_s
 void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *run, uint64_t term,
                           uint64_t now);
 void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now);
-/* Returns the newest timeline to which the archive may not lead, or 0.  With `has_gap`, WAL was missing at the last promotion.
- * With `lacks_history`, the archive may have no history files for skipped timelines, and a restore stops before those. */
-uint32_t backup_ledger_find_gap(const struct record *record, bool has_gap, bool lacks_history);
+
+/* What the primary knows against the archive. */
+struct backup_archive {
+    lsn_t gap_end; /* It lacks WAL that ends here; 0: no such WAL is known. */
+    bool
+        has_gap; /* It lacks WAL, and unless `gap_end` shows otherwise, from just before the last promotion. */
+    bool is_in_doubt; /* It may lack WAL from just before the last promotion. */
+    bool
+        lacks_history; /* It may have no history files for skipped timelines, and a restore stops before those. */
+};
+/* Returns the newest timeline to which the archive may not lead, or 0. */
+uint32_t backup_ledger_find_gap(const struct record *record, struct backup_archive archive);
 /* Decides whether a schedule's last successful backup and the archive lead to the present data.  `test` is the schedule's last
  * test restore, and `gap` is the primary's result of the function above.  What cannot be shown is not good.
  * The primary stores the result in run->verdict, because a gap or a failed test is reported only for a while. */
 enum backup_verdict backup_ledger_judge(const struct backup_run *run, const struct backup_run *test,
                                         const struct record *record, uint32_t gap);
-/* Tells whether the stored verdict calls for a new backup at once. */
-bool backup_ledger_is_owed(const struct backup_run *run, const struct backup_run *test, uint64_t term);
+/* Carries the backups that lead to the restored data over into the record's new history.  If none does, the backup that
+ * the restore has used takes the place of one.  The primary calls this before it judges them. */
+void backup_ledger_inherit(struct backup_runs *runs, const struct record *record,
+                           const struct backup_origin *origin);
+/* Tells whether a schedule's good backup is affected by the damage that the test of another one has found. */
+bool backup_ledger_is_affected(const struct backup_schedule *s, const struct backup_run *run,
+                               const struct backup_damage *damage);
+/* Returns the index of the schedule whose stored verdict calls for a new backup at once, or -1.  Without `has_archive`, a
+ * new backup would not cure a gap. */
+int backup_ledger_find_owed(const struct backup_runs *runs, const struct backup_runs *tests,
+                            const struct backup_schedules *schedules, uint64_t term, bool has_archive);
+/* Tells whether a schedule's next backup would otherwise build on a damaged one. */
+bool backup_ledger_must_be_full(const struct backup_runs *runs, const struct backup_schedules *schedules,
+                                int index);
 /* Returns why a backup no longer counts, or NULL if it is good or there is none. */
 const char *backup_ledger_explain(enum backup_verdict verdict);
 /* Should there be a newer successful backup by now? */

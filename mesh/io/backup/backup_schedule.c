@@ -55,6 +55,7 @@ bool backup_schedule_set_command(struct backup_schedule *s, const char *command,
         return problem_hint(err, USE_SCRIPT);
     }
     memcpy(s->command, command, n + 1);
+    s->tool = backup_command_inspect(command);
     return true;
 }
 

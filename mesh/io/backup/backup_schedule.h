@@ -11,6 +11,7 @@
 #ifndef PGMESH_MESH_IO_BACKUP_BACKUP_SCHEDULE_H
 #define PGMESH_MESH_IO_BACKUP_BACKUP_SCHEDULE_H
 
+#include "mesh/io/backup/backup_command.h"
 #include "mesh/io/backup/cron.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/wire/backup_run.h"
@@ -28,6 +29,7 @@ struct backup_schedule {
     uint64_t since;    /* no regular run is due until after this time */
     uint64_t extra_at; /* when one additional run is due; 0: there is none */
     char command[CONFIG_PARAMETER_SIZE];
+    struct backup_tool tool;
     char test_when[BACKUP_WHEN_SIZE];      /* the interval of its test restores; "": there are none */
     uint32_t test_rate;                    /* in MB per second */
     char test_from[CONFIG_PARAMETER_SIZE]; /* as --from of "pgmesh restore"; "": pgBackRest */

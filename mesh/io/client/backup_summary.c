@@ -11,11 +11,20 @@ static const char *describe_seconds(long long s)
     return s < 60 ? text("%lld s", s) : text_duration(s * 1000);
 }
 
+static const char *find_time_of_day(const char *timestamp)
+{
+    const char *separator = strchr(timestamp, 'T');
+
+    return separator != NULL ? separator + 1 : timestamp;
+}
+
 const char *backup_summary_describe_last(const struct view *v)
 {
     const json_t *backup = FIELD(v->json, backup), *last = FIELD(backup, last_success);
     if (!json_is_object(last) || FIELD_FLAG(backup, none_good))
         return FIELD_FLAG(backup, none_good) ? "none" : json_is_object(backup) ? "none yet" : "";
+    if (*FIELD_TEXT(last, member) == '\0')
+        return text("%s ago (used by the last restore)", describe_seconds(FIELD_NUMBER(last, age_s, 0)));
     return text("%s ago (%s, on %s)", describe_seconds(FIELD_NUMBER(last, age_s, 0)),
                 FIELD_TEXT(last, schedule), FIELD_TEXT(last, member));
 }
@@ -35,6 +44,22 @@ const char *backup_summary_describe_test(const struct view *v)
     return text("%s ago, took %s (%s, on %s)", describe_seconds(FIELD_NUMBER(last, age_s, 0)),
                 describe_seconds(FIELD_NUMBER(last, duration_s, 0)), FIELD_TEXT(last, schedule),
                 FIELD_TEXT(last, member));
+}
+
+const char *backup_summary_describe_running_test(const struct view *v)
+{
+    const json_t *schedules = FIELD(FIELD(v->json, backup), schedules);
+
+    for (size_t i = 0; i < json_array_size(schedules); i++) {
+        const json_t *schedule = json_array_get(schedules, i);
+        const json_t *run = FIELD(FIELD(schedule, restore_test), last_run);
+
+        if (FIELD_IS(run, state, WORD(backup, running)) || FIELD_IS(run, state, WORD(backup, starting)))
+            return text("Test restore running: backup \"%s\" on %s, since %.8s UTC",
+                        FIELD_TEXT(schedule, name), FIELD_TEXT(run, member),
+                        find_time_of_day(FIELD_TEXT(run, started_at)));
+    }
+    return "";
 }
 
 bool backup_summary_has_failed(const json_t *schedule)
@@ -71,6 +96,23 @@ static const char *describe_test_problem(const json_t *schedule)
     return FIELD_FLAG(test, overdue) ? text("test restore of backup \"%s\" is overdue", name) : NULL;
 }
 
+/* Returns the name of a good backup if none is known to be physical, or NULL.  Members of 0.5 do not tell. */
+static const char *find_doubtful(const json_t *schedules)
+{
+    const char *name = NULL;
+
+    for (size_t i = 0; i < json_array_size(schedules); i++) {
+        const json_t *schedule = json_array_get(schedules, i);
+
+        if (!json_is_object(FIELD(schedule, last_success)) || *FIELD_TEXT(schedule, withdrawn) != '\0')
+            continue;
+        if (FIELD(schedule, physical) == NULL || FIELD_FLAG(schedule, physical))
+            return NULL;
+        name = FIELD_TEXT(schedule, name);
+    }
+    return name;
+}
+
 void backup_summary_list_warnings(const struct view *v, summary_line *line, void *arg)
 {
     const json_t *backup = FIELD(v->json, backup);
@@ -82,6 +124,16 @@ void backup_summary_list_warnings(const struct view *v, summary_line *line, void
         if ((problem = describe_test_problem(json_array_get(schedules, i))) != NULL)
             line(arg, TONE_WARN, problem);
     }
+
+    const char *doubtful = v->log.witness != NULL ? find_doubtful(schedules) : NULL;
+    if (doubtful != NULL)
+        line(
+            arg, TONE_WARN,
+            text(
+                "backup \"%s\" is not known to be physical, so it cannot replay the witness log: take a base "
+                "backup on a schedule, or prove this one with --test-every",
+                doubtful));
+
     for (size_t i = 0; i < json_array_size(unsupported); i++)
         if (json_is_string(json_array_get(unsupported, i)))
             line(arg, TONE_WARN,

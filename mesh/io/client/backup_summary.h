@@ -8,6 +8,8 @@
 const char *backup_summary_describe_last(const struct view *v);
 /* "2 d ago, took 40 min (full, on db2)", or "none yet"; "" if no test restore is scheduled. */
 const char *backup_summary_describe_test(const struct view *v);
+/* A whole line about the test restore that is running, or "". */
+const char *backup_summary_describe_running_test(const struct view *v);
 /* Did the last run of this element of "schedules" end without a backup? */
 bool backup_summary_has_failed(const json_t *schedule);
 /* One line for each schedule that needs attention. */

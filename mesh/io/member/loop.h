@@ -34,9 +34,11 @@ struct loop_hand {
     bool (*take_log_report)(void *arg, struct log_report *report); /* in each turn; false: nothing is new */
     void (*route)(void *arg, const struct routing *route);
     void (*taken)(void *arg, const struct pg_sample *sample, bool may_scrub, uint16_t warm_list); /* after all effects of that sample */
-    /* These two may block.  A worker calls them, one at a time, and a call can outlast loop_run(). */
+    /* The following may block.  A worker calls them, one at a time, and a call can outlast loop_run(). */
     backup_drive *backup;
     uint32_t (*checkpoint_timeline)(void *arg); /* with `backup`: the timeline in pg_control; 0: not known */
+    void (*read_origin)(void *arg, struct backup_origin *origin);             /* likewise */
+    bool (*is_physical)(void *arg, const struct backup_success *unexamined); /* likewise */
 };
 
 enum { LOOP_CLUSTERS_MAX = HUB_CLUSTERS_MAX };

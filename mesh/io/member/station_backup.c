@@ -6,6 +6,7 @@
 #include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
 #include "mesh/io/member/loop_state.h"
+#include "mesh/io/member/station_verdict.h"
 #include "mesh/io/status/status_backup.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/clock.h"
@@ -43,11 +44,6 @@ static void track_condition(instant *since, bool holds, instant now)
 static bool is_heard(const struct core *c, int index)
 {
     return index >= 0 && peer_fresh(c, index, span_ms(2 * (int64_t)c->set.lease_ms));
-}
-
-static bool is_leading(const struct core *c)
-{
-    return is_primary(c) && lease_held(c) && c->sample.phase == PG_PRIMARY;
 }
 
 /* ---- the ledger ---------------------------------------------------------------------------------------------------- */
@@ -102,60 +98,23 @@ static void merge_ledger(const struct station *s, struct station_backups *b)
     }
 }
 
-/* Returns the newest timeline to which the archive may not lead, according to a primary's sample, or 0. */
-static uint32_t find_gap(const struct station *s, const struct pg_sample *sample)
-{
-    const struct core *c = s->core;
-
-    /* We cannot see what a streamed archive has missed in a failover, or give it the history files of skipped timelines. */
-    bool is_planned = s->backups[BACKUP_TAKE].handed_timeline + 1 == decided(c)->timeline;
-    bool has_gap = sample->preflight & PREFLIGHT_ARCHIVE_GAP || (sample->archives_nothing && !is_planned);
-    bool lacks_history = sample->preflight & PREFLIGHT_ARCHIVE_HISTORY || sample->archives_nothing;
-
-    /* With a witness log, commits are acknowledged on the strength of a backup, so a doubt counts as a gap. */
-    bool is_in_doubt = sample->archive_unverified && log_view_find_witness(c) != MEMBER_NONE;
-    return backup_ledger_find_gap(decided(c), has_gap || is_in_doubt, lacks_history);
-}
-
-void station_find_backup_reach(const struct station *s, struct pg_sample *sample)
-{
-    const struct backup_runs *runs = &s->backups[BACKUP_TAKE].runs, *tests = &s->backups[BACKUP_TEST].runs;
-    uint32_t gap = is_primary(s->core) ? find_gap(s, sample) : 0;
-
-    sample->backup_reach = 0;
-    for (int i = 0; i < runs->n; i++)
-        if (backup_ledger_judge(&runs->of[i], &tests->of[i], decided(s->core), gap) == BACKUP_GOOD)
-            sample->backup_reach = sample->archived_lsn;
-}
-
-/* Only a primary that holds the lease stores a verdict, because any other member's record may be out of date. */
 static void update_ledgers(struct station *s)
 {
     struct station_backups *b = &s->backups[BACKUP_TAKE], *tests = &s->backups[BACKUP_TEST];
     const struct core *c = s->core;
-    uint32_t gap = is_leading(c) ? find_gap(s, &c->sample) : 0;
+
     /* A physical slot may feed an archive, as Barman's does.  A server that has just started reports its archive late. */
     bool lacks_archive = c->sample.archives_nothing && !s->folder->config.slots[0];
-    track_condition(&b->archive_since, is_leading(c) && lacks_archive == b->lacks_archive, c->sampled);
+    track_condition(&b->archive_since, station_is_leading(c) && lacks_archive == b->lacks_archive,
+                    c->sampled);
     b->lacks_archive = lacks_archive;
-    bool is_known = has_lasted(b->archive_since, c->sampled, ARCHIVE_KNOWN_MS);
+
     merge_ledger(s, b);
     merge_ledger(s, tests);
-    for (int i = 0; i < b->runs.n; i++) {
-        struct backup_run *run = &b->runs.of[i];
-        enum backup_verdict verdict = backup_ledger_judge(run, &tests->runs.of[i], decided(c), gap);
-        if (verdict == BACKUP_GOOD && is_known && lacks_archive)
-            run->verdict = verdict = BACKUP_GAP;
-        if (is_leading(c) && verdict != BACKUP_NONE && verdict != run->verdict) {
-            run->verdict = (uint8_t)verdict;
-            log_event(LOG_LEVEL_WARNING, "backup_interrupted", "backup \"%s\" no longer counts: %s",
-                      b->schedules.of[i].name, backup_ledger_explain(verdict));
-        }
-        b->schedules.of[i].is_owed = backup_ledger_is_owed(run, &tests->runs.of[i], decided(c)->term) &&
-                                     (verdict != BACKUP_GAP || (is_known && !lacks_archive));
-        tests->schedules.of[i].is_held = verdict != BACKUP_GOOD;
-    }
+    station_judge_backups(s, has_lasted(b->archive_since, c->sampled, ARCHIVE_KNOWN_MS));
 }
+
+/* ---- saving -------------------------------------------------------------------------------------------------------- */
 
 /* After a crash, the other servers usually still know the file's contents.  With a witness log, a server may have to go on
  * without them, and acknowledges commits only if this file shows a good backup. */
@@ -298,7 +257,7 @@ static void watch_other_member(struct station *s, struct station_backups *b, ins
 
 static bool is_fit(const struct core *c, const struct station_backups *b, const struct backup_run *run)
 {
-    if (is_leading(c))
+    if (station_is_leading(c))
         return b->kind == BACKUP_TAKE && (!run->on_primary || run->term == decided(c)->term);
     return !run->on_primary && c->sample.phase == PG_RECOVERY &&
            is_heard(c, member_index(c, decided(c)->primary));
@@ -312,8 +271,12 @@ static void finish_run(struct station *s, struct station_backups *b, const struc
     struct problem why = {0};
     backup_ledger_finish(run, result->exit_status, result->finished_at);
     if (result->exit_status == 0) {
-        run->success_timeline = s->core->sample.timeline;
-        run->success_lsn = s->core->sample.lsn;
+        /* The command may have gone on long after the backup, so its true end is better than our present position. */
+        bool has_end = result->evidence.timeline != 0 && result->evidence.lsn != 0;
+
+        run->success_timeline = has_end ? result->evidence.timeline : s->core->sample.timeline;
+        run->success_lsn = has_end ? result->evidence.lsn : s->core->sample.lsn;
+        run->nature = (uint8_t)result->evidence.nature;
         run->success_system_id = s->core->sample.system_id;
         log_event(LOG_LEVEL_INFO, is_test ? "restore_test_succeeded" : "backup_succeeded",
                   "%s \"%s\" succeeded after %u s", name_kind(b), name, (unsigned)run->success.duration_s);
@@ -324,6 +287,9 @@ static void finish_run(struct station *s, struct station_backups *b, const struc
     problem_hint(&why, "The command's output is in \"%s/%s.log\".", s->folder->config.state_dir,
                  is_test ? "restore_test" : "backup");
     log_problem(LOG_LEVEL_ERROR, is_test ? "restore_test_failed" : "backup_failed", &why);
+
+    if (is_test && result->exit_status == BACKUP_EXIT_UNRESTORABLE)
+        station_withdraw_affected(s, b->active, result->damage);
 }
 
 static bool is_same_run(const struct backup_run *a, const struct backup_run *b)
@@ -382,13 +348,23 @@ static void call_agent(void *arg)
     s->hand.backup(s->hand.arg, b->kind, call->has_order ? &call->order : NULL, &call->result);
     if (call->reads_timeline)
         call->timeline = s->hand.checkpoint_timeline(s->hand.arg);
+    if (call->origin_term != 0)
+        s->hand.read_origin(s->hand.arg, &call->origin);
+    if (call->examined.success.serial != 0)
+        call->is_physical = s->hand.is_physical(s->hand.arg, &call->examined.success);
 }
 
 static void submit_call(struct station *s, struct station_backups *b, bool has_own_run, instant now)
 {
     struct backup_call *call = &b->call;
-    if (call->job.is_busy || (call->result.is_idle && !has_own_run && !b->needs_timeline))
+    int unexamined = station_find_unexamined(s->core, b);
+    bool has_question = b->needs_timeline || station_needs_origin(s->core, b) || unexamined >= 0;
+
+    if (call->job.is_busy || (call->result.is_idle && !has_own_run && !has_question))
         return;
+
+    call->origin_term = station_needs_origin(s->core, b) ? decided(s->core)->term : 0;
+    call->examined = unexamined >= 0 ? b->runs.of[unexamined] : (struct backup_run){0};
     call->has_order = has_own_run;
     call->reads_timeline = b->needs_timeline;
     b->needs_timeline = false;
@@ -401,7 +377,8 @@ static void submit_call(struct station *s, struct station_backups *b, bool has_o
                                             &call->backup,
                                             decided(s->core)->primary,
                                             decided(s->core)->timeline,
-                                            may_start_own_run(s, b, now)};
+                                            may_start_own_run(s, b, now),
+                                            backup_ledger_must_be_full(&b->runs, &b->schedules, b->active)};
     }
     workers_submit(s->loop->chores, &call->job, call_agent, b);
 }
@@ -428,10 +405,13 @@ static void tend_ledger(struct station *s, struct station_backups *b, instant no
         return;
     if (!has_result)
         b->tended = now;
+    else
+        station_take_findings(c, b);
     update_ledgers(s);
     if (s->hand.backup == NULL)
         return;
-    track_condition(&b->leads_since, is_leading(c) && c->hold.ready && b->term == decided(c)->term, now);
+    track_condition(&b->leads_since, station_is_leading(c) && c->hold.ready && b->term == decided(c)->term,
+                    now);
     b->term = decided(c)->term;
     track_condition(&b->roster_since, true, now);
     bool assigns = has_lasted(b->leads_since, now, LISTEN_MS);

@@ -17,11 +17,15 @@ struct pg_sample;
 struct backup_call {
     struct job job;
     bool has_order, reads_timeline;
+    uint64_t origin_term; /* It reads the origin of the data for this term; 0: it does not. */
     struct backup_order order;
     struct backup_schedule schedule;
     struct backup_run run, backup;
     struct backup_result result;
     uint32_t timeline;
+    struct backup_origin origin;
+    struct backup_run examined; /* It examines this success, unless there is none. */
+    bool is_physical;
 };
 
 /* The state of one enum backup_kind. */
@@ -39,7 +43,10 @@ struct station_backups {
     char saving[BACKUP_LEDGER_TEXT], path[FILE_PATH_SIZE]; /* of that job */
     bool must_flush, has_failed;                           /* likewise */
     struct backup_call call;
-    bool needs_timeline; /* a run is due, so the next call reads the timeline of the last checkpoint */
+    bool needs_timeline;  /* a run is due, so the next call reads the timeline of the last checkpoint */
+    uint64_t origin_term; /* the last term in which this primary has carried backups over a restore */
+    /* For each schedule, the end of the last backup that we have examined, and of the last that we called no base. */
+    uint64_t examined_at[BACKUP_SCHEDULES_MAX], doubted_at[BACKUP_SCHEDULES_MAX];
     instant tended, failed_since;
     uint64_t term;
     uint32_t handed_timeline; /* the last one on which a switchover to this member was ordered */

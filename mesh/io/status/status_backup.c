@@ -65,6 +65,13 @@ static json_t *describe_test(const struct core *c, const struct backup_schedule 
                      KEY(last_success), describe_success(c, &s, &run->success, now));
 }
 
+static json_t *describe_nature(const struct backup_run *run)
+{
+    if (run->success.serial == 0 || run->nature == BACKUP_UNEXAMINED)
+        return json_null();
+    return json_boolean(run->nature == BACKUP_PHYSICAL);
+}
+
 /* Returns why the archive does not reach the present at the moment, or NULL.  The backup itself still counts as taken. */
 static const char *explain_archive(const struct core *c, enum backup_verdict verdict)
 {
@@ -96,18 +103,24 @@ json_t *status_backup_describe(const struct core *c, const struct backup_schedul
         has_good = has_good || (flaw == NULL && verdict == BACKUP_GOOD);
         bool is_overdue = backup_ledger_is_overdue(&runs, schedules, i, now);
         is_expected = is_expected || flaw != NULL || is_overdue;
+
+        /* The schedule has run on time, but what counts now is the backup that the last restore used. */
+        if (run->success.serial != 0 && run->substitute_at != 0)
+            run->success = (struct backup_success){run->success.serial, run->substitute_at, 0, MEMBER_NONE};
+
         if (run->success.finished_at > runs.of[newest].success.finished_at)
             newest = i;
-        json_array_append_new(
-            list, json_pack("{s:s, s:b, s:o, s:o, s:s, s:o, s:b, s:o, s:o, s:s?, s:o}", KEY(name), s->name,
-                            KEY(valid), (int)s->valid, KEY(cron),
-                            json_text_or_null(s->valid && !s->every_s ? s->when : ""), KEY(every),
-                            json_text_or_null(s->valid && s->every_s ? s->when : ""), KEY(on),
-                            s->on_standby ? "standby" : "primary", KEY(next_at),
-                            describe_time(backup_ledger_find_next(s, run, now)), KEY(overdue),
-                            (int)is_overdue, KEY(last_run), describe_run(c, run), KEY(last_success),
-                            describe_success(c, s, &run->success, now), KEY(withdrawn), flaw,
-                            KEY(restore_test), describe_test(c, s, &tests->of[i], now)));
+        json_array_append_new(list,
+                              json_pack("{s:s, s:b, s:o, s:o, s:s, s:o, s:b, s:o, s:o, s:s?, s:o, s:o}",
+                                        KEY(name), s->name, KEY(valid), (int)s->valid, KEY(cron),
+                                        json_text_or_null(s->valid && !s->every_s ? s->when : ""), KEY(every),
+                                        json_text_or_null(s->valid && s->every_s ? s->when : ""), KEY(on),
+                                        s->on_standby ? "standby" : "primary", KEY(next_at),
+                                        describe_time(backup_ledger_find_next(s, run, now)), KEY(overdue),
+                                        (int)is_overdue, KEY(last_run), describe_run(c, run),
+                                        KEY(last_success), describe_success(c, s, &run->success, now),
+                                        KEY(withdrawn), flaw, KEY(physical), describe_nature(run),
+                                        KEY(restore_test), describe_test(c, s, &tests->of[i], now)));
     }
     const struct backup_success *last = &runs.of[newest].success;
     return json_pack("{s:o, s:b, s:o, s:o}", KEY(last_success),

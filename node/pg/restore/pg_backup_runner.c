@@ -18,7 +18,7 @@
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 
-enum { STATUS_FD = 3, KILL_AFTER_MS = 5000, OUTPUT_WAIT_S = 3, LOG_END = 4096, VARIABLES = 5 };
+enum { STATUS_FD = 3, KILL_AFTER_MS = 5000, OUTPUT_WAIT_S = 3, LOG_END = 4096, VARIABLES = 6 };
 
 /* The shell script that runs the backup command.  It ignores SIGTERM, so that backup.status stays locked until the
  * command has ended.  It keeps only the end of the output, which could otherwise fill the disk on which this member
@@ -60,6 +60,18 @@ static void load_run(struct pg_backup_runner *r, const struct hand *h)
         snprintf(r->run, sizeof r->run, "%.*s", (int)strcspn(end + 1, "\n"), end + 1);
 }
 
+static struct backup_damage parse_damage(const char *output)
+{
+    const char *line = strstr(output, PG_RESTORE_TEST_DAMAGE_KEY);
+    unsigned long long after, until;
+    unsigned high, low;
+    int repository;
+
+    if (line == NULL || sscanf(line, PG_RESTORE_TEST_DAMAGE, &repository, &after, &until, &high, &low) != 5)
+        return (struct backup_damage){0};
+    return (struct backup_damage){repository, after, until, (lsn_t)high << 32 | low};
+}
+
 static void read_error(const struct pg_backup_runner *r, const struct hand *h, struct backup_result *result)
 {
     char text[LOG_END + 1];
@@ -74,6 +86,7 @@ static void read_error(const struct pg_backup_runner *r, const struct hand *h, s
     if (line == NULL)
         line = last != NULL ? last + 1 : text;
     snprintf(result->error, sizeof result->error, "%.*s", (int)strcspn(line, "\n"), line);
+    result->damage = parse_damage(text);
 }
 
 /* Reads the state of the backup command from backup.status.  Once that file is unlocked, r->group is cleared,
@@ -122,7 +135,14 @@ struct command_environment {
     char own[VARIABLES][FILE_PATH_SIZE + 16];
 };
 
-static void make_environment(struct command_environment *e, const struct hand *h, const char *schedule)
+/* A backup that the operator has not asked for in this form must not make the tool expire an older one. */
+static bool must_keep_older(const struct pg_backup_runner *r, const struct backup_order *order)
+{
+    return r->kind == BACKUP_TAKE && order != NULL && (order->run->is_repeat || order->must_be_full);
+}
+
+static void make_environment(struct command_environment *e, const struct hand *h, const char *schedule,
+                             bool keeps_older)
 {
     const struct config *c = h->config;
     size_t n = 0;
@@ -131,10 +151,11 @@ static void make_environment(struct command_environment *e, const struct hand *h
     snprintf(e->own[2], sizeof e->own[2], "PGDATA=%s", c->data_dir);
     snprintf(e->own[3], sizeof e->own[3], "PGMESH_MEMBER=%s", c->member);
     snprintf(e->own[4], sizeof e->own[4], "PGMESH_BACKUP=%s", schedule);
+    snprintf(e->own[5], sizeof e->own[5], BACKUP_COMMAND_NO_EXPIRY);
     pg_environment_make(&e->all, environ, c->user, h->home);
     while (e->all.of[n] != NULL && n < PG_ENVIRONMENT_MAX - VARIABLES)
         n++;
-    for (int i = 0; i < VARIABLES; i++)
+    for (int i = 0; i < (keeps_older ? VARIABLES : VARIABLES - 1); i++)
         e->all.of[n++] = e->own[i];
     e->all.of[n] = NULL;
 }
@@ -191,15 +212,23 @@ static bool start_command(struct pg_backup_runner *r, const struct hand *h, cons
 {
     static struct command_environment environment;
     char self[FILE_PATH_SIZE] = "", *test = r->kind == BACKUP_TEST ? write_test_order(order) : NULL;
-    const char *const backup_argv[] = {
-        "sh", "-c", WRAPPER, "pgmesh-backup", "/bin/sh", "-c", order ? order->schedule->command : "", NULL};
+    char command[4 * CONFIG_PARAMETER_SIZE] =
+        ""; /* The options for one backup are under twice its shortest text. */
+    const char *const backup_argv[] = {"sh", "-c", WRAPPER, "pgmesh-backup", "/bin/sh", "-c", command, NULL};
     const char *const test_argv[] = {
         "sh", "-c", WRAPPER, "pgmesh-restore-test", self, "--config", r->config, "--upgrade", test, NULL};
+
+    if (must_keep_older(r, order))
+        backup_command_rewrite(&(struct text){command, sizeof command, 0}, order->schedule->command,
+                               order->must_be_full);
+    else if (order != NULL)
+        snprintf(command, sizeof command, "%s", order->schedule->command);
+
     reexec_find_sibling(self, "pgmesh-node");
     keep_failed_log(r, h);
     int log = open_state_file(r, h, "log", O_WRONLY | O_CREAT | O_EXCL);
     int status = log < 0 ? -1 : open_state_file(r, h, "status", O_WRONLY | O_CREAT | O_EXCL);
-    make_environment(&environment, h, order ? order->schedule->name : "");
+    make_environment(&environment, h, order ? order->schedule->name : "", must_keep_older(r, order));
     pid_t pid = status >= 0 && flock(status, LOCK_EX | LOCK_NB) == 0 ? fork() : -1;
     if (pid == 0)
         execute_command(r, h, r->kind == BACKUP_TEST ? test_argv : backup_argv, environment.all.of, log,
@@ -229,6 +258,15 @@ static void clean_up(struct pg_backup_runner *r, const struct hand *h)
         save_run(r, h);
 }
 
+static void watch_backup(struct pg_backup_runner *r, struct hand *h, const struct backup_order *order,
+                         struct backup_result *result)
+{
+    if (result->state == BACKUP_COMMAND_RUNS)
+        pg_backup_watch_look(&r->watch, h, order);
+    else if (result->state == BACKUP_COMMAND_EXITED && result->exit_status == 0)
+        result->evidence = pg_backup_watch_judge(&r->watch, h, order, result->finished_at);
+}
+
 void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const struct backup_order *order,
                             struct backup_result *result)
 {
@@ -243,8 +281,11 @@ void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const st
                  (unsigned long long)order->run->term, (unsigned long long)order->run->serial);
     if (order != NULL && strcmp(run, r->run) == 0) {
         read_status(r, h, result);
+        if (r->kind == BACKUP_TAKE)
+            watch_backup(r, h, order, result);
         return;
     }
+    pg_backup_watch_end(&r->watch);
     stop_command(r, h);
     /* No backup is wanted, so forget the last run's id.  A schedule that is removed and set again reuses those ids. */
     if (order == NULL && r->run[0] != '\0') {

@@ -17,10 +17,15 @@
 #include <sys/types.h>
 
 #include "mesh/io/backup/backup_order.h"
+#include "node/pg/restore/pg_backup_watch.h"
 
 struct hand;
 
-#define PG_RESTORE_TEST_MARK "restore_test.copy"
+#define PG_RESTORE_TEST_MARK       "restore_test.copy"
+/* The line of a test's output that has its struct backup_damage. */
+#define PG_RESTORE_TEST_DAMAGE_KEY "affected backups: "
+#define PG_RESTORE_TEST_DAMAGE \
+    PG_RESTORE_TEST_DAMAGE_KEY "repository %d, ended after %llu until %llu, or before WAL position %X/%X\n"
 
 /* The runner's state, which starts as all zeros apart from the first two fields. */
 struct pg_backup_runner {
@@ -33,6 +38,7 @@ struct pg_backup_runner {
     pid_t group;           /* the command's process group, or 0 if no process is left */
     pid_t child;           /* the wrapper shell, if this agent started it and has not reaped it */
     long long stopping_ms; /* when the command was sent SIGTERM, or 0 */
+    struct pg_backup_watch watch;
 };
 
 /* Starts or stops the backup command so that the run described by `order` is the one in progress, and reports the

@@ -22,6 +22,15 @@ struct pg_control;
 #define PG_RESTORE_SPACES \
     ".pgmesh-spaces" /* A copy's tablespaces are fetched to its path with this suffix. */
 
+/* A full backup of pgBackRest and those that build on it, of which a restore has chosen one.  Times are in seconds. */
+struct pg_restore_set {
+    int repository;  /* 0 if it is not known */
+    bool is_partial; /* The chosen backup is not the full one. */
+    int64_t full_began, full_ended;
+    int64_t partial_began,
+        next_began; /* the start of the first backup that builds on it, and of the next full one */
+};
+
 struct pg_restore_job {
     struct hand *h;
     struct pg_dir_copy copy;
@@ -33,8 +42,9 @@ struct pg_restore_job {
     int64_t to_us;             /* the target time in microseconds, or 0 if `to` is not a time */
     bool by_position;
     bool is_damaged; /* The failure lies in the backup or the archive, and not in this host or its network. */
-    int64_t since_us;  /* For a test restore, when the backup to be tested began. */
-    char stop[24];     /* the LSN at which the replay stops instead of at `to`, or "" */
+    struct pg_restore_set set; /* of the backup that a derived command fetches */
+    int64_t since_us;          /* For a test restore, when the backup to be tested began. */
+    char stop[24];             /* the LSN at which the replay stops instead of at `to`, or "" */
     bool keeps_wal;    /* pg_wal has segments that are not archived yet, so the replay must remove none. */
     uint32_t timeline; /* the target timeline, or 0 for a new cluster, which takes the latest */
     bool own_wal;      /* The source is an old data directory, which has all the WAL it needs. */

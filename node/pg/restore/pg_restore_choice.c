@@ -3,6 +3,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "mesh/io/util/lsn.h"
@@ -14,7 +15,8 @@
 
 struct backup {
     const char *label;
-    int64_t ended_us;
+    int repository; /* 0 if pgBackRest is too old to have several */
+    int64_t began_s, ended_us;
     uint32_t timeline;
     lsn_t end; /* 0 if pgBackRest is too old to report it */
     json_int_t bytes;
@@ -43,7 +45,7 @@ static json_t *list_backups(struct pg_restore_job *job, const char *pgbackrest)
 static bool read_backup(json_t *json, struct backup *b)
 {
     const char *segment, *end = "";
-    json_int_t ended;
+    json_int_t began = 0, ended;
     *b = (struct backup){0};
     if (json_unpack(json, "{s:s,s:{s:I},s:{s:s}}", "label", &b->label, "timestamp", "stop", &ended, "archive",
                     "stop", &segment) != 0)
@@ -52,6 +54,9 @@ static bool read_backup(json_t *json, struct backup *b)
     if (!lsn_parse(end, &b->end))
         b->end = 0;
     b->ended_us = ended * 1000000;
+    json_unpack(json, "{s:{s:I}}", "timestamp", "start", &began);
+    b->began_s = began;
+    json_unpack(json, "{s:{s:i}}", "database", "repo-key", &b->repository);
     json_unpack(json, "{s:{s:I}}", "info", "size", &b->bytes);
     size_t n = strspn(b->label, "0123456789-_FDI");
     return b->label[n] == '\0' && n < PG_RESTORE_CHOICE_SIZE / 2 && sscanf(segment, "%8x", &b->timeline) == 1;
@@ -127,6 +132,33 @@ static bool check_tested_backup(struct pg_restore_job *job, const json_t *stanza
         err, "could not find the backup, because \"pgbackrest info\" could not read every repository");
 }
 
+/* The label of a backup begins with that of the full backup on which it builds. */
+static struct pg_restore_set find_set(const json_t *backups, const struct backup *chosen)
+{
+    size_t n = strcspn(chosen->label, "_");
+    struct pg_restore_set set = {.repository = chosen->repository,
+                                 .is_partial = chosen->label[n] != '\0',
+                                 .partial_began = INT64_MAX,
+                                 .next_began = INT64_MAX};
+    struct backup b;
+
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        if (!read_backup(json_array_get(backups, i), &b) || b.repository != chosen->repository)
+            continue;
+
+        if (strncmp(b.label, chosen->label, n) != 0) {
+            if (b.began_s > chosen->began_s)
+                set.next_began = MIN(set.next_began, b.began_s);
+        } else if (b.label[n] != '\0') {
+            set.partial_began = MIN(set.partial_began, b.began_s);
+        } else {
+            set.full_began = b.began_s;
+            set.full_ended = b.ended_us / 1000000;
+        }
+    }
+    return set;
+}
+
 bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest,
                               char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err)
 {
@@ -151,10 +183,15 @@ bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest
     }
     /* Without a list, the restore command reports what is wrong with the repository. */
     bool ok = chosen.label ? check_room(job, &chosen, err) : !any_known || refuse_target(job, &oldest, err);
-    /* pgBackRest looks for the label in every repository.  It would copy --repo into restore_command, which then
-     * would miss the WAL that only another repository has. */
-    choice[0] = '\0';
     if (chosen.label)
+        job->set = find_set(json_object_get(json_array_get(info, 0), "backup"), &chosen);
+
+    /* pgBackRest copies --repo into restore_command.  A real restore takes its WAL from any repository that has it, but
+     * a test must show that the backup's own would do. */
+    choice[0] = '\0';
+    if (chosen.label && job->since_us != 0 && chosen.repository != 0)
+        snprintf(choice, PG_RESTORE_CHOICE_SIZE, "--repo=%d --set=%s ", chosen.repository, chosen.label);
+    else if (chosen.label)
         snprintf(choice, PG_RESTORE_CHOICE_SIZE, "--set=%s ", chosen.label);
     json_decref(info);
     return ok;

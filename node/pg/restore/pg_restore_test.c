@@ -33,6 +33,7 @@ struct restore_test {
     char dir[FILE_PATH_SIZE + 32], mark[FILE_PATH_SIZE], command[PG_RESTORE_COMMAND_SIZE];
     const json_t *order;
     lsn_t recent; /* the position that the replay must reach */
+    struct backup_damage damage;
 };
 
 static bool find_paths(struct restore_test *t, struct problem *err)
@@ -101,24 +102,33 @@ static bool check_room(struct restore_test *t, struct problem *err)
     return false;
 }
 
+/* Makes the job fetch the last backup of pgBackRest that ended in the given time. */
+static bool choose_backup(struct restore_test *t, int64_t since_s, int64_t before_s, struct problem *err)
+{
+    struct pg_restore_job *r = &t->job;
+    const char *archive = ask_server(r->h, NULL, "SELECT current_setting('archive_command') AS value");
+
+    r->since_us = since_s * 1000000;
+    r->to_us = before_s * 1000000;
+    if (!pg_restore_derive_command(r, t->command, archive, err))
+        return false;
+
+    size_t n = strlen(t->command);
+    snprintf(t->command + n, sizeof t->command - n, " --process-max=1 --buffer-size=65536");
+    r->from = t->command;
+    r->to_us = 0; /* The time is no recovery target. */
+    return true;
+}
+
 static bool fetch_backup(struct restore_test *t, struct problem *err)
 {
     struct pg_restore_job *r = &t->job;
+    int64_t finished_s = json_number(t->order, "finished_at", 0);
+    int64_t began_s = finished_s - json_number(t->order, "duration_s", finished_s);
+
     r->from = json_text(t->order, "from");
-    if (r->from[0] == '\0') {
-        /* The time only selects the schedule's own backup among those in the repository. */
-        int64_t finished_s = json_number(t->order, "finished_at", 0);
-        r->to_us = (finished_s + CLOCK_SLACK_S) * 1000000;
-        r->since_us =
-            (finished_s - json_number(t->order, "duration_s", finished_s) - CLOCK_SLACK_S) * 1000000;
-        const char *archive = ask_server(r->h, NULL, "SELECT current_setting('archive_command') AS value");
-        if (!pg_restore_derive_command(r, t->command, archive, err))
-            return false;
-        size_t n = strlen(t->command);
-        snprintf(t->command + n, sizeof t->command - n, " --process-max=1 --buffer-size=65536");
-        r->from = t->command;
-        r->to_us = 0;
-    }
+    if (r->from[0] == '\0' && !choose_backup(t, began_s - CLOCK_SLACK_S, finished_s + CLOCK_SLACK_S, err))
+        return false;
     if (!pg_restore_backup_fetch(r))
         return pg_restore_backup_explain(r, err);
     if (!pg_process_control_of(r->h, r->copy.fresh, &t->backup, err))
@@ -263,14 +273,83 @@ static bool verify_pages(struct restore_test *t, struct problem *err)
     return true;
 }
 
+/* ---- which backups the damage affects ---- */
+
+/* Unless we learn better, damaged files may belong to the full backup, on which all others of its set build. */
+static void blame_set(struct restore_test *t)
+{
+    const struct pg_restore_set *set = &t->job.set;
+
+    t->damage =
+        (struct backup_damage){set->repository, (uint64_t)set->full_began, (uint64_t)set->next_began, 0};
+}
+
+/* pgBackRest does not tell from which backup a damaged file comes, so we fetch the full one alone. */
+static void acquit_full_backup(struct restore_test *t)
+{
+    struct pg_restore_job *r = &t->job;
+    const struct pg_restore_set set = r->set;
+
+    if (!r->is_damaged || !set.is_partial)
+        return;
+
+    if (remove_copy(t, NULL) && create_dir(t, NULL) &&
+        choose_backup(t, set.full_ended, set.full_ended + 1, NULL) && r->set.full_ended == set.full_ended &&
+        !r->set.is_partial && pg_restore_backup_fetch(r))
+        t->damage.after_s = (uint64_t)set.partial_began;
+
+    /* The verdict on the tested backup stands, whatever became of this attempt. */
+    r->is_damaged = true;
+    r->runner.verdict = PG_COPY_UNHINDERED;
+}
+
+static void note_restored(void *last, const struct wal_file *f)
+{
+    if (!f->history && f->place > *(uint64_t *)last)
+        *(uint64_t *)last = f->place;
+}
+
+/* Every earlier backup needs the segment at which the replay has failed, which follows the last one that it has fetched. */
+static void blame_wal(struct restore_test *t)
+{
+    const struct wal_folder wal = {.data_dir = t->job.copy.fresh};
+    uint32_t bytes = t->present.segment_bytes;
+    uint64_t last = wal_place(t->backup.redo - bytes, bytes);
+
+    /* These failures show that the backup does not belong to the archive, and not that the archive is damaged. */
+    if (strstr(t->job.why, "not in the history") || strstr(t->job.why, "different database system"))
+        return;
+
+    wal_each(&wal, note_restored, &last);
+    t->damage.wal_end = (wal_number(last, bytes) + 2) * bytes;
+}
+
+/* ---- the test ---- */
+
+static bool restore_copy(struct restore_test *t, struct problem *err)
+{
+    bool is_fetched = fetch_backup(t, err);
+
+    blame_set(t);
+    if (!is_fetched)
+        acquit_full_backup(t);
+    if (!is_fetched || !verify_manifest(t, err) || !choose_target(t, err))
+        return false;
+    if (replay_archive(t, err))
+        return true;
+
+    t->damage = (struct backup_damage){.repository = t->job.set.repository};
+    blame_wal(t);
+    return false;
+}
+
 static bool run_test(struct restore_test *t, struct problem *err)
 {
     if (!pg_process_control(t->job.h, &t->present, err) || !create_dir(t, err) || !check_room(t, err) ||
         !pg_throttle_start(&t->throttle, err))
         return false;
 
-    bool ok =
-        fetch_backup(t, err) && verify_manifest(t, err) && choose_target(t, err) && replay_archive(t, err);
+    bool ok = restore_copy(t, err);
     pg_throttle_stop(&t->throttle);
 
     return ok && verify_pages(t, err);
@@ -301,5 +380,10 @@ int pg_restore_test_run(struct hand *h, const struct json_t *order)
     problem_print(stdout, "error", &why);
     if (is_full)
         return BACKUP_EXIT_NO_ROOM;
-    return !is_interrupted && t.job.is_damaged ? BACKUP_EXIT_UNRESTORABLE : 1;
+    if (is_interrupted || !t.job.is_damaged)
+        return 1;
+
+    printf(PG_RESTORE_TEST_DAMAGE, t.damage.repository, (unsigned long long)t.damage.after_s,
+           (unsigned long long)t.damage.until_s, LSN_ARGS(t.damage.wal_end));
+    return BACKUP_EXIT_UNRESTORABLE;
 }

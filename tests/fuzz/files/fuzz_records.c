@@ -55,6 +55,11 @@ static void read_backup_schedule(const char *text)
     snprintf(parameter.value, sizeof parameter.value, "%s", text);
     assert(backup_schedule_read(&schedule, &parameter));
     assert(!schedule.valid || backup_schedule_find_next(&schedule, schedule.since) > schedule.since);
+
+    char command[4 * CONFIG_PARAMETER_SIZE] = "";
+    struct text rewritten = {command, sizeof command, 0};
+    backup_command_rewrite(&rewritten, schedule.command, true);
+    assert(text_length(&rewritten) >= strlen(schedule.command) || strstr(schedule.command, "--expire-auto"));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A test restore proves a backup or disproves it, yields to a promotion, and leaves nothing behind. A backup of discarded
-# data is not called good.
+# A test restore proves a backup or disproves it, yields to a promotion, and leaves nothing behind. A backup that leads to
+# restored data stays good.
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
 live_begin backup_proven
@@ -38,6 +38,7 @@ for _ in 1 2; do sql db1 'CREATE TABLE t (); DROP TABLE t; SELECT pg_switch_wal(
 
 must 'a slow test is requested' schedule --test-every 2s --test-rate 1MB
 must 'it starts on the standby' await 30 is_fetching db2
+expect 'status shows it' await 5 status_says 'Test restore running: backup "full" on db2, since [0-9:]{8} UTC'
 began=$SECONDS
 sleep 3
 expect 'it keeps to its rate' [ "$(du -sm --apparent-size "$work/db2/data.pgmesh-test" | cut -f1)" -le $((SECONDS - began + 15)) ]
@@ -71,11 +72,8 @@ expect '... and another its duration' await 20 is_within_the_test pgmesh_restore
 must 'the tests end' schedule
 
 good=$(last_good)
-printf 'until [ -e %s ]; do sleep 0.2; done\n%s\n' "$work/go" "$(cat "$work/backup")" >"$work/backup"
 must 'the data are replaced' logged restore.txt pgmesh_as db2 restore --to latest --confirm live --node "$work/mesh/db2/node.conf" \
     --root-key "$work/mesh/root.key"
-expect 'status says that no backup is good' await 30 status_says 'no scheduled backup is known to lead.*Last good backup: none|Last good backup: none.*no scheduled'
-expect 'so does ready' await 60 eval '{ pgmesh_as wit1 ready || :; } | grep -q "no scheduled backup"'
-touch "$work/go"
-expect 'a new one is taken without a command' await 90 eval '[[ $(last_good) > $good ]]'
+expect 'the backup that was used is good for every member' await 30 eval '[ "$(last_good)" = "$good" ] && status_says "Last good backup: [0-9]"'
+expect 'and is not repeated' never 6 eval '[ "$(field db2 ".backup.schedules[0].last_run.state")" != succeeded ] || [ "$(last_good)" != "$good" ]'
 exit "$failed"

@@ -347,12 +347,14 @@ judge_promises() {
     for subject in "${!PROMISE[@]}"; do demand command 20 promise_is_kept "$subject" || unset "PROMISE[$subject]"; done
 }
 
-# A backup that no longer counts is repeated without a command, after the first checkpoint of a new primary.
+# A backup that no longer counts is repeated without a command, after the first checkpoint of a new primary. A tool other than
+# pgBackRest might expire an older one, and so is run only if no backup is good.
 backup_has_ended() {
     unclaimed
     evidence='a backup neither succeeds nor fails, or one that no longer counts is not repeated'
     case $(field "$P" '.backup.schedules[]? | select(.name == "full") | "\(.last_run | "\(.state) \(.attempt)") \(.withdrawn != null)"') in
         starting* | running*) return 1 ;;
+        succeeded*true) [ "$backrest" != 0 ] || [ "$(field "$P" .backup.none_good)" != false ] || return 0 ;;&
         'interrupted '[1-4]* | succeeded*true) sql "$P" CHECKPOINT; return 1 ;;
     esac
 }

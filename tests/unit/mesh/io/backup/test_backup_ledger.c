@@ -191,9 +191,11 @@ static const struct {
 
 static void judge_first(struct backup_runs *runs, const struct backup_run *test, bool has_gap)
 {
-    runs->of[0].verdict = (uint8_t)backup_ledger_judge(&runs->of[0], test, &record,
-                                                       backup_ledger_find_gap(&record, has_gap, false));
-    schedules.of[0].is_owed = backup_ledger_is_owed(&runs->of[0], test, record.term);
+    const struct backup_runs tests = {runs->n, {*test}};
+    uint32_t gap = backup_ledger_find_gap(&record, (struct backup_archive){.has_gap = has_gap});
+
+    runs->of[0].verdict = (uint8_t)backup_ledger_judge(&runs->of[0], test, &record, gap);
+    schedules.of[0].is_owed = backup_ledger_find_owed(runs, &tests, &schedules, record.term, true) == 0;
 }
 
 START_TEST(a_backup_that_does_not_lead_to_the_present_is_repeated)
@@ -215,6 +217,7 @@ START_TEST(a_backup_that_does_not_lead_to_the_present_is_repeated)
     judge_first(&db2, &test, backups[_i].has_gap);
     ck_assert_int_eq(db2.of[0].verdict, backups[_i].verdict);
     ck_assert(assign_due(&db2, record.term, FIRST + 10) == (backups[_i].verdict != BACKUP_GOOD));
+    ck_assert(db2.of[0].is_repeat == (backups[_i].verdict != BACKUP_GOOD));
 
     /* The verdict outlasts its evidence, a restart, and what another member remembers. */
     backup_ledger_print(text, &db2);
@@ -233,16 +236,244 @@ START_TEST(a_missing_history_file_concerns_only_earlier_backups)
     const struct backup_run test = {0};
     struct backup_run run = {
         .success.serial = 1, .success_term = 6, .success_timeline = 7, .success_lsn = 800};
-    uint32_t gap = backup_ledger_find_gap(&later, false, true);
+    const struct backup_archive lacks_history = {.lacks_history = true};
+    uint32_t gap = backup_ledger_find_gap(&later, lacks_history);
     ck_assert_int_eq(backup_ledger_judge(&run, &test, &later, gap), BACKUP_GOOD);
-    ck_assert_uint_eq(backup_ledger_find_gap(&later, true, true), 8);
-    ck_assert_uint_eq(backup_ledger_find_gap(&later, false, false), 0);
+    ck_assert_uint_eq(
+        backup_ledger_find_gap(&later, (struct backup_archive){.has_gap = true, .lacks_history = true}), 8);
+    ck_assert_uint_eq(backup_ledger_find_gap(&later, (struct backup_archive){0}), 0);
 
     run = (struct backup_run){
         .success.serial = 1, .success_term = 4, .success_timeline = 5, .success_lsn = 400};
     ck_assert_int_eq(backup_ledger_judge(&run, &test, &later, gap), BACKUP_GAP);
     later.history[0].timeline = 6;
-    ck_assert_uint_eq(backup_ledger_find_gap(&later, false, true), 0);
+    run.success_timeline = 6;
+    ck_assert_int_eq(backup_ledger_judge(&run, &test, &later, backup_ledger_find_gap(&later, lacks_history)),
+                     BACKUP_GOOD);
+
+    /* A restore may have skipped timelines before the first row. */
+    run.success_timeline = 2;
+    ck_assert_int_eq(backup_ledger_judge(&run, &test, &later, 0), BACKUP_GOOD);
+    ck_assert_int_eq(backup_ledger_judge(&run, &test, &later, backup_ledger_find_gap(&later, lacks_history)),
+                     BACKUP_GAP);
+}
+END_TEST
+
+START_TEST(an_old_gap_concerns_only_earlier_backups)
+{
+    const struct record later = {
+        .timeline = 8, .n_history = 3, .history = {{5, 0, 4}, {7, 500, 6}, {8, 900, 7}}};
+    static const struct {
+        struct backup_archive archive;
+        uint32_t timeline;
+    } gaps[] = {{{.gap_end = 400}, 7},
+                {{.gap_end = 400, .has_gap = true}, 7},
+                {{.gap_end = 800, .has_gap = true}, 8},
+                {{.gap_end = 950, .has_gap = true}, 8},
+                {{.gap_end = 400, .is_in_doubt = true}, 8}};
+
+    for (size_t i = 0; i < sizeof gaps / sizeof *gaps; i++)
+        ck_assert_uint_eq(backup_ledger_find_gap(&later, gaps[i].archive), gaps[i].timeline);
+}
+END_TEST
+
+/* ---- restores ---- */
+
+static const struct backup_runs no_tests = {2, {{0}}};
+
+/* Records a physical backup of timeline 1 in term 1. */
+static void take(int index, uint64_t at, lsn_t lsn)
+{
+    struct backup_run *run = &db1.of[index];
+
+    backup_ledger_assign(&schedules.of[index], run, 1, at);
+    backup_ledger_finish(run, 0, at);
+    run->success_timeline = 1;
+    run->success_lsn = lsn;
+    run->success_system_id = 1;
+    run->nature = BACKUP_PHYSICAL;
+}
+
+/* The cluster is restored to this position of timeline 1.  Its new term, timeline and data all get the number `n`. */
+static struct record restore(uint32_t n, lsn_t fork, uint64_t backup_at)
+{
+    const struct record made = {
+        .term = n, .system_id = n, .timeline = n, .n_history = 1, .history = {{n, 0, n}}};
+    const struct backup_origin origin = {n, n, backup_at, 1, {{1, fork}}};
+
+    backup_ledger_inherit(&db1, &made, &origin);
+    for (struct backup_run *run = db1.of; run < db1.of + db1.n; run++)
+        if (run->success.serial != 0)
+            run->verdict = (uint8_t)backup_ledger_judge(run, &no_tests.of[0], &made, 0);
+    return made;
+}
+
+static int find_owed(uint64_t term)
+{
+    return backup_ledger_find_owed(&db1, &no_tests, &schedules, term, true);
+}
+
+START_TEST(five_restores_call_for_no_backup)
+{
+    static const lsn_t forks[] = {900, 500, 700, 499, 600};
+
+    take(0, FIRST, 500);
+    for (uint32_t i = 0; i < 5; i++) {
+        restore(2 + i, forks[i], SINCE);
+        ck_assert_int_eq(db1.of[0].verdict, BACKUP_GOOD);
+        ck_assert_uint_eq(db1.of[0].substitute_at, forks[i] < 500 ? SINCE : 0);
+        ck_assert_int_eq(find_owed(2 + i), -1);
+    }
+}
+END_TEST
+
+START_TEST(an_undo_brings_a_discarded_backup_back)
+{
+    char text[BACKUP_LEDGER_TEXT];
+
+    take(0, FIRST, 500);
+    take(1, FIRST + 1, 800);
+    restore(2, 600, SINCE);
+    ck_assert(db1.of[0].verdict == BACKUP_GOOD && db1.of[1].verdict == BACKUP_REPLACED);
+
+    /* The new verdict outlasts a restart, and what another member remembers. */
+    db2 = db1;
+    struct record undone = restore(3, 900, 0);
+    backup_ledger_print(text, &db1);
+    backup_ledger_parse(&db1, text);
+    backup_ledger_merge(&db1, &db2, false, 3);
+    backup_ledger_merge(&db2, &db1, true, 3);
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[1], &no_tests.of[1], &undone, 0), BACKUP_GOOD);
+    ck_assert_int_eq(backup_ledger_judge(&db2.of[1], &no_tests.of[1], &undone, 0), BACKUP_GOOD);
+
+    /* So it does a failover, unless that leaves a gap. */
+    undone.history[undone.n_history++] = (struct history_row){4, 950, 4};
+    undone.timeline = undone.term = 4;
+    ck_assert_int_eq(backup_ledger_judge(&db2.of[1], &no_tests.of[1], &undone, 0), BACKUP_GOOD);
+    ck_assert_int_eq(backup_ledger_judge(&db2.of[1], &no_tests.of[1], &undone, 4), BACKUP_GAP);
+}
+END_TEST
+
+START_TEST(a_restore_vouches_for_no_other_backup)
+{
+    const struct record upgraded = {
+        .term = 3, .system_id = 3, .timeline = 3, .n_history = 1, .history = {{3, 0, 3}}};
+    const struct backup_origin earlier = {2, 2, SINCE, 1, {{1, 900}}};
+
+    take(0, FIRST, 500);
+    backup_ledger_inherit(&db1, &upgraded, &earlier);
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &no_tests.of[0], &upgraded, 0), BACKUP_REPLACED);
+
+    restore(4, 400, 0); /* An undo uses no backup. */
+    ck_assert_int_eq(db1.of[0].verdict, BACKUP_REPLACED);
+    ck_assert_int_eq(find_owed(4), 0);
+
+    db1.of[0].verdict = BACKUP_UNRESTORABLE;
+    restore(5, 900, SINCE);
+    ck_assert_int_eq(db1.of[0].verdict, BACKUP_UNRESTORABLE);
+}
+END_TEST
+
+/* ---- repeats ---- */
+
+/* The second schedule has the older backup. */
+static const struct {
+    bool can_keep;
+    enum backup_verdict first, second;
+    enum backup_nature second_nature;
+    int owed;
+    bool must_be_full; /* of the first */
+} repeats[] = {
+    {true, BACKUP_FORKED, BACKUP_GOOD, BACKUP_PHYSICAL, 0, false},
+    {false, BACKUP_FORKED, BACKUP_GOOD, BACKUP_PHYSICAL, -1, false},
+    {false, BACKUP_FORKED, BACKUP_GOOD, BACKUP_UNSEEN, 0, false},
+    {false, BACKUP_GAP, BACKUP_GAP, BACKUP_PHYSICAL, 1, false},
+    {true, BACKUP_UNRESTORABLE, BACKUP_GOOD, BACKUP_PHYSICAL, 0, false},
+    {true, BACKUP_UNRESTORABLE, BACKUP_GOOD, BACKUP_UNSEEN, 0, true},
+    {true, BACKUP_UNRESTORABLE, BACKUP_UNRESTORABLE, BACKUP_PHYSICAL, 1, true},
+};
+
+START_TEST(a_repeat_costs_no_older_backup)
+{
+    take(1, FIRST, 500);
+    take(0, FIRST + 1, 800);
+    schedules.of[0].tool.can_keep = schedules.of[1].tool.can_keep = repeats[_i].can_keep;
+    db1.of[0].verdict = (uint8_t)repeats[_i].first;
+    db1.of[1].verdict = (uint8_t)repeats[_i].second;
+    db1.of[1].nature = (uint8_t)repeats[_i].second_nature;
+
+    ck_assert_int_eq(find_owed(2), repeats[_i].owed);
+    ck_assert(backup_ledger_must_be_full(&db1, &schedules, 0) == repeats[_i].must_be_full);
+}
+END_TEST
+
+START_TEST(a_retry_expires_only_if_its_run_would_have)
+{
+    for (int is_owed = 0; is_owed < 2; is_owed++) {
+        set_up();
+        schedules.of[0].is_owed = is_owed;
+        ck_assert(assign_due(&db1, 1, is_owed ? SINCE + 1 : FIRST));
+        schedules.of[0].is_owed = false;
+        backup_ledger_finish(&db1.of[0], 56, db1.of[0].assigned_at);
+        ck_assert(assign_due(&db1, 1, db1.of[0].assigned_at + 60));
+        ck_assert_int_eq(db1.of[0].is_repeat, is_owed);
+
+        backup_ledger_finish(&db1.of[0], 0, db1.of[0].assigned_at);
+        ck_assert(assign_due(&db1, 1, FIRST + HOUR));
+        ck_assert(!db1.of[0].is_repeat);
+    }
+}
+END_TEST
+
+/* The backup is in repository 2, and ended at the time FIRST and at position 500. */
+static const struct {
+    struct backup_damage damage;
+    bool is_affected;
+} damages[] = {
+    {{0}, false},
+    {{2, FIRST - 1, FIRST, 0}, true},
+    {{2, FIRST, INT64_MAX, 0}, false},
+    {{2, 0, FIRST - 1, 0}, false},
+    {{1, 0, INT64_MAX, 0}, false},
+    {{2, .wal_end = 501}, true},
+    {{0, .wal_end = 501}, true},
+    {{2, .wal_end = 500}, false},
+    {{1, .wal_end = 501}, false},
+};
+
+START_TEST(damage_affects_the_backups_that_need_it)
+{
+    take(0, FIRST, 500);
+    schedules.of[0].tool.repository = 2;
+    ck_assert(backup_ledger_is_affected(&schedules.of[0], &db1.of[0], &damages[_i].damage) ==
+              damages[_i].is_affected);
+
+    db1.of[0].nature = BACKUP_UNSEEN;
+    ck_assert(!backup_ledger_is_affected(&schedules.of[0], &db1.of[0], &damages[_i].damage));
+}
+END_TEST
+
+START_TEST(the_nature_belongs_to_one_backup)
+{
+    take(0, FIRST, 500);
+    db2 = db1;
+    db2.of[0].nature = BACKUP_UNEXAMINED;
+    backup_ledger_merge(&db1, &db2, false, 1);
+    backup_ledger_merge(&db2, &db1, false, 1);
+    ck_assert(db1.of[0].nature == BACKUP_PHYSICAL && db2.of[0].nature == BACKUP_PHYSICAL);
+
+    ck_assert(assign_due(&db1, 1, FIRST + HOUR));
+    backup_ledger_finish(&db1.of[0], 0, FIRST + HOUR);
+    backup_ledger_merge(&db1, &db2, false, 1);
+    ck_assert_int_eq(db1.of[0].nature, BACKUP_UNEXAMINED);
+}
+END_TEST
+
+START_TEST(reads_the_file_of_version_0_5)
+{
+    backup_ledger_parse(&db1, "1 6 2 1003600 1 1 5 1 0 2 1003609 9 1\n7 900\n6 42 0 0\n");
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &db2.of[0], &record, 0), BACKUP_GOOD);
+    ck_assert_int_eq(db1.of[0].nature, BACKUP_UNEXAMINED);
 }
 END_TEST
 
@@ -294,6 +525,15 @@ int main(void)
     tcase_add_loop_test(all, a_backup_that_does_not_lead_to_the_present_is_repeated, 0,
                         sizeof backups / sizeof *backups);
     tcase_add_test(all, a_missing_history_file_concerns_only_earlier_backups);
+    tcase_add_test(all, an_old_gap_concerns_only_earlier_backups);
+    tcase_add_test(all, five_restores_call_for_no_backup);
+    tcase_add_test(all, an_undo_brings_a_discarded_backup_back);
+    tcase_add_test(all, a_restore_vouches_for_no_other_backup);
+    tcase_add_loop_test(all, a_repeat_costs_no_older_backup, 0, sizeof repeats / sizeof *repeats);
+    tcase_add_test(all, a_retry_expires_only_if_its_run_would_have);
+    tcase_add_loop_test(all, damage_affects_the_backups_that_need_it, 0, sizeof damages / sizeof *damages);
+    tcase_add_test(all, the_nature_belongs_to_one_backup);
+    tcase_add_test(all, reads_the_file_of_version_0_5);
     tcase_add_test(all, failing_tests_do_not_use_up_the_retention);
     tcase_add_test(all, reads_the_file_of_version_0_3);
     tcase_add_test(all, reads_the_file_of_version_0_2);
