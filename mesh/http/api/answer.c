@@ -2,6 +2,7 @@
 
 #include "mesh/http/api/patroni.h"
 #include "mesh/io/system/json.h"
+#include "mesh/io/util/embed.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,22 +21,15 @@ void answer_error(struct reply *out, unsigned status, const char *code, const ch
 void answer_stale(struct http *h, struct reply *out)
 {
     answer_error(out, 503, "no_contact", "the pgmesh member behind this HTTP server does not answer",
-                 h->snapshot.why,
-                 "Check that the member is running on this host, and see its log.");
+                 h->snapshot.why, "Check that the member is running on this host, and see its log.");
 }
 
 /* ---- fixed texts ---------------------------------------------------------------------------------------------------- */
 
-/* A file of this folder becomes part of the program, with a NUL after it. */
-#define EMBED(name, file) \
-    __asm__(".pushsection .rodata\n.global " #name "\n" #name ":\n.incbin \"mesh/http/assets/" file \
-            "\"\n.byte 0\n.popsection\n"); \
-    extern const char name[]
-
-EMBED(answer_page_text, "page.html");
-EMBED(answer_style_text, "page.css");
-EMBED(answer_script_text, "page.js");
-EMBED(answer_openapi_text, "openapi.json");
+EMBED(answer_page_text, "mesh/http/assets/page.html");
+EMBED(answer_style_text, "mesh/http/assets/page.css");
+EMBED(answer_script_text, "mesh/http/assets/page.js");
+EMBED(answer_openapi_text, "mesh/http/assets/openapi.json");
 
 void answer_openapi(struct http *h, const struct request *r, struct reply *out)
 {
@@ -45,8 +39,8 @@ void answer_openapi(struct http *h, const struct request *r, struct reply *out)
     const char *at = strstr(answer_openapi_text, mark);
     size_t size = strlen(answer_openapi_text) + sizeof PGMESH_VERSION;
     if (document == NULL && at != NULL && (document = malloc(size)) != NULL)
-        snprintf(document, size, "%.*s%s%s", (int)(at - answer_openapi_text), answer_openapi_text, PGMESH_VERSION,
-                 at + strlen(mark));
+        snprintf(document, size, "%.*s%s%s", (int)(at - answer_openapi_text), answer_openapi_text,
+                 PGMESH_VERSION, at + strlen(mark));
     *out = (struct reply){.status = 200, .text = document != NULL ? document : answer_openapi_text};
 }
 
@@ -59,7 +53,8 @@ void answer_style(struct http *h, const struct request *r, struct reply *out)
 void answer_script(struct http *h, const struct request *r, struct reply *out)
 {
     (void)h, (void)r;
-    *out = (struct reply){.status = 200, .text = answer_script_text, .type = "text/javascript; charset=utf-8"};
+    *out =
+        (struct reply){.status = 200, .text = answer_script_text, .type = "text/javascript; charset=utf-8"};
 }
 
 void answer_root(struct http *h, const struct request *r, struct reply *out)
