@@ -242,6 +242,18 @@ static bool print_remaining_ident(struct pgconf *c, char *const *arguments, stru
     return good;
 }
 
+/* FILE REWRITES CHECKS.  An agent of version 0.5, which may outlive its package, omits the last. */
+static bool confine_segment(int n_arguments, char *const *arguments, struct problem *err)
+{
+    struct problem why = {0};
+    bool rewrites = strcmp(arguments[1], "1") == 0,
+         checks = n_arguments == 3 && strcmp(arguments[2], "1") == 0;
+
+    /* The agent finds the message in the server's log by its first word. */
+    return pg_restore_confine(arguments[0], rewrites, checks, &why) ||
+           problem_fact(err, "error: %s", why.fact);
+}
+
 bool query_answer(const char *query, int n_arguments, char *const *arguments, struct problem *err)
 {
     static const struct {
@@ -261,8 +273,8 @@ bool query_answer(const char *query, int n_arguments, char *const *arguments, st
         {"remaining-hba", 1, print_remaining_hba},           /* DATA_DIR */
         {"remaining-ident", 1, print_remaining_ident},       /* DATA_DIR */
     };
-    if (strcmp(query, "confine") == 0 && n_arguments == 2)
-        return pg_restore_confine(arguments[0], strcmp(arguments[1], "1") == 0, err);
+    if (strcmp(query, "confine") == 0 && (n_arguments == 2 || n_arguments == 3))
+        return confine_segment(n_arguments, arguments, err);
     if (strcmp(query, "own-data") == 0 && n_arguments == 1)
         return foreign_data_check(arguments[0], err);
     for (size_t i = 0; i < sizeof queries / sizeof *queries; i++)

@@ -250,9 +250,13 @@ static int finish_dry_run(struct upgrade *u, int64_t began_us)
 static int finish_restore(struct upgrade *u)
 {
     struct output *out = &u->x->out;
-    const char *kept = upgrade_find_kept(u);
+    const char *kept = upgrade_find_kept(u), *last = FIELD_TEXT(u->found, last_transaction);
     output_tone(out, TONE_GOOD, 2, "%s accepts writes on the %s data", u->order.view.primary,
                 u->back ? "previous" : "restored");
+    if (*last)
+        output_text(out, 2, "  last transaction: %s", last);
+    else
+        output_text(out, 2, "  the event \"restored\" in its log says where the replay ended");
     output_text(out, 2, "  the replaced data is in %s",
                 *kept ? kept : "a directory beside the data directory");
     upgrade_report_notices(u, true);

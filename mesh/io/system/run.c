@@ -2,6 +2,7 @@
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/process.h"
+#include "mesh/io/util/problem.h"
 #include "mesh/io/util/text.h"
 
 #include <errno.h>
@@ -62,6 +63,16 @@ struct pipes {
     int in[2], out[2], errors[2];
 };
 
+static void call_function(const struct run *r)
+{
+    struct problem why = {0};
+
+    if (r->call(r->call_arg, &why))
+        _exit(0);
+    dprintf(STDERR_FILENO, "error: %s\n", why.fact);
+    _exit(1);
+}
+
 static void exec_child(const struct run *r, const char *const *argv, const struct pipes *p, bool grouped)
 {
     if (r->fence_fd > 0 && write(r->fence_fd, "0", 1) != 1)
@@ -78,6 +89,8 @@ static void exec_child(const struct run *r, const char *const *argv, const struc
         (errors >= 0 && dup2(errors, STDERR_FILENO) < 0) || (r->folder && chdir(r->folder) < 0))
         _exit(126);
     close_range(3, ~0U, 0);
+    if (r->call)
+        call_function(r);
     execvpe(r->program, (char *const *)argv, r->env ? (char *const *)r->env : environ);
     dprintf(STDERR_FILENO, "could not execute \"%s\": %s\n", r->program, strerror(errno));
     _exit(127);

@@ -11,6 +11,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+struct problem;
+
 enum { RUN_GROUPS_MAX = 64 };
 
 /* Whom the program runs as; `drop` false: as we are. */
@@ -43,6 +45,10 @@ struct run {
     bool (*confine)(
         const void *arg); /* called in the child while it has our privileges; sets errno if it fails */
     const void *confine_arg;
+    /* If this is set, the child calls it instead of executing the program.  It may use the C library, but no lock that
+     * another of our threads could hold.  A failure is printed as "error: FACT", and the exit status is 1. */
+    bool (*call)(const void *arg, struct problem *err);
+    const void *call_arg;
     int look_ms;         /* how often `stop` is asked, if once a second is not enough */
     uint32_t timeout_ms; /* 0: none */
     /* Called with `arg`: `stop` when `wake_fd` can be read, and once a second (true: kill it); `heard` with each piece of

@@ -458,11 +458,11 @@ static bool allow_own_directories(const struct attempt *a, const char *const *ow
     return listing_close(&links.listing) && ok && pg_wall_allow(ruleset, a->strength, wal);
 }
 
-static struct pg_used *find_protected(const struct config *config)
+static struct pg_used *find_protected(const struct config *config, const struct pg_dir_copy *copy)
 {
     static const char *const kept[] = {"saved", "diverged"};
     char path[PATH_MAX];
-    struct pg_used *used = pg_used_find(config->data_dir);
+    struct pg_used *used = pg_used_find_with_copies(config->data_dir, copy->fresh);
 
     for (size_t i = 0; used && i < sizeof kept / sizeof *kept; i++) {
         snprintf(path, sizeof path, "%s.%s", config->data_dir, kept[i]);
@@ -480,7 +480,7 @@ static bool prepare_wall(struct attempt *a)
     for (int i = 0; i < a->copy->n_spaces; i++)
         own[i + 2] = a->copy->spaces[i];
 
-    a->used = sum_oids(a->copy->root, &a->oid_sum) ? find_protected(a->h->config) : NULL;
+    a->used = sum_oids(a->copy->root, &a->oid_sum) ? find_protected(a->h->config, a->copy) : NULL;
     if (!a->used)
         return fail_wall(a);
 

@@ -210,21 +210,50 @@ static void add_server(struct pg_used *used, const char *data_dir)
     close_listing(used, &links);
 }
 
-/* Adds the directories that are kept for the operator: DATA.old, DATA.old.2 and so on. */
-static void add_kept(struct pg_used *used, char *real)
+static bool is_same_file(const char *path, const char *other)
 {
-    char path[PATH_MAX], *name = strrchr(real, '/');
+    struct stat a, b;
+
+    return stat(path, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+/* Adds the directories that are named DATA and `suffix`, with or without a number such as ".2", except for `own`. */
+static void add_siblings(struct pg_used *used, const char *root, const char *suffix, const char *own)
+{
+    char path[PATH_MAX], parent[PATH_MAX];
+
+    snprintf(parent, sizeof parent, "%s", root);
+    char *name = strrchr(parent, '/');
+    if (!name)
+        return;
     *name++ = '\0';
     size_t n = strlen(name);
-    struct listing siblings = listing_open(real, "");
+
+    struct listing siblings = listing_open(parent, "");
     for (const char *sibling; (sibling = listing_next(&siblings));) {
-        if (strncmp(sibling, name, n) != 0 || strncmp(sibling + n, ".old", 4) != 0)
+        if (strncmp(sibling, name, n) != 0 || strncmp(sibling + n, suffix, strlen(suffix)) != 0)
             continue;
-        const char *rest = sibling + n + 4;
-        if (rest[strspn(rest, ".0123456789")] == '\0' && join(path, real, sibling))
+        const char *rest = sibling + n + strlen(suffix);
+        if (rest[strspn(rest, ".0123456789")] == '\0' && join(path, parent, sibling) &&
+            !(own && is_same_file(path, own)))
             add_server(used, path);
     }
     close_listing(used, &siblings);
+}
+
+static void add_copies(struct pg_used *used, const char *root, const char *own)
+{
+    /* The last two are inside a data directory that cannot be renamed. */
+    static const char *const suffixes[] = {".beside", ".pgmesh-test/data", "/" PG_REMOVE_INSIDE "test/data",
+                                           "/" PG_REMOVE_INSIDE "new"};
+    char path[PATH_MAX + 32];
+
+    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
+        snprintf(path, sizeof path, "%s%s", root, suffixes[i]);
+        if (!is_same_file(path, own) && (access(path, F_OK) == 0 || errno != ENOENT))
+            add_server(used, path);
+    }
+    add_siblings(used, root, ".new", own);
 }
 
 static struct pg_used *end_search(struct pg_used *used)
@@ -237,7 +266,8 @@ static struct pg_used *end_search(struct pg_used *used)
     return NULL;
 }
 
-struct pg_used *pg_used_find(const char *data_dir)
+/* The copies are searched only if `own` is set. */
+static struct pg_used *find_used(const char *data_dir, const char *own)
 {
     char real[PATH_MAX];
     struct pg_used *used = calloc(1, sizeof *used);
@@ -248,9 +278,31 @@ struct pg_used *pg_used_find(const char *data_dir)
         note_error(used);
         snprintf(real, sizeof real, "%s", data_dir);
     }
-    if (strchr(real, '/'))
-        add_kept(used, real);
+
+    /* These are kept for the operator. */
+    add_siblings(used, real, ".old", NULL);
+    if (own)
+        add_copies(used, real, own);
     return end_search(used);
+}
+
+struct pg_used *pg_used_find(const char *data_dir)
+{
+    return find_used(data_dir, NULL);
+}
+
+struct pg_used *pg_used_find_with_copies(const char *data_dir, const char *own)
+{
+    return find_used(data_dir, own);
+}
+
+void pg_used_forget(struct pg_used *used, const char *path)
+{
+    struct stat st;
+    struct node *node = lstat(path, &st) == 0 ? find_node(used, &st) : NULL;
+
+    if (node)
+        *node = used->nodes[--used->n];
 }
 
 void pg_used_free(struct pg_used *used)

@@ -21,6 +21,11 @@ struct pg_used;
 /* Finds everything that the data directory uses.  Returns NULL with errno if the search failed, and everything
  * then counts as in use. */
 struct pg_used *pg_used_find(const char *data_dir);
+/* Also finds what the copies next to it use, which may be running: DATA.beside, a test restore and DATA.new.  The copy
+ * `own` is left out. */
+struct pg_used *pg_used_find_with_copies(const char *data_dir, const char *own);
+/* Takes a directory out of the set.  The caller must have proof that a link leads to it only by accident. */
+void pg_used_forget(struct pg_used *used, const char *path);
 void pg_used_free(struct pg_used *used);
 /* Adds `path`, and everything below it, to `used`, or to a new set if that is NULL.  Frees the set and returns NULL on
  * failure. */

@@ -8,14 +8,14 @@
 #include <unistd.h>
 
 #include "mesh/io/config/pgbackrest.h"
-#include "mesh/io/system/log.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/procfs.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/text.h"
+#include "node/pg/restore/pg_restore_files.h"
+#include "node/pg/restore/pg_restore_unlogged.h"
 #include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
-#include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/restore/pg_restore_beside.h"
 #include "node/pg/restore/pg_restore_choice.h"
@@ -28,12 +28,18 @@ enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, ENVIRONMENT_SIZE = 65536, CHECKPOINT_B
 
 /* These need no lock: they are used either by the agent's worker thread or by a command that has no such thread. */
 static struct pg_restore_job job;
-static struct pg_run run;
+
+static void reset_job(struct hand *h, const struct pg_dir_copy *c)
+{
+    pg_restore_backup_reset(&job, h, "");
+    job.copy = *c;
+}
 
 static bool begin_job(struct hand *h, const struct pg_dir_copy *c, const char *to, uint32_t timeline,
                       struct problem *err)
 {
-    job = (struct pg_restore_job){.h = h, .copy = *c, .from = "", .timeline = timeline};
+    reset_job(h, c);
+    job.timeline = timeline;
     job.by_position = strchr(to, '/') != NULL;
     if (job.by_position)
         snprintf(job.to, sizeof job.to, "%s", to);
@@ -44,70 +50,31 @@ static bool begin_job(struct hand *h, const struct pg_dir_copy *c, const char *t
 
 /* ---- the timeline -------------------------------------------------------------------------------------- */
 
-static bool run_script(const char *script, uint32_t lowest, struct problem *err)
-{
-    char from[16], to[16];
-    snprintf(from, sizeof from, "%u", job.timeline);
-    snprintf(to, sizeof to, "%u", lowest);
-    run = (struct pg_run){.program = "/bin/sh",
-                          .steady = true,
-                          .args = {"-c", script, "sh", job.copy.fresh, job.copy.root, from, to, NULL}};
-    return pg_run(job.h, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
-}
-
-/* Replays the WAL and starts a new timeline numbered at least `lowest`.  PostgreSQL chooses the first
- * timeline that has no history file in pg_wal or the archive, so we create empty ones for the lower numbers.
- * We remove them afterwards, because the archive may have real files with those names.  If `made` is NULL, the
- * replay only reaches the target. */
+/* Replays the WAL and starts a new timeline numbered at least `lowest`.  If `made` is NULL, the replay only reaches the
+ * target. */
 static bool replay(uint32_t lowest, struct pg_control *made, struct problem *err)
 {
-    static const char fill[] =
-        "cd \"$1/pg_wal\" || exit\n"
-        "for file in \"$2\"/pg_wal/*.history; do\n"
-        "    [ ! -e \"$file\" ] || [ -e \"${file##*/}\" ] || cp -p \"$file\" . || exit\n"
-        "done\n"
-        "i=$3\n"
-        "while [ $((i += 1)) -lt \"$4\" ]; do\n"
-        "    : >>\"$(printf %08X.history \"$i\")\" || exit\n"
-        "done\n";
-    static const char clear[] =
-        "for file in \"$1\"/pg_wal/*.history; do [ -s \"$file\" ] || rm -f \"$file\"; done";
-    if (!run_script(fill, lowest, err))
-        return false;
+    if (!pg_restore_files_add_histories(&job, lowest))
+        return pg_restore_backup_explain(&job, err);
+
     bool ok = (made ? pg_restore_backup_replay(&job, made) : pg_restore_backup_reach(&job)) ||
               pg_restore_backup_explain(&job, err);
-    return run_script(clear, lowest, ok ? err : NULL) && ok;
+    return (pg_restore_files_remove_empty_histories(&job) ||
+            pg_restore_backup_explain(&job, ok ? err : NULL)) &&
+           ok;
 }
 
-/* Copies the server's segments up to `last` that are not known to be archived, because recovery looks in pg_wal for what
- * the archive lacks.  Once the server has stopped, the restored data also take over the duty to archive them. */
 static bool copy_unarchived(const char *last, bool stopped, struct problem *err)
 {
-    static const char script[] =
-        "cd \"$1/pg_wal\" && mkdir -p archive_status || exit\n"
-        "for file in \"$2\"/pg_wal/????????????????????????; do\n"
-        "    name=${file##*/} status=archive_status/${file##*/} mark=done\n"
-        "    case $name in *[!0-9A-F]*) continue ;; esac\n"
-        "    [ ! \"$name\" \\> \"$3\" ] && [ ! -e \"$2/pg_wal/$status.done\" ] || continue\n"
-        "    [ $(($(stat -fc '%a * %S >> 27' .))) -gt 0 ] ||\n"
-        "        { echo error: not enough disk space for the WAL that is not archived; exit 1; }\n"
-        "    cp \"$file\" . || [ ! -e \"$file\" ] || exit\n"
-        "    [ -z \"$4\" ] || [ ! -e \"$2/pg_wal/$status.ready\" ] || mark=ready\n"
-        "    rm -f \"$status\".* && : >\"$status.$mark\" || exit\n"
-        "done\n";
     job.keeps_wal = stopped;
-    run = (struct pg_run){
-        .program = "/bin/sh",
-        .args = {"-c", script, "sh", job.copy.fresh, job.copy.root, last, stopped ? "yes" : "", NULL}};
-    return pg_restore_run(&job, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
+    return pg_restore_files_add_unarchived(&job, last) || pg_restore_backup_explain(&job, err);
 }
 
 /* Checks that replay reached `end`.  Without a recovery target, PostgreSQL mistakes a gap in the WAL for its end. */
-static bool check_end(const struct pg_control *made, lsn_t end, const char *what, struct problem *err)
+static bool check_end(lsn_t end, const char *what, struct problem *err)
 {
-    lsn_t fork = wal_reader_find_fork(job.copy.fresh, made->timeline);
-    return fork >= end ||
-           problem_fact(err, "%s ends at %X/%X, before WAL position %X/%X%s%s", what, LSN_ARGS(fork),
+    return job.end >= end ||
+           problem_fact(err, "%s ends at %X/%X, before WAL position %X/%X%s%s", what, LSN_ARGS(job.end),
                         LSN_ARGS(end), job.commit[0] ? ", and its last transaction was at " : "", job.commit);
 }
 
@@ -227,6 +194,7 @@ static bool reach_target(struct problem *err)
     bool current = job.timeline == now.timeline;
     if (current && !job.to[0])
         snprintf(job.stop, sizeof job.stop, "%X/%X", LSN_ARGS(now.end));
+    job.checks_end = !current && !job.to[0];
     bool had_stop = job.stop[0] != '\0';
     if ((current && !copy_unarchived(now.segment, false, err)) || !replay(0, NULL, err))
         return false;
@@ -256,11 +224,15 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
         (!wish->from[0] && !pg_restore_derive_command(&job, command, archive.command, err)) ||
         !fetch(&present, err) || !reach_target(err))
         return false;
-    if (!rehearse)
+    if (!rehearse) {
+        if (job.to[0] && job.commit[0])
+            json_object_set_new(found, "last_transaction", json_string(job.commit));
         return true;
+    }
     if ((wish->beside && !pg_restore_beside_configure(&job, err)) || !replay(0, &made, err))
         return false;
     json_object_set_new(found, "last_transaction", job.commit[0] ? json_string(job.commit) : json_null());
+    json_object_set_new(found, "end_lsn", json_sprintf("%X/%X", LSN_ARGS(job.end)));
     return !wish->beside || pg_restore_beside_start(&job, found, err);
 }
 
@@ -289,13 +261,14 @@ bool pg_restore_make(struct hand *h, const struct pg_dir_copy *c, const char *to
     lsn_t end = stopped->lsn + CHECKPOINT_BYTES;
     snprintf(last, sizeof last, "%08X%08X%08X", timeline, (unsigned)(end >> 32),
              (uint32_t)end / stopped->segment_bytes);
-    if (!begin_job(h, c, to, timeline, err) || (current && !copy_unarchived(last, true, err)) ||
-        !replay(h->goal.timeline, &made, err) ||
-        (current && !job.to[0] && !check_end(&made, stopped->lsn + 1, "the archive", err)))
+    if (!begin_job(h, c, to, timeline, err))
         return false;
-    log_event(LOG_LEVEL_INFO, "restored",
-              "restored the backup on timeline %u; time of the last transaction: %s", made.timeline,
-              job.commit[0] ? job.commit : "before the last checkpoint");
+
+    job.checks_end = !current && !job.to[0];
+    if ((current && !copy_unarchived(last, true, err)) || !replay(h->goal.timeline, &made, err) ||
+        (current && !job.to[0] && !check_end(stopped->lsn + 1, "the archive", err)))
+        return false;
+    pg_restore_backup_log_end(&job, made.timeline);
     return true;
 }
 
@@ -305,31 +278,17 @@ bool pg_restore_undo(struct hand *h, const struct pg_dir_copy *c, uint32_t timel
     struct pg_control made;
     begin_job(h, c, "latest", timeline, err);
     job.own_wal = job.runner.owns_links = true;
-    return replay(h->goal.timeline, &made, err) && check_end(&made, end, "the WAL of the old data", err);
+    if (!replay(h->goal.timeline, &made, err) || !check_end(end, "the WAL of the old data", err))
+        return false;
+    pg_restore_backup_log_end(&job, made.timeline);
+    return true;
 }
 
-/* Recovery unlinks the files rather than truncating them, so hard links in a subdirectory of each database keep the
- * contents.  That subdirectory has its name only while it is complete, and outlives an interrupted undo. */
 bool pg_restore_move_unlogged(struct hand *h, const struct pg_dir_copy *c, bool save, struct problem *err)
 {
-    static const char script[] =
-        "saved=pgmesh.unlogged\n"
-        "for database in \"$1\"/base/[0-9]*/ \"$1\"/pg_tblspc/*/PG_\"$(cat \"$1/PG_VERSION\")\"_*/[0-9]*/; do\n"
-        "    [ -d \"$database\" ] || continue\n"
-        "    cd \"$database\"; rm -rf $saved.tmp\n"
-        "    if [ -z \"$2\" ] && [ -d $saved ]; then\n"
-        "        find $saved -type f -exec ln -f -t . {} +; sync .; mv $saved $saved.tmp; rm -r $saved.tmp\n"
-        "    elif [ -n \"$2\" ] && [ ! -d $saved ] && ls | grep -q '_init$'; then\n"
-        "        mkdir $saved.tmp\n"
-        "        ls | awk -F '[._]' '/_init$/ { unlogged[$1]; next } { of[$0] = $1 }\n"
-        "            END { for (file in of) if (of[file] in unlogged) print file }' | xargs -r ln -t $saved.tmp\n"
-        "        sync $saved.tmp; mv $saved.tmp $saved; sync .\n"
-        "    fi\n"
-        "done\n";
-    run = (struct pg_run){.program = "/bin/sh",
-                          .args = {"-ec", script, "sh", c->fresh, save ? "yes" : "", NULL}};
-    return pg_run(h, &run) == 0 ||
-           problem_fact(err, "could not keep the unlogged tables: %s", pg_run_first_error(&run));
+    reset_job(h, c);
+    return pg_restore_unlogged_move(&job, save) ||
+           problem_fact(err, "could not keep the unlogged tables: %s", job.why);
 }
 
 bool pg_restore_undo_was_cut_short(const struct pg_dir_copy *c, uint32_t ended_on, uint32_t timeline)
@@ -351,9 +310,9 @@ bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct
                             strerror(errno));
     /* Remove any files left by an interrupted undo.  Otherwise pg_restore_undo_was_cut_short() would take every later
      * undo to this directory for an interrupted one. */
-    job = (struct pg_restore_job){.h = h, .copy = *c};
-    if (!run_script("rm -f \"$1\"/pgmesh.restore.*", 0, err))
-        return false;
+    reset_job(h, c);
+    if (!pg_restore_files_remove_temporary(&job))
+        return pg_restore_backup_explain(&job, err);
     hand_files_as_postgres(h, true);
     bool ok =
         pg_restores_write(c->fresh, id, c->root, stopped->timeline, pg_upgrade_end_format(end, stopped));

@@ -15,10 +15,13 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/run.h"
 #include "mesh/io/util/clock.h"
-#include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/timestamp.h"
 #include "mesh/io/util/text.h"
+#include "node/pg/restore/pg_restore_archive.h"
+#include "node/pg/restore/pg_restore_files.h"
+#include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_config.h"
 #include "node/pg/restore/pg_restore_timeline.h"
@@ -32,14 +35,9 @@
 #include "node/pg/server/pg_version.h"
 #include "node/pg/datadir/pg_data.h"
 #include "node/pg/state/pg_record.h"
+#include "node/pg/wal/pg_wal_reader.h"
 
 enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, KILL_WAIT_MS = 5000, TELL_MS = 1000, PRINT_MS = 5000 };
-/* This file marks a restored data directory until take_restored() has recorded the restore in state_dir. */
-#define MARK   "pgmesh.restored"
-/* This file in the restored directory lists the backup's tablespaces.  Any other was created by WAL replay. */
-#define SPACES "pgmesh.restore.spaces"
-/* This file marks a restore within a running cluster, where a server may be using the current data directory. */
-#define BESIDE "pgmesh.restore.beside"
 
 /* Only the worker thread uses these variables. */
 static struct pg_run run;
@@ -60,6 +58,14 @@ static bool fail_restore(struct pg_restore_job *r, const char *format, ...)
     vsnprintf(r->why, sizeof r->why, format, args);
     va_end(args);
     return false;
+}
+
+/* A compound literal could be built on the stack, and would take more than a third of the worker's. */
+void pg_restore_backup_reset(struct pg_restore_job *r, struct hand *h, const char *from)
+{
+    memset(r, 0, sizeof *r);
+    r->h = h;
+    r->from = from;
 }
 
 /* Reports progress, at a limited rate unless `first` is set.  Outside an agent (h->wake < 0), the report goes to
@@ -136,6 +142,17 @@ static bool fetch_backup(struct pg_restore_job *r)
            fail_restore(r, "%s exited with status %d: %s", name_source(r), status, pg_run_first_error(&run));
 }
 
+static bool has_tar_file(const struct pg_restore_job *r)
+{
+    struct listing files = listing_open(r->copy.fresh, "");
+    bool is_found = false;
+
+    for (const char *name; !is_found && (name = listing_next(&files));)
+        is_found = strncmp(name, "base.tar", strlen("base.tar")) == 0;
+    listing_abandon(&files);
+    return is_found;
+}
+
 /* Checks that the new directory holds a base backup of a suitable major version, which began before the recovery
  * target time.  PostgreSQL itself would accept a later backup if nothing was committed while it was taken. */
 static bool check_backup(struct pg_restore_job *r)
@@ -144,9 +161,7 @@ static bool check_backup(struct pg_restore_job *r)
     struct pg_control control;
     struct problem why = {0};
     int major = pg_install_version_of(r->copy.fresh);
-    run = (struct pg_run){.program = "/bin/sh",
-                          .args = {"-c", "ls \"$1\"/base.tar*", "sh", r->copy.fresh, NULL}};
-    if (!major && run_long(r, NULL) == 0)
+    if (!major && has_tar_file(r))
         return fail_restore(r, "the base backup is in tar format: use a command that unpacks it, such as "
                                "\"tar -xf DIRECTORY/base.tar -C %%d\"");
     r->is_damaged = !pg_restore_stage_has_backup(r);
@@ -187,52 +202,14 @@ static char *write_text(struct pg_restore_job *r)
     return NULL;
 }
 
-/* Writes recovery.signal and the configuration for the replay.  Fails if the replay could write into the current data
- * or into the backup itself: through a link, through tablespace_map, from which PostgreSQL recreates the links, or by
- * replaying the creation of a tablespace that is in use.  The last check is skipped for an old data directory,
- * whose WAL creates no such tablespace, and for a copy that keeps its tablespaces to itself. */
 static bool prepare_replay(struct pg_restore_job *r)
 {
-    static const char script[] =
-        "cd \"$1\" && chmod 700 . || exit\n"
-        "[ ! -e tablespace_map ] || while read oid place; do\n"
-        "    ln -sfn -- \"$place\" \"pg_tblspc/$oid\" || exit\n"
-        "done <tablespace_map\n"
-        "[ -e " SPACES " ] || ls pg_tblspc >" SPACES " || exit\n"
-        "for part in pg_wal pg_tblspc/*; do\n"
-        "    place=$(readlink \"$part\") || continue\n"
-        "    case $place in \"$1\"" PG_RESTORE_SPACES "/*) rm $part && mv \"$place\" $part || exit ;; esac\n"
-        "    for other in \"$2/pg_wal\" \"$2\"/pg_tblspc/* \"$2\".beside/pg_tblspc/* \"$3/pg_wal\" \"$3\"/pg_tblspc/*; do\n"
-        "        [ \"$part\" -ef \"$other\" ] || continue\n"
-        "        echo \"error: $part points to $place, which is in use: restore it to another directory\"\n"
-        "        exit 1\n"
-        "    done\n"
-        "done\n"
-        "[ -z \"$4\" ] || for other in \"$2\"/pg_tblspc/*/PG_*; do\n"
-        "    space=${other%/*}\n"
-        "    [ -e \"$other\" ] && [ ! -L \"pg_tblspc/${space##*/}\" ] || continue\n"
-        "    grep -qx ${space##*/} " SPACES
-        " && why='in use: move it with --from' || why=\"newer than the backup: $4\"\n"
-        "    echo \"error: tablespace $(readlink \"$space\") is $why\"\n"
-        "    exit 1\n"
-        "done\n"
-        "[ -z \"$5\" ] || : >\"$5\" || exit\n"
-        "rm -f standby.signal postmaster.pid && : >recovery.signal &&\n"
-        "    echo local all all reject >pgmesh.restore.hba && cat >pgmesh.restore.conf\n";
-    bool within_cluster = r->timeline != 0, is_safe = r->own_wal || (r->is_copy && !r->is_dry_run);
-    const char *remedy = within_cluster ? "use a later backup, or restore into a new cluster"
-                                        : "move its contents to another directory";
     char *conf = write_text(r);
-    if (!conf)
-        return false;
-    run = (struct pg_run){.program = "/bin/sh",
-                          .args = {"-c", script, "sh", r->copy.fresh, r->copy.root, r->from,
-                                   is_safe ? "" : remedy, within_cluster ? BESIDE : "", NULL},
-                          .input = conf};
-    bool good = run_long(r, NULL) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
+    bool is_prepared = conf && pg_restore_files_prepare(r, conf);
+
     free(conf);
     pg_restore_stage_tidy(r);
-    return good;
+    return is_prepared;
 }
 
 /* Finds the last occurrence of `before` in the server's output, and returns the text after it, up to a double
@@ -286,11 +263,20 @@ static bool explain_replay(struct pg_restore_job *r)
     if (r->timeline && strstr(run.output, "FATAL:  recovery target timeline"))
         return fail_restore(r, "timeline %u is neither in the cluster's history nor in the archive",
                             r->timeline);
-    if (strstr(run.output, "could not locate required checkpoint record"))
-        return fail_restore(r, "the archive lacks the first WAL segment of the base backup");
-    if (!strstr(run.output, "recovery ended before configured recovery target was reached"))
-        return fail_restore(r, "WAL replay failed: %s", pg_run_first_error(&run));
+
+    /* PostgreSQL says the same of a command that fails and of an archive that ends. */
+    bool lacks_first = strstr(run.output, "could not locate required checkpoint record") != NULL;
+    bool ends_early =
+        strstr(run.output, "recovery ended before configured recovery target was reached") != NULL;
     last_named(file, RESTORED_FILE);
+    if ((lacks_first || ends_early || strstr(run.output, "WAL ends before")) && !r->own_wal &&
+        pg_restore_archive_blame_command(r, file))
+        return false;
+
+    if (lacks_first)
+        return fail_restore(r, "the archive lacks the first WAL segment of the base backup");
+    if (!ends_early)
+        return fail_restore(r, "WAL replay failed: %s", pg_run_first_error(&run));
     last_named(commit, LAST_COMMIT);
     return fail_restore(
         r, "the archive does not reach the recovery target %s: the archived WAL ends too early%s%s%s%s",
@@ -310,10 +296,16 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
     if (strcmp(r->to, PG_RESTORE_IMMEDIATE) == 0)
         snprintf(to, sizeof to, "--recovery_target=immediate");
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
-    const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r, conf, &run);
-    const char *fetch = r->own_wal ? "--restore_command=false" : pg_restore_timeline_confine(r, conf, &run);
+
+    struct pg_restore_target target = {.timeline = r->timeline};
+    const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r, &target, &run);
+    if (promote && r->checks_end && !pg_restore_archive_survey(r, target))
+        return false;
+
+    const char *fetch = r->own_wal ? "--restore_command=false" : pg_restore_timeline_confine(r, &run);
     if (!fetch)
-        return fail_restore(r, "%s", pg_run_first_error(&run));
+        return false;
+
     /* wal_recycle is off because a discarded segment, once renamed, would pass for WAL of the new timeline. */
     // clang-format off
     run = (struct pg_run){.program = "postgres", .progress = watch_replay, .args = {
@@ -346,28 +338,33 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
 
 /* ---- installing the restored directory ---- */
 
-/* Checks that the restored server shut down cleanly, removes our temporary files, and moves the WAL to r->copy.wal if that
- * is set.  The new timeline's history file is marked as ready to archive, because archiving was off during the replay. */
 static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
 {
-    static const char script[] =
-        "cd \"$1\" && rm -f pgmesh.restore.* && { [ -z \"$4\" ] || : >\"$4\"; } || exit\n"
-        "[ ! -e pg_wal/$2.history ] || : >pg_wal/archive_status/$2.history.ready || exit\n"
-        "[ -z \"$3\" ] || [ -L pg_wal ] ||\n"
-        "    { cp -a pg_wal/. \"$3\" && rm -r pg_wal && ln -s \"$3\" pg_wal; }\n";
-    char timeline[16];
+    char end[64];
     struct problem why = {0};
+
     if (!pg_process_control_of(r->h, r->copy.fresh, control, &why))
         return fail_restore(r, "%s", why.fact);
     if (!control->clean || control->standby)
         return fail_restore(r, "the restored server was not shut down cleanly");
-    if (r->is_copy) /* Its removal needs our files. */
-        return true;
-    snprintf(timeline, sizeof timeline, "%08X", control->timeline);
-    run = (struct pg_run){
-        .program = "/bin/sh",
-        .args = {"-c", script, "sh", r->copy.fresh, timeline, r->copy.wal, r->timeline ? "" : MARK, NULL}};
-    return run_long(r, NULL) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
+
+    r->end = wal_reader_find_fork(r->copy.fresh, control->timeline);
+    if (!pg_restore_saved_check_end(r, control->timeline) ||
+        (r->checks_end && !pg_restore_archive_check_end(r, control->timeline)))
+        return false;
+    snprintf(end, sizeof end, "%X/%X", LSN_ARGS(r->end));
+    tell(r->h, true, "the replay ended at WAL position ", end);
+
+    /* The removal of a copy needs our files. */
+    return r->is_copy || pg_restore_files_finish(r, control->timeline);
+}
+
+void pg_restore_backup_log_end(const struct pg_restore_job *r, uint32_t timeline)
+{
+    log_event(LOG_LEVEL_INFO, "restored",
+              "%s up to WAL position %X/%X, on timeline %u; time of the last transaction: %s",
+              r->own_wal ? "restored the previous data" : "restored the backup", LSN_ARGS(r->end), timeline,
+              r->commit[0] ? r->commit : "before the replayed WAL");
 }
 
 static bool put_in_place(struct pg_restore_job *r, bool keep)
@@ -377,35 +374,10 @@ static bool put_in_place(struct pg_restore_job *r, bool keep)
            fail_restore(r, "could not move the restored data to \"%s\": %s", r->copy.root, strerror(errno));
 }
 
-/* Removes the pg_wal and tablespace links of a restored directory.  The targets of links that the restore tool created
- * are left alone, because they may be the backup itself.  But what a failed replay has written into a new tablespace is
- * removed, because the next replay may stop earlier.
- *
- * If the old data directory links to the same tablespace, prepare_replay() has checked that it has no files there.  Any
- * other location may be in use by another server, so only directories created after the replay began are removed.  In a
- * restore within a cluster, the running server may have created a tablespace there since that check, so nothing that it
- * links to is removed, under any OID. */
+/* The targets of links that the restore tool has created are left alone, because they may be the backup itself. */
 void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
 {
-    static const char script[] =
-        "rm -rf \"$1\"" PG_RESTORE_SPACES "; cd \"$1\" && [ -e " SPACES " ] || exit 0\n"
-        "made_at() { LC_ALL=C stat -c %.6W \"$1\" | tr -d .; }\n" /* prints 0 if the time is unknown */
-        "began=$(made_at " SPACES ")\n"
-        "for space in pg_tblspc/*; do\n"
-        "    [ -L \"$space\" ] && ! grep -qx \"${space##*/}\" " SPACES " || continue\n"
-        "    for used in \"$2\"/pg_tblspc/*; do"
-        " [ ! -e " BESIDE " ] || [ ! \"$space\" -ef \"$used\" ] || continue 2; done\n"
-        "    for made in \"$space\"/PG_*; do\n"
-        "        [ -d \"$made\" ] || continue\n"
-        "        [ \"$space\" -ef \"$2/$space\" ] || { [ \"$began\" -gt 0 ] && [ \"$(made_at \"$made\")\" -gt \"$began\" ]; } ||\n"
-        "            continue\n"
-        "        rm -rf \"$made\"\n"
-        "    done\n"
-        "done\n";
-    bool interrupted = run.interrupted;
-    run = (struct pg_run){.program = "/bin/sh", .args = {"-c", script, "sh", c->fresh, c->root, NULL}};
-    pg_run(h, &run);
-    run.interrupted = interrupted;
+    pg_restore_links_remove_made(h, c);
     pg_restore_stage_remove_mapped(h, c);
     pg_restore_stage_remove_links(c);
 }
@@ -483,35 +455,23 @@ static bool run_restore(struct pg_restore_job *r)
     struct pg_control control;
     if (!make_room(r, r->h->goal.dir) || !pg_restore_saved_check_file(r) || !pg_restore_backup_fetch(r) ||
         (r->to[0] && !pg_restore_backup_reach(r)) || !pg_restore_backup_replay(r, &control) ||
-        !pg_restore_saved_check_end(r, control.timeline) || !put_in_place(r, true))
+        !put_in_place(r, true))
         return false;
-    log_event(LOG_LEVEL_INFO, "restored",
-              "restored the backup on timeline %u; time of the last transaction: %s", control.timeline,
-              r->commit[0] ? r->commit : "before the backup");
+    pg_restore_backup_log_end(r, control.timeline);
     return true;
 }
 
 /* ---- for a standby ---- */
 
-static bool make_standby(struct pg_restore_job *r)
-{
-    static const char script[] =
-        "cd \"$1\" && rm -f pgmesh.restore.* recovery.signal && : >standby.signal && : >" PG_RESTORE_STANDBY_MARK
-        " || exit\n"
-        "[ -z \"$2\" ] || [ -L pg_wal ] || { cp -a pg_wal/. \"$2\" && rm -r pg_wal && ln -s \"$2\" pg_wal; }\n";
-    run =
-        (struct pg_run){.program = "/bin/sh", .args = {"-c", script, "sh", r->copy.fresh, r->copy.wal, NULL}};
-    return run_long(r, NULL) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
-}
-
 bool pg_restore_backup_for_standby(struct hand *h, bool keep, char why[static PG_DETAIL_SIZE])
 {
     static struct pg_restore_job r;
-    r = (struct pg_restore_job){.h = h, .from = h->config->restore_from};
+    pg_restore_backup_reset(&r, h, h->config->restore_from);
     dir_id name = pg_dir_is_empty(h)
                       ? h->goal.dir
                       : (dir_id)clock_wall_us(); /* A second restore needs a WAL directory of its own. */
-    if (make_room(&r, name) && pg_restore_backup_fetch(&r) && make_standby(&r) && put_in_place(&r, keep))
+    if (make_room(&r, name) && pg_restore_backup_fetch(&r) && pg_restore_files_make_standby(&r) &&
+        put_in_place(&r, keep))
         return true;
     if (!pg_dir_is_between(h)) {
         pg_restore_backup_cut_links(h, &r.copy);
@@ -548,7 +508,7 @@ static enum pg_outcome pause_after_failure(struct pg_restore_job *r, instant beg
         pg_dir_discard(&r->copy);
     }
     pg_process_look(r->h);
-    if (run.interrupted)
+    if (run.interrupted || hand_ends(r->h))
         return OUTCOME_AGAIN;
     last.failed = true;
     last.at = fence_now();
@@ -562,7 +522,7 @@ enum pg_outcome pg_restore_backup(struct hand *h)
     static struct pg_restore_job r;
     char mark[FILE_PATH_SIZE];
     struct problem why = {0};
-    if (hand_path(mark, h->config->data_dir, MARK) && access(mark, F_OK) == 0)
+    if (hand_path(mark, h->config->data_dir, PG_RESTORE_MARK) && access(mark, F_OK) == 0)
         return take_restored(h, mark);
     pid_t foreign = pg_process_foreign(h);
     if (foreign)
@@ -572,13 +532,14 @@ enum pg_outcome pg_restore_backup(struct hand *h)
         return hand_fail(h, "the data directory is a mount point and is not empty: move its files elsewhere");
     if (last.failed && hand_ms_since(last.at) < last.took_ms)
         return hand_fail(h, "%s", last.why);
-    r = (struct pg_restore_job){.h = h, .from = h->config->restore_from};
+    pg_restore_backup_reset(&r, h, h->config->restore_from);
     r.saved_wal = h->config->restore_wal[0] ? h->config->restore_wal : NULL;
     if (text_choice("latest", h->config->restore_to) != 0) {
         if (!timestamp_parse(&r.to_us, h->config->restore_to, &why))
             return hand_fail(h, "restore_to: %s", why.fact);
         timestamp_print(r.to, r.to_us);
     }
+    r.checks_end = !r.to[0];
     instant begun = fence_now();
     hand_phase(h, PG_BUSY);
     if (!run_restore(&r))

@@ -49,10 +49,14 @@ struct pg_restore_job {
     uint32_t timeline; /* the target timeline, or 0 for a new cluster, which takes the latest */
     bool own_wal;      /* The source is an old data directory, which has all the WAL it needs. */
     bool is_copy; /* The result never replaces the data, so the replay is confined (pg_restore_confine.h). */
-    bool is_dry_run;          /* A copy that must fail where the real restore would. */
-    char commit[64];          /* the time of the last replayed transaction, or "" if there was none */
+    bool is_dry_run; /* A copy that must fail where the real restore would. */
+    bool checks_end; /* Only the archive can tell how far the replay must get (pg_restore_archive.h). */
+    lsn_t end;       /* where the replay has ended */
+    char commit[64]; /* the time of the last replayed transaction, or "" if there was none */
     char why[PG_DETAIL_SIZE]; /* the error message, after a failure */
 };
+
+void pg_restore_backup_reset(struct pg_restore_job *r, struct hand *h, const char *from);
 
 /* Runs one of our own programs on the copy, with pg_copy_run(). */
 static inline int pg_restore_run(struct pg_restore_job *r, struct pg_run *run)
@@ -69,6 +73,9 @@ static inline bool pg_restore_backup_explain(const struct pg_restore_job *r, str
     else if (strstr(r->why, "move it with") ||
              strstr(r->why, "[040]")) /* pgBackRest found files in a directory. */
         problem_hint(err, PG_COPY_MOVE_HINT);
+    else if (strstr(r->why, "restore_command") && strstr(r->why, "ermission denied"))
+        problem_hint(err, "It cannot create files next to the live data. Create such files beforehand. See "
+                          "docs/runbooks/restore.md#protection-of-the-live-data.");
     return false;
 }
 
@@ -80,6 +87,8 @@ bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *contr
  * Without a target, it stops at the end of the backup.  If the result is damaged (pg_restore_scan.h) and an earlier
  * position has the same commits, it sets r->stop to that position and fetches the backup again. */
 bool pg_restore_backup_reach(struct pg_restore_job *r);
+/* Logs where pg_restore_backup_replay() has ended.  `timeline` is the one that it has begun. */
+void pg_restore_backup_log_end(const struct pg_restore_job *r, uint32_t timeline);
 /* Removes the pg_wal and tablespace links of a restored directory.  Call this before the directory is removed, or
  * the files behind the links could be removed with it. */
 void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c);

@@ -7,14 +7,18 @@
 #include <unistd.h>
 
 #include "mesh/io/util/text.h"
-#include "node/pg/restore/pg_restore_backup.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_remove.h"
+#include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 
 /* This file also shows that pgmesh has made the directory. */
-#define HBA "pgmesh.beside.hba"
+#define HBA         "pgmesh.beside.hba"
+
+#define BACKUP_CONF "pgmesh.beside.conf"
+
+enum { CONF_MAX = 32 << 20 };
 
 static char path[PG_DIR_PATH];
 static struct pg_run run;
@@ -36,31 +40,83 @@ bool pg_restore_beside_check(struct hand *h, struct problem *err)
     return problem_hint(err, "Remove the earlier copy with \"pgmesh restore --beside --remove\".");
 }
 
-bool pg_restore_beside_configure(struct pg_restore_job *r, struct problem *err)
+/* Puts a setting whose value is the copy's final directory, followed by `suffix`. */
+static void put_path(struct text *t, const char *name, const char *suffix)
 {
-    static const char script[] =
-        "cd \"$1\"; here=$(printf %s \"$2\" | sed \"s/['\\\\\\\\]/&&/g\")\n"
-        "[ ! -e postgresql.conf ] || mv postgresql.conf pgmesh.beside.conf\n"
-        "sed \"s/^include_if_exists .*/include_if_exists 'pgmesh.beside.conf'/\" pgmesh.restore.conf >postgresql.conf\n"
-        "printf \"data_directory = '%s'\\n\" \"$here\" >>postgresql.conf; echo local all all peer >" HBA "\n"
-        "{ cat postgresql.auto.conf || :; printf \"\\nhba_file = '%s/" HBA
-        "'\\n\" \"$here\"; cat; } >pgmesh.auto\n"
-        "mv pgmesh.auto postgresql.auto.conf\n";
-    char settings[2048];
-    struct text t = {settings, sizeof settings, 0};
+    text_put(t, "%s = '", name);
+    for (const char *p = path; *p; p++)
+        text_put(t, "%.*s%c", *p == '\'' || *p == '\\', p, *p);
+    text_put(t, "%s'\n", suffix);
+}
+
+/* The configuration of the replay becomes the copy's, and includes the backup's under another name. */
+static void put_configuration(const struct pg_restore_job *r, struct text *t, const char *replayed)
+{
+    static const char include[] = "include_if_exists ";
+
+    (void)r;
+    for (const char *line = replayed; *line; line += *line == '\n') {
+        int n = (int)strcspn(line, "\n");
+
+        if (strncmp(line, include, strlen(include)) == 0)
+            text_put(t, "%s'" BACKUP_CONF "'\n", include);
+        else
+            text_put(t, "%.*s\n", n, line);
+        line += n;
+    }
+    put_path(t, "data_directory", "");
+}
+
+static void put_overrides(const struct pg_restore_job *r, struct text *t, const char *altered)
+{
     const char *option;
 
-    text_put(&t, "port = 5432\ncluster_name = 'beside'\nallow_in_place_tablespaces = on\n");
+    text_put(t, "%s\n", altered);
+    put_path(t, "hba_file", "/" HBA);
+    text_put(t, "port = 5432\ncluster_name = 'beside'\nallow_in_place_tablespaces = on\n");
     for (size_t i = 0; (option = pg_copy_get_override(r->h, &r->runner, i)); i++) {
         const char *name = option + strlen("--");
         int n = (int)strcspn(name, "=");
 
-        text_put(&t, "%.*s = '%s'\n", n, name, name + n + 1);
+        text_put(t, "%.*s = '%s'\n", n, name, name + n + 1);
     }
+}
 
-    run = (struct pg_run){
-        .program = "/bin/sh", .input = settings, .args = {"-ec", script, "sh", r->copy.fresh, path, NULL}};
-    return pg_restore_run(r, &run) == 0 || problem_fact(err, "%s", pg_run_first_error(&run));
+/* Writes the file `to` with what `put` makes of the file `from`, which may be missing. */
+static bool rewrite_file(const struct pg_restore_job *r, const char *from, const char *to,
+                         void (*put)(const struct pg_restore_job *, struct text *, const char *),
+                         struct problem *err)
+{
+    char *before = file_read(from, FILE_ANYBODYS, CONF_MAX, NULL, err);
+    if (!before && errno != ENOENT)
+        return false;
+
+    char *after = malloc(CONF_MAX);
+    struct text t = {after, CONF_MAX, 0};
+    if (after)
+        put(r, &t, before ? before : "");
+
+    bool ok = after && text_length(&t) > 0 ? pg_restore_step_write(to, after, err)
+                                           : problem_fact(err, "\"%s\" is too long", from);
+    free(after);
+    free(before);
+    return ok;
+}
+
+static bool configure(const struct pg_restore_job *r, const void *unused, struct problem *err)
+{
+    (void)unused;
+    if (rename("postgresql.conf", BACKUP_CONF) < 0 && errno != ENOENT)
+        return pg_restore_step_fail(err, "rename", "postgresql.conf");
+
+    return rewrite_file(r, "pgmesh.restore.conf", "postgresql.conf", put_configuration, err) &&
+           pg_restore_step_write(HBA, "local all all peer\n", err) &&
+           rewrite_file(r, "postgresql.auto.conf", "postgresql.auto.conf", put_overrides, err);
+}
+
+bool pg_restore_beside_configure(struct pg_restore_job *r, struct problem *err)
+{
+    return pg_restore_step_run(r, configure, NULL) || pg_restore_backup_explain(r, err);
 }
 
 bool pg_restore_beside_start(struct pg_restore_job *r, json_t *found, struct problem *err)

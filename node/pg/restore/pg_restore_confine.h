@@ -9,7 +9,8 @@
 #include "mesh/io/util/problem.h"
 
 /* This is "pgmesh-node --query confine".  It prints the WAL position, in decimal, and the location of each tablespace that the
- * segment creates.  With `rewrites`, it replaces the file, which may be a link to the archive, but only if it must. */
-bool pg_restore_confine(const char *path, bool rewrites, struct problem *err);
+ * segment creates.  With `rewrites`, it replaces the file, which may be a link to the archive, but only if it must.  With
+ * `checks`, it fails if some server has files in such a location; the current directory must then be the copy. */
+bool pg_restore_confine(const char *path, bool rewrites, bool checks, struct problem *err);
 
 #endif

@@ -59,6 +59,14 @@ bool pg_restore_damage_in_replay(const char *output)
     return has_any(output, signs);
 }
 
+bool pg_restore_damage_is_outage(const char *output)
+{
+    /* rsync also reports a broken connection for a file that is merely missing. */
+    bool is_missing = strstr(output, "No such file or directory") && !strstr(output, "ERROR: [");
+
+    return has_any(output, outages) && !has_any(output, bad_contents) && !is_missing;
+}
+
 bool pg_restore_damage_in_manifest(const char *line)
 {
     static const char *const of_manifest[] = {"could not parse backup manifest", "manifest checksum mismatch",

@@ -118,7 +118,7 @@ static void remove_tablespace(const struct pg_dir_copy *c, const char *location)
     if (began == 0 || version[0] == '\0')
         return;
 
-    struct pg_used *used = pg_used_find(c->root);
+    struct pg_used *used = pg_used_find_with_copies(c->root, c->fresh);
     struct listing entries = listing_open(location, "");
     for (const char *name; (name = listing_next(&entries));) {
         snprintf(path, sizeof path, "%s/%s", location, name);

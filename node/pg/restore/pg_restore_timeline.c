@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -9,78 +10,110 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
+#include "mesh/io/util/listing.h"
+#include "node/pg/restore/pg_restore_confine.h"
+#include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
+#include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
 
-enum { TIMELINES_MAX = 10000, COMMAND_SIZE = 4096, FETCH_MS = 120000 };
+enum { TIMELINES_MAX = 10000, FETCH_MS = 120000 };
 enum history { HISTORY_ABSENT, HISTORY_OF_UPGRADE, HISTORY_ORDINARY };
-#define FETCHED "pgmesh.restore.history"
 #define PROGRAM "pgmesh.restore.node"
-#define SCRIPT  "pgmesh.restore.sh"
 
 /* Reads the setting `name` with "postgres -C" into run->output.  Returns false on failure or if it is empty. */
-static bool ask_setting(struct hand *h, const char *folder, const char *conf, const char *name,
-                        struct pg_run *run)
+static bool ask_setting(struct pg_restore_job *r, const char *name, struct pg_run *run)
 {
-    char data[PG_RUN_OPTION];
+    char data[PG_RUN_OPTION], conf[PG_DIR_PATH + 64];
+    const char *folder = r->copy.fresh;
+
     pg_run_data_directory(data, folder);
+    snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", folder);
     *run = (struct pg_run){.program = "postgres",
                            .lasting = true,
                            .args = {"-D", folder, data, conf, "--log_min_messages=fatal", "-C", name, NULL}};
-    bool ok = pg_run(h, run) == 0 && !pg_run_ends_empty(run);
+    bool ok = pg_run(r->h, run) == 0 && !pg_run_ends_empty(run);
     run->output[strcspn(run->output, "\n")] = '\0';
     return ok;
 }
 
-static bool ask_restore_command(struct pg_restore_job *r, const char *conf, struct pg_run *run)
+bool pg_restore_timeline_ask_command(struct pg_restore_job *r, char command[static PG_RESTORE_FETCH_COMMAND],
+                                     struct pg_run *run)
 {
-    return ask_setting(r->h, r->copy.fresh, conf, "restore_command", run);
+    return ask_setting(r, "restore_command", run) &&
+           snprintf(command, PG_RESTORE_FETCH_COMMAND, "%s", run->output) < PG_RESTORE_FETCH_COMMAND;
 }
 
-/* Fetches the file `name` from the archive, as FETCHED in the copy. */
-static bool fetch_file(struct pg_restore_job *r, const char *command, const char *name, struct pg_run *run)
+static const char *name_fetched(const struct pg_restore_job *r, char path[static PATH_MAX])
 {
-    static const char script[] = "rm -f " FETCHED " && sh -c \"$1\" && [ -f " FETCHED " ]";
+    snprintf(path, PATH_MAX, "%s/" PG_RESTORE_FETCHED, r->copy.fresh);
+    return path;
+}
+
+void pg_restore_timeline_drop_fetched(const struct pg_restore_job *r)
+{
+    char path[PATH_MAX];
+
+    hand_files_as_postgres(r->h, true);
+    unlink(name_fetched(r, path));
+    hand_files_as_postgres(r->h, false);
+}
+
+int pg_restore_timeline_fetch(struct pg_restore_job *r, const char *command, const char *name,
+                              struct pg_run *run)
+{
     static const char *const environment[] = {NULL};
-    const char *const values[] = {name, FETCHED, "000000000000000000000000"};
-    char expanded[COMMAND_SIZE];
+    const char *const values[] = {name, PG_RESTORE_FETCHED, "000000000000000000000000"};
+    char expanded[PG_RESTORE_FETCH_COMMAND], path[PATH_MAX];
 
     if (!run_expand_command(expanded, sizeof expanded, command, "fpr", values))
-        return false;
+        return -1;
 
+    /* During "pgmesh restore" (GOAL_UPGRADE), a failover must be able to interrupt the command. */
+    pg_restore_timeline_drop_fetched(r);
     *run = (struct pg_run){.program = "/bin/sh",
                            .folder = r->copy.fresh,
                            .environment = environment,
-                           .lasting = true,
+                           .lasting = r->h->goal.kind != GOAL_UPGRADE,
                            .in_fence = true,
                            .limit_ms = FETCH_MS,
-                           .args = {"-c", script, "sh", expanded, NULL}};
-    return pg_restore_run(r, run) == 0;
+                           .args = {"-c", expanded, NULL}};
+    int status = pg_restore_run(r, run);
+    return status == 0 && access(name_fetched(r, path), F_OK) < 0 ? 1 : status;
+}
+
+static bool fetch_file(struct pg_restore_job *r, const char *name, struct pg_run *run)
+{
+    char command[PG_RESTORE_FETCH_COMMAND];
+
+    return pg_restore_timeline_ask_command(r, command, run) &&
+           pg_restore_timeline_fetch(r, command, name, run) == 0;
 }
 
 bool pg_restore_timeline_has_file(struct pg_restore_job *r, const char *name, struct pg_run *run)
 {
-    char conf[PG_DIR_PATH + 64];
+    bool is_fetched = fetch_file(r, name, run);
 
-    snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", r->copy.fresh);
-    return ask_restore_command(r, conf, run) && fetch_file(r, run->output, name, run);
+    pg_restore_timeline_drop_fetched(r);
+    return is_fetched;
 }
 
 bool pg_restore_timeline_copy_history(struct pg_restore_job *r, uint32_t timeline, struct pg_run *run)
 {
-    static const char script[] = "mv -f " FETCHED " pg_wal/$1 && : >pg_wal/archive_status/$1.done";
-    char name[32];
+    const struct wal_folder wal = {.data_dir = r->copy.fresh, .uid = (uid_t)-1};
+    char name[WAL_NAME_SIZE], fetched[PATH_MAX], path[PATH_MAX];
 
     snprintf(name, sizeof name, "%08X.history", timeline);
-    if (!pg_restore_timeline_has_file(r, name, run))
+    if (!fetch_file(r, name, run))
         return false;
 
-    *run = (struct pg_run){.program = "/bin/sh",
-                           .folder = r->copy.fresh,
-                           .steady = true,
-                           .args = {"-c", script, "sh", name, NULL}};
-    return pg_run(r->h, run) == 0;
+    snprintf(path, sizeof path, "%s/pg_wal/%s", r->copy.fresh, name);
+    hand_files_as_postgres(r->h, true);
+    bool is_copied =
+        rename(name_fetched(r, fetched), path) == 0 && wal_status_set(&wal, name, WAL_STATUS_DONE);
+    hand_files_as_postgres(r->h, false);
+    return is_copied;
 }
 
 /* Fetches the history file of `timeline` from the archive.  Returns HISTORY_OF_UPGRADE if it has the upgrade mark
@@ -88,19 +121,25 @@ bool pg_restore_timeline_copy_history(struct pg_restore_job *r, uint32_t timelin
 static enum history fetch_history(struct pg_restore_job *r, const char *command, uint32_t timeline,
                                   uint32_t own, struct pg_run *run)
 {
-    static const char script[] = "grep -qxF \"$1\" " FETCHED " && ! grep -q \"^$2[[:space:]]\" " FETCHED;
-    char ancestor[16], name[32];
+    char name[WAL_NAME_SIZE], path[PATH_MAX], line[1024];
+    bool has_mark = false, lists_own = false;
 
     snprintf(name, sizeof name, "%08X.history", timeline);
-    if (!fetch_file(r, command, name, run))
+    if (pg_restore_timeline_fetch(r, command, name, run) != 0)
         return HISTORY_ABSENT;
 
-    snprintf(ancestor, sizeof ancestor, "%u", own);
-    *run = (struct pg_run){.program = "/bin/sh",
-                           .folder = r->copy.fresh,
-                           .steady = true,
-                           .args = {"-c", script, "sh", PG_RESTORE_UPGRADE_MARK, ancestor, NULL}};
-    return pg_run(r->h, run) == 0 ? HISTORY_OF_UPGRADE : HISTORY_ORDINARY;
+    hand_files_as_postgres(r->h, true);
+    FILE *file = fopen(name_fetched(r, path), "re");
+    hand_files_as_postgres(r->h, false);
+
+    while (file && fgets(line, sizeof line, file)) {
+        line[strcspn(line, "\n")] = '\0';
+        has_mark = has_mark || strcmp(line, PG_RESTORE_UPGRADE_MARK) == 0;
+        lists_own = lists_own || strtoul(line, NULL, 10) == own;
+    }
+    if (file)
+        fclose(file);
+    return has_mark && !lists_own ? HISTORY_OF_UPGRADE : HISTORY_ORDINARY;
 }
 
 /* PostgreSQL's user may be unable to reach this program where it is, and then gets a copy. */
@@ -118,49 +157,61 @@ static void lend_program(struct hand *h, const char *folder)
     free(program);
 }
 
-const char *pg_restore_timeline_confine(struct pg_restore_job *r, const char *conf, struct pg_run *run)
+/* A dry run must fail where the restore would. */
+static bool checks_locations(const struct pg_restore_job *r)
 {
-    /* A record from before the backup is not replayed, and a location that the restored data link to is their own. */
-    static const char script[] =
-        "copy=$1 checks=$2; shift 2\n"
-        "for file; do\n"
-        "    [ -f \"$file\" ] || continue\n"
-        "    made=$(./" PROGRAM " --query confine \"$file\" $copy)\n"
-        "    [ -z \"$made\" ] || [ $checks = 0 ] || printf '%s\\n' \"$made\" | while read -r at place; do\n"
-        "        start=$(sed -n '1s|.*: \\(.*\\)/\\(.*\\) (.*|(0x\\1<<32)+0x\\2|p' backup_label* 2>/dev/null || :)\n"
-        "        for own in pg_tblspc/*; do [ ! \"$own\" -ef \"$place\" ] || continue 2; done\n"
-        "        [ $at -ge $((${start:-0})) ] && ls -d \"$place/PG_$(cat PG_VERSION)\"_* >/dev/null 2>&1 || continue\n"
-        "        echo \"error: the WAL creates a tablespace in $place, which is in use: use a later backup or another host\" >&2\n"
-        "        exit 1\n"
-        "    done\n"
-        "done\n";
-    static char option[PG_RUN_KEEP + 128];
-    char check[64], all[128];
-    snprintf(check, sizeof check, "sh -e " SCRIPT " %d %d", r->is_copy, !r->is_copy || r->is_dry_run);
-    snprintf(all, sizeof all, "cat >" SCRIPT " && %s pg_wal/0*", check);
-    lend_program(r->h, r->copy.fresh);
-    /* PostgreSQL takes a lower exit status for the end of the archive. */
-    bool is_set = ask_restore_command(r, conf, run);
-    snprintf(option, sizeof option,
-             is_set ? "--restore_command=(%s\n) && { %s %%p || exit 126; }" : "--restore_command=",
-             run->output, check);
-    *run =
-        (struct pg_run){.program = "/bin/sh", .folder = r->copy.fresh, .input = script, .args = {"-c", all}};
-    return pg_restore_run(r, run) == 0 ? option : NULL;
+    return !r->is_copy || r->is_dry_run;
 }
 
-const char *pg_restore_timeline_choose(struct pg_restore_job *r, const char *conf, struct pg_run *run)
+static bool confine_present_wal(const struct pg_restore_job *r, const void *unused, struct problem *err)
 {
-    struct hand *h = r->h;
-    const char *folder = r->copy.fresh;
+    char path[PATH_MAX];
+    struct wal_file file;
+    struct listing wal = listing_open(".", "pg_wal");
+    bool ok = true;
+
+    (void)unused;
+    for (const char *name; ok && (name = listing_next(&wal));) {
+        snprintf(path, sizeof path, "pg_wal/%s", name);
+        if (wal_file_parse(&file, name) && !file.history)
+            ok = pg_restore_confine(path, r->is_copy, checks_locations(r), err);
+    }
+    return (listing_close(&wal) || pg_restore_step_fail(err, "list the WAL of", r->copy.fresh)) && ok;
+}
+
+const char *pg_restore_timeline_confine(struct pg_restore_job *r, struct pg_run *run)
+{
+    static char option[PG_RUN_KEEP + 256];
+
+    /* PostgreSQL takes a lower exit status for the end of the archive. */
+    lend_program(r->h, r->copy.fresh);
+    if (ask_setting(r, "restore_command", run))
+        snprintf(option, sizeof option,
+                 "--restore_command=(%s\n) && { [ ! -f %%p ] || ./" PROGRAM
+                 " --query confine %%p %d %d || exit 126; }",
+                 run->output, r->is_copy, checks_locations(r));
+    else
+        snprintf(option, sizeof option, "--restore_command=");
+
+    return pg_restore_step_run(r, confine_present_wal, NULL) ? option : NULL;
+}
+
+const char *pg_restore_timeline_choose(struct pg_restore_job *r, struct pg_restore_target *chosen,
+                                       struct pg_run *run)
+{
     static char option[64];
-    char command[COMMAND_SIZE];
+    char command[PG_RESTORE_FETCH_COMMAND];
     struct pg_control backup;
-    if (!pg_process_control_of(h, folder, &backup, NULL) ||
-        !ask_setting(h, folder, conf, "recovery_target_timeline", run) ||
-        strcmp(run->output, "latest") != 0 || !ask_restore_command(r, conf, run))
+
+    if (!pg_process_control_of(r->h, r->copy.fresh, &backup, NULL) ||
+        !ask_setting(r, "recovery_target_timeline", run))
         return NULL;
-    snprintf(command, sizeof command, "%s", run->output);
+
+    uint32_t named = (uint32_t)strtoul(run->output, NULL, 0);
+    *chosen = (struct pg_restore_target){named ? named : backup.timeline, strcmp(run->output, "latest") == 0};
+    if (!chosen->is_latest || !pg_restore_timeline_ask_command(r, command, run))
+        return NULL;
+
     uint32_t target = backup.timeline, newest = backup.timeline;
     for (; newest - backup.timeline < TIMELINES_MAX; newest++) {
         enum history history = fetch_history(r, command, newest + 1, backup.timeline, run);
@@ -169,6 +220,9 @@ const char *pg_restore_timeline_choose(struct pg_restore_job *r, const char *con
         if (history == HISTORY_ORDINARY)
             target = newest + 1;
     }
+    pg_restore_timeline_drop_fetched(r);
+
+    chosen->timeline = target;
     if (target == newest)
         return NULL;
     log_event(LOG_LEVEL_WARNING, "restore_before_upgrade",

@@ -13,16 +13,36 @@ struct pg_run;
  * history files of all descendants.  Existing archives contain this text, so it must never change. */
 #define PG_RESTORE_UPGRADE_MARK "# the data of an upgrade begin here"
 
+/* Where pg_restore_timeline_fetch() puts a file.  Some tools keep their own files next to it, as they do for PostgreSQL. */
+#define PG_RESTORE_FETCHED      "pg_wal/pgmesh-fetched.tmp"
+
+enum { PG_RESTORE_FETCH_COMMAND = 4096 };
+
+/* The timeline that a replay follows. */
+struct pg_restore_target {
+    uint32_t timeline;
+    bool is_latest; /* Nobody has chosen it. */
+};
+
 /* Returns a --recovery_target_timeline option that keeps the recovery of the fetched backup off the timelines
- * of a later upgrade.  Returns NULL if there are none, or if the user has chosen a timeline.  `conf` is the option
- * that names the configuration file.  Only the worker thread calls this. */
-const char *pg_restore_timeline_choose(struct pg_restore_job *r, const char *conf, struct pg_run *run);
+ * of a later upgrade.  Returns NULL if there are none, or if the user has chosen a timeline.  Sets *target in either
+ * case.  Only the worker thread calls this. */
+const char *pg_restore_timeline_choose(struct pg_restore_job *r, struct pg_restore_target *target,
+                                       struct pg_run *run);
+
+/* Reads the restore_command of a fetched backup.  Returns false on failure, or if it is not set. */
+bool pg_restore_timeline_ask_command(struct pg_restore_job *r, char command[static PG_RESTORE_FETCH_COMMAND],
+                                     struct pg_run *run);
+/* Runs that command behind the wall.  Returns its status as pg_run() does, but 0 only if it has delivered the file. */
+int pg_restore_timeline_fetch(struct pg_restore_job *r, const char *command, const char *name,
+                              struct pg_run *run);
+void pg_restore_timeline_drop_fetched(const struct pg_restore_job *r);
 /* Tells whether the restore_command of a fetched backup delivers the WAL file `name`. */
 bool pg_restore_timeline_has_file(struct pg_restore_job *r, const char *name, struct pg_run *run);
 /* Copies a history file from the archive into the pg_wal of a fetched backup. */
 bool pg_restore_timeline_copy_history(struct pg_restore_job *r, uint32_t timeline, struct pg_run *run);
 /* Confines the WAL of a copy.  Any other replay, and a dry run, fails on a segment that creates a tablespace where some server
- * has one.  This treats the WAL in pg_wal, and returns an option that treats the WAL that is fetched, or NULL. */
-const char *pg_restore_timeline_confine(struct pg_restore_job *r, const char *conf, struct pg_run *run);
+ * has one.  This treats the WAL in pg_wal, and returns an option that treats the WAL that is fetched, or NULL with r->why. */
+const char *pg_restore_timeline_confine(struct pg_restore_job *r, struct pg_run *run);
 
 #endif

@@ -146,6 +146,8 @@ int pg_run(struct hand *h, struct pg_run *r)
                                 .fence_fd = fence_fd > 0 ? fence_fd : 0,
                                 .confine = r->confine,
                                 .confine_arg = r->confine_arg,
+                                .call = r->call,
+                                .call_arg = r->call_arg,
                                 .look_ms = r->must_stop ? WATCH_MS : 0,
                                 .wake_fd = lasting ? h->end : h->wake, /* what comes then stays unread */
                                 .stop = r->steady ? NULL
@@ -165,7 +167,8 @@ int pg_run(struct hand *h, struct pg_run *r)
     bool ours = r->program[0] != '/';
     snprintf(path, sizeof path, "%s%s%s", ours ? bin : "", ours ? "/" : "", r->program);
     make_environment(&env, h, r);
-    if (h->config->data_dir[0]) { /* a copy of it that is lent to them (node/pg/clone/pg_clone.h), which another user can read */
+    if (h->config->data_dir
+            [0]) { /* a copy of it that is lent to them (node/pg/clone/pg_clone.h), which another user can read */
         snprintf(pass, sizeof pass, "PGPASSFILE=%s.pass", h->config->data_dir);
         if (!h->drop && access(strchr(pass, '/'), F_OK) != 0)
             snprintf(pass, sizeof pass, "PGPASSFILE=%s", h->config->pg_pass_file);

@@ -15,7 +15,8 @@ struct pg_run {
     const char *program;           /* in bin_dir, unless it begins with a slash */
     const char *args[PG_RUN_ARGS]; /* without the program; ends with NULL */
     const char *input;             /* for its standard input; NULL: none */
-    const char *const *environment; /* NAME=VALUE, ends with NULL: besides PostgreSQL's own (node/pg/server/pg_environment.h); NULL: next to none */
+    const char *const *
+        environment; /* NAME=VALUE, ends with NULL: besides PostgreSQL's own (node/pg/server/pg_environment.h); NULL: next to none */
     const char *data_dir;          /* whose version of the program; NULL: our data directory's */
     const char *folder;            /* where it starts; NULL: "/" */
     bool steady;                   /* short: runs to its end whatever comes; from any thread */
@@ -24,7 +25,9 @@ struct pg_run {
     bool in_fence;                 /* it writes to the data directory: fenced with the server */
     bool (*confine)(const void *); /* as in struct run */
     const void *confine_arg;
-    bool (*must_stop)(void *arg);  /* asked every few milliseconds, unless it is NULL or `steady` is set */
+    bool (*call)(const void *arg, struct problem *err); /* as in struct run */
+    const void *call_arg;
+    bool (*must_stop)(void *arg); /* asked every few milliseconds, unless it is NULL or `steady` is set */
     void *must_stop_arg;
     int (*progress)(struct hand *h,
                     const char *text); /* called with the last line of its output; may be NULL */

@@ -85,6 +85,9 @@ must '... and so does --beside' restores --beside --from "$careless && $fetch"
 expect '... which does not call the slot lost' not grep -q slots "$work/log/restore.txt"
 expect '... and whose server is restricted too' as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1/data.beside" -p 5432 \
     -c "CREATE TABLE said (line text); COPY said FROM PROGRAM '$careless'"
+expect 'a dry run cannot replace the tablespace of that copy' refuses 'Permission denied' "$fetch"
+expect '... without Landlock either' without_landlock refuses 'could lead it to the live data' "$fetch"
+expect '... which keeps its rows' [ "$(as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1/data.beside" -p 5432 -c 'SELECT count(*) FROM payment')" = 1000 ]
 must 'the copy is removed' restore --beside --remove
 expect "the server's PID file is intact" [ "$(cat "$work/logs/server.pid")" = "$(head -n 1 "$work/db1/data/postmaster.pid")" ]
 must 'a real restore denies them' restores --root-key "$work/mesh/root.key" --confirm live --from "$careless && $fetch"

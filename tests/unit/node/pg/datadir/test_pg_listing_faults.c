@@ -6,6 +6,7 @@
 #include "node/pg/datadir/pg_local_files.h"
 #include "node/pg/datadir/pg_remove.h"
 #include "node/pg/restore/pg_restore_backup.h"
+#include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
 #include "tests/unit/support/listing_fault.h"
@@ -93,6 +94,17 @@ static bool discard_restore(void)
     return discard_copy() && exists("backup/" V15 "/1");
 }
 
+/* The copy's only link leads to a live tablespace. */
+static bool check_restore(void)
+{
+    static struct pg_restore_job job;
+
+    job = (struct pg_restore_job){.h = &hand, .copy = copy, .from = "", .is_copy = true};
+    make("other/pg_tblspc/9", "live");
+    ck_assert_int_eq(chdir(scratch_path("other")), 0);
+    return !pg_restore_links_check(&job, NULL);
+}
+
 static bool test_for_emptiness(void)
 {
     return !pg_dir_is_empty(&hand);
@@ -140,6 +152,7 @@ static const struct row {
 } rows[] = {
     {"discarding a clone", discard_copy},
     {"discarding a restore", discard_restore},
+    {"checking the links of a restore", check_restore},
     {"the test for an empty data directory", test_for_emptiness},
     {"the test for tablespaces", test_for_tablespaces},
     {"flushing a server", flush_server},
@@ -172,7 +185,7 @@ int main(void)
     Suite *suite = suite_create("pg_listing_faults");
     TCase *tcase = suite_case(suite, "faults");
 
-    tcase_set_timeout(tcase, 120);
+    tcase_set_timeout(tcase, 300);
     tcase_add_loop_test(tcase, each_call_fails_in_turn, 0, ROWS(rows));
     return suite_run(suite);
 }

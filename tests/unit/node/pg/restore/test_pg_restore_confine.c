@@ -1,5 +1,5 @@
 /* CREATE TABLESPACE loses its location and keeps a valid CRC, wherever it lies in a page or a segment. */
-// LINK: node/pg/restore/pg_restore_confine.c
+// LINK: node/pg/restore/pg_restore_confine.c node/pg/datadir/pg_remove.c
 #include "node/pg/restore/pg_restore_confine.h"
 #include "tests/unit/support/suite.h"
 
@@ -76,7 +76,7 @@ static bool confine(const uint8_t *from, uint8_t *to)
     size_t n;
     int fd = mkstemp(path);
     ck_assert(file_write_all(fd, from, SEGMENT));
-    bool ok = pg_restore_confine(path, true, NULL);
+    bool ok = pg_restore_confine(path, true, false, NULL);
     ck_assert(pread(fd, to, SEGMENT, 0) == SEGMENT &&
               memcmp(to, from, SEGMENT) == 0); /* as a link would see it */
     char *bytes = file_read(path, FILE_ANYBODYS, SEGMENT, &n, NULL);

@@ -9,7 +9,7 @@ static const struct row {
     const char *name;
     bool (*judge)(const char *);
     const char *output;
-    bool is_damage;
+    bool verdict;
 } rows[] = {
     {"a gap", pg_restore_damage_in_replay, "cp: cannot stat '/a/f': No such file or directory" ENDED, true},
     {"a damaged segment", pg_restore_damage_in_replay,
@@ -18,6 +18,13 @@ static const struct row {
      "ERROR: [103]: unable to find a valid repository" ENDED, false},
     {"a lost object store", pg_restore_damage_in_replay, "connect: connection refused" ENDED, false},
     {"a lost mount", pg_restore_damage_in_replay, "cp: cannot stat '/a/f': Stale file handle" ENDED, false},
+    {"a denied log file", pg_restore_damage_is_outage, "sh: 1: cannot create /a/log: Permission denied",
+     true},
+    {"a missing spool", pg_restore_damage_is_outage, "ERROR: [047]: [2] No such file or directory", true},
+    {"the end of the archive", pg_restore_damage_is_outage,
+     "cp: cannot stat '/a/f': No such file or directory", false},
+    {"the same with rsync", pg_restore_damage_is_outage,
+     "No such file or directory (2)\nwrite error: Broken pipe", false},
     {"a missing tool", pg_restore_damage_in_fetch, "bash: /bin/tool: No such file or directory", false},
     {"a cut archive", pg_restore_damage_in_fetch, "tar: Unexpected EOF in archive", true},
     {"a cut transfer", pg_restore_damage_in_fetch, "Connection reset\ntar: Unexpected EOF in archive", false},
@@ -32,7 +39,7 @@ START_TEST(tells_damage_from_outages)
 {
     const struct row *row = &rows[_i];
 
-    EXPECT_INT(row->judge(row->output), row->is_damage, row);
+    EXPECT_INT(row->judge(row->output), row->verdict, row);
 }
 END_TEST
 

@@ -1,0 +1,331 @@
+#include "node/pg/restore/pg_restore_archive.h"
+
+#include <inttypes.h>
+#include <limits.h>
+
+#include "mesh/io/util/listing.h"
+#include "mesh/io/util/lsn.h"
+#include "node/pg/restore/pg_restore_damage.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_wal_status.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/wal/pg_wal_reader.h"
+
+/* PostgreSQL's XLogLongPageHeaderData, as far as we need it. */
+struct segment_header {
+    uint16_t magic, info;
+    uint32_t timeline;
+    lsn_t address;
+    uint32_t continued_bytes, padding;
+    uint64_t system_id;
+};
+
+/* A process runs one restore at a time, in one thread. */
+static struct archive {
+    struct pg_restore_job *job;
+    struct pg_control backup;
+    struct pg_run run;
+    char command[PG_RESTORE_FETCH_COMMAND];
+    struct wal_timeline history[WAL_TIMELINES_MAX];
+    int n_timelines;
+    bool is_noisy;   /* The command prints errors even when it succeeds. */
+    bool has_failed; /* It has failed for another reason than a missing file, and is not run again. */
+    char failure[PG_DETAIL_SIZE]; /* what it said about the last file that it did not deliver */
+
+    /* The last segment that the archive is known to hold, by its number.  0 means none. */
+    uint64_t last;
+    uint32_t last_timeline;
+    bool is_from_old_data;
+} archive;
+
+static bool fail(const char *why)
+{
+    snprintf(archive.job->why, sizeof archive.job->why, "%s", why);
+    return false;
+}
+
+/* ---- asking the archive ---- */
+
+/* Returns false if there is no archive to ask. */
+static bool open_archive(struct pg_restore_job *r)
+{
+    /* With one of these, the operator says that there is no archive. */
+    static const char *const none[] = {"false", "/bin/false", "/usr/bin/false",
+                                       "true",  "/bin/true",  "exit 1"};
+
+    archive = (struct archive){.job = r, .n_timelines = 1};
+    if (!pg_process_control_of(r->h, r->copy.fresh, &archive.backup, NULL) ||
+        !pg_restore_timeline_ask_command(r, archive.command, &archive.run)) {
+        archive.has_failed = !pg_run_ends_empty(&archive.run) || archive.backup.system_id == 0;
+        snprintf(archive.failure, sizeof archive.failure, "could not read restore_command: %.200s",
+                 pg_run_first_error(&archive.run));
+        return false;
+    }
+    archive.history[0].id = archive.backup.timeline;
+
+    for (size_t i = 0; i < sizeof none / sizeof *none; i++)
+        if (strcmp(archive.command, none[i]) == 0)
+            return false;
+    return true;
+}
+
+static bool fetch_file(const char *name)
+{
+    /* PostgreSQL itself gives up at a higher exit status. */
+    enum { STATUS_MAX = 125 };
+
+    if (archive.has_failed)
+        return false;
+
+    int status = pg_restore_timeline_fetch(archive.job, archive.command, name, &archive.run);
+    bool shows_outage = pg_restore_damage_is_outage(archive.run.output);
+    if (status == 0) {
+        archive.is_noisy = archive.is_noisy || shows_outage;
+        return true;
+    }
+
+    archive.has_failed = status < 0 || status > STATUS_MAX || (shows_outage && !archive.is_noisy);
+    snprintf(archive.failure, sizeof archive.failure, "restore_command could not fetch %s: %.190s", name,
+             archive.run.interrupted ? "it did not finish in time" : pg_run_first_error(&archive.run));
+    return false;
+}
+
+static FILE *open_in_copy(const char *name)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/%s", archive.job->copy.fresh, name);
+    hand_files_as_postgres(archive.job->h, true);
+    FILE *file = fopen(path, "re");
+    hand_files_as_postgres(archive.job->h, false);
+    return file;
+}
+
+/* Reads the history of `timeline` from pg_wal, or else from the archive.  Returns the number of entries. */
+static int read_history(uint32_t timeline, struct wal_timeline history[static WAL_TIMELINES_MAX])
+{
+    char path[32];
+
+    snprintf(path, sizeof path, "pg_wal/%08X.history", timeline);
+    FILE *file = open_in_copy(path);
+    if (!file && timeline > 1 && fetch_file(path + strlen("pg_wal/")))
+        file = open_in_copy(PG_RESTORE_FETCHED);
+
+    int n = wal_reader_parse_history(file, timeline, history);
+    if (file)
+        fclose(file);
+    return n;
+}
+
+/* The segment in which a timeline begins is archived under that timeline. */
+static uint32_t find_timeline(uint64_t segment)
+{
+    int i = archive.n_timelines - 1;
+
+    while (i > 0 && archive.history[i].begin / archive.backup.segment_bytes > segment)
+        i--;
+    return archive.history[i].id;
+}
+
+static const char *name_segment(char name[static WAL_NAME_SIZE], uint32_t timeline, uint64_t segment)
+{
+    snprintf(name, WAL_NAME_SIZE, "%08X%016" PRIX64, timeline,
+             wal_place_of(segment, archive.backup.segment_bytes));
+    return name;
+}
+
+static bool fetch_segment(uint64_t segment)
+{
+    char name[WAL_NAME_SIZE];
+
+    return fetch_file(name_segment(name, find_timeline(segment), segment));
+}
+
+/* Tells whether the archive has a segment that a replay is sure to get into.  It may deliver a file that is still empty,
+ * or one that only continues a large record, whose end was never archived. */
+static bool has_segment(uint64_t segment)
+{
+    struct segment_header header;
+    FILE *file = fetch_segment(segment) ? open_in_copy(PG_RESTORE_FETCHED) : NULL;
+
+    if (!file)
+        return false;
+    bool is_read = fread(&header, sizeof header, 1, file) == 1;
+    fclose(file);
+
+    return is_read && header.system_id == archive.backup.system_id &&
+           header.address == segment * archive.backup.segment_bytes &&
+           header.continued_bytes < archive.backup.segment_bytes / 2;
+}
+
+uint64_t pg_restore_archive_search(uint64_t first, bool (*has)(uint64_t segment))
+{
+    enum { DENSE = 8, FAR = 256 };
+    uint64_t last = first, ahead;
+
+    do {
+        /* Double the step until a segment is missing, and then halve it, to find one that has no successor. */
+        uint64_t step = 1;
+        for (; has(last + step); step *= 2)
+            last += step;
+        while ((step /= 2) > 0)
+            if (has(last + step))
+                last += step;
+
+        /* That may be only a gap. */
+        for (ahead = 2; ahead <= FAR && !has(last + ahead);)
+            ahead = ahead < DENSE ? ahead + 1 : 2 * ahead;
+        if (ahead <= FAR)
+            last += ahead;
+    } while (ahead <= FAR);
+
+    return last;
+}
+
+/* ---- what the previous primary has archived ---- */
+
+/* Returns the last segment of its timeline that the server in the data directory has recorded as archived, or 0.  A damaged
+ * directory must not prevent the restore that replaces it, so we take what can be read. */
+static uint64_t find_last_archived(const char *data_dir, uint32_t timeline)
+{
+    char name[WAL_NAME_SIZE];
+    struct wal_file file;
+    uint64_t last = 0;
+
+    struct listing statuses = listing_open(data_dir, "pg_wal/archive_status");
+    for (const char *entry; (entry = listing_next(&statuses));) {
+        snprintf(name, sizeof name, "%.*s", WAL_NAME_SIZE - 1, entry);
+        if (wal_file_parse(&file, name) && !file.history && file.timeline == timeline &&
+            strcmp(entry + strlen(name), ".done") == 0 &&
+            wal_number(file.place, archive.backup.segment_bytes) > last)
+            last = wal_number(file.place, archive.backup.segment_bytes);
+    }
+    listing_abandon(&statuses);
+
+    /* A clean shutdown removes those status files, and leaves a marker with the first segment that was not archived. */
+    struct listing wal = listing_open(data_dir, "pg_wal");
+    for (const char *entry; (entry = listing_next(&wal));)
+        if (strncmp(entry, WAL_ARCHIVED, strlen(WAL_ARCHIVED)) == 0 &&
+            wal_file_parse(&file, entry + strlen(WAL_ARCHIVED)) && file.timeline == timeline &&
+            wal_number(file.place, archive.backup.segment_bytes) > last + 1)
+            last = wal_number(file.place, archive.backup.segment_bytes) - 1;
+    listing_abandon(&wal);
+
+    return last;
+}
+
+/* This notices a command that reads an outdated archive.  A standby's status files prove nothing. */
+static void consult_old_data(struct pg_restore_target target)
+{
+    const char *data_dir = archive.job->copy.root;
+    struct pg_control old;
+
+    if (!pg_process_control_of(archive.job->h, data_dir, &old, NULL) || old.standby ||
+        old.system_id != archive.backup.system_id)
+        return;
+
+    uint64_t last = find_last_archived(data_dir, old.timeline);
+    bool is_later = old.timeline == target.timeline
+                        ? last > archive.last
+                        : last > 0 && target.is_latest && old.timeline > target.timeline;
+    if (!is_later)
+        return;
+
+    archive.last = last;
+    archive.last_timeline = old.timeline;
+    archive.is_from_old_data = true;
+}
+
+/* ---- before and after a replay to the end ---- */
+
+static bool find_last_segment(struct pg_restore_target target)
+{
+    char name[WAL_NAME_SIZE];
+    uint64_t first = archive.backup.redo / archive.backup.segment_bytes;
+
+    /* This first call also shows what the command prints when it works. */
+    fetch_segment(first);
+    archive.n_timelines = read_history(target.timeline, archive.history);
+    snprintf(name, sizeof name, "%08X.history", target.timeline + 1);
+    if (target.is_latest)
+        fetch_file(name);
+
+    archive.last = pg_restore_archive_search(first, has_segment);
+    archive.last_timeline = find_timeline(archive.last);
+
+    /* The command must still work, or the search may have taken a silent failure for the end.  A backup that has its own
+     * WAL can be newer than all of the archive, which then ends with the segment before it. */
+    if (archive.last > first)
+        return fetch_segment(archive.last);
+    archive.last = 0;
+    return fetch_segment(first - 1) || fetch_segment(first);
+}
+
+bool pg_restore_archive_survey(struct pg_restore_job *r, struct pg_restore_target target)
+{
+    if (!open_archive(r))
+        return !archive.has_failed || fail(archive.failure);
+
+    bool is_found = find_last_segment(target);
+    pg_restore_timeline_drop_fetched(r);
+    if (!is_found)
+        return fail(archive.failure);
+
+    if (r->timeline == 0)
+        consult_old_data(target);
+    return true;
+}
+
+bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline)
+{
+    struct wal_timeline history[WAL_TIMELINES_MAX];
+    char name[WAL_NAME_SIZE];
+    struct problem why = {0};
+
+    if (archive.last == 0)
+        return true;
+
+    /* The new timeline's parent is the one on which the replay has ended. */
+    int n = read_history(timeline, history);
+    uint32_t ended_on = n > 1 ? history[n - 2].id : 0;
+    if (ended_on > archive.last_timeline ||
+        (ended_on == archive.last_timeline && r->end > archive.last * archive.backup.segment_bytes))
+        return true;
+
+    uint64_t segment = r->end / archive.backup.segment_bytes;
+    bool is_delivered = fetch_segment(segment) && fetch_segment(segment + 1);
+    name_segment(name, archive.last_timeline, archive.last);
+    problem_fact(
+        &why, "the replay ended at %X/%X, but %s %s: %s", LSN_ARGS(r->end),
+        archive.is_from_old_data ? "the previous data directory has archived" : "the archive has", name,
+        is_delivered ? "the WAL is damaged, or restore_command has failed for a while" : archive.failure);
+    return fail(why.fact);
+}
+
+/* ---- after a failed replay ---- */
+
+bool pg_restore_archive_blame_command(struct pg_restore_job *r, const char *restored)
+{
+    struct wal_file file;
+
+    if (!open_archive(r))
+        return false;
+
+    bool has_delivered = wal_file_parse(&file, restored) && !file.history;
+    uint64_t next = archive.backup.redo / archive.backup.segment_bytes;
+    if (has_delivered) {
+        archive.history[0].id = file.timeline;
+        next = wal_number(file.place, archive.backup.segment_bytes) + 1;
+    }
+
+    bool is_fetched = fetch_segment(next);
+    pg_restore_timeline_drop_fetched(r);
+
+    /* If a command that has delivered WAL merely lacks the next segment, the archive does end there. */
+    if (is_fetched || (has_delivered && !archive.has_failed))
+        return false;
+
+    r->is_damaged = r->is_damaged && !archive.has_failed;
+    fail(archive.failure);
+    return true;
+}

@@ -1,0 +1,234 @@
+#include "node/pg/restore/pg_restore_files.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "mesh/io/util/file_tree.h"
+#include "mesh/io/util/listing.h"
+#include "node/pg/restore/pg_restore_links.h"
+#include "node/pg/restore/pg_restore_step.h"
+#include "node/pg/server/pg_wal_status.h"
+
+#define TEMPORARY "pgmesh.restore."
+
+/* The server may share the disk, and needs room for its own WAL until it has stopped. */
+enum { SPARE_BYTES = 128 << 20 };
+
+static const struct wal_folder copy_wal = {.data_dir = ".", .uid = (uid_t)-1};
+
+/* Replaces `to`, unless `from` has been removed meanwhile. */
+static bool copy_file(const char *from, const char *to, struct problem *err)
+{
+    int in = open(from, O_RDONLY | O_CLOEXEC);
+    if (in < 0)
+        return errno == ENOENT || pg_restore_step_fail(err, "open", from);
+
+    /* The old file may be a link to the backup's. */
+    unlink(to);
+    int out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    bool is_copied = out >= 0 && file_tree_copy_file(in, out);
+
+    file_close(in);
+    is_copied = out >= 0 && close(out) == 0 && is_copied;
+    return is_copied || pg_restore_step_fail(err, "copy", from);
+}
+
+static bool set_status(const char *name, enum wal_status status, struct problem *err)
+{
+    if (mkdir("pg_wal/archive_status", 0700) < 0 && errno != EEXIST)
+        return pg_restore_step_fail(err, "create", "pg_wal/archive_status");
+    return wal_status_set(&copy_wal, name, status) ||
+           pg_restore_step_fail(err, "write the archive status of", name);
+}
+
+/* ---- before a replay ---- */
+
+static bool prepare(const struct pg_restore_job *r, const void *conf, struct problem *err)
+{
+    if (chmod(".", 0700) < 0)
+        return pg_restore_step_fail(err, "set the permissions of", r->copy.fresh);
+
+    return pg_restore_links_check(r, err) && pg_restore_step_unlink("standby.signal", err) &&
+           pg_restore_step_unlink("postmaster.pid", err) &&
+           pg_restore_step_write("recovery.signal", "", err) &&
+           pg_restore_step_write(TEMPORARY "hba", "local all all reject\n", err) &&
+           pg_restore_step_write(TEMPORARY "conf", conf, err);
+}
+
+bool pg_restore_files_prepare(struct pg_restore_job *r, const char *conf)
+{
+    return pg_restore_step_run(r, prepare, conf);
+}
+
+static bool add_histories(const struct pg_restore_job *r, const void *lowest, struct problem *err)
+{
+    char from[PATH_MAX], to[PATH_MAX];
+    struct wal_file file;
+    struct listing wal = listing_open(r->copy.root, "pg_wal");
+    bool ok = true;
+
+    for (const char *name; ok && (name = listing_next(&wal));) {
+        snprintf(from, sizeof from, "%s/pg_wal/%s", r->copy.root, name);
+        snprintf(to, sizeof to, "pg_wal/%s", name);
+        if (wal_file_parse(&file, name) && file.history && access(to, F_OK) < 0)
+            ok = copy_file(from, to, err);
+    }
+    if (!listing_close(&wal))
+        return pg_restore_step_fail(err, "list the WAL of", r->copy.root);
+
+    for (uint32_t timeline = r->timeline + 1; ok && timeline < *(const uint32_t *)lowest; timeline++) {
+        snprintf(to, sizeof to, "pg_wal/%08X.history", timeline);
+        int fd = open(to, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+        ok = fd >= 0 || pg_restore_step_fail(err, "create", to);
+        file_close(fd);
+    }
+    return ok;
+}
+
+bool pg_restore_files_add_histories(struct pg_restore_job *r, uint32_t lowest)
+{
+    return pg_restore_step_run_steady(r, add_histories, &lowest);
+}
+
+static bool remove_empty_histories(const struct pg_restore_job *r, const void *unused, struct problem *err)
+{
+    struct wal_file file;
+    struct stat st;
+    struct listing wal = listing_open(".", "pg_wal");
+    bool ok = true;
+
+    (void)unused;
+    for (const char *name; ok && (name = listing_next(&wal));)
+        if (wal_file_parse(&file, name) && file.history)
+            ok = (fstatat(wal.fd, name, &st, 0) == 0 && (st.st_size > 0 || unlinkat(wal.fd, name, 0) == 0)) ||
+                 pg_restore_step_fail(err, "remove", name);
+    return (listing_close(&wal) || pg_restore_step_fail(err, "list the WAL of", r->copy.fresh)) && ok;
+}
+
+bool pg_restore_files_remove_empty_histories(struct pg_restore_job *r)
+{
+    return pg_restore_step_run_steady(r, remove_empty_histories, NULL);
+}
+
+static bool add_segment(const struct pg_restore_job *r, const char *name, struct problem *err)
+{
+    char from[PATH_MAX], to[PATH_MAX];
+    struct statvfs disk;
+    enum wal_status status = wal_status(&(struct wal_folder){.data_dir = r->copy.root}, name);
+
+    if (status == WAL_STATUS_DONE)
+        return true;
+    if (statvfs("pg_wal", &disk) < 0 || (uint64_t)disk.f_bavail * disk.f_frsize < SPARE_BYTES)
+        return problem_fact(err, "not enough disk space for the WAL that is not archived");
+
+    snprintf(from, sizeof from, "%s/pg_wal/%s", r->copy.root, name);
+    snprintf(to, sizeof to, "pg_wal/%s", name);
+    bool is_owed = r->keeps_wal && status == WAL_STATUS_READY;
+    return copy_file(from, to, err) && set_status(name, is_owed ? WAL_STATUS_READY : WAL_STATUS_DONE, err);
+}
+
+static bool add_unarchived(const struct pg_restore_job *r, const void *last, struct problem *err)
+{
+    struct wal_file file;
+    struct listing wal = listing_open(r->copy.root, "pg_wal");
+    bool ok = true;
+
+    for (const char *name; ok && (name = listing_next(&wal));)
+        if (wal_file_parse(&file, name) && !file.history && strcmp(name, last) <= 0)
+            ok = add_segment(r, name, err);
+    return (listing_close(&wal) || pg_restore_step_fail(err, "list the WAL of", r->copy.root)) && ok;
+}
+
+bool pg_restore_files_add_unarchived(struct pg_restore_job *r, const char *last)
+{
+    return pg_restore_step_run(r, add_unarchived, last);
+}
+
+/* ---- after a replay ---- */
+
+static bool remove_temporary(const struct pg_restore_job *r, const void *unused, struct problem *err)
+{
+    /* The list goes first, because without the other files it would allow more tablespaces to be removed. */
+    bool ok = pg_restore_step_unlink(PG_RESTORE_LINKS_LIST, err);
+    struct listing files = listing_open_at(AT_FDCWD, ".", 0);
+
+    (void)unused;
+    for (const char *name; ok && (name = listing_next(&files));)
+        if (strncmp(name, TEMPORARY, strlen(TEMPORARY)) == 0)
+            ok = pg_restore_step_unlink(name, err);
+    return (listing_close(&files) || pg_restore_step_fail(err, "read", r->copy.fresh)) && ok;
+}
+
+bool pg_restore_files_remove_temporary(struct pg_restore_job *r)
+{
+    return pg_restore_step_run_steady(r, remove_temporary, NULL);
+}
+
+// NOLINTNEXTLINE(misc-no-recursion)
+static bool copy_directory(const char *from, const char *to, struct problem *err)
+{
+    char source[PATH_MAX], target[PATH_MAX];
+    struct stat st;
+
+    if (mkdir(to, 0700) < 0 && errno != EEXIST)
+        return pg_restore_step_fail(err, "create", to);
+
+    struct listing entries = listing_open_at(AT_FDCWD, from, 0);
+    bool ok = true;
+    for (const char *name; ok && (name = listing_next(&entries));) {
+        snprintf(source, sizeof source, "%s/%s", from, name);
+        snprintf(target, sizeof target, "%s/%s", to, name);
+        if (lstat(source, &st) == 0 && S_ISDIR(st.st_mode))
+            ok = copy_directory(source, target, err);
+        else
+            ok = copy_file(source, target, err);
+    }
+    return (listing_close(&entries) || pg_restore_step_fail(err, "read", from)) && ok;
+}
+
+static bool move_wal(const struct pg_restore_job *r, struct problem *err)
+{
+    char wal[PATH_MAX];
+    struct stat st;
+
+    snprintf(wal, sizeof wal, "%s/pg_wal", r->copy.fresh);
+    if (!r->copy.wal[0] || (lstat(wal, &st) == 0 && S_ISLNK(st.st_mode)))
+        return true;
+
+    return copy_directory(wal, r->copy.wal, err) && pg_restore_step_remove_tree(r, wal, err) &&
+           (symlink(r->copy.wal, wal) == 0 || pg_restore_step_fail(err, "create the link", wal));
+}
+
+static bool finish(const struct pg_restore_job *r, const void *timeline, struct problem *err)
+{
+    char history[WAL_NAME_SIZE];
+
+    if (!remove_temporary(r, NULL, err) ||
+        (r->timeline == 0 && !pg_restore_step_write(PG_RESTORE_MARK, "", err)))
+        return false;
+
+    /* Archiving was off during the replay, so PostgreSQL has not marked the new history file. */
+    snprintf(history, sizeof history, "%08X.history", *(const uint32_t *)timeline);
+    return set_status(history, WAL_STATUS_READY, err) && move_wal(r, err);
+}
+
+bool pg_restore_files_finish(struct pg_restore_job *r, uint32_t timeline)
+{
+    return pg_restore_step_run(r, finish, &timeline);
+}
+
+static bool make_standby(const struct pg_restore_job *r, const void *unused, struct problem *err)
+{
+    return remove_temporary(r, unused, err) && pg_restore_step_unlink("recovery.signal", err) &&
+           pg_restore_step_write("standby.signal", "", err) &&
+           pg_restore_step_write(PG_RESTORE_STANDBY_MARK, "", err) && move_wal(r, err);
+}
+
+bool pg_restore_files_make_standby(struct pg_restore_job *r)
+{
+    return pg_restore_step_run(r, make_standby, NULL);
+}

@@ -1,0 +1,77 @@
+#include "node/pg/restore/pg_restore_step.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "node/pg/datadir/pg_remove.h"
+#include "node/pg/state/hand_state.h"
+
+struct call {
+    const struct pg_restore_job *job;
+    pg_restore_step *step;
+    const void *arg;
+};
+
+static bool call_step(const void *arg, struct problem *err)
+{
+    const struct call *call = arg;
+
+    if (chdir(call->job->copy.fresh) < 0)
+        return pg_restore_step_fail(err, "enter", call->job->copy.fresh);
+    return call->step(call->job, call->arg, err);
+}
+
+static bool run_step(struct pg_restore_job *r, struct call call, bool is_steady)
+{
+    /* During "pgmesh restore" (GOAL_UPGRADE), a failover must be able to interrupt the step. */
+    struct pg_run run = {.program = "pgmesh-node",
+                         .call = call_step,
+                         .call_arg = &call,
+                         .steady = is_steady,
+                         .in_fence = !is_steady,
+                         .lasting = r->h->goal.kind != GOAL_UPGRADE};
+
+    if ((is_steady ? pg_run(r->h, &run) : pg_restore_run(r, &run)) == 0)
+        return true;
+
+    snprintf(r->why, sizeof r->why, "%s",
+             run.interrupted ? "the restore was interrupted" : pg_run_first_error(&run));
+    return false;
+}
+
+bool pg_restore_step_run(struct pg_restore_job *r, pg_restore_step *step, const void *arg)
+{
+    return run_step(r, (struct call){r, step, arg}, false);
+}
+
+bool pg_restore_step_run_steady(struct pg_restore_job *r, pg_restore_step *step, const void *arg)
+{
+    return run_step(r, (struct call){r, step, arg}, true);
+}
+
+bool pg_restore_step_fail(struct problem *err, const char *verb, const char *path)
+{
+    return problem_fact(err, "could not %s \"%s\": %s", verb, path, strerror(errno));
+}
+
+bool pg_restore_step_write(const char *path, const char *text, struct problem *err)
+{
+    return file_replace_at_once(path, text, strlen(text), 0600, err);
+}
+
+bool pg_restore_step_unlink(const char *path, struct problem *err)
+{
+    return unlink(path) == 0 || errno == ENOENT || pg_restore_step_fail(err, "remove", path);
+}
+
+bool pg_restore_step_remove_tree(const struct pg_restore_job *r, const char *path, struct problem *err)
+{
+    if (access(path, F_OK) < 0 && errno == ENOENT)
+        return true;
+
+    struct pg_used *used = pg_used_find_with_copies(r->copy.root, r->copy.fresh);
+    bool is_removed = (used && pg_remove_unused(used, path)) || pg_restore_step_fail(err, "remove", path);
+
+    pg_used_free(used);
+    return is_removed;
+}

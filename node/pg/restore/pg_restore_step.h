@@ -1,0 +1,27 @@
+/* pg_restore_step.h: runs the functions with which a restore changes the files of its copy.
+ *
+ * The backup decides where the copy's links lead.  So such a step runs as a program would: in a child process, as
+ * PostgreSQL's user, and in the copy's directory.  It must take none of the agent's locks, and so cannot log. */
+#ifndef PGMESH_NODE_PG_RESTORE_PG_RESTORE_STEP_H
+#define PGMESH_NODE_PG_RESTORE_PG_RESTORE_STEP_H
+
+#include "node/pg/restore/pg_restore_backup.h"
+
+typedef bool pg_restore_step(const struct pg_restore_job *r, const void *arg, struct problem *err);
+
+/* Runs a step behind the wall (pg_copy_runner.h).  After a failure, r->why has the reason. */
+bool pg_restore_step_run(struct pg_restore_job *r, pg_restore_step *step, const void *arg);
+/* Runs a short step that must not be interrupted, without the wall.  The copy's links must have been checked. */
+bool pg_restore_step_run_steady(struct pg_restore_job *r, pg_restore_step *step, const void *arg);
+
+/* ---- for use within a step ---- */
+
+/* Reports "could not VERB PATH" with errno, and returns false. */
+bool pg_restore_step_fail(struct problem *err, const char *verb, const char *path);
+/* Replaces a file, without flushing it. */
+bool pg_restore_step_write(const char *path, const char *text, struct problem *err);
+/* These two accept a missing path.  A tree is named by its absolute path, and must not be in use (pg_remove.h). */
+bool pg_restore_step_unlink(const char *path, struct problem *err);
+bool pg_restore_step_remove_tree(const struct pg_restore_job *r, const char *path, struct problem *err);
+
+#endif
