@@ -8,6 +8,7 @@
 #   - The readers of the status name keys and state words through json_fields.h, and some program writes each key.
 #   - No source calls a function that the msgpack or Jansson of EL 9 or Ubuntu 22.04 lacks.
 #   - Directories are read through listing.h, which tells an error from the end.
+#   - No C string holds a shell script, which shellcheck could not read and which could remove what is in use.
 #
 #   tests/layers.sh               checks this tree, and builds the objects that it needs first
 #   tests/layers.sh --root DIR    checks another tree, with the objects that it has
@@ -157,6 +158,14 @@ check_listings() {
         sed 's|$| can take an error for the end; use mesh/io/util/listing.h|'
 }
 
+# A single command with a redirection is no script. The command-line tool prints shell code for the user to run.
+check_scripts() {
+    local control='\b(for|while|until|if) [^;]*; *(do|then)\b(?! not)|(^|")\s*(done|fi|esac)\\n'
+    local change='(^|["&|;{(])\s*(rm|rmdir|mv|cp|ln|mkdir) +(-|\\"\$|\$|")'
+    list_sources '*.[ch]' | grep -v '^mesh/cli/' | { xargs -r grep -HnP "^(?!\s*/?\*)(?=.*\")(?=.*($control|$change))" || :; } |
+        sed 's|$| is a shell script; write it in C, or embed a .sh file|'
+}
+
 # Prints "uses A B NAME" where A may call NAME in B, and a line that begins with "wrong" for each violation.
 list_references() {
     # shellcheck disable=SC2016
@@ -201,6 +210,7 @@ check_tree() {
     report 'the compiler checks the keys and words of the status' "$(check_fields)"
     report 'the libraries of EL 9 and Ubuntu 22.04 suffice' "$(check_library_versions)"
     report 'directories are read through listing.h' "$(check_listings)"
+    report 'no C string holds a shell script' "$(check_scripts)"
     [ ! -d "$objects" ] || built=true
     [ -n "${MAKEFLAGS:-}" ] || jobs=(-j"$(nproc)")
     if [ -e Makefile ] && [ -n "$(find_unbuilt)" ]; then
@@ -293,6 +303,10 @@ reported|mesh/wire/planted.c|msgpack_pack_str_with_body(packer, text, n);
 reported|mesh/cli/planted.c|json_object_getn(object, key, n);
 reported|mesh/cli/planted.h|json_object_setn_new(object, key, n, value);
 reported|node/planted.c|while ((entry = readdir(dir)))
+reported|node/planted.c|    "for file in *; do\n"
+reported|node/planted.c|script = "cd \"$1\" && rm -rf base";
+reported|node/planted.c|script = "mv $1 $2";
+silent|node/planted.c|script = "exec \"$@\" 2>\"$0\"";
 silent|node/planted.c|while ((name = listing_next(&entries)))
 silent|mesh/wire/planted.c|msgpack_pack_str_body(packer, text, n);
 silent|mesh/cli/planted.c|json_object_set_new(object, key, value);

@@ -9,6 +9,7 @@
 #include "mesh/io/system/json.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/restore/pg_backup_runner.h"
+#include "node/pg/restore/pg_restore_files.h"
 #include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/restore/pg_restore_verify.h"
 #include "node/pg/restore/pg_throttle.h"
@@ -237,16 +238,9 @@ static bool choose_target(struct restore_test *t, struct problem *err)
 
 static bool replay_archive(struct restore_test *t, struct problem *err)
 {
-    static const char script[] = "cp -p \"$2\"/pg_wal/*.history \"$1/pg_wal\" 2>/dev/null || :";
-    static struct pg_run run;
     struct pg_control made;
 
-    run = (struct pg_run){.program = "/bin/sh",
-                          .args = {"-c", script, "sh", t->job.copy.fresh, t->job.copy.root, NULL}};
-    if (pg_restore_run(&t->job, &run) != 0)
-        return problem_fact(err, "%s", pg_run_first_error(&run));
-
-    if (!pg_restore_backup_replay(&t->job, &made))
+    if (!pg_restore_files_add_histories(&t->job, 0) || !pg_restore_backup_replay(&t->job, &made))
         return pg_restore_backup_explain(&t->job, err);
 
     lsn_t end = wal_reader_find_fork(t->job.copy.fresh, made.timeline);
