@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "mesh/cli/common/client.h"
+#include "mesh/io/client/status_summary.h"
 #include "mesh/io/system/json_fields.h"
 
 enum { WHY_NOT_SINCE };
@@ -131,6 +132,28 @@ static json_t *request_make(int64_t from_us)
     return json_pack("{s:s,s:I,s:o}", "command", "events", "since", (json_int_t)from_us, "names", names);
 }
 
+/* A server that cannot take over may start no election, and then the journal has nothing.  *reason is the sentence of
+ * "pgmesh status", or NULL while a primary accepts writes. */
+static int ask_present_reason(struct client *client, const char **reason)
+{
+    static struct view v;
+    struct view_estimate e;
+    json_auto_t *status = NULL;
+
+    *reason = NULL;
+    if (client->recorded != NULL)
+        return EXIT_OK;
+    int code = client_ask(client, json_pack("{s:s}", "command", "status"), &status);
+    if (code != EXIT_OK)
+        return code;
+
+    view_read(&v, status);
+    view_estimate(&v, &e);
+    if (!v.serving)
+        *reason = text("%s", view_estimate_text(&v, &e));
+    return EXIT_OK;
+}
+
 int command_why_not(struct inspect *x)
 {
     static struct client client;
@@ -145,10 +168,18 @@ int command_why_not(struct inspect *x)
     if ((code = client_open(&client, x)) != EXIT_OK ||
         (code = client_ask(&client, request_make(from_us), &answer)) != EXIT_OK)
         return code;
+    const char *reason;
+    if ((code = ask_present_reason(&client, &reason)) != EXIT_OK)
+        return code;
+    json_auto_t *now = reason != NULL ? json_string(reason) : json_null();
     json_auto_t *items = stories(FIELD(answer, events));
     const char *self = *FIELD_TEXT(answer, self) == '\0' ? "the member queried" : FIELD_TEXT(answer, self);
-    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:O}", "cluster", FIELD_TEXT(answer, cluster), "self", self,
-                                   "since", since, "considered", items));
+    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:O,s:O}", "cluster", FIELD_TEXT(answer, cluster), "self", self,
+                                   "since", since, "considered", items, "now", now));
     print(x, self, text(units_ms(since, 0) > 0 ? "in the last %s" : "since %s", since), items);
+    if (json_is_string(now)) {
+        output_blank(&x->out);
+        output_text(&x->out, 2, "Now: %s", json_string_value(now));
+    }
     return EXIT_OK;
 }

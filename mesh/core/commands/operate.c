@@ -11,6 +11,7 @@
 #include "mesh/core/commands/cutover.h"
 #include "mesh/core/commands/first_start.h"
 #include "mesh/core/consensus/data_loss.h"
+#include "mesh/core/state/log_gap.h"
 #include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/trouble/trouble_news.h"
@@ -209,6 +210,11 @@ static void failover(struct core *c, const struct command *m, member_id from)
     /* A silent primary keeps its lease if no standby is known to do better, until an operator accepts the loss. */
     bool is_ailing = trouble_news_is_ailing(c);
     if (!verdict_promises(c->judged.verdict, decided(c)->durability) && !(is_ailing && m->allow_data_loss)) {
+        char detail[TEXT_SIZE * 2], hint[TEXT_SIZE * 2];
+        if (is_ailing && log_gap_find(c) >= LOG_GAP_CUT_OFF && log_gap_explain(c, detail, hint)) {
+            operation_refuse(c, from, m, ANSWER_PRIMARY_NOT_GONE, detail, hint);
+            return;
+        }
         operation_refuse(c, from, m, ANSWER_PRIMARY_NOT_GONE,
                          c->judged.verdict == VERDICT_ALIVE
                              ? "The primary still holds a valid lease from this member."
@@ -297,10 +303,9 @@ static void drive_failover(struct core *c)
         return;
     c->failover.armed = false;
     bool alone = instant_is_never(c->quorum_since);
-    if (!alone && log_view_is_copying(c)) {
-        operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME,
-                         "The target is still copying acknowledged commits from the witness log.",
-                         "Run the same command again. The copy continues where it was.");
+    char detail[TEXT_SIZE * 2], advice[TEXT_SIZE * 2];
+    if (!alone && (!m->allow_data_loss || log_view_is_copying(c)) && log_gap_explain(c, detail, advice)) {
+        operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME, detail, advice);
         return;
     }
     if (!alone && m->allow_data_loss) {

@@ -3,6 +3,7 @@
 #include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/members.h"
+#include "mesh/core/state/log_gap.h"
 #include "mesh/core/state/log_view.h"
 
 #include <string.h>
@@ -375,7 +376,10 @@ void seal_shortage_tell(struct core *c, const struct record *base)
     if (tell_replay(c, barred) || (barred == MEMBER_NONE && await_seals(c, base)))
         return;
     p->told_short = true;
-    if (barred != MEMBER_NONE)
+    if (log_gap_find(c) == LOG_GAP_BEYOND_REACH)
+        event_emit(c, EV_LOG_OUT_OF_REACH, .member = member_name(c, record_find_witness(decided(c))),
+                   .primary = member_name(c, decided(c)->primary));
+    else if (barred != MEMBER_NONE)
         event_emit(c, EV_NEEDS_CANDIDATE, .barred = member_name(c, barred),
                    .primary = member_name(c, decided(c)->primary));
     else

@@ -396,14 +396,16 @@ void standing_in_drive(struct core *c)
     bool is_leaving = c->operation.phase == OPERATION_REINIT || c->directory.reclone;
     c->log_news = (struct log_news_list){.n = witness != MEMBER_NONE,
                                          .of = {{.witness = witness, .is_leaving = is_leaving}}};
+    const struct log_news *log = log_view_find_news(c, witness);
+
+    /* An order without a term has a standby test its connection to the log. */
     if (witness == MEMBER_NONE || !is_primary(c)) {
         c->log_news.of[0].archive_reader = c->sample.reads_archive ? c->disk.dir : 0;
-        if (c->standing_in.order.witness != MEMBER_NONE)
-            give_order(c, &(struct sender_order){0});
+        give_order(
+            c, &(struct sender_order){.witness = witness, .log_id = log != NULL ? log->report.state.id : 0});
         return;
     }
 
-    const struct log_news *log = log_view_find_news(c, witness);
     judge_witness(c, witness, log);
     const struct sender_order order = make_order(c, witness, log);
     give_order(c, &order);

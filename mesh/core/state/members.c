@@ -317,6 +317,8 @@ struct pg_report member_report(const struct core *c, int i)
         findings |= PREFLIGHT_PORT_CLOSED;
     if (reachability_lacks_virtual_address(c) && (is_primary(c) || (may_be_promoted(c) && !c->set.delay_ms)))
         findings |= PREFLIGHT_NO_VIRTUAL_ADDRESS;
+    if (reachability_is_log_cut_off(c) && c->set.candidate && c->set.priority > 0 && !c->set.delay_ms)
+        findings |= PREFLIGHT_WITNESS_UNREACHABLE;
     member_id upstream = receiver_hangs(s) ? MEMBER_NONE : s->upstream;
     return (struct pg_report){.phase = s->phase,
                               .ready = c->hold.ready,

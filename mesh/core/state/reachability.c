@@ -117,3 +117,20 @@ bool reachability_lacks_virtual_address(const struct core *c)
             return true;
     return false;
 }
+
+bool reachability_is_log_cut_off(const struct core *c)
+{
+    int witness = member_index(c, c->standing_in.order.witness),
+        primary = member_index(c, decided(c)->primary);
+    if (witness < 0 || primary < 0 || primary == c->self_index || c->sample.sender.state != SENDER_FAILED)
+        return false;
+
+    /* A witness that is away, or whose disk fails, is reported as such. */
+    const struct peer *p = &c->peers[witness];
+    const struct log_news *log = &p->beat.log.of[0];
+    if (p->beat.log.n == 0 || log->dir == 0 || log->report.error[0] != '\0' ||
+        instant_elapsed_most(c->now, p->at).ns > span_ms(c->set.lease_ms).ns)
+        return false;
+
+    return c->peers[primary].beat.log.of[0].obstacle != LOG_UNWANTED;
+}

@@ -24,4 +24,8 @@ bool reachability_is_own_port_closed(const struct core *c);
 /* Tells whether applications could not reach this server by the virtual address, if it were the primary. */
 bool reachability_lacks_virtual_address(const struct core *c);
 
+/* Tells whether this standby's connections to the witness log fail, although the witness offers the log and the primary
+ * would use it. */
+bool reachability_is_log_cut_off(const struct core *c);
+
 #endif

@@ -243,6 +243,13 @@ static const char *under_way(const struct view *v, const struct view_estimate *e
     return NULL;
 }
 
+static long long count_bytes_to_copy(const struct view *v, const struct view_member *successor)
+{
+    if (v->log.witness == NULL || !v->log.witness->in_sync || successor->lsn <= 0)
+        return 0;
+    return view_lsn(FIELD_TEXT(FIELD(v->log.json, to), lsn)) - successor->lsn;
+}
+
 /* Says what keeps a cluster in which no standby takes over from accepting writes, and what to do about it. */
 static const char *explain_standstill(const struct view *v, const struct view_estimate *e)
 {
@@ -261,15 +268,13 @@ static const char *explain_standstill(const struct view *v, const struct view_es
         advice = " Do not force a failover; see docs/runbooks/restore-witness.md.";
     else if (!view_quorum(v) && FIELD_NUMBER(v->log.json, used_bytes, 0) > 0)
         advice = " Start the missing voters. A quorum recovery could lose the commits in the witness log.";
+
+    const struct view_member *best = view_best(v, view_up(v));
+    if (view_quorum(v) && best != NULL && (best->findings & PREFLIGHT_WITNESS_UNREACHABLE) &&
+        view_is_listed(FIELD(v->log.json, within_reach), best->name) && count_bytes_to_copy(v, best) > 0)
+        advice = text(" Open the log's port to %s. Do not force a failover.", best->name);
     return text("%s is not accepting writes, and there is no automatic failover: %s.%s", v->primary,
                 e->blocked, advice);
-}
-
-static long long count_bytes_to_copy(const struct view *v, const struct view_member *successor)
-{
-    if (v->log.witness == NULL || !v->log.witness->in_sync || successor->lsn <= 0)
-        return 0;
-    return view_lsn(FIELD_TEXT(FIELD(v->log.json, to), lsn)) - successor->lsn;
 }
 
 /* Only a database server knows whether a backup could replay the witness log. */

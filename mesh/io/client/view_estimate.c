@@ -301,16 +301,28 @@ static void require_seals(const struct view *v, struct view_side *s)
     s->who = NULL;
 }
 
+static bool is_cut_off_from_log(const struct view *v, const struct view_member *m)
+{
+    bool lacks_wal = v->log.stands_in || view_lsn(FIELD_TEXT(FIELD(v->log.json, to), lsn)) > m->lsn;
+    return lacks_wal && (m->findings & PREFLIGHT_WITNESS_UNREACHABLE);
+}
+
 /* The successor must first copy what only the witness has. */
 static void require_log_reach(const struct view *v, struct view_side *s)
 {
     const struct view_member *witness = v->log.witness, *base = view_find(v, FIELD_TEXT(v->log.json, base));
     if (witness == NULL || !witness->in_sync || v->durability == DURABILITY_ASYNC)
         return;
-    if (s->who != NULL && view_is_listed(FIELD(v->log.json, within_reach), s->who->name))
+
+    bool is_within_reach = s->who != NULL && view_is_listed(FIELD(v->log.json, within_reach), s->who->name);
+    if (is_within_reach && !is_cut_off_from_log(v, s->who))
         return;
 
-    if (s->who != NULL)
+    if (is_within_reach)
+        snprintf(s->blocked, sizeof s->blocked,
+                 "%s cannot connect to the log of %s, which has the latest commits", s->who->name,
+                 witness->name);
+    else if (s->who != NULL)
         snprintf(s->blocked, sizeof s->blocked, "%s cannot replay the commits that are in the log of %s",
                  s->who->name, witness->name);
     else if (base != NULL && !(s->there >> (base - v->members) & 1) &&

@@ -21,7 +21,9 @@ enum {
     /* The witness may learn of an election a moment after us, so a new failure is retried quickly and not logged. */
     BRIEF_FAILURE_MS = 1000,
     RETRY_SOON_MS = 10,
-    RETRY_MS = 200
+    RETRY_MS = 200,
+    /* A test costs the witness a handshake, and a firewall seldom changes. */
+    TEST_EVERY_MS = 5000
 };
 
 struct pg_sender {
@@ -58,11 +60,11 @@ static void post_report(struct hand *h, enum sender_state state, const char *err
 
 static void report_success(struct pg_sender *s, enum sender_state state)
 {
+    s->failing_since = instant_never();
     if (s->state == state)
         return;
     s->state = state;
     s->is_unreadable = false;
-    s->failing_since = instant_never();
     post_report(s->h, state, "");
 
     /* Applications may be locked out until the probe has seen our position. */
@@ -222,6 +224,29 @@ static bool stream_wal(struct pg_sender *s, struct sender_failure *failure)
     return await_news(s, STREAM_TICK_MS, &failure->problem);
 }
 
+/* A firewall may let an established connection pass, so each test opens a new one, as a failover would.  A single
+ * failure is usual while the witness restarts. */
+static bool test_connection(struct pg_sender *s)
+{
+    struct problem why = {0};
+    if (pg_witness_get_access(s->h, s->order.witness, &s->access, &why))
+        s->client = wal_client_open(&s->access, (int)s->h->config->core.answer_timeout_ms, s->cancel, &why);
+
+    bool is_connected = s->client != NULL;
+    disconnect(s);
+    if (is_connected) {
+        report_success(s, SENDER_IDLE);
+    } else if (instant_is_never(s->failing_since)) {
+        s->failing_since = fence_now();
+    } else if (!is_failure_brief(s) && s->state != SENDER_FAILED) {
+        s->state = SENDER_FAILED;
+        post_report(s->h, s->state, why.fact);
+        log_event(LOG_LEVEL_WARNING, "witness_test_failed", "cannot connect to the witness log: %s",
+                  why.fact);
+    }
+    return await_news(s, is_connected ? TEST_EVERY_MS : UPKEEP_MS, NULL);
+}
+
 static bool follow_order(struct pg_sender *s, struct sender_failure *failure)
 {
     struct problem *err = &failure->problem;
@@ -229,6 +254,9 @@ static bool follow_order(struct pg_sender *s, struct sender_failure *failure)
         report_success(s, SENDER_IDLE);
         return await_news(s, -1, err);
     }
+
+    if (s->order.term == 0)
+        return test_connection(s);
 
     if ((!s->client && !connect_to_log(s, err)) || !tend_log(s, err))
         return false;

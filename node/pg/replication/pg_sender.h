@@ -2,7 +2,7 @@
  *
  * It exists only once an order has named a witness.  While idle it stays connected to the log, to trim it and to
  * notice that it cannot be reached, but has no session with PostgreSQL.  It ends that session when a shutdown
- * begins, which would otherwise wait for the witness. */
+ * begins, which would otherwise wait for the witness.  On a standby, it only tests that it can connect to the log. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_SENDER_H
 #define PGMESH_NODE_PG_REPLICATION_PG_SENDER_H
 
