@@ -151,6 +151,8 @@ void loop_close(struct loop **at)
     for (int i = 0; i < l->n; i++) {
         speak_for(l, &l->stations[i]);
         finish(l, &l->stations[i]);
+        disk_tester_close(&l->stations[i].state_disk.tester);
+        disk_tester_close(&l->stations[i].log_disk.tester);
         is_idle = station_close_files(&l->stations[i]) && is_idle;
     }
     transport_hub_close(&l->hub);

@@ -177,7 +177,6 @@ bool station_start(struct station *s, struct problem *err)
     s->write.mark = number;
     s->errands = (struct errands){.job.mark = number, .owner = s, .state_dir = c->state_dir};
     s->past = (struct station_past){.write.mark = number, .flush.mark = number, .read.mark = number};
-    s->state_disk = s->log_disk = (struct station_disk){.job.mark = number};
     s->past.unflushed_since = instant_never();
     s->cluster_text = file_read(c->cluster_file, FILE_TEXT, FILE_TEXT_MAX, NULL, NULL);
     s->store = (struct store){.dir_fd = -1, .lock_fd = -1};
@@ -192,8 +191,10 @@ bool station_start(struct station *s, struct problem *err)
     bool good = store_open(&s->store, c->state_dir, err) && journal_open(&s->journal, c->state_dir, err) &&
                 steps_start(s, c->state_dir) && (s->control = control_open(c->control_socket, on_request, s, err)) != NULL &&
                 start_transport(s, err) && start_core(s, err);
-    if (good)
+    if (good) {
         station_invites_start(s);
+        station_start_disks(s);
+    }
     if (good && c->data_dir[0])
         store_reserve_create(s->store.dir_fd);
     s->writes_later = s->journal.writes_later = good;
@@ -231,7 +232,7 @@ void station_stop(struct station *s)
 bool station_is_busy(const struct station *s)
 {
     return s->write.is_busy || s->errands.first != NULL || station_backups_are_busy(s) ||
-           station_past_is_busy(s) || s->state_disk.job.is_busy || s->log_disk.job.is_busy ||
+           station_past_is_busy(s) ||
            s->keep_wal.write.is_busy;
 }
 

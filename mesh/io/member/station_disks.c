@@ -3,32 +3,37 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "mesh/core/state/vote_file.h"
 #include "mesh/io/member/loop_state.h"
-#include "mesh/io/util/clock.h"
 #include "mesh/io/util/file_tree.h"
 
 enum { CALM_EVERY_MS = 10000, ALERT_EVERY_MS = 1000, WAIT_STEP_MS = 250, CLUSTERS_PER_STEP = 20 };
 
-static void test_state_disk(void *arg)
+static void test_state_disk(const struct disk_order *order, struct disk_answer *answer)
 {
-    struct station_disk *disk = arg;
-    int fd =
-        openat(disk->dir_fd, "disk_test", O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
-    if (fd < 0) {
-        disk->job_error = errno;
-        if (errno == EACCES) /* An agent that ran as root may have left the file behind. */
-            unlinkat(disk->dir_fd, "disk_test", 0);
+    char path[FILE_PATH_SIZE];
+    disk_tester_begin_step(answer);
+    if (!file_path(path, order->directory, "disk_test")) {
+        answer->error = ENAMETOOLONG;
         return;
     }
 
-    disk->job_error = disk_health_write_block(fd);
-    if (disk->job_error == 0)
-        disk->job_error = disk_health_check_space(fd);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    if (fd < 0) {
+        answer->error = errno;
+        if (errno == EACCES) /* An agent that ran as root may have left the file behind. */
+            unlink(path);
+        return;
+    }
+
+    answer->error = disk_health_write_block(fd);
+    if (answer->error == 0)
+        answer->error = disk_health_check_space(fd);
     close(fd);
 }
 
@@ -55,15 +60,15 @@ static bool find_collected_log(const char *data_dir, char path[static FILE_PATH_
 
 /* Returns 0 or an error number.  A log is only flushed, because its directory is not ours.  One that cannot be opened is
  * not in use.  The disks of the state directory and of `data_device` have tests of their own. */
-static int flush_log(int state_fd, const char *path, dev_t data_device)
+static int flush_log(const char *state_dir, const char *path, dev_t data_device)
 {
     struct stat state, log;
-    if (fstat(state_fd, &state) != 0 || fstatat(state_fd, path, &log, 0) != 0)
+    if (stat(state_dir, &state) != 0 || stat(path, &log) != 0)
         return disk_health_is_failure(errno) ? errno : 0;
     if (!S_ISREG(log.st_mode) || log.st_dev == state.st_dev || log.st_dev == data_device)
         return 0;
 
-    int fd = openat(state_fd, path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0)
         return disk_health_is_failure(errno) ? errno : 0;
 
@@ -72,29 +77,29 @@ static int flush_log(int state_fd, const char *path, dev_t data_device)
     return error;
 }
 
-static void test_log_disk(void *arg)
+static void test_log_disk(const struct disk_order *order, struct disk_answer *answer)
 {
-    struct station_disk *disk = arg;
-    char collected[FILE_PATH_SIZE];
+    char own[FILE_PATH_SIZE], collected[FILE_PATH_SIZE];
     dev_t data_device = 0;
-    instant began = clock_now();
 
-    atomic_store(&disk->awaits_data, true);
-    bool is_collected = find_collected_log(disk->data_dir, collected, &data_device);
-    if (count_ms(clock_now(), began) > ALERT_EVERY_MS)
-        return;
-    atomic_store(&disk->awaits_data, false);
+    /* This uses the data disk, so a wait says nothing about the log's. */
+    bool is_collected = find_collected_log(order->data_dir, collected, &data_device);
 
-    disk->job_error = flush_log(disk->dir_fd, "postgresql.log", 0);
-    if (disk->job_error == 0 && is_collected)
-        disk->job_error = flush_log(disk->dir_fd, collected, data_device);
+    disk_tester_begin_step(answer);
+    if (file_path(own, order->directory, "postgresql.log"))
+        answer->error = flush_log(order->directory, own, 0);
+    if (answer->error == 0 && is_collected)
+        answer->error = flush_log(order->directory, collected, data_device);
 }
+
+static const struct disk_test STATE_TEST = {DISK_STATE, test_state_disk, NULL};
+static const struct disk_test LOG_TEST = {DISK_LOG, test_log_disk, NULL};
 
 static bool is_test_due(const struct station *s, const struct station_disk *disk, instant now)
 {
     /* The clusters of one witness share a disk, so each of them tests it less often, and they do not keep in step. */
-    int64_t since_ms = count_ms(now, disk->began) / (1 + s->loop->n / CLUSTERS_PER_STEP) -
-                       (int64_t)disk->job.mark * ALERT_EVERY_MS / s->loop->n;
+    int64_t since_ms = count_ms(now, disk->requested) / (1 + s->loop->n / CLUSTERS_PER_STEP) -
+                       (s - s->loop->stations) * ALERT_EVERY_MS / s->loop->n;
     if (disk->health.finding != 0 || lateness_count(&disk->health.lateness, 3) > 0)
         return since_ms >= ALERT_EVERY_MS;
 
@@ -102,35 +107,60 @@ static bool is_test_due(const struct station *s, const struct station_disk *disk
     return since_ms >= (station_expects_election(s, now) ? 2 * CALM_EVERY_MS : CALM_EVERY_MS);
 }
 
+/* Returns the disk whose tester serves this station's state directory. */
+static struct station_disk *find_shared_disk(struct station *s)
+{
+    struct station *first = s->loop->stations;
+    while (first->state_disk.device != s->state_disk.device)
+        first++;
+    return &first->state_disk;
+}
+
+static void request_test(const struct station *s, struct station_disk *disk, struct station_disk *shared,
+                         const struct disk_test *test)
+{
+    struct disk_order order = {0};
+    snprintf(order.directory, sizeof order.directory, "%s", s->folder->config.state_dir);
+    snprintf(order.data_dir, sizeof order.data_dir, "%s", s->folder->config.data_dir);
+
+    shared->asker = disk;
+    int error = disk_tester_order(&shared->tester, test, &order);
+    if (error != 0)
+        disk->error = error;
+}
+
 /* Returns how long the disk's current test has waited, in coarse steps. */
-static uint32_t tend_disk(struct station *s, struct station_disk *disk, job_function *test,
+static uint32_t tend_disk(struct station *s, struct station_disk *disk, const struct disk_test *test,
                           struct disk_facts facts, instant now)
 {
-    /* A pause of this process is not the disk's fault. */
-    if (instant_is_never(disk->began) || (s->core->pause.ended_now && disk->health.finding == 0))
-        disk->began = now;
+    struct station_disk *shared = test->kind == DISK_STATE ? find_shared_disk(s) : disk;
+    struct disk_tester *tester = &shared->tester;
+    if (instant_is_never(disk->requested))
+        disk->requested = now;
 
-    if (!disk->job.is_busy && is_test_due(s, disk, now)) {
-        disk->began = now;
-        disk->dir_fd = s->store.dir_fd;
-        disk->data_dir = s->folder->config.data_dir;
-        workers_submit(s->loop->chores, &disk->job, test, disk);
+    /* An idle tester has news only if its child was killed, which matters only for the next test. */
+    bool is_due = is_test_due(s, disk, now);
+    struct disk_answer answer;
+    while ((tester->pending > 0 || is_due) && disk_tester_receive(tester, &answer))
+        if (answer.is_final)
+            shared->asker->error = answer.error;
+
+    /* A pause of this process is not the disk's fault. */
+    if (s->core->pause.ended_now && disk->health.finding == 0)
+        tester->began = now;
+
+    if (is_due && tester->pending == 0) {
+        disk->requested = now;
+        request_test(s, disk, shared, test);
     }
 
-    int64_t waited_ms =
-        disk->job.is_busy && !atomic_load(&disk->awaits_data) ? count_ms(now, disk->began) : 0;
+    int64_t waited_ms = tester->has_step ? disk_tester_measure_wait(tester, now) : 0;
     if (waited_ms > facts.waited_ms)
         facts.waited_ms = waited_ms;
     facts.error = disk->error;
     facts.patience_ms = s->core->set.answer_timeout_ms;
     disk_health_judge(&disk->health, &facts, now);
     return waited_ms < INT32_MAX ? (uint32_t)(waited_ms / WAIT_STEP_MS * WAIT_STEP_MS) : INT32_MAX;
-}
-
-static void collect_test(struct station_disk *disk)
-{
-    if (job_finish(&disk->job))
-        disk->error = disk->job_error;
 }
 
 /* Tells whether the next write of the vote file would stop this member.  A database server keeps a reserve of space for that
@@ -146,10 +176,23 @@ static bool is_unwritable(struct station *s)
     return fails && disk->stores_before == s->core->vote_file.stored.number;
 }
 
+static void forget_results(struct station_disk *disk)
+{
+    disk->error = 0;
+    disk->requested = instant_never();
+    disk->health = (struct disk_health){0};
+}
+
+void station_start_disks(struct station *s)
+{
+    struct stat state;
+    s->state_disk.device = fstat(s->store.dir_fd, &state) == 0 ? state.st_dev : 0;
+    forget_results(&s->state_disk);
+    forget_results(&s->log_disk);
+}
+
 void station_tend_disks(struct station *s, instant now)
 {
-    collect_test(&s->state_disk);
-    collect_test(&s->log_disk);
     if (!s->running || s->core->role == ROLE_OBSERVER || s->core->has_said_farewell)
         return;
 
@@ -158,9 +201,9 @@ void station_tend_disks(struct station *s, instant now)
     if (!s->core->pause.ended_now) /* A vote that waits is as good as a test. */
         state.waited_ms = vote_file_measure_wait(s->core);
 
-    struct disk_report report = {.state_ms = tend_disk(s, &s->state_disk, test_state_disk, state, now)};
+    struct disk_report report = {.state_ms = tend_disk(s, &s->state_disk, &STATE_TEST, state, now)};
     if (s->core->role == ROLE_DATABASE)
-        report.log_ms = tend_disk(s, &s->log_disk, test_log_disk, log, now);
+        report.log_ms = tend_disk(s, &s->log_disk, &LOG_TEST, log, now);
     report.findings = s->state_disk.health.finding | s->log_disk.health.finding;
     if (is_unwritable(s))
         report.findings |= PREFLIGHT_STATE_UNWRITABLE;

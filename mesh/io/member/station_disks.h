@@ -5,24 +5,25 @@
 #ifndef PGMESH_MESH_IO_MEMBER_STATION_DISKS_H
 #define PGMESH_MESH_IO_MEMBER_STATION_DISKS_H
 
-#include <stdatomic.h>
-
 #include "mesh/io/system/disk_health.h"
-#include "mesh/io/system/workers.h"
+#include "mesh/io/system/disk_tester.h"
 
 struct station;
 
 struct station_disk {
-    struct job job;
-    int dir_fd, job_error; /* These belong to the job while it runs. */
-    const char *data_dir;
-    atomic_bool awaits_data; /* The job is using the data disk, so its wait says nothing about this one. */
-    int error;               /* of the last test */
-    uint64_t stores_before;  /* the number of the vote file's last write before the tests began to fail */
-    instant began;           /* of the current test or the last one; never: there has been none */
+    /* The clusters of a witness whose directories share a device all use the tester of the first. */
+    struct disk_tester tester;
+    struct station_disk *asker; /* whose test that tester ran last */
+    dev_t device;
+
+    int error;              /* of our last test */
+    uint64_t stores_before; /* the number of the vote file's last write before the tests began to fail */
+    instant requested;      /* never: there has been no test */
     struct disk_health health;
 };
 
+/* Forgets the results of an earlier start.  The state directory must be open. */
+void station_start_disks(struct station *s);
 /* Collects the tests that have ended.  If the station runs, starts those that are due, and informs the core. */
 void station_tend_disks(struct station *s, instant now);
 
