@@ -1,6 +1,8 @@
 /* schedule.c: see schedule.h. */
 #include "mesh/core/commands/schedule.h"
 
+#include "mesh/core/state/log_view.h"
+#include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/primary/two_sites.h"
 
@@ -62,7 +64,7 @@ bool schedule_could_spare(const struct core *c, member_id id)
 {
     unsigned confirm;
     return decided(c)->durability != DURABILITY_STRICT ||
-           count_others(c, id, &confirm) >= c->set.sync_standbys;
+           count_others(c, id, &confirm) >= c->set.sync_standbys || member_fitness_has_stand_in(c, id);
 }
 
 bool schedule_can_spare(const struct core *c, member_id id)
@@ -72,6 +74,12 @@ bool schedule_can_spare(const struct core *c, member_id id)
     if (r->durability == DURABILITY_ASYNC || MUTANT(RESTART_TOGETHER))
         return true;
     bool strict = r->durability == DURABILITY_STRICT;
+
+    /* Another standby that is about to be listed is worth waiting for, because it could also take over. */
+    if (strict && !member_fitness_assess(c, c->self_index, ~mask_of(c, id)).has_standbys &&
+        member_fitness_has_stand_in(c, id))
+        return !r->joint && record_find_witness(r) != MEMBER_NONE;
+
     unsigned least = others < c->set.sync_standbys && !strict ? others : c->set.sync_standbys;
     return !r->joint && confirm >= least;
 }
@@ -147,6 +155,19 @@ bool schedule_is_fulfilled(const struct core *c, const struct command *m)
 
 /* ---- what is refused ------------------------------------------------------------------------------------------- */
 
+/* Where a witness is meant to stand in, repairing that is better than a weaker durability. */
+static enum answer_code refuse_as_needed(const struct core *c, char *detail, size_t size, const char **hint)
+{
+    const struct standing_in *s = &c->standing_in;
+
+    if (s->order.witness != MEMBER_NONE && s->obstacle != LOG_USABLE && s->obstacle != LOG_UNWANTED) {
+        snprintf(detail, size, "%s cannot stand in, because %s.", member_name(c, s->order.witness),
+                 log_view_explain_obstacle(s->obstacle));
+        *hint = "Wait until \"pgmesh status\" lists the witness among the synchronous standbys.";
+    }
+    return ANSWER_COMMITS_WOULD_WAIT;
+}
+
 static enum answer_code plan_barred(const struct core *c, const struct command *m, char *detail, size_t size,
                                     const char **hint)
 {
@@ -178,12 +199,13 @@ static enum answer_code plan_barred(const struct core *c, const struct command *
     if (m->target != MEMBER_NONE && m->target != r->primary && !schedule_can_spare(c, m->target)) {
         *hint = "Wait until \"pgmesh status\" shows other synchronous standbys, or run \"pgmesh durability "
                 "sync\" so that commits can continue without this standby.";
-        return ANSWER_COMMITS_WOULD_WAIT;
+        return refuse_as_needed(c, detail, size, hint);
     }
     return ANSWER_NONE;
 }
 
-static enum answer_code rest_barred(const struct core *c, const struct command *m, const char **hint)
+static enum answer_code rest_barred(const struct core *c, const struct command *m, char *detail, size_t size,
+                                    const char **hint)
 {
     const struct record *r = decided(c);
     if (member_of(c, m->target) == NULL)
@@ -197,7 +219,7 @@ static enum answer_code rest_barred(const struct core *c, const struct command *
     if (record_is_database(r, m->target) && r->durability == DURABILITY_STRICT &&
         !schedule_can_spare(c, m->target)) {
         *hint = "Add another database server first, or run \"pgmesh durability sync\".";
-        return ANSWER_COMMITS_WOULD_WAIT;
+        return refuse_as_needed(c, detail, size, hint);
     }
     return ANSWER_NONE;
 }
@@ -215,7 +237,8 @@ enum answer_code schedule_barred(const struct core *c, const struct command *m, 
         *hint = unread;
         return ANSWER_ORDER_NOT_KNOWN;
     }
-    return is_scheduled(m->kind) ? plan_barred(c, m, detail, size, hint) : rest_barred(c, m, hint);
+    return is_scheduled(m->kind) ? plan_barred(c, m, detail, size, hint)
+                                 : rest_barred(c, m, detail, size, hint);
 }
 
 /* Warns if the cluster would lack a quorum or a standby to promote without the members in maintenance mode, whose hosts

@@ -30,8 +30,8 @@ void schedule_end_rest(struct record *r, member_id id);
 /* Returns why the cluster is not healthy, as a clause.  Returns NULL if, apart from members in maintenance
  * mode, every voter votes and every standby streams. */
 const char *schedule_lacks(const struct core *c, char *out, size_t size);
-/* Tells whether there are enough other synchronous standbys now, so that stopping `id` would not make commits
- * wait. */
+/* Tells whether there are enough other synchronous standbys now, or a witness that stands in, so that stopping `id` would
+ * not make commits wait. */
 bool schedule_can_spare(const struct core *c, member_id id);
 /* Tells whether the cluster has enough other standbys for schedule_can_spare() ever to become true. */
 bool schedule_could_spare(const struct core *c, member_id id);

@@ -236,10 +236,15 @@ static bool enough_are_heard(const struct core *c)
     return member_fitness_assess(c, c->self_index, among).has_standbys;
 }
 
-/* It is to confirm no more.  Under strict it stays in the set until the others are enough: commits would wait for ever. */
+/* Tells whether commits can do without a standby that is not meant to acknowledge them.  In strict mode they would wait for
+ * ever, so it stays listed until others suffice, and one that is only in maintenance or being restarted is listed again. */
 static bool may_leave(const struct core *c, member_id id, const struct sync_set *now)
 {
-    return operation_durability(c) != DURABILITY_STRICT || !sync_set_find(now, id) || enough_are_heard(c);
+    if (operation_durability(c) != DURABILITY_STRICT || enough_are_heard(c))
+        return true;
+    if (c->peers[member_index(c, id)].beat.confirms_off)
+        return !sync_set_find(now, id);
+    return member_fitness_has_stand_in(c, id);
 }
 
 /* A new primary inherits the set, and with it those that were lost together with the former one: they have not come to it, nor are

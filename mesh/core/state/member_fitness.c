@@ -76,3 +76,14 @@ struct fitness member_fitness_assess(const struct core *c, int server, uint32_t 
     member_fitness_gather(c, &f);
     return fitness_assess(&f, server, among);
 }
+
+bool member_fitness_has_stand_in(const struct core *c, member_id standby)
+{
+    member_id witness = c->standing_in.order.witness;
+    int i = member_index(c, standby);
+
+    /* A standby with confirms = off would cease to be the log's base, and a witness in maintenance is about to stop. */
+    if (i < 0 || c->peers[i].beat.confirms_off || record_rests(decided(c), witness))
+        return false;
+    return member_fitness_assess(c, c->self_index, mask_of(c, witness)).has_log;
+}

@@ -11,5 +11,7 @@
 void member_fitness_gather(const struct core *c, struct fitness_facts *f);
 /* Gathers the facts for a single question. */
 struct fitness member_fitness_assess(const struct core *c, int server, uint32_t among);
+/* Tells whether the witness would acknowledge this primary's commits while that standby is restarted or in maintenance mode. */
+bool member_fitness_has_stand_in(const struct core *c, member_id standby);
 
 #endif

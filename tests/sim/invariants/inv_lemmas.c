@@ -307,7 +307,8 @@ static void turn_given(struct world *w, const struct record *was, const struct r
             others++;
             confirm += sync_set_find(&now->sync[0], now->databases[i]) != NULL;
         }
-    if (others > 0 && confirm == 0)
+    bool has_stand_in = now->durability == DURABILITY_STRICT && record_find_witness(now) != MEMBER_NONE;
+    if (others > 0 && confirm == 0 && !has_stand_in)
         violate(w, "L23", "it is %s's turn, and none of %d others confirms commits", world_name(w, world_index(w, turn)), others);
 }
 

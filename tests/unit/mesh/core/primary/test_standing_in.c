@@ -125,6 +125,43 @@ START_TEST(follows_the_rules_and_recovers)
 }
 END_TEST
 
+static void order_patching(struct rig *r, enum command_kind kind)
+{
+    for (int id = 1; id <= APP1; id++)
+        r->beat[id].reads = FRAME_VERSION_SITES;
+    run_obeying(r, 200);
+
+    struct command command = rig_command(r, kind, DB2);
+    rig_clear(r);
+    rig_submit(r, &command);
+    run_obeying(r, 300);
+}
+
+START_TEST(the_only_standby_is_patched_while_the_witness_can_stand_in)
+{
+    enum command_kind kind = _i == 0 ? COMMAND_REST : COMMAND_RESTART;
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+    const struct record *record = decided(r->core);
+    r->beat[DB3].pg.phase = PG_DOWN;
+
+    upset(r, FULL);
+    order_patching(r, kind);
+    ck_assert(!r->answer.done && strstr(r->answer.detail, "its log is full") != NULL);
+
+    upset(r, 0);
+    run_obeying(r, 3000);
+    order_patching(r, kind);
+    ck_assert_msg(r->answer.done, "%s", r->answer.text);
+    run_obeying(r, 2000);
+    ck_assert(!seal_needed(record, DB2) && seal_needed(record, W1) && !record->joint);
+
+    upset(r, HUNG);
+    run_obeying(r, 3000);
+    ck_assert(seal_needed(record, DB2) && !seal_needed(record, W1));
+    ck_assert_int_eq(record->durability, DURABILITY_STRICT);
+}
+END_TEST
+
 START_TEST(starts_for_a_lagging_standby_only_if_commits_wait)
 {
     struct rig *r = start_whole(DURABILITY_SYNC, NULL);
@@ -454,6 +491,7 @@ int main(void)
     TCase *tcase = suite_case(suite, "standing_in");
     tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, follows_the_rules_and_recovers, 0, ROWS(rows));
+    tcase_add_loop_test(tcase, the_only_standby_is_patched_while_the_witness_can_stand_in, 0, 2);
     tcase_add_test(tcase, starts_for_a_lagging_standby_only_if_commits_wait);
     tcase_add_test(tcase, turns_to_the_backup_only_if_wal_is_gone);
     tcase_add_loop_test(tcase, relies_on_the_archive_only_if_it_must_and_can, 0, ROWS(trims));

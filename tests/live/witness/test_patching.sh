@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# In strict mode, the only standby is restarted and put into maintenance mode while the witness stands in.
+. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../witness.sh"
+live_begin patching
+keeping_members 64MB
+live_cluster --durability strict --set lease=2s
+must 'the witness is listed' await 60 is_protected
+writer_start app --every-ms 20
+
+postmaster=$(postmaster_of "$standby")
+expect 'the standby is restarted' logged restart.txt pgmesh_as app restart "$standby" --yes
+must '... and is listed again' await 30 is_protected
+expect '... with another postmaster' [ "$(postmaster_of "$standby")" != "$postmaster" ]
+
+must 'it is put into maintenance mode' await 10 logged maintenance.txt pgmesh_as app member maintenance "$standby" on
+expect 'the witness then acknowledges alone' await 20 witness_is_alone "$leader"
+expect '... and writes go on' writes_go_on
+
+crash wit1
+expect 'without the witness, the standby acknowledges again' await 20 witness_has_left "$leader"
+expect '... and writes go on' writes_go_on
+expect '... with two copies' grep -q "pgmesh_${standby}_" <<<"$(list_synchronous "$leader")"
+expect 'it cannot be restarted now' not logged restart.txt pgmesh_as app restart "$standby" --yes
+expect 'the refusal names the witness' grep -q 'wit1 cannot stand in' "$work/log/restart.txt"
+
+start wit1
+must 'the witness relieves it again' await 40 witness_is_alone "$leader"
+must 'writes go on' writes_go_on
+crash "$leader"
+expect 'an operator promotes it without accepting a loss' await 40 logged failover.txt pgmesh_as app failover --to "$standby"
+expect 'it has every acknowledged row' has_every_row "$standby"
