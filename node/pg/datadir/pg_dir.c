@@ -55,7 +55,15 @@ static bool is_fixed(const char *root)
             (errno == EACCES || errno == EROFS));
 }
 
-static bool is_vacant(const char *path);
+/* Tells whether a name is free to use.  An empty directory counts as free, because a crash between mkdir() and
+ * pg_dir_mark() leaves one. */
+static bool is_vacant(const char *path)
+{
+    struct stat s;
+    if (lstat(path, &s) < 0)
+        return true;
+    return S_ISDIR(s.st_mode) && s.st_nlink <= 2 && !is_mount(path) && pg_dir_is_empty_at(path);
+}
 
 /* Chooses a name among NAME, NAME.2 and so on, where NAME is c->root plus `suffix`.  Prefers the directory that the
  * state file `mark` records as pgmesh's own, and otherwise takes the first free name.  Others are not ours to use. */
@@ -145,16 +153,6 @@ bool pg_dir_is_empty_at(const char *path)
 
     /* The caller may remove an empty directory, so one that could not be listed does not count. */
     return (listing_close(&entries) || errno == ENOENT) && is_empty;
-}
-
-/* Tells whether a name is free to use.  An empty directory counts as free, because a crash between mkdir() and
- * pg_dir_mark() leaves one. */
-static bool is_vacant(const char *path)
-{
-    struct stat s;
-    if (lstat(path, &s) < 0)
-        return true;
-    return S_ISDIR(s.st_mode) && s.st_nlink <= 2 && !is_mount(path) && pg_dir_is_empty_at(path);
 }
 
 bool pg_dir_find_foreign(struct hand *h, char out[static PG_DIR_PATH])
