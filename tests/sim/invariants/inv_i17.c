@@ -6,15 +6,13 @@
 
 enum { WITHIN_S = 10, QUICK_MS = 1000 };
 
-/* Returns false if none of the members in the mask would take over. */
-static bool find_successor(const struct fitness_facts *facts, uint32_t among, struct fitness *fit)
+/* Returns a member in the mask that would take over, or -1. */
+static int find_successor(const struct fitness_facts *facts, uint32_t among)
 {
-    for (int i = 0; i < facts->n; i++) {
-        *fit = fitness_assess(facts, i, among);
-        if (fit->can_take_over)
-            return true;
-    }
-    return false;
+    for (int i = 0; i < facts->n; i++)
+        if (fitness_assess(facts, i, among).can_take_over)
+            return i;
+    return -1;
 }
 
 void inv_i17_forecast(struct world *w)
@@ -22,7 +20,6 @@ void inv_i17_forecast(struct world *w)
     struct lasting *l = &w->lasting;
     const struct core *c = w->m[world_primary(w)].core;
     struct fitness_facts facts;
-    struct fitness fit = {0}, without_slow;
 
     member_fitness_gather(c, &facts);
     uint32_t others = ~(1U << c->self_index), quick = others;
@@ -30,10 +27,16 @@ void inv_i17_forecast(struct world *w)
         if (facts.members[i].disk_ms > QUICK_MS)
             quick &= ~(1U << i);
 
+    /* Like the status, we prefer the members whose disks are quick, and promise no time if they do not suffice. */
+    int successor = find_successor(&facts, quick);
+    l->forecast.takes_over = successor >= 0;
+    l->forecast.commits = successor >= 0 && fitness_assess(&facts, successor, quick).can_commit;
+    if (successor < 0)
+        l->forecast.is_certain = find_successor(&facts, others) < 0;
+    else
+        l->forecast.is_certain = l->forecast.commits == fitness_assess(&facts, successor, others).can_commit;
+
     l->term = world_record(w)->term;
-    l->forecast.takes_over = find_successor(&facts, others, &fit);
-    l->forecast.is_certain = l->forecast.takes_over == find_successor(&facts, quick, &without_slow);
-    l->forecast.commits = l->forecast.takes_over && fit.can_commit;
     l->forecast.loses_nothing = world_record(w)->durability != DURABILITY_ASYNC;
     l->forecast.acked = l->acked;
     TELL(w, "FORECAST takeover %d, commits %d, certain %d", l->forecast.takes_over, l->forecast.commits,
