@@ -141,6 +141,7 @@
     X(LOG_ROLLED_BACK, "I2", "a log that was lost or rolled back counts under its old id") \
     X(LOG_WITHOUT_BASE, "L32", "the witness stands in although nothing could replay its log") \
     X(ABSENT_WITNESS_KEPT, "I14", "a witness that is absent or sick stays in the sync set") \
+    X(NEAR_WITNESS_LISTED, "I18", "a witness in the primary's site is listed beside a standby in another") \
     X(LOG_RESTARTS_AT_FORK, "L32", "a primary that is elected again begins the log at its fork") \
     X(LOG_APPLIES_EARLY, "L33", "the sender reports WAL as applied while a standby is listed") \
     X(FORMER_DATA_SERVED, "L22", "a directory from before an upgrade keeps its id and stays in use")

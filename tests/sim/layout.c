@@ -7,6 +7,7 @@
 #include "policy/quorum.h"
 
 #include "tests/sim/sim.h"
+#include "tests/sim/witness/single_fault.h"
 #include "tests/unit/support/core_defaults.h"
 
 static void member_make(struct world *w, struct core_setup *s, int at, enum role role, const char *name,
@@ -353,6 +354,8 @@ void layout_draw(struct world *w)
     /* A quarter of the seeds of every kind have a witness log. */
     l.keeps_wal = b ? b->keeps_wal : w->seed / 64 % 4 == 3;
     l.has_backup = l.keeps_wal && !(b && b->directed) && rng_chance(&w->rng, 400);
+    if (single_fault_is_drawn(w))
+        single_fault_draw_layout(w, &l);
     w->lasting.is_on = plan_lasting_draw_layout(w, &l);
     layout_make(w, &l);
     program_draw(w);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "tests/sim/sim.h"
+#include "tests/sim/witness/single_fault.h"
 
 static struct effects *fx; /* one for all: a step's effects are performed before the next step */
 
@@ -360,6 +361,8 @@ static void handle(struct world *w, const struct ev *e)
     case EV_STOP:
         if (w->lasting.is_on)
             plan_lasting_advance(w);
+        else if (single_fault_is_drawn(w))
+            inv_i18_check(w);
         else if (w->serves_from != NEVER)
             inv_i14_serves(w);
         else

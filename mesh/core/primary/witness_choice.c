@@ -69,7 +69,7 @@ static bool is_in_other_site(const struct core *c, int i)
 bool witness_choice_blocks_failover(const struct core *c, member_id witness, member_id standby)
 {
     return two_sites_same_site(c, witness, c->self) && !two_sites_same_site(c, standby, c->self) &&
-           members_form_quorum(c, is_in_other_site);
+           members_form_quorum(c, is_in_other_site) && !MUTANT(NEAR_WITNESS_LISTED);
 }
 
 /* ---- the choice ---- */

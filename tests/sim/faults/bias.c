@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tests/sim/sim.h"
+#include "tests/sim/witness/single_fault.h"
 
 // clang-format off
 #define SYNC    .durability = DURABILITY_SYNC + 1
@@ -148,6 +149,7 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_LOG_ROLLED_BACK, LOG, .durability = DURABILITY_STRICT + 1, .directed = plan_log_is_harmed},
     {.mutant = MUTANT_LOG_WITHOUT_BASE, LOG, .durability = DURABILITY_STRICT + 1, .directed = plan_log_after_failover},
     {.mutant = MUTANT_ABSENT_WITNESS_KEPT, LOG, SYNC, .directed = plan_witness_is_lost},
+    {.mutant = MUTANT_NEAR_WITNESS_LISTED, .directed = plan_single_fault},
     {.mutant = MUTANT_LOG_RESTARTS_AT_FORK, LOG, SYNC, .directed = plan_log_takes_over},
     {.mutant = MUTANT_LOG_APPLIES_EARLY, LOG, .durability = DURABILITY_STRICT + 1, .weight = {LATE_WAL}},
     {.mutant = MUTANT_GUARD_SLEEPS, ONLY, .weight = {[FAULT_CUT_MEMBER] = 50, [FAULT_PAUSE_AGENT] = 50}},

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "tests/sim/sim.h"
+#include "tests/sim/witness/single_fault.h"
 
 /* How often each fault is drawn, out of the sum. */
 static const uint8_t usual[FAULT_COUNT] = {
@@ -131,6 +132,10 @@ void plan_draw(struct world *w)
 {
     if (w->bias && w->bias->directed) {
         w->bias->directed(w);
+        return;
+    }
+    if (single_fault_is_drawn(w)) {
+        plan_single_fault(w);
         return;
     }
     if (w->lasting.is_on) {

@@ -46,6 +46,7 @@ void inv_i16_begin(struct world *w);
 void inv_i16_check(struct world *w);
 void inv_i17_forecast(struct world *w);
 void inv_i17_check(struct world *w);
+void inv_i18_check(struct world *w);
 /* write_lemmas.c */
 void lemma_grant_is_stored(struct world *w, int i, const struct frame *f, const struct heartbeat *h);
 void lemma_vote_is_stored(struct world *w, int i, const struct certificate *c);
