@@ -122,8 +122,11 @@ arena_make() { # name, options of pgmesh init...
     done
     arena_network
     disks_make
-    live_init --durability "$durability" "${sites[@]}" --set lease="${lease:-600ms}" --set promote_timeout=8s --set pg.max_wal_size=256MB --set pg.min_wal_size=32MB \
-        --set pg.max_slot_wal_keep_size=64MB --set pg.wal_keep_size=32MB \
+    local unit=$((${segment_mb:-16} > 16 ? segment_mb : 16)) # MB; PostgreSQL needs room for several segments.
+    live_init --durability "$durability" "${sites[@]}" --set lease="${lease:-600ms}" --set promote_timeout=8s \
+        --set "initdb_options=--wal-segsize=${segment_mb:-16}" \
+        --set "pg.max_wal_size=$((192 + 4 * unit))MB" --set "pg.min_wal_size=$((2 * unit))MB" \
+        --set "pg.max_slot_wal_keep_size=$((4 * unit))MB" --set "pg.wal_keep_size=$((2 * unit))MB" \
         --set "pg.archive_mode=${archive_mode:-on}" --set "pg.archive_command=${archive_command:-true}" "${@:2}"
     state_disks_make
     [ "$pooler" = 0 ] || { pooler_prepare && pooler_password; }

@@ -9,7 +9,7 @@
 #
 #     --episodes N        of each life (8); an episode is a few overlapping steps and their repair
 #     --with KEY=VALUE    instead of what is drawn: layout, durability, postgres, regions, crowd, library,
-#                         production, archive or keep_wal (see life/plan.sh)
+#                         production, archive, keep_wal, segments or repeat (see life/plan.sh)
 #     --only a,b          draws only these steps
 #     --print             only prints the steps of the seed
 #     --tries N           replays that shrinking a failure may take (12); 0: it is not shrunk

@@ -403,7 +403,7 @@ judge_backup() {
     echo 'local all all trust' >"$place/pg_hba.conf"
     rm -f "$place/data/standby.signal" "$work/log/restored.txt"
     printf '%s\n' "hba_file = '$place/pg_hba.conf'" "unix_socket_directories = '$place'" "listen_addresses = ''" 'hot_standby = off' \
-        'fsync = off' 'max_logical_replication_workers = 0' >"$place/postgresql.conf"
+        'fsync = off' 'max_logical_replication_workers = 0' 'min_wal_size = 128MB' >"$place/postgresql.conf"
     in_background restored run_restored
     if demand backup 60 restored_is_open; then
         told=$(list_missing restored payments app <"$work/expected" | wc -l)

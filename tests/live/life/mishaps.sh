@@ -35,6 +35,20 @@ step_repair() {
     judge_repair
 }
 step_kill_primary() { judge_ready; return 0; }
+has_rejoined() { find_roles && [ "$P" != "$1" ] && is_true "$1" 'SELECT EXISTS (TABLE pg_stat_wal_receiver)'; } # name
+# The repair would complete a segment and wait for the archive, which hides what two forks in one segment do.
+step_change_again() {
+    local must_commit=''
+    if ! guarded "$former_primary"; then
+        start_again "$former_primary" && within 40 has_rejoined "$former_primary" >/dev/null || return 1
+    fi
+    [[ ${AT_WHOLE[*]} != *resume* ]] || await 10 operate resume >/dev/null
+    within 10 says_healthy >/dev/null || return 1
+    ! is_undisturbed || [ "${#AT_WHOLE[@]}" != 0 ] || [ "$(field "$S" '.witness_log | .listed and .has_backup')" != true ] || must_commit=1
+
+    judge_ready
+    [ -z "$must_commit" ] || demand ready 25 commit_through_port
+}
 step_wait() { sleep "$1"; }
 
 # ---- faults ------------------------------------------------------------------------------------------------------------

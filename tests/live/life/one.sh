@@ -4,7 +4,7 @@
 name_of_life=$1 plan=$2 objections=$3
 LIFE=$(cd "$(dirname "$0")" && pwd)
 layout_wanted=three durability_wanted=sync postgres=default regions=off crowd=off library=off production=off archive=pgbackrest
-repositories=1 filled=0 keep_wal=off
+repositories=1 filled=0 keep_wal=off segments=16 repeat=off
 read -ra settings < <(sed -n 's/^cluster//p' "$plan" | sed 's/\(layout\|durability\)=/\1_wanted=/g')
 for setting in "${settings[@]}"; do declare "$setting"; done
 if [ "$postgres" != default ]; then
@@ -32,6 +32,7 @@ for ((line_number = 1; line_number <= ${#lines[@]}; line_number++)); do
     [ -z "$episode" ] || judge_harm 2>>"$work/log/steps.txt"
     episode+="${episode:+; }${words[*]}"
     find_roles
+    [ "${words[0]}" = change-again ] || former_primary=$P
     strain_before=$strain
     weigh_step "${words[@]}"
     say "$(date -u +%T) line $line_number: ${words[*]} (P=$P S=$S T=$T)"

@@ -22,8 +22,13 @@ declare -A CLUSTER_CHOICES=(
     [repositories]='1 2'             # of pgBackRest
     [filled]='0 0 70'                # the percentage to which the data disks are filled
     [keep_wal]='off on'              # wit1 keeps WAL
+    [segments]='64 4 16'             # MB; the disks are not filled with the largest
+    [repeat]='off on'                # change-again follows each change of primary
 )
-CLUSTER_KEYS=(layout durability postgres regions crowd library production archive repositories filled keep_wal)
+CLUSTER_KEYS=(layout durability postgres regions crowd library production archive repositories filled keep_wal segments repeat)
+# These keys take their next value after so many seeds, so twelve consecutive lives have each combination once.
+declare -A SEEDS_PER_VALUE=([keep_wal]=1 [repeat]=2 [segments]=4)
+CHANGES_PRIMARY='@(switchover|drill|failover|force-failover|kill-primary)'
 
 rows_of() { sed '/^#/d; /^$/d; s/ *| */|/g' "$1"; } # file of a table
 
@@ -34,14 +39,19 @@ roll() { # sides: sets `rolled`, from 0
 }
 pick() { roll $#; shift "$rolled"; picked=$1; } # choices...: sets `picked`
 
+print_step() { # name, [argument]; `line` has the cluster's settings
+    echo "$1${2:+ $2}"
+    # shellcheck disable=SC2053 # It is a pattern.
+    [[ $line != *repeat=on* || $1 != $CHANGES_PRIMARY ]] || echo change-again
+}
+
 draw_plan() { # seed, episodes, KEY=VALUE...; `only` may list the steps to draw from
     local dice rolled picked key setting line=cluster name weight arguments choices urn=() faults episode left
     local -A arguments_of=()
     dice=$(($(cksum <<<"$1" | cut -d' ' -f1) % 2147483646 + 1))
     for key in "${CLUSTER_KEYS[@]}"; do
         read -ra choices <<<"${CLUSTER_CHOICES[$key]}"
-        # Of two consecutive lives, exactly one has a witness that keeps WAL.
-        if [ "$key" = keep_wal ]; then picked=${choices[10#$1 % 2]}; else pick "${choices[@]}"; fi
+        if [[ -v SEEDS_PER_VALUE[$key] ]]; then picked=${choices[10#$1 / SEEDS_PER_VALUE[$key] % ${#choices[@]}]}; else pick "${choices[@]}"; fi
         line+=" $key=$picked"
     done
     for setting in "${@:3}"; do line="$(sed -E "s/ ${setting%%=*}=[^ ]*//" <<<"$line") $setting"; done
@@ -61,12 +71,12 @@ draw_plan() { # seed, episodes, KEY=VALUE...; `only` may list the steps to draw 
             IFS=, read -ra choices <<<"${arguments_of[$name]}"
             [ "$name" != fault ] || choices=("${faults[@]}")
             [ "${#choices[@]}" = 0 ] || pick "${choices[@]}"
-            echo "$name${picked:+ ${picked# }}"
+            print_step "$name" "${picked# }"
             # A step that wrote to a stalled disk would hang the test itself.
             [[ $name != fault || $picked != *stall* ]] || break
         done
         roll 3
-        [ "$rolled" = 0 ] || echo kill-primary
+        [ "$rolled" = 0 ] || print_step kill-primary
         echo repair
     done
 }

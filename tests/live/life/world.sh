@@ -241,6 +241,8 @@ make_world() { # name
     disks=0
     while read -r step fault; do [ "$step" != fault ] || ! needs_disk "$fault" || disks=1; done <"$plan"
     ! grep -qE '^(power-loss|disks-|standby-away|successor-lost)' "$plan" || disks=1
+    segment_mb=$segments
+    [ "$segments" != 64 ] || filled=0
     [ "$filled" = 0 ] || disks=1
     ! grep -q '^disks-slow' "$plan" || slow_disks=1
     [ "$archive" != stream ] || { archive_mode=off init+=(--set slots=archive --set 'pg_hba=host replication app 10.77.0.0/16 trust'); }
