@@ -4,6 +4,7 @@
 import importlib
 import re
 import sys
+import types
 from pathlib import Path
 
 TREE = Path(__file__).resolve().parents[2]
@@ -237,6 +238,19 @@ def check_copies(known):
         check(name, {"problems": sorted(set(found) ^ set(wanted))}, {})
 
 
+def check_keep_wal():
+    """The filters need only the name of Ansible's exception."""
+    sys.modules["ansible.errors"] = types.SimpleNamespace(AnsibleFilterError=ValueError)
+    filters = importlib.import_module("pgmesh")
+    with_log = filters.apply_settings("", ["keep_wal=8GB"], "")
+    for name, conf, expected in [
+        ("without its variable, the witness log is turned off", with_log, [("keep_wal", "0")]),
+        ("and stays off", filters.apply_settings(with_log, [], ""), [("keep_wal", "0")]),
+        ("a log that was set by hand stays", "keep_wal = 1GB\n", [("keep_wal", "1GB")]),
+    ]:
+        check("settings: " + name, {"lines": filters.read_settings(filters.apply_settings(conf, [], ""))}, {"lines": expected})
+
+
 def main():
     known = find(r"^(pgmesh_\w+):", ROLE / "defaults/main.yml")
     for name, facts, expected in PLANS:
@@ -250,6 +264,7 @@ def main():
     left = planner.drop_bootstrap(["--bootstrap", "follow", "--durability=strict", "--from=host=old"])
     check("rebuild: the first source of the data is forgotten", {"options": left}, dict(options=["--durability=strict"]))
     check_copies(known)
+    check_keep_wal()
     return 1 if failures else 0
 
 

@@ -40,6 +40,9 @@ def apply_settings(conf: str, settings: list[str], member_options: str) -> str:
     if "data" in own:
         own.add("data_dir")
     pairs = [split_setting(setting) for setting in settings]
+    # The cluster warns of a witness log that has merely gone, so an earlier play's keep_wal is turned off instead of dropped.
+    if "keep_wal" not in dict(pairs) and "keep_wal" in dict(read_settings("".join(BLOCK.findall(conf)))):
+        pairs.append(("keep_wal", "0"))
     single = {name: value for name, value in pairs if name != "pg_hba" and name not in own}
     wanted = list(single.items()) + [pair for pair in pairs if pair[0] == "pg_hba"]
     lines = [line for line in strip_settings(conf).splitlines() if line.partition("=")[0].strip() not in single]
