@@ -5,6 +5,7 @@
 #     tests/bench/keep_wal.sh
 #     tests/bench/keep_wal.sh --short       one small round of pgmesh, in about three minutes
 #     tests/bench/keep_wal.sh --cost        only the whole cluster's throughput, in many short rounds and in memory
+#     tests/bench/keep_wal.sh --changes     only the pauses after a switchover, after a takeover from the log and in a clone; in memory
 #
 #     BENCH_MB=1500                     size of the database
 #     BENCH_N=5                         rounds
@@ -27,6 +28,10 @@ elif [ "${1:-}" = --cost ]; then
         BENCH_OFF=1 BENCH_WHOLE=1 PGMESH_LIVE_TMP=${PGMESH_LIVE_TMP:-/dev/shm} \
         BENCH_OUT=${BENCH_OUT:-$(dirname "$0")/../../build/bench/keep_wal/cost.jsonl}
     shift
+elif [ "${1:-}" = --changes ]; then
+    export BENCH_MB=${BENCH_MB:-30} BENCH_N=${BENCH_N:-3} BENCH_LOG_MB=256 BENCH_SYSTEMS=pgmesh BENCH_OFF=0 BENCH_CHANGES=1 \
+        PGMESH_LIVE_TMP=${PGMESH_LIVE_TMP:-/dev/shm} BENCH_OUT=${BENCH_OUT:-$(dirname "$0")/../../build/bench/keep_wal/changes.jsonl}
+    shift
 fi
 export BENCH_OUT=${BENCH_OUT:-$(dirname "$0")/../../build/bench/keep_wal/results.jsonl} BENCH_N=${BENCH_N:-5}
 if [ $# = 0 ]; then
@@ -38,7 +43,7 @@ if [ $# = 0 ]; then
         "| \(.[0] | "\(.figure) | \(.megabytes) | \(.system)") | \($median) | \($v[0]) | \($v[-1]) | \($n) |"' "$BENCH_OUT"
     exit "$failed"
 fi
-[[ $1 == pgmesh || $1 == patroni ]] || { echo 'usage: tests/bench/keep_wal.sh [--short|--cost]' >&2; exit 2; }
+[[ $1 == pgmesh || $1 == patroni ]] || { echo 'usage: tests/bench/keep_wal.sh [--short|--cost|--changes]' >&2; exit 2; }
 
 . "$(dirname "$0")/../live/lib.sh"
 . "$(dirname "$0")/../live/witness.sh"
@@ -123,7 +128,50 @@ measure_lost_primary() {
         record_outage 'Primary lost: no writes, ms' "$since" && await_whole
 }
 
+write_wal() { sql "$leader" "SELECT count(pg_logical_emit_message(true, 'fill', repeat('x', 1000000))) FROM generate_series(1, $1)" >/dev/null; } # MB
+archive_all() { await 30 test -e "$work/store/wal/$(sql "$leader" 'SELECT pg_walfile_name(pg_switch_wal())')"; }
+limit_witness() { tc -n "$prefix-net" qdisc replace dev h-wit1 root tbf rate "$1mbps" burst 64kb latency 30ms; } # MB/s that it receives
+free_witness() { tc -n "$prefix-net" qdisc del dev h-wit1 root; }
+knows_backup() { [ "$(field "$standby" .witness_log.has_backup)" = true ]; }
+
+measure_loss_after_switchover() {
+    local since
+    logged switchover.txt pgmesh_switch "$leader" "$standby" && await 5 is_protected && await 3 knows_backup || return 1
+    since=$(clock)
+    lose_host "$leader" && record_outage 'Primary lost just after a switchover: no writes, ms' "$since" &&
+        return_host "$leader" && await_whole
+}
+
+# The promotion is timed by the new timeline's history file, and the first commit by the end of the writer's wait.
+measure_takeover_from_log() {
+    local since since_s promoted_s
+    lose_host "$standby" && await 30 witness_is_alone "$leader" && write_wal 50 && archive_all && sleep 2 || return 1
+    since=$(clock) since_s=$EPOCHREALTIME
+    lose_host "$leader" && limit_witness 4 && return_host "$standby" && writes_go_on "$limit_s" || return 1
+    promoted_s=$(stat -c %.3Y "$work/$standby"/data/pg_wal/*.history | tail -n 1)
+
+    record 'Takeover from a log of 50 MB at 4 MB/s: from the promotion to the first commit, ms' \
+        "$(jq -n "$(outage "$since" "$(clock)" | cut -d' ' -f1) - ($promoted_s - $since_s) * 1000")" &&
+        free_witness && return_host "$leader" && await_whole
+}
+
+measure_reinit() {
+    local since
+    archive_all && chmod a-w "$work/store/wal" && write_wal 29 && limit_witness 13 || return 1
+    since=$(clock)
+    logged reinit.txt pgmesh_as app reinit "$standby" && await "$limit_s" not is_protected && await "$limit_s" is_protected &&
+        record_outage 'reinit with 29 MB unarchived at 13 MB/s: longest pause, ms' "$since" &&
+        free_witness && chmod u+w "$work/store/wal" && archive_all && await_whole
+}
+
+measure_changes() { # number of the round
+    must "round $1: the primary is lost after a switchover" measure_loss_after_switchover
+    must "round $1: the standby takes over from the log" measure_takeover_from_log
+    must "round $1: the standby is cloned" measure_reinit
+}
+
 measure_round() { # number
+    [ -z "${BENCH_CHANGES:-}" ] || { measure_changes "$1"; return; }
     must "$system, round $1: the whole cluster" measure_throughput 'Whole cluster: transactions/s'
     [ -z "${BENCH_WHOLE:-}" ] || return 0
     must "$system, round $1: the standby is lost" measure_lost_standby
@@ -178,7 +226,7 @@ must 'the writer ends' writers_stop
 nothing_lost "$leader" || [ "$tool" != pgmesh ] || not_ok 'every acknowledged row is there'
 if [ -n "${BENCH_WHOLE:-}" ]; then
     print_cost
-elif [ "$tool" = pgmesh ]; then
+elif [[ $tool == pgmesh && -z ${BENCH_CHANGES:-} ]]; then
     must 'the log is filled' measure_memory
 fi
 exit "$failed"
