@@ -7,7 +7,8 @@ static const struct {
     const char *name, *clause;
 } obstacles[] = {
     [LOG_USABLE] = {"none", "it is not needed"},
-    [LOG_UNWANTED] = {"unwanted", "the cluster's settings exclude it (see durability, sites and sync_standbys)"},
+    [LOG_UNWANTED] = {"unwanted",
+                      "the cluster's settings exclude it (see durability, sites and sync_standbys)"},
     [LOG_ABSENT] = {"absent", "it is unreachable or no longer keeps WAL"},
     [LOG_NO_VOTE] = {"no_vote", "it cannot vote"},
     [LOG_SICK] = {"sick", "one of its disks is slow or has failed"},
