@@ -23,7 +23,7 @@ chmod 755 "$archive/take"
 sed -i "2i env >$archive/environment" "$archive/take"
 HOST_ENV[db1]='ARCHIVE_TOOL=at-work PGAPPNAME=stranger' # as a unit's Environment= does
 HOST_ENV[db2]=${HOST_ENV[db1]}
-live_cluster --set on_crash=failover --set pg.wal_keep_size=32MB --set pg.archive_mode=on --set "pg.archive_command=$archive/take %p %f"
+live_cluster --set on_crash=failover --set initdb_options=--wal-segsize=16 --set pg.wal_keep_size=32MB --set pg.archive_mode=on --set "pg.archive_command=$archive/take %p %f"
 await 15 settled 1 || :
 
 archived() { [ -e "$archive/$1" ]; }

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 live_begin partial_segment
 three_databases
-live_cluster --set lease=2s --set standby_timeout=3s --set pg.archive_mode=on --set pg.archive_command=true
+live_cluster --set lease=2s --set initdb_options=--wal-segsize=16 --set standby_timeout=3s --set pg.archive_mode=on --set pg.archive_command=true
 begin_with_db1 2
 writer_start
 

@@ -16,7 +16,7 @@ now() { date -u '+%F %T.%6N+00'; }
 
 # ---- a database with an archive, a backup, and something after it
 
-live_cluster "${with_archive[@]}"
+live_cluster "${with_archive[@]}" --set initdb_options=--wal-segsize=16
 before=$(now)
 sql db1 'INSERT INTO ledger VALUES (1)' app
 await 5 eval '[ "$(date +%s)" -gt "$(date -d "$before" +%s)" ]' || : # the backup tells when it began in whole seconds, here and below

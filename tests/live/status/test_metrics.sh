@@ -185,7 +185,7 @@ member app observer - "local_port=5432,local_port_listen=127.0.0.1,local_port_wa
 for name in "${voters[@]}"; do EXTRA[$name]="http_listen=${ADDRESS[$name]}:8008"; done
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=db -days 200 -keyout "$work/db.key" -out "$work/db.crt" 2>/dev/null
 chown postgres: "$work/db.key"
-live_cluster --sites "$sites" --set "lease=${lease}s" --set pg.max_wal_size=32MB --set pg.min_wal_size=32MB \
+live_cluster --sites "$sites" --set "lease=${lease}s" --set initdb_options=--wal-segsize=16 --set pg.max_wal_size=32MB --set pg.min_wal_size=32MB \
     --set pg.max_slot_wal_keep_size=3GB --set pg.archive_mode=on --set "pg.archive_command=test ! -e $work/no-archive" \
     --set pg.ssl=on --set "pg.ssl_cert_file=$work/db.crt" --set "pg.ssl_key_file=$work/db.key"
 start_relay wit1
