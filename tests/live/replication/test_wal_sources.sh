@@ -4,13 +4,15 @@
 # LIMIT: 180
 . "$(dirname "$0")/../lib.sh"
 live_begin wal_sources
-member db1 database fra
+member db1 database fra "copy_command=$work/fetch-backup"
 member db2 database ams
 member db3 database lux
 archive=$work/archive
-install -d -o postgres "$archive"
+install -d -o postgres "$archive" "$work/backup"
+printf '#!/bin/sh\ncp -a %s/. "$PGMESH_COPY_DATA"\n' "$work/backup" >"$work/fetch-backup"
+chmod 755 "$work/fetch-backup"
 live_cluster --durability strict --set lease=2s --set initdb_options=--wal-segsize=1 --set pg.archive_mode=on \
-    --set pg.max_slot_wal_keep_size=4MB --set pg.wal_keep_size=0 \
+    --set pg.max_slot_wal_keep_size=4MB --set pg.wal_keep_size=0 --set 'pg_hba=local replication postgres peer' \
     --set "pg.restore_command=while test -e $work/hangs; do sleep 0.2; done; cp $archive/%f %p" \
     --set "pg.archive_command=cmp -s %p $archive/%f || { cp %p $archive/\$\$ && mv $archive/\$\$ $archive/%f; }"
 begin_with_db1 2
@@ -32,6 +34,7 @@ must 'the former primary streams too' await 60 whole 2
 leader=$(primary)
 writers_stop
 
+must 'a backup without WAL is taken' logged backup.txt as_postgres "$PG_BIN/pg_basebackup" -h "$work/$leader" -D "$work/backup" -c fast -X none -N
 before=$(copies db1)
 stop db1
 needed=$(sql "$leader" 'SELECT pg_walfile_name(pg_current_wal_lsn())')
@@ -51,4 +54,9 @@ await 10 eval '[ "$(sql db1 "SHOW restore_command")" = "sleep 600" ]'
 sql "$leader" "SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE application_name LIKE 'pgmesh_db1_%'" >/dev/null
 expect 'a command that hangs needlessly is ended' await 30 grep -q restore_ended "$work/log/db1.log"
 must 'db1 streams again' await 30 whole 2
+
+before=$(copies db1)
+must 'db1 is cloned from the old backup' logged reinit.txt pgmesh_as "$leader" reinit db1
+must '... and follows' await 60 eval 'copied_since db1 "$before" && whole 2'
+expect '... with WAL from the archive' [ "$(grep -c archive_reading "$work/log/db1.log")" -ge 2 ]
 expect 'every database holds the same rows' await 30 same_everywhere
