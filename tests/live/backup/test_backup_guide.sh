@@ -80,7 +80,7 @@ done
 step set-again db1
 step unset db1 db2
 expect 'the rule is cluster-wide again' [ "$(at wit1 pgmesh hba --output json | jq -r '.rules[]')" = "$rule" ]
-is_cluster_wide() { at wit1 pgmesh show --output json | jq -e '[.parameters[].hosts[].state] | length == 4 and all(. == "in force")' >/dev/null; }
+is_cluster_wide() { at wit1 pgmesh show --output json | jq -e '[.parameters[].hosts[].state] | length == 6 and all(. == "in force")' >/dev/null; }
 expect 'no server overrides a parameter' await 30 is_cluster_wide
 guide docs/guides/backup.md
 step schedule db1
