@@ -90,27 +90,67 @@ static bool discard_member(struct disk *disk, struct installed *m, struct proble
     return true;
 }
 
+static bool has_id(const struct cluster_id *id, const char *word)
+{
+    char own[2 * SHORT_ID_BYTES + 1];
+    return strcasecmp(format_id(own, id), word) == 0;
+}
+
+/* Copies the next line of the file "remove" that has more than a comment, without blanks around it.  Returns where the
+ * rest begins, or NULL at the end. */
+static const char *read_entry(const char *list, char entry[static NAME_SIZE])
+{
+    while (list != NULL && *list != '\0') {
+        list += strspn(list, " \t");
+        int n = (int)strcspn(list, "#\r\n");
+        while (n > 0 && (list[n - 1] == ' ' || list[n - 1] == '\t'))
+            n--;
+        snprintf(entry, NAME_SIZE, "%.*s", n, list);
+
+        list += strcspn(list, "\n");
+        list += *list == '\n';
+        if (n > 0)
+            return list;
+    }
+    return NULL;
+}
+
+static bool is_listed(const char *list, const struct cluster_id *id)
+{
+    char entry[NAME_SIZE];
+
+    while ((list = read_entry(list, entry)) != NULL)
+        if (has_id(id, entry))
+            return true;
+    return false;
+}
+
 /* Only a cluster's ID can remove it, because a name may be used again by a newer cluster. */
 static bool remove_listed_clusters(struct disk *disk, const char *list, struct problem *err)
 {
-    char id[2 * SHORT_ID_BYTES + 1];
-    bool is_any_removed = false;
+    char entry[NAME_SIZE], id[2 * SHORT_ID_BYTES + 1];
+    bool is_any_unknown = false;
 
-    for (struct installed *m = disk->all; m < disk->all + disk->n; m++) {
-        struct installed was = *m;
-        if (strcasestr(list, format_id(id, &m->id)) == NULL)
-            continue;
-        if (!discard_member(disk, m, err))
-            return false;
-        printf("Removed the witness of cluster \"%s\" (ID %s).\n", was.cluster, id);
-        is_any_removed = true;
+    while ((list = read_entry(list, entry)) != NULL) {
+        bool is_known = false;
+        for (struct installed *m = disk->all; m < disk->all + disk->n; m++) {
+            const struct installed was = *m;
+            if (m->dir[0] == '\0' || !has_id(&m->id, entry))
+                continue;
+            if (!discard_member(disk, m, err))
+                return false;
+            printf("Removed the witness of cluster \"%s\" (ID %s).\n", was.cluster, entry);
+            is_known = true;
+        }
+
+        if (!is_known)
+            printf("\"%s\" in the file \"remove\" is not the ID of an installed cluster.\n", entry);
+        is_any_unknown = is_any_unknown || !is_known;
     }
 
-    if (is_any_removed)
-        return true;
-    printf("The file \"remove\" has the ID of no installed cluster.\n");
-    for (const struct installed *m = disk->all; m < disk->all + disk->n; m++)
-        printf("The ID of cluster \"%s\" is %s.\n", m->cluster, format_id(id, &m->id));
+    for (const struct installed *m = disk->all; is_any_unknown && m < disk->all + disk->n; m++)
+        if (m->dir[0] != '\0')
+            printf("The ID of cluster \"%s\" is %s.\n", m->cluster, format_id(id, &m->id));
     return true;
 }
 
@@ -150,6 +190,22 @@ static bool merge_roster(const struct installed *m, const char *dir, struct prob
     return roster_save(&f.roster, join_path(dir, "state"), err);
 }
 
+/* Anywhere else, the files would be in memory, or the member would leave its present ones behind. */
+static bool check_directories(const struct config *config, const char *dir, struct problem *err)
+{
+    const char *state = join_path(dir, "state"), *option = NULL;
+
+    if (strcmp(config->state_dir, state) != 0)
+        option = "state_dir";
+    else if (config->keep_wal_mb > 0 && config->wal_dir[0] != '\0' && strcmp(config->wal_dir, state) != 0)
+        option = "wal_dir";
+    if (option == NULL)
+        return true;
+
+    problem_fact(err, "the appliance does not support the option \"%s\"", option);
+    return problem_hint(err, "Remove it from node.conf.");
+}
+
 static struct folder *open_seed_directory(const struct disk *disk, const char *dir, struct problem *err)
 {
     static struct cluster cluster;
@@ -161,14 +217,9 @@ static struct folder *open_seed_directory(const struct disk *disk, const char *d
             return NULL;
 
     struct folder *f = folder_open(join_path(dir, "node.conf"), 1u << ROLE_WITNESS, err);
-    if (f == NULL || strcmp(f->config.state_dir, join_path(dir, "state")) == 0)
-        return f;
-
-    /* Anywhere else, the votes would be in memory, or the member would leave its present ones behind. */
-    problem_fact(err, "the appliance does not support the option \"state_dir\"");
-    problem_hint(err, "Remove it from node.conf.");
-    folder_close(&f);
-    return NULL;
+    if (f != NULL && !check_directories(&f->config, dir, err))
+        folder_close(&f);
+    return f;
 }
 
 /* Finds the owner of an installed directory by its key, because its node.conf may be what the seed corrects.  Sets *owner
@@ -304,14 +355,13 @@ static bool add_member(struct disk *disk, const char *dir, const struct folder *
 
 static bool take_directory(struct disk *disk, const char *dir, const char *removed, struct problem *err)
 {
-    char id[2 * SHORT_ID_BYTES + 1];
     struct installed *same = NULL;
     struct folder *f = open_seed_directory(disk, dir, err);
     if (f == NULL)
         return false;
 
     bool is_taken = false;
-    if (removed != NULL && strcasestr(removed, format_id(id, &f->cluster.id)) != NULL)
+    if (is_listed(removed, &f->cluster.id))
         problem_fact(err, "cluster \"%s\" is listed in the file \"remove\"", f->cluster.name);
     else if (match_member(disk, f, &same, err) && check_ports(disk, f, same, err))
         is_taken = same != NULL ? correct_member(same, dir, f, err) : add_member(disk, dir, f, err);

@@ -22,7 +22,7 @@ out=$(cd "$out" && pwd)
 root=$out/root
 modules=(virtio_pci virtio_mmio virtio_blk virtio_scsi virtio_net virtio-rng sd_mod sr_mod ata_piix ata_generic isofs vfat nls_cp437 nls_ascii
          hv_vmbus hv_netvsc hv_storvsc pci-hyperv mana xen-blkfront xen-netfront xen-scsifront vmxnet3 vmw_pvscsi ixgbevf ena gve
-         button evdev hv_utils)
+         button evdev hv_utils hyperv-keyboard)
 # Both consoles: a screen for people, a serial line for hypervisors. The kernel's ciphers are used for the checksums of the votes' file
 # system and the signatures of modules: their self-tests and the search for the BIOS's idea of disks are not worth their time.
 arguments='quiet console=tty0 console=ttyS0 panic=10 net.ifnames=0 cryptomgr.notests edd=off'

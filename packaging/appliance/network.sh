@@ -15,7 +15,7 @@ parse_settings() { # cards, separated by blanks
         BEGIN {
             split(cards, names, " ")
             ip = "([0-9]+[.][0-9]+[.][0-9]+[.][0-9]+|[0-9a-f]*:[0-9a-f:.]*)"
-            form["address"] = ip "(/[0-9]+)?";              example["address"] = "10.0.3.5/24"
+            form["address"] = ip "/[0-9]+";                 example["address"] = "10.0.3.5/24"
             form["gateway"] = ip;                           example["gateway"] = "10.0.3.1"
             form["route"] = ip "(/[0-9]+)? via " ip;        example["route"] = "10.8.0.0/16 via 10.0.3.2"
             form["mtu"] = "[0-9]+";                         example["mtu"] = "1500"
@@ -52,6 +52,9 @@ parse_settings() { # cards, separated by blanks
                 refuse("\"" key "\" is set already")
             else
                 print card, key, value
+
+            if (key == "gateway" && ++gateways == 2)
+                print "? The file \"network\" has several gateways. Only that of the last card is used."
         }'
 }
 
@@ -87,6 +90,7 @@ add_route() { # card, metric, destination, gateway
         run_ip route replace "$3" dev "$1" metric "$2"
     elif ! ip route replace "$3" via "$4" dev "$1" metric "$2" 2>/dev/null; then
         # The gateway is outside the card's subnet, as it is for every /32.
+        [ "${address##*/}" = 32 ] || notice "The gateway $4 is not in the subnet of $1, and is assumed to be on its link."
         run_ip route replace "$4" dev "$1"
         run_ip route replace "$3" via "$4" dev "$1" metric "$2"
     fi
@@ -97,7 +101,12 @@ apply_network() { # card, address, routes, MTU, name servers
     card=$1 offered_routes=$3
     address=$(get_setting "$card" address "$2")
     mtu=$(get_setting "$card" mtu "$4")
-    [ -n "$address" ] || return 0
+    if [ -z "$address" ]; then
+        for path in "$settings/$card".*; do
+            [ ! -f "$path" ] || notice "The setting ${path##*.} of $card was ignored, because that card has no address."
+        done
+        return
+    fi
 
     [ -z "$mtu" ] || run_ip link set "$card" mtu "$mtu"
     run_ip addr replace "$address" dev "$card"

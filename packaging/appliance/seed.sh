@@ -24,21 +24,33 @@ stage_member() { # directory on the seed, its copy
     for name in roster member.key; do [ -z "$state" ] || copy_file "$state" "$name" "$2/state"; done
 }
 
+find_cluster() { awk '$1 == "name" { print $2 }' "${1%/*}/cluster" | tr -d '\r'; } # node.conf
+list_log_keepers() { grep -lE '^[[:space:]]*keep_wal[[:space:]=]' "$votes"/members/*/node.conf 2>/dev/null; }
+
+# A seed that was made for another purpose easily lacks the option.
+report_lost_logs() { # what list_log_keepers printed before
+    keepers=$(list_log_keepers)
+    printf '%s\n' "$1" | while IFS= read -r conf; do
+        [ ! -f "$conf" ] || printf '%s\n' "$keepers" | grep -qxF "$conf" ||
+            echo "WARNING: the witness of cluster \"$(find_cluster "$conf")\" NO LONGER KEEPS WAL, because this seed does not set keep_wal."
+    done
+}
+
 set_keep_wal() { # file with the size
     size=$(read_text "$1" | head -n 1)
     for conf in "$votes"/members/*/node.conf; do
         [ -f "$conf" ] || continue
         cp -p "$conf" "$conf.new"
         sed '/^[[:space:]]*keep_wal[[:space:]=]/d' "$conf" | awk -v size="$size" '1; END { print "keep_wal = " size }' >"$conf.new"
-        if ! as_witness pgmesh-witness --config "$conf.new" --show keep_wal >/dev/null 2>&1; then
+        if said=$(as_witness pgmesh-witness --config "$conf.new" --show keep_wal 2>&1); then
+            sync
+            mv "$conf.new" "$conf"
+            echo "Cluster \"$(find_cluster "$conf")\": took keep_wal = $size."
+        else
             rm -f "$conf.new"
-            echo 'The file keep_wal on the seed was ignored. It must contain a size, such as 8GB.'
-            return
+            echo "The file keep_wal on the seed was ignored for cluster \"$(find_cluster "$conf")\": $said"
         fi
-        sync
-        mv "$conf.new" "$conf"
     done
-    echo "Took keep_wal = $size from the seed, for every cluster."
 }
 
 take_network_file() { # file
@@ -51,6 +63,7 @@ take_network_file() { # file
 
 import_seed() { # directory
     seed_root=$1
+    former_keepers=$(list_log_keepers)
     rm -rf "$votes/new"
     mkdir "$votes/new"
 
@@ -77,5 +90,6 @@ import_seed() { # directory
 
     path=$(find_file "$seed_root" keep_wal)
     [ -z "$path" ] || set_keep_wal "$path"
+    report_lost_logs "$former_keepers"
     sync
 }

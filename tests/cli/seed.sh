@@ -72,6 +72,11 @@ verdict 'the file keep_wal sets the option' grep -qx 'keep_wal = 256MB' disk/mem
 make_seed old/wit1
 boot
 verdict 'a node.conf without it removes it' not grep -q '^keep_wal' disk/members/wit1/node.conf
+verdict 'with a warning' has 'NO LONGER KEEPS WAL'
+printf '%s\n' 'keep_wal = 256MB' 'wal_dir = /srv/wal' >>seed/wit1/node.conf
+boot
+verdict 'a log cannot be kept in memory' has 'does not support the option "wal_dir"'
+make_seed old/wit1
 
 expect "the witness's certificate is renewed while it is down" 0 '' member renew wit1 --days 900 "${sign[@]}"
 cp orders/wit2/state/roster seed/wit1/state/
@@ -116,11 +121,11 @@ verdict 'and changes nothing' [ "$(describe_disk disk)" = "$before" ]
 
 # The cluster is created again.
 make_seed again/wit1
-echo orders >seed/remove
+printf '%s\n' orders "# not $id" >seed/remove
 boot
-verdict 'a name removes no cluster' test -e disk/members/wit4/node.conf
+verdict 'neither a name nor a comment removes a cluster' test -e disk/members/wit4/node.conf
 verdict 'but shows the IDs' has "The ID of cluster \"orders\" is $id."
-printf '%s\r\n' "${id^^}" >seed/remove
+printf ' %s # lost\r\n' "${id^^}" >seed/remove
 boot
 verdict 'its ID does, and the new cluster is installed' cmp -s again/wit1/cluster disk/members/wit1/cluster
 verdict 'the second cluster was never touched' [ "$(describe_disk disk/members/wit1.2)" = "$stock" ]
@@ -155,6 +160,11 @@ apply_file
 for line in 2 3 4 5 6; do verdict "mistake in line $line is reported" has "Line $line of the file \"network\" was ignored"; done
 verdict 'and so is what the kernel refuses' has 'Could not run "ip addr replace 10.1.3.500/24'
 verdict 'the good line is applied' grep -q 10.0.3.5/24 <<<"$(ip addr show eth0)"
+
+printf '%s\n' 'eth1.address=10.1.3.5/24' 'gateway=10.1.3.1' 'address=10.0.3.5' >network
+apply_file
+verdict 'an address needs its prefix' has 'Line 3 of the file'
+verdict 'a setting of a card without an address is reported' has 'The setting gateway of eth0 was ignored'
 
 : >network
 apply_file
