@@ -78,15 +78,6 @@ static void post(struct observer *o)
     pthread_mutex_unlock(&o->lock);
 }
 
-static void on_pooler(void *arg, enum pooler_state state)
-{
-    struct observer *o = arg;
-    pthread_mutex_lock(&o->lock);
-    o->pooler_state = state;
-    pthread_mutex_unlock(&o->lock);
-    post(o);
-}
-
 static void on_port_changed(void *arg)
 {
     post(arg);
@@ -95,9 +86,21 @@ static void on_port_changed(void *arg)
 /* The caller holds the lock, so that routes reach the port in order. */
 static void update_port(const struct observer *o)
 {
-    const struct local_port_route route = {
+    struct local_port_route route = {
         .routing = o->route, .doubted = o->doubted, .vouched_until = o->vouched_until};
+    route_pgbouncer_delay_drain(o->pooler, &route.routing);
     local_port_set_route(o->port, &route);
+}
+
+static void on_pooler(void *arg, enum pooler_state state)
+{
+    struct observer *o = arg;
+    pthread_mutex_lock(&o->lock);
+    o->pooler_state = state;
+    if (o->route.successor != MEMBER_NONE && !atomic_load(&o->closing))
+        update_port(o);
+    pthread_mutex_unlock(&o->lock);
+    post(o);
 }
 
 static void vouch_for_primary(struct observer *o, uint64_t term, long long asked_ms)

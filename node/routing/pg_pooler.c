@@ -316,6 +316,21 @@ void pg_pooler_prepare(struct pg_pooler *p)
     connect_spares(p);
 }
 
+/* An address without a host stands for this machine, which pgbouncer.ini can name in several ways. */
+static bool leads_to(const PGresult *r, int row, const struct address *to)
+{
+    struct address own = {0};
+    const char *host = field(r, row, "host");
+
+    if (atoi(field(r, row, "port")) != to->port)
+        return false;
+    if (to->host[0] != '\0')
+        return strcmp(host, to->host) == 0;
+
+    snprintf(own.host, sizeof own.host, "%s", host);
+    return host[0] == '\0' || host[0] == '/' || strcmp(host, "localhost") == 0 || address_is_loopback(&own);
+}
+
 /* Is this row a database that we lead to the primary?  Those of * are known by where they lead. */
 static bool is_led(const struct pg_pooler *p, const PGresult *r, int row, const struct address *primary)
 {
@@ -329,8 +344,7 @@ static bool is_led(const struct pg_pooler *p, const PGresult *r, int row, const 
         snprintf(readers, sizeof readers, "%s" POOLER_READERS, d->entries[i].name);
         is_readers = is_readers || strcmp(name, readers) == 0;
     }
-    return d->all && !is_readers && strcmp(name, POOLER_LAST) != 0 &&
-           strcmp(field(r, row, "host"), primary->host) == 0 && atoi(field(r, row, "port")) == primary->port;
+    return d->all && !is_readers && strcmp(name, POOLER_LAST) != 0 && leads_to(r, row, primary);
 }
 
 static bool can_be_paused(const PGresult *r, int row)

@@ -37,8 +37,8 @@ void pooler_names_free(struct pooler_names *names);
 bool pg_pooler_reload(struct pg_pooler *p, struct problem *err);
 /* Do its databases lead where `file` says, the text that it includes? */
 bool pg_pooler_follows(struct pg_pooler *p, const char *file, struct problem *err);
-/* Adds the databases that lead to this primary and are not paused.  Those in session pooling by a setting of their own are left
- * out: PAUSE would wait for their clients to go. */
+/* Adds the databases that lead to this primary, or without a host to that port of this machine, and are not paused.  Those in
+ * session pooling by a setting of their own are left out: PAUSE would wait for their clients to go. */
 bool pg_pooler_find_open(struct pg_pooler *p, const struct address *primary, struct pooler_names *to,
                          struct problem *err);
 /* To be called now and then: keeps consoles connected, so that no client waits for that later, as long as there are clients. */

@@ -45,6 +45,8 @@ struct route_pgbouncer {
     pthread_mutex_t lock;
     struct routing latest; /* under lock */
     bool closing;          /* under lock */
+    struct address local_port;  /* without a host; the port is 0 if PgBouncer has routes of its own */
+    _Atomic bool is_unpaused;   /* It is in front of the local port, and a switchover has yet to pause it. */
     /* the thread's own */
     uint64_t term;          /* that the file says */
     bool loaded;            /* PgBouncer was told in this start */
@@ -98,6 +100,7 @@ static int64_t held_ms(const struct route_pgbouncer *p)
 
 static void tell(struct route_pgbouncer *p, enum pooler_state s)
 {
+    p->is_unpaused = p->local_port.port != 0 && s == POOLER_OPEN && p->pause == FREE && !p->given_up;
     p->setup.told(p->setup.arg, s);
 }
 
@@ -153,7 +156,8 @@ static bool hold(struct route_pgbouncer *p, const struct routing *r)
 {
     struct problem why = {0};
     int had = p->held.n;
-    if (!pg_pooler_find_open(&p->pooler, address_of(p, p->written.primary), &p->held, &why))
+    const struct address *to = p->local_port.port != 0 ? &p->local_port : address_of(p, p->written.primary);
+    if (!pg_pooler_find_open(&p->pooler, to, &p->held, &why))
         return complain(p, &why);
     if (p->held.n > had && !write_marker(p, &why)) {
         p->held.n = had;
@@ -165,6 +169,11 @@ static bool hold(struct route_pgbouncer *p, const struct routing *r)
         p->paused_at = clock_now();
         p->hold_ms = r->hold_ms + HOLD_EXTRA_MS;
         p->pause = PAUSING;
+    }
+    if (p->is_unpaused) {
+        /* A PAUSE counts as soon as it has arrived, so the port need not wait for the running transactions too. */
+        pg_pooler_pause(&p->pooler, &p->held, 0, clock_now(), NULL);
+        tell(p, POOLER_OPEN);
     }
     switch (pg_pooler_pause(&p->pooler, &p->held, p->pause == HELD ? had : 0,
                             instant_add(p->paused_at, span_ms(p->hold_ms)), &why)) {
@@ -355,6 +364,40 @@ static bool settle_replicas(struct route_pgbouncer *p, const struct routing *r)
     return reroute(p, r);
 }
 
+/* A console that refuses us should be reported before a switchover needs it. */
+static bool test_console(struct route_pgbouncer *p)
+{
+    struct problem why = {0};
+    struct pooler_names names = {0};
+    bool answers = pg_pooler_find_open(&p->pooler, &p->local_port, &names, &why);
+
+    pooler_names_free(&names);
+    if (!answers)
+        return complain(p, &why);
+
+    p->failures = 0;
+    tell(p, POOLER_OPEN);
+    return true;
+}
+
+/* The local port follows the primary and resets the connections to a lost one, so only the pause is left to us. */
+static bool step_before_port(struct route_pgbouncer *p, const struct routing *r)
+{
+    if (r->term > p->term || r->successor == MEMBER_NONE)
+        p->given_up = false;
+    p->term = r->term;
+
+    if (r->successor != MEMBER_NONE)
+        return p->given_up || (p->pause == HELD && !p->databases.all) || hold(p, r);
+    if (p->pause != FREE)
+        return release(p, "no switchover is in progress");
+
+    if (!p->is_unpaused && !test_console(p))
+        return false;
+    pg_pooler_prepare(&p->pooler);
+    return true;
+}
+
 /* One thing at a time; false: it is to be tried again soon.  The age of our pause comes first: all else may fail for as long
  * as a disk is full. */
 static bool step(struct route_pgbouncer *p, const struct routing *r)
@@ -366,6 +409,8 @@ static bool step(struct route_pgbouncer *p, const struct routing *r)
     }
     if (!known)
         return p->pause == FREE;
+    if (p->local_port.port != 0)
+        return step_before_port(p, r);
     if ((r->term > p->term || !p->loaded) && !reroute(p, r))
         return false;
     if (p->pause != FREE && r->successor == MEMBER_NONE)
@@ -438,9 +483,18 @@ bool route_pgbouncer_check(const struct config *c, struct problem *err)
     static struct pooler_databases databases;
     if (!c->route_pgbouncer[0])
         return true;
-    if (!c->route_pgbouncer_file[0] || !c->route_pgbouncer_databases[0]) {
-        problem_fact(err, "route_pgbouncer requires route_pgbouncer_file and route_pgbouncer_databases");
-        return problem_hint(err, "Set route_pgbouncer_file and route_pgbouncer_databases as well.");
+    if (!c->route_pgbouncer_databases[0]) {
+        problem_fact(err, "route_pgbouncer requires route_pgbouncer_databases");
+        return problem_hint(err, "Name the databases, or use *.");
+    }
+    if (!c->route_pgbouncer_file[0] && c->local_port == 0) {
+        problem_fact(err, "route_pgbouncer requires local_port or route_pgbouncer_file");
+        problem_detail(err, "Without a file of routes, PgBouncer must connect to a local port.");
+        return problem_hint(err, "Set local_port as well.");
+    }
+    if (!c->route_pgbouncer_file[0] && strchr(c->route_pgbouncer_databases, '=') != NULL) {
+        problem_fact(err, "settings in route_pgbouncer_databases have no effect without route_pgbouncer_file");
+        return problem_hint(err, "Move them to the section [databases] of pgbouncer.ini.");
     }
     return pooler_databases_read(&databases, c->route_pgbouncer_databases, err);
 }
@@ -455,6 +509,8 @@ bool route_pgbouncer_open(struct route_pgbouncer **pooler, const struct route_pg
     if (!p)
         return problem_fact(err, "out of memory");
     p->setup = *setup;
+    if (!setup->config->route_pgbouncer_file[0])
+        p->local_port.port = (uint16_t)setup->config->local_port;
     pthread_mutex_init(&p->lock, NULL);
     p->changed = instant_never();
     p->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -483,6 +539,12 @@ void route_pgbouncer_route(struct route_pgbouncer *p, const struct routing *r)
     p->latest = *r;
     pthread_mutex_unlock(&p->lock);
     eventfd_write(p->wake, 1);
+}
+
+void route_pgbouncer_delay_drain(const struct route_pgbouncer *p, struct routing *for_port)
+{
+    if (p && p->is_unpaused)
+        for_port->successor = MEMBER_NONE;
 }
 
 void route_pgbouncer_close(struct route_pgbouncer **pooler)

@@ -8,6 +8,8 @@
  *   or takes longer than it may
  *   the replicas changed            rewrite, RELOAD; at most once in SETTLE_MS
  *
+ * With an empty route_pgbouncer_file, PgBouncer connects to the local port.  It then gets only PAUSE and RESUME.
+ *
  * It never goes back to a lower term: the term stands in the file's first line.  Before PAUSE the file
  * STATE/pgbouncer.paused is made, and removed after RESUME, so that an agent that finds it after a crash knows that the
  * pause is its own and ends it, and leaves alone what an operator has paused. */
@@ -33,6 +35,9 @@ bool route_pgbouncer_open(struct route_pgbouncer **pooler, const struct route_pg
                           struct problem *err);
 /* From the loop; does not block. */
 void route_pgbouncer_route(struct route_pgbouncer *p, const struct routing *r);
+/* Hides a switchover from the local port until the PgBouncer in front of it has been told to pause.  A draining port would
+ * hold a connection test for which PAUSE waits, or a login that PAUSE counts as failed.  `told` runs when that changes. */
+void route_pgbouncer_delay_drain(const struct route_pgbouncer *p, struct routing *for_port);
 /* Ends a pause of its own first. */
 void route_pgbouncer_close(struct route_pgbouncer **p);
 

@@ -18,6 +18,7 @@
 #
 # A seed fixes the steps but not the machine's timing, so a replay may get another answer.
 set -euo pipefail
+export POOLER_ROUTES=1
 LIFE=$(cd "$(dirname "$0")/life" && pwd)
 [ "${1:-}" != --each ] || exec "$LIFE/each.sh" "${@:2}"
 # shellcheck source=life/plan.sh

@@ -1,10 +1,17 @@
 # shellcheck shell=bash disable=SC2154 # $prefix, $cgroup: lib.sh
 # pooler.sh: PgBouncer on the application's host, by the shipped sample configuration. To be sourced after lib.sh.
 # It runs on host `app`, or on the one that POOLER_AT names, with its files in $work/pooler or $work/pooler-HOST.
+# It stands in front of the local port, as in the guide. With POOLER_ROUTES=1, it gets a file of routes instead.
+has_routes() { [ "${POOLER_ROUTES:-0}" = 1 ]; }
 pooler_folder() { echo "$work/pooler${POOLER_AT:+-$POOLER_AT}"; }
 
 POOLER_OPTIONS() { # the observer's options
-    printf '%s' "route_pgbouncer='host=127.0.0.1 port=6432 user=pgmesh_route dbname=pgbouncer',route_pgbouncer_file=$(pooler_folder)/pgmesh.ini,route_pgbouncer_databases=app"
+    printf '%s' "route_pgbouncer='host=127.0.0.1 port=6432 user=pgmesh_route dbname=pgbouncer',"
+    if has_routes; then
+        printf '%s' "route_pgbouncer_file=$(pooler_folder)/pgmesh.ini,route_pgbouncer_databases=app"
+    else
+        printf '%s' local_port=5432
+    fi
 }
 # The SCRAM secret of the password "route". Given the password itself, PgBouncer would derive the secret at every login,
 # and serve nobody meanwhile.
@@ -12,21 +19,25 @@ POOLER_OPTIONS() { # the observer's options
 ROUTE_SECRET='SCRAM-SHA-256$4096:cGdtZXNoLXRlc3Qtc2FsdA==$0LoQBGuddDotUC/Law/1jERNl1M5szOwT/GBSZf1EDg=:Kb08bhBMykXSZ+W8PJqr11faCkGhKutZ+i8ii0TmyP0='
 # Before live_cluster.
 pooler_prepare() {
-    local folder
+    local folder sample=local-port.ini
     folder=$(pooler_folder)
+    ! has_routes || sample=pgbouncer.ini
     mkdir -p "$folder"
     sed -e "s,/etc/pgmesh/app1/state/pgbouncer.ini,$folder/pgmesh.ini,; s,/etc/pgbouncer,$folder,; s,/var/log/postgresql,$work/log,; s,/var/run/postgresql,$folder," \
-        "$LIVE_ROOT/packaging/pgbouncer/pgbouncer.ini" >"$folder/pgbouncer.ini"
+        "$LIVE_ROOT/packaging/pgbouncer/$sample" >"$folder/pgbouncer.ini"
     printf '"pgmesh_route" "%s"\n"app" "app"\n' "$ROUTE_SECRET" >"$folder/userlist.txt"
     touch "$work/log/pgbouncer.log"
     chown -R postgres: "$folder" "$work/log/pgbouncer.log"
 }
 # Once the cluster's folders exist: the console's password.
-pooler_password() { echo '*:*:pgbouncer:pgmesh_route:route' >>"$work/mesh/app/pg.pass"; }
+pooler_password() {
+    echo '*:*:pgbouncer:pgmesh_route:route' >>"$work/mesh/app/pg.pass"
+    has_routes || echo "route_pgbouncer_file = ''" >>"$work/mesh/app/node.conf"
+}
 pooler_start() {
     local folder at=${POOLER_AT:-app}
     folder=$(pooler_folder)
-    await 20 test -s "$folder/pgmesh.ini" || return 1
+    ! has_routes || await 20 test -s "$folder/pgmesh.ini" || return 1
     (
         [ -z "$cgroup" ] || { mkdir -p "$cgroup/pooler-$at" && echo 0 >"$cgroup/pooler-$at/cgroup.procs"; }
         exec setsid nsenter --net="/run/netns/$prefix-${POOLER_AT:-app}" -- setpriv --reuid=postgres --regid=postgres --init-groups \

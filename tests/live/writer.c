@@ -113,10 +113,11 @@ static void drop(struct server *s, const char *why, int64_t now)
 static void open_connection(struct server *s, int64_t now)
 {
     const char *sslmode = getenv("PGSSLMODE") != NULL ? getenv("PGSSLMODE") : "disable";
+    const char *settings = n_behind > 0 ? NULL : "-c statement_timeout=0"; /* A pooler refuses them. */
     const char *const keys[] = {"hostaddr", "port",       "user",    "dbname", "application_name",
                                 "sslmode",  "gssencmode", "options", NULL};
     const char *const values[] = {s->address, s->port,   options.user, options.dbname,
-                                  "writer",   sslmode,   "disable",    "-c statement_timeout=0",
+                                  "writer",   sslmode,   "disable",    settings,
                                   NULL};
     s->conn = PQconnectStartParams(keys, values, 0);
     s->state = CONNECTING;

@@ -41,7 +41,7 @@ contents() {
 shared() {
     local file dir=$unpacked/usr/share/pgmesh
     for file in prometheus/pgmesh.rules.yml prometheus/pgmesh.rules.test.yml grafana/pgmesh-{replication,failover,mesh}.json haproxy/haproxy.cfg \
-        pgbouncer/pgbouncer.ini; do
+        pgbouncer/pgbouncer.ini pgbouncer/local-port.ini; do
         cmp "packaging/$file" "$dir/$file" || return 1
     done
     cmp packaging/leave.sh "$dir/leave.sh" || return 1

@@ -99,7 +99,7 @@ const struct config_option config_options[] = {
     {"local_port_max_connections", CONFIG_INTEGER, AT(local_port_max_connections), "10000", 1, 60000, NULL, ROUTE, "the maximum number of connections to both local ports together; further clients get error 53300"},
     {"route_file", CONFIG_PATH, AT(route_file), "state/primary.conninfo", 0, 0, NULL, ROUTE, "the file in which an observer keeps a connection string for the primary; FILE.all lists all servers"},
     {"route_pgbouncer", CONFIG_TEXT, AT(route_pgbouncer), "", 0, 0, NULL, ROUTE, "the connection string of PgBouncer's admin console; the password comes from pg_pass_file"},
-    {"route_pgbouncer_file", CONFIG_PATH, AT(route_pgbouncer_file), "state/pgbouncer.ini", 0, 0, NULL, ROUTE, "the file with a [databases] section that pgmesh writes for PgBouncer to %include"},
+    {"route_pgbouncer_file", CONFIG_PATH, AT(route_pgbouncer_file), "state/pgbouncer.ini", 0, 0, NULL, ROUTE, "the file with a [databases] section that pgmesh writes for PgBouncer to %include; '' if PgBouncer connects to the local port"},
     {"route_pgbouncer_databases", CONFIG_TEXT, AT(route_pgbouncer_databases), "*", 0, 0, NULL, ROUTE, "the databases to route through PgBouncer, as NAME[,NAME...] or *; NAME connects to the primary and NAME_ro to the replicas (docs/guides/applications.md#pgbouncer)"},
     {"replica_lag_kb", CONFIG_SIZE, AT(core.replica_lag_kb), "16384", 64, 1073741824, "kB", ROUTE, "the maximum replay lag, in kB, at which a standby still receives read-only connections"},
     {"virtual_address", CONFIG_TEXT, AT(virtual_address), "", 0, 0, NULL, ROUTE,

@@ -173,8 +173,15 @@ static void update_port(const struct followed *f, instant now)
         to.routing.primary = known->record.primary;
         to.routing.successor = MEMBER_NONE;
     }
+    routes_delay_drain(f->routes, &to.routing);
     to.cannot_ask = !members_has_answered(f->members, to.routing.primary);
     local_port_set_route(f->port, &to);
+}
+
+void followed_note_pooler(const struct followed *f, instant now)
+{
+    if (f->known && f->follow.route.successor != MEMBER_NONE)
+        update_port(f, now);
 }
 
 void followed_note_answer(struct followed *f, int slot, instant asked, instant now)

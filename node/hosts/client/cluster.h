@@ -89,6 +89,8 @@ uint8_t followed_evidence(const struct followed *f);
 void followed_add_outage(const struct followed *f, uint16_t position, struct hosts_ping *ping);
 /* Routes that are due; questions at the control socket. */
 void followed_drive(struct followed *f, instant now);
+/* Lets the local port begin to drain, if it was waiting for PgBouncer's pause. */
+void followed_note_pooler(const struct followed *f, instant now);
 /* Repeats a failed write of the roster.  No relay sends it again, because the one in memory is current. */
 void followed_tend_roster(struct followed *f, instant now);
 

@@ -36,10 +36,13 @@ static void take_others(struct host *h, instant now)
     int n = epoll_wait(h->epoll, ready, READY_PER_TURN, 0);
     for (int i = 0; i < n; i++) {
         struct followed *f = ready[i].data.ptr;
-        if (f)
+        if (f) {
             f->wake = now;
-        else if (eventfd_read(h->bell, &count) == 0)
+        } else if (eventfd_read(h->bell, &count) == 0) {
+            for (int k = 0; k < h->n; k++)
+                followed_note_pooler(h->of[k], now);
             relays_report_evidence(h);
+        }
     }
 }
 

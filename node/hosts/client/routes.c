@@ -35,7 +35,9 @@ bool routes_check(const struct config *c, struct problem *err)
 static void on_pooler(void *arg, enum pooler_state state)
 {
     struct routes *r = arg;
-    if (atomic_exchange(&r->pooler_state, (int)state) != (int)state)
+
+    /* An open pooler may have just been told to pause, for which the local port is waiting. */
+    if (atomic_exchange(&r->pooler_state, (int)state) != (int)state || state == POOLER_OPEN)
         eventfd_write(r->bell, 1);
 }
 
@@ -119,6 +121,11 @@ bool routes_busy(const struct routes *r)
 const struct routing *routes_now(const struct routes *r)
 {
     return &r->now;
+}
+
+void routes_delay_drain(const struct routes *r, struct routing *for_port)
+{
+    route_pgbouncer_delay_drain(r->pooler, for_port);
 }
 
 enum pooler_state routes_pooler(const struct routes *r)

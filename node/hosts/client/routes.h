@@ -31,5 +31,7 @@ bool routes_busy(const struct routes *r);
 /* As it is acted upon, term 0: there is none yet. */
 const struct routing *routes_now(const struct routes *r);
 enum pooler_state routes_pooler(const struct routes *r);
+/* See route_pgbouncer_delay_drain(). */
+void routes_delay_drain(const struct routes *r, struct routing *for_port);
 
 #endif

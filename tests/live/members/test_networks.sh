@@ -4,6 +4,7 @@
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../pooler.sh"
+export POOLER_ROUTES=1
 live_begin networks
 
 member db1 database fra

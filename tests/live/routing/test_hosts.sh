@@ -5,6 +5,7 @@
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../pooler.sh"
+export POOLER_ROUTES=1
 live_begin hosts
 command -v pgbouncer >/dev/null || { echo 'ok hosts # SKIP there is no pgbouncer (packaging/install-deps.sh test)'; exit 0; }
 

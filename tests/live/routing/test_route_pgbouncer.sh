@@ -5,6 +5,7 @@
 # CORE
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../pooler.sh"
+POOLER_ROUTES=1
 live_begin route_pgbouncer
 command -v pgbouncer >/dev/null || { echo 'ok route_pgbouncer # SKIP there is no pgbouncer (packaging/install-deps.sh test)'; exit 0; }
 

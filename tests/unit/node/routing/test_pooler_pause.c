@@ -307,6 +307,81 @@ START_TEST(a_password_can_be_mended)
 }
 END_TEST
 
+static const struct port_row {
+    const char *name, *host;
+    int port_offset;
+    bool is_paused;
+} port_rows[] = {
+    {"localhost", "localhost", 0, true},
+    {"a loopback address", "127.0.0.1", 0, true},
+    {"a socket directory", "/run/postgresql", 0, true},
+    {"the read port", "localhost", 1, false},
+    {"another machine", "192.0.2.1", 0, false},
+};
+
+static bool is_drain_delayed(const struct route_pgbouncer *p)
+{
+    struct routing for_port = {.successor = DB2};
+    route_pgbouncer_delay_drain(p, &for_port);
+    return for_port.successor == MEMBER_NONE;
+}
+
+/* Opens the route before PgBouncer runs. */
+static struct route_pgbouncer *open_before_port(const struct port_row *row)
+{
+    static const struct route_pgbouncer_setup setup = {
+        .config = &config, .n_members = &n_members, .members = members, .told = told};
+    struct route_pgbouncer *p = NULL;
+    char databases[256];
+
+    scratch_open();
+    ck_assert_int_eq(chmod(scratch, 0777), 0);
+    configure("*");
+    config.route_pgbouncer_file[0] = '\0';
+    config.local_port = 15432;
+
+    snprintf(databases, sizeof databases, "[databases]\norders = host=%s port=%d\n", row->host,
+             config.local_port + row->port_offset);
+    scratch_text("routes.ini", databases);
+    scratch_text("users", "\"pgmesh_route\" \"x\"\n");
+    write_ini("", "");
+    watched = "orders";
+
+    told(NULL, POOLER_HELD);
+    ck_assert(route_pgbouncer_open(&p, &setup, NULL));
+    route_pgbouncer_route(p, &(struct routing){.term = 1, .primary = DB1});
+    return p;
+}
+
+START_TEST(before_a_local_port_it_is_paused_first)
+{
+    const struct port_row *row = &port_rows[_i];
+    struct route_pgbouncer *p = open_before_port(row);
+
+    /* The port must not wait for a PgBouncer that does not answer. */
+    await_told(POOLER_NONE);
+    EXPECT(!is_drain_delayed(p), row);
+    run_bouncer();
+    await_told(POOLER_OPEN);
+    EXPECT(is_drain_delayed(p), row);
+
+    route_pgbouncer_route(p,
+                          &(struct routing){.term = 1, .primary = DB1, .successor = DB2, .hold_ms = 60000});
+    await_told(POOLER_HELD);
+    EXPECT(!is_drain_delayed(p), row);
+    EXPECT_TEXT(shown("paused"), row->is_paused ? "1" : "0", row);
+
+    route_pgbouncer_route(p, &(struct routing){.term = 2, .primary = DB2});
+    await_told(POOLER_OPEN);
+    EXPECT_TEXT(shown("paused"), "0", row);
+    EXPECT_TEXT(shown("host"), row->host, row);
+
+    route_pgbouncer_close(&p);
+    end_bouncer();
+    scratch_close();
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pooler_pause");
@@ -314,5 +389,6 @@ int main(void)
     tcase_add_loop_test(tcase, nobody_stays_paused, 0, ROWS(rows));
     tcase_add_test(tcase, no_console_keeps_a_pgbouncer_that_ends);
     tcase_add_test(tcase, a_password_can_be_mended);
+    tcase_add_loop_test(tcase, before_a_local_port_it_is_paused_first, 0, ROWS(port_rows));
     return suite_run(suite);
 }

@@ -38,7 +38,12 @@ START_TEST(options_belong_together)
     ck_assert(route_pgbouncer_check(&c, &why));
     strcpy(c.route_pgbouncer_file, "");
     ck_assert(!route_pgbouncer_check(&c, &why));
+    c.local_port = 5432;
+    ck_assert(route_pgbouncer_check(&c, &why));
+    strcpy(c.route_pgbouncer_databases, "orders pool_size=5");
+    ck_assert(!route_pgbouncer_check(&c, &why));
     strcpy(c.route_pgbouncer_file, "/tmp/x");
+    ck_assert(route_pgbouncer_check(&c, &why));
     strcpy(c.route_pgbouncer_databases, "orders");
     ck_assert(route_pgbouncer_check(&c, &why));
     strcpy(c.route_pgbouncer_databases, "or,,ders");
