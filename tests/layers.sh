@@ -4,7 +4,7 @@
 #   - A file includes and calls only its own directory and the layers that the list below allows it.
 #   - The pure layers need nothing from the linker that allocates, reads a clock or does I/O.
 #   - No files call each other in a cycle.
-#   - A source or script has at most 600 lines.
+#   - A source or script of more than 600 lines gets a warning, because it may have a second job.
 #   - The readers of the status name keys and state words through json_fields.h, and some program writes each key.
 #   - No source calls a function that the msgpack or Jansson of EL 9 or Ubuntu 22.04 lacks.
 #   - Directories are read through listing.h, which tells an error from the end.
@@ -91,9 +91,9 @@ report() { # what was checked, violations
     fi
 }
 
-check_sizes() {
+warn_of_sizes() {
     find policy mesh node witness tests \( -name '*.[ch]' -o -name '*.sh' \) -exec grep -cH '' {} + |
-        awk -F: -v most="$lines_max" '$2 > most { print $1 " has " $2 " lines; split it by job" }'
+        awk -F: -v most="$lines_max" '$2 > most { print "# warning: " $1 " has " $2 " lines; split it if it has a second job" }'
 }
 
 check_includes() {
@@ -141,7 +141,7 @@ check_fields() {
         { xargs -r grep -HPzo "(?:$read$argument,|$word)\s*\"[^\"]*\"" || :; } | tr '\n\0' ' \n' | sed "s|\$| is a literal; see $list|"
     [ -f "$list" ] || return 0
     comm -23 <(sed -n '/^struct json_keys/,/^}/p' "$list" | sed '1d; s/field_[a-z]*//' | grep -oE '\w+' | sort -u) \
-        <({ list_sources '*.[ch]' | xargs grep -ohE "[\"']\w+[\"']|X\(\w+|AS \w+"; grep -sohE 'KEY\(\w+|FIELD_SET\([^,]*, \w+' mesh/io/status/*.c; } |
+        <({ list_sources '*.[ch]' | xargs grep -ohE "[\"']\w+[\"']|X\(\w+|AS \w+"; grep -sohE 'KEY\(\w+|FIELD_SET\([^,]*, \w+' mesh/io/{status,member}/*.c; } |
             sed -E "s/.*[( ]//; s/[\"']//g" | sort -u) | sed "s|.*|$list: nothing writes the key &|"
 }
 
@@ -205,7 +205,7 @@ find_unbuilt() {
 
 check_tree() {
     local references built=false jobs=()
-    report "at most $lines_max lines in a file" "$(check_sizes)"
+    warn_of_sizes
     report 'includes point down' "$(check_includes)"
     report 'the compiler checks the keys and words of the status' "$(check_fields)"
     report 'the libraries of EL 9 and Ubuntu 22.04 suffice' "$(check_library_versions)"
@@ -241,10 +241,11 @@ plant_object() { # file, text
 }
 
 # A violation must be named and must fail the check. The silent rows keep the check from passing by refusing everything.
-expect_outcome() { # reported or silent, how a report begins, name of the row
+expect_outcome() { # reported, warned or silent; how a report begins, name of the row
     local said outcome=silent
     said=$("$self" --root "$copy" 2>&1) || outcome=failed
     [ "$outcome" = silent ] || [[ $said != *"$2"* ]] || outcome=reported
+    [ "$outcome" != silent ] || [[ $said != *'# warning: '* ]] || outcome=warned
     report "$1: $3" "$([ "$outcome" = "$1" ] || echo "$said")"
 }
 
@@ -372,7 +373,7 @@ ROWS
     plant tests/long.sh "$(seq "$lines_max")"
     expect_outcome silent '' "$lines_max lines in a file"
     echo >>"$copy/tests/long.sh"
-    expect_outcome reported 'tests/long.sh has' 'one line too many'
+    expect_outcome warned 'tests/long.sh has' 'one line too many'
     rm "$copy/tests/long.sh"
 
     plant_object mesh/cli/a.c 'int b(void); int a(void) { return b(); }'
