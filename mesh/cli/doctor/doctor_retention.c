@@ -10,9 +10,15 @@
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/listing.h"
 
+/* The keys are PostgreSQL's parameters, and not fields of the status. */
+static const char *read_setting(const json_t *settings, const char *name)
+{
+    return json_text(settings, name);
+}
+
 static long long read_number(const json_t *settings, const char *name)
 {
-    return atoll(json_text(settings, name));
+    return atoll(read_setting(settings, name));
 }
 
 /* Returns how often a quiet primary completes a segment for the archive, or 0 if it does not. */
@@ -21,7 +27,7 @@ static long long find_switch_ms(const struct doctor *d, const json_t *settings)
     long long within_ms = d->config.archive_within_ms;
     long long timeout_ms = read_number(settings, "archive_timeout") * 1000;
 
-    if (strcmp(json_text(settings, "archive_mode"), "off") == 0)
+    if (strcmp(read_setting(settings, "archive_mode"), "off") == 0)
         return 0;
     return within_ms == 0 || (timeout_ms != 0 && timeout_ms < within_ms) ? timeout_ms : within_ms;
 }
@@ -36,7 +42,7 @@ void doctor_check_slot_time(struct doctor *d, const json_t *answer)
     if (limit_bytes <= 0 || segment_bytes <= 0 || switch_ms == 0)
         return;
 
-    bool restores = *json_text(settings, "restore_command") != '\0';
+    bool restores = *read_setting(settings, "restore_command") != '\0';
     doctor_say(
         d, "postgres", FINDING_NOTE,
         text("a replication slot of %s lasts %s at most, if a commit completes a segment of %s every %s",

@@ -12,7 +12,6 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <sys/types.h>
 
 #include "policy/base.h"
 #include "policy/instant.h"
@@ -44,7 +43,7 @@ struct pg_stall {
     unsigned idle;   /* how often the startup process was seen to wait for WAL that it could not get */
     lsn_t restarted; /* the replay position at the last restart that a stall caused */
     enum pg_wal_source source; /* for `replayed`, as of the primary's last answer */
-    pid_t command;             /* the restore_command that was running at the last look, or 0 */
+    int command; /* the process of the restore_command that was running at the last look, or 0 */
     instant command_since;
     bool told;
     bool plain_log; /* PostgreSQL has been told to log in English to stderr until the stall is over */
