@@ -84,8 +84,15 @@ static enum remedy choose_for_stall(const struct trouble_facts *f)
     if (!f->is_async && f->blocked_ms > damp_patience(f->patience_ms, f->repeats) && !MUTANT(STALLED_KEPT))
         return kill_if(f, true);
 
+    if (f->lasted_ms <= longer(f->patience_ms, GIVE_UP_SILENT_MS))
+        return REMEDY_WAIT;
+
+    /* The test write touches no table, so it goes on while every application waits for the data disk. */
+    if (f->lacks_data)
+        return kill_if(f, true);
+
     /* The stall harms nobody yet, but sooner or later a process will wait for that disk. */
-    return f->lasted_ms > longer(f->patience_ms, GIVE_UP_SILENT_MS) ? choose_gentle_remedy(f) : REMEDY_WAIT;
+    return choose_gentle_remedy(f);
 }
 
 enum remedy give_up_choose_remedy(const struct trouble_facts *f)

@@ -46,6 +46,7 @@ struct trouble_facts {
     bool keeps_applications;  /* They could reach that server, or cannot reach this one either. */
     bool can_switch_over;     /* That server has caught up, and our own disks answer. */
     bool has_switched_over;   /* A primary has tried that of its own accord within GIVE_UP_DAMPED_MS. */
+    bool lacks_data;          /* Its data disk hangs, and applications have stopped writing. */
     bool is_async;
     bool is_needed_as_standby; /* A successor would commit nothing until this server has rejoined. */
     bool needs_order;          /* No election would follow, because of a pause or of observe_only. */

@@ -153,9 +153,9 @@ crash_leader() {
     start "$leader"
     return "$status"
 }
-# A process that waits for a hung disk can block others. The primary may then be replaced, but only after a test has timed out.
+# A process that writes to a hung log can block others. The primary may then be replaced, but only after a test has timed out.
 stays_while_answering() { # cell, primary, earlier count of silences
-    is_led_by "$2" || { [[ $1 = primary/@(log|data)/hung ]] && [ "$(count_silences)" -gt "$3" ]; }
+    is_led_by "$2" || { [ "$1" = primary/log/hung ] && [ "$(count_silences)" -gt "$3" ]; }
 }
 # Like expect, and reports how long the step took and how long the application waited.
 check_step() { # name, command...
@@ -190,7 +190,7 @@ run_cell() { # name, outcome, seconds, words of the status
     if [[ $1 =~ ^primary/(state|data)/slow$ ]]; then
         check_step "$1: a clean switchover names the way out" in_time 60 suggests_force
         check_step "$1: a forced switchover" force_switchover
-    elif [[ $1 =~ ^primary/(state|data)/hung$ ]] && is_led_by db1; then
+    elif [ "$1" = primary/state/hung ] && is_led_by db1; then
         check_step "$1: a forced switchover" force_switchover
     else
         check_step "$1: a switchover" move_to_heir

@@ -12,6 +12,8 @@
 enum { SHUT_DOWN_MS = 2000 };
 /* Even a narrow link carries this much WAL in about a second. */
 enum { CAUGHT_UP_BYTES = 256 * 1024 };
+/* The test writes need about ten seconds for this much WAL, so it is the work of applications if it comes sooner. */
+enum { USED_BYTES = 4096, USED_WITHIN_MS = 4000 };
 
 static int64_t count_ms(const struct core *c, instant since)
 {
@@ -198,6 +200,11 @@ static void note_sent_wal(struct core *c)
         w->sent = c->peers[i].beat.pg.lsn;
         w->sent_at = c->now;
     }
+
+    if (w->sent >= w->used_to + USED_BYTES) {
+        w->used_to = w->sent;
+        w->used_at = c->now;
+    }
 }
 
 static void keep_since(const struct core *c, instant *since, bool holds)
@@ -322,6 +329,7 @@ static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int
         .keeps_applications = sound.reachable != 0,
         .can_switch_over = own_disks_answer && sound.caught_up != 0,
         .has_switched_over = trouble_news_has_switched_over(c),
+        .lacks_data = c->sample.disk_test_ms > GIVE_UP_SILENT_MS && count_ms(c, w->used_at) > USED_WITHIN_MS,
         .is_async = decided(c)->durability == DURABILITY_ASYNC,
         .unsent_ms = count_ms(c, w->sent_at),
         .unwritten_ms = c->sample.unanswered_ms,

@@ -235,6 +235,8 @@ struct trouble_watch {
     lsn_t acknowledged[2];      /* how far enough standbys of each sync set have received the WAL */
     lsn_t sent;                 /* the furthest that an eligible standby has received it */
     instant sent_at;
+    lsn_t used_to;              /* `sent` when it had last grown by more than the test writes explain */
+    instant used_at;
     instant limped;             /* when a late test write last completed */
     struct lateness lateness;   /* of the test writes, unless it was excused */
     bool is_late, is_ailing, shuts_down;

@@ -265,19 +265,29 @@ static void commit_beside_stall(struct rig *r, int seconds, uint32_t *waited_ms,
         *waited_ms += 1000;
         if (r->pg.lsn < r->beat[DB2].pg.lsn + lag_bytes)
             r->pg.lsn = r->beat[DB2].pg.lsn + lag_bytes;
-        r->beat[DB2].pg.lsn = r->beat[DB3].pg.lsn = ++r->pg.lsn - lag_bytes;
+        r->pg.lsn += 8192;
+        r->beat[DB2].pg.lsn = r->beat[DB3].pg.lsn = r->pg.lsn - lag_bytes;
         for (int i = 0; i < r->pg.n_standbys; i++)
             r->pg.standbys[i].flush_lsn = r->pg.lsn;
         wait_long(r, 1000);
     }
 }
 
-START_TEST(a_primary_that_could_not_complete_a_switchover_stays)
+START_TEST(a_primary_that_cannot_switch_over_stays_while_applications_commit)
 {
     struct rig *r = rig_running(DB1);
     commit_beside_stall(r, 65, _i == 0 ? &r->core->disks.state_ms : &r->pg.disk_test_ms, 0);
     ck_assert(r->core->hold.asking);
     ck_assert(!rig_said(r, "+primary-ailing"));
+
+    /* Now only the test writes go on.  Applications may be idle, but a hung data disk is the likelier reason. */
+    for (int i = 0; i < 6; i++) {
+        r->beat[DB2].pg.lsn = r->beat[DB3].pg.lsn = r->pg.lsn += 400;
+        for (int k = 0; k < r->pg.n_standbys; k++)
+            r->pg.standbys[k].flush_lsn = r->pg.lsn;
+        wait_long(r, 1000);
+    }
+    ck_assert_pstr_eq(r->core->hold.failing, _i == 0 ? NULL : "the data or WAL disk does not answer");
 }
 END_TEST
 
@@ -377,7 +387,7 @@ int main(void)
     tcase_add_test(t, shared_lateness_is_not_held_against_the_primary);
     tcase_add_loop_test(t, a_finding_does_not_delay_the_replacement_of_a_silent_primary, 0, 4);
     tcase_add_test(t, a_limping_primary_is_not_replaced_by_one_without_the_virtual_address);
-    tcase_add_loop_test(t, a_primary_that_could_not_complete_a_switchover_stays, 0, 2);
+    tcase_add_loop_test(t, a_primary_that_cannot_switch_over_stays_while_applications_commit, 0, 2);
     tcase_add_test(t, a_stall_that_blocks_no_commit_leads_to_one_switchover);
     tcase_add_test(t, in_async_mode_a_silent_primary_stays_while_its_wal_arrives);
     tcase_add_test(t, in_async_mode_a_limping_primary_is_switched_over);
