@@ -28,7 +28,7 @@ static struct archive {
     char command[PG_RESTORE_FETCH_COMMAND];
     struct wal_timeline history[WAL_TIMELINES_MAX];
     int n_timelines;
-    bool is_noisy;   /* The command prints errors even when it succeeds. */
+    bool is_noisy;   /* The command speaks of an outage even when it succeeds, or a file is merely missing. */
     bool has_failed; /* It has failed for another reason than a missing file, and is not run again. */
     char failure[PG_DETAIL_SIZE]; /* what it said about the last file that it did not deliver */
 
@@ -238,12 +238,25 @@ static void consult_old_data(struct pg_restore_target target)
 
 /* ---- before and after a replay to the end ---- */
 
+/* Asks for a segment that cannot exist, to learn how the command reports a missing file.  If it is failing altogether, the
+ * survey notices that it delivers nothing. */
+static void learn_wording(uint64_t segment)
+{
+    enum { UNUSED_TIMELINE = 0x7FFFFFFF };
+    char name[WAL_NAME_SIZE];
+
+    pg_restore_timeline_fetch(archive.job, archive.command, name_segment(name, UNUSED_TIMELINE, segment),
+                              &archive.run);
+    archive.is_noisy = pg_restore_damage_is_outage(archive.run.output);
+}
+
 static bool find_last_segment(struct pg_restore_target target)
 {
     char name[WAL_NAME_SIZE];
     uint64_t first = archive.backup.redo / archive.backup.segment_bytes;
 
-    /* This first call also shows what the command prints when it works. */
+    /* The first segment shows what the command prints when it works. */
+    learn_wording(first);
     fetch_segment(first);
     archive.n_timelines = read_history(target.timeline, archive.history);
     snprintf(name, sizeof name, "%08X.history", target.timeline + 1);

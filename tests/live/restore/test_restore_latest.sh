@@ -54,7 +54,12 @@ expect 'so does a gap' rebuild_says "the archive has 0.*: restore_command could 
 expect 'so does an archive that ends before the old primary did' \
     rebuild_says 'the previous data directory has archived' "cp $work/store/outdated/%f %p"
 
-must 'a sound command starts the restore' rebuild "$fetch"
+chmod 0 "$archive/$last"
+expect 'so does a segment that cannot be read' rebuild_says "could not fetch $last.*Permission denied" "$fetch"
+chmod 600 "$archive/$last"
+
+must 'a sound command starts the restore, however it reports a missing file' \
+    rebuild "$fetch 2>/dev/null || { echo %f: not found, AccessDenied; exit 1; }"
 must '... and a primary' await 60 primary_is db1
 expect '... with every payment' [ "$(sql db1 'SELECT count(*) FROM payment')" = 3000 ]
 expect '... which says where the replay ended' grep -qa 'restored the backup up to WAL position 0/' "$work/log/db1.log"
