@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/util/clock.h"
 #include "node/connect/pg_link.h"
 
@@ -319,16 +320,34 @@ void pg_pooler_prepare(struct pg_pooler *p)
 /* An address without a host stands for this machine, which pgbouncer.ini can name in several ways. */
 static bool leads_to(const PGresult *r, int row, const struct address *to)
 {
-    struct address own = {0};
     const char *host = field(r, row, "host");
 
     if (atoi(field(r, row, "port")) != to->port)
         return false;
     if (to->host[0] != '\0')
         return strcmp(host, to->host) == 0;
+    return host[0] == '\0' || host[0] == '/' || strcmp(host, "localhost") == 0 || listen_check_address(host, "host", NULL);
+}
 
-    snprintf(own.host, sizeof own.host, "%s", host);
-    return host[0] == '\0' || host[0] == '/' || strcmp(host, "localhost") == 0 || address_is_loopback(&own);
+bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, struct problem *err)
+{
+    PGresult *r = show(p, "SHOW DATABASES", err);
+    bool has_database = false, has_port = false;
+
+    /* The databases of * are listed only while they are in use. */
+    for (int row = 0; row < PQntuples(r) && !has_port; row++) {
+        if (strcmp(field(r, row, "name"), "pgbouncer") == 0)
+            continue;
+        has_database = true;
+        has_port = leads_to(r, row, port);
+    }
+    PQclear(r);
+    if (r == NULL || has_port || !has_database)
+        return r != NULL;
+
+    problem_fact(err, "no database of PgBouncer leads to the local port %u", port->port);
+    problem_detail(err, "Without route_pgbouncer_file, PgBouncer follows the primary only through that port.");
+    return problem_hint(err, "Correct the section [databases] of pgbouncer.ini, and remove any %%include of pgmesh's routes.");
 }
 
 /* Is this row a database that we lead to the primary?  Those of * are known by where they lead. */

@@ -41,6 +41,8 @@ bool pg_pooler_follows(struct pg_pooler *p, const char *file, struct problem *er
  * session pooling by a setting of their own are left out: PAUSE would wait for their clients to go. */
 bool pg_pooler_find_open(struct pg_pooler *p, const struct address *primary, struct pooler_names *to,
                          struct problem *err);
+/* Fails if the console does not answer, or if PgBouncer has databases and none leads to that port of this machine. */
+bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, struct problem *err);
 /* To be called now and then: keeps consoles connected, so that no client waits for that later, as long as there are clients. */
 void pg_pooler_prepare(struct pg_pooler *p);
 /* The databases from number `first` on: PAUSED when all are, by `until` and before `wake`; PAUSING when some transaction still

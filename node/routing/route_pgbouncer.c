@@ -364,19 +364,17 @@ static bool settle_replicas(struct route_pgbouncer *p, const struct routing *r)
     return reroute(p, r);
 }
 
-/* A console that refuses us should be reported before a switchover needs it. */
-static bool test_console(struct route_pgbouncer *p)
+/* A mistake should be reported before a change of primary shows it. */
+static bool check_setup(struct route_pgbouncer *p)
 {
     struct problem why = {0};
-    struct pooler_names names = {0};
-    bool answers = pg_pooler_find_open(&p->pooler, &p->local_port, &names, &why);
 
-    pooler_names_free(&names);
-    if (!answers)
+    if (!pg_pooler_check_port(&p->pooler, &p->local_port, &why))
         return complain(p, &why);
 
     p->failures = 0;
-    tell(p, POOLER_OPEN);
+    if (!p->is_unpaused)
+        tell(p, POOLER_OPEN);
     return true;
 }
 
@@ -392,10 +390,10 @@ static bool step_before_port(struct route_pgbouncer *p, const struct routing *r)
     if (p->pause != FREE)
         return release(p, "no switchover is in progress");
 
-    if (!p->is_unpaused && !test_console(p))
-        return false;
+    /* A PgBouncer without clients is left alone, because it may be waiting for us to go so that it can exit. */
+    bool is_good = (p->is_unpaused && p->pooler.console == NULL) || check_setup(p);
     pg_pooler_prepare(&p->pooler);
-    return true;
+    return is_good;
 }
 
 /* One thing at a time; false: it is to be tried again soon.  The age of our pause comes first: all else may fail for as long

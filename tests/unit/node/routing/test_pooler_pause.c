@@ -319,6 +319,16 @@ static const struct port_row {
     {"another machine", "192.0.2.1", 0, false},
 };
 
+static void write_databases(const struct port_row *row, bool has_right_one)
+{
+    char databases[256];
+
+    snprintf(databases, sizeof databases, "[databases]\norders = host=%s port=%d\n%s", row->host,
+             config.local_port + row->port_offset,
+             has_right_one ? "stock = host=localhost port=15432\n" : "");
+    scratch_text("routes.ini", databases);
+}
+
 static bool is_drain_delayed(const struct route_pgbouncer *p)
 {
     struct routing for_port = {.successor = DB2};
@@ -332,7 +342,6 @@ static struct route_pgbouncer *open_before_port(const struct port_row *row)
     static const struct route_pgbouncer_setup setup = {
         .config = &config, .n_members = &n_members, .members = members, .told = told};
     struct route_pgbouncer *p = NULL;
-    char databases[256];
 
     scratch_open();
     ck_assert_int_eq(chmod(scratch, 0777), 0);
@@ -340,9 +349,7 @@ static struct route_pgbouncer *open_before_port(const struct port_row *row)
     config.route_pgbouncer_file[0] = '\0';
     config.local_port = 15432;
 
-    snprintf(databases, sizeof databases, "[databases]\norders = host=%s port=%d\n", row->host,
-             config.local_port + row->port_offset);
-    scratch_text("routes.ini", databases);
+    write_databases(row, true);
     scratch_text("users", "\"pgmesh_route\" \"x\"\n");
     write_ini("", "");
     watched = "orders";
@@ -382,6 +389,32 @@ START_TEST(before_a_local_port_it_is_paused_first)
 }
 END_TEST
 
+START_TEST(routes_that_avoid_the_local_port_are_reported)
+{
+    const struct port_row *elsewhere = &port_rows[ROWS(port_rows) - 1];
+    struct route_pgbouncer *p = open_before_port(elsewhere);
+    write_databases(elsewhere, false);
+    run_bouncer();
+    await_shown("name", "orders");
+
+    /* The first of these may still be about a console that did not answer. */
+    for (int i = 0; i < 2; i++) {
+        told(NULL, POOLER_HELD);
+        await_told(POOLER_NONE);
+    }
+
+    PGconn *client = PQconnectdb(config.route_pgbouncer);
+    write_databases(elsewhere, true);
+    PQclear(PQexec(client, "RELOAD"));
+    await_told(POOLER_OPEN);
+
+    PQfinish(client);
+    route_pgbouncer_close(&p);
+    end_bouncer();
+    scratch_close();
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pooler_pause");
@@ -390,5 +423,6 @@ int main(void)
     tcase_add_test(tcase, no_console_keeps_a_pgbouncer_that_ends);
     tcase_add_test(tcase, a_password_can_be_mended);
     tcase_add_loop_test(tcase, before_a_local_port_it_is_paused_first, 0, ROWS(port_rows));
+    tcase_add_test(tcase, routes_that_avoid_the_local_port_are_reported);
     return suite_run(suite);
 }
