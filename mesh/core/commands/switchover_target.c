@@ -65,9 +65,12 @@ bool switchover_target_is_sick(const struct core *c, member_id target, char *det
 {
     int i = member_index(c, target);
     struct fitness fit = member_fitness_assess(c, i, 0);
-    uint64_t reasons = fit.is_reachable ? 0 : PREFLIGHT_NO_VIRTUAL_ADDRESS;
+    struct fitness own = member_fitness_assess(c, c->self_index, 0);
+    uint64_t reasons = 0;
 
-    if (fit.disks != FITNESS_SOUND && member_fitness_assess(c, c->self_index, 0).disks == FITNESS_SOUND)
+    if (!fit.is_reachable && own.is_reachable)
+        reasons |= PREFLIGHT_NO_VIRTUAL_ADDRESS;
+    if (fit.disks != FITNESS_SOUND && own.disks == FITNESS_SOUND)
         reasons |= PREFLIGHT_HINDERS;
     reasons &= member_report(c, i).preflight;
     if (reasons == 0 || c->departure.phase != DEPARTURE_NONE)

@@ -10,6 +10,7 @@ static const struct force_row {
     const char *name;
     uint64_t target_has;
     uint32_t target_disk_ms;
+    uint64_t primary_has;
     bool is_forced, is_async, begins, kills;
 } force_rows[] = {
     {"not forced", .begins = true},
@@ -20,6 +21,8 @@ static const struct force_row {
     {"no virtual address", PREFLIGHT_NO_VIRTUAL_ADDRESS, .begins = false},
     {"no virtual address, forced", PREFLIGHT_NO_VIRTUAL_ADDRESS, .is_forced = true, .begins = true,
      .kills = true},
+    {"neither has the virtual address", PREFLIGHT_NO_VIRTUAL_ADDRESS,
+     .primary_has = PREFLIGHT_NO_VIRTUAL_ADDRESS, .begins = true},
     {"a stalled target, forced", PREFLIGHT_DATA_DISK, 5000, .is_forced = true, .begins = true},
 };
 
@@ -35,6 +38,7 @@ START_TEST(only_force_ends_an_endless_checkpoint_with_a_kill)
     }
     r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = row->target_has;
     r->beat[DB2].disk_ms = r->beat[DB3].disk_ms = row->target_disk_ms;
+    r->pg.preflight = row->primary_has;
     r->pg.progress = PG_GOAL_RUNNING;
     rig_wait(r, 100);
 
