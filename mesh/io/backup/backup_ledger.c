@@ -264,11 +264,27 @@ static void carry_over(struct backup_run *run, const struct record *record, uint
     run->substitute_at = substitute_at;
 }
 
-void backup_ledger_inherit(struct backup_runs *runs, const struct record *record,
-                           const struct backup_origin *origin)
+/* Returns the lowest number among the repositories with physical backups, or 0. */
+static int find_first_repository(const struct backup_runs *runs, const struct backup_schedules *schedules)
 {
-    struct backup_run *discarded = NULL;
-    bool has_heir = false, has_physical_heir = false;
+    int first = 0;
+
+    for (int i = 0; i < runs->n; i++) {
+        int repository = schedules->of[i].tool.repository;
+
+        if (runs->of[i].success.serial != 0 && runs->of[i].nature != BACKUP_UNSEEN && repository != 0 &&
+            (first == 0 || repository < first))
+            first = repository;
+    }
+    return first;
+}
+
+void backup_ledger_inherit(struct backup_runs *runs, const struct backup_schedules *schedules,
+                           const struct record *record, const struct backup_origin *origin)
+{
+    int repository = find_first_repository(runs, schedules);
+    struct backup_run *dump = NULL;
+    bool has_good = false;
 
     /* This is done once, before a failover can have left a gap that nobody has held against the older backups. */
     if (record->n_history != 1 || origin->timeline != record->timeline ||
@@ -278,24 +294,25 @@ void backup_ledger_inherit(struct backup_runs *runs, const struct record *record
         if (runs->of[i].success_term >= record->history[0].term)
             return;
 
-    for (struct backup_run *run = runs->of; run < runs->of + runs->n; run++) {
+    /* The ledger has only the last backup of each schedule, and the restore may have used an earlier one.  That stands in
+     * for every discarded one of the main repository, because a repeat of any would count towards its retention. */
+    for (int i = 0; i < runs->n; i++) {
+        struct backup_run *run = &runs->of[i];
+
         if (!is_inheritable(run, record))
             continue;
-        if (is_ancestor(run, origin)) {
+        if (is_ancestor(run, origin))
             carry_over(run, record, 0);
-            has_heir = true;
-            has_physical_heir = has_physical_heir || run->nature != BACKUP_UNSEEN;
-        } else if (discarded == NULL ||
-                   (discarded->nature == BACKUP_UNSEEN && run->nature != BACKUP_UNSEEN)) {
-            discarded = run;
-        }
+        else if (run->nature == BACKUP_UNSEEN)
+            dump = run;
+        else if (origin->backup_at != 0 &&
+                 backup_command_may_share(schedules->of[i].tool.repository, repository))
+            carry_over(run, record, origin->backup_at);
+        has_good = has_good || run->success_term == record->history[0].term;
     }
 
-    /* The ledger has only the last backup of each schedule, and the restore has used an earlier one. */
-    if (discarded == NULL || origin->backup_at == 0)
-        return;
-    if (discarded->nature == BACKUP_UNSEEN ? !has_heir : !has_physical_heir)
-        carry_over(discarded, record, origin->backup_at);
+    if (!has_good && dump != NULL && origin->backup_at != 0)
+        carry_over(dump, record, origin->backup_at);
 }
 
 /* ---- after a withdrawal ---- */

@@ -50,10 +50,10 @@ uint32_t backup_ledger_find_gap(const struct record *record, struct backup_archi
  * The primary stores the result in run->verdict, because a gap or a failed test is reported only for a while. */
 enum backup_verdict backup_ledger_judge(const struct backup_run *run, const struct backup_run *test,
                                         const struct record *record, uint32_t gap);
-/* Carries the backups that lead to the restored data over into the record's new history.  If none does, the backup that
- * the restore has used takes the place of one.  The primary calls this before it judges them. */
-void backup_ledger_inherit(struct backup_runs *runs, const struct record *record,
-                           const struct backup_origin *origin);
+/* Carries the backups that lead to the restored data over into the record's new history.  The backup that the restore
+ * has used takes the place of the others.  The primary calls this before it judges them. */
+void backup_ledger_inherit(struct backup_runs *runs, const struct backup_schedules *schedules,
+                           const struct record *record, const struct backup_origin *origin);
 /* Tells whether a schedule's good backup is affected by the damage that the test of another one has found. */
 bool backup_ledger_is_affected(const struct backup_schedule *s, const struct backup_run *run,
                                const struct backup_damage *damage);

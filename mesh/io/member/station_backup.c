@@ -284,8 +284,12 @@ static void finish_run(struct station *s, struct station_backups *b, const struc
     }
     problem_fact(&why, "%s \"%s\" failed with exit status %d", name_kind(b), name, result->exit_status);
     problem_detail(&why, "%s", result->error);
-    problem_hint(&why, "The command's output is in \"%s/%s.log\".", s->folder->config.state_dir,
-                 is_test ? "restore_test" : "backup");
+    bool is_changed = !is_test && run->is_repeat && b->schedules.of[b->active].tool.can_keep;
+    problem_hint(
+        &why, "The command's output is in \"%s/%s.log\".%s", s->folder->config.state_dir,
+        is_test ? "restore_test" : "backup",
+        is_changed ? " A rule for sudo or ssh must allow the option --no-expire-auto, which pgmesh has added."
+                   : "");
     log_problem(LOG_LEVEL_ERROR, is_test ? "restore_test_failed" : "backup_failed", &why);
 
     if (is_test && result->exit_status == BACKUP_EXIT_UNRESTORABLE)
@@ -311,8 +315,13 @@ static void judge_own_run(struct station *s, struct station_backups *b, instant 
     track_condition(&b->succeeded_since, exited && !failed, now);
     /* A server that is being promoted or rebuilt needs its disk, and no test is worth a delay of that. */
     bool must_yield = b->kind == BACKUP_TEST && c->sample.phase != PG_RECOVERY;
+    /* A test replays the timeline on which it began, and would take the end of that for damage. */
+    bool is_outdated = b->kind == BACKUP_TEST && run->term != b->term && (failed || !exited);
+
     /* A success is recorded with a WAL position, which must have been read after the backup ended. */
-    if (fit && (failed || has_lasted(b->succeeded_since, c->sampled, SAMPLE_AGE_MS))) {
+    if (is_outdated) {
+        interrupt_run(s, b, b->active, "a new term has begun");
+    } else if (fit && (failed || has_lasted(b->succeeded_since, c->sampled, SAMPLE_AGE_MS))) {
         finish_run(s, b, &result);
     } else if (b->kind == BACKUP_TEST && !b->schedules.of[b->active].valid) {
         interrupt_run(s, b, b->active, "test restores are no longer scheduled");

@@ -147,7 +147,7 @@ void station_take_findings(const struct core *c, struct station_backups *b)
     const struct backup_call *call = &b->call;
 
     if (station_needs_origin(c, b) && call->origin_term == decided(c)->term) {
-        backup_ledger_inherit(&b->runs, decided(c), &call->origin);
+        backup_ledger_inherit(&b->runs, &b->schedules, decided(c), &call->origin);
         b->origin_term = call->origin_term;
     }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "mesh/io/util/lsn.h"
@@ -132,14 +133,15 @@ static bool check_tested_backup(struct pg_restore_job *job, const json_t *stanza
         err, "could not find the backup, because \"pgbackrest info\" could not read every repository");
 }
 
-/* The label of a backup begins with that of the full backup on which it builds. */
+/* The label of a backup begins with that of the full backup on which it builds.  A backup that ends after this listing may be
+ * a new full one, so the set ends now at the latest. */
 static struct pg_restore_set find_set(const json_t *backups, const struct backup *chosen)
 {
     size_t n = strcspn(chosen->label, "_");
     struct pg_restore_set set = {.repository = chosen->repository,
                                  .is_partial = chosen->label[n] != '\0',
                                  .partial_began = INT64_MAX,
-                                 .next_began = INT64_MAX};
+                                 .next_began = (int64_t)time(NULL)};
     struct backup b;
 
     for (size_t i = 0; i < json_array_size(backups); i++) {

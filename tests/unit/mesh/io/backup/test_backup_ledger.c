@@ -301,7 +301,7 @@ static struct record restore(uint32_t n, lsn_t fork, uint64_t backup_at)
         .term = n, .system_id = n, .timeline = n, .n_history = 1, .history = {{n, 0, n}}};
     const struct backup_origin origin = {n, n, backup_at, 1, {{1, fork}}};
 
-    backup_ledger_inherit(&db1, &made, &origin);
+    backup_ledger_inherit(&db1, &schedules, &made, &origin);
     for (struct backup_run *run = db1.of; run < db1.of + db1.n; run++)
         if (run->success.serial != 0)
             run->verdict = (uint8_t)backup_ledger_judge(run, &no_tests.of[0], &made, 0);
@@ -327,13 +327,35 @@ START_TEST(five_restores_call_for_no_backup)
 }
 END_TEST
 
+/* The first schedule is in repository 1. */
+static const struct {
+    lsn_t fork;
+    int second_repository;
+    bool is_first_substituted, is_second_substituted;
+    int owed;
+} substitutes[] = {{400, 1, true, true, -1}, {600, 1, false, true, -1}, {400, 2, true, false, 1}};
+
+START_TEST(the_used_backup_stands_in_for_its_whole_repository)
+{
+    schedules.of[0].tool = (struct backup_tool){true, 1};
+    schedules.of[1].tool = (struct backup_tool){true, substitutes[_i].second_repository};
+    take(0, FIRST, 500);
+    take(1, FIRST + 1, 800);
+    restore(2, substitutes[_i].fork, SINCE);
+
+    ck_assert((db1.of[0].substitute_at != 0) == substitutes[_i].is_first_substituted);
+    ck_assert((db1.of[1].substitute_at != 0) == substitutes[_i].is_second_substituted);
+    ck_assert_int_eq(find_owed(2), substitutes[_i].owed);
+}
+END_TEST
+
 START_TEST(an_undo_brings_a_discarded_backup_back)
 {
     char text[BACKUP_LEDGER_TEXT];
 
     take(0, FIRST, 500);
     take(1, FIRST + 1, 800);
-    restore(2, 600, SINCE);
+    restore(2, 600, 0);
     ck_assert(db1.of[0].verdict == BACKUP_GOOD && db1.of[1].verdict == BACKUP_REPLACED);
 
     /* The new verdict outlasts a restart, and what another member remembers. */
@@ -361,7 +383,7 @@ START_TEST(a_restore_vouches_for_no_other_backup)
     const struct backup_origin earlier = {2, 2, SINCE, 1, {{1, 900}}};
 
     take(0, FIRST, 500);
-    backup_ledger_inherit(&db1, &upgraded, &earlier);
+    backup_ledger_inherit(&db1, &schedules, &upgraded, &earlier);
     ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &no_tests.of[0], &upgraded, 0), BACKUP_REPLACED);
 
     restore(4, 400, 0); /* An undo uses no backup. */
@@ -527,6 +549,8 @@ int main(void)
     tcase_add_test(all, a_missing_history_file_concerns_only_earlier_backups);
     tcase_add_test(all, an_old_gap_concerns_only_earlier_backups);
     tcase_add_test(all, five_restores_call_for_no_backup);
+    tcase_add_loop_test(all, the_used_backup_stands_in_for_its_whole_repository, 0,
+                        sizeof substitutes / sizeof *substitutes);
     tcase_add_test(all, an_undo_brings_a_discarded_backup_back);
     tcase_add_test(all, a_restore_vouches_for_no_other_backup);
     tcase_add_loop_test(all, a_repeat_costs_no_older_backup, 0, sizeof repeats / sizeof *repeats);
