@@ -473,5 +473,10 @@ void pg_rewind_abandon(struct hand *h)
         return; /* The server is started again, and is found stalled again. */
     h->stillborn = 0;
     pg_recall_record(h, &r);
+
+    /* The clone will have this ID without its stamp.  It would count as rolled back, and be cloned once more. */
+    if (!pg_process_note(h, "stamp", NULL))
+        log_event(LOG_LEVEL_WARNING, "state_not_saved", "could not remove \"%s/hand.stamp\": %s",
+                  h->config->state_dir, strerror(errno));
     pg_process_look(h);
 }

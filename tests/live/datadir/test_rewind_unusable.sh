@@ -36,7 +36,7 @@ expect '... which causes no clone' not grep -q rewind_failed "$work/log/db1.log"
 
 chmod 600 "$work/db1/data/backup_label"
 must 'with unusable WAL, it becomes a standby without help' await 90 whole 1
-expect 'it was cloned' [ "$(copies db1)" != "$before" ]
+expect 'it was cloned once' [ "$(copies db1)" = $((before + 1)) ]
 expect 'the log says why' grep -q 'rewind_failed.*checkpoint record' "$work/log/db1.log"
 expect 'the commit that only it had is kept' grep -rqa 'only on db1' "$work/db1/data.diverged"
 expect 'every database holds the same rows' await 30 same_everywhere
