@@ -73,8 +73,11 @@ void log_keeping_drive(struct core *c)
             next.base = news->report.base;
     }
 
+    /* A standby that returns can repeat its proof only once it has caught up, so until then the earlier one holds. */
     const struct log_news *base = log_view_find_news(c, news->report.base.member);
-    news->archive_reader = base != NULL ? base->archive_reader : 0;
+    bool is_listed = record_lists(r, news->report.base.member, news->report.base.dir);
+    if (base != NULL && (base->archive_reader != 0 || is_listed))
+        news->archive_reader = base->archive_reader;
 
     bool has_same_base = next.base.term == last->base.term && next.base.dir == last->base.dir &&
                          next.base.at.lsn == last->base.at.lsn;

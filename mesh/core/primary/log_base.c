@@ -84,10 +84,9 @@ static void recall_standby(struct core *c, const struct log_news *log)
 
 static bool can_read_archive(const struct core *c, const struct log_base *standby, const struct log_news *log)
 {
-    bool is_heard = c->peers[member_index(c, standby->member)].heard;
-    const struct log_news *news = is_heard ? log_view_find_news(c, standby->member) : log;
+    const struct log_news *news = log_view_find_news(c, standby->member);
 
-    return news != NULL && news->archive_reader == standby->dir;
+    return log->archive_reader == standby->dir || (news != NULL && news->archive_reader == standby->dir);
 }
 
 /* Lets the archive stand for the WAL that the standby lacks, so that the log is trimmed.  A failover then depends on the
@@ -101,7 +100,8 @@ static void count_archive(struct core *c, const struct log_news *log)
 
     const struct wal_log_state *state = &log->report.state;
     bool is_filling = log->report.is_full || state->used_bytes > state->size_bytes / 4 * 3;
-    bool is_archive_whole = !s->archive_unverified && !(s->preflight & PREFLIGHT_ARCHIVE_GAP);
+    bool is_archive_whole =
+        s->reads_archive && !s->archive_unverified && !(s->preflight & PREFLIGHT_ARCHIVE_GAP);
     if (is_filling && is_archive_whole && s->archived_lsn <= s->lsn)
         consider_standby(c, standby.member, standby.dir, s->archived_lsn);
 }

@@ -359,6 +359,7 @@ bool pg_archive_doubt(struct hand *h)
     lsn_t reach = find_reach(h, &wal);
     hand_edit(h);
     h->sample.archived_lsn = reach;
+    h->sample.reads_archive = false;
     h->sample.archive_unverified = reach == 0 && !m.e.reelected && last.said.timeline != timeline;
     pthread_mutex_unlock(&h->lock);
     /* The directory is flushed, or a power failure would bring the false marks back. */
@@ -536,6 +537,7 @@ static void run_turn(struct archive *a)
         a->unfilled = 2;
         pg_archive_age_forget(a->h, &a->age);
         pg_archive_keep_forget();
+        pg_archive_proof_forget(a->h);
         report_unfilled(a, false);
         a->asked = a->watched = a->filled = instant_never();
         a->rest_ms = TURN_MS;
@@ -559,8 +561,7 @@ static void run_turn(struct archive *a)
     if (phase == PG_RECOVERY)
         pg_archive_keep_ask(a->h, a->segment_bytes,
                             a->archives && strstr(load_archived(a->h).said.histories, PG_ARCHIVE_LACKS));
-    if (phase == PG_RECOVERY)
-        pg_archive_proof_watch(a->h);
+    pg_archive_proof_watch(a->h);
     if (phase == PG_RECOVERY && a->archives)
         follow_archiver(a);
     else if (phase == PG_PRIMARY && a->any)

@@ -14,6 +14,18 @@ enum {
     PROVEN_MS = 300000  /* Each proof costs a segment from a repository that may be paid for by the byte. */
 };
 
+static instant due; /* of the next fetch */
+static struct {
+    lsn_t from, to;
+} fetched; /* A primary has fetched back the segments in this range. */
+
+static void postpone_after_failure(instant began)
+{
+    due = instant_add(fence_now(), span_ms(hand_ms_since(began) >= FETCH_MS ? FAILED_MS : UNPROVEN_MS));
+}
+
+/* ---- on a standby ---- */
+
 /* Names the last segment that is archived, and returns false unless we have it too. */
 static bool name_segment(struct hand *h, const struct pg_sample *s, char name[static WAL_SEGMENT_NAME_SIZE])
 {
@@ -43,9 +55,8 @@ static void publish_result(struct hand *h, bool reads)
             "restore_command no longer reads the archive, so the witness log can fill while this standby is away");
 }
 
-void pg_archive_proof_watch(struct hand *h)
+static void prove_reading(struct hand *h)
 {
-    static instant due; /* used only by the archive thread */
     char name[WAL_SEGMENT_NAME_SIZE];
 
     pthread_mutex_lock(&h->lock);
@@ -69,6 +80,75 @@ void pg_archive_proof_watch(struct hand *h)
         publish_result(h, reads);
     PQclear(r);
 
-    int pause_ms = hand_ms_since(began) >= FETCH_MS ? FAILED_MS : UNPROVEN_MS;
-    due = instant_add(fence_now(), span_ms(reads ? PROVEN_MS : pause_ms));
+    if (reads)
+        due = instant_add(fence_now(), span_ms(PROVEN_MS));
+    else
+        postpone_after_failure(began);
+}
+
+/* ---- on the primary ---- */
+
+/* Advances fetched.to toward the archive's end, but leaves the thread time for its other work. */
+static void fetch_back(struct hand *h, const struct pg_sample *s)
+{
+    static struct archive_reader archive;
+    char name[WAL_SEGMENT_NAME_SIZE];
+    const instant began = fence_now();
+    struct wal_reader *r = wal_reader_open(h->config->data_dir, s->timeline);
+    bool is_found = r && pg_archive_duplicate_find_reader(h, &archive) && archive.command[0];
+
+    while (is_found && fetched.to < s->archived_lsn && hand_ms_since(began) < UNPROVEN_MS) {
+        lsn_t end = fetched.to - fetched.to % r->segment_bytes + r->segment_bytes;
+
+        wal_reader_name_segment(r, name, wal_reader_find_timeline(r, end), fetched.to);
+        is_found = pg_archive_duplicate_has_whole(h, archive.command, name, r->segment_bytes, FETCH_MS);
+        if (is_found)
+            fetched.to = end;
+    }
+
+    wal_reader_close(r);
+    if (!is_found)
+        postpone_after_failure(began);
+}
+
+static void prove_contents(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    const lsn_t base = h->sender_order.base.lsn;
+    const struct pg_sample s = h->sample;
+    pthread_mutex_unlock(&h->lock);
+
+    if (base < fetched.from || base > fetched.to)
+        fetched.from = fetched.to = base;
+
+    /* Without a restore_command, no standby could use the result. */
+    bool is_wanted = base != 0 && base < s.archived_lsn && (s.preflight & PREFLIGHT_RESTORE_SLOW);
+    if (is_wanted && fetched.to < s.archived_lsn && instant_due_any(fence_now(), due))
+        fetch_back(h, &s);
+
+    hand_edit(h);
+    bool is_proven = is_wanted && fetched.to >= h->sample.archived_lsn;
+    bool has_changed = h->sample.reads_archive != is_proven;
+    h->sample.reads_archive = is_proven;
+    hand_post_if(h, has_changed);
+}
+
+void pg_archive_proof_watch(struct hand *h)
+{
+    enum pg_phase phase = hand_phase_now(h);
+
+    if (phase == PG_PRIMARY)
+        prove_contents(h);
+    else if (phase == PG_RECOVERY)
+        prove_reading(h);
+}
+
+void pg_archive_proof_forget(struct hand *h)
+{
+    fetched.from = fetched.to = 0;
+    due = fence_now();
+
+    hand_edit(h);
+    h->sample.reads_archive = false;
+    pthread_mutex_unlock(&h->lock);
 }

@@ -117,9 +117,10 @@ static bool supply_wal(struct hand *h, struct pg_stall_facts *f)
     if (!ask_primary(h, s->replayed, &is_gone))
         return false;
 
-    /* Replay gets its time for WAL that has just been copied. */
+    /* Each source gets its full time, however long replay has waited before, as during a partition. */
+    bool did_read_archive = h->conf.reads_archive;
     f->source = pg_wal_sources_supply(h, s->replayed, !is_gone);
-    if (f->source == WAL_SOURCE_LOG && s->source != WAL_SOURCE_LOG)
+    if (f->source != s->source || h->conf.reads_archive != did_read_archive)
         s->since = fence_now();
     s->source = f->source;
 

@@ -6,12 +6,12 @@
 . "$(dirname "$0")/../witness.sh"
 live_begin log_sources
 archive=$work/archive
-install -d -o postgres "$archive"
+install -d -o postgres "$archive" "$work/dropped"
 keeping_members 8MB
 live_cluster --durability strict --set lease=2s --set initdb_options=--wal-segsize=1 --set pg.archive_mode=on \
     --set pg.max_slot_wal_keep_size=4MB --set pg.wal_keep_size=2MB \
     --set "pg.restore_command=test -e $work/readable && cp $archive/%f %p" \
-    --set "pg.archive_command=cmp -s %p $archive/%f || { cp %p $archive/\$\$ && mv $archive/\$\$ $archive/%f; }"
+    --set "pg.archive_command=test -e $work/drops && cp %p $work/dropped/%f || cmp -s %p $archive/%f || { cp %p $archive/\$\$ && mv $archive/\$\$ $archive/%f; }"
 must 'a whole cluster lists the witness' await 90 is_protected
 writer_start app --every-ms 50
 before=$(copies "$standby")
@@ -53,11 +53,17 @@ must 'the witness is relieved' await 30 is_at_rest
 
 crash "$standby"
 must 'the witness stands in a third time' await 20 witness_is_alone "$leader"
-write_megabytes 12
+touch "$work/drops"
+write_megabytes 2
+rm "$work/drops"
+write_megabytes 8
+expect 'WAL that archive_command has dropped stays in the log' eval 'await 20 is_full && never 2 not is_full'
+mv "$work"/dropped/* "$archive"
+must 'once the archive has it, writes go on' writes_go_on 30
 agent=$(agent_of "$leader")
 kill -HUP "$(guard_of "$leader")"
 must "the primary's agent is replaced" await 20 has_other_agent "$leader" "$agent"
-write_megabytes 12
+write_megabytes 14
 must 'writes go on, after three times the size of the log' writes_go_on
 
 crash "$leader"

@@ -198,13 +198,14 @@ static const struct trim_row {
     const char *name;
     dir_id reader;
     unsigned used_percent;
-    bool has_gap, is_trimmed;
+    bool has_gap, is_trimmed, is_not_fetched;
 } trims[] = {
-    {"the log would fill", 102, 80, false, true},
-    {"it has room", 102, 70, false, false},
-    {"the standby has never read the archive", 0, 99, false, false},
-    {"another directory has", 202, 99, false, false},
-    {"the archive has a gap", 102, 99, true, false},
+    {"the log would fill", 102, 80, false, true, false},
+    {"it has room", 102, 70, false, false, false},
+    {"the standby has never read the archive", 0, 99, false, false, false},
+    {"another directory has", 202, 99, false, false, false},
+    {"the archive has a gap", 102, 99, true, false, false},
+    {"the primary could not fetch its WAL back", 102, 99, false, false, true},
 };
 
 START_TEST(relies_on_the_archive_only_if_it_must_and_can)
@@ -215,6 +216,7 @@ START_TEST(relies_on_the_archive_only_if_it_must_and_can)
     r->beat[DB2].log.of[0].archive_reader = row->reader;
     upset(r, STANDBY_AWAY);
     r->pg.archived_lsn = r->pg.lsn = RIG_LSN + 0x100;
+    r->pg.reads_archive = !row->is_not_fetched;
     r->pg.preflight = row->has_gap ? PREFLIGHT_ARCHIVE_GAP : 0;
     get_log(r)->report.state.size_bytes = 100;
     get_log(r)->report.state.used_bytes = row->used_percent;
