@@ -19,6 +19,7 @@ enum {
     LOOK_MS = 1000,
     LOOK_AT_FILES_MS = 2000, /* Without a session, each look takes half a second. */
     TELL_MS = 5000,
+    UNASKED_MS = 10000, /* how long replay waits for a primary that does not say whether it has the WAL */
     ASK_EVERY_MS = 1000,
     ASK_MS = 2000,
     KILL_MS = 2000,
@@ -65,18 +66,19 @@ static enum startup_wait ask_startup_wait(struct hand *h)
     return wait;
 }
 
-/* Asks whether the primary has WAL beyond `at`, and can still send that segment.  Returns false if it does not
- * answer, or has nothing newer.
+enum primary_answer { PRIMARY_SILENT, PRIMARY_NOT_AHEAD, PRIMARY_HAS_WAL, PRIMARY_LACKS_WAL };
+
+/* Asks whether the primary has WAL beyond `at`, and can still send that segment.
  *
  * A primary sends the last segment of a timeline from the next timeline's file.  If that timeline ended in the same
  * segment, a promotion with archiving has renamed the file to *.partial, where the WAL sender does not look. */
-static bool ask_primary(struct hand *h, lsn_t at, bool *is_gone)
+static enum primary_answer ask_primary(struct hand *h, lsn_t at)
 {
     char sql[640];
     const uint32_t segment_bytes = h->segment_bytes;
     const struct hand_member *up = hand_member(h, h->goal.upstream);
     if (!up || segment_bytes == 0)
-        return false;
+        return PRIMARY_SILENT;
     snprintf(
         sql, sizeof sql,
         "WITH files AS (SELECT f COLLATE \"C\" FROM pg_ls_dir('pg_wal', true, false) f"
@@ -88,11 +90,12 @@ static bool ask_primary(struct hand *h, lsn_t at, bool *is_gone)
         (unsigned)hand_sample(h).timeline);
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
-    bool ahead = pg_conn_bool(r, 0, "ahead");
-    *is_gone = pg_conn_bool(r, 0, "gone");
+    enum primary_answer answer = PQntuples(r) == 1 ? PRIMARY_NOT_AHEAD : PRIMARY_SILENT;
+    if (pg_conn_bool(r, 0, "ahead"))
+        answer = pg_conn_bool(r, 0, "gone") ? PRIMARY_LACKS_WAL : PRIMARY_HAS_WAL;
     PQclear(r);
     PQfinish(c);
-    return ahead;
+    return answer;
 }
 
 /* Returns how long the present restore_command has been seen to run. */
@@ -112,34 +115,40 @@ static int64_t time_command(struct hand *h)
 static bool supply_wal(struct hand *h, struct pg_stall_facts *f)
 {
     struct pg_stall *s = &h->stall;
-    bool is_gone;
+    enum primary_answer answer = ask_primary(h, s->replayed);
 
-    if (!ask_primary(h, s->replayed, &is_gone))
+    if (answer == PRIMARY_NOT_AHEAD && s->source == WAL_SOURCE_PRIMARY)
+        s->since = fence_now();
+    if (answer == PRIMARY_NOT_AHEAD || atomic_load(&h->interrupt))
+        return false;
+
+    /* Commits that wait for this standby can use up the primary's connections, so the other sources are tried even
+     * without its answer.  That justifies no repair, though. */
+    if (answer == PRIMARY_SILENT && s->source == WAL_SOURCE_PRIMARY && hand_ms_since(s->since) < UNASKED_MS)
         return false;
 
     /* Each source gets its full time, however long replay has waited before, as during a partition. */
     bool did_read_archive = h->conf.reads_archive;
-    f->source = pg_wal_sources_supply(h, s->replayed, !is_gone);
+    f->source = pg_wal_sources_supply(h, s->replayed, answer == PRIMARY_HAS_WAL);
     if (f->source != s->source || h->conf.reads_archive != did_read_archive)
         s->since = fence_now();
     s->source = f->source;
 
     f->ms = hand_ms_since(s->since);
     f->command_ms = time_command(h);
-    return true;
+    return answer != PRIMARY_SILENT;
 }
 
 /* While the archive supplies WAL, replay does not wait, so nothing else would notice that the primary has the rest. */
 static void review_archive(struct hand *h)
 {
     struct pg_stall *s = &h->stall;
-    bool is_gone;
 
     if (!h->conf.reads_archive || s->replayed == 0 || !instant_due_any(fence_now(), s->next))
         return;
 
     s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
-    if (ask_primary(h, s->replayed, &is_gone) && !is_gone)
+    if (ask_primary(h, s->replayed) == PRIMARY_HAS_WAL)
         pg_wal_sources_leave_archive(h);
 }
 
@@ -325,13 +334,7 @@ void pg_stall_watch(struct hand *h)
 
     struct pg_stall_facts f = {.restarted = s->restarted == replayed};
     s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
-    if (!supply_wal(h, &f)) {
-        /* A late answer does not bring back WAL that was found to be gone. */
-        if (!atomic_load(&h->interrupt) && s->source == WAL_SOURCE_PRIMARY)
-            start_over(h, replayed);
-        return;
-    }
-    if (!is_worth_telling(&f))
+    if (!supply_wal(h, &f) || !is_worth_telling(&f))
         return;
 
     if (f.source == WAL_SOURCE_PRIMARY && f.command_ms == 0) {

@@ -12,6 +12,10 @@
 enum {
     /* The primary is asked again after this much WAL from the log, whose link the commits need too. */
     LOG_STEP_BYTES = 256 << 20,
+    /* Replay gets this long to take copied WAL, which is enough to end a restore_command that holds it up. */
+    COPIED_MS = 15000,
+    /* A copy that did not help is not repeated before the archive has had its turn, and a clone has been considered. */
+    RECOPY_MS = 120000,
     POLL_MS = 100,
     IDLE_MS =
         2000, /* Replay has reached the archive's end if it stands this long, in which PostgreSQL tries 20 times. */
@@ -90,9 +94,13 @@ static bool is_continued_by(struct hand *h, struct wal_point end, const struct w
 /* Returns WAL_SOURCE_LOG if it has added WAL, and otherwise WAL_SOURCE_UNANSWERED or WAL_SOURCE_NONE. */
 static enum pg_wal_source copy_from_log(struct hand *h, lsn_t at)
 {
+    static lsn_t copied_for;
+    static instant copied;
     struct wal_point end = {hand_sample(h).timeline, at};
     struct wal_log_state log;
 
+    if (at == copied_for && hand_ms_since(copied) < RECOPY_MS)
+        return hand_ms_since(copied) < COPIED_MS ? WAL_SOURCE_LOG : WAL_SOURCE_UNANSWERED;
     if (h->goal.log_witness == MEMBER_NONE)
         return WAL_SOURCE_NONE;
     if (!pg_wal_catchup_ask_log(h, h->goal.log_witness, &log))
@@ -104,16 +112,18 @@ static enum pg_wal_source copy_from_log(struct hand *h, lsn_t at)
     lsn_t to = log.complete.lsn - at > LOG_STEP_BYTES ? at + LOG_STEP_BYTES : log.complete.lsn;
     struct wal_point target = {find_timeline(&h->goal.lineage, to), to};
 
-    return pg_wal_catchup(h, h->goal.log_witness, &end, target) ? WAL_SOURCE_LOG : WAL_SOURCE_UNANSWERED;
+    if (!pg_wal_catchup(h, h->goal.log_witness, &end, target))
+        return WAL_SOURCE_UNANSWERED;
+
+    copied_for = at;
+    copied = fence_now();
+    return WAL_SOURCE_LOG;
 }
 
 enum pg_wal_source pg_wal_sources_supply(struct hand *h, lsn_t at, bool has_primary_wal)
 {
-    enum pg_wal_source source = WAL_SOURCE_PRIMARY;
+    enum pg_wal_source source = has_primary_wal ? WAL_SOURCE_PRIMARY : copy_from_log(h, at);
 
-    /* What was copied for this position is in pg_wal, even if replay has not taken it yet. */
-    if (!has_primary_wal)
-        source = h->stall.source == WAL_SOURCE_LOG ? WAL_SOURCE_LOG : copy_from_log(h, at);
     if (source > WAL_SOURCE_ARCHIVE && has_restore_command(h))
         source = WAL_SOURCE_ARCHIVE;
 

@@ -55,8 +55,17 @@ sql "$leader" "SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE a
 expect 'a command that hangs needlessly is ended' await 30 grep -q restore_ended "$work/log/db1.log"
 must 'db1 streams again' await 30 whole 2
 
+stop db1
+needed=$(sql "$leader" 'SELECT pg_walfile_name(pg_current_wal_lsn())')
+must 'the primary removes WAL that db1 lacks again' await 60 outrun
+sql "$leader" 'REVOKE EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean) FROM pgmesh_rewind'
+start db1
+expect 'db1 returns although the primary does not say which WAL it has' await 60 whole 2
+sql "$leader" 'GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean) TO pgmesh_rewind'
+readings=$(grep -c archive_reading "$work/log/db1.log")
+
 before=$(copies db1)
 must 'db1 is cloned from the old backup' logged reinit.txt pgmesh_as "$leader" reinit db1
 must '... and follows' await 60 eval 'copied_since db1 "$before" && whole 2'
-expect '... with WAL from the archive' [ "$(grep -c archive_reading "$work/log/db1.log")" -ge 2 ]
+expect '... with WAL from the archive' [ "$(grep -c archive_reading "$work/log/db1.log")" -gt "$readings" ]
 expect 'every database holds the same rows' await 30 same_everywhere
