@@ -281,7 +281,8 @@ static void follow_archiver(struct archive *a)
     pthread_mutex_unlock(&h->lock);
     bool same = up && before.of == up->id && !instant_is_never(a->asked);
     bool late = before.said.open < wal_place(lsn, a->segment_bytes);
-    if (up)
+    /* A former primary relies on its own marks a little longer, because its successor may be lost before it answers. */
+    if (up && hand_ms_since(a->since) >= DOUBT_MS)
         end_tenure(h); /* If this fails, the next turn repeats it. */
     bool all_archived = !late && !before.said.histories[0] && !a->holds && !a->unsaved;
     if (!up || (same && (all_archived || hand_ms_since(a->asked) < a->rest_ms)))
@@ -291,6 +292,7 @@ static void follow_archiver(struct archive *a)
     a->rest_ms = on ? TURN_MS : a->rest_ms < REST_MAX_MS / 2 ? 2 * a->rest_ms : REST_MAX_MS;
     if (!told || hand_phase_now(h) != PG_RECOVERY)
         return;
+    end_tenure(h);
     if (on)
         a->moved = fence_now();
     a->former = now.of;
@@ -301,7 +303,7 @@ static void follow_archiver(struct archive *a)
     fetch_older(a, up, now.said.open, wal_place(lsn, a->segment_bytes));
 }
 
-/* Our own marks are reliable from a promotion on, and stay so until we follow another primary. */
+/* Our own marks are reliable from a promotion on, and stay so until another primary has told us of the archive. */
 static lsn_t find_reach(struct hand *h, const struct wal_folder *wal)
 {
     const struct pg_sample s = hand_sample(h);
