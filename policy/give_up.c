@@ -31,7 +31,12 @@ static bool is_stuck(const struct trouble_facts *f, int64_t limit_ms)
  * other work writes WAL too, so it does not excuse a test write that never ends. */
 static bool may_still_commit(const struct trouble_facts *f)
 {
-    int64_t limit_ms = f->limped_ms < GIVE_UP_SILENT_MS ? QUEUED_FLUSHES * f->patience_ms : f->patience_ms;
+    bool limps = f->limped_ms < GIVE_UP_SILENT_MS;
+    int64_t limit_ms = limps ? QUEUED_FLUSHES * f->patience_ms : f->patience_ms;
+
+    /* If only new sessions hang, the test writes alone keep some WAL flowing. */
+    if (f->unwritten_ms == 0 && !limps && !f->is_used)
+        return false;
 
     return f->unsent_ms <= limit_ms && f->unwritten_ms <= longer(f->patience_ms, GIVE_UP_SILENT_MS);
 }
@@ -88,7 +93,7 @@ static enum remedy choose_for_stall(const struct trouble_facts *f)
         return REMEDY_WAIT;
 
     /* The test write touches no table, so it goes on while every application waits for the data disk. */
-    if (f->lacks_data)
+    if (f->data_disk_hangs && !f->is_used)
         return kill_if(f, true);
 
     /* The stall harms nobody yet, but sooner or later a process will wait for that disk. */

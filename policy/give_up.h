@@ -46,7 +46,8 @@ struct trouble_facts {
     bool keeps_applications;  /* They could reach that server, or cannot reach this one either. */
     bool can_switch_over;     /* That server has caught up, and our own disks answer. */
     bool has_switched_over;   /* A primary has tried that of its own accord within GIVE_UP_DAMPED_MS. */
-    bool lacks_data;          /* Its data disk hangs, and applications have stopped writing. */
+    bool data_disk_hangs;     /* It has done so for GIVE_UP_SILENT_MS. */
+    bool is_used;             /* More WAL arrives at a standby than the test writes explain. */
     bool is_async;
     bool is_needed_as_standby; /* A successor would commit nothing until this server has rejoined. */
     bool needs_order;          /* No election would follow, because of a pause or of observe_only. */

@@ -118,6 +118,8 @@ static bool advance_window(struct pg_work_watch *w, enum pg_late late, pid_t ser
     w->is_busy = !instant_is_never(w->read_at) &&
                  pg_work_is_seen(late, &w->reading, &reading, hand_ms_since(w->read_at));
     w->is_loaded = w->is_busy && pg_work_is_load(&w->reading, &reading, hand_ms_since(w->read_at));
+    w->is_loaded |= !instant_is_never(w->read_at) &&
+                    pg_work_is_read_load(&w->reading, &reading, hand_ms_since(w->read_at));
     w->reading = reading;
     w->read_at = fence_now();
     return true;

@@ -53,15 +53,6 @@ static bool has_traffic(const struct pg_work_disk *before, const struct pg_work_
            bytes * 1000 >= LEAST_BYTES_PER_S * window_ms;
 }
 
-/* Reads are not replicated, so no standby shows whether its disk would bear them better.  A small volume that is saturated
- * with them cannot be told from a sick one. */
-static bool is_saturated_with_reads(const struct pg_work_disk *before, const struct pg_work_disk *after,
-                                    int64_t window_ms)
-{
-    return after->is_backlogged &&
-           count_growth(before->reads, after->reads) * 1000 >= LEAST_OPERATIONS_PER_S * window_ms;
-}
-
 static bool fills_window(uint64_t before_us, uint64_t after_us, int percent, int64_t window_ms)
 {
     return count_growth(before_us, after_us) * 100 >= window_ms * 1000 * percent;
@@ -84,8 +75,7 @@ bool pg_work_is_seen(enum pg_late late, const struct pg_work_reading *before,
     for (int i = 0; i < PG_WORK_DISKS; i++) {
         const struct pg_work_disk *from = &before->disks[i], *to = &after->disks[i];
         bool traffic = has_traffic(from, to, window_ms), stuck = is_stuck(from, to);
-        bool writes =
-            to->writes > from->writes || to->is_unmetered || is_saturated_with_reads(from, to, window_ms);
+        bool writes = to->writes > from->writes || to->is_unmetered;
         /* A device counts failed requests as completed, and a frozen file system goes on reading. */
         if (to->has_failed || (stuck && (!traffic || !writes || has_hung_device(from, to))))
             return false;
@@ -117,11 +107,18 @@ bool pg_work_is_load(const struct pg_work_reading *before, const struct pg_work_
     for (int i = 0; i < PG_WORK_DISKS; i++) {
         bool is_fast = has_full_speed(&before->disks[i], &after->disks[i], window_ms);
         if (is_stuck(&before->disks[i], &after->disks[i]))
-            return is_fast || is_saturated_with_reads(&before->disks[i], &after->disks[i], window_ms);
+            return is_fast;
         any_fast |= is_fast;
     }
+    return any_fast || lacks_processors(before, after, window_ms);
+}
 
-    /* Commits wait only for the first disk, which has the WAL. */
-    return any_fast || is_saturated_with_reads(&before->disks[0], &after->disks[0], window_ms) ||
-           lacks_processors(before, after, window_ms);
+bool pg_work_is_read_load(const struct pg_work_reading *before, const struct pg_work_reading *after,
+                          int64_t window_ms)
+{
+    /* Commits wait for the first disk, which has the WAL, unless only the other one is stuck. */
+    int i = !is_stuck(&before->disks[0], &after->disks[0]) && is_stuck(&before->disks[1], &after->disks[1]);
+    int64_t reads = count_growth(before->disks[i].reads, after->disks[i].reads);
+
+    return after->disks[i].is_backlogged && reads * 1000 >= LEAST_OPERATIONS_PER_S * window_ms;
 }

@@ -52,8 +52,12 @@ struct pg_work_reading {
 bool pg_work_is_seen(enum pg_late late, const struct pg_work_reading *before,
                      const struct pg_work_reading *after, int64_t window_ms);
 /* Tells whether work that was seen explains the lateness.  It does not if PostgreSQL waits for a disk that completes less
- * than any sound one would, unless that disk is saturated with reads. */
+ * than any sound one would. */
 bool pg_work_is_load(const struct pg_work_reading *before, const struct pg_work_reading *after,
                      int64_t window_ms);
+/* Tells whether the disk is saturated with reads.  They are not replicated, so no standby shows whether its disk would bear
+ * them better.  That explains late writes, but not their absence: a disk that has stopped writing may go on reading. */
+bool pg_work_is_read_load(const struct pg_work_reading *before, const struct pg_work_reading *after,
+                          int64_t window_ms);
 
 #endif

@@ -113,12 +113,17 @@ START_TEST(async_mode_kills_only_a_primary_that_commits_nothing)
                               .limped_ms = LONG,
                               .has_successor = true,
                               .is_async = true};
+
+    /* Only the test writes arrive. */
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
+    f.is_used = true;
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
     f.unsent_ms++;
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
 
     /* It has completed a late write a moment ago. */
-    f.limped_ms = 2 * PATIENCE;
+    f.limped_ms = PATIENCE + 1;
+    f.is_used = false;
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
     f.unwritten_ms = GIVE_UP_SILENT_MS + 1;
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);

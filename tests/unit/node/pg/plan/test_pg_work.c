@@ -46,7 +46,7 @@ static const struct row {
      PG_LATE_WRITE,
      false,
      {.disks = {{.operations = 900, .writes = 900, .tests = 1, .has_failed = true}}, .awaits_disk = true}},
-    {"writes queue behind reads", PG_LATE_WRITE, true, {.disks = {READING(25, true)}}},
+    {"it reads, and completes no write", PG_LATE_WRITE, false, {.disks = {READING(25, true)}}},
     {"only our own test", PG_LATE_WRITE, false, {.disks = {QUICK(6, 6, 48)}, .awaits_disk = true}},
     {"it waits for a quick disk", PG_LATE_WRITE, true, {.disks = {QUICK(90, 90, 9000)}, .awaits_disk = true}},
     {"a hang beside other traffic", PG_LATE_WRITE, false, {.disks = {QUICK(90, 90, 9000)}}},
@@ -124,7 +124,10 @@ static const struct load_row {
 START_TEST(a_load_is_told_from_a_limping_disk)
 {
     const struct load_row *row = &load_rows[_i];
-    EXPECT_INT(pg_work_is_load(&(struct pg_work_reading){0}, &row->growth, WINDOW_MS), row->is_load, row);
+    const struct pg_work_reading before = {0};
+    bool is_load = pg_work_is_load(&before, &row->growth, WINDOW_MS) ||
+                   pg_work_is_read_load(&before, &row->growth, WINDOW_MS);
+    EXPECT_INT(is_load, row->is_load, row);
 }
 END_TEST
 
