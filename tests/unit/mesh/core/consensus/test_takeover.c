@@ -245,13 +245,13 @@ START_TEST(an_addressee_is_told_what_is_known_of_its_store)
     struct rig *r = rig_running(DB2);
     gone(r);
     r->alive &= ~1u;
-    r->counter[W1] = 4711;
+    r->counter[W1] = RIG_COUNTER + 4711;
     for (int i = 0; i < 300 && r->core->proposer.phase == PROPOSER_IDLE; i++)
         rig_run(r, 10);
     for (int i = 0; i < r->n_sent; i++)
         if (r->sent[i].kind == FRAME_PREPARE && r->sent[i].addressee == W1) {
             ck_assert(wire_get_prepare(&p, r->sent[i].body, r->sent[i].len));
-            ck_assert_int_eq(p.known_counter, 4711);
+            ck_assert_int_eq(p.known_counter, RIG_COUNTER + 4711);
             return;
         }
     ck_abort_msg("w1 was not asked");
