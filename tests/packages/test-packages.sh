@@ -45,7 +45,7 @@ shared() {
         cmp "packaging/$file" "$dir/$file" || return 1
     done
     cmp packaging/leave.sh "$dir/leave.sh" || return 1
-    [ "$(find "$dir" -type f | wc -l)" = 8 ] || return 1
+    [ "$(find "$dir" -type f | wc -l)" = 9 ] || return 1
     jq -es 'length == 3 and all(.title)' "$dir"/grafana/*.json >/dev/null || return 1
     ! command -v promtool >/dev/null || promtool check rules "$dir/prometheus/pgmesh.rules.yml" >/dev/null
 }
