@@ -3,6 +3,8 @@
 
 #include "policy/mutant.h"
 
+/* A successor's disk must be QUICKER times as quick as the primary, because on shared storage both are about
+ * equally slow.  A primary limps once it is late for as much of the time as it is prompt. */
 enum { QUICKER = 3, LIMPING_PERCENT = 50 };
 /* On a slow disk, a commit can wait for several flushes of others before its own. */
 enum { QUEUED_FLUSHES = 5 };

@@ -1,6 +1,8 @@
 /* lateness.c: see lateness.h. */
 #include "policy/lateness.h"
 
+/* A tick is the longest write that give_up_disk_is_quick() always accepts.  NOTABLE_TICKS of the RECENT_TICKS
+ * is a smaller share than that at which a primary is given up for limping. */
 enum { TICKS_PER_PATIENCE = 3, LEAST_TICK_MS = 1000, RECENT_TICKS = 10, NOTABLE_TICKS = 4 };
 
 static uint64_t mask_newest(int64_t ticks)

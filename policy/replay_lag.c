@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+/* If the primary was not heard for longer than this, the time of its next heartbeat no longer dates its
+ * WAL. */
 enum { GAP_MS = 2000 };
 
 /* A position beyond the primary's was written by a former primary, and will never be replayed. */

@@ -8,10 +8,10 @@ static unsigned take_smaller(unsigned a, unsigned b)
     return a < b ? a : b;
 }
 
-/* All standbys of other sites, any of which may be the one that has a commit.  Where there are two or more, one of the primary's
- * site as well, and one confirmation more: n - k + 1 is the same number, but another standby may then be missing when the
- * primary is lost alone.  Not where there is one elsewhere: commits would wait for both of the two whenever either is restarted.
- * And as many of the primary's site as sync_standbys asks for. */
+/* Takes all standbys of other sites.  If there are at least two, it adds one of the primary's site and one
+ * acknowledgment: a takeover then needs as many seals as before, but can do without any one standby.  A
+ * single remote standby stays alone, because commits would otherwise stall whenever either of the two
+ * restarts.  More local standbys are added only if sync_standbys requires them. */
 struct spread two_sites_choose(unsigned near, unsigned far, unsigned wanted)
 {
     struct spread s = {.far = take_smaller(far, SYNC_MAX)};
@@ -22,6 +22,8 @@ struct spread two_sites_choose(unsigned near, unsigned far, unsigned wanted)
     else if (s.far > 1)
         s.near = 1;
     s.near = take_smaller(take_smaller(s.near, near), SYNC_MAX - s.far);
+
+    /* One acknowledgment more than there are local standbys means that one comes from another site. */
     s.k = take_smaller(wanted, s.near + s.far);
     if (s.far > 0 && s.k <= s.near)
         s.k = s.near + 1;

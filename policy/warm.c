@@ -2,6 +2,7 @@
 
 enum {
     SLOW_FLUSH_MS = 100, /* far below the time at which a slow disk disqualifies a successor */
+    /* A standby with more than a default WAL segment to replay needs its disk for that. */
     FAR_BYTES = 16 << 20,
     ENOUGH_PERCENT = 90 /* The working set of a busy primary keeps changing, so 100 may never be reached. */
 };

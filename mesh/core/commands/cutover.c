@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+/* ANSWER_MS is shorter than the minute for which a client waits, so that it learns that the promotion goes
+ * on. */
 enum { ANSWER_MS = 50000, LSN_SIZE = sizeof "FFFFFFFF/FFFFFFFF" };
 
 static const char STATUS_HINT[] = "Check \"pgmesh status\" and the log of the server that is to become the "
@@ -38,6 +40,8 @@ void cutover_begin(struct core *c, const struct command *m, member_id from)
 {
     char lsn[TEXT_SIZE], objection[TEXT_SIZE];
     const struct pg_sample *s = &c->sample;
+
+    /* The command names the WAL position that its client saw, and is valid only at that position. */
     snprintf(lsn, sizeof lsn, "%016llx", (unsigned long long)s->lsn);
     if (decided(c)->system_id != 0 || s->following.state == FOLLOW_NONE) {
         operation_refuse(c, from, m, ANSWER_NOT_FOLLOWING, "", "");
@@ -73,13 +77,16 @@ void cutover_drive(struct core *c)
 {
     const struct pg_following *f = &c->sample.following;
     char detail[TEXT_SIZE * 2], lsn[LSN_SIZE];
+
     if (f->cut_over && !c->cutover.told) {
         c->cutover.told = true;
         snprintf(lsn, sizeof lsn, "%X/%X", (unsigned)(c->sample.lsn >> 32), (unsigned)c->sample.lsn);
         event_emit(c, f->proven ? EV_CUTOVER : EV_CUTOVER_UNPROVEN, .lsn = lsn);
     }
+
     if (!c->cutover.pending)
         return;
+
     if (c->hold.ready) {
         answer_order(c, true, f->proven ? ANSWER_CUT_OVER : ANSWER_CUT_OVER_UNPROVEN,
                      "Make sure that the source is never started again: pgmesh cannot fence it.", "");

@@ -54,12 +54,15 @@ static enum answer_code check_member(const struct core *c, int i, bool adopts, s
     enum pg_phase phase = self ? c->sample.phase : c->peers[i].beat.pg.phase;
     if (!database && record_voter(decided(c), m->id) == NULL)
         return ANSWER_NONE;
+
     if (!self && !peer_fresh(c, i, span_ms(c->set.lease_ms)))
         return refuse(r, ANSWER_START_INCOMPLETE, m->name,
                       "is not reachable, and may have the cluster's data",
                       "Start every database server and voter, and repeat the command.");
     if (!knows_only_first_record(c, i))
         return refuse(r, ANSWER_STARTED_BEFORE, m->name, STARTED, STARTED_HINT);
+
+    /* The data directories must be as the operator expects: all absent, or at least the primary's present. */
     if (database && phase == PG_NONE)
         return refuse(r, ANSWER_START_INCOMPLETE, m->name, "has not examined its data directory yet",
                       "Repeat the command.");
@@ -83,12 +86,16 @@ static enum answer_code check_command(const struct core *c, const struct command
     uint64_t nonce = 0;
     if (!first_start_is_awaited(c, c->self_index, &nonce))
         return refuse(r, ANSWER_STARTED_BEFORE, name, STARTED, STARTED_HINT);
+
+    /* The command names this run of the process, so it cannot be used again after a later loss of the vote
+     * file. */
     snprintf(plain, sizeof plain, "%016llx", (unsigned long long)nonce);
     snprintf(adopting, sizeof adopting, "%016llx adopt", (unsigned long long)nonce);
     bool adopts = strcmp(m->why, adopting) == 0;
     if (m->target != c->self || (!adopts && strcmp(m->why, plain) != 0))
         return refuse(r, ANSWER_START_EXPIRED, name, "has restarted since this command was issued",
                       "Run \"pgmesh start\" again if the cluster is new.");
+
     enum answer_code code = ANSWER_NONE;
     for (int i = 0; i < c->n_members && code == ANSWER_NONE; i++)
         code = check_member(c, i, adopts, r);
@@ -103,6 +110,7 @@ void first_start_execute(struct core *c, const struct command *m, member_id from
         operation_refuse(c, from, m, code, r.detail, r.hint);
         return;
     }
+
     const struct voter *v = record_voter(decided(c), c->self);
     c->disk.lost = false;
     c->disk.epoch = v != NULL ? v->epoch : 0;
@@ -111,6 +119,7 @@ void first_start_execute(struct core *c, const struct command *m, member_id from
     hold_reset(c, false); /* The wait for this command does not count toward start_timeout. */
     members_vouch(c);
     c->speech.beat_now = true;
+
     operation_begin(c, OPERATION_NONE, m, from);
     operation_finish(c, true, ANSWER_STARTED, "", "");
 }

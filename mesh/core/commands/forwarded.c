@@ -56,6 +56,7 @@ void forwarded_drive(struct core *c)
 
         if (f->executor == MEMBER_NONE || !is_abandoned(c, f))
             continue;
+
         char detail[TEXT_SIZE * 2];
         snprintf(
             detail, sizeof detail,

@@ -33,9 +33,11 @@ static bool pending_keep(struct core *c, const struct command *m)
         if (k->who == m->who && k->kind == m->kind && k->target == m->target)
             memset(p, 0, sizeof *p);
     }
+
     for (int i = 1; i < PENDING_MAX && pending_runs(c, at); i++)
         if (!pending_runs(c, &c->pending[i]) || c->pending[i].until.boot_ns < at->until.boot_ns)
             at = &c->pending[i];
+
     *at = (struct pending){.command = *m, .until = instant_add(c->now, span_ms(PENDING_MS))};
     right_emit(c, m, EV_PENDING);
     return true;

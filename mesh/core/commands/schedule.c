@@ -22,6 +22,7 @@ const char *schedule_lacks(const struct core *c, char *out, size_t size)
     const struct record *r = decided(c);
     if (!c->hold.ready)
         return "the primary is not ready";
+
     for (int i = 0; i < r->voters.n; i++) {
         int m = member_index(c, r->voters.v[i].id);
         bool votes = m == c->self_index ? may_vote(c)
@@ -30,6 +31,7 @@ const char *schedule_lacks(const struct core *c, char *out, size_t size)
         if (!votes && !record_rests(r, r->voters.v[i].id))
             return format_reason(out, size, member_name(c, r->voters.v[i].id), "is not voting");
     }
+
     for (int i = 0; i < r->n_databases; i++) {
         int m = member_index(c, r->databases[i]);
         if (m == c->self_index || record_rests(r, r->databases[i]))
@@ -40,6 +42,7 @@ const char *schedule_lacks(const struct core *c, char *out, size_t size)
         if (!h->pg.streaming && !h->delay_ms)
             return format_reason(out, size, member_name(c, r->databases[i]), "is not streaming");
     }
+
     return NULL;
 }
 
@@ -123,6 +126,7 @@ void schedule_forget_member(struct record *r, member_id id)
 void schedule_amend(const struct core *c, const struct command *m, struct record *r)
 {
     struct care *care = &r->care;
+
     if (is_scheduled(m->kind)) {
         care->planned = true;
         care->work = (struct work){.kind = m->kind == COMMAND_RESTART           ? WORK_RESTART
@@ -140,6 +144,7 @@ void schedule_amend(const struct core *c, const struct command *m, struct record
     } else if (m->kind == COMMAND_REST_END) {
         schedule_drop_id(care->resting, &care->n_resting, m->target);
     }
+
     record_settle_care(r);
 }
 
@@ -173,29 +178,34 @@ static enum answer_code plan_barred(const struct core *c, const struct command *
 {
     const struct record *r = decided(c);
     char lacks[TEXT_SIZE];
+
     if (r->care.planned && r->care.work.state != WORK_STOPPED) {
         snprintf(detail, size, "The scheduled operation was requested by %s.",
                  member_name(c, r->care.work.by));
         *hint = "\"pgmesh status\" shows the operation, and \"pgmesh restart --cancel\" cancels it.";
         return ANSWER_ALREADY_PLANNED;
     }
+
     if (m->target != MEMBER_NONE && !record_is_database(r, m->target))
         return ANSWER_MEMBER_NOT_DATABASE;
     if (m->when && m->when + WORK_LATE_S < c->wall_s)
         return ANSWER_TIME_OVER;
     if (m->when) /* The checks below concern the present state, which says little about a later time. */
         return ANSWER_NONE;
+
     int i = member_index(c, m->target);
     if (i >= 0 && i != c->self_index && !peer_fresh(c, i, span_ms(2 * (int64_t)c->set.lease_ms))) {
         *hint = "Start the member's agent first, because the agent restarts PostgreSQL.";
         return ANSWER_TARGET_NOT_HEARD;
     }
+
     const char *why = m->target == MEMBER_NONE ? schedule_lacks(c, lacks, sizeof lacks) : NULL;
     if (why) {
         snprintf(detail, size, "Currently, %s.", why);
         *hint = "\"pgmesh ready\" shows what is missing. To restart a single server, specify its name.";
         return ANSWER_NOT_WHOLE;
     }
+
     if (m->target != MEMBER_NONE && m->target != r->primary && !schedule_can_spare(c, m->target)) {
         *hint = "Wait until \"pgmesh status\" shows other synchronous standbys, or run \"pgmesh durability "
                 "sync\" so that commits can continue without this standby.";
@@ -214,6 +224,7 @@ static enum answer_code rest_barred(const struct core *c, const struct command *
         *hint = "Run \"pgmesh switchover\" first.";
         return ANSWER_IS_PRIMARY_REST;
     }
+
     if (r->care.n_resting == RESTING_MAX)
         return ANSWER_TOO_MANY_REST;
     if (record_is_database(r, m->target) && r->durability == DURABILITY_STRICT &&
@@ -250,10 +261,12 @@ const char *schedule_warning(const struct core *c, enum command_kind kind)
     bool heir = false;
     if (kind != COMMAND_REST)
         return "";
+
     for (int i = 0; i < r->voters.n; i++)
         voters |= record_rests(r, r->voters.v[i].id) ? 0 : 1u << i;
     for (int i = 0; i < c->n_members; i++)
         heir = heir || (i != c->self_index && database_eligible(c, i));
+
     return !quorum_reached(&r->voters, voters)
                ? "If all members in maintenance mode are shut down, the cluster loses its quorum and stops "
                  "accepting writes."

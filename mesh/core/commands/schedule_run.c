@@ -124,12 +124,14 @@ static void begin_switchover(struct core *c, const struct work *k)
         barred = switchover_barred(c, to, detail, sizeof detail);
     else if (takeover_possible(c) && takeover_needs_order(c))
         barred = ANSWER_FAILOVER_OFF;
+
     /* Remember why the switchover cannot begin.  await_time() reports that reason if it finally gives up. */
     if (to == MEMBER_NONE || barred != ANSWER_NONE) {
         snprintf(c->tending.why, sizeof c->tending.why, "%s",
                  barred != ANSWER_NONE ? answer_display(barred) : "no standby is eligible for promotion");
         return;
     }
+
     struct command m = as_command(c, k, COMMAND_SWITCHOVER, to);
     c->tending.tries++;
     switchover_begin(c, &m, c->self);
@@ -149,6 +151,7 @@ static void await_time(struct core *c, const struct work *k)
     char lacks[TEXT_SIZE];
     if (c->wall_s < k->at)
         return;
+
     /* We are the switchover's target and have already become the primary by other means, so nothing is left to do. */
     if (k->kind == WORK_SWITCHOVER && k->target == c->self) {
         finish_work(c);
@@ -162,11 +165,13 @@ static void await_time(struct core *c, const struct work *k)
         stop_work(c, c->tending.why[0] ? c->tending.why : "there was no primary at the scheduled time");
         return;
     }
+
     bool alone = k->target != MEMBER_NONE && k->kind != WORK_SWITCHOVER;
     /* While failover is paused, someone may be working on the cluster, so do not start work scheduled in advance. */
     const char *why = c->tending.ahead && decided(c)->paused ? "failover is paused"
                       : alone                                ? NULL
                                                              : schedule_lacks(c, lacks, sizeof lacks);
+
     if (why)
         snprintf(c->tending.why, sizeof c->tending.why, "%s", why);
     else if (k->kind == WORK_SWITCHOVER)
@@ -269,6 +274,7 @@ static void restart_primary(struct core *c, const struct work *k)
         moves = false;
         to = MEMBER_NONE;
     }
+
     bool waits = moves && to == MEMBER_NONE &&
                  instant_elapsed_least(c->now, c->tending.since).ns < span_ms(SUCCESSOR_MS).ns;
     /* Wait while the synchronous standbys are changing, writes are not accepted yet, or no standby can take over. */
@@ -278,13 +284,16 @@ static void restart_primary(struct core *c, const struct work *k)
                                            : "the primary was not accepting writes");
         return;
     }
+
     if (c->tending.tries == TRIES) {
         stop_work(c, "the primary was not restarted; see the preceding events");
         return;
     }
+
     bool in_place = to == MEMBER_NONE || c->tending.tries > 0;
     if (!in_place && awaits_cache(c, to))
         return;
+
     struct command m =
         as_command(c, k, in_place ? COMMAND_RESTART : COMMAND_SWITCHOVER, in_place ? other_database(c) : to);
     c->tending.tries++;
@@ -306,6 +315,7 @@ static void restart_on(struct core *c, const struct work *k)
             take_turn(c, k);
         return;
     }
+
     if (came_back(c, k) || !has_left(k, k->turn)) {
         end_turn(c, k);
     } else if (k->turn == c->self && c->directory.restarted != k->id) {
@@ -360,11 +370,15 @@ void schedule_run(struct core *c)
     const struct work k = r->care.work;
     if (!is_primary(c) || !lease_held(c) || !r->has_care || record_is_last_term(r))
         return;
+
     if (r->care.planned)
         track_step(c, &k);
+
+    /* Each step changes the cluster state, so it waits for any other change that is under way. */
     if (c->operation.phase != OPERATION_NONE || c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ||
         r->switchover_to != MEMBER_NONE)
         return;
+
     member_id over = rests_no_more(c);
     if (over != MEMBER_NONE) {
         struct record want = *r;

@@ -21,6 +21,7 @@ enum answer_code switchover_target_check(const struct core *c, member_id target,
         return ANSWER_TARGET_IS_PRIMARY;
     if (!peer_fresh(c, i, span_ms(c->set.lease_ms)))
         return ANSWER_TARGET_NOT_HEARD;
+
     const struct pg_report *g = &c->peers[i].beat.pg;
     const char *barred = database_barred(c, i);
     if (!barred && !g->streaming)
@@ -29,22 +30,26 @@ enum answer_code switchover_target_check(const struct core *c, member_id target,
         snprintf(detail, size, "%s", barred);
         return ANSWER_TARGET_UNFIT;
     }
+
     if (takeover_needs_order(c)) {
         snprintf(detail, size, "A switchover ends with an election, which no server starts while %s.",
                  decided(c)->paused ? "failover is paused" : "observe_only is on");
         return ANSWER_FAILOVER_OFF;
     }
+
     if (g->lsn + FAR_BYTES < c->sample.lsn) {
         snprintf(detail, size, "The target is %llu MB of WAL behind, and the limit is %d MB.",
                  (unsigned long long)((c->sample.lsn - g->lsn) >> 20), FAR_BYTES >> 20);
         return ANSWER_TARGET_BEHIND;
     }
+
     if (!takeover_possible(c)) {
         snprintf(detail, size,
                  "A switchover needs the synchronous standbys to prove that no acknowledged "
                  "commit is missing.");
         return ANSWER_TOO_FEW_SYNC;
     }
+
     return ANSWER_NONE;
 }
 

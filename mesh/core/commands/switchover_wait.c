@@ -7,6 +7,7 @@
 #include "mesh/core/state/members.h"
 
 enum {
+    /* A backlog up to this size is accepted without timing its replay. */
     SMALL_BYTES = 1 << 20,
     /* How much unreplayed WAL the switchover's target may have if its replay is paused or blocked by a recovery
      * conflict.  Waiting would not help, because such replay resumes only when the election stops its WAL receiver. */
@@ -32,6 +33,8 @@ static bool replay_is_behind(struct core *c, const struct pg_report *g)
         return false;
     if (g->replay_lsn < o->replay_mark)
         return true;
+
+    /* Replay has passed the mark.  If that took too long, the next measurement begins here. */
     o->replay_is_near =
         o->replay_mark != 0 && instant_elapsed_most(c->now, o->replay_marked).ns <= span_ms(REPLAY_MS).ns;
     o->replay_mark = g->lsn;

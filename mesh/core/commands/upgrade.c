@@ -40,14 +40,17 @@ static const struct member *left_behind(const struct core *c, bool restore, enum
         bool matters = record_voter(decided(c), m->id) || record_is_database(decided(c), m->id);
         if (i == c->self_index || m->revoked || !matters)
             continue;
+
         *code = ANSWER_UPGRADE_MEMBERS;
         *why = "The member is not reachable.";
         if (!peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
             return m;
+
         *why = restore ? "The member's pgmesh version does not support restores."
                        : "The member's pgmesh version does not support major upgrades.";
         if (p->beat.roster_reads < (restore ? ROSTER_READS_RESTORE : ROSTER_READS_DATA))
             return m;
+
         *code = ANSWER_UPGRADE_UNHEARD;
         *why = "The member has not received the upgrade authorization yet.";
         if (p->beat.roster != c->roster.digest)
@@ -62,6 +65,7 @@ void upgrade_begin(struct core *c, const struct command *m, member_id from)
     const char *why = "";
     const struct member *behind = left_behind(c, command_is_restore(m), &code, &why);
     char detail[TEXT_SIZE * 2];
+
     if (m->target != c->self || !c->hold.ready) {
         operation_refuse(c, from, m, ANSWER_UPGRADE_ELSEWHERE, "",
                          "Run the command on the primary's host when \"pgmesh status\" shows that "
@@ -78,6 +82,7 @@ void upgrade_begin(struct core *c, const struct command *m, member_id from)
         c->operation.timeline = timeline_next(c, decided(c)->timeline);
         c->disk.dir_next = (c->entropy * 0x9E3779B97F4A7C15u) | 1;
         state_store(c);
+
         if (!command_is_restore(m)) /* For a restore, the "+order" event that logs the command is enough. */
             event_emit(c, m->allow_data_loss ? EV_UPGRADE_BACK : EV_UPGRADE);
         operation_answer(c, from, m, true, ANSWER_UPGRADE_BEGUN, "", "");
@@ -128,12 +133,14 @@ static void propose_upgrade(struct core *c)
     want.term++;
     want.system_id = o->system_id;
     want.primary_dir = c->disk.dir_next;
+
     /* A restore skips the timelines that it finds in the archive, so PostgreSQL may report a higher timeline than
      * the one that we chose. */
     want.timeline = c->sample.timeline_max > o->timeline ? c->sample.timeline_max : o->timeline;
     want.n_history = 1;
     memset(want.history, 0, sizeof want.history);
     want.history[0] = (struct history_row){.timeline = want.timeline, .switch_lsn = 0, .term = want.term};
+
     want.joint = false;
     memset(want.sync, 0, sizeof want.sync);
     propose_change(c, &want);
@@ -144,9 +151,11 @@ void upgrade_drive(struct core *c)
     const struct operation *o = &c->operation;
     const struct pg_sample *s = &c->sample;
     bool told = s->goal_seq == c->goal.seq && c->goal.kind == GOAL_UPGRADE;
+
+    /* Time only the shutdown, which would block writes forever if it hung. */
     if (s->phase != PG_STOPPING)
-        c->operation.started =
-            c->now; /* Time only the shutdown, which would block writes forever if it hung. */
+        c->operation.started = c->now;
+
     if (decided(c)->term != o->command.term) {
         bool done = is_primary(c) && decided(c)->system_id == o->system_id;
         event_emit(c, done ? EV_UPGRADED : EV_UPGRADE_OVERTAKEN, .term = decided(c)->term);
@@ -157,9 +166,8 @@ void upgrade_drive(struct core *c)
         return; /* Wait until the voters have decided on our upgrade proposal or on a failover. */
     } else if (strncmp(o->command.why, RESTORE_CANCEL_WHY, sizeof o->command.why) == 0 &&
                s->phase != PG_PRIMARY && s->phase != PG_STOPPING) {
-        give_up(
-            c,
-            "the restore was canceled"); /* An interrupted shutdown would have emptied the unlogged tables. */
+        /* An interrupted shutdown would have emptied the unlogged tables. */
+        give_up(c, "the restore was canceled");
     } else if (told && s->progress == PG_GOAL_FAILED) {
         give_up(c, s->detail);
     } else if (s->phase == PG_ABSENT) {

@@ -11,6 +11,7 @@ static struct caveat *find_entry(struct past_caveats *list, uint64_t term)
         if (list->known[i].term < oldest->term)
             oldest = &list->known[i];
     }
+
     if (list->n < CAVEATS_KEPT)
         oldest = &list->known[list->n++];
     else if (oldest->term > term)
@@ -26,9 +27,11 @@ static void merge_caveat(struct core *c, const struct caveat *more)
      * record the failover first. */
     if (more->term > decided(c)->term || (!drift && !more->cancelled && !more->measured))
         return;
+
     struct caveat *known = find_entry(&c->caveats.past, more->term);
     if (known == NULL || MUTANT(CAVEAT_DROPPED))
         return;
+
     if ((drift & ~known->drift) || more->cancelled > known->cancelled) {
         char names[DRIFT_NAMES_SIZE];
         c->caveats.changed = true;
@@ -40,6 +43,7 @@ static void merge_caveat(struct core *c, const struct caveat *more)
         if (known->cancelled)
             event_emit(c, EV_UNPROVEN_CANCELLED, .term = known->term, .cancelled_waits = known->cancelled);
     }
+
     if (more->measured && !known->measured) {
         c->caveats.changed = known->measured = true;
         known->lost_bytes = more->lost_bytes;
@@ -148,13 +152,16 @@ void caveats_note_failover(struct core *c, const struct record *before)
 {
     struct caveat_state *s = &c->caveats;
     const struct history_row *next = find_successor(decided(c), before->term);
+
     struct commit_risk risk = unite_risks(s->heard, find_risk(c, before->primary));
     risk.drift |= s->standby_drift | find_standby_drift(c, before);
+
     enum ending ending = judge_ending(c, before);
     if (ending == ENDED_CLEANLY)
         risk = (struct commit_risk){0};
     else if (ending == ENDED_SEALED)
         risk = (struct commit_risk){.drift = risk.drift & (DRIFT_FSYNC | DRIFT_SYNC_COMMIT)};
+
     if (ending != ENDED_ABRUPTLY)
         s->handed_over = before->term;
     else if (before->primary == c->self && next != NULL) {
@@ -162,6 +169,7 @@ void caveats_note_failover(struct core *c, const struct record *before)
         s->past.own_dir = before->primary_dir;
         s->changed = true;
     }
+
     /* Forget the risks to commits only if the primary has changed.  A primary that was elected again still has the
      * commits that no standby has. */
     if (before->primary != decided(c)->primary) {
@@ -170,6 +178,7 @@ void caveats_note_failover(struct core *c, const struct record *before)
         s->heard = (struct commit_risk){0};
         s->standby_drift = 0;
     }
+
     caveats_add_ending(c, before->term, risk);
 }
 
@@ -212,6 +221,7 @@ void caveats_measure(struct core *c)
                                          .measured = true,
                                          .lost_bytes = s->diverged_bytes,
                                          .lost_commits = s->diverged_commits});
+
     if (past->own.term == 0 || s->phase != PG_RECOVERY || s->upstream != r->primary ||
         s->timeline != r->timeline)
         return;
@@ -237,6 +247,7 @@ void caveats_fill(const struct core *c, struct heartbeat *h)
     struct commit_risk risk = commits_at_risk(c);
     h->drift = risk.drift;
     h->cancelled = risk.cancelled;
+
     const struct past_caveats *past = &c->caveats.past;
     if (past->n == 0)
         return;

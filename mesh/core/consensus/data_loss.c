@@ -13,8 +13,10 @@ void data_loss_hear(struct core *c)
     struct written *w = &c->written;
     int i = member_index(c, r->primary);
     lsn_t end = 0;
+
     if (w->term != r->term)
         *w = (struct written){.term = r->term};
+
     if (i >= 0 && i == c->self_index)
         end = c->sample.phase == PG_PRIMARY ? c->sample.lsn : 0;
     else if (i >= 0 && c->peers[i].heard && c->peers[i].beat.decided_term == r->term) {
@@ -22,6 +24,7 @@ void data_loss_hear(struct core *c)
         bool runs = g->phase == PG_PRIMARY || g->phase == PG_PROMOTING || g->phase == PG_RECOVERY;
         end = runs ? g->lsn : 0;
     }
+
     if (c->disk.has_release && c->disk.release.term == r->term && c->disk.release.lsn > end)
         end = c->disk.release.lsn;
     if (end > w->lsn)

@@ -46,21 +46,28 @@ static void pass_on_heartbeat(struct core *c, member_id origin, const uint8_t *b
 {
     uint32_t to = 0;
     int o = member_index(c, origin);
+
     for (int q = 0; q < c->n_members; q++) {
         const struct peer *p = &c->peers[q];
         if (q == c->self_index || q == o || c->members[q].id == from)
             continue;
         if (c->members[q].role == ROLE_OBSERVER || !peer_fresh(c, q, span_ms(c->set.lease_ms)))
             continue;
+
+        /* The age that q reported has grown since, except for the time by which its own heartbeats are
+         * paced. */
         int64_t waits = instant_elapsed_most(c->now, p->at).ns - pace_slack(c, q, c->self_index).ns;
         if (!heartbeat_is_late(c, o, q, heard_age(&p->beat, origin).ns + (waits > 0 ? waits : 0)))
             continue;
+
         int before = 0;
         for (int y = 0; y < c->self_index; y++)
             before += y != q && y != o && could_pass_on(c, y, o, q);
         if (before < 2)
             to |= 1u << q;
     }
+
+    /* Forwarding is optional, so it leaves half of the arena to this step's own frames. */
     if (!to || c->out->used + n > EFFECTS_ARENA / 2)
         return;
     frame_pass_on(c, bytes, n, to);
@@ -97,14 +104,18 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
     struct heartbeat h;
     if (!wire_get_heartbeat(&h, f->body, f->body_len))
         return REJECT_BODY;
+
+    /* Even a duplicate shows that the direct link works, because a forwarded copy may have overtaken it. */
     if (from == f->origin)
         p->direct = c->now;
     if (f->seq <= p->seq)
         return REJECT_REPLAY;
+
     if (!p->heard && c->hold.asking)
         /* This is the member's first heartbeat, so answer at once.  A voter grants a lease only if the request
          * shows that we have heard that voter, and we may need its grant for a quorum. */
         c->speech.answer |= mask_of(c, f->origin);
+
     reachability_hear(c, p, &h);
     p->seq = f->seq;
     p->heard = true;
@@ -117,24 +128,30 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
         p->sealed_at = c->now;
     }
     rollback_hear(p);
+
     pass_on_heartbeat(c, f->origin, bytes, n, from);
+
     const struct heard *self = heard_find(&h, c->self);
     if (from == f->origin)
         notice_link(c, member_index(c, from), self);
     notice_outage(c, member_index(c, f->origin));
     caveats_hear(c, &h);
     commit_hold_hear(c, f->origin, &h);
+
+    /* What the sender remembers of us shows whether our vote file can be trusted. */
     if (self)
         members_heard_of_self(c, self);
     members_find_epoch(c);
     members_renew_store(c);
     members_vouch(c);
+
     roster_heard(c, member_index(c, f->origin), h.roster);
     round_see(c, h.promised);
     round_see(c, h.accepted);
     round_see(c, h.sealed_for);
     if (ballot_cmp(h.decided, decided_ballot(c)) < 0)
         push_decided(c, member_index(c, f->origin));
+
     take_lease(c, f, &h);
     trouble_news_hear(c, f->origin, &h);
     return REJECT_NONE;
@@ -146,6 +163,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
 {
     const struct pg_sample *s = &c->sample;
     h->pg = member_report(c, c->self_index);
+
     if (receiver_hangs(s) && s->detail[0] == '\0')
         snprintf(h->trouble, sizeof h->trouble, "the WAL receiver is suspended, or waits for the disk");
     else if (!h->pg.ready && !h->pg.streaming)
@@ -158,6 +176,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
         h->wal_end = s->wal_end;
         h->wal_end_timeline = s->wal_end_timeline;
     }
+
     h->pg_version = s->version;
     snprintf(h->restart_for, sizeof h->restart_for, "%s", s->restart_for);
     snprintf(h->write_error, sizeof h->write_error, "%s", s->write_error);
@@ -173,6 +192,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     snprintf(h->collation, sizeof h->collation, "%s", s->collation);
     h->connections = s->connections;
     h->connections_max = s->connections_max;
+
     if (s->phase == PG_PRIMARY && s->archive_wait_s != EVIDENCE_NEVER) {
         h->archive_late = s->archive_wait_s + 1;
         h->archived_s = s->archived_s;
@@ -180,28 +200,34 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
         h->gap_cause = s->gap_cause;
         memcpy(h->idle_slot, s->idle_slot, sizeof h->idle_slot);
     }
+
     h->hba_own = s->hba_own;
     h->hba_own_count = s->hba_own_count;
     h->pg_ssl = s->ssl;
+
     h->follow_state = s->following.state;
     h->follow_flags = s->following.flags;
     if (s->following.state != FOLLOW_NONE) {
         h->follow_lag = s->following.lag_bytes;
         snprintf(h->follow_source, sizeof h->follow_source, "%s", s->following.source);
     }
+
     h->parameters = s->parameters;
     snprintf(h->parameters_apart, sizeof h->parameters_apart, "%s", s->parameters_apart);
     h->states_digest = s->states_digest;
     h->parameter_states = s->parameter_states;
+
     h->restarted = c->directory.restarted;
     h->seal_replay = (uint8_t)(1 + (s->sealed ? s->replay : PG_REPLAY_DONE));
     h->sealed_digest = s->sealed ? s->sealed_digest : 0;
     h->rewinding = c->goal.kind == GOAL_REWIND && c->disk.dir_next != 0;
+
     h->confirms_off = !c->set.confirms;
     h->readers_off = !c->set.readers;
     h->delay_ms = c->set.delay_ms;
     h->observe_only = c->set.observe_only;
     h->max_loss = 1 + (uint64_t)c->set.max_loss_kb;
+
     h->runs_backups = BACKUP_KINDS;
     h->backups = c->backups[BACKUP_TAKE];
     h->restore_tests = c->backups[BACKUP_TEST];
@@ -254,6 +280,7 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     h->promised = c->disk.promised_takeover;
     h->sealed_for = c->disk.sealed_for;
     h->votes = may_vote(c);
+
     h->roster = c->roster.digest;
     h->reads = FRAME_VERSION;
     h->roster_reads = ROSTER_READS;
@@ -280,6 +307,7 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     h->outage_ms = notice_outage_ms(c);
     h->blocked_ms = is_primary(c) && c->notice.blocked_term == h->decided_term ? 1 + c->notice.blocked_ms : 0;
     h->restored = is_primary(c) && c->notice.restored_term == h->decided_term;
+
     h->pooler = pooler_now(c);
     h->hosts = c->hosts;
     h->relay = c->hosts.relay;
@@ -288,16 +316,19 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     h->old_relay = c->hosts.old_relay;
     memcpy(h->old_host, c->hosts.old_host, sizeof h->old_host);
     snprintf(h->addresses, sizeof h->addresses, "%s", c->addresses);
+
     if (c->hold.asking) {
         h->request_term = decided(c)->term;
         h->request_ms = c->hold.ask_ms;
     }
+
     h->log = c->log_news;
     h->allows_log = c->role == ROLE_WITNESS && c->set.allows_log;
     caveats_fill(c, h);
     rollback_fill(c, h);
     reachability_list_failures(c, &h->connect_failures);
     trouble_news_fill(c, h);
+
     if (c->role == ROLE_DATABASE)
         fill_postgres(c, h);
     if (c->reload_refused)
@@ -312,11 +343,14 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
 void heartbeat_fill(struct core *c, struct heartbeat *h)
 {
     heartbeat_describe_self(c, h);
+
+    /* A heartbeat does not wait for the disk, so it must not announce a ballot that a crash could undo. */
     if (vote_file_is_pending(c)) {
         h->decided = c->vote_file.stored.decided;
         h->accepted = c->vote_file.stored.accepted;
     }
     grant_fill(c, h);
+
     for (int i = 0; i < c->n_members; i++) {
         const struct peer *p = &c->peers[i];
         if (p->counter == 0)
@@ -338,6 +372,7 @@ void heartbeat_send(struct core *c, uint32_t to)
         c->vote_file.heartbeat_owed = true;
         return;
     }
+
     /* The primary grants itself a lease too, timed from the same instant as its request to the other voters. */
     if (c->hold.asking) {
         struct frame own = {.origin = c->self, .nonce = c->nonce, .seq = c->speech.seq + 1};
@@ -345,6 +380,7 @@ void heartbeat_send(struct core *c, uint32_t to)
         c->speech.sent_at[(c->speech.seq + 1) % SENT_RING] = c->now;
         grant_consider(c, &own, &request);
     }
+
     heartbeat_fill(c, &h);
     send_all(c, FRAME_HEARTBEAT, to, wire_put_heartbeat(body_find_room(c), &h));
     c->speech.beat_seq = c->speech.seq;

@@ -25,6 +25,8 @@ void hold_granted(struct core *c, member_id voter, const struct heartbeat *h)
         return;
     if (c->speech.seq - h->grant_seq >= SENT_RING)
         return;
+
+    /* The lease counts from our request, which is before the voter began to count. */
     instant sent = MUTANT(LEASE_FROM_RECEIPT) ? c->now : c->speech.sent_at[h->grant_seq % SENT_RING];
     instant until = lease_voter_until(sent, h->grant_ms, c->set.fence_ms);
     int i = record_voter_index(decided(c), voter);
@@ -65,6 +67,7 @@ void hold_own(struct core *c)
     struct heartbeat ours = {.lost = c->disk.lost};
     move_by_voter(c->hold.granted_own, own, c->hold.granted, &decided(c)->voters);
     grant_fill(c, &ours);
+
     for (int i = 0; i < own->n; i++) {
         int m = member_index(c, own->v[i].id);
         if (m < 0 || record_voter(decided(c), own->v[i].id))

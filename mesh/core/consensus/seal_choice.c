@@ -151,12 +151,15 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
     bool loss = p->has_command && p->command.allow_data_loss;
     if (MUTANT(RELEASE_SKIPS_SEALING))
         loss |= c->judged.verdict == VERDICT_RELEASED;
+
     for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
         if (seal_is_usable(base, s) && seal_eligible(c, s) && (!chosen || seal_is_better(c, base, s, chosen)))
             chosen = s;
     if (!chosen || (loss && is_copying_log(c, &chosen->sealed)) ||
         (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
         return 0;
+
+    /* The first pass leaves out the servers that may not be promoted, and the second includes them. */
     for (int pass = 0; pass < 2; pass++) {
         struct sealed shown[DATABASES_MAX];
         int n = 0;
@@ -207,8 +210,11 @@ static bool seals_are_expected(const struct core *c, const struct record *base, 
     struct sealed all[DATABASES_MAX];
     size_t n = 0;
     *slow = MEMBER_NONE;
+
     for (; n < p->n_seals; n++)
         all[n] = p->seals[n].sealed;
+
+    /* The proof counts members and directories, so an expected seal needs no position. */
     for (int i = 0; i < c->n_members && n < DATABASES_MAX; i++) {
         const struct heartbeat *h = &c->peers[i].beat;
         bool self = i == c->self_index;
@@ -216,12 +222,14 @@ static bool seals_are_expected(const struct core *c, const struct record *base, 
         bool runs = g.phase == PG_RECOVERY || g.phase == PG_STARTING || g.phase == PG_DOWN;
         if (seal_find(p, c->members[i].id) || !runs || !(self || peer_fresh(c, i, span_ms(c->set.lease_ms))))
             continue;
+
         all[n++] = (struct sealed){.id = c->members[i].id, .dir = g.dir};
         if (g.phase == PG_RECOVERY && g.lsn > g.replay_lsn + BACKLOG_BYTES && (self || !h->delay_ms)) {
             *slow = c->members[i].id;
             *backlog = g.lsn - g.replay_lsn;
         }
     }
+
     if (n < DATABASES_MAX && log_view_predict_seal(c, &all[n]) && !seal_find(p, all[n].id))
         n++;
     return n > p->n_seals && seals_prove(c, base, all, n);
@@ -238,6 +246,7 @@ static int add_unsealed(const struct core *c, struct sealed_statement *use, int 
             return n;
     if (n == DATABASES_MAX)
         return n;
+
     struct sealed_statement *s = &use[n];
     memset(s, 0, sizeof *s);
     s->ballot = c->proposer.ballot;
@@ -246,6 +255,7 @@ static int add_unsealed(const struct core *c, struct sealed_statement *use, int 
                                 .timeline = c->sample.timeline,
                                 .lsn = c->sample.lsn,
                                 .wal_term = record_term_of_timeline(decided(c), c->sample.timeline)};
+
     uint8_t bytes[STATEMENT_MAX];
     sign_make(s->signature, &c->secret, bytes, sealed_bytes(bytes, &c->cluster, s));
     *best = n;
@@ -299,6 +309,7 @@ bool seals_are_complete(const struct core *c)
 
 /* ---- why nobody can be promoted ------------------------------------------------------------------------ */
 
+/* A reachable server gets this long to restart and seal.  The limit only delays the call for an operator. */
 enum { RESTART_MS = 8000 };
 
 /* The seal that is furthest ahead has not been replayed.  Returns whether that explains the wait. */
@@ -361,6 +372,7 @@ void seal_shortage_tell(struct core *c, const struct record *base)
     if (p->told_short ||
         instant_elapsed_most(c->now, p->started).ns < span_ms(2 * (int64_t)c->set.lease_ms).ns)
         return;
+
     member_id recovering = members_find_recovering(c);
     if (recovering != MEMBER_NONE) {
         if (!p->told_replay)
@@ -368,6 +380,7 @@ void seal_shortage_tell(struct core *c, const struct record *base)
         p->told_replay = true;
         return;
     }
+
     member_id barred = seals_barred(c, base);
     if (barred != MEMBER_NONE && barred == record_find_witness(base)) {
         tell_log(c, barred);
@@ -375,6 +388,7 @@ void seal_shortage_tell(struct core *c, const struct record *base)
     }
     if (tell_replay(c, barred) || (barred == MEMBER_NONE && await_seals(c, base)))
         return;
+
     p->told_short = true;
     if (log_gap_find(c) == LOG_GAP_BEYOND_REACH)
         event_emit(c, EV_LOG_OUT_OF_REACH, .member = member_name(c, record_find_witness(decided(c))),

@@ -95,10 +95,14 @@ void push_decided(struct core *c, int i)
     struct peer *p = &c->peers[i];
     if (ballot_is_zero(decided_ballot(c)))
         return; /* Every member has the initial cluster state. */
+
+    /* A member that has not advanced is sent a step and the current state in turn, at most ten times a
+     * second. */
     bool again = ballot_cmp(p->pushed_at, p->beat.decided) == 0;
     if (again && !instant_is_never(p->pushed) &&
         instant_elapsed_least(c->now, p->pushed).ns < span_ms(100).ns)
         return;
+
     p->pushed_step = !again || !p->pushed_step;
     p->pushed = c->now;
     p->pushed_at = p->beat.decided;

@@ -106,10 +106,12 @@ member_id cascade_choose_feeder(struct core *c, const struct record *r)
     if (MUTANT(LEAF_TRUSTS_STREAM) && c->goal.feeder != MEMBER_NONE && c->sample.upstream == c->goal.feeder &&
         c->goal.term == r->term)
         return c->goal.feeder;
+
     bool may_cascade = member_is_remote(c, c->self, r->primary) && !is_starved(c, r) &&
                        !must_stream_directly(c, r) && has_followed(c, r) && !may_be_needed(c, r);
     if (!may_cascade)
         return MEMBER_NONE;
+
     for (int i = 0; i < r->n_databases; i++)
         if (can_feed(c, r, r->databases[i]) && (feeder == MEMBER_NONE || r->databases[i] < feeder))
             feeder = r->databases[i];

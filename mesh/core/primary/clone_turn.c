@@ -3,6 +3,8 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
 
+/* clone_turn.h explains PAUSE_MS and STEP_MS.  SAME_MS allows for the delay of the heartbeats that report the
+ * times. */
 enum { PAUSE_MS = 600000, STEP_MS = 120000, SAME_MS = 1000, FRESH_LEASES = 4, START_LEASES = 2 };
 
 /* Tells whether member i began its last clone before we began ours.  Each member knows the other's time only
@@ -18,6 +20,7 @@ instant copy_turn(const struct core *c)
     bool ours = !instant_is_never(c->sample.copy_paid), fails = ours;
     int64_t our_ms = span_to_ms(instant_elapsed_least(c->now, c->sample.copy_paid)),
             last_ms = ours ? our_ms : INT64_MAX, before = 0;
+
     for (int i = 0; i < c->n_members; i++) {
         const struct peer *p = &c->peers[i];
         if (i == c->self_index || !p->heard || p->beat.copy_ms == 0 ||
@@ -30,6 +33,7 @@ instant copy_turn(const struct core *c)
         before += ours && waits && is_before(c, i, its_ms, our_ms);
         last_ms = its_ms < last_ms ? its_ms : last_ms;
     }
+
     return fails ? instant_add(c->now, span_ms(PAUSE_MS + before * STEP_MS - last_ms)) : instant_never();
 }
 

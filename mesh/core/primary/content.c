@@ -63,15 +63,19 @@ bool content_primary_is_short(struct core *c)
     struct hold *h = &c->hold;
     const struct pg_sample *s = &c->sample;
     bool stopped = s->phase == PG_DOWN || s->phase == PG_STARTING;
+
+    /* Each restart can lose WAL, so the comparison begins again. */
     if (stopped && h->recovered) {
         h->recovered = h->standbys = 0;
         h->restarted = true;
         h->ever_ready = false;
     }
+
     if (stopped)
         note_positions(c);
     if (s->phase != PG_PRIMARY)
         return false;
+
     if (h->recovered == 0)
         h->recovered = s->lsn;
     if (h->ever_ready || MUTANT(SHORT_PRIMARY_STAYS))
@@ -138,10 +142,12 @@ bool content_standby_defers(struct core *c)
         *since = instant_never();
         return false;
     }
+
     /* Do not delay streaming if the primary runs an older pgmesh.  It does not wait for standbys to compare their WAL
      * with its own, and would drop us as a synchronous standby. */
     if (c->peers[i].heard && c->peers[i].beat.roster_reads < ROSTER_READS_RESTORE)
         return false;
+
     bool is_starting = primary->phase != PG_PRIMARY && peer_fresh(c, i, span_ms(c->set.lease_ms));
     if (is_starting || instant_is_never(*since))
         *since = c->now;

@@ -50,14 +50,17 @@ bool directory_id_abandon_rebuild(struct core *c)
     bool orphaned = is_orphaned(c);
     bool intact = s->phase == PG_DOWN || s->phase == PG_STARTING || s->phase == PG_RECOVERY;
     bool ended = c->goal.kind == GOAL_KEEP && s->goal_seq == c->goal.seq;
+
     if (is_primary(c) && c->disk.dir == decided(c)->primary_dir)
         c->directory.reclone = false;
     if (c->disk.dir != 0)
         c->directory.rewinding = false;
+
     if (c->disk.dir != 0 || !intact || s->system_id != decided(c)->system_id)
         return false;
     if (!(orphaned && s->phase == PG_DOWN) && !(ended && directory_id_may_rewind_again(c)))
         return false;
+
     if (c->disk.dir_next != 0) {
         c->disk.dir_next = 0;
         state_store(c);

@@ -52,21 +52,28 @@ void drift_take_sample(struct core *c)
                                 .cancelled = s->cancelled_waits - d->cancelled_waits};
     d->sync_drifts = s->sync_drifts;
     d->cancelled_waits = s->cancelled_waits;
+
     if (!is_primary(c)) {
         caveats_add_own(c, found);
         caveats_measure(c);
         return;
     }
+
+    /* Commits may have bypassed the sync set while the setting named others, so the set must be formed
+     * again. */
     struct commit_risk before = commits_at_risk(c);
     if (names && !MUTANT(DRIFT_IGNORED)) {
         d->withdraw = d->unproven_wait = true;
         c->upkeep.known = c->upkeep.running = false;
     }
+
     d->fresh.drift |= s->drift & (DRIFT_FSYNC | DRIFT_SYNC_COMMIT);
     if (s->cancels_unknown && s->phase == PG_PRIMARY && decided(c)->durability != DURABILITY_ASYNC)
         d->fresh.drift |= DRIFT_UNCOUNTED;
     d->fresh.cancelled += found.cancelled;
     clear_confirmed(c);
+
+    /* The others must hear of a new kind of risk before this host can be lost. */
     struct commit_risk after = commits_at_risk(c);
     if ((after.drift & ~before.drift) || (after.cancelled && !before.cancelled))
         c->speech.beat_now = true;
@@ -77,10 +84,13 @@ bool drift_withdraw_set(struct core *c)
     struct record want = *decided(c);
     if (!c->drift.withdraw)
         return false;
+
+    /* The set stays empty until the setting has been restored. */
     if (!want.joint && want.sync[0].n == 0) {
         c->drift.withdraw = c->sample.drift & DRIFT_SYNC_NAMES;
         return c->drift.withdraw;
     }
+
     want.version++;
     /* Under durability strict, voters accept an empty set of synchronous standbys only after a joint state, which lists
      * both an old and a new set.  Propose such a state first. */
@@ -90,6 +100,7 @@ bool drift_withdraw_set(struct core *c)
         propose_change(c, &want);
         return true;
     }
+
     want.joint = false;
     want.sync[0] = want.sync[1] = (struct sync_set){0};
     if (propose_change(c, &want)) {

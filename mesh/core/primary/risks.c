@@ -32,6 +32,7 @@ void risks_store(struct core *c)
     struct caveat_state *s = &c->caveats;
     const struct record *r = decided(c);
     caveats_watch_term(c);
+
     struct commit_risk open = find_open_risk(c);
     bool had_risk = s->stored.drift != 0 || s->stored.cancelled != 0;
     bool is_urgent = s->changed || adds_kind(s->stored, open) || (had_risk && s->stored_term != r->term);
@@ -39,6 +40,7 @@ void risks_store(struct core *c)
                   instant_due_any(c->now, instant_add(s->stored_at, span_ms(STORE_EVERY_MS)));
     if (!is_urgent && !is_due)
         return;
+
     s->changed = false;
     s->stored = open;
     s->stored_term = r->term;
@@ -57,9 +59,11 @@ void risks_restore(struct core *c, const struct stored_risks *stored)
     s->stored_at = c->now;
     if (MUTANT(RISK_FORGOTTEN))
         return;
+
     s->past = stored->past;
     s->stored = open;
     s->stored_term = stored->term;
+
     /* If the stored risk is from an earlier term, the agent stopped after a failover but before it had noted that this
      * failover may have lost commits.  Note that now. */
     if (stored->term != 0 && stored->term < decided(c)->term) {
@@ -67,11 +71,13 @@ void risks_restore(struct core *c, const struct stored_risks *stored)
         if (stored->primary != decided(c)->primary)
             return;
     }
+
     if (!is_primary(c)) {
         s->heard = open;
         s->standby_drift = open.drift & DRIFT_FSYNC;
         return;
     }
+
     c->drift.withdraw = c->drift.unproven_wait = open.drift & DRIFT_SYNC_NAMES;
     open.drift &= ~(uint32_t)DRIFT_SYNC_NAMES;
     c->drift.fresh = open;

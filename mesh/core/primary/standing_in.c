@@ -8,8 +8,19 @@
 
 #include <string.h>
 
-enum { FLUSH_WAIT_MS = 200, LINGER_MS = 10000, LAG_MAX = 1 << 20, AWAITED_BYTES_MAX = 64 << 20 };
-/* These are in units of standby_timeout. */
+enum {
+    /* A standby that lacks WAL and flushes none for this long is missed.  Commits wait meanwhile, so this is a
+     * small part of the second that a lost host may cost. */
+    FLUSH_WAIT_MS = 200,
+    /* The sender outlasts the need for it, so that a standby that falters again makes no commit wait. */
+    LINGER_MS = 10000,
+    /* Commits wait for the whole backlog of a witness that forms the set alone, so it must have little. */
+    LAG_MAX = 1 << 20,
+    /* A listed witness that lacks more WAL than this is not worth keeping commits waiting for. */
+    AWAITED_BYTES_MAX = 64 << 20
+};
+/* These are in units of standby_timeout.  A witness may hold up a commit for as long as a standby may.  It
+ * then stays out for several times as long, because each new attempt can hold up commits again. */
 enum { COMMIT_WAITS = 2, SLOW_PROBATION = 10 };
 /* A working archiver needs less than this time for a segment or two.  A smaller log is quicker to send again. */
 enum { ARCHIVE_WAIT_MS = 3000, RESENT_BYTES_MAX = 16 << 20 };

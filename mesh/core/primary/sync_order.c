@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+/* A failed order is repeated after RETRY_MS rather than in every step.  One without a result is given again
+ * after ORDER_MS. */
 enum { RETRY_MS = 200, ORDER_MS = 5000 };
 
 struct sync_set syncset_setting(const struct core *c, const struct record *r)
@@ -27,15 +29,19 @@ void sync_order_give(struct core *c)
     uint64_t seq = o->seq + 1;
     bool maybe_empty =
         u->known ? u->in_pg.k == 0 : r->joint && r->sync[0].n == 0 && r->durability != DURABILITY_STRICT;
+
     memset(o, 0, sizeof *o);
     o->seq = seq;
     o->set = set;
     o->from_empty = set.k && (maybe_empty || c->drift.unproven_wait);
     /* A set stands alone in the record only after it was in force, and PostgreSQL is started or promoted with it. */
     o->unchanged = set.n && (!r->joint || MUTANT(JOINT_UNPROVEN)) && !o->from_empty;
+
+    /* The proof that the setting is in force covers the WAL senders of both sets. */
     for (int k = 0; k <= (r->joint ? 1 : 0); k++)
         for (int i = 0; i < r->sync[k].n; i++)
             o->before[o->n_before++] = r->sync[k].m[i];
+
     u->known = false;
     u->running = true;
     u->ordered = c->now;
@@ -46,12 +52,14 @@ void sync_order_give(struct core *c)
 bool sync_order_follow(struct core *c)
 {
     struct upkeep *u = &c->upkeep;
+
     if (u->running && c->sample.sync_seq == c->sync_order.seq && c->sample.sync_progress != PG_GOAL_RUNNING) {
         u->running = false;
         u->known = c->sample.sync_progress == PG_GOAL_REACHED;
         u->in_force = c->sample.sync_lsn;
         c->drift.unproven_wait &= !u->known;
     }
+
     if (u->running && instant_elapsed_most(c->now, u->ordered).ns > span_ms(ORDER_MS).ns)
         u->running = false;
     const struct sync_set want = syncset_setting(c, decided(c));
@@ -59,8 +67,10 @@ bool sync_order_follow(struct core *c)
         u->running = false;
     if (u->running)
         return false;
+
     if (u->known && sync_set_equal(&u->in_pg, &want))
         return true;
+
     if (!u->known && !instant_is_never(u->ordered) &&
         instant_elapsed_most(c->now, u->ordered).ns < span_ms(RETRY_MS).ns)
         return false;

@@ -192,12 +192,14 @@ void event_add(struct core *c, enum event_code code, const struct event_values *
      * needs. */
     if (c->out->n > EFFECTS_MAX - 32)
         return;
+
     struct effect *e = effect_add(c, EFFECT_EVENT);
     e->name = event_row(code)->name;
     e->term = decided(c)->term;
     event_fill(&e->event, code, values);
     if (m == NULL)
         return;
+
     uint8_t *bytes = arena_find_room(c, STATEMENT_MAX);
     e->bytes = bytes;
     e->len = wire_put_command(bytes, m);

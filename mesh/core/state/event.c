@@ -77,6 +77,7 @@ void event_fill(struct emitted_event *e, enum event_code code, const struct even
         assert(e->n < EVENT_FIELDS_MAX);
         struct event_field *f = &e->fields[e->n++];
         *f = (struct event_field){.name = row->name, .type = row->type};
+
         switch (row->type) {
         case EVENT_TYPE_NUMBER:
         case EVENT_TYPE_ID: f->value = *(const event_NUMBER *)value; break;

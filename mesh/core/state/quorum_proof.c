@@ -73,18 +73,24 @@ enum doubt quorum_proof_judge(const struct belief *b, struct ballot ballot, cons
     bool reforms = ballot_epoch(ballot) != ballot_epoch(b->ballot) || ballot_reforms(ballot);
     uint8_t hash[HASH_SIZE];
     const char *why;
+
+    /* Nobody votes on a quorum recovery, so it must be exactly the one that the root key has signed. */
     if (reforms && (b->reform->epoch == 0 || n != 0 || ballot_cmp(ballot, reform_ballot(b->reform)) != 0))
         return DOUBT_REFORM;
     if (!record_valid(r, &why))
         return DOUBT_RECORD;
     if (memcmp(r->nonce, b->record->nonce, sizeof r->nonce) != 0)
         return DOUBT_CLUSTER;
+
+    /* For a recovery and for the roster's snapshot, a hash signed by the root key takes the place of the
+     * votes. */
     record_hash(hash, r);
     if (reforms)
         return memcmp(hash, b->reform->hash, sizeof hash) == 0 ? DOUBT_NONE : DOUBT_REFORM;
     bool attested = attestation_applies(b, ballot);
     if (attested && ballot_cmp(ballot, b->attested->ballot) == 0)
         return memcmp(hash, b->attested->hash, sizeof hash) == 0 ? DOUBT_NONE : DOUBT_SIGNATURE;
+
     uint32_t have = 0, before = 0;
     for (int i = 0; i < n; i++) {
         enum doubt doubt = accepted_judge(b, ballot, hash, &accepted[i]);
@@ -94,6 +100,9 @@ enum doubt quorum_proof_judge(const struct belief *b, struct ballot ballot, cons
         have |= v < 0 ? 0 : 1u << v;
         before |= u < 0 ? 0 : 1u << u;
     }
+
+    /* A record could name any voters, so a quorum of voters that we already trust must have accepted it
+     * too. */
     if (!quorum_reached(&r->voters, have))
         return DOUBT_QUORUM;
     if (attested && attested_voters_accept(b, accepted, n))

@@ -1,5 +1,7 @@
 #include "mesh/core/state/reachability.h"
 
+/* A member's failed tests count only if it was heard, and an observer's only if it reached the primary, this
+ * recently. */
 enum { RECENT_MS = 5000 };
 
 void reachability_hear(const struct core *c, struct peer *p, const struct heartbeat *h)

@@ -15,11 +15,13 @@ static void send_frame(struct core *c, enum frame_kind kind, member_id addressee
     c->speech.sent_at[++c->speech.seq % SENT_RING] = c->now;
     if (!to)
         return;
+
     uint64_t counter = c->vouching.done ? c->disk.counter : c->vouching.start_counter;
     /* A heartbeat does not wait for the vote file.  If it announced a generation that a crash then lost, the member
      * would be taken for rolled back. */
     if (kind == FRAME_HEARTBEAT && counter > c->vote_file.stored.counter && !MUTANT(PENDING_ANNOUNCED))
         counter = c->vote_file.stored.counter;
+
     uint8_t *bytes = arena_find_room(c, FRAME_MAX);
     struct frame f = {.version = kind == FRAME_HEARTBEAT ? FRAME_VERSION_MIN : version_spoken(c),
                       .kind = kind,
@@ -33,6 +35,7 @@ static void send_frame(struct core *c, enum frame_kind kind, member_id addressee
                       .body_len = (uint16_t)body_len};
     size_t n = frame_seal(bytes, &f, &c->secret);
     c->out->used += (n + 15) & ~(size_t)15;
+
     struct effect *e = effect_add(c, EFFECT_SEND);
     e->at_once = kind == FRAME_HEARTBEAT;
     e->bytes = bytes;

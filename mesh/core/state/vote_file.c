@@ -1,6 +1,9 @@
 /* vote_file.c: see vote_file.h. */
 #include "mesh/core/state/vote_file.h"
 
+/* Tests delay votes on a slow disk, so the pause between two is a share of the time that the trouble has
+ * lasted, from TEST_EVERY_MS to PAUSE_MAX_MS.  A result is remembered for two of the shortest pauses, so that
+ * it lasts until the next. */
 enum { TEST_EVERY_MS = 400, REMEMBER_MS = 2 * TEST_EVERY_MS, PAUSE_SHARE = 10, PAUSE_MAX_MS = 60000 };
 
 /* Copies the newest counter that we have heard from each member into our vote file, so that we can later tell a member

@@ -29,11 +29,13 @@ void deafness_observe(struct core *c)
     instant granted = find_last_grant(c);
     instant before = d->quorum_heard;
     d->quorum_heard = instant_max(before, find_quorum_heard(c));
+
     /* The primary has been heard since the gap, so any further silence is its own. */
     if (instant_due_all(granted, d->regrouped) || d->term != decided(c)->term) {
         d->term = decided(c)->term;
         d->ends = d->limit = instant_never();
     }
+
     if (instant_is_never(before))
         return; /* The boot grace covers a member that has just started. */
     int64_t gap_ms = span_to_ms(instant_elapsed_least(d->quorum_heard, instant_max(before, granted)));

@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Heartbeats repeat a pause for PAUSE_TOLD_MS, for members that missed it.  The lease that is advised is
+ * rounded up to LEASE_STEP_MS. */
 enum { PAUSE_TOLD_MS = 60000, LEASE_STEP_MS = 100 };
 
 const char TROUBLE_NO_ANSWER[] = "PostgreSQL does not answer";
