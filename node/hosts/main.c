@@ -76,6 +76,7 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
                                             {"help", no_argument, NULL, HELP},
                                             {NULL, 0, NULL, 0}};
     *status = 0;
+
     for (int option; (option = getopt_long(argc, argv, "c:", options, NULL)) != -1;) {
         switch (option) {
         case 'c':
@@ -92,6 +93,7 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
         default: *status = problem_usage(program_name, "invalid arguments"); return false;
         }
     }
+
     if (optind < argc)
         *status = problem_usage(program_name, "too many command-line arguments");
     else if (a->n == 0)
@@ -107,22 +109,27 @@ int main(int argc, char **argv)
     static struct arguments a;
     struct problem problem = {0};
     int status;
+
     process_begin();
     if (!read_arguments(argc, argv, &a, &status))
         return process_end(program_name, status);
+
     if (a.show) {
         status = config_print_option(a.files[0], a.show, &problem) ? 0 : 1;
         if (status)
             problem_print(stderr, program_name, &problem);
         return process_end(program_name, status);
     }
+
     if (a.relay && a.check && !service_user_become(a.files[0], false, &problem)) {
         problem_print(stderr, program_name, &problem);
         return process_end(program_name, 1);
     }
+
     keys_begin();
     signals_begin();
     zsys_handler_set(NULL); /* signals are ours */
+
     status = (a.relay ? serve_run : host_run)(a.files, a.n, a.check);
     signals_reexec(argv);
     return process_end(program_name, status);

@@ -22,6 +22,7 @@ static void find_relays(struct followed *f, instant now)
     struct relay_line lines[RELAYS_MAX];
     struct choice_relay chosen[RELAYS_MAX] = {0};
     int n = f->known ? relays_of_roster(lines, RELAYS_MAX, &f->folder.roster) : 0;
+
     f->n_relays = 0;
     for (int i = 0; i < n; i++) {
         const struct cluster_member *m = cluster_member(&f->folder.cluster, lines[i].member);
@@ -35,11 +36,13 @@ static void find_relays(struct followed *f, instant now)
     }
     for (int i = f->n_relays; i < RELAYS_MAX; i++)
         f->relay_members[i] = MEMBER_NONE;
+
     /* The stored roster may be older than the token, as when a relay has a new key. */
     bool roster_is_current = f->n_relays > 0 && f->roster_renewed;
     for (int i = 0; !roster_is_current && i < f->site_key.n_relays && f->n_relays < RELAYS_MAX; i++)
         if (!followed_has_relay(f, &f->site_key.relays[i]))
             f->relays[f->n_relays++] = f->site_key.relays[i];
+
     for (int i = 0; i < f->n_relays; i++) {
         memcpy(chosen[i].key, f->relays[i].key, KEY_SIZE);
         memcpy(chosen[i].site, f->relays[i].site, sizeof chosen[i].site);
@@ -70,6 +73,7 @@ static bool path_of(const struct followed *f, const char *name, char path[static
            problem_fact(err, "the path of the state directory is too long");
 }
 
+/* A roster that could not be saved is tried again, or a restart would bring back revoked members. */
 enum { SAVE_AGAIN_MS = 5000 };
 
 static bool save_roster(struct followed *f, struct problem *err)
@@ -94,10 +98,13 @@ static bool take_members(struct followed *f, const struct hosts_members *m, stru
     struct folder *to = &f->folder;
     char path[FILE_PATH_SIZE];
     int news = 0;
+
     if (f->known)
         return roster_merge(&to->roster, &to->cluster, (const char *)m->roster_text, m->roster_text_len,
                             "a relay's roster", &news, err) &&
                (news == 0 || save_roster(f, err));
+
+    /* The first cluster file is stored only if it belongs to the cluster of this host's key. */
     roster_clear(&to->roster);
     if (!cluster_parse((const char *)m->cluster_file, m->cluster_file_len, "a relay's cluster file",
                        &to->cluster, err) ||
@@ -106,6 +113,7 @@ static bool take_members(struct followed *f, const struct hosts_members *m, stru
         return false;
     if (!host_credentials_opens(&f->site_key, &to->cluster, &to->roster))
         return problem_fact(err, "a relay sent the state of a cluster other than \"%s\"", f->site_key.name);
+
     return path_of(f, "cluster", path, err) &&
            file_replace(path, m->cluster_file, m->cluster_file_len, 0644, err) &&
            roster_save(&to->roster, to->config.state_dir, err);
@@ -119,6 +127,7 @@ bool followed_members(struct followed *f, const struct hosts_members *m, instant
         log_problem(LOG_LEVEL_WARNING, "roster-refused", &problem);
     if (!good && !f->known)
         return false;
+
     take_over(f);
     f->roster_renewed = f->roster_renewed || m->roster == f->folder.roster.digest;
     find_relays(f, now);
@@ -153,8 +162,11 @@ static void update_port(const struct followed *f, instant now)
     const struct follow *known = &f->follow;
     struct local_port_route to = {.routing = known->route, .delay_ms = routes_delay_left_ms(f->routes, now)};
     bool heard = false, ready = false, upgrading = false;
+
     if (known->route.primary == MEMBER_NONE || known->record.term < routes_now(f->routes)->term)
         return;
+
+    /* One source is enough to vouch for the primary, or to report that it is ready. */
     for (int i = 0; i < FOLLOW_SOURCES; i++) {
         const struct hosts_service *s = &known->service[i];
         int64_t left_ms = followed_confirmed_ms(f, i, now);
@@ -164,15 +176,19 @@ static void update_port(const struct followed *f, instant now)
         ready = ready || (s->counter != 0 && s->ready && s->term == known->record.term);
         upgrading = upgrading || (s->upgrading && !s->stale && s->term == known->record.term);
     }
+
     to.routing.upgrading = upgrading && !ready;
     to.doubted = heard && !ready;
     to.keep_replicas = !ready && known->route.n_replicas == 0;
+
+    /* A record that is ahead of the route names a primary that is elected but does not serve yet. */
     if (known->record.term > known->route.term && known->record.primary != MEMBER_NONE) {
         to.promoting = true;
         to.routing.term = known->record.term;
         to.routing.primary = known->record.primary;
         to.routing.successor = MEMBER_NONE;
     }
+
     routes_delay_drain(f->routes, &to.routing);
     to.cannot_ask = !members_has_answered(f->members, to.routing.primary);
     local_port_set_route(f->port, &to);
@@ -215,9 +231,11 @@ bool followed_news(struct followed *f, int slot, const struct hosts_news *news, 
         *behind = true;
         return false;
     }
+
     f->key_refused = false;
     if (slot != FOLLOW_MEMBERS)
         take_addresses(f, MEMBER_NONE, news, now);
+
     uint64_t term = f->follow.record.term;
     const struct follow_outcome out = follow_news(&f->follow, slot, news);
     *behind = out.behind;
@@ -225,13 +243,16 @@ bool followed_news(struct followed *f, int slot, const struct hosts_news *news, 
         members_need_address(f->members, f->follow.record.primary);
         f->wake = now;
     }
+
     if (out.routed) {
         routes_set(f->routes, &f->follow.route, now);
         f->wake = now;
     }
     update_port(f, now); /* before the disk is waited for; the forwarder remembers the term itself */
+
     if (out.decided || out.routed)
         save_state(f, f->follow.record.term > term);
+
     if (out.refusal != FOLLOW_REFUSAL_NONE && f->refused_told != (uint64_t)out.refusal)
         log_event(LOG_LEVEL_WARNING, "news_refused", "rejected an update from a %s: %s",
                   slot == FOLLOW_MEMBERS ? "member" : "relay", follow_refusal_name(out.refusal));
@@ -272,7 +293,12 @@ void followed_leave_ignorant(struct followed *f, instant now)
 
 /* ---- news from the members ----------------------------------------------------------------------------------------------- */
 
-enum { RELAY_DOUBT_MS = 3000, NO_NEWS_MS = 5000, ANSWERS_PER_TURN = 64 };
+enum {
+    RELAY_DOUBT_MS =
+        3000,          /* Members are spared during an election, but asked if the doubt lasts this long. */
+    NO_NEWS_MS = 5000, /* Above RELAY_DOUBT_MS, so that the members are asked before the warning. */
+    ANSWERS_PER_TURN = 64
+};
 
 /* Members take turns, so one that is cut off from the others must not undo what they have just confirmed. */
 static void take_member_news(struct followed *f, const struct member_answer *answer, instant now)
@@ -282,9 +308,11 @@ static void take_member_news(struct followed *f, const struct member_answer *ans
     if (!wire_get_hosts_news(&news, answer->message, answer->size))
         return;
     take_addresses(f, answer->from, &news, now);
+
     bool confirms = news.service.ready && news.service.term == f->follow.record.term;
     if (news.n_steps == 0 && !confirms && followed_is_confirmed(f, FOLLOW_MEMBERS, now))
         return;
+
     struct ballot before = f->follow.ballot;
     news.service.counter = 1;
     f->valid_until[FOLLOW_MEMBERS] = instant_add(answer->asked, span_ms(VALID_MS));
@@ -337,17 +365,20 @@ static instant ask_members(struct followed *f, instant now)
     struct hosts_members roster;
     if (!f->known)
         return instant_never();
+
     for (int i = 0; i < ANSWERS_PER_TURN && members_receive(f->members, &answer, now); i++) {
         if (!wire_get_hosts_members(&roster, answer.message, answer.size))
             take_member_news(f, &answer, now);
         else if (roster.roster != f->folder.roster.digest)
             followed_members(f, &roster, now);
     }
+
     bool needed = needs_members(f, now);
     if (!instant_is_never(f->valid_until[FOLLOW_MEMBERS]) &&
         instant_due_any(now, f->valid_until[FOLLOW_MEMBERS]))
         followed_forget_source(f, FOLLOW_MEMBERS, now);
     report_no_news(f, now);
+
     const struct hosts_known known = follow_known(&f->follow, FOLLOW_MEMBERS);
     return members_ask(f->members, &known, needed, now);
 }
@@ -399,6 +430,7 @@ static bool read_members(struct followed *f, struct problem *err)
     struct folder *to = &f->folder;
     if (!path_of(f, "cluster", path, err))
         return false;
+
     bool there = access(path, F_OK) == 0 || errno != ENOENT;
     f->damaged = there && (!cluster_load(path, &to->cluster, err) ||
                            !roster_load(&to->roster, &to->cluster, to->config.state_dir, err));
@@ -408,6 +440,7 @@ static bool read_members(struct followed *f, struct problem *err)
         snprintf(to->cluster.name, sizeof to->cluster.name, "%s", f->site_key.name);
         return true;
     }
+
     if (!host_credentials_opens(&f->site_key, &to->cluster, &to->roster)) {
         problem_fact(err, "file \"%s\" and the key file door.key belong to different clusters", path);
         return problem_hint(err, "To switch to the cluster named in door.key, remove the contents of \"%s\".",
@@ -427,6 +460,7 @@ static void load_state(struct followed *f)
             LOG_LEVEL_WARNING, "followed_lost",
             "could not read the file \"cluster\" or \"roster\" in \"%s\"; fetching them from a relay again",
             f->folder.config.state_dir);
+
     if (!f->known || !path_of(f, "followed", path, &problem) || access(path, F_OK) != 0)
         return;
     char *bytes = file_read(path, FILE_PUBLIC, FOLLOW_KEPT_MAX, &n, &problem);
@@ -445,6 +479,7 @@ struct followed *followed_read(const char *config_path, struct problem *err)
         return NULL;
     }
     f->lock = -1;
+
     struct config *c = &f->folder.config;
     bool good =
         config_load(config_path, c, err) &&
@@ -455,6 +490,7 @@ struct followed *followed_read(const char *config_path, struct problem *err)
         followed_close(&f);
         return NULL;
     }
+
     f->self.member.role = ROLE_OBSERVER; /* what scripts know; it is no member */
     snprintf(f->self.member.name, sizeof f->self.member.name, "%s", c->member);
     snprintf(f->self.member.site, sizeof f->self.member.site, "%s", f->site_key.site);
@@ -489,21 +525,26 @@ bool followed_start(struct followed *f, uint64_t seed, int bell, int epoll, inst
     const struct config *c = &f->folder.config;
     if (!lock_state(f, err))
         return false;
+
     load_state(f);
     f->folder.addresses = address_book_open(c->state_dir);
     f->members = members_open(&f->folder, &f->site_key, epoll, f);
     if (!f->members)
         return problem_fact(err, "out of memory");
+
     f->relay_confirmed = f->confirmed = now;
     relay_choice_start(&f->choice, seed, f->site_key.site, now);
     find_relays(f, now);
+
     f->routes = routes_open(&f->folder, bell, err);
     f->control = f->routes ? control_open(c->control_socket, on_request, f, err) : NULL;
+
     const struct local_port_setup port = {
         .folder = &f->folder, .cluster = f->site_key.cluster, .changed = on_port_changed, .arg = f};
     f->bell = bell;
     if (!f->control || !local_port_open(&f->port, &port, err))
         return false;
+
     if (f->known) {
         routes_set(f->routes, &f->follow.route, now);
         update_port(f, now);

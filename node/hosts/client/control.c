@@ -89,12 +89,14 @@ static json_t *describe_cluster(const struct followed *f, instant now)
     const struct routing *route = &f->follow.route;
     const char *source = find_news_source(f, now);
     bool serves = source != NULL;
+
     json_t *members = json_array(), *replicas = json_array();
     for (int i = 0; f->known && i < f->folder.cluster.n; i++)
         if (!role_is_person(f->folder.cluster.members[i].member.role))
             json_array_append_new(members, member_json(f, &f->folder.cluster.members[i], serves));
     for (int i = 0; i < route->n_replicas; i++)
         json_array_append_new(replicas, name_json(f, route->replicas[i]));
+
     hex_put(id, f->site_key.cluster.b, CLUSTER_ID_SIZE);
     json_t *out = json_pack("{s:s, s:s, s:s, s:I, s:o, s:b, s:b, s:o}", "cluster", f->site_key.name,
                             "cluster_id", id, "self", f->self.member.name, "term", (json_int_t)r->term,
@@ -104,6 +106,7 @@ static json_t *describe_cluster(const struct followed *f, instant now)
                         json_pack("{s:I, s:o, s:o, s:o}", "term", (json_int_t)route->term, "primary",
                                   name_json(f, route->primary), "successor", name_json(f, route->successor),
                                   "replicas", replicas));
+
     json_object_set_new(out, "host",
                         json_pack("{s:s, s:s, s:s, s:b, s:o, s:o}", "site", f->site_key.site, "contact",
                                   contacts[f->contact], "pooler", poolers[routes_pooler(f->routes)],

@@ -14,6 +14,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 
+/* Even an idle loop turns every IDLE_MS, because each turn answers systemd's watchdog. */
 enum { READY_PER_TURN = 64, IDLE_MS = 1000, MAP_FROM = 128 * 1024 };
 
 /* ---- a turn ---------------------------------------------------------------------------------------------------------------- */
@@ -67,6 +68,7 @@ static void run_turn(struct host *h, bool *more)
     take_reach(h);
     instant now = clock_now();
     take_others(h, now);
+
     for (int i = 0; i < h->n; i++) {
         struct followed *f = h->of[i];
         if (instant_is_never(f->wake) || !instant_due_any(now, f->wake))
@@ -75,14 +77,18 @@ static void run_turn(struct host *h, bool *more)
         followed_drive(f, now);
     }
     log_as(NULL, NULL);
+
+    /* Silence is judged only after the messages that had arrived were read. */
     relays_leave_silent(h, now);
     relays_choose(h, now);
+
     for (int i = 0; i < h->n; i++) {
         names_tend(h->of[i], now);
         followed_tend_roster(h->of[i], now);
     }
     for (int i = 0; i < h->n_links; i++)
         names_connect(h->of[h->links[i]->site_key], h->links[i]);
+
     relays_settle_first(h);
     relays_drive_sessions(h, now);
 }
@@ -110,6 +116,7 @@ static bool read_all(struct host *h, bool check)
 {
     struct problem problem = {0};
     char good[FILE_PATH_SIZE + 2 * NAME_SIZE + 64];
+
     for (int i = 0; i < h->n_files; i++) {
         signals_alive();
         struct followed *f = followed_read(h->files[i], &problem);
@@ -119,6 +126,7 @@ static bool read_all(struct host *h, bool check)
             log_refusal(program_name, h->files[i], check, &problem);
             continue;
         }
+
         h->of[h->n++] = f;
         if (check) {
             snprintf(good, sizeof good, "%s: host \"%s\" follows cluster \"%s\": ok", h->files[i],
@@ -126,6 +134,7 @@ static bool read_all(struct host *h, bool check)
             log_checked(program_name, h->files[i], good);
         }
     }
+
     return h->n > 0 && (h->n == h->n_files || !check);
 }
 
@@ -170,10 +179,13 @@ static bool open_all(struct host *h)
     struct problem problem = {0};
     uint64_t seed = keys_random_u64();
     int good = 0;
+
     h->epoll = epoll_create1(EPOLL_CLOEXEC);
     h->bell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (h->epoll < 0 || h->bell < 0 || !watch_descriptor(h, h->bell, NULL))
         return false;
+
+    /* A cluster that cannot start is dropped, so that the others still get their routes. */
     for (int i = 0; i < h->n; i++) {
         struct followed *f = h->of[i];
         signals_alive();
@@ -188,6 +200,7 @@ static bool open_all(struct host *h)
     }
     log_as(NULL, NULL);
     h->n = good;
+
     h->reach = reachability_open();
     h->poller = zpoller_new(reachability_socket(h->reach), &h->epoll, signals_get_descriptor(), NULL);
     relays_gather_evidence(h);

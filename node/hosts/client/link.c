@@ -3,19 +3,21 @@
 
 #include "mesh/io/crypto/keys.h"
 
-enum { GOODBYE_MS = 200 };
+enum { GOODBYE_MS = 200 }; /* A closed socket lingers this long to deliver the goodbye. */
 
 static void connect_to(struct link *l, const uint8_t site_key[static KEY_SIZE])
 {
     static unsigned number;
     char place[40], server[41];
     uint8_t public[KEY_SIZE];
+
     keys_curve_base(public, site_key);
     zmq_z85_encode(server, l->relay, KEY_SIZE);
     zcert_t *cert = zcert_new_from(public, site_key);
     zcert_apply(cert, l->socket);
     zcert_destroy(&cert);
     zsock_set_curve_serverkey(l->socket, server);
+
     zsock_set_ipv6(l->socket, 1);
     zsock_set_linger(l->socket, 0);
     zsock_set_sndhwm(l->socket, 8); /* what is old when it can be sent is worth nothing */
@@ -23,12 +25,15 @@ static void connect_to(struct link *l, const uint8_t site_key[static KEY_SIZE])
     zsock_set_maxmsgsize(l->socket, HOSTS_MESSAGE_MAX + 64); /* what CURVE adds is counted */
     zsock_set_handshake_ivl(l->socket, 2000);
     zsock_set_reconnect_ivl(l->socket, -1); /* another relay is chosen */
+
+    /* ZeroMQ reports a lost or rejected connection only through a monitor socket. */
     snprintf(place, sizeof place, "inproc://link-%u", ++number);
     zmq_socket_monitor(zsock_resolve(l->socket), place,
                        ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED | ZMQ_EVENT_CONNECT_RETRIED |
                            ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
                            ZMQ_EVENT_HANDSHAKE_FAILED_AUTH);
     zsock_connect(l->events, "%s", place);
+
     if (!address_is_name(l->at.host))
         link_connect(l, l->at.host);
 }

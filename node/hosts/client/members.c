@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 enum {
-    NEEDED_MS = 250, /* between two questions to anybody, while they are the source of news */
-    SELDOM_MS = 30000,
-    RETRY_MS = 1000, /* for a member that has not answered; doubled up to SELDOM_MS */
-    SILENT_MS = 3000,
+    NEEDED_MS = 250,      /* between two questions to anybody, while they are the source of news */
+    SELDOM_MS = 30000,    /* between two questions to one member, while relays are the source of news */
+    RETRY_MS = 1000,      /* for a member that has not answered; doubled up to SELDOM_MS */
+    SILENT_MS = 3000,     /* long enough for a lost question to be repeated */
     URGENT_QUESTIONS = 40 /* one every NEEDED_MS, to a member that has a new address */
 };
 
@@ -147,6 +147,8 @@ static void send_question(struct members *m, struct asked_member *a, const struc
     static uint8_t message[HOSTS_MESSAGE_MAX], sealed[HOST_QUERY_MAX];
     const struct cluster_member *c = find_source(m, a->id);
     struct sockaddr_storage to;
+
+    /* A question counts as missed until its answer arrives, even if it cannot be sent. */
     a->turn += a->misses > 0;
     if (a->misses++ == 0)
         a->silent_since = now;
@@ -155,9 +157,11 @@ static void send_question(struct members *m, struct asked_member *a, const struc
     a->again = false;
     a->asked = now;
     a->number = keys_random_u64();
+
     socklen_t size = c->n_mesh > 0 && derive_key(m, a, c) ? choose_address(m, a, c, &to) : 0;
     if (size == 0)
         return;
+
     hello.known[0] = *known;
     struct host_query query = {
         .number = a->number, .message = message, .size = wire_put_hosts_hello(message, &hello)};
@@ -177,6 +181,8 @@ static bool is_due(const struct asked_member *a, instant now)
 instant members_ask(struct members *m, const struct hosts_known *known, bool needed, instant now)
 {
     follow_roster(m);
+
+    /* Members take turns, so a host's rate of questions does not grow with the cluster. */
     if (needed && (instant_is_never(m->next_turn) || instant_due_any(now, m->next_turn))) {
         m->next_turn = instant_add(now, span_ms(NEEDED_MS));
         for (int i = 0; i < MEMBERS_MAX; i++) {
@@ -186,6 +192,7 @@ instant members_ask(struct members *m, const struct hosts_known *known, bool nee
         }
         m->of[m->turn].again = true;
     }
+
     instant next = needed ? m->next_turn : instant_add(now, span_ms(RETRY_MS));
     for (struct asked_member *a = m->of; a < m->of + MEMBERS_MAX; a++) {
         if (a->id != MEMBER_NONE && is_due(a, now))
@@ -235,10 +242,13 @@ bool members_receive(struct members *m, struct member_answer *answer, instant no
     ssize_t n = -1;
     for (int i = 0; i < 2 && n < 0; i++)
         n = m->sockets[i] >= 0 ? recv(m->sockets[i], bytes, sizeof bytes, 0) : -1;
+
     struct asked_member *a = n > 0 ? open_answer(m, &query, bytes, (size_t)n) : NULL;
     *answer = (struct member_answer){.from = MEMBER_NONE};
     if (a == NULL || hosts_kind(query.message, query.size) == HOSTS_HELLO) /* our own question, sent back */
         return n >= 0;
+
+    /* An empty answer with a new cookie asks for the question to be repeated with that cookie. */
     a->again = a->again || (query.size == 0 && memcmp(a->cookie, query.cookie, sizeof a->cookie) != 0);
     memcpy(a->cookie, query.cookie, sizeof a->cookie);
     a->answered = now;
@@ -272,11 +282,14 @@ bool members_take_addresses(struct members *m, member_id from, const char *addre
 {
     char ip[ADDRESS_IP_SIZE];
     bool changed = false;
+
     follow_roster(m);
     for (struct asked_member *a = m->of; a < m->of + MEMBERS_MAX; a++) {
         const struct cluster_member *c = find_source(m, a->id);
         if (c == NULL)
             continue;
+
+        /* A new address is believed only from the member itself, so a rumor makes this host ask it there. */
         if (address_statement_read(addresses, c->mesh[0].host, ip) && strcmp(ip, a->rumor) != 0) {
             strcpy(a->rumor, ip);
             a->has_moved = true;
@@ -286,6 +299,7 @@ bool members_take_addresses(struct members *m, member_id from, const char *addre
             a->has_moved = false;
             a->urgent = 0;
         }
+
         if (c->member.role == ROLE_DATABASE)
             changed = take_address(m, a, c->app.host, from == a->id, addresses) || changed;
     }

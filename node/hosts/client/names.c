@@ -3,6 +3,7 @@
 
 #include "mesh/io/cluster/address_book.h"
 
+/* A name is looked up again soon only while it has no address, or after its relay was lost. */
 enum { LOOKUP_SOON_MS = 2000, LOOKUP_SELDOM_MS = 60000 };
 
 /* The local port resolves names itself.  This answer only lets it start without a name server. */

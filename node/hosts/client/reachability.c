@@ -5,6 +5,7 @@
 
 #include <netdb.h>
 
+/* Looks are seconds apart, because each makes the kernel walk its whole table of connections. */
 enum { LOOK_MS = 2000, NAMES_MS = 60000, PLACES_EACH = 4 };
 
 struct reach {
@@ -77,10 +78,12 @@ static void check_primaries(struct reachability_probe *k, zsock_t *pipe)
     for (int i = 0; i < k->n_places; i++)
         f->contacts[k->of[i]] =
             (uint8_t)contact_sum((enum host_contact)f->contacts[k->of[i]], k->places[i].contact);
+
     if (!k->anew && memcmp(f->contacts, k->told, sizeof k->told) == 0) {
         free(f);
         return;
     }
+
     memcpy(k->told, f->contacts, sizeof k->told);
     k->anew = false;
     f->number = k->question->number;
@@ -95,6 +98,7 @@ static void run_checker(zsock_t *pipe, void *arg)
     int64_t due = 0;
     (void)arg;
     zsock_signal(pipe, 0);
+
     for (;;) {
         int64_t left = due - zclock_mono();
         bool idle = !k->question || k->question->n == 0;
@@ -109,10 +113,12 @@ static void run_checker(zsock_t *pipe, void *arg)
         } else if (zpoller_terminated(poller)) {
             break;
         }
+
         if (k->question)
             check_primaries(k, pipe);
         due = zclock_mono() + LOOK_MS;
     }
+
     zpoller_destroy(&poller);
     free(k->question);
     free(k);

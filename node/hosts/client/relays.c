@@ -7,7 +7,7 @@
 #include "node/hosts/client/host_state.h"
 #include "node/hosts/client/names.h"
 
-enum { MESSAGES_PER_TURN = 256 };
+enum { MESSAGES_PER_TURN = 256 }; /* One busy relay must not hold up the others, or the timers. */
 
 static const char key_refused[] =
     "the relay rejected the key in door.key; run \"pgmesh hosts join\" again with the token from \"pgmesh "
@@ -124,9 +124,11 @@ static void give_up(struct host *h, struct link *l, const char *why, instant now
     bool again = why == h->why;
     if (l->lost)
         return;
+
     l->lost = true;
     h->why = why;
     names_lost(h->of[l->site_key], l, now);
+
     for (int i = 0; i < h->n; i++) {
         int slot = slot_of(h->of[i], l);
         struct choice *c = &h->of[i]->choice;
@@ -138,6 +140,7 @@ static void give_up(struct host *h, struct link *l, const char *why, instant now
         else
             relay_choice_lost(c, c->slot[slot].relay, now);
     }
+
     log_event(again                ? LOG_LEVEL_DEBUG
               : why == key_refused ? LOG_LEVEL_WARNING
                                    : LOG_LEVEL_INFO,
@@ -198,16 +201,19 @@ static bool on_news(struct host *h, struct link *l, const uint8_t *bytes, size_t
     static struct hosts_news news;
     int slot;
     bool behind;
+
     if (!wire_get_hosts_news(&news, bytes, n))
         return on_malformed(h, l);
     struct followed *f = find_cluster(h, l, &news.cluster, &slot);
     if (!f)
         return true;
+
     member_id before = f->follow.route.primary;
     log_as(f->site_key.name, f->self.member.name);
     bool refused = followed_news(f, slot, &news, &behind, now);
     if (!instant_is_never(l->session.pinged))
         followed_note_answer(f, slot, l->session.pinged, now);
+
     if (behind)
         session_greet(&l->session);
     if (f->follow.route.primary != before)
@@ -224,6 +230,7 @@ static bool on_members(struct host *h, struct link *l, const uint8_t *bytes, siz
     struct followed *f = find_cluster(h, l, &m.cluster, &slot);
     if (!f)
         return true;
+
     bool knew = f->known;
     log_as(f->site_key.name, f->self.member.name);
     bool good = followed_members(f, &m, now);
@@ -269,12 +276,15 @@ static bool on_pong(struct host *h, struct link *l, const uint8_t *bytes, size_t
 static void on_message(struct host *h, struct link *l, const uint8_t *bytes, size_t n, instant now)
 {
     bool refused = true;
+
+    /* Even a message that is rejected below shows that the relay is reachable. */
     names_reached(h->of[l->site_key], l);
     for (int i = 0; i < h->n; i++) {
         int slot = slot_of(h->of[i], l);
         if (slot != CHOICE_NONE)
             relay_choice_heard(&h->of[i]->choice, h->of[i]->choice.slot[slot].relay, now);
     }
+
     switch (hosts_kind(bytes, n)) {
     case HOSTS_NEWS: refused = on_news(h, l, bytes, n, now); break;
     case HOSTS_PONG: refused = on_pong(h, l, bytes, n, now); break;
@@ -285,6 +295,7 @@ static void on_message(struct host *h, struct link *l, const uint8_t *bytes, siz
     case HOSTS_KIND_END: on_malformed(h, l);
     }
     log_as(NULL, NULL);
+
     if (!session_message(&l->session, refused, now))
         give_up(h, l, "the relay sent too many messages, or invalid ones", now);
 }
@@ -301,6 +312,7 @@ bool relays_take_messages(struct host *h)
             zmq_msg_close(&message);
         }
         more = more || taken == MESSAGES_PER_TURN;
+
         enum link_fate fate = link_fate(l);
         if (fate == LINK_SHUT_OUT)
             h->of[l->site_key]->shut_out = h->of[l->site_key]->key_refused = true;
@@ -342,11 +354,13 @@ static void say_hello(struct host *h, struct link *l)
     l->n = users_of(h, l, l->clusters);
     if (l->n == 0)
         return;
+
     first = h->of[l->clusters[0]];
     hello.reads = HOSTS_VERSION;
     snprintf(hello.name, sizeof hello.name, "%s", first->self.member.name);
     snprintf(hello.site, sizeof hello.site, "%s", first->site_key.site);
     hello.n = (uint16_t)l->n;
+
     for (int i = 0; i < l->n; i++) {
         const struct followed *f = h->of[l->clusters[i]];
         hello.known[i] = followed_known(f, slot_of(f, l));
@@ -362,12 +376,15 @@ static void send_ping(struct host *h, struct link *l)
     p.n = (uint16_t)l->n;
     for (int i = 0; i < l->n; i++)
         p.evidence[i] = followed_evidence(h->of[l->clusters[i]]);
+
+    /* A PING has room for one outage, so the clusters take turns. */
     p.outage_cluster = 0;
     p.outage_term = p.outage_ms = 0;
     for (int i = 0; i < l->n && p.outage_term == 0; i++) {
         l->outage_turn = (uint16_t)((l->outage_turn + 1) % l->n);
         followed_add_outage(h->of[l->clusters[l->outage_turn]], l->outage_turn, &p);
     }
+
     link_send(l, h->out, wire_put_hosts_ping(h->out, &p));
 }
 

@@ -11,7 +11,10 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 
-enum { AGAIN_MS = 1000, UNKNOWN_MS = 100 };
+enum {
+    AGAIN_MS = 1000, /* between two attempts to write the route files */
+    UNKNOWN_MS = 100 /* Short, because clients wait while the roster lacks the new primary. */
+};
 
 struct routes {
     const struct folder *folder;
@@ -98,6 +101,7 @@ void routes_members(struct routes *r)
     struct problem problem = {0};
     unsigned n = hand_member_databases(&r->folder->cluster, members);
     bool moved = needs_new_list(r, members, n), had = r->pooler != NULL;
+
     if (moved) {
         route_pgbouncer_close(&r->pooler);
         r->n_members = 0;
@@ -105,6 +109,7 @@ void routes_members(struct routes *r)
     hand_member_add(r->members, &r->n_members, members, n);
     if (!moved)
         return;
+
     if (had && !open_pooler(r, &problem))
         log_problem(LOG_LEVEL_ERROR, "pooler_failed", &problem);
     r->files.written = 0;

@@ -118,6 +118,8 @@ bool sock_diag_look(struct diag_place *places, int n)
     struct timeval wait = {.tv_sec = WAIT_S};
     struct question q;
     uint16_t from = UINT16_MAX, to = 0;
+
+    /* The kernel filters by one range of ports, which must cover all places. */
     for (int i = 0; i < n; i++) {
         places[i].contact = CONTACT_NONE;
         from = places[i].port < from ? places[i].port : from;
@@ -125,12 +127,15 @@ bool sock_diag_look(struct diag_place *places, int n)
     }
     if (n == 0)
         return true;
+
     int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
     fill_request(&q, from, to);
     bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait) == 0 &&
                 send(fd, &q, sizeof q, 0) == (ssize_t)sizeof q && read_answer(fd, places, n);
     if (fd >= 0)
         close(fd);
+
+    /* A partial answer may lack the one connection that is stalled, so it counts for nothing. */
     for (int i = 0; !good && i < n; i++)
         places[i].contact = CONTACT_NONE;
     return good;

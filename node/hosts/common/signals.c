@@ -28,7 +28,7 @@ int *signals_get_descriptor(void)
 
 void signals_alive(void)
 {
-    enum { EVERY_MS = 2000 };
+    enum { EVERY_MS = 2000 }; /* Well within the units' WatchdogSec of 10 s. */
     static long long told;
     long long now = clock_ms();
     if (now - told < EVERY_MS)

@@ -9,9 +9,9 @@
 #include <string.h>
 
 enum {
-    AGAIN_MS = 500,
-    INTRODUCE_MS = 1000,
-    STALE_MS = 2500 /* a member that lives answers something every second: where we are, or the sums */
+    AGAIN_MS = 500,      /* before a member that failed to answer is asked again */
+    INTRODUCE_MS = 1000, /* before the relay announces itself again to a member that refused it */
+    STALE_MS = 2500      /* a member that lives answers something every second: where we are, or the sums */
 };
 
 struct ballot served_ballot(const struct served *s)
@@ -127,6 +127,7 @@ static bool read_site_keys(struct served *s, const char *file, const char *text,
     int news;
     bool good = c && r && cluster_parse(file, strlen(file), "cluster file", c, err) &&
                 (!text[0] || roster_merge(r, c, text, strlen(text), "roster", &news, err));
+
     int n = good ? site_keys_of_roster(lines, r) : 0, n_site_keys = 0;
     struct gate_site_key site_keys[2 * HOST_SITES_MAX] = {0};
     for (int i = 0; i < n; i++)
@@ -135,6 +136,7 @@ static bool read_site_keys(struct served *s, const char *file, const char *text,
             memcpy(d->key, lines[i].keys[k], KEY_SIZE);
             memcpy(d->site, lines[i].site, sizeof d->site);
         }
+
     if (good)
         s->attested = c->attested;
     if (good && !same_site_keys(s, site_keys, n_site_keys)) {
@@ -142,6 +144,7 @@ static bool read_site_keys(struct served *s, const char *file, const char *text,
         memcpy(s->site_keys, site_keys, sizeof site_keys);
         s->n_site_keys = n_site_keys;
     }
+
     free(c);
     free(r);
     return good;
@@ -151,6 +154,7 @@ static bool take_members(struct served *s, const json_t *answer)
 {
     struct problem problem = {0};
     const char *file = json_text(answer, "cluster_file"), *text = json_text(answer, "roster");
+
     if (strlen(file) > HOSTS_TEXT_MAX || strlen(text) > HOSTS_TEXT_MAX) {
         if (s->answers || instant_is_never(s->again)) /* once */
             log_event(LOG_LEVEL_WARNING, "roster-refused",
@@ -158,6 +162,8 @@ static bool take_members(struct served *s, const json_t *answer)
                       s->name, HOSTS_TEXT_MAX / 1024);
         return false;
     }
+
+    /* The previous texts stay in use unless the new ones are valid. */
     char *copy = strdup(file), *roster = strdup(text);
     if (!copy || !roster || !read_site_keys(s, file, text, &problem)) {
         log_problem(LOG_LEVEL_WARNING, "roster-refused", &problem);
@@ -165,6 +171,7 @@ static bool take_members(struct served *s, const json_t *answer)
         free(roster);
         return false;
     }
+
     free(s->cluster_file);
     free(s->roster_text);
     s->cluster_file = copy;
@@ -181,6 +188,7 @@ static enum served_news take_answer(struct served *s, const json_t *answer, inst
         note_failure(s, error[0] ? error : "its reply is invalid", now);
         return SERVED_NOTHING;
     }
+
     if (!s->answers)
         log_event(LOG_LEVEL_INFO, "member_followed",
                   "receiving the state of cluster \"%s\" from the member at control socket \"%s\"", s->name,
@@ -201,10 +209,12 @@ static void read_word(struct served *s, instant now)
     bool asked = s->word.asked;
     enum control_got got = control_client_read(&s->word, &answer);
     bool refused = got == CONTROL_BROKEN || (got == CONTROL_ANSWER && json_text(answer, "error")[0]);
+
     if (got == CONTROL_ANSWER && refused && !s->refused)
         log_event(LOG_LEVEL_WARNING, "relay_refused",
                   "the member at control socket \"%s\" rejected the relay's status report: %s", s->control,
                   json_text(answer, "error"));
+
     if (got == CONTROL_ANSWER) {
         s->refused = refused;
         s->heard = now;
@@ -213,6 +223,7 @@ static void read_word(struct served *s, instant now)
         s->told = UINT64_MAX;
         s->told_holding = false;
     }
+
     if (got != CONTROL_NOTHING && s->introducing) {
         s->introducing = false;
         s->listens = !refused;
@@ -273,6 +284,7 @@ void report_hosts(struct served *of, int epoll, instant now)
     span since = instant_elapsed_least(now, of->told_at);
     if (version == of->told && since.ns < span_ms(SUMS_MS).ns)
         return;
+
     uint32_t poolers = 0, holding = 0;
     int n = relay_sums(of->relay, of->index, sums);
     for (int i = 0; i < n; i++) {
@@ -283,6 +295,7 @@ void report_hosts(struct served *of, int epoll, instant now)
     bool draining = holding > 0 && !all;
     if (since.ns < span_ms(all != of->told_holding || draining ? HOLDING_MS : SUMS_MS).ns)
         return;
+
     json_t *report =
         sums_json(sums, n, relay_outage(of->relay, of->index), relay_find_old_host(of->relay, of->index));
     const struct relay_names lost = relay_find_lost(of->relay, of->index, now);
@@ -291,6 +304,7 @@ void report_hosts(struct served *of, int epoll, instant now)
     json_object_set_new(report, "open_names", json_string(relay_find_open(of->relay, of->index).text));
     if (!control_client_ask(&of->word, of->control, report, epoll, of))
         return;
+
     of->told = version;
     of->told_at = now;
     of->told_holding = all;

@@ -9,6 +9,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+/* The queue of events is long, because ZeroMQ stalls while it is full. */
 enum { EVENTS_ROOM = 100000 };
 
 struct conn_limit {
@@ -112,16 +113,19 @@ static bool take_event(struct conn_limit *c, void (*closed)(void *arg, uint64_t 
     uint16_t number;
     uint32_t value;
     void *socket = zsock_resolve(c->events);
+
     if (zmq_recv(socket, event, sizeof event, ZMQ_DONTWAIT) < 0)
         return false;
     if (zsock_rcvmore(c->events))
         zmq_recv(socket, endpoint, sizeof endpoint, 0);
     memcpy(&number, event, sizeof number);
     memcpy(&value, event + sizeof number, sizeof value);
+
     if (number == ZMQ_EVENT_LISTENING && c->n < ADDRESSES_MAX)
         c->listeners[c->n++] = (int)value;
     c->size += number == ZMQ_EVENT_ACCEPTED;
     c->size -= number == ZMQ_EVENT_DISCONNECTED && c->size > 0;
+
     if (number == ZMQ_EVENT_DISCONNECTED && value < (uint32_t)c->n_fds && c->connection_of[value] != 0) {
         closed(arg, c->connection_of[value]);
         c->connection_of[value] = 0;
@@ -129,6 +133,7 @@ static bool take_event(struct conn_limit *c, void (*closed)(void *arg, uint64_t 
     return true;
 }
 
+/* A full relay opens again only somewhat below its limit, so that it does not change with each connection. */
 void conn_limit_serve(struct conn_limit *c, void (*closed)(void *arg, uint64_t connection), void *arg)
 {
     while (take_event(c, closed, arg)) {

@@ -22,9 +22,9 @@ enum {
     MESSAGES_PER_TURN = 256,
     PUSHES_PER_TURN = 64,
     READY_PER_TURN = 64,
-    DRIVE_MS = 100,
-    GATHER_MS = 20,
-    REFUSED_MS = 60000,
+    DRIVE_MS = 100,     /* the longest sleep, and so the precision of the relay's timers */
+    GATHER_MS = 20,     /* With 2,000 hosts, gathering PINGs for this long saves a third of the CPU time. */
+    REFUSED_MS = 60000, /* between two warnings about unknown keys, which hosts keep trying */
     NICE = 5
 };
 
@@ -121,18 +121,23 @@ static void on_hello(struct serve *s, uint64_t connection, const struct gate_sit
                      int n_site_keys, const uint8_t *bytes, size_t n, instant now)
 {
     static struct hosts_hello h;
+
     if (!wire_get_hosts_hello(&h, bytes, n)) {
         refuse_host(s, connection, HOSTS_REFUSAL_MALFORMED);
         return;
     }
+
+    /* A cluster is blanked rather than removed, because a PING refers to clusters by their position. */
     for (int i = 0; i < h.n; i++)
         if (!is_let_in(s, site_keys, n_site_keys, &h.known[i]))
             memset(&h.known[i].cluster, 0, sizeof h.known[i].cluster);
+
     enum hosts_refusal why = relay_hello(s->relay, connection, site_keys->site, &h, now);
     if (why != HOSTS_REFUSAL_NONE) {
         refuse_host(s, connection, why);
         return;
     }
+
     for (int i = 0; i < h.n; i++) {
         struct relay_lack lacks = relay_lacks(s->relay, &h.known[i]);
         if (lacks.cluster == RELAY_NONE)
@@ -188,8 +193,10 @@ static void on_message(struct serve *s, uint64_t connection, zmq_msg_t *message,
         relay_host_lost(s->relay, connection, now);
         return;
     }
+
     if (!relay_admits(s->relay, connection, now))
         return;
+
     switch (hosts_kind(bytes, n)) {
     case HOSTS_HELLO:
         note_connection(s, connection, message);
@@ -208,11 +215,15 @@ static bool take_messages(struct serve *s)
         uint8_t id[8];
         zmq_msg_t message;
         uint64_t connection = 0;
+
+        /* A ROUTER socket puts the connection's id, five bytes, before each message. */
         int n = zmq_recv(socket, id, sizeof id, ZMQ_DONTWAIT);
         if (n < 0)
             return false;
         for (int k = 0; k < n && k < 5; k++)
             connection = connection << 8 | id[k];
+
+        /* Hosts send messages of one part. Any other is read to its end and dropped. */
         zmq_msg_init(&message);
         bool good = n == 5 && zsock_rcvmore(s->router) && zmq_msg_recv(&message, socket, 0) >= 0;
         if (good && !zmq_msg_more(&message))
@@ -274,6 +285,7 @@ static void drive_members(struct serve *s, instant now)
             relay_tell(s->relay, of->index, served_ballot(of), of->roster, &of->service);
         if (of->asked && !instant_is_never(of->asked_wake) && instant_due_any(now, of->asked_wake))
             of->asked_wake = control_serve(of->asked, now);
+
         if (!of->answers || of->word.asked)
             continue;
         if (!of->listens)
@@ -312,6 +324,7 @@ static bool read_member(const char *path, struct config *c, struct served *of, s
     if (!config_load(path, c, err) || !cluster_load(c->cluster_file, cluster, err) ||
         !roster_load(&roster, cluster, c->state_dir, err) || !config_check_cluster(c, cluster, err))
         return false;
+
     const struct cluster_member *self = cluster_find(cluster, c->member);
     if (!relay_is_allowed(self)) {
         problem_fact(err, "member \"%s\" is a %s and cannot run a relay for application hosts", c->member,
@@ -320,6 +333,7 @@ static bool read_member(const char *path, struct config *c, struct served *of, s
             err,
             "Run the relay on a witness, an observer, or a database server whose address is a host name.");
     }
+
     memset(of, 0, sizeof *of);
     of->follow.fd = of->word.fd = -1;
     of->id = cluster->id;
@@ -368,6 +382,7 @@ static bool read_members(struct serve *s, const struct files *f, bool check, str
     struct config *c = zmalloc(sizeof *c);
     char good[FILE_PATH_SIZE + 2 * NAME_SIZE + 64];
     bool all = true;
+
     for (int i = 0; i < f->n; i++) {
         signals_alive();
         bool is_good = read_member(f->path[i], c, &s->of[s->n], &cluster, err) && is_new(s, err) &&
@@ -377,6 +392,7 @@ static bool read_members(struct serve *s, const struct files *f, bool check, str
             log_refusal(program_name, f->path[i], check, err);
             continue;
         }
+
         if (s->n++ == 0)
             s->first = *c;
         if (check) {
@@ -385,6 +401,7 @@ static bool read_members(struct serve *s, const struct files *f, bool check, str
             log_checked(program_name, f->path[i], good);
         }
     }
+
     free(c);
     return s->n > 0 && (all || !check);
 }
@@ -436,6 +453,7 @@ static bool read_key(struct serve *s, struct problem *err)
         if (!kept)
             return false;
     }
+
     bool good = keys_read(path, &k, err) && keys_curve_secret(s->secret, &k.secret) &&
                 keys_curve_public(s->public, k.public);
     keys_wipe(&k, sizeof k);
@@ -446,12 +464,14 @@ static bool open_router(struct serve *s, struct problem *err)
 {
     if (!read_key(s, err))
         return false;
+
     zcert_t *cert = zcert_new_from(s->public, s->secret);
     zsock_t *r = s->router = zsock_new(ZMQ_ROUTER);
     zcert_apply(cert, r);
     zcert_destroy(&cert);
     zsock_set_curve_server(r, 1);
     zsock_set_zap_domain(r, "pgmesh-hosts");
+
     zsock_set_ipv6(r, 1);
     zsock_set_linger(r, 0);
     zsock_set_backlog(r, 4096);
@@ -459,12 +479,14 @@ static bool open_router(struct serve *s, struct problem *err)
     zsock_set_rcvhwm(r, 16);
     zsock_set_maxmsgsize(r, HOSTS_MESSAGE_MAX);
     zsock_set_handshake_ivl(r, 3000);
+
     /* TCP ends the connection of a host that is gone without a word.  No ZMQ_HEARTBEAT_IVL: ZeroMQ searches the timers of all
      * connections for each answer. */
     zsock_set_tcp_keepalive(r, 1);
     zsock_set_tcp_keepalive_idle(r, 10);
     zsock_set_tcp_keepalive_intvl(r, 5);
     zsock_set_tcp_maxrt(r, 20000);
+
     s->count = conn_limit_open(r, s->first.relay_listen, s->first.n_relay_listen, s->first.relay_hosts, err);
     return s->count != NULL;
 }
@@ -501,11 +523,13 @@ static bool open_all(struct serve *s, struct problem *err)
     s->relay = calloc(1, relay_size(hosts));
     if (!s->gate || !s->relay || s->epoll < 0)
         return problem_fact(err, "out of memory");
+
     relay_start(s->relay, hosts);
     for (int i = 0; i < s->n; i++) {
         s->of[i].relay = s->relay;
         s->of[i].index = relay_cluster_add(s->relay, &s->of[i].id);
     }
+
     if (!open_router(s, err)) /* another relay may run here, and has the sockets for questions */
         return false;
     for (int i = 0; i < s->n; i++)
@@ -520,22 +544,26 @@ static void run_relay(struct serve *s, struct files *f)
     zpoller_t *urgent = zpoller_new(relay_auth_socket(s->gate), conn_limit_socket(s->count), &s->epoll,
                                     signals_get_descriptor(), NULL);
     bool more = false;
+
     log_event(LOG_LEVEL_INFO, "relay", "application hosts can connect to %s", s->advertised);
     process_notify("READY=1");
     while (!signals_ends(check_files, f)) {
         /* A turn for each PING would cost more than the PINGs: they gather for a moment.  News and newcomers do not wait. */
         if (!more && !zpoller_wait(urgent, GATHER_MS))
             zpoller_wait(poller, DRIVE_MS - GATHER_MS);
+
         relay_auth_serve(s->gate);
         conn_limit_serve(s->count, on_closed, s);
         take_members(s);
         more = take_messages(s);
+
         instant now = clock_now();
         relay_drive(s->relay, now);
         drive_members(s, now);
         tell_refused(s, now);
         more = push_news(s) || more;
     }
+
     zpoller_destroy(&urgent);
     zpoller_destroy(&poller);
 }
