@@ -16,7 +16,7 @@
 enum {
     ASK_MS = 100,      /* between two questions, unless a new connection cannot go on without one */
     DENIAL_MS = 10000, /* longer than an agent can go on vouching for a former primary */
-    SILENT_ROUNDS = 10
+    SILENT_ROUNDS = 10 /* of ASK_MS each, after which a member that has never answered is not waited for */
 };
 
 void confirm_set(struct port *p, const struct port_confirmation *wanted, bool new_primary)
@@ -76,12 +76,14 @@ static void send_question(struct port *p, const struct server *s)
         to = s->is.addresses[s->address % s->is.n_addresses];
         to.v4.sin_port = f->is.member.v4.sin_port; /* both families keep the port in the same place */
     }
+
     f->asked++;
     if (!f->has_answered && f->silent_rounds <= SILENT_ROUNDS && p->now - f->counted_at >= ASK_MS) {
         f->silent_rounds++;
         f->counted_at = p->now;
     }
     f->asked_at = p->now;
+
     memcpy(question, f->is.question, sizeof f->is.question);
     memcpy(question + sizeof f->is.question, &f->asked, sizeof f->asked);
     if (open_socket(p, to.any.sa_family))
@@ -114,6 +116,7 @@ void confirm_read(struct port *p)
     memcpy(&number, answer, sizeof number);
     if (number <= f->answered || number > f->asked)
         return;
+
     bool is_primary = answer[sizeof number] == 1;
     f->answered = number;
     f->has_answered = true;

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+/* A remote client counts as gone after VANISHED_MS: half of it idle, and half spent on keepalives. */
 enum { VANISHED_MS = 60000, SWEEP_MS = 10000, KEEPALIVES = 3 };
 
 static const uint32_t ENDPOINT_EVENTS = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;

@@ -31,6 +31,7 @@ void control_accept(struct port *p)
     watch_close(&p->agent);
     p->agent.fd = fd;
     p->agent_stopped = false;
+
     struct port_setup hello = p->setup;
     struct port_fds fds = {.n = p->n_listeners};
     hello.kind = PORT_HELLO;
@@ -39,6 +40,7 @@ void control_accept(struct port *p)
     port_send(fd, &hello, sizeof hello, &fds); /* an agent that only says PORT_QUIT does not wait for it */
     if (!watch_add(p, &p->agent, EPOLLIN))
         lose_agent(p);
+
     p->reported = (struct port_report){0};
     p->reported_at = 0;
 }
@@ -59,8 +61,11 @@ static void apply_setup(struct port *p, const struct port_setup *setup, struct p
         route_forget(p);
     p->setup = *setup;
     p->setup.cluster[PORT_NAME_SIZE - 1] = '\0';
+
+    /* Each connection takes two descriptors. */
     uint32_t possible = p->fd_limit > RESERVED_FDS + 2 ? (p->fd_limit - RESERVED_FDS) / 2 : 1;
     p->report.max_connections = setup->max_connections < possible ? setup->max_connections : possible;
+
     close_listeners(p);
     p->n_listeners = fds->n;
     for (int i = 0; i < fds->n; i++) {

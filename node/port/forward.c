@@ -17,7 +17,7 @@ enum { SHORT_BYTES = 16 * 1024, BULK_BYTES = 256 * 1024, READS_PER_TURN = 4 };
  * buffer.  Ordinary results and occasional messages are therefore never batched. */
 enum { STREAM_BYTES = 1024 * 1024, STREAM_PIECE_BYTES = 8 * 1024 };
 
-enum { PAUSE_MAX_MS = 10 };
+enum { PAUSE_MAX_MS = 10 }; /* The longest pause after an answer; see pause_after_answer(). */
 
 /* The primary lets a session this young end by itself (node/pg/server/pg_drain.c), so it is not held back. */
 enum { DRAIN_YOUNG_MS = 500 };
@@ -127,13 +127,17 @@ static bool move_once(struct port *p, struct connection *c, struct endpoint *fro
             return got == 0 && shutdown(to->watch.fd, SHUT_WR) == 0;
         return true;
     }
+
     size_t n = (size_t)got, sent = send_bytes(to, buffer, n);
     if (!peek || sent == n)
         note_bytes(p, c, from, n);
+
     from->bulk = n >= SHORT_BYTES;
     /* A short read has emptied the socket, which saves the call that would fail with EAGAIN. */
     from->readable = n == size || from->hung_up || (peek && sent < n);
     from->streamed += sent;
+
+    /* Of bytes that were only peeked at, consume what was sent. TCP can drop them without another copy. */
     if (peek)
         return sent == 0 ||
                recv(from->watch.fd, buffer, sent, from->is_unix ? 0 : MSG_TRUNC) == (ssize_t)sent;

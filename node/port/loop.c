@@ -42,9 +42,11 @@ void port_run_turn(struct port *p, bool wait)
     struct epoll_event events[EVENTS_PER_TURN];
     int timeout = p->due == 0 ? -1 : p->due > p->now ? (int)(p->due - p->now) : 0;
     int n = epoll_wait(p->epoll, events, EVENTS_PER_TURN, wait ? timeout : 0);
+
     p->now = p->read_clock();
     for (int i = 0; i < n; i++)
         handle_event(p, events[i].data.ptr, events[i].events);
+
     if (p->due != 0 && p->now >= p->due) {
         p->due = 0;
         route_run_timers(p);
@@ -54,6 +56,7 @@ void port_run_turn(struct port *p, bool wait)
         outage_run_timers(p);
         control_run_timers(p);
     }
+
     if (!TAILQ_EMPTY(&p->closed)) /* the batch must not point to freed memory */
         batch_end_all(p);
     connections_free_closed(p);

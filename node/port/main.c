@@ -66,10 +66,12 @@ static bool drop_root(void)
 int main(int argc, char **argv)
 {
     static struct port p;
+
     if (argc == 2 && strcmp(argv[1], "--help") == 0)
         return fputs(help, stdout) < 0 || fflush(stdout) != 0;
     if (argc == 2 && strcmp(argv[1], "--version") == 0)
         return printf("pgmesh-port (pgmesh) %s\n", PGMESH_VERSION) < 0 || fflush(stdout) != 0;
+
     int control = argc == 1 ? receive_control_socket() : -1;
     if (control < 0) {
         fputs("pgmesh-port: ERROR:  this program must be started by pgmesh-hosts or by an observer\n"
@@ -77,10 +79,12 @@ int main(int argc, char **argv)
               stderr);
         return 2;
     }
+
     if (!port_init(&p, control, raise_fd_limit(), read_clock) || chdir("/") != 0 || !drop_root()) {
         fprintf(stderr, "pgmesh-port: ERROR:  could not start: %s\n", strerror(errno));
         return 1;
     }
+
     while (!p.quit)
         port_run_turn(&p, true);
     return 0;

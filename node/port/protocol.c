@@ -34,6 +34,7 @@ enum port_received port_receive(int socket, union port_message *message, struct 
     struct iovec data = {.iov_base = message, .iov_len = sizeof *message};
     struct msghdr header = {
         .msg_iov = &data, .msg_iovlen = 1, .msg_control = control.bytes, .msg_controllen = sizeof control};
+
     memset(message, 0, sizeof *message);
     fds->n = 0;
     ssize_t n = recvmsg(socket, &header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
@@ -42,6 +43,7 @@ enum port_received port_receive(int socket, union port_message *message, struct 
         n = recvmsg(socket, &header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (n <= 0)
         return n < 0 && (errno == EAGAIN || errno == EINTR) ? PORT_NOTHING : PORT_CLOSED;
+
     const struct cmsghdr *attached = CMSG_FIRSTHDR(&header);
     if (attached && attached->cmsg_level == SOL_SOCKET && attached->cmsg_type == SCM_RIGHTS) {
         fds->n = (int)((attached->cmsg_len - CMSG_LEN(0)) / sizeof(int));

@@ -12,6 +12,8 @@ enum { TEXT_SIZE = 256 };
 static void explain_unavailable(const struct port *p, const struct connection *c, char out[static TEXT_SIZE])
 {
     const struct server *s = p->primary;
+
+    /* Several reasons can apply at once. The state of the cluster explains more than a failed attempt. */
     if (!s)
         snprintf(out, TEXT_SIZE, "this host has not learned yet which server is the primary");
     else if (c->refusal == REFUSAL_UNCONFIRMED && p->now < p->confirm.denied_until)
@@ -55,6 +57,7 @@ void refusal_send(struct port *p, struct connection *c)
 {
     char message[2 * TEXT_SIZE], detail[TEXT_SIZE], packet[4 * TEXT_SIZE] = "E";
     bool full = c->refusal == REFUSAL_FULL;
+
     if (full) {
         p->report.refused_full++;
         snprintf(message, sizeof message, "pgmesh: too many connections to the local port of cluster \"%s\"",
@@ -68,6 +71,8 @@ void refusal_send(struct port *p, struct connection *c)
         snprintf(detail, sizeof detail, "The connection waited for %u ms (local_port_wait).",
                  p->setup.wait_ms);
     }
+
+    /* The codes are PostgreSQL's own too_many_connections and cannot_connect_now. */
     size_t n = put_field(packet, 5, 'S', "FATAL");
     n = put_field(packet, n, 'V', "FATAL");
     n = put_field(packet, n, 'C', full ? "53300" : "57P03");

@@ -60,6 +60,7 @@ static struct server *update_servers(struct port *p, const struct port_route *ro
 {
     struct server *primary = NULL;
     bool named[SERVER_SLOTS] = {false};
+
     for (int i = 0; i < route->n_servers && i < PORT_SERVERS_MAX; i++) {
         const struct port_server *is = &route->servers[i];
         struct server *s = is->id != 0 && is->n_addresses <= PORT_ADDRESSES_MAX ? find_slot(p, is->id) : NULL;
@@ -74,6 +75,8 @@ static struct server *update_servers(struct port *p, const struct port_route *ro
         watch_close(&s->probe);
         primary = is->is_primary ? s : primary;
     }
+
+    /* A server that is no longer named gets no new sessions. standby.c decides when its readers leave. */
     for (struct server *s = p->servers; s < p->servers + SERVER_SLOTS; s++) {
         if (!s->listed || named[s - p->servers] || (route->keep_replicas && s != p->primary))
             continue;
@@ -101,6 +104,7 @@ void route_apply(struct port *p, const struct port_route *route)
     /* A restarted agent may know less than its predecessor did. */
     if (route->term < p->report.term)
         return;
+
     bool same_term = route->term == p->report.term, was_ready = p->primary && !p->promoting;
     struct server *primary = update_servers(p, route);
     bool changed = primary != p->primary;
@@ -108,6 +112,8 @@ void route_apply(struct port *p, const struct port_route *route)
         outage_note_change(p);
         connections_evict(p, p->primary, false);
     }
+
+    /* A primary that has been ready does not go back to being promoted. */
     p->promoting = route->promoting && (changed || p->promoting);
     if (primary && !p->promoting && (changed || !was_ready)) {
         outage_note_ready(p);
@@ -116,11 +122,13 @@ void route_apply(struct port *p, const struct port_route *route)
             primary->address = 0;
         primary->error = 0;
     }
+
     p->primary = primary;
     confirm_set(p, &route->confirmation, changed || !same_term);
     p->report.term = route->term;
     p->doubted = route->doubted;
     route_set_upgrading(p, route->upgrading != 0);
+
     if (route->hold_ms == 0 || !same_term)
         end_drain(p);
     if (route->hold_ms != 0 && (!p->switching || !same_term))

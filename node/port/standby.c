@@ -9,7 +9,7 @@ enum {
     PROBE_MS = 1200,        /* long enough for one lost SYN to be repeated */
     FROZEN_MS = 10000,      /* A server that is merely overloaded starts a process within this time. */
     UNFIT_GRACE_MS = 10000, /* Standbys drop out briefly after every failover and every bulk load. */
-    SILENCE_MS = 30000,
+    SILENCE_MS = 30000, /* An encrypted session that is quiet for this long counts as between transactions. */
     SEND_BUFFER_BYTES = 8192 /* PostgreSQL sends rows when it has this much, or when the statement ends. */
 };
 

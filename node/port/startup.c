@@ -12,13 +12,13 @@
 #include <unistd.h>
 
 enum {
-    SILENT_MS = 60000, /* PostgreSQL's default authentication_timeout */
-    REFUSE_MS = 2000,  /* for a client to send the packet that an error can answer */
-    DIAL_MS = 1500,
-    SLOW_DIAL_MS = 3000,
-    TICK_MS = 20,
-    REJECTIONS_MAX = 3,
-    SLOW_TICK_MS = 500,
+    SILENT_MS = 60000,   /* PostgreSQL's default authentication_timeout */
+    REFUSE_MS = 2000,    /* for a client to send the packet that an error can answer */
+    DIAL_MS = 1500,      /* long enough for one lost SYN to be repeated */
+    SLOW_DIAL_MS = 3000, /* A primary can keep its lease over a round trip that exceeds DIAL_MS. */
+    TICK_MS = 20,        /* Short, because a client that waits for a server can lose this much time. */
+    REJECTIONS_MAX = 3,  /* A repeated close tells a rejected packet from a server that has just died. */
+    SLOW_TICK_MS = 500,  /* Enough for a client that has sent no packet yet, whose limits are seconds. */
     ACCEPTS_PER_TURN = 64,
     OVERFLOW_MAX = 64 /* connections beyond the limit that are being refused */
 };
@@ -133,6 +133,7 @@ static void dial_server(struct port *p, struct connection *c)
 /* Gives a server a copy of a cancel request, on a connection that has no client. */
 static void copy_cancel(struct port *p, const struct connection *original, struct server *s)
 {
+    /* Every connection needs a client socket, so one whose peer is closed takes that place. */
     int pair[2];
     if (p->n_connections >= p->report.max_connections + OVERFLOW_MAX ||
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) != 0)
@@ -143,6 +144,7 @@ static void copy_cancel(struct port *p, const struct connection *original, struc
         close(pair[0]);
         return;
     }
+
     c->for_replicas = true;
     c->kind = PACKET_CANCEL;
     c->packet = malloc(original->packet_size);
@@ -247,6 +249,7 @@ void startup_accept(struct port *p, const struct listener *l)
             return;
         if (fd < 0)
             break;
+
         bool is_unix = peer.any.sa_family == AF_UNIX, full = p->n_connections >= p->report.max_connections;
         struct connection *c = p->n_connections < p->report.max_connections + OVERFLOW_MAX
                                    ? connection_create(p, fd, is_unix)
@@ -256,6 +259,7 @@ void startup_accept(struct port *p, const struct listener *l)
             close(fd);
             continue;
         }
+
         p->report.accepted++;
         c->for_replicas = l->for_replicas;
         if (!is_unix && !port_address_is_loopback(&peer))
@@ -294,11 +298,13 @@ static void check_starting(struct port *p, struct connection *c)
             connection_close(p, c);
         return;
     }
+
     if (c->kind == PACKET_CANCEL) {
         if (c->phase == PHASE_WAITING || waited >= SILENT_MS || dial_is_overdue(p, c))
             connection_close(p, c);
         return;
     }
+
     outage_note_waiting(p, c);
     if (dial_is_overdue(p, c)) {
         c->server->timeouts += c->address == c->server->address; /* Concurrent attempts count once. */
@@ -307,11 +313,13 @@ static void check_starting(struct port *p, struct connection *c)
     }
     if (c->server && !c->server->listed)
         connection_detach(c);
+
     bool unconfirmed = c->phase == PHASE_SENT && !confirm_admits(p, c);
     /* A server that has accepted the connection may be as slow as it likes, while the cluster trusts it. */
     bool hopeless = !c->server || (c->phase == PHASE_DIALING && c->server->error != 0) ||
                     (p->doubted && c->server == p->primary);
     bool overdue = route_count_wait(p, c) >= p->setup.wait_ms;
+
     if (has_given_up(p, c))
         connection_close(p, c);
     else if (overdue && unconfirmed)
@@ -335,6 +343,7 @@ void startup_run_timers(struct port *p)
     }
     if (p->accept_at != 0)
         port_schedule(p, p->accept_at);
+
     p->report.waiting = 0;
     for (struct connection *c = TAILQ_FIRST(&p->starting), *next; c; c = next) {
         next = TAILQ_NEXT(c, link);
