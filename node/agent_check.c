@@ -58,11 +58,13 @@ static bool check_virtual_address(const struct folder *f, struct problem *err)
     char text[VIRTUAL_TEXT_SIZE];
     if (!c->virtual_address[0])
         return true;
+
     const char *wrong = virtual_address_read(&v, c->virtual_address, c->virtual_address_device);
     if (wrong) {
         problem_fact(err, "virtual_address: invalid value \"%s\"", c->virtual_address);
         return problem_detail(err, "%s", wrong);
     }
+
     for (unsigned i = 0; i < v.n; i++) {
         if (has_member(&f->cluster, virtual_address_print(text, &v.of[i])))
             return refuse_own(text, err);
@@ -83,9 +85,11 @@ bool agent_check_network(const struct config *c, struct problem *err)
     char text[VIRTUAL_TEXT_SIZE];
     if (!c->virtual_address[0] || virtual_address_read(&v, c->virtual_address, c->virtual_address_device))
         return true;
+
     for (unsigned i = 0; i < v.n; i++)
         if (virtual_address_is_own(&v.of[i]))
             return refuse_own(virtual_address_print(text, &v.of[i]), err);
+
     const char *lacks = virtual_address_lacks(&v, text);
     if (!*lacks || service_user_is_assumed())
         return true;
@@ -133,18 +137,22 @@ bool agent_check_whole(const struct folder *f, int cut, struct problem *err)
     const struct config *c = &f->config;
     if (!agent_check(f, err) || !listen_check_mesh(f, err))
         return false;
+
     bool elsewhere = strncmp(c->control_socket, c->state_dir, strlen(c->state_dir)) != 0;
     if (elsewhere && !check_socket_folder(c->control_socket, "control_socket", err)) /* state_dir is made */
         return false;
+
     if (f->self->member.role != ROLE_DATABASE)
         return true;
     if (!agent_check_network(c, err) || !pg_conninfo_check_follow(c, err))
         return false;
+
     /* A cluster whose roster has lines is not new, and its servers must be replaceable whatever version they run. */
     bool is_new = f->roster.n == 0 && c->bootstrap == CONFIG_BOOTSTRAP_INITDB &&
                   pg_install_version_of(c->data_dir) == 0;
     if (is_new && !c->pg_allow_untested && !pg_install_check_initdb(c->bin_dir, err))
         return false;
+
     struct hand_setup setup = {.config = c, .self = f->self->member.id};
     setup.n_members = (uint8_t)hand_member_resolved(f, setup.members);
     return hand_check(&setup, cut, err);
@@ -173,6 +181,7 @@ enum agent_opinion agent_check_settings(const struct config *c, bool with_hba_fi
 {
     char bin[FILE_PATH_SIZE];
     static struct config apart;
+
     if (!pg_conninfo_check_follow(c, err))
         return AGENT_BAD;
     if (!pg_install_programs(bin, c->bin_dir, c->data_dir) && !pg_install_programs(bin, "auto", "")) {
@@ -181,6 +190,7 @@ enum agent_opinion agent_check_settings(const struct config *c, bool with_hba_fi
     }
     if (!config_check_parameters(c, err))
         return AGENT_BAD;
+
     apart = *c;
     snprintf(apart.bin_dir, sizeof apart.bin_dir, "%s", bin);
     snprintf(apart.data_dir, sizeof apart.data_dir,
@@ -189,6 +199,7 @@ enum agent_opinion agent_check_settings(const struct config *c, bool with_hba_fi
         apart.pg_hba_file[0] = '\0';
     apart.pg_ident_file[0] = apart.pg_conf_file[0] = '\0'; /* are those of the member's own host */
     drop_locales(&apart);
+
     return hand_check_settings(&apart, err) ? AGENT_GOOD : AGENT_BAD;
 }
 
@@ -206,6 +217,7 @@ bool agent_check_reload(const struct config *now, const struct config *then, str
         {"user", strcmp(now->user, then->user) == 0},
         {"virtual_address", strcmp(now->virtual_address, then->virtual_address) == 0},
         {"virtual_address_device", strcmp(now->virtual_address_device, then->virtual_address_device) == 0}};
+
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
         if (!kept[i].same) {
             problem_fact(err, "%s was changed, which requires a restart of PostgreSQL", kept[i].option);

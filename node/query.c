@@ -115,6 +115,7 @@ static bool edit_file(const char *path, const char *parameter, struct problem *e
     char *text = is_file ? file_read(path, FILE_ANYBODYS, GENERATED_MAX, &n, NULL) : NULL;
     if (text == NULL)
         return true;
+
     FILE *out = open_memstream(&edited, &n_edited);
     for (const char *line = text, *next; out != NULL && line < text + n; line = next) {
         next = memchr(line, '\n', (size_t)(text + n - line));
@@ -125,9 +126,12 @@ static bool edit_file(const char *path, const char *parameter, struct problem *e
             line += strlen(DISABLED);
         (void)fwrite(line, 1, (size_t)(next - line), out);
     }
+
+    /* Marks are only added or only removed, so an equal length means that nothing has changed. */
     bool good = close_stream(out, err);
     if (good && n_edited != n)
         good = file_replace(path, edited, n_edited, st.st_mode & 0777, err);
+
     free(text);
     free(edited);
     return good;
@@ -273,10 +277,12 @@ bool query_answer(const char *query, int n_arguments, char *const *arguments, st
         {"remaining-hba", 1, print_remaining_hba},           /* DATA_DIR */
         {"remaining-ident", 1, print_remaining_ident},       /* DATA_DIR */
     };
+
     if (strcmp(query, "confine") == 0 && (n_arguments == 2 || n_arguments == 3))
         return confine_segment(n_arguments, arguments, err);
     if (strcmp(query, "own-data") == 0 && n_arguments == 1)
         return foreign_data_check(arguments[0], err);
+
     for (size_t i = 0; i < sizeof queries / sizeof *queries; i++)
         if (strcmp(queries[i].name, query) == 0 && queries[i].n_arguments == n_arguments) {
             struct pgconf c = {0};

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The verifier dictates the number of iterations, so ITERATIONS_MAX bounds the time that a check can take. */
 enum { SALT_MAX = 96, ITERATIONS_MAX = 1000000 };
 
 /* A verifier has a random salt, so only the computation of RFC 5802 can tell whether it belongs to a password. */

@@ -114,6 +114,7 @@ bool pg_tls_cert_verify(const char *path, const char *ca, enum pg_tls_use use, s
     X509_STORE *store = X509_STORE_new();
     X509_STORE_CTX *ctx = X509_STORE_CTX_new();
     bool good = false;
+
     if (cert && store && ctx) {
         bool known = X509_STORE_load_locations(store, ca, NULL) == 1;
         bool ready = known && X509_STORE_CTX_init(ctx, store, cert, chain) == 1 &&
@@ -129,6 +130,7 @@ bool pg_tls_cert_verify(const char *path, const char *ca, enum pg_tls_use use, s
             problem_detail(err, "It was verified against the CA certificates in \"%s\".", ca);
         }
     }
+
     X509_STORE_CTX_free(ctx);
     X509_STORE_free(store);
     X509_free(cert);
@@ -178,12 +180,14 @@ bool pg_tls_cert_fits(const char *path, const char *key, struct problem *err)
     int error = errno;
     EVP_PKEY *secret = f ? PEM_read_PrivateKey(f, NULL, refuse_to_ask, NULL) : NULL;
     bool good = cert && secret && X509_check_private_key(cert, secret) == 1;
+
     if (cert && !f)
         problem_fact(err, "could not read \"%s\": %s", key, strerror(error));
     else if (cert && !secret)
         problem_fact(err, "file \"%s\" does not contain an unencrypted PEM key", key);
     else if (cert && !good)
         problem_fact(err, "key \"%s\" does not match certificate \"%s\"", key, path);
+
     if (f)
         fclose(f);
     EVP_PKEY_free(secret);

@@ -12,7 +12,7 @@
 enum {
     TIMEOUT_MS = 2000, /* long enough for a lost SYN to be repeated */
     EVERY_MS = 10000,
-    RETRY_MS = 1000
+    RETRY_MS = 1000 /* Sooner after a failure, which is reported only when it repeats. */
 };
 
 /* Other errors, such as a lack of descriptors, say nothing about the server. */

@@ -22,8 +22,8 @@ enum {
     PROCESSES_MAX = 8192,
     DESCRIPTORS_MAX = 1024,
     LOOK_MS = 5,
-    READ_MS = 1000,
-    WORK_MS = 2500 /* The guard feeds no watchdog meanwhile. */
+    READ_MS = 1000, /* The data directory's volume may hang, and this wait is part of WORK_MS. */
+    WORK_MS = 2500  /* The guard feeds no watchdog meanwhile. */
 };
 
 static int read_option(int socket, int name)
@@ -73,6 +73,9 @@ static bool disconnect_process(pid_t pid)
     int process = (int)syscall(SYS_pidfd_open, pid, 0);
     if (process < 0)
         return false;
+
+    /* A listing that fails halfway is a failure, because a socket that was missed could still reach a
+     * client. */
     DIR *descriptors = opendir(path);
     bool ok = descriptors != NULL;
     while (ok) {
@@ -141,11 +144,13 @@ static pid_t find_started_postmaster(const struct fence *f)
     pid_t found = -1;
     if (pipe2(ends, O_CLOEXEC) < 0)
         return -1;
+
     pid_t child = fork_reader(ends[1]);
     if (child == 0) {
         found = postmaster_pid_read(f->data_dir, &file) && (file.ready || file.stopping) ? file.pid : 0;
         _exit(write(ends[1], &found, sizeof found) < 0);
     }
+
     close(ends[1]);
     if (poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, READ_MS) <= 0 ||
         read(ends[0], &found, sizeof found) != sizeof found)
@@ -166,27 +171,33 @@ const char *fence_shutdown_begin(const struct fence *f)
 {
     static pid_t pids[PROCESSES_MAX];
     instant end = instant_add(fence_now(), span_ms(WORK_MS));
+
     /* A process that is still inside a system call could come out of it with a new socket or a new child. */
     while (!fence_is_frozen(f)) {
         if (fence_is_empty(f) || instant_due_any(fence_now(), end))
             return fail_without_errno("its processes are not all frozen");
         poll(NULL, 0, LOOK_MS);
     }
+
     pid_t postmaster = find_started_postmaster(f);
     if (postmaster < 0)
         return fail_without_errno("could not read its postmaster.pid in time");
     /* A server that is starting may not have opened its sockets yet. */
     if (postmaster == 0 || !fence_has(f, postmaster))
         return fail_without_errno("it has not finished starting");
+
     int n = fence_list(f, pids, PROCESSES_MAX);
     if (n == 0 || n == PROCESSES_MAX)
         return fail_without_errno("could not list its processes");
+
     for (int i = 0; i < n; i++) {
         if (instant_due_any(fence_now(), end))
             return fail_without_errno("disconnecting its clients took too long");
         if (!disconnect_process(pids[i]))
             return "could not disconnect its clients";
     }
+
+    /* The server is thawed only now that no client can hear from it. */
     if (!signal_processes(postmaster, pids, n))
         return "could not signal its processes";
     return fence_thaw(f) ? NULL : "could not resume its processes";

@@ -42,12 +42,16 @@ static const char *read_one(struct virtual_address *a, const char *text, size_t 
     char *bits = strchr(copy, '/');
     if (bits)
         *bits++ = '\0';
+
     a->family = strchr(copy, ':') ? AF_INET6 : AF_INET;
     if (inet_pton(a->family, copy, a->ip) != 1)
         return "a numeric address is required, such as 10.0.1.100 or fd00::100";
+
+    /* A prefix length is checked but not kept, because the address is always added as a /32 or /128. */
     long most = 8 * (long)size_of(a->family), given = bits ? strtol(bits, &end, 10) : most;
     if (bits && (end == bits || *end || given < 1 || given > most))
         return "\"/\" must be followed by a valid prefix length";
+
     static const uint8_t none[16];
     bool multicast = a->family == AF_INET ? a->ip[0] >= 224 : a->ip[0] == 0xff;
     if (multicast || memcmp(a->ip, none, size_of(a->family)) == 0)
@@ -61,11 +65,13 @@ const char *virtual_address_read(struct virtual_addresses *v, const char *text, 
     if (strlen(device) >= sizeof v->device)
         return "the device name is too long";
     strcpy(v->device, device);
+
     for (const char *p = text;; p++) {
         p += strspn(p, " ");
         size_t n = strcspn(p, ","), bare = n;
         while (bare > 0 && p[bare - 1] == ' ')
             bare--;
+
         if (v->n == VIRTUAL_ADDRESSES_MAX)
             return "at most four addresses are allowed";
         const char *wrong = read_one(&v->of[v->n++], p, bare);
@@ -186,6 +192,7 @@ static bool list_addresses(void (*each)(void *arg, const struct own *o), void *a
                                  .nlmsg_type = RTM_GETADDR,
                                  .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP}};
     _Alignas(struct nlmsghdr) char text[DUMP_SIZE];
+
     int fd = open_netlink(NETLINK_ROUTE);
     bool going = fd >= 0 && send(fd, &r, r.head.nlmsg_len, 0) >= 0, whole = false;
     while (going) {
@@ -202,6 +209,7 @@ static bool list_addresses(void (*each)(void *arg, const struct own *o), void *a
             }
         }
     }
+
     if (fd >= 0)
         close(fd);
     return whole;
@@ -358,6 +366,8 @@ void virtual_address_disconnect(const struct virtual_address *a)
                   .sdiag_protocol = IPPROTO_TCP,
                   .idiag_states = 1 << TCP_ESTABLISHED | 1 << TCP_SYN_RECV | 1 << TCP_CLOSE_WAIT}};
     _Alignas(struct nlmsghdr) char text[DUMP_SIZE];
+
+    /* Connections are destroyed through a second socket, so that errors do not mix with the listing. */
     int fd = open_netlink(NETLINK_SOCK_DIAG), ends = open_netlink(NETLINK_SOCK_DIAG);
     bool going = fd >= 0 && ends >= 0 && send(fd, &r, sizeof r, 0) >= 0;
     while (going) {
@@ -372,6 +382,7 @@ void virtual_address_disconnect(const struct virtual_address *a)
                 destroy_socket(ends, one);
         }
     }
+
     if (fd >= 0)
         close(fd);
     if (ends >= 0)
@@ -422,10 +433,12 @@ static bool announce_neighbour(int fd, const struct virtual_address *a, int devi
     struct sockaddr_in6 from = {.sin6_family = AF_INET6, .sin6_scope_id = (uint32_t)device},
                         all = {.sin6_family = AF_INET6, .sin6_scope_id = (uint32_t)device};
     int far = 255; /* less was forwarded, and is ignored */
+
     m.advert.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE;
     memcpy(&m.advert.nd_na_target, a->ip, 16);
     memcpy(&from.sin6_addr, a->ip, 16);
     inet_pton(AF_INET6, "ff02::1", &all.sin6_addr);
+
     return read_hardware(fd, device, m.hardware) &&
            setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &far, sizeof far) == 0 &&
            setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, &device, sizeof device) == 0 &&

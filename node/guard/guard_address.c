@@ -11,7 +11,13 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { RENEW_MS = 1000, AGAIN_MS = 100, ANNOUNCE_MS = 50, ANNOUNCE_MAX_MS = 30000, FIRST_FD = 64 };
+enum {
+    RENEW_MS = 1000,  /* Below VIRTUAL_ADDRESS_LIFE_S, after which the kernel removes an address. */
+    AGAIN_MS = 100,   /* after a failure to add or remove one */
+    ANNOUNCE_MS = 50, /* The pause between announcements doubles from this to ANNOUNCE_MAX_MS. */
+    ANNOUNCE_MAX_MS = 30000,
+    FIRST_FD = 64
+};
 
 bool guard_address_may(bool serves, uint64_t armed_term, bool frozen, const struct fence_lease *lease,
                        instant now)
@@ -62,6 +68,7 @@ static void add_addresses(struct keeper *k, instant now)
 {
     char text[VIRTUAL_TEXT_SIZE];
     int failed = 0;
+
     for (unsigned i = 0; i < k->v->n; i++) {
         const struct virtual_address *a = &k->v->of[i];
         int device = virtual_address_device(k->v, a);
@@ -76,6 +83,7 @@ static void add_addresses(struct keeper *k, instant now)
     }
     k->told[0] = failed;
     k->renew = instant_add(now, span_ms(failed ? AGAIN_MS : RENEW_MS));
+
     if (k->here)
         return;
     k->here = true; /* one of them at least may be */
@@ -163,6 +171,7 @@ pid_t guard_address_start(const struct virtual_addresses *v, struct fence_page *
     pid_t pid = fork();
     if (pid != 0)
         return pid;
+
     struct keeper k = {.v = v, .page = page};
     struct sched_param priority = {.sched_priority = 1};
     sigset_t all;
@@ -171,6 +180,7 @@ pid_t guard_address_start(const struct virtual_addresses *v, struct fence_page *
     guard_child_rename(agent, "pgmesh-address", "--addresses");
     if (realtime)
         sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority);
+
     close_others(&guard, &told);
     keep_addresses(&k, guard, told);
     _exit(0);

@@ -40,12 +40,15 @@ enum guard_order guard_judge(struct guard_watch *w, uint64_t armed_term, const s
         w->state = GUARD_WATCH;
         return GUARD_ORDER_THAW;
     }
+
+    /* An expired lease first only freezes the server, which can go on if the lease returns. */
     if (w->state == GUARD_WATCH) {
         w->state = GUARD_FROZEN;
         w->frozen_at = now;
         *next = find_end_of_wait(w, lease_ms);
         return GUARD_ORDER_FREEZE;
     }
+
     *next = find_end_of_wait(w, lease_ms);
     if (!instant_due_any(now, *next))
         return GUARD_ORDER_NONE;

@@ -22,8 +22,10 @@ static size_t put_object(char *line, size_t size, const char *text)
     struct timespec now;
     struct tm tm;
     size_t n = 0;
+
     clock_gettime(CLOCK_REALTIME, &now);
     strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%S", gmtime_r(&now.tv_sec, &tm));
+
     for (const char *p = text; *p && n < sizeof message - 3; p++) {
         bool mark = *p == '"' || *p == '\\', newline = *p == '\n';
         if (mark || newline)
@@ -31,6 +33,7 @@ static size_t put_object(char *line, size_t size, const char *text)
         message[n++] = (char)(newline ? 'n' : *p >= ' ' && *p < 127 ? *p : '?');
     }
     message[n] = '\0';
+
     return (size_t)snprintf(
         line, size,
         "{\"@timestamp\":\"%s.%06ldZ\",\"ecs.version\":\"8.11\",\"log.level\":\"warning\","

@@ -35,6 +35,7 @@ int guard_service_stop(const char *guard)
     pid_t pid = read_pid(guard);
     if (pid < 0)
         return 2;
+
     int fd = (int)syscall(SYS_pidfd_open, pid, 0);
     if (fd < 0 || syscall(SYS_pidfd_send_signal, fd, SIGTERM, NULL, 0) < 0) {
         if (errno == ESRCH)
@@ -42,9 +43,11 @@ int guard_service_stop(const char *guard)
         fprintf(stderr, "pgmesh-guard: could not stop process %d: %s\n", (int)pid, strerror(errno));
         return 1;
     }
+
     struct pollfd p = {.fd = fd, .events = POLLIN};
     while (poll(&p, 1, -1) < 0 && errno == EINTR)
         continue;
+
     /* systemd kills at once what is left of a service whose main process it has reaped, and waits long otherwise. */
     for (int ms = 0; kill(pid, 0) == 0 && ms < REAP_MS; ms += LOOK_MS)
         poll(NULL, 0, LOOK_MS);
@@ -93,16 +96,20 @@ int guard_service_reload(const char *guard)
         fprintf(stderr, "pgmesh-guard: process %d is not the guard of a member\n", (int)pid);
         return 1;
     }
+
+    /* The answer to an earlier reload must not be taken for this one's. */
     unlink(path);
     if (kill(pid, SIGHUP) < 0) {
         fprintf(stderr, "pgmesh-guard: could not signal process %d: %s\n", (int)pid, strerror(errno));
         return 1;
     }
+
     int status = -1;
     for (int ms = 0; status < 0 && ms < ANSWER_MS && kill(pid, 0) == 0; ms += LOOK_MS) {
         poll(NULL, 0, LOOK_MS);
         status = print_answer(path);
     }
+
     if (status < 0)
         fprintf(stderr, "pgmesh-guard: the member did not report whether it accepted the configuration\n"
                         "HINT: See the member's log.\n");

@@ -124,6 +124,7 @@ static void hold_commit(void)
 {
     double began_ms = read_clock_ms(), running_ms = began_ms;
     bool reported = false;
+
     while (awaits_standby(MyProc)) {
         double now_ms = read_clock_ms();
         if (!reported && (ProcDiePending || now_ms - began_ms >= grace_ms)) {
@@ -131,12 +132,15 @@ static void hold_commit(void)
             ereport(WARNING, errmsg_internal(COMMIT_LIBRARY_WARNING));
             reported = true;
         }
+
+        /* The wait for a shutdown counts from the last time that the server was not seen stopping. */
         if (!ProcDiePending || !is_server_stopping())
             running_ms = now_ms;
         if (now_ms - running_ms >= SHUTDOWN_WAIT_MS && !has_possible_reader())
             break;
         sleep_in_queue();
     }
+
     /* PostgreSQL sends nothing more to a terminated session, not even the success. */
     if (ProcDiePending)
         disconnect_client();
