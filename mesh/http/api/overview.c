@@ -41,6 +41,7 @@ static void add_facts(json_t *out, const struct view *v)
     const struct view_member *primary = v->serving ? view_find(v, v->primary) : NULL;
     struct view_side up;
     view_side(v, view_up(v), &up);
+
     json_object_set_new(out, "primary", json_text_or_null(primary != NULL ? v->primary : ""));
     json_object_set_new(out, "site", json_text_or_null(primary != NULL ? primary->site : ""));
     json_object_set_new(out, "term", json_integer((json_int_t)v->term));
@@ -49,6 +50,7 @@ static void add_facts(json_t *out, const struct view *v)
     json_object_set_new(out, "votes", json_integer(up.votes));
     json_object_set_new(out, "voters", json_integer(up.voters));
     json_object_set_new(out, "quorum", json_boolean(up.quorum));
+
     json_object_set_new(out, "connections", json_number_or_null(primary != NULL ? primary->connections : -1));
     json_object_set_new(out, "connections_max",
                         json_number_or_null(primary != NULL ? primary->connections_max : -1));

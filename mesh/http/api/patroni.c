@@ -125,9 +125,11 @@ static void add_database(json_t *out, const struct view *v, const struct view_me
     const char *started = FIELD_TEXT(server, started_at), *id = FIELD_TEXT(server, system_identifier),
                *replication = replication_state(m);
     long long version = FIELD_NUMBER(server, version, 0);
+
     json_object_set_new(out, "timeline", json_number_or_null(m->timeline > 0 ? m->timeline : -1));
     json_object_set_new(out, "xlog", wal_of(v, m, leads));
     json_object_set_new(out, "tags", tags_of(m));
+
     if (*started != '\0')
         json_object_set_new(out, "postmaster_start_time", time_of(started));
     if (version > 0)
@@ -136,6 +138,7 @@ static void add_database(json_t *out, const struct view *v, const struct view_me
         json_object_set_new(out, "database_system_identifier", json_string(id));
     if (FIELD_FLAG(server, pending_restart))
         json_object_set_new(out, "pending_restart", json_true());
+
     if (replication != NULL)
         json_object_set_new(out, "replication_state", json_string(replication));
     if (is_replica(m) && m->in_sync) { /* "ANY k (...)": synchronous, and a quorum */
@@ -157,6 +160,7 @@ static json_t *member_json(struct http *h, instant now)
     long long left = snapshot_lease_left_ms(&h->snapshot, now);
     if (m == NULL)
         return json_object();
+
     bool leads = health_is_primary(v, left);
     json_t *out =
         json_pack("{s:s, s:s, s:{s:s, s:s, s:s}}", "state", m->is_database ? state_of(m) : "running", "role",
@@ -164,6 +168,7 @@ static json_t *member_json(struct http *h, instant now)
                   : m->is_database ? "replica"
                                    : m->role_text,
                   "patroni", "version", PATRONI_VERSION, "scope", v->cluster, "name", v->self);
+
     if (m->is_database)
         add_database(out, v, m, leads);
     if (!v->serving)
@@ -172,6 +177,7 @@ static json_t *member_json(struct http *h, instant now)
         json_object_set_new(out, "pause", json_true());
     if (h->snapshot.quorum_us > 0)
         json_object_set_new(out, "dcs_last_seen", json_integer(h->snapshot.quorum_us / 1000000));
+
     json_object_set_new(out, "pgmesh",
                         json_pack("{s:s, s:I, s:o, s:o, s:b, s:b, s:I}", "version", PGMESH_VERSION, "term",
                                   (json_int_t)v->term, "primary", json_text_or_null(v->primary),
@@ -260,11 +266,13 @@ static json_t *database_json(const struct http *h, const struct view_member *m)
                                            : state_of(m),
                             "timeline", json_number_or_null(m->timeline > 0 ? m->timeline : -1), "site",
                             m->site, "tags", tags_of(m));
+
     if (address_parse(&a, address, strlen(address), false)) {
         json_object_set_new(out, "host", json_string(a.host));
         json_object_set_new(out, "port", json_integer(a.port));
         json_object_set_new(out, "api_url", api_url(h, a.host));
     }
+
     if (!m->is_primary)
         add_positions(out, v, m);
     json_object_set_new(out, "lsn", json_text_or_null(m->lsn_text));
@@ -276,6 +284,7 @@ void patroni_cluster(struct http *h, const struct request *r, struct reply *out)
 {
     const struct view *v = &h->snapshot.view;
     json_t *members = json_array(), *voters = json_array();
+
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
         if (m->is_database)
@@ -285,12 +294,14 @@ void patroni_cluster(struct http *h, const struct request *r, struct reply *out)
                                                     m->role_text, "site", m->site, "state", m->state_text,
                                                     "votes", (int)m->votes));
     }
+
     out->status = 200;
     out->json =
         json_pack("{s:s, s:s, s:o, s:o, s:b, s:I, s:o, s:I}", "scope", v->cluster, "cluster_id",
                   FIELD_TEXT(v->json, cluster_id), "members", members, "others", voters, "pause",
                   (int)v->paused, "term", (json_int_t)v->term, "primary", json_text_or_null(v->primary),
                   "age_ms", (json_int_t)snapshot_age_ms(&h->snapshot, r->now));
+
     const json_t *planned = planned_as(v, WORD(work, switchover));
     if (planned != NULL)
         json_object_set_new(out->json, "scheduled_switchover",
@@ -326,9 +337,11 @@ void patroni_put_metrics(FILE *out, struct http *h, instant now)
     const json_t *server = FIELD(v->json, server);
     if (m == NULL || !m->is_database)
         return;
+
     bool leads = health_is_primary(v, snapshot_lease_left_ms(&h->snapshot, now)), replica = is_replica(m);
     const char *replication = replication_state(m);
     json_t *wal = wal_of(v, m, leads);
+
     const struct {
         const char *name, *help;
         double number;
@@ -367,6 +380,7 @@ void patroni_put_metrics(FILE *out, struct http *h, instant now)
                 {"pending_restart", "Whether a changed parameter waits for a restart.",
                  FIELD_FLAG(server, pending_restart)},
                 {"is_paused", "Whether automatic failover is paused.", v->paused}};
+
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         fprintf(out,
                 "# HELP patroni_%s %s\n# TYPE patroni_%s gauge\n"

@@ -13,7 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TIMEOUT_MS = 5000, TRIAL_MS = 20000 };
+enum {
+    TIMEOUT_MS = 5000, /* for one answer of the member */
+    TRIAL_MS = 20000   /* for all servers to try the change; after that, the verdicts so far decide */
+};
 
 /* ---- shown ---------------------------------------------------------------------------------------------------------------- */
 
@@ -87,11 +90,13 @@ static void ask_parameters(void)
     ask_member(json_pack("{s:s}", "command", "parameters"), take_changed);
 }
 
+/* A rejected change comes here twice: first to start the undo, and then to report the refusal. */
 static bool take_changed(void *arg, json_t *answer, const char *why)
 {
     (void)arg;
     if (is_refused(answer, why))
         return true;
+
     const char *reason, *refused = parameter_change_find_refused(&change.parameters, answer, &reason);
     if (parameter_change_find_pending(answer) && !instant_due_any(clock_now(), change.deadline)) {
         order_rest(change.http, ask_parameters);
@@ -153,6 +158,7 @@ static bool take_roster(void *arg, json_t *answer, const char *why)
     (void)arg;
     if (is_refused(answer, why))
         return true;
+
     memset(&roster, 0, sizeof roster);
     cluster = *change.http->founded;
     if (*text != '\0' &&
@@ -160,6 +166,7 @@ static bool take_roster(void *arg, json_t *answer, const char *why)
         refuse_all(409, "refused", problem.fact, problem.detail, problem.hint);
         return true;
     }
+
     const struct parameter_signer signer = {&cluster, change.http->signer->member.id, &change.http->key};
     char *lines = change.refusal[0] == '\0' ? parameter_change_sign(&change.parameters, &roster, &signer)
                                             : parameter_change_undo(&change.parameters, &roster, &signer);
@@ -208,6 +215,7 @@ static bool read_parameters(struct change *c, const json_t *parameters, struct r
     struct parameters *wanted = &c->parameters.wanted;
     const char *name;
     json_t *value;
+
     json_object_foreach((json_t *)parameters, name, value)
     {
         const char *barred = parameter_barred(name);
@@ -217,11 +225,13 @@ static bool read_parameters(struct change *c, const json_t *parameters, struct r
             return refuse_parameter(out, 403, name, "cannot be set over HTTP",
                                     "This parameter can run a program or cause commits to be lost.",
                                     "Use \"pgmesh set\" instead.");
+
         if (parameters_find(wanted, name) != NULL)
             return refuse_parameter(out, 400, name, "is specified twice", NULL, NULL);
         if (wanted->n == ROSTER_PARAMETERS_MAX || !read_value(wanted->of[wanted->n].value, value))
             return refuse_parameter(out, 400, name, "has an invalid value",
                                     "The value must be a single line within the length limit.", NULL);
+
         snprintf(wanted->of[wanted->n].name, CONFIG_PARAMETER_NAME_SIZE, "%s", name);
         c->parameters.unset[wanted->n++] = json_is_null(value);
     }
@@ -285,8 +295,10 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
                  *parameters = FIELD(postgresql, parameters);
     static struct change asked;
     char deed[90];
+
     if (pause != NULL)
         return change_pause(h, r, pause, out);
+
     if (FIELD(postgresql, pg_hba) != NULL)
         return refuse_parameter(out, 400, "pg_hba", "cannot be set over HTTP",
                                 "A pg_hba rule can grant superuser access.", "Use the command: pgmesh hba");
@@ -298,6 +310,8 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
                      "parameter, or {\"pause\": true} to pause failover.");
         return false;
     }
+
+    /* Both the client and the key that signs on its behalf need the role. */
     if (r->user->role != TOKEN_ADMIN)
         return refuse_parameter(out, 403, r->user->name, "is not an admin",
                                 "Setting cluster-wide parameters requires the admin role.", NULL);
@@ -305,13 +319,15 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
         return refuse_parameter(out, 403, h->signer->member.name, "is not an admin",
                                 "Setting cluster-wide parameters requires an admin's key.",
                                 "Set http_operator_key to an admin's key.");
+
     memset(&asked, 0, sizeof asked);
     asked.http = h;
     if (!read_parameters(&asked, parameters, out))
         return false;
+
     put_deed(deed, &asked.parameters.wanted);
     if (!order_claim(h, r, deed, json_pack("{s:s}", "command", "roster"), take_roster, out))
         return false;
-    change = asked;
+    change = asked; /* only now, because another change may have been in progress */
     return true;
 }

@@ -41,12 +41,14 @@ static bool parse_line(struct others *others, char *line)
         return false;
     strcpy(o.url, fields[0]);
     strcpy(o.token, fields[1]);
+
     bool secure = strncasecmp(o.url, "https://", 8) == 0;
     if (n < 1 || n > 2 || others->n == OTHERS_MAX - MEMBERS_MAX || length == sizeof o.url - 1 ||
         (!secure && strncasecmp(o.url, "http://", 7) != 0) || strpbrk(o.url, "@?#") != NULL)
         return false;
-    if (n == 2 && !secure)
+    if (n == 2 && !secure) /* A token must not travel in clear text. */
         return false;
+
     while (length > 0 && o.url[length - 1] == '/')
         o.url[--length] = '\0';
     others->of[others->n++] = o;
@@ -139,10 +141,12 @@ static void ask_peer(struct question *q, const struct other *o, CURLM *all)
     q->curl = curl_easy_init();
     if (q->curl == NULL)
         return;
+
     snprintf(url, sizeof url, "%s/overview", o->url);
     snprintf(authorization, sizeof authorization, "Authorization: Bearer %s", o->token);
     if (o->token[0] != '\0')
         q->headers = curl_slist_append(NULL, authorization);
+
     curl_easy_setopt(q->curl, CURLOPT_URL, url); /* http or https, by peers_parse(); it is led nowhere else */
     curl_easy_setopt(q->curl, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(q->curl, CURLOPT_HTTPHEADER, q->headers);
@@ -153,6 +157,7 @@ static void ask_peer(struct question *q, const struct other *o, CURLM *all)
     curl_easy_setopt(q->curl, CURLOPT_WRITEDATA, q);
     curl_easy_setopt(q->curl, CURLOPT_ERRORBUFFER, q->error);
     curl_easy_setopt(q->curl, CURLOPT_USERAGENT, "pgmesh");
+
     curl_multi_add_handle(all, q->curl);
 }
 
@@ -207,18 +212,21 @@ static void ask_all(const struct others *others, bool members)
     int left = 1, queued;
     if (all == NULL)
         return;
+
     memset(questions, 0, sizeof questions);
     for (int i = 0; i < others->n; i++) {
         questions[i].other = i;
         if (members || !others->of[i].member)
             ask_peer(&questions[i], &others->of[i], all);
     }
+
     while (curl_multi_perform(all, &left) == CURLM_OK && left > 0)
         curl_multi_poll(all, NULL, 0, 1000, NULL);
     for (CURLMsg *m; (m = curl_multi_info_read(all, &queued)) != NULL;)
         for (int i = 0; i < others->n; i++)
             if (m->msg == CURLMSG_DONE && questions[i].curl == m->easy_handle)
                 keep_word(others->asking, &questions[i], m->data.result);
+
     for (int i = 0; i < others->n; i++)
         end_question(&questions[i], all);
     curl_multi_cleanup(all);
@@ -317,6 +325,7 @@ static json_t *gather_replies(const struct others *others, const char *own_id, b
 {
     json_t *clusters = json_array(), *ours = json_array();
     struct others_asking *a = others->asking;
+
     if (a != NULL) {
         pthread_mutex_lock(&a->lock);
         a->until = now_s() + OTHERS_WANTED_S;
@@ -331,6 +340,9 @@ static json_t *gather_replies(const struct others *others, const char *own_id, b
         }
         pthread_mutex_unlock(&a->lock);
     }
+
+    /* Another member's view of this cluster is shown only while our own member is silent, and that one
+     * answers. */
     json_t *best = json_array_get(ours, 0);
     *own = silent && best != NULL && json_is_null(FIELD(best, why)) ? json_incref(best) : json_null();
     json_decref(ours);

@@ -104,11 +104,13 @@ json_t *last_hour_json(const struct course *c, int64_t wall_us)
 {
     int64_t first = step_at(wall_us) - COURSE_STEPS + 1;
     json_t *unserved = json_array(), *wal = json_array(), *databases = json_array();
+
     for (int64_t n = first; n < first + COURSE_STEPS; n++) {
         const struct course_step *s = step_seen(c, n);
         json_array_append_new(unserved, json_number_or_null(s != NULL ? (long long)s->unserved : -1));
         json_array_append_new(wal, json_number_or_null(s != NULL ? s->wal_bytes : -1));
     }
+
     for (int i = 0; i < c->n; i++) {
         if (!was_seen(c, i, first + COURSE_STEPS - 1))
             continue;
@@ -122,6 +124,7 @@ json_t *last_hour_json(const struct course *c, int64_t wall_us)
                               json_pack("{s:s, s:o, s:o, s:b}", "name", c->names[i], "lag_bytes", lag,
                                         "connections", connections, "current", c->running >> i & 1));
     }
+
     return json_pack("{s:i, s:I, s:o, s:o, s:o}", "step_s", COURSE_STEP_S, "from_s",
                      (json_int_t)first * COURSE_STEP_S, "unserved_s", unserved, "wal_bytes", wal, "databases",
                      databases);
