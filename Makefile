@@ -78,7 +78,7 @@ SIM_SRC     := $(wildcard tests/sim/*.c tests/sim/*/*.c node/pg/plan/*.c) node/g
 SIM_CORE    := $(filter-out mesh/wire/sign.c mesh/wire/wire_hosts.c mesh/hosts/%,$(CORE_SRC))
 UNIT_SRC    := $(filter-out tests/unit/support/%,$(call below,tests/unit))
 FUZZ_SRC    := $(wildcard tests/fuzz/fuzz_*.c tests/fuzz/*/fuzz_*.c)
-LIVE_SRC    := $(wildcard tests/live/writer.c tests/live/checker.c tests/live/flood.c tests/live/wire.c tests/live/pageout.c tests/live/foe.c tests/live/mute.c tests/live/wal_end.c tests/live/disks/fuse_disk.c)
+LIVE_SRC    := $(filter-out %/acklog.c %/test_hand.c,$(wildcard tests/live/programs/*.c))
 
 object = $(patsubst %.c,$(B)/obj/%.o,$(1))
 
@@ -146,6 +146,7 @@ flags_of = $(if $(filter .,$(1)),,$(or $(FLAGS_$(1)),$(call flags_of,$(patsubst 
 
 PROGRAMS := $(addprefix $(B)/,pgmesh-node pgmesh-guard pgmesh-witness pgmesh pgmesh-http pgmesh-hosts pgmesh-port)
 
+##@ Build and install
 .PHONY: all
 all: $(PROGRAMS) ## the programs, in build/default/
 
@@ -260,6 +261,7 @@ $(SIM): $(SIM_OBJ) $(B)/sim-next/core.o $(B)/sources
 	$(call say,LINK,$@)
 	$(Q)$(LINK) -o $@ $(filter %.o,$^) $(MSGPACK_LIBS) -lm
 
+##@ Tests without servers
 .PHONY: sim-build sim sim-scenarios sim-replay sim-seeds mutants
 sim-build: $(SIM)
 
@@ -292,10 +294,6 @@ herd: $(HERD) ## simulator of application hosts: how soon 10,000 of them know a 
 	$(HERD) --rules
 	$(HERD) --seeds 3
 
-.PHONY: model
-model: ## model checker (spin): the protocol in a small scope, exhaustively; and each rule left out
-	$(Q)tests/model/run.sh
-
 # ---- unit tests ---------------------------------------------------------------------------------------------
 
 # What a test's LINK lines name, and libio when the test or one of those includes it.
@@ -322,9 +320,9 @@ $(UNIT): $(B)/unit/%: $(B)/flags
 .PHONY: unit unit-build unit-run
 unit-build: $(UNIT)
 unit: unit-build ## unit tests
-	$(Q)tests/run-unit.sh $(UNIT)
+	$(Q)tests/run/unit.sh $(UNIT)
 unit-run:
-	$(Q)tests/run-unit.sh $(UNIT)
+	$(Q)tests/run/unit.sh $(UNIT)
 
 .PHONY: next next-test
 ifeq ($(NEXT),)
@@ -333,7 +331,7 @@ next next-test: ## the members' programs as the next version of the protocol, in
 else
 next: $(B)/pgmesh-node $(B)/pgmesh-guard $(B)/pgmesh-witness
 next-test: $(B)/unit/test_version
-	$(Q)tests/run-unit.sh $(B)/unit/test_version
+	$(Q)tests/run/unit.sh $(B)/unit/test_version
 endif
 
 # ---- fuzzing: the corpus with any compiler, the hunt with clang's libFuzzer ------------------------------------
@@ -357,7 +355,7 @@ fuzz-corpus: ## fuzz targets over their stored inputs, under the sanitizers
 	+$(Q)$(MAKE) --no-print-directory SAN=address,undefined fuzz-corpus
 else
 fuzz-corpus: $(FUZZ)
-	$(Q)tests/run-fuzz.sh corpus $(FUZZ)
+	$(Q)tests/run/fuzz.sh corpus $(FUZZ)
 endif
 ifeq ($(HUNT),)
 fuzz: ## libFuzzer on every target, FUZZ_SECONDS each
@@ -365,7 +363,7 @@ fuzz: ## libFuzzer on every target, FUZZ_SECONDS each
 	+$(Q)$(MAKE) --no-print-directory CC=$$(command -v clang-14 || echo clang) SAN=fuzzer,address,undefined WERROR=0 fuzz
 else
 fuzz: $(FUZZ)
-	$(Q)tests/run-fuzz.sh hunt $(FUZZ_SECONDS) $(FUZZ)
+	$(Q)tests/run/fuzz.sh hunt $(FUZZ_SECONDS) $(FUZZ)
 endif
 
 # ---- the client of the live tests, and what checks its log --------------------------------------------------------
@@ -380,15 +378,15 @@ $(LIVE): $(B)/live/%: $(B)/flags
 $(B)/live/foe: LIVE_LIBS = $(IO_LIBS) -pthread
 
 # Drives the PostgreSQL manager without the mesh. The archive lets it take from the node only what it calls.
-$(B)/live/test_hand: $(call object,tests/live/test_hand.c $(NODE_SRC)) $(LIBIO) $(LIBCORE)
+$(B)/live/test_hand: $(call object,tests/live/programs/test_hand.c $(NODE_SRC)) $(LIBIO) $(LIBCORE)
 	$(call say,LINK,$@)
 	$(Q)mkdir -p $(@D) && rm -f $@.a && $(AR) rcs $@.a $(call object,$(NODE_SRC))
 	$(Q)$(LINK) -o $@ $< $@.a $(LIBIO) $(LIBCORE) $(PQ_LIBS) $(IO_LIBS) -pthread
-$(call object,tests/live/test_hand.c): FLAGS_tests/live += -pthread $(IO_CFLAGS)
+$(call object,tests/live/programs/test_hand.c): FLAGS_tests/live += -pthread $(IO_CFLAGS)
 
 # Loaded into other programs: position independent, and with no library of its own.
-PRELOADED := $(addprefix $(B)/live/,wallclock.so fserror.so borrowed.so cut.so slow_flush.so loop_files.so jq_start.so cheap_hash.so)
-vpath %.c tests/live tests/live/speed tests/live/disks
+PRELOADED := $(patsubst tests/live/preload/%.c,$(B)/live/%.so,$(wildcard tests/live/preload/*.c))
+vpath %.c tests/live/preload
 $(PRELOADED): $(B)/live/%.so: %.c $(B)/flags
 	$(call say,LINK,$@)
 	$(Q)mkdir -p $(@D)
@@ -411,84 +409,10 @@ bench-build: $(BENCH)
 .PHONY: live-build
 live-build: $(LIVE) $(B)/live/test_hand $(if $(SAN),,$(PRELOADED))
 
-# ---- the whole, and what runs real PostgreSQL -------------------------------------------------------------------
-
-.PHONY: check check-area check-more check-deep check-long check-platforms layers lint demo live runbooks migrate-test page-test bench soak
-check: ## installs what is missing, builds, and runs the tests that every change must pass
-	+$(Q)MAKE='$(MAKE)' tests/check.sh
-
-check-area: ## lint of the changed files, and the tests of one area: AREA=backup
-	+$(Q)MAKE='$(MAKE)' tests/check.sh area '$(AREA)'
-
-check-more: ## lint, Debian packages, all other live tests, sanitizers, PostgreSQL 18
-	+$(Q)MAKE='$(MAKE)' tests/check.sh more
-
-check-deep: ## more seeds, the full models, portable packages, the deep live tests, and the last release as a test
-	+$(Q)MAKE='$(MAKE)' tests/check.sh deep
-
-check-long: ## the longest live tests, more seeds of the simulator, the full model
-	+$(Q)MAKE='$(MAKE)' tests/check.sh long
-
-check-platforms: ## booted hosts, other releases of Debian and PostgreSQL, containers, Kubernetes, Ansible, the appliance, migrations
-	+$(Q)MAKE='$(MAKE)' tests/check.sh platforms
-
-layers: ## the rings: who includes whom, and what the core wants from the linker
-	+$(Q)MAKE='$(MAKE)' tests/layers.sh
-
-lint: LINT_SERVER = $(shell packaging/pg-configs.sh | { read -r _ program && echo -idirafter $$($$program --includedir-server); })
-lint: ## clang-format, clang-tidy and shellcheck on files that the released version does not have (FILES='a.c b.sh': those alone)
-	$(Q)packaging/install-deps.sh lint
-	$(Q)LINT_CFLAGS='$(call cflags_of,$(NEEDED) check) $(LINT_SERVER)' tests/lint.sh $(FILES)
-
-# Build after the installation, in a fresh make: this one asked pkg-config before it.
-demo: ## a cluster on this machine, a failover, and the proof that nothing was lost
-	$(Q)packaging/install-deps.sh demo
-	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)tests/live/demo.sh
-
-live: ## tests with real PostgreSQL servers
-	$(Q)packaging/install-deps.sh test
-	+$(Q)$(MAKE) --no-print-directory all live-build bench-build next
-	$(Q)tests/live/run.sh && tests/live/life.sh --each
-
-life: ## a real cluster lives through random steps, and what pgmesh says is judged; LIFE='--seed 7' passes options
-	$(Q)packaging/install-deps.sh test
-	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)tests/live/life.sh $(LIFE)
-
-runbooks: ## docs/runbooks as they stand, on real servers
-	$(Q)packaging/install-deps.sh test
-	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)tests/live/runbooks.sh
-
-migrate-test: ## docs/start/migrate.md and move.md as they stand, with Debian's Patroni and repmgr
-	$(Q)packaging/install-deps.sh peers
-	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)tests/live/run.sh migrate
-
-page-test: ## the page in a headless browser: recorded states, then a real cluster
-	$(Q)packaging/install-deps.sh page
-	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)tests/page/run.sh
-	$(Q)tests/page/live.sh
-
-bench: ## measures outages, footprint and price, beside Patroni
-	$(Q)packaging/install-deps.sh bench
-	+$(Q)$(MAKE) --no-print-directory all live-build bench-build
-	$(Q)tests/bench/run.sh
-
-soak: ## faults by the hour
-	$(Q)packaging/install-deps.sh demo
-	+$(Q)$(MAKE) --no-print-directory all live-build sim-build
-	$(Q)tests/soak.sh
-
 # ---- housekeeping -------------------------------------------------------------------------------------------
 
-.PHONY: format install clean help
-format: ## clang-format over all C sources
-	$(Q)packaging/install-deps.sh format
-	$(Q)find policy mesh node witness tests -name '*.[ch]' | xargs -r clang-format -i
-
+##@ Build and install
+.PHONY: install clean help
 # What others read: Prometheus, Grafana, HAProxy, PgBouncer.
 SHARED = $(patsubst packaging/%,%,$(wildcard packaging/prometheus/*.yml packaging/grafana/*.json packaging/haproxy/* packaging/pgbouncer/*))
 MANUAL := README.md $(wildcard docs/*.md docs/*/*.md docs/images/*)
@@ -517,105 +441,15 @@ $(B)/man/made: $(PROGRAMS) $(wildcard packaging/man/*) packaging/deb/changelog M
 	$(call say,MAN,$(B)/man)
 	$(Q)rm -rf $(B)/man && packaging/man/make.sh $(B) $(B)/man && touch $@
 
-# ---- packages -------------------------------------------------------------------------------------------------
-
-.PHONY: ansible collection deb rpm portable arm64 arm64-test repo release release-test packages-check packages-test story-test ansible-test ansible-story-test
-deb: ## Debian packages, in build/deb/
-	$(Q)packaging/install-deps.sh package
-	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
-ansible: deb ## those, and installs Ansible and the pgmesh command here, so that this machine can play the role
-	$(Q)packaging/install-deps.sh control
-	$(Q)$$([ "$$(id -u)" = 0 ] || echo sudo) apt-get install --yes --reinstall --no-remove --no-install-recommends \
-	    $(abspath $(BUILDDIR))/deb/pgmesh_*.deb
-collection: ## the Ansible collection, as a file for ansible-galaxy in build/
-	$(Q)packaging/install-deps.sh control
-	$(Q)packaging/collection.sh $(BUILDDIR)
-rpm: ## rpm packages for EL 9 and 10, and a source rpm, in build/rpm/
-	$(Q)packaging/install-deps.sh package
-	$(Q)packaging/rpm/build.sh $(BUILDDIR)/rpm
-portable: rpm ## those, and packages for Ubuntu 22.04 and later in build/portable/deb/
-	$(Q)PORTABLE=1 packaging/deb/build.sh $(BUILDDIR)/portable/deb
-arm64: ## Debian packages for arm64, by the cross-compiler, in build/arm64/deb/
-	$(Q)packaging/install-deps.sh arm64
-	$(Q)packaging/arm64.sh build
-arm64-test: ## unit tests under QEMU's user mode, and a witness there that votes in a mesh with members of this machine
-	$(Q)packaging/install-deps.sh arm64
-	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)packaging/arm64.sh run make -j2 unit-build
-	$(Q)packaging/arm64.sh run make unit-run
-	$(Q)packaging/arm64.sh programs
-	$(Q)tests/arm64.sh
-repo: ## all these packages, as a signed repository for apt and dnf in build/repo/; REPO_URL=https://... says where hosts will find it
-	$(Q)packaging/install-deps.sh repo
-	$(Q)packaging/repo.sh --check '$(REPO_URL)'
-	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
-	+$(Q)if command -v micromamba >/dev/null; then $(MAKE) --no-print-directory portable; \
-	    else echo 'make: WARNING:  the packages for Ubuntu and EL are not built, because micromamba is not installed' >&2; fi
-	$(Q)packaging/repo.sh '$(REPO_URL)' $(BUILDDIR)/repo $(BUILDDIR)/deb/*.deb $(BUILDDIR)/portable/deb/*.deb $(BUILDDIR)/rpm/*.rpm \
-	    $(wildcard $(BUILDDIR)/arm64/deb/pgmesh*_arm64.deb)
-release: ## everything to publish, from the tag of this version, in build/release/; needs REPO_URL and REPO_KEY
-	$(Q)packaging/install-deps.sh release
-	$(Q)packaging/release.sh '$(or $(TAG),v$(VERSION))' '$(REPO_URL)' $(BUILDDIR)/release
-release-test: ## builds a release twice, compares the bytes, and opens it with podman, Helm and GnuPG
-	$(Q)packaging/install-deps.sh release
-	$(Q)packaging/install-deps.sh container
-	$(Q)tests/packages/test-release.sh
-packages-check: ## builds the packages, reads and installs them in a clean root
-	$(Q)packaging/install-deps.sh repo
-	$(Q)tests/packages/test-packages.sh
-packages-test: ## boots hosts with systemd: install, upgrade under writes, purge, adopt; and the rpm as far as Debian can
-	$(Q)packaging/install-deps.sh repo
-	+$(Q)$(MAKE) --no-print-directory live-build
-	$(Q)tests/packages/test-booted.sh
-	$(Q)tests/packages/test-adopted.sh
-	$(Q)tests/packages/test-upgrade.sh
-	$(Q)tests/packages/test-rpm.sh
-story-test: ## the manual's pages, typed one after another on one cluster of booted hosts, under writes
-	$(Q)packaging/install-deps.sh repo
-	+$(Q)$(MAKE) --no-print-directory live-build
-	$(Q)tests/packages/test-story.sh
-ansible-test: ## the Ansible role makes a production cluster on hosts that boot Debian
-	$(Q)packaging/install-deps.sh ansible
-	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)tests/live/run.sh test_role_keys.sh test_role_cluster.sh
-	$(Q)tests/packages/test-ansible.sh
-ansible-story-test: ## the Ansible role edits a cluster under writes: settings, certificates, hosts and an upgrade
-	$(Q)packaging/install-deps.sh ansible
-	+$(Q)$(MAKE) --no-print-directory live-build
-	$(Q)tests/packages/test-ansible-story.sh
-
-.PHONY: container container-test kube-test
-container: ## the image for databases and witnesses, for podman or docker to build, in build/container/
-	$(Q)packaging/install-deps.sh package
-	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
-	$(Q)packaging/container/build.sh $(BUILDDIR)/container $(BUILDDIR)/deb
-container-test: container ## a cluster of containers: made, joined, its primary's container killed under writes
-	$(Q)packaging/install-deps.sh container
-	+$(Q)$(MAKE) --no-print-directory live-build
-	$(Q)tests/packages/test-container.sh
-kube-test: container ## the Helm chart in a real Kubernetes: its guide, and lost pods, nodes and volumes under writes
-	$(Q)packaging/install-deps.sh test
-	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)PG=17 packaging/container/build.sh $(BUILDDIR)/container/17 $(BUILDDIR)/deb
-	$(Q)PG='17 18' packaging/container/build.sh $(BUILDDIR)/container/17-18 $(BUILDDIR)/deb
-	$(Q)KUBE_IMAGE=$(abspath $(BUILDDIR))/container/root.tar tests/kube/run.sh
-
-.PHONY: appliance appliance-test
-appliance: ## the witness as a bootable image and an OCI image, in build/appliance/
-	$(Q)packaging/install-deps.sh appliance
-	+$(Q)$(MAKE) --no-print-directory $(B)/pgmesh-witness $(B)/pgmesh
-	$(Q)packaging/appliance/build.sh $(BUILDDIR)/appliance
-appliance-test: appliance ## boots it (software emulation) as a voter of a real mesh, and cuts its power
-	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)tests/appliance.sh
-	$(Q)tests/appliance-wal.sh
-	$(Q)tests/appliance-faults.sh
-
 clean: ## removes what was built
 	rm -rf $(BUILDDIR)
 
 help: ## this list
-	@awk -F ':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	@awk -F ':.*## ' '/^##@ / { group = substr($$0, 5); if (!(group in lines)) order[++groups] = group } \
+	    /^[a-z][a-z0-9 -]*:.*## / { lines[group] = lines[group] sprintf("  make %-19s %s\n", $$1, $$2) } \
+	    END { for (i = 1; i <= groups; i++) print order[i] "\n" lines[order[i]] }' $(filter-out %.d,$(MAKEFILE_LIST))
+
+include tests/run/tasks.mk packaging/tasks.mk
 
 -include $(patsubst %.o,%.d,$(call object,$(CORE_SRC) $(IO_SRC) $(NODE_SRC) $(GUARD_SRC) $(WITNESS_SRC) \
-    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(PORT_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/acklog.c tests/live/test_hand.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))
+    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(PORT_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/programs/acklog.c tests/live/programs/test_hand.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))

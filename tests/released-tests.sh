@@ -5,7 +5,7 @@
 #   tests/released-tests.sh [cli|live]
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
-. tests/jobs.sh
+. tests/lib/jobs.sh
 
 tree=$(tests/released.sh) && own=$(realpath "${PGMESH_BUILD:-build/default}") || exit 1
 

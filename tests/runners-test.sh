@@ -54,8 +54,8 @@ done
 expect 'the ten slowest are listed' [ "$(tests/tally.sh close | awk '$2 == "s" && $3 == "again" { printf "%d ", $1 }')" = '100 99 98 97 96 95 94 93 92 91 ' ]
 
 # The runner of the live tests, in a tree whose only test fails the first so many times.
-mkdir -p "$work/tree/tests/live/area"
-cp tests/{jobs,patience}.sh "$work/tree/tests/"
+mkdir -p "$work"/tree/tests/{lib,live/area}
+cp tests/lib/{jobs,patience}.sh "$work/tree/tests/lib/"
 cp tests/live/run.sh "$work/tree/tests/live/"
 echo 'live_possible() { :; }; live_room() { false; }' >"$work/tree/tests/live/lib.sh"
 : >"$work/tree/tests/live/durations.txt"

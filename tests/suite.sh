@@ -64,7 +64,7 @@ release_suite() { # [command...]
         { inside tests/live/run.sh --core || failed=1; }
 
     [ "$suite" = trixie ] || return 0
-    step "Debian 12's PostgreSQL 15 is upgraded to 17" tests/live/from_debian_12.sh || :
+    step "Debian 12's PostgreSQL 15 is upgraded to 17" tests/live/upgrade/from_debian_12.sh || :
     mapfile -t packages < <(find "$builddir/packages/deb" -name 'pgmesh*.deb' ! -name '*-dbgsym_*' -printf './%p\n' 2>/dev/null)
     if [ "${#packages[@]}" -eq 0 ] || [ -n "$(find policy mesh node witness -name '*.[ch]' -newer "${packages[0]}" -print -quit)" ]; then
         skip 'there are no packages of these sources (make packages-check)'

@@ -14,16 +14,16 @@
 #                                                 --idle: at idle priority, and shown when it has ended
 #   tests/tally.sh skip STAGE WHY                 count a stage that cannot run here
 #   tests/tally.sh has STAGE                      exits 0 once that stage has ended
-#   tests/tally.sh close [RESULTS...]             the summary (tests/summary.awk), and the closing line
+#   tests/tally.sh close [RESULTS...]             the summary (tests/run/summary.awk), and the closing line
 #   tests/tally.sh durations                      tests/live/durations.txt, as measured by the run that was closed last
 #
-# SECONDS are those of an idle machine (tests/patience.sh).
+# SECONDS are those of an idle machine (tests/lib/patience.sh).
 # Results go to $PGMESH_RESULTS (build/results.txt), each stage's output to logs/ beside it. `close` lists the seconds of
 # every test and stage in logs/times.txt. With PGMESH_STRICT_CHECK=1 whatever is skipped is a failure.
 set -euo pipefail
 
 here=$(dirname "$0")
-. "$here/jobs.sh"
+. "$here/lib/jobs.sh"
 results=${PGMESH_RESULTS:-build/results.txt}
 logs=$(dirname "$results")/logs
 strict=${PGMESH_STRICT_CHECK:-0}
@@ -105,7 +105,7 @@ run() { # [--idle] stage, seconds, command...
     # The command writes to a file and tail shows it: a daemon left behind that still holds the descriptor
     # cannot keep us waiting, as it could at the end of a pipe.
     : >"$log"
-    PGMESH_PASSED=${PGMESH_PASSED:+$PGMESH_PASSED/$stage} "$here/patience.sh" "${idle[@]}" "$seconds" "$@" >"$log" 2>&1 </dev/null &
+    PGMESH_PASSED=${PGMESH_PASSED:+$PGMESH_PASSED/$stage} "$here/lib/patience.sh" "${idle[@]}" "$seconds" "$@" >"$log" 2>&1 </dev/null &
     pid=$!
     trap 'kill "$pid" 2>/dev/null || :; wait "$pid" || :
         append "$(record "$stage" 0 0 0 "$command" <<<"not ok it was interrupted")" || :; exit 130' INT TERM
@@ -147,7 +147,7 @@ close() { # [results...]
     { list_times "${@:-$results}" >"$logs/times.txt"; } 2>/dev/null || :
     for file in "${@:-$results}"; do
         cat "$file" 2>/dev/null || printf 'failed\tresults\tmake check\tthere is no %s\n' "$file"
-    done | awk -F '\t' -v logs="$logs" -f "$here/summary.awk"
+    done | awk -F '\t' -v logs="$logs" -f "$here/run/summary.awk"
 }
 
 case ${1:-} in

@@ -7,7 +7,7 @@
 #
 # The files are in PGMESH_LIVE_TMP (/tmp), which should be on a disk. They need up to six times the size.
 . "$(dirname "$0")/../live/lib.sh"
-. "$(dirname "$0")/../live/stalls.sh"
+. "$(dirname "$0")/../live/lib/stalls.sh"
 out=${BENCH_OUT:-$LIVE_BIN/../bench/bulk_load.txt} gb=${BENCH_GB:-10}
 mkdir -p "$(dirname "$out")"
 live_begin bulk_load

@@ -22,7 +22,7 @@ out=${BENCH_OUT:-$LIVE_BIN/../bench/results.jsonl}
 mkdir -p "$(dirname "$out")"
 out=$(cd "$(dirname "$out")" && pwd)/$(basename "$out")
 
-. "$LIVE_ROOT/tests/live/commit_library.sh"
+. "$LIVE_ROOT/tests/live/lib/commit_library.sh"
 . "$(dirname "${BASH_SOURCE[0]}")/describe.sh"
 describe >>"$out"
 [ -z "${BENCH_DRIVERS:-}" ] || . "$(dirname "${BASH_SOURCE[0]}")/drivers.sh"

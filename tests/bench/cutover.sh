@@ -5,7 +5,7 @@
 #     BENCH_OUT=FILE        where a line of JSON for each is added
 . "$(dirname "$0")/../live/lib.sh"
 . "$LIVE_ROOT/tests/live/migrate.sh"
-. "$LIVE_ROOT/tests/live/move.sh"
+. "$LIVE_ROOT/tests/live/lib/move.sh"
 move_begin cutover
 BENCH_N=${BENCH_N:-3}
 . "$(dirname "$0")/common.sh"

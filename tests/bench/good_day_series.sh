@@ -4,7 +4,7 @@
 #     tests/bench/good_day_series.sh pgmesh|released MEASUREMENT
 . "$(dirname "$0")/../live/lib.sh"
 . "$LIVE_ROOT/tests/live/cache.sh"
-. "$LIVE_ROOT/tests/live/commit_library.sh"
+. "$LIVE_ROOT/tests/live/lib/commit_library.sh"
 . "$LIVE_ROOT/tests/live/disks.sh"
 . "$LIVE_ROOT/tests/live/drivers.sh"
 . "$LIVE_ROOT/tests/bench/describe.sh"
@@ -58,7 +58,7 @@ measure_requests() {
 
     touch "$work/log/requests.txt"
     for sslmode in require disable; do
-        run_in_background app requests.txt /usr/bin/python3 "$LIVE_ROOT/tests/live/short_requests.py" "$sslmode" "$work/stop"
+        run_in_background app requests.txt /usr/bin/python3 "$LIVE_ROOT/tests/live/programs/short_requests.py" "$sslmode" "$work/stop"
     done
     for to in db2 db1 db2 db1; do
         must 'requests are served' await 30 has_served $(($(count_requests 'done') + 30))

@@ -17,7 +17,7 @@
 #     BENCH_OUT            gets a line of JSON as each rung ends (build/bench/ladder.jsonl); the logs go to ladder-logs beside it
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-. "$here/../jobs.sh"
+. "$here/../lib/jobs.sh"
 . "$here/describe.sh"
 
 setups='pgmesh:2:sync patroni:2:sync none:2:sync pgmesh:3:sync pgmesh:2:strict pgmesh:3:strict pgmesh:2:async'

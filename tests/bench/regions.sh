@@ -16,8 +16,8 @@ fi
 live_begin "regions-$1"
 BENCH_N=${BENCH_N:-4} round_trip=$1
 . "$(dirname "$0")/common.sh"
-. "$LIVE_ROOT/tests/live/faults.sh"
-. "$LIVE_ROOT/tests/live/regions.sh"
+. "$LIVE_ROOT/tests/live/lib/faults.sh"
+. "$LIVE_ROOT/tests/live/lib/regions.sh"
 use_commit_library
 
 has_one_standby() { [ "$(field wit1 'select(.joint == null) | .sync.members | length')" = 1 ] && all_stream; }

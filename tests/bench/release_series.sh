@@ -3,7 +3,7 @@
 #
 #     tests/bench/release_series.sh NAME [DIRECTORY OF PROGRAMS] 7<TURN 8>OTHER_TURN
 . "$(dirname "$0")/../live/lib.sh"
-. "$(dirname "$0")/../live/commit_library.sh"
+. "$(dirname "$0")/../live/lib/commit_library.sh"
 build=$1 runs=${BENCH_RELEASE_N:-10}
 LIVE_BIN=${2:-$LIVE_BIN}
 live_begin "release_${build// /_}"

@@ -10,7 +10,7 @@
 live_begin sites
 . "$(dirname "$0")/common.sh"
 use_commit_library
-. "$LIVE_ROOT/tests/live/faults.sh"
+. "$LIVE_ROOT/tests/live/lib/faults.sh"
 
 on_sites() { # number: it is in force
     status db1 | jq -e --argjson n "$1" '.joint == null and .commit_sites.wanted == $n and .commit_sites.now == $n' >/dev/null

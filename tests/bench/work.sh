@@ -2,7 +2,7 @@
 # work.sh: what an ordinary server has to do while something fails. To be sourced after common.sh.
 #
 #     BENCH_WORK=idle       nothing but the writer; busy: two thirds of what the machine bears; full: all of it;
-#                           held: little, but all that an orderly stop would wait for (tests/live/held.sh);
+#                           held: little, but all that an orderly stop would wait for (tests/live/lib/held.sh);
 #                           beside: nothing, with a fourth database that confirms no commits; hanging: whose PostgreSQL hangs
 #     BENCH_WORK_GB=3       size of pgbench's tables
 #     BENCH_WORK_CLIENTS=8  clients of pgbench
@@ -10,7 +10,7 @@
 # The database has several gigabytes, every segment goes to an archive, and pgbench writes all the time, so that there is WAL to
 # replay. pgbench tries all servers and is started again when a fault has ended its connections.
 
-. "$LIVE_ROOT/tests/live/held.sh"
+. "$LIVE_ROOT/tests/live/lib/held.sh"
 load=${BENCH_WORK:-idle}
 work_gb=${BENCH_WORK_GB:-3}
 work_clients=${BENCH_WORK_CLIENTS:-8}

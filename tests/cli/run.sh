@@ -10,8 +10,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../isolate.sh"
 isolate_network "$@" || { echo "ok cli # SKIP $NO_ISOLATION"; exit 0; }
 build=$(cd "${PGMESH_BUILD:-$here/../../build/default}" 2>/dev/null && pwd)
-. "$here/../jq.sh"
-. "$here/../jobs.sh"
+. "$here/../lib/jq.sh"
+. "$here/../lib/jobs.sh"
 export LC_ALL=C.UTF-8 COLUMNS=100
 export SHELL=$BASH # script(1) gives its command to this shell, and the commands are quoted for bash
 unset PGMESH_CONFIG NO_COLOR
@@ -95,7 +95,7 @@ await() {
     local began=$SECONDS slowness=100
     until "$@" >/dev/null 2>&1; do
         if [ $((SECONDS - began)) -ge $((slowness / 10)) ]; then
-            slowness=$("$here/../patience.sh")
+            slowness=$("$here/../lib/patience.sh")
             [ $((SECONDS - began)) -lt $((slowness / 10)) ] || return 1
         fi
         sleep 0.05

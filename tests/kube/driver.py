@@ -1,4 +1,4 @@
-"""An application with an ordinary driver, psycopg 3. It logs its rows as tests/live/acklog.h describes.
+"""An application with an ordinary driver, psycopg 3. It logs its rows as tests/live/programs/acklog.h describes.
 
     driver.py LOG NAME FIRST_ID ADDRESS [CONNINFO]
 """

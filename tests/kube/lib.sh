@@ -5,7 +5,7 @@
 # n3, and applications on n4. KUBE_IMAGE names the image's root file system. With KUBE_KEEP=1, Kubernetes and the cluster stay
 # up, and the next run uses them.
 . "$(dirname "${BASH_SOURCE[0]}")/../live/lib.sh"
-. "$LIVE_ROOT/tests/blocks.sh"
+. "$LIVE_ROOT/tests/lib/blocks.sh"
 
 guide=$LIVE_ROOT/docs/deploy/kubernetes.md
 image=${KUBE_IMAGE:-$LIVE_ROOT/build/container/root.tar}

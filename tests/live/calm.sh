@@ -15,8 +15,8 @@
 # primary, what was done to the cluster, and what its members logged. A silence of more than --silence-ms (5000) is a failure. That
 # allows for a stalled disk of the primary, then a commit that waits twice standby_timeout, and the change of the sync set.
 . "$(dirname "$0")/lib.sh"
-. "$LIVE_ROOT/tests/live/faults.sh"
-. "$LIVE_ROOT/tests/live/arena.sh"
+. "$LIVE_ROOT/tests/live/lib/faults.sh"
+. "$LIVE_ROOT/tests/live/lib/arena.sh"
 
 minutes=60 silence_ms=5000 seed=$(date +%s) cpu_only=0 all=(data state kill reload witness) record=$LIVE_BIN/footprint-calm.tsv
 while [ $# -gt 0 ]; do

@@ -6,7 +6,7 @@
 #     move_votes_to_disks HOST...    after live_init; an installation has the vote file on that disk, too
 #     stall_disks, throttle_disks, slow_flushes, fail_disks, mend_disks, cut_power
 #
-# A disk is ext4 on a loop device. Behind that is memory (disks/fuse_disk.c), so the machine's own disk plays no part.
+# A disk is ext4 on a loop device. Behind that is memory (programs/fuse_disk.c), so the machine's own disk plays no part.
 # make_disks replaces the trap of live_begin. A script with a trap of its own must call release_disks before live_end.
 
 DISK_HOSTS=()

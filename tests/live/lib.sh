@@ -33,7 +33,7 @@ for variable in ${!PG@}; do
 done
 
 LIVE_ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-. "$LIVE_ROOT/tests/jq.sh"
+. "$LIVE_ROOT/tests/lib/jq.sh"
 LIVE_BIN=${PGMESH_BUILD:-build/default}
 case $LIVE_BIN in /*) ;; *) LIVE_BIN=$LIVE_ROOT/$LIVE_BIN ;; esac
 # The newest PostgreSQL that is installed here, unless PG_BIN names another one.
@@ -48,6 +48,7 @@ WRITER_LOGS=()
 live_name='' work='' prefix='' cgroup='' failed=0 last_start_us=0
 
 . "$LIVE_ROOT/tests/live/lib/results.sh"
+. "$LIVE_ROOT/tests/live/lib/says.sh"
 . "$LIVE_ROOT/tests/live/lib/needs.sh"
 . "$LIVE_ROOT/tests/live/lib/processes.sh"
 . "$LIVE_ROOT/tests/live/lib/network.sh"

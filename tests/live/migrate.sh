@@ -9,12 +9,12 @@
 #     step BLOCK NAME...               runs one of its blocks on each of these hosts
 #     migrate_begin ... migrate_prove  what a migration from one peer has in common with that from another
 #
-# Blocks: tests/blocks.sh. Each host has its own /etc, /var, /root and /run
+# Blocks: tests/lib/blocks.sh. Each host has its own /etc, /var, /root and /run
 # (overlays: what is installed on this machine is installed there), its own network and cgroup; programs of the build come first in
 # its PATH. Two commands are ours there: systemctl, since no init runs on these hosts, starts what the units start, as their user and
 # without a sandbox; scp copies to the other host's /root.
 
-. "$LIVE_ROOT/tests/blocks.sh"
+. "$LIVE_ROOT/tests/lib/blocks.sh"
 GUIDE=''
 
 host() { # name, role, site, address
@@ -269,7 +269,7 @@ migrate_begin() { # peer, its programs...
     live_begin "migrate_$1"
     skip_without "${@:2}"
     guide docs/start/migrate.md
-    expect 'a test runs every block of the document' blocks_run "$GUIDE" "$LIVE_ROOT"/tests/live/{migrate,test_migrate_*}.sh
+    expect 'a test runs every block of the document' blocks_run "$GUIDE" "$LIVE_ROOT"/tests/live/{migrate,setup/test_migrate_*}.sh
     host db1 database fra 10.0.1.1
     host db2 database ams 10.0.2.1
     host db3 database ams 10.0.2.2

@@ -22,7 +22,7 @@
 # Logs of a test that failed are kept in build/default/live-logs/.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
-. tests/jobs.sh
+. tests/lib/jobs.sh
 export PGMESH_BUILD=${PGMESH_BUILD:-build/default}
 
 # At the 200 rows a second of the benchmarks, the writers of five tests take a whole processor.
@@ -55,7 +55,7 @@ fits_in_memory() { # tests at a time
 run_test() { # file
     local limit=${LIVE_TIMEOUT:-$(limit_of "$1")} began=${EPOCHREALTIME/[.,]/} folder=$fast_folder status=0
     ! grep -q '^# DISK' "$1" || folder=${PGMESH_LIVE_TMP:-/tmp}
-    run_interruptibly env PGMESH_LIVE_TMP="$folder" tests/patience.sh "$limit" "$1" || status=$?
+    run_interruptibly env PGMESH_LIVE_TMP="$folder" tests/lib/patience.sh "$limit" "$1" || status=$?
     case $status in
         0 | 1) ;;
         124 | 137) echo "not ok $(name_of "$1"): not finished within $limit s" ;;

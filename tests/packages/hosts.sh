@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# hosts.sh: hosts that boot Debian 12's own systemd, in namespaces, and what is asked of them. To be sourced after lib.sh and tests/blocks.sh.
+# hosts.sh: hosts that boot Debian 12's own systemd, in namespaces, and what is asked of them. To be sourced after lib.sh and tests/lib/blocks.sh.
 # shellcheck disable=SC2153,SC2154
 #
 # Who sources it sets: hosts, the names; ADDRESS and UNIT, of each; members, those that are in the cluster by now; pages, whose blocks are typed.

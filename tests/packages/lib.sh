@@ -2,7 +2,7 @@
 # lib.sh: what the tests of the packages share: results, and clean Debian 12 roots. To be sourced by bash.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-. tests/jq.sh
+. tests/lib/jq.sh
 . tests/isolate.sh
 
 builddir=${BUILDDIR:-build}

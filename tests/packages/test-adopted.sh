@@ -7,7 +7,7 @@
 # Needs what test-booted.sh needs.
 # shellcheck source=tests/packages/lib.sh
 . "$(dirname "$0")/lib.sh"
-. tests/blocks.sh
+. tests/lib/blocks.sh
 
 pages=(docs/start/adopt.md docs/start/quickstart.md docs/guides/leave.md)
 hosts=(db1 db2 db3 wit1 app1)

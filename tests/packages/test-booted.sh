@@ -8,7 +8,7 @@
 # Needs root, cgroup v2, overlayfs, and packaging/install-deps.sh package.
 # shellcheck source=tests/packages/lib.sh
 . "$(dirname "$0")/lib.sh"
-. tests/blocks.sh
+. tests/lib/blocks.sh
 
 version=$(sed -n 's/^VERSION *:= *//p' Makefile)
 next=$version.1

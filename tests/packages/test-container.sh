@@ -6,7 +6,7 @@
 #     tests/packages/test-container.sh [pods]     needs root, cgroup v2, overlayfs, and packaging/install-deps.sh container
 # shellcheck source=tests/packages/lib.sh
 . "$(dirname "$0")/lib.sh"
-. tests/blocks.sh
+. tests/lib/blocks.sh
 
 bin=$(cd "${PGMESH_BUILD:-$builddir/default}" && pwd)
 image=$(cd "$builddir/container" && pwd)

@@ -10,7 +10,7 @@
 # Needs what test-booted.sh needs, and downloads packages of Debian 13 once.
 # shellcheck source=tests/packages/lib.sh
 . "$(dirname "$0")/lib.sh"
-. tests/blocks.sh
+. tests/lib/blocks.sh
 
 later_chapters=(failover restore replace_first_primary minor_upgrade major_upgrade leave) # Each begins with db1 as the primary.
 hosts=(db1 db2 wit1 app1)

@@ -8,7 +8,7 @@
 # Needs what test-booted.sh needs, and the repository's history. It tests the last commit, not the working tree.
 # shellcheck source=tests/packages/lib.sh
 . "$(dirname "$0")/lib.sh"
-. tests/blocks.sh
+. tests/lib/blocks.sh
 
 releases=(42651bc a36c648 f3f98c50 830ca9e4 84e69377 4661e2d5)
 pages=(docs/guides/upgrades.md docs/guides/leave.md)

@@ -8,9 +8,9 @@
 # is the longest time without a commit, from the start of the condition until the cluster is whole again.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../../live/lib.sh"
-. "$here/../../live/commit_library.sh"
+. "$here/../../live/lib/commit_library.sh"
 . "$here/../../live/disks.sh"
-. "$here/../../live/stalls.sh"
+. "$here/../../live/lib/stalls.sh"
 . "$here/../../live/witness.sh"
 . "$here/../describe.sh"
 . "$here/../patroni_yml.sh"

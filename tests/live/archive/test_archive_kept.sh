@@ -16,7 +16,6 @@ live_cluster --set initdb_options=--wal-segsize=1 --set pg.wal_keep_size=6MB --s
 begin_with_db1 1
 
 lose() { crash_with_backlog "$1"; await 30 primary_is "$(other_than "$1")"; } # primary
-says() { { pgmesh_as wit1 status || :; } | tr -s '\n ' ' ' | grep "$1" >/dev/null; }
 has_saved_wal() { [ -n "$(find "$work/$1/data.saved" -path '*/pg_wal/*')" ]; }
 for name in db1 db2; do as_postgres sh -c 'mkdir -p "$1" && echo audit >"$1/$2.log"' sh "$work/$name/data/log" "$name"; done
 
@@ -27,14 +26,14 @@ touch "$work/down"
 must 'a backlog builds up' write_segments db1 16
 must 'db1 is lost with it' lose db1
 must 'db2 lacks some of it' not have_backlog "$work/db2/data/pg_wal"
-expect 'the status says that a server could not be asked' await 60 says 'a server that may have it could not be asked'
+expect 'the status says that a server could not be asked' await 60 says 'a server that may have it could not be asked' pgmesh_as wit1 status
 
 start db1
 must 'db1 is rewound' await 60 eval 'grep -q " rewound " "$work/log/db1.log" && settled 1'
-expect 'the status then says that there is no room' await 40 says 'no room to fetch it'
+expect 'the status then says that there is no room' await 40 says 'no room to fetch it' pgmesh_as wit1 status
 as_postgres "$PG_BIN/psql" -XAtq -h "$work/db2" -d postgres -c "SELECT pg_backup_start('later', true)" -c 'SELECT pg_backup_stop(false)' >/dev/null
 expect 'a later backup passes the gap' await 40 grep -qs 'lacks-.*-passed' "$work/mesh/db1/state/hand.archived"
-expect '... but the operator is still asked for room' says 'no room to fetch it'
+expect '... but the operator is still asked for room' says 'no room to fetch it' pgmesh_as wit1 status
 must 'more is written' write_segments db2 10
 later=$(segment db2)
 has_removed_later() { write_segments db2 2 && [ ! -e "$work/db1/data/pg_wal/$later" ]; }
@@ -50,7 +49,7 @@ expect '... which doctor lists' grep -q '[0-9A-F]\{24\}\.kept' "$work/log/doctor
 mount -o remount,size=900m "$work/db2"
 rm "$work/down"
 expect 'with room, the whole backlog is archived' await 90 have_backlog "$archive"
-expect '... the gap is closed' await 30 not says 'missing in the archive'
+expect '... the gap is closed' await 30 not says 'missing in the archive' pgmesh_as wit1 status
 expect '... db1 keeps no more than usual' await 60 not grep -q 'waits for the archive' "$work/db1/data/pgmesh.conf"
 expect '... and no WAL is left beside its data' not has_saved_wal db1
 expect '... or parked' await 30 not compgen -G "$work/db1/data/pg_wal/*.kept"

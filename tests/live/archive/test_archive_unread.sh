@@ -13,11 +13,10 @@ read_slot() { # name
         </dev/null >"$work/log/$1.txt" 2>&1 &
     disown
 }
-says() { { pgmesh_as app status || :; } | tr -s '\n ' ' ' | grep "$1" >/dev/null; }
 
 read_slot archive
-expect 'a reader gets time to connect' never 30 says 'archiving is behind'
-expect 'then any member names the slot that has none' await 60 says 'archiving is behind: nothing reads replication slot "barman"'
+expect 'a reader gets time to connect' never 30 says 'archiving is behind' pgmesh_as app status
+expect 'then any member names the slot that has none' await 60 says 'archiving is behind: nothing reads replication slot "barman"' pgmesh_as app status
 read_slot barman
-expect 'a reader ends the warning' await 30 not says 'archiving is behind'
+expect 'a reader ends the warning' await 30 not says 'archiving is behind' pgmesh_as app status
 exit "$failed"

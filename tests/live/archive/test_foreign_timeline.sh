@@ -13,7 +13,6 @@ live_cluster --set pg.archive_mode=on --set "pg.restore_command=pwd >>$archive/a
     --set "pg.archive_command=cmp -s %p $archive/%f || { test ! -f $archive/%f && cp %p $archive/%f; }"
 begin_with_db1 1
 writer_start wit1
-tells() { { pgmesh_as "$1" ready 2>&1 || :; } | tr -s ' \n' ' ' | grep "archive contains a timeline that is not in" >/dev/null; }
 
 as_postgres "$PG_BIN/pg_basebackup" -h "$work/db1" -U pgmesh_replication -c fast -N -D "$trial/data"
 as_postgres touch "$trial/data/recovery.signal"
@@ -30,7 +29,7 @@ stop db2
 start db2
 expect 'a standby that is restarted streams again' await 20 is_standby db2
 expect 'it has not fetched that history' [ ! -e "$work/db2/data/pg_wal/00000002.history" ]
-expect 'ready reports the timeline' await 40 tells wit1
+expect 'ready reports the timeline' await 40 says 'archive contains a timeline that is not in' pgmesh_as wit1 ready
 
 # An earlier version has fetched the file already.
 stop db2
@@ -50,7 +49,7 @@ expect 'the archive goes on' await 20 test -f "$archive/00000003.history"
 stop db1
 start db1
 expect 'also after a restart' await 30 whole 1
-expect 'the warning has ended' not tells db2
+expect 'the warning has ended' not says 'archive contains a timeline that is not in' pgmesh_as db2 ready
 is_placeholder() { grep -qs 'never used' "$archive/$1.history"; } # timeline
 expect 'the foreign history file is still in the archive' not is_placeholder 00000002
 expect '... and did not make the archiver fail' [ "$(sql db2 'SELECT failed_count FROM pg_stat_archiver')" = 0 ]

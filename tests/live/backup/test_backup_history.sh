@@ -17,7 +17,6 @@ has_taken() { [ "$(grep -ac backup_succeeded "$work/log/db1.log")" = "$1" ]; }
 count_kept() { find "$work/repository/backup/orders" -maxdepth 1 -name '*F' | wc -l; }
 good_since() { field db1 '.backup | select(.none_good | not) | .last_success.finished_at'; }
 is_good() { [ "$(good_since)" = "$1" ]; }
-says() { { pgmesh_as db1 status || :; } | grep "$1" >/dev/null; }
 restore() {
     logged restore.txt pgmesh_as db1 restore --node "$work/mesh/db1/node.conf" --root-key "$work/mesh/root.key" --confirm live "$@" ||
         { sed 's/^/# /' "$work/log/restore.txt"; return 1; }
@@ -35,7 +34,7 @@ must 'the next backup has the mistake' back_up 2
 second=$(good_since)
 
 must 'the cluster is restored to before it' restore --to "${times[4]}"
-expect 'the backup that was used is good' await 20 says 'Last good backup: .* (used by the last restore)'
+expect 'the backup that was used is good' await 20 says 'Last good backup: .* (used by the last restore)' pgmesh_as db1 status
 must 'that is undone' restore --undo
 expect 'the later backup is good again' await 20 is_good "$second"
 

@@ -3,7 +3,7 @@
 # Servers whose WAL differs within one timeline: a primary that comes back with less, and a standby that ran alone. The server with the
 # acknowledged commits wins, and the other one's WAL is kept.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../wal_damage.sh"
+. "$(dirname "$0")/../lib/wal_damage.sh"
 live_begin wal_content
 member db1 database fra
 member db2 database ams

@@ -11,8 +11,6 @@ member app observer -
 live_cluster --set lease=2s
 begin_with_db1 1
 
-said() { tr -s ' \n' ' ' <"$work/log/said.txt" | grep -F -- "$1" >/dev/null; }
-tells() { logged said.txt pgmesh_as wit1 "$1" || :; said "$2"; } # command, text
 firewall() { in_net "$1" iptables "$2" INPUT -s "${ADDRESS[$3]}" -p tcp --syn --dport 5432 -j "$4"; } # host, -A or -D, source, action
 switch_to() { logged said.txt pgmesh_as wit1 switchover --to "$1"; }
 stay_on_db1() { primary_is db1 || { await 60 settled 1 && switch_to db1 && await 60 settled 1; }; }
@@ -21,13 +19,13 @@ firewall db2 -A db1 REJECT
 expect 'a port that was closed a moment ago prevents a switchover' not switch_to db2
 expect 'the refusal has the cause' said 'db1 cannot connect to PostgreSQL on db2: connection refused'
 expect 'the command is not repeated' [ "$(grep -c -- '-switchover .*cannot connect' "$work/log/db1.log")" = 1 ]
-expect 'so has ready' await 10 tells ready 'db1 cannot connect to PostgreSQL on db2'
-expect 'the cluster is degraded' await 10 tells status DEGRADED
+expect 'so has ready' await 10 says 'db1 cannot connect to PostgreSQL on db2' pgmesh_as wit1 ready
+expect 'the cluster is degraded' await 10 says DEGRADED pgmesh_as wit1 status
 firewall db2 -D db1 REJECT
 stay_on_db1
 
 firewall db2 -A app DROP
-expect 'a port that is closed only to applications is found' await 40 tells status 'app cannot connect to PostgreSQL on db2: connection timed out'
+expect 'a port that is closed only to applications is found' await 40 says 'app cannot connect to PostgreSQL on db2: connection timed out' pgmesh_as wit1 status
 expect 'and prevents a switchover' not switch_to db2
 expect 'unless it is forced' logged said.txt pgmesh_as wit1 switchover --to db2 --force
 firewall db2 -D app DROP
@@ -47,7 +45,7 @@ stay_on_db1
 must 'a switchover works right after the repair' switch_to db2
 must 'the former primary follows' await 60 settled 1
 firewall db1 -A db2 REJECT
-expect 'the closed port is found at rest' await 20 tells ready 'db2 cannot connect to PostgreSQL on db1'
+expect 'the closed port is found at rest' await 20 says 'db2 cannot connect to PostgreSQL on db1' pgmesh_as wit1 ready
 crash db2
 must 'the only standby takes over nevertheless' await 30 primary_is db1
 firewall db1 -D db2 REJECT

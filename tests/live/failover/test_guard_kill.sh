@@ -33,7 +33,7 @@ start "$primary"
 must 'with the member started anew the cluster is whole' await 30 whole 2
 
 # Whoever could fence is dead: the kernel tells the postmaster to end at once.
-. "$(dirname "$0")/../faults.sh"
+. "$(dirname "$0")/../lib/faults.sh"
 primary=$(primary) master=$(postmaster_of "$(primary)")
 # shellcheck disable=SC2046
 kill -KILL $(watchers_of "$primary")

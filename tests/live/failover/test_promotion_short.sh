@@ -2,7 +2,7 @@
 # db2 is elected, and loses the end of its WAL before it is promoted.  It gives its term up, its next seal still
 # states the certified position, and db3 takes over with every commit.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../wal_damage.sh"
+. "$(dirname "$0")/../lib/wal_damage.sh"
 live_begin promotion_short
 cat >"$work/gate" <<GATE
 #!/bin/sh

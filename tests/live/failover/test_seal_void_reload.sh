@@ -2,7 +2,7 @@
 # A mistake in db3's postgresql.conf makes its reloads apply nothing.  It must not seal while it can still
 # connect to the former primary, whose PostgreSQL resumes here before its guard does, as in a paused machine.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../faults.sh"
+. "$(dirname "$0")/../lib/faults.sh"
 live_begin seal_void_reload
 ! why=$(lacks_watchers_freeze) || { echo "ok $live_name # SKIP $why"; exit 0; }
 member db1 database fra

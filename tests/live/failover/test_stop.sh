@@ -3,7 +3,7 @@
 # acknowledged row is on the successor. What it costs is measured by BENCH_WORK=held tests/bench/pgmesh.sh.
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../held.sh"
+. "$(dirname "$0")/../lib/held.sh"
 live_begin stop
 member db1 database fra
 member db2 database ams

@@ -3,7 +3,7 @@
 # one member to be taken down, and never a second. Stopping all members is a clean shutdown in any order.
 # Without a cgroup, too, a session survives a brief loss of the lease.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../stalls.sh"
+. "$(dirname "$0")/../lib/stalls.sh"
 live_begin stop_switchover
 member db1 database fra switchover_on_stop=on
 member db2 database ams switchover_on_stop=on

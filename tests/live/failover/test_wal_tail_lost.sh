@@ -2,7 +2,7 @@
 # The only standby loses the end of its WAL without a trace, and its PostgreSQL crashes before the primary is
 # lost.  Only the agent still knows how much had been received, and it does not let the standby be promoted.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../wal_damage.sh"
+. "$(dirname "$0")/../lib/wal_damage.sh"
 live_begin wal_tail_lost
 member db1 database fra
 member db2 database ams

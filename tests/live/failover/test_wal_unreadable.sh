@@ -2,7 +2,7 @@
 # The standby that has received the most cannot read its WAL when the primary is lost.  The other standby copies
 # the commits that it lacks from it and takes over, and the damaged one fetches its WAL again.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../wal_damage.sh"
+. "$(dirname "$0")/../lib/wal_damage.sh"
 live_begin wal_unreadable
 three_databases
 live_cluster --set standby_timeout=1min

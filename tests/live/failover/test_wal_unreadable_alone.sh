@@ -2,7 +2,7 @@
 # The only standby cannot read its last commits when the primary is lost.  It is not promoted, also after a
 # restart has made it forget how much it received, until an operator accepts the loss.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../wal_damage.sh"
+. "$(dirname "$0")/../lib/wal_damage.sh"
 live_begin wal_unreadable_alone
 member db1 database fra
 member db2 database ams

@@ -2,7 +2,7 @@
 # A host of which guard, anchor and agent are all stopped is reset by its watchdog. Its device is a pipe here, and what resets the host
 # is below: without a byte for as long as pgmesh asks of a real one, every process of the host is killed. An orderly stop tells it.
 . "$(dirname "$0")/../lib.sh"
-. "$LIVE_ROOT/tests/live/faults.sh"
+. "$LIVE_ROOT/tests/live/lib/faults.sh"
 live_begin watchdog
 ! why=$(lacks_watchers_freeze) || { echo "ok $live_name # SKIP $why"; exit 0; }
 three_databases

@@ -4,7 +4,7 @@
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
-. "$(dirname "$0")/../stalls.sh"
+. "$(dirname "$0")/../lib/stalls.sh"
 live_begin bad_day
 disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
 [ -n "$cgroup" ] || { echo "ok $live_name # SKIP it needs cgroup v2, to pause hosts"; exit 0; }

@@ -4,7 +4,7 @@
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
-. "$(dirname "$0")/../stalls.sh"
+. "$(dirname "$0")/../lib/stalls.sh"
 live_begin no_tmpfile
 disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
 command -v bindfs >/dev/null || { echo "ok $live_name # SKIP it needs bindfs"; exit 0; }

@@ -21,7 +21,6 @@ checkpoint() {
     sql db2 CHECKPOINT
 }
 damage() { printf 'DAMAGED!' | dd of="$work/$1/data/$file" bs=1 seek=$((5 * 8192 + 4000)) conv=notrunc status=none; }
-says() { [[ $(pgmesh_as wit1 status 2>&1 | tr -s ' \n' ' ') == *"$1"* ]]; }
 is_healthy() { [ "$(field wit1 .healthy)" = true ]; }
 has_metric() { in_net db2 curl -s http://127.0.0.1:8008/metrics | grep -q '^pgmesh_scrub_completed_seconds{.*} [1-9]'; }
 
@@ -31,11 +30,11 @@ checkpoint
 cp "$work/db1/data/$file" "$work/intact"
 
 damage db1
-must 'status names the remedy for the primary' await 60 says 'switch over to db2, and then run "pgmesh reinit db1"'
+must 'status names the remedy for the primary' await 60 says 'switch over to db2, and then run "pgmesh reinit db1"' pgmesh_as wit1 status
 expect 'the cluster is not healthy' not is_healthy
 dd if="$work/intact" of="$work/db1/data/$file" conv=notrunc status=none
 damage db2
-must 'status names the remedy for the standby, once the primary is clean' await 60 says 'pages: run "pgmesh reinit db2"'
+must 'status names the remedy for the standby, once the primary is clean' await 60 says 'pages: run "pgmesh reinit db2"' pgmesh_as wit1 status
 expect 'the log names the page' grep -q "page_damaged.*block 5 of file \"$file\"" "$work/log/db2.log"
 expect 'a damaged standby is not healthy either' not is_healthy
 expect 'a switchover to it must be confirmed' not pgmesh_as wit1 switchover --to db2 </dev/null
@@ -44,10 +43,10 @@ expect 'db1 is still the primary' primary_is db1
 crash db1
 must 'the only standby takes over despite the damage' await 60 primary_is db2
 start db1
-must 'db1 follows' await 90 says 'sync ANY 1 (db1)'
+must 'db1 follows' await 90 says 'sync ANY 1 (db1)' pgmesh_as wit1 status
 must 'the switchover back succeeds' await 30 pgmesh_as wit1 switchover --to db1
-must 'db2 follows' await 60 says 'sync ANY 1 (db2)'
-expect 'the damage outlasts the changes of role' await 10 says 'pages: run "pgmesh reinit db2"'
+must 'db2 follows' await 60 says 'sync ANY 1 (db2)' pgmesh_as wit1 status
+expect 'the damage outlasts the changes of role' await 10 says 'pages: run "pgmesh reinit db2"' pgmesh_as wit1 status
 before=$(copies db2)
 pgmesh_as wit1 reinit db2 >/dev/null
 must 'db2 is cloned' await 60 copied_since db2 "$before"

@@ -3,7 +3,7 @@
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
-. "$(dirname "$0")/../sickness.sh"
+. "$(dirname "$0")/../lib/sickness.sh"
 live_begin sick_member
 SLACK=3
 run_cells '(standby|witness)/state/hung'

@@ -4,7 +4,7 @@
 # LIMIT: 400
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
-. "$(dirname "$0")/../stalls.sh"
+. "$(dirname "$0")/../lib/stalls.sh"
 live_begin sick_pair
 disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
 member db1 database fra

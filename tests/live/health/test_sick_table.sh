@@ -5,7 +5,7 @@
 # LIMIT: 3600
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
-. "$(dirname "$0")/../sickness.sh"
+. "$(dirname "$0")/../lib/sickness.sh"
 live_begin sick_table
 run_cells "${CELLS:-[a-z/]*}"
 prove

@@ -31,7 +31,6 @@ is_cached() { [ "$(cached_percent "$1")" = 100 ]; } # file
 is_warm() { [ "$(warm_field db2 warm_percent)" = 100 ]; }
 is_cold_and_reading() { [ "$(warm_field db2 warm)" = reading ] && [ "$(warm_field db2 warm_percent)" -lt 70 ]; }
 is_paused() { [ "$(warm_field db2 warm)" = paused ]; }
-says() { grep -q "$1" <<<"$("${@:2}" 2>&1 | tr -s '\n ' ' ')"; } # pattern, command...
 evict "$hot" "$elsewhere"
 expect 'the standby caches a table that the primary reads' await 60 is_cached "$hot"
 expect 'also in another tablespace' await 60 is_cached "$elsewhere"

@@ -57,7 +57,7 @@ await() { # its names have a line in front, for the command sees them
     shift
     while _asked=${EPOCHREALTIME/./} && ! "$@"; do
         if [ $((SECONDS - _began)) -ge $((_limit * _slowness / 100)) ]; then
-            _slowness=$("$LIVE_ROOT/tests/patience.sh")
+            _slowness=$("$LIVE_ROOT/tests/lib/patience.sh")
             [ $((SECONDS - _began)) -lt $((_limit * _slowness / 100)) ] || { say "not within its time: $*"; return 1; }
         fi
         pause_polling "$_first" "$_asked"

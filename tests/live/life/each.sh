@@ -15,8 +15,8 @@
 #     --no-load                         without pgbench beside the writers
 #     --no-pooler                       without the writer through PgBouncer
 . "$(dirname "$0")/../lib.sh"
-. "$LIVE_ROOT/tests/live/faults.sh"
-. "$LIVE_ROOT/tests/live/arena.sh"
+. "$LIVE_ROOT/tests/live/lib/faults.sh"
+. "$LIVE_ROOT/tests/live/lib/arena.sh"
 
 pooler=1
 lease=600ms holds='' seed='' chosen='' table=''

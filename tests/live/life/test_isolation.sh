@@ -42,7 +42,7 @@ expect 'nor does one that is given to "bash -c"' stays_inside typed bash -c "$(c
 expect 'nor does a test of Kubernetes' stays_inside kube "$(plant kube '. tests/kube/lib.sh')"
 expect 'nor does a test of booted hosts or containers' stays_inside booted \
     env BUILDDIR="$work" "$(plant booted '. tests/packages/lib.sh; . tests/packages/hosts.sh')"
-expect 'nor does a unit test' stays_inside unit "$LIVE_ROOT/tests/run-unit.sh" "$(plant unit :)"
+expect 'nor does a unit test' stays_inside unit "$LIVE_ROOT/tests/run/unit.sh" "$(plant unit :)"
 plant cli : >/dev/null
 expect 'nor does a test of the command line' stays_inside cli "$LIVE_ROOT/tests/cli/run.sh" \
     "$(realpath --relative-to "$LIVE_ROOT/tests/cli" "$work/cli")"

@@ -2,7 +2,7 @@
 # A member that does not answer agrees to nothing: what the live tests wait for must be false then. Needs no server.
 # NO CLUSTER
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../footprint.sh"
+. "$(dirname "$0")/../lib/footprint.sh"
 live_name=silence
 
 for options in -e -er -ce --exit-status; do

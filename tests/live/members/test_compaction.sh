@@ -22,7 +22,6 @@ writer_start app --every-ms 50 || not_ok 'the writer writes'
 root=$work/mesh/root.key
 run() { pgmesh_as db2 "$@" >"$work/log/last.txt" 2>&1 || { cat "$work/log/last.txt"; return 1; }; }
 signed() { run "$@" --root-key "$root"; }
-refused() { ! pgmesh_as db2 "${@:2}" >"$work/log/refused.txt" 2>&1 && grep -q "$1" "$work/log/refused.txt"; }
 same_roster() { cmp -s <(sort "$work/mesh/db2/state/roster") <(sort "$work/mesh/$1/state/roster" 2>&1); }
 
 must 'db2 takes over' await 30 run switchover --to db2
@@ -36,7 +35,7 @@ expect 'which needs no snapshot' not grep -q ' snapshot ' "$work/mesh/db2/state/
 must 'she sets a parameter' run set work_mem=7MB --key "$work/anna.key"
 must 'she pauses failover' await 10 run pause --reason audit --key "$work/anna.key"
 must 'her key is replaced' signed operator renew anna --valid 365 --no-passphrase --out "$work/anna2.key"
-expect 'the old key is refused' refused 'anna.key' resume --key "$work/anna.key"
+expect 'the old key is refused' refuses 'anna.key' pgmesh_as db2 resume --key "$work/anna.key"
 must 'the new key works' await 10 run resume --key "$work/anna2.key"
 must 'she is removed' signed operator remove anna
 

@@ -27,11 +27,6 @@ lose_volumes() { at "$1" sh -c 'rm -rf /etc/pgmesh/* /var/lib/pgmesh/* /var/lib/
 shows() { jq -en "input | $2" >/dev/null 2>&1 < <(mesh_status "$1"); } # name, jq condition
 waiting() { shows db1 "[.members[] | select(.start_id)] | length == $1"; }                        # number of members
 has_data() { at db1 sh -c 'ls /var/lib/postgresql/*/orders*/PG_VERSION' >/dev/null 2>&1; }
-refused() { # text, arguments of pgmesh
-    ! logged refused.txt at db1 pgmesh "${@:2}" && tr -s '\n ' ' ' <"$work/log/refused.txt" | grep -qF -- "$1" && return
-    sed 's/^/# /' "$work/log/refused.txt"
-    return 1
-}
 
 create_directories() {
     logged init.txt env PGMESH_CONTAINER=1 "$LIVE_BIN/pgmesh" init --open-root-key --cluster orders --out "$work/mounted" \
@@ -70,7 +65,7 @@ expect 'and the status says so' eval 'grep -q "pgmesh start" <(at db1 pgmesh sta
 expect 'without data' not has_data
 must '"pgmesh start" is accepted' logged start.txt at db1 pgmesh start "${key[@]}"
 must 'the cluster comes up in its first term' await 90 eval 'mesh_whole db1 1 && shows db1 ".term == 1"'
-expect 'it is not started twice' refused 'has already been started' start "${key[@]}"
+expect 'it is not started twice' refuses 'has already been started' at db1 pgmesh start "${key[@]}"
 must 'the application makes its table' make_ledger db1
 must 'and writes' writer_start app --every-ms 20
 must 'for a while' await 20 eval '[ "$(grep -c ^ack "${WRITER_LOGS[0]}")" -gt 50 ]'
@@ -82,10 +77,10 @@ lose_volumes wit1
 up db1 wit1
 must 'two members are back with empty volumes, and hear each other' await 30 waiting 2
 expect 'they create no database' never 5 has_data
-expect 'nor does "pgmesh start"' refused 'db2 is not reachable' start "${key[@]}" --timeout 1s
+expect 'nor does "pgmesh start"' refuses 'db2 is not reachable' at db1 pgmesh start "${key[@]}" --timeout 1s
 up db2
 must 'the third tells them that the cluster has run' await 30 shows db1 '.system_id != null'
-expect '"pgmesh start" is still refused' refused 'has already been started' start "${key[@]}"
+expect '"pgmesh start" is still refused' refuses 'has already been started' at db1 pgmesh start "${key[@]}"
 expect 'and there is still no new database' not has_data
 
 recover() { logged recover.txt at db2 pgmesh recover --root-key "$work/mounted/root.key" --confirm orders --fenced ''; }

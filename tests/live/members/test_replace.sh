@@ -17,11 +17,6 @@ hosts_linked
 keys=(--root-key orders/root.key --key orders/operator/operator.key)
 
 shows() { jq -en "input | $1" >/dev/null 2>&1 < <(mesh_status db1); } # jq condition
-refused() {                                          # text, arguments of pgmesh
-    ! logged refused.txt at db1 timeout 20 pgmesh "${@:2}" && tr -s '\n ' ' ' <"$work/log/refused.txt" | grep -qF -- "$1" && return
-    sed 's/^/# /' "$work/log/refused.txt"
-    return 1
-}
 find_token() { token=$(grep -so 'pgmesh-join-1-[^ @]*' "$work/log/$1.txt"); } # block
 replace_by() {                                                                # block, new host
     step "$1" db1 &
@@ -44,17 +39,17 @@ expect 'an installed vote file has left its directory' test ! -e "$work/root/db2
 must 'the application makes its table' make_ledger db1
 must 'and writes' writer_start app --every-ms 20
 
-expect 'a running member is not replaced' refused 'cannot replace db2: it is running' member replace db2 "${keys[@]}"
+expect 'a running member is not replaced' refuses 'cannot replace db2: it is running' at db1 timeout 20 pgmesh member replace db2 "${keys[@]}"
 spec=db2,database,ams,10.0.2.1
 expect 'nor is its old directory handed out again' logged again.txt at db1 timeout 30 pgmesh member add "$spec" "${keys[@]}" --start --out orders/db2
 crash db2
 must 'db2 is lost, and still synchronous' await 20 shows '.sync.members == ["db2"] and any(.members[]; .name == "db2" and .heard_ms > 2000)'
-expect '"member add" points to the command' refused 'pgmesh member replace db2' member add "$spec" "${keys[@]}" --like /etc/pgmesh/db1 --start
-expect 'also beside the directory that init created' refused 'pgmesh member replace db2' member add "$spec" "${keys[@]}" --start --out orders/db2
-expect 'so does "member invite"' refused 'pgmesh member replace db2' member invite "$spec" "${keys[@]}"
-expect 'and "readmit"' refused 'pgmesh member replace db2' readmit db2
-expect 'the root key is required' refused 'the root key is required' member replace db2
-expect "another member's address is refused" refused 'db1 already uses that address' member replace db2 10.0.1.1 "${keys[@]}"
+expect '"member add" points to the command' refuses 'pgmesh member replace db2' at db1 timeout 20 pgmesh member add "$spec" "${keys[@]}" --like /etc/pgmesh/db1 --start
+expect 'also beside the directory that init created' refuses 'pgmesh member replace db2' at db1 timeout 20 pgmesh member add "$spec" "${keys[@]}" --start --out orders/db2
+expect 'so does "member invite"' refuses 'pgmesh member replace db2' at db1 timeout 20 pgmesh member invite "$spec" "${keys[@]}"
+expect 'and "readmit"' refuses 'pgmesh member replace db2' at db1 timeout 20 pgmesh readmit db2
+expect 'the root key is required' refuses 'the root key is required' at db1 timeout 20 pgmesh member replace db2
+expect "another member's address is refused" refuses 'db1 already uses that address' at db1 timeout 20 pgmesh member replace db2 10.0.1.1 "${keys[@]}"
 expect 'none of this has revoked it' shows 'all(.members[]; .state != "revoked")'
 
 expect 'the command is interrupted' not logged cut.txt at db1 timeout --preserve-status -s INT 3 pgmesh member replace db2 --root-key orders/root.key
@@ -124,7 +119,7 @@ cp -p "$work/root/db1/orders/root.key" "$work/root/new2/orders/"
 lost_key() { block "$LIVE_ROOT/docs/runbooks/lost-key.md" "$1" | sed 's/--out /--no-passphrase &/' >"$work/log/$1.sh" && logged "$1.txt" at new2 bash -eu "$work/log/$1.sh"; }
 must 'the root key alone replaces a lost operator key' lost_key renew
 expect 'the new key is found and accepted' await 20 logged pause.txt at new2 pgmesh pause
-expect 'the old one is refused' await 20 refused 'does not belong to an operator' resume
+expect 'the old one is refused' await 20 refuses 'does not belong to an operator' at db1 timeout 20 pgmesh resume
 at new2 rm .config/pgmesh/operator.key
 must 'a key under another name does the same' lost_key another
 expect 'and is the only admin' await 20 logged resume.txt at new2 pgmesh resume

@@ -2,7 +2,7 @@
 # A revoked database server and a revoked observer lose their logins, sessions and slots on every server, including one that
 # is cut off at the time. The remaining members lose nothing, and the runbook then changes their passwords under a writer.
 . "$(dirname "$0")/../lib.sh"
-. "$LIVE_ROOT/tests/blocks.sh"
+. "$LIVE_ROOT/tests/lib/blocks.sh"
 live_begin revocation
 member db1 database fra
 member db2 database ams

@@ -4,7 +4,7 @@
 # LIMIT: 400
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../commit_library.sh"
+. "$(dirname "$0")/../lib/commit_library.sh"
 live_begin commit_hold
 side_by_side || PG_NEW=
 major=$(major_of "$PG_BIN")
@@ -81,7 +81,7 @@ must 'the cluster is strict again' await 30 logged durability.txt pgmesh_as db1 
 
 conninfo="host=${ADDRESS[db1]},${ADDRESS[db2]} user=app dbname=app target_session_attrs=read-write connect_timeout=2"
 sql db1 'SET ROLE app; CREATE TABLE lists (k int PRIMARY KEY, v int[])' app
-(on_host app "$LIVE_ROOT/tests/live/list_append.py" run "$conninfo tcp_user_timeout=2000" "$work/log/history.json") &
+(on_host app "$LIVE_ROOT/tests/live/programs/list_append.py" run "$conninfo tcp_user_timeout=2000" "$work/log/history.json") &
 clients=$!
 await 30 yields db1 'SELECT count(*) > 3 FROM lists' t app
 before=$(field db1 '.members[] | select(.name == "db1") | .held_commits')
@@ -97,7 +97,7 @@ keys=$(sql db2 'SELECT count(*) FROM lists' app)
 expect 'the clients continue' await 30 yields db2 "SELECT count(*) > $keys FROM lists" t app
 kill -TERM "$clients"
 wait "$clients"
-expect 'the list-append history has no anomaly' logged check.txt in_net app "$LIVE_ROOT/tests/live/list_append.py" check --held \
+expect 'the list-append history has no anomaly' logged check.txt in_net app "$LIVE_ROOT/tests/live/programs/list_append.py" check --held \
     "$conninfo" "$work/log/history.json"
 cat "$work/log/check.txt"
 expect 'why makes the promise for that term' tells wit1 why '.measured | .commits_held and (.cancelled_waits // 0) == 0'

@@ -5,7 +5,7 @@
 # LIMIT: 240
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../commit_library.sh"
+. "$(dirname "$0")/../lib/commit_library.sh"
 live_begin commit_library
 waiting="FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
 answer=$work/log/client.txt

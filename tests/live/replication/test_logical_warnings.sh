@@ -3,7 +3,7 @@
 # follows the hint loses no row in a failover.
 # LIMIT: 200
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../follow.sh"
+. "$(dirname "$0")/../lib/follow.sh"
 if [ "$(major_of "$PG_BIN")" -lt 17 ] && ! PG_BIN=$("$LIVE_ROOT/tests/postgresql.sh" 18); then
     echo "ok logical_warnings # SKIP failover slots need PostgreSQL 17 or later; $PG_BIN"
     exit 0

@@ -3,9 +3,9 @@
 # the loss of that region nothing is promoted until an operator accepts the loss.
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../faults.sh"
-. "$(dirname "$0")/../regions.sh"
-. "$LIVE_ROOT/tests/blocks.sh"
+. "$(dirname "$0")/../lib/faults.sh"
+. "$(dirname "$0")/../lib/regions.sh"
+. "$LIVE_ROOT/tests/lib/blocks.sh"
 live_begin regions
 create_regions 40
 

@@ -3,7 +3,7 @@
 # behind, or agents that are restarted, cost nobody their place in the sync set.
 # shellcheck disable=SC2016 # What is in single quotes is expanded by eval.
 . "$(dirname "$0")/../lib.sh"
-. "$LIVE_ROOT/tests/live/faults.sh"
+. "$LIVE_ROOT/tests/live/lib/faults.sh"
 live_begin slow_standby
 member db1 database fra
 member db2 database ams

@@ -9,7 +9,6 @@ install -d -o postgres "$work/archive"
 live_cluster --set "pg.restore_command=cp $work/archive/%f %p" --set pg.max_slot_wal_keep_size=8MB --set pg.wal_keep_size=0 \
     --set pg.log_min_messages=panic # The diagnosis must not depend on what the owner has PostgreSQL log.
 begin_with_db1 2
-tells() { { pgmesh_as wit1 "$1" 2>&1 || :; } | tr -s ' \n' ' ' | grep "$2" >/dev/null; } # command, text
 has_table() { [ "$(sql db2 "SELECT to_regclass('$1') IS NOT NULL" app 2>/dev/null)" = t ]; }
 passed() { [ "$(sql "$1" "SELECT pg_last_wal_receive_lsn() >= '$2'")" = t ]; } # name, position
 
@@ -36,7 +35,7 @@ damage_wal filler
 expect 'replay that is paused is left alone' never 6 grep -q replay_stalled "$work/log/db2.log"
 await 10 sql db2 'SELECT pg_wal_replay_resume()' >/dev/null
 
-expect 'status names the damaged record' await 20 tells status 'db2: replay is stuck at [0-9A-F/]*: [a-z].* at '
+expect 'status names the damaged record' await 20 says 'db2: replay is stuck at [0-9A-F/]*: [a-z].* at ' pgmesh_as wit1 status
 expect 'db2 fetches it again' await 30 has_table filler
 expect 'after one restart, and without a copy' [ "$(grep -c replay_restarted "$work/log/db2.log") $(copies db2)" = '1 1' ]
 expect "the log is the owner's again" await 20 eval '[ "$(sql db2 "SHOW log_min_messages")" = panic ]'
@@ -51,4 +50,4 @@ expect 'the restart does not need it' await 30 has_table second_filler
 expect 'db3 has said that its WAL is nowhere' await 20 grep -q 'neither its primary nor the archive has that WAL' "$work/log/db3.log"
 expect 'it is copied' await 90 copied_since db3 1
 expect 'the cluster is whole' await 30 whole 2
-expect 'and nothing is left to report' not tells status 'replay is stuck'
+expect 'and nothing is left to report' not says 'replay is stuck' pgmesh_as wit1 status

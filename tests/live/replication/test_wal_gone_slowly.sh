@@ -9,7 +9,6 @@ member db2 database ams
 member wit1 witness lux
 live_cluster --set lease=2s --set pg.max_slot_wal_keep_size=40MB --set pg.wal_keep_size=0
 begin_with_db1 1
-tells() { { pgmesh_as wit1 status 2>&1 || :; } | tr -s ' \n' ' ' | grep "$1" >/dev/null; }
 
 # A packet of each new connection is lost, and is repeated after 200 ms.
 in_net db1 iptables -A INPUT -s "${ADDRESS[db2]}" -p tcp --dport 5432 \
@@ -29,6 +28,6 @@ outrun() {
 }
 must 'the primary removes WAL that db2 lacks' await 60 outrun
 start db2
-must 'the status says so' await 30 tells 'db2: .*primary no longer has'
+must 'the status says so' await 30 says 'db2: .*primary no longer has' pgmesh_as wit1 status
 expect 'db2 is cloned' await 60 copied_since db2 1
 expect 'and streams' await 60 whole 1

@@ -16,7 +16,6 @@ live_cluster --durability strict --set lease=2s --set initdb_options=--wal-segsi
     --set "pg.restore_command=while test -e $work/hangs; do sleep 0.2; done; cp $archive/%f %p" \
     --set "pg.archive_command=cmp -s %p $archive/%f || { cp %p $archive/\$\$ && mv $archive/\$\$ $archive/%f; }"
 begin_with_db1 2
-tells() { { pgmesh_as "$leader" status 2>&1 || :; } | tr -s ' \n' ' ' | grep "$1" >/dev/null; }
 outrun() {
     sql "$leader" "SELECT pg_logical_emit_message(true, 'x', 'y'), pg_switch_wal()" >/dev/null
     sql "$leader" CHECKPOINT
@@ -40,7 +39,7 @@ stop db1
 needed=$(sql "$leader" 'SELECT pg_walfile_name(pg_current_wal_lsn())')
 must 'the primary removes WAL that db1 lacks' await 60 outrun
 start db1
-expect 'status names the command that hangs' await 30 tells 'db1: replay is stuck at [0-9A-F/]*: restore_command hangs'
+expect 'status names the command that hangs' await 30 says 'db1: replay is stuck at [0-9A-F/]*: restore_command hangs' pgmesh_as "$leader" status
 rm "$work/hangs"
 must 'db1 returns once the archive answers' await 30 whole 2
 expect '... without a clone' [ "$(copies db1)" = "$before" ]

@@ -2,7 +2,7 @@
 # The short timeouts of WAL sender and receiver hold between a standby and its primary, and not for logical replication.
 # shellcheck disable=SC2016 # What is in single quotes is expanded by eval.
 . "$(dirname "$0")/../lib.sh"
-. "$LIVE_ROOT/tests/live/faults.sh"
+. "$LIVE_ROOT/tests/live/lib/faults.sh"
 live_begin wal_timeouts
 member db1 database fra
 member db2 database ams

@@ -18,7 +18,7 @@ restore() { # options: typed on the primary's host
         --confirm live "$@"
 }
 restores() { restore "$@" || { sed 's/^/# /' "$work/log/restore.txt"; return 1; }; }
-refuses() { # words, options
+refuses_restore() { # words, options
     ! restore "${@:2}" && grep -qF -- "$1" <<<"$(tr -s '\n ' ' ' <"$work/log/restore.txt")" && return
     sed 's/^/# /' "$work/log/restore.txt"
     return 1
@@ -57,17 +57,17 @@ must 'a parameter is set' logged set.txt pgmesh_as db2 set work_mem=7MB
 
 # ---- nothing changes ----------------------------------------------------------------------------------------------------
 
-expect 'there is nothing to undo yet' refuses 'no data that a restore has set aside' --undo
+expect 'there is nothing to undo yet' refuses_restore 'no data that a restore has set aside' --undo
 for source in backup /nonexistent /bin/sh 'pgbackrest restore' 'tool %%d' 'tool %'; do
-    expect "the source '$source' is refused" refuses 'invalid backup source' --to latest --from "$source" --dry-run
+    expect "the source '$source' is refused" refuses_restore 'invalid backup source' --to latest --from "$source" --dry-run
 done
 expect 'a dry run reaches the target' restores --to "$second" --dry-run
 expect '... and names the last transaction' grep -q 'last transaction: 2' "$work/log/restore.txt"
-expect 'a target before every backup is refused' refuses 'The oldest usable backup' --to '2020-01-01 00:00+00'
-expect 'a target beyond the archive is refused' refuses 'is beyond the end of the WAL' --to FF/0
+expect 'a target before every backup is refused' refuses_restore 'The oldest usable backup' --to '2020-01-01 00:00+00'
+expect 'a target beyond the archive is refused' refuses_restore 'is beyond the end of the WAL' --to FF/0
 must '... and the cluster has its data' await 60 all_have '1 2 3 4'
 expect '... and nothing else is left' is_clean db2
-expect 'a tablespace_map that leads into the present data is refused' refuses 'which is in use' --to latest --dry-run \
+expect 'a tablespace_map that leads into the present data is refused' refuses_restore 'which is in use' --to latest --dry-run \
     --from "$by_pgbackrest && echo 99999 $work/db2/data/pg_wal >%d/tablespace_map"
 
 restore --to latest --from 'echo $PPID >%d/preparer; touch %d/begun; sleep 1000' &
@@ -127,7 +127,7 @@ expect 'no discarded segment has the name of the new timeline' has_no_discarded_
 expect 'the parameter is still set' [ "$(sql db1 'SHOW work_mem')" = 7MB ]
 expect 'no recovery setting is left' not grep -q 'recovery_target\|restore_command' "$work/db2/data/postgresql.auto.conf"
 insert 5
-expect 'a backup of the discarded rows is refused before writes stop' refuses 'It was taken at' --to latest \
+expect 'a backup of the discarded rows is refused before writes stop' refuses_restore 'It was taken at' --to latest \
     --from 'pgbackrest --stanza=orders --pg1-path=%d restore'
 expect 'pgmesh itself passes over that backup' restores --to "$(now)" --dry-run
 agent=$(agent_of db2)
@@ -144,7 +144,7 @@ must 'the primary moves' logged switchover.txt pgmesh_as db1 switchover --to "$(
 must 'the standby follows' await 60 settled 1
 newer=$work/$(primary)/newer
 mkdir -p "$newer/PG_15_0" && chown -R postgres: "$newer" && ln -s "$newer" "$work/$(primary)/data/pg_tblspc/99999"
-expect 'a backup from before a tablespace is refused' refuses 'use a later backup' --to "$second" --dry-run
+expect 'a backup from before a tablespace is refused' refuses_restore 'use a later backup' --to "$second" --dry-run
 must 'the restore is undone, although a tablespace is newer' restores --undo
 must '... with every row from before it' await 90 all_have '1 2 5'
 expect '... and that tablespace is still there' test -d "$newer/PG_15_0"
@@ -181,7 +181,7 @@ insert 8
 (umask 077 && echo 'a long passphrase' >"$work/pass")
 must 'a second admin is added' logged operator.txt pgmesh_as "$(primary)" operator add anna --role admin --out "$work/anna.key" \
     --key-passphrase-file "$work/pass" --root-key "$work/mesh/root.key"
-expect 'the approval is announced before the fetch' refuses 'a second admin must approve' --to "$seventh" --from 'false %d'
+expect 'the approval is announced before the fetch' refuses_restore 'a second admin must approve' --to "$seventh" --from 'false %d'
 waits() { local code=0; restore "$@" || code=$?; [ "$code" = 9 ]; }
 must 'a restore by one of them waits' waits --to "$seventh"
 must '... and the cluster has its data' all_have '1 2 5 6 7 8'

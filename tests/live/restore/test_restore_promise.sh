@@ -17,7 +17,7 @@ pgmesh() { pgmesh_as db1 "$@" --node "$work/mesh/db1/node.conf"; }
 restore() { logged restore.txt pgmesh restore --root-key "$work/mesh/root.key" --confirm live "$@"; }
 said() { tr -s '\n ' ' ' <"$work/log/restore.txt" | grep -qF -- "$1" || { sed 's/^/# /' "$work/log/restore.txt"; return 1; }; }
 restores() { restore "$@" || said 'no error'; }
-refuses() { ! restore "${@:2}" && said "$1"; } # words, options
+refuses_restore() { ! restore "${@:2}" && said "$1"; } # words, options
 from=(--from "$work/base")
 now() { sql db1 'SELECT clock_timestamp()'; }
 started() { sql db1 'SELECT pg_postmaster_start_time()'; }
@@ -39,10 +39,10 @@ made=$(date +%s)
 await 5 eval '[ "$(date +%s)" -gt "$made" ]' # A backup tells its time in whole seconds.
 before=$(started)
 
-expect 'a date is not taken for a position' refuses 'beyond the end of the WAL' --to 12/30 "${from[@]}"
-expect 'an unknown timeline is refused' refuses 'timeline 99 is neither' --to latest --timeline 99 "${from[@]}"
-expect 'a tar file is named as such' refuses 'is in tar format' --to latest --from 'touch %d/base.tar.gz'
-expect 'a missing restore_command is named' refuses 'set pg.restore_command' --to latest \
+expect 'a date is not taken for a position' refuses_restore 'beyond the end of the WAL' --to 12/30 "${from[@]}"
+expect 'an unknown timeline is refused' refuses_restore 'timeline 99 is neither' --to latest --timeline 99 "${from[@]}"
+expect 'a tar file is named as such' refuses_restore 'is in tar format' --to latest --from 'touch %d/base.tar.gz'
+expect 'a missing restore_command is named' refuses_restore 'set pg.restore_command' --to latest \
     --from "cp -a $work/base/. %d && echo \"restore_command = ''\" >>%d/postgresql.auto.conf"
 
 # ---- one table, from WAL that is not archived
@@ -56,7 +56,7 @@ expect '... and the command says how to connect' said "psql -h $work/db1/data.be
 expect 'the copy does not archive or listen' [ "$(in_copy "SELECT current_setting('archive_mode') || current_setting('listen_addresses')")" = off ]
 expect '... or run the commands that maintain the archive' [ ! -e "$archive/ended" ]
 expect 'status reminds of it' await 30 eval 'pgmesh_as db1 status | grep "a restored copy is kept" >/dev/null'
-expect 'there is only one copy' refuses 'already exists' --to latest --beside "${from[@]}"
+expect 'there is only one copy' refuses_restore 'already exists' --to latest --beside "${from[@]}"
 must 'the table is copied' step copy-table as_postgres env "PATH=$PG_BIN:$PATH" "PGHOST=$work/db1" bash -o pipefail -c
 expect '... with all its rows' has_rows 200 orders shop
 must 'the copy is removed' step remove eval
@@ -84,7 +84,7 @@ cat >"$work/reuse.sh" <<END
 mkdir reused 2>/dev/null && $PG_BIN/psql -h $work/db1 app -c "CREATE TABLESPACE again LOCATION '$work/space'" \\
     -c 'CREATE TABLE reloaded TABLESPACE again AS SELECT generate_series(1, 50)' -c CHECKPOINT
 END
-expect 'a restore refuses a location that is in use again' refuses 'which is in use' --to "$while_space" \
+expect 'a restore refuses a location that is in use again' refuses_restore 'which is in use' --to "$while_space" \
     --from "cp -a $work/base/. %d && echo \"restore_command = 'sh $work/reuse.sh; cp $archive/%%f %%p'\" >>%d/postgresql.auto.conf"
 must '... and the new tablespace keeps its files' test -s "$work/db1/data/$(sql db1 "SELECT pg_relation_filepath('reloaded')" app)"
 in_use=$(find "$work/space")
@@ -96,8 +96,8 @@ theirs=$(echo "$work"/space/PG_*)
 sql db1 'DROP TABLE reloaded' app
 sql db1 'DROP TABLESPACE again'
 install -d -o postgres -m 700 "$theirs"
-expect "a dry run refuses another server's location" refuses "in $work/space, which is in use" --to "$with_table" --dry-run "${from[@]}"
-must '... and so does the restore' refuses "in $work/space, which is in use" --to "$with_table" "${from[@]}"
+expect "a dry run refuses another server's location" refuses_restore "in $work/space, which is in use" --to "$with_table" --dry-run "${from[@]}"
+must '... and so does the restore' refuses_restore "in $work/space, which is in use" --to "$with_table" "${from[@]}"
 must '... before it has written there' rmdir "$theirs"
 before_database=$(drop 'DATABASE shop')
 # Another session commits while the next one waits for its checkpoint.
@@ -112,7 +112,7 @@ sql db1 'CREATE TABLE meanwhile ()' app
 during=$(now)
 kill -CONT "$checkpointer"
 wait "$dropping"
-expect 'a target within it is refused' refuses 'DROP DATABASE was running' --to "$during" "${from[@]}"
+expect 'a target within it is refused' refuses_restore 'DROP DATABASE was running' --to "$during" "${from[@]}"
 expect 'none of this has stopped PostgreSQL' [ "$(started)" = "$before" ]
 
 # ---- canceled while the archive hangs

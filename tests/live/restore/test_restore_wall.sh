@@ -21,7 +21,7 @@ restore() {
 }
 said() { tr -s '\n ' ' ' <"$work/log/restore.txt" | grep -qF -- "$1" || { sed 's/^/# /' "$work/log/restore.txt"; return 1; }; }
 restores() { restore --to latest "$@" || said 'no error'; }
-refuses() { ! restore --to latest --dry-run --from "$2" && said "$1"; } # words, command
+refuses_restore() { ! restore --to latest --dry-run --from "$2" && said "$1"; } # words, command
 without_landlock() { unit=$work/old.service "$@"; }
 as_root() { unit='' "$@"; } # The filter forbids mounts and new privileges.
 has_payments() { [ "$(sql db1 'SELECT count(*) FROM payment')" = 1000 ]; }
@@ -49,24 +49,24 @@ expect 'a copy that fits on a small disk is made' restores --dry-run --from "$fe
 
 # ---- the disk, and commands that the kernel cannot restrict
 
-expect 'a copy that would fill the disk is stopped' refuses 'are left to the running server' 'head -c 150M /dev/zero >%d/large; sleep 20'
+expect 'a copy that would fill the disk is stopped' refuses_restore 'are left to the running server' 'head -c 150M /dev/zero >%d/large; sleep 20'
 mount -o remount,size=1g "$work/db1"
 in_place="touch $work/logs/ran; false %d"
-expect 'without Landlock, the tablespace must be moved' without_landlock refuses 'could overwrite tablespace "fast"' "$in_place"
-expect '... and not to where it is' without_landlock refuses 'could lead it to the live data' "$in_place --tablespace fast:$space"
-expect 'the same holds for ssh' refuses 'through ssh' "ssh -V; $in_place"
-expect '... also by way of its name' without_landlock refuses 'could overwrite tablespace' "$in_place --tablespace-map-all=$work/disks"
-expect 'nor may it write through the link pg_wal' without_landlock refuses 'the link pg_wal' "$in_place && $fetch && rm -f %d/pg_wal/0*"
+expect 'without Landlock, the tablespace must be moved' without_landlock refuses_restore 'could overwrite tablespace "fast"' "$in_place"
+expect '... and not to where it is' without_landlock refuses_restore 'could lead it to the live data' "$in_place --tablespace fast:$space"
+expect 'the same holds for ssh' refuses_restore 'through ssh' "ssh -V; $in_place"
+expect '... also by way of its name' without_landlock refuses_restore 'could overwrite tablespace' "$in_place --tablespace-map-all=$work/disks"
+expect 'nor may it write through the link pg_wal' without_landlock refuses_restore 'the link pg_wal' "$in_place && $fetch && rm -f %d/pg_wal/0*"
 printf '[global:restore]\nlink-all=y\n' >"$work/links.conf"
 backrest="pgbackrest --config=$work/links.conf --pg1-path=%d --tablespace-map-all=$work/store/moved --delta restore"
-expect '... as pgBackRest is configured to' without_landlock refuses 'the link pg_wal' "$in_place && $backrest"
-expect '... unless the command overrides that' without_landlock refuses 'exited with status 1' "false && $backrest --no-link-all"
+expect '... as pgBackRest is configured to' without_landlock refuses_restore 'the link pg_wal' "$in_place && $backrest"
+expect '... unless the command overrides that' without_landlock refuses_restore 'exited with status 1' "false && $backrest --no-link-all"
 expect 'none of these has run' [ ! -e "$work/logs/ran" ]
 echo 'ssh -V' >"$work/wrapper"
-expect 'a script cannot hide ssh' refuses 'must restore tablespace "fast"' "sh $work/wrapper %d"
-expect '... from root either' as_root refuses 'must restore tablespace "fast"' "sh $work/wrapper %d"
+expect 'a script cannot hide ssh' refuses_restore 'must restore tablespace "fast"' "sh $work/wrapper %d"
+expect '... from root either' as_root refuses_restore 'must restore tablespace "fast"' "sh $work/wrapper %d"
 install -d -o postgres "$work/disks/late"
-expect 'a new tablespace stops the command' refuses 'created or dropped meanwhile' \
+expect 'a new tablespace stops the command' refuses_restore 'created or dropped meanwhile' \
     "$PG_BIN/psql -h $work/db1 -c \"CREATE TABLESPACE late LOCATION '$work/disks/late'\"; sleep 20 # %d"
 sql db1 'DROP TABLESPACE late'
 
@@ -85,8 +85,8 @@ must '... and so does --beside' restores --beside --from "$careless && $fetch"
 expect '... which does not call the slot lost' not grep -q slots "$work/log/restore.txt"
 expect '... and whose server is restricted too' as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1/data.beside" -p 5432 \
     -c "CREATE TABLE said (line text); COPY said FROM PROGRAM '$careless'"
-expect 'a dry run cannot replace the tablespace of that copy' refuses 'Permission denied' "$fetch"
-expect '... without Landlock either' without_landlock refuses 'could lead it to the live data' "$fetch"
+expect 'a dry run cannot replace the tablespace of that copy' refuses_restore 'Permission denied' "$fetch"
+expect '... without Landlock either' without_landlock refuses_restore 'could lead it to the live data' "$fetch"
 expect '... which keeps its rows' [ "$(as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1/data.beside" -p 5432 -c 'SELECT count(*) FROM payment')" = 1000 ]
 must 'the copy is removed' restore --beside --remove
 expect "the server's PID file is intact" [ "$(cat "$work/logs/server.pid")" = "$(head -n 1 "$work/db1/data/postmaster.pid")" ]

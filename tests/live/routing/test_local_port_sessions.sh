@@ -29,7 +29,7 @@ start_host web
 query() { in_net web timeout 60 psql -XAtq "host=127.0.0.1 user=app dbname=app ${2:-}" -c "$1" 2>&1; } # statement, [settings]
 answers() { [ "$(query "$2" "${3:-}")" = "$1" ]; }                                                     # answer, statement, [settings]
 has_ended() { ! kill -0 "$1" 2>/dev/null; }
-clients=(/usr/bin/python3 "$LIVE_ROOT/tests/live/port_clients.py")
+clients=(/usr/bin/python3 "$LIVE_ROOT/tests/live/programs/port_clients.py")
 count_sessions() { sql "$1" "SELECT count(*) FROM pg_stat_activity WHERE usename = 'app' AND $2"; } # server, condition
 has_sessions() { [ "$(count_sessions "$2" "$3")" = "$1" ]; }                                        # number, server, condition
 must 'the port leads to the primary' await 30 answers f 'SELECT pg_is_in_recovery()'

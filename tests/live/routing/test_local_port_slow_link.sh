@@ -2,7 +2,7 @@
 # A local port opens new sessions over a link whose round trip is longer than its usual limit for a TCP handshake.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../drivers.sh"
-. "$(dirname "$0")/../faults.sh"
+. "$(dirname "$0")/../lib/faults.sh"
 [ -c /dev/net/tun ] || { echo "ok local_port_slow_link # SKIP it needs /dev/net/tun"; exit 0; }
 live_begin local_port_slow_link
 member db1 database fra

@@ -3,7 +3,7 @@
 # only the open transaction.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../pooler.sh"
-. "$LIVE_ROOT/tests/blocks.sh"
+. "$LIVE_ROOT/tests/lib/blocks.sh"
 live_begin pgbouncer_port
 command -v pgbouncer >/dev/null || { echo 'ok pgbouncer_port # SKIP there is no pgbouncer (packaging/install-deps.sh test)'; exit 0; }
 

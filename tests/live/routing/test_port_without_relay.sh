@@ -41,7 +41,6 @@ expect 'and the hint says where to run it' grep -q 'Run this command on a member
 
 # ---- a host leaves, and a host vanishes ------------------------------------------------------------------------------------
 
-says() { grep -qF "$2" <<<"$(pgmesh_as db1 "$1" 2>&1 | tr -s ' \n' ' ')"; } # command, words
 counts_hosts() { [ "$(field db1 '[.hosts[].up] | add // 0')" = "$1" ]; }
 must 'the relay counts the host' await 20 counts_hosts 1
 end_process "${HOST_AGENT[web]}"
@@ -53,9 +52,9 @@ other=$!
 # The relay lists a host a moment before it counts it, and only a counted host is missed.
 must 'another host is counted' await 20 counts_hosts 1
 end_process "$other" KILL
-expect 'status names the host that crashed, and not the one that said goodbye' await 20 says status \
-    '1 application host has vanished from the relay on wit1: other'
-expect 'and so does ready' says ready 'vanished from the relay on wit1: other'
+expect 'status names the host that crashed, and not the one that said goodbye' await 20 says \
+    '1 application host has vanished from the relay on wit1: other' pgmesh_as db1 status
+expect 'and so does ready' says 'vanished from the relay on wit1: other' pgmesh_as db1 ready
 start_host web
 must 'the first host is back' await 20 eval 'has_news_from relay && counts_hosts 1'
 run_in_background web slow.txt psql -XAt 'host=127.0.0.1 user=app dbname=app application_name=slow' -c 'SELECT pg_sleep(600)'
@@ -69,8 +68,8 @@ switch_to db1
 end_process "$relay"
 expect 'without a relay, the members are the source of news' await 20 has_news_from members
 expect 'and the port stays usable' reaches db1
-expect 'status names the silent relay' await 20 says status 'the relay on wit1 is silent'
-expect 'and so does ready' says ready 'the relay on wit1 is silent'
+expect 'status names the silent relay' await 20 says 'the relay on wit1 is silent' pgmesh_as db1 status
+expect 'and so does ready' says 'the relay on wit1 is silent' pgmesh_as db1 ready
 switch_to db2
 expect 'and so does a switchover' grep -q 'the relay on wit1 is silent' "$work/log/switchover-db2.txt"
 expect 'the port follows a switchover without a relay' await 10 reaches db2

@@ -23,7 +23,7 @@ switch_over() {                                # to
 
 touch "$work/log/requests.txt"
 for sslmode in require disable; do
-    run_in_background app requests.txt /usr/bin/python3 "$LIVE_ROOT/tests/live/short_requests.py" "$sslmode" "$work/stop"
+    run_in_background app requests.txt /usr/bin/python3 "$LIVE_ROOT/tests/live/programs/short_requests.py" "$sslmode" "$work/stop"
 done
 for to in db2 db1; do
     must 'requests are served' await 30 has_served $(($(count_done) + 30))

@@ -9,8 +9,7 @@ member db2 database ams
 member wit1 witness lux
 live_cluster --primary db1 --set lease=2s
 
-says() { logged said.txt pgmesh_as wit1 "$1" || :; tr -s '\n ' ' ' <"$work/log/said.txt" | grep -q "$2"; } # command, pattern
-is_named() { says "$1" 'db2: its host cannot hold the virtual address'; }                                   # command
+is_named() { says 'db2: its host cannot hold the virtual address' pgmesh_as wit1 "$1"; } # command
 is_healthy() { [ "$(field wit1 .healthy)" = true ]; }
 is_ready() { logged ready.txt pgmesh_as wit1 ready; }
 
@@ -37,7 +36,7 @@ start db1
 must 'the former primary returns' await 60 is_standby db1
 must 'and is synchronous' await 30 eval '[ "$(field wit1 .if_primary_died.takes_over)" = db1 ]'
 expect 'the status names the primary' is_named status
-expect '... and calls the cluster degraded' says status DEGRADED
+expect '... and calls the cluster degraded' says DEGRADED pgmesh_as wit1 status
 expect 'the cluster is not healthy' not is_healthy
 
 in_net db2 sh -c 'ip link add front0 type veth peer name front1 && ip link set front0 up && ip link set front1 up'

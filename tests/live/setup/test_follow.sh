@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A new cluster follows a plain server under writes, through restarts of its agents, and takes over without losing a row.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../follow.sh"
+. "$(dirname "$0")/../lib/follow.sh"
 live_begin follow
 member db1 database fra
 member db2 database ams

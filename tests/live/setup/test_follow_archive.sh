@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A new cluster follows a base backup and a WAL archive. It never writes to that archive, and its cutover is not called proven.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../follow.sh"
+. "$(dirname "$0")/../lib/follow.sh"
 live_begin follow_archive
 member db1 database fra
 member db2 database ams

@@ -3,7 +3,7 @@
 # Each time it copies the source again without an operator, and the next cutover is proven.
 # LIMIT: 200
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../follow.sh"
+. "$(dirname "$0")/../lib/follow.sh"
 live_begin follow_crash
 member db1 database fra
 member db2 database ams

@@ -2,7 +2,7 @@
 # A followed source that crashes, is not watched, or fails over to a point behind ours: no cutover is called proven.
 # LIMIT: 200
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../follow.sh"
+. "$(dirname "$0")/../lib/follow.sh"
 live_begin follow_unproven
 member db1 database fra
 member wit1 witness lux

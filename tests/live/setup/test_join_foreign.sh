@@ -10,8 +10,6 @@ host db2 database ams 10.0.2.1
 host wit1 witness lux 10.0.3.1
 hosts_make
 data=/var/lib/postgresql/15/main
-said() { tr -s ' \n' ' ' <"$work/log/said.txt" | grep -F -- "$1" >/dev/null; }
-tells() { logged said.txt at db1 pgmesh status || :; said "$1"; }
 
 for name in db1 db2; do
     must "Debian's cluster is created on $name" logged create.txt at "$name" pg_createcluster 15 main -- -N </dev/null
@@ -41,4 +39,4 @@ must 'the standby comes up' await 90 mesh_whole db1 1
 at db2 systemctl stop pgmesh-node@db2
 put_data db2
 at db2 systemctl start pgmesh-node@db2
-expect 'the status names foreign data' await 30 tells 'db2: its data directory belongs to another cluster'
+expect 'the status names foreign data' await 30 says 'db2: its data directory belongs to another cluster' at db1 pgmesh status

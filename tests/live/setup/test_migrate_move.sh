@@ -4,9 +4,9 @@
 # ONLY WHEN NAMED: it needs the peer's packages (make migrate-test).
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../migrate.sh"
-. "$(dirname "$0")/../move.sh"
+. "$(dirname "$0")/../lib/move.sh"
 move_begin migrate_move
-expect 'a test runs every block of the document' blocks_run "$GUIDE" "$0" "$LIVE_ROOT/tests/live/move.sh"
+expect 'a test runs every block of the document' blocks_run "$GUIDE" "$0" "$LIVE_ROOT/tests/live/lib/move.sh"
 writer_start app
 move_follow
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # docs/runbooks/move-logical.md as it stands, under writes and with a failover of the new cluster in the middle.
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../follow.sh"
-. "$LIVE_ROOT/tests/blocks.sh"
+. "$(dirname "$0")/../lib/follow.sh"
+. "$LIVE_ROOT/tests/lib/blocks.sh"
 live_begin move_logical
 page=$LIVE_ROOT/docs/runbooks/move-logical.md
 expect 'this test runs every block of the page' blocks_run "$page" "$0"

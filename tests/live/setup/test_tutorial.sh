@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # docs/start/tutorial.md, typed into one shell as it is written. Only its directory differs, and its keys have no passphrase.
 . "$(dirname "$0")/../lib.sh"
-. "$LIVE_ROOT/tests/blocks.sh"
+. "$LIVE_ROOT/tests/lib/blocks.sh"
 live_begin tutorial
 page=$LIVE_ROOT/docs/start/tutorial.md
 expect 'this test runs every block of the page' blocks_run "$page" "$0"

@@ -48,7 +48,6 @@ start_all
 must 'the cluster is up' await 90 settled 1
 http_start wit1
 
-tells() { { pgmesh_as wit1 status 2>&1 || :; } | tr -s ' \n' ' ' | grep -- "$1" >/dev/null; }
 metric() { in_net wit1 curl -s "http://${ADDRESS[wit1]}:8008/metrics" | grep "^$1{" | grep -F -- "$2" | awk '{ printf "%.0f\n", $NF }'; } # name, labels
 finding_is() { [ "$(metric pgmesh_finding "peer=\"$1\",finding=\"$2\"")" = "$3" ]; } # member, finding, value
 log_in() { "$@" "$PG_BIN/psql" -XAtq -h "$work/db1" -U postgres -c 'SELECT 1' >>"$work/log/login.txt" 2>&1; }
@@ -57,7 +56,7 @@ must 'the metrics are served' await 10 finding_is db1 cannot_write 0
 expect "root logs in as postgres by the owner's map" log_in env
 expect 'a user of another map does not' not log_in setpriv --reuid=nobody
 
-expect 'the age of transaction IDs is reported' await 20 tells 'db1: .*transaction ID wraparound'
+expect 'the age of transaction IDs is reported' await 20 says 'db1: .*transaction ID wraparound' pgmesh_as wit1 status
 is_true_age() {
     local said
     said=$(metric pgmesh_postgres_xid_age 'peer="db1"')
@@ -66,7 +65,7 @@ is_true_age() {
 expect 'and its metric agrees with PostgreSQL' await 20 is_true_age
 sql db1 'DO $$ BEGIN FOR i IN 1..30000 LOOP PERFORM txid_current(); COMMIT; END LOOP; END $$' >/dev/null 2>&1 || :
 must 'PostgreSQL refuses writes' not logged insert.txt sql db1 'INSERT INTO big VALUES (2)'
-expect "status gives PostgreSQL's message" await 20 tells 'database is not accepting commands'
+expect "status gives PostgreSQL's message" await 20 says 'database is not accepting commands' pgmesh_as wit1 status
 expect 'and does not say healthy' [ "$(status wit1 | jq .healthy)" = false ]
 expect 'the page says the same' eval 'in_net wit1 curl -s "http://${ADDRESS[wit1]}:8008/overview" | grep "db1 refuses to write" | grep "Writes fail" >/dev/null'
 expect 'the metric shows it' await 10 finding_is db1 cannot_write 1
@@ -77,7 +76,7 @@ must 'after the runbook, PostgreSQL accepts writes' await 90 eval 'vacuum_all; l
 expect 'and both findings end' await 60 eval 'finding_is db1 cannot_write 0 && finding_is db1 xid_age 0'
 expect 'the primary has stayed' [ "$(term)" = 1 ]
 
-expect 'a certificate for applications that ends soon is reported' await 20 tells 'db1: .*certificate'
+expect 'a certificate for applications that ends soon is reported' await 20 says 'db1: .*certificate' pgmesh_as wit1 status
 issue 365
 serves_renewed() {
     in_net wit1 openssl s_client -starttls postgres -connect "${ADDRESS[db1]}:5432" </dev/null 2>/dev/null |
@@ -88,7 +87,7 @@ expect 'and the finding ends' await 20 finding_is db1 certificate 0
 
 echo 'pg.work_mem = 16mb' >>"$work/mesh/db2/node.conf"
 kill -HUP "$(guard_of db2)"
-expect 'a refused reload is reported' await 20 tells 'db2: .*last reload'
+expect 'a refused reload is reported' await 20 says 'db2: .*last reload' pgmesh_as wit1 status
 sed -i '$d' "$work/mesh/db2/node.conf"
 kill -HUP "$(guard_of db2)"
 expect 'until a reload succeeds' await 30 finding_is db2 reload_refused 0
@@ -112,7 +111,7 @@ expect 'until it has the same repository' await 40 finding_is db2 archive_setup 
 
 expect 'programs that were not replaced are not reported' finding_is db2 program_replaced 0
 install_postgres
-expect 'replaced programs are reported on both servers' await 20 eval 'tells "db1: PostgreSQL.s programs" && tells "db2: PostgreSQL.s programs"'
+expect 'replaced programs are reported on both servers' await 20 eval 'says "db1: PostgreSQL.s programs" pgmesh_as wit1 status && says "db2: PostgreSQL.s programs" pgmesh_as wit1 status'
 must 'the cluster has settled' await 30 settled 1
 expect 'a cluster without unlogged tables has no such finding' finding_is db1 unlogged 0
 sql db1 'CREATE UNLOGGED TABLE staging AS SELECT 1 AS n'

@@ -3,7 +3,7 @@
 # standby with paused replay, one that cascades, and one that is delayed.
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../numbers.sh"
+. "$(dirname "$0")/../lib/numbers.sh"
 live_begin lag
 member db1 database fra
 member db2 database nyc

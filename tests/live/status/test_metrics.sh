@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../archive.sh"
 . "$(dirname "$0")/../drivers.sh"
-. "$(dirname "$0")/../numbers.sh"
+. "$(dirname "$0")/../lib/numbers.sh"
 live_begin metrics
 
 # Each row: the stage | the metric and a label | who is asked | the tolerance | the command that prints the truth

@@ -8,7 +8,7 @@
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../drivers.sh"
 . "$(dirname "$0")/../disks.sh"
-. "$(dirname "$0")/../stalls.sh"
+. "$(dirname "$0")/../lib/stalls.sh"
 live_begin mixed_release
 disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
 old=${PGMESH_RELEASED:-$("$LIVE_ROOT/tests/released.sh" "${PGMESH_RELEASE:-}")/build/default}

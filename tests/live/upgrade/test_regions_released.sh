@@ -5,7 +5,7 @@
 # DEEP
 # LIMIT: 600
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../regions.sh"
+. "$(dirname "$0")/../lib/regions.sh"
 live_begin regions_released
 old=${PGMESH_RELEASED:-$("$LIVE_ROOT/tests/released.sh" a36c648)/build/default}
 
@@ -25,9 +25,6 @@ begin_with_db1 3
 must 'the application makes its table' make_ledger db1
 writer_start web
 
-is_refused() { # words of the error, command...
-    ! logged refused.txt "${@:2}" && tr -s ' \n' ' ' <"$work/log/refused.txt" | grep -F "$1" >/dev/null
-}
 runs() { [ "$(field wit1 ".members[] | select(.name == \"$1\") | .pgmesh_version == \"0.1\" | tostring")" = "$2" ]; } # name, true if old
 restart_with() { # name, directory of programs
     stop "$1" || return 1
@@ -41,9 +38,9 @@ add_by_name() {
         --root-key "$work/mesh/root.key" --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/db1/state/control.sock"
 }
 
-expect 'a region is refused while db3 is old' is_refused 'db3 does not support regions' pgmesh_as db1 region set us nyc
-expect 'so is near' is_refused 'db3 does not support regions' pgmesh_as db1 durability near
-expect 'and a host name' is_refused 'db3 may not support host names' add_by_name
+expect 'a region is refused while db3 is old' refuses 'db3 does not support regions' pgmesh_as db1 region set us nyc
+expect 'so is near' refuses 'db3 does not support regions' pgmesh_as db1 durability near
+expect 'and a host name' refuses 'db3 may not support host names' add_by_name
 must 'db3 is upgraded' restart_with db3 "$LIVE_BIN"
 must 'a region is defined' logged region.txt pgmesh_as db1 region set eu fra ams
 must 'near is accepted' logged near.txt pgmesh_as db1 durability near
@@ -79,14 +76,14 @@ token=$(pgmesh_as db1 hosts key --site lux 2>"$work/log/key.txt" | sed -n 's/.*\
 must 'an old application host joins' logged join.txt in_net web "$old/pgmesh" hosts join "$token" --out "$work/web" --set member=web
 start_web "$old"
 must 'it is counted' await 30 hosts_are_up 1
-expect 'a host name is refused because of the relay' is_refused 'the relay on wit1 does not support host names' add_by_name
+expect 'a host name is refused because of the relay' refuses 'the relay on wit1 does not support host names' add_by_name
 end_process "$web"
 must 'the host is gone' await 30 hosts_are_up 0
 end_process "$relay"
 start_relay "$LIVE_BIN"
 start_web "$old"
 must 'the new relay counts the old host' await 30 hosts_are_up 1
-expect 'a host name is refused because of the host' is_refused 'application host "web" does not support host names' add_by_name
+expect 'a host name is refused because of the host' refuses 'application host "web" does not support host names' add_by_name
 end_process "$web"
 start_web "$LIVE_BIN"
 expect 'and accepted once that is upgraded' await 30 logged add.txt add_by_name

@@ -2,7 +2,7 @@
 # A major upgrade is refused if a standby would not start with the new programs.
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
-. "$(dirname "$0")/../commit_library.sh"
+. "$(dirname "$0")/../lib/commit_library.sh"
 live_begin upgrade_standby_trial
 if ! side_by_side; then
     printf 'ok upgrade_standby_trial # SKIP %s\n' "$SKIP"
@@ -19,7 +19,6 @@ live_cluster --set lease=2s
 begin_with_db1 1
 
 upgrade() { logged said.txt pgmesh_as db1 upgrade --node "$work/mesh/db1/node.conf" --to "$PG_NEW" "$@"; }
-said() { tr -s ' \n' ' ' <"$work/log/said.txt" | grep -F -- "$1" >/dev/null; }
 
 must 'a library is preloaded on all servers' logged set.txt pgmesh_as db1 set shared_preload_libraries=auto_explain
 must 'the upgrade is refused' not upgrade --root-key "$work/mesh/root.key"

@@ -9,15 +9,11 @@ live_cluster --durability strict --set lease=2s --set switchover_timeout=5s
 must 'the witness is listed' await 60 is_protected
 writer_start app --every-ms 20
 
-says() { # pattern, command...
-    logged said.txt pgmesh_as "$standby" "${@:2}" || :
-    tr -s '\n ' ' ' <"$work/log/said.txt" | grep -q "$1"
-}
-gives_reason() { says "$standby cannot connect to the log of wit1" "$@" && not grep -q allow-data-loss "$work/log/said.txt"; } # command...
+gives_reason() { says "$standby cannot connect to the log of wit1" pgmesh_as "$standby" "$@" && not grep -q allow-data-loss "$work/log/said.txt"; } # command...
 
 expect 'an open port is no finding' await 20 logged ready.txt pgmesh_as "$standby" ready
 in_net wit1 iptables -A INPUT -p tcp --syn -s "${ADDRESS[$standby]}" --dport 17400 -j REJECT --reject-with tcp-reset
-expect 'a port that refuses new connections is' await 20 says 'cannot connect to the witness log' ready
+expect 'a port that refuses new connections is' await 20 says 'cannot connect to the witness log' pgmesh_as "$standby" ready
 
 crash "$standby"
 must 'the witness stands in' await 20 witness_is_alone "$leader"

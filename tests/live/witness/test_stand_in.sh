@@ -4,7 +4,7 @@
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
-. "$(dirname "$0")/../numbers.sh"
+. "$(dirname "$0")/../lib/numbers.sh"
 . "$(dirname "$0")/../witness.sh"
 live_begin stand_in
 disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
 . "$(dirname "$0")/../witness.sh"
-. "$(dirname "$0")/../wal_damage.sh"
+. "$(dirname "$0")/../lib/wal_damage.sh"
 live_begin stand_in_faults
 disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
 

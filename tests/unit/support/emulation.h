@@ -1,6 +1,6 @@
 /* emulation.h: leaves out a test that QEMU's user mode cannot run, and says so.
  *
- * packaging/arm64.sh sets UNIT_EMULATED, and tests/run-unit.sh counts the printed line as a skipped check. */
+ * packaging/arm64.sh sets UNIT_EMULATED, and tests/run/unit.sh counts the printed line as a skipped check. */
 #ifndef PGMESH_TESTS_UNIT_SUPPORT_EMULATION_H
 #define PGMESH_TESTS_UNIT_SUPPORT_EMULATION_H
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # timeout(1) with a clock that goes as slowly as the machine does: a test on a slow or busy machine gets more time.
 #
-#   tests/patience.sh [--idle] SECONDS COMMAND...          ends the command after so many seconds of an idle machine
-#   tests/patience.sh                                      prints how slow the machine is now, in percent of that
+#   tests/lib/patience.sh [--idle] SECONDS COMMAND...          ends the command after so many seconds of an idle machine
+#   tests/lib/patience.sh                                      prints how slow the machine is now, in percent of that
 #
 # The exit status is that of the command; 124 when its time ran out. With --idle the command gets a processor only when nothing
 # else wants it. PGMESH_SLOWNESS (percent) stands in for what is measured. CHECK_END, a time as `date +%s` prints it,

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs the fuzz targets and prints one line per target.
 #
-#   tests/run-fuzz.sh corpus BINARY...          every file of the target's corpus once, nothing random
-#   tests/run-fuzz.sh hunt SECONDS BINARY...    libFuzzer looks for new inputs
+#   tests/run/fuzz.sh corpus BINARY...          every file of the target's corpus once, nothing random
+#   tests/run/fuzz.sh hunt SECONDS BINARY...    libFuzzer looks for new inputs
 #
 # The corpus of fuzz_frame is tests/fuzz/corpus/frame/. What a hunt finds is left below $PGMESH_BUILD.
 set -euo pipefail

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # The witness appliance needs no administrator: not after a power cut while it formats, a mistake on its seed, a storage error,
 # or a replacement of its member.
-. "$(dirname "$0")/live/lib.sh"
-. "$(dirname "$0")/live/appliance.sh"
+. "$(dirname "$0")/../live/lib.sh"
+. "$(dirname "$0")/../live/appliance.sh"
 live_begin appliance_faults
 image=${APPLIANCE:-build/appliance/pgmesh-witness.iso}
 must 'the image is built (make appliance)' [ -s "$image" ]

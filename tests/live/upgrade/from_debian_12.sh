@@ -2,9 +2,9 @@
 # A cluster of Debian 12's PostgreSQL 15 is upgraded to Debian 13's 17, on Debian 13: the test of major upgrades, and the runbook as it is
 # written. To be run there, where 15 comes from Debian 12's own suite:
 #
-#     tests/suite.sh trixie tests/live/from_debian_12.sh
+#     tests/suite.sh trixie tests/live/upgrade/from_debian_12.sh
 set -euo pipefail
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 list=/etc/apt/sources.list.d/pgmesh-bookworm.list
 
 . /etc/os-release
@@ -24,6 +24,6 @@ make -j"$(getconf _NPROCESSORS_ONLN)" all live-build
 export PG_BIN=/usr/lib/postgresql/15/bin PG_NEW_BIN=/usr/lib/postgresql/17/bin
 failed=0
 # That of disks looks at processes in mount namespaces of their own, which cannot be told apart from within such a root.
-tests/patience.sh 600 tests/live/upgrade/test_major_upgrade.sh || failed=1
+tests/lib/patience.sh 600 tests/live/upgrade/test_major_upgrade.sh || failed=1
 tests/live/runbooks.sh major-upgrade || failed=1
 exit "$failed"

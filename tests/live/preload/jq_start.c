@@ -1,4 +1,4 @@
-/* Makes jq 1.6 start several times faster.  tests/jq.sh loads this library into jq.
+/* Makes jq 1.6 start several times faster.  tests/lib/jq.sh loads this library into jq.
  *
  * At every start, jq 1.6 binds each of its built-in definitions to all the others, which takes 40 ms and is most
  * of what a test's question costs.  This library blanks out the definitions that the program cannot reach, before

@@ -20,8 +20,8 @@
 
 #include <libpq-fe.h>
 
-// LINK: tests/live/acklog.c
-#include "tests/live/acklog.h"
+// LINK: tests/live/programs/acklog.c
+#include "tests/live/programs/acklog.h"
 
 enum { PROBE_ANSWER_MS = 1000, LAST_ANSWERS_MS = 500 };
 

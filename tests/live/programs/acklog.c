@@ -1,6 +1,6 @@
 /* acklog.c: see acklog.h. */
 #define _GNU_SOURCE
-#include "tests/live/acklog.h"
+#include "tests/live/programs/acklog.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,21 +1,21 @@
 #!/usr/bin/env bash
 # The stages of the test commands. Every stage runs, whatever failed before it.
 #
-#   tests/check.sh area AREA    make check-area: lint of the changed files, and the tests of one area
-#   tests/check.sh              make check: the quick tests of everything
-#   tests/check.sh more         make check-more: lint, Debian packages, all other live tests, sanitizers, PostgreSQL 18
-#   tests/check.sh deep         make check-deep: long searches, portable packages, and the last release as a test
-#   tests/check.sh long         make check-long: those searches, and the longest live tests
-#   tests/check.sh platforms    make check-platforms: other systems, booted hosts, and other people's tools
+#   tests/run/check.sh area AREA    make check-area: lint of the changed files, and the tests of one area
+#   tests/run/check.sh              make check: the quick tests of everything
+#   tests/run/check.sh more         make check-more: lint, Debian packages, all other live tests, sanitizers, PostgreSQL 18
+#   tests/run/check.sh deep         make check-deep: long searches, portable packages, and the last release as a test
+#   tests/run/check.sh long         make check-long: those searches, and the longest live tests
+#   tests/run/check.sh platforms    make check-platforms: other systems, booted hosts, and other people's tools
 #
-# A stage's limit, in seconds of an idle machine (tests/patience.sh), only ends one that hangs, and that is a failure.
+# A stage's limit, in seconds of an idle machine (tests/lib/patience.sh), only ends one that hangs, and that is a failure.
 # What only computes runs beside the live tests at idle priority, so it takes no processor that they want.
 # With CHECK_DEADLINE, a time as `date +%s` prints it, check-more skips what would not end by then. It therefore
 # runs its stages in the order of their importance. With RESUME=1, what has passed with the same sources is not repeated.
 # tests/tally.sh counts the results and prints the closing lines.
 set -uo pipefail
-cd "$(dirname "$0")/.." || exit 1
-. tests/jobs.sh
+cd "$(dirname "$0")/../.." || exit 1
+. tests/lib/jobs.sh
 
 set=${1:-main} area=${2:-}
 case $set in area | main | more | deep | long | platforms) ;; *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
@@ -104,14 +104,14 @@ lint_changes() { needs lint clang-format clang-tidy shellcheck && stage lint 150
 
 check_area() {
     local units
-    mapfile -t units < <(find tests/unit -path "*/$area/test_*.c" -printf "$PGMESH_BUILD/unit/%f\n" | sed 's/\.c$//')
+    mapfile -t units < <(tests/static/areas.sh "$area" | sed "s|^|$PGMESH_BUILD/unit/|")
 
     install_dependencies test
     build_stage build 900 all live-build bench-build "${units[@]}"
     [ "$area" != upgrade ] || build_next
 
     in_idle_time lint_changes
-    [ "${#units[@]}" = 0 ] || stage unit 900 tests/run-unit.sh "${units[@]}"
+    stage unit 900 tests/run/unit.sh "${units[@]}"
     LIVE_RETRY=1 stage live 3600 tests/live/run.sh --area "$area"
     wait
 }
@@ -124,7 +124,8 @@ compute_main() {
     stage layers 120 tests/layers.sh
     stage manual 60 tests/manual.sh
     stage events 60 tests/events.sh
-    stage sentences 60 tests/sentences.sh
+    stage areas 60 tests/static/areas.sh
+    stage sentences 60 tests/static/sentences.sh
     needs ansible-plan python3 && stage ansible-plan 60 tests/packages/test-ansible-plan.py
     stage sim-scenarios 180 "$sim" --scenarios tests/sim/scenarios
     stage sim-replay 60 "$sim" --self-test
@@ -157,7 +158,7 @@ await_unit_tests() {
 check_sources() {
     if needs lint clang-format clang-tidy shellcheck; then
         stage lint 1500 "$make" lint
-        stage lint-self-test 120 tests/lint.sh --self-test
+        stage lint-self-test 120 tests/static/lint.sh --self-test
     fi
     stage layers-self-test 120 tests/layers.sh --self-test
     stage manual-self-test 60 tests/manual.sh --self-test
@@ -178,7 +179,7 @@ check_more() {
     wait
 
     # The live tests may leave no idle time, so this build counts for nothing. The stage after them completes it.
-    tests/patience.sh --idle 7200 "$make" "${parallel[@]}" "${san_build[@]}" >/dev/null 2>&1 </dev/null &
+    tests/lib/patience.sh --idle 7200 "$make" "${parallel[@]}" "${san_build[@]}" >/dev/null 2>&1 </dev/null &
     ahead=$!
     LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} stage live 7200 tests/live/run.sh --rest
     ! jobs -pr | grep -qx "$ahead" || kill "$ahead"
@@ -239,11 +240,7 @@ check_platforms() {
     stage debian-next 2400 tests/suite.sh forky
     stage postgresql-16 900 tests/suite.sh 16
     for target in release-test packages-test story-test container-test kube-test ansible-test appliance-test migrate-test arm64-test page-test runbooks; do
-        if grep -q "^$target:" Makefile; then
-            root_stage "$target" 3600 "$make" "$target"
-        else
-            skip "$target" 'the Makefile has no such target'
-        fi
+        root_stage "$target" 3600 "$make" "$target"
     done
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `make arm64-test`, its last part: a witness for arm64, run by QEMU's user mode, votes in a mesh with members of this machine.
-. "$(dirname "$0")/live/lib.sh"
+. "$(dirname "$0")/../live/lib.sh"
 live_begin arm64
 programs=$LIVE_ROOT/build/arm64/here
 must 'the witness is built for arm64 (packaging/arm64.sh programs)' [ -x "$programs/pgmesh-witness" ]

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # The witness appliance keeps WAL: a seed turns the option on, and the log survives a power cut together with the primary's loss.
-. "$(dirname "$0")/live/lib.sh"
-. "$(dirname "$0")/live/appliance.sh"
-. "$(dirname "$0")/live/witness.sh"
+. "$(dirname "$0")/../live/lib.sh"
+. "$(dirname "$0")/../live/appliance.sh"
+. "$(dirname "$0")/../live/witness.sh"
 live_begin appliance_wal
 image=${APPLIANCE:-build/appliance/pgmesh-witness.iso}
 must 'the image is built (make appliance)' [ -s "$image" ]

@@ -12,7 +12,7 @@
 #
 # Memory and descriptors of every program are recorded; growth is a failure.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 build=${PGMESH_BUILD:-build/default}
 export PGMESH_BUILD=$build

@@ -2,9 +2,9 @@
 # Reads what is newer than the released version: clang-format and clang-tidy its C sources, shellcheck its scripts, and
 # pyflakes its Python. Python outside tests/ must also pass mypy --strict.
 #
-#   tests/lint.sh [FILE...]      all new files of this tree, or those named
-#   tests/lint.sh --changed      those that differ from the upstream branch, or without one from the last commit
-#   tests/lint.sh --self-test    plants faults in a small repository and demands that each is reported
+#   tests/static/lint.sh [FILE...]      all new files of this tree, or those named
+#   tests/static/lint.sh --changed      those that differ from the upstream branch, or without one from the last commit
+#   tests/static/lint.sh --self-test    plants faults in a small repository and demands that each is reported
 #
 # tests/lint-exempt.txt lists the files that existed in the first release (42651bc), under their present paths. They are left
 # as they are. Update the list when you move or delete one of them, and never add a file to it.
@@ -144,24 +144,24 @@ lint() { # files...
 # ---- the check itself ---------------------------------------------------------------------------------------
 
 self_test() {
-    local here script=$PWD/tests/lint.sh said fault
+    local here script=$PWD/tests/static/lint.sh said fault
     here=$(mktemp -d)
     # shellcheck disable=SC2064
     trap "rm -rf '$here'" EXIT
     cp .clang-format .clang-tidy .shellcheckrc "$here"
     cd "$here"
     git init -q .
-    mkdir tests
-    cp "$script" tests/
+    mkdir -p tests/static
+    cp "$script" tests/static/
     printf 'int  old( void ) { return 0; }\n' >old.c
     printf 'cd $1\n' >old.sh
-    printf '%s\n' old.c old.sh tests/lint.sh >"$exempt"
+    printf '%s\n' old.c old.sh tests/static/lint.sh >"$exempt"
     unset LINT_CFLAGS
     export LINT_CACHE=$here/clean
 
     expect() { # what, whether it must pass (0 or 1), a piece of what is said
         local status=0
-        said=$(tests/lint.sh 2>&1) || status=$?
+        said=$(tests/static/lint.sh 2>&1) || status=$?
         if [ "$status" = "$2" ] && grep -qF -- "$3" <<<"$said"; then
             printf 'ok lint self-test: %s\n' "$1"
         else
@@ -193,7 +193,7 @@ self_test() {
     expect 'outside a Git checkout it is skipped' 0 '# SKIP'
 }
 
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 case ${1:-} in
     --self-test) self_test ;;
     '' | --changed)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `make appliance-test`: the witness appliance in a virtual machine (software emulation), as a voter of a real mesh.
-. "$(dirname "$0")/live/lib.sh"
-. "$(dirname "$0")/live/appliance.sh"
+. "$(dirname "$0")/../live/lib.sh"
+. "$(dirname "$0")/../live/appliance.sh"
 live_begin appliance
 image=${APPLIANCE:-build/appliance/pgmesh-witness.iso}
 cuts=${APPLIANCE_CUTS:-5}

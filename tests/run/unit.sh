@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs unit test binaries and prints one line per check: `ok BINARY/TEST` or `not ok BINARY/TEST: why`.
 #
-#   tests/run-unit.sh BINARY...
+#   tests/run/unit.sh BINARY...
 #
 # UNIT_JOBS run at a time (default: one more than there are processors).
 # EMULATOR is what runs them, where they are built for another processor.
@@ -12,10 +12,10 @@ set -euo pipefail
 
 [ $# -gt 0 ] || { echo 'not ok no unit test binary was named'; exit 1; }
 
-. "$(dirname "$0")/isolate.sh"
+. "$(dirname "$0")/../isolate.sh"
 isolate_network "$@" || { echo "ok unit # SKIP $NO_ISOLATION"; exit 0; }
-. "$(dirname "$0")/jobs.sh"
-patience=$(dirname "$0")/patience.sh
+. "$(dirname "$0")/../lib/jobs.sh"
+patience=$(dirname "$0")/../lib/patience.sh
 all=$(mktemp -d)
 trap 'rm -rf "$all"' EXIT
 # libcheck counts a check's seconds by the clock on the wall. The multiplier also reaches a limit that a test sets itself.
@@ -54,7 +54,7 @@ run_binary() { # binary
         sed 's/^/    /' "$tmp/out" | tail -n 60
     fi
     sed -n "/ # SKIP /s|^|ok $name/|p" "$tmp/out"
-    print_duration "$began" "tests/run-unit.sh $binary"
+    print_duration "$began" "tests/run/unit.sh $binary"
     return "$failed"
 }
 

@@ -10,7 +10,7 @@
 #
 # What it may be told: layout (two, three, or six: two databases in each of three sites, and each commit on two sites), durability, load (0: no pgbench), history (1: list_append.py), pooler (1: a second writer through PgBouncer, which the observer drives), record (a file for memory and descriptors), WHOLE_SECONDS (90).
 
-. "$LIVE_ROOT/tests/live/footprint.sh"
+. "$LIVE_ROOT/tests/live/lib/footprint.sh"
 . "$LIVE_ROOT/tests/live/pooler.sh"
 
 layout=three standbys=2 durability=sync load=1 history=0 pooler=0 disks=1 slow_disks=0 record=$LIVE_BIN/footprint.tsv
@@ -158,7 +158,7 @@ wrap_postgres() { # name
     BIN_DIR[$1]=$dir
 }
 
-limit_disks() { # the limits of disks/fuse_disk.c, host...; it needs slow_disks=1
+limit_disks() { # the limits of programs/fuse_disk.c, host...; it needs slow_disks=1
     local name
     for name in "${@:2}"; do printf '%-40s\n' "$1" 1<>"$work/disk/$name.control"; done
 }
@@ -215,7 +215,7 @@ history_start() {
     must 'the lists are created' sql "$(primary)" 'SET ROLE app; CREATE TABLE lists (k int PRIMARY KEY, v int[])' app
     (
         [ -z "$cgroup" ] || { mkdir -p "$cgroup/writers" && echo 0 >"$cgroup/writers/cgroup.procs"; }
-        exec setsid nsenter --net="/run/netns/$prefix-app" -- "$LIVE_ROOT/tests/live/list_append.py" run "$(all_databases)" \
+        exec setsid nsenter --net="/run/netns/$prefix-app" -- "$LIVE_ROOT/tests/live/programs/list_append.py" run "$(all_databases)" \
             "$work/log/history.json"
     ) </dev/null >"$work/log/history.txt" 2>&1 &
     history_pid=$!
@@ -224,7 +224,7 @@ history_start() {
 history_holds() {
     kill -TERM "$history_pid"
     await 20 not kill -0 "$history_pid" 2>/dev/null &&
-        in_net app "$LIVE_ROOT/tests/live/list_append.py" check "${history_options[@]}" "$(all_databases)" "$work/log/history.json"
+        in_net app "$LIVE_ROOT/tests/live/programs/list_append.py" check "${history_options[@]}" "$(all_databases)" "$work/log/history.json"
 }
 
 # pgbench's bank beside the writer, through one connection string; begun again whenever it breaks off.

@@ -4,9 +4,9 @@
 # jq 1.6, which Debian 12 has, answers an empty input with exit status 0: a member that does not answer at all would
 # pass for one that says yes. jq 1.7 and this function end with 4 then.
 
-# jq 1.6 also needs 40 ms to start, unless it loads tests/live/speed/jq_start.c. Without that library the tests are only slower.
+# jq 1.6 also needs 40 ms to start, unless it loads tests/live/preload/jq_start.c. Without that library the tests are only slower.
 JQ_START=${PGMESH_BUILD:-build/default}/live/jq_start.so
-[[ $JQ_START = /* ]] || JQ_START=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)/$JQ_START
+[[ $JQ_START = /* ]] || JQ_START=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/$JQ_START
 run_jq() {
     if [[ -r ${JQ_START:-} && $JQ_START != *[\ :]* ]]; then
         LD_PRELOAD=$JQ_START${LD_PRELOAD:+ $LD_PRELOAD} command jq "$@"

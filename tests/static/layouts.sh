@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # The tables of docs/deploy/planning.md: what is left when a host or a site is lost, by `pgmesh simulate` over a calm cluster of each layout.
 #
-#   tests/layouts.sh             holds the page against them
-#   tests/layouts.sh --update    writes them into the page
-#   tests/layouts.sh --print     prints them
+#   tests/static/layouts.sh             holds the page against them
+#   tests/static/layouts.sh --update    writes them into the page
+#   tests/static/layouts.sh --print     prints them
 #
 # Votes and rule of each layout are those that `pgmesh init` gives it. The sync sets are those that the primary forms
 # (policy/two_sites.c; tests/unit/mesh/core/primary/test_two_sites.c has the same rows).
 set -euo pipefail
-cd "$(dirname "$0")/.."
-. tests/jq.sh
+cd "$(dirname "$0")/../.."
+. tests/lib/jq.sh
 . tests/isolate.sh
 require_isolation "$@"
 pgmesh=$(cd "${PGMESH_BUILD:-build/default}" && pwd)/pgmesh
@@ -105,7 +105,7 @@ case ${1:-} in
         if sed -n '/^<!-- layouts -->$/,/^<!-- end -->$/{//!p}' "$page" | diff - "$work/table" >"$work/diff"; then
             echo 'ok the layouts of the manual are what pgmesh simulate says'
         else
-            echo 'not ok the layouts of the manual (<) are what pgmesh simulate says (>): tests/layouts.sh --update'
+            echo 'not ok the layouts of the manual (<) are what pgmesh simulate says (>): tests/static/layouts.sh --update'
             sed 's/^/# /' "$work/diff"
             exit 1
         fi
