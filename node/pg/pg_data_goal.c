@@ -50,14 +50,18 @@ static enum data_result perform_action(struct hand *h, struct data_run *run, enu
     }
 }
 
+/* Runs the planner until it has a verdict, and reports what has become of the data directory. */
 static enum data_action run_plans(struct hand *h, enum data_want want)
 {
     pg_data_begin(h, &current, want);
     const struct data_job job = current.record.job;
     current.facts.is_preparing = data_is_commanded(&job) && pg_upgrade_note_is_locked(h, false);
+
     enum data_action verdict = pg_data_run(h, &current, perform_action);
     if (verdict == DATA_REPLACED) /* The core must learn of the new data before they cease to be announced. */
         pg_process_look(h);
+
+    /* The run may have finished the recorded job, or have gone on to a clone or rewind of its own. */
     bool is_same_job = job.kind != JOB_NONE && current.facts.results[DATA_EXAMINE_OLD] == RESULT_NOT_TRIED &&
                        current.facts.results[DATA_REWIND] == RESULT_NOT_TRIED;
     if (verdict == DATA_REPLACED && (!is_same_job || job.kind == JOB_CLONE || job.kind == JOB_RELINK))
@@ -65,12 +69,15 @@ static enum data_action run_plans(struct hand *h, enum data_want want)
     else if (verdict == DATA_REPLACED && data_is_commanded(&job) && job.kind != JOB_RESTORE)
         log_event(LOG_LEVEL_INFO, "upgraded", "the data directory now belongs to PostgreSQL %d",
                   pg_install_version_of(h->config->data_dir));
+
+    /* The core is told of finished data only for as long as they wait to be moved into place. */
     if (want != WANT_UPGRADE && data_is_commanded(&job)) {
         bool waits = data_is_commanded(&current.record.job) && job.step >= JOB_MADE;
         hand_edit(h);
         h->sample.renewed = waits ? job.system_id : 0;
         hand_post(h);
     }
+
     return verdict;
 }
 
@@ -91,11 +98,15 @@ enum pg_outcome pg_data_pursue(struct hand *h, enum data_want want)
             h, "cannot rewind the data directory: no other database server is available as the source");
     if (want == WANT_REWIND && pg_clone_waits(h))
         return OUTCOME_AGAIN;
+
     enum data_action verdict = run_plans(h, want);
+
+    /* The sample may no longer describe the directory.  After a replacement, run_plans() has renewed it. */
     bool is_outdated = current.has_changed || hand_phase_now(h) == PG_BUSY ||
                        (verdict == DATA_FAIL && (want > WANT_SERVER || current.record.is_torn));
     if (is_outdated && verdict != DATA_REPLACED)
         pg_process_look(h);
+
     switch (verdict) {
     case DATA_PROCEED:
         return want == WANT_UPGRADE ? pg_upgrade_report_made(h, &current.record.job) : OUTCOME_REACHED;
@@ -105,6 +116,8 @@ enum pg_outcome pg_data_pursue(struct hand *h, enum data_want want)
     case DATA_AGAIN: pg_clone_report_postponed(h, &current); return OUTCOME_AGAIN;
     default: break;
     }
+
+    /* Work that a new goal has interrupted is no failure, and must not delay the next clone. */
     if (atomic_load(&h->interrupt))
         return OUTCOME_AGAIN;
     pg_clone_back_off(h, &current);

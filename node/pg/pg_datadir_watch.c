@@ -16,8 +16,18 @@
 #include "node/pg/datadir/pg_stamp.h"
 #include "node/pg/wal/pg_wal_trust.h"
 
+/* On a slow disk, stamps then take a sixth of the time.  The rest is limited, because a copy of the directory is
+ * recognized as older only once another stamp has been written. */
 enum { STAMP_REST_FACTOR = 5, STAMP_REST_MAX_MS = 5000 };
-enum { TICK_MS = 250, STAMP_MS = 1000, LOOK_MS = 500, WAIT_MS = 50, KILL_WAIT_MS = 2000 };
+enum {
+    TICK_MS = 250,
+    /* Each stamp costs flushes, but a copy that was made since the last one cannot be recognized. */
+    STAMP_MS = 1000,
+    LOOK_MS = 500,
+    WAIT_MS = 50,
+    /* This only bounds one turn of the worker.  The kill is repeated until it succeeds. */
+    KILL_WAIT_MS = 2000
+};
 
 static pthread_mutex_t stamping = PTHREAD_MUTEX_INITIALIZER;
 static _Atomic bool replaced; /* The directory was replaced under a server that still runs. */
@@ -144,10 +154,14 @@ static void stamp_if_due(struct hand *h, struct last_stamp *last)
     struct last_stamp now = {
         .dir = find_id(h), .lsn = h->sample.lsn, .at = fence_now(), .running = h->postmaster != 0};
     pthread_mutex_unlock(&h->lock);
+
+    /* Half a tick is allowed for, or a tick that comes slightly early would put the stamp off until the next. */
     bool changed = now.dir != last->dir || now.running != last->running;
     bool is_resting = !instant_is_never(last->at) && !instant_due_any(now.at, last->rest_until);
     if (!changed && (is_resting || hand_ms_since(last->at) < STAMP_MS - TICK_MS / 2))
         return;
+
+    /* A directory that was replaced under the server gets no stamp, which would make it look current. */
     pthread_mutex_lock(&stamping);
     struct pg_stamp_finding f = check_stamp(h);
     bool has_advanced = changed || is_stamp_unsaved || now.lsn != last->lsn;
@@ -160,6 +174,7 @@ static void stamp_if_due(struct hand *h, struct last_stamp *last)
         write_stamp(h, f.dir, false, false);
     }
     pthread_mutex_unlock(&stamping);
+
     plan_rest(&now, last);
     *last = now;
 }
@@ -252,22 +267,27 @@ bool pg_datadir_check(struct hand *h)
 {
     enum pg_phase phase = hand_phase_now(h);
     pg_wal_trust_keep(h);
+
     if (atomic_exchange(&replaced, false) && h->postmaster) {
         hand_phase(h, PG_STOPPING);
         atomic_store(&replaced, !pg_process_kill(h, KILL_WAIT_MS));
         return false;
     }
+
     if (h->postmaster || (phase != PG_ABSENT && phase != PG_DOWN))
         return true;
     if (look_for_data(h, phase))
         return false;
     if (phase == PG_ABSENT || !starts_server(h))
         return true;
+
+    /* The goal would start the server, which must not happen on an older copy of its directory. */
     pthread_mutex_lock(&stamping);
     struct pg_stamp_finding f = check_stamp(h);
     pthread_mutex_unlock(&stamping);
     if (!f.stale || f.dir != h->goal.dir)
         return true;
+
     pg_process_look(h);
     hand_wait(h, -1, 0, WAIT_MS);
     return false;

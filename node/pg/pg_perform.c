@@ -37,10 +37,14 @@
 #include "node/pg/replication/pg_upstream.h"
 
 enum {
+    /* A starting server is polled this often, because clients may be waiting for it. */
     STARTING_MS = 4,
+    /* This only bounds one step.  The kill is repeated until it succeeds. */
     KILL_WAIT_MS = 2000,
+    /* The delay of a restart is short after a single crash, and limited so that a repaired server soon returns. */
     CRASH_HOLD_MS = 100,
     CRASH_HOLD_MAX_MS = 5000,
+    /* The first failed starts are repeated with a readable log, and with earlier parameters. */
     STILLBORN_MAX = 3,
     CRASH_GIVE_UP_MS = 2000,
     PERMIT_TICK_MS = 10,
@@ -94,12 +98,15 @@ static bool is_up_without_sessions(struct hand *h, enum pg_conn_trouble trouble)
 static enum pg_outcome step_wait(struct hand *h)
 {
     enum pg_conn_trouble trouble;
+
     if (hand_phase_now(h) != PG_STARTING) {
         hand_wait(h, h->postmaster_fd, POLLIN, PG_PERFORM_TICK_MS);
         return OUTCOME_AGAIN;
     }
+
     PQfinish(h->control);
     h->control = pg_conn_open(h, PG_CONN_DUTY, NULL, 200, true, &trouble, NULL, 0);
+    /* The signal file tells the role unless the server itself does. */
     bool standby = pg_process_has_signal_file(h);
     if (h->control) {
         PGresult *r =
@@ -118,6 +125,7 @@ static enum pg_outcome step_wait(struct hand *h)
         }
         PQclear(r);
     }
+
     /* A refused login also shows that the server is up.  Our role may not exist yet. */
     bool answers = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || trouble == PG_CONN_LOCKED;
     if (answers || (standby && is_up_without_sessions(h, trouble))) {
@@ -127,6 +135,7 @@ static enum pg_outcome step_wait(struct hand *h)
         log_as_owner(h);
         pg_parameters_started(h);
         pg_admission_resume(h);
+
         if (!standby)
             pg_by_hand_review(h);
         if (standby && trouble != PG_CONN_OK)
@@ -134,6 +143,7 @@ static enum pg_outcome step_wait(struct hand *h)
         hand_phase(h, standby ? PG_RECOVERY : PG_PRIMARY);
         return OUTCOME_AGAIN;
     }
+
     hand_wait(h, h->postmaster_fd, POLLIN, STARTING_MS);
     return OUTCOME_AGAIN;
 }
@@ -164,12 +174,15 @@ static enum pg_outcome step_start_primary(struct hand *h)
 {
     struct problem why = {0};
     struct pg_control control;
+
     if (h->stillborn >= STILLBORN_MAX)
         return hand_fail(h, "PostgreSQL does not start: %s", pg_perform_read_failure(h));
     if (h->stillborn && crash_held(h))
         return OUTCOME_LATER;
     if (h->start_failed)
         hand_progress(h, PG_GOAL_RUNNING, "PostgreSQL does not start: %s", pg_perform_read_failure(h));
+
+    /* The directory must be the one that the cluster knows as its primary's. */
     if (!pg_process_control(h, &control, &why))
         return hand_fail(h, "%s", why.fact);
     if (control.standby)
@@ -180,9 +193,11 @@ static enum pg_outcome step_start_primary(struct hand *h)
                          control.timeline, h->goal.timeline);
     if (!pg_fork_check_primary(h, control.timeline))
         return OUTCOME_FAILED;
+
     enum pg_outcome in_time = hand_in_time(h);
     if (in_time != OUTCOME_AGAIN)
         return in_time;
+
     struct pg_config_state s = {.plain = h->start_failed, .sync = h->goal.sync, .dir = h->goal.dir};
     pg_parameters_start(h, &s);
     pg_standby_limits_of_primary(h, &s);
@@ -190,6 +205,9 @@ static enum pg_outcome step_start_primary(struct hand *h)
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, false, &why))
         return hand_fail(h, "%s", why.fact);
     pg_commit_library_prepare(h);
+
+    /* The guard must be armed before a primary exists.  The lease may have ended during the preparations, so it is
+     * checked again. */
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, 1000))
         return hand_fail(h, "the guard process, which a primary requires for fencing, does not answer");
     in_time = hand_in_time(h);
@@ -222,6 +240,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
 {
     struct problem why = {0};
     struct pg_control control;
+
     pg_seal_report_stopped(h);
     if (crash_held(h))
         return OUTCOME_LATER;
@@ -229,6 +248,8 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
         return give_up_rewind(h);
     if (h->start_failed)
         hand_progress(h, PG_GOAL_RUNNING, "PostgreSQL does not start: %s", pg_perform_read_failure(h));
+
+    /* A promotion that has already opened the assigned timeline cannot be repeated. */
     if (h->goal.kind == GOAL_PROMOTE && pg_process_control(h, &control, NULL) &&
         control.timeline >= h->goal.timeline) {
         if (hand_ms_since(h->act.crashed_at) < CRASH_GIVE_UP_MS)
@@ -238,6 +259,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
                          "timeline %u",
                          control.timeline);
     }
+
     const struct wal_folder wal = pg_archive_wal_folder(h);
     pg_host_only_return_wal(&wal, hand_sample(h).system_id);
     struct pg_config_state s = {.sealed = sealed,
@@ -247,18 +269,21 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
                                 .keeps_wal = pg_archive_waits(h),
                                 .dir = h->goal.dir,
                                 .upstream = sealed ? NULL : hand_member(h, h->goal.upstream)};
+
     pid_t foreign = pg_process_foreign(h);
     if (foreign && !pg_process_adopts(h))
         return hand_fail(h, "process %d, which pgmesh did not start, is using the data directory",
                          (int)foreign);
     if (foreign)
         return pg_process_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
+
     /* Delay the start until this host has checked newly set cluster-wide parameters, or the server might need another
      * restart at once. */
     if (!sealed && pg_parameters_undecided(h))
         return OUTCOME_LATER;
     pg_parameters_start(h, &s);
     pg_standby_limits_of_standby(h, &s);
+
     if (s.upstream && !pg_slots_leave(h))
         return hand_fail(h, "could not read or drop a replication slot");
     pg_archive_timeline_set_aside(h);
@@ -267,6 +292,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
         pg_delayed_drop(h);
         s.sealed = s.slow = !pg_upstream_may_stream(h);
     }
+
     pg_seal_note_start(h, sealed);
     pg_admission_prepare(h, &s);
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, true, &why))
@@ -283,8 +309,10 @@ static enum pg_outcome step_promote(struct hand *h)
 {
     static const char waits[] = "waiting for promote_program";
     char why[PG_DETAIL_SIZE / 2] = "";
+
     if (hand_phase_now(h) != PG_RECOVERY || !h->setup.permit)
         return pg_promote_standby(h);
+
     bool told = strcmp(hand_sample(h).detail, waits) == 0;
     switch (h->setup.permit(h->setup.permit_arg, h->goal.term, why, sizeof why)) {
     case HAND_PERMIT_GIVEN: break;
@@ -299,6 +327,7 @@ static enum pg_outcome step_promote(struct hand *h)
         pthread_mutex_unlock(&h->lock);
         return hand_fail(h, "vetoed by promote_program: %s", why);
     }
+
     if (told) {
         hand_edit(h);
         h->sample.detail[0] = '\0';
@@ -338,6 +367,7 @@ enum pg_outcome pg_perform_step(struct hand *h, enum pg_step step)
 {
     if (hand_sample(h).promoted_by_hand && (step == STEP_FOLLOW || step == STEP_START_STANDBY))
         return hand_fail(h, "the server was promoted outside pgmesh, and must be rewound or re-cloned");
+
     switch (step) {
     case STEP_UNSET:
     case STEP_COUNT: break;

@@ -82,9 +82,11 @@ static bool remove_files(struct hand *h, const struct data_job *job)
 {
     struct pg_dir_copy c;
     struct pg_upgrade_note n;
+
     pg_upgrade_note_parse(job, &n);
     if (job->kind == JOB_BACK && job->step == JOB_READY) /* No files were created yet. */
         return true;
+
     if (!pg_dir_mark_inherited(h))
         return false;
     bool there = find_made(h, &c, &n);
@@ -94,6 +96,7 @@ static bool remove_files(struct hand *h, const struct data_job *job)
         return false;
     if (there && job->kind == JOB_RESTORE)
         pg_restore_backup_cut_links(h, &c);
+
     /* In a rollback, c.fresh holds the only copy of the old data, so move it back instead of removing it. */
     bool holds_kept = job->kind == JOB_BACK && pg_dir_is_begun(&c);
     if (holds_kept && rename(c.fresh, n.kept) < 0)
@@ -164,14 +167,18 @@ static long control_value(struct hand *h, const char *name, struct pg_run *run)
     return at ? strtol(at + strlen(name) + strspn(at + strlen(name), ": "), NULL, 10) : -1;
 }
 
+/* Creates the empty cluster of the new version.  pg_upgrade requires the old one's checksum setting and segment
+ * size. */
 static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const struct pg_dir_copy *c,
                        struct pg_run *run, struct problem *err)
 {
     char program[FILE_PATH_SIZE + 16], segment[32], version[FILE_PATH_SIZE];
     struct stat now;
+
     long checksums = control_value(h, "Data page checksum version", run);
     long bytes = control_value(h, "Bytes per WAL segment", run);
     int n = 0;
+
     snprintf(program, sizeof program, "%s/initdb", t->new_bin);
     snprintf(segment, sizeof segment, "--wal-segsize=%ld", bytes > 0 ? bytes >> 20 : 16);
     *run = (struct pg_run){.program = program,
@@ -180,6 +187,7 @@ static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const
                                     segment}};
     while (run->args[n])
         n++;
+
     if (checksums > 0)
         run->args[n++] = "--data-checksums";
     else if (t->to >= CHECKSUMS_DEFAULT)
@@ -191,6 +199,7 @@ static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const
         run->args[n++] = "--waldir";
         run->args[n++] = c->wal;
     }
+
     return pg_run(h, run) == 0 || problem_fact(err, "initdb: %s", pg_run_first_error(run));
 }
 
@@ -227,6 +236,7 @@ static bool make_room(struct hand *h, const struct pg_upgrade_note *n, struct pg
     return save_note(h, n, err);
 }
 
+/* Prepares and checks an upgrade while the server runs. */
 static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct pg_upgrade_program *t,
                        struct pg_upgrade_note *n, json_t *found, struct pg_run *run, struct problem *err)
 {
@@ -234,17 +244,20 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
     struct pg_control control;
     struct pg_trial_folder work;
     struct pg_upgrade_survey survey;
+
     if (!pg_process_server(h)) /* pg_upgrade --check would start a stopped server itself. */
         return problem_fact(err, "PostgreSQL is not running on this host");
     if (!pg_upgrade_find(h, t, w->major, err))
         return false;
     json_object_set_new(found, "from", json_integer(t->from));
     json_object_set_new(found, "to", json_integer(t->to));
+
     if (!make_room(h, n, &c, err) || !pg_upgrade_survey_run(h, &survey, found, err))
         return false;
     n->tables = survey.tables;
     n->no_rollback = w->no_rollback;
     json_object_set_new(found, "keeps_old_data", json_boolean(keeps_old_data(n, &c)));
+
     if (!pg_upgrade_open_work(h, t, &work))
         return problem_fact(err, "could not write the files for the upgrade: %s", strerror(errno));
     bool ok =
@@ -256,6 +269,7 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
         (pg_upgrade_ask_options(h, t, n->tables, run) ||
          problem_fact(err, "could not read the settings of the old PostgreSQL version: %s",
                       pg_run_first_error(run)));
+
     if (ok) {
         char logs[FILE_PATH_SIZE];
         hand_path(logs, h->config->state_dir, PG_UPGRADE_LOGS);
@@ -267,6 +281,7 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
             pg_upgrade_logs_keep(h, c.fresh, t->work, t->output);
     }
     pg_dry_run_dir_remove(&work);
+
     if (!ok || !pg_process_control_of(h, c.fresh, &control, err))
         return false;
     n->system_id = control.system_id;
@@ -310,8 +325,10 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
     struct pg_upgrade_note n = {.how = w->how, .id = (dir_id)time(NULL) << 20 | (dir_id)getpid()};
     *found = json_object();
     json_object_set_new(*found, "data_dir", json_string(h->config->data_dir));
+
     if (w->how == PG_UPGRADE_RESTORE && !pg_restore_check_source(w->restore.from, err))
         return false;
+
     pg_upgrade_forget(h);
     struct data_record record;
     if (pg_record_read(h->config->state_dir, &record) != RECORD_READ || record.is_torn) {
@@ -323,17 +340,20 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
         return problem_fact(err, "%s is in progress on this host already; wait for it to finish",
                             other.kind == JOB_NONE || data_is_commanded(&other) ? "an upgrade or a restore"
                                                                                 : "a clone");
+
     static struct pg_run run;
     static struct pg_upgrade_program t;
     bool ok = w->how == PG_UPGRADE_BACK      ? find_kept(h, w->undo, &n, *found, err)
               : w->how == PG_UPGRADE_RESTORE ? fetch_backup(h, w, &n, *found, err)
                                              : make_ready(h, w, &t, &n, *found, &run, err);
+
     if (hand_ends(h)) {
         *err = (struct problem){0};
         ok = problem_fact(err, "the command was interrupted");
         /* Stop watching for the interrupt, or it would also end the programs that clean up. */
         h->end = -1;
     }
+
     if (ok) {
         char id[24];
         /* The identifier is sent as a string, because it is too large for a JSON number. */
@@ -354,20 +374,26 @@ static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, const st
 {
     char segment[32], path[PG_DIR_PATH + 32], end[PG_UPGRADE_END_SIZE];
     struct pg_control old, fresh;
+
     if (!pg_process_control(h, &old, err) || !pg_process_control_of(h, c->fresh, &fresh, err) ||
         !old.segment_bytes)
         return false;
+
+    /* The name of a segment has its number in two parts: the 4 GB of WAL that it is in, and its place within
+     * those. */
     uint64_t last = (old.lsn > fresh.lsn ? old.lsn : fresh.lsn) / old.segment_bytes + 2;
     uint64_t of_id = UINT64_C(0x100000000) / old.segment_bytes;
     unsigned timeline = fresh.timeline > h->goal.timeline ? fresh.timeline : h->goal.timeline;
     snprintf(segment, sizeof segment, "%08X%08X%08X", timeline, (unsigned)(last / of_id),
              (unsigned)(last % of_id));
+
     *run = (struct pg_run){.program = "pg_resetwal",
                            .data_dir = c->fresh,
                            .in_fence = true,
                            .args = {"-l", segment, "-D", c->fresh, NULL}};
     if (pg_run(h, run) != 0)
         return problem_fact(err, "pg_resetwal: %s", pg_run_first_error(run));
+
     snprintf(path, sizeof path, "%s/pg_wal/%08X.history", c->fresh, timeline);
     hand_files_as_postgres(h, true);
     FILE *f = fopen(path, "we");
@@ -393,6 +419,7 @@ static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const str
 
     snprintf(path, sizeof path, "%s/standby.signal", c->fresh);
     unlink(path);
+
     /* Crash recovery stays on pg_control's timeline, but a killed standby may have WAL of a later one. */
     bool switches = control.timeline < end.timeline;
     snprintf(target, sizeof target, "recovery_target_timeline=%u",
@@ -403,6 +430,7 @@ static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const str
     hand_files_as_postgres(h, false);
     if (fd >= 0)
         close(fd);
+
     *run = (struct pg_run){.program = "postgres",
                            .data_dir = c->fresh,
                            .in_fence = true,
@@ -432,15 +460,19 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
         rename(n->kept, c->fresh) < 0 || !pg_dir_sync_parent(c->fresh) ||
         !pg_process_control_of(h, c->fresh, &kept, err))
         return false;
+    /* Unlike an upgrade, a restore keeps the system identifier. */
+
     bool undo = kept.system_id == stopped->system_id;
     bool replays = undo && !pg_restore_undo_was_cut_short(c, end.timeline, kept.timeline);
     if (undo && !replays)
         log_event(LOG_LEVEL_WARNING, "backup_needed",
                   "an earlier undo was interrupted, so existing base backups will not reach any later time");
+
     /* Recovery without an archive and pg_resetwal both remove WAL that is not archived. */
     if (!replays && !pg_host_only_save(h->config->data_dir, c->fresh, false))
         return problem_fact(err,
                             "could not save the unarchived WAL of the previous data; free some disk space");
+
     bool ok = (!undo || !kept.clean || kept.standby || pg_restore_move_unlogged(h, c, true, err)) &&
               (replays ? pg_restore_undo(h, c, end.timeline, end.lsn, err)
                        : wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err));
@@ -454,6 +486,7 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
 {
     struct pg_upgrade_program *t = calloc(1, sizeof *t);
     struct pg_trial_folder work;
+
     bool ok = t && pg_upgrade_find(h, t, pg_install_version_of(c->fresh), err) &&
               (pg_upgrade_open_work(h, t, &work) ||
                problem_fact(err, "could not create a directory in /tmp: %s", strerror(errno)));
@@ -467,17 +500,20 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
             pg_upgrade_writes_read(h, &t->writes, h->config->data_dir, stopped->lsn);
             pg_upgrade_writes_read(h, &t->writes, c->fresh, 0);
         }
+
         ok =
             ok && begin_timeline(h, c, stopped, run, err) &&
             pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
             (pg_upgrade_settings_carry(h, c->fresh) ||
              problem_fact(err, "could not copy the settings to the new data directory: %s", strerror(errno)));
+
         /* Save pg_upgrade's logs, which also removes them from the new data directory. */
         pg_upgrade_logs_keep(h, c->fresh, t->work, t->output);
         ok = ok && pg_upgrade_bundle_make(h, t, c->fresh, stopped, !keeps_old_data(n, c) && !n->no_rollback,
                                           run, err);
         pg_dry_run_dir_remove(&work);
     }
+
     free(t);
     return ok;
 }
@@ -532,15 +568,18 @@ enum data_result pg_upgrade_build(struct hand *h, struct data_run *run)
     struct pg_upgrade_note n;
     struct pg_control control;
     struct problem why = {0};
+
     pg_upgrade_note_parse(&run->record.job, &n);
     if (!pg_process_control(h, &control, &why) || !control.clean)
         return pg_data_fail(run, "PostgreSQL was not shut down cleanly");
+
     hand_phase(h, PG_BUSY);
     if (!find_made(h, c, &n) || !make_data(h, &n, c, &control, &program, &why)) {
         if (!why.fact[0])
             problem_fact(&why, "%s", program.n_output ? pg_run_first_error(&program) : strerror(errno));
         return pg_data_fail(run, "%s%s%s", why.fact, why.detail[0] ? ": " : "", why.detail);
     }
+
     hand_progress(h, PG_GOAL_RUNNING, "syncing the new data to disk");
     if (find_timeline(h, &n, c) == 0)
         return pg_data_fail(run, "%s does not contain the data that was prepared", c->fresh);

@@ -28,6 +28,7 @@
 #include "node/pg/wal/pg_wal_reader.h"
 
 enum {
+    /* Each search for a history file runs restore_command, so it is not made in every turn. */
     TIMELINES_MS = 10000,
     TURN_MS = 1000,
     ASK_MS = 1000,
@@ -35,6 +36,7 @@ enum {
     STUCK_MS = 2000,     /* we retain WAL if the primary's archiver is stuck this long */
     FAR = 8,             /* we also retain WAL if the archiver is this many segments behind */
     DOUBT_MS = 15000,    /* how long a new primary waits to ask the former one what it had archived */
+    /* EARLY_S in pg_archive_age.c must match this interval. */
     WATCH_MS = 5000,
     FAILS_S = 3,     /* an archiving delay that counts as failure; PostgreSQL has tried three times by then */
     KEPT_MARGIN = 2, /* segments by which fetch_older() stays below the slot's limit, as WAL keeps arriving */
@@ -264,10 +266,12 @@ static void fetch_older(struct archive *a, const struct hand_member *up, uint64_
         pg_wal_fetch(a->h, &a->wal, up, true, &range);
 }
 
+/* On a standby, learns how far the primary has archived, and retains and marks our own WAL accordingly. */
 static void follow_archiver(struct archive *a)
 {
     struct hand *h = a->h;
     struct archived before = load_archived(h), now;
+
     pthread_mutex_lock(&h->lock);
     /* If we stream from another standby (the feeder), ask the primary, because the feeder does not archive. */
     bool cascades = h->sample.upstream != MEMBER_NONE && h->sample.upstream == h->goal.feeder;
@@ -279,24 +283,32 @@ static void follow_archiver(struct archive *a)
         a->former_timeline = h->sample.timeline;
     }
     pthread_mutex_unlock(&h->lock);
+
     bool same = up && before.of == up->id && !instant_is_never(a->asked);
     bool late = before.said.open < wal_place(lsn, a->segment_bytes);
+
     /* A former primary relies on its own marks a little longer, because its successor may be lost before it answers. */
     if (up && hand_ms_since(a->since) >= DOUBT_MS)
         end_tenure(h); /* If this fails, the next turn repeats it. */
+
+    /* The same primary is asked again only while something is outstanding. */
     bool all_archived = !late && !before.said.histories[0] && !a->holds && !a->unsaved;
     if (!up || (same && (all_archived || hand_ms_since(a->asked) < a->rest_ms)))
         return;
+
+    /* The questions become rarer while its archive does not advance. */
     a->asked = fence_now();
     bool told = ask_primary(a, up, &now), on = told && (now.said.open != before.said.open || !same);
     a->rest_ms = on ? TURN_MS : a->rest_ms < REST_MAX_MS / 2 ? 2 * a->rest_ms : REST_MAX_MS;
     if (!told || hand_phase_now(h) != PG_RECOVERY)
         return;
+
     end_tenure(h);
     if (on)
         a->moved = fence_now();
     a->former = now.of;
     a->former_timeline = now.said.timeline;
+
     hold_for_archive(a, now.said.open, wal_place(lsn, a->segment_bytes));
     save_archived(a, &now);
     mark_files(&(struct marking){.wal = &a->wal, .e = {.role = ARCHIVE_AS_STANDBY, .answer = &now.said}});
@@ -348,10 +360,12 @@ bool pg_archive_doubt(struct hand *h)
     struct wal_folder wal = pg_archive_wal_folder(h);
     struct archived last = load_archived(h);
     uint32_t bytes = find_archived_bytes(h), timeline = hand_sample(h).timeline;
+
     if (!wal_unpark_all(&wal))
         pg_archive_mark_fail("pg_wal");
     if (!bytes)
         return true;
+
     struct marking m = {.wal = &wal,
                         .e = {.role = ARCHIVE_AT_PROMOTION,
                               .timeline = timeline,
@@ -364,6 +378,7 @@ bool pg_archive_doubt(struct hand *h)
     h->sample.reads_archive = false;
     h->sample.archive_unverified = reach == 0 && !m.e.reelected && last.said.timeline != timeline;
     pthread_mutex_unlock(&h->lock);
+
     /* The directory is flushed, or a power failure would bring the false marks back. */
     if (!mark_files(&m) || !hand_path(path, wal.data_dir, "pg_wal/archive_status") ||
         (m.changed[WAL_STATUS_NONE] > 0 && !file_tree_sync_directory(path)))
@@ -390,6 +405,7 @@ bool pg_archive_doubt(struct hand *h)
 
 /* ---- the new primary ----------------------------------------------------------------------------------- */
 
+/* On a new primary, decides which of the files in doubt it has to archive. */
 static void settle_doubts(struct archive *a, uint32_t timeline, lsn_t lsn)
 {
     struct hand *h = a->h;
@@ -401,18 +417,22 @@ static void settle_doubts(struct archive *a, uint32_t timeline, lsn_t lsn)
                               .former_timeline = a->former_timeline,
                               .waited = hand_ms_since(a->since) >= DOUBT_MS}};
     m.e.fork = wal_place(wal_reader_find_fork(a->wal.data_dir, timeline), a->segment_bytes);
+
+    /* A dry run shows whether any file is in doubt, before we connect to the former primary. */
     struct marking doubts = m;
     doubts.dry = doubts.e.waited = true;
     a->settled =
         mark_files(&doubts) && doubts.changed[WAL_STATUS_READY] + doubts.changed[WAL_STATUS_DONE] == 0;
     if (a->settled)
         return;
+
     char *done = pg_archive_done_by(h, former);
     m.e.former = done;
     a->settled = mark_files(&m) && (done || m.e.waited);
     int here = m.changed[WAL_STATUS_READY];
     bool answered = done != NULL;
     free(done);
+
     if (here == 0)
         return;
     log_event(LOG_LEVEL_INFO, "archive_taken_over", "archiving %d WAL files that %s %s archived", here,
@@ -444,7 +464,9 @@ static void lead_archiver(struct archive *a)
     pthread_mutex_unlock(&h->lock);
     if (lsn == 0 || timeline == 0) /* The agent has just started, and has not queried PostgreSQL yet. */
         return;
+
     a->tenured = a->tenured || (timeline == elected && begin_tenure(a, timeline, lsn));
+
     /* A promoted server needs a moment to get its restore_command back. */
     if (hand_ms_since(a->since) < TURN_MS)
         return;
@@ -452,6 +474,7 @@ static void lead_archiver(struct archive *a)
         pg_archive_gap_close(h, &a->wal, a->segment_bytes, hand_member(h, a->former));
     else if (a->archives)
         settle_doubts(a, timeline, lsn);
+
     if (a->unfilled < timeline && hand_ms_since(a->filled) >= (a->told_unfilled ? TIMELINES_MS : 0)) {
         struct archived last = load_archived(h);
         a->unfilled = pg_archive_timeline_fill(h, &a->wal, a->unfilled, timeline, last.said.histories);
@@ -507,20 +530,25 @@ static void watch_backlog(struct archive *a, bool primary)
     int64_t since = 0, now = (int64_t)time(NULL);
     uint32_t n = primary && a->any ? wal_waiting(&a->wal, &since) : 0;
     int64_t wait_s = since > 0 && now > since ? now - since : 0;
+
     a->watched = fence_now();
     if (n > 1 || (a->known && a->holds))
         refresh_limit(a);
+
     hand_edit(h);
     h->sample.archive_files = n;
     h->sample.archives_nothing = primary && a->known && !a->any;
     h->sample.archive_bytes = (uint64_t)n * a->segment_bytes;
     h->sample.archive_kept_bytes = a->kept_bytes;
     pthread_mutex_unlock(&h->lock);
+
     pg_archive_late_watch(h, (struct archive_backlog){primary, a->any, since >= 0, n, wait_s});
     if (primary && a->any) {
         pg_archive_age_watch(h, &a->age, &a->wal);
         pg_archive_duplicate_retry(h, &a->wal);
     }
+
+    /* Archiving seems to fail, so look for the causes that we can name or remove. */
     if (wait_s >= FAILS_S)
         pg_sandbox_watch(h);
     if (wait_s >= FAILS_S && a->archives && a->settled)
@@ -531,11 +559,14 @@ static void watch_backlog(struct archive *a, bool primary)
 static void run_turn(struct archive *a)
 {
     enum pg_phase phase = hand_phase_now(a->h);
+
+    /* What was learned in one role does not hold in the next.  The settings hold until the server stops. */
     if (phase != a->phase) {
         a->phase = phase;
         a->since = fence_now();
         a->known = a->known && (phase == PG_PRIMARY || phase == PG_PROMOTING || phase == PG_RECOVERY);
         a->settled = a->tenured = false;
+        /* Timeline 1 has no history file. */
         a->unfilled = 2;
         pg_archive_age_forget(a->h, &a->age);
         pg_archive_keep_forget();
@@ -546,17 +577,20 @@ static void run_turn(struct archive *a)
         a->timelines_at = instant_add(a->since, span_ms(TIMELINES_MS));
         atomic_store(&a->h->archive_foreign, false);
     }
+
     bool asked = (phase == PG_PRIMARY || phase == PG_RECOVERY) && (a->known || ask_own(a));
     if (hand_ms_since(a->watched) >= WATCH_MS)
         watch_backlog(a, asked && phase == PG_PRIMARY);
     if (!asked)
         return;
+
     watch_reach(a);
     pg_archive_check_watch(a->h, a->any);
     if (instant_due_any(fence_now(), a->timelines_at)) {
         pg_archive_timeline_look(a->h, phase == PG_PRIMARY);
         a->timelines_at = instant_add(fence_now(), span_ms(TIMELINES_MS));
     }
+
     /* A primary needs no slot to retain WAL for the archive, because it never removes unarchived WAL. */
     if (phase == PG_PRIMARY || !a->archives)
         hold_wal(a, false);
@@ -564,6 +598,7 @@ static void run_turn(struct archive *a)
         pg_archive_keep_ask(a->h, a->segment_bytes,
                             a->archives && strstr(load_archived(a->h).said.histories, PG_ARCHIVE_LACKS));
     pg_archive_proof_watch(a->h);
+
     if (phase == PG_RECOVERY && a->archives)
         follow_archiver(a);
     else if (phase == PG_PRIMARY && a->any)

@@ -11,7 +11,15 @@
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 
-enum { TEST_MS = 3000, LIST_MS = 30000, WATCH_LIST_MS = 10000, WATCH_MS = 60000, WATCH_FAILED_MS = 10000 };
+enum {
+    TEST_MS = 3000,
+    LIST_MS = 30000,
+    /* The archive thread does nothing else meanwhile, so it waits less long than an adoption does. */
+    WATCH_LIST_MS = 10000,
+    WATCH_MS = 60000,
+    /* A failed check is repeated sooner, so that the warning ends soon after the repair. */
+    WATCH_FAILED_MS = 10000
+};
 
 struct archive_check {
     struct hand *h;
@@ -80,6 +88,7 @@ static bool check_stanza(struct archive_check *c, int repo, int limit_ms, struct
         " grep -q '^archive.info' || { echo 'ERROR: the repository does not contain the stanza'; exit 1; }";
     const struct pgbackrest *tool = &c->tool;
     char option[32];
+
     snprintf(option, sizeof option, "--repo=%d", repo);
     c->run = (struct pg_run){.program = "/bin/sh",
                              .args = {"-c", script, tool->stanza, tool->program},
@@ -91,6 +100,7 @@ static bool check_stanza(struct archive_check *c, int repo, int limit_ms, struct
     c->run.args[4 + tool->n_arguments] = repo ? option : NULL;
     if (pg_run(c->h, &c->run) == 0)
         return true;
+
     problem_fact(err, "pgBackRest cannot read stanza \"%s\"%s%s when run by the pgmesh service: %s",
                  tool->stanza, repo ? " with " : "", repo ? option : "",
                  c->run.interrupted ? "it did not answer in time" : pg_run_first_error(&c->run));
@@ -103,6 +113,7 @@ static bool check_command(struct hand *h, const char *command, int list_ms, stru
     if (c == NULL)
         return true;
     c->h = h;
+
     /* A script, or a variable in the command, may give pgBackRest an environment that is not known here. */
     bool uses = pgbackrest_inspect(&c->tool, command, (const char *const *)environ) && !c->tool.in_script &&
                 !c->tool.is_obscure;
@@ -113,11 +124,13 @@ static bool check_command(struct hand *h, const char *command, int list_ms, stru
             err, "Copy pgbackrest.conf from the primary to this host, and make it readable by user %s.",
             h->config->user);
     }
+
     bool lists = uses && c->tool.stanza[0] != '\0' && strstr(command, "PGBACKREST_") == NULL;
     /* The default is the first repository.  Older versions of pgBackRest have no other, and no --repo. */
     good = good && (!lists || check_stanza(c, 0, list_ms, err));
     for (int repo = 2; good && lists && repo <= PGBACKREST_REPOSITORIES_MAX; repo++)
         good = !c->tool.has_repository[repo] || check_stanza(c, repo, list_ms, err);
+
     free(c);
     return good;
 }
@@ -138,10 +151,12 @@ void pg_archive_check_watch(struct hand *h, bool archives)
     static struct problem told;
     static int every_ms;
     struct problem why = {0};
+
     if (!archives)
         atomic_store(&h->archive_unusable, false);
     if (!archives || hand_ms_since(checked) < every_ms)
         return;
+
     PGresult *r = pg_archive_ask(h, NULL, "SHOW archive_command");
     checked = fence_now();
     every_ms = WATCH_FAILED_MS;

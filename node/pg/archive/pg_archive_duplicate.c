@@ -92,6 +92,7 @@ static bool fetch_file(struct hand *h, const char *restore_command, const char *
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run; /* used only by the archive thread */
     char command[COMMAND_SIZE];
+
     /* Expands restore_command as PostgreSQL does: %f and %r become the file's name, and %p the destination. */
     const char *const values[] = {name, name, FETCHED};
     if (!run_expand_command(command, sizeof command, restore_command, "frp", values) ||
@@ -103,6 +104,8 @@ static bool fetch_file(struct hand *h, const char *restore_command, const char *
                         .environment = nothing_more,
                         .lasting = true,
                         .limit_ms = limit_ms};
+
+    /* A file that an earlier attempt has left must not pass for the answer. */
     unlink(fetched);
     if (pg_run(h, &run) == 0 && access(fetched, F_OK) == 0)
         return true;
@@ -146,6 +149,7 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
         " THEN last_failed_wal END AS refused FROM pg_stat_archiver";
     static struct pgbackrest tool; /* used only by the archive thread */
     struct text t = {out->command, sizeof out->command, 0};
+
     PGresult *r = pg_archive_ask(h, NULL, sql);
     bool told = PQresultStatus(r) == PGRES_TUPLES_OK;
     const char *get = pg_restore_filter_skip(pg_conn_text(r, 0, "get"));
@@ -153,10 +157,13 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
     bool is_pgbackrest = pgbackrest_inspect(&tool, push, (const char *const *)environ);
     out->accepts_duplicates = is_pgbackrest;
     snprintf(out->push, sizeof out->push, "%s", push);
+
+    /* Without a restore_command, pgBackRest can still read the archive to which it pushes. */
     if (!get[0] && is_pgbackrest && pgbackrest_put_command(&t, &tool))
         text_put(&t, "--pg1-path=\"$PWD\" --no-archive-async archive-get %%f %%p");
     else
         snprintf(out->command, sizeof out->command, "%s", get);
+
     snprintf(out->last, sizeof out->last, "%s", pg_conn_text(r, 0, "last"));
     snprintf(out->refused, sizeof out->refused, "%s", pg_conn_text(r, 0, "refused"));
     PQclear(r);

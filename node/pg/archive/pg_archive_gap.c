@@ -17,8 +17,10 @@
 #include "node/pg/wal/pg_wal_reader.h"
 
 enum {
+    /* This is both the time between two searches, and the time after which one stops asking the archive. */
     LOOK_MS = 10000,
     TELL_MS = 15000, /* A former primary that has only restarted is back by then. */
+    /* The search ends after a week, and the standbys may then remove what they have kept for it. */
     TOLD_S = 7 * 86400,
     ANSWER_MS =
         30000,      /* A restore from an archive that takes longer for one segment would be of little use. */
@@ -121,6 +123,7 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
         snprintf(first, sizeof first, "%08X%016" PRIX64, (unsigned)g->timeline, g->from);
         snprintf(last, sizeof last, "%08X%016" PRIX64, (unsigned)g->timeline, end);
     }
+
     hand_edit(h);
     snprintf(h->sample.archive_lacks[0], sizeof h->sample.archive_lacks[0], "%s", first);
     snprintf(h->sample.archive_lacks[1], sizeof h->sample.archive_lacks[1], "%s", last);

@@ -15,7 +15,11 @@
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
 
-enum { FETCH_MS = 10000, TIMELINES_MAX = 64 };
+enum {
+    FETCH_MS = 10000,
+    /* This ends the search even if restore_command returns a file for every name. */
+    TIMELINES_MAX = 64
+};
 
 /* Returns the newest timeline in the archive, or `own` if there is none above it.  Like PostgreSQL, it stops
  * at the first missing history file. */
@@ -78,17 +82,22 @@ static bool fill_timeline(struct hand *h, const struct wal_folder *wal, uint32_t
 {
     char name[WAL_NAME_SIZE], path[FILE_PATH_SIZE];
     struct wal_file f;
+
     snprintf(name, sizeof name, "%08X.history", timeline);
     if (!wal_file_parse(&f, name) || !hand_path(path, wal->data_dir, "pg_wal/%s", name))
         return false;
+
+    /* Only a placeholder needs our help: one that is owed, or one that has no archive status yet. */
     bool absent = access(path, F_OK) != 0 && errno == ENOENT;
     if (absent ? !owed : !wal_is_filler(wal->data_dir, timeline) || wal_status(wal, name) != WAL_STATUS_NONE)
         return true;
+
     const struct archive_evidence e = {
         .role = ARCHIVE_AS_PRIMARY, .timeline = own, .placeholder = true, .found = ask_archive(h, name, own)};
     enum wal_status status = pg_archive_rule_mark(&f, WAL_STATUS_NONE, &e);
     if (status == WAL_STATUS_NONE || hand_phase_now(h) != PG_PRIMARY)
         return false;
+
     hand_files_as_postgres(h, true);
     bool made = !absent || status == WAL_STATUS_DONE ||
                 file_replace(path, WAL_FILLER_TEXT, strlen(WAL_FILLER_TEXT), 0600, NULL);
@@ -119,11 +128,13 @@ void pg_archive_timeline_set_aside(struct hand *h)
 {
     static const char begin[] = "requested timeline ";
     char cause[PG_DETAIL_SIZE], path[FILE_PATH_SIZE], aside[FILE_PATH_SIZE];
+
     if (!h->start_failed || h->goal.timeline == 0)
         return;
     pg_log_read_cause(h, cause, sizeof cause);
     if (strncmp(cause, begin, strlen(begin)) != 0)
         return;
+
     unsigned timeline = (unsigned)strtoul(cause + strlen(begin), NULL, 10);
     if (timeline > h->goal.timeline &&
         hand_path(path, h->config->data_dir, "pg_wal/%08X.history", timeline) &&

@@ -6,6 +6,7 @@
 
 enum {
     DELAY_MS = 1000, /* Let clients reconnect after the promotion before the checkpoint begins. */
+    /* Standbys that never connect must not put the checkpoint off forever. */
     LATEST_MS = 30000,
     RETRY_MS = 5000,
     CONNECT_MS = 500
@@ -39,6 +40,7 @@ void pg_checkpoint_request_first(struct hand *h)
         " SELECT pg_logical_emit_message(true, 'pgmesh', ''); COMMIT; CHECKPOINT";
     static uint64_t requested_in; /* Only the worker thread uses these two. */
     static instant retry_at;
+
     if (requested_in == h->goal.term || hand_ms_since(h->phase_since) < DELAY_MS ||
         !instant_due_any(fence_now(), retry_at) ||
         (hand_ms_since(h->phase_since) < LATEST_MS && lacks_standbys(h)))
@@ -46,6 +48,7 @@ void pg_checkpoint_request_first(struct hand *h)
     requested_in = h->goal.term;
     if (pg_checkpoint_read_timeline(h) >= h->goal.timeline)
         return;
+
     PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, CONNECT_MS, true, NULL, NULL, 0);
     /* We disconnect without waiting for the result.  The server runs CHECKPOINT before it notices that. */
     if (!c || !PQsendQuery(c, h->conf.sync.k == 0 ? after_commit : "CHECKPOINT") || PQflush(c) != 0) {

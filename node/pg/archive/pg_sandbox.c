@@ -100,16 +100,21 @@ void pg_sandbox_watch(struct hand *h)
 {
     static char log[PG_LOG_NEWEST], told[FILE_PATH_SIZE]; /* used only by the archive thread */
     char folder[FILE_PATH_SIZE], service[FILE_PATH_SIZE];
+
     if (!is_in_sandbox() || !find_service(service))
         return;
+
+    /* The command's error is in our log file, or else in that of the logging collector. */
     bool found = false;
     for (int collected = 0; collected < 2 && !found; collected++) {
         pg_log_read_newest(h, collected, log);
         found = pg_sandbox_find(log, is_read_only, folder);
     }
+
     if (!found || strcmp(folder, told) == 0)
         return;
     snprintf(told, sizeof told, "%s", folder);
+
     struct problem why = {0};
     problem_fact(&why,
                  "archive_command cannot write to \"%s\": it is read-only in the sandbox of this service",

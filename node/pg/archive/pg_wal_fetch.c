@@ -119,9 +119,11 @@ enum gap_cause pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const 
     uint64_t whole_from = range->to, last = UINT64_MAX;
     int n = 0;
     bool good = true;
+
     f.c = pg_conn_open(h, PG_CONN_REWIND, source, CONNECT_MS, false, NULL, NULL, 0);
     PGresult *r = f.c ? list_files(&f, range) : NULL;
     int rows = PQresultStatus(r) == PGRES_TUPLES_OK ? PQntuples(r) : 0;
+
     for (int i = 0; i < rows && good; i++) {
         if (!wal_file_parse(&file, pg_conn_text(r, i, "name")))
             continue;
@@ -130,15 +132,19 @@ enum gap_cause pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const 
          * older file. */
         bool older_timeline = number == last;
         last = number;
+
         bool reliable = archived_it && !pg_conn_bool(r, i, "copied");
         bool wanted = reliable ? !pg_conn_bool(r, i, "done") : !older_timeline;
         if (wanted && !is_here(wal, file.name)) {
             good = fetch_file(&f, pg_conn_text(r, i, "source"), file.name);
             n += good;
         }
+
+        /* The files come newest first, and the range shrinks only by those that adjoin its end. */
         if (good && number + 1 == whole_from)
             whole_from = number;
     }
+
     PQclear(r);
     PQfinish(f.c);
     if (n > 0)

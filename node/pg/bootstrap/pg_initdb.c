@@ -86,15 +86,18 @@ int pg_initdb(struct hand *h, const char *folder, const char *wal, struct pg_run
     size_t n = 0;
     while (r->args[n])
         n++;
+
     bool has_small_segments = !uses_wal_g(h->config);
     if (has_small_segments)
         r->args[n++] = SEGMENTS;
+
     char *without = strstr(options, NO_CHECKSUMS);
     if (!without)
         r->args[n++] = "--data-checksums";
     /* Older versions do not know the option, and have no checksums by default. */
     else if (pg_version_of_programs(h) < FIRST_WITH_CHECKSUMS)
         memset(without, ' ', strlen(NO_CHECKSUMS));
+
     if (!names_locale(options)) {
         r->args[n++] = "--encoding=UTF8";
         r->args[n++] = "--locale=C.UTF-8";
@@ -106,6 +109,7 @@ int pg_initdb(struct hand *h, const char *folder, const char *wal, struct pg_run
     for (char *word = strtok_r(options, " \t", &rest); word && n + 1 < PG_RUN_ARGS;
          word = strtok_r(NULL, " \t", &rest))
         r->args[n++] = word; /* The user's options come last, so they override ours. */
+
     int status = pg_run(h, r);
     /* WAL sizes that the user set with --wal-segsize or --set are left alone. */
     if (status == 0 && has_small_segments && !strstr(h->config->initdb_options, "wal"))

@@ -15,11 +15,14 @@
 enum {
     CONNECT_MS = 3000,
     ASK_MS = 3000,
+    /* Measuring the data takes long if there are many files.  A slow standby can be passed over, but the primary
+     * cannot. */
     COUNT_MS = 30000,
     COUNT_PRIMARY_MS = 1800000,
     DEFAULT_TABLESPACE = 1663,
     IDLE_BYTES = 1 << 20,
     SPARE_BYTES = 64 << 20, /* for the WAL that the base backup includes */
+    /* A standby that is further behind the primary is not used as the source. */
     NEAR_BYTES = 64 << 20
 };
 
@@ -105,10 +108,12 @@ static bool ask_state(struct hand *h, PGconn *c, struct pg_source *out, char *wh
     char sql[sizeof STATE_SQL + PG_APPLICATION_SIZE + 16], slot[PG_APPLICATION_SIZE];
     pg_config_slot(slot, h->setup.self);
     snprintf(sql, sizeof sql, STATE_SQL, slot, IDLE_BYTES);
+
     PGresult *r = pg_conn_query(h, c, sql, ASK_MS, true);
     bool ok = PQresultStatus(r) == PGRES_TUPLES_OK;
     if (!ok)
         snprintf(why, why_size, "%.*s", (int)strcspn(PQerrorMessage(c), "\n"), PQerrorMessage(c));
+
     out->system_id = pg_conn_number(r, 0, "system");
     out->major = PQserverVersion(c) / 10000;
     out->timeline = (uint32_t)pg_conn_number(r, 0, "timeline");
@@ -120,6 +125,7 @@ static bool ask_state(struct hand *h, PGconn *c, struct pg_source *out, char *wh
     out->free_senders = (int)pg_conn_number(r, 0, "senders");
     out->has_our_slot = pg_conn_bool(r, 0, "ours");
     out->idle = pg_conn_bool(r, 0, "idle");
+
     PQclear(r);
     return ok;
 }

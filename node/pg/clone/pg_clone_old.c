@@ -74,6 +74,7 @@ bool pg_clone_old_examine(struct hand *h, const struct hand_member *from, struct
     struct pg_fork fork;
     const struct data_record *r = &run->record;
     struct pg_evidence *e = &run->facts.evidence;
+
     *e = (struct pg_evidence){.is_only_copy = r->is_only_copy, .is_fixed = run->facts.is_fixed};
     if (pg_dir_is_empty(h)) {
         e->holding = HOLDING_NOTHING;
@@ -84,6 +85,7 @@ bool pg_clone_old_examine(struct hand *h, const struct hand_member *from, struct
         e->is_only_copy = r->is_unique;
         return true;
     }
+
     bool known =
         pg_process_control(h, &control, NULL) && pg_diverged_fork(h, from, &control, &fork, why, sizeof why);
     if (known && !fork.same_cluster)
@@ -92,6 +94,7 @@ bool pg_clone_old_examine(struct hand *h, const struct hand_member *from, struct
         e->holding = HOLDING_TORN;
     else if (known)
         e->holding = HOLDING_OURS;
+
     if (e->holding == HOLDING_OURS)
         examine_wal(h, from, &control, &fork, run);
     return known && fork.same_cluster;

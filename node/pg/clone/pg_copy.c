@@ -56,6 +56,7 @@ int pg_copy_fetch(struct hand *h, const struct pg_dir_copy *copy, const struct p
 {
     static char maps[PG_DIR_SPACES][2 * PG_DIR_PATH], program[FILE_PATH_SIZE + 16], rate[16];
     int n = 0;
+
     snprintf(rate, sizeof rate, "%uM", h->config->copy_rate);
     run->program = "pg_basebackup";
     run->in_fence = true;
@@ -64,6 +65,7 @@ int pg_copy_fetch(struct hand *h, const struct pg_dir_copy *copy, const struct p
     for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
         run->args[n++] = fixed[i];
     run->args[n++] = "--label=" WAL_CLONE_LABEL;
+
     /* Without a free slot, rely on wal_keep_size to retain the WAL. */
     if (source->free_slots < 1 + !source->has_our_slot)
         run->args[n++] = "--no-slot";
@@ -75,6 +77,7 @@ int pg_copy_fetch(struct hand *h, const struct pg_dir_copy *copy, const struct p
         run->args[n++] = "--waldir";
         run->args[n++] = copy->wal;
     }
+
     for (int i = 0; i < source->n_spaces; i++) {
         const char *map = mapping(maps[i], source->spaces[i].location, copy->spaces[i]);
         if (map) {
@@ -82,11 +85,13 @@ int pg_copy_fetch(struct hand *h, const struct pg_dir_copy *copy, const struct p
             run->args[n++] = map;
         }
     }
+
     /* Use the pg_basebackup of the source's version, which may be newer after a major upgrade. */
     if (source->major && pg_install_of(program, h->config->bin_dir, source->major)) {
         snprintf(program + strlen(program), sizeof program - strlen(program), "/pg_basebackup");
         run->program = program;
     }
+
     run->args[n] = NULL;
     return pg_run(h, run);
 }

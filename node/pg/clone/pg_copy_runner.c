@@ -21,6 +21,7 @@
 
 enum { ASK_MS = 5000, KILL_WAIT_MS = 5000, SPACE_NAME_SIZE = 64 };
 
+/* The bounds of the space that is left to the running server; see choose_reserve(). */
 #define RESERVE_MIN (UINT64_C(64) << 20)
 #define RESERVE_MAX (UINT64_C(8) << 30)
 

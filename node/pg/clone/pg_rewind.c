@@ -33,10 +33,13 @@
 
 enum {
     SOURCE_MS = 3000,
+    /* The source may have to write all of its shared buffers. */
     CHECKPOINT_MS = 120000,
+    /* Together, these let a switchover of the source finish before we fall back on a clone. */
     AGAIN_MS = 1000,
     TRIES = 8,
     ORDER_MS = 250, /* how long we wait for the consensus core to request a rewind */
+    /* Each segment that is held takes a file descriptor. */
     HELD_MAX = 512,
     MARGIN_MB =
         512 /* A clone replaces a rewind only if it saves copying this much, as it needs more disk space. */
@@ -253,6 +256,7 @@ static int run_rewind(struct hand *h, const struct hand_member *from)
     struct text info = {source, sizeof source, 0};
     struct pg_tls to;
     const struct address *at = pg_network_address(h, from);
+
     /* Give pg_rewind our configuration file.  It begins with crash recovery, which under PostgreSQL's default
      * settings would remove WAL that the rewind needs. */
     if (!hand_path(conf, h->config->data_dir, "pgmesh.conf"))
@@ -260,10 +264,12 @@ static int run_rewind(struct hand *h, const struct hand_member *from)
     /* Crash recovery would refuse to run if another process now has the PID of the dead postmaster. */
     if (!pg_process_server(h) && hand_path(pid_file, h->config->data_dir, "postmaster.pid"))
         unlink(pid_file);
+
     text_put(&info, "port=%u user=pgmesh_rewind dbname=postgres application_name=pgmesh connect_timeout=5",
              at->port);
     pg_tls_to(&to, h->config, from->name, at->host, hand_member_dial(from, at->host));
     pg_tls_put(&info, &to);
+
     program = (struct pg_run){.program = "pg_rewind",
                               .in_fence = true,
                               .progress = show_progress,
@@ -339,6 +345,7 @@ enum data_result pg_rewind_examine(struct hand *h, struct data_run *run)
     struct source source;
     char text[PG_DETAIL_SIZE / 2] = "";
     const struct hand_member *from = pg_clone_source(h);
+
     if (!pg_process_control(h, control, NULL) || control->segment_bytes == 0)
         return pg_data_fail(run, "pg_control cannot be read");
     if (!control->rewindable)
@@ -346,6 +353,7 @@ enum data_result pg_rewind_examine(struct hand *h, struct data_run *run)
     if (!ask_source(h, from, &source, text, sizeof text) ||
         !pg_diverged_fork(h, from, control, fork, text, sizeof text))
         return postpone(run, text);
+
     /* pg_rewind assumes that both servers have the same WAL before the fork, so verify that first. */
     *e = (struct pg_evidence){
         .holding = fork->same_cluster ? HOLDING_OURS : HOLDING_FOREIGN,
@@ -355,10 +363,13 @@ enum data_result pg_rewind_examine(struct hand *h, struct data_run *run)
         return postpone(run, "the server did not send its WAL for comparison");
     if (e->base == BASE_DIFFERS)
         return RESULT_DONE;
+
     free(examined.listing);
     examined.listing = pg_archive_keep_list_primary(h, from, true);
     if (!examined.listing && pg_archive_waits(h))
         return postpone(run, "the server did not say which unarchived WAL it has");
+
+    /* A clone is preferred only once, so that the rewind is still tried if the clone fails. */
     bool clones =
         !fork->same_timeline && clone_tried_for != h->goal.dir &&
         is_clone_faster(h, from, estimate_rewind_mb(&source, control, fork), run->why, sizeof run->why);
@@ -421,10 +432,13 @@ enum data_result pg_rewind_run(struct hand *h, struct data_run *run)
     static struct held_wal held; /* used only by the worker thread */
     struct problem why = {0};
     const struct hand_member *from = pg_clone_source(h);
+
     if (!pg_process_signal_file(h, false, &why) || !pg_clone_lend_passwords(h)) {
         pg_data_fail(run, "could not prepare the rewind: %s", why.fact[0] ? why.fact : strerror(errno));
         return RESULT_LATER;
     }
+
+    /* pg_rewind replaces pg_wal with the source's, so hold on to what must survive that. */
     pg_local_files_make_plain(h);
     pg_archive_duplicate_save(h);
     hold_wal(h, &examined.control, &examined.fork, &held);
@@ -432,8 +446,11 @@ enum data_result pg_rewind_run(struct hand *h, struct data_run *run)
     int status = run_rewind(h, from);
     release_wal(h, &held, status == 0);
     pg_wal_carry_put_back(h);
+
     if (status == 0)
         return finish_rewind(h, run, from);
+
+    /* A directory that pg_rewind has not changed can still be rewound later. */
     bool untouched = !has_written() && undo_preparations(h, run);
     if (untouched && (program.interrupted || lost_source()))
         return postpone(run, pg_run_first_error(&program));

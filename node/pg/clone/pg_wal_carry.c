@@ -14,6 +14,7 @@
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/state/hand_state.h"
 
+/* Each segment that is held takes a file descriptor. */
 enum { HELD_MAX = 16384 };
 
 static struct carry {
