@@ -100,6 +100,7 @@ static enum follow_refusal step_take(struct follow *f, const struct step *s, boo
     enum follow_refusal refusal = LEFT_OUT(NEVER_BACK) ? FOLLOW_REFUSAL_NONE : step_is_old(f, s);
     if (refusal != FOLLOW_REFUSAL_NONE || ballot_cmp(s->ballot, f->ballot) == 0)
         return refusal;
+
     const struct belief b = {.cluster = &f->cluster,
                              .members = f->members.member,
                              .n_members = f->members.n,
@@ -110,6 +111,7 @@ static enum follow_refusal step_take(struct follow *f, const struct step *s, boo
     refusal = refusal_of(quorum_proof_judge(&b, s->ballot, &s->record, s->accepted, s->n_accepted));
     if (refusal != FOLLOW_REFUSAL_NONE && !(refusal == FOLLOW_REFUSAL_VOTERS && LEFT_OUT(QUORUMS)))
         return refusal;
+
     f->ballot = s->ballot;
     f->record = s->record;
     *decided = true;
@@ -127,18 +129,22 @@ struct follow_outcome follow_news(struct follow *f, int slot, const struct hosts
     struct follow_outcome out = {.refusal = FOLLOW_REFUSAL_CLUSTER};
     struct hosts_service *service = &f->service[slot];
     assert(slot >= 0 && slot < FOLLOW_SOURCES);
+
     if (memcmp(&news->cluster, &f->cluster, sizeof f->cluster) != 0) {
         f->refused[out.refusal]++;
         return out;
     }
+
     /* The last one is the newest: whether that was taken is what counts. */
     out.refusal = FOLLOW_REFUSAL_NONE;
     for (int i = 0; i < news->n_steps; i++)
         out.refusal = step_take(f, &news->steps[i], &out.decided);
+
     if (news->service.counter >= service->counter)
         *service = news->service;
     else if (out.refusal == FOLLOW_REFUSAL_NONE)
         out.refusal = FOLLOW_REFUSAL_REPLAYED;
+
     out.behind = news->more || refusal_is_of_the_ignorant(out.refusal);
     out.routed = route_renew(f);
     f->refused[out.refusal] += out.refusal != FOLLOW_REFUSAL_NONE;
@@ -212,15 +218,19 @@ bool follow_recall(struct follow *f, const uint8_t *bytes, size_t n)
     uint8_t hash[HASH_SIZE];
     struct record r;
     const char *why;
+
     if (n <= KEPT_HEAD + HASH_SIZE || memcmp(bytes, kept_magic, sizeof kept_magic) != 0)
         return false;
     sign_hash(hash, bytes, n - HASH_SIZE);
     if (memcmp(hash, bytes + n - HASH_SIZE, HASH_SIZE) != 0)
         return false;
+
+    /* The nonce tells this cluster's record from that of another. */
     size_t len = big_endian_get(bytes + 36, 2);
     if (len != n - KEPT_HEAD - HASH_SIZE || !wire_get_record(&r, bytes + KEPT_HEAD, len) ||
         !record_valid(&r, &why) || memcmp(r.nonce, f->record.nonce, sizeof r.nonce) != 0)
         return false;
+
     f->ballot = (struct ballot){.round = big_endian_get(bytes + 8, 8),
                                 .nonce = big_endian_get(bytes + 16, 8),
                                 .member = (member_id)big_endian_get(bytes + 24, 2)};

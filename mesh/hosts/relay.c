@@ -211,12 +211,14 @@ void relay_tell(struct relay *r, int cluster, struct ballot decided, uint64_t ro
     struct served *s = served_at(r, cluster);
     bool news = ballot_cmp(decided, s->decided) != 0;
     assert(service->n_replicas <= DATABASES_MAX);
+
     if (s->service.counter == 0 || !service_equal(service, &s->service)) {
         uint64_t counter = s->service.counter + 1;
         s->service = *service;
         s->service.counter = counter;
         news = true;
     }
+
     s->decided = decided;
     s->roster = roster;
     digest_renew(s);
@@ -302,17 +304,21 @@ enum hosts_refusal relay_hello(struct relay *r, uint64_t connection, const char 
     struct host *h = host_find(r, connection);
     if (hello->reads == 0)
         return HOSTS_REFUSAL_VERSION;
+
     if (!h) {
         forget_lost(r, connection, hello->name);
         h = host_add(r, connection);
     }
     if (!h)
         return HOSTS_REFUSAL_FULL;
+
     h->heard = now;
     h->reads = hello->reads;
     memcpy(h->name, hello->name, sizeof h->name);
     if (!site)
         site = hello->site;
+
+    /* Counting a host again discards its evidence, so a HELLO that changes nothing must not do that. */
     if (strcmp(h->site, site) != 0 || !same_clusters(r, h, hello)) {
         host_uncount(r, h);
         snprintf(h->site, sizeof h->site, "%s", site);
@@ -321,6 +327,7 @@ enum hosts_refusal relay_hello(struct relay *r, uint64_t connection, const char 
             return HOSTS_REFUSAL_CLUSTER;
         }
     }
+
     for (int i = 0; i < h->n; i++)
         host_prefers(r, h, i, hello->known[i].first);
     return HOSTS_REFUSAL_NONE;
@@ -349,16 +356,19 @@ enum hosts_refusal relay_ping(struct relay *r, uint64_t connection, const struct
     struct host *h = host_find(r, connection);
     if (!h || p->n != h->n)
         return HOSTS_REFUSAL_UNKNOWN;
+
     h->heard = now;
     answer->digest = 0;
     for (int i = 0; i < h->n; i++) {
         struct follows *f = follows_at(r, h, i);
         if (f->cluster == CLUSTER_UNSERVED)
             continue;
+
         struct served *s = &r->cluster[f->cluster];
         answer->digest += s->digest;
         if (p->outage_term != 0 && p->outage_cluster == i && f->first)
             take_outage(s, p, now);
+
         if (f->evidence == p->evidence[i])
             continue;
         sum_count(s, f, -1);
@@ -570,6 +580,7 @@ int relay_list(const struct relay *r, int cluster, const char *site, enum host_c
         if (!f || (site[0] && strcmp(site, h->site) != 0) ||
             (contact != CONTACT_END && evidence_contact(f->evidence) != contact))
             continue;
+
         if (n == max)
             return n;
         struct relay_host_seen *seen = &out[n++];
@@ -578,6 +589,7 @@ int relay_list(const struct relay *r, int cluster, const char *site, enum host_c
         memcpy(seen->name, h->name, sizeof seen->name);
         memcpy(seen->site, h->site, sizeof seen->site);
     }
+
     *at = 0;
     return n;
 }

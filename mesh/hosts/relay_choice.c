@@ -56,6 +56,8 @@ void relay_choice_relays_set(struct choice *c, const struct choice_relay *relays
 {
     const struct choice was = *c;
     assert(n >= 0 && n <= RELAYS_MAX);
+
+    /* A relay keeps its history of losses, although its index may change. */
     c->n = n;
     for (int i = 0; i < n; i++) {
         struct choice_relay *r = &c->relay[i];
@@ -67,6 +69,8 @@ void relay_choice_relays_set(struct choice *c, const struct choice_relay *relays
         for (int k = 0; k < KEY_SIZE; k++)
             r->order = mix_bits(r->order ^ r->key[k]);
     }
+
+    /* The slots hold indexes into the old list. */
     for (int i = 0; i < CHOICE_SLOTS; i++) {
         if (was.slot[i].relay == CHOICE_NONE)
             continue;
@@ -107,6 +111,8 @@ static bool is_better(const struct choice *c, int slot, int a, int b, instant no
 {
     const struct choice_relay *x = &c->relay[a], *y = &c->relay[b];
     int other = c->slot[1 - slot].relay;
+
+    /* Recent failures matter most. */
     bool shunned = is_shunned(c, a, now);
     if (shunned != is_shunned(c, b, now))
         return !shunned;
@@ -116,11 +122,15 @@ static bool is_better(const struct choice *c, int slot, int a, int b, instant no
     bool suspect = site_is_suspect(c, x->site, now);
     if (suspect != site_is_suspect(c, y->site, now))
         return !suspect;
+
+    /* The two links should not be lost with one site. */
     if (other != CHOICE_NONE && !LEFT_OUT(TWO_SITES)) {
         bool together = strcmp(x->site, c->relay[other].site) == 0;
         if (together != (strcmp(y->site, c->relay[other].site) == 0))
             return !together;
     }
+
+    /* The first slot prefers the host's own site, and the second any other. */
     bool near = strcmp(x->site, c->site) == 0;
     if (near != (strcmp(y->site, c->site) == 0))
         return near == (slot == 0 || LEFT_OUT(TWO_SITES));
@@ -183,8 +193,10 @@ bool relay_choice_drive(struct choice *c, instant now)
             relay_choice_lost(c, c->slot[i].relay, now);
             changed = true;
         }
+
     for (int i = 0; i < CHOICE_SLOTS; i++)
         changed |= slot_fill(c, i, now);
+
     if (instant_elapsed_most(now, c->reviewed).ns < span_ms(CHOICE_REVIEW_MS).ns)
         return changed;
     c->reviewed = now;
@@ -224,6 +236,7 @@ static void lose_relay(struct choice *c, int relay, int64_t knock_max_ms, instan
     int slot = relay_choice_slot_of(c, relay);
     if (slot == CHOICE_NONE)
         return;
+
     struct choice_relay *r = &c->relay[relay];
     int64_t ms = CHOICE_SHUN_MS, knock_ms = CHOICE_AGAIN_MS;
     for (int i = 0; i < r->losses && ms < CHOICE_SHUN_MAX_MS; i++) {
@@ -232,6 +245,8 @@ static void lose_relay(struct choice *c, int relay, int64_t knock_max_ms, instan
     }
     r->losses += r->losses < UINT8_MAX;
     ms = ms < CHOICE_SHUN_MAX_MS ? ms : CHOICE_SHUN_MAX_MS;
+
+    /* The times are random, so that the hosts of a lost relay do not all return at once. */
     r->shunned = instant_add(now, span_ms(ms / 2 + draw_ms(c, ms)));
     r->resting = instant_add(now, span_ms(knock_ms / 2 + draw_ms(c, knock_ms / 2)));
     slot_empty(c, slot, now, CHOICE_AGAIN_MS);

@@ -6,6 +6,8 @@
 #include "mesh/io/util/text.h"
 #include "policy/lineage.h"
 
+/* A backup is overdue START_GRACE_S after it was due, or RUN_GRACE_S if a run is in progress, which can take
+ * hours.  find_retry() explains why the pauses grow. */
 enum { START_GRACE_S = 600, RUN_GRACE_S = 86400, RETRY_FIRST_S = 60, RETRY_FACTOR = 5, COLUMNS = 13 };
 
 void backup_ledger_align(struct backup_runs *runs, const struct backup_schedules *schedules)
@@ -218,21 +220,26 @@ enum backup_verdict backup_ledger_judge(const struct backup_run *run, const stru
     /* Older versions did not record the term, which is at most that of the last run. */
     uint64_t term = run->success_term != 0 ? run->success_term : run->term;
     bool is_before_timeline = term < record_term_of_timeline(record, record->timeline);
+
     if (run->success.serial == 0)
         return BACKUP_NONE;
     if (run->verdict != BACKUP_GOOD)
         return (enum backup_verdict)run->verdict;
+
     /* The history begins anew whenever the data are replaced, which may have happened while the backup ran. */
     if ((run->success_system_id != 0 && run->success_system_id != record->system_id) ||
         (record->n_history > 0 && term < record->history[0].term))
         return BACKUP_REPLACED;
+
     bool is_forked = run->success_timeline == 0
                          ? is_before_timeline
                          : lineage_join(record, run->success_timeline, run->success_lsn) != JOIN_FOLLOW;
     if (is_forked && !is_inherited(run, record))
         return BACKUP_FORKED;
+
     if (term < record_term_of_timeline(record, gap) || (gap != 0 && is_inherited(run, record)))
         return BACKUP_GAP;
+
     bool is_disproved = test->state == BACKUP_FAILED && test->exit_status == BACKUP_EXIT_UNRESTORABLE;
     return is_disproved && test->tested == run->success.serial ? BACKUP_UNRESTORABLE : BACKUP_GOOD;
 }
@@ -420,6 +427,8 @@ void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backu
         for (int k = 0; k < COLUMNS; k++)
             text_put(&t, "%llu%c", (unsigned long long)row[k], k + 1 < COLUMNS ? ' ' : '\n');
     }
+
+    /* Further fields follow in blocks of their own, because a reader stops at a row of unexpected length. */
     for (int i = 0; i < runs->n; i++)
         text_put(&t, "%u %llu\n", (unsigned)runs->of[i].success_timeline,
                  (unsigned long long)runs->of[i].success_lsn);
@@ -463,16 +472,20 @@ void backup_ledger_parse(struct backup_runs *runs, const char *text)
         if (!is_plausible(&runs->of[runs->n]))
             return;
     }
+
+    /* The file of an older version ends before any of these blocks. */
     for (int i = 0; i < runs->n && read_row(&text, row, 2); i++) {
         runs->of[i].success_timeline = (uint32_t)row[0];
         runs->of[i].success_lsn = row[1];
     }
+
     for (int i = 0; i < runs->n && read_row(&text, row, 4) && row[2] <= BACKUP_UNRESTORABLE; i++) {
         runs->of[i].success_term = row[0];
         runs->of[i].success_system_id = row[1];
         runs->of[i].verdict = (uint8_t)row[2];
         runs->of[i].tested = row[3];
     }
+
     for (int i = 0;
          i < runs->n && read_row(&text, row, 3) && row[0] <= BACKUP_PHYSICAL && row[2] <= UINT32_MAX; i++) {
         runs->of[i].nature = (uint8_t)row[0];

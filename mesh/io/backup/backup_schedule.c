@@ -22,6 +22,8 @@ bool backup_schedule_set_name(struct backup_schedule *s, const char *name, struc
                               NAME_SIZE - 1);
     }
     memcpy(s->name, name, n + 1);
+
+    /* This is the FNV-1a hash. */
     s->id = 2166136261u;
     for (size_t i = 0; i < n; i++)
         s->id = (s->id ^ (uint8_t)name[i]) * 16777619u;

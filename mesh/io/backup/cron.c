@@ -59,6 +59,7 @@ static bool read_range(const struct field *f, const char **at, uint64_t *bits)
         if (!read_value(f, at, &to))
             return false;
     }
+
     if (f->last == 7 && to == 0 && from > 0) /* "sat-sun" */
         to = 7;
     if (**at == '/') {
@@ -66,6 +67,7 @@ static bool read_range(const struct field *f, const char **at, uint64_t *bits)
         if (!read_number(at, &step) || step == 0 || step > f->last - f->first + 1)
             return false;
     }
+
     for (unsigned long value = from; value <= to; value += step)
         *bits |= UINT64_C(1) << value;
     return from <= to;
@@ -86,6 +88,7 @@ bool cron_parse(struct cron *out, const char *text, struct problem *err)
     uint64_t *bits[FIELDS] = {&out->minutes, &out->hours, &out->days, &out->months, &out->weekdays};
     const char *at = text + strspn(text, " ");
     int n = 0;
+
     for (size_t i = 0; i < sizeof nicknames / sizeof *nicknames; i++)
         if (strcmp(at, nicknames[i][0]) == 0)
             at = nicknames[i][1];
@@ -93,6 +96,7 @@ bool cron_parse(struct cron *out, const char *text, struct problem *err)
         problem_fact(err, "invalid cron expression \"%s\"", text);
         return problem_hint(err, "Use @hourly, @daily, @weekly, @monthly, @yearly, or five fields.");
     }
+
     *out = (struct cron){.either_day = true};
     for (; n < FIELDS && *at != '\0'; n++) {
         const struct field *f = &fields[n];
@@ -103,6 +107,8 @@ bool cron_parse(struct cron *out, const char *text, struct problem *err)
                            f->last, f->last - f->first + 1);
             return problem_hint(err, "For example, '30 2 * * sun' is every Sunday at 02:30 UTC.");
         }
+
+        /* As in cron, a match of either day field suffices, unless one of them begins with "*". */
         if (*at == '*' && (bits[n] == &out->days || bits[n] == &out->weekdays))
             out->either_day = false;
         at = end + strspn(end, " ");
@@ -111,6 +117,8 @@ bool cron_parse(struct cron *out, const char *text, struct problem *err)
         problem_fact(err, "cron expression \"%s\" does not have five fields", text);
         return problem_hint(err, "Specify minute, hour, day of month, month and day of week, in quotes.");
     }
+
+    /* Both 0 and 7 mean Sunday. */
     out->weekdays |= out->weekdays >> 7;
     return cron_find_next(out, 0) != 0 || problem_fact(err, "cron expression \"%s\" never matches", text);
 }

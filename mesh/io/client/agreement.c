@@ -14,6 +14,8 @@ enum {
     YIELD_MS = 2000,       /* how long we leave another command's claim alone */
     UNREACHABLE_MS = 5000, /* A member that has just started needs a moment to hear the others. */
     SILENT_MS = 5000,      /* A reload replaces the member's agent, which takes a moment. */
+    /* The first limit counts from the last change of the roster.  The second also ends a wait in which other
+     * commands keep changing it. */
     STALLED_MS = 20000,
     TOTAL_MS = 55000
 };

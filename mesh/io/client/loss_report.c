@@ -25,10 +25,12 @@ void loss_report_add(json_t *failover, const char *event, const json_t *fields)
             json_object_set(failover, numbers[i], json_object_get(fields, numbers[i]));
     if (strlen(FIELD_TEXT(fields, settings)) > strlen(FIELD_TEXT(failover, unsafe_settings)))
         json_object_set(failover, KEY(unsafe_settings), FIELD(fields, settings));
+
     if (strcmp(event, "+held") == 0)
         json_object_set_new(failover, KEY(commits_held), json_true());
     if (FIELD_NUMBER(failover, cancelled_waits, 0) > 0)
         json_object_del(failover, KEY(commits_held));
+
     if (loss_report_has_caveat(failover) && FIELD_FLAG(failover, nothing_lost_proven)) {
         FIELD_SET(failover, nothing_lost_proven, json_false());
         json_object_set_new(failover, "acknowledged_kept", json_true());

@@ -37,12 +37,14 @@ static char *sign_lines(struct parameter_change *c, const struct parameters *now
     size_t n = 0;
     const char *separator = "";
     FILE *f = open_memstream(&lines, &n);
+
     c->waits = false;
     for (unsigned i = 0; f != NULL && i < c->wanted.n; i++) {
         const char *name = c->wanted.of[i].name, *wanted = c->unset[i] ? NULL : c->wanted.of[i].value;
         const char *value = now ? find_value(&c->before, name) : wanted;
         if (now && (!is_same_value(find_value(now, name), wanted) || is_same_value(value, wanted)))
             continue;
+
         bool two = s->who != MEMBER_NONE && parameter_takes_two(name) && parameters_take_two(s->cluster);
         parameter_sign(line, s->cluster, s->who, name, value, two, version, s->key);
         fprintf(f, "%s%s", separator, line);

@@ -33,11 +33,13 @@ static const char *describe_member(const struct view_member *m)
         return text("%s: %s", m->name, finding_first(m->findings & PREFLIGHT_SICK)->text);
     if (m->findings & PREFLIGHT_NO_SESSIONS)
         return text("%s admits no sessions", m->name);
+
     if (m->is_database && !m->is_primary && !view_follows(m))
         return text(m->postgres == PG_RECOVERY ? "%s is not streaming"
                     : m->postgres == PG_BUSY   ? "%s is being rebuilt"
                                                : "%s is not running as a standby",
                     m->name);
+
     if (m->findings & PREFLIGHT_CHECKSUM)
         return text("%s has damaged pages", m->name);
     if (m->findings & PREFLIGHT_UNREACHABLE)
@@ -48,6 +50,7 @@ static const char *describe_member(const struct view_member *m)
         return text("%s has unsafe settings", m->name);
     if (m->is_primary && (m->findings & PREFLIGHT_UNHEALTHY))
         return text("%s: %s", m->name, finding_first(m->findings & PREFLIGHT_UNHEALTHY)->text);
+
     return m->state == MEMBER_LATE ? text("%s is responding slowly", m->name) : NULL;
 }
 
@@ -68,16 +71,19 @@ const char *status_fault_describe(const struct view *v)
     enum telling_state state = summary_state(v, &e);
     if (state != TELLING_DEGRADED)
         return state == TELLING_HEALTHY ? "" : describe_outage(v);
+
     if (view_commits_wait(v) != NULL)
         return "commits are waiting for a standby";
     if (view_writes_fail(v) != NULL)
         return text("%s refuses to write", v->primary);
+
     const char *fault = describe_unreachable(v);
     for (int i = 0; fault == NULL && i < v->n; i++)
         if (is_needed(&v->members[i]))
             fault = describe_member(&v->members[i]);
     if (fault != NULL)
         return fault;
+
     if (v->paused)
         return "failover is paused";
     return e.who == NULL ? "no standby can take over" : "";

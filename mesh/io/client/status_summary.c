@@ -114,6 +114,7 @@ static void tell_planned(const struct view *v, summary_line *line, void *arg)
     char at[LOCAL_TIME_SIZE];
     if (json_array_size(rest) > 0)
         line(arg, TONE_PLAIN, text("in maintenance: %s", summary_names(rest, "")));
+
     if (!json_is_object(planned))
         return;
     local_time_print(at, (uint64_t)(clock_parse(FIELD_TEXT(planned, at)) / 1000000));
@@ -142,6 +143,7 @@ static void tell_quorum(const struct view *v, summary_line *line, void *arg)
     struct view_side up;
     const struct view_member *primary = view_find(v, v->primary), *self = view_find(v, v->self);
     view_side(v, view_up(v), &up);
+
     if ((primary != NULL && *FIELD_TEXT(primary->json, start_id) != '\0') ||
         (self != NULL && !up.quorum && *FIELD_TEXT(self->json, start_id) != '\0')) {
         line(arg, TONE_BAD,
@@ -149,12 +151,14 @@ static void tell_quorum(const struct view *v, summary_line *line, void *arg)
              "start\"; otherwise start the members that still have their volumes");
         return;
     }
+
     if (v->serving || v->paused || up.quorum || up.voters == 0)
         return;
     line(arg, TONE_BAD,
          text("no quorum: only %d of %d voters are reachable and voting; writes resume automatically when "
               "enough return (if they are permanently lost, see \"pgmesh recover --dry-run\")",
               up.votes, up.voters));
+
     if (self != NULL && v->n > 1 && view_up(v) == 1u << (self - v->members))
         line(
             arg, TONE_WARN,
@@ -170,6 +174,7 @@ void summary_lines(const struct view *v, summary_line *line, void *arg)
         line(arg, TONE_BAD, status_warnings_describe_primary(v));
     if (view_commits_wait(v) != NULL)
         line(arg, TONE_BAD, view_commits_wait(v));
+
     for (int i = 0; i < v->n; i++)
         if (follow_summary_find(&v->members[i]) != NULL)
             line(arg, TONE_PLAIN,
@@ -177,9 +182,11 @@ void summary_lines(const struct view *v, summary_line *line, void *arg)
         else if (v->members[i].heard && *status_warnings_find_cause(&v->members[i]) != '\0')
             line(arg, *v->members[i].trouble != '\0' ? TONE_BAD : TONE_WARN,
                  text("%s: %s", v->members[i].name, status_warnings_find_cause(&v->members[i])));
+
     tell_concerns(v, false, line, arg);
     backup_summary_list_warnings(v, line, arg);
     tell_concerns(v, true, line, arg);
+
     tell_planned(v, line, arg);
     if (v->paused)
         line(arg, TONE_WARN,
@@ -205,9 +212,11 @@ const char *view_second(const struct view *v, const struct view_member *m, const
         return text("it is %s behind %s", text_bytes(bytes), best->name);
     if (strcmp(step, "backlog") == 0)
         return text("it has %s of WAL to replay", text_bytes(view_backlog(m)));
+
     const struct finding_row *defect = finding_first(m->findings & ~best->findings & PREFLIGHT_DEFECTS);
     if (strcmp(step, "defects") == 0 && defect != NULL)
         return defect->text;
+
     if (strcmp(step, "confirms") == 0)
         return "it is configured with confirms = off";
     if (strcmp(step, "region") == 0)
@@ -294,14 +303,17 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
     if (follow_summary_applies(v))
         return text("The cluster accepts no writes until \"pgmesh cutover\" makes %s its primary.",
                     v->primary);
+
     const char *wait = status_warnings_explain_wait(v, e);
     if (wait != NULL && !is_starting(v))
         return wait;
     if (under_way(v, e) != NULL)
         return under_way(v, e);
+
     if (e->who == NULL)
         return v->serving ? text("If %s died now: no automatic failover; %s.", v->primary, e->blocked)
                           : explain_standstill(v, e);
+
     if (!v->serving && count_bytes_to_copy(v, e->who) > 0)
         return text(
             "%s is not accepting writes; %s takes over by itself once it has copied and replayed %s of "
@@ -309,6 +321,8 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
             v->primary, e->who->name, text_bytes(count_bytes_to_copy(v, e->who)), v->log.witness->name);
     if (!v->serving)
         return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
+
+    /* The primary is serving, so the rest is a forecast. */
     if (e->is_unreachable)
         return text("If %s died now: %s takes over, but applications may be unable to connect to it.",
                     v->primary, e->who->name);
@@ -317,6 +331,7 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
             "If %s died now: %s takes over only when the disk of %s responds; a write there has taken %s.",
             v->primary, e->who->name, e->stalled->name,
             text_duration(FIELD_NUMBER(e->stalled->json, disk_ms, 0)));
+
     long long warm = FIELD_NUMBER(e->who->json, warm_percent, -1);
     return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.%s%s", v->primary, e->who->name,
                 (double)e->ms / 1000,
@@ -337,18 +352,22 @@ const char *summary_postgres(const struct view *v, const struct view_member *m)
         return "stands in";
     if (!m->is_database)
         return *m->postgres_text == '\0' || m->postgres == PG_NONE ? "–" : m->postgres_text;
+
     if (!m->is_self && (m->state == MEMBER_SILENT || m->state == MEMBER_REVOKED))
         return text("was %s", m->postgres == PG_RECOVERY ? "standby" : m->postgres_text);
     if (follow_summary_find(m) != NULL)
         return text("follower · %s", FIELD_TEXT(follow_summary_find(m), state));
+
     if (m->postgres == PG_PRIMARY)
         return !m->is_primary ? "primary, NOT ELECTED" : m->ready ? "primary" : "primary, not ready";
     if (m->postgres != PG_RECOVERY)
         return *m->postgres_text == '\0' ? "?" : m->postgres_text;
+
     if (!view_follows(m))
         return view_may_stream(m) ? "standby, no sessions" : "standby, not streaming";
     if (m->findings & PREFLIGHT_REPLAY_PAUSED)
         return "standby, replay paused";
+
     char purpose[VIEW_PURPOSE_SIZE];
     view_purpose(purpose, m);
     bool told = m->delay_ms > 0 || !m->confirms ||

@@ -35,6 +35,7 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
 {
     const json_t *server = m->is_self ? FIELD(v->json, server) : NULL;
     const json_t *slot = FIELD(server, slot);
+
     if (f->bit == PREFLIGHT_ARCHIVE_GAP)
         return archive_summary_describe_gap(v, m);
     if (f->bit == PREFLIGHT_ARCHIVE_LATE && *FIELD_TEXT(m->json, idle_slot) != '\0')
@@ -43,14 +44,17 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
     if (f->bit == PREFLIGHT_SLOT_WAL && json_is_object(slot))
         return text("replication slot \"%s\" is retaining %s of WAL", FIELD_TEXT(slot, name),
                     text_bytes(FIELD_NUMBER(slot, wal_bytes, 0)));
+
     const char *refused = json_string_value(json_array_get(FIELD(m->json, refused_parameters), 0));
     if (f->bit == PREFLIGHT_PARAMETER_REFUSED && refused != NULL)
         return text("PostgreSQL rejects the cluster-wide value of %s, and runs without it: %s", refused,
                     f->hint);
+
     const struct view_member *primary = view_find(v, v->primary);
     if (f->bit == PREFLIGHT_CHECKSUM ||
         (f->bit == PREFLIGHT_CLONE_ABANDONED && primary != NULL && (primary->findings & PREFLIGHT_CHECKSUM)))
         return text("%s: %s", f->text, advise_clone(v, m));
+
     if (f->bit == PREFLIGHT_CANNOT_WRITE && *FIELD_TEXT(m->json, write_error) != '\0')
         return text("%s: %s", f->text, FIELD_TEXT(m->json, write_error));
     if (keeps_from_streaming(m, f))
@@ -61,6 +65,8 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
         return text("a PostgreSQL TLS certificate expires on %.10s: renew it (the new certificate is "
                     "loaded automatically)",
                     FIELD_TEXT(server, certificate_until));
+
+    /* Any other finding has only the text of its row. */
     if (*f->hint != '\0')
         return text("%s: %s", f->text, f->hint);
     bool doctor_knows_more = !m->is_self && (f->effects & FINDING_WARNS);
@@ -167,6 +173,7 @@ void status_relays_warn(json_t *list, const struct view *v, bool notes)
     size_t i;
     bool any_up = false;
     json_array_foreach(relays, i, relay) any_up = any_up || FIELD_FLAG(relay, up);
+
     json_array_foreach(relays, i, relay)
     {
         const char *member = FIELD_TEXT(relay, member);
@@ -175,6 +182,7 @@ void status_relays_warn(json_t *list, const struct view *v, bool notes)
             is_pod(view_find(v, member))
                 ? "check that its pod is running, and see \"kubectl logs\""
                 : text("start pgmesh-relay@%s, or run \"pgmesh hosts relay off\" on its host", member);
+
         if (!FIELD_FLAG(relay, up) && notes == any_up)
             json_array_append_new(
                 list, json_string(text("the relay on %s is silent%s: %s", member, consequence, advice)));
@@ -201,6 +209,7 @@ json_t *status_warnings_list(const struct view *v, bool notes)
                                                 "see \"pgmesh backup\""));
     if (!notes && view_one_site(v) != NULL)
         json_array_append_new(list, json_string(view_one_site(v)));
+
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
         if (m->heard && !notes)
@@ -209,6 +218,7 @@ json_t *status_warnings_list(const struct view *v, bool notes)
             add_last_disk_report(list, m);
         if (!notes)
             add_connect_failures(list, m);
+
         for (const struct finding_row *f = finding_rows; f->name != NULL; f++) {
             bool is_note = f->effects & FINDING_CAN_WAIT;
             if (is_current(m, f) && is_note == notes && status_warnings_tells(m, f))
@@ -216,6 +226,7 @@ json_t *status_warnings_list(const struct view *v, bool notes)
                     list, json_string(text("%s: %s", m->name, status_warnings_describe(v, m, f))));
         }
     }
+
     for (int i = 0; i < v->n && !notes && v->durability == DURABILITY_STRICT && !v->joint; i++)
         if (v->members[i].in_sync && !v->members[i].confirms)
             json_array_append_new(

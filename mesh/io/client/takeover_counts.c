@@ -26,13 +26,16 @@ void takeover_counts_add(struct takeover_counts *c, const json_t *row)
     if (term <= c->through)
         return;
     c->through = term;
+
     if (FIELD_IS(row, kind, WORD(takeover, first)) || FIELD_IS(row, kind, WORD(takeover, change)) ||
         FIELD_IS(row, kind, WORD(takeover, upgrade)) || FIELD_IS(row, kind, WORD(takeover, restore)) ||
         FIELD_IS(row, kind, WORD_REFORMED))
         return;
+
     c->failovers += FIELD_IS(row, kind, WORD(takeover, failover));
     c->planned +=
         FIELD_IS(row, kind, WORD(takeover, switchover)) || FIELD_IS(row, kind, WORD(takeover, handover));
+
     for (int i = 0; i < TAKEOVER_SPANS; i++) {
         long long ms = i == TAKEOVER_TOOK ? takeover_took_ms(row) : json_number(row, names[i], -1);
         if (ms < 0)

@@ -144,6 +144,7 @@ static void count_seals(const struct view *v, struct view_side *s)
     struct sealed seals[DATABASES_MAX];
     size_t n = 0;
     base_read(v, &base);
+
     const char *unfit = NULL;
     for (int i = 0; i < v->n && n < DATABASES_MAX; i++) {
         const struct view_member *m = &v->members[i];
@@ -154,6 +155,7 @@ static void count_seals(const struct view *v, struct view_side *s)
         else if (strcmp(m->name, v->primary) != 0)
             unfit = m->name;
     }
+
     size_t with_log = add_log_seal(v, s->there, seals, n);
     s->seals = seals_suffice(&base, seals, with_log);
     s->wanted = base.durability == DURABILITY_ASYNC ? 0 : base.sync[0].k;
@@ -161,6 +163,7 @@ static void count_seals(const struct view *v, struct view_side *s)
         s->confirming += sync_set_find(&base.sync[0], seals[i].id) != NULL;
     if (s->seals)
         return;
+
     if (base.sync[0].n == 0 || (base.joint && base.sync[1].n == 0))
         snprintf(s->blocked, sizeof s->blocked,
                  "no standby is known to have every commit, so only %s can resume as primary", v->primary);
@@ -205,6 +208,8 @@ const char *view_unfit(const struct view *v, const struct view_member *m, uint32
     return m->bar == BAR_NONE ? NULL : promotion_bar_rows[m->bar].clause;
 }
 
+/* At REPLAY_BYTES_PER_MS, a smaller backlog is replayed in well under a second, so the forecast ignores
+ * it. */
 enum { BACKLOG_BYTES = 32 << 20 };
 
 long long view_backlog(const struct view_member *m)
@@ -387,6 +392,7 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
     s->primary = primary != NULL && (there >> (primary - v->members) & 1);
     count_votes(v, s);
     count_seals(v, s);
+
     if (s->primary)
         s->blocked[0] = '\0';
     else if (v->paused)
@@ -405,6 +411,7 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
         choose(v, s);
         require_seals(v, s);
         require_log_reach(v, s);
+
         const struct view_member *starter = find_starter(v, there);
         if (starter != NULL) {
             bound_loss(v, s, starter->max_loss_kb);
@@ -479,6 +486,7 @@ long long view_quarantine_ms(const struct view *v, uint32_t there, const struct 
  * whose disk the failover would wait for. */
 static const struct view_member *avoid_stalled_disks(const struct view *v, struct view_side *side)
 {
+    /* A write that takes longer uses up the whole second that a failover should take. */
     enum { STALLED_MS = 1000 };
     const struct view_member *stalled = NULL;
     uint32_t quick = side->there;
@@ -490,6 +498,7 @@ static const struct view_member *avoid_stalled_disks(const struct view *v, struc
         if (stalled == NULL || m == side->who)
             stalled = m;
     }
+
     struct view_side rest;
     view_side(v, quick, &rest);
     if (rest.who == NULL)
@@ -505,25 +514,32 @@ void view_estimate(const struct view *v, struct view_estimate *e)
     memset(e, 0, sizeof *e);
     if (primary == NULL)
         return;
+
     e->known = true;
     view_side(v, view_up(v) & ~(1u << (primary - v->members)), &others);
     e->who = others.who;
     snprintf(e->blocked, sizeof e->blocked, "%s", others.blocked);
     if (e->who == NULL)
         return;
+
     e->stalled = avoid_stalled_disks(v, &others);
     e->who = others.who;
+
+    /* The lease and the quarantine run at the same time, so only the longer one counts. */
     long long lease_ms = v->lease_ms > 0 ? v->lease_ms : 600;
     long long quarantine_ms = view_quarantine_ms(v, others.there, &e->who);
     e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
     e->ms += view_distance_ms(v, e->who, others.there);
     e->ms += e->stalled != NULL ? FIELD_NUMBER(e->stalled->json, disk_ms, 0) : 0;
+
     e->commits_wait = view_would_wait(v, others.there, e->who);
     e->is_unreachable = !assess(v, e->who, others.there).is_reachable;
+
     e->replay_bytes = view_backlog(e->who);
     if (v->log.stands_in && e->who->lag_bytes > BACKLOG_BYTES)
         e->replay_bytes += e->who->lag_bytes;
     e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
+
     e->bytes_at_risk = assess(v, e->who, others.there).loss_bytes;
     for (int i = 0; i < v->n; i++)
         if ((&v->members[i] == primary || v->members[i].in_sync) &&

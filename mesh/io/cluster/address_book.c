@@ -208,11 +208,13 @@ static void read_line(struct address_book *b, char *line)
         if (word[i] == NULL)
             return;
     }
+
     unsigned long member = strtoul(word[MEMBER], &end, 10);
     struct address_entry *e =
         *end || member > UINT16_MAX ? NULL : add_entry(b, (member_id)member, word[NAME]);
     if (e == NULL)
         return;
+
     read_ip(e->stated, word[STATED], strlen(word[STATED]));
     read_ip(e->reached, word[REACHED], strlen(word[REACHED]));
     for (char *ip = strtok_r(word[FOUND], ",", &rest); ip && e->found.n < LOOKUP_IPS_MAX;
@@ -244,6 +246,7 @@ static struct address_write *prepare_write(const struct address_book *b)
     struct address_write *w = calloc(1, sizeof *w + size);
     if (w == NULL)
         return NULL;
+
     struct text t = {w->text, size, 0};
     w->path = b->path;
     text_put(&t, "%s", heading);
@@ -299,6 +302,7 @@ void address_book_close(struct address_book **book)
     *book = NULL;
     if (b == NULL)
         return;
+
     if (b->write)
         pthread_join(b->write->thread, NULL);
     free(b->write);
@@ -306,6 +310,7 @@ void address_book_close(struct address_book **book)
     if (last)
         write_file(last);
     free(last);
+
     for (struct address_entry *e = b->first, *next; e; e = next) {
         next = e->next;
         lookup_end(&e->lookup);

@@ -67,21 +67,25 @@ bool key_history_store(const struct roster *r, const struct cluster *before, con
         losers += loses_key(&before->members[i].member, after);
     if (losers == 0)
         return true;
+
     char *old = read_file(path, state_dir, err);
     if (old == NULL)
         return false;
+
     size_t size = strlen(old) + losers * ROSTER_LINE_SIZE + 1;
     struct text t = {calloc(1, size), size, 0};
     if (t.at == NULL) {
         free(old);
         return problem_fact(err, "out of memory");
     }
+
     text_put(&t, "%s", old);
     for (int i = 0; i < before->n; i++) {
         put_line(line, r, &before->members[i]);
         if (loses_key(&before->members[i].member, after) && strstr(old, line) == NULL)
             text_put(&t, "%s\n", line);
     }
+
     bool stored = file_replace(path, t.at, t.used, 0644, err);
     free(t.at);
     free(old);
@@ -105,6 +109,7 @@ bool key_history_check_new(const struct cluster *before, const struct cluster *a
                 reused = m;
     }
     free(text);
+
     if (reused == NULL)
         return true;
     problem_fact(err, "the key for \"%s\" has been used in this cluster before", reused->name);
@@ -190,8 +195,10 @@ void key_history_load(struct cluster *c, const struct cluster *file, const struc
         return;
     *scratch = *file;
     snapshot_of_roster(&snapshot, r);
+
     for (int i = 0; i < file->n; i++)
         add_entry(c, &file->members[i]);
+
     for (const char *at = text; next_line(&at, line);) {
         if (!verify_line(scratch, c, r, line))
             continue;

@@ -14,6 +14,7 @@
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/cluster/address_book.h"
 
+/* A command can wait for a slow name server, but a member's start must not. */
 enum { COMMAND_LOOKUP_MS = 5000, START_LOOKUP_MS = 500 };
 
 /* Tests whether the address can be bound here.  The port is left to the kernel, because the configured one
@@ -55,6 +56,7 @@ static bool is_assigned(const char *host)
     bool found = is_4 && ntohl(v4.s_addr) >> 24 == IN_LOOPBACKNET;
     if (getifaddrs(&all) != 0)
         return listen_check_address(host, "", NULL);
+
     for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next) {
         const void *a = i->ifa_addr;
         int family = a ? i->ifa_addr->sa_family : AF_UNSPEC;
@@ -90,6 +92,8 @@ int listen_check_list(const struct folder *f, struct address out[static ADDRESSE
         memcpy(out, f->config.listen, sizeof f->config.listen);
         return f->config.n_listen;
     }
+
+    /* A name may come to mean another address, so its port is bound on all of them, and only once. */
     for (int i = 0; i < m->n_mesh; i++) {
         bool everywhere = false, listed = false;
         for (int k = 0; k < m->n_mesh; k++)

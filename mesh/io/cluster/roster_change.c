@@ -40,11 +40,14 @@ bool roster_change_apply(struct roster *r, struct cluster *c, const struct roste
     *news = 0;
     if (next == NULL)
         return problem_fact(err, "out of memory");
+
+    /* The change is made on copies, so that nothing is in force that is not on disk. */
     roster_copy(&next->roster, r);
     next->roster.judges = true;
     next->cluster = *c;
     bool good =
         roster_merge(&next->roster, &next->cluster, change->text, change->len, change->source, &count, err);
+
     if (change->command)
         good = good && roster_space_admit(r, c, &next->roster, &next->cluster, err);
     if (change->command && change->state_dir != NULL)
@@ -53,6 +56,8 @@ bool roster_change_apply(struct roster *r, struct cluster *c, const struct roste
     /* Errors are ignored here, because a failure to store old keys must not block a revocation. */
     else if (change->state_dir != NULL)
         key_history_store(r, c, &next->cluster, change->state_dir, &(struct problem){0});
+
+    /* A command is applied wholly or not at all.  Of any other text, the good lines are kept. */
     if (count > 0 && change->state_dir != NULL && (good || !change->command)) {
         if (store_roster(&next->roster, r, change->state_dir, err)) {
             roster_copy(r, &next->roster);
@@ -62,6 +67,7 @@ bool roster_change_apply(struct roster *r, struct cluster *c, const struct roste
             good = false;
         }
     }
+
     if (!change->command)
         r->forked = r->forked || next->roster.forked;
     free(next);

@@ -60,6 +60,7 @@ uint8_t roster_reads_of(const struct cluster *c, const char *lines)
     for (size_t n; *lines; lines += n + (lines[n] == '\n')) {
         n = strcspn(lines, "\n");
         snprintf(line, sizeof line, "%.*s", (int)n, lines);
+
         const char *words = roster_find_words(line);
         uint8_t own = strncmp(words, "relay ", 6) == 0 || strncmp(words, "door ", 5) == 0 ? ROSTER_READS_HOSTS
                       : strncmp(words, "data ", 5) == 0                                   ? ROSTER_READS_DATA
@@ -74,6 +75,7 @@ uint8_t roster_reads_of(const struct cluster *c, const char *lines)
         bool unset_waits = strncmp(words, "waiting ", 8) == 0 && strchr(words, '=') == NULL;
         if ((unset_waits || is_replacement(c, words)) && own < ROSTER_READS_REPLACEMENT)
             own = ROSTER_READS_REPLACEMENT;
+
         reads = own > reads ? own : reads;
     }
     return reads;

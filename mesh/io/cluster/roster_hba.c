@@ -111,6 +111,7 @@ bool roster_hba_shrink(struct parameters *parts, const struct parameters *stored
     char header[HEADER_LENGTH + 1];
     const char *first = find_part(stored, 0), *next = rules;
     unsigned count = first != NULL ? (unsigned)(first[HEADER_LENGTH - 1] - '0') : 0;
+
     format_header(header, rules, count);
     parts->n = 0;
     while (parts->n < count) {
@@ -127,6 +128,7 @@ bool roster_hba_shrink(struct parameters *parts, const struct parameters *stored
             p += n;
         }
     }
+
     return count > 0 && *next == '\0';
 }
 

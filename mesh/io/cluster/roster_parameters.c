@@ -228,6 +228,7 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
     bool waits = line->kind == ROSTER_WAITING;
     if (!parameter_line_read(&l, line->text) || (waits && l.second != MEMBER_NONE))
         return refuse_line(why, detail, "malformed entry for a cluster-wide parameter", NULL);
+
     bool first_may = l.who == MEMBER_NONE || may_set(cluster_member(c, l.who), judges);
     bool second_may =
         l.second == MEMBER_NONE || (l.second != l.who && may_set(cluster_member(c, l.second), judges));
@@ -236,6 +237,7 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
                            "rejected a parameter change that was signed by an operator without "
                            "permission",
                            "The admin role is required. Ask an admin to make this change.");
+
     put_words(words, &l);
     if (!hex_get(signature, SIGNATURE_SIZE, strchr(line->text, ' ') + 1, SIGNATURE_DIGITS) ||
         !signature_holds(c, l.who, signature, line->version, words) ||
@@ -243,6 +245,7 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
         return refuse_line(
             why, detail, "rejected a parameter change because its signature is invalid",
             "The roster entry was modified after it was signed, or belongs to another cluster.");
+
     /* Older pgmesh versions let a single admin unset any parameter, and all members must accept the same lines.
      * Unsetting therefore needs two admins only once a roster snapshot has invalidated the old lines. */
     bool compacted = c->attested.n_voters > 0;
@@ -350,6 +353,7 @@ char *parameters_endorse(const struct roster *r, const struct cluster *c, const 
     FILE *f = open_memstream(&lines, &n);
     if (f == NULL)
         return NULL;
+
     for (int i = 0; i < r->n; i++) {
         if (r->line[i].kind != ROSTER_PARAMETER || !parameter_line_read(&l, r->line[i].text))
             continue;
@@ -359,6 +363,7 @@ char *parameters_endorse(const struct roster *r, const struct cluster *c, const 
                        root);
         fprintf(f, "\n%s", line);
     }
+
     struct site_key_line site_keys[HOST_SITES_MAX];
     for (int i = 0, n_site_keys = site_keys_of_roster(site_keys, r); i < n_site_keys; i++) {
         site_keys[i].who = MEMBER_NONE;
