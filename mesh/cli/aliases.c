@@ -161,6 +161,7 @@ bool aliases_tell(struct output *out, const char *name)
     const char *program = program_of(name);
     if (program == NULL)
         return false;
+
     for (size_t i = 0; i < sizeof habits / sizeof *habits; i++)
         if (strcmp(habits[i].program, program) == 0 && (int)strlen(habits[i].theirs) > width)
             width = (int)strlen(habits[i].theirs);
@@ -169,6 +170,7 @@ bool aliases_tell(struct output *out, const char *name)
     for (size_t i = 0; i < sizeof habits / sizeof *habits; i++)
         if (strcmp(habits[i].program, program) == 0)
             output_text(out, width + 4, "  %-*s  %s", width, habits[i].theirs, habits[i].ours);
+
     if (strcmp(program, "pg_autoctl") != 0) {
         output_blank(out);
         output_text(out, 0, "To migrate a cluster with its existing data, see docs/start/migrate.md.");

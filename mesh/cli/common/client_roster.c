@@ -37,6 +37,7 @@ int client_roster_await(struct client *c, json_t **answer)
         int code = client_ask(c, json_pack("{s:s}", "command", "roster"), answer);
         if (code != EXIT_OK)
             return code;
+
         const json_t *behind = FIELD(*answer, behind);
         bool reachable = false;
         for (size_t k = 0; k < json_array_size(behind); k++)

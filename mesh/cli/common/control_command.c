@@ -14,7 +14,10 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/file.h"
 
-enum { NEXT_MS = 1500, DIAL_MS = 20000 };
+enum {
+    NEXT_MS = 1500, /* The next command then starts too, so that one dead host does not use up DIAL_MS. */
+    DIAL_MS = 20000 /* for all commands together, unless the caller allows more */
+};
 
 /* Sent once the socket is connected.  A request is sent only after it, so a request never goes to two members. */
 static const char greeting[] = "pgmesh-control 1\n";
@@ -43,6 +46,7 @@ static bool begin_attempt(struct attempt *a, struct control_commands *c, int com
                           .greeting = prepare ? step_greeting : greeting};
     bool open = a->errors >= 0 && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0;
     pid_t pid = open ? fork() : -1;
+
     if (pid == 0) {
         signal(SIGPIPE, SIG_DFL);
         if (dup2(ends[1], STDIN_FILENO) >= 0 && dup2(ends[1], STDOUT_FILENO) >= 0 &&
@@ -51,6 +55,7 @@ static bool begin_attempt(struct attempt *a, struct control_commands *c, int com
                   (char *)NULL);
         _exit(127);
     }
+
     if (pid < 0)
         snprintf(c->why, sizeof c->why, "could not run a command: %s", strerror(errno));
     if (open)
@@ -107,9 +112,11 @@ static struct attempt *await_greeting(struct control_commands *c, struct attempt
             next = now + NEXT_MS;
             continue;
         }
+
         for (int i = 0; i < *begun; i++)
             fds[i] = (struct pollfd){.fd = all[i].fd, .events = POLLIN};
         poll(fds, (nfds_t)*begun, (int)((*begun < c->n ? next : until) - now));
+
         for (int i = 0; i < *begun; i++) {
             if (fds[i].revents != 0 && !read_greeting(&all[i])) {
                 note_failure(c, &all[i], prepare ? "" : "the command did not start \"pgmesh control\"");
@@ -134,6 +141,7 @@ int control_command_dial(struct control_commands *c, const char *prepare)
             note_failure(c, &all[i], "the command did not answer in time");
             end_attempt(&all[i]);
         }
+
     if (winner == NULL)
         return -1;
     close(winner->errors);

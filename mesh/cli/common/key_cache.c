@@ -52,6 +52,7 @@ bool key_cache_find(const char *path, struct key *k)
     uint8_t half[HALVES][SEED_SIZE] = {{0}};
     if (!name_halves(names, path))
         return false;
+
     bool found = !is_off();
     for (int i = 0; i < HALVES; i++) {
         long id =
@@ -61,6 +62,8 @@ bool key_cache_find(const char *path, struct key *k)
         found = found && id >= 0 &&
                 syscall(SYS_keyctl, (long)KEYCTL_READ, id, half[i], sizeof half[i]) == SEED_SIZE;
     }
+
+    /* Each half alone is random; only their XOR is the key's seed. */
     for (int i = 0; i < SEED_SIZE; i++)
         half[0][i] ^= half[1][i];
     if (found)

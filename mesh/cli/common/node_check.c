@@ -37,6 +37,7 @@ static enum node_answer run_check(const char *file, const char *option, const ch
                     .timeout_ms = WAIT_MS,
                     .output = {.at = answer, .size = sizeof answer},
                     .errors = {.at = (char[256]){0}, .size = 256}};
+
     node_check_find_program(path);
     bool good = run_program(&r);
     json_auto_t *said = json_loadb(answer, r.output.n, 0, NULL);
@@ -45,6 +46,7 @@ static enum node_answer run_check(const char *file, const char *option, const ch
         problem_hint(p, "Check that the package containing pgmesh-node is installed on this host.");
         return NODE_UNKNOWN;
     }
+
     problem_fact(p, " ");
     copy_renamed(p->fact, sizeof p->fact, FIELD_TEXT(said, message), file, shown);
     copy_renamed(p->detail, sizeof p->detail, FIELD_TEXT(said, detail), file, shown);

@@ -115,9 +115,11 @@ static void run_remotely(const struct node_step *s, const char *what, struct hea
 {
     struct control_commands *commands = &s->client->commands;
     char bytes[4096];
+
     int fd = control_command_dial(commands, s->member);
     bool open = fd >= 0 && send(fd, what, strlen(what), MSG_NOSIGNAL) == (ssize_t)strlen(what) &&
                 send(fd, "\n", 1, MSG_NOSIGNAL) == 1;
+
     while (open && h->answer == NULL) {
         int ready = poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, SILENCE_MS);
         ssize_t n = ready > 0 ? read(fd, bytes, sizeof bytes) : ready;
@@ -125,11 +127,13 @@ static void run_remotely(const struct node_step *s, const char *what, struct hea
         if (n > 0)
             hear_output(h, bytes, (size_t)n);
     }
+
     if (fd >= 0)
         close(fd);
     control_command_end(commands);
     if (h->answer != NULL)
         return;
+
     problem_fact(p, "pgmesh-node on the host of %s did not answer", s->member);
     problem_detail(p, "%s.",
                    fd < 0 && *commands->why ? commands->why

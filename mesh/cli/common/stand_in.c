@@ -4,6 +4,8 @@
 #include <string.h>
 #include <time.h>
 
+/* A temporary admin expires by itself in case this command is killed. It is extended once only RENEW_S are
+ * left. */
 enum { VALID_S = 900, RENEW_S = 600 };
 
 static const int ending_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
@@ -14,6 +16,7 @@ static int submit(struct stand_in *s, struct order *o, bool revoke)
 {
     char lines[STAND_INS_MAX * ROSTER_LINE_SIZE], line[ROSTER_LINE_SIZE];
     struct text t = {lines, sizeof lines, 0};
+
     for (int i = 0; i < s->n; i++) {
         struct cluster_member *m = &s->admins[i];
         if (revoke) {
@@ -25,6 +28,7 @@ static int submit(struct stand_in *s, struct order *o, bool revoke)
         }
         text_put(&t, "%s%s", i == 0 ? "" : "\n", line);
     }
+
     int code = client_roster_add(&o->client, lines);
     if (code == EXIT_OK)
         code = client_roster(&o->client, &o->roster, &o->cluster);
@@ -50,13 +54,17 @@ int stand_in_begin(struct stand_in *s, struct order *o, const struct key *root, 
 {
     sigset_t ending;
     *s = (struct stand_in){.root = root};
+
+    /* Signals that would end the command wait until the admins are revoked again. */
     sigemptyset(&ending);
     for (int i = 0; i < ENDING_SIGNALS; i++)
         sigaddset(&ending, ending_signals[i]);
     sigprocmask(SIG_BLOCK, &ending, &s->signals_before);
+
     int code = client_roster(&o->client, &o->roster, &o->cluster);
     if (code != EXIT_OK)
         return code;
+
     while (s->n < (approves ? 2 : 1))
         make_admin(s, &o->cluster);
     o->key = s->keys[0];
@@ -86,15 +94,19 @@ int stand_in_end(struct stand_in *s, struct order *o, int code)
         s->n > 0 ? cluster_member(&o->cluster, s->admins[0].member.id) : NULL;
     if (ended == EXIT_OK && added != NULL && memcmp(added->member.key, s->keys[0].public, KEY_SIZE) == 0)
         ended = submit(s, o, true);
+
     if (ended != EXIT_OK)
         output_notice(&o->x->out,
                       text("the temporary admin %s may not be revoked; it expires within %d minutes",
                            s->admins[0].member.name, VALID_S / 60),
                       "Until then it counts toward two-person approval. See \"pgmesh operator list\".");
+
     o->who = o->approver = NULL;
     keys_wipe(&o->key, sizeof o->key);
     keys_wipe(s->keys, sizeof s->keys);
     s->n = 0;
+
+    /* Unblocking delivers any signal that has waited, so the output is flushed first. */
     fflush(o->x->out.to);
     sigprocmask(SIG_SETMASK, &s->signals_before, NULL);
     return code != EXIT_OK ? code : ended;

@@ -81,6 +81,7 @@ void status_host_print(struct output *o, const struct view *v)
 {
     const json_t *host = FIELD(v->json, host);
     const char *contact = FIELD_TEXT(host, contact), *pooler = FIELD_TEXT(host, pooler);
+
     print_primary(o, v);
     output_field(o, "host", "%s, in site %s; not a member", v->self, FIELD_TEXT(host, site));
     output_field(o, "state", "applications here %s",
@@ -89,10 +90,12 @@ void status_host_print(struct output *o, const struct view *v)
                  : strcmp(contact, WORD(contact, stalled)) == 0
                      ? "are waiting: the primary's host does not acknowledge their packets"
                      : "have no connection to the primary");
+
     if (strcmp(pooler, WORD(pooler, none)) != 0)
         output_field(o, "pooler", "%s",
                      strcmp(pooler, WORD(pooler, held)) == 0 ? "PgBouncer is paused" : "PgBouncer is active");
     print_local_port(o, FIELD(host, local_port));
+
     if (FIELD_FLAG(host, key_refused))
         output_field(o, "key", "REFUSED by relays. %s", status_host_line(v));
     print_relays(o, FIELD(host, relays));

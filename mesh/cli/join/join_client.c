@@ -24,14 +24,17 @@ static int connect_to_ip(const struct address *at, const char *ip, long long unt
                     *found = NULL;
     struct timeval limit = {.tv_sec = try_ms / 1000, .tv_usec = try_ms % 1000 * 1000},
                    answer = {.tv_sec = ANSWER_S};
+
     snprintf(port, sizeof port, "%u", (unsigned)at->port);
     if (getaddrinfo(ip, port, &hints, &found) != 0)
         return -1;
+
     int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
                 setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &answer, sizeof answer) == 0 &&
                 connect(fd, found->ai_addr, found->ai_addrlen) == 0;
     int error = errno == EINPROGRESS ? ETIMEDOUT : errno; /* the former is what SO_SNDTIMEO makes of it */
+
     freeaddrinfo(found);
     if (good)
         return fd;
@@ -91,6 +94,7 @@ json_t *join_client_call(const struct address *at, const json_t *request, unsign
         poll(NULL, 0, PAUSE_MS);
         fd = connect_to(at, until, &why);
     }
+
     if (fd < 0) {
         problem_fact(err, "could not connect to %s: %s", address_print(shown, at), why);
         problem_hint(
@@ -99,6 +103,7 @@ json_t *join_client_call(const struct address *at, const json_t *request, unsign
             "its port.");
         return NULL;
     }
+
     json_t *answer = send_line(fd, request) ? read_answer(fd) : NULL;
     close(fd);
     if (answer == NULL) {

@@ -16,6 +16,7 @@
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/lookup.h"
 
+/* Hosts are served one at a time, so a slow one may hold up the others only for seconds. */
 enum { BACKLOG = 16, REQUEST_S = 3, ANSWER_S = 10 };
 
 static volatile sig_atomic_t interrupted;
@@ -34,6 +35,7 @@ bool join_server_open(struct door *d, const struct address *at, struct problem *
                     *found = NULL;
     snprintf(port, sizeof port, "%u", (unsigned)at->port);
     int on = 1, fd = -1;
+
     /* On its own host, a name often resolves to a loopback address. */
     bool named = address_is_name(at->host);
     if (getaddrinfo(named ? lookup_wildcard() : at->host, port, &hints, &found) == 0)
@@ -43,11 +45,13 @@ bool join_server_open(struct door *d, const struct address *at, struct problem *
     bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
                 bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0;
     int error = errno;
+
     if (found != NULL)
         freeaddrinfo(found);
     d->fd = fd;
     if (good)
         return true;
+
     problem_fact(err, "could not listen on %s: %s", address_print(shown, at), strerror(error));
     join_server_close(d);
     return problem_hint(err, error == EADDRINUSE
@@ -107,6 +111,7 @@ static json_t *send_bundle(struct door *d, struct door_guest *g, const uint8_t t
     struct problem err = {0};
     uint8_t hash[HASH_SIZE];
     char *base64 = parcel_seal(g->folder, &d->token, hash, &err);
+
     if (base64 != NULL) {
         json_t *answer = json_pack("{s:s,s:s}", "member", g->name, "closed", base64);
         free(base64);
@@ -117,6 +122,7 @@ static json_t *send_bundle(struct door *d, struct door_guest *g, const uint8_t t
         memcpy(g->taker, taker, HASH_SIZE);
         return answer;
     }
+
     const char *why = err.fact[0] != '\0' ? err.fact : "out of memory";
     output_notice(out, text("could not send the member directory to %s: %s", g->name, why),
                   "Press Ctrl-C to stop waiting and see how to copy the remaining directories.");
@@ -135,17 +141,21 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
 {
     uint8_t proof[HASH_SIZE], shown[HASH_SIZE], taker[HASH_SIZE];
     const char *name = FIELD_TEXT(request, member);
+
+    /* Nothing is revealed, not even the members' names, without proof of the token. */
     bool known =
         json_hex(request, KEY(proof), shown, HASH_SIZE) && json_hex(request, KEY(taker), taker, HASH_SIZE);
     if (known)
         invite_prove(proof, &d->token, taker, name, FIELD_FLAG(request, done));
     if (!known || !keys_equal(proof, shown, HASH_SIZE))
         return build_refusal("there is no invitation for this token");
+
     if (name[0] == '\0')
         return list_waiting(d);
     struct door_guest *g = find_guest(d, name);
     if (g == NULL)
         return build_refusal("there is no such member");
+
     bool same = memcmp(g->taker, taker, HASH_SIZE) == 0, done = FIELD_FLAG(request, done);
     if (done && !g->given)
         return build_refusal("the host confirmed receipt of a member directory that it had not requested");
@@ -158,6 +168,7 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
         make_remove(g->folder);
         return json_pack("{s:b}", "done", 1);
     }
+
     /* Hosts behind one address translation look the same: of two that have the folder, one may become the member. */
     if (g->gone || done || (g->given && !same && strcmp(g->from, from) != 0)) {
         output_notice(
@@ -166,6 +177,7 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
             "Two hosts have the token. If one of them is not yours, press Ctrl-C and create the cluster again.");
         return build_refusal("another host has already fetched that member directory");
     }
+
     return send_bundle(d, g, taker, from, out);
 }
 

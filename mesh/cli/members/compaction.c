@@ -63,16 +63,19 @@ static int find_record(struct order *o, struct proof *p, const char *vouched)
 {
     char voters[LIST_SIZE];
     const char *why;
+
     p->shown = p->proven = (struct step){.record = o->cluster.first};
     int code = voter_steps_visit(o, verify_step, p);
     if (code != EXIT_OK)
         return code;
+
     if (ballot_epoch(p->shown.ballot) != cluster_reform(&o->cluster).epoch ||
         ballot_cmp(p->shown.ballot, o->cluster.attested.ballot) < 0)
         return output_fail(&o->x->out, EXIT_REFUSED,
                            "cannot compact the roster: the member that this "
                            "command is connected to has an outdated cluster state",
                            NULL, "Run the command on the primary's host.");
+
     list_voters(voters, &o->cluster, &p->shown.record.voters);
     if (vouched != NULL && strcmp(vouched, voters) != 0)
         return output_fail(&o->x->out, EXIT_REFUSED, "--voters does not match the member's list of voters",
@@ -80,6 +83,7 @@ static int find_record(struct order *o, struct proof *p, const char *vouched)
                                 "%s.",
                                 voters),
                            NULL);
+
     if (ballot_cmp(p->shown.ballot, p->proven.ballot) == 0 ||
         (vouched != NULL && record_valid(&p->shown.record, &why)))
         return EXIT_OK;
@@ -175,6 +179,7 @@ int compaction_run(struct inspect *x, const struct rootkey *file, const char *vo
     static struct order order;
     static struct proof proof;
     struct key root = {0};
+
     int code = order_look(&order, x);
     if (code == EXIT_OK)
         code = require_versions(&order);
@@ -182,17 +187,20 @@ int compaction_run(struct inspect *x, const struct rootkey *file, const char *vo
         code = find_record(&order, &proof, voters);
     if (code == EXIT_OK)
         code = rootkey_of(&order, file, &root);
+
     /* The roster may have changed while the passphrase was typed. */
     if (code == EXIT_OK)
         code = client_roster(&order.client, &order.roster, &order.cluster);
     if (code == EXIT_OK)
         code = find_record(&order, &proof, voters);
+
     if (code == EXIT_OK)
         code = sign_snapshot(&order, &root, &proof, MEMBER_NONE);
     if (code == EXIT_OK)
         code = submit_snapshot(&order);
     if (code == EXIT_OK)
         report_compaction(&order);
+
     keys_wipe(&root, sizeof root);
     return code;
 }
@@ -249,6 +257,7 @@ int compaction_make_room(struct order *o, const struct key *root, enum compactio
     if (!required && !attests &&
         !(is_short_of_space(o, need) && roster_space_can_shrink(&o->roster, &o->cluster)))
         return EXIT_OK;
+
     int code = check_versions(o, &obstacle);
     if (code != EXIT_OK)
         return code;
@@ -256,6 +265,7 @@ int compaction_make_room(struct order *o, const struct key *root, enum compactio
         return required ? output_problem(&o->x->out, EXIT_REFUSED, &obstacle) : EXIT_OK;
     if (!required)
         compaction_warn_of_hosts(o, "a compacted roster");
+
     code = client_roster(&o->client, &o->roster, &o->cluster);
     if (code == EXIT_OK)
         code = find_record(o, &proof, NULL);
@@ -265,6 +275,7 @@ int compaction_make_room(struct order *o, const struct key *root, enum compactio
         code = submit_snapshot(o);
     if (code != EXIT_OK)
         return code;
+
     output_tone(&o->x->out, TONE_FAINT, 2,
                 "obsolete entries were removed from the roster (the list of members and keys) "
                 "to make room");

@@ -52,6 +52,7 @@ static void print_table(struct output *o, const json_t *hosts)
                                             {"HEARD", 3, false}};
     json_t *one;
     size_t i;
+
     struct table t = table_open(columns, sizeof columns / sizeof *columns);
     json_array_foreach((json_t *)hosts, i, one)
     {
@@ -65,6 +66,7 @@ static void print_table(struct output *o, const json_t *hosts)
         table_cell(&t, TONE_PLAIN, "%s", strcmp(pooler, WORD(pooler, none)) == 0 ? "–" : pooler);
         table_cell(&t, TONE_PLAIN, "%s ago", text_duration(FIELD_NUMBER(one, heard_ms, 0)));
     }
+
     table_print(o, &t);
 }
 
@@ -104,6 +106,7 @@ static int list_hosts(struct inspect *x, const struct hosts_asked *a)
 {
     static struct client client;
     json_auto_t *answer = NULL;
+
     char *end;
     long after = a->after ? strtol(a->after, &end, 10) : 0;
     if (a->after && (*a->after < '0' || *a->after > '9' || *end != '\0' || strlen(a->after) > 9))
@@ -111,9 +114,12 @@ static int list_hosts(struct inspect *x, const struct hosts_asked *a)
     if (a->state && text_choice("none|connected|connecting|stalled", a->state) < 0)
         return usage(x, text("invalid host state \"%s\"", a->state),
                      "Valid states are connected, stalled, connecting and none.");
+
     int code = find_relay(&client, x);
     if (code != EXIT_OK)
         return code;
+
+    /* The usual error would speak of a member rather than a relay, so it is suppressed. */
     x->out.quiet = true;
     code = client_ask(&client,
                       json_pack("{s:s, s:s, s:s, s:I}", "command", "hosts", "site", a->site ? a->site : "",
@@ -126,8 +132,10 @@ static int list_hosts(struct inspect *x, const struct hosts_asked *a)
             "Application hosts can be listed only by the relay to which they are connected.",
             "Run this on a witness or observer host where pgmesh-relay@MEMBER runs. \"pgmesh status\" shows "
             "the totals of all relays.");
+    /* For any other failure, ask again so that the error is printed. */
     if (code != EXIT_OK)
         return client_ask(&client, json_pack("{s:s}", "command", "hosts"), &answer);
+
     tell_hosts(x, a, answer);
     return EXIT_OK;
 }
@@ -168,11 +176,13 @@ int command_hosts(struct inspect *x)
     static struct hosts_asked a;
     const char *value;
     int code = EXIT_OK, option;
+
     while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && x->n_words <= 2))
         if ((option == HOSTS_SET || option == HOSTS_LOCAL_PORT) && !add_setting(&a, option, value))
             return usage(x, "too many options", NULL);
     if (option == ARGS_STOP)
         return code;
+
     a.site = x->given[HOSTS_SITE];
     a.state = x->given[HOSTS_STATE];
     a.after = x->given[HOSTS_AFTER];
@@ -180,6 +190,7 @@ int command_hosts(struct inspect *x)
     a.new_key = x->given[HOSTS_NEW];
     a.revoke_former = x->given[HOSTS_REVOKE_FORMER];
     a.remove = x->given[HOSTS_REMOVE];
+
     int n = x->n_words;
     bool key = args_match(x, "key", 1), join = args_match(x, "join", 2),
          forget = args_match(x, "relay", 2) && strcmp(x->words[1], "off") == 0;
@@ -191,6 +202,7 @@ int command_hosts(struct inspect *x)
         (!join && (a.out || a.n_set > 0)) || (n > 0 && (a.state || a.after)) || (join && a.site))
         return usage(x, "these options cannot be used together",
                      "\"pgmesh hosts --help\" shows which options belong to each subcommand.");
+
     return forget ? forget_relay(x)
            : key  ? hosts_key(x, &a)
            : join ? hosts_join(x, &a, x->words[1])

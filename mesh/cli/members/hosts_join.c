@@ -178,9 +178,11 @@ static int make_conf(struct joining *j, bool exists)
     struct problem problem = {0};
     const char *path = text("%s/host.conf", j->folder);
     size_t n = 0;
+
     char *former = exists ? file_read(path, FILE_TEXT, CONF_MAX, &n, &problem) : first_conf();
     if (former == NULL)
         return output_problem(&j->x->out, EXIT_REFUSED, &problem);
+
     char *copy = strdup(former);
     FILE *f = open_memstream(&j->conf, &j->conf_len);
     if (copy && f)
@@ -189,12 +191,14 @@ static int make_conf(struct joining *j, bool exists)
                 config_parse(j->conf, j->conf_len, path, &config, &problem) &&
                 config_check_ports(&config, &problem) &&
                 (!j->installed || check_other_clusters(&config, &problem));
+
     j->local_port = config.local_port;
     j->has_port = config.local_port != 0 || config.local_port_replicas != 0;
     j->has_socket = j->has_port && strchr(config.local_port_listen, '/') != NULL;
     strcpy(j->control, config.control_socket);
     strcpy(j->cluster_file, config.cluster_file);
     j->changed = !exists || (good && strcmp(former, j->conf) != 0);
+
     free(copy);
     free(former);
     return good ? EXIT_OK : output_problem(&j->x->out, EXIT_REFUSED, &problem);
@@ -261,6 +265,7 @@ static int judge_former(struct joining *j)
                            problem.fact,
                            "Existing files are never replaced. Move that directory elsewhere, and run the "
                            "command again.");
+
     bool same = memcmp(&former.cluster, &j->site_key.cluster, sizeof former.cluster) == 0;
     j->changed = j->changed || memcmp(&former, &j->site_key, sizeof former) != 0;
     keys_wipe(&former, sizeof former);
@@ -425,6 +430,7 @@ static void report_join(const struct joining *j)
     struct output *out = &j->x->out;
     if (j->has_socket)
         output_notice(out, CONFIG_PORT_SOCKET_WARNING, CONFIG_PORT_SOCKET_HINT);
+
     output_json(out, json_pack("{s:s, s:s, s:s, s:s, s:b}", "command", "hosts", "cluster", j->site_key.name,
                                "site", j->site_key.site, "folder", j->folder, "changed", (int)j->changed));
     if (j->changed)
@@ -435,6 +441,7 @@ static void report_join(const struct joining *j)
     else
         output_text(out, 2, "Nothing has changed: this host has already joined cluster %s.",
                     j->site_key.name);
+
     if (j->local_port != 0)
         output_text(out, 2, "Applications reach the primary through port %u of this host.", j->local_port);
     if (j->changed && !j->installed)
@@ -447,11 +454,13 @@ int hosts_join(struct inspect *x, const struct hosts_asked *a, char *line)
     static struct joining j;
     j = (struct joining){.x = x, .a = a, .installed = a->out == NULL};
     keys_begin();
+
     int code = take_line(&j, line);
     if (code == EXIT_OK)
         code = check_options(&j);
     if (code == EXIT_OK && j.installed)
         code = find_service(&j);
+
     if (j.installed)
         umask(022); /* service and applications read the folders; secrets have modes of their own */
     snprintf(j.folder, sizeof j.folder, "%s", a->out ? a->out : text("%s/%s", HOSTS_ETC, j.site_key.name));
@@ -461,6 +470,7 @@ int hosts_join(struct inspect *x, const struct hosts_asked *a, char *line)
         code = install_service(&j);
     if (code == EXIT_OK)
         report_join(&j);
+
     free(j.conf);
     keys_wipe(&j.site_key, sizeof j.site_key);
     return code;

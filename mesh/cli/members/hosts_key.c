@@ -88,12 +88,14 @@ static int print_line(struct key_command *k, const struct relay_line *relays, in
     struct inspect *x = k->o->x;
     struct host_site_key d = {.cluster = k->o->cluster.id};
     char line[HOST_LINE_SIZE];
+
     snprintf(d.name, sizeof d.name, "%s", k->o->cluster.name);
     snprintf(d.site, sizeof d.site, "%s", k->site_key.site);
     memcpy(d.root, roster_first_root(&k->o->roster, &k->o->cluster), KEY_SIZE);
     memcpy(d.secret, k->secret, KEY_SIZE);
     choose_relays(&d, k->o, relays, n);
     host_token_put(line, &d);
+
     if (x->out.json)
         output_json(&x->out,
                     json_pack("{s:s, s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster", d.name, "site",
@@ -101,6 +103,7 @@ static int print_line(struct key_command *k, const struct relay_line *relays, in
                               (int)(k->site_key.n_keys > 1)));
     else
         fprintf(x->out.to, "pgmesh hosts join %s\n", line); /* one line, however narrow the terminal is */
+
     keys_wipe(&d, sizeof d);
     keys_wipe(line, sizeof line);
     return EXIT_OK;
@@ -157,10 +160,12 @@ static int update_site_key(struct key_command *k, const struct hosts_asked *a, b
         make_key(k, !a->revoke_former);
         return EXIT_OK;
     }
+
     if (a->revoke_former)
         k->site_key.n_keys = 1;
     if (a->revoke_former || is_own(k))
         return EXIT_OK;
+
     bool by_other = k->site_key.who != MEMBER_NONE && k->site_key.who != k->o->who->member.id;
     return output_fail(
         out, EXIT_PERMISSION,
@@ -218,6 +223,7 @@ static int remove_site(struct order *o, const char *site)
     int code = tell_members(&k);
     if (code != EXIT_OK || (code = revocation_confirm(o, text("site %s", site), &pending)) != EXIT_OK)
         return code;
+
     output_json(&o->x->out, json_pack("{s:s, s:s, s:s, s:b, s:O}", "command", "hosts", "cluster",
                                       o->cluster.name, "site", site, "revoked", 1, "pending_on", pending));
     output_tone(&o->x->out, TONE_GOOD, 2, "The join tokens of site %s are revoked.", site);
@@ -237,6 +243,7 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
     if (!cluster_name_valid(a->site))
         return usage(x, text("invalid site name \"%s\"", a->site),
                      "A site name has lower-case letters, digits, - and _, and starts with a letter.");
+
     int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;

@@ -101,6 +101,7 @@ static bool store_offline(const char *config, const char *lines, struct problem 
 {
     struct store store;
     int news;
+
     if (!service_user_become(config, false, err))
         return false;
     struct folder *f = folder_open(config, ALL_ROLES, err);
@@ -108,12 +109,14 @@ static bool store_offline(const char *config, const char *lines, struct problem 
     folder_close(&f);
     if (!locked)
         return false;
+
     f = folder_open(config, ALL_ROLES, err); /* as it is under the lock */
     bool stored =
         f != NULL && roster_change_apply(&f->roster, &f->cluster,
                                          &(struct roster_change){lines, strlen(lines), "the new addresses",
                                                                  f->config.state_dir, true},
                                          &news, err);
+
     folder_close(&f);
     store_close(&store);
     return stored;
@@ -128,16 +131,19 @@ int member_address_offline(struct order *o, struct inspect *x, const char *const
     if (x->config == NULL)
         return usage(x, "--offline requires the configuration file of the stopped member",
                      "Specify it with --config /etc/pgmesh/MEMBER/node.conf.");
+
     keys_begin();
     struct folder *f = service_user_open_folder(x->config, ALL_ROLES, &err);
     if (f == NULL)
         return output_problem(&x->out, EXIT_REFUSED, &err);
+
     *o = (struct order){.x = x, .cluster = f->cluster, .roster = f->roster};
     text_put(&lines, ROSTER_HEADING "\n");
     int code = sign_addresses(o, words, n, root_key, &lines);
     text_put(&lines, "\n");
     if (code == EXIT_OK && !store_offline(x->config, room, &err))
         code = output_problem(&x->out, EXIT_REFUSED, &err);
+
     if (code == EXIT_OK) {
         output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", f->cluster.name, "command", "member",
                                        "member", f->config.member));

@@ -64,6 +64,7 @@ static int check_renewal(struct order *o, const struct person *p, struct cluster
         return output_fail(
             &o->x->out, EXIT_REFUSED, text("the key of %s is revoked", p->name), NULL,
             "Run \"pgmesh root compact\" to free the name, and add the operator with a new key.");
+
     if (p->role != NULL || (p->out != NULL && p->public != NULL))
         return usage(o->x,
                      p->role ? "\"operator renew\" cannot change an operator's role"
@@ -75,6 +76,7 @@ static int check_renewal(struct order *o, const struct person *p, struct cluster
     if (p->valid == NULL && p->out == NULL && p->public == NULL)
         return usage(o->x, "no new expiry or new key was specified",
                      "Specify --valid DAYS, or a new key with --out or --public.");
+
     *m = *known;
     return person_read_options(o, p, m);
 }
@@ -113,6 +115,7 @@ int person_renew(struct inspect *x, const struct person *p)
     struct key root = {0};
     char until[CLOCK_TEXT_SIZE];
     bool new_key = p->out != NULL || p->public != NULL;
+
     int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
@@ -125,6 +128,7 @@ int person_renew(struct inspect *x, const struct person *p)
     keys_wipe(&root, sizeof root);
     if (code != EXIT_OK)
         return code;
+
     output_json(&x->out,
                 json_pack("{s:s,s:s,s:s,s:I,s:b}", "cluster", order.cluster.name, "command", "operator",
                           "name", p->name, "until", (json_int_t)m.until, "new_key", (int)new_key));

@@ -18,7 +18,12 @@
 #include "mesh/io/system/status_text.h"
 #include "mesh/io/system/json_fields.h"
 
-enum { POLL_MS = 250, UP_MS = 120000, RUNNING_MS = 2000, SPEC_SIZE = 2048 };
+enum {
+    POLL_MS = 250,
+    UP_MS = 120000,    /* the default of --timeout; a command that gives up can be repeated */
+    RUNNING_MS = 2000, /* A member that was heard this recently may only have stalled. */
+    SPEC_SIZE = 2048
+};
 
 /* The earlier members of that name that the record still has. */
 struct predecessors {
@@ -108,6 +113,7 @@ static int check_cluster(struct order *o, const struct cluster_member *old, cons
     struct output *out = &o->x->out;
     const char *name = old->member.name;
     const struct view_member *primary = view_find(&o->view, o->view.primary);
+
     if (is_running(view_find(&o->view, name)))
         return output_fail(out, EXIT_REFUSED, text("cannot replace %s: it is running", name), NULL,
                            text("%s first. If you only want to clone its data again, use \"pgmesh reinit\" "
@@ -118,11 +124,13 @@ static int check_cluster(struct order *o, const struct cluster_member *old, cons
             out, EXIT_NO_PRIMARY, text("cannot replace %s: it is still the primary", name),
             "No standby has taken over, so the primary may have the only copy of some commits.",
             "See docs/runbooks/standby-not-promoted.md.");
+
     if (!view_quorum(&o->view) || primary == NULL || !primary->heard || primary->postgres != PG_PRIMARY)
         return output_fail(
             out, EXIT_NO_PRIMARY, text("cannot replace %s: there is no working primary", name),
             "The cluster may still need that member's data or vote.",
             "\"pgmesh status\" shows why. If most voters are lost, see docs/runbooks/lost-majority.md.");
+
     if (old->member.role == ROLE_DATABASE && record->n_databases == DATABASES_MAX)
         return output_fail(
             out, EXIT_REFUSED,
@@ -183,17 +191,20 @@ static bool open_local_settings(struct order *o, struct enlist *e, enum role rol
     const struct view_member *self = view_find(&o->view, o->view.self);
     if (e->like.folder != NULL)
         return true;
+
     snprintf(folder, sizeof folder, "%s", o->client.sockets[o->client.answering]);
     char *state = strstr(folder, "/state/control.sock");
     if (state != NULL)
         *state = '\0';
     else
         snprintf(folder, sizeof folder, "/etc/pgmesh/%s", o->view.self);
+
     bool suits = role == ROLE_WITNESS || (self != NULL && self->is_database);
     if (suits && access(text("%s/node.conf", folder), R_OK) == 0)
         return inherit_open(&e->like, folder, err);
     if (role == ROLE_WITNESS)
         return true;
+
     problem_fact(err,
                  "could not find the directory of a database server to copy the settings and passwords from");
     return problem_hint(err, "Run this as root on a database server's host, or specify --like DIR.");
@@ -267,6 +278,7 @@ static int change_record(struct order *o, enum command_kind kind, member_id targ
              : kind == COMMAND_VOTE_TAKE ? "remove the vote of the old"
                                          : "remove the old",
              name);
+
     for (;;) {
         o->quiet = o->trying = true;
         int code = order_give(o);
@@ -274,6 +286,7 @@ static int change_record(struct order *o, enum command_kind kind, member_id targ
             return code;
         if (!is_temporary(answer_code_read(o->final)) || !is_running(look_up(o, name)))
             return order_tell_refusal(o);
+
         if (kind == COMMAND_MEMBER_REMOVE && !told)
             output_text(&o->x->out, 2, "Waiting until %s has cloned the data and can acknowledge commits.",
                         name);
@@ -323,17 +336,20 @@ static int finish(struct order *o, const char *name, bool no_vote, const struct 
     int code = client_roster(&o->client, &o->roster, &o->cluster);
     if (code != EXIT_OK || (code = read_record(o, &record)) != EXIT_OK)
         return code;
+
     const struct cluster_member successor = *cluster_find(&o->cluster, name);
     struct predecessors old;
     if ((code = find_predecessors(o, &record, name, &old)) != EXIT_OK ||
         (code = await_successor(o, name)) != EXIT_OK)
         return code;
+
     if (root != NULL)
         code = stand_in_begin(&stand_in, o, root, true);
     if (code == EXIT_OK)
         code = take_over(o, &old, &successor, no_vote);
     if (root != NULL)
         code = stand_in_end(&stand_in, o, code);
+
     if (code == EXIT_WAITS)
         output_notice(&o->x->out,
                       text("the new %s has been added, but removing the old member requires approval by a "
@@ -398,15 +414,20 @@ static int replace(struct order *o, struct enlist *e, const char *name, const ch
     struct predecessors earlier;
     if ((code = find_predecessors(o, &record, name, &earlier)) != EXIT_OK)
         return code;
+
+    /* A running member that still has predecessors is the result of an interrupted run, which is resumed. */
     if (is_running(view_find(&o->view, name)) && (earlier.n > 0 || earlier.vote))
         return (code = unlock(o, e, root)) == EXIT_OK ? finish(o, name, e->no_vote, e->root_signs) : code;
     if ((code = check_cluster(o, old, &record)) != EXIT_OK ||
         (code = plan_successor(o, e, old, addresses)) != EXIT_OK)
         return code;
+
     if (e->root_key.file == NULL)
         return usage(o->x, "the root key is required to revoke the old key and sign the new one",
                      "Specify it with --root-key FILE.");
     compaction_warn_of_hosts(o, "replaced members");
+
+    /* The new member is added without a vote, because the old vote has to go first. */
     bool no_vote = e->no_vote;
     e->replaces = old->member.id;
     e->start = e->no_vote = true;

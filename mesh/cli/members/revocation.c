@@ -30,6 +30,9 @@ static int report_behind(struct order *o, const char *name, const json_t *behind
         *pending = json_null();
         return EXIT_OK;
     }
+
+    /* Only a reachable member that lacks the revocation fails the command, but the message names all that
+     * do. */
     bool refused = list_behind(list, behind, true);
     if (list_behind(list, behind, false) && refused)
         return output_fail(
@@ -44,6 +47,7 @@ static int report_behind(struct order *o, const char *name, const json_t *behind
             text("the revocation of %s is not yet in effect on these unreachable members: %s", name, list),
             "An unreachable member accepts the key until it reconnects to the cluster. Repeat the command "
             "to check.");
+
     *pending = json_array();
     for (size_t i = 0; i < json_array_size(behind); i++)
         json_array_append(*pending, FIELD(json_array_get(behind, i), name));

@@ -120,6 +120,7 @@ static bool read_options(struct backup_schedule *s, const char *const given[stat
 {
     const char *every = given[OPTION_EVERY], *cron = given[OPTION_CRON];
     int on = given[OPTION_ON] != NULL ? text_choice("primary|standby", given[OPTION_ON]) : 0;
+
     if (given[OPTION_COMMAND] == NULL)
         return problem_fact(err, "--command is required");
     if ((every == NULL) == (cron == NULL))
@@ -129,6 +130,7 @@ static bool read_options(struct backup_schedule *s, const char *const given[stat
     if (given[OPTION_TEST_EVERY] == NULL &&
         (given[OPTION_TEST_RATE] != NULL || given[OPTION_TEST_FROM] != NULL))
         return problem_fact(err, "--test-rate and --test-from require --test-every");
+
     s->on_standby = on == 1;
     s->since = (uint64_t)(clock_wall_us() / 1000000);
     s->extra_at = given[OPTION_NOW] != NULL ? s->since : 0;
@@ -166,6 +168,7 @@ static int plan_change(struct order *o, enum action action, struct backup_schedu
     static struct backup_schedules all;
     struct output *out = &o->x->out;
     const char *hint = "\"pgmesh backup\" lists the schedules.";
+
     if (!backup_schedules_read(&all, &o->roster))
         return output_fail(out, EXIT_REFUSED, "out of memory", NULL, NULL);
     if (*s->name == '\0' && all.n == 0)
@@ -173,6 +176,7 @@ static int plan_change(struct order *o, enum action action, struct backup_schedu
                            "See \"pgmesh backup --help\".");
     if (*s->name == '\0' && all.n > 1)
         return usage(o->x, "a schedule name is required, because there are several schedules", hint);
+
     for (int i = 0; i < all.n; i++)
         if (*s->name == '\0' || strcmp(all.of[i].name, s->name) == 0)
             *old = &all.of[i];
@@ -183,6 +187,7 @@ static int plan_change(struct order *o, enum action action, struct backup_schedu
         return output_fail(out, EXIT_REFUSED,
                            text("a cluster can have at most %d backup schedules", BACKUP_SCHEDULES_MAX), NULL,
                            "Remove one with \"pgmesh backup unschedule NAME\".");
+
     if (*old == NULL || action == ACTION_UNSCHEDULE)
         return EXIT_OK;
     if (action == ACTION_RUN && !(*old)->valid)
@@ -239,16 +244,19 @@ static int submit_change(struct order *o, enum action action, struct backup_sche
     const struct backup_schedule *old = NULL;
     struct config_parameter parameter;
     struct problem problem = {0};
+
     int code = check_member_version(o->x, &o->view);
     if (code != EXIT_OK || (code = plan_change(o, action, s, &old)) != EXIT_OK)
         return code;
     if (!backup_schedule_write(s, &parameter, &problem))
         return output_problem(&o->x->out, EXIT_USAGE, &problem);
+
     if (is_stored(&parameter, old)) {
         if ((code = parameter_agree(o, "")) == EXIT_OK)
             output_text(&o->x->out, 0, "Backup schedule \"%s\" is unchanged.", s->name);
         return code;
     }
+
     if ((code = order_unlock(o)) == EXIT_OK)
         code = sign_change(o, &parameter, action != ACTION_UNSCHEDULE);
     if (code == EXIT_OK && action == ACTION_RUN)
@@ -277,6 +285,7 @@ int command_backup(struct inspect *x)
     int code = EXIT_OK;
     if (!args_read(x, 2, "Put the command and the cron expression in quotes.", &code))
         return code;
+
     int n = x->n_words, action = n == 0 ? ACTION_LIST : text_choice("list|schedule|unschedule|run", words[0]);
     bool has_options = false;
     for (int i = 0; i < OPTIONS; i++)
@@ -289,6 +298,7 @@ int command_backup(struct inspect *x)
             "--command, --cron, --every, --on, --now and --test-* can only be used with \"pgmesh backup "
             "schedule\"",
             NULL);
+
     if (action == ACTION_LIST)
         return n == 2 ? usage(x, text("unexpected argument \"%s\"", words[1]), NULL) : list_schedules(x);
     if (n < 2 && action != ACTION_RUN)

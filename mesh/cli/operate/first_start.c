@@ -84,6 +84,7 @@ static int check_cluster(struct order *o)
             if (is_missing(m))
                 missing = m;
         }
+
         if (*FIELD_TEXT(o->status, system_id) != '\0' || (missing == NULL && !waiting))
             return output_fail(&o->x->out, EXIT_REFUSED,
                                text("cluster %s has already been started", o->cluster.name),
@@ -93,6 +94,7 @@ static int check_cluster(struct order *o)
                                service_hint);
         if (missing == NULL)
             return EXIT_OK;
+
         if (waited >= limit)
             return output_fail(
                 &o->x->out, EXIT_REFUSED,
@@ -161,12 +163,14 @@ int command_start(struct inspect *x)
     const char *value = NULL;
     int code = EXIT_OK, option;
     long long wait_ms = 0;
+
     while ((option = args_next(x, &value, &code)) >= 0)
         if (option == START_WAIT && ((wait_ms = units_ms(value, QUANTITY_S)) <= 0 || wait_ms > QUANTITY_H))
             return usage(x, text("--wait: invalid value \"%s\"", value),
                          "Specify a time of at most 1h, such as 10min.");
     if (option == ARGS_STOP || !args_read(x, 0, service_hint, &code))
         return code;
+
     if (wait_ms > 0 && (code = await_members(&order, x, wait_ms)) != EXIT_OK)
         return code;
     code = order_look(&order, x);

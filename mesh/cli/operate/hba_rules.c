@@ -123,6 +123,8 @@ static int remove_rules(struct inspect *x, const struct request *r, const char *
 {
     char rule[HBA_RULE_SIZE];
     int numbers[WORDS_MAX];
+
+    /* All arguments are resolved first, so that each number refers to the list as the user saw it. */
     for (int i = 0; i < r->n_words; i++) {
         struct text_lines word = {.next = r->words[i], .end = r->words[i] + strlen(r->words[i])};
         hba_rule_next(&word, rule);
@@ -130,6 +132,7 @@ static int remove_rules(struct inspect *x, const struct request *r, const char *
         if (numbers[i] == 0 && (numbers[i] = find_rule(old, rule)) == 0)
             return refuse_unknown(x, r->words[i]);
     }
+
     struct text_lines lines = {.next = old, .end = old + strlen(old)};
     while (hba_rule_next(&lines, rule)) {
         bool removed = false;
@@ -312,12 +315,14 @@ static int fit_change(struct order *o, const char *old, const char *rules, bool 
 {
     struct problem p = {0};
     uint8_t hash[HASH_SIZE];
+
     if (roster_hba_split(&parts, rules)) {
         prepare_change(o, rules);
         if (parameter_change_fits(o, &change, &p) ||
             (whole && prepare_removal(rules) && parameter_change_fits(o, &change, &p)))
             return EXIT_OK;
     }
+
     if (*rules != '\0') {
         roster_hba_name_list(&parts, rules);
         prepare_change(o, rules);
@@ -333,6 +338,7 @@ static int fit_change(struct order *o, const char *old, const char *rules, bool 
             problem_fact(&p, "the roster is full, and the rules could not be stored beside it");
         }
     }
+
     if (!change.waits || !only_removes(old, rules))
         return output_problem(&o->x->out, EXIT_REFUSED, &p);
     return output_fail(
@@ -375,14 +381,18 @@ static int submit_rules(struct order *o, const char *old, const char *rules)
     const struct rootkey root = {o->x->given[OPTION_ROOT_KEY], o->x->given[OPTION_PASSPHRASE_FILE]};
     bool whole;
     json_auto_t *answer = NULL;
+
     int code = root.file != NULL ? parameter_unlock_root(o, &root) : parameter_unlock(o);
     if (code != EXIT_OK)
         return code;
+
+    /* The rules may have changed while the passphrase was typed. */
     if (strcmp(read_stored(o, &whole), old) != 0)
         return refuse_concurrent(o);
     if ((code = fit_change(o, old, rules, whole)) != EXIT_OK ||
         (code = parameter_submit_change(o, &change, &answer)) != EXIT_OK)
         return code;
+
     if (!change.waits)
         return judge_change(o, answer);
     const json_t *waiting = parameter_named(FIELD(answer, waiting), HBA_RESULT_NAME);
@@ -498,6 +508,7 @@ int command_hba(struct inspect *x)
     const char *value;
     bool has_verb = false;
     int code = EXIT_OK, option;
+
     while (code == EXIT_OK && (option = args_next(x, &value, &code)) != ARGS_END) {
         if (option == ARGS_STOP)
             return code;
@@ -511,6 +522,7 @@ int command_hba(struct inspect *x)
             code = usage(x, "too many arguments", NULL);
         has_verb = true;
     }
+
     if (code != EXIT_OK || (code = check_request(x, &r)) != EXIT_OK)
         return code;
     if (r.verb == VERB_SHOW)

@@ -32,6 +32,7 @@ static int check_name(struct inspect *x, const char *name)
 {
     const char *why = parameter_barred(name);
     const struct lint *known = lint_find(name);
+
     if (strcasecmp(name, HBA_RESULT_NAME) == 0 || roster_hba_is_part(name))
         return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" is not a parameter", name), NULL,
                            "Use \"pgmesh hba\" to change the pg_hba rules of the whole cluster.");
@@ -43,6 +44,7 @@ static int check_name(struct inspect *x, const char *name)
     if (known != NULL && known->fatal)
         return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" is a setting of %s", name, known->where), NULL,
                            known->instead);
+
     if (parameters_find(&change.wanted, name) != NULL)
         return usage(x, text("\"%s\" is specified twice", name), NULL);
     return change.wanted.n < PARAMETER_LIST_MAX
@@ -173,14 +175,19 @@ static int place_change(struct order *o, bool set)
 {
     struct problem unused = {0};
     char value[CONFIG_PARAMETER_SIZE];
+
     bool whole = read_stored(o), has_list = parameter_line_find(&o->roster, PARAMETER_LIST) != NULL;
     size_t bytes = measure_listable(&change.wanted, NULL);
     const char *older = has_list ? NULL : find_older_member(&o->view);
     bool is_few = !has_list && (!set || bytes + measure_listable(&now, &change.wanted) <= ROSTER_SHARE);
+
+    /* Every version reads lines of the roster. They may exceed their share while a member could not read a
+     * list. */
     lines = change;
     if (bytes == 0 || is_few || parameters_find(&change.wanted, PARAMETER_LIST) ||
         (older && parameter_change_fits(o, &lines, &unused)))
         return EXIT_OK;
+
     if (older != NULL)
         return output_fail(
             &o->x->out, EXIT_REFUSED, "too many cluster-wide parameters",
@@ -191,6 +198,7 @@ static int place_change(struct order *o, bool set)
             &o->x->out, EXIT_REFUSED, "this member lacks the list of cluster-wide parameters", NULL,
             "Run the command on another member. If none has the list, run \"pgmesh unset " PARAMETER_LIST
             "\", and set the parameters again.");
+
     struct text t = {list, sizeof list, 0};
     list[0] = '\0';
     unsigned n = write_list(&t, &o->roster);
@@ -201,6 +209,7 @@ static int place_change(struct order *o, bool set)
             text("The change needs %u parameters in %zu bytes, but the limit is %d in %d bytes.", total,
                  t.used, PARAMETER_LIST_MAX, PARAMETER_LIST_SIZE),
             "Unset some, or put them into the file that pg_conf_file names.");
+
     roster_list_name(value, list);
     parameter_change_add(&lines, PARAMETER_LIST, n > 0 ? value : NULL);
     return parameter_upload_list(o, list);
@@ -240,6 +249,7 @@ static const char *suggest_parameter(const char *name)
     static const char *known[KNOWN_MAX];
     static const char *const args[] = {"--describe-config", NULL};
     size_t n = 0;
+
     snprintf(program, sizeof program, "%s/postgres", programs);
     struct run r = {.program = program,
                     .args = args,
@@ -313,6 +323,7 @@ static int check_values(struct inspect *x)
     struct problem p = {0};
     int major = parameter_server_version(order.status);
     enum node_answer is = NODE_UNKNOWN;
+
     if (mkdtemp(folder) == NULL)
         return output_fail(&x->out, EXIT_REFUSED, "could not create a directory in /tmp", NULL, NULL);
     snprintf(path, sizeof path, "%s/node.conf", folder);
@@ -322,6 +333,7 @@ static int check_values(struct inspect *x)
         is = ask_postgres(path, &p);
     unlink(path);
     rmdir(folder);
+
     if (is == NODE_BAD)
         return report_problem(x, &p);
     if (is == NODE_UNKNOWN)
@@ -367,6 +379,7 @@ static void report_change(struct order *o, json_t *answer, bool set)
 {
     struct inspect *x = o->x;
     bool restart = false;
+
     for (unsigned i = 0; i < change.wanted.n; i++) {
         const json_t *one = parameter_named(FIELD(answer, parameters), change.wanted.of[i].name), *host;
         size_t k;
@@ -375,12 +388,14 @@ static void report_change(struct order *o, json_t *answer, bool set)
                         change.wanted.of[i].name);
         if (!set || one == NULL)
             continue;
+
         output_tone(&x->out, TONE_GOOD, 2, "%s = %s", FIELD_TEXT(one, name), FIELD_TEXT(one, value));
         parameter_tell_hosts(x, one);
         warn_if_overridden(x, one);
         json_array_foreach(FIELD(one, hosts), k, host) restart =
             restart || FIELD_IS(host, state, WORD(parameter, restart));
     }
+
     if (restart)
         output_text(&x->out, 2,
                     "Run \"pgmesh restart --pending\" to restart the servers that require it, "
@@ -408,6 +423,7 @@ static int change_parameters(struct inspect *x, bool set)
 {
     const char *word;
     int code = EXIT_OK, option;
+
     while ((option = args_next(x, &word, &code)) == ARGS_WORD)
         if ((code = read_word(x, word, set)) != EXIT_OK)
             return code;
@@ -416,6 +432,7 @@ static int change_parameters(struct inspect *x, bool set)
     if (change.wanted.n == 0)
         return usage(x, "no parameter was specified",
                      set ? "Use pgmesh set NAME=VALUE..." : "Use pgmesh unset NAME...");
+
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     json_auto_t *answer = NULL;
@@ -444,6 +461,7 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     const struct roster_line *found = NULL;
     struct parameter_line p;
     json_auto_t *answer = NULL;
+
     for (int i = 0; i < o->roster.n && found == NULL; i++) {
         parameter_number(own, &o->roster.line[i]);
         if (o->roster.line[i].kind == ROSTER_WAITING && strcmp(own, number) == 0)
@@ -451,6 +469,7 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     }
     if (found == NULL || !parameter_line_read(&p, found->text))
         return false;
+
     struct roster_line waiting = *found; /* reading the roster again can move its lines */
     if ((*code = parameter_unlock(o)) != EXIT_OK)
         return true;
@@ -460,10 +479,12 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
             "A different admin must approve it.", "\"pgmesh operator list\" shows each operator's role.");
         return true;
     }
+
     if (roster_hba_is_part(p.is.name)) {
         *code = hba_approve(o, waiting.version);
         return true;
     }
+
     output_tone(&o->x->out, TONE_FAINT, 2, "%s %s", cluster_member_name(&o->cluster, p.who),
                 p.has_value ? text("sets %s = %s", p.is.name, p.is.value) : text("unsets %s", p.is.name));
     parameter_approve(line, &o->cluster, &waiting, o->who->member.id, &o->key);

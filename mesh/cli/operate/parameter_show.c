@@ -85,6 +85,7 @@ int parameter_ask(struct client *c, json_t **answer)
         json_decrefp(answer);
     if (code != EXIT_OK)
         return code;
+
     json_array_foreach(FIELD(*answer, parameters), i, one)
     {
         json_t *hosts = json_array();
@@ -144,10 +145,12 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
                *looking = names_of(room[3], parameter, WORD(parameter, looking)), *why;
     size_t i;
     json_t *host;
+
     if (*good != '\0')
         output_text(out, 4, "    in effect on %s", good);
     if (*restart != '\0')
         output_tone(out, TONE_WARN, 4, "    requires a restart of PostgreSQL on %s", restart);
+
     json_array_foreach(FIELD(parameter, hosts), i, host)
     {
         if ((why = why_apart(host)) != NULL)
@@ -157,6 +160,7 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
                         "      remove it from the Helm values, or on a host run: pgmesh-member unset %s %s",
                         FIELD_TEXT(host, name), FIELD_TEXT(parameter, name));
     }
+
     if (*looking != '\0')
         output_text(out, 4, "    not reported yet by %s", looking);
     if (*away != '\0')
@@ -194,6 +198,7 @@ static void print_all(struct inspect *x, const json_t *answer)
     size_t i;
     json_t *one;
     bool restart = false;
+
     struct table t = table_open(columns, 4);
     json_array_foreach(FIELD(answer, parameters), i, one)
     {
@@ -207,12 +212,14 @@ static void print_all(struct inspect *x, const json_t *answer)
         table_cell(&t, *apart == '\0' ? TONE_FAINT : TONE_WARN, "%s", *apart == '\0' ? "–" : apart);
         table_cell(&t, *pending == '\0' ? TONE_FAINT : TONE_WARN, "%s", *pending == '\0' ? "–" : pending);
     }
+
     if (i > 0)
         table_print(&x->out, &t);
     else
         output_text(&x->out, 0,
                     "No parameter is set for the whole cluster. Set one with \"pgmesh set "
                     "NAME=VALUE\".");
+
     if (restart)
         output_text(&x->out, 0,
                     "Run \"pgmesh restart --pending\" to restart the servers that require it, "
@@ -253,6 +260,7 @@ int command_show(struct inspect *x)
         return usage(x, "too many names", NULL);
     if ((code = client_open(&client, x)) != EXIT_OK || (code = parameter_ask(&client, &answer)) != EXIT_OK)
         return code;
+
     if (x->out.json)
         output_json(&x->out, json_incref(answer));
     else if (x->n_words == 0)

@@ -15,9 +15,9 @@ enum {
     AGREE_LOOK_MS = 50,
     ANSWER_MS = 10000,
     LOOK_MS = 200,
-    RELOAD_MS = 5000,
-    NOTICE_MS = 10000,
-    WAIT_MS = 120000,
+    RELOAD_MS = 5000,  /* for a member's new agent to answer after a reload */
+    NOTICE_MS = 10000, /* A shorter wait for a server is not mentioned. */
+    WAIT_MS = 120000,  /* for all servers; the change is stored by then, so giving up loses nothing */
     UPLOAD_PIECE = 32 * 1024,
     SEEK_MS = 100,
     SEEK_TIMES = 100
@@ -178,11 +178,14 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
     json_auto_t *answer = NULL;
     char fact[512];
     snprintf(fact, sizeof fact, "%s", message);
+
+    /* The rejection is the error to report. A failure of the undo only changes its detail. */
     out->quiet = true;
     int code = refresh_roster(o);
     if (code == EXIT_OK)
         code = submit_lines(o, parameter_change_undo(c, &o->roster, &signer), true, &answer);
     out->quiet = false;
+
     if (code != EXIT_OK)
         return output_fail(out, code, fact,
                            "pgmesh could not restore the previous cluster-wide setting, so the rejected one"

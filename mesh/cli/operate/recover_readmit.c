@@ -46,11 +46,13 @@ void recover_readmit(struct recovery *r, const struct key *root)
         any = any || r->all[i].emptied;
     if (!any)
         return;
+
     output_tone(out, TONE_FAINT, 2, "readmitting the members that have lost their vote files");
     fflush(out->to);
     out->quiet = true; /* The recovery has succeeded, so nothing here is an error of the command. */
     give_votes(r, root);
     out->quiet = false;
+
     for (int i = 0; i < r->n; i++) {
         const char *name = r->all[i].m->member.name;
         if (r->all[i].readmitted)

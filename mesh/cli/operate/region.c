@@ -122,6 +122,7 @@ static int change_region(struct order *o, const char *region, const char *const 
     char value[CONFIG_PARAMETER_SIZE];
     struct regions *regions = &o->cluster.regions, wanted = *regions;
     bool fits = true;
+
     if (!regions_remove(&wanted, region) && n == 0)
         return output_fail(&o->x->out, EXIT_UNKNOWN, text("region \"%s\" is not defined", region), NULL,
                            "\"pgmesh region list\" shows the regions.");
@@ -133,6 +134,7 @@ static int change_region(struct order *o, const char *region, const char *const 
                                 REGION_SITES_MAX, sizeof value - 1),
                            "Remove the regions that have only one site, because such a site is its "
                            "own region by default.");
+
     for (int i = 0; i < n; i++)
         notice_empty_site(o, sites[i]);
     int code = store_setting(o, PARAMETER_REGIONS, wanted.n > 0 ? value : NULL);
@@ -150,6 +152,7 @@ int command_region(struct inspect *x)
     int n = x->n_words;
     if (n > WORDS_MAX)
         return usage(x, "too many sites", text("Regions can list at most %d sites.", REGION_SITES_MAX));
+
     bool lists = n == 0 || args_match(x, "list", 1);
     if (!lists && !(n > 2 && strcmp(words[0], "set") == 0) && !args_match(x, "remove", 2))
         return usage(x, "invalid arguments", "Specify list, set NAME SITE... or remove NAME.");
@@ -167,6 +170,7 @@ int region_keep_near(struct inspect *x, bool near)
     int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
+
     if (near && order.view.sites_wanted == 2)
         return output_fail(
             &x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
@@ -176,10 +180,12 @@ int region_keep_near(struct inspect *x, bool near)
         return output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
                            "Durability is async, so there are no synchronous standbys.",
                            "Run \"pgmesh durability sync\" first.");
+
     if ((code = check_members(&order, !near)) == EXIT_OK && near != order.cluster.regions.near)
         code = store_setting(&order, PARAMETER_NEAR, near ? "on" : NULL);
     if (code != EXIT_OK)
         return code;
+
     output_json(&x->out, json_pack("{s:s, s:s, s:b, s:b}", "cluster", order.cluster.name, "command",
                                    "durability", "ok", 1, "near", near));
     output_text(
@@ -202,6 +208,7 @@ const char *region_choose_target(struct order *o, const char *region, int *code)
         known[i] = v->members[i].region;
         there |= strcmp(known[i], region) == 0 ? 1u << i : 0;
     }
+
     const struct view_member *best = view_best(v, there & view_up(v));
     if (there == 0)
         *code = output_fail(

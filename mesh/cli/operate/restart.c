@@ -21,8 +21,12 @@ const struct option_row options_restart[] = {
     {NULL, NULL, NULL},
 };
 
-/* No work is done with fewer changes of the record. */
-enum { LOOK_MS = 100, SILENT_MS = 60000, SHORTEST = 3, READY_MS = 20000 };
+enum {
+    LOOK_MS = 100,
+    SILENT_MS = 60000, /* The restart goes on without this command, so a shorter silence is no error. */
+    SHORTEST = 3,      /* No restart takes fewer changes of the record. */
+    READY_MS = 20000 /* for the last server to rejoin the synchronous standbys; then only a notice follows */
+};
 static struct order order;
 static const char STRICT_HINT[] =
     "In strict mode, a standby that commits depend on is not restarted; \"pgmesh durability sync\" allows it. ";
@@ -56,6 +60,7 @@ int restart_plan(struct order *o, enum command_kind kind, member_id target, cons
 {
     struct problem problem = {0};
     char when[LOCAL_TIME_SIZE];
+
     int code = check_known(o);
     o->command.kind = kind;
     o->command.target = target;
@@ -64,10 +69,12 @@ int restart_plan(struct order *o, enum command_kind kind, member_id target, cons
         code = output_problem(&o->x->out, EXIT_USAGE, &problem);
     if (code != EXIT_OK || at == NULL)
         return code == EXIT_OK ? order_give(o) : code;
+
     o->quiet = true;
     code = order_give(o);
     if (code != EXIT_OK)
         return code;
+
     char stamp[CLOCK_TEXT_SIZE];
     local_time_print(when, o->command.when);
     output_json(&o->x->out,
@@ -188,6 +195,7 @@ static int await_restart(struct order *o)
         .id = (uint32_t)o->command.id, .version = FIELD_NUMBER(o->status, version, 0), .done = json_array()};
     long long heard = clock_ms();
     int code = -1;
+
     for (; code < 0; poll(NULL, 0, LOOK_MS)) {
         json_auto_t *answer = NULL;
         o->x->out.quiet = clock_ms() - heard < SILENT_MS;
@@ -199,10 +207,13 @@ static int await_restart(struct order *o)
             keep_left(&f, NULL);
             continue;
         }
+
+        /* A quick restart can pass between two looks, and then shows only in the record's version. */
         heard = clock_ms();
         const json_t *planned = FIELD(answer, planned);
         bool ours = json_is_object(planned) && FIELD_NUMBER(planned, id, 0) == f.id;
         f.seen = f.seen || ours || FIELD_NUMBER(answer, version, 0) > f.version + SHORTEST;
+
         if (ours && FIELD_IS(planned, state, WORD(planned, stopped)))
             code = output_fail(
                 &o->x->out, EXIT_REFUSED, "the restart was stopped",
@@ -220,6 +231,7 @@ static int await_restart(struct order *o)
         } else if (f.seen && has_settled(o, &f, &v))
             code = tell_end(o, &f, &v);
     }
+
     json_decref(f.left);
     json_decref(f.done);
     return code;
@@ -269,12 +281,15 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
             return code;
         target = m->member.id;
     }
+
     if (pending && at == NULL && !is_pending(&order.view)) {
         output_tone(&x->out, TONE_GOOD, 2, "no changed parameter requires a restart");
         output_json(&x->out, json_pack("{s:s,s:s,s:b,s:[]}", "cluster", order.cluster.name, "command",
                                        "restart", "done", 1, "restarted"));
         return EXIT_OK;
     }
+
+    /* A rolling restart includes a switchover, so its losses are shown before the question. */
     const struct view_member *primary = view_find(&order.view, order.view.primary);
     bool spares_primary = pending && at == NULL && primary != NULL && !primary->pending_restart;
     if (name == NULL && !spares_primary) {
@@ -288,12 +303,14 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
             restart_notice_defects(x, &order.view, e.who, 0);
         }
     }
+
     const char *what = name != NULL ? text("PostgreSQL on %s", name)
                        : pending    ? "PostgreSQL wherever a changed parameter requires it"
                                     : "PostgreSQL on all database servers, one at a time";
     if (!yes && isatty(STDIN_FILENO) && !x->out.json && !restart_agreed(x, text("Restart %s?", what)))
         return output_fail(&x->out, EXIT_REFUSED, "the restart was not confirmed, so nothing was restarted",
                            NULL, NULL);
+
     snprintf(order.deed, sizeof order.deed, "restart%s%s", name == NULL ? "" : " ", name == NULL ? "" : name);
     order.quiet = true;
     code = restart_plan(&order, pending ? COMMAND_RESTART_PENDING : COMMAND_RESTART, target, at);

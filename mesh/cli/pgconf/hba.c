@@ -57,6 +57,7 @@ static bool put_names(FILE *out, const char *path, int depth, struct problem *er
     char *text = read_whole(path, &n, depth, err), next[FILE_PATH_SIZE];
     if (text == NULL)
         return false;
+
     for (const char *p = text, *end = text + n; good && p < end;) {
         p += strspn(p, ENDS);
         if (*p == '#')
@@ -64,6 +65,7 @@ static bool put_names(FILE *out, const char *path, int depth, struct problem *er
         const char *last = skip_word(p, end);
         if (last == p)
             continue;
+
         (void)fputs(first ? "" : ",", out);
         first = false;
         if (*p == '@' && last - p > 1)
@@ -74,6 +76,7 @@ static bool put_names(FILE *out, const char *path, int depth, struct problem *er
             (void)fwrite(p, 1, (size_t)(last - p), out);
         p = last;
     }
+
     free(text);
     return good;
 }
@@ -95,6 +98,7 @@ static bool put_line(FILE *out, const char *p, const char *end, const char *path
         for (p = last; p < end && strchr(ENDS, *p) != NULL; p++)
             (void)fputc(*p, out);
     }
+
     (void)fwrite(p, 1, (size_t)(end - p), out);
     (void)fputc('\n', out);
     return true;
@@ -144,6 +148,7 @@ static bool read_include(FILE *out, const char *p, const char *end, const char *
     *taken = which < 3 && name < end;
     if (!*taken)
         return true;
+
     if (!complete_path(named, path, name, (size_t)(skip_word(name, end) - name)))
         return problem_fact(err, "%s: the path of an included file is too long", path);
     if (which == 2)

@@ -32,6 +32,7 @@ static bool open_trial(struct trial *t, int major, struct problem *p)
                             "PostgreSQL %d, which the database servers run, is not installed on this "
                             "host",
                             major);
+
     snprintf(t->folder, sizeof t->folder, "/tmp/pgmesh-check.XXXXXX");
     t->config = NULL;
     if (mkdtemp(t->folder) != NULL) {
@@ -43,6 +44,7 @@ static bool open_trial(struct trial *t, int major, struct problem *p)
         rmdir(t->folder);
         return false;
     }
+
     fchmod(fileno(t->config), 0600);
     fprintf(t->config, "member = any\nbin_dir = %s\n", programs);
     return true;

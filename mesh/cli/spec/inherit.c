@@ -119,6 +119,7 @@ static bool take_lines(struct plan *p, const struct config *c, enum beside_kind 
                                  of_data && file_path(own, c->data_dir, beside_rows[kind].file) ? own : ""};
     if (is_said(p, beside_rows[kind].option) || (path[0] != '\0' && access(path, R_OK) != 0))
         return true;
+
     FILE *out = open_memstream(&lines, &size);
     bool good = out != NULL || problem_fact(err, "out of memory");
     for (int i = 0; good && i < 2; i++) {
@@ -129,6 +130,7 @@ static bool take_lines(struct plan *p, const struct config *c, enum beside_kind 
     }
     if (out != NULL)
         fclose(out);
+
     if (!good || size == 0) {
         free(lines);
         return good;
@@ -171,6 +173,8 @@ static bool take_settings(struct plan *p, const struct config *c, const struct c
     if (p->members[0].role == ROLE_DATABASE && (!take_own_path(p, c, "pg_tls_cert", c->pg_tls_cert, err) ||
                                                 !take_own_path(p, c, "pg_tls_key", c->pg_tls_key, err)))
         return false;
+
+    /* Only values that differ from the profile's defaults are copied, so the profile itself always is. */
     for (size_t i = 0; i < config_options_n; i++) {
         const struct config_option *o = &config_options[i];
         if (strcmp(o->name, "pg_tls_ca") == 0 || o->type == CONFIG_HBA || o->type == CONFIG_PARAMETERS ||
@@ -182,12 +186,14 @@ static bool take_settings(struct plan *p, const struct config *c, const struct c
             !put_setting(p, o->name, value, err))
             return false;
     }
+
     for (int i = 0; i < c->n_hba; i++)
         if (!put_setting(p, "pg_hba", c->hba[i], err))
             return false;
     for (int i = 0; i < c->n_parameters; i++)
         if (!take_parameter(p, c, &c->parameters[i], err))
             return false;
+
     return take_lines(p, c, BESIDE_HBA, c->pg_hba_file, c->bootstrap != CONFIG_BOOTSTRAP_INITDB, err) &&
            take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, false, err) && take_plain(p, c, err);
 }

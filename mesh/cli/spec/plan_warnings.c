@@ -50,12 +50,15 @@ static void notice_sites(struct plan *p, const struct voters *v)
             "memory.");
         return;
     }
+
     for (int i = 0; i < v->n; i++) {
+        /* Each site is judged once, at its first voter. */
         int j = 0, there = 0;
         while (j < i && strcmp(v->v[j].site, v->v[i].site) != 0)
             j++;
         for (int k = 0; k < v->n; k++)
             there += strcmp(v->v[k].site, v->v[i].site) == 0;
+
         if (j == i && v->rule == RULE_SITES && there % 2 == 0)
             add_warning(
                 p,
@@ -135,6 +138,7 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
     const char *there = text("%ld standby%s can be synchronous", may, may == 1 ? "" : "s");
     if (p->durability == DURABILITY_ASYNC || may >= wanted)
         return;
+
     if (p->durability == DURABILITY_STRICT)
         add_warning(
             p,
@@ -210,6 +214,7 @@ void plan_notices(struct plan *p)
     struct spread_place places[MEMBERS_MAX];
     unsigned primary = 0, n_places = plan_places(p, places, &primary);
     int n_databases = 0, n_voting = 0;
+
     plan_voters(p, &v);
     for (int i = 0; i < p->n_members; i++)
         n_databases += p->members[i].role == ROLE_DATABASE;
@@ -218,6 +223,7 @@ void plan_notices(struct plan *p)
             databases |= 1u << i;
             n_voting++;
         }
+
     if (n_databases == 1)
         add_warning(p, "there is only one database server", "Failover is impossible without a standby.");
     else if (notice_heirs(p))
@@ -225,6 +231,7 @@ void plan_notices(struct plan *p)
     notice_confirmations(p, places, n_places, primary);
     notice_adopted_elsewhere(p);
     notice_unresolved(p);
+
     if (v.n == 1)
         add_warning(p, "there is only one voter",
                     "If that voter is lost, the cluster stops. Three voters survive the loss of one.");
@@ -235,6 +242,7 @@ void plan_notices(struct plan *p)
                      : "Add a witness, or exclude one member from voting with --no-vote NAME.");
     if (v.n > 1)
         notice_sites(p, &v);
+
     if (p->commit_sites != 2 && p->durability != DURABILITY_ASYNC &&
         two_sites_would_help(places, n_places, primary))
         add_warning(

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <string.h>
 
+/* UP_MS is only the default of --timeout. After it, the vote can still be given by hand. */
 enum { LOOK_MS = 250, UP_MS = 120000 };
 
 bool voters_survive(const struct view *v, uint32_t lost)
@@ -86,21 +87,25 @@ int voters_admit(struct order *o, member_id id, const char *name)
     const struct view_member *m = NULL;
     unsigned waited = 0, most = o->x->timeout_ms != 0 ? o->x->timeout_ms : UP_MS;
     int code = EXIT_REFUSED;
+
     output_text(
         out, 2,
         "Waiting until %s is up, to give it a vote. (Ctrl-C is safe: run the same command again to resume.)",
         name);
     fflush(out->to);
+
     for (; code != EXIT_OK && waited < most; waited += LOOK_MS) {
         if (waited > 0)
             poll(NULL, 0, LOOK_MS);
         if (!find_member(o, name, &m))
             continue;
+
         const char *price = m->voter ? NULL : voters_price(&o->view, bit_of(&o->view, m));
         if (price != NULL) {
             tell_price(out, &o->view, m, price);
             return EXIT_OK;
         }
+
         /* Until it knows the newest record the order is refused. */
         o->command = (struct command){.kind = COMMAND_VOTE_GIVE, .target = id};
         snprintf(o->deed, sizeof o->deed, "give a vote to %s", name);
@@ -109,6 +114,7 @@ int voters_admit(struct order *o, member_id id, const char *name)
         code = order_give(o);
         o->trying = o->quiet = false;
     }
+
     if (code == EXIT_OK)
         output_tone(out, TONE_GOOD, 2, "%s is up and is now a voter", name);
     else if (m == NULL || !m->heard)

@@ -74,16 +74,19 @@ static int check_target(struct upgrade *u)
     static char printed[MOMENT_TEXT_SIZE], trimmed[256];
     struct problem p = {0};
     int64_t us;
+
     const char *n = source.timeline;
     if (n && (strspn(n, "0123456789") != strlen(n) || strlen(n) > 9 || strtol(n, NULL, 10) == 0))
         return usage(u->x, text("invalid timeline \"%s\"", n), "Specify a positive decimal number.");
     if (u->to_text == NULL)
         return usage(u->x, "no recovery target was specified", example);
+
     snprintf(trimmed, sizeof trimmed, "%s", u->to_text);
     const char *typed = u->to_text, *word = text_bare(trimmed);
     u->to_text = text_choice("latest", word) == 0 ? "latest" : word;
     if (u->to_text != word || is_position(word))
         return EXIT_OK;
+
     if (!timestamp_parse_typed(&us, word, &p))
         return output_fail(
             &u->x->out, EXIT_USAGE, text("invalid recovery target \"%s\"", typed),
@@ -103,6 +106,7 @@ static bool read_options(struct upgrade *u, int *code)
     const char *const *given = u->x->given;
     if (!args_read(u->x, 0, NULL, code))
         return false;
+
     u->to_text = given[RESTORE_TO];
     source.from = given[RESTORE_FROM];
     source.timeline = given[RESTORE_TIMELINE];
@@ -114,6 +118,7 @@ static bool read_options(struct upgrade *u, int *code)
     u->node = given[RESTORE_NODE];
     u->root = (struct rootkey){given[RESTORE_ROOT_KEY], given[RESTORE_PASSPHRASE]};
     u->confirm = given[RESTORE_CONFIRM];
+
     bool targeted = u->to_text || source.from || source.timeline;
     int modes = u->back + source.cancel + source.beside;
     if (given[RESTORE_SAVE])
@@ -136,6 +141,8 @@ static bool read_options(struct upgrade *u, int *code)
         *code = usage(u->x, "the value of --from is empty", "Omit --from to use pgBackRest.");
     else if (u->back || (*code = check_target(u)) == EXIT_OK)
         *code = source.beside ? EXIT_OK : upgrade_check_root_key(u);
+
+    /* A copy beside the cluster replaces nothing, so it takes the path of a dry run. */
     u->dry = u->dry || source.beside;
     return *code == EXIT_OK;
 }
@@ -149,6 +156,7 @@ static int check_cluster(struct upgrade *u)
             &u->x->out, EXIT_REFUSED, "no primary accepts writes",
             "A restore within the cluster requires a running primary.",
             "If no server has usable data, restore into a new cluster. See docs/runbooks/restore.md.");
+
     for (int i = 0; i < v->n && !source.beside; i++) {
         const struct view_member *m = &v->members[i];
         if (!m->voter && (!m->is_database || m->state == MEMBER_OUTSIDE || m->state == MEMBER_REVOKED))
@@ -162,6 +170,7 @@ static int check_cluster(struct upgrade *u)
                                text("%s runs a version of pgmesh that does not support restores", m->name),
                                NULL, "Upgrade pgmesh on every member first.");
     }
+
     return upgrade_locate_primary(u);
 }
 
@@ -211,6 +220,7 @@ static int report_plan(struct upgrade *u)
             warn_of_approval(u);
         return EXIT_OK;
     }
+
     int code = upgrade_ask_agent(u, u->dry ? "undo-check" : "undo");
     if (code != EXIT_OK)
         return code;
@@ -232,12 +242,14 @@ static int finish_dry_run(struct upgrade *u, int64_t began_us)
                     text_duration((clock_wall_us() - began_us) / 1000));
         output_text(out, 2, "  last transaction: %s", *last ? last : "before the backup");
     }
+
     upgrade_report_notices(u, false);
     output_json(out, json_incref(u->found));
     if (!source.beside) {
         output_text(out, 2, "The cluster was not changed (--dry-run).");
         return EXIT_OK;
     }
+
     output_text(out, 2,
                 "The copy is running. Connect as %s on the host of %s, and remove it when you are done:",
                 FIELD_TEXT(u->found, role), u->order.view.primary);
@@ -259,9 +271,11 @@ static int finish_restore(struct upgrade *u)
         output_text(out, 2, "  the event \"restored\" in its log says where the replay ended");
     output_text(out, 2, "  the replaced data is in %s",
                 *kept ? kept : "a directory beside the data directory");
+
     upgrade_report_notices(u, true);
     output_json(out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", u->order.cluster.name, "command",
                                "restore", "done", 1, "replaced_data", kept, "found", u->found));
+
     output_blank(out);
     output_text(out, 2, "Next:");
     output_text(out, 4, "  pgmesh status            shows the standbys being cloned");
@@ -279,6 +293,7 @@ static int run_restore(struct upgrade *u)
     int code = check_cluster(u);
     if (code != EXIT_OK || (code = report_plan(u)) != EXIT_OK)
         return code;
+
     /* Nothing is asked after the fetch, which can take hours. */
     if (!u->dry)
         code = upgrade_confirm(u, u->back ? "Everything written since the restore will be set aside."
@@ -289,6 +304,7 @@ static int run_restore(struct upgrade *u)
         code = fetch_backup(u);
     if (code != EXIT_OK || u->dry)
         return code == EXIT_OK ? finish_dry_run(u, began_us) : code;
+
     snprintf(o->command.why, sizeof o->command.why, RESTORE_WHY "%s",
              u->back ? "--undo" : text("--to %s", u->to_text));
     snprintf(o->deed, sizeof o->deed, "%s", u->back ? "undo the restore" : "restore");

@@ -19,7 +19,11 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/json_fields.h"
 
-enum { LOOK_MS = 500, SPREAD_TRIES = 40, SILENT_TRIES = 120 };
+enum {
+    LOOK_MS = 500,
+    SPREAD_TRIES = 40, /* 20 s for the root key's authorization to reach every member */
+    SILENT_TRIES = 120 /* A minute without an answer ends this command, but not the upgrade. */
+};
 enum {
     UPGRADE_TO,
     UPGRADE_LINK,
@@ -62,6 +66,7 @@ static int read_version(struct upgrade *u)
         "last upgrade.";
     if (u->to_text == NULL)
         return usage(u->x, "no target version was specified", example);
+
     long to = strtol(u->to_text, &end, 10);
     if (to < 1 || to > INSTALLED_NEWEST || (*end != '\0' && *end != '.'))
         return usage(u->x, text("invalid PostgreSQL major version \"%s\"", u->to_text), example);
@@ -72,6 +77,7 @@ static int read_version(struct upgrade *u)
                  "version.",
                  INSTALLED_OLDEST),
             "\"pgmesh upgrade --back\" returns to the data from before the last upgrade.");
+
     struct problem untested = {0};
     if (!u->x->given[UPGRADE_UNTESTED] &&
         !pg_install_check_tested((int)to, "add --allow-untested", &untested))
@@ -100,6 +106,7 @@ static bool read_options(struct upgrade *u, int *code)
     const char *const *given = u->x->given;
     if (!args_read(u->x, 0, NULL, code))
         return false;
+
     u->to_text = given[UPGRADE_TO];
     u->link = given[UPGRADE_LINK];
     u->no_rollback = given[UPGRADE_NO_ROLLBACK];
@@ -108,6 +115,7 @@ static bool read_options(struct upgrade *u, int *code)
     u->node = given[UPGRADE_NODE];
     u->root = (struct rootkey){given[UPGRADE_ROOT_KEY], given[UPGRADE_PASSPHRASE]};
     u->confirm = given[UPGRADE_CONFIRM];
+
     if (u->back && (u->to_text != NULL || u->link))
         *code = usage(u->x, text("--back cannot be used with %s", u->link ? "--link" : "--to"),
                       "--back returns to the version and the data from before the last upgrade.");
@@ -131,12 +139,14 @@ int upgrade_locate_primary(struct upgrade *u)
 {
     struct order *o = &u->order;
     const struct control_commands *commands = &o->client.commands;
+
     /* The name may pass through a remote shell, so it is taken from the verified list of members. */
     const struct cluster_member *primary = cluster_find(&o->cluster, o->view.primary);
     u->step = (struct node_step){.client = &o->client, .print = print_progress, .arg = &u->x->out};
     snprintf(u->step.member, sizeof u->step.member, "%s", primary ? primary->member.name : "");
     if (primary != NULL && node_step_locate(&u->step, u->node))
         return EXIT_OK;
+
     if (primary != NULL && commands->n > 0 && u->node == NULL)
         return output_fail(
             &u->x->out, EXIT_REFUSED, text("no control_command leads to the primary, %s", u->step.member),
@@ -254,6 +264,7 @@ static int inspect_data(struct upgrade *u)
             "Rolling back an upgrade with --back requires a running primary.",
             "If the upgraded primary was lost before any standby was cloned from it, use \"pgmesh recover\""
             " to return to the data that the standbys had before the upgrade.");
+
     int code = u->back ? EXIT_OK : check_newer(u);
     if (code == EXIT_OK)
         code = upgrade_locate_primary(u);
@@ -261,11 +272,13 @@ static int inspect_data(struct upgrade *u)
         warn_of_debian(u);
     if (code == EXIT_OK && !u->back)
         code = check_hosts(u, u->to);
+
     /* The check of the data takes long and prepares the upgrade, so a key that does not open is found before it. */
     if (code == EXIT_OK && !u->dry && !u->back)
         code = order_unlock(&u->order);
     if (code != EXIT_OK)
         return code;
+
     if (!u->back)
         output_tone(&u->x->out, TONE_FAINT, 2,
                     "checking the data with pg_upgrade while PostgreSQL keeps running");
@@ -273,11 +286,14 @@ static int inspect_data(struct upgrade *u)
     snprintf(what, sizeof what, "%s%s%s%s", u->back ? "back" : text("%d", u->to), u->link ? "-link" : "",
              u->no_rollback ? "-norollback" : "", u->dry ? "-check" : "");
     code = upgrade_ask_agent(u, what);
+
+    /* The check has prepared the upgrade, which is taken back if a standby could not follow. */
     if (code == EXIT_OK && !u->back) {
         code = upgrade_standbys_check(&u->order.client, u->found);
         if (code != EXIT_OK && !u->dry)
             upgrade_ask_agent(u, "forget");
     }
+
     if (code == EXIT_OK && u->back)
         code = check_hosts(u, (int)FIELD_NUMBER(u->found, to, 0));
     if (code == EXIT_OK)
@@ -307,6 +323,7 @@ int upgrade_confirm(struct upgrade *u, const char *loss)
         return output_fail(&u->x->out, EXIT_USAGE, "confirmation is required, but no terminal is available",
                            "Standard input is not a terminal.",
                            "For an unattended run, use --confirm CLUSTER.");
+
     if (u->confirm == NULL) {
         fflush(u->x->out.to);
         fprintf(stderr, "  %s Type the cluster name to continue: ", loss);
@@ -314,6 +331,7 @@ int upgrade_confirm(struct upgrade *u, const char *loss)
             typed[0] = '\0';
         typed[strcspn(typed, " \t\r\n")] = '\0';
     }
+
     if (strcmp(u->confirm ? u->confirm : typed, name) == 0)
         return EXIT_OK;
     return output_fail(&u->x->out, EXIT_OTHER_CLUSTER,
@@ -365,12 +383,14 @@ static int submit_upgrade(struct upgrade *u)
     int code = EXIT_REFUSED;
     if (primary == NULL)
         return output_fail(&u->x->out, EXIT_NO_PRIMARY, "the cluster has no primary", NULL, NULL);
+
     o->command.kind = COMMAND_UPGRADE;
     o->command.target = primary->member.id;
     o->command.allow_data_loss = u->back || u->restore;
     u->from_us = clock_wall_us();
     o->quiet = true;
     o->trying = true;
+
     for (int i = 0; i < SPREAD_TRIES; i++) {
         code = order_give(o);
         if (code != EXIT_REFUSED || o->final == NULL)
@@ -414,6 +434,7 @@ static int await_upgrade(struct upgrade *u)
                 &u->x->out, code, text("%s no longer answers", u->order.view.primary),
                 "If the primary's host has failed, a standby takes over with the previous data.",
                 "Run \"pgmesh status\" on another member to see the primary and its version.");
+
         if (code == EXIT_OK) {
             view_read(&v, status);
             const struct view_member *self = view_find(&v, v.self);
@@ -423,12 +444,14 @@ static int await_upgrade(struct upgrade *u)
                             strncmp(now, "is ", 3) == 0 ? "PostgreSQL " : "", now);
             snprintf(last, sizeof last, "%s", now);
             fflush(u->x->out.to);
+
             bool done = v.serving && v.term > term && strcmp(FIELD_TEXT(status, system_id), wanted) == 0;
             /* A primary that crashed has forgotten the order, and logs no failure. */
             bool dropped = v.serving && strcmp(FIELD_TEXT(status, system_id), wanted) != 0 &&
                            (v.term > term || FIELD_IS(status, goal, pg_goal_name(GOAL_PRIMARY)));
             if (done)
                 return EXIT_OK;
+
             const char *why = find_failure(u);
             if (*why == '\0' && dropped)
                 why = "The primary's agent or host stopped before the new data was in use";
@@ -474,6 +497,7 @@ static int finish_upgrade(struct upgrade *u)
     int to = (int)FIELD_NUMBER(u->found, to, 0);
     output_tone(out, TONE_GOOD, 2, "%s accepts writes on PostgreSQL %d", u->order.view.primary, to);
     upgrade_report_notices(u, true);
+
     if (!u->back) {
         output_tone(out, TONE_FAINT, 2, "collecting statistics for the planner");
         fflush(out->to);
@@ -482,8 +506,10 @@ static int finish_upgrade(struct upgrade *u)
                 out, text("the planner statistics are incomplete: %s", p.fact),
                 "Queries may be slow until you run, as PostgreSQL's user: vacuumdb --all --analyze-only");
     }
+
     output_json(out, json_pack("{s:s,s:s,s:b,s:O}", "cluster", u->order.cluster.name, "command", "upgrade",
                                "done", 1, "found", u->found));
+
     output_blank(out);
     output_text(out, 2, "Next:");
     output_text(out, 4, "  pgmesh status            shows the standbys being relinked or cloned");
@@ -513,6 +539,7 @@ static int run_upgrade(struct upgrade *u)
     int code = inspect_data(u);
     if (code != EXIT_OK)
         return code;
+
     upgrade_report_plan(u);
     upgrade_report_notices(u, false);
     if (u->dry) {
@@ -520,6 +547,7 @@ static int run_upgrade(struct upgrade *u)
         output_text(&u->x->out, 2, "Nothing was done (--dry-run).");
         return EXIT_OK;
     }
+
     snprintf(o->command.why, sizeof o->command.why, "to PostgreSQL %d", (int)FIELD_NUMBER(u->found, to, 0));
     snprintf(o->deed, sizeof o->deed, "%s", u->back ? "undo the upgrade" : "upgrade");
     code = u->back ? upgrade_confirm(u, "Everything written since the upgrade will be lost.") : EXIT_OK;

@@ -1,6 +1,7 @@
 /* upgrade_plan.c: tells the operator what "pgmesh upgrade" is about to do. */
 #include "mesh/cli/upgrade/upgrade.h"
 
+/* COPY_MB_S is not measured. It only scales the estimate, and is printed with it. */
 enum { MB = 1 << 20, COPY_MB_S = 100 };
 
 void upgrade_report_plan(const struct upgrade *u)
@@ -8,6 +9,7 @@ void upgrade_report_plan(const struct upgrade *u)
     struct output *out = &u->x->out;
     long long bytes = FIELD_NUMBER(u->found, bytes, 0), seconds = bytes / MB / COPY_MB_S;
     int from = (int)FIELD_NUMBER(u->found, from, 0), to = (int)FIELD_NUMBER(u->found, to, 0);
+
     output_text(out, 2, "%s: PostgreSQL %d to %d, on %s first", u->order.cluster.name, from, to,
                 u->order.view.primary);
     if (u->back) {
@@ -21,11 +23,13 @@ void upgrade_report_plan(const struct upgrade *u)
                           "the upgrade are lost too.");
         return;
     }
+
     output_text(out, 2, "  data: %s; %s free on this host", text_bytes(bytes),
                 text_bytes(FIELD_NUMBER(u->found, room, 0)));
     if (FIELD(u->found, schema_ms))
         output_text(out, 2, "  schema: a test restore on the new version took %s",
                     text_duration(FIELD_NUMBER(u->found, schema_ms, 0)));
+
     if (u->link)
         output_text(out, 2,
                     "  writes stop only while the schema is upgraded, because files are linked "
@@ -35,6 +39,7 @@ void upgrade_report_plan(const struct upgrade *u)
                     "  writes stop while the files are copied: about %s at %d MB/s, plus the time "
                     "for the schema",
                     text_duration(seconds < 1 ? 1000 : seconds * 1000), COPY_MB_S);
+
     output_text(
         out, 2,
         "  then each standby keeps its table files if it can, and is re-cloned otherwise; commits are not "
