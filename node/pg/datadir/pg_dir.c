@@ -469,15 +469,20 @@ bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_s
 {
     char path[PG_DIR_PATH], place[PG_DIR_PATH], link[32];
     *c = (struct pg_dir_copy){.n_spaces = 0};
+
     pthread_mutex_lock(&removal);
     bool made = make_fresh(h, c, how);
     pthread_mutex_unlock(&removal);
     if (!made)
         return false;
+
     join_path(path, c->root, "pg_wal");
     const char *wal = find_wal(path, place) ? place : h->config->wal_dir;
     if (wal[0] && !choose_place(h, c, c->wal, wal, how, id))
         return false;
+
+    /* A tablespace stays where this host has it, if the links here are our own.  Otherwise the source's location is
+     * used. */
     for (int i = 0; i < n; i++) {
         snprintf(link, sizeof link, "pg_tblspc/%u", spaces[i].oid);
         join_path(path, c->root, link);
@@ -579,16 +584,19 @@ void pg_dir_tidy(struct hand *h)
     pthread_t thread;
     if (atomic_load(&removing))
         return;
+
     /* The removal runs in its own thread, because the worker thread must stay free to act in a failover. */
     struct pg_dir_copy *c = calloc(1, sizeof *c);
     if (!c)
         return;
+
     find_root(h, c);
     pg_dir_name_dropped(c, old);
     bool there = access(old, F_OK) == 0 && is_ours(c, MARK_OLD, old) &&
                  pg_remove_read_birth(old) != atomic_load(&refused);
     if (!there && !c->fixed)
         report_unmarked(c);
+
     atomic_store(&removing, there);
     if (there && pthread_create(&thread, NULL, remove_dropped, c) == 0) {
         pthread_detach(thread);

@@ -19,8 +19,10 @@
 #include "mesh/io/util/listing.h"
 
 enum {
+    /* Copies may take a quarter of the free space, because the server may need the same disk. */
     SHARE = 4,
     DEPTH = 3,
+    /* A file of this size is copied even when that share is used up. */
     SMALL_BYTES = 64 * 1024,
     SPARE_BYTES = 256 << 20, /* what returning WAL leaves free for the server's own */
     /* The agent may be root, so it follows no link that PostgreSQL's user could have made. */
@@ -65,6 +67,7 @@ static bool open_folder(struct saving *s)
     struct statvfs disk;
     if (s->fd >= 0)
         return true;
+
     time_t now = time(NULL);
     size_t length = strftime(name, sizeof name, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &t));
     int base = mkdir(s->base, 0700) == 0 || errno == EEXIST ? open(s->base, FOLDER_FLAGS) : -1;
@@ -72,6 +75,7 @@ static bool open_folder(struct saving *s)
         uint64_t used = count_bytes(base, ".", DEPTH);
         uint64_t limit = ((uint64_t)disk.f_bavail * disk.f_frsize + used) / SHARE;
         s->room_bytes = limit > used ? limit - used : 0;
+
         if (s->name[0])
             memcpy(name, s->name, sizeof name);
         for (int i = 2; mkdirat(base, name, 0700) < 0 && errno == EEXIST && !s->name[0]; i++)
@@ -79,6 +83,7 @@ static bool open_folder(struct saving *s)
         snprintf(s->folder, sizeof s->folder, "%s/%s", s->base, name);
         s->fd = openat(base, name, FOLDER_FLAGS);
     }
+
     file_close(base);
     return s->fd >= 0;
 }
@@ -137,12 +142,15 @@ static void save_logs(struct saving *s, int data, const char *path)
     snprintf(part, sizeof part, "%s", path);
     for (char *slash; (slash = strchr(part, '/'));)
         *slash = '_';
+
+    /* Descend one name at a time, so that no link or ".." leads out of the data directory. */
     int fd = openat(data, ".", FOLDER_FLAGS);
     for (char *step = strtok_r(rest, "/", &next); step && fd >= 0; step = strtok_r(NULL, "/", &next)) {
         int inner = step[0] == '.' ? -1 : openat(fd, step, FOLDER_FLAGS);
         close(fd);
         fd = inner;
     }
+
     for (int n = fd >= 0 ? scandirat(fd, ".", &names, NULL, alphasort) : 0; n-- > 0; free(names[n]))
         save_file(s, fd, names[n]->d_name, part, true);
     free(names);
@@ -221,12 +229,15 @@ static void save_missing(struct saving *s, int at, int carried, const char *name
     char inner[NAME_MAX + 1];
     struct stat own, copy;
     struct dirent **names = NULL;
+
     if (fstatat(at, name, &own, AT_SYMLINK_NOFOLLOW) < 0)
         return;
     if (fstatat(carried, name, &copy, AT_SYMLINK_NOFOLLOW) < 0 || copy.st_size != own.st_size)
         save_file(s, at, name, part, true);
+
     if (!S_ISDIR(own.st_mode) || (strncmp(name, "PG_", 3) == 0 && isdigit((unsigned char)name[3])))
         return;
+
     int fd = openat(at, name, FOLDER_FLAGS), other = openat(carried, name, FOLDER_FLAGS);
     bool fits = snprintf(inner, sizeof inner, "%s_%s", part, name) < (int)sizeof inner;
     int n = fits ? scandirat(fd, ".", &names, NULL, alphasort) : -1;
@@ -235,6 +246,7 @@ static void save_missing(struct saving *s, int at, int carried, const char *name
     for (; n-- > 0; free(names[n]))
         if (strcmp(names[n]->d_name, ".") != 0 && strcmp(names[n]->d_name, "..") != 0)
             save_missing(s, fd, other, names[n]->d_name, inner);
+
     free(names);
     file_close(fd);
     file_close(other);
@@ -311,12 +323,15 @@ bool pg_host_only_save_others(const char *data_dir, const char *carried)
     char text[FILE_PATH_SIZE];
     struct saving s;
     struct dirent **names = NULL;
+
     int data = begin_saving(&s, data_dir, data_dir);
     if (data < 0)
         return errno == ENOENT;
+
     /* What ALTER SYSTEM has set is not replicated, and the other server's file replaces it. */
     if (file_tree_read_start_at(data, AUTO_CONF, text, sizeof text) > 0 && strchr(text, '='))
         save_file(&s, data, AUTO_CONF, "files", false);
+
     int other = open(carried, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int n = scandirat(data, ".", &names, NULL, alphasort);
     if (n < 0)
@@ -324,6 +339,7 @@ bool pg_host_only_save_others(const char *data_dir, const char *carried)
     for (; n-- > 0; free(names[n]))
         if (!pg_host_only_is_servers(names[n]->d_name))
             save_missing(&s, data, other, names[n]->d_name, "files");
+
     free(names);
     file_close(other);
     return end_saving(&s, data, "other files of this host");

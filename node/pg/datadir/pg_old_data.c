@@ -14,6 +14,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
 
+/* This must match the highest number that pg_dir.c gives to a kept directory. */
 enum { KEPT_MAX = 999 };
 #define MARK "pgmesh.replaced"
 
@@ -84,11 +85,13 @@ bool pg_old_data_find(struct hand *h, enum pg_old_data_kind kind, char path[stat
     char root[FILE_PATH_SIZE], each[PG_DIR_PATH];
     char *real = realpath(h->config->data_dir, NULL);
     int64_t newest = -1;
+
     snprintf(root, sizeof root, "%s", real ? real : h->config->data_dir);
     free(real);
     int from = pg_install_version_of(root);
     if (!pg_process_control(h, &now, err))
         return false;
+
     for (int i = 1; i <= KEPT_MAX; i++) {
         snprintf(each, sizeof each, i == 1 ? "%s.old" : "%s.old.%d", root, i);
         if (!was_replaced_by(each, now.data_id))
@@ -98,6 +101,7 @@ bool pg_old_data_find(struct hand *h, enum pg_old_data_kind kind, char path[stat
         if (is_wrong_version || !pg_process_control_of(h, each, &control, NULL) ||
             control.checkpoint_s <= newest)
             continue;
+
         newest = control.checkpoint_s;
         snprintf(path, PG_DIR_PATH, "%s", each);
         *system_id = control.data_id;
@@ -105,6 +109,7 @@ bool pg_old_data_find(struct hand *h, enum pg_old_data_kind kind, char path[stat
         json_object_set_new(found, "to", json_integer(pg_install_version_of(each)));
         json_object_set_new(found, "kept", json_string(each));
     }
+
     if (newest >= 0)
         return true;
     bool restore = kind == PG_OLD_DATA_RESTORE;

@@ -11,6 +11,7 @@
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 
+/* Linux follows no more links in one path. */
 enum { LINKS_MAX = 40 };
 
 /* Replaces `path` with the target of the link `fd`, followed by `rest`. */
@@ -37,11 +38,13 @@ static int open_path(const char *whole, bool *trusted)
     int at = open(".", O_PATH | O_CLOEXEC), links = 0;
     snprintf(path, sizeof path, "%s", whole);
     *trusted = true;
+
     for (const char *p = path; *p;) {
         struct stat st;
         size_t n = *p == '/' ? 1 : strcspn(p, "/");
         snprintf(name, sizeof name, "%.*s", (int)n, p);
         p += n + strspn(p + n, "/");
+
         int next = openat(at, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
         bool ok = next >= 0 && fstat(next, &st) == 0;
         if (ok && !S_ISLNK(st.st_mode)) {
@@ -49,6 +52,8 @@ static int open_path(const char *whole, bool *trusted)
             at = next;
             continue;
         }
+
+        /* This is a link, so the walk goes on with its target in front of the rest of the path. */
         if (ok && ++links > LINKS_MAX) {
             errno = ELOOP;
             ok = false;
@@ -62,6 +67,7 @@ static int open_path(const char *whole, bool *trusted)
         *trusted = *trusted && st.st_uid == 0;
         p = path;
     }
+
     return at;
 }
 

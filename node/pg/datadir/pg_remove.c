@@ -14,7 +14,13 @@
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/listing.h"
 
-enum { SEARCH_DEPTH = 5, LINKS_MAX = 40, MARK_SIZE = 64, ID_DIGITS = 16 };
+enum {
+    SEARCH_DEPTH = 5,
+    /* Linux follows no more links in one path. */
+    LINKS_MAX = 40,
+    MARK_SIZE = 64,
+    ID_DIGITS = 16
+};
 
 struct node {
     dev_t device;
@@ -112,6 +118,7 @@ static void add_way(struct pg_used *used, const char *path, int *links)
         size_t begin = end;
         end += strcspn(path + end, "/");
         snprintf(part, sizeof part, "%.*s", (int)end, path);
+
         if (lstat(part, &st) < 0) {
             note_error(used);
             return;
@@ -120,6 +127,8 @@ static void add_way(struct pg_used *used, const char *path, int *links)
         add_node(used, &st);
         if (known || !S_ISLNK(st.st_mode) || ++*links > LINKS_MAX)
             continue;
+
+        /* A relative target starts at the directory that contains the link. */
         ssize_t n = readlink(part, target, sizeof target - 1);
         target[n < 0 ? 0 : n] = '\0';
         int length = snprintf(next, sizeof next, "%.*s%s", target[0] == '/' ? 0 : (int)begin, path, target);
@@ -338,12 +347,15 @@ bool pg_used_includes(const struct pg_used *used, const char *path)
 {
     char real[PATH_MAX], parent[PATH_MAX];
     struct stat st;
+
+    /* Whatever cannot be examined counts as in use. */
     if (lstat(path, &st) < 0)
         return errno != ENOENT;
     if (!used || find_node(used, &st))
         return true;
     if (pg_remove_is_own_name(path))
         return false;
+
     snprintf(parent, sizeof parent, "%s", path);
     char *slash = strrchr(parent, '/');
     if (!slash)
@@ -351,6 +363,7 @@ bool pg_used_includes(const struct pg_used *used, const char *path)
     slash[1] = '\0';
     if (!realpath(parent, real))
         return true;
+
     /* The path is also in use if it lies below a directory that is wholly in use.  Stop at an ancestor with one of
      * pgmesh's own names, such as pgmesh-ID, which may lie inside such a directory without being part of it. */
     for (; (slash = strrchr(real, '/')); *slash = '\0') {

@@ -14,6 +14,7 @@ enum {
     TURN_MS = 1000,
     POLL_MS = 20,
     LOGIN_MS = 5000,
+    /* Each failed login costs the other server a line in its log, so the pauses grow. */
     LOGIN_RETRY_MS = 1000,
     LOGIN_RETRY_MAX_MS = 16000,
     LOGIN_EVERY_MS = 60000 /* A login costs both servers far more than a TCP connection. */

@@ -60,13 +60,17 @@ bool pg_fork_check_primary(struct hand *h, uint32_t timeline)
 {
     char text[NOTE_SIZE], path[FILE_PATH_SIZE];
     struct pg_shortfall s;
+
     if (!read_note(h, &s))
         return true;
+
+    /* The note has served its purpose if it is about another timeline, or the fork is late enough. */
     if (s.opened != timeline || s.fork >= s.required) {
         if (hand_path(path, h->config->state_dir, "hand.%s", NOTE))
             unlink(path);
         return true;
     }
+
     /* The failure is reported first, or the core would take the kill for a crash and start the server again. */
     hand_fail(
         h, "timeline %u forked at %X/%X, before WAL position %X/%X, which this server had already replayed",

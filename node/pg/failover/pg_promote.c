@@ -21,7 +21,14 @@
 #include "node/pg/settings/pg_admission.h"
 #include "node/pg/state/hand_state.h"
 
-enum { POLL_MS = 1, WAKE_MS = 50, ASK_MS = 2000, GUARD_MS = 1000 };
+enum {
+    /* Clients are waiting for the promotion, so any longer pause would add to the outage. */
+    POLL_MS = 1,
+    /* Each attempt to wake the WAL summarizer is a reload, so it is not made at every poll. */
+    WAKE_MS = 50,
+    ASK_MS = 2000,
+    GUARD_MS = 1000
+};
 
 /* ---- timelines ---- */
 
@@ -124,20 +131,25 @@ static enum pg_outcome prepare_promotion(struct hand *h)
     struct problem why = {0};
     struct pg_seal_proof proof;
     struct pg_config_state s = {.sealed = true, .sync = h->goal.sync, .dir = h->goal.dir};
+
+    /* The synchronous standbys must be set before the server can accept its first commit. */
     if (!pg_config_write(h, &s, &why))
         return hand_fail(h, "%s", why.fact);
     pg_process_reload(h);
     pg_admission_close(h); /* Reject applications now; pg_promote_signal() ends any that slip in. */
+
     enum pg_outcome o = pg_seal_prove(h, false, &proof);
     if (o != OUTCOME_REACHED)
         return o;
     uint32_t timeline = proof.replay == PG_REPLAY_DONE ? proof.end.timeline : proof.timeline;
     if ((o = check_replay(h, &proof, timeline)) != OUTCOME_REACHED)
         return o;
+
     hand_edit(h);
     h->sample.timeline = timeline;
     h->sample.lsn = proof.end.lsn;
     pthread_mutex_unlock(&h->lock);
+
     if (!h->seal.sessionless) /* Without an SQL session, the slots are created after the promotion. */
         pg_slots_keep(h);
     if (!pg_archive_doubt(h))
@@ -170,12 +182,15 @@ bool pg_promote_signal(struct hand *h)
 static enum pg_outcome request_promotion(struct hand *h)
 {
     enum pg_outcome o;
+
     /* The election may be decided before the lease has arrived, so wait for the lease. */
     while ((o = hand_in_time(h)) == OUTCOME_LATER)
         if (!hand_wait(h, -1, 0, POLL_MS))
             return OUTCOME_AGAIN;
     if (o != OUTCOME_AGAIN)
         return o;
+
+    /* The guard must be armed before a primary exists.  The lease may have ended while we waited for it. */
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, GUARD_MS))
         return hand_fail(h, "the guard process, which a primary requires for fencing, does not answer");
     o = hand_in_time(h);
@@ -183,6 +198,7 @@ static enum pg_outcome request_promotion(struct hand *h)
         fence_page_disarm(h->setup.page, h->setup.bell);
         return o;
     }
+
     h->promote_asked = h->goal.term;
     hand_phase(h, PG_PROMOTING);
     return pg_promote_signal(h)
@@ -271,6 +287,7 @@ enum pg_outcome pg_promote_finish(struct hand *h)
     uint32_t timeline = pg_promote_find_timeline(h);
     if (timeline == 0)
         return OUTCOME_LATER;
+
     if (timeline != h->goal.timeline) {
         bool promoted = h->promote_asked == h->goal.term;
         pg_process_kill(h, ASK_MS);
@@ -280,8 +297,10 @@ enum pg_outcome pg_promote_finish(struct hand *h)
     }
     if (!pg_fork_check_primary(h, timeline))
         return OUTCOME_FAILED;
+
     h->seal = (struct pg_seal_state){0};
     hand_phase(h, PG_PRIMARY);
+
     if (h->conf_known && h->conf.sealed) { /* Enable the user's restore_command again. */
         struct pg_config_state s = h->conf;
         s.sealed = false;

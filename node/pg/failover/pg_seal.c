@@ -16,6 +16,7 @@
 #include "node/pg/plan/pg_stream.h"
 
 enum {
+    /* The election waits for the seal, so the polling is rapid unless replay turns out to take long. */
     POLL_MS = 1,
     SLOW_POLL_MS = 10,
     SLOW_AFTER_MS = 500,
@@ -247,6 +248,7 @@ static enum pg_outcome await_cut(struct hand *h, struct pg_seal_view *v, bool *a
     struct pg_seal_push push = {.began = fence_now()};
     instant gone_since = instant_never(), reloaded = push.began;
     bool delayed = pg_delayed_is(h), signalled = false, repeated = false;
+
     if (delayed)
         pg_delayed_cut(h, NULL);
     while ((*answered = look(h, v))) {
@@ -257,16 +259,20 @@ static enum pg_outcome await_cut(struct hand *h, struct pg_seal_view *v, bool *a
             repeated = true;
             reloaded = fence_now();
         }
+
         /* The postmaster may have signalled the reload to our session but not yet to the startup process. */
         if (!v->has_source && !signalled)
             pg_seal_view_signal(h, v->startup, SIGHUP);
         signalled = !v->has_source;
+
+        /* A receiver that is just starting is not visible yet, so its absence must last. */
         if (!pg_stream_is_cut(v->has_source, v->receiver || v->restoring))
             gone_since = instant_never();
         else if (instant_is_never(gone_since))
             gone_since = fence_now();
         else if (hand_ms_since(gone_since) >= CONFIRM_MS && (v->received || !delayed))
             return OUTCOME_REACHED;
+
         if (!delayed && !v->has_source)
             pg_seal_view_push(h, v, &push);
         if (!hand_wait(h, -1, 0, delayed && !v->received ? DELAYED_POLL_MS : POLL_MS))
@@ -299,6 +305,7 @@ static enum pg_outcome await_replay(struct hand *h, struct pg_seal_view *v, bool
 {
     struct pg_seal_push push = {.began = fence_now()};
     struct standstill still = {0};
+
     /* The core treats the reported timeline and end of WAL as one position, so do not report the end before replay
      * has reached its timeline. */
     report_early = report_early && proof->timeline == proof->end.timeline;
@@ -309,6 +316,7 @@ static enum pg_outcome await_replay(struct hand *h, struct pg_seal_view *v, bool
                                                            : PG_REPLAY_RUNS;
         if (proof->replay != PG_REPLAY_RUNS)
             return OUTCOME_REACHED;
+
         int64_t waited_ms = hand_ms_since(push.began);
         if (report_early && waited_ms >= EARLY_MS) {
             report_seal(h, proof);
@@ -328,15 +336,18 @@ static enum pg_outcome prove_in_session(struct hand *h, bool report_early, struc
     enum pg_outcome o = await_cut(h, &v, answered);
     if (o != OUTCOME_REACHED)
         return o;
+
     *proof = (struct pg_seal_proof){.replayed = v.replayed, .startup = v.startup};
     if (!pg_seal_view_identify(h, &proof->timeline))
         return OUTCOME_LATER;
     h->seal.sessionless = false;
+
     if (pg_delayed_is(h)) { /* A delayed standby is never promoted, so do not wait for replay. */
         proof->end.lsn = proof->end.complete = v.received > v.replayed ? v.received : v.replayed;
         proof->end.timeline = proof->timeline;
         return OUTCOME_REACHED;
     }
+
     if (!find_end(h, h->seal.left_timeline ? 0 : v.received, false, proof))
         return fail_reading(h);
     o = await_replay(h, &v, report_early, proof, answered);
@@ -431,11 +442,15 @@ enum pg_outcome pg_seal_standby(struct hand *h)
     struct pg_seal_proof proof = {0};
     struct pg_shortfall shortfall;
     bool was_stuck = h->seal.stuck_at != 0;
+
     pg_conn_cache_begin_walsender(h); /* pg_seal_view_identify() will need it. */
     enum pg_outcome o = pg_seal_cut(h);
     bool fell_short = pg_fork_check_find(h, &shortfall);
     if (o != OUTCOME_AGAIN || (o = pg_seal_prove(h, !fell_short, &proof)) != OUTCOME_REACHED)
         return o;
+
+    /* An earlier promotion forked too early.  Report the WAL that it cut off, so that the election sees the
+     * loss. */
     if (fell_short && proof.end.timeline == shortfall.opened) {
         proof.replay = PG_REPLAY_STUCK;
         proof.end.timeline = shortfall.parent;
@@ -444,8 +459,10 @@ enum pg_outcome pg_seal_standby(struct hand *h)
         return hand_fail(h, "timeline %u forked at %X/%X, but the previous timeline has WAL up to %X/%X",
                          shortfall.opened, LSN_ARGS(shortfall.fork), LSN_ARGS(shortfall.end));
     }
+
     if (catch_up(h, &proof))
         return OUTCOME_AGAIN;
+
     report_seal(h, &proof);
     bool stuck = proof.replay == PG_REPLAY_STUCK;
     if (!stuck || !was_stuck)
@@ -453,6 +470,7 @@ enum pg_outcome pg_seal_standby(struct hand *h)
     h->seal.stuck_at = stuck ? proof.replayed : 0;
     if (!stuck)
         return OUTCOME_REACHED;
+
     pg_seal_calm(h);
     return hand_fail(h, "WAL is unreadable at %X/%X, although it was received up to %X/%X",
                      LSN_ARGS(proof.replayed), LSN_ARGS(proof.end.lsn));

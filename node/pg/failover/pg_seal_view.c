@@ -16,6 +16,7 @@ enum {
     BLOCKED_MS = 20,
     PRESS_MS = 100, /* how long the WAL receiver may take to exit before we signal it */
     PRESS_AGAIN_MS = 500,
+    /* This is the last resort, because killing the receiver crashes the server. */
     PRESS_HARD_MS = 3000,
     RESTORE_MS = 300 /* how long we wait for a running restore_command before killing it */
 };
@@ -76,12 +77,14 @@ static void terminate_sessions(struct hand *h, const char *condition, const char
 bool pg_seal_view_identify(struct hand *h, uint32_t *timeline)
 {
     struct pg_control control = {0};
+
     /* Free a replication connection if all are in use.  No standby needs to stream from us during a failover. */
     if (!pg_conn_cache_walsender(h))
         terminate_sessions(h,
                            "backend_type = 'walsender' AND current_setting('max_wal_senders')::int"
                            " <= (SELECT count(*) FROM a WHERE backend_type = 'walsender')",
                            "used the last free replication connection");
+
     /* Fall back to the control file if the connection is refused or waits for a lock.  Its timeline can lag
      * behind replay, but the files in pg_wal then show the later one. */
     PGresult *id = pg_conn_query(h, h->walsender, "IDENTIFY_SYSTEM", ASK_MS, true);
@@ -94,6 +97,7 @@ bool pg_seal_view_identify(struct hand *h, uint32_t *timeline)
     PQclear(id);
     if (control.timeline == 0)
         return false;
+
     *timeline = control.timeline;
     hand_edit(h);
     h->sample.system_id = control.system_id;

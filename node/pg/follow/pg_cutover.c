@@ -13,8 +13,11 @@
 #include "node/pg/state/pg_record.h"
 
 enum {
+    /* In a longer gap between two probes, the source could have run again unnoticed. */
     WATCH_GAP_MS = 5000,
+    /* A closed port does not show that the source stays down, so a proof expires. */
     PROOF_MS = 10000,
+    /* This is more than a checkpoint record with a page header. */
     CHECKPOINT_BYTES_MAX = 256,
     RECORD_ALIGNMENT = 8,
     SETTLE_MS = 5000,
@@ -51,6 +54,8 @@ static lsn_t find_shutdown_checkpoint(const struct follower *f, lsn_t end)
 {
     struct wal_reader *r = wal_reader_open(f->h->config->data_dir, f->local.timeline);
     lsn_t found = 0;
+
+    /* The record's length is not known, so try each position at which it could begin. */
     for (lsn_t back = WAL_RECORD_HEADER; r && !found && back <= CHECKPOINT_BYTES_MAX && back < end;
          back += RECORD_ALIGNMENT) {
         uint8_t bytes[WAL_RECORD_HEADER + 2 + sizeof(lsn_t)];
@@ -58,6 +63,7 @@ static lsn_t find_shutdown_checkpoint(const struct follower *f, lsn_t end)
         lsn_t start = end - back, redo;
         if (wal_reader_skip_header(r, start) != start)
             continue;
+
         wal_reader_copy(r, start, bytes, sizeof bytes);
         memcpy(&header, bytes, sizeof header);
         memcpy(&redo, bytes + WAL_RECORD_HEADER + 2, sizeof redo);
@@ -67,6 +73,7 @@ static lsn_t find_shutdown_checkpoint(const struct follower *f, lsn_t end)
             wal_reader_check_crc(r, start, &header) && !r->failed)
             found = start;
     }
+
     wal_reader_close(r);
     return found;
 }
@@ -74,21 +81,27 @@ static lsn_t find_shutdown_checkpoint(const struct follower *f, lsn_t end)
 const char *pg_cutover_find_doubt(struct follower *f)
 {
     static char text[PG_DETAIL_SIZE];
+
+    /* The source must be known to have stopped, with no other primary in its place. */
     if (!f->h->config->follow_from[0])
         return "the cluster follows a WAL archive, which does not show where the source's WAL ends";
     if (f->source.verdict == SOURCE_PRIMARY)
         return "the source is still running as a primary";
     if (f->source.verdict != SOURCE_CLOSED)
         return f->source.why;
+
     if (f->others.doubt[0])
         return f->others.doubt;
     if (!is_watched(f))
         return "the source is down, but may have run again while pgmesh was not monitoring it";
+
+    /* We must have replayed everything that it wrote. */
     if (f->local.streaming || f->local.received > f->local.replayed)
         return "the source is down, but the WAL received from it has not been fully replayed yet";
     lsn_t checkpoint = find_shutdown_checkpoint(f, f->local.replayed);
     if (checkpoint == 0 || checkpoint < f->source.flushed)
         return "the source is down, but the last WAL record received is not its shutdown checkpoint";
+
     if (f->others.lsn > f->local.replayed) {
         snprintf(text, sizeof text, "the source is down, but its standby %s has more WAL", f->others.standby);
         return text;
@@ -161,12 +174,15 @@ static const char *prepare_promotion(struct follower *f, bool proven)
     static struct problem why;
     struct hand *h = f->h;
     struct pg_config_state s = {.sealed = proven, .sync = h->goal.sync, .dir = h->goal.dir};
+
     f->lines_written = false;
     if (!pg_config_write(h, &s, &why))
         return why.fact;
     pg_process_reload(h);
     if (!await_settings(f, &s))
         return "PostgreSQL did not apply the configuration for the promotion in time; see the PostgreSQL log";
+
+    /* The new timeline lies well above any that we or the source have used. */
     uint32_t top, own = f->local.timeline;
     if (!pg_process_timeline_max(h, &top))
         return "could not read directory \"pg_wal\"; check its disk and permissions";
@@ -175,6 +191,7 @@ static const char *prepare_promotion(struct follower *f, bool proven)
                                           .parent = own,
                                           .required = f->local.replayed,
                                           .end = f->local.replayed};
+
     struct data_record r = pg_record_get(h->config->state_dir);
     r.cutover =
         (struct data_cutover){.is_set = true, .parent = own, .fork = f->local.replayed, .is_proven = proven};

@@ -49,9 +49,12 @@ static void report_state(struct follower *f, enum follow_state state, const char
     struct hand *h = f->h;
     char detail[PG_DETAIL_SIZE];
     va_list args;
+
     va_start(args, format);
     vsnprintf(detail, sizeof detail, format, args);
     va_end(args);
+
+    /* Only a new state, or a new reason to wait, is logged. */
     if (state != FOLLOW_NONE &&
         (state != f->report.state || (state == FOLLOW_WAITING && strcmp(detail, hand_sample(h).detail) != 0)))
         log_event(LOG_LEVEL_INFO, "following", "%s%s%s", follow_state_name(state), *detail ? ": " : "",
@@ -59,6 +62,7 @@ static void report_state(struct follower *f, enum follow_state state, const char
     f->report.state = (uint8_t)state;
     f->report.flags = (f->patroni ? FOLLOW_PATRONI : 0) | (pg_cutover_find_obstacle(f) ? FOLLOW_BARRED : 0);
     snprintf(f->report.source, sizeof f->report.source, "%s", f->source.name);
+
     hand_edit(h);
     struct pg_sample *s = &h->sample;
     bool changed = s->following.state != state || s->following.refused != f->report.refused;
@@ -121,12 +125,14 @@ static bool clone_source(struct follower *f, char why[static PG_DETAIL_SIZE])
     struct problem problem = {0};
     bool is_first = f->copy == COPY_NOT_NEEDED;
     dir_id places = is_first ? h->goal.dir : (dir_id)clock_wall_us();
+
     if (!pg_source_describe(h, &f->source, &source)) {
         snprintf(why, PG_DETAIL_SIZE, "could not copy the source server: %.200s", f->source.why);
         return false;
     }
     if (!pg_copy_prepare(h, &copy, &source, is_first ? 0 : PG_DIR_OURS, places, why))
         return false;
+
     /* `lasting` keeps changes of the primary's lease from interrupting the clone, which needs no lease. */
     run = (struct pg_run){.progress = show_copy, .environment = no_more, .lasting = true};
     if (pg_copy_fetch(h, &copy, &source, f->source.conninfo, &run) != 0) {
@@ -141,6 +147,7 @@ static bool clone_source(struct follower *f, char why[static PG_DETAIL_SIZE])
             pg_dir_discard(&copy);
         return false;
     }
+
     pg_dir_discard(&copy);
     snprintf(why, PG_DETAIL_SIZE, "could not copy the source server: %.200s", problem.fact);
     return false;
@@ -150,6 +157,7 @@ static bool may_copy(struct follower *f, bool from_backup)
 {
     char bin[FILE_PATH_SIZE];
     struct hand *h = f->h;
+
     probe_source(f, true);
     if (f->copy == COPY_NOT_NEEDED && !pg_dir_is_empty(h))
         report_state(f, FOLLOW_WAITING, "the data directory is not empty: move its contents elsewhere");
@@ -183,10 +191,12 @@ static void copy_source(struct follower *f)
         postpone_retry(f, RETRY_MS);
         return;
     }
+
     if (from_backup)
         pg_source_disconnect(&f->source);
     report_state(f, FOLLOW_COPYING, "%s", "");
     hand_phase(h, PG_BUSY);
+
     if (from_backup ? pg_restore_backup_for_standby(h, f->copy != COPY_REPLACES, why)
                     : clone_source(f, why)) {
         f->copy = COPY_NOT_NEEDED;
@@ -284,6 +294,7 @@ static bool read_position(struct follower *f)
 {
     struct hand *h = f->h;
     char why[PG_DETAIL_SIZE / 2] = "no answer";
+
     if (!f->session)
         f->session = pg_conn_open(h, PG_CONN_SPARE, NULL, ASK_MS, false, NULL, why, sizeof why);
     PGresult *id = f->session ? pg_conn_query(h, f->session, "IDENTIFY_SYSTEM", ASK_MS, false) : NULL;
@@ -307,6 +318,7 @@ static bool read_position(struct follower *f)
         f->moved = f->local.replayed != before ? fence_now() : f->moved;
         h->start_failed = false;
         pg_parameters_started(h);
+
         hand_edit(h);
         h->sample.system_id = pg_conn_number(id, 0, "systemid");
         pthread_mutex_unlock(&h->lock);
@@ -318,6 +330,7 @@ static bool read_position(struct follower *f)
             report_state(f, FOLLOW_WAITING, "could not query the local server as superuser \"%s\": %s",
                          h->config->user, why);
     }
+
     PQclear(id);
     PQclear(r);
     return f->local.known;
@@ -361,6 +374,7 @@ static void report_position(struct follower *f)
 {
     const char *obstacle = pg_cutover_find_obstacle(f), *doubt = pg_cutover_find_doubt(f);
     const struct follower_position *p = &f->local;
+
     f->report.lag_bytes = f->source.flushed > p->replayed ? f->source.flushed - p->replayed : 0;
     if (!f->h->config->follow_from[0])
         report_state(f, FOLLOW_ARCHIVE, "%s%s",
@@ -398,6 +412,7 @@ static void follow_source(struct follower *f)
     struct hand *h = f->h;
     bool ordered = h->goal.cutover != 0 && h->goal.cutover != f->order;
     bool probed = probe_source(f, ordered);
+
     if (ordered) {
         f->order = h->goal.cutover;
         const char *refusal = pg_cutover_begin(f);
@@ -405,13 +420,17 @@ static void follow_source(struct follower *f)
             refuse_order(f, refusal);
         return;
     }
+
     if (!h->config->follow_from[0] || (probed && f->source.system_id != 0))
         update_settings(f);
     if (!f->local.known)
         return;
+
     report_position(f);
     if (f->local.streaming)
         pg_dir_tidy(h);
+
+    /* Replay may stand still for a reason that only a restart or a new copy removes. */
     if (f->local.paused && lacks_limits(f))
         pg_process_kill(h, KILL_MS);
     else if (probed && hand_ms_since(f->moved) >= STALLED_MS)
@@ -425,6 +444,7 @@ static bool finish_following(struct follower *f, bool promoted)
 {
     struct hand *h = f->h;
     char mark[FILE_PATH_SIZE];
+
     struct data_record r = pg_record_get(h->config->state_dir);
     r.has_followed = true;
     r.owes_roles = r.owes_roles || promoted;
@@ -433,14 +453,17 @@ static bool finish_following(struct follower *f, bool promoted)
         report_state(f, FOLLOW_WAITING, "could not write to state_dir; check its free space and permissions");
         return false;
     }
+
     if (hand_path(mark, h->config->data_dir, PG_RESTORE_STANDBY_MARK))
         unlink(mark);
     f->report.cut_over = promoted && r.cutover.is_set;
     f->report.proven = f->report.cut_over && r.cutover.is_proven;
     report_state(f, FOLLOW_NONE, "%s", "");
+
     f->active = false;
     close_session(f);
     pg_source_disconnect(&f->source);
+
     if (h->conf_known) {
         struct pg_config_state s = h->conf;
         s.sealed = s.plain = false;
@@ -448,6 +471,7 @@ static bool finish_following(struct follower *f, bool promoted)
         if (h->postmaster && pg_config_write(h, &s, NULL))
             pg_process_reload(h);
     }
+
     h->started_primary = promoted && h->postmaster;
     if (h->postmaster)
         hand_phase(h, PG_STARTING);
@@ -503,25 +527,32 @@ static void handle_stopped(struct follower *f, bool decided)
     struct pg_control control;
     char cause[PG_DETAIL_SIZE / 2];
     close_session(f);
+
     if (!pg_data_finish_install(h)) {
         report_state(f, FOLLOW_WAITING, "could not move the copy into place; check the volume and state_dir");
         return;
     }
+
+    /* The server may have completed a promotion before it stopped. */
     bool ours = f->copy == COPY_NOT_NEEDED && pg_process_has_file(h, PG_RESTORE_STANDBY_MARK);
     if (ours && !pg_process_has_signal_file(h) && pg_process_control(h, &control, NULL) && !control.standby) {
         judge_promotion(f);
         return;
     }
+
+    /* A cutover is refused rather than kept for later, because the source may be running again by then. */
     if (h->goal.cutover != 0 && (h->goal.cutover != f->order || f->promoting)) {
         f->order = h->goal.cutover;
         refuse_order(f, "PostgreSQL is not running on this member");
     }
     f->promoting = false;
+
     if (h->start_failed && ours) {
         pg_log_read_cause(h, cause, sizeof cause);
         report_state(f, FOLLOW_WAITING, "PostgreSQL does not start: %s",
                      *cause ? cause : "see the PostgreSQL log");
     }
+
     if (decided && (!ours || h->start_failed))
         finish_following(f, false);
     else if (!instant_due_any(fence_now(), f->retry_at))
@@ -556,6 +587,7 @@ bool pg_follow_step(struct hand *h)
     struct follower *f = &follower;
     if (!f->active)
         return false;
+
     bool decided = h->goal.system_id != 0, stops = h->goal.kind == GOAL_DOWN || h->goal.kind == GOAL_SHUTDOWN;
     bool waits = h->goal.kind == GOAL_KEEP || h->goal.kind == GOAL_INIT;
     if (stops && h->postmaster) {
@@ -566,6 +598,7 @@ bool pg_follow_step(struct hand *h)
         pg_process_look(h);
     if (stops)
         return false;
+
     if (decided && !waits) { /* The cluster has accepted our data, or an operator requested a clone. */
         if (finish_following(f, false))
             return true;
@@ -580,6 +613,7 @@ bool pg_follow_step(struct hand *h)
     } else if (!f->promoting) {
         follow_source(f);
     }
+
     if (f->active && hand_phase_now(h) != PG_BUSY && pg_process_has_file(h, PG_RESTORE_STANDBY_MARK))
         hand_phase(h, PG_BUSY);
     if (f->active)

@@ -13,7 +13,13 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
 
-enum { ANSWER_MS = 3000, OTHERS_MS = 5000, CHECKPOINT_MS = 3600000, APPLICATION_SIZE = NAME_SIZE + 16 };
+enum {
+    ANSWER_MS = 3000,
+    OTHERS_MS = 5000,
+    /* A base backup sends nothing until the source has completed a checkpoint. */
+    CHECKPOINT_MS = 3600000,
+    APPLICATION_SIZE = NAME_SIZE + 16
+};
 
 static struct pg_link_wait make_deadline(const struct hand *h)
 {
@@ -99,6 +105,7 @@ static bool identify_primary(struct hand *h, struct source *s)
     PGresult *names = id ? pg_link_query(s->link, "SHOW synchronous_standby_names", make_deadline(h)) : NULL;
     bool ok = PQresultStatus(id) == PGRES_TUPLES_OK && PQresultStatus(names) == PGRES_TUPLES_OK &&
               PQntuples(id) == 1 && PQntuples(names) == 1;
+
     if (ok) {
         name_application(application, h);
         s->system_id = pg_conn_number(id, 0, "systemid");
@@ -110,6 +117,7 @@ static bool identify_primary(struct hand *h, struct source *s)
     } else {
         pg_source_disconnect(s);
     }
+
     PQclear(id);
     PQclear(names);
     return ok;
@@ -135,6 +143,7 @@ static enum source_verdict probe_host(struct hand *h, struct source *s)
     PGconn *begun = pg_link_begin(keys, values, true);
     PQsetErrorVerbosity(begun, PQERRORS_VERBOSE); /* This adds the SQLSTATE, which is never translated. */
     s->link = pg_link_finish(begun, make_deadline(h), said, sizeof said);
+
     const char *standby = PQparameterStatus(s->link, "in_hot_standby");
     if (standby && strcmp(standby, "on") == 0 && identify_standby(h, s)) {
         snprintf(s->why, sizeof s->why, "%s is a standby: follow_from must name the primary", s->name);
@@ -142,6 +151,7 @@ static enum source_verdict probe_host(struct hand *h, struct source *s)
     }
     if (s->link && identify_primary(h, s))
         return SOURCE_PRIMARY;
+
     const char *cause = strstr(said, " failed: ") ? strstr(said, " failed: ") + strlen(" failed: ") : said;
     snprintf(s->why, sizeof s->why, "could not connect to %s: %.*s", s->name, (int)strcspn(cause, "\n"),
              cause);
@@ -174,6 +184,7 @@ static void probe_others(struct hand *h, const PQconninfoOption *options, struct
     static struct source other; /* Only the worker thread uses this. */
     int hosts = count_items(find_option(options, "host")),
         addresses = count_items(find_option(options, "hostaddr"));
+
     *others = (struct source_others){.asked = instant_never()};
     for (int i = 0; i < hosts || i < addresses; i++) {
         other = (struct source){0};
@@ -182,6 +193,7 @@ static void probe_others(struct hand *h, const PQconninfoOption *options, struct
             s->host = i; /* A reload may have changed the order of follow_from. */
             continue;
         }
+
         other.verdict = probe_host(h, &other);
         if (other.verdict == SOURCE_PRIMARY && s->verdict != SOURCE_PRIMARY) {
             *s = other;
@@ -195,6 +207,7 @@ static void probe_others(struct hand *h, const PQconninfoOption *options, struct
         else
             note_other(others, s, &other);
     }
+
     others->asked = fence_now();
 }
 
@@ -204,6 +217,7 @@ void pg_source_probe(struct hand *h, struct source *s, struct source_others *oth
     bool answers = s->link && identify_primary(h, s);
     if (answers && !instant_is_never(others->asked) && hand_ms_since(others->asked) < OTHERS_MS)
         return;
+
     PQconninfoOption *options = PQconninfoParse(h->config->follow_from, &error);
     if (!options) {
         const char *cause = error ? error : "out of memory";
@@ -213,6 +227,7 @@ void pg_source_probe(struct hand *h, struct source *s, struct source_others *oth
         PQfreemem(error);
         return;
     }
+
     if (!answers) {
         describe_host(h, options, s->host, s);
         s->verdict = probe_host(h, s);

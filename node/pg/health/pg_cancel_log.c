@@ -12,7 +12,13 @@
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 
-enum { CHUNK_BYTES = 32 * 1024, CHUNKS_PER_TURN = 512, SAVE_EVERY_MS = 30000 };
+enum {
+    CHUNK_BYTES = 32 * 1024,
+    /* The status probe reads the log, and a large one must not keep it from its other work. */
+    CHUNKS_PER_TURN = 512,
+    /* A new count is saved without this delay.  Other progress only spares the next agent some reading. */
+    SAVE_EVERY_MS = 30000
+};
 
 static const char OFFSETS[] = "log.offsets";
 
@@ -36,9 +42,11 @@ static bool read_on(struct pg_cancel_log *log, struct pg_followed_log *f)
         }
         if ((size_t)n == f->n_tail)
             return true;
+
         log->count += pg_cancel_count(text, (size_t)n, f->n_tail);
         log->held += pg_cancel_count_held(text, (size_t)n, f->n_tail);
         log->unsaved = true;
+
         f->offset += n - (off_t)f->n_tail;
         f->n_tail = n < PG_CANCEL_LONGEST ? (size_t)n : PG_CANCEL_LONGEST;
         memcpy(f->tail, text + n - f->n_tail, f->n_tail);
@@ -150,6 +158,7 @@ void pg_cancel_log_open(struct hand *h, struct pg_cancel_log *log)
     *log = (struct pg_cancel_log){.own.fd = -1, .collected.fd = -1};
     if (hand_path(path, h->config->state_dir, "postgresql.log"))
         open_file(h, &log->own, path, false);
+
     char *saved = hand_path(path, h->config->state_dir, OFFSETS)
                       ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, NULL, NULL)
                       : NULL;
@@ -165,6 +174,7 @@ void pg_cancel_log_open(struct hand *h, struct pg_cancel_log *log)
         save_offsets(h, log);
         return;
     }
+
     char *rest = read_place(saved, &inode, &offset);
     if (inode == log->own.inode && offset > 0)
         seek_file(&log->own, offset);

@@ -7,7 +7,12 @@
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/state/hand_state.h"
 
-enum { ASK_MS = 1000, TRIES = 3, REPORT_EVERY_MS = 3600000 };
+enum {
+    ASK_MS = 1000,
+    /* A database that never answers must not keep the others from their turn. */
+    TRIES = 3,
+    REPORT_EVERY_MS = 3600000
+};
 
 /* The column "sorts" is true if the collation version of any database differs from this host's. */
 static const char DATABASES_SQL[] =

@@ -60,6 +60,8 @@ static bool track_weak_override(struct hand *h, const PGresult *r, struct pg_def
 {
     char text[32];
     int64_t now = time(NULL);
+
+    /* The period begins at the last check that found no such setting, because it was made at some time since. */
     if (pg_conn_bool(r, 0, "weak_override")) {
         if (!defaults->weak_from || defaults->is_unsaved) {
             if (!defaults->weak_from)
@@ -70,6 +72,7 @@ static bool track_weak_override(struct hand *h, const PGresult *r, struct pg_def
         defaults->weak_until = 0;
         return true;
     }
+
     defaults->safe_at = now - 1; /* The query ran slightly before `now`. */
     if (pg_conn_bool(r, 0, "weak_session")) {
         if (!defaults->weak_until) {
@@ -80,6 +83,7 @@ static bool track_weak_override(struct hand *h, const PGresult *r, struct pg_def
         }
         return true;
     }
+
     if (defaults->weak_from || defaults->is_unsaved)
         defaults->is_unsaved = !pg_process_note(h, WEAK_FROM_NOTE, NULL);
     defaults->weak_from = defaults->weak_until = 0;
@@ -94,18 +98,22 @@ void pg_defaults_read(struct hand *h, const PGconn *session, const PGresult *r, 
         read_server_default(h, &defaults->weak_server);
     else
         defaults->weak_server = is_weak(pg_conn_text(r, 0, "commits"));
+
     bool weak_subscription = pg_conn_bool(r, 0, "weak_subscription");
     bool is_primary = hand_phase_now(h) == PG_PRIMARY;
     defaults->weak_commits =
         track_weak_override(h, r, defaults) || defaults->weak_server || weak_subscription;
+
     /* A logical subscription is a risk while a new primary still rejects applications because its standbys lag
      * (pg_admission.h).  pg_hba cannot keep the apply worker out, and a new worker confirms to its publisher all rows
      * that it finds applied, even those that no standby has. */
     defaults->early_subscription = is_primary && h->closed && pg_conn_bool(r, 0, "subscribes");
+
     bool logged = pg_cancel_is_logged(pg_conn_text(r, 0, "log_to"), pg_conn_text(r, 0, "log_level"),
                                       pg_conn_text(r, 0, "log_locale"), getenv("LANG"));
     defaults->commit_library = pg_conn_bool(r, 0, "commit_library");
     defaults->cancels_logged = defaults->commit_library || (logged && !pg_conn_bool(r, 0, "log_override"));
+
     hand_set_finding(h, PREFLIGHT_CANCELS_UNCOUNTED, !defaults->cancels_logged);
     hand_set_finding(h, PREFLIGHT_SUBSCRIPTION, is_primary && weak_subscription);
     hand_set_finding(h, PREFLIGHT_LOGICAL_AHEAD, is_primary && pg_conn_bool(r, 0, "logical_ahead"));

@@ -13,6 +13,7 @@
 
 enum { WAL, DATA }; /* the indexes of the disks */
 enum { FREE_BYTES = 64 * 1024 * 1024 };
+/* A disk that took SLOW_MS twice in a row rests, because PostgreSQL's flushes wait behind those of a test. */
 enum { SLOW_MS = 50, REST_FACTOR = 5 };
 
 /* Base backups, pg_rewind and pg_checksums skip files whose names begin like this. */

@@ -74,12 +74,15 @@ static void refusal_tell(struct hand *h, unsigned probe, bool refused, const cha
 void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, uint32_t epoch,
                       enum pg_phase asked, const char *what, const char *why)
 {
+    /* A test during which PostgreSQL was frozen, or this process stood still, says nothing about the server. */
     if (atomic_load(&h->setup.page->frozen) || hand_read_epoch(h) != epoch)
         return;
+
     bool writer = ok == &h->writer_ok;
     bool refuses_us = trouble == PG_CONN_REFUSED && !(writer && pg_write_test_fails(h));
     if (trouble != PG_CONN_FAILED)
         refusal_tell(h, writer ? REFUSED_WRITER : REFUSED_FRESH, refuses_us, why);
+
     bool good = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || trouble == PG_CONN_LOCKED;
     hand_edit(h);
     if (good && ok == &h->writer_ok)
@@ -89,12 +92,15 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
         h->halt.looks = 0;
         h->sample.halted = false;
     }
+
     /* A refused connection must not cancel an earlier failure of the write test, because a server that hangs also runs
      * out of connections. */
     if (trouble == PG_CONN_REFUSED && ok == &h->writer_ok) {
         pthread_mutex_unlock(&h->lock);
         return;
     }
+
+    /* The result counts only in the phase in which the test began. */
     bool changed = h->sample.phase == asked && *ok != good;
     if (h->sample.phase == asked)
         *ok = good;
@@ -103,6 +109,7 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
         return;
     }
     hand_post(h);
+
     if (good && writer) /* The connection test may have failed for the same reason. */
         eventfd_write(h->nudge[HAND_NUDGE_FRESH], 1);
     if (good)
@@ -176,6 +183,7 @@ static PGresult *await_first_answer(struct hand *h, struct test_sessions *t, con
         swap_sessions(t);
         return pg_conn_answer(h, t->current.conn, LATE_EVERY_MS);
     }
+
     int within_ms = pg_liveness_within_ms(h);
     instant began = fence_now();
     PGresult *r = NULL;
@@ -183,6 +191,7 @@ static PGresult *await_first_answer(struct hand *h, struct test_sessions *t, con
         t->current.sent = began;
         r = pg_conn_query(h, t->current.conn, sql, t->late.conn ? LATE_EVERY_MS : within_ms, false);
     }
+
     while (!r && PQtransactionStatus(t->current.conn) == PQTRANS_ACTIVE && !atomic_load(&h->closing)) {
         if (has_answer(&t->late)) {
             swap_sessions(t);
@@ -192,6 +201,7 @@ static PGresult *await_first_answer(struct hand *h, struct test_sessions *t, con
             break;
         r = pg_conn_answer(h, t->current.conn, LATE_EVERY_MS);
     }
+
     if (r) /* The older test has been overtaken, so its answer would say nothing about the present. */
         close_session(&t->late);
     return r;
@@ -223,6 +233,7 @@ static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase ph
     uint32_t epoch = hand_read_epoch(h);
     enum pg_conn_trouble trouble = PG_CONN_FAILED;
     char why[PG_DETAIL_SIZE] = "timed out waiting for a response";
+
     if (can_ask(t))
         trouble = ask_once(h, t, sql, why, sizeof why);
     /* Connect again at once.  A session that was terminated does not show that the server is unresponsive. */
@@ -232,6 +243,8 @@ static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase ph
         if (can_ask(t))
             trouble = ask_once(h, t, sql, why, sizeof why);
     }
+
+    /* Keep listening to the first unanswered write, and repeat the test in a new session. */
     if (trouble == PG_CONN_FAILED) {
         bool unanswered = PQtransactionStatus(t->current.conn) == PQTRANS_ACTIVE;
         if (unanswered && phase == PG_PRIMARY && !t->late.conn)
@@ -239,6 +252,7 @@ static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase ph
         if (!deserves_more_time(t))
             close_session(&t->current);
     }
+
     pg_liveness_note(h, &h->writer_ok, trouble, epoch, phase, "write test", why);
     if (trouble == PG_CONN_FAILED && !t->current.conn)
         pg_liveness_await_disk(h, PQsocket(t->late.conn));
@@ -275,11 +289,13 @@ static enum pg_conn_trouble come_in(struct hand *h, int *knocks, char *why, size
         --*knocks;
         return PG_CONN_OK;
     }
+
     *knocks = 0;
     if (said == PG_KNOCK_SILENT) {
         snprintf(why, why_size, "timed out waiting for a response");
         return PG_CONN_FAILED;
     }
+
     PQfinish(pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_liveness_within_ms(h), false, &trouble, why, why_size));
     if (trouble == PG_CONN_OK)
         *knocks = FRESH_KNOCKS;
@@ -325,6 +341,7 @@ void *pg_probe_fresh(void *hand)
         enum pg_phase phase = hand_phase_now(h);
         enum pg_conn_trouble trouble = PG_CONN_OK;
         bool refuses = false;
+
         if (pg_liveness_check(phase)) {
             char why[PG_DETAIL_SIZE] = "";
             uint32_t epoch = hand_read_epoch(h);
@@ -335,9 +352,11 @@ void *pg_probe_fresh(void *hand)
                 trouble = PG_CONN_FAILED;
             pg_liveness_note(h, &h->fresh_ok, trouble, epoch, phase, "connection test", why);
         }
+
         hand_set_finding(h, PREFLIGHT_LOGINS_REFUSED, refuses);
         tell_locked(h, trouble == PG_CONN_LOCKED);
         hand_set_finding(h, PREFLIGHT_NO_SESSIONS, phase == PG_RECOVERY && trouble == PG_CONN_STARTING);
+
         if (trouble == PG_CONN_FAILED)
             pg_liveness_await_disk(h, -1);
         if (pg_liveness_rest(h, HAND_NUDGE_FRESH, trouble == PG_CONN_OK ? FRESH_EVERY_MS : FRESH_AGAIN_MS))

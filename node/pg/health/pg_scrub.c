@@ -16,7 +16,15 @@
 #include "node/pg/state/hand_state.h"
 #include "policy/scrub.h"
 
-enum { PAGE = PG_PAGE_SIZE, CHUNK = 32, NAME = 128, SAVE_MS = 10000, HOLD_S = 10, WEEK_S = 604800 };
+enum {
+    PAGE = PG_PAGE_SIZE,
+    CHUNK = 32,
+    NAME = 128,
+    /* After a crash, only the pages that were read since the last save are read again. */
+    SAVE_MS = 10000,
+    HOLD_S = 10,
+    WEEK_S = 604800
+};
 
 /* What hand.scrub holds.  The fields `failed` are times of PostgreSQL's last checksum failure, which are only
  * compared for equality, so neither a reset of the statistics nor a step of the clock can hide a new failure. */
@@ -98,6 +106,7 @@ static bool advance(struct scrub *s, int64_t wait_ms)
     struct hand *h = s->h;
     struct progress *p = &s->now;
     bool ends = poll(&(struct pollfd){.fd = h->end, .events = POLLIN}, 1, (int)wait_ms) > 0;
+
     hand_edit(h);
     struct pg_scrub_view seen = h->scrub;
     uint64_t data = h->dir_done ^ pg_restores_map_id(h->data_id, h->sample.system_id);
@@ -108,16 +117,19 @@ static bool advance(struct scrub *s, int64_t wait_ms)
                             .has_turn = atomic_load(&h->has_scrub_turn) && s->state >= SCRUB_WAITING,
                             .is_held = !is_up || seen.is_copied || time(NULL) < s->held_until};
     pthread_mutex_unlock(&h->lock);
+
     if (is_new) { /* A clone ends the damage, but a rewind may not. */
         struct progress old = *p;
         *p = (struct progress){.data = data, .created_s = time(NULL), .damaged_block = old.damaged_block};
         if (old.damaged_file[0] && !has_healed(s, old.damaged_file, old.damaged_block))
             memcpy(p->damaged_file, old.damaged_file, NAME);
     }
+
     /* PostgreSQL forgets its failures in a crash and as a standby, so remember them if a scrub can clear them. */
     if (is_up && (seen.failed != 0 || f.every_s == 0 || !f.has_checksums))
         p->failed = seen.failed;
     bool has_failed = p->failed != 0 && p->failed != p->failed_cleared;
+
     f.age_s = time(NULL) - p->completed_s;
     f.is_wanted = p->file[0] || (p->damaged_file[0] ? s->is_repaired : has_failed);
     enum scrub_state state = scrub_decide(&f);
@@ -125,6 +137,7 @@ static bool advance(struct scrub *s, int64_t wait_ms)
         log_event(
             LOG_LEVEL_WARNING, "scrub_impossible",
             "cannot look for damaged pages: this requires data checksums, and the default block and segment sizes");
+
     hand_edit(h);
     h->sample.scrub = (uint8_t)(s->state = state);
     h->sample.scrubbed_s = p->completed_s;
@@ -132,6 +145,7 @@ static bool advance(struct scrub *s, int64_t wait_ms)
         p->data && time(NULL) - (p->completed_s ? p->completed_s : p->created_s) > f.every_s + WEEK_S;
     pthread_mutex_unlock(&h->lock);
     hand_set_finding(h, PREFLIGHT_CHECKSUM, has_failed || p->damaged_file[0]);
+
     if (ends || instant_is_never(s->saved_at) || hand_ms_since(s->saved_at) >= SAVE_MS)
         save_progress(s);
     return !ends && !is_new && state == SCRUB_RUNNING;
@@ -169,15 +183,19 @@ static bool scrub_file(struct scrub *s)
         if ((n = read_pages(s, p->file, p->block, s->pages[0], CHUNK)) < 0)
             return hold(s, p->file);
         int64_t took_us = span_to_us(instant_elapsed_most(fence_now(), began));
+
         for (int i = 0; i < n; i++, p->block++) {
             if (pg_page_is_valid(s->pages[i], p->file, p->block) || has_healed(s, p->file, p->block))
                 continue;
+
+            /* PostgreSQL may be writing the page, so give it time to finish. */
             if (!advance(s, 1000))
                 return false;
             if (has_healed(s, p->file, p->block))
                 continue;
             if (!is_proven(s, s->pages[i]))
                 return hold(s, NULL);
+
             log_event(LOG_LEVEL_ERROR, "page_damaged", "block %u of file \"%s\" is damaged", p->block,
                       p->file);
             memcpy(p->damaged_file, p->file, NAME);
@@ -186,6 +204,7 @@ static bool scrub_file(struct scrub *s)
             s->saved_at = instant_never();
             return true;
         }
+
         if (!advance(s, pg_pace_find_rest_ms(took_us, (int64_t)n * PAGE, s->h->config->scrub_rate)))
             return false;
     }
@@ -199,6 +218,7 @@ static bool scrub_directory(struct scrub *s, const char *directory, int levels) 
     struct dirent **entries;
     char path[FILE_PATH_SIZE], version[24];
     snprintf(version, sizeof version, "PG_%u_", hand_sample(s->h).version / 10000);
+
     hand_files_as_postgres(s->h, true);
     int n = hand_path(path, s->h->config->data_dir, "%s", directory)
                 ? scandir(path, &entries, NULL, alphasort)
@@ -206,6 +226,7 @@ static bool scrub_directory(struct scrub *s, const char *directory, int levels) 
     hand_files_as_postgres(s->h, false);
     if (n < 0)
         return (errno == ENOENT && strchr(directory, '/')) || hold(s, directory);
+
     bool has_files = levels == 0, goes_on = true;
     for (int i = 0; i < n; free(entries[i++])) {
         const char *name = entries[i]->d_name;
@@ -213,6 +234,8 @@ static bool scrub_directory(struct scrub *s, const char *directory, int levels) 
             pg_page_is_relation(name) || (!has_files && strncmp(name, version, strlen(version)) == 0);
         if (!goes_on || !is_ours || snprintf(path, NAME, "%s/%s", directory, name) >= NAME)
             continue;
+
+        /* What sorts before the current file has been verified in this pass. */
         int order = strncmp(path, p->file, has_files ? NAME : strlen(path));
         if (has_files && order > 0) {
             memcpy(p->file, path, NAME);
@@ -220,6 +243,7 @@ static bool scrub_directory(struct scrub *s, const char *directory, int levels) 
         }
         goes_on = order < 0 || (has_files ? scrub_file(s) : scrub_directory(s, path, levels - 1));
     }
+
     free((void *)entries);
     return goes_on;
 }
@@ -250,12 +274,14 @@ void *pg_scrub_thread(void *hand)
     static struct scrub s;
     char stored[sizeof s.now + 1] = "";
     s.h = hand;
+
     if (pg_process_noted(s.h, "scrub", stored, sizeof stored))
         memcpy(&s.now, stored, sizeof s.now);
     if (s.now.checksum != sum_progress(s.now))
         s.now = (struct progress){0};
     s.now.file[NAME - 1] = s.now.damaged_file[NAME - 1] = '\0';
     s.saved = s.now;
+
     for (unsigned turn = 0; !hand_ends(s.h); turn++) {
         if (advance(&s, turn == 0 ? 0 : 1000))
             run_pass(&s);
@@ -266,6 +292,7 @@ void *pg_scrub_thread(void *hand)
         if (s.is_repaired && s.state < SCRUB_IDLE)
             s.now.damaged_file[0] = '\0';
     }
+
     save_progress(&s);
     return NULL;
 }

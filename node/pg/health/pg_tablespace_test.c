@@ -11,7 +11,13 @@
 #include "mesh/io/util/listing.h"
 #include "mesh/wire/finding.h"
 
-enum { CALM_EVERY_MS = 10000, ALERT_EVERY_MS = 1000, RECENT_TICKS = 3, DEVICES_MAX = 64 };
+enum {
+    CALM_EVERY_MS = 10000,
+    /* A tablespace that has failed or was late in the last RECENT_TICKS is tested this often. */
+    ALERT_EVERY_MS = 1000,
+    RECENT_TICKS = 3,
+    DEVICES_MAX = 64
+};
 
 struct devices {
     int n;

@@ -12,17 +12,21 @@
 #include "node/pg/state/hand_state.h"
 
 enum {
+    /* hand_note_awake() must be called four times a second. */
     CALM_TICK_MS = 250,
     ALERT_TICK_MS = 125,
     WINDOW_MS = 240,        /* two alert ticks */
     STANDBY_EVERY_MS = 490, /* two calm ticks */
     ROUTINE_EVERY_MS = 5000,
+    /* A promotion is not tested before this time, because each test delays it by a flush. */
     PROMOTION_MS = 1000,
     SLOW_TEST_MS = 100,
     SUSPECT_TEST_MS = 1000,
     SUSPECT_TICKS = 10,
+    /* Tests end this long after a clone or rewind has begun, because that can make any disk slow. */
     FOLLOW_UP_MS = 15000,
     COUNT_EVERY_MS = 60000,
+    /* Below this amount of its own I/O, a server is not credited with the traffic of the whole host. */
     HEAVY_BYTES = 100 * 1000 * 1000,
     STACK_BYTES = 128 * 1024
 };
@@ -275,10 +279,12 @@ static void *watch_work(void *watch)
         int pause_ms = choose_pause_ms(w);
         bool has_stale_time = is_long_busy(h) && h->sample.disk_test_ms != 0;
         pthread_mutex_unlock(&h->lock);
+
         if (has_stale_time)
             pg_disk_test_release(&w->test);
         if (late == PG_LATE_WRITE)
             pg_liveness_check_overdue(h);
+
         observe_server(w, late, is_tested ? atomic_load(&h->postmaster) : 0, pause_ms);
         observe_tablespaces(w, is_up);
         pg_liveness_rest(h, HAND_NUDGE_WORK, report(w, late) ? ALERT_TICK_MS : CALM_TICK_MS);

@@ -109,6 +109,8 @@ static enum data_action plan_swap(struct data_plan *p, const struct data_goal *g
 {
     struct data_job *job = &p->record.job;
     bool are_both_there = !f->is_fixed && f->data == DATA_PRESENT && f->fresh == DATA_PRESENT;
+
+    /* If this run has tried a rename, its result decides. */
     if (f->results[DATA_MOVE_IN] != RESULT_NOT_TRIED)
         return f->results[DATA_MOVE_IN] == RESULT_DONE ? finish_swap(p, f) : DATA_FAIL;
     if (f->results[DATA_MOVE_OUT] == RESULT_FAILED)
@@ -117,8 +119,11 @@ static enum data_action plan_swap(struct data_plan *p, const struct data_goal *g
         job->step = JOB_MOVING_IN;
         return DATA_MOVE_IN;
     }
+
+    /* Otherwise the swap was interrupted, and the directories show how far it got. */
     if (f->data == DATA_UNKNOWN || f->fresh == DATA_UNKNOWN)
         return fail(p, "could not examine the directories of an unfinished swap; check their volume");
+
     /* The volume may not be mounted yet, so the swap is given up only if there is another way to get the data. */
     if (f->fresh == DATA_ABSENT && f->data == DATA_ABSENT && !is_copy_wanted(g))
         return fail(p, "both directories of an unfinished swap are missing; mount their volume");
@@ -167,12 +172,15 @@ static enum data_action plan_command(struct data_plan *p, const struct data_goal
                                      const struct data_facts *f)
 {
     struct data_job *job = &p->record.job;
+
+    /* A build that this run has not completed has failed or was interrupted, and is never resumed. */
     if (job->step == JOB_BEGUN && f->results[DATA_BUILD] == RESULT_DONE) {
         job->step = JOB_MADE;
         return DATA_STORE;
     }
     if (job->step == JOB_BEGUN)
         return discard_job(p, g, f);
+
     if (g->want == WANT_NOTHING)
         return DATA_PROCEED;
     if (g->want == WANT_UPGRADE && !data_is_prepared(job, g))
@@ -183,6 +191,8 @@ static enum data_action plan_command(struct data_plan *p, const struct data_goal
         job->step = JOB_BEGUN;
         return DATA_BUILD;
     }
+
+    /* The new data replace the old only once the cluster has adopted their identifier. */
     if (job->step == JOB_MADE && job->system_id == g->system_id)
         return install_made(p, g, f);
     /* The server can start beside a command that fetches a backup, but a copy needs the same directory. */
@@ -269,28 +279,34 @@ static enum data_action plan_rewind(struct data_plan *p, const struct data_goal 
 {
     struct data_record *r = &p->record;
     enum data_result examined = f->results[DATA_EXAMINE_FORK];
+
     if (f->results[DATA_REWIND] != RESULT_NOT_TRIED)
         return finish_rewind(p, g, f);
     if (r->is_torn || f->data == DATA_ABSENT || f->results[DATA_EXAMINE_OLD] != RESULT_NOT_TRIED)
         return plan_clone(p, g, f);
     if (f->is_interrupted)
         return DATA_AGAIN;
+
     if (examined == RESULT_NOT_TRIED)
         return DATA_EXAMINE_FORK;
     if (examined == RESULT_LATER)
         return DATA_AWAIT_SOURCE;
     if (examined != RESULT_DONE)
         return plan_clone(p, g, f);
+
     /* The verdict is recorded, because a rewind destroys the evidence, and the primary may recycle its part of it. */
     p->why = pg_evidence_find_objection(&f->evidence);
     r->is_only_copy = p->why != NULL;
     if (r->is_only_copy)
         return plan_clone(p, g, f);
+
     r->saved = f->saved;
     if (f->prefers_clone)
         return plan_clone(p, g, f);
     if (f->results[DATA_SAVE_LOCAL] != RESULT_DONE)
         return f->results[DATA_SAVE_LOCAL] == RESULT_NOT_TRIED ? DATA_SAVE_LOCAL : DATA_FAIL;
+
+    /* This is stored before pg_rewind starts, so that the directory counts as unusable after a crash. */
     r->is_torn = true;
     return DATA_REWIND;
 }
@@ -303,6 +319,8 @@ static enum data_action choose_action(struct data_plan *p, const struct data_goa
     const struct data_record *r = &p->record;
     if (f->is_record_unreadable)
         return DATA_FAIL;
+
+    /* A recorded job comes before whatever the goal asks for. */
     if (data_is_swapping(r))
         return plan_swap(p, g, f);
     /* Without its volume, nothing of an interrupted job can be undone. */
@@ -312,8 +330,11 @@ static enum data_action choose_action(struct data_plan *p, const struct data_goa
         return plan_command(p, g, f);
     if (r->job.kind != JOB_NONE)
         return plan_copy(p, g, f);
+
+    /* The directory may already be the copy that the goal asks for. */
     if (is_copy_wanted(g) && g->id != 0 && data_find_id(r) == g->id)
         return DATA_AGAIN;
+
     switch (g->want) {
     case WANT_NOTHING: return DATA_PROCEED;
     case WANT_SERVER: return r->is_torn ? fail(p, DATA_TORN_TEXT) : DATA_PROCEED;

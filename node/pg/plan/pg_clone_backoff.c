@@ -38,6 +38,7 @@ void pg_clone_backoff_failed(struct pg_patience *p, uint64_t term, instant now, 
 {
     if (p->term != term)
         forget_failures(p, term);
+
     int pause = AGAIN_S;
     switch (what) {
     case PG_FAILED_REACH:
@@ -53,6 +54,7 @@ void pg_clone_backoff_failed(struct pg_patience *p, uint64_t term, instant now, 
         p->paid = p->link_broke ? instant_never() : now;
         break;
     }
+
     p->ordered = p->ordered && (what == PG_FAILED_REACH || what == PG_FAILED_LOOK);
     p->not_before = instant_add(now, span_ms(pause * INT64_C(1000)));
     snprintf(p->cause, sizeof p->cause, "%s", cause);

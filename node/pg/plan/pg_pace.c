@@ -1,5 +1,7 @@
 #include "node/pg/plan/pg_pace.h"
 
+/* Background reads keep the disk busy for a twentieth of the time, but one stalled read must not stop them for
+ * long. */
 enum { DISK_SHARE = 20, REST_MAX_MS = 10000 };
 
 int64_t pg_pace_find_rest_ms(int64_t took_us, int64_t bytes, unsigned rate_mb)
