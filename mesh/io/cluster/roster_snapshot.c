@@ -46,6 +46,7 @@ bool snapshot_read(struct snapshot *s, const char *text)
     memset(s, 0, sizeof *s);
     if (strncmp(words, kind, strlen(kind)) != 0)
         return false;
+
     const char *at = words + strlen(kind);
     s->parameters_floor = (uint32_t)read_number(&at, 10);
     s->sites_floor = (uint32_t)read_number(&at, 10);
@@ -56,6 +57,8 @@ bool snapshot_read(struct snapshot *s, const char *text)
         if (first == MEMBER_NONE || first > last || !snapshot_forget(s, first, last))
             return false;
     }
+
+    /* The numbers were read leniently.  Only a line that we would have written ourselves is valid. */
     return snapshot_put_words(again, s) && strcmp(again, words) == 0;
 }
 
@@ -204,6 +207,7 @@ bool snapshot_voids(const struct roster *r, const struct roster_line *line)
 {
     struct parameter_line parameter;
     struct site_key_line site_key;
+
     switch (line->kind) {
     case ROSTER_MEMBER:
     case ROSTER_RETIRE:
@@ -322,6 +326,7 @@ static void copy_settings(struct text *t, struct compaction *k, const struct sna
     char line[ROSTER_LINE_SIZE];
     struct parameter_line p;
     struct site_key_line site_key;
+
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
         if (l->kind == ROSTER_WAITING && parameter_line_read(&p, l->text)) {
@@ -347,12 +352,14 @@ bool roster_compact(struct compaction *k, const struct roster *r, const struct c
     struct snapshot s;
     k->members = k->operators = k->parameters = k->sites = k->waiting = 0;
     k->lines[0] = '\0';
+
     if (!snapshot_of_roster(&s, r) || !forget_revoked(&s, k, c))
         return false;
     attest_record(&s.attested, k, c);
     raise_floors(&s, k, r);
     if (!snapshot_put_words(words, &s))
         return false;
+
     roster_sign_words(line, c, words, r->version + 1, root);
     text_put(&t, "%s", line);
     copy_settings(&t, k, &s, r, c, root);

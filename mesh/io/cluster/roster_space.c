@@ -41,6 +41,8 @@ enum roster_limit roster_space_check(const struct roster *r, const struct roster
 {
     size_t ordinary = 0, parameter_bytes = 0;
     int lines = 0, parameters = 0, sites = 0, snapshots = 0;
+
+    /* This measures the roster as it would be, so the last round of the loop counts the new line. */
     for (int i = 0; i <= r->n; i++) {
         if (i < r->n && replaced[i])
             continue;
@@ -52,6 +54,7 @@ enum roster_limit roster_space_check(const struct roster *r, const struct roster
         parameter_bytes += roster_is_parameter(l->kind) ? line_weight(l) : 0;
         ordinary += is_reserved(l->kind) ? 0 : line_weight(l);
     }
+
     if (sites > HOST_SITES_MAX)
         return ROSTER_LIMIT_SITES;
     if (parameters > ROSTER_PARAMETERS_MAX || parameter_bytes > ROSTER_PARAMETERS_TEXT)
@@ -76,6 +79,7 @@ static struct usage measure_usage(const struct roster *r, const struct cluster *
         if (member_rotates(m))
             reserve += RETIREMENT_MAX;
     }
+
     struct usage u = {.bytes = sizeof ROSTER_HEADING + reserve, .weight = reserve};
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
@@ -135,6 +139,7 @@ void roster_space_measure(struct roster_gauge gauges[static ROSTER_GAUGES], cons
                         sites = {.name = "site keys", .limit = HOST_SITES_MAX};
     struct parameter_line p;
     struct site_key_line site_key;
+
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
         if (roster_is_parameter(l->kind) && parameter_line_read(&p, l->text)) {
@@ -145,6 +150,7 @@ void roster_space_measure(struct roster_gauge gauges[static ROSTER_GAUGES], cons
             add_usage(&sites, 1, site_key.n_keys == 0);
         }
     }
+
     gauges[0] = measure_entries("members", c, false);
     gauges[1] = measure_entries("operators", c, true);
     gauges[2] = names;

@@ -95,6 +95,7 @@ enum config_line_kind config_line_read(struct config_line *l, const char *p, con
     p = skip_blanks(p, end);
     if (p == end || *p == '#')
         return CONFIG_LINE_EMPTY;
+
     const char *word = p;
     while (p < end && !isspace((unsigned char)*p) && *p != '=')
         p++;
@@ -102,6 +103,7 @@ enum config_line_kind config_line_read(struct config_line *l, const char *p, con
     p = skip_blanks(p, end);
     if (p == end || *p != '=' || n == 0)
         return CONFIG_LINE_OTHER;
+
     memcpy(l->name, word, kept);
     l->name[kept] = '\0';
     l->why = kept < n ? "the name is too long" : read_value(l, skip_blanks(p + 1, end), end, rule);

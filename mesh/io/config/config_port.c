@@ -19,12 +19,14 @@ bool config_check_ports(const struct config *c, struct problem *err)
     char entry[CONFIG_PARAMETER_SIZE];
     int addresses = 0, directories = 0;
     bool any = false;
+
     if (c->local_port == 0 && c->local_port_replicas == 0)
         return true;
     if (c->local_port == c->local_port_replicas) {
         problem_fact(err, "local_port and local_port_replicas are both %u", c->local_port);
         return problem_hint(err, "Use different ports, such as 5432 and 5433.");
     }
+
     for (const char *at = c->local_port_listen; config_line_next_entry(&at, entry, sizeof entry);) {
         bool is_address = is_any(entry) || is_localhost(entry) || address_is_ip(entry);
         if (!is_address && entry[0] != '/') {
@@ -36,6 +38,7 @@ bool config_check_ports(const struct config *c, struct problem *err)
         directories += !is_address;
         any = any || strcmp(entry, "*") == 0;
     }
+
     if (any && addresses > 1)
         return problem_fact(err, "local_port_listen cannot combine * with other addresses");
     return addresses + directories > 0 || problem_fact(err, "local_port_listen is empty");

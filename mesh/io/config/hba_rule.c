@@ -136,14 +136,17 @@ bool hba_rule_check_shared(const char *rule, struct problem *err)
         "Put this rule into the file that pg_hba_file names in each server's node.conf.";
     const char *fields[FIELDS_READ];
     size_t n = strlen(rule);
+
     if (!hba_rule_check(rule, err))
         return false;
+
     if (strstr(rule, "ldapbindpasswd") != NULL || strstr(rule, "radiussecrets") != NULL) {
         problem_fact(err, "a cluster-wide rule cannot contain a password");
         problem_detail(err,
                        "Every member stores these rules, and anyone who can read the status can list them.");
         return problem_hint(err, "%s", own_file);
     }
+
     if (n > HBA_SHARED_RULE_MAX)
         return refuse_rule(rule, "the rule is too long to be set for the whole cluster", own_file, err);
     if (!wire_text_valid(rule, n) || text_unseen_in(rule, n) != NULL)
@@ -154,6 +157,7 @@ bool hba_rule_check_shared(const char *rule, struct problem *err)
                            "The rule has an unclosed quote, or ends with a "
                            "backslash.",
                            err);
+
     if (names_file(rule))
         return refuse_rule(rule, "a cluster-wide rule cannot refer to a file",
                            "List the names in the rule itself, instead of referring to a file with @.", err);
@@ -210,6 +214,7 @@ bool hba_rule_next_login(struct text_lines *lines, const char *role, char rule[s
     static const char *const local[] = {"local", NULL}, *const peer[] = {"peer", "ident", NULL};
     const char *const roles[] = {role, NULL};
     const char *fields[FIELDS_READ];
+
     while (hba_rule_next(lines, rule)) {
         int n = split_fields(rule, fields);
         *out = (struct hba_login){0};
@@ -217,12 +222,14 @@ bool hba_rule_next_login(struct text_lines *lines, const char *role, char rule[s
             return true;
         if (n <= FIELD_METHOD || !lists_any(rule, local))
             continue;
+
         const char *users = fields[FIELD_USER];
         bool named = lists_all(users) || lists_any(users, roles);
         bool may_be_meant = strcspn(users, "+@/") < measure_word(users, " "); /* a group, file or pattern */
         bool physical = strncmp(fields[FIELD_DATABASE], "replication ", strlen("replication ")) == 0;
         if (physical || (!named && !may_be_meant))
             continue;
+
         char option[HBA_MAP_SIZE];
         copy_word(option, n > FIELD_OPTION ? fields[FIELD_OPTION] : "");
         out->decides = named && lists_all(fields[FIELD_DATABASE]);

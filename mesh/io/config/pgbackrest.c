@@ -44,6 +44,8 @@ static void put_option(struct options *o, const char *setting, size_t n, enum so
     size_t used = 0;
     if (sign == NULL || sign - setting >= OPTION_SIZE - 1)
         return;
+
+    /* The name is normalized, because the environment writes it in upper case and with underscores. */
     for (const char *c = setting; c < sign && !isspace((unsigned char)*c); c++) {
         bool dash = *c == '_' || *c == '-';
         if (used == 2 && strcmp(new.name, "db") == 0)
@@ -52,11 +54,13 @@ static void put_option(struct options *o, const char *setting, size_t n, enum so
             new.name[used++] = '1';
         new.name[used++] = (char)(dash ? '-' : tolower((unsigned char)*c));
     }
+
     for (sign++; sign < end && isspace((unsigned char)*sign);)
         sign++;
     while (end > sign && (isspace((unsigned char)end[-1]) || (end[-1] == '/' && end > sign + 1)))
         end--;
     snprintf(new.value, sizeof new.value, "%.*s", (int)(end - sign), sign);
+
     int at = 0;
     while (at < o->n && strcmp(o->of[at].name, new.name) != 0)
         at++;
@@ -124,6 +128,9 @@ static bool read_command(struct options *o, const char *at, struct pgbackrest *o
     out->n_arguments = 0;
     out->is_obscure = false;
     program[0] = '\0';
+
+    /* The words before the program can set its environment.  Behind ssh, sudo or a container, its
+     * configuration need not be the one that we can read. */
     while (program[0] == '\0' && read_word(&at, word)) {
         if (text_choice("ssh|sudo|docker|podman", basename(word)) >= 0)
             return false;
@@ -134,6 +141,7 @@ static bool read_command(struct options *o, const char *at, struct pgbackrest *o
         if (strcmp(basename(word), "pgbackrest") == 0 && strchr(word, '=') == NULL)
             memcpy(program, word, sizeof word);
     }
+
     while (program[0] != '\0' && read_word(&at, word) && strchr(";&|", word[0]) == NULL) {
         archives = archives || strcmp(word, "archive-push") == 0;
         if (strncmp(word, "--", 2) != 0)
@@ -143,6 +151,8 @@ static bool read_command(struct options *o, const char *at, struct pgbackrest *o
         put_option(o, setting, strlen(setting), COMMAND_LINE);
         add_argument(out, setting);
     }
+
+    /* Our own calls of the program lack those assignments, so they get them as options. */
     for (int i = 0; i < o->n; i++)
         if (o->of[i].source == ASSIGNMENT) {
             snprintf(setting, sizeof setting, "%s=%s", o->of[i].name, o->of[i].value);
@@ -212,12 +222,14 @@ static void read_configs(struct options *o, struct pgbackrest *out)
     glob_t found;
     const char *named = get_option(o, "config", NULL), *base = get_option(o, "config-path", NULL),
                *include = get_option(o, "config-include-path", NULL);
+
     file_path(out->config, base ? base : "/etc/pgbackrest", named ? named : "pgbackrest.conf");
     out->configured = read_config(o, out->config, out->stanza);
     if (!out->configured && named == NULL && base == NULL) {
         snprintf(out->config, sizeof out->config, "/etc/pgbackrest.conf");
         out->configured = read_config(o, out->config, out->stanza);
     }
+
     if ((named != NULL && base == NULL && include == NULL) ||
         !(include ? file_path(pattern, include, "*.conf")
                   : file_path(pattern, base ? base : "/etc/pgbackrest", "conf.d/*.conf")))
@@ -264,18 +276,23 @@ bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char 
     memset(out, 0, sizeof *out);
     if (o == NULL)
         return false;
+
     for (; *environment != NULL; environment++)
         put_variable(o, *environment, ENVIRONMENT);
     bool direct = read_command(o, command, out);
     out->in_script = !direct && read_script(o, command, out);
+
+    /* Only a shell could tell what a variable or a substitution stands for. */
     bool found = (direct || out->in_script) && strpbrk(out->program, "$`(") == NULL;
     for (int i = 0; i < o->n; i++)
         found = found && strpbrk(o->of[i].value, "$`") == NULL;
+
     if (found) {
         snprintf(out->stanza, sizeof out->stanza, "%s", get_option(o, "stanza", ""));
         read_configs(o, out);
         collect_dirs(o, out);
     }
+
     free(o);
     return found;
 }

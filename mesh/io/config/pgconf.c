@@ -131,18 +131,21 @@ static bool read_line(const char *p, const char *end, char name[static PGCONF_NA
     p = skip_blanks(p, end);
     if (p == end || *p == '#')
         return true;
+
     for (; p < end && (isalnum((unsigned char)*p) || strchr("_.", *p) != NULL); p++) {
         if (n + 1 == PGCONF_NAME_SIZE)
             return false;
         name[n++] = (char)tolower((unsigned char)*p);
     }
     name[n] = '\0';
+
     const char *behind = p;
     p = skip_blanks(p, end);
     if (p < end && *p == '=')
         p = skip_blanks(p + 1, end);
     else if (p == behind && !(p < end && *p == '\''))
         return false;
+
     p = n > 0 ? read_value(value, p, end) : NULL;
     p = p != NULL ? skip_blanks(p, end) : NULL;
     return p != NULL && (p == end || *p == '#');
@@ -251,6 +254,7 @@ static bool read_lines(const struct reading *r, const char *file, const char *te
     char name[PGCONF_NAME_SIZE], value[PGCONF_VALUE_SIZE];
     bool good = true;
     struct text_lines lines = {.next = text, .end = text + n};
+
     while ((good || r->tolerant) && text_lines_next(&lines)) {
         bool valid = read_line(lines.line, lines.line_end, name, value);
         if (valid && name[0] != '\0' && is_include(name)) {
@@ -266,6 +270,8 @@ static bool read_lines(const struct reading *r, const char *file, const char *te
         else if (name[0] != '\0')
             good &= pgconf_set(r->settings, name, value, file, lines.number, r->err);
     }
+
+    /* A flat copy carries its errors in its text. */
     return good || r->flat != NULL;
 }
 

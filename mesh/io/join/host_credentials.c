@@ -48,16 +48,20 @@ static bool take_line(struct host_site_key *d, char *line, unsigned *seen)
     static const char *const kinds[] = {"cluster", "root", "site", "secret", "relay"};
     char *word[WORDS_MAX], *rest = line, none[] = "";
     unsigned kind = 0;
+
     for (int i = 0; i < WORDS_MAX; i++) {
         word[i] = next_word(&rest);
         word[i] = word[i] ? word[i] : none;
     }
+
+    /* Only "relay" may be repeated. */
     while (kind < sizeof kinds / sizeof *kinds && strcmp(kinds[kind], word[0]) != 0)
         kind++;
     bool again = kind < 4 && *seen & 1u << kind;
     *seen |= 1u << kind;
     if (next_word(&rest) || again)
         return false;
+
     switch (kind) {
     case 0: return take_hex(d->cluster.b, CLUSTER_ID_SIZE, word[1]) && take_name(d->name, word[2]);
     case 1: return take_hex(d->root, KEY_SIZE, word[1]);
@@ -89,6 +93,7 @@ bool host_credentials_read(const char *path, struct host_site_key *d, struct pro
         return err->hint[0] ? false
                             : problem_hint(err, "Run \"pgmesh hosts join\" on this host, with the token that "
                                                 "\"pgmesh hosts key\" prints.");
+
     bool good = strcmp(next_line(&rest), heading) == 0;
     for (char *line; good && (line = next_line(&rest));) {
         number++;
@@ -96,6 +101,7 @@ bool host_credentials_read(const char *path, struct host_site_key *d, struct pro
     }
     keys_wipe(text, n);
     free(text);
+
     if (!good) {
         problem_fact_at(err, path, number, "the file was not written by \"pgmesh hosts join\"");
         return problem_hint(err, "Run \"pgmesh hosts join\" again, with the token that \"pgmesh hosts key\" "
@@ -113,6 +119,7 @@ bool host_credentials_write(const char *path, const struct host_site_key *d, str
     FILE *f = open_memstream(&text, &n);
     if (!f)
         return problem_fact(err, "out of memory");
+
     hex_put(id, d->cluster.b, CLUSTER_ID_SIZE);
     fprintf(f, "%s\ncluster %s %s\n", heading, id, d->name);
     hex_put(key, d->root, KEY_SIZE);
@@ -123,6 +130,7 @@ bool host_credentials_write(const char *path, const struct host_site_key *d, str
         hex_put(key, d->relays[i].key, KEY_SIZE);
         fprintf(f, "relay %s %s %s\n", d->relays[i].site, address_print(at, &d->relays[i].at), key);
     }
+
     bool good = fclose(f) == 0 && file_replace(path, text, n, 0600, err);
     keys_wipe(key, sizeof key);
     if (text)

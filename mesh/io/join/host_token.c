@@ -72,6 +72,7 @@ void host_token_put(char out[static HOST_LINE_SIZE], const struct host_site_key 
     struct bytes b = {.n = HEAD};
     char at[ADDRESS_TEXT_SIZE];
     uint8_t n = (uint8_t)d->n_relays;
+
     put_bytes(&b, d->cluster.b, CLUSTER_ID_SIZE);
     put_bytes(&b, d->root, KEY_SIZE);
     put_bytes(&b, d->secret, KEY_SIZE);
@@ -83,12 +84,16 @@ void host_token_put(char out[static HOST_LINE_SIZE], const struct host_site_key 
         put_text(&b, address_print(at, &d->relays[i].at));
         put_bytes(&b, d->relays[i].key, KEY_SIZE);
     }
+
     out[0] = '\0';
     if (b.bad)
         return;
+
     b.at[0] = (uint8_t)(b.n >> 8);
     b.at[1] = (uint8_t)b.n;
     check_of(b.at + 2, &b);
+
+    /* The token uses the URL-safe alphabet of base64, without padding. */
     memcpy(out, prefix, sizeof prefix);
     base64_put(out + sizeof prefix - 1, HOST_LINE_SIZE - sizeof prefix, b.at, b.n);
     for (char *p = out; *p; p++)
@@ -113,9 +118,11 @@ static bool open_line(struct bytes *b, const char *line, struct problem *err)
     uint8_t check[4];
     if (n >= HOST_LINE_SIZE)
         return refuse_token(err, "the join token is too long", NULL);
+
     memcpy(text, line, n + 1);
     for (char *p = text; *p; p++)
         *p = (char)(*p == '-' ? '+' : *p == '_' ? '/' : *p);
+
     /* A cut line may end within a group of four: what can be read of it tells how long it was. */
     size_t whole = n % 4 == 1 ? n - 1 : n;
     text[whole] = '\0';
@@ -128,11 +135,13 @@ static bool open_line(struct bytes *b, const char *line, struct problem *err)
             b->n = 0;
     }
     keys_wipe(text, sizeof text);
+
     size_t length = b->n >= 2 ? (size_t)b->at[0] << 8 | b->at[1] : 0;
     if (b->n < HEAD || b->n < length)
         return refuse_token(err, "the join token is truncated",
                             length > HEAD ? "The end of the token is missing."
                                           : "Only the beginning of the token is present.");
+
     check_of(check, b);
     return (good && b->n == length && memcmp(check, b->at + 2, sizeof check) == 0) ||
            refuse_token(err, "the join token is corrupted", "A character was changed or added.");
@@ -144,6 +153,7 @@ bool host_token_get(struct host_site_key *d, const char *line, struct problem *e
     char at[ADDRESS_TEXT_SIZE];
     uint8_t n = 0;
     memset(d, 0, sizeof *d);
+
     if (strncmp(line, prefix, 4) != 0)
         return refuse_token(err, "invalid join token for an application host",
                             "A join token starts with \"pgmh1-\".");
@@ -153,10 +163,12 @@ bool host_token_get(struct host_site_key *d, const char *line, struct problem *e
     }
     if (strncmp(line, prefix, sizeof prefix - 1) != 0)
         return refuse_token(err, "the join token is corrupted", "It does not start with \"pgmh1-\".");
+
     if (!open_line(&b, line + sizeof prefix - 1, err)) {
         keys_wipe(&b, sizeof b);
         return false;
     }
+
     get_bytes(&b, d->cluster.b, CLUSTER_ID_SIZE);
     get_bytes(&b, d->root, KEY_SIZE);
     get_bytes(&b, d->secret, KEY_SIZE);
@@ -170,6 +182,7 @@ bool host_token_get(struct host_site_key *d, const char *line, struct problem *e
         get_bytes(&b, r->key, KEY_SIZE);
         b.bad = b.bad || !address_parse(&r->at, at, strlen(at), false);
     }
+
     bool good = !b.bad && n > 0 && n <= HOST_RELAYS_MAX && b.used == b.n;
     keys_wipe(&b, sizeof b);
     if (!good)

@@ -12,6 +12,8 @@
 #include "mesh/io/system/status_text.h"
 #include "mesh/io/util/clock.h"
 
+/* A question may be lost, so it is soon repeated.  The check for missing lists reads them all, so it is
+ * rare. */
 enum { PIECE_MAX = 16 * 1024, ASK_AGAIN_MS = 1000, CHECK_EVERY_MS = 60000 };
 
 static const char MAGIC[4] = {'p', 'g', 'm', 'h'};
@@ -157,15 +159,19 @@ void list_exchange_hear(struct list_exchange *x, const struct list_member *m, co
                           .n = p->len - sizeof h,
                           .bytes = p->bytes + sizeof h};
     memcpy(piece.hash, h.hash, HASH_SIZE);
+
+    /* A packet without a length asks for a piece. */
     if (piece.length == 0) {
         *task = (struct list_task){.kind = LIST_SEND_PIECE, .asker = p->from, .offset = piece.offset};
         memcpy(task->hash, piece.hash, HASH_SIZE);
         return;
     }
+
     if (memcmp(piece.hash, x->sought, HASH_SIZE) == 0) {
         x->copied = true;
         x->holders |= find_voter_bit(m->core, p->from);
     }
+
     /* The first member to answer is asked for the next piece.  The same piece from the others is dropped here. */
     if (!x->fetching || !append_piece(&x->fetched, &piece))
         return;
@@ -174,6 +180,7 @@ void list_exchange_hear(struct list_exchange *x, const struct list_member *m, co
         ask_for_piece(x, m, p->from, now);
         return;
     }
+
     x->fetching = false;
     plan_storing(&x->fetched, LIST_STORE_FETCHED, task);
 }
@@ -189,6 +196,7 @@ static bool check_members(const struct list_member *m, struct problem *err)
     for (int i = 0; i < m->folder->roster.n; i++)
         if (roster_hba_names_list(hash, &m->folder->roster.line[i]))
             return true;
+
     for (int i = 0; i < c->n_members; i++) {
         const struct member *member = &c->members[i];
         const struct peer *p = &c->peers[i];
@@ -264,6 +272,7 @@ json_t *list_exchange_answer(struct list_exchange *x, const struct list_member *
                       .bytes = text};
     if (!json_hex(request, "hash", p.hash, HASH_SIZE))
         return json_pack("{s:s}", "error", "field \"hash\" of the request is not a valid hash");
+
     if (json_is_true(json_object_get(request, "seek")))
         return json_pack("{s:b}", "copy", seek_copy(x, m, p.hash));
     if (p.n == 0) {
@@ -271,6 +280,7 @@ json_t *list_exchange_answer(struct list_exchange *x, const struct list_member *
         memcpy(task->hash, p.hash, HASH_SIZE);
         return NULL;
     }
+
     if (!take_upload(&x->uploaded, m, &p, &problem))
         return status_refusal(&problem);
     if (x->uploaded.have < x->uploaded.length)

@@ -203,6 +203,7 @@ static void assign_due_run(struct station *s, struct station_backups *b, bool ha
     b->needs_timeline = due >= 0 && !has_timeline;
     if (due < 0 || !has_timeline)
         return;
+
     /* pgBackRest refuses a primary until the first checkpoint after its promotion, even to back up a standby. */
     uint32_t checkpointed = b->call.timeline;
     if (checkpointed != 0 && checkpointed < decided(c)->timeline) {
@@ -213,10 +214,12 @@ static void assign_due_run(struct station *s, struct station_backups *b, bool ha
         b->postponed_in = b->term;
         return;
     }
+
     /* A requested run arrives as a change of the roster, and no standby is suitable until it has that change. */
     if (b->schedules.of[due].on_standby && choose_standby(c, b->kind, 1) == c->self &&
         !has_lasted(b->roster_since, now, SPREAD_MS))
         return;
+
     struct backup_run *run = &b->runs.of[due];
     backup_ledger_assign(&b->schedules.of[due], run, b->term, wall_s);
     run->member = b->schedules.of[due].on_standby ? choose_standby(c, b->kind, run->attempt) : c->self;
@@ -412,6 +415,8 @@ static void tend_ledger(struct station *s, struct station_backups *b, instant no
     bool has_result = job_finish(&b->call.job);
     if (!has_result && !instant_is_never(b->tended) && !has_lasted(b->tended, now, TEND_MS))
         return;
+
+    /* A call of the agent runs on a worker, so one turn submits it and a later one judges its result. */
     if (!has_result)
         b->tended = now;
     else
@@ -419,23 +424,28 @@ static void tend_ledger(struct station *s, struct station_backups *b, instant no
     update_ledgers(s);
     if (s->hand.backup == NULL)
         return;
+
     track_condition(&b->leads_since, station_is_leading(c) && c->hold.ready && b->term == decided(c)->term,
                     now);
     b->term = decided(c)->term;
     track_condition(&b->roster_since, true, now);
+
     bool assigns = has_lasted(b->leads_since, now, LISTEN_MS);
     if (assigns && b->kind == BACKUP_TEST)
         assign_due_test(s, b);
     else if (assigns && decided(c)->switchover_to == MEMBER_NONE)
         assign_due_run(s, b, has_result && b->call.reads_timeline, now);
+
     track_active_run(b, now);
     if (assigns && b->active >= 0)
         watch_other_member(s, b, now);
+
     bool has_own_run = b->active >= 0 && b->runs.of[b->active].member == c->self;
     if (!has_result)
         submit_call(s, b, has_own_run, now);
     else if (has_own_run)
         judge_own_run(s, b, now);
+
     publish_ledger(s, b, now);
 }
 

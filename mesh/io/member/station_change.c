@@ -69,8 +69,10 @@ bool station_adopt_change(struct errand *e)
     struct folder *f = s->folder;
     if (t == NULL)
         return false;
+
     free(t->text);
     f->roster.forked = f->roster.forked || t->roster.forked;
+
     if (t->n_stored > 0) {
         roster_copy(&t->former, &f->roster);
         roster_copy(&f->roster, &t->roster);
@@ -168,10 +170,12 @@ static void end_recovery(struct errand *e)
     struct station *s = e->owner;
     if (!e->has_run)
         return;
+
     struct certificate *cert = ((struct roster_task *)e->data)->recovered;
     s->reformed = cert;
     bool is_good = station_adopt_change(e);
     s->reformed = NULL;
+
     if (is_good && ballot_cmp(s->core->disk.decided.proposal.ballot, cert->proposal.ballot) != 0) {
         problem_fact(
             &e->problem,

@@ -12,6 +12,8 @@
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/util/file_tree.h"
 
+/* Each test costs a flush, so only a suspect disk is tested often.  Waits are rounded to WAIT_STEP_MS,
+ * because each change of the report steps the core. */
 enum { CALM_EVERY_MS = 10000, ALERT_EVERY_MS = 1000, WAIT_STEP_MS = 250, CLUSTERS_PER_STEP = 20 };
 
 static void test_state_disk(const struct disk_order *order, struct disk_answer *answer)

@@ -63,6 +63,7 @@ static void answer_effect(struct station *s, const struct effect *e, instant now
         struct awaited *a = &s->awaited[i];
         if (a->client == 0 || a->id != e->answer.id)
             continue;
+
         json_t *json = json_pack("{s:I, s:b, s:b}", "id", (json_int_t)e->answer.id, "done",
                                  (int)e->answer.done, "final", (int)e->answer.final);
         const char *code = e->answer.final ? answer_code_name(e->code) : NULL;
@@ -73,6 +74,7 @@ static void answer_effect(struct station *s, const struct effect *e, instant now
         json_object_set_new(json, "text", status_text(e->answer.text));
         json_object_set_new(json, "detail", status_text(e->answer.detail));
         json_object_set_new(json, "hint", status_text(e->answer.hint));
+
         control_answer(s->control, a->client, json, e->answer.final, now);
         if (e->answer.final)
             a->client = 0;
@@ -185,6 +187,7 @@ static void perform_effect(struct station *s, const struct effect *e, instant no
 {
     const struct loop_hand *h = &s->hand;
     bool good = s->running;
+
     switch (e->kind) {
     case EFFECT_STORE:
     case EFFECT_STORE_RISKS:

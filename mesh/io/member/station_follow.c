@@ -138,17 +138,20 @@ static json_t *answer_now(const struct station *s, const struct follower *w)
     uint8_t *bytes = malloc(HOSTS_MESSAGE_MAX);
     char digest[17];
     json_t *out = NULL;
+
     if (news && bytes) {
         station_fill_news(s, w->ballot, news);
         json_t *hex = json_hex_string(bytes, wire_put_hosts_news(bytes, news));
         snprintf(digest, sizeof digest, "%016llx", (unsigned long long)digest_now(s));
         out = json_pack("{s:s, s:o, s:b}", "digest", digest, "news", hex, "more", (int)news->more);
+
         if (out && (!w->has_roster || w->roster != s->folder->roster.digest) &&
             !add_members(out, s->folder, s->cluster_text)) {
             json_decref(out);
             out = json_pack("{s:s}", "error", "could not read the cluster file");
         }
     }
+
     free(news);
     free(bytes);
     return out ? out : json_pack("{s:s}", "error", "out of memory");
@@ -185,12 +188,14 @@ void station_follow_ask(struct station *s, control_client client, const json_t *
     const json_t *ballot = json_object_get(request, "ballot");
     struct follower w = {.client = client, .until = instant_add(now, span_ms(FOLLOW_MS))};
     int at = 0;
+
     read_number(request, "after", &w.after);
     w.has_roster = read_number(request, "roster", &w.roster);
     if (read_number(ballot, "nonce", &w.ballot.nonce)) {
         w.ballot.round = (uint64_t)json_number(ballot, "round", 0);
         w.ballot.member = (member_id)json_number(ballot, "member", 0);
     }
+
     while (at < FOLLOWERS_MAX && s->followers[at].client &&
            control_waits(s->control, s->followers[at].client))
         at++;
@@ -202,6 +207,7 @@ void station_follow_ask(struct station *s, control_client client, const json_t *
                        true, now);
         return;
     }
+
     s->followers[at] = w;
     station_follow_go(s, now);
 }

@@ -41,6 +41,7 @@ static bool sign_relay(const struct station *s, const json_t *request,
     struct address at;
     uint8_t key[KEY_SIZE] = {0};
     bool listens;
+
     if (!relay_is_allowed(f->self)) {
         problem_fact(err, "%s is a database server and cannot run a relay for application hosts",
                      f->self->member.name);
@@ -48,8 +49,10 @@ static bool sign_relay(const struct station *s, const json_t *request,
             err, "Run the relay on a witness, an observer, or a database server whose address is a host "
                  "name.");
     }
+
     if (!read_request(request, address_any_name(f->self->mesh, f->self->n_mesh), &listens, &at, key, err))
         return false;
+
     station_read_relay(s, &known);
     bool same = known.listens == listens &&
                 (!listens || (address_equal(&known.at, &at) && memcmp(known.key, key, KEY_SIZE) == 0));
@@ -156,6 +159,7 @@ json_t *station_hosts_answer(struct station *s, const json_t *request, instant n
     const json_t *sites = json_object_get(request, "sites");
     size_t i;
     json_t *one;
+
     if (!json_is_array(sites) || json_array_size(sites) > HOST_SITES_MAX)
         return json_pack("{s:s}", "error", "\"sites\" must be a list of at most 8 sites");
     json_array_foreach((json_t *)sites, i, one)
@@ -164,15 +168,20 @@ json_t *station_hosts_answer(struct station *s, const json_t *request, instant n
             return json_pack("{s:s}", "error",
                              "each entry in \"sites\" must have a site name and host counts");
     }
+
     if (read_count(request, "outage_ms", &hosts.outage_ms) && hosts.outage_ms != EVIDENCE_NEVER)
         hosts.outage_term = (uint64_t)json_number(request, "outage_term", 0);
+
+    /* A relay of an older release shows by the fields that it omits. */
     hosts.old_relay = json_object_get(request, "old_host") == NULL;
     read_names(hosts.old_host, json_text(request, "old_host"));
+
     struct relay_report *relay = &hosts.relay.of[hosts.relay.n++];
     if (!read_count(request, "lost", &relay->lost))
         relay->lost = 0;
     read_names(relay->lost_names, json_text(request, "lost_names"));
     read_names(relay->open_names, json_text(request, "open_names"));
+
     s->hosts_until = instant_add(now, span_ms(json_object_get(request, "lost") ? SILENT_MS : OLD_SILENT_MS));
     tell_core(s, &hosts, now);
     return json_pack("{s:i}", "sites", (int)hosts.n);

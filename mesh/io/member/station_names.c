@@ -144,11 +144,13 @@ void station_tend_names(struct station *s, instant now)
     s->names_roster = f->roster.digest;
     if (f->addresses == NULL || f->addresses->n == 0 || !station_is_due(&s->names_at, TEND_MS, now))
         return;
+
     for (struct address_entry *e = f->addresses->first; e; e = e->next) {
         const struct cluster_member *m = cluster_member(&f->cluster, e->member);
         if (e->used && m && !m->member.revoked)
             news = (m == f->self ? tend_own(s, e, now) : tend_peer(s, m, e, now)) || news;
     }
+
     address_book_save(f->addresses, now);
     if (news && s->hand.roster)
         s->hand.roster(s->hand.arg);

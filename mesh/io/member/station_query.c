@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+/* These limits keep a flood of questions from delaying the heartbeats, which the same thread sends. */
 enum { QUESTIONS_PER_TURN = 32, QUESTION_MAX = 512, NEWS_PER_SECOND = 2000 };
 
 struct query_server {
@@ -101,6 +102,8 @@ static void send_news(const struct station *s, struct asker *a, struct host_quer
     const struct folder *f = s->folder;
     if (!wire_get_hosts_hello(&hello, query.message, query.size) || hello.n != 1)
         return;
+
+    /* The roster goes first, because the host may need its keys to verify the news. */
     query.message = message;
     if (hello.known[0].roster != f->roster.digest) {
         const struct hosts_members members = {.cluster = f->cluster.id,
@@ -113,6 +116,7 @@ static void send_news(const struct station *s, struct asker *a, struct host_quer
             send_sealed(a, &query, key);
         }
     }
+
     struct ballot above = hello.known[0].ballot;
     if (ballot_cmp(decided_ballot(s->core), f->cluster.attested.ballot) >= 0)
         above = attestation_skip_steps(&f->cluster.attested, above);
@@ -121,6 +125,7 @@ static void send_news(const struct station *s, struct asker *a, struct host_quer
         news.n_steps = 1;
         news.more = true;
     }
+
     query.size = wire_put_hosts_news(message, &news);
     send_sealed(a, &query, key);
 }
@@ -129,14 +134,19 @@ static void answer_news(const struct station *s, struct asker *a, uint8_t *bytes
 {
     struct query_server *q = s->queries;
     struct host_query query;
+
     if (instant_is_never(q->second) || instant_elapsed_most(now, q->second).ns >= span_ms(1000).ns) {
         q->second = now;
         q->answered = 0;
     }
+
     derive_keys(q, s->folder);
     for (int i = 0; i < q->n_keys && q->answered < NEWS_PER_SECOND; i++) {
         if (!host_query_open(&query, bytes, n, &q->keys[i]))
             continue;
+
+        /* An asker gets only a cookie until it has shown that it receives at its address.  A forged address
+         * therefore draws no large answer. */
         q->answered++;
         if (check_cookie(q, a, &query)) {
             send_news(s, a, query, &q->keys[i]);
@@ -163,6 +173,7 @@ static bool answer_next(const struct station *s, int socket, instant now)
     ssize_t n = recvmsg(socket, &a.header, 0);
     if (n < 0)
         return false;
+
     host_query_put_role(role, &s->folder->cluster.id, s->folder->self->member.id);
     if (n == sizeof role + 8 && memcmp(bytes, role, sizeof role) == 0)
         answer_role(s, &a, bytes + sizeof role);
@@ -214,6 +225,7 @@ int station_open_queries(struct station *s, int sockets[static ADDRESSES_MAX])
     if (q == NULL)
         return 0;
     keys_random(q->cookie_secret, sizeof q->cookie_secret);
+
     int n = listen_check_list(s->folder, at);
     for (int i = 0; i < n; i++) {
         if (strcmp(at[i].host, "0.0.0.0") == 0 && has_both_families(at, n, at[i].port))
@@ -227,6 +239,7 @@ int station_open_queries(struct station *s, int sockets[static ADDRESSES_MAX])
                       "primary",
                       address_print(text, &at[i]), strerror(errno));
     }
+
     memcpy(sockets, q->sockets, sizeof q->sockets);
     return q->n_sockets;
 }

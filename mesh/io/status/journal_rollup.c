@@ -32,9 +32,13 @@ void journal_rollup_count(struct past **past, const struct status_view *v, struc
         json_auto_t *request = json_pack("{s:s}", KEY(command), "history");
         *past = request != NULL ? status_past_begin(v, request) : NULL;
     }
+
+    /* The history is read in portions, over several calls. */
     json_t *answer = *past != NULL ? status_past_go(*past, v) : NULL;
     if (*past != NULL && answer == NULL)
         return;
+
+    /* The oldest part of the journal may go only when its takeovers are in the saved counts. */
     struct takeover_counts counts =
         count_terms(v, FIELD(answer, history), *past != NULL ? status_past_leaving(*past) : 0);
     json_decref(answer);
