@@ -19,6 +19,7 @@ bool hook_program_user(const struct config *c, struct run_user *u, struct proble
     u->drop = geteuid() == 0;
     if (!u->drop && !c->hook_user[0])
         return true;
+
     const struct passwd *p = getpwnam(name);
     if (!p) {
         problem_fact(err, "user \"%s\" does not exist", name);
@@ -28,6 +29,7 @@ bool hook_program_user(const struct config *c, struct run_user *u, struct proble
         problem_fact(err, "the hook cannot run as \"%s\"", name);
         return problem_hint(err, "Only root can run a hook as another user. Remove the hook_user setting.");
     }
+
     u->uid = p->pw_uid;
     u->gid = p->pw_gid;
     u->n_groups = RUN_GROUPS_MAX;

@@ -24,9 +24,10 @@ enum {
     HOLD_EXTRA_MS = 2000, /* beyond the switchover's own limit, since undoing it takes a moment */
     FIRST_RETRY_MS = 25,  /* doubled after each failure */
     RETRY_MS = 1000,
-    RESOLVE_MS = 10000,
+    RESOLVE_MS =
+        10000, /* between two lookups of a name that resolves; a failed one is repeated after RETRY_MS */
     LOOKUP_POLL_MS = 20,
-    METRICS_MS = 1000,
+    METRICS_MS = 1000, /* Changes within this time share one write of the metrics file. */
     STACK_BYTES = 512 * 1024
 };
 
@@ -95,6 +96,7 @@ static void send_route(struct local_port *p)
     const struct routing *r = &p->route.routing;
     if (!p->greeted || r->primary == MEMBER_NONE)
         return;
+
     struct port_route out = {.kind = PORT_ROUTE,
                              .term = r->term,
                              .hold_ms = r->successor != MEMBER_NONE ? r->hold_ms + HOLD_EXTRA_MS : 0,
@@ -104,6 +106,7 @@ static void send_route(struct local_port *p)
                              .keep_replicas = p->route.keep_replicas,
                              .upgrading = r->upgrading,
                              .n_servers = 1};
+
     const struct known_server *known = find_server(p, r->primary);
     out.servers[0] = known ? known->server : (struct port_server){.id = r->primary, .name = "?"};
     out.servers[0].is_primary = true;
@@ -111,16 +114,19 @@ static void send_route(struct local_port *p)
     host_query_put_role(out.confirmation.question, &p->setup.cluster, r->primary);
     if (known)
         out.confirmation.member = known->member;
+
     /* A forwarder of version 0.2 cannot ask.  An address without a family stops its new sessions and keeps the others. */
     if (p->report.kind != 0 && !p->report.confirms && !p->vouching && !p->route.cannot_ask) {
         memset(out.servers[0].addresses, 0, sizeof out.servers[0].addresses);
         out.servers[0].n_addresses = 1;
     }
+
     for (int i = 0; i < r->n_replicas; i++) {
         known = find_server(p, r->replicas[i]);
         if (known && r->replicas[i] != r->primary)
             out.servers[out.n_servers++] = known->server;
     }
+
     p->route_unsent = !port_send(p->link, &out, sizeof out, NULL);
     if (p->route_unsent)
         eventfd_write(p->wake, 1);
@@ -204,6 +210,7 @@ void local_port_update_members(struct local_port *p)
 {
     if (!p)
         return;
+
     const struct folder *f = p->setup.folder;
     pthread_mutex_lock(&p->lock);
     for (int i = 0; i < f->cluster.n; i++) {
@@ -214,6 +221,7 @@ void local_port_update_members(struct local_port *p)
         if (m->member.role != ROLE_DATABASE || m->member.revoked ||
             (!known && (known = take_place(p)) == NULL))
             continue;
+
         if (is_new) {
             lookup_end(&known->lookup);
             *known = (struct known_server){.app = m->app, .numeric = !address_is_name(m->app.host)};
@@ -223,12 +231,14 @@ void local_port_update_members(struct local_port *p)
                 known->found = named->found;
             p->must_resolve = p->must_resolve || !known->numeric;
         }
+
         const char *site = m->member.site, *own = f->self->member.site;
         known->server.is_local = strcmp(site, own) == 0 ? 2 : regions_join(&f->cluster.regions, site, own);
         known->member = find_member_address(f, m);
         snprintf(known->stated, sizeof known->stated, "%s", named ? named->stated : "");
         set_addresses(known);
     }
+
     send_route(p);
     pthread_mutex_unlock(&p->lock);
     eventfd_write(p->wake, 1);
@@ -242,11 +252,13 @@ static void resolve_names(struct local_port *p)
     pthread_mutex_lock(&p->lock);
     p->must_resolve = false;
     p->resolve_at = 0;
+
     for (struct known_server *s = p->servers; s < p->servers + p->n_servers; s++) {
         struct ip_list ips;
         const char *error;
         if (s->numeric)
             continue;
+
         if (s->lookup && lookup_poll(s->lookup, &ips, &error)) {
             lookup_end(&s->lookup);
             s->lookup_at = now + (error ? RETRY_MS : RESOLVE_MS);
@@ -256,6 +268,7 @@ static void resolve_names(struct local_port *p)
                 send_route(p);
             }
         }
+
         if (!s->lookup && s->lookup_at <= now)
             s->lookup = lookup_begin(s->app.host);
         long long next = s->lookup_at > now ? s->lookup_at : now + LOOKUP_POLL_MS;
@@ -287,6 +300,8 @@ static void send_setup(struct local_port *p)
     struct port_setup setup = {.kind = PORT_SETUP,
                                .wait_ms = c->local_port_wait_ms,
                                .max_connections = c->local_port_max_connections};
+
+    /* The listeners that could be bound are handed over even if others have to be tried again. */
     bool bound = port_listeners_bind(&p->listeners, &why);
     memcpy(setup.cluster_id, p->setup.cluster.b, sizeof setup.cluster_id);
     snprintf(setup.cluster, sizeof setup.cluster, "%s", p->cluster);
@@ -296,9 +311,11 @@ static void send_setup(struct local_port *p)
         setup.for_replicas[fds.n] = p->listeners.of[i].for_replicas;
         fds.fd[fds.n++] = p->listeners.of[i].fd;
     }
+
     bool sent = port_send(p->link, &setup, sizeof setup, &fds);
     if (!sent)
         problem_fact(&why, "could not send the configuration to pgmesh-port: %s", strerror(errno));
+
     pthread_mutex_lock(&p->lock);
     p->greeted = true;
     p->listening = bound && sent;
@@ -306,6 +323,7 @@ static void send_setup(struct local_port *p)
         p->problem = (struct problem){0};
     send_route(p);
     pthread_mutex_unlock(&p->lock);
+
     p->retry_at = 0;
     if (bound && sent)
         log_event(LOG_LEVEL_INFO, "port_listening", "the local port listens on %s; %s", c->local_port_listen,
@@ -336,12 +354,14 @@ static void lose_forwarder(struct local_port *p)
         log_event(LOG_LEVEL_WARNING, "port_failed",
                   "pgmesh-port exited, and its %u connections were closed; starting a new one",
                   p->report.connections);
+
     pthread_mutex_lock(&p->lock);
     close(p->link);
     p->link = -1;
     p->greeted = p->listening = p->route_unsent = false;
     p->report = (struct port_report){0};
     pthread_mutex_unlock(&p->lock);
+
     problem_fact(&why, "pgmesh-port exits immediately after it is started");
     problem_hint(&why, "Under systemd, see \"journalctl -u 'pgmesh-port*'\".");
     retry_later(p, &why);
@@ -415,6 +435,7 @@ json_t *local_port_status(struct local_port *p)
 {
     if (!p)
         return json_null();
+
     const struct config *c = config_of(p);
     pthread_mutex_lock(&p->lock);
     const struct port_report *r = &p->report;
@@ -459,6 +480,7 @@ static void *run_thread(void *arg)
     bool has_news = false;
     log_as(p->cluster, p->member);
     attach_forwarder(p);
+
     for (;;) {
         pthread_mutex_lock(&p->lock);
         if (update_vouching(p) || p->route_unsent)
@@ -468,14 +490,19 @@ static void *run_thread(void *arg)
         pthread_mutex_unlock(&p->lock);
         if (closing)
             return NULL;
+
         if (has_news != (vouched_until != 0) && p->metrics_at == 0)
             p->metrics_at = clock_ms() + METRICS_MS;
         has_news = vouched_until != 0;
+
+        /* Each failed send signals `wake`, so that is ignored until the route is sent, or the loop would
+         * spin. */
         struct pollfd fds[] = {{.fd = p->link, .events = POLLIN},
                                {.fd = unsent ? -1 : p->wake, .events = POLLIN}};
         eventfd_t count;
         poll(fds, 2, resolve ? 0 : unsent ? FIRST_RETRY_MS : time_to_next_task(p, vouched_until));
         eventfd_read(p->wake, &count);
+
         if (fds[0].revents)
             read_forwarder(p);
         if (is_due(p->retry_at))
@@ -522,10 +549,12 @@ bool local_port_open(struct local_port **port, const struct local_port_setup *se
         stop_leftover_forwarder(c);
         return true;
     }
+
     if (strchr(c->local_port_listen, '/') != NULL) {
         const struct problem warning = {.fact = CONFIG_PORT_SOCKET_WARNING, .hint = CONFIG_PORT_SOCKET_HINT};
         log_problem(LOG_LEVEL_WARNING, "port_unencrypted", &warning);
     }
+
     struct local_port *p = calloc(1, sizeof *p);
     if (!p)
         return problem_fact(err, "out of memory");
@@ -537,12 +566,14 @@ bool local_port_open(struct local_port **port, const struct local_port_setup *se
     snprintf(p->member, sizeof p->member, "%s", c->member);
     pthread_mutex_init(&p->lock, NULL);
     local_port_update_members(p);
+
     if (port_listeners_parse(&p->listeners, c, err)) {
         *port = p; /* before the thread starts: its callback asks the owner for the port */
         if (p->wake >= 0 && workers_start_joinable(&p->thread, run_thread, p, STACK_BYTES))
             return true;
         problem_fact(err, "could not start a thread: %s", strerror(p->wake < 0 ? EMFILE : errno));
     }
+
     *port = NULL;
     free_port(p);
     return false;

@@ -13,8 +13,11 @@ void port_report_log(const struct port_report *was, const struct port_report *r,
     if (was->kind == 0 && r->max_connections < max_connections)
         log_event(LOG_LEVEL_WARNING, "port_limited",
                   "the limit on open files allows only %u connections to the local port", r->max_connections);
+
+    /* The first report may count events from before this agent started. */
     if (was->kind == 0)
         return;
+
     if (r->resets > was->resets)
         log_event(LOG_LEVEL_INFO, "port_reset",
                   "reset %" PRIu64 " connections to servers that are no longer the primary or a usable "
@@ -28,6 +31,7 @@ void port_report_log(const struct port_report *was, const struct port_report *r,
         log_event(LOG_LEVEL_WARNING, "port_refused",
                   "refused %" PRIu64 " connections: the local port allows only %u at a time",
                   r->refused_full - was->refused_full, r->max_connections);
+
     if (r->drained && !was->drained)
         log_event(LOG_LEVEL_INFO, "port_drained",
                   "no transaction is running through the local port, so the switchover can proceed");
@@ -52,6 +56,7 @@ void port_report_write_metrics(const char *state_dir, const char *cluster, const
     FILE *out = open_memstream(&text, &size);
     if (!out)
         return;
+
     put_metric(out, cluster, "pgmesh_port_connections", "gauge", "Open client connections to the local port.",
                r->connections);
     put_metric(out, cluster, "pgmesh_port_max_connections", "gauge",
@@ -75,6 +80,7 @@ void port_report_write_metrics(const char *state_dir, const char *cluster, const
         put_metric(out, cluster, "pgmesh_port_last_outage_seconds", "gauge",
                    "Duration of the last outage that applications on this host saw.",
                    (double)r->outage_ms / 1000);
+
     if (fclose(out) == 0 && file_path(path, state_dir, "port.prom"))
         file_replace_at_once(path, text, size, 0644, NULL);
     free(text);

@@ -49,6 +49,7 @@ static bool add_listener(struct port_listeners *l, const char *where, uint16_t p
     struct port_listener one = {.for_replicas = for_replicas, .optional = optional, .fd = -1};
     memset(&one.at, 0, sizeof one.at);
     snprintf(name, sizeof name, ".s.PGSQL.%u", port);
+
     if (where[0] == '/') {
         if (!make_unix_address(&one.at.local, where, name))
             return problem_fact(err, "local_port_listen: directory \"%s\" is too long for a socket", where);
@@ -61,6 +62,7 @@ static bool add_listener(struct port_listeners *l, const char *where, uint16_t p
     } else {
         return problem_fact(err, "local_port_listen: invalid address \"%s\"", where);
     }
+
     for (int i = 0; i < l->n; i++)
         if (memcmp(l->of[i].at.bytes, one.at.bytes, sizeof one.at) == 0)
             return true;
@@ -102,10 +104,13 @@ void port_listeners_adopt(struct port_listeners *l, struct port_fds *fds)
         memset(&found, 0, sizeof found);
         if (getsockname(fds->fd[k], &found.at.inet.any, &size) != 0)
             continue;
+
         struct port_listener *wanted = NULL;
         for (int i = 0; i < l->n; i++)
             if (memcmp(l->of[i].at.bytes, found.at.bytes, sizeof found.at) == 0)
                 wanted = &l->of[i];
+
+        /* A Unix socket whose file is gone cannot be reached, so it is bound again rather than adopted. */
         bool is_unix = found.at.local.sun_family == AF_UNIX;
         if (!wanted && is_unix)
             unlink(found.at.local.sun_path);
@@ -140,12 +145,14 @@ static int bind_listener(struct port_listener *one)
     int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return errno;
+
     if (family == AF_UNIX)
         remove_stale_socket(&one->at.local, SOCK_STREAM);
     else
         setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (family == AF_INET6)
         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+
     socklen_t size = family == AF_UNIX ? sizeof one->at.local : sizeof one->at.inet;
     if (bind(fd, &one->at.inet.any, size) != 0 ||
         (family == AF_UNIX && chmod(one->at.local.sun_path, 0777) != 0) || listen(fd, BACKLOG) != 0) {
@@ -174,6 +181,7 @@ static void explain_bind_error(const struct port_listener *one, int error, struc
 bool port_listeners_bind(struct port_listeners *l, struct problem *err)
 {
     bool complete = true, taken = false, fresh[PORT_LISTENERS_MAX] = {false};
+
     for (int i = 0; i < l->n && !taken; i++) {
         struct port_listener *one = &l->of[i];
         if (one->fd >= 0)
@@ -186,6 +194,7 @@ bool port_listeners_bind(struct port_listeners *l, struct problem *err)
         complete = false;
         taken = error == EADDRINUSE;
     }
+
     /* If another program has 127.0.0.1 and we took ::1, "localhost" would lead to two different databases. */
     for (int i = 0; taken && i < l->n; i++)
         if (fresh[i]) {
@@ -305,6 +314,7 @@ int port_forwarder_start(const struct config *c, struct problem *err)
     struct sockaddr_un control;
     struct port_fds fds = {1, {socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)}};
     int input = -1, link = -1;
+
     make_unix_address(&control, c->state_dir, "port.sock");
     remove_stale_socket(&control, SOCK_SEQPACKET);
     /* Whoever can connect decides where passwords are sent, so the mode is set before listen(). */
@@ -313,6 +323,7 @@ int port_forwarder_start(const struct config *c, struct problem *err)
         input = spawn_forwarder();
     if (input >= 0 && port_send(input, &start, sizeof start, &fds))
         link = port_forwarder_connect(c);
+
     if (link < 0)
         problem_fact(err, "could not start pgmesh-port with socket \"%s\": %s", control.sun_path,
                      strerror(errno));

@@ -116,6 +116,7 @@ bool pooler_databases_read(struct pooler_databases *d, const char *list, struct 
         if (n == 0 || n + sizeof POOLER_READERS > POOLER_NAME_SIZE || !strchr(" \t,", *after) ||
             is_word(name, n, "pgbouncer"))
             return refuse_name(at, err);
+
         struct pooler_entry *e = *name == '*' ? &d->other : &d->entries[d->n];
         if (*name == '*')
             d->all = true;
@@ -156,12 +157,14 @@ size_t pooler_databases_write(char out[static POOLER_DATABASES_SIZE], const stru
     struct text t = {out, POOLER_DATABASES_SIZE, 0};
     if (!primary)
         return 0;
+
     text_put(&t,
              "%s%" PRIu64
              ", primary %s\n; Written by pgmesh with every change of route; do not edit.\n[databases]\n",
              FIRST, r->term, primary->name);
     for (int i = 0; i < d->n; i++)
         put_entry(&t, &d->entries[i], r, primary, members, n);
+
     if (d->all)
         text_put(&t,
                  "* = host=%s port=%u%s%.*s\n"

@@ -91,10 +91,12 @@ static bool run_once(struct promote_program *p, const struct hook_names *names, 
     static const char *const args[] = {"promotion", NULL};
     const struct config *c = &p->folder->config;
     struct problem unfit = {0};
+
     if (!hook_program_fit("promote_program", c->promote_program, &p->user, &unfit)) {
         snprintf(why, WHY_SIZE, "%s", unfit.fact);
         return false;
     }
+
     char *json = build_request(p, names);
     struct run r = {.program = c->promote_program,
                     .args = args,
@@ -106,6 +108,7 @@ static bool run_once(struct promote_program *p, const struct hook_names *names, 
                     .output = {.at = p->output, .size = sizeof p->output, .newest = true}};
     bool allowed = json && hook_program_run(&r, &p->user);
     free(json);
+
     if (allowed)
         log_event(LOG_LEVEL_INFO, "promote_program", "promote_program allowed the promotion after %lld ms",
                   (long long)r.took_ms);
