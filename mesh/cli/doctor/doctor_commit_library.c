@@ -12,6 +12,7 @@ void doctor_commit_library(struct doctor *d)
     char list[MEMBERS_MAX * (NAME_SIZE + 2)] = "";
     struct text lacking = {list, sizeof list, 0};
     int loaded = 0, reported = 0;
+
     for (int i = 0; i < d->view.n; i++) {
         const struct view_member *m = &d->view.members[i];
         const char *state = FIELD_TEXT(m->json, commit_library);
@@ -23,6 +24,7 @@ void doctor_commit_library(struct doctor *d)
         else
             text_put(&lacking, "%s%s", lacking.used > 0 ? ", " : "", m->name);
     }
+
     if (reported == 0 || d->view.durability == DURABILITY_ASYNC)
         return;
     if (lacking.used == 0) {

@@ -28,11 +28,13 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
                    text("PostgreSQL must be restarted to apply the new value of %s", pending),
                    "Run \"pgmesh restart --pending\", which restarts one server at a time, the primary "
                    "last.");
+
     const json_t *s = FIELD(answer, sessions);
     if (!json_is_object(s))
         return;
     int before = d->counts[FINDING_WARN] + d->counts[FINDING_BAD];
     long long used = FIELD_NUMBER(s, used, 0), most = FIELD_NUMBER(s, most, 0);
+
     check_roles(d, FIELD(s, lame));
     if (!FIELD_FLAG(s, postgres))
         doctor_say(d, "sessions", FINDING_WARN, "there is no database \"postgres\" that accepts connections",
@@ -46,6 +48,7 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
         doctor_say(d, "sessions", FINDING_WARN, text("%lld of %lld connections are in use", used, most),
                    "Keep the total size of all connection pools below max_connections, because they all "
                    "reconnect at once after a failover.");
+
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
         doctor_say(d, "sessions", FINDING_GOOD, "the database roles that pgmesh uses can log in", NULL);
 }

@@ -13,6 +13,7 @@ void doctor_tls(struct doctor *d)
     struct text names = {off, sizeof off, 0};
     const char *unused = NULL;
     int databases = 0, on = 0;
+
     for (int i = 0; i < d->view.n; i++) {
         const struct view_member *m = &d->view.members[i];
         const char *tls = FIELD_TEXT(m->json, tls);
@@ -25,6 +26,7 @@ void doctor_tls(struct doctor *d)
         if (strcmp(tls, WORD(tls, unused)) == 0)
             unused = m->name;
     }
+
     if (databases < 2)
         return;
     if (names.used > 0)

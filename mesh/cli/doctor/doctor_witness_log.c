@@ -8,7 +8,7 @@
 #include "mesh/io/wal_log/wal_log.h"
 #include "mesh/io/wal_log/wal_socket.h"
 
-enum { CONNECT_TIMEOUT_MS = 2000 };
+enum { CONNECT_TIMEOUT_MS = 2000 }; /* long enough for a lost SYN to be repeated */
 
 /* A standby does not use the log's port until a failover depends on it. */
 static void check_port(struct doctor *d, const struct view_member *witness)

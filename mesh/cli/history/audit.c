@@ -173,6 +173,7 @@ static int prove_document(struct proving *v, const json_t *document, int line)
     const char *theirs = FIELD_TEXT(document, cluster_id);
     const json_t *orders = FIELD(document, orders);
     const char *id = text_hex(v->cluster.id.b, CLUSTER_ID_SIZE);
+
     if (!json_is_array(orders))
         return output_fail(&v->x->out, EXIT_REFUSED,
                            text("file \"%s\" contains no commands", v->files->orders),
@@ -186,6 +187,7 @@ static int prove_document(struct proving *v, const json_t *document, int line)
                  "belongs to cluster \"%s\" (%s).",
                  FIELD_TEXT(document, cluster), theirs, v->cluster.name, id),
             "Use --cluster-file to specify the cluster file of the cluster in which the commands were run.");
+
     int code = take_roster(v, document);
     if (code == EXIT_OK)
         prove_orders(v, orders);
@@ -209,6 +211,7 @@ static int prove_text(struct proving *v, const char *json, size_t n)
     if (at == n)
         return output_fail(&v->x->out, EXIT_REFUSED, text("file \"%s\" is empty", v->files->orders), NULL,
                            NULL);
+
     while (at < n && code == EXIT_OK) {
         json_error_t error;
         json_auto_t *document = json_loadb(json + at, n - at, JSON_DISABLE_EOF_CHECK, &error);
@@ -218,6 +221,7 @@ static int prove_text(struct proving *v, const char *json, size_t n)
                 text("Line %d: %s.", line + error.line - 1, error.text),
                 "Nothing was verified. Each JSON document in the file must be unchanged output of \"pgmesh "
                 "history --orders\".");
+
         line += count_lines(json + at, (size_t)error.position);
         at += (size_t)error.position;
         code = prove_document(v, document, line);
@@ -269,6 +273,7 @@ int audit_verify(struct inspect *x, const struct orders_files *files)
     static struct proving v;
     struct problem problem = {0};
     size_t n;
+
     v = (struct proving){.x = x, .files = files, .list = json_array()};
     int code = load_cluster(&v);
     char *json = code == EXIT_OK
@@ -280,6 +285,7 @@ int audit_verify(struct inspect *x, const struct orders_files *files)
         code = prove_text(&v, json, n);
     if (code == EXIT_OK)
         code = tell_proven(&v);
+
     json_decref(v.list);
     key_history_free(&v.now);
     free(json);

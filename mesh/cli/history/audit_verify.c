@@ -49,12 +49,15 @@ static bool prove_person(struct order_proof *p, const struct cluster *c, member_
                             (unsigned)id);
     if (!dossier_order_signed(c, m, id, signature))
         return refuse_proof(p, "the signature of %s is invalid", who->member.name);
+
     if (!right_reaches(who->member.role, right_role(m)))
         return refuse_proof(p, "the signer %s is %s, and is not allowed to run this command",
                             who->member.name, right_role_name(who->member.role));
     if (who->until != 0 && order_signed_us(m) / 1000000 >= who->until) /* members refuse it, too */
         return refuse_proof(p, "the certificate of %s had expired when the command was signed",
                             who->member.name);
+
+    /* The signer chooses the time of signing, so that cannot prove that it came before a revocation. */
     if (who->member.revoked)
         snprintf(p->doubt, sizeof p->doubt,
                  "the key of %s has been revoked, and the command may have been signed after the revocation",
@@ -78,12 +81,14 @@ static bool compare_text(struct order_proof *p, const json_t *order, const struc
                                 .role = who->member.role,
                                 .target = target == NULL ? "nobody" : target->member.name,
                                 .approver = cluster_member_name(c, m->approval.who)};
+
     char early[TEXT_SIZE * 2], sentence[TEXT_SIZE * 2], text[TEXT_SIZE * 2];
     right_put_sentence(sentence, sizeof sentence, m, &names);
     snprintf(p->sentence, sizeof p->sentence, "%s", sentence);
     put_text(text, sizeof text, order, sentence);
     if (strcmp(text, FIELD_TEXT(order, text)) == 0)
         return true;
+
     names.target = "nobody"; /* the member had not heard of a newcomer yet */
     right_put_sentence(early, sizeof early, m, &names);
     put_text(text, sizeof text, order, early);

@@ -59,6 +59,7 @@ static void say_cause(const struct why *w, const struct why_measured *m, struct 
     const char *when = at_time(justification_reformed(j) ? m->decided_us : find_lease_end_us(j, m));
     if (FIELD_FLAG(w->answer, missed))
         when = text(" at a time that %s did not record", FIELD_TEXT(w->answer, self));
+
     if (justification_reformed(j))
         line_add(l, "a quorum recovery replaced the lost voters%s", when);
     else if (why_classify(w) == WHY_SWITCHOVER)
@@ -86,9 +87,11 @@ void why_explain_pause(const struct why *w, struct line *l)
     *l = (struct line){0};
     if (!dossier_takes_over(&w->dossier) || !failover_cause_is_pause(cause))
         return;
+
     line_add(l, "The agent of %s did not run for %s, as happens when a virtual machine is paused. ",
              why_former(w), text_duration(FIELD_NUMBER(cause, paused_ms, 0)));
     line_add(l, "A lease of %lld ms would have avoided the failover", lease_ms);
+
     if (lease_ms <= most_ms)
         line_add(l,
                  ". To use it, set \"lease = %lldms\" in node.conf on every member, and restart the members "

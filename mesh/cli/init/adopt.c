@@ -55,6 +55,7 @@ bool adopt_choose(struct adoption *a, const char *wanted, struct problem *err)
         *a = (struct adoption){.from = found[chosen]};
         return true;
     }
+
     if (n == 0) {
         problem_fact(err, "could not find a PostgreSQL server to adopt on this host");
         problem_detail(err, "pgmesh looked for Debian's clusters in /etc/postgresql, for PGDG's in "
@@ -290,6 +291,7 @@ static bool take_parameter(struct reading *r, const struct pgconf_setting *s, st
         fputs("wal_level = 'replica'\n", r->lines);
         return true;
     }
+
     r->a->n_parameters++;
     if (names_file)
         return take_certificate(r, kind, s->value, err);
@@ -310,6 +312,7 @@ static bool take_parameters(struct reading *r, struct problem *err)
         good = take_parameter(r, &r->conf.settings[i], err);
     if (r->lines != NULL)
         fclose(r->lines);
+
     if (!good || n == 0) {
         free(lines);
         return good;
@@ -341,16 +344,19 @@ static bool take_access(struct reading *r, enum beside_kind kind, const char *pa
     if (!file_path(path, named ? r->a->from.data : folder, named ? named : beside_rows[kind].file) ||
         !file_path(own, r->a->from.data, beside_rows[kind].file))
         return problem_fact(err, "the path of %s is too long", beside_rows[kind].file);
+
     if (kind == BESIDE_HBA)
         adopt_note_logins(r->a, path, plan_value(r->p, r->primary, "user"));
     if (strcmp(path, own) == 0 || access(path, F_OK) != 0)
         return true;
+
     char *lines = hba_read(path, &n, err);
     if (lines == NULL)
         return false;
     if (kind == BESIDE_HBA && access(own, F_OK) == 0)
         lines = end_hba(lines, &n);
     extra_files_set(&r->p->beside, kind, lines, n);
+
     if (kind == BESIDE_HBA)
         adopt_add_note(
             r->a,
@@ -369,12 +375,14 @@ static bool take_data(struct reading *r, struct problem *err)
     const char *data = plan_value(r->p, r->primary, "data_dir");
     int version = pg_install_version_of(f->data);
     char signal[FILE_PATH_SIZE];
+
     if (data != NULL && !is_wanted(f, data)) {
         problem_fact(err, "%s: data_dir %s is not the data directory of the server to adopt",
                      r->primary->where, data);
         return problem_detail(err, "The data directory of %s is %s. Set data_dir to that path, or omit it.",
                               f->name, f->data);
     }
+
     if (version == 0)
         return problem_fact(err, "\"%s\" is not a data directory, or cannot be read", f->data);
     if (version < INSTALLED_OLDEST) {
@@ -389,13 +397,16 @@ static bool take_data(struct reading *r, struct problem *err)
     if (!(untested != NULL && text_on_off(&allowed, untested) && allowed) &&
         !pg_install_check_tested(version, "add --set pg_allow_untested=on", err))
         return false;
+
     if (file_path(signal, f->data, "standby.signal") && access(signal, F_OK) == 0) {
         problem_fact(err, "cannot adopt %s: it is a standby", f->name);
         return problem_hint(err, "Run this command on the primary's host.");
     }
+
     if (!put_own(r->primary, "data_dir", f->data, err))
         return false;
     r->p->adopted_id = foreign_data_read_id(f->data);
+
     bool shared = false;
     for (int i = 0; r->p->cluster != NULL && i < r->p->n_members; i++) {
         struct plan_member *m = &r->p->members[i];
@@ -409,6 +420,7 @@ static bool take_data(struct reading *r, struct problem *err)
             return false;
         shared = shared || !here;
     }
+
     if (shared)
         adopt_add_note(
             r->a,
@@ -525,10 +537,12 @@ static bool take_all(struct reading *r, struct problem *err)
         (access(automatic, F_OK) == 0 && !pgconf_read(&r->automatic, automatic, err)) || !take_data(r, err) ||
         !take_server(r, err))
         return false;
+
     compare_settings(r);
     if (!check_altered(r, err) || !take_parameters(r, err) || !take_access(r, BESIDE_HBA, "hba_file", err) ||
         !take_access(r, BESIDE_IDENT, "ident_file", err))
         return false;
+
     note_files(r);
     note_host(r);
     const char *tls =
@@ -552,6 +566,7 @@ bool adopt_take(struct adoption *a, struct plan *p, struct problem *err)
                  "another member with "
                  "--primary.");
     }
+
     p->bootstrap = CONFIG_BOOTSTRAP_ADOPT;
     bool good = take_all(&r, err) && adopt_find_dirs(a, p, &r.conf, &r.automatic, err);
     pgconf_close(&r.conf);

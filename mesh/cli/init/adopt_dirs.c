@@ -36,6 +36,7 @@ static bool is_open_anyway(const char *path)
                                          "/proc",
                                          "/sys",
                                          NULL};
+
     for (const char *const *p = places; *p; p++)
         if (strncmp(path, *p, strlen(*p)) == 0 && (path[strlen(*p)] == '/' || path[strlen(*p)] == '\0'))
             return true;
@@ -183,6 +184,7 @@ static void find_folders(struct adoption *a, struct plan *p, const struct pgconf
     FILE *out = open_memstream(&lines, &n);
     if (out == NULL)
         return;
+
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
         adopt_find_command_dirs(out,
                                 pgconf_value(automatic, commands[i], pgconf_value(conf, commands[i], "")));
@@ -191,11 +193,13 @@ static void find_folders(struct adoption *a, struct plan *p, const struct pgconf
     put_folder(out, a->from.socket);
     put_data(out, a, a->from.data);
     fclose(out);
+
     drop_repeated(lines);
     if (lines[0] == '\0') {
         free(lines);
         return;
     }
+
     struct text list = {shown, sizeof shown, 0};
     for (const char *line = lines; *line; line += strcspn(line, "\n") + 1)
         text_put(&list, "%s%.*s", line == lines ? "" : ", ", (int)strcspn(line, "\n"), line);
@@ -216,12 +220,14 @@ static bool find_environment(struct adoption *a, struct plan *p, struct problem 
              a->from.conf);
     if (!a->from.debian || access(path, F_OK) != 0)
         return true;
+
     char *text = file_read(path, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, &n, err);
     FILE *out = text != NULL ? open_memstream(&lines, &size) : NULL;
     if (out == NULL) {
         free(text);
         return false;
     }
+
     struct text_lines each = {.next = text, .end = text + n};
     while (text_lines_next(&each))
         if (config_line_read(&l, each.line, each.line_end, CONFIG_LINE_NODE) == CONFIG_LINE_SET) {
@@ -232,6 +238,7 @@ static bool find_environment(struct adoption *a, struct plan *p, struct problem 
         }
     fclose(out);
     free(text);
+
     if (size > 0)
         extra_files_set(&p->beside, BESIDE_ENVIRONMENT, lines, size);
     else

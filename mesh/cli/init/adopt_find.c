@@ -186,6 +186,7 @@ static int add_running(struct adopt_found found[static ADOPT_FOUND_MAX], int n, 
     int i = 0;
     while (i < n && !is_same(found[i].data, f->data))
         i++;
+
     if (is_member && i < n) {
         found[i] = found[n - 1];
         return n - 1;
@@ -212,11 +213,13 @@ bool adopt_read_arguments(const struct adopt_found *f, struct pgconf *c, struct 
     bool good = true;
     if (f->pid == 0)
         return true;
+
     snprintf(pid, sizeof pid, "%d", (int)f->pid);
     read_arguments(pid, arguments);
     for (const char *a = arguments + strlen(arguments) + 1; good && *a; a += strlen(a) + 1) {
         if (a[0] != '-' || a[1] == '\0')
             continue;
+
         char letter = a[1];
         const char *word = a[2] != '\0' ? a + 2 : a + 3; /* its value is a word of its own */
         size_t n = strcspn(word, "=");

@@ -26,6 +26,7 @@ void adopt_note_logins(struct adoption *a, const char *hba_path, const char *use
     char *rules = hba_read(hba_path, &n, &unreadable);
     if (rules == NULL)
         return;
+
     user = user != NULL ? user : "postgres";
     struct text_lines lines = {.next = rules, .end = rules + n};
     struct hba_login login = {0};
@@ -54,9 +55,11 @@ void adopt_tell(struct output *out, const struct adoption *a)
 {
     static const struct column columns[] = {
         {"PARAMETER", 0, false}, {"NOW", 0, false}, {"UNDER PGMESH", 0, false}};
+
     output_text(out, 2, "%s is adopted in place, from %s. Parameters copied to every database server: %d.",
                 a->from.name, a->from.data, a->n_parameters);
     output_blank(out);
+
     output_text(out, 2, "These settings will change:");
     output_blank(out);
     struct table t = table_open(columns, 3);
@@ -68,6 +71,7 @@ void adopt_tell(struct output *out, const struct adoption *a)
     }
     table_print(out, &t);
     output_blank(out);
+
     for (int i = 0; i < a->n_notes; i++)
         output_text(out, 2, "- %s", a->notes[i]);
     output_blank(out);

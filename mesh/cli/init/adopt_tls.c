@@ -45,11 +45,13 @@ const char *adopt_tls_note(const struct plan *p, const struct plan_member *prima
     char path[FILE_PATH_SIZE], others[160] = "";
     struct text names = {others, sizeof others, 0};
     bool certain = true;
+
     if (ssl == NULL || !pgconf_is_same_value(ssl, "on"))
         return "Replication will not be encrypted, because ssl is off. To encrypt it, run \"pgmesh set ssl=on\" "
                "before the standbys join.";
     if (!file_path(path, data_dir, cert != NULL ? cert : "server.crt") || extra_files_is_everywhere(path))
         return NULL;
+
     for (const struct plan_member *m = p->members; m < p->members + p->n_members; m++) {
         if (m == primary || m->role != ROLE_DATABASE)
             continue;
@@ -58,6 +60,7 @@ const char *adopt_tls_note(const struct plan *p, const struct plan_member *prima
         if (match != MATCH_YES)
             text_put(&names, "%s%s (%s)", names.used > 0 ? ", " : "", m->name, find_application_host(m));
     }
+
     if (names.used == 0)
         return NULL;
     return text(

@@ -13,7 +13,13 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
 
-enum { WAIT_MS = 300000, STOPPED_MS = 10000, POLL_MS = 25, LAG_MAX = 64 << 20, BODY_MAX = 65536 };
+enum {
+    WAIT_MS = 300000,   /* for a person to stop the source */
+    STOPPED_MS = 10000, /* without progress of replay, where no person is waited for */
+    POLL_MS = 25,       /* Short, because nobody can write between the stop and the promotion. */
+    LAG_MAX = 64 << 20, /* What is left to replay at the stop prolongs the outage. */
+    BODY_MAX = 65536
+};
 enum { CUTOVER_STOP, CUTOVER_PATRONI, CUTOVER_PAUSED, CUTOVER_LOSS, CUTOVER_DRY_RUN };
 const struct option_row options_cutover[] = {
     [CUTOVER_STOP] = {"stop", "COMMAND",
@@ -162,6 +168,7 @@ static int check_standbys(struct cutover *c)
 {
     const struct view *v = &c->order.view;
     int others = 0, following = 0;
+
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
         if (!m->is_database || m == c->first)
@@ -173,6 +180,7 @@ static int check_standbys(struct cutover *c)
             output_notice(&c->order.x->out, text("%s is not replicating from the source", m->name),
                           "This server may have to be re-cloned after the cutover.");
     }
+
     return others == 0 || following > 0
                ? EXIT_OK
                : refuse_cutover(
@@ -193,6 +201,8 @@ static int await_replay(struct cutover *c)
             span_to_ms(instant_elapsed_least(clock_now(), moved)) >= STOPPED_MS)
             return refuse_cutover(c, "the future primary is not replaying WAL", describe_first(c),
                                   "Check its PostgreSQL log, and whether a long query holds up replay.");
+
+        /* The target is fixed at the first look, because a busy source would always stay ahead. */
         if (target < 0)
             target = c->first->lsn + FIELD_NUMBER(f, lag_bytes, 0);
         if (c->first->lsn >= target)
@@ -211,6 +221,7 @@ static int check_cluster(struct cutover *c)
     const json_t *f = follow_summary_find(c->first);
     bool streams = follow_summary_is(c->first, FOLLOW_STREAMING),
          archive = follow_summary_is(c->first, FOLLOW_ARCHIVE);
+
     if (!follow_summary_applies(v))
         return refuse_cutover(
             c, text("cluster %s is not replicating from a source server", v->cluster), NULL,
@@ -224,6 +235,7 @@ static int check_cluster(struct cutover *c)
     if (!view_quorum(v))
         return refuse_cutover(c, "too few voters are reachable", NULL,
                               "\"pgmesh status\" shows which members are up.");
+
     if (archive && !c->loss)
         return refuse_cutover(
             c, "data loss cannot be ruled out, because WAL comes from an archive instead of streaming",
@@ -234,6 +246,7 @@ static int check_cluster(struct cutover *c)
     if (streams && FIELD_NUMBER(f, lag_bytes, 0) > LAG_MAX)
         return refuse_cutover(c, "the future primary is too far behind the source", describe_first(c),
                               "Wait until it has caught up.");
+
     if (find_streaming(c) != NULL && c->loss && c->stop == NULL)
         return refuse_running(c, "Stop the source first: --allow-data-loss does not allow two primaries.");
     if (find_streaming(c) != NULL && !streams && !c->loss)
@@ -242,6 +255,7 @@ static int check_cluster(struct cutover *c)
             "The source is still running. Restore the connection, and run the command again.");
     if (!streams && !c->loss)
         return refuse_unproven(c, text("This command did not see the source running. %s", describe_first(c)));
+
     int code = check_manager(c);
     if (code == EXIT_OK && streams)
         code = check_standbys(c);
@@ -272,6 +286,7 @@ static int await_stop(struct cutover *c, bool ran)
     unsigned limit = c->stop != NULL ? STOPPED_MS : WAIT_MS;
     if (c->order.x->timeout_ms != 0)
         limit = c->order.x->timeout_ms;
+
     long long lsn = 0;
     instant since = clock_now();
     int code;
@@ -283,6 +298,7 @@ static int await_stop(struct cutover *c, bool ran)
             lsn = c->first->lsn;
             since = clock_now();
         }
+
         if (span_to_ms(instant_elapsed_least(clock_now(), since)) < limit)
             continue;
         if (find_streaming(c) != NULL)
@@ -314,6 +330,7 @@ static int run_cutover(struct cutover *c)
     int code = check_key(c);
     if (code != EXIT_OK)
         return code;
+
     if (runs || c->stop != NULL) {
         output_text(&o->x->out, 2,
                     c->stop ? "stopping %s" : "ready: stop PostgreSQL at %s now, with a fast shutdown",
@@ -322,10 +339,12 @@ static int run_cutover(struct cutover *c)
     }
     if ((c->stop != NULL && (code = stop_source(c)) != EXIT_OK) || (code = await_stop(c, runs)) != EXIT_OK)
         return code;
+
     bool proven = runs && follow_summary_is(c->first, FOLLOW_COMPLETE);
     /* Somebody may have resumed Patroni meanwhile. */
     if (runs && c->patroni != NULL && (code = check_pause(c)) != EXIT_OK)
         return code;
+
     o->command = (struct command){.kind = COMMAND_CUTOVER, .target = MEMBER_NONE, .allow_data_loss = !proven};
     snprintf(o->command.why, sizeof o->command.why, "%016llx", (unsigned long long)c->first->lsn);
     snprintf(o->deed, sizeof o->deed, "cut over");

@@ -81,6 +81,7 @@ void init_kubernetes_tell(struct output *out, const struct made *made, pid_t sta
     const char *folder = made->plan->out;
     char kube_namespace[PODS_NAMESPACE_SIZE];
     pods_find_namespace(c, kube_namespace);
+
     output_text(out, 2,
                 "Install the Helm chart, replacing CHART with its location (packaging/kubernetes in "
                 "the pgmesh source) and IMAGE with the pgmesh image in your registry:");
@@ -90,12 +91,14 @@ void init_kubernetes_tell(struct output *out, const struct made *made, pid_t sta
             c->name, kube_namespace, next_steps_quote(text("%s/values.yaml", folder)),
             made->plan->n_members == 1 ? ",development=true" : ",port.everyNode=true");
     output_blank(out);
+
     for (int i = 0; i + 1 < c->n; i++) {
         const struct cluster_member *m = &c->members[i];
         if (!pods_include(c, m, kube_namespace))
             output_text(out, 2, "Copy \"%s/%s\" to %s, and run there: pgmesh-member add %s --start", folder,
                         m->member.name, m->mesh[0].host, m->member.name);
     }
+
     if (starter != 0)
         output_text(out, 2,
                     "Process %d on this machine waits up to " WAIT
@@ -104,6 +107,7 @@ void init_kubernetes_tell(struct output *out, const struct made *made, pid_t sta
                     (int)starter, folder);
     else
         output_text(out, 2, "When the members are running, start the cluster with \"pgmesh start\".");
+
     output_text(out, 2, "To run pgmesh commands from this machine:");
     output_blank(out);
     fprintf(out->to, "    export PGMESH_CONFIG=%s\n",

@@ -79,6 +79,7 @@ static void tell_rest(struct output *out, const struct cluster *c, const char *f
     static char own[MEMBERS_MAX][FILE_PATH_SIZE];
     struct next_folder rest[MEMBERS_MAX];
     int n = 0;
+
     for (int i = 0; i < d->n; i++)
         if (!d->guests[i].gone)
             rest[n++] = (struct next_folder){d->guests[i].folder, &d->guests[i].addresses[0]};
@@ -87,6 +88,7 @@ static void tell_rest(struct output *out, const struct cluster *c, const char *f
             snprintf(own[i], sizeof own[i], "%s", folder_of(folder, &c->members[i]));
             rest[n++] = (struct next_folder){own[i], &c->members[i].mesh[0]};
         }
+
     output_text(out, 0,
                 "To resume waiting for the other hosts with a new join token, run: pgmesh init --start "
                 "--out %s",
@@ -108,12 +110,15 @@ int init_start(struct inspect *x, const struct cluster *c, const char *out, stru
             next_steps_quote(out));
         output_blank(&x->out);
     }
+
     bool all = join_server_serve(d, &x->out);
     join_server_close(d);
     if (!all) {
         tell_rest(&x->out, c, out, d);
         return EXIT_REFUSED;
     }
+
+    /* This host's members start last, because the join server was using the port of one of them. */
     int code = EXIT_OK;
     for (int i = 0; code == EXIT_OK && i < c->n; i++)
         if (is_here(&c->members[i]) && is_left(out, &c->members[i]))

@@ -135,6 +135,7 @@ static bool put_cluster(FILE *f, const struct source *s, bool with_keys, struct 
             "# Adding or removing a member rewrites this file: put your own values in a second file.\n"
             "cluster: \"%s\"\nnamespace: \"%s\"\nrule: \"%s\"\nmembers:\n",
             c->name, s->kube_namespace, c->first.voters.rule == RULE_SITES ? "sites" : "majority");
+
     for (int i = 0; i < c->n; i++) {
         const struct cluster_member *m = &c->members[i];
         bool pod = pods_include(c, m, s->kube_namespace);
@@ -191,12 +192,14 @@ static bool put_commands(FILE *f, const struct source *s, struct problem *err)
     char *former = file_read(text("%s/operator/pgmesh.conf", s->folder), FILE_TEXT, FILE_TEXT_MAX, &n, err);
     if (former == NULL)
         return false;
+
     for (const char *line = former; *line != '\0';) {
         size_t length = strcspn(line, "\n");
         if (!leads_to_removed_pod(c, line, length))
             fprintf(f, "%.*s\n", (int)length, line);
         line += length + (line[length] == '\n');
     }
+
     for (int i = 0; i < c->n; i++) {
         const char *pod = text(" %s-%s-0 ", c->name, c->members[i].member.name);
         if (pods_include(c, &c->members[i], s->kube_namespace) && strstr(former, pod) == NULL)
@@ -272,10 +275,12 @@ static bool write_token(struct source *s, const struct made *made, struct proble
     struct host_site_key host = {.cluster = c->id};
     char token[HOST_LINE_SIZE + 1];
     bool good = true;
+
     snprintf(host.name, sizeof host.name, "%s", c->name);
     snprintf(host.site, sizeof host.site, "%s", hosts_site);
     memcpy(host.root, c->root, KEY_SIZE);
     sign_site_key(s, made, &host);
+
     for (int i = 0; good && i + 1 < c->n; i++) {
         const struct cluster_member *m = &c->members[i];
         struct host_relay relay;
@@ -287,6 +292,7 @@ static bool write_token(struct source *s, const struct made *made, struct proble
         if (host.n_relays < HOST_LINE_RELAYS)
             host.relays[host.n_relays++] = relay;
     }
+
     host_token_put(token, &host);
     size_t n = strlen(token);
     token[n++] = '\n';

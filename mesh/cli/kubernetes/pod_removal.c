@@ -14,6 +14,7 @@ static bool check_chart(const struct order *o, const struct pod_removal *r, stru
     static struct cluster after;
     char values[(MEMBERS_MAX + 1) * (NAME_SIZE + sizeof ",members..external=true")];
     struct text t = {values, sizeof values, 0};
+
     after = o->cluster;
     for (struct cluster_member *m = after.members; m < after.members + after.n; m++)
         m->member.revoked = m->member.revoked || strcmp(m->member.name, r->name) == 0;
@@ -22,6 +23,7 @@ static bool check_chart(const struct order *o, const struct pod_removal *r, stru
         if (chart_values_include(&after, m))
             text_put(&t, ",members.%s.votes=%s", m->member.name,
                      chart_values_votes(&after, &o->view, m) ? "true" : "false");
+
     if (!helm_check(&o->cluster, r->chart, err))
         return false;
     return helm_rehearse(&o->cluster, r->chart, r->folder, values, err) ||
@@ -74,17 +76,20 @@ static int deploy_values(const struct order *o, const struct pod_removal *r)
     struct output *out = &o->x->out;
     char kube_namespace[PODS_NAMESPACE_SIZE];
     struct problem err = {0};
+
     if (!chart_values_update(r->folder, c, &o->roster, &o->view, &err))
         return output_problem(out, EXIT_REFUSED, &err);
     output_text(out, 2, "%s is no longer a member of cluster %s; %s", r->name, c->name,
                 r->chart != NULL ? "running helm upgrade"
                                  : text("now deploy the new values in \"%s\"", r->folder));
     fflush(out->to);
+
     if (r->chart != NULL && !helm_upgrade(c, r->chart, r->folder))
         return output_fail(
             out, EXIT_REFUSED, "helm upgrade failed",
             text("%s was removed from the cluster, but its pod may still exist and block drains.", r->name),
             "Correct the problem, and run the same command again to resume.");
+
     if (m != NULL && pods_find_namespace(c, kube_namespace) && pods_match_address(c, m, kube_namespace)) {
         output_text(out, 2, "The volume of %s is kept. To delete it, run:", r->name);
         fprintf(out->to, "    kubectl --namespace %s delete pvc/data-%s-%s-0\n", kube_namespace, c->name,

@@ -34,6 +34,7 @@ static bool check_options(const struct plan *p, const struct plan_member *m, str
     static const char *const fixed[] = {"state_dir",   "control_socket", "cluster_file", "key_file",
                                         "listen",      "relay_listen",   "pg_port",      "user",
                                         "http_listen", "http_tls_cert"};
+
     const char *data = plan_value(p, m, "data_dir"), *option = m->n_pg > 0 ? "pg=" : NULL;
     for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
         if (plan_value(p, m, fixed[i]) != NULL)
@@ -42,11 +43,13 @@ static bool check_options(const struct plan *p, const struct plan_member *m, str
         problem_fact(err, "%s: \"%s\" cannot be set for a pod", m->where, option);
         return problem_detail(err, "The Helm chart and the container image require the default value.");
     }
+
     if (plan_keeps_wal(p, m)) {
         problem_fact(err, "%s: \"keep_wal\" cannot be set for a pod", m->where);
         problem_detail(err, "The Helm chart provides neither a port nor space for a witness log.");
         return problem_hint(err, "Omit \"keep_wal\", or set it only for a witness outside Kubernetes.");
     }
+
     if (data == NULL || (strncmp(data, DATA_PARENT, strlen(DATA_PARENT)) == 0 && strstr(data, "..") == NULL))
         return true;
     problem_fact(err, "%s: data directory \"%s\" is not on the pod's volume", m->where, data);
@@ -80,6 +83,7 @@ bool pods_plan(struct plan *p, const char *kube_namespace, struct problem *err)
         return true;
     if (!check_label("cluster name", p->cluster, err) || !check_label("namespace", kube_namespace, err))
         return false;
+
     for (int i = 0; i < p->n_members; i++) {
         struct plan_member *m = &p->members[i];
         if (m->role == ROLE_OBSERVER) {
@@ -94,6 +98,7 @@ bool pods_plan(struct plan *p, const char *kube_namespace, struct problem *err)
             return problem_hint(err, "Specify the member without an address, as %s,database,%s.", m->name,
                                 m->site);
         }
+
         if (m->n_mesh == 0 && !plan_pod(p, m, kube_namespace, err))
             return false;
     }
