@@ -20,6 +20,7 @@
 #include "mesh/io/util/clock.h"
 #include "witness/service.h"
 
+/* The pause keeps a child that fails at once from being restarted in a tight loop. */
 enum { RESTART_AFTER_MS = 500, STACK_BYTES = 256 * 1024 };
 
 struct keeper {

@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+/* The log leaves SPARE_BYTES free, because the vote file may be on the same disk. */
 enum { FORMAT = 1, SPARE_BYTES = 32 * 1024 * 1024, ZEROS_SIZE = 8192 };
 
 /* ---- the header ---- */

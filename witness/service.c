@@ -16,6 +16,7 @@ enum {
     SESSIONS_MAX = 32,
     TEST_EVERY_MS = 500,
     SCRUB_EVERY_MS = 10000,
+    /* The search for damage shares its thread with the commits, so it reads little at a time. */
     SCRUB_BYTES_PER_TICK = 256 * 1024,
     RATE_WINDOW_MS = 30000,
 };

@@ -1,6 +1,7 @@
 /* session.c: see session.h. */
 #include "witness/session.h"
 
+/* Appends that have arrived together share a flush.  The limit keeps a steady stream from putting it off. */
 enum { APPENDS_PER_FLUSH = 256 };
 
 struct request {

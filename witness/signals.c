@@ -40,6 +40,7 @@ static bool check_files(void)
     int n = 1;
     for (char *const *a = watched.argv + 1; *a && n < ARGS_MAX; a++)
         args[n++] = *a;
+
     struct run check = {.program = program,
                         .args = args,
                         .timeout_ms = CHECK_MS,
@@ -50,6 +51,7 @@ static bool check_files(void)
         snprintf(errors, sizeof errors, "%s", objection.fact);
     else if (reexec_find_program(program) && run_program(&check))
         return true;
+
     for (char *end = strchr(errors, '\n'); end; end = strchr(end, '\n'))
         *end = ' ';
     log_event(LOG_LEVEL_ERROR, "reload_refused", "reload failed: keeping the previous configuration: %s",

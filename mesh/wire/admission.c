@@ -17,6 +17,7 @@ bool admission_is_safe(member_id self, const struct pg_goal *goal, const struct 
     const struct sync_set *set = setting->n == 0 && goal->recorded.n != 0 ? &goal->recorded : setting;
     bool listed = is_listed(set, self, goal->dir);
     unsigned holders = listed, streaming = 0;
+
     for (unsigned i = 0; sample && i < sample->n_standbys; i++) {
         const struct pg_standby *s = &sample->standbys[i];
         /* A standby of an earlier release connects even if it is ahead. */
@@ -25,5 +26,8 @@ bool admission_is_safe(member_id self, const struct pg_goal *goal, const struct 
         streaming++;
         holders += s->flush_lsn >= shown;
     }
+
+    /* With k holders, every takeover has the WAL that we show.  Of n - k + 1 streaming standbys, one has
+     * every acknowledged commit, and would have revealed that we lack it. */
     return holders >= set->k && (listed || streaming + set->k > set->n);
 }

@@ -42,16 +42,19 @@ void status_hba_add_waiting(json_t *waiting, const struct cluster *c, const stru
 {
     char first[CONFIG_PARAMETER_NAME_SIZE], number[PARAMETER_NUMBER_SIZE];
     struct parameter_line line;
+
     roster_hba_name(first, 0);
     for (int i = 0; i < r->n; i++) {
         if (r->line[i].kind != ROSTER_WAITING || !parameter_line_read(&line, r->line[i].text) ||
             strcmp(line.is.name, first) != 0)
             continue;
+
         struct parameters *parts = malloc(sizeof *parts);
         if (parts == NULL)
             return;
         roster_hba_waiting(parts, r, r->line[i].version);
         parameter_number(number, &r->line[i]);
+
         char *rules = list_store_read_rules(state_dir, parts);
         if (rules != NULL)
             json_array_append_new(waiting,

@@ -16,6 +16,7 @@ static void add_sites(struct host_site sums[static SITES_MAX], int *n, const str
         if (!cluster_name_valid(
                 s->site)) /* no relay of ours says that; it would break whoever reads metrics */
             continue;
+
         while (k < *n && strcmp(sums[k].site, s->site) != 0)
             k++;
         if (k == SITES_MAX)
@@ -24,6 +25,7 @@ static void add_sites(struct host_site sums[static SITES_MAX], int *n, const str
             sums[(*n)++] = *s;
             continue;
         }
+
         sums[k].up += s->up;
         sums[k].connected += s->connected;
         sums[k].stalled += s->stalled;
@@ -60,6 +62,7 @@ json_t *status_hosts(const struct status_view *v)
     struct host_site sums[SITES_MAX];
     int n = 0;
     json_t *out = json_array();
+
     add_sites(sums, &n, &c->hosts);
     for (int i = 0; i < c->n_members; i++) {
         const struct peer *p = &c->peers[i];
@@ -67,6 +70,7 @@ json_t *status_hosts(const struct status_view *v)
             span_to_ms(instant_elapsed_most(v->now, p->at)) <= (int64_t)c->set.lease_ms)
             add_sites(sums, &n, &p->beat.hosts);
     }
+
     for (int i = 0; i < n; i++)
         json_array_append_new(
             out,

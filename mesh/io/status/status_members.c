@@ -113,9 +113,11 @@ static struct sight see(const struct core *c, member_id id, instant now)
     int index = member_index(c, id);
     if (index < 0)
         return s;
+
     s.confirms = database_confirms(c, index);
     s.readers = database_takes_readers(c, index);
     s.bar = database_bar(c, index);
+
     if (id == c->self) {
         heartbeat_describe_self(c, &s.beat);
         s.heard_ms = 0;
@@ -125,6 +127,7 @@ static struct sight see(const struct core *c, member_id id, instant now)
     } else {
         return s;
     }
+
     s.presence = judge_presence(c, s.heard_ms);
     s.verdict = id == c->self ? own_verdict(c) : s.beat.verdict;
     s.quarantine_ms = s.beat.quarantine_ms > s.heard_ms ? s.beat.quarantine_ms - s.heard_ms : 0;
@@ -206,6 +209,7 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     bool is_unmeasured = h->pg.lag_ms == 0 && (is_held_back || h->pg.replay_lsn == 0);
     bool lag_is_known = h->pg.phase == PG_RECOVERY && s->presence != MEMBER_SILENT && !is_unmeasured;
     FIELD_SET(out, lag_ms, lag_is_known ? json_integer(h->pg.lag_ms) : json_null());
+
     FIELD_SET(out, streaming, json_boolean(h->pg.streaming));
     FIELD_SET(out, upstream,
               h->pg.upstream == MEMBER_NONE ? json_null() : json_string(member_name(c, h->pg.upstream)));
@@ -221,12 +225,14 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     FIELD_SET(out, confirms, json_boolean(s->confirms));
     FIELD_SET(out, readers, json_boolean(s->readers));
     FIELD_SET(out, delay_ms, json_integer(h->delay_ms));
+
     char settings[DRIFT_NAMES_SIZE];
     FIELD_SET(out, unsafe_settings,
               json_text_or_null(drift_format(settings, h->drift & ~(uint32_t)DRIFT_UNCOUNTED)));
     FIELD_SET(out, cancelled_waits, json_integer(h->cancelled));
     FIELD_SET(out, commits_at_risk, json_boolean((h->drift & DRIFT_RISKS_COMMITS) || h->cancelled));
     FIELD_SET(out, trouble, h->trouble[0] ? status_text(h->trouble) : json_null());
+
     FIELD_SET(out, server_version_num, h->pg_version ? json_integer(h->pg_version) : json_null());
     FIELD_SET(out, pg_installed, installed_json(h->pg_installed));
     add_commit_library(out, h);
@@ -239,6 +245,7 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
                   json_string(h->pg_ssl == PG_SSL_OFF  ? WORD(tls, off)
                               : h->pg_ssl == PG_SSL_ON ? WORD(tls, on)
                                                        : WORD(tls, unused)));
+
     if (h->ailing && h->decided_term == decided(c)->term)
         FIELD_SET(out, ailing, json_true());
     if (h->failing[0] && h->decided_term == decided(c)->term)
@@ -250,10 +257,12 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
         FIELD_SET(out, xid_age, json_integer(h->xid_age));
     if (h->long_transactions[0])
         FIELD_SET(out, long_transactions, status_text(h->long_transactions));
+
     bool counted =
         h->connections_max > 0 && s->presence != MEMBER_SILENT && (primary || h->pg.phase == PG_RECOVERY);
     FIELD_SET(out, connections, counted ? json_integer(h->connections) : json_null());
     FIELD_SET(out, connections_max, counted ? json_integer(h->connections_max) : json_null());
+
     FIELD_SET(out, archive_wait_s, h->archive_late ? json_integer(h->archive_late - 1) : json_null());
     if (h->idle_slot[0])
         FIELD_SET(out, idle_slot, status_text(h->idle_slot));
@@ -316,6 +325,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
                   s.beat.votes && record_voter(decided(c), m->member.id) != NULL, KEY(heard_ms),
                   json_number_or_null(s.heard_ms), KEY(verdict), verdict_name(s.verdict), KEY(addresses),
                   addresses_json(m));
+
     FIELD_SET(out, region, json_string(regions_find(&v->cluster->regions, m->member.site)));
     FIELD_SET(out, hears, status_hears(v, m->member.id));
     FIELD_SET(out, flush_us, json_integer(s.beat.flush_us));
@@ -326,10 +336,12 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
     FIELD_SET(out, valid_until, m->until ? json_string(clock_print(until, m->until * 1000000)) : json_null());
     add_start_id(out, c, m->member.id);
     FIELD_SET(out, key_rotating, json_boolean(member_rotates(&m->member)));
+
     FIELD_SET(out, protocol, s.beat.reads ? json_integer(s.beat.reads) : json_null());
     FIELD_SET(out, supports_restore,
               json_boolean(m->member.id == c->self || s.beat.roster_reads >= ROSTER_READS_RESTORE));
     FIELD_SET(out, supports_parameter_list, json_boolean(s.beat.roster_reads >= ROSTER_READS_LIST));
+
     if (m->n_pg) {
         json_t *replication = json_array();
         for (int i = 0; i < m->n_pg; i++)
@@ -339,6 +351,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
     }
     if (v->transport && m->member.id != c->self)
         FIELD_SET(out, link, json_boolean(transport_link_up(v->transport, m->member.id) >= 0));
+
     FIELD_SET(out, preflight, preflight_json(s.beat.pg.preflight));
     add_following(out, &s.beat);
     if (m->member.role == ROLE_DATABASE)
@@ -376,16 +389,19 @@ bool healthy(const struct status_view *v)
     bool good = r->primary != MEMBER_NONE && p.presence == MEMBER_UP && p.beat.pg.ready &&
                 !c->vouching.twin && !(p.beat.pg.preflight & PREFLIGHT_UNHEALTHY) &&
                 !(p.beat.drift & (DRIFT_SYNC_NAMES | DRIFT_FSYNC));
+
     for (int i = 0; i < r->voters.n; i++) {
         struct sight s = see(c, r->voters.v[i].id, v->now);
         good = good && (record_rests(r, r->voters.v[i].id) || (s.presence == MEMBER_UP && s.beat.votes));
     }
+
     for (int i = 0; i < r->n_databases; i++) {
         struct sight s = see(c, r->databases[i], v->now);
         good = good && !(s.beat.pg.preflight & (PREFLIGHT_CHECKSUM | PREFLIGHT_UNREACHABLE)) &&
                (r->databases[i] == r->primary || record_rests(r, r->databases[i]) ||
                 (s.beat.pg.phase == PG_RECOVERY && (s.beat.pg.streaming || s.beat.delay_ms)));
     }
+
     for (int i = 0; i < c->n_members; i++) {
         member_id id = c->members[i].id;
         if ((record_voter(r, id) || record_is_database(r, id)) && !record_rests(r, id))

@@ -130,21 +130,27 @@ json_t *status_parameters(const struct status_view *v, const struct roster *r, c
     struct parameters *now = malloc(sizeof *now);
     json_t *set = json_array(), *waiting = json_array(), *hosts = json_array();
     uint32_t digest = 0;
+
+    /* Servers report the digest of the roster's own parameters, so it is taken before the long list is
+     * added. */
     if (now) {
         parameters_of_roster(now, r);
         digest = parameters_digest(now);
         list_store_expand(state_dir, now);
     }
+
     for (unsigned i = 0; now && i < now->n; i++)
         add_set(set, v->cluster, r, &now->of[i]);
     for (int i = 0; i < r->n; i++)
         add_waiting(waiting, v->cluster, &r->line[i]);
+
     for (int i = 0; now && i < v->cluster->n; i++) {
         const struct cluster_member *m = &v->cluster->members[i];
         if (m->member.role == ROLE_DATABASE && !m->member.revoked &&
             record_is_database(&v->core->disk.decided.proposal.record, m->member.id))
             json_array_append_new(hosts, host_json(v, m, digest, now));
     }
+
     json_t *hba = status_hba_rules(now, state_dir);
     status_hba_add_waiting(waiting, v->cluster, r, state_dir);
     free(now);

@@ -73,6 +73,7 @@ static void add_entry(struct effect_queue *q, struct queued_effect *entry)
         free(unlink_entry(q, older));
     else if (is_full)
         make_room(q);
+
     struct queued_effect **end = &q->first;
     while (*end != NULL)
         end = &(*end)->next;

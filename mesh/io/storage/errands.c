@@ -59,15 +59,20 @@ bool errands_advance(struct errands *q, struct workers *pool, struct control *co
     job_finish(&q->job);
     if (e == NULL || q->job.is_busy)
         return false;
+
+    /* An errand comes here twice: to be submitted, and after it has run.  One that nobody wants any more is
+     * only ended. */
     bool is_wanted = control != NULL && (e->client == 0 || control_waits(control, e->client));
     if (!e->has_run && is_wanted && e->kind->begin(e)) {
         workers_submit(pool, &q->job, run_errand, e);
         return false;
     }
+
     e->kind->end(e);
     if (e->client != 0 && is_wanted)
         control_answer(control, e->client, e->answer ? json_incref(e->answer) : status_refusal(&e->problem),
                        true, clock_now());
+
     q->first = e->next;
     json_decref(e->request);
     json_decref(e->answer);

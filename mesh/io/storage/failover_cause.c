@@ -33,12 +33,14 @@ void failover_cause_collect(json_t *causes, const char *event, const json_t *fie
     long long ended = FIELD_NUMBER(fields, term, 0);
     if (report == REPORT_NONE || ended <= 0)
         return;
+
     const char *key = text("%lld", ended);
     if (report == REPORT_ALIVE) {
         /* Only a RELEASE is final.  A primary whose agent restarts before that can continue in its term. */
         json_object_del(json_object_get(causes, key), KEY(failing));
         return;
     }
+
     if (json_object_get(causes, key) == NULL)
         json_object_set_new(causes, key, json_object());
     json_t *cause = json_object_get(causes, key);

@@ -75,12 +75,14 @@ bool risk_file_save(const char *state_dir, const struct stored_risks *risks, str
                   (json_int_t)risks->primary, "drift", (json_int_t)risks->drift, "cancelled",
                   (json_int_t)risks->cancelled, "own", format_caveat(&risks->past.own), "own_dir",
                   (json_int_t)risks->past.own_dir, "failovers", known);
+
     char *text = json_dumps(json, JSON_COMPACT);
     json_decref(json);
     if (!text || !file_path(path, state_dir, NAME)) {
         free(text);
         return problem_fact(err, "could not write file \"%s\" in directory \"%s\"", NAME, state_dir);
     }
+
     bool saved = file_replace(path, text, strlen(text), 0600, err);
     free(text);
     return saved;

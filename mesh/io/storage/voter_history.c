@@ -151,6 +151,7 @@ void step_cache_add(struct step_cache *cache, const uint8_t *bytes, size_t n)
     for (; *end != NULL; end = &(*end)->next)
         if (ballot_cmp(step.ballot, (*end)->ballot) <= 0)
             return;
+
     struct cached_step *added = malloc(sizeof *added + n);
     if (added == NULL)
         return;

@@ -100,18 +100,21 @@ static bool fits(const char *form, const char *p, const char *end, json_t *field
         form += n;
         if (*form == '\0')
             break;
+
         const char *close = strchr(form, '}');
         char key[KEY_SIZE_MAX], kind = close[-1];
         size_t length = (size_t)(close - form) - 1 - (kind == '#' || kind == '*');
         const char *q = value_end(p, end, kind, close + 1);
         if (q == NULL)
             return false;
+
         memcpy(key, form + 1, length);
         key[length] = '\0';
         if (length > 0)
             json_object_set_new(fields, key,
                                 kind == '#' ? json_integer(strtoll(p, NULL, 10))
                                             : status_text_of(p, (size_t)(q - p)));
+
         p = q;
         form = close + 1;
     }

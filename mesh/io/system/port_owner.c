@@ -112,6 +112,7 @@ static unsigned long long socket_of_port(const char *hex, uint16_t port)
     static const char *const tables[] = {"/proc/net/tcp", "/proc/net/tcp6", NULL};
     enum { LISTENING = 0x0A };
     unsigned long long found = 0;
+
     for (const char *const *table = tables; *table && !found; table++) {
         char line[512], there[33];
         FILE *f = fopen(*table, "re");
@@ -230,9 +231,11 @@ void port_owner_describe(pid_t pid, const char *program, const char *directory, 
                  (int)pid);
         return;
     }
+
     snprintf(data, sizeof data, "%s", directory);
     if (!data[0])
         directory_argument(arguments, data, sizeof data);
+
     if (strstr(arguments, "/pgmesh.conf"))
         snprintf(out, LISTENER_NAME_SIZE, "another pgmesh member, in %s",
                  data[0] ? data : "another directory");

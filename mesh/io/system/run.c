@@ -75,6 +75,7 @@ static void call_function(const struct run *r)
 
 static void exec_child(const struct run *r, const char *const *argv, const struct pipes *p, bool grouped)
 {
+    /* The cgroup and the confinement come before the privileges are dropped. */
     if (r->fence_fd > 0 && write(r->fence_fd, "0", 1) != 1)
         _exit(126);
     if (grouped)
@@ -85,10 +86,12 @@ static void exec_child(const struct run *r, const char *const *argv, const struc
         _exit(126);
     }
     run_become(r->user, r->mask, 0);
+
     if (dup2(p->in[0], STDIN_FILENO) < 0 || (p->out[1] >= 0 && dup2(p->out[1], STDOUT_FILENO) < 0) ||
         (errors >= 0 && dup2(errors, STDERR_FILENO) < 0) || (r->folder && chdir(r->folder) < 0))
         _exit(126);
     close_range(3, ~0U, 0);
+
     if (r->call)
         call_function(r);
     execvpe(r->program, (char *const *)argv, r->env ? (char *const *)r->env : environ);
@@ -165,6 +168,7 @@ static bool pump_pipes(struct run *r, struct pipes *p, int pidfd, instant end)
     size_t fed = 0;
     int look_ms = r->look_ms > 0 ? r->look_ms : LOOK_MS;
     bool ended = false;
+
     p->in[1] = -1; /* feed_input() closes it */
     r->stopped = r->stop && r->stop(r->arg);
     while (!ended && !r->stopped && !r->timed_out) {
@@ -172,6 +176,7 @@ static bool pump_pipes(struct run *r, struct pipes *p, int pidfd, instant end)
         r->timed_out = left < 0;
         if (r->timed_out || poll(on, COUNT, left < look_ms ? (int)left + 1 : look_ms) < 0)
             continue;
+
         ended = on[ENDED].revents != 0;
         if (on[OUT].fd >= 0 && !read_output(r, &r->output, on[OUT].fd))
             on[OUT].fd = -1;
@@ -181,6 +186,7 @@ static bool pump_pipes(struct run *r, struct pipes *p, int pidfd, instant end)
             feed_input(r, &on[IN], &fed);
         r->stopped = !ended && r->stop && r->stop(r->arg);
     }
+
     close_one(&on[IN].fd);
     return ended;
 }
@@ -235,20 +241,25 @@ bool run_program(struct run *r)
 {
     struct pipes p = {{-1, -1}, {-1, -1}, {-1, -1}};
     const char **argv = make_argv(r);
+    /* A program that may have to be killed gets a process group, so that its children die with it. */
     bool grouped = r->timeout_ms > 0 || r->stop;
     instant begun = clock_now();
     reset_result(r);
+
     pid_t pid = argv && open_all(r, &p) ? fork() : -1;
     if (pid == 0)
         exec_child(r, argv, &p, grouped);
     free(argv);
     close_one(&p.out[1]);
     close_one(&p.errors[1]);
+
+    /* The child sets its group too, because either process may run first. */
     if (pid > 0) {
         if (grouped)
             setpgid(pid, pid);
         watch_child(r, &p, pid, grouped, begun);
     }
+
     int *left[] = {&p.in[0], &p.in[1], &p.out[0],
                    &p.errors[0]}; /* in[0]: until now, so that no write raises SIGPIPE */
     for (size_t i = 0; i < sizeof left / sizeof left[0]; i++)

@@ -33,10 +33,12 @@ static struct job *await_job(struct workers *w)
         pthread_mutex_lock(&w->lock);
         bool is_spare = w->n_threads > w->ready;
         pthread_mutex_unlock(&w->lock);
+
         clock_gettime(CLOCK_MONOTONIC, &until);
         until.tv_sec += SPARE_S;
         int result =
             is_spare ? sem_clockwait(&w->submitted, CLOCK_MONOTONIC, &until) : sem_wait(&w->submitted);
+
         pthread_mutex_lock(&w->lock);
         struct job *job = result == 0 ? w->waiting : NULL;
         if (job != NULL) {
@@ -44,6 +46,7 @@ static struct job *await_job(struct workers *w)
             if (w->waiting == NULL)
                 w->waiting_end = &w->waiting;
         }
+
         bool leaves = job == NULL && (w->is_closing || (w->n_threads > w->ready && w->n_threads > w->n_jobs));
         w->n_threads -= leaves;
         if (leaves && w->is_closing)
@@ -155,6 +158,8 @@ void workers_close(struct workers **pool)
     eventfd_t count = 0;
     if (w == NULL)
         return;
+
+    /* Each thread is woken once, and reports through the descriptor that it leaves. */
     pthread_mutex_lock(&w->lock);
     w->is_closing = true;
     for (int i = 0; i < w->n_threads; i++)
@@ -166,6 +171,7 @@ void workers_close(struct workers **pool)
         pthread_mutex_lock(&w->lock);
     }
     pthread_mutex_unlock(&w->lock);
+
     if (w->fd >= 0)
         close(w->fd);
     sem_destroy(&w->submitted);

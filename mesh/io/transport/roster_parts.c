@@ -112,20 +112,24 @@ char *roster_parts_add(struct roster_parts *all, const struct roster *own, const
 {
     struct roster_held *held = find_held(all, part->from);
     bool first = needs_more(own, part);
+
     /* The sender goes through its parts in order, and begins again while the digests differ. */
     if (held != NULL && (first || held->digest != part->digest || !append_part(held, part))) {
         release_held(held);
         held = NULL;
     }
+
     if (first) {
         held = take_place(all);
         *held = (struct roster_held){.from = part->from, .digest = part->digest};
         held->text = copy_part(part, ROSTER_MAX, &held->len);
     }
+
     if (held == NULL)
         return copy_part(part, part->len, len);
     if (held->text == NULL || sum_lines(held->text, held->len) != held->digest)
         return NULL;
+
     char *whole = held->text;
     *len = held->len;
     *held = (struct roster_held){0};

@@ -39,10 +39,12 @@ bool local_time_parse(uint64_t *at, const char *typed, uint64_t now, struct prob
     struct tm t, asked;
     int64_t wall_us;
     bool day;
+
     localtime_r(&today, &t);
     t.tm_sec = 0;
     t.tm_isdst = -1;
     asked = t;
+
     if (read_local(&asked, typed, &day)) {
         t = asked;
         time_t when =
@@ -62,6 +64,7 @@ bool local_time_parse(uint64_t *at, const char *typed, uint64_t now, struct prob
             return refuse_time(err, typed, "is not a valid time");
         *at = (uint64_t)(wall_us / 1000000);
     }
+
     if (*at <= now)
         return refuse_time(err, typed, "is in the past");
     return *at <= now + YEAR_S || refuse_time(err, typed, "is more than a year away");

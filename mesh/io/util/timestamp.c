@@ -146,16 +146,20 @@ static int find_offsets(int out[static 2], const char *zone, time_t shown)
         fclose(f);
     if (!known)
         return -1;
+
     int n = 0;
     const char *own = getenv("TZ");
     char *saved = own ? strdup(own) : NULL;
     setenv("TZ", path, 1);
     tzset();
+
+    /* The offsets of a day before and a day after cover both sides of a change of the clocks. */
     for (time_t near = shown - DAY_S; near <= shown + DAY_S; near += (time_t)2 * DAY_S) {
         int offset = find_offset_at(near);
         if (find_offset_at(shown - offset) == offset && (n == 0 || out[0] != offset))
             out[n++] = offset;
     }
+
     saved ? setenv("TZ", saved, 1) : unsetenv("TZ");
     tzset();
     free(saved);
@@ -168,6 +172,7 @@ static const char *resolve_zone(int *offset, struct parts *p, time_t shown, bool
     int offsets[2] = {0};
     size_t n = strlen(p->zone);
     bool named = strchr(p->zone, '/') != NULL;
+
     if (p->offset[0] && !read_offset(offset, p->offset)) {
         memcpy(p->zone, p->offset, WORD_SIZE);
         return "has an invalid offset from UTC: ";
@@ -176,16 +181,19 @@ static const char *resolve_zone(int *offset, struct parts *p, time_t shown, bool
         return p->offset[0] ? NULL : "has no time zone";
     if (!named && strpbrk(p->zone + 1, "+-"))
         return "is ambiguous, because programs disagree on the sign in ";
+
     for (const char *a = abbreviations; (a = strchr(a, ' ')) != NULL && *++a;)
         if (strncasecmp(a, p->zone, n) == 0 && (a[n] == '+' || a[n] == '-'))
             snprintf(p->zone, WORD_SIZE, "%.*s", (int)strcspn(a + n, " "), a + n);
     if (strchr(p->zone, ','))
         return p->offset[0] ? NULL : "is ambiguous, because its zone can mean any of ";
+
     if (named && !names)
         return "must have an offset from UTC in place of ";
     int found = named ? find_offsets(offsets, p->zone, shown) : read_offset(offsets, p->zone) ? 1 : -1;
     if (found <= 0)
         return found < 0 ? "has an unknown time zone: " : "does not exist, because the clocks skipped it in ";
+
     if (p->offset[0])
         return *offset == offsets[0] || *offset == offsets[found - 1] ? NULL
                                                                       : "has an offset that contradicts ";
@@ -203,6 +211,8 @@ static bool parse_time(int64_t *wall_us, const char *text, bool names, struct pr
         return refuse_timestamp(err, text, "has no time of day", "");
     if (p.hour > (p.half < 0 ? 23 : 12) || p.minute > 59 || p.second > 59)
         return refuse_timestamp(err, text, "has a time of day that does not exist", "");
+
+    /* timegm() normalizes a date such as February 30, which then differs from what was written. */
     struct tm t = {.tm_year = p.year - 1900, .tm_mon = p.month - 1, .tm_mday = p.day, .tm_min = p.minute};
     t.tm_hour = p.half < 0 ? p.hour : p.hour % 12 + 12 * p.half;
     t.tm_sec = p.second < 0 ? 0 : p.second;
@@ -212,6 +222,7 @@ static bool parse_time(int64_t *wall_us, const char *text, bool names, struct pr
                                 "");
     if (p.weekday >= 0 && p.weekday != t.tm_wday)
         return refuse_timestamp(err, text, "has the wrong day of the week for its date", "");
+
     const char *why = resolve_zone(&offset, &p, shown, names);
     *wall_us = ((int64_t)shown - offset) * 1000000 + p.us;
     return !why || refuse_timestamp(err, text, why, p.zone);

@@ -62,6 +62,8 @@ long long units_ms(const char *text, long long bare)
                                         {"w", 7LL * QUANTITY_D},
                                         {"week", 7LL * QUANTITY_D},
                                         {NULL, 0}};
+
+    /* "1M" may be meant as a month, and must not be taken for a minute. */
     size_t n = strlen(text);
     while (n > 0 && text[n - 1] == ' ')
         n--;
