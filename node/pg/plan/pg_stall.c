@@ -60,6 +60,7 @@ static enum pg_stall_cause classify(const char *message)
                  {"WAL file is from different database system", STALL_WAL},
                  {"highest timeline ", STALL_WAL},
                  {"new timeline ", STALL_WAL}};
+
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (strncmp(message, known[i].begin, strlen(known[i].begin)) == 0)
             return known[i].cause;

@@ -71,6 +71,7 @@ bool pg_work_is_seen(enum pg_late late, const struct pg_work_reading *before,
 {
     if (late == PG_LATE_NOTHING || after->is_suspended || window_ms <= 0)
         return false;
+
     bool any_traffic = false, any_stuck = false;
     for (int i = 0; i < PG_WORK_DISKS; i++) {
         const struct pg_work_disk *from = &before->disks[i], *to = &after->disks[i];
@@ -82,11 +83,16 @@ bool pg_work_is_seen(enum pg_late late, const struct pg_work_reading *before,
         any_traffic |= traffic;
         any_stuck |= stuck;
     }
+
+    /* Each disk whose test is stuck was seen to complete other work, so it is merely slow. */
     if (any_stuck)
         return true;
+
     /* The traffic of a quick disk explains nothing unless PostgreSQL waits for it. */
     if (any_traffic && after->awaits_disk && late != PG_LATE_LOGIN)
         return true;
+
+    /* Otherwise only the processors can explain the delay. */
     if (late == PG_LATE_START && fills_window(before->run_us, after->run_us, RECOVERY_PERCENT, window_ms))
         return true;
     return lacks_processors(before, after, window_ms);

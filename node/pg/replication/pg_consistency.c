@@ -10,7 +10,15 @@
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/hand_state.h"
 
-enum { USUAL_START_MS = 1000, LOOKS = 50, LOOK_MS = 10, BUSY_LOOKS_MAX = LOOKS / 4, PIDS_MAX = 16384 };
+enum {
+    /* Watching replay takes LOOKS times LOOK_MS, which an ordinary start is spared. */
+    USUAL_START_MS = 1000,
+    LOOKS = 50,
+    LOOK_MS = 10,
+    BUSY_LOOKS_MAX = LOOKS / 4,
+    PIDS_MAX = 16384
+};
+/* One call reads no more WAL than this.  The next one continues from there. */
 enum { WALK_BYTES = 64 << 20 };
 
 /* Returns the startup process, or 0 if there is none, and sets *command to its child.  PostgreSQL puts the type of a

@@ -229,6 +229,9 @@ static void restart_without(struct hand *h, struct pg_control *control, const st
     PGresult *r = pg_conn_query(h, c, "SELECT pg_is_wal_replay_paused() AS paused", ASK_MS, true);
     bool asked = PQresultStatus(r) == PGRES_TUPLES_OK, paused = pg_conn_bool(r, 0, "paused");
     PQclear(r);
+
+    /* Replay must stand at or before the fork while the WAL is saved.  If that fails, leave replay as we found
+     * it. */
     lsn_t at =
         asked && pg_conn_command(h, c, "SELECT pg_wal_replay_pause()", ASK_MS, true) ? halt_replay(h, c) : 0;
     bool may = at && at <= fork->at && pg_diverged_keep(h, control, fork);
@@ -237,6 +240,7 @@ static void restart_without(struct hand *h, struct pg_control *control, const st
     PQfinish(c);
     if (!may)
         return;
+
     log_event(
         LOG_LEVEL_INFO, "unreplayed",
         "the cluster switched timelines at %X/%X: restarting PostgreSQL to discard unreplayed WAL past that "

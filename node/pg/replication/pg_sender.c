@@ -14,6 +14,7 @@
 enum {
     STACK_BYTES = 256 * 1024,
     STREAM_TICK_MS = 50,
+    /* Sessions still commit when a shutdown begins, but the shutdown would wait for a stream that stayed open. */
     LAST_COMMITS_MS = 50,
     PROGRESS_FIRST_MS = 1000,
     PROGRESS_EVERY_MS = 10000,

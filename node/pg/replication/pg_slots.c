@@ -13,7 +13,14 @@
 #include "node/pg/datadir/pg_slot_file.h"
 #include "node/pg/replication/pg_slots_named.h"
 
-enum { ASK_MS = 2000, START_MS = 3000, START_LOOK_MS = 20, INVALIDATES_SINCE = 16, COPIES_SINCE = 17 };
+enum {
+    ASK_MS = 2000,
+    /* The wait for a start is bounded, because after a crash it may need WAL from the upstream. */
+    START_MS = 3000,
+    START_LOOK_MS = 20,
+    INVALIDATES_SINCE = 16,
+    COPIES_SINCE = 17
+};
 
 /* ---- logical slots of a former primary ---- */
 
@@ -71,6 +78,7 @@ bool pg_slots_leave(struct hand *h)
     PGresult *theirs = NULL; /* the new primary's slots, read only on version 17 and later */
     struct pg_slot_file s;
     struct listing slots = listing_open(h->config->data_dir, "pg_replslot");
+
     for (const char *name; (name = pg_slot_file_next(&slots, &s));) {
         if (!s.logical || s.copied)
             continue; /* Only logical slots that were created on this server matter. */
@@ -83,6 +91,7 @@ bool pg_slots_leave(struct hand *h)
         else if (pg_slots_named_follows(theirs, name))
             make_room_for_copy(h, dirfd(slots.dir), name);
     }
+
     PQclear(theirs);
     return listing_close(&slots) && all;
 }
@@ -186,6 +195,7 @@ void pg_slots_keep(struct hand *h)
     if (slot[0] != '\0')
         keep_witness_slot(h, slot, have);
 
+    /* Drop the slots of former members.  A stale slot is dropped too, and is created again below. */
     for (int row = 0; row < PQntuples(have); row++) {
         const char *name = pg_conn_text(have, row, "slot_name");
         if (strcmp(name, slot) == 0)
@@ -205,11 +215,13 @@ void pg_slots_keep(struct hand *h)
         }
     }
     PQclear(have);
+
     for (unsigned i = 0; i < h->setup.n_members; i++) {
         pg_config_slot(slot, h->setup.members[i].id);
         snprintf(sql, sizeof sql, "CREATE_REPLICATION_SLOT %s PHYSICAL", slot);
         if (!(there >> i & 1) && find_reader(h, slot) >= 0)
             pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true);
     }
+
     watch_vacuum(h, holding);
 }

@@ -208,11 +208,13 @@ void pg_slots_named_wait(struct hand *h, instant began)
     int64_t until_ms = (int64_t)h->config->core.switchover_timeout_ms / 2;
     const struct hand_member *m = hand_member(h, h->goal.successor);
     PGconn *to = NULL;
+
     do {
         PGresult *slots = pg_conn_query(h, pg_conn_cache_control(h), SLOTS_SQL, ASK_MS, true), *copies = NULL;
         bool known = PQresultStatus(slots) == PGRES_TUPLES_OK;
         own = known ? count_own(slots) : own;
         lacking = known ? list_lacking(slots, NULL, names, sizeof names) : lacking;
+
         if (lacking > 0 && m && !to)
             to = pg_conn_open(h, PG_CONN_REWIND, m, ASK_MS, true, NULL, NULL, 0);
         if (lacking > 0 && to)
@@ -221,11 +223,13 @@ void pg_slots_named_wait(struct hand *h, instant began)
             lacking = list_lacking(slots, copies, names, sizeof names);
         PQclear(copies);
         PQclear(slots);
+
         if (lacking > 0)
             hand_progress(h, PG_GOAL_RUNNING, "waiting until %s has a copy of replication slot %s",
                           m ? m->name : "the next primary", names);
     } while (lacking > 0 && hand_ms_since(began) < until_ms && hand_wait(h, -1, 0, WAIT_MS));
     PQfinish(to);
+
     if (lacking > 0 && !atomic_load(&h->interrupt))
         log_event(LOG_LEVEL_WARNING, "slots_not_copied", "%s has no copy of logical replication slot %s yet",
                   m ? m->name : "the next primary", names);
@@ -250,9 +254,11 @@ void pg_slots_named_keep(struct hand *h)
     if (!control || hand_ms_since(h->slots.named_at) < PERIOD_MS)
         return;
     h->slots.named_at = fence_now();
+
     bool standby = hand_phase_now(h) == PG_RECOVERY, failover = standby && copies_slots(h, control);
     PGresult *ours = pg_conn_repeat(h, control, SLOTS_SQL, ASK_MS, true);
     PGresult *theirs = standby && (failover || h->config->slots[0]) ? pg_slots_named_ask(h) : NULL;
+
     if (PQresultStatus(ours) == PGRES_TUPLES_OK) {
         keep_physical(h, ours, theirs);
         hand_set_finding(h, PREFLIGHT_SLOT_UNPROTECTED, !standby && count_own(ours) > 0);
@@ -267,6 +273,7 @@ void pg_slots_named_keep(struct hand *h)
         note_lacking(h, theirs);
     else if (standby && !failover && PQresultStatus(ours) == PGRES_TUPLES_OK)
         atomic_store(&h->slots_lack, false);
+
     PQclear(theirs);
     PQclear(ours);
 }

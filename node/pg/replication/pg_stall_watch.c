@@ -79,6 +79,7 @@ static enum primary_answer ask_primary(struct hand *h, lsn_t at)
     const struct hand_member *up = hand_member(h, h->goal.upstream);
     if (!up || segment_bytes == 0)
         return PRIMARY_SILENT;
+
     snprintf(
         sql, sizeof sql,
         "WITH files AS (SELECT f COLLATE \"C\" FROM pg_ls_dir('pg_wal', true, false) f"
@@ -90,6 +91,7 @@ static enum primary_answer ask_primary(struct hand *h, lsn_t at)
         (unsigned)hand_sample(h).timeline);
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
+
     enum primary_answer answer = PQntuples(r) == 1 ? PRIMARY_NOT_AHEAD : PRIMARY_SILENT;
     if (pg_conn_bool(r, 0, "ahead"))
         answer = pg_conn_bool(r, 0, "gone") ? PRIMARY_LACKS_WAL : PRIMARY_HAS_WAL;

@@ -15,6 +15,8 @@
 enum {
     KNOCK_MS = 2000,
     KNOCK_EVERY_MS = 3000, /* how often we test an upstream from which no WAL arrives */
+    /* The first comparisons give up soon, so that the receiver stops before a crashed primary returns with less
+     * WAL. */
     COMPARE_LEAST_MS = 500,
     COMPARE_MOST_MS = 3000,
     RETRY_LEAST_MS = 20,
@@ -165,8 +167,12 @@ bool pg_upstream_may_stream(struct hand *h)
     const struct hand_member *primary = hand_member(h, g->upstream);
     const member_id source = g->feeder != MEMBER_NONE ? g->feeder : g->upstream;
     const struct pg_sample seen = hand_sample(h);
+
     if (!primary || seen.distrusted || (seen.diverged_term && seen.diverged_term == g->term))
         return false;
+
+    /* A new term, directory or source voids the last comparison.  A fresh copy, or WAL that the core knows to be
+     * the primary's, may stream without one. */
     if (c->term != g->term || c->dir != g->dir || c->source != source) {
         bool just_copied = g->kind != GOAL_FOLLOW;
         bool is_prefix = just_copied || g->same_wal;
@@ -177,6 +183,8 @@ bool pg_upstream_may_stream(struct hand *h)
         c->due = instant_add(fence_now(), span_ms(is_prefix ? KNOCK_EVERY_MS : 0));
         c->failing_since = instant_never();
     }
+
+    /* The comparison is put off for as long as the stream lasts. */
     if (c->may_stream && streams_from(h, source))
         c->due = instant_add(fence_now(), span_ms(GRACE_MS));
     else if (g->defer) {

@@ -15,6 +15,7 @@ enum {
     PIECE_MS = 5000,
     PROGRESS_MS = 3000,
     PIECE_BYTES = 1 << 20, /* the smallest possible segment size */
+    /* The copy from a witness log begins this far before the end of our WAL, so that the two can be compared. */
     OVERLAP_BYTES = 256 << 10
 };
 

@@ -18,7 +18,14 @@
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 
-enum { STATUS_FD = 3, KILL_AFTER_MS = 5000, OUTPUT_WAIT_S = 3, LOG_END = 4096, VARIABLES = 6 };
+enum {
+    STATUS_FD = 3,
+    KILL_AFTER_MS = 5000,
+    /* A daemon that the command has started could keep its output open forever. */
+    OUTPUT_WAIT_S = 3,
+    LOG_END = 4096,
+    VARIABLES = 6
+};
 
 /* The shell script that runs the backup command.  It ignores SIGTERM, so that backup.status stays locked until the
  * command has ended.  It keeps only the end of the output, which could otherwise fill the disk on which this member
@@ -229,6 +236,7 @@ static bool start_command(struct pg_backup_runner *r, const struct hand *h, cons
     int log = open_state_file(r, h, "log", O_WRONLY | O_CREAT | O_EXCL);
     int status = log < 0 ? -1 : open_state_file(r, h, "status", O_WRONLY | O_CREAT | O_EXCL);
     make_environment(&environment, h, order ? order->schedule->name : "", must_keep_older(r, order));
+
     pid_t pid = status >= 0 && flock(status, LOCK_EX | LOCK_NB) == 0 ? fork() : -1;
     if (pid == 0)
         execute_command(r, h, r->kind == BACKUP_TEST ? test_argv : backup_argv, environment.all.of, log,
@@ -239,6 +247,7 @@ static bool start_command(struct pg_backup_runner *r, const struct hand *h, cons
         r->group = r->child = pid;
         r->stopping_ms = 0;
     }
+
     close(log);
     close(status);
     free(test);
@@ -272,10 +281,12 @@ void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const st
 {
     char run[sizeof r->run] = "";
     *result = (struct backup_result){.state = BACKUP_COMMAND_ABSENT};
+
     if (!r->loaded)
         load_run(r, h);
     if (r->child != 0 && waitpid(r->child, NULL, WNOHANG) != 0)
         r->child = 0;
+
     if (order != NULL)
         snprintf(run, sizeof run, "%u-%llu-%llu", (unsigned)order->run->schedule,
                  (unsigned long long)order->run->term, (unsigned long long)order->run->serial);
@@ -285,6 +296,8 @@ void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const st
             watch_backup(r, h, order, result);
         return;
     }
+
+    /* Whatever still runs belongs to another order, and must end before the next command starts. */
     pg_backup_watch_end(&r->watch);
     stop_command(r, h);
     /* No backup is wanted, so forget the last run's id.  A schedule that is removed and set again reuses those ids. */
@@ -292,11 +305,13 @@ void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const st
         r->run[0] = '\0';
         save_run(r, h);
     }
+
     if (order == NULL)
         clean_up(r, h);
     result->is_idle = order == NULL && r->group == 0 && r->child == 0;
     if (order == NULL || !order->may_start || r->group != 0 || r->child != 0)
         return;
+
     r->has_cleaned = false;
     if (start_command(r, h, order)) {
         memcpy(r->run, run, sizeof run);

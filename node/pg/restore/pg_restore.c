@@ -24,7 +24,12 @@
 #include "node/pg/upgrade/pg_upgrade_space.h"
 #include "node/pg/upgrade/pg_upgrade_survey.h"
 
-enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, ENVIRONMENT_SIZE = 65536, CHECKPOINT_BYTES = 256 };
+enum {
+    COMMAND_SIZE = 4 * FILE_PATH_SIZE,
+    ENVIRONMENT_SIZE = 65536,
+    /* This is more than a checkpoint record with a page header. */
+    CHECKPOINT_BYTES = 256
+};
 
 /* These need no lock: they are used either by the agent's worker thread or by a command that has no such thread. */
 static struct pg_restore_job job;
@@ -99,6 +104,7 @@ bool pg_restore_derive_command(struct pg_restore_job *r, char out[static PG_REST
     static char tool[COMMAND_SIZE];
     char choice[PG_RESTORE_CHOICE_SIZE];
     struct text t = {out, COMMAND_SIZE, 0};
+
     if (!pgbackrest_inspect(&found, archive_command, (const char *const *)environ) ||
         !pgbackrest_put_command(&(struct text){tool, sizeof tool, 0}, &found)) {
         problem_fact(err, "could not tell where the backups are, because archive_command %s",
@@ -107,8 +113,11 @@ bool pg_restore_derive_command(struct pg_restore_job *r, char out[static PG_REST
         return problem_hint(err, "Specify the base backup with %s. See docs/runbooks/restore.md.",
                             r->runner.scratch ? "--test-from" : "--from");
     }
+
     if (!pg_restore_choose_backup(r, tool, choice, err))
         return false;
+
+    /* The command is expanded later, so the percent signs in the tool's own options are doubled. */
     for (const char *p = tool; *p; p++)
         text_put(&t, *p == '%' ? "%%%%" : "%c", *p);
     text_put(&t, "'--pg1-path=%%d' --no-delta --no-link-all --log-level-console=detail --target-timeline=%u ",
@@ -208,27 +217,33 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
     struct pg_upgrade_archive archive;
     struct pg_control present, made;
     struct hand *h = job.h;
+
     job.is_copy = rehearse;
     job.is_dry_run = rehearse && !wish->beside;
     if ((wish->beside && !pg_restore_beside_check(h, err)) || !pg_process_control(h, &present, err) ||
         !check_present(h, &job.copy, found, err) ||
         !pg_upgrade_survey_restore(h, &archive, wish->beside ? NULL : found, err))
         return false;
+
     if (job.timeline == 0 && job.to_us != 0)
         job.timeline = pg_restores_find_timeline(h->config->data_dir, job.to_us);
     if (job.timeline == 0)
         job.timeline = archive.timeline;
     json_object_set_new(found, "timeline", json_integer(job.timeline));
+
     job.from = wish->from[0] ? wish->from : command;
     if (!check_position(&archive, err) ||
         (!wish->from[0] && !pg_restore_derive_command(&job, command, archive.command, err)) ||
         !fetch(&present, err) || !reach_target(err))
         return false;
+
     if (!rehearse) {
         if (job.to[0] && job.commit[0])
             json_object_set_new(found, "last_transaction", json_string(job.commit));
         return true;
     }
+
+    /* A dry run, or a copy beside the cluster, is completed now, because the server will not stop for it. */
     if ((wish->beside && !pg_restore_beside_configure(&job, err)) || !replay(0, &made, err))
         return false;
     json_object_set_new(found, "last_transaction", job.commit[0] ? json_string(job.commit) : json_null());

@@ -120,15 +120,18 @@ static bool fetch_backup(struct pg_restore_job *r)
     struct stat st;
     bool folder = from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode);
     const char *const values[] = {target, r->to};
+
     pg_restore_stage_open(r, target);
     if (!folder && !run_expand_command(command, sizeof command, from, "dt", values))
         return fail_restore(r, "%s is too long", name_source(r));
+
     tell(r->h, true, "restoring the base backup", "");
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", command, NULL}, .progress = show_tool};
     if (folder)
         run = (struct pg_run){.program = "/bin/cp", .args = {"-aHT", "--", from, target, NULL}};
     int status = run_long(r, folder || r->is_derived ? NULL : command);
     pg_restore_stage_note_mapped(r, folder ? "" : command);
+
     if (r->runner.verdict != PG_COPY_UNHINDERED)
         return fail_restore(r, "%s", r->runner.why.fact);
     r->is_damaged = status > 0 && pg_restore_damage_in_fetch(run.output);
@@ -326,6 +329,7 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
             run.args[n++] = optional[i];
     for (size_t i = 0; (run.args[n] = pg_copy_get_override(r->h, &r->runner, i)); i++)
         n++;
+
     tell(r->h, true, r->own_wal ? "preparing the data from before the restore" : "replaying the WAL archive",
          "");
     replays_in = r->copy.fresh;
@@ -404,18 +408,22 @@ bool pg_restore_backup_fetch(struct pg_restore_job *r)
     return pg_restore_saved_add(r, &run);
 }
 
+/* Replays up to the target without a promotion.  If the target cuts a DROP in two, this sets r->stop to an earlier
+ * position and fetches the backup again. */
 bool pg_restore_backup_reach(struct pg_restore_job *r)
 {
     struct pg_control backup, reached;
     struct pg_restore_scan scan;
     struct problem why = {0};
     lsn_t to = 0;
+
     if (!pg_process_control_of(r->h, r->copy.fresh, &backup, &why) || !prepare_replay(r) ||
         !replay_wal(r, false) || !pg_process_control_of(r->h, r->copy.fresh, &reached, &why) ||
         (r->timeline != 0 && !prepare_replay(r))) /* The replay may have linked to a location in use. */
         return why.fact[0] && fail_restore(r, "%s", why.fact);
     if (!lsn_parse(r->stop[0] ? r->stop : r->to, &to) && r->to_us == 0)
         return true;
+
     hand_files_as_postgres(r->h, true);
     uint32_t timeline = r->timeline ? r->timeline : reached.timeline;
     bool read = pg_restore_scan(r->copy.fresh, timeline, backup.redo, reached.redo, to, r->to_us, &scan);
@@ -424,6 +432,7 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
         return fail_restore(r, "could not read the replayed WAL in \"%s\"", r->copy.fresh);
     if (scan.commit)
         timestamp_print(r->commit, scan.commit_us);
+
     if (!scan.statement || r->stop[0])
         return true;
     snprintf(r->stop, sizeof r->stop, "%X/%X", LSN_ARGS(scan.intact));
@@ -433,6 +442,7 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
             "%s was running at the recovery target, and what it drops would be unusable: choose an "
             "earlier target (it began after WAL position %s)",
             scan.statement, r->stop);
+
     tell(r->h, true, "starting again, to stop before a DROP that had not committed at the target", "");
     dir_id id = r->copy.wal[0] ? strtoull(strrchr(r->copy.wal, '-') + 1, NULL, 16) : 0;
     pg_restore_backup_cut_links(r->h, &r->copy);
@@ -522,8 +532,11 @@ enum pg_outcome pg_restore_backup(struct hand *h)
     static struct pg_restore_job r;
     char mark[FILE_PATH_SIZE];
     struct problem why = {0};
+
+    /* The mark shows that restored data are in place, and have only to be recorded. */
     if (hand_path(mark, h->config->data_dir, PG_RESTORE_MARK) && access(mark, F_OK) == 0)
         return take_restored(h, mark);
+
     pid_t foreign = pg_process_foreign(h);
     if (foreign)
         return hand_fail(h, "process %d is using the data directory: stop it, and restart this member",
@@ -532,6 +545,7 @@ enum pg_outcome pg_restore_backup(struct hand *h)
         return hand_fail(h, "the data directory is a mount point and is not empty: move its files elsewhere");
     if (last.failed && hand_ms_since(last.at) < last.took_ms)
         return hand_fail(h, "%s", last.why);
+
     pg_restore_backup_reset(&r, h, h->config->restore_from);
     r.saved_wal = h->config->restore_wal[0] ? h->config->restore_wal : NULL;
     if (text_choice("latest", h->config->restore_to) != 0) {
@@ -540,10 +554,12 @@ enum pg_outcome pg_restore_backup(struct hand *h)
         timestamp_print(r.to, r.to_us);
     }
     r.checks_end = !r.to[0];
+
     instant begun = fence_now();
     hand_phase(h, PG_BUSY);
     if (!run_restore(&r))
         return pause_after_failure(&r, begun);
+
     last.failed = false;
     pg_process_look(h);
     return OUTCOME_AGAIN;

@@ -140,10 +140,13 @@ bool pg_restore_beside_start(struct pg_restore_job *r, json_t *found, struct pro
 bool pg_restore_beside_remove(struct hand *h, json_t *found, struct problem *err)
 {
     enum { NOT_RUNNING = 3 };
+
     if (!find_copy(h, HBA)) {
         problem_fact(err, "there is no restored copy in \"%s\"", path);
         return problem_hint(err, "Run the command on the host on which the copy was started.");
     }
+
+    /* The stop also fails if the copy is not running, so only its status counts. */
     run = (struct pg_run){
         .program = "pg_ctl", .data_dir = path, .args = {"stop", "-w", "-m", "immediate", "-D", path, NULL}};
     pg_run(h, &run);
@@ -151,6 +154,7 @@ bool pg_restore_beside_remove(struct hand *h, json_t *found, struct problem *err
     if (pg_run(h, &run) != NOT_RUNNING)
         return problem_fact(err, "could not stop the restored copy in \"%s\"", path);
     json_object_set_new(found, "kept", json_string(path));
+
     static struct pg_dir_copy copy;
     snprintf(copy.root, sizeof copy.root, "%s", h->config->data_dir);
     snprintf(copy.fresh, sizeof copy.fresh, "%s", path);

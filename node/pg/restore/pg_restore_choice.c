@@ -168,10 +168,13 @@ bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest
     bool any_known = false;
     json_t *info = list_backups(job, pgbackrest), *one;
     size_t i;
+
     if (job->since_us != 0 && !check_tested_backup(job, json_array_get(info, 0), err)) {
         json_decref(info);
         return false;
     }
+
+    /* Find the newest usable backup before the target, and the oldest for the message if there is none. */
     json_array_foreach(json_object_get(json_array_get(info, 0), "backup"), i, one)
     {
         if (!read_backup(one, &b))
@@ -183,6 +186,7 @@ bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest
         if (!abandoned && precedes_target(job, &b) && b.ended_us >= chosen.ended_us)
             chosen = b;
     }
+
     /* Without a list, the restore command reports what is wrong with the repository. */
     bool ok = chosen.label ? check_room(job, &chosen, err) : !any_known || refuse_target(job, &oldest, err);
     if (chosen.label)

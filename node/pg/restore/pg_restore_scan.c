@@ -13,7 +13,13 @@ enum {
     HEAP_DELETE = 0xA10,
     HEAP_INPLACE = 0xA70
 };
-enum { GLOBAL_TABLESPACE = 1664, DROPS_MAX = 16, AHEAD_BYTES = 1 << 20, BODY_SIZE = 24 };
+enum {
+    GLOBAL_TABLESPACE = 1664,
+    DROPS_MAX = 16,
+    /* The scan goes on past the target, because the record that shows a DROP DATABASE may come after it. */
+    AHEAD_BYTES = 1 << 20,
+    BODY_SIZE = 24
+};
 
 struct drop {
     uint32_t xid;
@@ -45,6 +51,7 @@ bool pg_restore_scan(const char *data_dir, uint32_t timeline, lsn_t redo, lsn_t 
     struct wal_reader *r = wal_reader_open(data_dir, timeline);
     if (!r)
         return false;
+
     struct drop drops[DROPS_MAX];
     struct wal_header header;
     uint8_t body[BODY_SIZE];
@@ -52,18 +59,21 @@ bool pg_restore_scan(const char *data_dir, uint32_t timeline, lsn_t redo, lsn_t 
     int n = 0;
     lsn_t at = find_first_record(r, redo, replayed), stop = UINT64_MAX - AHEAD_BYTES, before_mark = 0;
     *out = (struct pg_restore_scan){0};
+
     for (lsn_t end, first = at; at < stop + AHEAD_BYTES; at = end) {
         lsn_t start = wal_reader_skip_header(r, at);
         wal_reader_copy(r, start, &header, sizeof header);
         end = at == first ? wal_reader_walk_from_redo(r, at, 0) : wal_reader_walk(r, at, at + 1);
         if (end == at)
             break;
+
         wal_reader_copy(r, wal_reader_advance(r, start, sizeof header), body, sizeof body);
         int kind = header.rmid << 8 | (header.info & (header.rmid ? 0x70 : 0xF0));
         bool commits = kind == COMMIT || kind == COMMIT_PREPARED;
         bool ends = commits || kind == ABORT || kind == ABORT_PREPARED;
         if (at < stop && !to_lsn && ends && wal_reader_read_commit_time(r, start) > to_us)
             stop = at;
+
         /* DROP DATABASE marks its row as invalid, and then deletes it.  Only the deletion tells it from a VACUUM, and it
          * may come after the target. */
         if (kind == HEAP_INPLACE && read_shared_catalog(body)) {
@@ -74,6 +84,8 @@ bool pg_restore_scan(const char *data_dir, uint32_t timeline, lsn_t redo, lsn_t 
         }
         if (at >= stop)
             continue;
+
+        /* A drop stays on the list until its transaction ends. */
         if (kind == TABLESPACE_DROP && n < DROPS_MAX)
             drops[n++] = (struct drop){header.xid, header.previous, "DROP TABLESPACE"};
         for (int i = n; i-- > 0;)
@@ -85,11 +97,14 @@ bool pg_restore_scan(const char *data_dir, uint32_t timeline, lsn_t redo, lsn_t 
         if (to_lsn && start >= to_lsn)
             stop = end;
     }
+
+    /* The restore must stop before the earliest drop that was still running at the target. */
     for (int i = 0; i < n; i++)
         if (!out->statement || drops[i].intact < out->intact) {
             out->statement = drops[i].statement;
             out->intact = drops[i].intact;
         }
+
     bool ok = !r->failed;
     wal_reader_close(r);
     return ok;

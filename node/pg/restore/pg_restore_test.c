@@ -23,7 +23,13 @@
 #include "node/pg/restore/pg_restore.h"
 #include "node/pg/wal/pg_wal_reader.h"
 
-enum { ASK_MS = 5000, MEASURE_MS = 120000, KILL_WAIT_MS = 5000, CLOCK_SLACK_S = 2 };
+enum {
+    ASK_MS = 5000,
+    /* Our own server is asked for the size of its databases, for which it examines every file. */
+    MEASURE_MS = 120000,
+    KILL_WAIT_MS = 5000,
+    CLOCK_SLACK_S = 2
+};
 /* Barman moves streamed WAL into its archive once a minute. */
 enum { ARCHIVE_WAIT_MS = 75000, ARCHIVE_LOOK_MS = 2000 };
 
@@ -354,6 +360,7 @@ int pg_restore_test_run(struct hand *h, const struct json_t *order)
     static struct restore_test t;
     struct problem why = {0};
     uint64_t rate = (uint64_t)json_number(order, "rate", 0) << 20;
+
     h->postmaster = pg_process_server(h); /* Sessions are opened only with our own server. */
     t.order = order;
     t.job = (struct pg_restore_job){.h = h,
@@ -361,11 +368,13 @@ int pg_restore_test_run(struct hand *h, const struct json_t *order)
                                     .is_copy = true,
                                     .timeline = (uint32_t)json_number(order, "timeline", 0)};
     t.throttle = (struct pg_throttle){.h = h, .dir = t.dir, .rate = rate};
+
     bool ok = find_paths(&t, &why) && remove_copy(&t, &why) && (rate == 0 || run_test(&t, &why));
     bool is_interrupted = hand_ends(h);
     h->end = -1; /* An interrupt must not end the programs that clean up. */
     if (remove_copy(&t, ok ? &why : NULL) && ok)
         return 0;
+
     bool is_full = t.job.runner.verdict == PG_COPY_NO_ROOM;
     if (is_full)
         problem_fact(&why, "not enough disk space for a second copy of the data in \"%s\"", t.dir);

@@ -18,7 +18,11 @@
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
 
-enum { TIMELINES_MAX = 10000, FETCH_MS = 120000 };
+enum {
+    /* This ends the search even if restore_command returns a file for every name. */
+    TIMELINES_MAX = 10000,
+    FETCH_MS = 120000
+};
 enum history { HISTORY_ABSENT, HISTORY_OF_UPGRADE, HISTORY_ORDINARY };
 #define PROGRAM "pgmesh.restore.node"
 

@@ -15,7 +15,16 @@
 #include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 
-enum { DISK_SHARE = 20, SLICE_BYTES = 128 << 10, SLICES_MAX = 256, SLOWEST_MAX_US = 15000, DECAY = 64 };
+enum {
+    /* The programs get a twentieth of the disk's time, as other background work does (pg_pace.h). */
+    DISK_SHARE = 20,
+    /* A commit queues behind at most one slice. */
+    SLICE_BYTES = 128 << 10,
+    SLICES_MAX = 256,
+    /* A longer wait for the disk is more likely the server's own doing. */
+    SLOWEST_MAX_US = 15000,
+    DECAY = 64
+};
 enum { WAIT_MAX_MS = 100, IDLE_LOOK_MS = 5, NICENESS = 10 };
 
 static void rest(const struct pg_throttle *t, int64_t us)
@@ -39,13 +48,16 @@ static void flush_files(struct pg_throttle *t, pid_t pid)
 {
     char path[FILE_PATH_SIZE];
     struct stat st;
+
     snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
     struct listing descriptors = listing_open(path, "");
     for (const char *name; (name = listing_next(&descriptors));) {
+        /* Only the files of the copy that were written since the last pause need a flush. */
         ssize_t n = readlinkat(descriptors.fd, name, path, sizeof path);
         if (n < (ssize_t)strlen(t->dir) || strncmp(path, t->dir, strlen(t->dir)) != 0 ||
             fstatat(descriptors.fd, name, &st, 0) < 0 || st.st_mtime < t->resumed_s - 1)
             continue;
+
         int fd = openat(descriptors.fd, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
         off_t slice = (st.st_size / SLICES_MAX / SLICE_BYTES + 1) * SLICE_BYTES;
         for (off_t at = 0; fd >= 0 && at < st.st_size; at += slice) {

@@ -158,6 +158,7 @@ char *pg_config_fallback_choose(struct hand *h, const struct pg_config_state *s)
     bool starts = h->postmaster == 0;
     check_files(h, s);
     bool refused = h->files.verdict == FILES_REFUSED || (starts && h->files.verdict == FILES_BAD_VALUE);
+
     /* Replace rejected files for a reload, or for a start during a failover.  Any other start is allowed to fail, so
      * that the operator sees the error. */
     bool replaces = refused && (!starts || s->sealed);
@@ -168,6 +169,9 @@ char *pg_config_fallback_choose(struct hand *h, const struct pg_config_state *s)
     h->files.replaced = replaces;
     if (!replaces)
         return NULL;
+
+    /* The accepted copy may be missing or no longer valid, so comment out what PostgreSQL rejects, one line in each
+     * round. */
     char *text = read_accepted(h);
     if (!text)
         text = strdup(s->included ? s->included : "");

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 enum {
+    /* New work is held back during the drain, so a longer one would pause every client for a few transactions. */
     DRAIN_MS = 2000,
     HOPELESS_MS = 5000, /* We do not wait for a transaction this old, as it is unlikely to end in DRAIN_MS. */
     LOGIN_MS = 1000,    /* We do not wait for a login that takes longer. */
@@ -184,6 +185,8 @@ static bool await_suspension(const struct drain *d, pid_t pid, instant since)
 static void end_idle_batch(struct drain *d, struct session *first, const struct session *end)
 {
     bool may_suspend = d->has_titles && d->hand->setup.fence.cgroup[0];
+
+    /* All are signaled before we wait for any, so that the waits overlap. */
     for (struct session *s = first; s < end; s++) {
         struct procfs_stat stat;
         if (s->standing == STANDING_DONE)
@@ -195,6 +198,7 @@ static void end_idle_batch(struct drain *d, struct session *first, const struct 
         else if (s->standing != STANDING_LOGIN && read_activity(d, s) >= d->enough)
             s->suspended = kill(s->pid, SIGSTOP) == 0;
     }
+
     instant since = fence_now();
     for (struct session *s = first; s < end; s++) {
         if (!s->suspended)

@@ -51,10 +51,12 @@ void pg_environment_make(struct pg_environment *out, char *const *from, const ch
     struct filling f = {.out = out};
     const char *all = NULL;
     bool has_path = false;
+
     for (char *const *p = from; *p; p++) {
         all = is_named(*p, "LC_ALL") && (*p)[7] ? *p + 7 : all;
         has_path = has_path || is_named(*p, "PATH");
     }
+
     put_variable(&f, "HOME", home);
     put_variable(&f, "USER", user);
     put_variable(&f, "LOGNAME", user);
@@ -63,6 +65,7 @@ void pg_environment_make(struct pg_environment *out, char *const *from, const ch
         put_variable(&f, "LANG", all);
     if (!has_path)
         put_variable(&f, "PATH", path);
+
     for (char *const *p = from; *p && f.n < PG_ENVIRONMENT_MAX; p++)
         if (!is_left_out(*p) && !(all && is_named(*p, "LANG")))
             out->of[f.n++] = *p;

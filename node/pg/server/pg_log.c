@@ -42,15 +42,18 @@ int pg_log_open(struct hand *h)
         h->log_from = lseek(fd, 0, SEEK_END);
         return fd;
     }
+
     if (!hand_path(path, h->config->state_dir, "postgresql.log"))
         return -1;
     struct stat st;
     /* If the link is unusable, log to the state directory instead. */
     if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
         unlink(path);
+
     snprintf(old, sizeof old, "%s.1", path);
     if (stat(path, &st) == 0 && st.st_size > LOG_MAX_BYTES)
         (void)rename(path, old); /* If this fails, the log just keeps growing. */
+
     fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
     h->log_from = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
     return fd;
@@ -136,6 +139,7 @@ static const char *message_of(const char *line, const char *severity)
 void pg_log_find_cause(const char *text, char *out, size_t size)
 {
     const char *first = NULL, *fatal = NULL, *killed = NULL;
+
     for (const char *line = text; *line && !fatal; line = strchrnul(line, '\n'), line += *line == '\n') {
         const char *log = message_of(line, "LOG:  "), *stop = message_of(line, "FATAL:  ");
         log = log ? log : message_of(line, "WARNING:  ");
@@ -148,10 +152,13 @@ void pg_log_find_cause(const char *text, char *out, size_t size)
         if (signal && signal < strchrnul(log, '\n') && !killed)
             killed = log;
     }
+
     out[0] = '\0';
     fatal = fatal ? fatal : killed;
     if (!fatal)
         return;
+
+    /* A message that only sums up is of little use without the first complaint that led to it. */
     int n = (int)strcspn(fatal, "\n");
     if (first && pg_log_is_summary(fatal))
         snprintf(out, size, "%.*s (%.*s)", (int)strcspn(first, "\n"), first, n, fatal);

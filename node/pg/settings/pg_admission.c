@@ -79,12 +79,14 @@ static void end_sessions(struct hand *h)
         " FROM pg_stat_get_activity(NULL)"
         " WHERE backend_type NOT IN ('client backend', 'walsender') OR datid IS NOT NULL";
     static pid_t pids[PROCESSES_MAX]; /* Only the worker thread uses this. */
+
     PGresult *r = h->seal.sessionless ? NULL : pg_conn_query(h, pg_conn_cache_control(h), sql, ASK_MS, true);
     int n = fence_list(&h->setup.fence, pids, PROCESSES_MAX);
     for (int i = 0; i < n; i++) {
         struct procfs_stat stat;
         if (!procfs_read_stat(pids[i], &stat) || stat.parent != h->postmaster)
             continue;
+
         int row = 0;
         while (row < PQntuples(r) && (pid_t)pg_conn_number(r, row, "pid") != pids[i])
             row++;
@@ -173,9 +175,12 @@ void pg_admission_open(struct hand *h)
     pthread_mutex_unlock(&h->lock);
     if (!may)
         return;
+
     char *text = pg_config_read_file(h, HBA, &why);
     bool ok = text && (!pg_hba_open(text) || pg_config_put_file(h, HBA, text, &why));
     free(text);
+
+    /* pg_config_write_hba() leaves the rejecting rules out only if the flag is already clear. */
     h->closed = false;
     if (!ok && !pg_config_write_hba(h, &why)) {
         h->closed = true;
@@ -183,6 +188,7 @@ void pg_admission_open(struct hand *h)
         log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
         return;
     }
+
     pg_process_reload(h);
     hand_edit(h);
     h->sample.closed = false;

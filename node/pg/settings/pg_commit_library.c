@@ -51,6 +51,7 @@ static bool try_loading(struct hand *h, struct pg_run *run, struct problem *why)
     struct pg_trial_folder scratch;
     if (!pg_dry_run_dir_make(h, &scratch))
         return problem_fact(why, "could not create a directory in /tmp: %s", strerror(errno));
+
     *run = (struct pg_run){.program = "postgres",
                            .args = {"-D", scratch.path, "--config_file=/dev/null", "--lc_messages=C", preload,
                                     "-C", "shared_memory_size", NULL},
@@ -65,6 +66,7 @@ static bool try_loading(struct hand *h, struct pg_run *run, struct problem *why)
         problem_fact(why, "PostgreSQL crashed or hung while loading it");
     else
         problem_fact(why, "%s", pg_run_first_error(run));
+
     pg_dry_run_dir_remove(&scratch);
     return loaded;
 }

@@ -15,7 +15,12 @@
 #include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/settings/pg_dry_run.h"
 
-enum { TURN_MS = 2000, REFUSED_AGAIN_MS = 30000 };
+enum {
+    /* A file is judged once it has been unchanged for a turn, because it may still be being written. */
+    TURN_MS = 2000,
+    /* The reason for a refusal can lie outside the files, and end without a change to them. */
+    REFUSED_AGAIN_MS = 30000
+};
 
 static uint64_t sum_of_file(int folder, const char *name)
 {
@@ -108,10 +113,12 @@ void *pg_config_watch_thread(void *hand)
     instant again_at = fence_now();
     struct pg_hazards hazards = {0};
     struct pg_in_force in_force = {0};
+
     while (!atomic_load(&h->closing)) {
         if (pg_parameters_due(h))
             pg_parameters_try(h);
         pg_drift_flush(h);
+
         enum pg_phase phase = hand_phase_now(h);
         bool runs = phase == PG_PRIMARY || phase == PG_RECOVERY;
         uint64_t now = runs ? sum_of_all(h) : before;
@@ -125,6 +132,7 @@ void *pg_config_watch_thread(void *hand)
                    instant_due_any(fence_now(), again_at)) {
             again_at = judge_and_reschedule(h);
         }
+
         before = now;
         await_next_turn(h, &hazards, &in_force);
     }
