@@ -32,10 +32,10 @@ def conditions: [
 def condition_order: (.rung | split(":")) as [$kind, $argument] | [(conditions | map(.[0]) | index($kind)), ($argument | tonumber)];
 def condition_name: condition_order as [$at, $argument] | conditions[$at][1] | sub("#"; $argument | tostring);
 
-def column_order: [.servers, {sync: 0, strict: 1, async: 2}[.durability], {none: 0, patroni: 1, pgmesh: 2}[.tool]];
+def column_order: [.servers, {sync: 0, strict: 1, async: 2, sites2: 3}[.durability], {none: 0, patroni: 1, pgmesh: 2}[.tool]];
 def is_usual: .servers == 2 and .durability == "sync";
 def column_name: {none: "no tool", patroni: "Patroni", pgmesh: "pgmesh"}[.tool]
-    + (if .servers == 2 then "" else ", \(.servers) servers" end) + (if .durability == "sync" then "" else ", \(.durability)" end);
+    + (if .servers == 2 then "" else ", \(.servers) servers" end) + (if .durability == "sync" then "" else ", " + (.durability | sub("2"; " 2")) end);
 
 # A rung that was measured more than once shows its worst run.
 def cell: if . == [] then "–" else

@@ -20,7 +20,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/jobs.sh"
 . "$here/describe.sh"
 
-setups='pgmesh:2:sync patroni:2:sync none:2:sync pgmesh:3:sync pgmesh:2:strict pgmesh:3:strict pgmesh:2:async'
+setups='pgmesh:2:sync patroni:2:sync none:2:sync pgmesh:3:sync pgmesh:2:strict pgmesh:3:strict pgmesh:2:async pgmesh:3:sites2'
 [ -n "${BENCH_PEERS-default}" ] || setups=${setups/patroni:2:sync /}
 # The most important come first.
 STAGES=(

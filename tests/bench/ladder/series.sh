@@ -3,6 +3,7 @@
 #
 #     tests/bench/ladder/series.sh none|patroni|pgmesh 2|3 sync|strict RUNG...
 #     tests/bench/ladder/series.sh pgmesh 2|3 async RUNG...
+#     tests/bench/ladder/series.sh pgmesh 3 sites2 RUNG...      sync mode under "sites 2", with two of the servers in one site
 #
 # The cluster has two servers and a witness, or three servers, in three sites. A rung is KIND:ARGUMENT (conditions.sh). Its gap
 # is the longest time without a commit, from the start of the condition until the cluster is whole again.
@@ -17,8 +18,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/conditions.sh"
 . "$here/tools.sh"
 
-if ! [[ "${*:1:3}" =~ ^((none|patroni|pgmesh)\ [23]\ (sync|strict)|pgmesh\ [23]\ async)$ ]]; then
-    echo 'usage: tests/bench/ladder/series.sh none|patroni|pgmesh 2|3 sync|strict|async RUNG...' >&2
+if ! [[ "${*:1:3}" =~ ^((none|patroni|pgmesh)\ [23]\ (sync|strict)|pgmesh\ [23]\ async|pgmesh\ 3\ sites2)$ ]]; then
+    echo 'usage: tests/bench/ladder/series.sh none|patroni|pgmesh 2|3 sync|strict|async|sites2 RUNG...' >&2
     exit 2
 fi
 tool=$1 standbys=$(($2 - 1)) durability=$3
@@ -111,7 +112,7 @@ mkdir -p "$logs"
 description=$(describe)
 mount -t tmpfs -o mode=755 none "$work/log" # A service logs to a pipe, and does not wait for this machine's disk.
 member db1 database fra
-member db2 database ams
+if [ "$durability" = sites2 ]; then member db2 database fra; else member db2 database ams; fi
 if [ "$standbys" = 2 ]; then member db3 database lux; else member wit1 witness lux "${KEEP_WAL:+keep_wal=$KEEP_WAL}"; fi
 member app client -
 live_network

@@ -2,7 +2,7 @@
 # tools.sh: the three ways to run PostgreSQL that the ladder compares. It is part of series.sh. Each TOOL has:
 #
 #     TOOL_begin                                  creates the cluster, and sets $leader
-#     TOOL_is_whole                               true when all standbys stream, and one is synchronous
+#     TOOL_is_whole                               true when all standbys stream, and one is synchronous unless in async mode
 #     TOOL_forget                                 removes what an earlier rung has taught the tool
 #     TOOL_reaction_s KIND SECONDS                prints for how long it may still react after such a condition
 #     TOOL_stop_standby, TOOL_start_standby       NAME; the primary goes on alone in between
@@ -18,7 +18,7 @@ make_certificate() {
         -keyout "$work/server.key" -out "$work/server.crt" 2>/dev/null && chown postgres: "$work/server.key"
 }
 has_all_standbys() { # server
-    [ "$(query "$1" "SELECT count(*) = $standbys AND bool_or(sync_state IN ('sync', 'quorum'))
+    [ "$(query "$1" "SELECT count(*) = $standbys AND bool_or(sync_state IN ('sync', 'quorum') OR '$durability' = 'async')
                      FROM pg_stat_replication WHERE state = 'streaming' AND application_name NOT LIKE 'pgmesh_witness.%'")" = t ]
 }
 find_leader() {
@@ -92,8 +92,11 @@ patroni_start_standby() { run_as_postgres "$1" patroni patroni.yml; }
 # ---- pgmesh ----
 
 pgmesh_begin() {
+    local options=(--durability "$durability")
+    [ "$durability" != sites2 ] || options=(--sites 2)
+
     use_commit_library
-    live_init --durability "$durability" && move_votes_to_disks "${MEMBERS[@]}" && start_all && await 90 pgmesh_is_whole
+    live_init "${options[@]}" && move_votes_to_disks "${MEMBERS[@]}" && start_all && await 90 pgmesh_is_whole
 }
 pgmesh_is_whole() { settled "$standbys" && find_leader && { [ -z "${EXTRA[wit1]:-}" ] || witness_is_listed "$leader"; }; }
 pgmesh_reaction_s() { echo 1; }
