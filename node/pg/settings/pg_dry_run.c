@@ -97,12 +97,15 @@ static void tell_source(const struct config *c, const char *folder, const char *
                         struct problem *err)
 {
     char line[LINE_SIZE];
+
     if (!read_line(path, number, line))
         return;
     if (strncmp(path, folder, strlen(folder)) != 0) {
         problem_detail(err, "%s:%d is \"%s\".", path, number, line);
         return;
     }
+
+    /* The rejected line is in a file that we generated, so search its sources for the same text. */
     for (unsigned i = 0; i < c->n_hba; i++)
         if (strcmp(c->hba[i], line) == 0) {
             problem_detail(err, "The line is \"%s\", from pg_hba in %s.", line, c->file);
@@ -114,6 +117,7 @@ static void tell_source(const struct config *c, const char *folder, const char *
         problem_detail(err, "%s:%d is \"%s\".", named, at, line);
         return;
     }
+
     const char *own = strstr(path, "ident") ? "pg_ident.conf" : strstr(path, "hba") ? "pg_hba.conf" : NULL;
     if (own)
         problem_detail(err, "The line is \"%s\", from %s/%s.", line, c->data_dir, own);
@@ -156,6 +160,7 @@ static bool refuse_config(const struct config *c, const char *folder, const char
 {
     char fact[LINE_SIZE], next[LINE_SIZE], path[LINE_SIZE], hint[LINE_SIZE] = "";
     int number;
+
     const char *more = copy_line(fact, cause);
     bool placed = find_place(fact, path, &number);
     while (more && *more) {
@@ -167,6 +172,7 @@ static bool refuse_config(const struct config *c, const char *folder, const char
         else if (strncmp(next, "DETAIL:  ", 9) != 0)
             break;
     }
+
     cut_place(fact, folder);
     problem_fact(err, "%s", fact);
     if (hint[0])
@@ -179,6 +185,7 @@ static bool refuse_config(const struct config *c, const char *folder, const char
 bool pg_dry_run_judge(const struct config *c, const char *folder, const char *output, struct problem *err)
 {
     const char *log = first_of(output, "LOG:  "), *fatal = first_of(output, "FATAL:  ");
+
     /* The server got as far as its startup process, so it accepted its configuration. */
     if (strstr(output, "startup process (PID")) {
         for (; log; log = first_of(log, "LOG:  ")) {
@@ -196,10 +203,13 @@ bool pg_dry_run_judge(const struct config *c, const char *folder, const char *ou
         }
         return true;
     }
+
+    /* A FATAL message that only sums up follows the one that names the mistake. */
     bool summary = fatal && pg_log_is_summary(fatal);
     const char *cause = fatal && !(summary && log && log < fatal) ? fatal : log;
     if (!cause) /* Conflicting settings are reported before logging begins. */
         cause = first_of(output, "postgres: ");
+
     if (cause) {
         refuse_config(c, folder, cause, err);
         if (fatal && strstr(fatal, "Unix-domain sockets") && !err->hint[0])
@@ -213,6 +223,7 @@ bool pg_dry_run_judge(const struct config *c, const char *folder, const char *ou
                               "pg.ssl_key_file.");
         return false;
     }
+
     char last[LINE_SIZE];
     copy_line(last, output);
     return problem_fact(err, "%s", last[0] ? last : "PostgreSQL exited without an error message");
@@ -266,6 +277,7 @@ static bool link_own_files(struct hand *h, const char *folder, struct problem *e
                                        "backup_label",
                                        "tablespace_map",
                                        NULL};
+
     struct listing entries = listing_open(h->config->data_dir, "");
     for (const char *name; (name = listing_next(&entries));) {
         char from[FILE_PATH_SIZE], to[FILE_PATH_SIZE];
@@ -339,6 +351,7 @@ static bool start_server(struct hand *h, const char *folder, enum pg_trial_place
     bool elsewhere = where == TRIAL_ELSEWHERE;
     if (!pg_requirements_check_trial(h, folder, run, elsewhere ? NULL : err))
         return elsewhere;
+
     char file[FILE_PATH_SIZE + 32], hba[FILE_PATH_SIZE + 32], ident[FILE_PATH_SIZE + 32],
         socket[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
     pg_run_data_directory(data, folder);
@@ -354,6 +367,8 @@ static bool start_server(struct hand *h, const char *folder, enum pg_trial_place
                  "--lc_messages=C", "--external_pid_file=", NULL},
         .lasting = true,
         .limit_ms = PG_TRIAL_MS};
+
+    /* Libraries, groups and certificates may exist only on the host for which the configuration is meant. */
     if (where == TRIAL_ELSEWHERE) {
         static const char *const of_a_host[] = {
             "--shared_preload_libraries=", "--unix_socket_group=", "--ssl=off"};
@@ -362,6 +377,7 @@ static bool start_server(struct hand *h, const char *folder, enum pg_trial_place
             n++;
         memcpy(&run->args[n], of_a_host, sizeof of_a_host); /* The remaining arguments are already NULL. */
     }
+
     pg_run(h, run);
     collect_warnings(warnings, run->output);
     return pg_dry_run_judge(h->config, folder, run->output, err);
@@ -389,6 +405,7 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
     char list[LINE_SIZE * 2] = "", option[LINE_SIZE * 3], file[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
     if (!pg_requirements_ask(h, folder, parameter, run) || pg_run_ends_empty(run))
         return true;
+
     list_libraries(list, sizeof list, pg_run_last_line(run), prefix);
     pg_run_data_directory(data, folder);
     snprintf(option, sizeof option, "--shared_preload_libraries=%s", list);
@@ -403,6 +420,7 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
         .limit_ms = PG_TRIAL_MS};
     pg_run(h, run);
     collect_warnings(warnings, run->output);
+
     const char *missing = first_of(run->output, "FATAL:  ");
     if (!missing || strncmp(missing, "could not access file", 21) != 0)
         return true;
@@ -422,6 +440,7 @@ bool pg_dry_run_with_warnings(struct hand *h, const struct pg_config_state *s, e
         free(run);
         return problem_fact(err, "could not create a directory in /tmp: %s", strerror(errno));
     }
+
     bool ok = make_skeleton(h, folder);
     if (!ok)
         problem_fact(err, "could not write to \"%s\": %s", folder, strerror(errno));
@@ -437,6 +456,7 @@ bool pg_dry_run_with_warnings(struct hand *h, const struct pg_config_state *s, e
            try_session_libraries(h, folder, "local_preload_libraries", "$libdir/plugins/", run, &seen, err)));
     if (ok)
         memcpy(warnings, room, sizeof room);
+
     pg_dry_run_dir_remove(&own);
     free(run);
     return ok;

@@ -127,6 +127,8 @@ static bool check_parent(struct hand *h, const char *folder, struct problem *err
     char parent[FILE_PATH_SIZE];
     bool missing = false;
     int error;
+
+    /* Find the nearest ancestor that exists. */
     snprintf(parent, sizeof parent, "%s", folder);
     do {
         char *slash = strrchr(parent, '/');
@@ -134,6 +136,7 @@ static bool check_parent(struct hand *h, const char *folder, struct problem *err
             snprintf(parent, sizeof parent, ".");
         else
             slash[slash == parent] = '\0';
+
         hand_files_as_postgres(h, true);
         int fd = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
         error = fd < 0 ? errno : 0;
@@ -141,6 +144,7 @@ static bool check_parent(struct hand *h, const char *folder, struct problem *err
         file_close(fd);
         missing = missing || error == ENOENT;
     } while (error == ENOENT && parent[1]);
+
     if (!error && !(missing ? pg_host_check_may_write(h, parent) : access(parent, W_OK) == 0))
         error = errno;
     if (!error)
@@ -213,6 +217,7 @@ static bool check_data_directory(struct hand *h, struct problem *err)
                          folder);
             return problem_hint(err, "Set data_dir to a dedicated directory, or move the files elsewhere.");
         }
+
         if (s.st_uid != h->uid) {
             problem_fact(err, "data directory \"%s\" is not owned by user \"%s\"", folder, h->config->user);
             return problem_hint(err, "Set \"user\" to the directory's owner, or change the owner.");
@@ -223,6 +228,7 @@ static bool check_data_directory(struct hand *h, struct problem *err)
         }
         return true;
     }
+
     if (errno != ENOENT)
         return problem_fact(err, "could not access data directory \"%s\": %s", folder, strerror(errno));
     return check_parent(h, folder, err);

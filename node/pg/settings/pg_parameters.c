@@ -16,7 +16,15 @@
 #include "node/pg/settings/pg_dry_run.h"
 #include "node/pg/settings/pg_hba_reload.h"
 
-enum { AGAIN_MS = 60000, UNDECIDED_MS = 30000, LIST_WAIT_MS = 10000, LIST_LOOK_MS = 50, OUTDATED_MS = 10000 };
+enum {
+    /* A refused value is tried again, because what it lacked may have been installed since. */
+    AGAIN_MS = 60000,
+    /* A standby's start waits for the dry run to spare a restart, but must not wait for one that hangs. */
+    UNDECIDED_MS = 30000,
+    LIST_WAIT_MS = 10000,
+    LIST_LOOK_MS = 50,
+    OUTDATED_MS = 10000
+};
 
 /* ---- on disk ------------------------------------------------------------------------------------------- */
 
@@ -296,6 +304,8 @@ void pg_parameters_try(struct hand *h)
     if (t == NULL)
         return;
     t->h = h;
+
+    /* `trying` is set first, so that pg_parameters_undecided() never finds both flags clear. */
     atomic_store(&h->parameters.trying, true);
     atomic_store(&h->parameters.news, false);
     pthread_mutex_lock(&h->lock);
@@ -304,11 +314,15 @@ void pg_parameters_try(struct hand *h)
     t->state = h->conf;
     t->before = h->parameters.apart;
     pthread_mutex_unlock(&h->lock);
+
     t->state.upstream = NULL;
     t->state.nobody = true;
+
     t->digest = parameters_digest(&t->asked);
     expand_list(t);
     drop_incomplete_rules(t);
+
+    /* One dry run usually accepts everything.  Only after a failure are the changes tried apart. */
     parameters_copy(&t->former, &t->taken);
     if (!take_parameters(t, &t->asked, &why)) {
         try_rules(t);
@@ -316,6 +330,7 @@ void pg_parameters_try(struct hand *h)
         try_each(t, &t->asked, false);
     }
     drop_ignored(t);
+
     if (hand_ends(h))
         atomic_store(&h->parameters.news, true);
     else
@@ -329,6 +344,8 @@ void pg_parameters_try(struct hand *h)
 void pg_parameters_start(struct hand *h, struct pg_config_state *s)
 {
     struct pg_parameters *p = &h->parameters;
+
+    /* After a failed start, we alternate between the proven parameters and the current ones. */
     pthread_mutex_lock(&h->lock);
     bool others = p->has_proven && parameters_digest(&p->proven) != parameters_digest(&p->taken);
     p->goes_back = h->start_failed && others && !p->goes_back;
@@ -337,6 +354,7 @@ void pg_parameters_start(struct hand *h, struct pg_config_state *s)
     uint8_t hash[HASH_SIZE];
     bool has_list = roster_hba_find_list(hash, &p->taken);
     pthread_mutex_unlock(&h->lock);
+
     /* When falling back to the parameters of the last successful start, keep the current pg_hba rules in two cases.
      * The old rules may have been deleted.  Or the current rules are so many that they are stored in a separate file,
      * and a server must not start without those. */
@@ -346,6 +364,7 @@ void pg_parameters_start(struct hand *h, struct pg_config_state *s)
         pthread_mutex_unlock(&h->lock);
     }
     s->cluster = &p->started;
+
     if (p->goes_back)
         log_event(
             LOG_LEVEL_ERROR, "parameters_put_back",
@@ -393,6 +412,7 @@ static void note_failed_rules(struct parameter_results *results, const char *rea
 void pg_parameters_write(struct hand *h)
 {
     struct problem why = {0};
+
     pg_standby_limits_settle(h);
     bool is_retry = h->parameters.unwritten;
     h->parameters.unwritten = !pg_config_write(h, &h->conf, &why);
@@ -401,12 +421,14 @@ void pg_parameters_write(struct hand *h)
             log_problem(LOG_LEVEL_ERROR, "configuration_failed", &why);
         return;
     }
+
     bool relevant = false, written = pg_hba_reload_write(h, &relevant, &why);
     int64_t told_us = clock_wall_us();
     pg_process_reload(h);
     bool applied = written && (!relevant || pg_hba_reload_verify(h, &why));
     if (!applied)
         log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
+
     pthread_mutex_lock(&h->lock);
     if (!applied && !parameter_results_find(&h->parameters.apart, PARAMETER_REFUSED, HBA_RESULT_NAME)) {
         note_failed_rules(&h->parameters.apart, why.fact);
@@ -417,6 +439,7 @@ void pg_parameters_write(struct hand *h)
         h->parameters.told_us = told_us;
     bool refused = h->parameters.refused;
     pthread_mutex_unlock(&h->lock);
+
     /* "restart --pending" acts on what the probe has last read, so the probe must not wait for its next turn. */
     atomic_store(&h->parameters.late, true);
     hand_set_finding(h, PREFLIGHT_PARAMETER_REFUSED, refused);

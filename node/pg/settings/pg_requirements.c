@@ -216,6 +216,7 @@ bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r,
                      "\"pgmesh@postgres\"");
         return problem_hint(err, "Set db_user_namespace to off. The parameter was removed in PostgreSQL 17.");
     }
+
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
         if (!needs[i].least || !ask(h, folder, needs[i].name, r) ||
             strtoul(pg_run_last_line(r), NULL, 10) >= needs[i].least)
@@ -226,6 +227,7 @@ bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r,
             err, "Set pg.%s = %u in node.conf. That overrides postgresql.conf, but not ALTER SYSTEM.",
             needs[i].name, needs[i].least > 16 ? needs[i].least : 16);
     }
+
     return check_memory(h, folder, r, err) && check_huge_pages(h, folder, r, err) &&
            check_log_folder(h, folder, r, err) && check_answers(r, err);
 }

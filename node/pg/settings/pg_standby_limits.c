@@ -8,7 +8,11 @@
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
 
-enum { ASK_MS = 500, RESUME_MS = 2000 };
+enum {
+    /* The primary's start waits for the standbys' answers. */
+    ASK_MS = 500,
+    RESUME_MS = 2000
+};
 
 struct least {
     uint32_t of[LEAST_COUNT];
@@ -118,9 +122,11 @@ static bool ask_standbys(struct hand *h, struct least *lowest)
     PGconn *begun[MEMBERS_MAX] = {NULL};
     unsigned n = h->setup.n_members;
     bool any = false;
+
     for (unsigned i = 0; i < n; i++) /* Connect to all at once, because the primary's start waits for this. */
         if (h->setup.members[i].id != h->setup.self)
             begun[i] = pg_conn_begin(h, PG_CONN_REWIND, &h->setup.members[i]);
+
     instant end = instant_add(fence_now(), span_ms(ASK_MS));
     for (unsigned i = 0; i < n; i++) {
         int64_t left = span_to_ms(instant_elapsed_least(end, fence_now()));

@@ -180,6 +180,7 @@ static bool check_peers(struct hand *h, struct problem *err)
     for (unsigned i = 0; i < n; i++)
         if (h->setup.members[i].id != h->setup.self)
             begun[i] = pg_conn_begin(h, PG_CONN_UPSTREAM, &h->setup.members[i]);
+
     for (unsigned i = 0; i < n; i++) {
         const struct hand_member *m = &h->setup.members[i];
         char why[300] = "";

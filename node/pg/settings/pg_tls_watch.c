@@ -53,12 +53,14 @@ static bool take_renewed(struct hand *h, struct pg_tls_watch *w, const struct se
                                      sum_of(c->pg_tls_cert) * 3 + sum_of(c->pg_tls_ca);
     if (now == before || (before && !pg_tls_cert_fits(f->cert, f->key, NULL)))
         return false;
+
     if (before && c->pg_tls == CONFIG_TLS_VERIFY && !pg_tls_check_server(h, f->cert, &why)) {
         if (now != w->refused)
             log_problem(LOG_LEVEL_ERROR, "certificate_refused", &why);
         w->refused = now;
         return false;
     }
+
     w->seen = now;
     w->refused = 0;
     if (!before)
@@ -101,12 +103,14 @@ int64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w, const char *cert, c
     if (!owners || !file_path(f.cert, c->data_dir, cert) || !file_path(f.key, c->data_dir, key) ||
         (client_ca[0] && !file_path(f.client_ca, c->data_dir, client_ca)))
         return 0;
+
     hand_files_as_postgres(h, true);
     if (take_renewed(h, w, &f) || w->until == 0)
         find_first_expiry(c, w, &f);
     if (c->pg_tls == CONFIG_TLS_VERIFY && w->until != 0)
         w->lacks_app = !pg_tls_check_applications(h, f.cert, NULL);
     hand_files_as_postgres(h, false);
+
     if (ends_soon(w->until) && w->told_until != w->until) {
         log_event(LOG_LEVEL_WARNING, "certificate_ends",
                   "certificate \"%s\" expires on %.10s and must be renewed", w->file,

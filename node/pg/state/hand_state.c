@@ -10,7 +10,8 @@
 
 /* hand_in_time() stops waiting for the lease, and fails the goal, this long after the goal's deadline. */
 enum { LATE_MS = 2000 };
-/* This process has stood still if hand_note_awake() was not called for so long. */
+/* This process has stood still if hand_note_awake() was not called for so long, which is over two of its
+ * intervals. */
 enum { PAUSE_MS = 600 };
 
 /* ---- utilities ----------------------------------------------------------------------------------------- */
@@ -191,11 +192,14 @@ void hand_phase(struct hand *h, enum pg_phase phase)
     if (s->phase != phase) {
         log_event(LOG_LEVEL_INFO, "postgres", "PostgreSQL: %s", pg_phase_name(phase));
         h->phase_since = fence_now();
+
         /* A server that has just come up counts as answering, and its probe timeouts start now. */
         h->writer_ok = h->fresh_ok = phase == PG_PRIMARY || phase == PG_RECOVERY;
         h->answered = h->phase_since;
         h->halt.looks = 0;
         s->halted = false;
+
+        /* Forget what was true only in another phase. */
         if (phase != PG_RECOVERY) {
             s->sealed = false;
             s->upstream = MEMBER_NONE;
@@ -206,8 +210,11 @@ void hand_phase(struct hand *h, enum pg_phase phase)
         if (phase != PG_DOWN && phase != PG_ABSENT)
             s->confirmed_dead = s->clean = s->child_crashed = false;
     }
+
     s->phase = phase;
     hand_post(h);
+
+    /* The other threads act on the phase, and should not wait for their next turn. */
     for (int i = 0; i < HAND_NUDGES; i++)
         eventfd_write(h->nudge[i], 1);
 }

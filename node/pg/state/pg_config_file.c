@@ -10,6 +10,7 @@
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 
+/* A concurrent ALTER SYSTEM can replace the file between our read and our write. */
 enum { STRIP_TRIES = 5 };
 
 /* Atomically replaces one of pgmesh's configuration files.  We do not fsync it, because it is rewritten before every

@@ -185,17 +185,21 @@ static bool replace_record(const char *state_dir, int dir, struct data_record *r
 {
     struct data_record before, next = *r;
     bool is_imported = false;
+
     if (load_record(state_dir, &before, &is_imported) == RECORD_UNREADABLE)
         return false;
+    /* The agent and a command both write the record, and neither may undo a change that it has not read. */
     if (before.generation != r->generation) {
         errno = EAGAIN;
         return false;
     }
     if (pg_record_is_same(&before, r))
         return true;
+
     /* The import is completed first, or a file that outlasts a crash would undo a part of the change. */
     if (is_imported && !(store_record(state_dir, dir, &before) && pg_record_remove_imported(state_dir)))
         return false;
+
     next.generation++;
     if (!pg_record_begin_export(state_dir, &before, &next) || !store_record(state_dir, dir, &next))
         return false;

@@ -65,8 +65,10 @@ static void import_job(struct reader *in, struct data_job *job)
 {
     static const enum data_job_step steps[] = {JOB_READY, JOB_MADE, JOB_BEGUN};
     char word[DATA_PATH_SIZE];
+
     if (open_note(in, "relink") && job->kind == JOB_NONE)
         *job = (struct data_job){.kind = JOB_RELINK, .step = JOB_BEGUN};
+
     if (open_note(in, "upgrade") && job->step < JOB_MOVING_OUT) {
         take_text(in, " ", word);
         int how = text_choice("copy|link|back|restore", word);
@@ -77,6 +79,8 @@ static void import_job(struct reader *in, struct data_job *job)
         job->id = take_number(in, 16);
         take_text(in, "\n", job->details);
     }
+
+    /* A swap continues the job that the files above describe, if there is one. */
     if (!open_note(in, "swap"))
         return;
     take_text(in, " ", word);
@@ -99,6 +103,7 @@ static void import_contents(struct reader *in, struct data_record *r)
         r->is_torn = strncmp(in->text, "for ", 4) != 0 || strtoull(in->text + 4, NULL, 16) != r->id;
     r->is_unique = open_note(in, "unique") || r->is_unique;
     r->owes_roles = open_note(in, "owes_roles") || r->owes_roles;
+
     if (open_note(in, "wal_saved")) {
         r->saved.timeline = (uint32_t)take_number(in, 10);
         r->saved.fork = take_number(in, 16);
@@ -112,6 +117,8 @@ static void import_contents(struct reader *in, struct data_record *r)
         if (*in->at != '\n')
             r->wal_end = (struct data_wal_end){0};
     }
+
+    /* These two marks hold only for the directory for which they were written. */
     if (open_note(in, "distrusted")) {
         dir_id id = take_number(in, 16);
         r->distrusted = take_number(in, 16) == r->id ? id : 0;

@@ -62,10 +62,12 @@ static int find_complete(struct hand *h, const struct pg_control *stopped, membe
     uint64_t best = 1;
     *keeper = -1;
     instant began = fence_now();
+
     for (unsigned i = 0; i < h->setup.n_members; i++) {
         PGconn *c = connect_standby(h, i);
         int left_ms = CHECKPOINTS_MS - (int)hand_ms_since(began);
         PGresult *r = c ? pg_conn_query(h, c, sql, left_ms > ASK_MS ? left_ms : ASK_MS, true) : NULL;
+
         if (pg_conn_lsn(r, 0, "redo_lsn") == stopped->lsn &&
             pg_conn_number(r, 0, "timeline_id") == stopped->timeline) {
             if (pg_conn_number(r, 0, "fitness") >= best) {
@@ -193,6 +195,7 @@ static bool write_bundle(struct hand *h, const struct pg_bundle_relations *carri
     char path[PG_DIR_PATH + 48];
     snprintf(path, sizeof path, "%s/" PG_BUNDLE_FILE, fresh);
     hand_files_as_postgres(h, true);
+
     struct bundle b = {.out = fopen(path, "we"),
                        .carried = carried,
                        .old = open(h->config->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
@@ -205,6 +208,7 @@ static bool write_bundle(struct hand *h, const struct pg_bundle_relations *carri
                       head->checksums, reason) > 0 &&
               (reason[0] || (put_directory(&b, "") && put_entry(&b, PG_BUNDLE_END, 0, 0, "")));
     ok = b.out && fclose(b.out) == 0 && ok;
+
     int error = errno;
     hand_files_as_postgres(h, false);
     file_close(b.old);
@@ -226,11 +230,14 @@ bool pg_upgrade_bundle_make(struct hand *h, struct pg_upgrade_program *t, const 
                                     .timeline = stopped->timeline,
                                     .end = stopped->lsn,
                                     .checksums = stopped->checksums};
+
     hand_progress(h, PG_GOAL_RUNNING, "preparing the catalogs for the standbys");
     bool has_spaces = pg_clone_check_has_spaces(h);
     int keeper = -1, n = has_spaces ? 0 : find_complete(h, stopped, complete, &keeper);
     const char *why_none = has_spaces ? "the cluster has tablespaces"
                                       : "it did not confirm the primary's last checkpoint in time";
+
+    /* The standby that keeps the old data is cloned, because a relink would make them unusable. */
     if (needs_keeper && keeper >= 0) {
         head.keeper = complete[keeper];
         complete[keeper] = complete[--n];
@@ -238,6 +245,7 @@ bool pg_upgrade_bundle_make(struct hand *h, struct pg_upgrade_program *t, const 
         n = 0;
         why_none = "no standby is known to be able to keep the old data for a rollback";
     }
+
     for (int i = 0; i < n; i++) {
         pg_config_slot(slot, complete[i]);
         text_put(&names, "%s ", slot);
@@ -245,16 +253,20 @@ bool pg_upgrade_bundle_make(struct hand *h, struct pg_upgrade_program *t, const 
     if (n == 0)
         problem_fact(&why, "%s", why_none);
     bool listed = n > 0 && pg_upgrade_server_prepare_standbys(h, t, fresh, stopped, slots, run, &why);
+
     if (atomic_load(&h->interrupt) || !pg_process_control_of(h, fresh, &made, err))
         return false;
     if (!made.clean)
         return problem_fact(err, "the new version did not shut down cleanly: %s", why.fact);
+
     struct pg_bundle_relations carried = {0};
     if (listed && read_carried(h, t, fresh, &carried, &why))
         why.fact[0] = '\0';
     head.to = made.data_id;
     head.start = made.redo;
     why.fact[strcspn(why.fact, "\n")] = '\0';
+
+    /* A failure does not stop the upgrade.  The bundle then tells the standbys why they are cloned. */
     if (!write_bundle(h, &carried, fresh, &head, why.fact)) {
         problem_fact(&why, "the primary could not collect the upgraded catalogs: %s", strerror(errno));
         write_bundle(h, &carried, fresh, &head, why.fact);

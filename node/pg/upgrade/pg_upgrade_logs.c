@@ -13,6 +13,8 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 
+/* The logs must not fill the disk on which this member saves its votes.  Beyond TOTAL_BYTES, only short tails are
+ * kept. */
 enum { TAIL_BYTES = 256 << 10, SHORT_TAIL_BYTES = 4 << 10, TOTAL_BYTES = 8 << 20, REASON_SIZE = 256 };
 #define OUTPUT_DIR "pg_upgrade_output.d"
 
@@ -45,10 +47,12 @@ void pg_upgrade_logs_keep(struct hand *h, const char *fresh, const char *work, c
         {work, "*.log"}, {work, "*.sql"}, {fresh, OUTPUT_DIR "/*/*.txt"}, {fresh, OUTPUT_DIR "/*/log/*.log"}};
     char folder[FILE_PATH_SIZE], path[PG_DIR_PATH + 64];
     size_t total = 0;
+
     bool room = hand_path(folder, h->config->state_dir, PG_UPGRADE_LOGS) && pg_process_remove_tree(folder) &&
                 mkdir(folder, 0700) == 0;
     if (room && file_path(path, folder, "output.log"))
         file_replace_at_once(path, output, strlen(output), 0600, NULL);
+
     for (size_t i = 0; room && i < sizeof places / sizeof *places; i++) {
         glob_t found = {0};
         snprintf(path, sizeof path, "%s/%s", places[i][0], places[i][1]);
@@ -58,6 +62,7 @@ void pg_upgrade_logs_keep(struct hand *h, const char *fresh, const char *work, c
                 keep_tail(h, found.gl_pathv[k], folder, total < TOTAL_BYTES ? TAIL_BYTES : SHORT_TAIL_BYTES);
         globfree(&found);
     }
+
     snprintf(path, sizeof path, "%s/" OUTPUT_DIR, fresh);
     hand_files_as_postgres(h, true);
     pg_process_remove_tree(path);
@@ -100,8 +105,10 @@ bool pg_upgrade_logs_find_error(const char *path, char *out, size_t size)
     FILE *f = fd >= 0 ? fdopen(fd, "r") : NULL;
     bool begins = true, in_statement = false;
     out[0] = '\0';
+
     while (f && fgets(line, sizeof line, f)) {
         int skip = 0;
+        /* The text of a failed statement can itself look like an error, and so can the rest of a long line. */
         in_statement = in_statement || (begins && strncmp(line, "Command was:", strlen("Command was:")) == 0);
         const char *message = begins && !in_statement ? find_message(line) : NULL;
         if (begins && sscanf(line, "pg_restore: from TOC entry %*s %*s %*s %n", &skip) == 0 && skip > 0) {
@@ -112,6 +119,7 @@ bool pg_upgrade_logs_find_error(const char *path, char *out, size_t size)
         }
         begins = strchr(line, '\n') != NULL;
     }
+
     if (f)
         fclose(f);
     pg_upgrade_logs_clean(out);

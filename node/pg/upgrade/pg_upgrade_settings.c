@@ -48,11 +48,13 @@ bool pg_upgrade_settings_carry(struct hand *h, const char *fresh)
 {
     char from[FILE_PATH_SIZE], to[PG_DIR_PATH + 32];
     size_t n = 0;
+
     bool ok = pg_local_files_save(h) && pg_local_files_restore(h, fresh) &&
               hand_path(from, h->config->data_dir, "postgresql.auto.conf");
     pg_local_files_forget(h);
     if (!ok)
         return false;
+
     snprintf(to, sizeof to, "%s/postgresql.auto.conf", fresh);
     long origins = count_origins_needed(h, fresh);
     hand_files_as_postgres(h, true);

@@ -75,6 +75,7 @@ static bool add_spaces(struct disks *d, const char *root, int major, struct prob
     char path[PG_DIR_PATH], link[PG_DIR_PATH + 300], place[PATH_MAX];
     size_t n = strlen(root);
     bool ok = true;
+
     snprintf(path, sizeof path, "%s/pg_tblspc", root);
     struct listing links = listing_open(path, "");
     for (const char *oid; ok && (oid = listing_next(&links));) {
@@ -92,6 +93,7 @@ static bool add_spaces(struct disks *d, const char *root, int major, struct prob
             ok = problem_fact(err, "could not read the tablespace in \"%s\"", place);
         }
     }
+
     if (!listing_close(&links))
         return problem_fact(err, "could not read \"%s\": %s", path, strerror(errno));
     return ok;
@@ -103,9 +105,11 @@ bool pg_upgrade_check_space(const struct pg_dir_copy *c, int major, bool link, c
     struct disks *d = calloc(1, sizeof *d);
     char base[PG_DIR_PATH + 8];
     uint64_t size = 0;
+
     snprintf(base, sizeof base, "%s/base", c->root); /* pg_wal is not copied, so it does not count. */
     bool ok = d && (add_folder(d, c->fresh, base) || problem_fact(err, "could not measure \"%s\"", base)) &&
               add_spaces(d, c->root, major, err);
+
     for (int i = 0; ok && i < d->n; i++) {
         const struct disk *at = &d->of[i];
         struct statvfs f;
@@ -114,6 +118,7 @@ bool pg_upgrade_check_space(const struct pg_dir_copy *c, int major, bool link, c
                  problem_fact(err, "could not find the free space in \"%s\": %s", at->path, strerror(errno));
             continue;
         }
+
         uint64_t room = (uint64_t)f.f_bavail * f.f_frsize;
         size += at->need;
         if (i == 0)
@@ -127,6 +132,7 @@ bool pg_upgrade_check_space(const struct pg_dir_copy *c, int major, bool link, c
                        at->path, at->need >> 20, room >> 20);
         ok = problem_hint(err, "%s", hint);
     }
+
     json_object_set_new(found, "bytes", json_integer((json_int_t)size));
     free(d);
     return ok;

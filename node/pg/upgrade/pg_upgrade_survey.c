@@ -61,6 +61,7 @@ static const char *try_query(struct survey *s, const char *database, const char 
                                        "PGOPTIONS=-c search_path=pg_catalog -c role=none"
                                        " -c statement_timeout=60s -c client_min_messages=error",
                                        NULL};
+
     snprintf(port, sizeof port, "%u", (unsigned)c->pg_port);
     snprintf(name, sizeof name, "PGDATABASE=%s", database);
     snprintf(slots, sizeof slots, "slots=%s", c->slots);
@@ -71,6 +72,7 @@ static const char *try_query(struct survey *s, const char *database, const char 
                                       "-p", port, "-U", c->user, NULL}};
     if (pg_run(s->h, &s->run) != 0)
         return NULL;
+
     /* Take the last line, because psql may print connection warnings before the result. */
     char *output = s->run.output;
     if (s->run.n_output > 0)
@@ -105,6 +107,7 @@ static void report_replication(struct survey *s, int major)
                        " AND slot_name <> ALL (regexp_split_to_array(:'slots', '[, \\t]+'))",
                  true, "the upgrade drops these physical replication slots",
                  "Create them again afterwards. Standbys outside the cluster need a new base backup.");
+
     if (major >= FIRST_WITH_REPLICATION) {
         report_names(s, SLOTS "slot_type = 'logical' AND NOT active", false,
                      "no consumer is connected to these logical replication slots",
@@ -112,6 +115,7 @@ static void report_replication(struct survey *s, int major)
                      "consumers, or drop the slots.");
         return;
     }
+
     report_names(s, SLOTS "slot_type = 'logical'", true, "the upgrade drops these logical replication slots",
                  "To avoid losing changes, stop the application and let the consumers catch up. After the "
                  "upgrade, create the slots again before the application resumes. Otherwise the consumers "
@@ -199,6 +203,7 @@ static bool visit_databases(struct survey *s, int major, struct pg_upgrade_surve
                                         " * current_setting('max_connections')::int"),
                                   NULL, 10);
     bool has_slots = major >= FIRST_WITH_REPLICATION && may_have_logical_slots(s->h->config->data_dir);
+
     *out = (struct pg_upgrade_survey){.may_dump = true};
     for (unsigned long oid = 0;;) {
         snprintf(sql, sizeof sql,
@@ -209,6 +214,8 @@ static bool visit_databases(struct survey *s, int major, struct pg_upgrade_surve
         if (oid == 0)
             return !s->failed;
         snprintf(name, sizeof name, "%s", rest + 1);
+
+        /* A dump locks every table of its database, and must leave a part of the lock table to the clients. */
         unsigned long tables =
             strtoul(query(s, name, "SELECT count(*) FROM pg_class WHERE relkind IN ('r', 'p')"), NULL, 10);
         out->tables += (unsigned)tables;
@@ -250,6 +257,7 @@ bool pg_upgrade_survey_restore(struct hand *h, struct pg_upgrade_archive *out, s
                                    "SELECT :before || ' ' || pg_walfile_name(pg_switch_wal())";
     struct survey s = {.h = h, .found = found, .err = err};
     char *segment, timeline[9];
+
     report_names(&s, SLOTS "slot_type = 'logical'", true,
                  "these logical replication slots cannot be used afterwards",
                  "Create them anew, and give their consumers a new copy of the data.");
@@ -259,12 +267,15 @@ bool pg_upgrade_survey_restore(struct hand *h, struct pg_upgrade_archive *out, s
                  "Fix archiving first. Otherwise only the data that are set aside have the later WAL.");
     if (!out)
         return true;
+
     if (query(&s, "template1", "SELECT 1 WHERE current_setting('archive_mode') = 'off'")[0])
         pg_upgrade_survey_add(
             found, false,
             "The restore succeeds only if another program has archived the WAL that is no longer in pg_wal.",
             "archive_mode is off");
     snprintf(out->command, sizeof out->command, "%s", query(&s, "template1", "SHOW archive_command"));
+
+    /* Note where the WAL ends, and complete that segment, so that it can be archived. */
     out->end = strtoull(query(&s, "template1", complete), &segment, 10);
     snprintf(out->segment, sizeof out->segment, "%s", segment + strspn(segment, " "));
     snprintf(timeline, sizeof timeline, "%.8s", out->segment);

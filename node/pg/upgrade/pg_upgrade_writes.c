@@ -39,10 +39,14 @@ static bool add_record(struct pg_upgrade_writes *w, struct wal_reader *r, lsn_t 
 {
     uint8_t body[2 * HEADERS_MAX] = {0};
     size_t size = header->length - WAL_RECORD_HEADER, at = 0, data = 0;
+
     if (header->rmid == RM_XLOG && (header->info & INFO_KIND) == INFO_HINT)
         return true;
     wal_reader_copy(r, wal_reader_advance(r, start, WAL_RECORD_HEADER), body,
                     size < HEADERS_MAX ? size : HEADERS_MAX);
+
+    /* Each block header has an ID, flags and a length, then perhaps an image header and a relation, and last the
+     * block's number. */
     while (at + data < size && at < HEADERS_MAX && body[at] <= ID_LAST_BLOCK) {
         uint8_t flags = body[at + 1];
         data += read_length(body + at + 2);
@@ -55,6 +59,7 @@ static bool add_record(struct pg_upgrade_writes *w, struct wal_reader *r, lsn_t 
             return false;
         at += (flags & SAME_RELATION ? 0 : LOCATOR_BYTES) + sizeof(uint32_t);
     }
+
     /* The creation or truncation of a file refers to no block, and names its relation in the main data. */
     if (header->rmid == RM_STORAGE) {
         at += body[at] == ID_ORIGIN ? 3 : 0;

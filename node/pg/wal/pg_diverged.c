@@ -217,6 +217,7 @@ enum pg_chain pg_diverged_read(struct hand *h, const struct pg_control *control,
     *end = fork->at;
     if (!r)
         return CHAIN_UNKNOWN;
+
     *end = count_commits(h, &lost, r, fork->at);
     bool is_broken = has_more(h, r, control, fork->timeline, *end);
     bool has_fork = *end > fork->at || wal_reader_has_segment(r, *end - 1);
@@ -224,10 +225,12 @@ enum pg_chain pg_diverged_read(struct hand *h, const struct pg_control *control,
     bool has_wal = has_fork || wal_reader_is_current(r, control->redo);
     bool is_known = has_wal && !r->failed && !atomic_load(&h->interrupt);
     wal_reader_close(r);
+
     if (!is_known)
         return CHAIN_UNKNOWN;
     if (is_broken)
         return CHAIN_BROKEN;
+
     if (has_fork) {
         hand_edit(h);
         h->sample.diverged_timeline = fork->timeline;
@@ -349,13 +352,16 @@ static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, ui
 {
     char folder[FILE_PATH_SIZE + 48] = "", base[FILE_PATH_SIZE + 16], head[HEAD_SIZE];
     char first[SEGMENT_NAME + 1], last[SEGMENT_NAME + 1];
+
     snprintf(base, sizeof base, "%s.diverged", h->config->data_dir);
     snprintf(head, sizeof head, "timeline %u, left at %X/%X, ended at %X/%X: %" PRIu64 " bytes; ",
              fork->timeline, LSN_ARGS(fork->at), LSN_ARGS(end), end - fork->at);
     if (kept_before(base, head, fork, end))
         return true;
+
     /* The statistics are for the summary. */
     run_waldump(h, fork->timeline, fork->at > fork->began ? fork->at : fork->began, "--stats=record", false);
+
     segment_name(first, fork->ancestor, fork->at, segment_bytes);
     segment_name(last, fork->timeline, end, segment_bytes);
     int copied = make_folder(base, folder, sizeof folder) ? copy_segments(h, folder, first, last) : -1;
@@ -369,6 +375,7 @@ static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, ui
             pg_process_remove_tree(folder);
         return false;
     }
+
     log_event(LOG_LEVEL_WARNING, "diverged",
               "saved the diverged WAL of timeline %u past %X/%X (%" PRIu64 " bytes) in %s", fork->timeline,
               LSN_ARGS(fork->at), end - fork->at, folder);

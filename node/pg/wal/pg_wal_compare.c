@@ -74,6 +74,7 @@ static enum wal_match compare_stream(struct comparison *c, uint32_t timeline)
     if (PQresultStatus(r) != PGRES_COPY_BOTH)
         return judge_end(c, r);
     PQclear(r);
+
     for (instant since = fence_now(); c->at < c->to;) {
         char *message = NULL;
         int n = PQgetCopyData(c->conn, &message, 1);
@@ -81,6 +82,7 @@ static enum wal_match compare_stream(struct comparison *c, uint32_t timeline)
             return judge_end(c, await_result(c));
         if (n < 0 || (n == 0 && !await_input(c, since)))
             return WAL_UNANSWERED;
+
         bool has_wal = n > DATA_HEADER && message[0] == 'w';
         bool same = !has_wal || compare_bytes(c, message + DATA_HEADER, (size_t)n - DATA_HEADER);
         PQfreemem(message);
@@ -124,6 +126,7 @@ enum wal_match pg_wal_compare(struct hand *h, const struct hand_member *primary,
     c.conn = pg_conn_open(h, PG_CONN_UPSTREAM, primary, timeout_ms, true, NULL, NULL, 0);
     if (!c.conn)
         return WAL_UNANSWERED;
+
     const char *standby = PQparameterStatus(c.conn, "in_hot_standby");
     bool writable = standby && strcmp(standby, "off") == 0;
     /* Our WAL receiver may be running, so ask the primary for its position only after we have found ours. */
@@ -131,11 +134,13 @@ enum wal_match pg_wal_compare(struct hand *h, const struct hand_member *primary,
     PGresult *identity = pg_conn_query(h, c.conn, "IDENTIFY_SYSTEM", timeout_ms, true);
     if (PQresultStatus(identity) == PGRES_TUPLES_OK)
         match = compare_with(&c, identity);
+
     /* A server that is about to be promoted can confirm our WAL, but may still be replaying its own. */
     if (match != WAL_PREFIX && !(writable && pg_conn_number(identity, 0, "timeline") == h->goal.timeline))
         match = WAL_UNANSWERED;
     if (c.reader && c.reader->failed)
         match = WAL_UNANSWERED;
+
     wal_reader_close(c.reader);
     PQclear(identity);
     PQfinish(c.conn);

@@ -197,9 +197,11 @@ static lsn_t find_damaged_record(struct wal_reader *r, lsn_t at)
     lsn_t start = wal_reader_skip_header(r, at);
     if (!wal_reader_is_current(r, wal_reader_advance(r, start, WAL_RECORD_HEADER + BODY_PREFIX) - 1))
         return at;
+
     wal_reader_copy(r, start, &header, sizeof header);
     if (!wal_reader_is_linked(r, start, header.previous, at))
         return has_damaged_link(r, at, header) ? wal_reader_find_end(r, start, &header) : at;
+
     uint64_t stated = header.rmid == WAL_RM_XACT ? read_stated_length(r, start) : 0;
     /* The header and the body disagree on the record's length.  Use the smaller valid one. */
     if (stated && stated != header.length) {
@@ -207,9 +209,12 @@ static lsn_t find_damaged_record(struct wal_reader *r, lsn_t at)
             header.length = (uint32_t)stated;
         return wal_reader_find_end(r, start, &header);
     }
+
     lsn_t end = wal_reader_advance(r, start, header.length);
     if (header.length < WAL_RECORD_HEADER || !wal_reader_is_current(r, end - 1))
         return at;
+    /* A record that spans sectors may be an interrupted write.  It counts only as a transaction record whose last
+     * sector was written. */
     bool may_be_torn = start / SECTOR_BYTES != (end - 1) / SECTOR_BYTES;
     if (may_be_torn && (header.rmid != WAL_RM_XACT || ends_in_zeros(r, end)))
         return at;

@@ -296,6 +296,7 @@ lsn_t wal_reader_walk(struct wal_reader *r, lsn_t from, lsn_t until)
     struct wal_header header;
     lsn_t end = from, previous = 0;
     bool abandoned = false;
+
     for (lsn_t at = from; end < until;) {
         lsn_t start = wal_reader_skip_header(r, at);
         wal_reader_copy(r, start, &header, sizeof header);
@@ -304,6 +305,7 @@ lsn_t wal_reader_walk(struct wal_reader *r, lsn_t from, lsn_t until)
             abandoned = true;
             continue;
         }
+
         /* After an abandoned record, the next record's xl_prev points to the last complete one. */
         bool linked = header.previous == previous;
         if (previous == 0)

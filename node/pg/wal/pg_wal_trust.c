@@ -121,6 +121,7 @@ static void examine_primary(struct hand *h, const struct pg_control *control, ls
     struct wal_reader *r = wal_reader_open(h->config->data_dir, control->timeline);
     if (!r)
         return;
+
     lsn_t readable = wal_reader_walk_from_redo(r, control->redo, UINT64_MAX);
     lsn_t known = flushed > h->goal.reported ? flushed : h->goal.reported;
     bool is_short = !wal_end_is_reached(r, readable, known);
@@ -130,6 +131,7 @@ static void examine_primary(struct hand *h, const struct pg_control *control, ls
     wal_reader_close(r);
     if (failed || (!is_short && end.complete <= readable))
         return;
+
     snprintf(why, sizeof why,
              "this primary's WAL is unreadable at %X/%X, although it was written up to %X/%X",
              LSN_ARGS(readable), LSN_ARGS(known > end.lsn ? known : end.lsn));

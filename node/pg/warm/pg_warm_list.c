@@ -17,9 +17,11 @@
 
 enum {
     CONNECT_MS = 5000,
+    /* This exceeds the statement_timeout in CREATE_SQL, so that the server gives up first. */
     CREATE_MS = 120000,
     FETCH_MS = 10000,
     FIRST_TO_UPGRADE_SLOTS = 17,
+    /* Small pieces keep the agent small, and leave the network to replication. */
     PIECE_BYTES = 128 << 10,
     LIST_MAX_BYTES = 64 << 20
 };
