@@ -47,6 +47,7 @@ enum {
     /* The first failed starts are repeated with a readable log, and with earlier parameters. */
     STILLBORN_MAX = 3,
     CRASH_GIVE_UP_MS = 2000,
+    /* Clients are waiting for the promotion while promote_program runs. */
     PERMIT_TICK_MS = 10,
     /* After a veto by promote_program, this server is not promoted for this long, so that another can be elected. */
     FORBIDDEN_MS = 10000

@@ -12,6 +12,7 @@
 #include "node/pg/state/hand_state.h"
 
 enum {
+    /* A test of a path that takes longer is abandoned, because a network file system may hang. */
     TEST_MS = 3000,
     LIST_MS = 30000,
     /* The archive thread does nothing else meanwhile, so it waits less long than an adoption does. */

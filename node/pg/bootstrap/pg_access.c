@@ -16,6 +16,8 @@
 
 enum {
     ASK_MS = 2000,
+    /* The search for revoked sessions is repeated, because a login that began under the old rules can finish
+     * later. */
     AGAIN_MS = 5000,
     RELOAD_S = 10, /* PostgreSQL has loaded new rules after this time. */
     LOGIN_S = 600, /* the highest authentication_timeout */

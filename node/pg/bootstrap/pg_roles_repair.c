@@ -15,6 +15,7 @@ enum {
     CHECK_MS = 500,
     /* The repair is rarely needed, so it waits this long after a promotion rather than delay the failover. */
     SETTLED_MS = 1000,
+    /* Standbys that already stream hide a damaged role, so only a regular check finds it before a failover. */
     CHECK_EVERY_MS = 5000,
     /* A refused login triggers a repair at most this often, because it may have other causes. */
     SUSPICION_EVERY_MS = 30000

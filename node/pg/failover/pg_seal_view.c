@@ -13,6 +13,7 @@
 
 enum {
     ASK_MS = 2000,
+    /* Sessions that hold up replay are terminated after this time, because the failover waits for it. */
     BLOCKED_MS = 20,
     PRESS_MS = 100, /* how long the WAL receiver may take to exit before we signal it */
     PRESS_AGAIN_MS = 500,

@@ -28,10 +28,12 @@
 
 enum {
     TICK_MS = 100,
+    /* This replaces TICK_MS during the promotion, when no server accepts writes. */
     QUICK_MS = 5,
     PROBE_MS = 1000,
     EAGER_MS = 10000, /* after replay stops, we probe the source at every tick for this long */
     ASK_MS = 3000,
+    /* Replay must stand still this long before we ask whether it can ever continue. */
     STALLED_MS = 3000,
     RETRY_MS = 2000,
     JOIN_MS = 60000, /* how long join_cluster() waits without replay progress */

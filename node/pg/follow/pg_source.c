@@ -15,6 +15,7 @@
 
 enum {
     ANSWER_MS = 3000,
+    /* While the source answers, the other hosts are asked only this often, because each needs a new login. */
     OTHERS_MS = 5000,
     /* A base backup sends nothing until the source has completed a checkpoint. */
     CHECKPOINT_MS = 3600000,

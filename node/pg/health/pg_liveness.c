@@ -11,9 +11,11 @@
 #include "node/pg/state/pg_record.h"
 
 enum {
+    /* Standbys rely on this WAL to tell an idle primary from a silent one; see SILENT_MS in pg_upstream.c. */
     WRITE_EVERY_MS = 250,
     LATE_EVERY_MS = 100,  /* how often we look for the answer to a test that is overdue */
     KEEP_EVERY_MS = 5000, /* how often a standby checks that it has a session ready for a promotion */
+    /* Each connection test costs the server a new process. */
     FRESH_EVERY_MS = 3000,
     FRESH_AGAIN_MS = 1000,
     FRESH_KNOCKS = 3,     /* how many connection tests without a login follow each full login */

@@ -22,6 +22,8 @@ enum {
     NAME = 128,
     /* After a crash, only the pages that were read since the last save are read again. */
     SAVE_MS = 10000,
+    /* The scrub waits this long at a page that may merely be torn, and 60 times as long at a file that it cannot
+     * read. */
     HOLD_S = 10,
     WEEK_S = 604800
 };

@@ -20,7 +20,9 @@ enum {
     ROUTINE_EVERY_MS = 5000,
     /* A promotion is not tested before this time, because each test delays it by a flush. */
     PROMOTION_MS = 1000,
+    /* While a test takes this long, the core gets a sample at every alert tick. */
     SLOW_TEST_MS = 100,
+    /* After so slow a test, a primary's disk is tested as often as a standby's. */
     SUSPECT_TEST_MS = 1000,
     SUSPECT_TICKS = 10,
     /* Tests end this long after a clone or rewind has begun, because that can make any disk slow. */

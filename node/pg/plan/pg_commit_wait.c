@@ -7,6 +7,7 @@ enum {
     /* The most that one interval between samples adds to a commit's waiting time.  A longer interval means that the
      * primary itself stalled, which is not the fault of a standby. */
     STEP_MAX_MS = 1000,
+    /* Within this time of a wait's limit every sample is posted, so that the core can act on time. */
     NEAR_MS = 500
 };
 

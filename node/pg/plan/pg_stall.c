@@ -4,6 +4,7 @@
 #include <string.h>
 
 enum {
+    /* A repair restarts or clones the standby, so a stall first gets time to end by itself. */
     REPAIR_MS = 10000,
     SOURCE_MS =
         30000,      /* how long the archive or the witness log may fail before we clone the standby again */

@@ -13,6 +13,7 @@
 
 enum {
     STACK_BYTES = 256 * 1024,
+    /* This exceeds REPORT_AGAIN_MS in pg_sender_stream.c, so an idle stream repeats its report at every tick. */
     STREAM_TICK_MS = 50,
     /* Sessions still commit when a shutdown begins, but the shutdown would wait for a stream that stayed open. */
     LAST_COMMITS_MS = 50,

@@ -11,6 +11,7 @@
 
 enum {
     ASK_MS = 2000,
+    /* Each look at the next primary's slots costs that server a reload. */
     WAIT_MS = 300,
     PERIOD_MS = 10000,
     NAME_BYTES = 64,

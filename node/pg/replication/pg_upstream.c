@@ -19,6 +19,7 @@ enum {
      * WAL. */
     COMPARE_LEAST_MS = 500,
     COMPARE_MOST_MS = 3000,
+    /* The standby may not stream until a comparison succeeds, so the first retries are quick. */
     RETRY_LEAST_MS = 20,
     RETRY_MOST_MS = 500,
     GRACE_MS = 100, /* how long streaming may pause, as at a timeline switch, before we recheck our WAL */

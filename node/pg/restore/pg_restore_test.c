@@ -28,6 +28,7 @@ enum {
     /* Our own server is asked for the size of its databases, for which it examines every file. */
     MEASURE_MS = 120000,
     KILL_WAIT_MS = 5000,
+    /* The backup's times may come from the clock of another host. */
     CLOCK_SLACK_S = 2
 };
 /* Barman moves streamed WAL into its archive once a minute. */

@@ -8,7 +8,11 @@
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 
-enum { CHECK_MS = 2000, ROUNDS_MAX = 20 };
+enum {
+    /* The worker runs this check, so a failover may have to wait for it. */
+    CHECK_MS = 2000,
+    ROUNDS_MAX = 20
+};
 
 static const char CHECKED[] = "pgmesh.check.conf", AUTO[] = "postgresql.auto.conf",
                   ACCEPTED[] = "settings.accepted";

@@ -17,6 +17,7 @@ enum {
     DRAIN_MS = 2000,
     HOPELESS_MS = 5000, /* We do not wait for a transaction this old, as it is unlikely to end in DRAIN_MS. */
     LOGIN_MS = 1000,    /* We do not wait for a login that takes longer. */
+    /* For this long at the end, sessions that are idle within a transaction are terminated too. */
     LAST_CALL_MS = 100,
     SUSPEND_MS = 100, /* how long a process may take to act on SIGSTOP */
     SURVEY_MS = 20,

@@ -21,6 +21,8 @@ enum {
     AGAIN_MS = 60000,
     /* A standby's start waits for the dry run to spare a restart, but must not wait for one that hangs. */
     UNDECIDED_MS = 30000,
+    /* A long list arrives after its hash, and an early refusal would make the operator's command undo the
+     * change. */
     LIST_WAIT_MS = 10000,
     LIST_LOOK_MS = 50,
     OUTDATED_MS = 10000
