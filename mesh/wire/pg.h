@@ -157,6 +157,8 @@ struct pg_goal {
     instant copy_turn;    /* CLONE: an idle primary is copied no sooner; never: at once */
     member_id remote[DATABASES_MAX]; /* CLONE: the databases in other regions, which are copied last */
     lsn_t certified;      /* PROMOTE, and SEAL of the same directory: where the record has `timeline` begin */
+    lsn_t archived;       /* PROMOTE: how far the archive reaches, as a primary has told the witness; 0: not known */
+    uint32_t archived_timeline;
     member_id fetch_from; /* SEAL: another sealed standby or a witness, whose WAL is copied up to fetch_to */
     lsn_t fetch_to;
     uint32_t fetch_timeline; /* of fetch_to */

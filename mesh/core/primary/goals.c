@@ -170,6 +170,11 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
     /* The newest row of a re-formation stands for no WAL. */
     if (own && r->n_history != 0 && !reform_in_force(c) && !MUTANT(PROMOTE_SHORT))
         g->certified = r->history[r->n_history - 1].switch_lsn;
+    const struct log_news *log = log_view_find_news(c, log_view_find_witness(c));
+    if (log != NULL) {
+        g->archived = log->backup_reach.lsn;
+        g->archived_timeline = log->backup_reach.timeline;
+    }
     g->sync = syncset_setting(c, r);
     g->recorded = r->sync[r->joint && !c->upkeep.backwards];
     g->reported = c->hold.standbys;
