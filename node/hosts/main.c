@@ -5,6 +5,7 @@
 #include "mesh/io/system/process.h"
 #include "mesh/wire/wire_hosts.h"
 #include "node/hosts/client/host.h"
+#include "node/hosts/client/pooler_check.h"
 #include "node/hosts/common/signals.h"
 #include "node/hosts/relay/relay.h"
 
@@ -17,6 +18,7 @@ struct arguments {
     const char *files[HOST_CLUSTERS_MAX];
     int n;
     bool relay, check, empty; /* empty: --config named a folder without any */
+    bool check_pgbouncer;
     const char *show;
 };
 
@@ -33,6 +35,7 @@ static void print_help(void)
            "      --relay         run as a relay for application hosts, with the node.conf of a witness or "
            "observer\n"
            "      --check         check the configuration and exit\n"
+           "      --check-pgbouncer  check the settings of the running PgBouncer and exit\n"
            "      --show OPTION   print the effective value of an option\n"
            "      --version       print the version\n"
            "      --help          show this help\n\n"
@@ -67,14 +70,12 @@ static bool add_config(struct arguments *a, const char *path)
 /* false: the exit status is in *status. */
 static bool read_arguments(int argc, char **argv, struct arguments *a, int *status)
 {
-    enum { RELAY = 256, CHECK, SHOW, VERSION, HELP };
-    static const struct option options[] = {{"config", required_argument, NULL, 'c'},
-                                            {"relay", no_argument, NULL, RELAY},
-                                            {"check", no_argument, NULL, CHECK},
-                                            {"show", required_argument, NULL, SHOW},
-                                            {"version", no_argument, NULL, VERSION},
-                                            {"help", no_argument, NULL, HELP},
-                                            {NULL, 0, NULL, 0}};
+    enum { RELAY = 256, CHECK, CHECK_PGBOUNCER, SHOW, VERSION, HELP };
+    static const struct option options[] = {
+        {"config", required_argument, NULL, 'c'}, {"relay", no_argument, NULL, RELAY},
+        {"check", no_argument, NULL, CHECK},      {"check-pgbouncer", no_argument, NULL, CHECK_PGBOUNCER},
+        {"show", required_argument, NULL, SHOW},  {"version", no_argument, NULL, VERSION},
+        {"help", no_argument, NULL, HELP},        {NULL, 0, NULL, 0}};
     *status = 0;
 
     for (int option; (option = getopt_long(argc, argv, "c:", options, NULL)) != -1;) {
@@ -87,6 +88,7 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
             break;
         case RELAY: a->relay = true; break;
         case CHECK: a->check = true; break;
+        case CHECK_PGBOUNCER: a->check_pgbouncer = true; break;
         case SHOW: a->show = optarg; break;
         case VERSION: printf("%s (pgmesh) %s\n", program_name, PGMESH_VERSION); return false;
         case HELP: print_help(); return false;
@@ -101,6 +103,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
                                 a->empty ? "the directory given with --config has no subdirectory that "
                                            "contains a host.conf"
                                          : "--config is required");
+    else if (a->check_pgbouncer && a->n > 1)
+        *status = problem_usage(program_name, "--check-pgbouncer takes only one configuration file");
     return *status == 0;
 }
 
@@ -114,8 +118,10 @@ int main(int argc, char **argv)
     if (!read_arguments(argc, argv, &a, &status))
         return process_end(program_name, status);
 
-    if (a.show) {
-        status = config_print_option(a.files[0], a.show, &problem) ? 0 : 1;
+    if (a.show || a.check_pgbouncer) {
+        bool good = a.show ? config_print_option(a.files[0], a.show, &problem)
+                           : pooler_check_run(a.files[0], &problem);
+        status = good ? 0 : 1;
         if (status)
             problem_print(stderr, program_name, &problem);
         return process_end(program_name, status);

@@ -366,6 +366,39 @@ static bool is_led(const struct pg_pooler *p, const PGresult *r, int row, const 
     return d->all && !is_readers && strcmp(name, POOLER_LAST) != 0 && leads_to(r, row, primary);
 }
 
+static const char *find_setting(const PGresult *config, const char *name)
+{
+    for (int row = 0; row < PQntuples(config); row++)
+        if (strcmp(field(config, row, "key"), name) == 0)
+            return field(config, row, "value");
+    return "";
+}
+
+bool pg_pooler_visit_settings(struct pg_pooler *p, const struct address *port,
+                              void (*visit)(const struct pooler_setting *, void *), void *arg, struct problem *err)
+{
+    static const char *const overrides[] = {"pool_mode", "min_pool_size", NULL};
+    PGresult *config = show(p, "SHOW CONFIG", err);
+    PGresult *databases = config ? show(p, "SHOW DATABASES", err) : NULL;
+
+    for (int row = 0; row < PQntuples(config); row++)
+        visit(&(struct pooler_setting){field(config, row, "key"), field(config, row, "value"), NULL}, arg);
+
+    for (int row = 0; row < PQntuples(databases); row++) {
+        if (!is_led(p, databases, row, port))
+            continue;
+        for (const char *const *name = overrides; *name; name++) {
+            struct pooler_setting own = {*name, field(databases, row, *name), field(databases, row, "name")};
+            if (*own.value != '\0' && strcmp(own.value, find_setting(config, *name)) != 0)
+                visit(&own, arg);
+        }
+    }
+
+    PQclear(config);
+    PQclear(databases);
+    return databases != NULL;
+}
+
 static bool can_be_paused(const PGresult *r, int row)
 {
     return strcmp(field(r, row, "paused"), "0") == 0 && strcmp(field(r, row, "pool_mode"), "session") != 0;

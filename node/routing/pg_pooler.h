@@ -12,6 +12,7 @@
 #include "mesh/io/util/address.h"
 #include "mesh/io/util/problem.h"
 #include "node/routing/pooler_databases.h"
+#include "node/routing/pooler_settings.h"
 #include "policy/instant.h"
 
 enum { POOLER_SPARES = 3 };
@@ -43,6 +44,9 @@ bool pg_pooler_find_open(struct pg_pooler *p, const struct address *primary, str
                          struct problem *err);
 /* Fails if the console does not answer, or if PgBouncer has databases and none leads to that port of this machine. */
 bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, struct problem *err);
+/* Calls `visit` for each global setting in effect, and for the overrides of the databases that are named or lead to `port`. */
+bool pg_pooler_visit_settings(struct pg_pooler *p, const struct address *port,
+                              void (*visit)(const struct pooler_setting *, void *), void *arg, struct problem *err);
 /* To be called now and then: keeps consoles connected, so that no client waits for that later, as long as there are clients. */
 void pg_pooler_prepare(struct pg_pooler *p);
 /* The databases from number `first` on: PAUSED when all are, by `until` and before `wake`; PAUSING when some transaction still

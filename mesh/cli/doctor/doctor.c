@@ -334,14 +334,14 @@ static void layout_members(struct doctor *d, const struct view *all)
 /* ---- the command ----------------------------------------------------------------------------------------------------------- */
 
 /* The folder of a member is beside its socket: on its host, as root, nobody has to name it. */
-static bool config_beside(struct doctor *d, const char *socket)
+static bool config_beside(struct doctor *d, const char *socket, const char *name)
 {
     static const char tail[] = "/state/control.sock";
     struct problem ignored;
     size_t n = strlen(socket), end = sizeof tail - 1;
     if (n <= end || strcmp(socket + n - end, tail) != 0)
         return false;
-    const char *file = text("%.*s/node.conf", (int)(n - end), socket);
+    const char *file = text("%.*s/%s", (int)(n - end), socket, name);
     return access(file, R_OK) == 0 && config_load(file, &d->config, &ignored);
 }
 
@@ -380,7 +380,7 @@ static void gather(struct doctor *d)
     if (d->x->from == NULL && d->x->config != NULL && !d->host)
         d->host = config_load(d->x->config, &d->config, &ignored);
     for (int i = 0; i < d->client.n_sockets && d->x->from == NULL && !d->host; i++)
-        d->host = config_beside(d, d->client.sockets[i]);
+        d->host = config_beside(d, d->client.sockets[i], "node.conf");
     d->x->out.quiet = true;
     int code = client_ask(&d->client, json_pack("{s:s}", "command", "status"), &d->status);
     d->x->out.quiet = false;
@@ -474,6 +474,8 @@ int command_doctor(struct inspect *x)
     }
     if (x->from == NULL)
         check_clock(&d);
+    if (d.host || (x->from == NULL && d.client.n_sockets > 0 && config_beside(&d, d.client.sockets[0], "host.conf")))
+        doctor_check_pgbouncer(&d);
     if (d.host) {
         doctor_files(&d);
         doctor_disks(&d);

@@ -36,6 +36,9 @@ void doctor_tls(struct doctor *d);
 void doctor_commit_library(struct doctor *d);
 void doctor_witness_log(struct doctor *d);
 
+/* Needs d->config, which may also be that of an application host. */
+void doctor_check_pgbouncer(struct doctor *d);
+
 /* Each takes for granted that d->host. */
 void doctor_files(struct doctor *d);
 void doctor_disks(struct doctor *d);
