@@ -418,7 +418,7 @@ SHARED = $(patsubst packaging/%,%,$(wildcard packaging/prometheus/*.yml packagin
 MANUAL := README.md $(wildcard docs/*.md docs/*/*.md docs/images/*)
 install: all man ## into DESTDIR, below PREFIX
 	install -d $(DESTDIR)$(BINDIR) $(DESTDIR)$(DOCDIR)
-	install -m 755 $(PROGRAMS) packaging/pgmesh-member $(DESTDIR)$(BINDIR)
+	install -m 755 $(PROGRAMS) packaging/pgmesh-member packaging/pgmesh-pgbouncer $(DESTDIR)$(BINDIR)
 	install -D -m 644 packaging/leave.sh $(DESTDIR)$(BINDIR)/../share/pgmesh/leave.sh
 	install -m 644 LICENSE $(DESTDIR)$(DOCDIR)
 	for file in $(MANUAL); do install -D -m 644 $$file $(DESTDIR)$(DOCDIR)/$$file || exit 1; done
@@ -437,7 +437,7 @@ docs: $(B)/pgmesh ## regenerates docs/reference from the tables in the code
 
 .PHONY: man
 man: $(B)/man/made ## manual pages, from the programs' own help, in build/default/man/
-$(B)/man/made: $(PROGRAMS) $(wildcard packaging/man/*) packaging/deb/changelog Makefile
+$(B)/man/made: $(PROGRAMS) $(wildcard packaging/man/*) packaging/pgmesh-pgbouncer packaging/deb/changelog Makefile
 	$(call say,MAN,$(B)/man)
 	$(Q)rm -rf $(B)/man && packaging/man/make.sh $(B) $(B)/man && touch $@
 

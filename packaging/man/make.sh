@@ -46,6 +46,7 @@ to_groff() {
 }
 
 help_of() { # program, [command]
+    [ ! -f "$here/../$1" ] || { "$here/../$1" --help; return; } # A script is not built.
     # shellcheck disable=SC2086
     ${EMULATOR:-} "$programs/$1" "${@:2}" --help
 }

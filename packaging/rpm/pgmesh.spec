@@ -274,6 +274,8 @@ fi
 %{_unitdir}/pgmesh-port.socket
 %{_unitdir}/pgmesh-port@.service
 %{_mandir}/man8/pgmesh-port.8*
+%{_bindir}/pgmesh-pgbouncer
+%{_mandir}/man8/pgmesh-pgbouncer.8*
 
 %files common
 %license LICENSE

@@ -69,3 +69,16 @@ pooled_writer() { # [options]
     await 20 acks_in "$log"
 }
 pooled_writes_flow() { acks_after "$work/log/pooled${POOLER_AT:+-$POOLER_AT}.acks" "$(($(clock) - 500000))"; }
+
+# Writes the files of an application host's PgBouncer with the shipped command, instead of pooler_prepare.
+run_pooler_command() { # host.conf, options...
+    PATH=$LIVE_BIN:$PATH in_net "${POOLER_AT:-app}" "$LIVE_ROOT/packaging/pgmesh-pgbouncer" --out "$(pooler_folder)" --config "$@"
+}
+# All servers share this certificate, which is its own authority.
+make_localhost_certificate() {
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost \
+        -keyout "$work/server.key" -out "$work/server.crt" 2>/dev/null
+    chown postgres "$work/server.key"
+}
+SHOP_RULE='hostssl all shop 10.77.0.0/16 scram-sha-256'
+print_tls_options() { echo "pg.ssl=on,pg.ssl_cert_file=$work/server.crt,pg.ssl_key_file=$work/server.key,pg_hba='$SHOP_RULE'"; } # of a server

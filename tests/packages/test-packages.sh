@@ -75,7 +75,7 @@ manual_pages() {
     local man=$unpacked/usr/share/man page program word option section missing
     gunzip "$man"/man*/*.gz
     sed -i 's/\\-/-/g' "$man"/man*/*
-    for program in 'pgmesh-node 8' 'pgmesh-guard 8' 'pgmesh-witness 8' 'pgmesh-http 8' 'pgmesh-hosts 8' 'pgmesh-port 8' 'pgmesh-member 8'; do
+    for program in 'pgmesh-node 8' 'pgmesh-guard 8' 'pgmesh-witness 8' 'pgmesh-http 8' 'pgmesh-hosts 8' 'pgmesh-port 8' 'pgmesh-member 8' 'pgmesh-pgbouncer 8'; do
         read -r program section <<<"$program"
         missing=
         for word in $("$unpacked/usr/bin/$program" --help | sed -n '/^Options of node.conf/q;p' | grep -oE -- '--[a-z-]+' | sort -u); do

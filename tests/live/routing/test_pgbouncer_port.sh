@@ -3,7 +3,6 @@
 # only the open transaction.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../pooler.sh"
-. "$LIVE_ROOT/tests/lib/blocks.sh"
 live_begin pgbouncer_port
 command -v pgbouncer >/dev/null || { echo 'ok pgbouncer_port # SKIP there is no pgbouncer (packaging/install-deps.sh test)'; exit 0; }
 
@@ -15,7 +14,6 @@ member web host fra
 live_network
 MEMBERS=(db1 db2 wit1 app)
 pooler_prepare
-POOLER_AT=web pooler_prepare
 live_init --set lease=2s
 pooler_password
 start_all
@@ -31,15 +29,31 @@ start_host() { # host, options of pgmesh-hosts...
 start_host wit1 --relay --config "$work/mesh/wit1/node.conf"
 must 'the relay is in the roster' await 20 grep -qs ' relay ' "$work/mesh/db1/state/roster"
 token=$(pgmesh_as db1 hosts key --site fra 2>"$work/log/key.txt" | sed -n 's/.*\(pgmh1-[^ ]*\).*/\1/p')
-must 'an application host joins' logged join.txt "$LIVE_BIN/pgmesh" hosts join "$token" --set member=web --out "$work/web-host"
-block "$LIVE_ROOT/docs/guides/applications.md" pgbouncer | grep -E '^(local_port|route_pgbouncer\w*) = ' >>"$work/web-host/host.conf"
-install -m 600 <(echo '*:*:pgbouncer:pgmesh_route:route') "$work/web-host/pg.pass"
+must 'an application host joins' logged join.txt "$LIVE_BIN/pgmesh" hosts join "$token" --set member=web --local-port 5432 --out "$work/web-host"
+
+set_up() { POOLER_AT=web run_pooler_command "$work/web-host/host.conf" "$@"; } # options
+expect 'the set-up needs users' refuses 'required the first time' set_up
+expect 'a malformed list is refused' refuses 'Line 2 does not have the form' set_up --users - <<<$'app:app\nsecret'
+expect 'and nothing is written' [ ! -e "$work/pooler-web" ]
+expect "somebody else's PgBouncer is left alone" refuses 'already configured' set_up --out "$work/pooler" --users - <<<app:app
+must 'one command sets PgBouncer up' logged setup.txt set_up --users - <<<app:app
+expect 'a second run changes nothing' says 'Nothing has changed' set_up
 start_host web --config "$work/web-host/host.conf"
 
 must "the observer's PgBouncer serves" logged pooler.txt pooler_start
 POOLER_AT=web must "and the host's" logged pooler.txt pooler_start
 expect 'sessions are encrypted' [ "$(pooled app 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()')" = t ]
 PGOPTIONS='-c default_transaction_read_only=on' expect 'a client that asks to be read-only does not write' not pooled app 'INSERT INTO notes VALUES (0)'
+
+examine() { PATH=$LIVE_BIN:$PATH in_net "$1" pgmesh doctor --control "$2/state/control.sock"; } # host, its directory
+expect "the doctor approves of the host's PgBouncer" says 'PgBouncer has the settings' examine web "$work/web-host"
+cp "$work/pooler/pgbouncer.ini" "$work/good.ini"
+sed -i 's/^server_check_delay = 0/server_check_delay = 30/; /^\* =/a other = host=localhost port=5432 min_pool_size=3' "$work/pooler/pgbouncer.ini"
+console RELOAD
+expect "it warns of a setting of the observer's" says "server_check_delay = '30' .* Set it to 0" examine app "$work/mesh/app"
+expect "and of one database's" said "min_pool_size = '3' for database .other"
+cp "$work/good.ini" "$work/pooler/pgbouncer.ini"
+console RELOAD
 
 must 'a writer goes through the first' pooled_writer
 POOLER_AT=web must 'and one through the second' pooled_writer --first-id 100000001
