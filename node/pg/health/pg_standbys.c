@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
 
 /* After a longer gap between two looks, a process ID may belong to another sender. */
@@ -67,6 +68,8 @@ static void put_standby(struct pg_sample *s, const struct pg_standby *row)
 
 void pg_standbys_read(struct hand *h, const struct pg_senders *senders, const PGresult *r)
 {
+    HAND_ASSERT_LOCKED(h);
+
     h->sample.n_standbys = 0;
     for (int i = 0; i < PQntuples(r); i++) {
         char name[NAME_SIZE];
@@ -94,6 +97,8 @@ static lsn_t find_flushed(const struct pg_sample *s, const struct sync_set *set)
 
 bool pg_standbys_time_flush(struct hand *h, struct pg_flush_wait *wait, uint32_t epoch)
 {
+    HAND_ASSERT_LOCKED(h);
+
     struct pg_sample *s = &h->sample;
     bool lists_witness = pg_config_find_witness(&h->conf) != MEMBER_NONE;
     lsn_t flushed = lists_witness ? find_flushed(s, &h->conf.sync) : s->lsn;

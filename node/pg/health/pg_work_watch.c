@@ -9,6 +9,7 @@
 #include "node/pg/health/pg_liveness.h"
 #include "node/pg/health/pg_tablespace_test.h"
 #include "node/pg/health/pg_work_meter.h"
+#include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
 
 enum {
@@ -59,9 +60,10 @@ static bool is_promotion_late(const struct hand *h)
     return ms > PROMOTION_MS || ms > h->config->core.promote_timeout_ms / 4;
 }
 
-/* The caller holds the lock. */
 static enum pg_late find_lateness(const struct hand *h)
 {
+    HAND_ASSERT_LOCKED(h);
+
     if (atomic_load(&h->setup.page->frozen))
         return PG_LATE_NOTHING;
     switch (h->sample.phase) {
@@ -141,12 +143,16 @@ static bool was_disk_late(const struct pg_work_watch *w)
 
 static bool is_long_busy(const struct hand *h)
 {
+    HAND_ASSERT_LOCKED(h);
+
     return h->sample.phase == PG_BUSY && hand_ms_since(h->phase_since) > FOLLOW_UP_MS;
 }
 
-/* Returns the pause between two tests while nothing is late, or 0 if there are to be none.  The caller holds the lock. */
+/* Returns the pause between two tests while nothing is late, or 0 if there are to be none. */
 static int choose_pause_ms(const struct pg_work_watch *w)
 {
+    HAND_ASSERT_LOCKED(w->h);
+
     const struct pg_sample *sample = &w->h->sample;
     bool is_suspect = sample->disk_findings != 0 || sample->disk_test_ms >= SUSPECT_TEST_MS;
 
@@ -225,6 +231,8 @@ static uint64_t judge_disks(struct pg_work_watch *w, instant now)
 /* The guard freezes PostgreSQL when the lease ends, and its page outlives this agent. */
 static uint32_t measure_freeze(const struct hand *h)
 {
+    HAND_ASSERT_LOCKED(h);
+
     struct fence_lease lease;
     if (!atomic_load(&h->setup.page->frozen) || !fence_page_read(h->setup.page, &lease) ||
         instant_is_never(lease.until))

@@ -11,6 +11,7 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_hba_gate.h"
 
@@ -142,9 +143,11 @@ void pg_admission_resume(struct hand *h)
     report_state(h);
 }
 
-/* Tells whether applications may be admitted again.  The caller must hold h->lock. */
+/* Tells whether applications may be admitted again. */
 static bool may_open(const struct hand *h)
 {
+    HAND_ASSERT_LOCKED(h);
+
     if (!h->conf_known)
         return false;
     if (h->sample.phase == PG_RECOVERY) /* The server is a standby: its promotion was canceled. */
@@ -156,6 +159,8 @@ static bool may_open(const struct hand *h)
 
 void pg_admission_observe(struct hand *h)
 {
+    HAND_ASSERT_LOCKED(h);
+
     if (!h->closed)
         return;
     if (!h->admission.until)

@@ -7,6 +7,7 @@
 #include "mesh/io/lists/list_store.h"
 #include "node/pg/plan/pg_parameter_verdict.h"
 #include "node/pg/server/pg_conn.h"
+#include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
 
 enum { ASK_MS = 5000, AGAIN_MS = 10000 };
@@ -50,9 +51,11 @@ struct survey {
     bool is_unsure;
 };
 
-/* Tells whether the server has loaded the outcome of the latest dry runs, and should be asked.  The caller holds the lock. */
+/* Tells whether the server has loaded the outcome of the latest dry runs, and should be asked. */
 static bool is_due(const struct hand *h, const struct pg_in_force *watch)
 {
+    HAND_ASSERT_LOCKED(h);
+
     const struct pg_sample *sample = &h->sample;
     if (sample->phase != PG_PRIMARY && sample->phase != PG_RECOVERY)
         return false;

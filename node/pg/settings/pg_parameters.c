@@ -10,6 +10,7 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
+#include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/server/pg_process.h"
@@ -450,6 +451,8 @@ void pg_parameters_write(struct hand *h)
 
 void pg_parameters_tell(struct hand *h, int64_t loaded_us)
 {
+    HAND_ASSERT_LOCKED(h);
+
     h->sample.loaded_us = loaded_us;
     if (loaded_us >= h->parameters.told_us)
         atomic_store(&h->parameters.late, false);
@@ -465,6 +468,8 @@ void pg_parameters_tell(struct hand *h, int64_t loaded_us)
 /* A list that does not fit ends with a whole name and an ellipsis. */
 void pg_parameters_note_pending(struct hand *h, const char *names)
 {
+    HAND_ASSERT_LOCKED(h);
+
     static const char more[] = ", ...";
     char *out = h->sample.restart_for;
     if (snprintf(out, PG_RESTART_SIZE, "%s", names) < PG_RESTART_SIZE)

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "node/pg/state/hand_lock.h"
 
 /* hand_in_time() stops waiting for the lease, and fails the goal, this long after the goal's deadline. */
 enum { LATE_MS = 2000 };
@@ -40,6 +41,8 @@ int64_t hand_ms_since(instant t)
 
 bool hand_wait(struct hand *h, int fd, short events, int timeout_ms)
 {
+    HAND_ASSERT_UNLOCKED(h);
+
     struct pollfd p[2] = {{.fd = h->wake, .events = POLLIN}, {.fd = fd, .events = events}};
     if (atomic_load(&h->interrupt))
         return false;
@@ -60,6 +63,7 @@ bool hand_ends(const struct hand *h)
 
 void hand_edit(struct hand *h)
 {
+    HAND_ASSERT_UNLOCKED(h);
     pthread_mutex_lock(&h->lock);
 }
 
@@ -79,12 +83,16 @@ static void discount_pause(struct hand *h)
 
 void hand_note_awake(struct hand *h)
 {
+    HAND_ASSERT_LOCKED(h);
+
     discount_pause(h);
     h->awake = fence_now();
 }
 
 uint32_t hand_read_epoch(struct hand *h)
 {
+    HAND_ASSERT_UNLOCKED(h);
+
     pthread_mutex_lock(&h->lock);
     discount_pause(h);
     uint32_t paused_ms = (uint32_t)h->paused_ms;
@@ -137,6 +145,8 @@ static void judge_forbidden(struct hand *h)
 
 void hand_post(struct hand *h)
 {
+    HAND_ASSERT_LOCKED(h);
+
     discount_pause(h);
     judge_answering(h);
     judge_forbidden(h);
@@ -163,6 +173,8 @@ void hand_set_finding(struct hand *h, uint64_t finding, bool found)
 
 bool hand_has_finding(struct hand *h, uint64_t finding)
 {
+    HAND_ASSERT_UNLOCKED(h);
+
     pthread_mutex_lock(&h->lock);
     bool found = (h->findings & finding) != 0;
     pthread_mutex_unlock(&h->lock);
@@ -171,6 +183,8 @@ bool hand_has_finding(struct hand *h, uint64_t finding)
 
 struct pg_sample hand_sample(struct hand *h)
 {
+    HAND_ASSERT_UNLOCKED(h);
+
     pthread_mutex_lock(&h->lock);
     struct pg_sample copy = h->sample;
     pthread_mutex_unlock(&h->lock);
@@ -179,6 +193,8 @@ struct pg_sample hand_sample(struct hand *h)
 
 enum pg_phase hand_phase_now(struct hand *h)
 {
+    HAND_ASSERT_UNLOCKED(h);
+
     pthread_mutex_lock(&h->lock);
     enum pg_phase p = h->sample.phase;
     pthread_mutex_unlock(&h->lock);
@@ -221,6 +237,8 @@ void hand_phase(struct hand *h, enum pg_phase phase)
 
 static void tell_failure(struct hand *h)
 {
+    HAND_ASSERT_LOCKED(h);
+
     uint32_t times;
     char again[64] = "";
     h->sample.goal_failures++;

@@ -8,6 +8,7 @@
 
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/util/file_tree.h"
+#include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
 
 /* A concurrent ALTER SYSTEM can replace the file between our read and our write. */
@@ -115,6 +116,8 @@ static char *read_settings(struct hand *h)
 
 void pg_config_read_own(struct hand *h, struct pg_config_state *s)
 {
+    HAND_ASSERT_UNLOCKED(h);
+
     struct parameters *cluster = malloc(sizeof *cluster);
     pthread_mutex_lock(&h->lock);
     if (cluster)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "mesh/io/cluster/folder.h"
+#include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
 
 void pg_witness_update(struct hand *h, member_id id, const struct folder *folder)
@@ -23,6 +24,8 @@ void pg_witness_update(struct hand *h, member_id id, const struct folder *folder
 
 bool pg_witness_get_access(struct hand *h, member_id id, struct wal_access *access, struct problem *err)
 {
+    HAND_ASSERT_UNLOCKED(h);
+
     const struct pg_witness *w = &h->witness;
     bool ok = true;
 
