@@ -28,8 +28,11 @@ enum {
     /* How long a standby may fail to answer queries before we cut off its WAL by restarting it without a WAL source.  A
      * restart costs more than this wait. */
     NO_SESSION_MS = 1500,
+    /* If a server that was restarted for its seal is not up by then, the election gets its position from the
+     * files. */
     STOPPED_MS = 200,
     KILL_MS = 2000,
+    /* A standby that stays sealed this long polls for WAL more slowly, to keep its log small. */
     CALM_MS = 5000,
     FETCH_AGAIN_MS = 5000,
     /* How long a standby that has lost its primary polls rapidly for WAL if no election begins.  After that the primary
