@@ -34,13 +34,20 @@ bool pg_upgrade_note_write(struct hand *h, const struct pg_upgrade_note *n)
 
 void pg_upgrade_note_parse(const struct data_job *job, struct pg_upgrade_note *n)
 {
-    char *to;
+    char *rest;
+
     *n = (struct pg_upgrade_note){(enum pg_upgrade_how)(job->kind - JOB_UPGRADE), job->system_id,
                                   .id = job->id};
-    snprintf(n->kept, sizeof n->kept, "%s", job->details);
-    n->timeline = n->tables = (unsigned)strtoul(n->kept, &to, 10);
-    snprintf(n->to, sizeof n->to, "%.47s", to + strspn(to, " "));
-    n->no_rollback = strcmp(n->to, NO_ROLLBACK) == 0;
+
+    if (n->how == PG_UPGRADE_BACK) { /* the path of the old data */
+        snprintf(n->kept, sizeof n->kept, "%s", job->details);
+    } else if (n->how == PG_UPGRADE_RESTORE) { /* "TIMELINE TARGET" */
+        n->timeline = (uint32_t)strtoul(job->details, &rest, 10);
+        snprintf(n->to, sizeof n->to, "%.47s", rest + strspn(rest, " "));
+    } else { /* "TABLES [no-rollback]" */
+        n->tables = (unsigned)strtoul(job->details, &rest, 10);
+        n->no_rollback = strcmp(rest + strspn(rest, " "), NO_ROLLBACK) == 0;
+    }
 }
 
 static int open_lock(struct hand *h, int flags)
