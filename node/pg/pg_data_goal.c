@@ -121,10 +121,9 @@ enum pg_outcome pg_data_pursue(struct hand *h, enum data_want want)
     if (atomic_load(&h->interrupt))
         return OUTCOME_AGAIN;
     pg_clone_back_off(h, &current);
-    return hand_fail(h, "%s",
-                     current.why[0]         ? current.why
-                     : want == WANT_UPGRADE ? PG_UPGRADE_NOT_READY
-                                            : DATA_TORN_TEXT);
+    if (current.why[0])
+        return hand_fail(h, "%s", current.why);
+    return hand_fail(h, "%s", want == WANT_UPGRADE ? PG_UPGRADE_NOT_READY : DATA_TORN_TEXT);
 }
 
 /* A running server can have no job left but one that its start has discarded, so no plan touches its directory. */

@@ -211,12 +211,12 @@ static enum pg_outcome step_start_primary(struct hand *h)
      * checked again. */
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, 1000))
         return hand_fail(h, "the guard process, which a primary requires for fencing, does not answer");
-    in_time = hand_in_time(h);
-    if (in_time == OUTCOME_AGAIN && !pg_process_start(h, true, &why))
-        in_time = hand_fail(h, "%s", why.fact);
-    if (in_time != OUTCOME_AGAIN)
+    enum pg_outcome outcome = hand_in_time(h);
+    if (outcome == OUTCOME_AGAIN && !pg_process_start(h, true, &why))
+        outcome = hand_fail(h, "%s", why.fact);
+    if (outcome != OUTCOME_AGAIN)
         fence_page_disarm(h->setup.page, h->setup.bell);
-    return in_time;
+    return outcome;
 }
 
 /* The first failures may have a remedy, such as earlier parameters, and the very first is logged in the user's language. */

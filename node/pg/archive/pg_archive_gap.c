@@ -227,7 +227,10 @@ static bool ask_archive(struct hand *h, const struct wal_folder *wal, struct gap
     struct inquiry q = {.h = h, .began = fence_now()};
 
     if (hand_ms_since(hung) < HUNG_MS || !pg_archive_duplicate_find_reader(h, &q.archive) ||
-        !q.archive.command[0] || !(q.history = wal_reader_open(wal->data_dir, hand_sample(h).timeline)))
+        !q.archive.command[0])
+        return false;
+    q.history = wal_reader_open(wal->data_dir, hand_sample(h).timeline);
+    if (!q.history)
         return false;
 
     uint32_t bytes = q.history->segment_bytes;

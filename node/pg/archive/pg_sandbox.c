@@ -34,7 +34,7 @@ static void climb_to_top(char folder[static FILE_PATH_SIZE], bool (*read_only)(c
     struct stat below, above;
     if (stat(folder, &below) < 0 || below.st_uid == 0)
         return;
-    for (char *slash; (slash = strrchr(folder, '/')) && slash != folder;) {
+    for (char *slash = strrchr(folder, '/'); slash && slash != folder; slash = strrchr(folder, '/')) {
         *slash = '\0';
         if (stat(folder, &above) < 0 || above.st_uid != below.st_uid || !read_only(folder)) {
             *slash = '/';
@@ -52,7 +52,7 @@ static bool find_folder(const char *path, size_t n, bool (*read_only)(const char
         return false;
     memcpy(folder, path, n);
     folder[n] = '\0';
-    for (char *slash; (slash = strrchr(folder, '/')) && slash != folder;) {
+    for (char *slash = strrchr(folder, '/'); slash && slash != folder; slash = strrchr(folder, '/')) {
         *slash = '\0';
         if (read_only(folder)) {
             climb_to_top(folder, read_only);

@@ -61,7 +61,7 @@ bool pg_bundle_read_relations(const char *text, struct pg_bundle_relations *out)
     *out = (struct pg_bundle_relations){.keys = calloc(lines + 1, sizeof *out->keys)};
     if (!out->keys)
         return false;
-    for (const char *line = text, *end; (end = strchr(line, '\n')); line = end + 1) {
+    for (const char *line = text; strchr(line, '\n'); line = strchr(line, '\n') + 1) {
         uint64_t key = pg_bundle_parse_relation(line, &suffix);
         if (key != 0)
             out->keys[out->n++] = key;

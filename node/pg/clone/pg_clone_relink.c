@@ -110,8 +110,13 @@ static bool write_file(struct relink *r, const char *path, uint64_t size, uint64
 {
     char bytes[1 << 15];
     int fd = openat(r->fresh, path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, r->mode & 0660);
-    bool ok = fd >= 0 && fchmod(fd, r->mode & 0660) == 0 &&
-              (size <= stored || (errno = posix_fallocate(fd, 0, (off_t)size)) == 0);
+    bool ok = fd >= 0 && fchmod(fd, r->mode & 0660) == 0;
+
+    if (ok && size > stored) {
+        errno = posix_fallocate(fd, 0, (off_t)size);
+        ok = errno == 0;
+    }
+
     while (ok && stored > 0) {
         size_t n = stored < sizeof bytes ? (size_t)stored : sizeof bytes;
         errno = ENODATA;

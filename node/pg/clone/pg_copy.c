@@ -12,7 +12,9 @@
 /* Returns the directory that pg_dir_prepare() tried to create last, for the error message. */
 static const char *last_folder(const struct pg_dir_copy *c)
 {
-    return c->n_spaces > 0 ? c->spaces[c->n_spaces - 1] : c->wal[0] ? c->wal : c->fresh;
+    if (c->n_spaces > 0)
+        return c->spaces[c->n_spaces - 1];
+    return c->wal[0] ? c->wal : c->fresh;
 }
 
 bool pg_copy_prepare(struct hand *h, struct pg_dir_copy *copy, const struct pg_source *source, unsigned how,

@@ -288,9 +288,10 @@ static void create_mapped_directories(const struct attempt *a)
         if (path[0] != '/' || strchr(path, '$') || is_inside_copy || is_live_path(a, path))
             continue;
 
-        for (char *slash = path; (slash = strchr(slash + 1, '/')); *slash = '/') {
+        for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
             *slash = '\0';
             mkdir(path, 0700);
+            *slash = '/';
         }
         mkdir(path, 0700);
     }

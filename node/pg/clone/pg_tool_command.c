@@ -44,7 +44,7 @@ bool pg_tool_command_has(const char *command, const char *words)
 
 static bool has_number(const char *command, const char *number)
 {
-    for (const char *at = command; (at = strstr(at, number)); at++)
+    for (const char *at = strstr(command, number); at; at = strstr(at + 1, number))
         if ((at == command || !isalnum((unsigned char)at[-1])) && !isalnum((unsigned char)at[strlen(number)]))
             return true;
     return false;

@@ -366,7 +366,7 @@ bool pg_used_includes(const struct pg_used *used, const char *path)
 
     /* The path is also in use if it lies below a directory that is wholly in use.  Stop at an ancestor with one of
      * pgmesh's own names, such as pgmesh-ID, which may lie inside such a directory without being part of it. */
-    for (; (slash = strrchr(real, '/')); *slash = '\0') {
+    for (char *last = strrchr(real, '/'); last; last = strrchr(real, '/')) {
         if (stat(real, &st) < 0)
             return true;
         const struct node *node = find_node(used, &st);
@@ -374,6 +374,7 @@ bool pg_used_includes(const struct pg_used *used, const char *path)
             return true;
         if (pg_remove_is_own_name(real))
             break;
+        *last = '\0';
     }
     return false;
 }

@@ -49,7 +49,9 @@ static const struct pg_dir_copy *recall_paths(const struct hand *h, const struct
 
 static enum data_presence find_presence(const char *path, bool is_there)
 {
-    return !is_there ? DATA_ABSENT : access(path, F_OK) == 0 ? DATA_PRESENT : DATA_UNKNOWN;
+    if (!is_there)
+        return DATA_ABSENT;
+    return access(path, F_OK) == 0 ? DATA_PRESENT : DATA_UNKNOWN;
 }
 
 void pg_swap_observe(struct hand *h, const struct data_record *r, struct data_facts *f)

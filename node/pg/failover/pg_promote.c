@@ -142,7 +142,8 @@ static enum pg_outcome prepare_promotion(struct hand *h)
     if (o != OUTCOME_REACHED)
         return o;
     uint32_t timeline = proof.replay == PG_REPLAY_DONE ? proof.end.timeline : proof.timeline;
-    if ((o = check_replay(h, &proof, timeline)) != OUTCOME_REACHED)
+    o = check_replay(h, &proof, timeline);
+    if (o != OUTCOME_REACHED)
         return o;
 
     hand_edit(h);
@@ -181,12 +182,13 @@ bool pg_promote_signal(struct hand *h)
 
 static enum pg_outcome request_promotion(struct hand *h)
 {
-    enum pg_outcome o;
-
     /* The election may be decided before the lease has arrived, so wait for the lease. */
-    while ((o = hand_in_time(h)) == OUTCOME_LATER)
+    enum pg_outcome o = hand_in_time(h);
+    while (o == OUTCOME_LATER) {
         if (!hand_wait(h, -1, 0, POLL_MS))
             return OUTCOME_AGAIN;
+        o = hand_in_time(h);
+    }
     if (o != OUTCOME_AGAIN)
         return o;
 

@@ -254,7 +254,12 @@ static enum pg_outcome await_cut(struct hand *h, struct pg_seal_view *v, bool *a
 
     if (delayed)
         pg_delayed_cut(h, NULL);
-    while ((*answered = look(h, v))) {
+
+    for (;;) {
+        *answered = look(h, v);
+        if (!*answered)
+            return OUTCOME_LATER;
+
         if (v->has_source && hand_ms_since(reloaded) >= RELOAD_MS) {
             if (repeated)
                 return handle_void_reload(h, v);
@@ -281,7 +286,6 @@ static enum pg_outcome await_cut(struct hand *h, struct pg_seal_view *v, bool *a
         if (!hand_wait(h, -1, 0, delayed && !v->received ? DELAYED_POLL_MS : POLL_MS))
             return OUTCOME_AGAIN;
     }
-    return OUTCOME_LATER;
 }
 
 /* Tracks how long replay has stayed at one position.  Replay is stuck if it does not advance although the startup
@@ -314,9 +318,10 @@ static enum pg_outcome await_replay(struct hand *h, struct pg_seal_view *v, bool
     report_early = report_early && proof->timeline == proof->end.timeline;
     do {
         proof->replayed = v->replayed;
-        proof->replay = v->replayed >= proof->end.complete ? PG_REPLAY_DONE
-                        : is_stuck(h, v, &still)           ? PG_REPLAY_STUCK
-                                                           : PG_REPLAY_RUNS;
+        if (v->replayed >= proof->end.complete)
+            proof->replay = PG_REPLAY_DONE;
+        else
+            proof->replay = is_stuck(h, v, &still) ? PG_REPLAY_STUCK : PG_REPLAY_RUNS;
         if (proof->replay != PG_REPLAY_RUNS)
             return OUTCOME_REACHED;
 
@@ -328,7 +333,8 @@ static enum pg_outcome await_replay(struct hand *h, struct pg_seal_view *v, bool
         pg_seal_view_push(h, v, &push);
         if (!hand_wait(h, -1, 0, waited_ms < SLOW_AFTER_MS ? POLL_MS : SLOW_POLL_MS))
             return OUTCOME_AGAIN;
-    } while ((*answered = look(h, v)));
+        *answered = look(h, v);
+    } while (*answered);
     return OUTCOME_LATER;
 }
 
@@ -449,7 +455,10 @@ enum pg_outcome pg_seal_standby(struct hand *h)
     pg_conn_cache_begin_walsender(h); /* pg_seal_view_identify() will need it. */
     enum pg_outcome o = pg_seal_cut(h);
     bool fell_short = pg_fork_check_find(h, &shortfall);
-    if (o != OUTCOME_AGAIN || (o = pg_seal_prove(h, !fell_short, &proof)) != OUTCOME_REACHED)
+    if (o != OUTCOME_AGAIN)
+        return o;
+    o = pg_seal_prove(h, !fell_short, &proof);
+    if (o != OUTCOME_REACHED)
         return o;
 
     /* An earlier promotion forked too early.  Report the WAL that it cut off, so that the election sees the

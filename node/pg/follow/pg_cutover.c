@@ -228,7 +228,10 @@ const char *pg_cutover_begin(struct follower *f)
         return doubt;
     /* A cutover that accepts data loss does not wait for the source to stop, so we cannot prove we have all WAL. */
     bool proven = !h->goal.cutover_with_loss;
-    if ((refusal = prepare_promotion(f, proven)) != NULL || (refusal = request_promotion(h)) != NULL) {
+    refusal = prepare_promotion(f, proven);
+    if (!refusal)
+        refusal = request_promotion(h);
+    if (refusal) {
         /* Kill the server.  start_standby() undoes the preparations before it starts the server again. */
         pg_process_kill(h, SETTLE_MS);
         return refusal;

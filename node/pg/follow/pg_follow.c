@@ -378,12 +378,12 @@ static void report_position(struct follower *f)
     const struct follower_position *p = &f->local;
 
     f->report.lag_bytes = f->source.flushed > p->replayed ? f->source.flushed - p->replayed : 0;
-    if (!f->h->config->follow_from[0])
-        report_state(f, FOLLOW_ARCHIVE, "%s%s",
-                     obstacle          ? obstacle
-                     : *p->replayed_at ? "last transaction at "
-                                       : "",
-                     obstacle ? "" : p->replayed_at);
+    bool follows_archive = !f->h->config->follow_from[0];
+    if (follows_archive && obstacle)
+        report_state(f, FOLLOW_ARCHIVE, "%s", obstacle);
+    else if (follows_archive)
+        report_state(f, FOLLOW_ARCHIVE, "%s%s", *p->replayed_at ? "last transaction at " : "",
+                     p->replayed_at);
     else if (!doubt)
         report_state(f, FOLLOW_COMPLETE, "%s", obstacle ? obstacle : "");
     else if (f->source.verdict != SOURCE_PRIMARY)

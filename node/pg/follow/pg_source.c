@@ -91,7 +91,7 @@ static void describe_host(const struct hand *h, const PQconninfoOption *options,
 static bool is_closed(const char *message)
 {
     int failures = 0, refusals = 0;
-    for (const char *at = message; (at = strstr(at, " failed: ")) != NULL; at++) {
+    for (const char *at = strstr(message, " failed: "); at; at = strstr(at + 1, " failed: ")) {
         failures++;
         refusals +=
             strncmp(at + strlen(" failed: "), strerror(ECONNREFUSED), strlen(strerror(ECONNREFUSED))) == 0;
@@ -156,7 +156,9 @@ static enum source_verdict probe_host(struct hand *h, struct source *s)
     const char *cause = strstr(said, " failed: ") ? strstr(said, " failed: ") + strlen(" failed: ") : said;
     snprintf(s->why, sizeof s->why, "could not connect to %s: %.*s", s->name, (int)strcspn(cause, "\n"),
              cause);
-    return is_closed(said) ? SOURCE_CLOSED : strstr(said, " 57P03: ") ? SOURCE_BUSY : SOURCE_UNKNOWN;
+    if (is_closed(said))
+        return SOURCE_CLOSED;
+    return strstr(said, " 57P03: ") ? SOURCE_BUSY : SOURCE_UNKNOWN;
 }
 
 /* ---- all hosts ---- */
@@ -286,9 +288,9 @@ bool pg_source_lacks_wal(struct hand *h, struct source *s, uint32_t timeline, ls
     snprintf(command, sizeof command, "START_REPLICATION %X/%X TIMELINE %u", LSN_ARGS(lsn), timeline);
     PGresult *r = s->link && PQsendQuery(s->link, command) ? await_result(s->link, &wait) : NULL;
     if (PQresultStatus(r) == PGRES_COPY_BOTH) {
-        int n;
-        while ((n = PQgetCopyData(s->link, &data, true)) == 0 && receive_more(s->link, &wait))
-            continue;
+        int n = PQgetCopyData(s->link, &data, true);
+        while (n == 0 && receive_more(s->link, &wait))
+            n = PQgetCopyData(s->link, &data, true);
         PQfreemem(data);
         PQclear(r);
         r = n == -1 ? await_result(s->link, &wait) : NULL;

@@ -25,8 +25,13 @@ static bool begins_message(const char *text, const char *at)
 static uint32_t count_warning(const char *text, size_t n, size_t known, const char *words)
 {
     uint32_t count = 0;
-    for (const char *at = text; (at = memmem(at, n - (size_t)(at - text), words, strlen(words))); at++)
-        count += (size_t)(at - text) + strlen(words) > known && begins_message(text, at);
+    const char *at = memmem(text, n, words, strlen(words));
+
+    while (at) {
+        size_t offset = (size_t)(at - text);
+        count += offset + strlen(words) > known && begins_message(text, at);
+        at = memmem(at + 1, n - offset - 1, words, strlen(words));
+    }
     return count;
 }
 
@@ -53,13 +58,15 @@ static bool hides_warnings(const char *levels)
     static const char *const quiet[] = {"error", "log", "fatal", "panic"};
     static const char backend[] = "backend:";
     const char *level = "";
-    for (const char *p = levels; *(p += strspn(p, ", ")) != '\0'; p += strcspn(p, ", ")) {
+
+    for (const char *p = levels + strspn(levels, ", "); *p != '\0'; p += strspn(p, ", ")) {
         if (strncasecmp(p, backend, strlen(backend)) == 0) {
             level = p + strlen(backend);
             break;
         }
         if (p[strcspn(p, ":, ")] != ':')
             level = p;
+        p += strcspn(p, ", ");
     }
     for (size_t i = 0; i < sizeof quiet / sizeof *quiet; i++)
         if (strncasecmp(level, quiet[i], strlen(quiet[i])) == 0)

@@ -66,9 +66,14 @@ static int read_pages(struct scrub *s, const char *file, uint32_t block, uint32_
             close(fd);
         errno = error;
     }
-    if (n < 0 && errno == EIO) /* What the disk cannot read counts as damaged. */
-        memset(out, 0xFF, (size_t)(n = (ssize_t)(count * PAGE)));
-    return n >= 0 ? (int)(n / PAGE) : errno == ENOENT ? 0 : -1;
+
+    if (n < 0 && errno == EIO) { /* What the disk cannot read counts as damaged. */
+        memset(out, 0xFF, count * PAGE);
+        return (int)count;
+    }
+    if (n < 0)
+        return errno == ENOENT ? 0 : -1;
+    return (int)(n / PAGE);
 }
 
 static bool has_healed(struct scrub *s, const char *file, uint32_t block)
@@ -141,7 +146,8 @@ static bool advance(struct scrub *s, int64_t wait_ms)
             "cannot look for damaged pages: this requires data checksums, and the default block and segment sizes");
 
     hand_edit(h);
-    h->sample.scrub = (uint8_t)(s->state = state);
+    s->state = state;
+    h->sample.scrub = (uint8_t)state;
     h->sample.scrubbed_s = p->completed_s;
     h->sample.scrub_overdue =
         p->data && time(NULL) - (p->completed_s ? p->completed_s : p->created_s) > f.every_s + WEEK_S;
@@ -182,7 +188,8 @@ static bool scrub_file(struct scrub *s)
     struct progress *p = &s->now;
     for (int n = CHUNK; n == CHUNK;) {
         instant began = fence_now();
-        if ((n = read_pages(s, p->file, p->block, s->pages[0], CHUNK)) < 0)
+        n = read_pages(s, p->file, p->block, s->pages[0], CHUNK);
+        if (n < 0)
             return hold(s, p->file);
         int64_t took_us = span_to_us(instant_elapsed_most(fence_now(), began));
 

@@ -30,14 +30,17 @@ static bool send_position(PGconn *c, lsn_t at)
 static bool end_stream(struct hand *h, PGconn *c, instant since)
 {
     char *row;
-    int n;
-    while ((n = PQgetCopyData(c, &row, 1)) >= 0) {
+
+    for (;;) {
+        int n = PQgetCopyData(c, &row, 1);
+        if (n < 0)
+            return n == -1;
+
         if (n > 0)
             PQfreemem(row);
         else if (!wait_for(h, c, since))
             return false;
     }
-    return n == -1;
 }
 
 /* Streams through the slot just long enough to move it to `from`. The stream begins at the primary's current

@@ -176,7 +176,7 @@ static void keep_witness_slot(struct hand *h, const char *slot, const PGresult *
 
 void pg_slots_keep(struct hand *h)
 {
-    char sql[256], slot[PG_APPLICATION_SIZE];
+    char sql[256], witness_slot[PG_APPLICATION_SIZE], slot[PG_APPLICATION_SIZE];
     uint32_t there = 0, holding = 0;
     PGresult *have = pg_conn_repeat(h, pg_conn_cache_control(h),
                                     "SELECT slot_name, active, wal_status = 'lost' OR (pg_is_in_recovery()"
@@ -191,14 +191,14 @@ void pg_slots_keep(struct hand *h)
         return;
     }
 
-    name_witness_slot(h, slot);
-    if (slot[0] != '\0')
-        keep_witness_slot(h, slot, have);
+    name_witness_slot(h, witness_slot);
+    if (witness_slot[0] != '\0')
+        keep_witness_slot(h, witness_slot, have);
 
     /* Drop the slots of former members.  A stale slot is dropped too, and is created again below. */
     for (int row = 0; row < PQntuples(have); row++) {
         const char *name = pg_conn_text(have, row, "slot_name");
-        if (strcmp(name, slot) == 0)
+        if (strcmp(name, witness_slot) == 0)
             continue;
         int reader = find_reader(h, name);
         snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT %s", name);

@@ -84,7 +84,8 @@ static void read_error(const struct pg_backup_runner *r, const struct hand *h, s
     char text[LOG_END + 1];
     int fd = open_state_file(r, h, "log", O_RDONLY);
     off_t size = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
-    ssize_t n = size > 0 ? pread(fd, text, LOG_END, size > LOG_END ? size - LOG_END : 0) : 0;
+    off_t from = size > LOG_END ? size - LOG_END : 0;
+    ssize_t n = size > 0 ? pread(fd, text, LOG_END, from) : 0;
     close(fd);
     while (n > 0 && text[n - 1] == '\n')
         n--;

@@ -132,7 +132,7 @@ bool pg_restore_derive_command(struct pg_restore_job *r, char out[static PG_REST
 
 static bool names_new_directory(const char *command)
 {
-    for (const char *p = command; (p = strchr(p, '%')) != NULL && p[1] != '\0'; p += 2)
+    for (const char *p = strchr(command, '%'); p && p[1] != '\0'; p = strchr(p + 2, '%'))
         if (p[1] == 'd')
             return true;
     return false;
@@ -259,7 +259,8 @@ bool pg_restore_prepare(struct hand *h, const struct pg_restore_wish *wish, cons
     inherit_environment(h->postmaster);
     bool ok = begin_job(h, c, wish->to, wish->timeline, err) && prepare(wish, rehearse, found, err);
     *timeline = job.to[0] ? job.timeline : wish->timeline;
-    snprintf(to, MOMENT_TEXT_SIZE, "%s", !job.to[0] ? "latest" : job.stop[0] ? job.stop : job.to);
+    const char *target = job.stop[0] ? job.stop : job.to;
+    snprintf(to, MOMENT_TEXT_SIZE, "%s", job.to[0] ? target : "latest");
     return ok;
 }
 

@@ -168,7 +168,7 @@ uint64_t pg_restore_archive_search(uint64_t first, bool (*has)(uint64_t segment)
         uint64_t step = 1;
         for (; has(last + step); step *= 2)
             last += step;
-        while ((step /= 2) > 0)
+        for (step /= 2; step > 0; step /= 2)
             if (has(last + step))
                 last += step;
 

@@ -130,15 +130,22 @@ static bool confine_record(struct segment *s, size_t start, size_t length)
 static bool confine_pages(struct segment *s)
 {
     bool ok = true;
-    size_t length = read_word(s->bytes + REMAINING);
+    size_t continued = read_word(s->bytes + REMAINING);
     for (size_t before = 8; before <= 16; before += 8) /* The segment may begin within a record's header. */
-        ok &= confine_record(s, LONG_EXTRA - before, before + length);
+        ok &= confine_record(s, LONG_EXTRA - before, before + continued);
+
     for (size_t page = 0; page < s->end; page += s->usable) {
         size_t at = page < LONG_EXTRA ? LONG_EXTRA : page;
-        length = read_word(find_byte(s, page) - PAGE_HEADER + REMAINING);
-        while ((at += (length + 7) / 8 * 8) < page + s->usable &&
-               (length = read_word(find_byte(s, at))) >= HEADER)
+        size_t rest = read_word(find_byte(s, page) - PAGE_HEADER + REMAINING);
+
+        at += (rest + 7) / 8 * 8;
+        while (at < page + s->usable) {
+            size_t length = read_word(find_byte(s, at));
+            if (length < HEADER)
+                break;
             ok &= confine_record(s, at, length);
+            at += (length + 7) / 8 * 8;
+        }
     }
     return ok;
 }

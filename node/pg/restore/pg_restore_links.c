@@ -65,7 +65,7 @@ static bool is_listed(const char *list, const char *oid)
 {
     size_t n = strlen(oid);
 
-    for (const char *at = list; (at = strstr(at, oid)); at++)
+    for (const char *at = strstr(list, oid); at; at = strstr(at + 1, oid))
         if ((at == list || at[-1] == '\n') && at[n] == '\n')
             return true;
     return false;

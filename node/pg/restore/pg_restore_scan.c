@@ -32,7 +32,14 @@ struct drop {
 static uint32_t read_shared_catalog(const uint8_t body[static BODY_SIZE])
 {
     uint32_t relation[3];
-    size_t at = !(body[1] & 0x10) ? 4 : (body[8] & 0x01) && (body[8] & 0x1C) ? 11 : 9;
+    bool has_image = body[1] & 0x10;
+    size_t at = 4;
+
+    if (has_image) {
+        bool has_hole = body[8] & 0x01, is_compressed = body[8] & 0x1C;
+        at += has_hole && is_compressed ? 7 : 5;
+    }
+
     memcpy(relation, body + at, sizeof relation);
     return relation[0] == GLOBAL_TABLESPACE ? relation[2] : 0;
 }

@@ -29,7 +29,7 @@ static const char *extend_path(char out[static PG_RESTORE_STAGE_PATH], const str
 static bool needs_stage(const struct pg_restore_job *r)
 {
     /* A name such as %d.fast must stay outside the copy, which is renamed later. */
-    for (const char *at = r->from; (at = strstr(at, "%d")); at++)
+    for (const char *at = strstr(r->from, "%d"); at; at = strstr(at + 1, "%d"))
         if (!strchr("/ \t'\";&|)", at[2]))
             return false;
 

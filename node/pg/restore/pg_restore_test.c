@@ -90,7 +90,8 @@ static const char *ask_server(struct hand *h, const struct hand_member *m, const
 {
     static char value[PG_RESTORE_COMMAND_SIZE];
     PGconn *c = pg_conn_open(h, m ? PG_CONN_REWIND : PG_CONN_SUPERUSER, m, ASK_MS, false, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(h, c, sql, m ? ASK_MS : MEASURE_MS, false) : NULL;
+    int timeout_ms = m ? ASK_MS : MEASURE_MS;
+    PGresult *r = c ? pg_conn_query(h, c, sql, timeout_ms, false) : NULL;
     snprintf(value, sizeof value, "%s", pg_conn_text(r, 0, "value"));
     PQclear(r);
     PQfinish(c);

@@ -83,7 +83,12 @@ static uint64_t visit_children(struct pg_throttle *t, pid_t parent, int signal, 
     snprintf(name, sizeof name, "task/%d/children", (int)parent);
     if (procfs_read(parent, name, children, sizeof children) == 0)
         return 0;
-    for (pid_t pid; (pid = (pid_t)strtol(at, &at, 10)) > 1 && *at == ' ';) {
+
+    for (;;) {
+        pid_t pid = (pid_t)strtol(at, &at, 10);
+        if (pid <= 1 || *at != ' ')
+            break;
+
         const char *count = procfs_read(pid, "io", text, sizeof text) ? strstr(text, counter) : NULL;
         bool uses_disk = count && !strstr(text, "\nwrite_bytes: 0\n");
         if (what == FLUSH && uses_disk)

@@ -171,10 +171,15 @@ static void end_if_idle(struct drain *d, struct session *s)
 static bool await_suspension(const struct drain *d, pid_t pid, instant since)
 {
     struct procfs_stat stat;
-    for (char state; (state = read_process_state(d->hand, pid, &stat)) != 'T'; usleep(50))
+
+    for (;;) {
+        char state = read_process_state(d->hand, pid, &stat);
+        if (state == 'T')
+            return true;
         if (state == 0 || hand_ms_since(since) >= SUSPEND_MS)
             return false;
-    return true;
+        usleep(50);
+    }
 }
 
 /* Terminates the sessions that are idle.  An idle session could begin and commit a transaction before SIGTERM

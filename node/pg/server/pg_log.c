@@ -247,9 +247,11 @@ void pg_log_read_newest(struct hand *h, bool collected, char text[static PG_LOG_
 /* Reads what the most recently started server has written to the collector's file. */
 static void read_collected(struct hand *h, char text[static PG_LOG_NEWEST])
 {
+    static const char banner[] = "LOG:  starting PostgreSQL";
+
     pg_log_read_newest(h, true, text);
     const char *start = text;
-    for (const char *at = text; (at = strstr(at, "LOG:  starting PostgreSQL")); at++)
+    for (const char *at = strstr(text, banner); at; at = strstr(at + 1, banner))
         start = at;
     memmove(text, start, strlen(start) + 1);
 }

@@ -88,7 +88,7 @@ bool wal_is_done_in(const char *entries, const char *name)
 {
     char wanted[WAL_NAME_SIZE + 8];
     size_t n = (size_t)snprintf(wanted, sizeof wanted, "%s.done", name);
-    for (const char *at = entries; (at = strstr(at, wanted)) != NULL; at++)
+    for (const char *at = strstr(entries, wanted); at; at = strstr(at + 1, wanted))
         if ((at == entries || at[-1] == ' ') && (at[n] == ' ' || at[n] == '\0'))
             return true;
     return is_before(entries, name);

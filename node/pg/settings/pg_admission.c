@@ -57,7 +57,8 @@ static bool may_serve_application(pid_t pid)
     if (!starts_with(title, "postgres: "))
         return true;
     const char *user = title;
-    for (const char *colon; (colon = strstr(user, ": ")) != NULL;) /* cluster_name can be any text. */
+    /* cluster_name can be any text. */
+    for (const char *colon = strstr(user, ": "); colon; colon = strstr(user, ": "))
         user = colon + 2;
     if (starts_with(user, "walsender "))
         user += strlen("walsender ");

@@ -62,7 +62,11 @@ static bool read_line(const char *path, int number, char out[static LINE_SIZE])
     size_t room = 0;
     ssize_t n = -1;
     FILE *f = fopen(path, "re");
-    while (f && number-- > 0 && (n = getline(&line, &room, f)) >= 0) {
+
+    for (int i = 0; f && i < number; i++) {
+        n = getline(&line, &room, f);
+        if (n < 0)
+            break;
     }
     if (n > 0)
         copy_line(out, line);
@@ -111,14 +115,22 @@ static void tell_source(const struct config *c, const char *folder, const char *
             problem_detail(err, "The line is \"%s\", from pg_hba in %s.", line, c->file);
             return;
         }
-    const char *named = strstr(path, "ident") ? c->pg_ident_file : strstr(path, "hba") ? c->pg_hba_file : "";
+
+    const char *named = "", *own = NULL;
+    if (strstr(path, "ident")) {
+        named = c->pg_ident_file;
+        own = "pg_ident.conf";
+    } else if (strstr(path, "hba")) {
+        named = c->pg_hba_file;
+        own = "pg_hba.conf";
+    }
+
     int at = find_line(named, line);
     if (at) {
         problem_detail(err, "%s:%d is \"%s\".", named, at, line);
         return;
     }
 
-    const char *own = strstr(path, "ident") ? "pg_ident.conf" : strstr(path, "hba") ? "pg_hba.conf" : NULL;
     if (own)
         problem_detail(err, "The line is \"%s\", from %s/%s.", line, c->data_dir, own);
     else
@@ -231,8 +243,10 @@ bool pg_dry_run_judge(const struct config *c, const char *folder, const char *ou
 
 static void collect_warnings(struct text *warnings, const char *output)
 {
-    while ((output = first_of(output, "WARNING:  ")) != NULL)
-        text_put(warnings, "%.*s\n", (int)strcspn(output, "\n"), output);
+    static const char severity[] = "WARNING:  ";
+
+    for (const char *at = first_of(output, severity); at; at = first_of(at, severity))
+        text_put(warnings, "%.*s\n", (int)strcspn(at, "\n"), at);
 }
 
 bool pg_dry_run_find_warning(char *out, size_t size, const char *warnings, const char *name)

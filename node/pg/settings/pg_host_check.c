@@ -180,7 +180,9 @@ static bool may_make(struct hand *h, const char *folder)
     if (strcmp(there, folder) != 0)
         return pg_host_check_may_write(h, there);
     struct stat s;
-    errno = stat(there, &s) < 0 ? errno : S_ISDIR(s.st_mode) ? 0 : ENOTDIR;
+    if (stat(there, &s) < 0)
+        return false;
+    errno = S_ISDIR(s.st_mode) ? 0 : ENOTDIR;
     return errno == 0;
 }
 

@@ -130,8 +130,8 @@ static bool ask_standbys(struct hand *h, struct least *lowest)
     instant end = instant_add(fence_now(), span_ms(ASK_MS));
     for (unsigned i = 0; i < n; i++) {
         int64_t left = span_to_ms(instant_elapsed_least(end, fence_now()));
-        PGconn *c =
-            begun[i] ? pg_conn_finish(h, begun[i], left > 1 ? (int)left : 1, true, NULL, NULL, 0) : NULL;
+        int timeout_ms = left > 1 ? (int)left : 1;
+        PGconn *c = begun[i] ? pg_conn_finish(h, begun[i], timeout_ms, true, NULL, NULL, 0) : NULL;
         PGresult *r = c ? pg_conn_query(h, c, RUNNING_SQL, ASK_MS, true) : NULL;
         if (PQresultStatus(r) == PGRES_TUPLES_OK && pg_conn_bool(r, 0, "standby")) {
             for (int k = 0; k < LEAST_COUNT; k++) {

@@ -23,8 +23,11 @@ static struct entry entry_of(const struct config *c, bool logical)
  * every login wait for the name server. */
 static void put_member(struct text *t, const struct hand_member *m, const char *host, const struct entry *e)
 {
-    const char *ip;
-    for (unsigned which = 0; which < 2 && (ip = hand_member_ip(m, host, which)) != NULL; which++) {
+    for (unsigned which = 0; which < 2; which++) {
+        const char *ip = hand_member_ip(m, host, which);
+        if (!ip)
+            break;
+
         int bits = strchr(ip, ':') ? 128 : 32;
         text_put(t, "%s replication pgmesh_replication %s/%d %s\n", e->type, ip, bits, e->method);
         text_put(t, "%s postgres,template1 pgmesh_rewind %s/%d %s\n", e->type, ip, bits, e->method);

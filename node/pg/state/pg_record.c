@@ -134,12 +134,15 @@ static enum pg_record_status load_record(const char *state_dir, struct data_reco
 {
     char text[RECORD_SIZE];
     *out = (struct data_record){0};
-    enum pg_record_status status = pg_note_read(state_dir, "record", text, sizeof text)
-                                       ? parse_record(text, out)
-                                   : errno == ENOENT ? RECORD_READ
-                                                     : RECORD_UNREADABLE;
+
+    enum pg_record_status status;
+    if (pg_note_read(state_dir, "record", text, sizeof text))
+        status = parse_record(text, out);
+    else
+        status = errno == ENOENT ? RECORD_READ : RECORD_UNREADABLE;
     if (status != RECORD_UNREADABLE && pg_record_import(state_dir, out, is_imported))
         return status;
+
     int error = errno;
     *out = (struct data_record){.is_created = true, .is_adopted = true};
     out->has_followed = pg_note_read(state_dir, "followed", text, sizeof text);

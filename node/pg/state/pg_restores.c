@@ -34,7 +34,7 @@ uint32_t pg_restores_find_timeline(const char *data_dir, int64_t wall_us)
 {
     char *text = read_file(data_dir);
     uint32_t timeline = 0;
-    for (char *at = text; at && timeline == 0 && (at = strchr(at, '\n')) != NULL;)
+    for (char *at = text ? strchr(text, '\n') : NULL; at && timeline == 0; at = strchr(at, '\n'))
         if (strtoll(at + 1, &at, 10) > wall_us / 1000000)
             timeline = (uint32_t)strtoul(at, &at, 10);
     free(text);

@@ -66,7 +66,8 @@ static int find_complete(struct hand *h, const struct pg_control *stopped, membe
     for (unsigned i = 0; i < h->setup.n_members; i++) {
         PGconn *c = connect_standby(h, i);
         int left_ms = CHECKPOINTS_MS - (int)hand_ms_since(began);
-        PGresult *r = c ? pg_conn_query(h, c, sql, left_ms > ASK_MS ? left_ms : ASK_MS, true) : NULL;
+        int timeout_ms = left_ms > ASK_MS ? left_ms : ASK_MS;
+        PGresult *r = c ? pg_conn_query(h, c, sql, timeout_ms, true) : NULL;
 
         if (pg_conn_lsn(r, 0, "redo_lsn") == stopped->lsn &&
             pg_conn_number(r, 0, "timeline_id") == stopped->timeline) {

@@ -33,7 +33,8 @@ static size_t keep_tail(struct hand *h, const char *from, const char *folder, si
     int fd = open_log(from);
     hand_files_as_postgres(h, false);
     off_t length = fd >= 0 && text ? lseek(fd, 0, SEEK_END) : 0;
-    ssize_t n = length > 0 ? pread(fd, text, most, length > (off_t)most ? length - (off_t)most : 0) : 0;
+    off_t offset = length > (off_t)most ? length - (off_t)most : 0;
+    ssize_t n = length > 0 ? pread(fd, text, most, offset) : 0;
     if (n > 0 && file_path(path, folder, strrchr(from, '/') + 1))
         file_replace_at_once(path, text, (size_t)n, 0600, NULL);
     close(fd);

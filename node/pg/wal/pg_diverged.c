@@ -189,8 +189,13 @@ static void count_record(struct lost_wal *lost, struct wal_reader *r, lsn_t star
 /* Counts the commit records from `at` on, and returns the end of the last valid record. */
 static lsn_t count_commits(struct hand *h, struct lost_wal *lost, struct wal_reader *r, lsn_t at)
 {
-    for (lsn_t end; !atomic_load(&h->interrupt) && (end = wal_reader_walk(r, at, at + 1)) > at; at = end)
+    while (!atomic_load(&h->interrupt)) {
+        lsn_t end = wal_reader_walk(r, at, at + 1);
+        if (end <= at)
+            break;
         count_record(lost, r, wal_reader_skip_header(r, at));
+        at = end;
+    }
     return at;
 }
 

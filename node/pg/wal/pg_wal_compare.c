@@ -29,13 +29,13 @@ static bool compare_bytes(struct comparison *c, const char *theirs, size_t n)
 {
     uint8_t ours[512];
     const lsn_t first = c->at, end = first + n < c->to ? first + n : c->to;
-    for (lsn_t at = first; (at = wal_reader_skip_header(c->reader, at)) < end;) {
+    for (lsn_t at = wal_reader_skip_header(c->reader, first); at < end;) {
         size_t piece = sizeof ours - at % sizeof ours;
         piece = piece < end - at ? piece : (size_t)(end - at);
         wal_reader_copy(c->reader, at, ours, piece);
         if (memcmp(ours, theirs + (at - first), piece) != 0)
             return false;
-        at += piece;
+        at = wal_reader_skip_header(c->reader, at + piece);
     }
     c->at = end;
     return true;

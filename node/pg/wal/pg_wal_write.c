@@ -32,8 +32,9 @@ static bool create_segment(const char *data_dir, const char *path, uint32_t segm
     unlink(temporary);
 
     int fd = open(temporary, WRITE_FLAGS | O_CREAT | O_EXCL, 0600);
-    bool is_made = fd >= 0 && (errno = posix_fallocate(fd, 0, segment_bytes)) == 0 &&
-                   write_at(fd, segment_bytes, wal) && link(temporary, path) == 0;
+    if (fd >= 0)
+        errno = posix_fallocate(fd, 0, segment_bytes);
+    bool is_made = fd >= 0 && errno == 0 && write_at(fd, segment_bytes, wal) && link(temporary, path) == 0;
     int cause = errno;
 
     unlink(temporary);

@@ -166,7 +166,11 @@ static bool load_missing_pages(struct warmer *w, struct pass *p)
 
     if (fseek(p->list, 0, SEEK_SET) != 0)
         return true;
-    while (pg_warm_list_read(p->list, &chunk) && (room -= pg_warm_cache_count_bytes(chunk.pages)) >= 0) {
+    while (pg_warm_list_read(p->list, &chunk)) {
+        room -= pg_warm_cache_count_bytes(chunk.pages);
+        if (room < 0)
+            break;
+
         uint32_t missing = pg_warm_cache_find_missing(w->h, &chunk);
         if (missing != 0 && pg_warm_cache_load(w->h, &chunk, missing)) {
             w->is_cache_hidden = pg_warm_cache_find_missing(w->h, &chunk) == missing;
