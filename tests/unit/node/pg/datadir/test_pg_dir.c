@@ -1,5 +1,5 @@
 /* What lies beside a data directory that goes, and what a second version needs beside one that stays. */
-// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_owner.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_dir_flush.c node/pg/datadir/pg_swap.c node/pg/plan/*.c node/pg/state/pg_record*.c node/pg/state/pg_note.c node/pg/upgrade/pg_upgrade_space.c
+// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_owner.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_swap.c node/pg/plan/*.c node/pg/state/pg_record*.c node/pg/state/pg_note.c node/pg/upgrade/pg_upgrade_space.c
 #define _GNU_SOURCE
 #include "node/pg/datadir/pg_dir_parts.h"
 

@@ -11,7 +11,7 @@
 static struct config config;
 static struct hand hand;
 
-/* Of pg_process.c and pg_dir_flush.c, which would bring all of the hand along. */
+/* Of pg_process.c and pg_dir.c, which would bring all of the hand along. */
 bool pg_process_remove_tree(const char *path)
 {
     return path != NULL;
