@@ -201,7 +201,9 @@ const char *aliases_hint(const char *word, const char *member)
         return hint;
     if (program_of(word) != NULL)
         return text("\"pgmesh help %s\" lists the equivalents of that tool's commands.", word);
-    if ((hint = aliases_topic(word)) != NULL)
+
+    hint = aliases_topic(word);
+    if (hint != NULL)
         return hint;
     const char *command = aliases_command(word);
     return command != NULL ? text("The pgmesh equivalent is \"%s\".", command) : NULL;

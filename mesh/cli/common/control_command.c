@@ -105,7 +105,8 @@ static struct attempt *await_greeting(struct control_commands *c, struct attempt
     struct pollfd fds[MEMBERS_MAX];
     long long until = clock_ms() + (c->timeout_ms > DIAL_MS ? c->timeout_ms : DIAL_MS), next = 0;
     int running = 0;
-    for (long long now; (now = clock_ms()) < until && (running > 0 || *begun < c->n);) {
+
+    for (long long now = clock_ms(); now < until && (running > 0 || *begun < c->n); now = clock_ms()) {
         if (*begun < c->n && (running == 0 || now >= next)) {
             running += begin_attempt(&all[*begun], c, (c->preferred + *begun) % c->n, prepare);
             ++*begun;

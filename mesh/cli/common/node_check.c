@@ -51,7 +51,10 @@ static enum node_answer run_check(const char *file, const char *option, const ch
     copy_renamed(p->fact, sizeof p->fact, FIELD_TEXT(said, message), file, shown);
     copy_renamed(p->detail, sizeof p->detail, FIELD_TEXT(said, detail), file, shown);
     copy_renamed(p->hint, sizeof p->hint, FIELD_TEXT(said, hint), file, shown);
-    return good ? NODE_GOOD : r.status == NOT_JUDGED ? NODE_UNKNOWN : NODE_BAD;
+
+    if (good)
+        return NODE_GOOD;
+    return r.status == NOT_JUDGED ? NODE_UNKNOWN : NODE_BAD;
 }
 
 enum node_answer node_check_config(const char *file, bool here, const char *shown, struct problem *p)

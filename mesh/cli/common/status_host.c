@@ -77,6 +77,17 @@ static void print_local_port(struct output *o, const json_t *port)
                      FIELD_NUMBER(port, outage_term, 0));
 }
 
+static const char *describe_contact(const char *contact)
+{
+    if (strcmp(contact, WORD(contact, connected)) == 0)
+        return "are connected to the primary";
+    if (strcmp(contact, WORD(contact, connecting)) == 0)
+        return "are trying to connect to the primary";
+    if (strcmp(contact, WORD(contact, stalled)) == 0)
+        return "are waiting: the primary's host does not acknowledge their packets";
+    return "have no connection to the primary";
+}
+
 void status_host_print(struct output *o, const struct view *v)
 {
     const json_t *host = FIELD(v->json, host);
@@ -84,12 +95,7 @@ void status_host_print(struct output *o, const struct view *v)
 
     print_primary(o, v);
     output_field(o, "host", "%s, in site %s; not a member", v->self, FIELD_TEXT(host, site));
-    output_field(o, "state", "applications here %s",
-                 strcmp(contact, WORD(contact, connected)) == 0    ? "are connected to the primary"
-                 : strcmp(contact, WORD(contact, connecting)) == 0 ? "are trying to connect to the primary"
-                 : strcmp(contact, WORD(contact, stalled)) == 0
-                     ? "are waiting: the primary's host does not acknowledge their packets"
-                     : "have no connection to the primary");
+    output_field(o, "state", "applications here %s", describe_contact(contact));
 
     if (strcmp(pooler, WORD(pooler, none)) != 0)
         output_field(o, "pooler", "%s",

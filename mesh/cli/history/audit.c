@@ -117,11 +117,12 @@ static void print_proof(struct output *o, const json_t *one)
     const char *at = FIELD_TEXT(one, signed_at), *why = FIELD_TEXT(one, why), *wrong = FIELD_TEXT(one, wrong),
                *doubt = FIELD_TEXT(one, not_proven);
     bool valid = FIELD_FLAG(one, valid);
+    const char *verdict = "NOT VERIFIED: ";
+    if (valid)
+        verdict = *FIELD_TEXT(one, approved_by) != '\0' ? "both signatures valid" : "signature valid";
+
     output_tone(o, valid ? TONE_PLAIN : TONE_BAD, 4, "%.19s%s%s%s%s%s · %s%s%s", at, *at != '\0' ? "Z  " : "",
-                FIELD_TEXT(one, text), *why != '\0' ? " (" : "", why, *why != '\0' ? ")" : "",
-                !valid                                  ? "NOT VERIFIED: "
-                : *FIELD_TEXT(one, approved_by) != '\0' ? "both signatures valid"
-                                                        : "signature valid",
+                FIELD_TEXT(one, text), *why != '\0' ? " (" : "", why, *why != '\0' ? ")" : "", verdict,
                 *doubt != '\0' && valid ? "; " : "", valid ? doubt : wrong);
 }
 
@@ -157,11 +158,11 @@ static int take_roster(struct proving *v, const json_t *document)
     key_history_free(&v->now);
     v->now = v->cluster;
     roster_clear(&v->roster);
-    bool good = file != NULL && read == NULL ? false
-                : n == 0
-                    ? true
-                    : roster_merge(&v->roster, &v->now, read != NULL ? read : lines, n,
-                                   file != NULL ? file : "the roster in the saved file", &news, &problem);
+
+    bool good = file == NULL || read != NULL;
+    if (good && n > 0)
+        good = roster_merge(&v->roster, &v->now, read != NULL ? read : lines, n,
+                            file != NULL ? file : "the roster in the saved file", &news, &problem);
     free(read);
     json_auto_t *history = past_keys_find(file, document);
     key_history_load(&v->now, &v->cluster, &v->roster, json_string_value(history));

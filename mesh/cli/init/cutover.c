@@ -289,8 +289,11 @@ static int await_stop(struct cutover *c, bool ran)
 
     long long lsn = 0;
     instant since = clock_now();
-    int code;
-    for (; (code = refresh_view(c)) == EXIT_OK; poll(NULL, 0, POLL_MS)) {
+    for (;; poll(NULL, 0, POLL_MS)) {
+        int code = refresh_view(c);
+        if (code != EXIT_OK)
+            return code;
+
         bool has_ended = find_streaming(c) == NULL && follow_summary_find(c->first) != NULL;
         if (has_ended && (!ran || follow_summary_is(c->first, FOLLOW_COMPLETE)))
             return EXIT_OK;
@@ -307,7 +310,6 @@ static int await_stop(struct cutover *c, bool ran)
                                   "source with a fast shutdown.");
         return c->loss && has_ended ? EXIT_OK : refuse_unproven(c, describe_first(c));
     }
-    return code;
 }
 
 /* The members would refuse the key as well, but only after the source had been stopped. */
@@ -337,12 +339,18 @@ static int run_cutover(struct cutover *c)
                     FIELD_TEXT(follow_summary_find(c->first), source));
         fflush(o->x->out.to);
     }
-    if ((c->stop != NULL && (code = stop_source(c)) != EXIT_OK) || (code = await_stop(c, runs)) != EXIT_OK)
+    if (c->stop != NULL)
+        code = stop_source(c);
+    if (code == EXIT_OK)
+        code = await_stop(c, runs);
+    if (code != EXIT_OK)
         return code;
 
     bool proven = runs && follow_summary_is(c->first, FOLLOW_COMPLETE);
     /* Somebody may have resumed Patroni meanwhile. */
-    if (runs && c->patroni != NULL && (code = check_pause(c)) != EXIT_OK)
+    if (runs && c->patroni != NULL)
+        code = check_pause(c);
+    if (code != EXIT_OK)
         return code;
 
     o->command = (struct command){.kind = COMMAND_CUTOVER, .target = MEMBER_NONE, .allow_data_loss = !proven};
@@ -364,8 +372,12 @@ int command_cutover(struct inspect *x)
 {
     static struct cutover c;
     int code = EXIT_OK;
-    if (!args_read(x, 0, NULL, &code) || (code = order_look(&c.order, x)) != EXIT_OK)
+    if (!args_read(x, 0, NULL, &code))
         return code;
+    code = order_look(&c.order, x);
+    if (code != EXIT_OK)
+        return code;
+
     c.stop = x->given[CUTOVER_STOP];
     c.patroni = x->given[CUTOVER_PATRONI];
     c.loss = x->given[CUTOVER_LOSS];
@@ -373,7 +385,9 @@ int command_cutover(struct inspect *x)
     if (c.stop != NULL && follow_summary_is(c.first, FOLLOW_ARCHIVE))
         return usage(x, "--stop cannot be used while the cluster replays WAL from an archive",
                      "Stop the source first.");
-    if ((code = check_cluster(&c)) != EXIT_OK)
+
+    code = check_cluster(&c);
+    if (code != EXIT_OK)
         return code;
     return x->given[CUTOVER_DRY_RUN] ? report_dry_run(&c) : run_cutover(&c);
 }

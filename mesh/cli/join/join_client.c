@@ -18,7 +18,10 @@ enum { TRY_MS = 5000, ANSWER_S = 15, PAUSE_MS = 500 };
 /* Where a firewall drops what is sent, each try takes its whole time. */
 static int connect_to_ip(const struct address *at, const char *ip, long long until)
 {
-    long long left = until - clock_ms(), try_ms = left < 1 ? 1 : left < TRY_MS ? left : TRY_MS;
+    long long left = until - clock_ms(), try_ms = left < TRY_MS ? left : TRY_MS;
+    if (try_ms < 1) /* A socket's timeout of 0 would mean no limit. */
+        try_ms = 1;
+
     char port[8];
     struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM},
                     *found = NULL;
@@ -75,9 +78,12 @@ static json_t *read_answer(int fd)
     char *line = malloc(DOOR_ANSWER_MAX);
     size_t n = 0;
     ssize_t got = line != NULL ? 1 : 0;
-    while (got > 0 && n < DOOR_ANSWER_MAX && (n == 0 || line[n - 1] != '\n'))
-        if ((got = recv(fd, line + n, DOOR_ANSWER_MAX - n, 0)) > 0)
+    while (got > 0 && n < DOOR_ANSWER_MAX && (n == 0 || line[n - 1] != '\n')) {
+        got = recv(fd, line + n, DOOR_ANSWER_MAX - n, 0);
+        if (got > 0)
             n += (size_t)got;
+    }
+
     json_t *answer = n > 0 ? json_loadb(line, n, JSON_REJECT_DUPLICATES, NULL) : NULL;
     free(line);
     return answer;

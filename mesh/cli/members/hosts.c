@@ -203,8 +203,9 @@ int command_hosts(struct inspect *x)
         return usage(x, "these options cannot be used together",
                      "\"pgmesh hosts --help\" shows which options belong to each subcommand.");
 
-    return forget ? forget_relay(x)
-           : key  ? hosts_key(x, &a)
-           : join ? hosts_join(x, &a, x->words[1])
-                  : list_hosts(x, &a);
+    if (forget)
+        return forget_relay(x);
+    if (key)
+        return hosts_key(x, &a);
+    return join ? hosts_join(x, &a, x->words[1]) : list_hosts(x, &a);
 }

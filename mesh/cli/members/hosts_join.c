@@ -129,7 +129,8 @@ static void put_lines(FILE *f, const struct hosts_asked *a, char *text_of)
 {
     uint32_t written = 0;
     char *rest = text_of;
-    for (char *line; (line = strsep(&rest, "\n")) != NULL && (*line || rest != NULL);) {
+    while (rest != NULL && *rest != '\0') {
+        char *line = strsep(&rest, "\n");
         int i = option_of(a, line);
         if (i < 0)
             fprintf(f, "%s\n", line);
@@ -269,15 +270,16 @@ static int judge_former(struct joining *j)
     bool same = memcmp(&former.cluster, &j->site_key.cluster, sizeof former.cluster) == 0;
     j->changed = j->changed || memcmp(&former, &j->site_key, sizeof former) != 0;
     keys_wipe(&former, sizeof former);
-    return same ? EXIT_OK
-                : output_fail(
-                      &j->x->out, EXIT_OTHER_CLUSTER,
-                      text("this host has already joined a different cluster named \"%s\"", j->site_key.name),
-                      "The two clusters have the same name, but different IDs.",
-                      text("If that cluster no longer exists, run rm -r %s%s%s, and then this "
-                           "command again.",
-                           j->folder, j->installed ? " " HOSTS_VAR "/" : "",
-                           j->installed ? j->site_key.name : ""));
+    if (same)
+        return EXIT_OK;
+
+    return output_fail(
+        &j->x->out, EXIT_OTHER_CLUSTER,
+        text("this host has already joined a different cluster named \"%s\"", j->site_key.name),
+        "The two clusters have the same name, but different IDs.",
+        text("If that cluster no longer exists, run rm -r %s%s%s, and then this "
+             "command again.",
+             j->folder, j->installed ? " " HOSTS_VAR "/" : "", j->installed ? j->site_key.name : ""));
 }
 
 static int write_folder(struct joining *j)

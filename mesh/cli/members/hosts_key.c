@@ -221,7 +221,9 @@ static int remove_site(struct order *o, const char *site)
     find_site_key(&k, site);
     k.site_key.n_keys = 0;
     int code = tell_members(&k);
-    if (code != EXIT_OK || (code = revocation_confirm(o, text("site %s", site), &pending)) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = revocation_confirm(o, text("site %s", site), &pending);
+    if (code != EXIT_OK)
         return code;
 
     output_json(&o->x->out, json_pack("{s:s, s:s, s:s, s:b, s:O}", "command", "hosts", "cluster",
@@ -248,9 +250,11 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
     if (code != EXIT_OK)
         return code;
     cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
-    if ((code = check_request(&order, a)) != EXIT_OK ||
-        (code = order_unlock_admin(&order, "Only an admin can manage the join tokens of application hosts.",
-                                   "\"pgmesh operator list\" shows each operator's role.")) != EXIT_OK)
+    code = check_request(&order, a);
+    if (code == EXIT_OK)
+        code = order_unlock_admin(&order, "Only an admin can manage the join tokens of application hosts.",
+                                  "\"pgmesh operator list\" shows each operator's role.");
+    if (code != EXIT_OK)
         return code;
     return a->remove ? remove_site(&order, a->site) : print_key(&order, a);
 }

@@ -53,7 +53,8 @@ static int readdress(struct order *o, const char *name, const char *addresses, s
         return output_fail(&o->x->out, EXIT_REFUSED, text("%s is revoked", name),
                            "A revocation cannot be undone.", NULL);
     *m = *known;
-    if ((code = addresses_read(o->x, m, addresses)) != EXIT_OK)
+    code = addresses_read(o->x, m, addresses);
+    if (code != EXIT_OK)
         return code;
     if (!address_check_peers(&o->cluster, m, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
@@ -71,8 +72,11 @@ static int sign_addresses(struct order *o, const char *const *words, size_t n, c
     int code = EXIT_OK;
     for (size_t i = 0; code == EXIT_OK && i < n; i++)
         code = readdress(o, words[2 * i], words[2 * i + 1], &changed[i]);
-    if (code != EXIT_OK || (code = rootkey_of(o, root_key, &root)) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = rootkey_of(o, root_key, &root);
+    if (code != EXIT_OK)
         return code;
+
     for (size_t i = 0; i < n; i++) {
         cluster_certify(&o->cluster, &changed[i], &root);
         roster_sign_member(line, &o->cluster, &changed[i], o->roster.version + 1 + i, &root);

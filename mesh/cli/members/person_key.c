@@ -119,7 +119,9 @@ int person_renew(struct inspect *x, const struct person *p)
     int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
-    if ((code = check_renewal(&order, p, &m)) == EXIT_OK && new_key)
+
+    code = check_renewal(&order, p, &m);
+    if (code == EXIT_OK && new_key)
         code = compaction_check_new_key(&order, p->name);
     if (code == EXIT_OK)
         code = rootkey_of(&order, &p->root, &root);

@@ -273,11 +273,12 @@ static int change_record(struct order *o, enum command_kind kind, member_id targ
 {
     bool told = false;
     o->command = (struct command){.kind = kind, .target = target};
-    snprintf(o->deed, sizeof o->deed, "%s %s",
-             kind == COMMAND_VOTE_GIVE   ? "give a vote to the new"
-             : kind == COMMAND_VOTE_TAKE ? "remove the vote of the old"
-                                         : "remove the old",
-             name);
+    const char *deed = "remove the old";
+    if (kind == COMMAND_VOTE_GIVE)
+        deed = "give a vote to the new";
+    else if (kind == COMMAND_VOTE_TAKE)
+        deed = "remove the vote of the old";
+    snprintf(o->deed, sizeof o->deed, "%s %s", deed, name);
 
     for (;;) {
         o->quiet = o->trying = true;
@@ -292,7 +293,9 @@ static int change_record(struct order *o, enum command_kind kind, member_id targ
                         name);
         fflush(o->x->out.to);
         told = true;
-        if ((code = stand_in_keep(&stand_in, o)) != EXIT_OK)
+
+        code = stand_in_keep(&stand_in, o);
+        if (code != EXIT_OK)
             return code;
         poll(NULL, 0, POLL_MS);
     }
@@ -334,13 +337,17 @@ static int finish(struct order *o, const char *name, bool no_vote, const struct 
 {
     static struct record record;
     int code = client_roster(&o->client, &o->roster, &o->cluster);
-    if (code != EXIT_OK || (code = read_record(o, &record)) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = read_record(o, &record);
+    if (code != EXIT_OK)
         return code;
 
     const struct cluster_member successor = *cluster_find(&o->cluster, name);
     struct predecessors old;
-    if ((code = find_predecessors(o, &record, name, &old)) != EXIT_OK ||
-        (code = await_successor(o, name)) != EXIT_OK)
+    code = find_predecessors(o, &record, name, &old);
+    if (code == EXIT_OK)
+        code = await_successor(o, name);
+    if (code != EXIT_OK)
         return code;
 
     if (root != NULL)
@@ -409,17 +416,26 @@ static int replace(struct order *o, struct enlist *e, const char *name, const ch
     static struct record record;
     int code = EXIT_OK;
     const struct cluster_member *old = order_target(o, name, false, &code);
-    if (old == NULL || (code = read_record(o, &record)) != EXIT_OK)
+    if (old == NULL)
         return code;
+
     struct predecessors earlier;
-    if ((code = find_predecessors(o, &record, name, &earlier)) != EXIT_OK)
+    code = read_record(o, &record);
+    if (code == EXIT_OK)
+        code = find_predecessors(o, &record, name, &earlier);
+    if (code != EXIT_OK)
         return code;
 
     /* A running member that still has predecessors is the result of an interrupted run, which is resumed. */
-    if (is_running(view_find(&o->view, name)) && (earlier.n > 0 || earlier.vote))
-        return (code = unlock(o, e, root)) == EXIT_OK ? finish(o, name, e->no_vote, e->root_signs) : code;
-    if ((code = check_cluster(o, old, &record)) != EXIT_OK ||
-        (code = plan_successor(o, e, old, addresses)) != EXIT_OK)
+    if (is_running(view_find(&o->view, name)) && (earlier.n > 0 || earlier.vote)) {
+        code = unlock(o, e, root);
+        return code == EXIT_OK ? finish(o, name, e->no_vote, e->root_signs) : code;
+    }
+
+    code = check_cluster(o, old, &record);
+    if (code == EXIT_OK)
+        code = plan_successor(o, e, old, addresses);
+    if (code != EXIT_OK)
         return code;
 
     if (e->root_key.file == NULL)
@@ -431,7 +447,10 @@ static int replace(struct order *o, struct enlist *e, const char *name, const ch
     bool no_vote = e->no_vote;
     e->replaces = old->member.id;
     e->start = e->no_vote = true;
-    if ((code = unlock(o, e, root)) != EXIT_OK || (code = enlist_run(o, e)) != EXIT_OK)
+    code = unlock(o, e, root);
+    if (code == EXIT_OK)
+        code = enlist_run(o, e);
+    if (code != EXIT_OK)
         return code;
     return e->by_hand ? report_unfinished(o, name) : finish(o, name, no_vote, e->root_signs);
 }

@@ -100,7 +100,9 @@ static int list_schedules(struct inspect *x)
     static struct view v;
     json_auto_t *status = NULL;
     int code = view_ask(x, &v, &status);
-    if (code != EXIT_OK || (code = check_member_version(x, &v)) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = check_member_version(x, &v);
+    if (code != EXIT_OK)
         return code;
     json_t *backup = FIELD(status, backup);
     if (json_is_object(backup)) {
@@ -246,18 +248,22 @@ static int submit_change(struct order *o, enum action action, struct backup_sche
     struct problem problem = {0};
 
     int code = check_member_version(o->x, &o->view);
-    if (code != EXIT_OK || (code = plan_change(o, action, s, &old)) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = plan_change(o, action, s, &old);
+    if (code != EXIT_OK)
         return code;
     if (!backup_schedule_write(s, &parameter, &problem))
         return output_problem(&o->x->out, EXIT_USAGE, &problem);
 
     if (is_stored(&parameter, old)) {
-        if ((code = parameter_agree(o, "")) == EXIT_OK)
+        code = parameter_agree(o, "");
+        if (code == EXIT_OK)
             output_text(&o->x->out, 0, "Backup schedule \"%s\" is unchanged.", s->name);
         return code;
     }
 
-    if ((code = order_unlock(o)) == EXIT_OK)
+    code = order_unlock(o);
+    if (code == EXIT_OK)
         code = sign_change(o, &parameter, action != ACTION_UNSCHEDULE);
     if (code == EXIT_OK && action == ACTION_RUN)
         output_text(&o->x->out, 0, "Backup \"%s\" was requested. \"pgmesh backup\" shows its result.",

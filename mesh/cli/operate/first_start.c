@@ -144,7 +144,10 @@ static int start_all(struct order *o, bool adopts)
 {
     json_auto_t *started = json_object();
     int code = EXIT_OK;
-    for (const struct view_member *m; code == EXIT_OK && (m = find_next(&o->view, started)) != NULL;) {
+    while (code == EXIT_OK) {
+        const struct view_member *m = find_next(&o->view, started);
+        if (m == NULL)
+            break;
         json_object_set_new(started, m->name, json_true());
         code = start_one(o, m, adopts);
     }
@@ -164,22 +167,31 @@ int command_start(struct inspect *x)
     int code = EXIT_OK, option;
     long long wait_ms = 0;
 
-    while ((option = args_next(x, &value, &code)) >= 0)
-        if (option == START_WAIT && ((wait_ms = units_ms(value, QUANTITY_S)) <= 0 || wait_ms > QUANTITY_H))
+    while ((option = args_next(x, &value, &code)) >= 0) {
+        if (option != START_WAIT)
+            continue;
+        wait_ms = units_ms(value, QUANTITY_S);
+        if (wait_ms <= 0 || wait_ms > QUANTITY_H)
             return usage(x, text("--wait: invalid value \"%s\"", value),
                          "Specify a time of at most 1h, such as 10min.");
+    }
     if (option == ARGS_STOP || !args_read(x, 0, service_hint, &code))
         return code;
 
-    if (wait_ms > 0 && (code = await_members(&order, x, wait_ms)) != EXIT_OK)
+    code = wait_ms > 0 ? await_members(&order, x, wait_ms) : EXIT_OK;
+    if (code != EXIT_OK)
         return code;
+
     code = order_look(&order, x);
     if (code == EXIT_NO_CONTACT)
         output_notice(&x->out,
                       "\"pgmesh start\" does not start services: the members must already be running",
                       service_hint);
-    if (code != EXIT_OK || (code = check_cluster(&order)) != EXIT_OK ||
-        (code = order_unlock(&order)) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = check_cluster(&order);
+    if (code == EXIT_OK)
+        code = order_unlock(&order);
+    if (code != EXIT_OK)
         return code;
     return start_all(&order, x->given[START_ADOPT]);
 }

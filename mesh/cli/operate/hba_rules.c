@@ -129,7 +129,9 @@ static int remove_rules(struct inspect *x, const struct request *r, const char *
         struct text_lines word = {.next = r->words[i], .end = r->words[i] + strlen(r->words[i])};
         hba_rule_next(&word, rule);
         numbers[i] = read_number(old, rule);
-        if (numbers[i] == 0 && (numbers[i] = find_rule(old, rule)) == 0)
+        if (numbers[i] == 0)
+            numbers[i] = find_rule(old, rule);
+        if (numbers[i] == 0)
             return refuse_unknown(x, r->words[i]);
     }
 
@@ -162,9 +164,14 @@ static int load_rules(struct inspect *x, const char *path, struct text *list)
 
 static int build_list(struct inspect *x, const struct request *r, const char *old, struct text *list)
 {
-    int code = r->verb == VERB_ADD      ? add_rules(x, r, old, list)
-               : r->verb == VERB_REMOVE ? remove_rules(x, r, old, list)
-                                        : load_rules(x, r->words[0], list);
+    int code;
+    if (r->verb == VERB_ADD)
+        code = add_rules(x, r, old, list);
+    else if (r->verb == VERB_REMOVE)
+        code = remove_rules(x, r, old, list);
+    else
+        code = load_rules(x, r->words[0], list);
+
     if (code == EXIT_OK && (list->used + 1 >= list->size || count_rules(list->at) > HBA_LIST_RULES_MAX))
         return refuse_too_many(x);
     return code;
@@ -389,8 +396,10 @@ static int submit_rules(struct order *o, const char *old, const char *rules)
     /* The rules may have changed while the passphrase was typed. */
     if (strcmp(read_stored(o, &whole), old) != 0)
         return refuse_concurrent(o);
-    if ((code = fit_change(o, old, rules, whole)) != EXIT_OK ||
-        (code = parameter_submit_change(o, &change, &answer)) != EXIT_OK)
+    code = fit_change(o, old, rules, whole);
+    if (code == EXIT_OK)
+        code = parameter_submit_change(o, &change, &answer);
+    if (code != EXIT_OK)
         return code;
 
     if (!change.waits)
@@ -426,14 +435,20 @@ static int change_rules(struct order *o, const struct request *r)
                            "this member. A server without them keeps its previous rules.",
                            "Replace them with \"pgmesh hba set FILE\".");
     int code = build_list(o->x, r, old, &list);
-    if (code != EXIT_OK || (code = check_versions(o)) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = check_versions(o);
+    if (code != EXIT_OK)
         return code;
 
     /* The same rules are stored again if they may have to supersede an interrupted change that we have not seen. */
     bool may_be_pending = roster_claim_is_open(&o->roster) && !parameters_take_two(&o->cluster);
-    if (whole && !may_be_pending && strcmp(old, rules) == 0 && !o->x->given[OPTION_DRY_RUN])
-        return (code = parameter_agree(o, "")) == EXIT_OK ? show_rules(&o->client) : code;
-    if ((code = check_with_server(o, rules)) != EXIT_OK)
+    if (whole && !may_be_pending && strcmp(old, rules) == 0 && !o->x->given[OPTION_DRY_RUN]) {
+        code = parameter_agree(o, "");
+        return code == EXIT_OK ? show_rules(&o->client) : code;
+    }
+
+    code = check_with_server(o, rules);
+    if (code != EXIT_OK)
         return code;
     print_changes(&o->x->out, old, rules);
     if (!o->x->given[OPTION_DRY_RUN])
@@ -523,9 +538,15 @@ int command_hba(struct inspect *x)
         has_verb = true;
     }
 
-    if (code != EXIT_OK || (code = check_request(x, &r)) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = check_request(x, &r);
+    if (code != EXIT_OK)
         return code;
-    if (r.verb == VERB_SHOW)
-        return (code = client_open(&order.client, x)) == EXIT_OK ? show_rules(&order.client) : code;
-    return (code = order_look(&order, x)) == EXIT_OK ? change_rules(&order, &r) : code;
+
+    if (r.verb == VERB_SHOW) {
+        code = client_open(&order.client, x);
+        return code == EXIT_OK ? show_rules(&order.client) : code;
+    }
+    code = order_look(&order, x);
+    return code == EXIT_OK ? change_rules(&order, &r) : code;
 }

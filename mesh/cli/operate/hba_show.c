@@ -27,11 +27,17 @@ static json_t *describe_host(const json_t *host)
 {
     const char *reason = parameter_host_refusal(host, HBA_RESULT_NAME),
                *digest = FIELD_TEXT(host, own_hba_digest);
-    const char *state = !FIELD_FLAG(host, runs)      ? WORD(parameter, away)
-                        : is_older(host)             ? WORD(parameter, unsupported)
-                        : !FIELD_FLAG(host, current) ? WORD(parameter, looking)
-                        : reason != NULL             ? WORD(parameter, refused)
-                                                     : WORD_IN_FORCE;
+
+    const char *state = WORD_IN_FORCE;
+    if (!FIELD_FLAG(host, runs))
+        state = WORD(parameter, away);
+    else if (is_older(host))
+        state = WORD(parameter, unsupported);
+    else if (!FIELD_FLAG(host, current))
+        state = WORD(parameter, looking);
+    else if (reason != NULL)
+        state = WORD(parameter, refused);
+
     return json_pack("{s:s, s:s, s:s?, s:o, s:o}", "name", FIELD_TEXT(host, name), "state", state, "reason",
                      reason, "own_rules", json_number_or_null(FIELD_NUMBER(host, own_hba_rules, -1)),
                      "own_digest", json_text_or_null(digest));
@@ -88,11 +94,15 @@ static void print_rules(struct output *out, const json_t *rules)
 static const char *explain_state(const json_t *host)
 {
     const char *state = FIELD_TEXT(host, state);
-    return strcmp(state, WORD(parameter, away)) == 0          ? "applied when the server is back"
-           : strcmp(state, WORD(parameter, looking)) == 0     ? "not known yet"
-           : strcmp(state, WORD(parameter, unsupported)) == 0 ? "needs a newer pgmesh"
-           : strcmp(state, WORD(parameter, refused)) == 0     ? text("refused: %s", FIELD_TEXT(host, reason))
-                                                              : state;
+    if (strcmp(state, WORD(parameter, away)) == 0)
+        return "applied when the server is back";
+    if (strcmp(state, WORD(parameter, looking)) == 0)
+        return "not known yet";
+    if (strcmp(state, WORD(parameter, unsupported)) == 0)
+        return "needs a newer pgmesh";
+    if (strcmp(state, WORD(parameter, refused)) == 0)
+        return text("refused: %s", FIELD_TEXT(host, reason));
+    return state;
 }
 
 static void print_hosts(struct output *out, const json_t *all)

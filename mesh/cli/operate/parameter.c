@@ -255,8 +255,10 @@ static const char *suggest_parameter(const char *name)
                     .args = args,
                     .timeout_ms = 10000,
                     .output = {.at = described, .size = KNOWN_SIZE}};
-    char *rest = run_program(&r) ? described : NULL, *line;
-    while (n < KNOWN_MAX && (line = strsep(&rest, "\n")) != NULL) {
+
+    char *rest = run_program(&r) ? described : NULL;
+    while (n < KNOWN_MAX && rest != NULL) {
+        char *line = strsep(&rest, "\n");
         line[strcspn(line, "\t")] = '\0';
         known[n++] = line;
     }
@@ -424,21 +426,28 @@ static int change_parameters(struct inspect *x, bool set)
     const char *word;
     int code = EXIT_OK, option;
 
-    while ((option = args_next(x, &word, &code)) == ARGS_WORD)
-        if ((code = read_word(x, word, set)) != EXIT_OK)
+    while ((option = args_next(x, &word, &code)) == ARGS_WORD) {
+        code = read_word(x, word, set);
+        if (code != EXIT_OK)
             return code;
+    }
     if (option == ARGS_STOP)
         return code;
     if (change.wanted.n == 0)
         return usage(x, "no parameter was specified",
                      set ? "Use pgmesh set NAME=VALUE..." : "Use pgmesh unset NAME...");
 
-    if ((code = order_look(&order, x)) != EXIT_OK)
-        return code;
     json_auto_t *answer = NULL;
-    if ((!set || (code = check_values(x)) == EXIT_OK) && (code = parameter_unlock(&order)) == EXIT_OK &&
-        (code = place_change(&order, set)) == EXIT_OK &&
-        (code = parameter_submit_change(&order, &lines, &answer)) == EXIT_OK)
+    code = order_look(&order, x);
+    if (code == EXIT_OK && set)
+        code = check_values(x);
+    if (code == EXIT_OK)
+        code = parameter_unlock(&order);
+    if (code == EXIT_OK)
+        code = place_change(&order, set);
+    if (code == EXIT_OK)
+        code = parameter_submit_change(&order, &lines, &answer);
+    if (code == EXIT_OK)
         code = finish_change(&order, answer, set);
     return code;
 }
@@ -471,7 +480,8 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
         return false;
 
     struct roster_line waiting = *found; /* reading the roster again can move its lines */
-    if ((*code = parameter_unlock(o)) != EXIT_OK)
+    *code = parameter_unlock(o);
+    if (*code != EXIT_OK)
         return true;
     if (p.who == o->who->member.id) {
         *code = output_fail(
@@ -491,7 +501,8 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     parameter_change_add(&change, p.is.name, p.has_value ? p.is.value : NULL);
     lines = change;
     parameters_of_roster(&lines.before, &o->roster);
-    if ((*code = parameter_submit(o, strdup(line), &answer)) == EXIT_OK)
+    *code = parameter_submit(o, strdup(line), &answer);
+    if (*code == EXIT_OK)
         *code = finish_change(o, answer, p.has_value);
     return true;
 }

@@ -33,7 +33,7 @@ int parameter_server_version(const json_t *status)
 static bool lists_name(const char *list, const char *name)
 {
     size_t n = strlen(name);
-    for (const char *at = list; (at = strstr(at, name)) != NULL; at += n)
+    for (const char *at = strstr(list, name); at != NULL; at = strstr(at + n, name))
         if ((at == list || strchr(", ", at[-1])) && strchr(", ", at[n]))
             return true;
     return false;
@@ -80,11 +80,14 @@ int parameter_ask(struct client *c, json_t **answer)
     json_t *one, *host;
     size_t i, k;
     int code = client_ask(c, json_pack("{s:s}", "command", "parameters"), answer);
-    if (code == EXIT_OK &&
-        (code = client_ask(c, json_pack("{s:s}", "command", "status"), &status)) != EXIT_OK)
-        json_decrefp(answer);
     if (code != EXIT_OK)
         return code;
+
+    code = client_ask(c, json_pack("{s:s}", "command", "status"), &status);
+    if (code != EXIT_OK) {
+        json_decrefp(answer);
+        return code;
+    }
 
     json_array_foreach(FIELD(*answer, parameters), i, one)
     {
@@ -142,7 +145,7 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
     const char *good = names_of(room[0], parameter, WORD_IN_FORCE),
                *restart = names_of(room[1], parameter, WORD(parameter, restart)),
                *away = names_of(room[2], parameter, WORD(parameter, away)),
-               *looking = names_of(room[3], parameter, WORD(parameter, looking)), *why;
+               *looking = names_of(room[3], parameter, WORD(parameter, looking));
     size_t i;
     json_t *host;
 
@@ -153,7 +156,8 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
 
     json_array_foreach(FIELD(parameter, hosts), i, host)
     {
-        if ((why = why_apart(host)) != NULL)
+        const char *why = why_apart(host);
+        if (why != NULL)
             output_tone(out, TONE_WARN, 4, "    %s", why);
         if (FIELD_IS(host, state, WORD(parameter, own)))
             output_text(out, 6,
@@ -178,13 +182,17 @@ static const char *apart_of(char out[static LIST_SIZE], const json_t *parameter)
     json_array_foreach(FIELD(parameter, hosts), i, host)
     {
         const char *state = FIELD_TEXT(host, state);
-        bool has_value = FIELD(host, value) != NULL;
-        if (strcmp(state, WORD_IN_FORCE) != 0 && strcmp(state, WORD(parameter, restart)) != 0)
-            text_put(&t, "%s%s: %s", t.used ? "; " : "", FIELD_TEXT(host, name),
-                     strcmp(state, WORD(parameter, looking)) == 0 ? "not known yet"
-                     : has_value                                  ? FIELD_TEXT(host, value)
-                     : strcmp(state, WORD(parameter, away)) == 0  ? "unavailable"
-                                                                  : state);
+        if (strcmp(state, WORD_IN_FORCE) == 0 || strcmp(state, WORD(parameter, restart)) == 0)
+            continue;
+
+        const char *shown = state;
+        if (strcmp(state, WORD(parameter, looking)) == 0)
+            shown = "not known yet";
+        else if (FIELD(host, value) != NULL)
+            shown = FIELD_TEXT(host, value);
+        else if (strcmp(state, WORD(parameter, away)) == 0)
+            shown = "unavailable";
+        text_put(&t, "%s%s: %s", t.used ? "; " : "", FIELD_TEXT(host, name), shown);
     }
     return out;
 }
@@ -258,7 +266,11 @@ int command_show(struct inspect *x)
         return code;
     if (x->n_words > WORDS_MAX)
         return usage(x, "too many names", NULL);
-    if ((code = client_open(&client, x)) != EXIT_OK || (code = parameter_ask(&client, &answer)) != EXIT_OK)
+
+    code = client_open(&client, x);
+    if (code == EXIT_OK)
+        code = parameter_ask(&client, &answer);
+    if (code != EXIT_OK)
         return code;
 
     if (x->out.json)

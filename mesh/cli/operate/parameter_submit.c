@@ -61,11 +61,13 @@ static int ask_patiently(struct order *o, json_t **answer)
     struct output *out = &o->x->out;
     bool was_quiet = out->quiet;
     long long until = clock_ms() + RELOAD_MS;
-    int code;
 
     out->quiet = true;
-    while ((code = parameter_ask(&o->client, answer)) == EXIT_NO_CONTACT && clock_ms() < until)
+    int code = parameter_ask(&o->client, answer);
+    while (code == EXIT_NO_CONTACT && clock_ms() < until) {
         poll(NULL, 0, LOOK_MS);
+        code = parameter_ask(&o->client, answer);
+    }
     out->quiet = was_quiet;
 
     return code == EXIT_OK ? code : parameter_ask(&o->client, answer);
@@ -74,9 +76,12 @@ static int ask_patiently(struct order *o, json_t **answer)
 /* A server that is too slow is named in the result, and goes on by itself. */
 static int await_servers(struct order *o, json_t **answer)
 {
-    int code;
     char named[NAME_SIZE] = "";
-    for (int waited = 0; (code = ask_patiently(o, answer)) == EXIT_OK; waited += LOOK_MS) {
+    for (int waited = 0;; waited += LOOK_MS) {
+        int code = ask_patiently(o, answer);
+        if (code != EXIT_OK)
+            return code;
+
         const char *pending = parameter_change_find_pending(*answer);
         if (pending == NULL || waited >= WAIT_MS)
             return EXIT_OK;
@@ -90,7 +95,6 @@ static int await_servers(struct order *o, json_t **answer)
         json_decref(*answer);
         poll(NULL, 0, LOOK_MS);
     }
-    return code;
 }
 
 static struct parameter_signer signer_of(const struct order *o)

@@ -156,9 +156,13 @@ int command_region(struct inspect *x)
     bool lists = n == 0 || args_match(x, "list", 1);
     if (!lists && !(n > 2 && strcmp(words[0], "set") == 0) && !args_match(x, "remove", 2))
         return usage(x, "invalid arguments", "Specify list, set NAME SITE... or remove NAME.");
-    if ((code = check_names(x, words + 1, n - 1)) != EXIT_OK || (code = order_look(&order, x)) != EXIT_OK)
-        return code;
-    if (!lists && (code = check_members(&order, n == 2)) == EXIT_OK)
+
+    code = check_names(x, words + 1, n - 1);
+    if (code == EXIT_OK)
+        code = order_look(&order, x);
+    if (code == EXIT_OK && !lists)
+        code = check_members(&order, n == 2);
+    if (code == EXIT_OK && !lists)
         code = change_region(&order, words[1], words + 2, n - 2);
     if (code == EXIT_OK)
         print_regions(&order);
@@ -181,7 +185,8 @@ int region_keep_near(struct inspect *x, bool near)
                            "Durability is async, so there are no synchronous standbys.",
                            "Run \"pgmesh durability sync\" first.");
 
-    if ((code = check_members(&order, !near)) == EXIT_OK && near != order.cluster.regions.near)
+    code = check_members(&order, !near);
+    if (code == EXIT_OK && near != order.cluster.regions.near)
         code = store_setting(&order, PARAMETER_NEAR, near ? "on" : NULL);
     if (code != EXIT_OK)
         return code;

@@ -93,7 +93,9 @@ int restart_plan(struct order *o, enum command_kind kind, member_id target, cons
 int restart_cancel(struct order *o, struct inspect *x)
 {
     int code = order_look(o, x);
-    if (code == EXIT_OK && (code = check_known(o)) == EXIT_OK)
+    if (code == EXIT_OK)
+        code = check_known(o);
+    if (code == EXIT_OK)
         return order_execute(o, COMMAND_CANCEL, "cancel the scheduled operation", MEMBER_NONE);
     return code;
 }
@@ -304,9 +306,11 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
         }
     }
 
-    const char *what = name != NULL ? text("PostgreSQL on %s", name)
-                       : pending    ? "PostgreSQL wherever a changed parameter requires it"
-                                    : "PostgreSQL on all database servers, one at a time";
+    const char *what = "PostgreSQL on all database servers, one at a time";
+    if (name != NULL)
+        what = text("PostgreSQL on %s", name);
+    else if (pending)
+        what = "PostgreSQL wherever a changed parameter requires it";
     if (!yes && isatty(STDIN_FILENO) && !x->out.json && !restart_agreed(x, text("Restart %s?", what)))
         return output_fail(&x->out, EXIT_REFUSED, "the restart was not confirmed, so nothing was restarted",
                            NULL, NULL);
@@ -331,7 +335,9 @@ int command_restart(struct inspect *x)
                      "pgmesh restart [MEMBER | --pending] [--at TIME], or pgmesh restart --cancel");
     if (cancel)
         return restart_cancel(&order, x);
-    if ((code = order_look(&order, x)) != EXIT_OK)
+
+    code = order_look(&order, x);
+    if (code != EXIT_OK)
         return code;
     return request_restart(x, name, pending, at, yes);
 }

@@ -101,9 +101,9 @@ static enum node_answer check_settings(const char *file, struct problem *p)
 {
     struct pgconf all = {.is_copy = true};
     const struct pgconf_setting *bad;
-    enum node_answer is = NODE_BAD;
-    if (pgconf_read(&all, file, p) && check_quotes(file, p) &&
-        (is = server_check_settings(&all, &bad, p)) == NODE_BAD) {
+    bool is_parsed = pgconf_read(&all, file, p) && check_quotes(file, p);
+    enum node_answer is = is_parsed ? server_check_settings(&all, &bad, p) : NODE_BAD;
+    if (is_parsed && is == NODE_BAD) {
         p->detail[0] = '\0'; /* it names the temporary node.conf */
         add_place(p, bad != NULL ? bad->file : file, bad != NULL ? bad->line : 0);
     }

@@ -6,7 +6,9 @@
 /* Address number i of the member's PostgreSQL; NULL past the end. */
 static const struct address *pg_at(const struct cluster_member *m, int i)
 {
-    return i < m->n_pg ? &m->pg[i] : i == m->n_pg && m->n_pg > 0 ? &m->app : NULL;
+    if (i < m->n_pg)
+        return &m->pg[i];
+    return i == m->n_pg && m->n_pg > 0 ? &m->app : NULL;
 }
 
 static bool share_address(const struct cluster_member *m, const struct cluster_member *k)

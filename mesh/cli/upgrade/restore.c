@@ -139,8 +139,11 @@ static bool read_options(struct upgrade *u, int *code)
                       "--undo returns to the data that the last restore set aside.");
     else if (source.from && *source.from == '\0')
         *code = usage(u->x, "the value of --from is empty", "Omit --from to use pgBackRest.");
-    else if (u->back || (*code = check_target(u)) == EXIT_OK)
-        *code = source.beside ? EXIT_OK : upgrade_check_root_key(u);
+    else {
+        *code = u->back ? EXIT_OK : check_target(u);
+        if (*code == EXIT_OK && !source.beside)
+            *code = upgrade_check_root_key(u);
+    }
 
     /* A copy beside the cluster replaces nothing, so it takes the path of a dry run. */
     u->dry = u->dry || source.beside;
@@ -291,7 +294,9 @@ static int run_restore(struct upgrade *u)
     struct order *o = &u->order;
     int64_t began_us = clock_wall_us();
     int code = check_cluster(u);
-    if (code != EXIT_OK || (code = report_plan(u)) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = report_plan(u);
+    if (code != EXIT_OK)
         return code;
 
     /* Nothing is asked after the fetch, which can take hours. */
@@ -319,7 +324,9 @@ static int remove_copy(struct upgrade *u)
     if (self && self->is_database && u->order.client.commands.n == 0)
         u->order.view.primary = self->name;
     int code = upgrade_locate_primary(u);
-    if (code != EXIT_OK || (code = upgrade_ask_agent(u, "remove-beside")) != EXIT_OK)
+    if (code == EXIT_OK)
+        code = upgrade_ask_agent(u, "remove-beside");
+    if (code != EXIT_OK)
         return code;
     output_json(&u->x->out, json_incref(u->found));
     output_tone(&u->x->out, TONE_GOOD, 2, "removed the copy in %s", FIELD_TEXT(u->found, kept));
@@ -356,5 +363,7 @@ int command_restore(struct inspect *x)
         return code;
     if (x->given[RESTORE_SAVE])
         return restore_save_wal(x, x->given[RESTORE_SAVE], u.node, &u.root);
-    return upgrade_execute(&u, source.cancel ? cancel_restore : source.remove ? remove_copy : run_restore);
+    if (source.cancel)
+        return upgrade_execute(&u, cancel_restore);
+    return upgrade_execute(&u, source.remove ? remove_copy : run_restore);
 }

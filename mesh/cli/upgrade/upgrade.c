@@ -122,8 +122,11 @@ static bool read_options(struct upgrade *u, int *code)
     else if (u->no_rollback && !u->link)
         *code =
             usage(u->x, "--no-rollback requires --link", "Without --link, the primary keeps the old data.");
-    else if (u->back || (*code = read_version(u)) == EXIT_OK)
-        *code = upgrade_check_root_key(u);
+    else {
+        *code = u->back ? EXIT_OK : read_version(u);
+        if (*code == EXIT_OK)
+            *code = upgrade_check_root_key(u);
+    }
     return *code == EXIT_OK;
 }
 
@@ -551,7 +554,9 @@ static int run_upgrade(struct upgrade *u)
     snprintf(o->command.why, sizeof o->command.why, "to PostgreSQL %d", (int)FIELD_NUMBER(u->found, to, 0));
     snprintf(o->deed, sizeof o->deed, "%s", u->back ? "undo the upgrade" : "upgrade");
     code = u->back ? upgrade_confirm(u, "Everything written since the upgrade will be lost.") : EXIT_OK;
-    if (code == EXIT_OK && (code = upgrade_unlock(u)) == EXIT_OK)
+    if (code == EXIT_OK)
+        code = upgrade_unlock(u);
+    if (code == EXIT_OK)
         code = upgrade_replace(u);
     return code == EXIT_OK ? finish_upgrade(u) : code;
 }
