@@ -77,9 +77,10 @@ static json_t *hosts_json(const struct view *v)
 static json_t *member_json(const struct view *v, const struct view_member *m)
 {
     json_t *hears = FIELD(m->json, hears);
-    const char *heard = m->is_self        ? ""
-                        : m->heard_ms < 0 ? "never"
-                                          : text("%s ago", text_duration(m->heard_ms));
+    const char *heard = "";
+    if (!m->is_self)
+        heard = m->heard_ms < 0 ? "never" : text("%s ago", text_duration(m->heard_ms));
+
     json_t *out =
         json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b}", "name", m->name, "role", m->role_text, "site",
                   m->site, "state", m->state_text, "tone", tone_name(summary_member_tone(m)), "is_primary",

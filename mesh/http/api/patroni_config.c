@@ -196,14 +196,18 @@ static bool refuse_parameter(struct reply *out, unsigned status, const char *nam
 /* Numbers and flags are as good as texts; null: it is not to be set any more. */
 static bool read_value(char out[static CONFIG_PARAMETER_SIZE], const json_t *value)
 {
-    int n = json_is_string(value) ? snprintf(out, CONFIG_PARAMETER_SIZE, "%s", json_string_value(value))
-            : json_is_integer(value)
-                ? snprintf(out, CONFIG_PARAMETER_SIZE, "%lld", (long long)json_integer_value(value))
-            : json_is_real(value) ? snprintf(out, CONFIG_PARAMETER_SIZE, "%.15g", json_real_value(value))
-            : json_is_boolean(value)
-                ? snprintf(out, CONFIG_PARAMETER_SIZE, json_is_true(value) ? "on" : "off")
-            : json_is_null(value) ? 0
-                                  : -1;
+    int n = -1;
+    if (json_is_string(value))
+        n = snprintf(out, CONFIG_PARAMETER_SIZE, "%s", json_string_value(value));
+    else if (json_is_integer(value))
+        n = snprintf(out, CONFIG_PARAMETER_SIZE, "%lld", (long long)json_integer_value(value));
+    else if (json_is_real(value))
+        n = snprintf(out, CONFIG_PARAMETER_SIZE, "%.15g", json_real_value(value));
+    else if (json_is_boolean(value))
+        n = snprintf(out, CONFIG_PARAMETER_SIZE, json_is_true(value) ? "on" : "off");
+    else if (json_is_null(value))
+        n = 0;
+
     bool whole = n >= 0 && n < CONFIG_PARAMETER_SIZE;
     if (n == 0)
         out[0] = '\0';

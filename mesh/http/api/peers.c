@@ -272,9 +272,10 @@ static json_t *word_json(const struct other *o, const struct others_word *w)
 {
     json_t *overview = w->text != NULL ? json_loads(w->text, 0, NULL) : NULL;
     bool good = json_is_object(overview) && *FIELD_TEXT(overview, cluster_id) != '\0';
-    const char *why = w->why[0] != '\0'          ? w->why
-                      : w->text != NULL && !good ? "the remote pgmesh-http sent an invalid reply"
-                                                 : "";
+    const char *why = w->why;
+    if (why[0] == '\0' && w->text != NULL && !good)
+        why = "the remote pgmesh-http sent an invalid reply";
+
     json_t *out = json_pack("{s:s, s:o, s:o}", "from", o->url, "why",
                             json_text_or_null(w->asked ? why : "waiting for a reply"), "age_ms",
                             good ? json_integer((json_int_t)(now_s() - w->at) * 1000) : json_null());
