@@ -31,12 +31,16 @@ static const char *keep_ip(const char *ip)
     struct kept *k = all;
     while (k && strcmp(k->ip, ip) != 0)
         k = k->next;
-    if (k == NULL && (k = malloc(sizeof *k)) != NULL) {
-        snprintf(k->ip, sizeof k->ip, "%s", ip);
-        k->next = all;
-        all = k;
-    }
-    return k ? k->ip : NULL;
+    if (k)
+        return k->ip;
+
+    k = malloc(sizeof *k);
+    if (!k)
+        return NULL;
+    snprintf(k->ip, sizeof k->ip, "%s", ip);
+    k->next = all;
+    all = k;
+    return k->ip;
 }
 
 unsigned hand_member_resolved(const struct folder *f, struct hand_member *out)

@@ -26,7 +26,7 @@ enum pg_refusal pg_sqlstate_judge(const char *sqlstate, bool data_there)
 static const char *code_in(const char *message)
 {
     static const char letters[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ";
-    for (const char *at = message; (at = strstr(at, ":  ")); at += 3)
+    for (const char *at = strstr(message, ":  "); at; at = strstr(at + 3, ":  "))
         if (strspn(at + 3, letters) == PG_SQLSTATE_SIZE - 1 && at[3 + PG_SQLSTATE_SIZE - 1] == ':')
             return at + 3;
     return NULL;

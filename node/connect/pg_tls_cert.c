@@ -26,10 +26,14 @@ static X509 *read_certificates(const char *path, STACK_OF(X509) * chain, struct 
         problem_fact(err, "could not read \"%s\": %s", path, strerror(errno));
         return NULL;
     }
-    X509 *first = PEM_read_X509_AUX(f, NULL, refuse_to_ask, NULL), *more = NULL;
-    while (first && chain && (more = PEM_read_X509(f, NULL, refuse_to_ask, NULL)) &&
-           sk_X509_push(chain, more) > 0) {
+
+    X509 *first = PEM_read_X509_AUX(f, NULL, refuse_to_ask, NULL);
+    while (first && chain) {
+        X509 *more = PEM_read_X509(f, NULL, refuse_to_ask, NULL);
+        if (!more || sk_X509_push(chain, more) <= 0)
+            break;
     }
+
     fclose(f);
     ERR_clear_error();
     if (!first)

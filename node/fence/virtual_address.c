@@ -154,7 +154,13 @@ static bool send_request(struct request *r)
     ssize_t n = send(fd, r, r->head.nlmsg_len, 0);
     if (n >= 0)
         n = recv(fd, &answer, sizeof answer, 0);
-    int error = n < 0 ? errno : n < (ssize_t)NLMSG_LENGTH(sizeof answer.error) ? EIO : -answer.error.error;
+
+    int error = EIO;
+    if (n < 0)
+        error = errno;
+    else if (n >= (ssize_t)NLMSG_LENGTH(sizeof answer.error))
+        error = -answer.error.error;
+
     close(fd);
     errno = error;
     return error == 0;

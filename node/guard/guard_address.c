@@ -29,7 +29,9 @@ bool guard_address_may(bool serves, uint64_t armed_term, bool frozen, const stru
 span guard_address_pause(span since_first)
 {
     int64_t ms = span_to_ms(since_first);
-    return span_ms(ms < ANNOUNCE_MS ? ANNOUNCE_MS : ms > ANNOUNCE_MAX_MS ? ANNOUNCE_MAX_MS : ms);
+    if (ms < ANNOUNCE_MS)
+        return span_ms(ANNOUNCE_MS);
+    return span_ms(ms > ANNOUNCE_MAX_MS ? ANNOUNCE_MAX_MS : ms);
 }
 
 /* ---- the process ------------------------------------------------------------------------------------------------------- */
@@ -74,12 +76,14 @@ static void add_addresses(struct keeper *k, instant now)
         int device = virtual_address_device(k->v, a);
         if (device && virtual_address_add(a, device))
             continue;
+
         failed = device ? errno : ENODEV;
+        const char *no_device = k->v->device[0]
+                                    ? "its network device does not exist"
+                                    : "no network device is in its subnet; set virtual_address_device";
         if (k->told[0] != failed)
             guard_log("could not add virtual address %s: %s", virtual_address_print(text, a),
-                      device            ? strerror(failed)
-                      : k->v->device[0] ? "its network device does not exist"
-                                        : "no network device is in its subnet; set virtual_address_device");
+                      device ? strerror(failed) : no_device);
     }
     k->told[0] = failed;
     k->renew = instant_add(now, span_ms(failed ? AGAIN_MS : RENEW_MS));

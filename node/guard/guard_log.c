@@ -30,7 +30,10 @@ static size_t put_object(char *line, size_t size, const char *text)
         bool mark = *p == '"' || *p == '\\', newline = *p == '\n';
         if (mark || newline)
             message[n++] = '\\';
-        message[n++] = (char)(newline ? 'n' : *p >= ' ' && *p < 127 ? *p : '?');
+        if (newline)
+            message[n++] = 'n';
+        else
+            message[n++] = (char)(*p >= ' ' && *p < 127 ? *p : '?');
     }
     message[n] = '\0';
 

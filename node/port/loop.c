@@ -40,7 +40,9 @@ static void handle_event(struct port *p, struct watch *w, uint32_t events)
 void port_run_turn(struct port *p, bool wait)
 {
     struct epoll_event events[EVENTS_PER_TURN];
-    int timeout = p->due == 0 ? -1 : p->due > p->now ? (int)(p->due - p->now) : 0;
+    int timeout = -1;
+    if (p->due != 0)
+        timeout = p->due > p->now ? (int)(p->due - p->now) : 0;
     int n = epoll_wait(p->epoll, events, EVENTS_PER_TURN, wait ? timeout : 0);
 
     p->now = p->read_clock();

@@ -186,7 +186,11 @@ static void advance_cancel(struct port *p, struct connection *c)
 /* Returns true when the packet is complete. */
 static bool read_packet(struct port *p, struct connection *c)
 {
-    for (size_t size; (size = packet_expect_size(c->packet, c->packet_size)) != c->packet_size;) {
+    for (;;) {
+        size_t size = packet_expect_size(c->packet, c->packet_size);
+        if (size == c->packet_size)
+            return true;
+
         uint8_t *grown = size ? realloc(c->packet, size) : NULL;
         ssize_t n = 0;
         if (grown) {
@@ -201,7 +205,6 @@ static bool read_packet(struct port *p, struct connection *c)
         }
         c->packet_size += (uint16_t)n;
     }
-    return true;
 }
 
 static void route_packet(struct port *p, struct connection *c)

@@ -218,8 +218,11 @@ void local_port_update_members(struct local_port *p)
         struct known_server *known = find_server(p, m->member.id);
         const struct address_entry *named = address_book_find(f->addresses, m->member.id, m->app.host);
         bool is_new = !known || !address_equal(&known->app, &m->app);
-        if (m->member.role != ROLE_DATABASE || m->member.revoked ||
-            (!known && (known = take_place(p)) == NULL))
+        if (m->member.role != ROLE_DATABASE || m->member.revoked)
+            continue;
+        if (!known)
+            known = take_place(p);
+        if (!known)
             continue;
 
         if (is_new) {
@@ -500,7 +503,10 @@ static void *run_thread(void *arg)
         struct pollfd fds[] = {{.fd = p->link, .events = POLLIN},
                                {.fd = unsent ? -1 : p->wake, .events = POLLIN}};
         eventfd_t count;
-        poll(fds, 2, resolve ? 0 : unsent ? FIRST_RETRY_MS : time_to_next_task(p, vouched_until));
+        int wait_ms = 0;
+        if (!resolve)
+            wait_ms = unsent ? FIRST_RETRY_MS : time_to_next_task(p, vouched_until);
+        poll(fds, 2, wait_ms);
         eventfd_read(p->wake, &count);
 
         if (fds[0].revents)

@@ -70,7 +70,8 @@ static const char *skip_value(const char *at)
 /* KEY=VALUE KEY='VALUE' ... up to a comma; NULL: that is something else. */
 static const char *read_settings(struct pooler_entry *e, const char *at, struct problem *err)
 {
-    const char *end = at = skip_blanks(at);
+    at = skip_blanks(at);
+    const char *end = at;
     e->settings = at;
     while (*at && *at != ',') {
         size_t n = strcspn(at, " \t=,'");
@@ -78,7 +79,9 @@ static const char *read_settings(struct pooler_entry *e, const char *at, struct 
             refuse_setting(at, n, err);
             return NULL;
         }
-        if (!(end = skip_value(at + n + 1))) {
+
+        end = skip_value(at + n + 1);
+        if (!end) {
             problem_fact(err, "route_pgbouncer_databases: \"%.*s\" has no value", (int)n, at);
             problem_hint(err, "Use KEY=VALUE without spaces around =, or KEY='VALUE'.");
             return NULL;
@@ -123,7 +126,9 @@ bool pooler_databases_read(struct pooler_databases *d, const char *list, struct 
         else if (d->n++ == POOLER_ENTRIES_MAX)
             return refuse_name(at, err);
         snprintf(e->name, sizeof e->name, "%.*s", (int)n, name);
-        if (!(at = read_settings(e, after, err)))
+
+        at = read_settings(e, after, err);
+        if (!at)
             return false;
         if (!*at)
             return true;

@@ -389,7 +389,9 @@ struct address followed_primary(const struct followed *f)
 {
     const struct cluster_member *m =
         f->known ? cluster_member(&f->folder.cluster, f->follow.route.primary) : NULL;
-    return m ? m->has_app ? m->app : m->pg[0] : (struct address){.port = 0};
+    if (!m)
+        return (struct address){.port = 0};
+    return m->has_app ? m->app : m->pg[0];
 }
 
 uint8_t followed_evidence(const struct followed *f)

@@ -41,13 +41,14 @@ static json_t *member_json(const struct followed *f, const struct cluster_member
     char at[ADDRESS_TEXT_SIZE];
     bool primary = m->member.id == f->follow.record.primary,
          heard = primary ? serves : takes_readers(f, m->member.id);
+    const char *state = heard ? "up" : "unknown";
+    if (m->member.revoked)
+        state = "revoked";
+
     json_t *out =
         json_pack("{s:i, s:s, s:s, s:s, s:s, s:b, s:b}", "id", (int)m->member.id, "name", m->member.name,
-                  "role", cluster_role_name(m->member.role), "site", m->member.site, "state",
-                  m->member.revoked ? "revoked"
-                  : heard           ? "up"
-                                    : "unknown",
-                  "ready", (int)(primary && serves), "streaming", (int)(!primary && heard));
+                  "role", cluster_role_name(m->member.role), "site", m->member.site, "state", state, "ready",
+                  (int)(primary && serves), "streaming", (int)(!primary && heard));
     json_object_set_new(out, "region", json_string(regions_find(&f->folder.cluster.regions, m->member.site)));
     if (m->n_pg)
         json_object_set_new(out, "pg_address",
@@ -81,9 +82,8 @@ static json_t *refused_json(const struct followed *f)
 
 static json_t *describe_cluster(const struct followed *f, instant now)
 {
-    static const char *const contacts[] = {"none", "connected", "connecting", "stalled"}, *const poolers[] = {
-                                                                                              "none", "open",
-                                                                                              "held"};
+    static const char *const contacts[] = {"none", "connected", "connecting", "stalled"};
+    static const char *const poolers[] = {"none", "open", "held"};
     char id[2 * CLUSTER_ID_SIZE + 1];
     const struct record *r = &f->follow.record;
     const struct routing *route = &f->follow.route;

@@ -104,7 +104,11 @@ static int need_socket(struct members *m, int family)
 {
     int *fd = &m->sockets[family == AF_INET6];
     struct epoll_event e = {.events = EPOLLIN, .data.ptr = m->mark};
-    if (*fd < 0 && (*fd = socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) >= 0)
+    if (*fd >= 0)
+        return *fd;
+
+    *fd = socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (*fd >= 0)
         epoll_ctl(m->epoll, EPOLL_CTL_ADD, *fd, &e);
     return *fd;
 }
@@ -172,9 +176,12 @@ static void send_question(struct members *m, struct asked_member *a, const struc
 
 static bool is_due(const struct asked_member *a, instant now)
 {
-    int64_t ms = a->urgent > 0                     ? NEEDED_MS
-                 : a->misses == 0 || a->misses > 5 ? SELDOM_MS
-                                                   : RETRY_MS << (a->misses - 1);
+    int64_t ms = SELDOM_MS;
+    if (a->urgent > 0)
+        ms = NEEDED_MS;
+    else if (a->misses > 0 && a->misses <= 5)
+        ms = RETRY_MS << (a->misses - 1);
+
     return a->again || instant_is_never(a->asked) || instant_elapsed_most(now, a->asked).ns >= span_ms(ms).ns;
 }
 

@@ -43,8 +43,8 @@ void names_tend(struct followed *f, instant now)
         if (e == NULL)
             continue;
         /* A relay that has not been needed yet must be found when the name server is down, too. */
-        int every_ms = e->reached[0] ? 0 : e->found.n ? LOOKUP_SELDOM_MS : LOOKUP_SOON_MS;
-        if (address_entry_refresh(e, every_ms, now))
+        int every_ms = e->found.n ? LOOKUP_SELDOM_MS : LOOKUP_SOON_MS;
+        if (address_entry_refresh(e, e->reached[0] ? 0 : every_ms, now))
             book->changed = true;
     }
     tend_databases(f, now);

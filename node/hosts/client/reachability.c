@@ -101,8 +101,9 @@ static void run_checker(zsock_t *pipe, void *arg)
 
     for (;;) {
         int64_t left = due - zclock_mono();
+        int wait_ms = left > 0 ? (int)left : 0;
         bool idle = !k->question || k->question->n == 0;
-        if (zpoller_wait(poller, idle ? -1 : left > 0 ? (int)left : 0)) {
+        if (zpoller_wait(poller, idle ? -1 : wait_ms)) {
             struct question *q;
             if (zsock_recv(pipe, "p", &q) != 0) /* "$TERM" is no pointer */
                 break;

@@ -74,7 +74,9 @@ static int users_of(const struct host *h, const struct link *l, uint16_t users[s
 
 static int slot_of(const struct followed *f, const struct link *l)
 {
-    return f->links[0] == l ? 0 : f->links[1] == l ? 1 : CHOICE_NONE;
+    if (f->links[0] == l)
+        return 0;
+    return f->links[1] == l ? 1 : CHOICE_NONE;
 }
 
 /* After any cluster has chosen: links that nobody needs go; relays are told who uses theirs by now. */
@@ -141,10 +143,9 @@ static void give_up(struct host *h, struct link *l, const char *why, instant now
             relay_choice_lost(c, c->slot[slot].relay, now);
     }
 
-    log_event(again                ? LOG_LEVEL_DEBUG
-              : why == key_refused ? LOG_LEVEL_WARNING
-                                   : LOG_LEVEL_INFO,
-              "relay_lost", "disconnected from the relay at %s: %s", address_print(at, &l->at), why);
+    enum log_level level = why == key_refused ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO;
+    log_event(again ? LOG_LEVEL_DEBUG : level, "relay_lost", "disconnected from the relay at %s: %s",
+              address_print(at, &l->at), why);
 }
 
 /* For all clusters at once: while one tries the relay again another one may still hold on to the connection, and that must not keep a dead one. */
@@ -160,10 +161,13 @@ void relays_leave_silent(struct host *h, instant now)
 static struct followed *find_cluster(const struct host *h, const struct link *l, const struct cluster_id *id,
                                      int *slot)
 {
-    for (int i = 0; i < h->n; i++)
-        if (memcmp(&h->of[i]->site_key.cluster, id, sizeof *id) == 0 &&
-            (*slot = slot_of(h->of[i], l)) != CHOICE_NONE)
+    for (int i = 0; i < h->n; i++) {
+        if (memcmp(&h->of[i]->site_key.cluster, id, sizeof *id) != 0)
+            continue;
+        *slot = slot_of(h->of[i], l);
+        if (*slot != CHOICE_NONE)
             return h->of[i];
+    }
     return NULL;
 }
 

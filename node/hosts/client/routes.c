@@ -65,7 +65,9 @@ struct routes *routes_open(const struct folder *f, int bell, struct problem *err
     r->bell = bell;
     r->now.term = route_file_term(&f->config); /* of nobody yet: only a term as high is believed */
     routes_members(r);
-    if (!(r->hook = route_hook_open(f, NULL, NULL, err)) || !open_pooler(r, err))
+
+    r->hook = route_hook_open(f, NULL, NULL, err);
+    if (!r->hook || !open_pooler(r, err))
         routes_close(&r);
     return r;
 }

@@ -106,8 +106,12 @@ static bool is_welcome(const struct gate *g, zmsg_t *request, char name[static G
 {
     zframe_t *part[PARTS_MAX] = {zmsg_first(request)};
     int n = 1, site_keys;
-    while (n < PARTS_MAX && (part[n] = zmsg_next(request)))
-        n++;
+    for (; n < PARTS_MAX; n++) {
+        part[n] = zmsg_next(request);
+        if (!part[n])
+            break;
+    }
+
     if (n != 7 || !zframe_streq(part[5], "CURVE") || zframe_size(part[6]) != KEY_SIZE)
         return false;
     hex_put(name, zframe_data(part[6]), KEY_SIZE);
@@ -124,10 +128,10 @@ void relay_auth_serve(struct gate *g)
         bool welcome = is_welcome(g, request, name);
         zmsg_first(request);
         zframe_t *number = zmsg_next(request);
-        zsock_send(g->socket, "sfsssz", "1.0", number,
-                   welcome       ? "200"
-                   : g->complete ? "400"
-                                 : "300",
+
+        /* Until the keys of all clusters are known, a refusal is only temporary: 300 in ZAP. */
+        const char *refusal = g->complete ? "400" : "300";
+        zsock_send(g->socket, "sfsssz", "1.0", number, welcome ? "200" : refusal,
                    welcome ? "OK" : "unknown key", welcome ? name : "");
         g->refused += !welcome && g->complete;
         zmsg_destroy(&request);
