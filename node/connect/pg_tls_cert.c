@@ -230,10 +230,11 @@ bool pg_tls_cert_generate(char pem[static PG_TLS_PEM_SIZE], const char *name, st
     EVP_PKEY *key = generate_key();
     X509 *cert = X509_new();
     BIO *out = BIO_new(BIO_s_secmem());
-    bool made = key && cert && out && sign_certificate(cert, key, name) && PEM_write_bio_X509(out, cert) &&
-                PEM_write_bio_PrivateKey(out, key, NULL, NULL, 0, NULL, NULL);
-    int n = made ? BIO_read(out, pem, PG_TLS_PEM_SIZE) : 0;
-    made = n > 0 && n < PG_TLS_PEM_SIZE;
+    bool is_encoded = key && cert && out && sign_certificate(cert, key, name) &&
+                      PEM_write_bio_X509(out, cert) &&
+                      PEM_write_bio_PrivateKey(out, key, NULL, NULL, 0, NULL, NULL);
+    int n = is_encoded ? BIO_read(out, pem, PG_TLS_PEM_SIZE) : 0;
+    bool made = n > 0 && n < PG_TLS_PEM_SIZE;
     pem[made ? n : 0] = '\0';
     BIO_free(out);
     X509_free(cert);

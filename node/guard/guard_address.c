@@ -41,8 +41,8 @@ struct keeper {
     struct fence_page *page;
     struct fence_lease lease; /* the last whole one */
     bool serves;
-    bool here;   /* they were added, and not taken away since */
-    int told[2]; /* errno that was told last: of adding, of taking away */
+    bool here;                   /* they were added, and not taken away since */
+    int add_error, remove_error; /* the errno that was logged last */
     instant since, renew, announce;
 };
 
@@ -55,12 +55,12 @@ static void take_away(struct keeper *k)
     for (unsigned i = 0; i < k->v->n; i++)
         if (!virtual_address_drop(&k->v->of[i])) {
             failed = errno;
-            if (k->told[1] != failed)
+            if (k->remove_error != failed)
                 guard_log(
                     "could not remove virtual address %s: %s", virtual_address_print(text, &k->v->of[i]),
                     failed == EADDRINUSE ? "it is permanently assigned to this host" : strerror(failed));
         }
-    k->told[1] = failed;
+    k->remove_error = failed;
     if (!failed && k->here)
         guard_log("removed the virtual address");
     k->here = failed != 0;
@@ -81,11 +81,11 @@ static void add_addresses(struct keeper *k, instant now)
         const char *no_device = k->v->device[0]
                                     ? "its network device does not exist"
                                     : "no network device is in its subnet; set virtual_address_device";
-        if (k->told[0] != failed)
+        if (k->add_error != failed)
             guard_log("could not add virtual address %s: %s", virtual_address_print(text, a),
                       device ? strerror(failed) : no_device);
     }
-    k->told[0] = failed;
+    k->add_error = failed;
     k->renew = instant_add(now, span_ms(failed ? AGAIN_MS : RENEW_MS));
 
     if (k->here)

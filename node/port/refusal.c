@@ -64,10 +64,11 @@ void refusal_send(struct port *p, struct connection *c)
                  p->setup.cluster);
         snprintf(detail, sizeof detail, "The limit is %u connections.", p->report.max_connections);
     } else {
+        char reason[TEXT_SIZE];
         p->report.refused_unavailable++;
-        explain_unavailable(p, c, detail); /* in the message, because many drivers show nothing else */
+        explain_unavailable(p, c, reason); /* in the message, because many drivers show nothing else */
         snprintf(message, sizeof message, "pgmesh: no %s of cluster \"%s\" is available: %s",
-                 c->for_replicas ? "standby or primary" : "primary", p->setup.cluster, detail);
+                 c->for_replicas ? "standby or primary" : "primary", p->setup.cluster, reason);
         snprintf(detail, sizeof detail, "The connection waited for %u ms (local_port_wait).",
                  p->setup.wait_ms);
     }

@@ -178,7 +178,7 @@ static bool open_all(struct host *h)
 {
     struct problem problem = {0};
     uint64_t seed = keys_random_u64();
-    int good = 0;
+    int n_started = 0;
 
     h->epoll = epoll_create1(EPOLL_CLOEXEC);
     h->bell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -192,19 +192,19 @@ static bool open_all(struct host *h)
         log_as(f->site_key.name, f->self.member.name);
         if (followed_start(f, seed, h->bell, h->epoll, clock_now(), &problem) &&
             watch_descriptor(h, control_fd(f->control), f)) {
-            h->of[good++] = f;
+            h->of[n_started++] = f;
             continue;
         }
         log_problem(LOG_LEVEL_ERROR, "start", &problem);
         followed_close(&f);
     }
     log_as(NULL, NULL);
-    h->n = good;
+    h->n = n_started;
 
     h->reach = reachability_open();
     h->poller = zpoller_new(reachability_socket(h->reach), &h->epoll, signals_get_descriptor(), NULL);
     relays_gather_evidence(h);
-    return good > 0;
+    return n_started > 0;
 }
 
 /* Hooks that run are waited for at the end, while nobody would follow anything, nor answer the watchdog: to begin anew can wait. */
