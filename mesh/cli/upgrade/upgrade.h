@@ -25,7 +25,6 @@ int upgrade_check_root_key(const struct upgrade *u);
 int upgrade_locate_primary(struct upgrade *u);
 /* Runs pgmesh-node --upgrade, whose answer becomes u->found. */
 int upgrade_ask_agent(struct upgrade *u, const char *what);
-void upgrade_report_plan(const struct upgrade *u);
 /* With `after`, only those that need the operator once the data is replaced. */
 void upgrade_report_notices(const struct upgrade *u, bool after);
 /* Asks for the cluster's name, after the sentence `loss`. */
