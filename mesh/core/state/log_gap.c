@@ -21,7 +21,11 @@ enum log_gap log_gap_find(const struct core *c)
     const struct pg_report report = member_report(c, c->self_index);
     if (!log_view_is_within_reach(c, &report))
         return LOG_GAP_BEYOND_REACH;
-    return report.preflight & PREFLIGHT_WITNESS_UNREACHABLE ? LOG_GAP_CUT_OFF : LOG_GAP_COPYABLE;
+    if (report.preflight & PREFLIGHT_WITNESS_UNREACHABLE)
+        return LOG_GAP_CUT_OFF;
+
+    lsn_t begin = log_view_find_news(c, log.id)->report.state.begin.lsn;
+    return report.lsn < begin ? LOG_GAP_TRIMMED : LOG_GAP_COPYABLE;
 }
 
 static void advise_other_way(const struct core *c, char *hint, size_t size)
@@ -55,6 +59,10 @@ bool log_gap_explain(const struct core *c, char detail[static TEXT_SIZE * 2], ch
     case LOG_GAP_COPYABLE:
         snprintf(detail, SIZE, "The target is still copying acknowledged commits from the witness log.");
         snprintf(hint, SIZE, "Run the same command again. The copy continues where it was.");
+        break;
+    case LOG_GAP_TRIMMED:
+        snprintf(detail, SIZE, "%s must first replay WAL that the log of %s no longer has.", self, witness);
+        snprintf(hint, SIZE, "If it does not advance, repair its restore_command or the archive.");
         break;
     case LOG_GAP_CUT_OFF:
         snprintf(detail, SIZE, "%s cannot connect to the log of %s, which has the latest commits.", self,

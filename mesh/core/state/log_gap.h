@@ -8,6 +8,7 @@ enum log_gap {
     LOG_GAP_NONE,    /* No witness is listed, or this server has all that it has acknowledged. */
     LOG_GAP_UNKNOWN, /* The listed witness would give no seal. */
     LOG_GAP_COPYABLE,
+    LOG_GAP_TRIMMED,     /* This server must first replay older WAL, usually from the archive. */
     LOG_GAP_CUT_OFF,     /* This server could replay the log, but cannot connect to it. */
     LOG_GAP_BEYOND_REACH /* Only another server, or a restore, could replay it. */
 };

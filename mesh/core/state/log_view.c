@@ -107,7 +107,7 @@ lsn_t log_view_find_backup_reach(const struct core *c, const struct log_news *lo
     if (own == 0 || log == NULL)
         return own;
 
-    /* What was archived beyond a fork says nothing about our WAL.  The log is trimmed only by what we know ourselves. */
+    /* What was archived beyond a fork says nothing about our WAL. */
     const struct wal_position heard = log->backup_reach, begin = log->report.state.begin;
     bool is_ours = witness_log_locate(decided(c), heard.lsn).timeline == heard.timeline;
     bool reaches_log = heard.lsn >= begin.lsn && wal_position_cmp(begin, log->report.state.complete) < 0;

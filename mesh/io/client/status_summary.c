@@ -259,6 +259,22 @@ static long long count_bytes_to_copy(const struct view *v, const struct view_mem
     return view_lsn(FIELD_TEXT(FIELD(v->log.json, to), lsn)) - successor->lsn;
 }
 
+static const char *describe_copy(const struct view *v, const struct view_member *successor)
+{
+    long long trimmed = view_lsn(FIELD_TEXT(FIELD(v->log.json, from), lsn)) - successor->lsn;
+
+    if (trimmed > 0)
+        return text("%s is not accepting writes; %s must first replay %s of WAL that the log of %s no longer "
+                    "has. If that amount does not fall, repair its restore_command or the archive. Do not "
+                    "force a failover.",
+                    v->primary, successor->name, text_bytes(trimmed), v->log.witness->name);
+
+    return text("%s is not accepting writes; %s takes over by itself once it has copied and replayed %s of "
+                "WAL from %s. Do not force a failover.",
+                v->primary, successor->name, text_bytes(count_bytes_to_copy(v, successor)),
+                v->log.witness->name);
+}
+
 /* Says what keeps a cluster in which no standby takes over from accepting writes, and what to do about it. */
 static const char *explain_standstill(const struct view *v, const struct view_estimate *e)
 {
@@ -315,10 +331,7 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
                           : explain_standstill(v, e);
 
     if (!v->serving && count_bytes_to_copy(v, e->who) > 0)
-        return text(
-            "%s is not accepting writes; %s takes over by itself once it has copied and replayed %s of "
-            "WAL from %s. Do not force a failover.",
-            v->primary, e->who->name, text_bytes(count_bytes_to_copy(v, e->who)), v->log.witness->name);
+        return describe_copy(v, e->who);
     if (!v->serving)
         return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
 

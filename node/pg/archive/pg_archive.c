@@ -316,12 +316,11 @@ static void follow_archiver(struct archive *a)
 }
 
 /* Our own marks are reliable from a promotion on, and stay so until another primary has told us of the archive. */
-static lsn_t find_reach(struct hand *h, const struct wal_folder *wal)
+static lsn_t find_reach(struct hand *h, const struct wal_folder *wal, struct archive_answer answer)
 {
     const struct pg_sample s = hand_sample(h);
-    const struct archived last = load_archived(h);
     uint32_t own = s.phase == PG_PRIMARY ? s.timeline : read_tenure(h);
-    return pg_archive_age_find_reach(h, wal, &s, own, &last.said);
+    return pg_archive_age_find_reach(h, wal, &s, own, &answer);
 }
 
 /* The last result stays true while the server is down, and cannot advance while it is in the current segment. */
@@ -331,7 +330,7 @@ static void watch_reach(struct archive *a)
     if (!a->archives)
         pg_archive_age_set_reach(a->h, 0);
     else if (s.replay_lsn != 0 && s.timeline != 0 && s.replay_lsn - s.archived_lsn > a->segment_bytes)
-        pg_archive_age_set_reach(a->h, find_reach(a->h, &a->wal));
+        pg_archive_age_set_reach(a->h, find_reach(a->h, &a->wal, load_archived(a->h).said));
 }
 
 /* ---- before a promotion -------------------------------------------------------------------------------- */
@@ -354,6 +353,22 @@ static uint32_t find_archived_bytes(struct hand *h)
     return archives && pg_process_control(h, &control, NULL) ? control.segment_bytes : 0;
 }
 
+/* A standby that was away has an old answer or none, and may have replayed and removed the WAL that was archived since.
+ * The witness has heard more.  Its word closes that apparent gap, but never marks one of our files as archived. */
+static struct archive_answer update_from_witness(const struct hand *h, struct archive_answer answer,
+                                                 uint32_t timeline, uint32_t segment_bytes)
+{
+    uint64_t open = wal_place(h->goal.archived, segment_bytes);
+
+    if (h->goal.archived == 0 || h->goal.archived_timeline != timeline)
+        return answer;
+
+    if (answer.timeline != timeline || answer.open < open)
+        answer.open = open;
+    answer.timeline = timeline;
+    return answer;
+}
+
 bool pg_archive_doubt(struct hand *h)
 {
     char path[FILE_PATH_SIZE];
@@ -372,11 +387,13 @@ bool pg_archive_doubt(struct hand *h)
                               .end = wal_place(hand_sample(h).lsn, bytes),
                               .reelected = timeline != 0 && read_tenure(h) == timeline,
                               .answer = &last.said}};
-    lsn_t reach = find_reach(h, &wal);
+
+    const struct archive_answer known = update_from_witness(h, last.said, timeline, bytes);
+    lsn_t reach = find_reach(h, &wal, known);
     hand_edit(h);
     h->sample.archived_lsn = reach;
     h->sample.reads_archive = false;
-    h->sample.archive_unverified = reach == 0 && !m.e.reelected && last.said.timeline != timeline;
+    h->sample.archive_unverified = reach == 0 && !m.e.reelected && known.timeline != timeline;
     pthread_mutex_unlock(&h->lock);
 
     /* The directory is flushed, or a power failure would bring the false marks back. */
@@ -388,17 +405,17 @@ bool pg_archive_doubt(struct hand *h)
 
     uint64_t first = wal_find_first(&wal, m.e.end, bytes);
     struct wal_gap gap = {.from = first, .to = first, .is_unverified = wal_number(first, bytes) > 1};
-    if (last.said.timeline == timeline)
-        gap = pg_archive_rule_find_gap(&last.said, first);
+    if (known.timeline == timeline)
+        gap = pg_archive_rule_find_gap(&known, first);
     else
         log_event(LOG_LEVEL_WARNING, "archive_unverified",
                   "the previous primary did not report how far it had archived: if its archiving was behind, "
                   "WAL that this server lacks is missing in the archive, so take a base backup");
 
     /* We may be the server that has kept the WAL of the former primary's own gap. */
-    struct wal_gap older = pg_archive_rule_find_gap(&last.said, last.said.open);
+    struct wal_gap older = pg_archive_rule_find_gap(&known, known.open);
     if (gap.inherited && wal_find_first(&wal, older.to, bytes) <= older.from)
-        gap = (struct wal_gap){.from = last.said.open, .to = first};
+        gap = (struct wal_gap){.from = known.open, .to = first};
     pg_archive_gap_note(h, timeline, gap);
     return true;
 }

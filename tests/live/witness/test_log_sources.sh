@@ -6,11 +6,12 @@
 . "$(dirname "$0")/../witness.sh"
 live_begin log_sources
 archive=$work/archive
-install -d -o postgres "$archive" "$work/dropped"
+install -d -o postgres "$archive" "$work/dropped" "$work/store"
 keeping_members 8MB
 live_cluster --durability strict --set lease=2s --set initdb_options=--wal-segsize=1 --set pg.archive_mode=on \
-    --set pg.max_slot_wal_keep_size=4MB --set pg.wal_keep_size=2MB \
-    --set "pg.restore_command=test -e $work/readable && cp $archive/%f %p" \
+    --set pg.max_slot_wal_keep_size=4MB --set pg.wal_keep_size=2MB --set pg.max_wal_size=16MB --set pg.min_wal_size=4MB \
+    --set 'pg_hba=local replication postgres peer' --set switchover_timeout=5s \
+    --set "pg.restore_command=test -e $work/readable && test -e standby.signal -o ! -e $work/only-standbys && cp $archive/%f %p" \
     --set "pg.archive_command=test -e $work/drops && cp %p $work/dropped/%f || cmp -s %p $archive/%f || { cp %p $archive/\$\$ && mv $archive/\$\$ $archive/%f; }"
 must 'a whole cluster lists the witness' await 90 is_protected
 writer_start app --every-ms 50
@@ -27,7 +28,8 @@ outrun() {
     [ ! -e "$work/$leader/data/pg_wal/$needed" ]
 }
 has_logged() { grep -aq " $1 " "$work/log/$standby.log"; } # event
-is_full() { [[ $(pgmesh_as "$leader" status 2>&1 | tr -s '\n ' ' ') == *'log is full'* ]]; }
+is_full() { says 'log is full' pgmesh_as "$leader" status; }
+has_backup() { [ "$(field "$standby" .witness_log.has_backup)" = true ]; }
 
 crash "$standby"
 needed=$(sql "$leader" 'SELECT pg_walfile_name(pg_current_wal_lsn())')
@@ -49,6 +51,9 @@ start "$standby"
 must 'the standby returns again' await 90 is_protected
 write_megabytes 2
 must 'it shows that it can read the archive' await 30 has_logged archive_readable
+must 'a backup is scheduled' logged backup.txt pgmesh_as "$leader" backup schedule full --every 7d --now \
+    --command "$PG_BIN/pg_basebackup -c fast -N -D $work/store/backup"
+must 'the standby knows that it is good' await 60 has_backup
 must 'the witness is relieved' await 30 is_at_rest
 
 crash "$standby"
@@ -63,12 +68,24 @@ must 'once the archive has it, writes go on' writes_go_on 30
 agent=$(agent_of "$leader")
 kill -HUP "$(guard_of "$leader")"
 must "the primary's agent is replaced" await 20 has_other_agent "$leader" "$agent"
-write_megabytes 14
-must 'writes go on, after three times the size of the log' writes_go_on
+write_tenfold() {
+    for _ in $(seq 10); do
+        write_megabytes 7
+        sql "$leader" CHECKPOINT
+        writes_go_on || return 1
+    done
+}
+must 'writes go on through ten times the size of the log' write_tenfold
 
 crash "$leader"
+rm "$work/readable"
 start "$standby"
-must 'the standby takes over by itself' await 60 primary_is "$standby"
+reason="$standby must first replay.*restore_command or the archive"
+expect 'while the archive is down, the status names it' await 40 says "$reason" pgmesh_as wit1 status
+expect '... and so does a failover' await 30 refuses "$reason" pgmesh_as "$standby" failover --to "$standby"
+touch "$work/only-standbys" "$work/readable"
+must 'the standby then takes over by itself' await 60 primary_is "$standby"
+expect '... and commits without fetching that WAL again' writes_go_on
 expect '... through the archive and the log' grep -aq 'archive_reading.*witness log begins' "$work/log/$standby.log"
 expect '... with every acknowledged row' has_every_row "$standby"
 expect '... and was never cloned' [ "$(copies "$standby")" = "$before" ]

@@ -97,6 +97,11 @@ START_TEST(says_what_a_failover_must_copy)
     view_estimate(&v, &estimate);
     ck_assert_ptr_nonnull(
         strstr(view_estimate_text(&v, &estimate), "copied and replayed 32 MB of WAL from wit1"));
+
+    FIELD_SET(FIELD(status, witness_log), from, json_pack("{ss}", "lsn", "0/02000000"));
+    view_read(&v, status);
+    view_estimate(&v, &estimate);
+    ck_assert_ptr_nonnull(strstr(view_estimate_text(&v, &estimate), "db2 must first replay 16 MB"));
 }
 END_TEST
 
