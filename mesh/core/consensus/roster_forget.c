@@ -34,11 +34,14 @@ static void remove_member(struct core *c, int at)
         c->members[i] = c->members[i + 1];
         c->peers[i] = c->peers[i + 1];
         c->proposer.epochs[i] = c->proposer.epochs[i + 1];
+        c->witness_choice.unfit[i] = c->witness_choice.unfit[i + 1];
+        c->witness_choice.failed[i] = c->witness_choice.failed[i + 1];
     }
     /* Clear the freed slot, so that the next new member does not inherit its contents. */
     memset(&c->members[last], 0, sizeof c->members[last]);
     memset(&c->peers[last], 0, sizeof c->peers[last]);
     c->proposer.epochs[last] = 0;
+    c->witness_choice.unfit[last] = c->witness_choice.failed[last] = instant_never();
     c->speech.answer = remove_bit(c->speech.answer, at);
     c->notice.followers = remove_bit(c->notice.followers, at);
     c->self_index -= c->self_index > at;
