@@ -76,7 +76,14 @@ bool steps_open(struct steps *s, const char *state_dir, struct problem *err)
     int fd = file_open(s, O_RDWR | O_CREAT);
     if (fd < 0)
         return report_failure(s, "open", err);
+    /* What could not be read is neither a torn tail nor a foreign file, so it must not be cut off. */
+    errno = 0;
     bool good = end_find(s, fd);
+    if (errno != 0) {
+        report_failure(s, "read", err);
+        close(fd);
+        return false;
+    }
     if (!good) /* new, or none of ours: begun anew */
         good = ftruncate(fd, 0) == 0 && pwrite(fd, magic, sizeof magic, 0) == sizeof magic;
     good = good && ftruncate(fd, (off_t)s->end) == 0 && fdatasync(fd) == 0;

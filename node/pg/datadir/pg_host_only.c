@@ -113,11 +113,34 @@ static void count_lost(struct saving *s)
     s->error = errno;
 }
 
+/* A file that cannot be examined is not known to be absent. */
+static bool examine_file(struct saving *s, int at, const char *name, struct stat *file)
+{
+    if (fstatat(at, name, file, AT_SYMLINK_NOFOLLOW) == 0)
+        return true;
+
+    if (errno != ENOENT)
+        count_lost(s);
+    return false;
+}
+
+/* Returns the number of sorted names, which the caller frees. */
+static int list_names(struct saving *s, int directory, struct dirent ***names)
+{
+    int n = scandirat(directory, ".", names, NULL, alphasort);
+
+    if (n >= 0)
+        return n;
+
+    count_lost(s);
+    return 0;
+}
+
 /* Saves a regular file in the subdirectory `part`.  A hard link would not do, because pg_rewind writes in place. */
 static void save_file(struct saving *s, int from, const char *name, const char *part, bool may_move)
 {
     struct stat file;
-    if (fstatat(from, name, &file, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(file.st_mode))
+    if (!examine_file(s, from, name, &file) || !S_ISREG(file.st_mode))
         return;
     uint64_t bytes = (uint64_t)file.st_size;
     bool ok = open_folder(s);
@@ -151,7 +174,7 @@ static void save_logs(struct saving *s, int data, const char *path)
         fd = inner;
     }
 
-    for (int n = fd >= 0 ? scandirat(fd, ".", &names, NULL, alphasort) : 0; n-- > 0; free(names[n]))
+    for (int n = fd >= 0 ? list_names(s, fd, &names) : 0; n-- > 0; free(names[n]))
         save_file(s, fd, names[n]->d_name, part, true);
     free(names);
     file_close(fd);
@@ -190,9 +213,7 @@ static void save_wal(struct saving *s, struct saving *returning, const char *fro
         count_lost(s);
 
     int wal = file_path(path, from, "pg_wal") ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    int n = wal >= 0 ? scandirat(wal, ".", &names, NULL, alphasort) : 0;
-    if (n < 0)
-        count_lost(s);
+    int n = wal >= 0 ? list_names(s, wal, &names) : 0;
 
     for (int i = 0; i < n; free(names[i++])) {
         const char *name = names[i]->d_name;
@@ -230,7 +251,7 @@ static void save_missing(struct saving *s, int at, int carried, const char *name
     struct stat own, copy;
     struct dirent **names = NULL;
 
-    if (fstatat(at, name, &own, AT_SYMLINK_NOFOLLOW) < 0)
+    if (!examine_file(s, at, name, &own))
         return;
     if (fstatat(carried, name, &copy, AT_SYMLINK_NOFOLLOW) < 0 || copy.st_size != own.st_size)
         save_file(s, at, name, part, true);
@@ -240,8 +261,8 @@ static void save_missing(struct saving *s, int at, int carried, const char *name
 
     int fd = openat(at, name, FOLDER_FLAGS), other = openat(carried, name, FOLDER_FLAGS);
     bool fits = snprintf(inner, sizeof inner, "%s_%s", part, name) < (int)sizeof inner;
-    int n = fits ? scandirat(fd, ".", &names, NULL, alphasort) : -1;
-    if (n < 0)
+    int n = fits ? list_names(s, fd, &names) : 0;
+    if (!fits)
         count_lost(s);
     for (; n-- > 0; free(names[n]))
         if (strcmp(names[n]->d_name, ".") != 0 && strcmp(names[n]->d_name, "..") != 0)
@@ -333,9 +354,7 @@ bool pg_host_only_save_others(const char *data_dir, const char *carried)
         save_file(&s, data, AUTO_CONF, "files", false);
 
     int other = open(carried, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int n = scandirat(data, ".", &names, NULL, alphasort);
-    if (n < 0)
-        count_lost(&s);
+    int n = list_names(&s, data, &names);
     for (; n-- > 0; free(names[n]))
         if (!pg_host_only_is_servers(names[n]->d_name))
             save_missing(&s, data, other, names[n]->d_name, "files");

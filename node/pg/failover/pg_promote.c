@@ -78,7 +78,8 @@ bool pg_promote_fill_history(struct hand *h, uint32_t from, uint32_t to, struct 
         if (!history_path(h, path, id) || (link(one, path) != 0 && errno != EEXIST))
             return problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
     unlink(one);
-    return hand_path(path, h->config->data_dir, "pg_wal") && file_tree_sync_directory(path);
+    return (hand_path(path, h->config->data_dir, "pg_wal") && file_tree_sync_directory(path)) ||
+           problem_fact(err, "could not flush directory \"%s\": %s", path, strerror(errno));
 }
 
 /* ---- before the promotion ---- */

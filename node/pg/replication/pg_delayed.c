@@ -163,7 +163,10 @@ static bool drop_past(struct hand *h, const struct pg_fork *fork, uint32_t segme
     uint64_t place = wal_place(fork->at, segment_bytes);
     struct drop d = {
         .h = h, .fork = fork, .number = wal_number(place, segment_bytes), .segment_bytes = segment_bytes};
-    wal_each(&wal, drop_file, &d);
+
+    if (!wal_each(&wal, drop_file, &d))
+        return false;
+
     errno = d.error;
     return d.error == 0 && segment_path(h, path, fork->ancestor, place) &&
            clear_from(path, (uint32_t)(fork->at % segment_bytes), segment_bytes) &&

@@ -349,7 +349,9 @@ int wal_reader_parse_history(FILE *file, uint32_t timeline, struct wal_timeline 
     return n;
 }
 
-static int read_history(int dir, uint32_t timeline, struct wal_timeline out[static WAL_TIMELINES_MAX])
+/* Sets *failed, if that is given, when the file exists but cannot be read. */
+static int read_history(int dir, uint32_t timeline, struct wal_timeline out[static WAL_TIMELINES_MAX],
+                        bool *failed)
 {
     char name[WAL_SEGMENT_NAME_SIZE];
 
@@ -357,6 +359,9 @@ static int read_history(int dir, uint32_t timeline, struct wal_timeline out[stat
     int fd = openat(dir, name, READ_FLAGS);
     FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
     int n = wal_reader_parse_history(file, timeline, out);
+
+    if (failed && (file ? ferror(file) : errno != ENOENT))
+        *failed = true;
 
     if (file)
         fclose(file);
@@ -388,7 +393,7 @@ static int read_history_of(const char *data_dir, uint32_t timeline,
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/pg_wal", data_dir);
     int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int n = read_history(dir, timeline, out);
+    int n = read_history(dir, timeline, out, NULL);
     file_close(dir);
     return n;
 }
@@ -419,12 +424,15 @@ bool wal_reader_is_abandoned(const char *data_dir, uint32_t target, uint32_t tim
 static void choose_timelines(struct wal_reader *r, uint32_t known, uint32_t newest)
 {
     uint8_t header[SHORT_HEADER];
-    r->n_timelines = read_history(r->dir, newest, r->timelines);
+
+    /* Without its history, a newer timeline would look foreign, and the WAL would seem to end before it. */
+    r->n_timelines = read_history(r->dir, newest, r->timelines, newest != known ? &r->failed : NULL);
     bool continues = false;
     for (int i = 0; i < r->n_timelines; i++)
         continues = continues || r->timelines[i].id == known;
     if (!continues)
-        r->n_timelines = read_history(r->dir, known, r->timelines);
+        r->n_timelines = read_history(r->dir, known, r->timelines, NULL);
+
     for (;;) {
         const struct wal_timeline *last = &r->timelines[r->n_timelines - 1];
         lsn_t page = last->begin - last->begin % r->page_bytes;

@@ -6,9 +6,11 @@
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 static struct steps s;
@@ -128,6 +130,30 @@ START_TEST(after_a_failure_no_later_one_is_kept)
 }
 END_TEST
 
+static int failing_read; /* Counts down to the read that fails. */
+
+ssize_t pread(int fd, void *buffer, size_t size, off_t at)
+{
+    if (failing_read == 0 || --failing_read > 0)
+        return syscall(SYS_pread64, fd, buffer, size, at);
+
+    errno = EIO;
+    return -1;
+}
+
+START_TEST(a_failed_read_cuts_nothing_off)
+{
+    const char *dir = begin();
+    keep(1, 2);
+    keep(2, 2);
+
+    failing_read = _i;
+    ck_assert(!steps_open(&s, dir, &problem));
+    ck_assert(steps_open(&s, dir, &problem));
+    ck_assert_str_eq(rounds(0, 9), "1 2 ");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("steps");
@@ -137,5 +163,6 @@ int main(void)
     tcase_add_test(tcase, a_recovery_begins_anew);
     tcase_add_test(tcase, torn_damaged_and_foreign_files);
     tcase_add_test(tcase, after_a_failure_no_later_one_is_kept);
+    tcase_add_loop_test(tcase, a_failed_read_cuts_nothing_off, 1, 4);
     return suite_run(suite);
 }

@@ -196,6 +196,16 @@ START_TEST(a_new_timeline_counts_from_its_fork_on)
     f = read_directory(0);
     ck_assert_uint_eq(f.readable, position);
     ck_assert_uint_eq(f.end.timeline, 2);
+
+    /* If the history cannot be read, the end of timeline 1 is no answer. */
+    struct wal_reader *r = wal_reader_open(data_dir, 1);
+    ck_assert(!r->failed);
+    ck_assert_int_eq(unlinkat(r->dir, "00000002.history", 0), 0);
+    ck_assert_int_eq(symlinkat("00000002.history", r->dir, "00000002.history"), 0);
+    wal_reader_close(r);
+    r = wal_reader_open(data_dir, 1);
+    ck_assert(r->failed);
+    wal_reader_close(r);
 }
 END_TEST
 
