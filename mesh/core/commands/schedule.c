@@ -123,15 +123,20 @@ void schedule_forget_member(struct record *r, member_id id)
     schedule_end_rest(r, id);
 }
 
+static enum work_kind choose_work_kind(enum command_kind kind)
+{
+    if (kind == COMMAND_RESTART)
+        return WORK_RESTART;
+    return kind == COMMAND_RESTART_PENDING ? WORK_RESTART_PENDING : WORK_SWITCHOVER;
+}
+
 void schedule_amend(const struct core *c, const struct command *m, struct record *r)
 {
     struct care *care = &r->care;
 
     if (is_scheduled(m->kind)) {
         care->planned = true;
-        care->work = (struct work){.kind = m->kind == COMMAND_RESTART           ? WORK_RESTART
-                                           : m->kind == COMMAND_RESTART_PENDING ? WORK_RESTART_PENDING
-                                                                                : WORK_SWITCHOVER,
+        care->work = (struct work){.kind = choose_work_kind(m->kind),
                                    .state = WORK_WAITS,
                                    .id = (uint32_t)m->id,
                                    .by = m->who,
@@ -267,9 +272,8 @@ const char *schedule_warning(const struct core *c, enum command_kind kind)
     for (int i = 0; i < c->n_members; i++)
         heir = heir || (i != c->self_index && database_eligible(c, i));
 
-    return !quorum_reached(&r->voters, voters)
-               ? "If all members in maintenance mode are shut down, the cluster loses its quorum and stops "
-                 "accepting writes."
-           : heir ? ""
-                  : "No automatic failover is possible until the maintenance ends.";
+    if (!quorum_reached(&r->voters, voters))
+        return "If all members in maintenance mode are shut down, the cluster loses its quorum and stops "
+               "accepting writes.";
+    return heir ? "" : "No automatic failover is possible until the maintenance ends.";
 }

@@ -68,9 +68,20 @@ static bool has_left(const struct work *k, member_id id)
 
 static bool waits_for_restart(const struct core *c, member_id id)
 {
+    if (id == c->self)
+        return (c->sample.preflight & PREFLIGHT_RESTART) != 0;
+
     int i = member_index(c, id);
-    uint64_t found = id == c->self ? c->sample.preflight : i < 0 ? 0 : c->peers[i].beat.pg.preflight;
-    return (found & PREFLIGHT_RESTART) != 0;
+    return i >= 0 && (c->peers[i].beat.pg.preflight & PREFLIGHT_RESTART) != 0;
+}
+
+static bool should_restart(const struct core *c, const struct work *k, member_id id)
+{
+    if (k->target != MEMBER_NONE)
+        return id == k->target;
+    if (record_rests(decided(c), id))
+        return false;
+    return k->kind != WORK_RESTART_PENDING || waits_for_restart(c, id);
 }
 
 /* Lists the servers to restart.  The primary comes last, so that the standby which takes over already has the
@@ -82,11 +93,7 @@ static void list_members(const struct core *c, struct work *k)
     for (int last = 0; last <= 1; last++)
         for (int i = 0; i < r->n_databases; i++) {
             member_id id = r->databases[i];
-            bool meant = k->target != MEMBER_NONE          ? id == k->target
-                         : record_rests(r, id)             ? false
-                         : k->kind == WORK_RESTART_PENDING ? waits_for_restart(c, id)
-                                                           : true;
-            if (meant && (id == r->primary) == (last == 1))
+            if (should_restart(c, k, id) && (id == r->primary) == (last == 1))
                 k->left[k->n_left++] = id;
         }
 }
@@ -167,10 +174,12 @@ static void await_time(struct core *c, const struct work *k)
     }
 
     bool alone = k->target != MEMBER_NONE && k->kind != WORK_SWITCHOVER;
+    const char *why = NULL;
     /* While failover is paused, someone may be working on the cluster, so do not start work scheduled in advance. */
-    const char *why = c->tending.ahead && decided(c)->paused ? "failover is paused"
-                      : alone                                ? NULL
-                                                             : schedule_lacks(c, lacks, sizeof lacks);
+    if (c->tending.ahead && decided(c)->paused)
+        why = "failover is paused";
+    else if (!alone)
+        why = schedule_lacks(c, lacks, sizeof lacks);
 
     if (why)
         snprintf(c->tending.why, sizeof c->tending.why, "%s", why);

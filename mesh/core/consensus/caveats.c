@@ -12,12 +12,13 @@ static struct caveat *find_entry(struct past_caveats *list, uint64_t term)
             oldest = &list->known[i];
     }
 
+    struct caveat *entry = oldest;
     if (list->n < CAVEATS_KEPT)
-        oldest = &list->known[list->n++];
+        entry = &list->known[list->n++];
     else if (oldest->term > term)
         return NULL;
-    *oldest = (struct caveat){.term = term};
-    return oldest;
+    *entry = (struct caveat){.term = term};
+    return entry;
 }
 
 static void merge_caveat(struct core *c, const struct caveat *more)

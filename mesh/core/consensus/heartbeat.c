@@ -170,7 +170,9 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
         snprintf(h->trouble, sizeof h->trouble, "%s", s->detail);
     if (!instant_is_never(s->copy_paid)) {
         int64_t ms = span_to_ms(instant_elapsed_least(c->now, s->copy_paid));
-        h->copy_ms = ms < 1 ? 1 : ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
+        if (ms < 1) /* 0 would mean that no clone is failing. */
+            ms = 1;
+        h->copy_ms = ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
     }
     if (!h->pg.ready && !h->pg.streaming) {
         h->wal_end = s->wal_end;
@@ -252,7 +254,9 @@ static enum pooler_state hosts_pooler(const struct host_sites *h)
 static enum pooler_state pooler_now(const struct core *c)
 {
     enum pooler_state own = c->sample.pooler, others = hosts_pooler(&c->hosts);
-    return own == POOLER_NONE ? others : others == POOLER_NONE || own == others ? own : POOLER_OPEN;
+    if (own == POOLER_NONE)
+        return others;
+    return others == POOLER_NONE || own == others ? own : POOLER_OPEN;
 }
 
 void heartbeat_take_hosts(struct core *c, const struct host_sites *hosts)
@@ -289,6 +293,7 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     snprintf(h->program_version, sizeof h->program_version, "%s",
              c->sample.old_version[0] != '\0' ? c->sample.old_version : PGMESH_VERSION);
 #endif
+
     h->pg_installed = c->sample.installed;
     h->library_state = c->sample.commit_library.state;
     h->library_installed = c->sample.commit_library.installed;
@@ -297,6 +302,7 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
 #ifdef PGMESH_PROTOCOL_NEXT
     h->next = FRAME_VERSION; /* a field that the previous protocol version does not know */
 #endif
+
     h->lost = c->disk.lost;
     h->verdict = in_quarantine(c) && verdict_promises(c->judged.verdict, decided(c)->durability)
                      ? VERDICT_UNKNOWN

@@ -29,12 +29,14 @@ void hold_granted(struct core *c, member_id voter, const struct heartbeat *h)
     /* The lease counts from our request, which is before the voter began to count. */
     instant sent = MUTANT(LEASE_FROM_RECEIPT) ? c->now : c->speech.sent_at[h->grant_seq % SENT_RING];
     instant until = lease_voter_until(sent, h->grant_ms, c->set.fence_ms);
-    int i = record_voter_index(decided(c), voter);
-    if (i >= 0)
-        c->hold.granted[i] = instant_max(c->hold.granted[i], until);
-    i = c->disk.has_own ? record_voter_index(&c->disk.own.record, voter) : -1;
-    if (i >= 0)
-        c->hold.granted_own[i] = instant_max(c->hold.granted_own[i], until);
+
+    int in_decided = record_voter_index(decided(c), voter);
+    if (in_decided >= 0)
+        c->hold.granted[in_decided] = instant_max(c->hold.granted[in_decided], until);
+
+    int in_own = c->disk.has_own ? record_voter_index(&c->disk.own.record, voter) : -1;
+    if (in_own >= 0)
+        c->hold.granted_own[in_own] = instant_max(c->hold.granted_own[in_own], until);
 }
 
 /* Copies lease grants, which are indexed by position in the list of voters, from the list `before` to the list `now`.

@@ -48,7 +48,9 @@ uint32_t mask_core(const struct core *c)
 uint32_t count_ms_since(const struct core *c, instant then)
 {
     int64_t ms = span_to_ms(instant_elapsed_least(c->now, then));
-    return ms < 0 ? 0 : ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
+    if (ms < 0)
+        return 0;
+    return ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
 }
 
 span beat_interval(const struct core *c)

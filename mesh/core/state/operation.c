@@ -101,9 +101,12 @@ member_id operation_successor(const struct core *c)
 
 bool durability_ordered(enum command_kind kind, enum durability *d)
 {
-    *d = kind == COMMAND_STRICT ? DURABILITY_STRICT
-         : kind == COMMAND_SYNC ? DURABILITY_SYNC
-                                : DURABILITY_ASYNC;
+    if (kind == COMMAND_STRICT)
+        *d = DURABILITY_STRICT;
+    else if (kind == COMMAND_SYNC)
+        *d = DURABILITY_SYNC;
+    else
+        *d = DURABILITY_ASYNC;
     return kind == COMMAND_ASYNC || kind == COMMAND_SYNC || kind == COMMAND_STRICT;
 }
 
