@@ -119,7 +119,7 @@ static bool is_listed(const char *list, const struct cluster_id *id)
 {
     char entry[NAME_SIZE];
 
-    while ((list = read_entry(list, entry)) != NULL)
+    for (const char *rest = read_entry(list, entry); rest != NULL; rest = read_entry(rest, entry))
         if (has_id(id, entry))
             return true;
     return false;
@@ -131,7 +131,7 @@ static bool remove_listed_clusters(struct disk *disk, const char *list, struct p
     char entry[NAME_SIZE], id[2 * SHORT_ID_BYTES + 1];
     bool is_any_unknown = false;
 
-    while ((list = read_entry(list, entry)) != NULL) {
+    for (const char *rest = read_entry(list, entry); rest != NULL; rest = read_entry(rest, entry)) {
         bool is_known = false;
         for (struct installed *m = disk->all; m < disk->all + disk->n; m++) {
             const struct installed was = *m;

@@ -151,10 +151,12 @@ static void adopt_base(struct service *s)
 static bool take_orders(struct service *s)
 {
     uint64_t gate = s->order.gate;
-    ssize_t n;
 
-    while ((n = recv(s->parent_fd, &s->order, sizeof s->order, MSG_DONTWAIT)) == sizeof s->order)
+    ssize_t n = recv(s->parent_fd, &s->order, sizeof s->order, MSG_DONTWAIT);
+    while (n == sizeof s->order) {
         adopt_base(s);
+        n = recv(s->parent_fd, &s->order, sizeof s->order, MSG_DONTWAIT);
+    }
     if (n >= 0 || errno != EAGAIN)
         return false;
 

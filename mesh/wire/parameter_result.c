@@ -71,7 +71,7 @@ void parameter_results_encode(char *out, size_t size, const struct parameter_res
         char item[sizeof *r + 16];
         snprintf(item, sizeof item, "%s %s%s%s", state_names[r->state], r->name,
                  r->state == PARAMETER_REFUSED ? ": " : "=", r->text);
-        for (char *at = item; (at = strchr(at, ';')) != NULL;)
+        for (char *at = strchr(item, ';'); at != NULL; at = strchr(at, ';'))
             *at = ',';
         const char *separator = used > 0 ? "; " : "";
         if (used + strlen(separator) + strlen(item) < size)

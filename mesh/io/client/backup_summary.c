@@ -21,8 +21,10 @@ static const char *find_time_of_day(const char *timestamp)
 const char *backup_summary_describe_last(const struct view *v)
 {
     const json_t *backup = FIELD(v->json, backup), *last = FIELD(backup, last_success);
-    if (!json_is_object(last) || FIELD_FLAG(backup, none_good))
-        return FIELD_FLAG(backup, none_good) ? "none" : json_is_object(backup) ? "none yet" : "";
+    if (FIELD_FLAG(backup, none_good))
+        return "none";
+    if (!json_is_object(last))
+        return json_is_object(backup) ? "none yet" : "";
     if (*FIELD_TEXT(last, member) == '\0')
         return text("%s ago (used by the last restore)", describe_seconds(FIELD_NUMBER(last, age_s, 0)));
     return text("%s ago (%s, on %s)", describe_seconds(FIELD_NUMBER(last, age_s, 0)),
@@ -121,8 +123,10 @@ void backup_summary_list_warnings(const struct view *v, summary_line *line, void
         const char *problem = describe_problem(json_array_get(schedules, i));
         if (problem != NULL)
             line(arg, TONE_WARN, problem);
-        if ((problem = describe_test_problem(json_array_get(schedules, i))) != NULL)
-            line(arg, TONE_WARN, problem);
+
+        const char *test_problem = describe_test_problem(json_array_get(schedules, i));
+        if (test_problem != NULL)
+            line(arg, TONE_WARN, test_problem);
     }
 
     const char *doubtful = v->log.witness != NULL ? find_doubtful(schedules) : NULL;

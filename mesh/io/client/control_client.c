@@ -72,21 +72,30 @@ static json_t *take_line(struct control_client *c, const char *end)
     return NULL;
 }
 
+static const char *find_line_end(const struct control_client *c)
+{
+    return c->in != NULL ? memchr(c->in + c->searched, '\n', c->n - c->searched) : NULL;
+}
+
 enum control_got control_client_receive(struct control_client *c, json_t **answer, const char **why)
 {
-    const char *end = NULL;
+    const char *end = find_line_end(c);
     *answer = NULL;
-    while (c->in == NULL || (end = memchr(c->in + c->searched, '\n', c->n - c->searched)) == NULL) {
+
+    while (end == NULL) {
         c->searched = c->n;
         if (!make_room(c))
             return break_off(c, why, "the member's reply is too long");
+
         ssize_t got = recv(c->fd, c->in + c->n, c->room - c->n, MSG_DONTWAIT);
         if (got < 0 && errno == EAGAIN)
             return CONTROL_NOTHING;
         if (got == 0 || (got < 0 && errno != EINTR))
             return break_off(c, why, "the member closed the connection");
         c->n += got > 0 ? (size_t)got : 0;
+        end = find_line_end(c);
     }
+
     *answer = take_line(c, end);
     return *answer != NULL ? CONTROL_ANSWER : break_off(c, why, "the member's reply is not a JSON object");
 }

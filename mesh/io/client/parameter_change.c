@@ -109,7 +109,8 @@ static const char *find_unanimous_refusal(const json_t *hosts, const char *name)
         if (!FIELD_FLAG(host, runs) || strcmp(how, WORD(parameter, own)) == 0 ||
             strcmp(how, WORD(parameter, altered)) == 0)
             continue;
-        if ((reason = parameter_host_refusal(host, name)) == NULL)
+        reason = parameter_host_refusal(host, name);
+        if (reason == NULL)
             return NULL;
     }
     return reason;
@@ -118,8 +119,10 @@ static const char *find_unanimous_refusal(const json_t *hosts, const char *name)
 const char *parameter_change_find_refused(const struct parameter_change *c, const json_t *answer,
                                           const char **reason)
 {
-    for (unsigned i = 0; i < c->wanted.n; i++)
-        if ((*reason = find_unanimous_refusal(FIELD(answer, hosts), c->wanted.of[i].name)) != NULL)
+    for (unsigned i = 0; i < c->wanted.n; i++) {
+        *reason = find_unanimous_refusal(FIELD(answer, hosts), c->wanted.of[i].name);
+        if (*reason != NULL)
             return c->wanted.of[i].name;
+    }
     return NULL;
 }

@@ -34,11 +34,13 @@ static const char *describe_member(const struct view_member *m)
     if (m->findings & PREFLIGHT_NO_SESSIONS)
         return text("%s admits no sessions", m->name);
 
-    if (m->is_database && !m->is_primary && !view_follows(m))
-        return text(m->postgres == PG_RECOVERY ? "%s is not streaming"
-                    : m->postgres == PG_BUSY   ? "%s is being rebuilt"
-                                               : "%s is not running as a standby",
-                    m->name);
+    if (m->is_database && !m->is_primary && !view_follows(m)) {
+        if (m->postgres == PG_RECOVERY)
+            return text("%s is not streaming", m->name);
+        if (m->postgres == PG_BUSY)
+            return text("%s is being rebuilt", m->name);
+        return text("%s is not running as a standby", m->name);
+    }
 
     if (m->findings & PREFLIGHT_CHECKSUM)
         return text("%s has damaged pages", m->name);

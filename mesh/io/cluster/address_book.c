@@ -121,10 +121,11 @@ bool address_entry_refresh(struct address_entry *e, int every_ms, instant now)
 
 const char *address_entry_choose(const struct address_entry *e, const char *except)
 {
+    const char *known[2] = {e->stated, e->reached};
     const char *all[2 + LOOKUP_IPS_MAX];
     unsigned n = 0;
-    for (int i = -2; i < e->found.n; i++) {
-        const char *ip = i == -2 ? e->stated : i == -1 ? e->reached : e->found.of[i];
+    for (int i = 0; i < 2 + e->found.n; i++) {
+        const char *ip = i < 2 ? known[i] : e->found.of[i - 2];
         bool skip = ip[0] == '\0' || strcmp(ip, except) == 0;
         for (unsigned k = 0; k < n && !skip; k++)
             skip = strcmp(all[k], ip) == 0;
@@ -230,12 +231,16 @@ struct address_book *address_book_open(const char *state_dir)
         free(b);
         return NULL;
     }
+
     char *text = file_read(b->path, FILE_TEXT | FILE_ITSELF | FILE_SERVICES, FILE_TEXT_MAX, NULL, &ignored);
-    if (text && strncmp(text, heading, strlen(heading)) == 0)
-        for (char *line = text + strlen(heading), *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+    if (text && strncmp(text, heading, strlen(heading)) == 0) {
+        char *line = text + strlen(heading);
+        for (char *end = strchr(line, '\n'); end != NULL; end = strchr(line, '\n')) {
             *end = '\0';
             read_line(b, line);
+            line = end + 1;
         }
+    }
     free(text);
     return b;
 }

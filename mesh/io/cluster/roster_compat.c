@@ -10,7 +10,9 @@
 static const char *addresses_of(const char *line, size_t *n)
 {
     const char *at = strstr(line, " mesh="), *former = strstr(line, " was=");
-    *n = at == NULL ? 0 : former != NULL ? (size_t)(former - at) : strlen(at);
+    *n = 0;
+    if (at != NULL)
+        *n = former != NULL ? (size_t)(former - at) : strlen(at);
     return at;
 }
 
@@ -53,6 +55,18 @@ static bool is_replacement(const struct cluster *c, const char *words)
            cluster_find(c, name) != NULL;
 }
 
+/* Returns what a member must be able to read for this kind of line, or for its addresses. */
+static uint8_t find_basic_reads(const struct cluster *c, const char *line, const char *words)
+{
+    if (strncmp(words, "relay ", 6) == 0 || strncmp(words, "door ", 5) == 0)
+        return ROSTER_READS_HOSTS;
+    if (strncmp(words, "data ", 5) == 0)
+        return ROSTER_READS_DATA;
+    if (strncmp(words, "parameter ", 10) == 0 || strncmp(words, "waiting ", 8) == 0)
+        return ROSTER_READS_PARAMETERS;
+    return is_plain(c, line) ? 0 : ROSTER_READS_ADDRESSES;
+}
+
 uint8_t roster_reads_of(const struct cluster *c, const char *lines)
 {
     char line[ROSTER_LINE_SIZE];
@@ -62,12 +76,7 @@ uint8_t roster_reads_of(const struct cluster *c, const char *lines)
         snprintf(line, sizeof line, "%.*s", (int)n, lines);
 
         const char *words = roster_find_words(line);
-        uint8_t own = strncmp(words, "relay ", 6) == 0 || strncmp(words, "door ", 5) == 0 ? ROSTER_READS_HOSTS
-                      : strncmp(words, "data ", 5) == 0                                   ? ROSTER_READS_DATA
-                      : strncmp(words, "parameter ", 10) == 0 || strncmp(words, "waiting ", 8) == 0
-                          ? ROSTER_READS_PARAMETERS
-                      : is_plain(c, line) ? 0
-                                          : ROSTER_READS_ADDRESSES;
+        uint8_t own = find_basic_reads(c, line, words);
         if (own < ROSTER_READS_HOST_NAMES && brings_first_name(c, words))
             own = ROSTER_READS_HOST_NAMES;
         if (strncmp(words, "snapshot ", 9) == 0)

@@ -87,7 +87,11 @@ uint32_t parameters_digest(const struct parameters *p)
             sum = (sum ^ '\n') * 16777619u;
         }
     }
-    return p->n == 0 ? 0 : sum != 0 ? sum : 1;
+
+    /* 0 is reserved for the empty set. */
+    if (p->n == 0)
+        return 0;
+    return sum != 0 ? sum : 1;
 }
 
 static int by_name(const void *a, const void *b)
@@ -169,8 +173,12 @@ bool parameter_line_read(struct parameter_line *out, const char *text)
     const char *at = strchr(text, ' ');
     memset(out, 0, sizeof *out);
     at = at && strlen(at) > 2 + SIGNATURE_DIGITS ? strchr(at + 2 + SIGNATURE_DIGITS, ' ') : NULL;
-    if (!at || (at++, !read_persons(out, &at)))
+    if (!at)
         return false;
+    at++;
+    if (!read_persons(out, &at))
+        return false;
+
     size_t n = strcspn(at, "=");
     out->has_value = at[n] == '=';
     const char *value = out->has_value ? at + n + 1 : "";
@@ -178,6 +186,7 @@ bool parameter_line_read(struct parameter_line *out, const char *text)
         /* The value must be valid in JSON, and must stay on one line of a configuration file. */
         !wire_text_valid(value, strlen(value)))
         return false;
+
     memcpy(out->is.name, at, n);
     strcpy(out->is.value, value);
     return strspn(out->is.name, "abcdefghijklmnopqrstuvwxyz0123456789_.") == n;
@@ -208,7 +217,11 @@ static bool signature_holds(const struct cluster *c, member_id who,
 {
     uint8_t bytes[ROSTER_SIGNED_MAX];
     const struct cluster_member *m = cluster_member(c, who);
-    const uint8_t *key = who == MEMBER_NONE ? c->root : m ? m->member.key : NULL;
+    const uint8_t *key = NULL;
+    if (who == MEMBER_NONE)
+        key = c->root;
+    else if (m)
+        key = m->member.key;
     return key && sign_holds(signature, key, bytes, roster_signed_bytes(bytes, c, version, words));
 }
 

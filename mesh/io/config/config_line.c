@@ -136,13 +136,15 @@ const char *config_path_beginning(const char *path)
     static const struct {
         const char *begins, *name;
     } odd[] = {{"\"", "a double quote"}, {"~", "~"}, {"$", "$"}};
-    const char *quoted = path, *unseen;
+    const char *quoted = path;
     int bytes;
     size_t n = strlen(path);
     for (size_t i = 0; i < sizeof odd / sizeof odd[0]; i++)
         if (strncmp(path, odd[i].begins, strlen(odd[i].begins)) == 0)
             return odd[i].name;
-    if ((unseen = text_unseen(path, &bytes)))
+
+    const char *unseen = text_unseen(path, &bytes);
+    if (unseen)
         return unseen;
     return text_typeset_quotes(&quoted, &n) ? "a typographic quote" : NULL;
 }
@@ -155,13 +157,15 @@ const char *config_path_odd(const char *folder, const char *path)
 
 const char *config_path_unseen(const char *folder, const char *path)
 {
-    const char *unseen = NULL, *found;
+    const char *unseen = NULL;
     size_t n = 0; /* to the end of the last part that holds one: a file may be new in a folder that is not */
-    for (const char *s = path; *s; s++)
-        if ((found = text_unseen(s, &(int){0}))) {
+    for (const char *s = path; *s; s++) {
+        const char *found = text_unseen(s, &(int){0});
+        if (found) {
             unseen = found;
             n = (size_t)(s - path) + strcspn(s, "/");
         }
+    }
     return unseen && !in_use(folder, path, n) ? unseen : NULL;
 }
 

@@ -55,11 +55,12 @@ static void put_option(struct options *o, const char *setting, size_t n, enum so
         new.name[used++] = (char)(dash ? '-' : tolower((unsigned char)*c));
     }
 
-    for (sign++; sign < end && isspace((unsigned char)*sign);)
-        sign++;
-    while (end > sign && (isspace((unsigned char)end[-1]) || (end[-1] == '/' && end > sign + 1)))
+    const char *value = sign + 1;
+    while (value < end && isspace((unsigned char)*value))
+        value++;
+    while (end > value && (isspace((unsigned char)end[-1]) || (end[-1] == '/' && end > value + 1)))
         end--;
-    snprintf(new.value, sizeof new.value, "%.*s", (int)(end - sign), sign);
+    snprintf(new.value, sizeof new.value, "%.*s", (int)(end - value), value);
 
     int at = 0;
     while (at < o->n && strcmp(o->of[at].name, new.name) != 0)
@@ -223,17 +224,21 @@ static void read_configs(struct options *o, struct pgbackrest *out)
     const char *named = get_option(o, "config", NULL), *base = get_option(o, "config-path", NULL),
                *include = get_option(o, "config-include-path", NULL);
 
-    file_path(out->config, base ? base : "/etc/pgbackrest", named ? named : "pgbackrest.conf");
+    const char *directory = base ? base : "/etc/pgbackrest";
+    file_path(out->config, directory, named ? named : "pgbackrest.conf");
     out->configured = read_config(o, out->config, out->stanza);
     if (!out->configured && named == NULL && base == NULL) {
         snprintf(out->config, sizeof out->config, "/etc/pgbackrest.conf");
         out->configured = read_config(o, out->config, out->stanza);
     }
 
-    if ((named != NULL && base == NULL && include == NULL) ||
-        !(include ? file_path(pattern, include, "*.conf")
-                  : file_path(pattern, base ? base : "/etc/pgbackrest", "conf.d/*.conf")))
+    if (named != NULL && base == NULL && include == NULL)
         return;
+    bool fits =
+        include ? file_path(pattern, include, "*.conf") : file_path(pattern, directory, "conf.d/*.conf");
+    if (!fits)
+        return;
+
     if (glob(pattern, 0, NULL, &found) == 0)
         for (size_t i = 0; i < found.gl_pathc; i++)
             out->configured = read_config(o, found.gl_pathv[i], out->stanza) || out->configured;

@@ -36,9 +36,9 @@ static bool take_relay(struct host_site_key *d, char *const word[static WORDS_MA
 /* NULL: there is none left. */
 static char *next_word(char **rest)
 {
-    char *word;
-    while ((word = strsep(rest, " \t")) != NULL && *word == '\0') {
-    }
+    char *word = strsep(rest, " \t");
+    while (word != NULL && *word == '\0')
+        word = strsep(rest, " \t");
     return word;
 }
 
@@ -95,7 +95,8 @@ bool host_credentials_read(const char *path, struct host_site_key *d, struct pro
                                                 "\"pgmesh hosts key\" prints.");
 
     bool good = strcmp(next_line(&rest), heading) == 0;
-    for (char *line; good && (line = next_line(&rest));) {
+    while (good && rest != NULL) {
+        char *line = next_line(&rest);
         number++;
         good = *line == '\0' || take_line(d, line, &seen);
     }

@@ -67,6 +67,13 @@ static void check_of(uint8_t check[static 4], const struct bytes *b)
     memcpy(check, hash, 4);
 }
 
+static void replace_character(char *text, char from, char to)
+{
+    for (char *p = text; *p; p++)
+        if (*p == from)
+            *p = to;
+}
+
 void host_token_put(char out[static HOST_LINE_SIZE], const struct host_site_key *d)
 {
     struct bytes b = {.n = HEAD};
@@ -96,8 +103,8 @@ void host_token_put(char out[static HOST_LINE_SIZE], const struct host_site_key 
     /* The token uses the URL-safe alphabet of base64, without padding. */
     memcpy(out, prefix, sizeof prefix);
     base64_put(out + sizeof prefix - 1, HOST_LINE_SIZE - sizeof prefix, b.at, b.n);
-    for (char *p = out; *p; p++)
-        *p = (char)(*p == '+' ? '-' : *p == '/' ? '_' : *p);
+    replace_character(out, '+', '-');
+    replace_character(out, '/', '_');
     out[strcspn(out, "=")] = '\0';
     keys_wipe(&b, sizeof b);
 }
@@ -120,8 +127,8 @@ static bool open_line(struct bytes *b, const char *line, struct problem *err)
         return refuse_token(err, "the join token is too long", NULL);
 
     memcpy(text, line, n + 1);
-    for (char *p = text; *p; p++)
-        *p = (char)(*p == '-' ? '+' : *p == '_' ? '/' : *p);
+    replace_character(text, '-', '+');
+    replace_character(text, '_', '/');
 
     /* A cut line may end within a group of four: what can be read of it tells how long it was. */
     size_t whole = n % 4 == 1 ? n - 1 : n;

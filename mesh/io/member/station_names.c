@@ -71,10 +71,14 @@ static bool refresh_entry(struct station *s, const struct cluster_member *m, str
 static bool tend_own(struct station *s, struct address_entry *e, instant now)
 {
     const struct folder *f = s->folder;
-    int every_ms = e->settled ? 0 : e->stated[0] || e->found.n ? LOOKUP_SELDOM_MS : LOOKUP_SOON_MS;
+    int every_ms = 0;
+    if (!e->settled)
+        every_ms = e->stated[0] || e->found.n ? LOOKUP_SELDOM_MS : LOOKUP_SOON_MS;
+
     bool waited = e->lookup != NULL, news = refresh_entry(s, f->self, e, every_ms, now);
     if (!station_is_due(&e->turn_began, OWN_MS, now) && !(waited && e->lookup == NULL))
         return news;
+
     if (own_address_choose(f, e)) {
         log_statement(f->self, e);
         return true;
@@ -119,9 +123,11 @@ static bool tend_peer(struct station *s, const struct cluster_member *m, struct 
 
     bool stands_in = !e->stated[0] && !address_any_name(m->mesh, m->n_mesh) &&
                      s->folder->self->member.role != ROLE_WITNESS;
-    int every_ms = link == NAME_LINK_DOWN || (stands_in && e->found.n == 0) ? LOOKUP_SOON_MS
-                   : stands_in                                              ? LOOKUP_SELDOM_MS
-                                                                            : 0;
+    int every_ms = 0;
+    if (link == NAME_LINK_DOWN || (stands_in && e->found.n == 0))
+        every_ms = LOOKUP_SOON_MS;
+    else if (stands_in)
+        every_ms = LOOKUP_SELDOM_MS;
     return refresh_entry(s, m, e, every_ms, now) || news;
 }
 

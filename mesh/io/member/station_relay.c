@@ -23,13 +23,17 @@ static void tell_site_key(struct station *s, const struct roster_line *line)
     struct site_key_line site_key;
     if (!site_key_line_read(&site_key, line->text))
         return;
+
+    const char *valid = "the new key and the previous one are both valid";
+    if (site_key.n_keys == 0)
+        valid = "no key is valid now";
+    else if (site_key.n_keys == 1)
+        valid = "only the current key is valid";
+
     const char *who =
         site_key.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, site_key.who);
     station_report(s, LOG_LEVEL_INFO, 0, "+door", "%s changed the key for the application hosts of %s: %s",
-                   who, site_key.site,
-                   site_key.n_keys == 0   ? "no key is valid now"
-                   : site_key.n_keys == 1 ? "only the current key is valid"
-                                          : "the new key and the previous one are both valid");
+                   who, site_key.site, valid);
 }
 
 void station_tell_hosts(struct station *s, const struct roster_line *line)

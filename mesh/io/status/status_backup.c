@@ -76,9 +76,12 @@ static json_t *describe_nature(const struct backup_run *run)
 static const char *explain_archive(const struct core *c, enum backup_verdict verdict)
 {
     int primary = member_index(c, decided(c)->primary);
-    uint32_t wait_s = primary == c->self_index ? c->sample.archive_wait_s
-                      : primary >= 0           ? c->peers[primary].beat.archive_late - 1
-                                               : EVIDENCE_NEVER;
+    uint32_t wait_s = EVIDENCE_NEVER;
+    if (primary == c->self_index)
+        wait_s = c->sample.archive_wait_s;
+    else if (primary >= 0)
+        wait_s = c->peers[primary].beat.archive_late - 1;
+
     if (wait_s == EVIDENCE_NEVER)
         return verdict == BACKUP_GAP ? "later WAL is not archived" : NULL;
     return verdict == BACKUP_GOOD && wait_s >= 600 ? "WAL archiving is more than ten minutes behind" : NULL;
@@ -98,8 +101,12 @@ json_t *status_backup_describe(const struct core *c, const struct backup_schedul
         struct backup_run *run = &runs.of[i];
         enum backup_verdict verdict = backup_ledger_judge(run, &tests->of[i], decided(c), 0);
         const char *flaw = explain_archive(c, verdict);
-        if (flaw == NULL && (flaw = backup_ledger_explain(verdict)) != NULL)
-            run->success = (struct backup_success){0};
+        if (flaw == NULL) {
+            flaw = backup_ledger_explain(verdict);
+            if (flaw != NULL)
+                run->success = (struct backup_success){0};
+        }
+
         has_good = has_good || (flaw == NULL && verdict == BACKUP_GOOD);
         bool is_overdue = backup_ledger_is_overdue(&runs, schedules, i, now);
         is_expected = is_expected || flaw != NULL || is_overdue;

@@ -41,9 +41,9 @@ static bool is_replaced(const struct cluster *cluster, member_id id)
 json_t *name_json(const struct cluster *cluster, member_id id)
 {
     const char *name = cluster_member_name(cluster, id);
-    return id == MEMBER_NONE          ? json_null()
-           : is_replaced(cluster, id) ? json_sprintf("%s~%u", name, (unsigned)id)
-                                      : json_string(name);
+    if (id == MEMBER_NONE)
+        return json_null();
+    return is_replaced(cluster, id) ? json_sprintf("%s~%u", name, (unsigned)id) : json_string(name);
 }
 
 static bool is_listed(const struct status_view *v, const struct cluster_member *m)
@@ -194,9 +194,10 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     const struct heartbeat *h = &s->beat;
     char lsn[STATUS_LSN_SIZE];
     bool primary = h->pg.phase == PG_PRIMARY;
-    int64_t lag = primary || !primary_lsn || !h->pg.lsn ? -1
-                  : primary_lsn > h->pg.lsn             ? (int64_t)(primary_lsn - h->pg.lsn)
-                                                        : 0;
+    int64_t lag = -1;
+    if (!primary && primary_lsn && h->pg.lsn)
+        lag = primary_lsn > h->pg.lsn ? (int64_t)(primary_lsn - h->pg.lsn) : 0;
+
     FIELD_SET(out, postgres, json_string(pg_phase_name(h->pg.phase)));
     FIELD_SET(out, timeline, json_integer(h->pg.timeline));
     FIELD_SET(out, lsn, h->pg.lsn ? json_string(status_lsn(lsn, h->pg.lsn)) : json_null());
@@ -240,11 +241,12 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     FIELD_SET(out, pending_restart, json_boolean(h->pg.preflight & PREFLIGHT_RESTART));
     FIELD_SET(out, restart_for, h->restart_for[0] ? status_text(h->restart_for) : json_null());
     FIELD_SET(out, refused_parameters, list_refused_parameters(h));
-    if (h->pg_ssl >= PG_SSL_OFF && h->pg_ssl <= PG_SSL_UNUSED)
-        FIELD_SET(out, tls,
-                  json_string(h->pg_ssl == PG_SSL_OFF  ? WORD(tls, off)
-                              : h->pg_ssl == PG_SSL_ON ? WORD(tls, on)
-                                                       : WORD(tls, unused)));
+    if (h->pg_ssl == PG_SSL_OFF)
+        FIELD_SET(out, tls, json_string(WORD(tls, off)));
+    else if (h->pg_ssl == PG_SSL_ON)
+        FIELD_SET(out, tls, json_string(WORD(tls, on)));
+    else if (h->pg_ssl == PG_SSL_UNUSED)
+        FIELD_SET(out, tls, json_string(WORD(tls, unused)));
 
     if (h->ailing && h->decided_term == decided(c)->term)
         FIELD_SET(out, ailing, json_true());
@@ -281,9 +283,11 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
 static enum member_state judge_state(const struct core *c, const struct cluster_member *m,
                                      const struct sight *s)
 {
-    return m->member.revoked                                                                  ? MEMBER_REVOKED
-           : m->member.role == ROLE_DATABASE && !record_is_database(decided(c), m->member.id) ? MEMBER_OUTSIDE
-                                                                                              : s->presence;
+    if (m->member.revoked)
+        return MEMBER_REVOKED;
+    if (m->member.role == ROLE_DATABASE && !record_is_database(decided(c), m->member.id))
+        return MEMBER_OUTSIDE;
+    return s->presence;
 }
 
 /* Adds the field "following" if the database server follows a foreign primary. */

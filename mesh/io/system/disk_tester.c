@@ -49,7 +49,7 @@ static void rename_child(enum disk_kind kind)
     char piece[512];
     size_t size = 0;
     int fd = open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC);
-    for (ssize_t n; (n = read(fd, piece, sizeof piece)) > 0;)
+    for (ssize_t n = read(fd, piece, sizeof piece); n > 0; n = read(fd, piece, sizeof piece))
         size += (size_t)n;
     close(fd);
 

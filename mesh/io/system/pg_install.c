@@ -80,8 +80,12 @@ static int read_version(const char *folder)
     char path[FILE_PATH_SIZE], block[BLOCK + OVERLAP + 1];
     int fd = file_path(path, folder, "pg_controldata") ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
     int major = 0;
-    ssize_t n;
-    for (off_t at = 0; fd >= 0 && !major && (n = pread(fd, block, BLOCK + OVERLAP, at)) > 0; at += BLOCK) {
+
+    for (off_t at = 0; fd >= 0 && !major; at += BLOCK) {
+        ssize_t n = pread(fd, block, BLOCK + OVERLAP, at);
+        if (n <= 0)
+            break;
+
         const char *found = memmem(block, (size_t)n, before, strlen(before));
         block[n] = '\0';
         if (found && found < block + BLOCK)

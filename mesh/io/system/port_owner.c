@@ -288,9 +288,9 @@ bool port_owner_bars(const char *socket_dir, const char *listen_addresses, uint1
                      char name[static LISTENER_NAME_SIZE])
 {
     char path[512];
-    pid_t who = 0;
     snprintf(path, sizeof path, "%s/.s.PGSQL.%u", socket_dir, (unsigned)port);
-    bool taken = (who = port_owner_at(path)) != 0 || port_owner_takes(listen_addresses, port, &who);
+    pid_t who = port_owner_at(path);
+    bool taken = who != 0 || port_owner_takes(listen_addresses, port, &who);
     if (taken)
         port_owner_name(who, name);
     return taken;

@@ -136,13 +136,15 @@ static void keep_output(struct run_output *o, const char *text, size_t n)
 static bool read_output(struct run *r, struct run_output *o, int fd)
 {
     char text[4096];
-    ssize_t n;
-    while ((n = read(fd, text, sizeof text)) > 0) {
+    for (;;) {
+        ssize_t n = read(fd, text, sizeof text);
+        if (n <= 0)
+            return n < 0 && (errno == EAGAIN || errno == EINTR);
+
         keep_output(o, text, (size_t)n);
         if (r->heard)
             r->heard(r->arg, text, (size_t)n);
     }
-    return n < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
 static void feed_input(struct run *r, struct pollfd *in, size_t *fed)

@@ -23,14 +23,17 @@ void file_close(int fd)
 bool file_tree_copy_file(int from, int to)
 {
     char block[16384];
-    ssize_t n;
     while (copy_file_range(from, NULL, to, NULL, 1 << 30, 0) > 0)
         continue;
+
     /* copy_file_range() does not work between all file systems, so continue from wherever it stopped. */
-    while ((n = read(from, block, sizeof block)) > 0)
+    for (;;) {
+        ssize_t n = read(from, block, sizeof block);
+        if (n <= 0)
+            return n == 0;
         if (!file_write_all(to, block, (size_t)n))
             return false;
-    return n == 0;
+    }
 }
 
 /* `parent` describes the directory `at`, and is NULL at the top of the tree. */

@@ -31,15 +31,24 @@ static void put_entry(struct agenda *a, int place, int who)
 /* From an empty place to where the order wants it: up, or else down. */
 static void sift_entry(struct agenda *a, int place, int who)
 {
-    for (int above; place > 0 && is_earlier(a, who, a->entries[above = (place - 1) / 2].heap); place = above)
+    while (place > 0) {
+        int above = (place - 1) / 2;
+        if (!is_earlier(a, who, a->entries[above].heap))
+            break;
         put_entry(a, place, a->entries[above].heap);
-    for (int below; (below = 2 * place + 1) < a->n; place = below) {
+        place = above;
+    }
+
+    while (2 * place + 1 < a->n) {
+        int below = 2 * place + 1;
         if (below + 1 < a->n && is_earlier(a, a->entries[below + 1].heap, a->entries[below].heap))
             below++;
         if (!is_earlier(a, a->entries[below].heap, who))
             break;
         put_entry(a, place, a->entries[below].heap);
+        place = below;
     }
+
     put_entry(a, place, who);
 }
 

@@ -12,7 +12,7 @@
 
 enum { WORD_SIZE = 64, DAY_S = 86400 };
 
-/* Each abbreviation is followed by the offsets that the tz database gives it today. */
+/* Each abbreviation is followed by the offsets that the tz database gives it today, and by one blank. */
 static const char abbreviations[] =
     " Z+00 UT+00 UTC+00 GMT+00 WET+00 WEST+01 BST+01 CET+01 CEST+02 MET+01 MEST+02 EET+02 EEST+03 MSK+03 WAT+01"
     " CAT+02 SAST+02 EAT+03 IDT+03 PKT+05 WIB+07 WITA+08 WIT+09 HKT+08 JST+09 KST+09 AWST+08 ACST+09:30"
@@ -182,7 +182,7 @@ static const char *resolve_zone(int *offset, struct parts *p, time_t shown, bool
     if (!named && strpbrk(p->zone + 1, "+-"))
         return "is ambiguous, because programs disagree on the sign in ";
 
-    for (const char *a = abbreviations; (a = strchr(a, ' ')) != NULL && *++a;)
+    for (const char *a = abbreviations + 1; *a != '\0'; a += strcspn(a, " ") + 1)
         if (strncasecmp(a, p->zone, n) == 0 && (a[n] == '+' || a[n] == '-'))
             snprintf(p->zone, WORD_SIZE, "%.*s", (int)strcspn(a + n, " "), a + n);
     if (strchr(p->zone, ','))
@@ -190,7 +190,11 @@ static const char *resolve_zone(int *offset, struct parts *p, time_t shown, bool
 
     if (named && !names)
         return "must have an offset from UTC in place of ";
-    int found = named ? find_offsets(offsets, p->zone, shown) : read_offset(offsets, p->zone) ? 1 : -1;
+    int found = -1;
+    if (named)
+        found = find_offsets(offsets, p->zone, shown);
+    else if (read_offset(offsets, p->zone))
+        found = 1;
     if (found <= 0)
         return found < 0 ? "has an unknown time zone: " : "does not exist, because the clocks skipped it in ";
 
