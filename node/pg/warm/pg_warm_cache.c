@@ -54,7 +54,12 @@ static int open_segment(struct hand *h, const struct pg_warm_chunk *chunk)
 
     if (!find_directory(h, chunk, directory) || !hand_path(path, directory, "%u%s", chunk->relation, suffix))
         return -1;
-    return open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+    /* mmap() would update the access time while it locks our address space, so a hung disk would stop every thread.  Only
+     * the file's owner may prevent that. */
+    int flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK;
+    int fd = open(path, flags | O_NOATIME);
+    return fd < 0 && errno == EPERM ? open(path, flags) : fd;
 }
 
 static off_t find_offset(const struct pg_warm_chunk *chunk)
