@@ -85,7 +85,7 @@ bool agent_become_guard(const struct folder *f, const char *config_path, struct 
         argv[n++] = "--watchdog";
         argv[n++] = c->watchdog;
     }
-    if (c->virtual_address[0]) {
+    if (agent_address_list(c)[0]) {
         argv[n++] = "--address";
         argv[n++] = c->virtual_address;
         argv[n++] = "--address-device";

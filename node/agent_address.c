@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <stdatomic.h>
+#include <string.h>
 
 #include "mesh/io/system/workers.h"
 #include "node/fence/virtual_address.h"
@@ -37,12 +38,17 @@ static void *check_addresses(void *unused)
     return unused;
 }
 
+const char *agent_address_list(const struct config *config)
+{
+    return strcmp(config->virtual_address, "none") == 0 ? "" : config->virtual_address;
+}
+
 bool agent_address_start(const struct config *config)
 {
-    if (config->virtual_address[0] == '\0') {
+    if (config->virtual_address[0] == '\0')
         atomic_store(&state, VIRTUAL_ADDRESS_NOT_SET);
+    if (agent_address_list(config)[0] == '\0')
         return true;
-    }
 
     /* agent_check() has refused an invalid value. */
     virtual_address_read(&addresses, config->virtual_address, config->virtual_address_device);

@@ -12,5 +12,7 @@
 bool agent_address_start(const struct config *config);
 /* Notes from the sample whether the addresses should be here, and returns the latest result.  This never waits. */
 enum virtual_address_state agent_address_judge(const struct pg_sample *sample);
+/* Returns the configured addresses, or "".  A server with "none" needs no address, so it is never checked. */
+const char *agent_address_list(const struct config *config);
 
 #endif

@@ -14,6 +14,7 @@
 #include "node/routing/local_port.h"
 #include "node/routing/route_hook.h"
 #include "node/routing/route_pgbouncer.h"
+#include "node/agent_address.h"
 #include "node/fence/virtual_address.h"
 
 static bool listens_there(const char *listen, const struct virtual_address *a)
@@ -56,7 +57,7 @@ static bool check_virtual_address(const struct folder *f, struct problem *err)
     const struct config *c = &f->config;
     struct virtual_addresses v;
     char text[VIRTUAL_TEXT_SIZE];
-    if (!c->virtual_address[0])
+    if (!agent_address_list(c)[0])
         return true;
 
     const char *wrong = virtual_address_read(&v, c->virtual_address, c->virtual_address_device);
@@ -83,7 +84,7 @@ bool agent_check_network(const struct config *c, struct problem *err)
 {
     struct virtual_addresses v;
     char text[VIRTUAL_TEXT_SIZE];
-    if (!c->virtual_address[0] || virtual_address_read(&v, c->virtual_address, c->virtual_address_device))
+    if (!agent_address_list(c)[0] || virtual_address_read(&v, c->virtual_address, c->virtual_address_device))
         return true;
 
     for (unsigned i = 0; i < v.n; i++)
@@ -215,7 +216,7 @@ bool agent_check_reload(const struct config *now, const struct config *then, str
         {"pg_listen", strcmp(now->pg_listen, then->pg_listen) == 0},
         {"pg_port", now->pg_port == then->pg_port},
         {"user", strcmp(now->user, then->user) == 0},
-        {"virtual_address", strcmp(now->virtual_address, then->virtual_address) == 0},
+        {"virtual_address", strcmp(agent_address_list(now), agent_address_list(then)) == 0},
         {"virtual_address_device", strcmp(now->virtual_address_device, then->virtual_address_device) == 0}};
 
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)

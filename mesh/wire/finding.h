@@ -190,7 +190,7 @@ enum finding_effect {
       "check its firewall, or switch over while they still stream", "") \
     X(NO_VIRTUAL_ADDRESS, 24, "no_virtual_address", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
       "its host cannot hold the virtual address, which applications need to reach it", \
-      "check virtual_address in its node.conf, and that the network interface exists and is up", \
+      "check virtual_address in its node.conf (\"none\" if it needs none), and that the network interface is up", \
       "The server [cannot hold the virtual address](../guides/applications.md#a-virtual-address), or has none although another has") \
     X(WITNESS_UNREACHABLE, 25, "witness_log_unreachable", FINDING_DEFECT | FINDING_WARNS_STANDBY, \
       "it cannot connect to the witness log, which it may need to take over and to commit", \

@@ -104,7 +104,7 @@ const struct config_option config_options[] = {
     {"replica_lag_kb", CONFIG_SIZE, AT(core.replica_lag_kb), "16384", 64, 1073741824, "kB", ROUTE, "the maximum replay lag, in kB, at which a standby still receives read-only connections"},
     {"virtual_address", CONFIG_TEXT, AT(virtual_address), "", 0, 0, NULL, ROUTE,
      "a comma-separated list of IP addresses that move with the primary; use the same value on all "
-     "database servers (docs/guides/applications.md)"},
+     "database servers, or none on one that applications reach without it (docs/guides/applications.md)"},
     {"virtual_address_device", CONFIG_TEXT, AT(virtual_address_device), "", 0, 0, NULL, ROUTE,
      "the network interface for virtual_address; by default the interface in the same subnet as that "
      "address"},

@@ -16,7 +16,12 @@ is_ready() { logged ready.txt pgmesh_as wit1 ready; }
 expect 'a server without the option is named' await 10 is_named ready
 expect '... and the cluster is not ready' not is_ready
 
+echo 'virtual_address = none' >>"$work/mesh/db2/node.conf"
+must '"none" needs only a reload' logged reload.txt "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of db2)"
+expect 'a server that needs no address is ready' await 20 is_ready
+
 stop db2
+sed -i '/^virtual_address = none/d' "$work/mesh/db2/node.conf"
 printf '%s\n' "virtual_address = $vip" 'virtual_address_device = front0' >>"$work/mesh/db2/node.conf"
 start db2
 must 'the standby returns' await 60 settled 1
