@@ -43,6 +43,14 @@ static bool may_still_commit(const struct trouble_facts *f)
     return f->unsent_ms <= limit_ms && f->unwritten_ms <= longer(f->patience_ms, GIVE_UP_SILENT_MS);
 }
 
+/* A backlog of reads can hold up every write for seconds.  The excuse is brief, because a frozen file system reads too. */
+static bool seems_to_work(const struct trouble_facts *f, int64_t patience_ms)
+{
+    int64_t unproven_ms = f->idle_ms < f->lasted_ms ? f->idle_ms : f->lasted_ms;
+
+    return f->idle_ms <= patience_ms || (f->is_loaded && unproven_ms <= QUEUED_FLUSHES * f->patience_ms);
+}
+
 static bool silence_is_cured(const struct trouble_facts *f)
 {
     if (f->is_async && may_still_commit(f) && !MUTANT(COMMITTING_KILLED))
@@ -52,7 +60,7 @@ static bool silence_is_cured(const struct trouble_facts *f)
     int64_t patience_ms = damp_patience(f->patience_ms, repeats);
     int64_t limit_ms = longer(patience_ms, GIVE_UP_SILENT_MS);
     bool works =
-        f->idle_ms <= patience_ms && (f->lasted_ms <= limit_ms || repeats > 0) && !MUTANT(WORK_IGNORED);
+        seems_to_work(f, patience_ms) && (f->lasted_ms <= limit_ms || repeats > 0) && !MUTANT(WORK_IGNORED);
 
     /* Commits would wait for the same slow disk afterward, and for a rewind on it too. */
     bool is_futile = f->is_needed_as_standby && f->own_disk_ms <= patience_ms && f->lasted_ms <= limit_ms;
@@ -86,7 +94,7 @@ static enum remedy choose_for_limp(const struct trouble_facts *f)
 
 static enum remedy choose_for_stall(const struct trouble_facts *f)
 {
-    if (!f->has_sound_successor || f->idle_ms <= f->patience_ms)
+    if (!f->has_sound_successor || seems_to_work(f, f->patience_ms))
         return REMEDY_WAIT;
     if (!f->is_async && f->blocked_ms > damp_patience(f->patience_ms, f->repeats) && !MUTANT(STALLED_KEPT))
         return kill_if(f, true);

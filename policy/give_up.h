@@ -37,7 +37,7 @@ struct trouble_facts {
     int64_t idle_ms;     /* since its disk or its processors were last seen to work */
     int64_t own_disk_ms; /* for how long its own disk has completed test writes quickly */
     int64_t blocked_ms;  /* for how long commits have waited during a stall, with a sound successor at hand */
-    int64_t unsent_ms;   /* since its WAL last arrived at a standby */
+    int64_t unsent_ms;   /* since its WAL last arrived at a standby, or applications last wrote some */
     int64_t unwritten_ms; /* for how long the test write has failed; 0: only new sessions do */
     int64_t limped_ms;    /* since a late test write last completed */
     int late_percent;     /* the share of the last minute in which it was late without an excuse */
@@ -47,7 +47,8 @@ struct trouble_facts {
     bool can_switch_over;     /* That server has caught up, and our own disks answer. */
     bool has_switched_over;   /* A primary has tried that of its own accord within GIVE_UP_DAMPED_MS. */
     bool data_disk_hangs;     /* It has done so for GIVE_UP_SILENT_MS. */
-    bool is_used;             /* More WAL arrives at a standby than the test writes explain. */
+    bool is_used;             /* More WAL is flushed, here or on a standby, than the test writes explain. */
+    bool is_loaded;           /* Within patience_ms, its disk or its processors were saturated by a load. */
     bool is_async;
     bool is_needed_as_standby; /* A successor would commit nothing until this server has rejoined. */
     bool needs_order;          /* No election would follow, because of a pause or of observe_only. */

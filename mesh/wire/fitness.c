@@ -9,6 +9,9 @@
 #include "policy/quorum.h"
 #include "policy/two_sites.h"
 
+/* Even a narrow link carries this much WAL in about a second. */
+enum { CAUGHT_UP_BYTES = 256 * 1024 };
+
 static bool can_store(const struct fitness_member *m)
 {
     return !(m->findings & PREFLIGHT_STATE_UNWRITABLE) || MUTANT(FULL_VOTER_COUNTS);
@@ -20,12 +23,16 @@ static bool is_same_site(const struct fitness_member *a, const struct fitness_me
 }
 
 /* The finding shows that the trouble lasts, and the time tells a stalled disk from a slow one or from a tablespace. */
-static bool can_acknowledge(const struct fitness_member *m)
+static bool is_stalled(const struct fitness_member *m)
 {
     uint64_t needed_disks = PREFLIGHT_STATE_DISK | PREFLIGHT_DATA_DISK | PREFLIGHT_WAL_DISK;
-    bool is_stalled = (m->findings & needed_disks) && m->disk_ms > FITNESS_STALLED_MS;
 
-    return m->confirms && can_store(m) && !is_stalled;
+    return (m->findings & needed_disks) && (m->disk_ms > FITNESS_STALLED_MS || m->was_stalled);
+}
+
+static bool can_acknowledge(const struct fitness_member *m)
+{
+    return m->confirms && can_store(m) && !is_stalled(m);
 }
 
 static void assess_findings(const struct fitness_member *m, struct fitness *out)
@@ -52,9 +59,8 @@ static bool has_quorum(const struct fitness_facts *f, uint32_t among)
     return quorum_reached(&f->record->voters, votes);
 }
 
-/* A standby that may not be promoted helps with its seal, but we do not count on one that is ahead of the candidate.  The
- * exception is one that a finding bars: it stays synchronous, so it is ahead half of the time, and the candidate copies
- * the rest. */
+/* A standby that may not be promoted helps with its seal.  If it is ahead, the candidate copies the rest, which takes a
+ * session there. */
 static bool has_seals(const struct fitness_facts *f, const struct fitness_member *candidate, uint32_t among)
 {
     struct sealed seals[MEMBERS_MAX];
@@ -62,7 +68,7 @@ static bool has_seals(const struct fitness_facts *f, const struct fitness_member
 
     for (int i = 0; i < f->n; i++) {
         const struct fitness_member *m = &f->members[i];
-        bool helps = m->is_eligible || m->lsn <= candidate->lsn || (m->findings & PREFLIGHT_BARS);
+        bool helps = m->is_eligible || m->lsn <= candidate->lsn || !(m->findings & PREFLIGHT_NO_SESSIONS);
 
         if (dir_is_log(m->sealed_dir))
             helps = candidate->reaches_log;
@@ -82,6 +88,7 @@ static void assess_takeover(const struct fitness_facts *f, int server, uint32_t 
     out->lag_bytes = -1;
     if (f->written != 0 && m->lsn != 0)
         out->lag_bytes = f->written > m->lsn ? (int64_t)(f->written - m->lsn) : 0;
+    out->is_caught_up = out->lag_bytes >= 0 && out->lag_bytes <= CAUGHT_UP_BYTES;
     out->loss_bytes = f->record->durability == DURABILITY_ASYNC ? out->lag_bytes : 0;
     out->exceeds_max_loss =
         f->max_loss_bytes >= 0 && (out->loss_bytes < 0 || out->loss_bytes > f->max_loss_bytes);
@@ -90,12 +97,21 @@ static void assess_takeover(const struct fitness_facts *f, int server, uint32_t 
                          out->has_seals && !out->exceeds_max_loss;
 }
 
-/* A lost primary may have diverged, so only a backup could replay the log of its successor. */
+/* A lost primary may have diverged, so only a backup or another standby could replay the log of its successor. */
+static bool has_log_base(const struct fitness_facts *f, const struct fitness_member *primary, uint32_t among)
+{
+    for (int i = 0; i < f->n; i++) {
+        const struct fitness_member *m = &f->members[i];
+
+        if ((among >> i & 1) && m != primary && m->id != f->record->primary && can_acknowledge(m))
+            return true;
+    }
+    return primary->id == f->record->primary || f->has_backup;
+}
+
 static bool has_log(const struct fitness_facts *f, const struct fitness_member *primary, uint32_t among)
 {
-    if (primary->id != f->record->primary && !f->has_backup)
-        return false;
-    if (primary->findings & PREFLIGHT_WITNESS_UNREACHABLE)
+    if (!has_log_base(f, primary, among) || (primary->findings & PREFLIGHT_WITNESS_UNREACHABLE))
         return false;
 
     for (int i = 0; i < f->n; i++) {

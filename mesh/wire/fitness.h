@@ -23,6 +23,7 @@ struct fitness_member {
     lsn_t lsn;         /* 0: not known */
     uint64_t findings; /* enum preflight */
     uint32_t disk_ms;  /* how long its state, data or WAL disk needs for a write */
+    bool was_stalled;  /* That time has exceeded FITNESS_STALLED_MS of late. */
 };
 
 struct fitness_facts {
@@ -48,6 +49,7 @@ struct fitness {
     bool has_seals;     /* Enough seals would prove that it, or another eligible server, has every commit. */
     int64_t lag_bytes;  /* the WAL that it lacks; -1: not known */
     int64_t loss_bytes; /* how much of that may have been acknowledged; -1: not known */
+    bool is_caught_up;  /* It lacks so little that a clean stop would hardly wait for it. */
     bool exceeds_max_loss;
     bool can_take_over;
 

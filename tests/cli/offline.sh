@@ -213,7 +213,9 @@ shows 'simulate: who confirms nothing does not bring commits to another site' 0 
 shows 'simulate: the primary is lost' 0 'becomes the primary of term 2' healthy . simulate lose db1
 shows 'simulate: primary and standby are lost' 0 'There is no automatic failover: too few synchronous standbys' healthy . simulate lose db1 db2
 ahead='(.members[] | select(.name == "db2")) += {priority: 0, lsn: "0/0443FFFF"}'
-shows 'simulate: a standby that may not be promoted alone has the last commits' 0 'db2 has commits that db3 lacks, but is not eligible for promotion' healthy "$ahead" simulate lose db1
+shows 'simulate: a standby that may not be promoted alone has the last commits' 0 'db3 is the best candidate' healthy "$ahead" simulate lose db1
+ahead+=' + {preflight: ["no_sessions"]}'
+shows '... and admits no session that could copy them' 0 'db2 has commits that db3 lacks, but is not eligible for promotion' healthy "$ahead" simulate lose db1
 shows 'simulate: they are not needed where another one confirms' 0 'db3 is the best candidate' healthy "$ahead | .sync.members = [\"db3\"]" simulate lose db1
 shows 'simulate: no quorum' 0 'This side has 2 of 5 voters, which is not a quorum' healthy . simulate lose db1 wit1 wit2
 shows 'simulate: a witness is lost' 0 'Writes continue' healthy . simulate lose wit1

@@ -188,11 +188,12 @@ static bool vote_barred(const struct core *c, const struct command *m, struct ba
 static bool durability_barred(const struct core *c, const struct command *m, struct bar *b)
 {
     const struct record *r = decided(c);
-    int streaming = syncset_streaming(c, MEMBER_NONE);
+    struct fitness fit = syncset_assess_streaming(c, MEMBER_NONE);
+    int streaming = (int)fit.copies;
     int needed = m->kind == COMMAND_STRICT ? c->set.sync_standbys : m->kind == COMMAND_SYNC ? 1 : 0;
     if (m->kind != COMMAND_ASYNC && r->durability == DURABILITY_STRICT)
         return false; /* weaker */
-    if (m->kind == COMMAND_STRICT && r->commit_sites == 2 && !syncset_streaming_elsewhere(c, MEMBER_NONE))
+    if (m->kind == COMMAND_STRICT && r->commit_sites == 2 && fit.sites < 2)
         return bars(b, ANSWER_NO_STANDBY_ELSEWHERE,
                     "Commits must reach two sites, so strict mode would block them all. Start a standby in "
                     "another site first, or run \"pgmesh durability sites 1\".");
@@ -215,8 +216,8 @@ static bool sites_barred(const struct core *c, const struct command *m, struct b
     const char *hint = two_sites_explain_unread(c, b->detail, sizeof b->detail);
     if (hint != NULL)
         return bars(b, ANSWER_SITES_UNKNOWN, hint);
-    return !syncset_streaming_elsewhere(c, MEMBER_NONE) && bars(b, ANSWER_NO_STANDBY_ELSEWHERE,
-                                                   "\"pgmesh status\" shows the state of each standby.");
+    return syncset_assess_streaming(c, MEMBER_NONE).sites < 2 &&
+           bars(b, ANSWER_NO_STANDBY_ELSEWHERE, "\"pgmesh status\" shows the state of each standby.");
 }
 
 static bool listed(const struct record *r, member_id id)
@@ -246,11 +247,13 @@ static bool removal_barred(const struct core *c, const struct command *m, struct
     }
     if (m->kind == COMMAND_VOTE_TAKE || !listed(r, m->target) || r->durability == DURABILITY_ASYNC)
         return false;
-    if (r->durability == DURABILITY_STRICT && r->commit_sites == 2 && !syncset_streaming_elsewhere(c, m->target))
+
+    struct fitness rest = syncset_assess_streaming(c, m->target);
+    if (r->durability == DURABILITY_STRICT && rest.sites < r->commit_sites)
         return bars(b, ANSWER_NO_STANDBY_ELSEWHERE_LEFT,
                     "Add a database server in another site first, or run \"pgmesh durability sites 1\".");
     int needed = r->durability == DURABILITY_STRICT ? c->set.sync_standbys : 1;
-    if (syncset_streaming(c, m->target) >= needed)
+    if ((int)rest.copies >= needed)
         return false;
     return bars(b, ANSWER_NO_STANDBY_LEFT,
                 "Add another database server first, or run \"pgmesh durability async\".");

@@ -231,7 +231,7 @@ static void announce(struct core *c)
     bool is_forced = switchover_is_forced(&o->command);
     if (!why && !is_forced && switchover_target_is_sick(c, o->command.target, detail, sizeof detail))
         why = ANSWER_TARGET_UNFIT;
-    if (!why && is_for_ailment(c) && !trouble_is_caught_up(c, member_index(c, o->command.target)))
+    if (!why && is_for_ailment(c) && !member_fitness_assess(c, member_index(c, o->command.target), 0).is_caught_up)
         why = ANSWER_TARGET_BEHIND;
     /* The slots were counted with the checkpoint.  If one is new, a rolling restart falls back to restarting in place. */
     const struct care *care = &decided(c)->care;

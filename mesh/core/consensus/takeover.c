@@ -13,7 +13,7 @@
 #include "mesh/core/state/vote_file.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "policy/give_up.h"
-#include "mesh/core/state/log_view.h"
+#include "mesh/core/state/member_fitness.h"
 
 #include <string.h>
 
@@ -145,45 +145,9 @@ instant takeover_deadline(const struct core *c)
     return !instant_is_never(at) && instant_due_all(c->now, at) ? instant_never() : at;
 }
 
-/* Adds the listed witness's seal to the n of standbys, if one of those that may be promoted could replay its log. */
-static size_t add_log_seal(const struct core *c, struct sealed seals[static DATABASES_MAX], size_t n)
-{
-    if (n == DATABASES_MAX || !log_view_predict_seal(c, &seals[n]))
-        return n;
-
-    for (size_t k = 0; k < n; k++) {
-        int i = member_index(c, seals[k].id);
-        if (database_eligible(c, i) && log_view_is_within_reach(c, &c->peers[i].beat.pg))
-            return n + 1;
-    }
-    return n;
-}
-
-/* Do those of the others suffice that are fit, and in quarantine no longer than that? */
-static bool others_suffice(const struct core *c, uint32_t quarantine_max_ms)
-{
-    struct sealed alive[DATABASES_MAX];
-    size_t n = 0;
-    for (int i = 0; i < c->n_members && n < DATABASES_MAX; i++)
-        if (i != c->self_index && database_eligible(c, i) &&
-            c->peers[i].beat.quarantine_ms <= quarantine_max_ms)
-            alive[n++] = (struct sealed){.id = c->members[i].id, .dir = c->peers[i].beat.pg.dir};
-
-    int witness = member_index(c, record_find_witness(decided(c)));
-    if (witness >= 0 && c->peers[witness].beat.quarantine_ms <= quarantine_max_ms)
-        n = add_log_seal(c, alive, n);
-    return n && seals_suffice(decided(c), alive, n);
-}
-
 bool takeover_possible(const struct core *c)
 {
-    return others_suffice(c, UINT32_MAX);
-}
-
-/* The standbys may lack acknowledged commits. */
-static bool set_is_withdrawn(const struct core *c)
-{
-    return c->drift.withdraw && decided(c)->durability != DURABILITY_ASYNC;
+    return member_fitness_find_successors(c, UINT32_MAX).proven != 0;
 }
 
 bool takeover_needs_order(const struct core *c)
@@ -200,9 +164,7 @@ bool takeover_needs_order(const struct core *c)
 
 bool takeover_expected(const struct core *c)
 {
-    if (takeover_needs_order(c) || set_is_withdrawn(c))
-        return false;
-    return data_loss_find_standby(c) != MEMBER_NONE && takeover_possible(c);
+    return !takeover_needs_order(c) && member_fitness_find_successors(c, UINT32_MAX).able != 0;
 }
 
 static bool may_promise(const struct core *c, int i)
@@ -219,7 +181,12 @@ enum answer_code takeover_waits(const struct core *c, member_id target)
         return ANSWER_TARGET_STARTED;
     if (!members_form_quorum(c, may_promise))
         return ANSWER_VOTERS_STARTED;
-    return others_suffice(c, 0) ? ANSWER_NONE : ANSWER_STANDBYS_STARTED;
+
+    uint32_t settled = 0;
+    for (int k = 0; k < c->n_members; k++)
+        if (c->peers[k].beat.quarantine_ms == 0)
+            settled |= 1U << k;
+    return member_fitness_find_successors(c, settled).proven != 0 ? ANSWER_NONE : ANSWER_STANDBYS_STARTED;
 }
 
 /* Too much would be lost here.  Another database may take over meanwhile; if none does, a person has to know why. */

@@ -181,15 +181,17 @@ void syncset_databases(struct core *c)
     }
 }
 
-int syncset_streaming(const struct core *c, member_id but)
+struct fitness syncset_assess_streaming(const struct core *c, member_id but)
 {
-    int n = 0;
-    for (int i = 0; i < decided(c)->n_databases; i++) {
-        member_id id = decided(c)->databases[i];
-        int m = member_index(c, id);
-        n += id != but && id != c->self && (m < 0 || database_confirms(c, m)) && standby_row(c, id) != NULL;
-    }
-    return n;
+    uint32_t streaming = 0;
+    for (int i = 0; i < c->n_members; i++)
+        if (c->members[i].id != but && standby_row(c, c->members[i].id) != NULL)
+            streaming |= 1U << i;
+
+    struct fitness_facts facts;
+    member_fitness_gather(c, &facts);
+    facts.needs_two_sites = true;
+    return fitness_assess(&facts, c->self_index, streaming);
 }
 
 /* Is it configured to confirm commits? */
@@ -197,17 +199,6 @@ static bool may_confirm(const struct core *c, member_id id)
 {
     int i = member_index(c, id);
     return i < 0 || database_confirms(c, i);
-}
-
-bool syncset_streaming_elsewhere(const struct core *c, member_id but)
-{
-    for (int i = 0; i < decided(c)->n_databases; i++) {
-        member_id id = decided(c)->databases[i];
-        if (id != but && id != c->self && may_confirm(c, id) && standby_row(c, id) &&
-            !two_sites_same_site(c, id, c->self))
-            return true;
-    }
-    return false;
 }
 
 /* Its PostgreSQL streams, but its agent has been gone for long: nobody could seal it for a takeover. */
@@ -310,8 +301,8 @@ static bool is_barred(const struct core *c, member_id id)
     return i >= 0 && c->peers[i].heard && c->peers[i].beat.pg.priority == 0;
 }
 
-/* Those that may be promoted alone, if they are enough.  A commit that only a standby without that right has confirmed keeps all others
- * from taking over: they lack it, and that one must not. */
+/* Those that may be promoted alone, if they are enough.  A commit that only a standby without that right has confirmed delays a
+ * takeover, because the successor must copy it first. */
 static bool form_of_heirs(const struct core *c, const struct sync_member *could, unsigned n, struct sync_set *want)
 {
     struct sync_member heirs[DATABASES_MAX];
@@ -437,8 +428,8 @@ static bool another_could_confirm(const struct core *c)
     if (standing_in_find_row(c) != NULL && !c->sample.closed)
         return true;
 
-    return decided(c)->commit_sites == 2 ? syncset_streaming_elsewhere(c, MEMBER_NONE)
-                                         : syncset_streaming(c, MEMBER_NONE) > 0;
+    struct fitness fit = syncset_assess_streaming(c, MEMBER_NONE);
+    return fit.copies > 0 && fit.sites >= decided(c)->commit_sites;
 }
 
 /* A joint that cannot go on: nobody of the new set is left.  Back to the old one; or, when that cannot be either and the

@@ -3,14 +3,13 @@
 #define PGMESH_MESH_CORE_PRIMARY_SYNCSET_H
 
 #include "mesh/core/state/core_state.h"
+#include "mesh/wire/fitness.h"
 
 void syncset_drive(struct core *c);
 /* Called when the list of database servers in the cluster state has changed in content or order. */
 void syncset_databases(struct core *c);
-/* Counts the streaming standbys, other than `but`, that may acknowledge commits. */
-int syncset_streaming(const struct core *c, member_id but);
-/* Tells whether a standby in another site, other than `but`, streams and may acknowledge commits. */
-bool syncset_streaming_elsewhere(const struct core *c, member_id but);
+/* Tells how many copies and sites a commit could reach through the streaming standbys other than `but`. */
+struct fitness syncset_assess_streaming(const struct core *c, member_id but);
 void syncset_sampled(struct core *c);
 /* Tells whether no change of the sync set is in progress or due. */
 bool syncset_is_settled(const struct core *c);

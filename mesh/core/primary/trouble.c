@@ -10,8 +10,6 @@
 
 /* The PostgreSQL manager needs a moment to begin a clean shutdown, and the guard must not kill the server before. */
 enum { SHUT_DOWN_MS = 2000 };
-/* Even a narrow link carries this much WAL in about a second. */
-enum { CAUGHT_UP_BYTES = 256 * 1024 };
 /* The test writes need about ten seconds for this much WAL, so it is the work of applications if it comes sooner. */
 enum { USED_BYTES = 4096, USED_WITHIN_MS = 4000 };
 
@@ -63,50 +61,11 @@ static uint32_t find_sound_members(const struct core *c)
     return mask;
 }
 
-static bool is_caught_up(const struct fitness *fit)
-{
-    return fit->lag_bytes >= 0 && fit->lag_bytes <= CAUGHT_UP_BYTES;
-}
-
-/* The standbys that could replace this primary, as masks.  Each is a part of the one before. */
-struct successors {
-    uint32_t able, committing, sound, reachable, caught_up;
-};
-
-static struct successors find_successors(const struct core *c, uint32_t among)
-{
-    struct successors s = {0};
-    struct fitness_facts facts;
-
-    member_fitness_gather(c, &facts);
-    bool is_reached = fitness_assess(&facts, c->self_index, among).is_reachable;
-
-    for (int i = 0; i < c->n_members; i++) {
-        if (!facts.members[i].is_eligible)
-            continue;
-
-        struct fitness fit = fitness_assess(&facts, i, among);
-        uint32_t bit = 1U << i;
-        s.able |= fit.can_take_over ? bit : 0;
-        s.committing |= fit.can_commit ? s.able & bit : 0;
-        s.sound |= fit.disks != FITNESS_SICK || MUTANT(SICK_SUCCESSOR) ? s.committing & bit : 0;
-        s.reachable |= fit.is_reachable || !is_reached ? s.sound & bit : 0;
-        s.caught_up |= is_caught_up(&fit) ? s.reachable & bit : 0;
-    }
-    return s;
-}
-
-bool trouble_is_caught_up(const struct core *c, int i)
-{
-    struct fitness fit = member_fitness_assess(c, i, 0);
-    return is_caught_up(&fit);
-}
-
 bool trouble_is_replaceable_by(const struct core *c, int i)
 {
     struct fitness fit = member_fitness_assess(c, i, UINT32_MAX);
     return fit.loss_bytes == 0 && !takeover_needs_order(c) &&
-           find_successors(c, find_quick_members(c, 0)).committing != 0;
+           member_fitness_find_successors(c, find_quick_members(c, 0)).committing != 0;
 }
 
 static bool is_standby(const struct core *c, int i)
@@ -189,7 +148,8 @@ static bool note_acknowledgments(struct core *c)
     return has_advanced;
 }
 
-/* A primary whose new sessions hang may go on committing in the open ones.  Only the standbys show that. */
+/* A primary whose new sessions hang may go on committing in the open ones.  Our own position is not enough,
+ * because the probe may hang too, and that of the standbys is not, because they may be unable to connect. */
 static void note_sent_wal(struct core *c)
 {
     struct trouble_watch *w = &c->hold.watch;
@@ -201,9 +161,10 @@ static void note_sent_wal(struct core *c)
         w->sent_at = c->now;
     }
 
-    if (w->sent >= w->used_to + USED_BYTES) {
-        w->used_to = w->sent;
-        w->used_at = c->now;
+    if (w->sent >= w->used_sent + USED_BYTES || c->sample.lsn >= w->used_own + USED_BYTES) {
+        w->used_sent = w->sent;
+        w->used_own = c->sample.lsn;
+        w->used_at = w->sent_at = c->now;
     }
 }
 
@@ -225,8 +186,8 @@ static void observe_lateness(struct core *c, int64_t late_ms)
     /* If both disks are slow, they are late in turn, so the standby is also watched between our own waits. */
     bool is_stalled = !instant_is_never(w->stalled);
     bool is_watched = late_ms > 0 || is_stalled || lateness_count(&w->lateness, LATENESS_TICKS) > 0;
-    bool is_open = is_watched && find_successors(c, find_present_members(c)).committing != 0;
-    bool is_sound = is_open && find_successors(c, find_sound_members(c)).sound != 0;
+    bool is_open = is_watched && member_fitness_find_successors(c, find_present_members(c)).committing != 0;
+    bool is_sound = is_open && member_fitness_find_successors(c, find_sound_members(c)).sound != 0;
     if (is_watched && !is_sound)
         w->unsound = c->now;
     if (is_open && !is_sound) /* The others are slow too, so the cause is probably shared. */
@@ -251,10 +212,11 @@ void trouble_observe(struct core *c, int64_t silent_ms)
         w->worked = c->now;
     if (!give_up_disk_is_quick(vote_file_measure_disks(c), 0, c->set.answer_timeout_ms))
         w->own_disk_slow = c->now;
-    if (quick != all && find_successors(c, all).able != 0 && find_successors(c, quick).able == 0 &&
-        !MUTANT(SLOW_SUCCESSOR))
+    if (quick != all && member_fitness_find_successors(c, all).able != 0 &&
+        member_fitness_find_successors(c, quick).able == 0 && !MUTANT(SLOW_SUCCESSOR))
         w->successor_slow = c->now;
     note_sent_wal(c);
+    member_fitness_observe(c);
 
     const char *why;
     bool is_writable = c->sample.phase == PG_PRIMARY;
@@ -306,8 +268,8 @@ static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int
                                  int64_t patience_ms)
 {
     const struct trouble_watch *w = &c->hold.watch;
-    struct successors any = find_successors(c, find_present_members(c));
-    struct successors sound = find_successors(c, find_sound_members(c));
+    struct successors any = member_fitness_find_successors(c, find_present_members(c));
+    struct successors sound = member_fitness_find_successors(c, find_sound_members(c));
 
     /* When a shared stall ends, the standby's disk answers a moment before the primary does. */
     bool disks_are_quick = count_ms(c, w->successor_slow) > c->set.answer_timeout_ms;
@@ -331,6 +293,7 @@ static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int
         .has_switched_over = trouble_news_has_switched_over(c),
         .data_disk_hangs = c->sample.disk_test_ms > GIVE_UP_SILENT_MS,
         .is_used = count_ms(c, w->used_at) <= USED_WITHIN_MS,
+        .is_loaded = count_ms(c, w->loaded) <= patience_ms,
         .is_async = decided(c)->durability == DURABILITY_ASYNC,
         .unsent_ms = count_ms(c, w->sent_at),
         .unwritten_ms = c->sample.unanswered_ms,
@@ -353,7 +316,7 @@ uint32_t trouble_advise_switchover(const struct core *c, const char **why)
             choose_remedy(c, TROUBLE_LIMPING, 0, patience_ms) != REMEDY_SWITCH_OVER)
             return 0;
     }
-    return find_successors(c, find_sound_members(c)).caught_up;
+    return member_fitness_find_successors(c, find_sound_members(c)).caught_up;
 }
 
 bool trouble_needs_kill(const struct core *c, enum trouble trouble, int64_t lasted_ms, int64_t patience_ms)

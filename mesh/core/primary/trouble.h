@@ -14,8 +14,6 @@ int64_t trouble_measure_stall(const struct core *c, const char **why);
 bool trouble_needs_kill(const struct core *c, enum trouble trouble, int64_t lasted_ms, int64_t patience_ms);
 /* Returns the standbys to which this primary should try to switch over now, as a mask.  If there are any, `why` is set. */
 uint32_t trouble_advise_switchover(const struct core *c, const char **why);
-/* Tells whether that member lacks so little WAL that a clean stop would hardly wait for it. */
-bool trouble_is_caught_up(const struct core *c, int i);
 /* Tells whether that member could replace this primary now, without losing a commit, and would then accept commits. */
 bool trouble_is_replaceable_by(const struct core *c, int i);
 /* Asks the guard to keep PostgreSQL frozen instead of killing it, for as long as the rule allows. */

@@ -92,6 +92,7 @@ struct peer {
     uint64_t sealed_digest;  /* the newest nonzero one in its heartbeats, which omit it once a promotion begins */
     instant sealed_at;       /* when that digest arrived */
     instant streaming_since; /* when it last began to stream; never: not since it started as a standby */
+    instant stalled;         /* when it last reported a stalled disk */
 };
 
 /* What we have sent, and when the next heartbeat is due. */
@@ -235,7 +236,7 @@ struct trouble_watch {
     lsn_t acknowledged[2];      /* how far enough standbys of each sync set have received the WAL */
     lsn_t sent;                 /* the furthest that an eligible standby has received it */
     instant sent_at;
-    lsn_t used_to;              /* `sent` when it had last grown by more than the test writes explain */
+    lsn_t used_sent, used_own;  /* `sent` and our own position, when one last grew by more than the test writes explain */
     instant used_at;
     instant limped;             /* when a late test write last completed */
     struct lateness lateness;   /* of the test writes, unless it was excused */

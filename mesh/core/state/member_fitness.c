@@ -5,6 +5,19 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 
+/* The wait that a member reports begins at zero with each write, so a short one does not show that a stall is over. */
+enum { STALL_COUNTS_MS = 60000 };
+
+void member_fitness_observe(struct core *c)
+{
+    for (struct peer *p = c->peers; p < c->peers + c->n_members; p++) {
+        if (!(p->beat.pg.preflight & PREFLIGHT_HINDERS))
+            p->stalled = instant_never();
+        else if (p->beat.disk_ms > FITNESS_STALLED_MS)
+            p->stalled = c->now;
+    }
+}
+
 /* A standby goes on acknowledging commits while its agent is away. */
 static bool is_streaming_from_us(const struct core *c, member_id id)
 {
@@ -20,6 +33,8 @@ static void describe_standby(const struct core *c, int i, struct fitness_member 
     bool runs = g->phase == PG_RECOVERY && peer_fresh(c, i, span_ms(c->set.lease_ms));
 
     m->lsn = g->lsn;
+    m->was_stalled =
+        !instant_is_never(c->peers[i].stalled) && count_ms_since(c, c->peers[i].stalled) < STALL_COUNTS_MS;
     m->confirms = (runs || is_streaming_from_us(c, m->id)) && database_confirms(c, i);
     m->is_eligible = database_eligible(c, i);
     m->reaches_log = log_view_is_within_reach(c, g);
@@ -75,6 +90,30 @@ struct fitness member_fitness_assess(const struct core *c, int server, uint32_t 
 
     member_fitness_gather(c, &f);
     return fitness_assess(&f, server, among);
+}
+
+struct successors member_fitness_find_successors(const struct core *c, uint32_t among)
+{
+    struct successors s = {0};
+    struct fitness_facts facts;
+
+    member_fitness_gather(c, &facts);
+    bool is_reached = fitness_assess(&facts, c->self_index, among).is_reachable;
+
+    for (int i = 0; i < c->n_members; i++) {
+        if (!facts.members[i].is_eligible)
+            continue;
+
+        struct fitness fit = fitness_assess(&facts, i, among);
+        uint32_t bit = 1U << i;
+        s.proven |= fit.has_seals ? among & bit : 0;
+        s.able |= fit.can_take_over ? bit : 0;
+        s.committing |= fit.can_commit ? s.able & bit : 0;
+        s.sound |= fit.disks != FITNESS_SICK || MUTANT(SICK_SUCCESSOR) ? s.committing & bit : 0;
+        s.reachable |= fit.is_reachable || !is_reached ? s.sound & bit : 0;
+        s.caught_up |= fit.is_caught_up ? s.reachable & bit : 0;
+    }
+    return s;
 }
 
 bool member_fitness_has_stand_in(const struct core *c, member_id standby)

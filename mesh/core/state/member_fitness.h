@@ -7,10 +7,18 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/wire/fitness.h"
 
+/* The standbys that could replace this primary, as masks.  Each is a part of the one before. */
+struct successors {
+    uint32_t proven, able, committing, sound, reachable, caught_up;
+};
+
+/* Notes whose disks are stalled.  The primary calls it in every step. */
+void member_fitness_observe(struct core *c);
 /* The facts point into `c`, and hold until the step changes it. */
 void member_fitness_gather(const struct core *c, struct fitness_facts *f);
 /* Gathers the facts for a single question. */
 struct fitness member_fitness_assess(const struct core *c, int server, uint32_t among);
+struct successors member_fitness_find_successors(const struct core *c, uint32_t among);
 /* Tells whether the witness would acknowledge this primary's commits while that standby is restarted or in maintenance mode. */
 bool member_fitness_has_stand_in(const struct core *c, member_id standby);
 

@@ -280,7 +280,7 @@ static void choose(const struct view *v, struct view_side *s)
         snprintf(s->blocked, sizeof s->blocked, "no standby is eligible for promotion");
 }
 
-/* The standbys that are there would suffice, but one of them cannot store its seal, or is ahead and may not be promoted. */
+/* The standbys that are there would suffice, but one of them cannot store its seal, or has WAL that nobody can copy. */
 static void require_seals(const struct view *v, struct view_side *s)
 {
     if (s->who == NULL || assess(v, s->who, s->there).has_seals)
@@ -290,7 +290,7 @@ static void require_seals(const struct view *v, struct view_side *s)
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
         if (m->is_database && !m->is_primary && s->there >> i & 1 && m->delay_ms <= 0 && m->sealable &&
-            m->bar != BAR_NONE && m->lsn > s->who->lsn)
+            m->bar != BAR_NONE && m->lsn > s->who->lsn && (m->findings & PREFLIGHT_NO_SESSIONS))
             ahead = m;
     }
 

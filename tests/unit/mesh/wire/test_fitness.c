@@ -83,17 +83,17 @@ START_TEST(only_voters_that_can_store_a_vote_count)
 }
 END_TEST
 
-START_TEST(a_barred_standby_helps_unless_it_is_ahead)
+START_TEST(a_barred_standby_helps_if_its_wal_can_be_copied)
 {
     make_cluster(DURABILITY_SYNC);
     facts.members[DB3].is_eligible = false;
     ck_assert(assess_successor().can_take_over);
 
     facts.members[DB3].lsn++;
-    ck_assert(!assess_successor().has_seals);
+    ck_assert(assess_successor().can_take_over);
 
-    facts.members[DB3].findings = PREFLIGHT_DISK_FULL;
-    ck_assert(assess_successor().has_seals);
+    facts.members[DB3].findings = PREFLIGHT_NO_SESSIONS;
+    ck_assert(!assess_successor().has_seals);
 }
 END_TEST
 
@@ -141,6 +141,9 @@ START_TEST(a_log_stands_in_if_it_is_elsewhere_and_has_a_base)
 
     facts.members[DB2].findings = 0;
     facts.has_backup = false;
+    ck_assert(assess_successor().can_commit);
+
+    facts.members[DB3].confirms = false;
     ck_assert(!assess_successor().can_commit);
     ck_assert(fitness_assess(&facts, DB1, 1 << DB1 | 1 << W1).can_commit);
 }
@@ -153,7 +156,7 @@ int main(void)
     tcase_add_test(t, a_finding_disqualifies_only_for_what_it_prevents);
     tcase_add_test(t, a_slow_disk_can_store_a_seal_and_a_stalled_one_cannot);
     tcase_add_test(t, only_voters_that_can_store_a_vote_count);
-    tcase_add_test(t, a_barred_standby_helps_unless_it_is_ahead);
+    tcase_add_test(t, a_barred_standby_helps_if_its_wal_can_be_copied);
     tcase_add_test(t, only_async_mode_loses_what_a_successor_lacks);
     tcase_add_test(t, under_strict_a_successor_needs_another_site);
     tcase_add_test(t, a_log_stands_in_if_it_is_elsewhere_and_has_a_base);

@@ -1,6 +1,8 @@
 /* A bad day, as one core sees it: what it waits for, and what it tells the others. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/consensus/heartbeat.h"
+#include "mesh/core/consensus/takeover.h"
+#include "mesh/core/primary/sick_standbys.h"
 #include "mesh/core/state/vote_file.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "policy/give_up.h"
@@ -326,6 +328,68 @@ START_TEST(in_async_mode_a_silent_primary_stays_while_its_wal_arrives)
 }
 END_TEST
 
+START_TEST(in_async_mode_it_also_stays_while_only_its_own_wal_grows)
+{
+    struct rig *r = rig_running(DB1);
+    r->core->disk.decided.proposal.record.durability = DURABILITY_ASYNC;
+    r->pg.answering = false;
+    for (int i = 0; i < 10; i++) {
+        r->pg.lsn += 8192;
+        wait_long(r, 1000);
+    }
+    ck_assert(r->core->hold.asking);
+
+    wait_long(r, 3000);
+    ck_assert_ptr_eq(r->core->hold.failing, TROUBLE_NO_ANSWER);
+}
+END_TEST
+
+START_TEST(a_standby_is_not_counted_on_between_two_stalled_writes)
+{
+    struct rig *r = rig_running(DB1);
+    r->beat[DB2].pg.preflight = PREFLIGHT_STATE_DISK;
+    for (int i = 0; i < 15; i++) {
+        r->beat[DB2].disk_ms = (uint32_t)(i % 5 * 1000);
+        wait_long(r, 1000);
+        ck_assert_int_eq(sick_standbys_is_unsealable(r->core, DB2), i >= 4);
+    }
+
+    /* It counts again as soon as the disk is repaired, or when that has been merely slow for a minute. */
+    r->beat[DB2].pg.preflight = _i == 0 ? 0 : PREFLIGHT_STATE_DISK;
+    r->beat[DB2].disk_ms = 1500;
+    wait_long(r, _i == 0 ? 100 : 62000);
+    ck_assert(!sick_standbys_is_unsealable(r->core, DB2));
+}
+END_TEST
+
+START_TEST(a_crash_and_a_switchover_count_on_the_same_seals_as_the_forecast)
+{
+    struct rig *r = rig_running(DB1);
+    r->beat[DB3].pg.priority = 0;
+    r->beat[DB3].pg.lsn++;
+    rig_wait(r, 100);
+    ck_assert(takeover_possible(r->core) && takeover_expected(r->core));
+
+    r->beat[DB2].pg.preflight = PREFLIGHT_STATE_UNWRITABLE;
+    rig_wait(r, 100);
+    ck_assert(!takeover_expected(r->core));
+}
+END_TEST
+
+START_TEST(reads_alone_excuse_a_silent_primary_briefly_and_only_while_they_go_on)
+{
+    struct rig *r = rig_running(DB1);
+    r->pg.answering = false;
+    r->pg.loaded = true;
+    wait_long(r, _i == 0 ? 12000 : 4000);
+    ck_assert(r->core->hold.asking);
+
+    r->pg.loaded = _i == 0;
+    wait_long(r, 3500);
+    ck_assert_ptr_eq(r->core->hold.failing, TROUBLE_NO_ANSWER);
+}
+END_TEST
+
 START_TEST(in_async_mode_a_limping_primary_is_switched_over)
 {
     struct rig *r = rig_running(DB1);
@@ -390,6 +454,10 @@ int main(void)
     tcase_add_loop_test(t, a_primary_that_cannot_switch_over_stays_while_applications_commit, 0, 2);
     tcase_add_test(t, a_stall_that_blocks_no_commit_leads_to_one_switchover);
     tcase_add_test(t, in_async_mode_a_silent_primary_stays_while_its_wal_arrives);
+    tcase_add_test(t, in_async_mode_it_also_stays_while_only_its_own_wal_grows);
+    tcase_add_loop_test(t, a_standby_is_not_counted_on_between_two_stalled_writes, 0, 2);
+    tcase_add_test(t, a_crash_and_a_switchover_count_on_the_same_seals_as_the_forecast);
+    tcase_add_loop_test(t, reads_alone_excuse_a_silent_primary_briefly_and_only_while_they_go_on, 0, 2);
     tcase_add_test(t, in_async_mode_a_limping_primary_is_switched_over);
     tcase_add_test(t, disks_that_are_late_in_turn_cause_no_failover);
     tcase_add_test(t, a_lasting_trouble_costs_the_voters_few_writes);
