@@ -38,7 +38,7 @@ enum {
 static uint32_t find_drift(const struct pg_drift_watch *w)
 {
     bool stuck = w->wrong_probes >= VOID_PROBES && hand_ms_since(w->wrong_since) >= VOID_MS;
-    unsigned wrong = w->foreign | w->unflushed | (stuck ? w->pending : 0);
+    unsigned wrong = w->foreign | w->unflushed | (stuck ? pg_drift_find_unsafe(&w->expected, w->pending) : 0);
     return (wrong & STANDBY_NAMES ? DRIFT_SYNC_NAMES : 0) | (wrong & FSYNC ? DRIFT_FSYNC : 0) |
            (wrong & FULL_PAGE_WRITES ? DRIFT_FULL_PAGE_WRITES : 0) | (wrong & UPSTREAM ? DRIFT_UPSTREAM : 0) |
            (w->weak_commits || w->early_subscription ? DRIFT_SYNC_COMMIT : 0) | (stuck ? DRIFT_RELOAD : 0);
@@ -114,6 +114,9 @@ void pg_drift_observe(struct hand *h, const struct pg_drift *before, const PGres
     struct pg_guarded_values seen = read_values(r);
     hand_edit(h);
     struct pg_drift_verdict v = pg_drift_judge(&w->expected, before, &seen);
+    if (h->sample.phase == PG_PRIMARY)
+        pg_drift_note_primary(&w->expected, &seen);
+
     unsigned was = w->foreign;
     w->foreign = v.foreign;
     w->pending = v.pending;

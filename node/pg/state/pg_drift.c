@@ -44,6 +44,7 @@ void pg_drift_start(struct pg_drift *d, const struct pg_guarded_values *wanted)
         d->of[i].written[0] = pg_drift_digest(wanted->of[i]);
         d->of[i].n = 1;
     }
+    d->has_obeyed = false;
 }
 
 void pg_drift_expect(struct pg_drift *d, const struct pg_guarded_values *wanted)
@@ -96,6 +97,21 @@ struct pg_drift_verdict pg_drift_judge(struct pg_drift *d, const struct pg_drift
             v.foreign |= 1u << i;
     }
     return v;
+}
+
+void pg_drift_note_primary(struct pg_drift *d, const struct pg_guarded_values *seen)
+{
+    const char *names = seen->of[GUARDED_STANDBY_NAMES];
+
+    if (names != NULL && d->of[GUARDED_STANDBY_NAMES].n == 1)
+        d->has_obeyed |= d->of[GUARDED_STANDBY_NAMES].written[0] == pg_drift_digest(names);
+}
+
+/* The cluster state lists a primary's old synchronous standbys until the new ones are proven to be in force, so such a
+ * change may take any time.  Nothing vouches for a value from before a promotion, or from an earlier agent. */
+unsigned pg_drift_find_unsafe(const struct pg_drift *d, unsigned pending)
+{
+    return d->has_obeyed ? pending & ~(1U << GUARDED_STANDBY_NAMES) : pending;
 }
 
 /* Returns the bit of the guarded setting that a line sets, or 0 if it sets none. */

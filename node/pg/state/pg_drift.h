@@ -42,6 +42,7 @@ struct pg_drift {
         uint64_t written[PG_DRIFT_REMEMBERED]; /* digests, the latest first */
         unsigned n;
     } of[GUARDED_COUNT];
+    bool has_obeyed; /* This server has shown the wanted synchronous_standby_names as a primary. */
 };
 
 /* Sets of settings, as bits 1 << enum pg_guarded. */
@@ -67,6 +68,10 @@ unsigned pg_drift_guarded(const struct pg_drift *d);
  * the query.  Once the server shows the latest value of a setting, the earlier ones are dropped from *d. */
 struct pg_drift_verdict pg_drift_judge(struct pg_drift *d, const struct pg_drift *before,
                                        const struct pg_guarded_values *seen);
+/* Notes that the values which were just judged are those of a primary. */
+void pg_drift_note_primary(struct pg_drift *d, const struct pg_guarded_values *seen);
+/* Returns those of the `pending` settings that put commits at risk if the reload never takes effect. */
+unsigned pg_drift_find_unsafe(const struct pg_drift *d, unsigned pending);
 
 /* Removes the lines for the settings in `set` from a configuration file's text.  Returns the settings removed. */
 unsigned pg_drift_strip(char *text, unsigned set);

@@ -4,14 +4,14 @@
 #include "tests/unit/support/suite.h"
 
 enum { NAMES = 1u << GUARDED_STANDBY_NAMES, FSYNC = 1u << GUARDED_FSYNC };
-enum finding { FINE, PENDING, FOREIGN };
+enum finding { FINE, HARMLESS, PENDING, FOREIGN };
 
 static struct pg_guarded_values with_names(const char *names)
 {
     return (struct pg_guarded_values){{[GUARDED_STANDBY_NAMES] = names}};
 }
 
-/* Each step is a letter and a value: s starts a server, w writes for a running one, o observes. */
+/* Each step is a letter and a value: s starts a server, w writes for a running one, o observes, p observes a primary. */
 static const struct history_row {
     const char *name, *steps[5];
     enum finding last;
@@ -29,6 +29,11 @@ static const struct history_row {
     {"an earlier agent's server, before anything is written", {"oX"}, FINE},
     {"an earlier agent's value", {"wA", "oX"}, PENDING},
     {"changed after the first value was seen", {"wA", "oA", "oX"}, FOREIGN},
+    {"a primary's change hangs", {"sA", "pA", "wB", "pA"}, HARMLESS},
+    {"emptied while that change hangs", {"sA", "pA", "wB", "p"}, FOREIGN},
+    {"promoted without the reload", {"s", "o", "wA", "p"}, PENDING},
+    {"a former primary, promoted without the reload", {"sA", "pA", "s", "wA", "p"}, PENDING},
+    {"an earlier agent's primary", {"pX", "wA", "pX"}, PENDING},
 };
 
 START_TEST(observed_values_are_judged)
@@ -45,8 +50,11 @@ START_TEST(observed_values_are_judged)
             pg_drift_expect(&d, &values);
         else
             v = pg_drift_judge(&d, &before, &values);
+        if (row->steps[i][0] == 'p')
+            pg_drift_note_primary(&d, &values);
     }
-    EXPECT_INT(v.pending, row->last == PENDING ? NAMES : 0, row);
+    EXPECT_INT(v.pending, row->last == PENDING || row->last == HARMLESS ? NAMES : 0, row);
+    EXPECT_INT(pg_drift_find_unsafe(&d, v.pending), row->last == PENDING ? NAMES : 0, row);
     EXPECT_INT(v.foreign, row->last == FOREIGN ? NAMES : 0, row);
 }
 END_TEST
