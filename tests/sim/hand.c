@@ -398,7 +398,7 @@ void hand_op(struct world *w, int i, uint32_t op_seq)
     case OP_FETCH:
         if (seal_copy_wal(w, i))
             p->sealed = false;
-        else if (world_index(w, p->goal.fetch_from) == w->log.host)
+        else if (w->log[world_index(w, p->goal.fetch_from)].exists)
             p->fetched_seq = 0; /* It is tried again. */
         break;
     case OP_REPLAY:

@@ -228,7 +228,7 @@ void layout_make(struct world *w, const struct layout *l)
         clocks_draw(w, i, boot, extreme || l->quiet ? boot : rate(w, false));
     }
     links(w, l);
-    log_make(w, l->keeps_wal, l->has_backup);
+    log_make(w, l);
     roles_draw(w, l);
 }
 
@@ -351,8 +351,9 @@ void layout_draw(struct world *w)
         memset(l.site_of, 0, sizeof l.site_of);
     }
     draw_regions(w, &l);
-    /* A quarter of the seeds of every kind have a witness log. */
+    /* A quarter of the seeds of every kind have a witness log, and half of those may have two. */
     l.keeps_wal = b ? b->keeps_wal : w->seed / 64 % 4 == 3;
+    l.has_second_log = !b && w->seed / 256 % 2 == 1;
     l.has_backup = l.keeps_wal && !(b && b->directed) && rng_chance(&w->rng, 400);
     if (single_fault_is_drawn(w))
         single_fault_draw_layout(w, &l);

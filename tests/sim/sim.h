@@ -189,7 +189,9 @@ struct world {
     struct branch branch[SIM_BRANCHES];
     int n_branches;
     uint32_t conn_next;
-    struct sim_log log;
+    struct sim_log log[SIM_MEMBERS]; /* by host */
+    int n_logs;                      /* The first so many witnesses have one. */
+    bool has_backup;
     uint64_t commits, acks;
     /* faults */
     struct fault fault[SIM_FAULTS];
@@ -311,6 +313,7 @@ struct layout {
     bool bounded;          /* async may lose so much */
     uint32_t max_loss_kb;
     bool keeps_wal, has_backup; /* The first witness has a log; a good backup and an archive exist. */
+    bool has_second_log;        /* The second witness, if there is one, has a log too. */
 };
 void layout_make(struct world *w, const struct layout *l);
 

@@ -355,9 +355,9 @@ static void handle(struct world *w, const struct ev *e)
         break;
     case EV_LOG_REPORT:
         if (w->m[e->who].up && w->m[e->who].life == e->a)
-            log_tell_core(w, e->b);
+            log_tell_core(w, e->who, e->b);
         break;
-    case EV_LOG_PIECE: log_take_piece(w, e->from, e->a, e->b >> 32, e->b & UINT32_MAX); break;
+    case EV_LOG_PIECE: log_take_piece(w, e->who, e->from, e->a, e->b >> 32, e->b & UINT32_MAX); break;
     case EV_STOP:
         if (w->lasting.is_on)
             plan_lasting_advance(w);

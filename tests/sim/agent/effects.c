@@ -147,7 +147,7 @@ void effects_perform_one(struct world *w, int i, const struct effect *e, ns_t at
         break;
     case EFFECT_SYNC: hand_sync(w, i, &e->sync); break;
     case EFFECT_SENDER: sender_take_order(w, i, &e->sender); break;
-    case EFFECT_PERMIT: log_take_permit(w, &e->permit); break;
+    case EFFECT_PERMIT: log_take_permit(w, i, &e->permit); break;
     case EFFECT_ROSTER:
         recover_told(w, i, e->bytes, e->len);
         later.lines_len = e->len == sizeof later.lines ? e->len : 0;

@@ -196,8 +196,8 @@ static void roll_back(struct world *w, int i)
         return;
     }
     m->rolled_back = true;
-    if (i == w->log.host)
-        log_forget(w, false);
+    if (w->log[i].exists)
+        log_forget(w, i, false);
     m->renewable = inv_i7_is_renewable(world_record(w), m->id);
     if (wire_get_durable(&d, as_it_was.bytes, as_it_was.len) && d.epoch != EPOCH_UNKNOWN)
         m->lost_epoch = d.epoch; /* it may have voted under that one; unknown: it was lost already */
@@ -240,8 +240,8 @@ static void lose_store(struct world *w, int i)
     m->amnesiac = true;
     m->renewable = inv_i7_is_renewable(world_record(w), m->id);
     disk_lose(w, i);
-    if (i == w->log.host)
-        log_forget(w, false);
+    if (w->log[i].exists)
+        log_forget(w, i, false);
     lemma_forgets(w, i);
 }
 
@@ -415,7 +415,7 @@ static void befall(struct world *w, const struct fault *f, int via)
     case FAULT_VOID_RELOAD: m->pg.void_reloads = true; break;
     case FAULT_WAL_UNREADABLE: seal_damage_wal(w, f->who, f->arg); break;
     case FAULT_NO_SESSIONS: m->pg.no_sessions = true; break;
-    case FAULT_LOG_LOST ... FAULT_LOG_OFF: log_set_fault(w, f->kind, true); break;
+    case FAULT_LOG_LOST ... FAULT_LOG_OFF: log_set_fault(w, f->who, f->kind, true); break;
     case FAULT_CMD_UPGRADE:
     case FAULT_CMD_REST:
     case FAULT_CMD_REST_END:
@@ -524,7 +524,7 @@ void fault_heal(struct world *w, int index)
     case FAULT_VOID_RELOAD: m->pg.void_reloads = false; break;
     case FAULT_WAL_UNREADABLE: m->pg.damaged_at = 0; break;
     case FAULT_NO_SESSIONS: m->pg.no_sessions = false; break;
-    case FAULT_LOG_FULL ... FAULT_LOG_OFF: log_set_fault(w, f->kind, false); break;
+    case FAULT_LOG_FULL ... FAULT_LOG_OFF: log_set_fault(w, f->who, f->kind, false); break;
     }
     TELL(w, "HEALED %s %s", fault_name(f->kind), world_name(w, f->who));
 }

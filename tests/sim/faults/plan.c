@@ -186,7 +186,7 @@ void plan_draw(struct world *w)
             end = f.at + f.lasts;
         plan_add(w, &f);
     }
-    if (w->log.host >= 0)
+    if (w->n_logs > 0)
         plan_log_add_faults(w, from, &end);
     w->healed_at = end + MS(50);
 }

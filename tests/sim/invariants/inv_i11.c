@@ -31,8 +31,9 @@ void inv_i11_acked(struct world *w, int i, lsn_t lsn)
     for (int k = 0; k < w->n_databases; k++)
         if (w->m[k].site != w->m[i].site && w->m[k].pg.exists && wal_holds(w, w->m[k].pg.at, point))
             return;
-    if (w->log.host >= 0 && w->m[w->log.host].site != w->m[i].site && w->log.ever_flushed >= lsn)
-        return;
+    for (int k = w->n_databases; k < w->n; k++)
+        if (w->m[k].site != w->m[i].site && w->log[k].ever_flushed >= lsn)
+            return;
     violate(w, "I11", "%s acknowledges a commit at %llx that is in no other site", world_name(w, i),
             (unsigned long long)lsn);
 }

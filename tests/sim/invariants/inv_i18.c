@@ -11,9 +11,12 @@ static bool should_commit(const struct world *w)
     for (int i = 0; i < w->n_databases; i++)
         n_servers += w->m[i].host_up;
 
-    bool has_base = w->m[FIRST_PRIMARY].host_up || w->log.has_backup;
-    return world_record(w)->durability == DURABILITY_SYNC || n_servers > 1 ||
-           (w->m[w->log.host].host_up && has_base);
+    bool has_log = false;
+    for (int i = w->n_databases; i < w->n; i++)
+        has_log |= w->log[i].exists && w->m[i].host_up;
+
+    bool has_base = w->m[FIRST_PRIMARY].host_up || w->has_backup;
+    return world_record(w)->durability == DURABILITY_SYNC || n_servers > 1 || (has_log && has_base);
 }
 
 void inv_i18_check(struct world *w)

@@ -109,8 +109,9 @@ bool inv_i6_recoverable(struct world *w)
             n++;
             fit = fit || (on_history(w, i) && !roles_delayed(w, i));
         }
-    if (n > 0 && log_find_useful_seal(w, &seals[n]))
-        n++;
+    for (int i = w->n_databases; i < w->n; i++)
+        if (n > 0 && log_find_useful_seal(w, i, &seals[n]))
+            n++;
     if (roles_need_hand(w, primary) || waits_for_a_site(w))
         return false;
     return all_remembered(w) && n > 0 && fit && seals_suffice(r, seals, n) && !r->paused && !w->lossy_command;

@@ -219,7 +219,7 @@ static void joint_left(struct world *w, int i, const struct decided *d)
     int have = 0;
     for (int k = 0; k < set->n; k++) {
         int s = world_index(w, set->m[k].id);
-        have += w->m[s].dir_lost || (s == w->log.host ? w->log.ever_flushed : w->m[s].pg.at.lsn) >= b->in_force_at;
+        have += w->m[s].dir_lost || (w->log[s].exists ? w->log[s].ever_flushed : w->m[s].pg.at.lsn) >= b->in_force_at;
     }
     bool all_wait = b->in_force.n == 0 && b->in_force.k > 0; /* strict: stronger than any set */
     if (!b->in_force_at || !(all_wait || same_set(&b->in_force, set)))

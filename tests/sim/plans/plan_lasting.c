@@ -38,6 +38,9 @@ bool plan_lasting_draw_layout(struct world *w, struct layout *l)
     l->k = l->databases > 2 && rng_chance(&w->rng, 200) ? 2 : 1;
     l->keeps_wal = rng_chance(&w->rng, 400);
     l->has_backup = l->keeps_wal && rng_chance(&w->rng, 500);
+    l->has_second_log = rng_chance(&w->rng, 500);
+    if (l->databases > 2 && rng_chance(&w->rng, 250))
+        l->barred = 2U << rng_below(&w->rng, 2);
     return true;
 }
 

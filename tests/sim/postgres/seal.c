@@ -34,8 +34,8 @@ bool seal_copy_wal(struct world *w, int i)
 {
     struct pg *p = &w->m[i].pg;
     int from = world_index(w, p->goal.fetch_from);
-    if (from == w->log.host)
-        return log_copy_wal(w, i);
+    if (w->log[from].exists)
+        return log_copy_wal(w, from, i);
 
     const struct pg *source = &w->m[from].pg;
     bool answers = w->m[from].host_up && !w->m[from].vm_until && source->phase == PG_RECOVERY &&

@@ -31,8 +31,9 @@ void plan_log_add_faults(struct world *w, ns_t from, ns_t *end)
 
     for (enum fault_kind kind = FAULT_LOG_LOST; kind <= FAULT_LOG_OFF; kind++) {
         ns_t at = rng_range(&w->rng, from, *end - 1);
+        int host = log_draw_host(w);
         if (rng_chance(&w->rng, 120))
-            add_fault(w, kind, w->log.host, at, rng_range(&w->rng, 1, *end - at));
+            add_fault(w, kind, host, at, rng_range(&w->rng, 1, *end - at));
     }
 }
 

@@ -3,6 +3,8 @@
 #include "mesh/core/state/core_state.h"
 #include "tests/sim/sim.h"
 
+enum { TEST_RECORD_BYTES = 100 };
+
 static void set_state(struct world *w, int i, enum sender_state state)
 {
     if (w->m[i].sender.state != state)
@@ -12,10 +14,10 @@ static void set_state(struct world *w, int i, enum sender_state state)
 
 void sender_stop(struct world *w, int i)
 {
-    if (w->log.host < 0)
+    if (w->m[i].sender.host == 0)
         return;
 
-    w->m[i].pg.sender[w->log.host].up = false;
+    w->m[i].pg.sender[w->m[i].sender.host].up = false;
     set_state(w, i, SENDER_IDLE);
 }
 
@@ -25,17 +27,19 @@ void sender_take_order(struct world *w, int i, const struct sender_order *order)
         if (k != i && seal_needed(decided(w->m[i].core), w->m[k].id))
             violate(w, "L33", "remote_apply on %s does not wait for %s", world_name(w, i), world_name(w, k));
 
-    if (order->run != w->m[i].sender.order.run)
+    if (order->run != w->m[i].sender.order.run || order->witness != w->m[i].sender.order.witness)
         sender_stop(w, i);
     w->m[i].sender.order = *order;
+    if (order->witness != MEMBER_NONE)
+        w->m[i].sender.host = world_index(w, order->witness);
 }
 
 /* A piece that meets a cut link is lost, so that the next one would leave a gap. */
 void sender_send(struct world *w, int i)
 {
     struct sim_member *m = &w->m[i];
-    int host = w->log.host;
-    if (host < 0 || !m->pg.sender[host].up || m->paused_until)
+    int host = m->sender.host;
+    if (host == 0 || !m->pg.sender[host].up || m->paused_until)
         return;
 
     ns_t at = net_stream(w, i, host);
@@ -47,8 +51,8 @@ void sender_send(struct world *w, int i)
 
 static void connect_log(struct world *w, int i)
 {
-    struct sim_log *l = &w->log;
     struct sim_sender *s = &w->m[i].sender;
+    struct sim_log *l = &w->log[s->host];
     struct pg *p = &w->m[i].pg;
     const struct wal_log_state *state = &l->report.state;
     const struct content own = {p->at.branch, p->flushed};
@@ -64,7 +68,7 @@ static void connect_log(struct world *w, int i)
         log_reset(w, i, s->order.base);
     s->sent = wal_common(w, own, l->content);
     l->conn = ++w->conn_next;
-    p->sender[l->host] = (struct sender){
+    p->sender[s->host] = (struct sender){
         .up = true, .conn = l->conn, .dir = s->order.dir, .view = p->setting_now, .last_heard = w->now};
     TELL(w, "%s sends WAL to the log from %llx", world_name(w, i), (unsigned long long)s->sent);
     set_state(w, i, SENDER_STREAMING);
@@ -86,6 +90,20 @@ static void watch_flushes(struct world *w, int i)
     s->standby_flush = flush;
 }
 
+/* An empty log acknowledges nothing.  While every client waits, its first WAL comes from the agent's test write. */
+static void write_test_record(struct world *w, int i)
+{
+    struct pg *p = &w->m[i].pg;
+    const struct sim_sender *s = &w->m[i].sender;
+    bool has_sent_nothing = s->sent == w->log[s->host].report.state.begin.lsn && s->sent == p->at.lsn;
+    if (!has_sent_nothing || p->phase != PG_PRIMARY || p->frozen || p->hung)
+        return;
+
+    p->at.lsn += TEST_RECORD_BYTES;
+    p->flushed = p->at.lsn;
+    wal_broadcast(w, i);
+}
+
 void sender_poll(struct world *w, int i)
 {
     const struct sender_order *o = &w->m[i].sender.order;
@@ -94,10 +112,11 @@ void sender_poll(struct world *w, int i)
         return;
 
     watch_flushes(w, i);
-    const struct wal_log_state *state = &w->log.report.state;
-    bool streams = p->sender[w->log.host].up;
-    if (!streams && (o->run == 0 || !log_is_reachable(w, i)))
-        set_state(w, i, log_is_reachable(w, i) ? SENDER_IDLE : SENDER_FAILED);
+    int host = w->m[i].sender.host;
+    const struct wal_log_state *state = &w->log[host].report.state;
+    bool streams = p->sender[host].up;
+    if (!streams && (o->run == 0 || !log_is_reachable(w, host, i)))
+        set_state(w, i, log_is_reachable(w, host, i) ? SENDER_IDLE : SENDER_FAILED);
     if (!log_admits(w, i))
         return;
 
@@ -105,6 +124,8 @@ void sender_poll(struct world *w, int i)
         log_trim(w, i, o->base);
     if (o->run != 0 && (!streams || state->is_damaged) && p->phase == PG_PRIMARY && !p->frozen && !p->hung)
         connect_log(w, i);
+    else if (streams)
+        write_test_record(w, i);
 }
 
 void sender_sample(struct world *w, int i, struct pg_sample *s)

@@ -16,7 +16,7 @@ bool single_fault_is_drawn(const struct world *w)
     return w->bias ? w->bias->directed == plan_single_fault : w->seed % 128 == 36;
 }
 
-/* The first witness has the log.  It is in a site of its own, in the primary's or in a standby's. */
+/* The first witness has a log, and the second may.  Each is in a site of its own, in the primary's or in a standby's. */
 void single_fault_draw_layout(struct world *w, struct layout *l)
 {
     static const struct {
@@ -34,6 +34,7 @@ void single_fault_draw_layout(struct world *w, struct layout *l)
     l->quiet = l->keeps_wal = true;
     l->durability = rng_chance(&w->rng, 500) ? DURABILITY_SYNC : DURABILITY_STRICT;
     l->has_backup = rng_chance(&w->rng, 500);
+    l->has_second_log = rng_chance(&w->rng, 500);
 }
 
 static void add_fault(struct world *w, enum fault_kind kind, int who, ns_t at)
@@ -47,11 +48,11 @@ void plan_single_fault(struct world *w)
 {
     ns_t at = MS(BEGIN_MS + rng_below(&w->rng, 1000));
     int victim = (int)rng_below(&w->rng, (uint32_t)w->n);
+    int log_host = log_draw_host(w);
     uint32_t kind = rng_below(&w->rng, 5);
 
     if (kind == 0)
-        add_fault(w, FAULT_LOG_LOST + rng_below(&w->rng, FAULT_LOG_OFF - FAULT_LOG_LOST + 1), w->log.host,
-                  at);
+        add_fault(w, FAULT_LOG_LOST + rng_below(&w->rng, FAULT_LOG_OFF - FAULT_LOG_LOST + 1), log_host, at);
     for (int i = 0; kind != 0 && i < w->n; i++)
         if (i == victim || (kind > 2 && w->m[i].site == w->m[victim].site))
             add_fault(w, FAULT_HOST_CRASH, i, at + MS(rng_below(&w->rng, 5)));
