@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Every cell of the manual's table "One sick member" is true. CELLS selects some, as in CELLS='standby/.*/hung'.
 # With KEEP_WAL=256MB, the witness that gets sick keeps a log of that size on its state disk.
+# MODE=async and MODE=sites2 run the table in async mode, and under "sites 2".
 # DEEP
 # LIMIT: 3600
 . "$(dirname "$0")/../lib.sh"
@@ -8,4 +9,4 @@
 . "$(dirname "$0")/../lib/sickness.sh"
 live_begin sick_table
 run_cells "${CELLS:-[a-z/]*}"
-prove
+if [ "$MODE" = async ]; then prove --allow-loss; else prove; fi # Each cell crashes a primary.

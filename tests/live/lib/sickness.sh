@@ -5,8 +5,10 @@
 #
 # The sick member is always db1 or wit1, which have a disk for each resource. A cell makes one resource sick, and checks what
 # the table says. While the sickness lasts, it restarts the standbys, switches over, and crashes the primary.
+# MODE is sync, async or sites2. Under "sites 2", db1 is the only server in its site.
 
 LIVE_POLL=0.3
+MODE=${MODE:-sync}
 FOLLOW_UP_S=10 # Writes resume within this time after each of those steps.
 SLACK=${SLACK:-1} # Every bound is multiplied by this, for a machine that runs other tests too.
 in_time() { within $(($1 * SLACK)) "${@:2}"; } # seconds, command...
@@ -31,7 +33,8 @@ bind_disks() { # host
     [ "$1" != db1 ] || { touch "$state/postgresql.log" "$work/db1-log/log" && mount --bind "$work/db1-log/log" "$state/postgresql.log"; }
 }
 make_cluster() {
-    local name
+    local name options=(--durability "$MODE")
+    [ "$MODE" != sites2 ] || options=(--sites 2)
     member db1 database fra "wal_dir=$work/db1-wal/wal"
     member db2 database ams
     member db3 database ams
@@ -50,7 +53,7 @@ while [ -e $work/archive-hung ]; do sleep 1; done
 SCRIPT
     chmod 755 "$work/archive"
     live_init --set lease=2s --set pg.max_connections=30 --set pg.wal_recycle=off --set pg.archive_mode=on \
-        --set "pg.archive_command=$work/archive"
+        --set "pg.archive_command=$work/archive" "${options[@]}"
     for name in db1 wit1; do
         cp -a "$work/mesh/$name/state" "$work/$name-state/state"
         bind_disks "$name"
@@ -146,9 +149,18 @@ force_switchover() {
         is_led_by db3 && writes_resume "$FOLLOW_UP_S" && outage_below $((FOLLOW_UP_S * SLACK * 1000)) "$since"
 }
 suggests_force() { ! logged refusal.txt pgmesh_as wit2 switchover --to db3 && grep -q -- --force "$work/log/refusal.txt"; }
+survives_force() { ! logged refusal.txt pgmesh_as wit2 switchover --to db3 --force && is_led_by db1 && writes_resume 60; }
+# Only in sync mode is a sound standby sure to be synchronous.
+is_protected() {
+    if [ "$MODE" = sync ]; then
+        is_synchronous "$(find_heir)"
+    else
+        is_standby "$(find_heir)" && [ "$(field wit2 '.joint == null and .if_primary_died.takes_over != null')" = true ]
+    fi
+}
 crash_leader() {
     local leader status=0
-    in_time 20 is_synchronous "$(find_heir)" && leader=$(find_leader) && [ -n "$leader" ] && crash "$leader" || return 1
+    in_time 20 is_protected && leader=$(find_leader) && [ -n "$leader" ] && crash "$leader" || return 1
     writes_resume "$FOLLOW_UP_S" || status=1
     start "$leader"
     return "$status"
@@ -187,7 +199,9 @@ run_cell() { # name, outcome, seconds, words of the status
 
     # Standbys that cannot connect again would leave nobody to switch over to.
     [ "$2" = waits ] || check_step "$1: the standbys restart" restart_standbys
-    if [[ $1 =~ ^primary/(state|data)/slow$ ]]; then
+    if [[ $MODE = async && $1 =~ ^primary/(state/hung|(state|data)/slow)$ ]]; then
+        check_step "$1: not even a forced switchover kills it" survives_force
+    elif [[ $1 =~ ^primary/(state|data)/slow$ ]]; then
         check_step "$1: a clean switchover names the way out" in_time 60 suggests_force
         check_step "$1: a forced switchover" force_switchover
     elif [ "$1" = primary/state/hung ] && is_led_by db1; then
@@ -195,7 +209,8 @@ run_cell() { # name, outcome, seconds, words of the status
     else
         check_step "$1: a switchover" move_to_heir
     fi
-    check_step "$1: a crash of the primary" crash_leader
+    # A process that waits for a hung disk cannot be killed.
+    [ "$MODE/$1" = async/primary/state/hung ] || check_step "$1: a crash of the primary" crash_leader
     # PostgreSQL can free some space on a full disk.
     [[ $4 != *disk* || $sickness = full ]] || expect "$1: no repair is reported" [ "$(count_repairs "$host")" = "$repairs" ]
 
