@@ -16,7 +16,9 @@ enum {
     PENDING_MS = 1000, /* a reload that has not taken effect by then is repeated */
     VOID_MS = 3000,    /* Reloads count as failed if a setting is wrong this long, in VOID_PROBES queries. */
     VOID_PROBES = 5,
+    /* The probe keeps asking for a repair until the reload has taken effect. */
     RETRY_MS = 1000,
+    /* The user's files are validated in advance, so that a failover seldom has to wait for that. */
     CHECK_FILES_MS = 5000,
     SETTLE_MS = 1000, /* how long all server processes may take to apply a reload */
     CONNECT_MS = 2000,
@@ -250,12 +252,14 @@ void pg_drift_repair(struct hand *h)
     struct pg_drift_watch *w = &h->drift;
     struct problem why = {0};
     struct stat auto_conf, own_conf;
+
     if (!h->conf_known || (w->failure_told && !instant_due_any(fence_now(), w->retry_at)))
         return;
     bool asked = instant_due_any(fence_now(), w->retry_at) && atomic_exchange(&w->repair, false);
     bool altered = has_changed(h, "postgresql.auto.conf", &w->auto_conf, &auto_conf);
     bool edited = has_changed(h, "pgmesh.conf", &w->own_conf, &own_conf);
     bool owners_changed = check_owners_files(h);
+
     /* If pgmesh.conf uses a saved copy in place of the user's invalid files, rewrite it when those files change,
      * because they may be valid again. */
     bool write = (owners_changed && h->files.replaced) || asked || edited;
@@ -263,12 +267,14 @@ void pg_drift_repair(struct hand *h)
         refresh_restore_command(h);
     if (!write && !altered)
         return;
+
     if (edited && !w->failure_told) {
         /* We do not know what the edit changed, so assume that it affected all of these settings. */
         report_found(h, STANDBY_NAMES | FSYNC | FULL_PAGE_WRITES);
         log_event(LOG_LEVEL_WARNING, "setting_removed",
                   "pgmesh.conf was changed outside pgmesh; rewriting it");
     }
+
     unsigned removed = 0;
     bool ok = strip_overrides(h, &removed, &why);
     if (ok)
@@ -277,6 +283,7 @@ void pg_drift_repair(struct hand *h)
         ok = pg_config_write(h, &h->conf, &why) && ok;
         pg_process_reload(h);
     }
+
     if (!ok && !w->failure_told)
         log_problem(LOG_LEVEL_ERROR, "configuration_failed", &why);
     w->failure_told = !ok;
