@@ -298,13 +298,17 @@ static void follow_archiver(struct archive *a)
 
     /* The questions become rarer while its archive does not advance. */
     a->asked = fence_now();
-    bool told = ask_primary(a, up, &now), on = told && (now.said.open != before.said.open || !same);
-    a->rest_ms = on ? TURN_MS : a->rest_ms < REST_MAX_MS / 2 ? 2 * a->rest_ms : REST_MAX_MS;
+    bool told = ask_primary(a, up, &now);
+    bool has_advanced = told && (now.said.open != before.said.open || !same);
+    if (has_advanced)
+        a->rest_ms = TURN_MS;
+    else
+        a->rest_ms = a->rest_ms < REST_MAX_MS / 2 ? 2 * a->rest_ms : REST_MAX_MS;
     if (!told || hand_phase_now(h) != PG_RECOVERY)
         return;
 
     end_tenure(h);
-    if (on)
+    if (has_advanced)
         a->moved = fence_now();
     a->former = now.of;
     a->former_timeline = now.said.timeline;
