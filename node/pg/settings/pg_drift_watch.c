@@ -10,6 +10,7 @@
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
 
 enum {
@@ -50,6 +51,8 @@ static uint32_t find_drift(const struct pg_drift_watch *w)
  * took.  `found` is the set of settings that were just found to have been changed outside pgmesh. */
 static void publish(struct hand *h, unsigned found, bool primary)
 {
+    HAND_ASSERT_LOCKED(h);
+
     struct pg_drift_watch *w = &h->drift;
     if (found & (FSYNC | FULL_PAGE_WRITES)) {
         w->unflushed |= found & (FSYNC | FULL_PAGE_WRITES);
@@ -67,6 +70,8 @@ static void publish(struct hand *h, unsigned found, bool primary)
 
 static bool runs_as_primary(const struct hand *h)
 {
+    HAND_ASSERT_LOCKED(h);
+
     return h->sample.phase == PG_PRIMARY || h->sample.phase == PG_PROMOTING;
 }
 
