@@ -1,5 +1,6 @@
 #include "mesh/http/api/patroni.h"
 
+#include "mesh/io/client/spare.h"
 #include "mesh/io/util/address.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
@@ -200,6 +201,11 @@ void patroni_health(struct http *h, const struct request *r, struct reply *out)
                 (r->tags == NULL || health_of_primary(r->check) || patroni_has_tags(v, v->self, r->tags));
     out->status = good ? 200 : 503;
     out->json = member_json(h, r->now);
+
+    if (!good && r->check == HEALTH_READINESS && r->limits.whole)
+        json_object_set_new(out->json, "not_whole",
+                            json_pack("{s:s?, s:b}", "reason", health_explain_whole(v), "strict",
+                                      (int)spare_is_barred_by_strict(v)));
 }
 
 /* ---- the cluster ----------------------------------------------------------------------------------------------------------- */

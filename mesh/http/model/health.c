@@ -1,5 +1,6 @@
 #include "mesh/http/model/health.h"
 
+#include "mesh/io/client/spare.h"
 #include "mesh/io/system/json_fields.h"
 
 #include <string.h>
@@ -83,37 +84,16 @@ static bool is_ready(const struct view *v, long long lease_left_ms, const struct
     const struct view_member *m = self_of(v);
     if (m != NULL && !m->is_database)
         return v->serving;
-    return health_is_primary(v, lease_left_ms) || (is_replica(v, l) && m->streaming);
-}
-
-static bool does_its_part(const struct view *v)
-{
-    const struct view_member *m = self_of(v), *primary = view_find(v, v->primary);
-    bool left_out = v->near || (v->sites_wanted == 2 && primary != NULL && strcmp(primary->site, m->site) == 0);
-    bool must_confirm = m->is_database && !m->is_primary && m->confirms && m->delay_ms <= 0 && !left_out &&
-                        v->durability != DURABILITY_ASYNC && !FIELD_FLAG(m->json, maintenance);
-    return (!m->voter || (m->votes && m->quarantine_ms <= 0)) && (!must_confirm || m->in_sync);
-}
-
-static bool writes_without(const struct view *v, int member)
-{
-    struct view_side s;
-    view_side(v, view_up(v) & ~(1u << member), &s);
-    if (!s.quorum || (!s.primary && s.who == NULL))
-        return false;
-    if (!s.primary)
-        return !view_would_wait(v, s.there, s.who);
-    return v->durability != DURABILITY_STRICT || s.confirming >= (s.wanted > 1 ? s.wanted : 1);
+    return health_is_primary(v, lease_left_ms) ||
+           (is_replica(v, l) && (m->streaming || (v->serving && view_follows(m))));
 }
 
 /* Every member fails this together, rather than only the one that cannot be spared.  Kubernetes evicts a single unready pod
  * freely, and it knows nothing of a witness outside, or of a node that died a moment ago. */
-static bool can_spare_any(const struct view *v)
+const char *health_explain_whole(const struct view *v)
 {
-    for (int i = 0; i < v->n; i++)
-        if (!writes_without(v, i))
-            return false;
-    return v->serving && !v->joint;
+    const char *own = self_of(v) != NULL ? spare_explain_member(v, self_of(v)) : NULL;
+    return own != NULL ? own : spare_explain_cluster(v);
 }
 
 bool health_good(enum health_check check, const struct view *v, long long lease_left_ms,
@@ -131,7 +111,7 @@ bool health_good(enum health_check check, const struct view *v, long long lease_
     case HEALTH_RUNNING: return runs(v);
     case HEALTH_LIVENESS: return true;
     case HEALTH_READINESS:
-        return is_ready(v, lease_left_ms, l) && (!l->whole || (does_its_part(v) && can_spare_any(v)));
+        return is_ready(v, lease_left_ms, l) && (!l->whole || health_explain_whole(v) == NULL);
     }
     return false;
 }

@@ -30,6 +30,9 @@ struct health_limits {
 bool health_good(enum health_check check, const struct view *v, long long lease_left_ms,
                  const struct health_limits *limits);
 
+/* Returns why the condition `whole` fails, as a clause, or NULL. */
+const char *health_explain_whole(const struct view *v);
+
 /* Only the primary is meant, so what is asked of standbys besides (tags) does not count. */
 bool health_of_primary(enum health_check check);
 

@@ -1,6 +1,7 @@
 /* What load balancers are told, from what a member says. */
 // LINK: mesh/http/model/health.c mesh/http/model/watch.c mesh/http/model/token.c
 #include "mesh/http/model/health.h"
+#include "mesh/io/client/spare.h"
 #include "mesh/io/util/units.h"
 #include "mesh/http/model/token.h"
 #include "mesh/http/model/watch.h"
@@ -83,6 +84,9 @@ static const struct check_row {
     {"ready: the primary", "db1", HEALTH_READINESS, 400, NULL, "{}", "{}", "{}", true},
     {"ready: a standby that streams", "db2", HEALTH_READINESS, 0, NULL, "{}", "{}", "{}", true},
     {"not ready: it does not", "db2", HEALTH_READINESS, 0, NULL, "{}", "{}", "{\"streaming\":false}", false},
+    {"ready: it waits for its delay", "db2", HEALTH_READINESS, 0, NULL, "{}", "{}", "{\"streaming\":false,\"delay_ms\":3600000}", true},
+    {"not ready: it sees no primary meanwhile", "db2", HEALTH_READINESS, 0, NULL, "{}", "{\"state\":\"silent\"}",
+     "{\"streaming\":false,\"delay_ms\":3600000}", false},
     {"ready: a witness that sees the primary", "wit1", HEALTH_READINESS, 0, NULL, "{}", "{}", "{}", true},
     {"not ready: it does not see it", "wit1", HEALTH_READINESS, 0, NULL, "{}", "{\"state\":\"silent\"}", "{}",
      false},
@@ -143,6 +147,36 @@ START_TEST(all_are_whole_or_none)
         EXPECT_INT(health_good(HEALTH_READINESS, &v, 400, &limits), row->good, row);
         json_decref(j);
     }
+}
+END_TEST
+
+#define STRICT_WITH_LOG(more)                                                                       \
+    "{\"durability\":\"strict\",\"sync\":{\"k\":1,\"members\":[\"db2\",\"wit1\"]},\"witness_log\":" \
+    "{\"member\":\"wit1\",\"sealable\":true,\"size_bytes\":1000,\"within_reach\":[\"db2\"]" more "}}"
+static const struct reason_row {
+    const char *name, *self, *change, *db2, *reason;
+    bool is_strict;
+} reason_rows[] = {
+    {"a strict pair", "db1", "{\"durability\":\"strict\"}", "{}", "in strict mode", true},
+    {"waiting may help while its standby is away", "db2", "{\"durability\":\"strict\"}", "{\"streaming\":false}",
+     "db2 is not streaming", false},
+    {"a pause comes first", "db1", "{\"durability\":\"strict\",\"paused\":true}", "{}", "failover is paused", false},
+    {"a log and a backup", "db1", STRICT_WITH_LOG(",\"has_backup\":true"), "{}", NULL, false},
+    {"the witness does not know of backups", "wit1", STRICT_WITH_LOG(""), "{}", NULL, false},
+    {"a log without a backup", "db2", STRICT_WITH_LOG(",\"has_backup\":false"), "{}", "no backup", true},
+    {"a full log", "wit1", STRICT_WITH_LOG(",\"obstacle\":\"full\""), "{}", "in strict mode", true},
+};
+START_TEST(reasons)
+{
+    const struct reason_row *row = &reason_rows[_i];
+    json_t *j = answer_of(row->self, row->change, "{}", row->db2);
+    struct view v;
+
+    view_read(&v, j);
+    const char *reason = health_explain_whole(&v);
+    EXPECT(row->reason == NULL ? reason == NULL : reason != NULL && strstr(reason, row->reason) != NULL, row);
+    EXPECT_INT(spare_is_barred_by_strict(&v), row->is_strict, row);
+    json_decref(j);
 }
 END_TEST
 
@@ -374,6 +408,7 @@ int main(void)
     tcase_add_loop_test(suite_case(suite, "checks"), checks, 0, ROWS(check_rows));
     tcase_add_loop_test(suite_case(suite, "limits"), what_else_is_asked_of_replicas, 0, ROWS(limit_rows));
     tcase_add_loop_test(suite_case(suite, "whole"), all_are_whole_or_none, 0, ROWS(whole_rows));
+    tcase_add_loop_test(suite_case(suite, "reasons"), reasons, 0, ROWS(reason_rows));
     tcase_add_test(suite_case(suite, "left out"), a_standby_that_is_left_out_is_whole);
     tcase_add_loop_test(suite_case(suite, "states"), states, 0, ROWS(state_rows));
     tcase_add_test(suite_case(suite, "watch"), watched);
