@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/timex.h>
@@ -13,6 +14,7 @@
 #include "mesh/cli/status/ready.h"
 #include "mesh/cli/common/status_host.h"
 #include "mesh/cli/spec/voters.h"
+#include "mesh/io/client/pod_advice.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/lookup.h"
 #include "mesh/io/system/json_fields.h"
@@ -136,8 +138,9 @@ static void check_clock(struct doctor *d)
     if (state == TIME_ERROR || (t.status & STA_UNSYNC))
         doctor_say(
             d, "clock", FINDING_WARN, "this host's clock is not synchronized",
-            "Failover does not depend on the time of day, but timestamps in the logs and journals of "
-            "different hosts will not match. Run chrony or another NTP client.");
+            text("Failover does not depend on the time of day, but timestamps in the logs and journals of "
+                 "different hosts will not match. Run chrony or another NTP client%s.",
+                 d->is_pod && d->host ? " on this pod's node" : ""));
     else
         doctor_say(
             d, "clock", FINDING_GOOD,
@@ -180,8 +183,10 @@ static void check_restarts(struct doctor *d)
         const char *version = FIELD_TEXT(m->json, pgmesh_version);
         if (*version != '\0' && strverscmp(version, PGMESH_VERSION) < 0)
             doctor_say(d, "member", FINDING_NOTE, text("%s still runs a process of pgmesh %s", m->name, version),
-                       "An upgrade replaces neither a database server's guard nor a local port's forwarder. Upgrade "
-                       "that host, and restart them at a quiet time (docs/guides/upgrades.md).");
+                       pod_advice_applies(m)
+                           ? "Roll out the new image (docs/deploy/kubernetes.md#upgrade)."
+                           : "An upgrade replaces neither a database server's guard nor a local port's forwarder. Upgrade "
+                             "that host, and restart them at a quiet time (docs/guides/upgrades.md).");
         if (m->pending_restart && !(m->is_self && d->host))
             doctor_say(d, "postgres", FINDING_NOTE,
                        text("PostgreSQL on %s must be restarted to apply the new value of %s", m->name,
@@ -219,8 +224,9 @@ static void check_member(struct doctor *d)
         doctor_say(d, "member", FINDING_WARN,
                    text("writing a vote to disk on %s took %lld ms", v->self,
                         FIELD_NUMBER(counters, store_us, 0) / 1000),
-                   "Slow writes of the vote file delay a failover. Move the member's state directory "
-                   "(state_dir in node.conf) to a faster disk.");
+                   d->is_pod ? "Slow writes of the vote file delay a failover. Use a faster storage class."
+                             : "Slow writes of the vote file delay a failover. Move the member's state directory "
+                               "(state_dir in node.conf) to a faster disk.");
     json_object_foreach((json_t *)rejected, key,
                         one) if (strcmp(key, "replayed") != 0 &&
                                  strcmp(key, "stale") != 0) /* those are copies that came by another way */
@@ -324,7 +330,7 @@ static void layout_members(struct doctor *d, const struct view *all)
                    "commits may be stored in one site only: if that site is lost, there is no automatic "
                    "failover",
                    "With \"pgmesh durability sites 2\", each commit waits for a standby in another site.");
-    if (n_observers == 0)
+    if (n_observers == 0 && !d->is_pod)
         doctor_say(d, "layout", FINDING_NOTE,
                    "the cluster has no observer, so outages are measured only "
                    "while applications connect through pgmesh's local port",
@@ -361,8 +367,9 @@ static void check_relays(struct doctor *d)
         doctor_say(d, "relays", has_members ? FINDING_WARN : FINDING_BAD,
                    has_members ? "this host is not connected to any relay, and asks the members instead"
                                : "this host is not connected to any relay, so it will not notice a failover",
-                   "Check that the relays (pgmesh-relay@MEMBER) are running, and that no firewall blocks "
-                   "their port.");
+                   d->is_pod ? "Check that the members' pods are running, and that no network policy blocks port 7410."
+                             : "Check that the relays (pgmesh-relay@MEMBER) are running, and that no firewall blocks "
+                               "their port.");
     else
         doctor_say(d, "relays", up == 1 && !has_members ? FINDING_WARN : FINDING_GOOD,
                    text("%d relay%s connected", up, up == 1 ? " is" : "s are"),
@@ -390,6 +397,7 @@ static void gather(struct doctor *d)
         return;
     }
     view_read(&d->view, d->status);
+    d->is_pod |= pod_advice_applies(view_find(&d->view, d->view.self));
     if (status_host_is(&d->view)) {
         check_relays(d);
         return;
@@ -458,7 +466,7 @@ int command_doctor(struct inspect *x)
 {
     static struct doctor d;
     int code = EXIT_OK;
-    d = (struct doctor){.x = x, .checks = json_array()};
+    d = (struct doctor){.x = x, .checks = json_array(), .is_pod = getenv("PGMESH_NAMESPACE") != NULL};
     if (!args_none(x, &code) || (code = client_open(&d.client, x)) != EXIT_OK)
         return code;
     gather(&d);
@@ -487,7 +495,8 @@ int command_doctor(struct inspect *x)
     } else if (x->from == NULL && (d.status == NULL || !status_host_is(&d.view))) {
         doctor_say(&d, "host", FINDING_NOTE,
                    "disks, files and PostgreSQL were not checked: that requires running on the member's host",
-                   "Run this command on that host, as root: pgmesh doctor --config DIR/node.conf.");
+                   d.is_pod ? "Run this command in that member's pod: kubectl exec POD -- pgmesh doctor."
+                            : "Run this command on that host, as root: pgmesh doctor --config DIR/node.conf.");
     }
     const json_t *recorded =
         d.client.recorded == NULL ? NULL : FIELD(d.client.recorded, postgres);

@@ -15,6 +15,7 @@ struct doctor {
     json_t *checks; /* {"area", "level", "fact", "hint"} */
     int counts[4];  /* by level */
     bool host;      /* `config` is that of a member on this host */
+    bool is_pod;    /* This command, or the member that it has asked, runs in Kubernetes. */
     struct config config;
     json_t *status; /* NULL: no member answers; else `view` points into it */
     struct view view;
@@ -48,6 +49,8 @@ void doctor_debian(struct doctor *d);
 void doctor_postgres(struct doctor *d);
 /* The judgement alone: `answer` is what PostgreSQL said, {"settings": {...}, "overrides": [...]}. */
 void doctor_settings(struct doctor *d, const json_t *answer);
+/* Returns the memory that the server can count on, or 0 if that is unknown. */
+long long doctor_find_memory(const struct doctor *d);
 void doctor_check_buffers(struct doctor *d, const json_t *answer);
 void doctor_check_slot_time(struct doctor *d, const json_t *answer);
 void doctor_sessions(struct doctor *d, const json_t *answer); /* of "sessions" */

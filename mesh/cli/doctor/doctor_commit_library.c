@@ -34,6 +34,7 @@ void doctor_commit_library(struct doctor *d)
     doctor_say(
         d, "member", loaded > 0 ? FINDING_WARN : FINDING_NOTE,
         text("the commit library is not loaded on %s, where a canceled commit can succeed and be lost", list),
-        "Install the package pgmesh-pgMAJOR, set hold_commits = on, and run \"pgmesh restart\" "
-        "(docs/guides/replication.md).");
+        text("%s the package pgmesh-pgMAJOR, set hold_commits = on, and run \"pgmesh restart\" "
+             "(docs/guides/replication.md).",
+             d->is_pod ? "Build the image with" : "Install"));
 }

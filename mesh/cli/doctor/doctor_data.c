@@ -97,6 +97,23 @@ void doctor_debian(struct doctor *d)
                    text("Run as root: pgmesh-member protect %s", d->config.member));
 }
 
+/* A pod has only one volume, and its old data stays there until a clone is complete. */
+static void check_room_for_clone(struct doctor *d)
+{
+    struct statvfs room;
+    if (!d->is_pod || statvfs(d->config.data_dir, &room) != 0)
+        return;
+
+    long long data = (long long)tree_size(text("%s/base", d->config.data_dir));
+    long long left = (long long)room.f_bavail * (long long)room.f_frsize;
+    if (data > left)
+        doctor_say(
+            d, "disk", FINDING_NOTE,
+            text("the volume has no room for a re-clone or a restore: the data takes %s, and %s is free",
+                 text_bytes(data), text_bytes(left)),
+            "Enlarge the PersistentVolumeClaim (docs/deploy/kubernetes.md#enlarge-the-volumes).");
+}
+
 void doctor_kept(struct doctor *d)
 {
     char parent[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
@@ -108,6 +125,8 @@ void doctor_kept(struct doctor *d)
     memcpy(parent, d->config.data_dir, n);
     strcpy(parent + n, n == 0 ? "/" : "");
     bool tight = statvfs(parent, &room) == 0 && room.f_bavail < room.f_blocks / 100 * 15;
+
+    check_room_for_clone(d);
 
     struct listing siblings = listing_open(parent, "");
     for (const char *entry; (entry = listing_next(&siblings)) != NULL;)

@@ -17,7 +17,6 @@
 #include "mesh/cli/doctor/doctor.h"
 #include "mesh/cli/pgconf/passfile.h"
 #include "mesh/io/config/config_line.h"
-#include "mesh/io/system/host_memory.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/postmaster_pid.h"
@@ -104,8 +103,9 @@ static void space(struct doctor *d, const char *what, const char *path)
     double share = 100.0 * (double)s.f_bavail / (double)s.f_blocks;
     enum finding level = share < 5 ? FINDING_BAD : share < 15 ? FINDING_WARN : FINDING_GOOD;
     doctor_say(d, "disk", level, text("%s: %s free (%.0f %%)", what, text_bytes(left), share),
-               level == FINDING_GOOD ? NULL : "PostgreSQL stops when pg_wal is full. Free some disk space,"
-                                              " or enlarge the file system.");
+               level == FINDING_GOOD ? NULL
+                                     : text("PostgreSQL stops when pg_wal is full. Free some disk space, or enlarge the %s.",
+                                            d->is_pod ? "PersistentVolumeClaim" : "file system"));
 }
 
 static double now(void)
@@ -586,7 +586,7 @@ void doctor_postgres(struct doctor *d)
             "Check that PostgreSQL is running, and run this command as root or as that user. pg_hba.conf "
             "must allow the user to connect over the socket.");
     else {
-        json_object_set_new(answer, "memory_bytes", json_integer(host_memory_find_bytes()));
+        json_object_set_new(answer, "memory_bytes", json_integer(doctor_find_memory(d)));
         doctor_settings(d, answer);
         doctor_sessions(d, answer);
     }

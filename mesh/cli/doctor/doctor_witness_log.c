@@ -58,7 +58,7 @@ void doctor_witness_log(struct doctor *d)
                 "%s cannot stand in after a failover or during a clone, because no backup could replay its log",
                 name),
             "Archive the WAL, and run \"pgmesh backup schedule\" (docs/guides/witness-wal.md).");
-    if (d->host && d->config.keep_wal_mb > 0 && d->config.wal_dir[0] == '\0')
+    if (d->host && !d->is_pod && d->config.keep_wal_mb > 0 && d->config.wal_dir[0] == '\0')
         doctor_say(d, "witness", FINDING_NOTE, "the witness log shares a disk with the vote file",
                    "Set \"wal_dir\" to a directory on another disk, so that WAL cannot delay a vote.");
 }

@@ -275,14 +275,22 @@ static const char *describe_copy(const struct view *v, const struct view_member 
                 v->log.witness->name);
 }
 
+/* A standby has the same data, so its disk is usually as full as the primary's. */
+static const char *advise_space(const struct view *v, const struct view_member *primary)
+{
+    if (!primary->heard || !(primary->findings & PREFLIGHT_DISK_FULL) || !view_quorum(v))
+        return "";
+    return " Make room on its disk (docs/runbooks/disk-full.md).";
+}
+
 /* Says what keeps a cluster in which no standby takes over from accepting writes, and what to do about it. */
 static const char *explain_standstill(const struct view *v, const struct view_estimate *e)
 {
     const struct view_member *primary = view_find(v, v->primary);
     bool holds_term = primary->heard && v->verdict != VERDICT_RELEASED;
     if (holds_term && view_quorum(v) && *primary->trouble != '\0')
-        return text("%s is not accepting writes, and no standby can take over: %s.", v->primary,
-                    primary->trouble);
+        return text("%s is not accepting writes, and no standby can take over: %s.%s", v->primary,
+                    primary->trouble, advise_space(v, primary));
     const char *advice = !view_quorum(v) ? " Start the missing voters, or see \"pgmesh recover --dry-run\"."
                          : holds_term
                              ? ""
@@ -298,6 +306,8 @@ static const char *explain_standstill(const struct view *v, const struct view_es
     if (view_quorum(v) && best != NULL && (best->findings & PREFLIGHT_WITNESS_UNREACHABLE) &&
         view_is_listed(FIELD(v->log.json, within_reach), best->name) && count_bytes_to_copy(v, best) > 0)
         advice = text(" Open the log's port to %s. Do not force a failover.", best->name);
+    if (*advise_space(v, primary) != '\0')
+        advice = advise_space(v, primary);
     return text("%s is not accepting writes, and there is no automatic failover: %s.%s", v->primary,
                 e->blocked, advice);
 }

@@ -4,6 +4,7 @@
 
 #include "mesh/io/client/archive_summary.h"
 #include "mesh/io/client/fault_tolerance.h"
+#include "mesh/io/client/pod_advice.h"
 #include "mesh/io/client/witness_log_summary.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/format.h"
@@ -67,8 +68,9 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
                     FIELD_TEXT(server, certificate_until));
 
     /* Any other finding has only the text of its row. */
-    if (*f->hint != '\0')
-        return text("%s: %s", f->text, f->hint);
+    const char *pod_hint = pod_advice_find_hint(v, m, f);
+    if (pod_hint != NULL || *f->hint != '\0')
+        return text("%s: %s", f->text, pod_hint != NULL ? pod_hint : f->hint);
     bool doctor_knows_more = !m->is_self && (f->effects & FINDING_WARNS);
     return doctor_knows_more ? text("%s (run \"pgmesh doctor\" on its host for details)", f->text) : f->text;
 }
@@ -154,16 +156,11 @@ static const char *describe_lost(const json_t *relay)
                 FIELD_TEXT(relay, member), FIELD_TEXT(relay, lost_names));
 }
 
-static bool is_pod(const struct view_member *m)
-{
-    const char *address = m != NULL ? json_string_value(json_array_get(m->addresses, 0)) : NULL;
-    return address != NULL && strstr(address, ".svc:") != NULL;
-}
-
 const char *status_warnings_advise_loss(const struct view_member *m)
 {
-    return is_pod(m) ? text("If the volume of %s is lost, delete its PersistentVolumeClaim and pod.", m->name)
-                     : text("If the host of %s is lost, run \"pgmesh member replace %s\".", m->name, m->name);
+    return pod_advice_applies(m)
+               ? text("If the volume of %s is lost, delete its PersistentVolumeClaim and pod.", m->name)
+               : text("If the host of %s is lost, run \"pgmesh member replace %s\".", m->name, m->name);
 }
 
 /* A silent relay can wait while another one runs. */
@@ -179,7 +176,7 @@ void status_relays_warn(json_t *list, const struct view *v, bool notes)
         const char *member = FIELD_TEXT(relay, member);
         const char *consequence = any_up ? "" : ", so application hosts must ask the members for the primary";
         const char *advice =
-            is_pod(view_find(v, member))
+            pod_advice_applies(view_find(v, member))
                 ? "check that its pod is running, and see \"kubectl logs\""
                 : text("start pgmesh-relay@%s, or run \"pgmesh hosts relay off\" on its host", member);
 
@@ -204,6 +201,9 @@ json_t *status_warnings_list(const struct view *v, bool notes)
     add_membership(list, v, notes);
     witness_log_summary_add(list, v, notes);
     status_relays_warn(list, v, notes);
+    const char *readiness = notes ? pod_advice_explain_readiness(v) : NULL;
+    if (readiness != NULL)
+        json_array_append_new(list, json_string(readiness));
     if (!notes && FIELD_FLAG(FIELD(v->json, backup), none_good))
         json_array_append_new(list, json_string("no scheduled backup is known to lead to the present data: "
                                                 "see \"pgmesh backup\""));

@@ -5,6 +5,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/lsn.h"
+#include "mesh/io/util/text.h"
 #include "node/pg/replication/pg_consistency.h"
 #include "node/pg/replication/pg_wal_sources.h"
 #include "node/pg/server/pg_conn.h"
@@ -211,7 +212,14 @@ static void explain(struct hand *h, const struct pg_stall_facts *f, const char *
 {
     char detail[PG_DETAIL_SIZE];
     lsn_t at = h->stall.replayed;
-    snprintf(detail, sizeof detail, STANDS "%X/%X: %s", LSN_ARGS(at), describe_stall(f, cause));
+
+    /* Missing WAL is repaired by a clone, so what the operator must act on is why the last one failed. */
+    const char *obstacle = f->source != WAL_SOURCE_PRIMARY ? h->patience.cause : "";
+    struct text t = {detail, sizeof detail, 0};
+    text_put(&t, STANDS "%X/%X: %s", LSN_ARGS(at), describe_stall(f, cause));
+    if (*obstacle != '\0')
+        text_put(&t, "; its last clone failed: %.120s", obstacle);
+
     if (!h->stall.told)
         log_event(LOG_LEVEL_WARNING, "replay_stalled", "%s", detail);
     h->stall.told = true;

@@ -56,6 +56,12 @@ static const struct row {
      "db1 is not accepting writes, and there is no automatic failover: no standby is eligible for promotion. "
      "If starting the missing servers does not help, run \"pgmesh failover",
      "standby, not streaming", "standby · sync"},
+    {"a failover does not help a full disk", "{\"healthy\":false,\"verdict\":\"released\"}",
+     "{\"postgres\":\"down\",\"ready\":false,\"preflight\":[\"disk_full\"]}",
+     "{\"preflight\":[\"disk_full\"]}", TELLING_NOT_SERVING,
+     "db1 is not accepting writes, and there is no automatic failover: no standby is eligible for promotion. "
+     "Make room",
+     "down", "standby · sync"},
     {"the primary's own trouble comes first", "{\"healthy\":false}",
      "{\"ready\":false,\"trouble\":\"no directory\"}", "{\"priority\":0}", TELLING_NOT_SERVING,
      "db1 is not accepting writes, and no standby can take over: no directory.", "primary, not ready",
