@@ -404,7 +404,7 @@ const struct command_row commands[] = {
      "    pgmesh join --key db4.key --request db4.request\n"
      "    pgmesh join --key db4.key --folder db4",
      options_join, command_join},
-    {"member", "add SPEC | invite SPEC | vote MEMBER on|off | rotate MEMBER | renew MEMBER | address MEMBER ADDRESSES | maintenance MEMBER on|off | replace MEMBER [ADDRESSES] | remove MEMBER",
+    {"member", "add SPEC | invite SPEC | vote MEMBER on|off | rotate MEMBER | renew MEMBER | address MEMBER ADDRESSES | maintenance MEMBER on|off | replace MEMBER [ADDRESSES] | remove MEMBER | apply",
      "add, change, replace or remove a member",
      "\"add\" creates a key, a certificate and a member directory as \"init\" does, and informs all members.\n"
      "SPEC is as for \"init\": NAME,ROLE,SITE,ADDRESS[,...]. A database server is added to the cluster\n"
@@ -428,6 +428,9 @@ const struct command_row commands[] = {
      "too few voters would be reachable. With the root key, the member's certificate is revoked as well,\n"
      "so that no member accepts its key. With --kubernetes, the root key is taken from DIR, and the\n"
      "chart's values there are rewritten. --chart then deletes the member's pod, but keeps its volume.\n"
+     "\n"
+     "\"apply\" rewrites the chart's values after you have changed pg.pass or hosts.token in the directory\n"
+     "of --kubernetes. --chart then deploys them.\n"
      "\n"
      "\"rotate\" replaces a member's key while it runs. The member creates the key and the root key signs\n"
      "it. Both keys are valid until every voter knows the new one; then the old one is refused. Run this\n"

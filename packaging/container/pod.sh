@@ -2,13 +2,14 @@
 # The first process of a container without root: "pgmesh-container pod".
 #
 # Runs the member whose files are mounted at /member, with pgmesh-http, a relay and, if PGMESH_SERVICES is on, services.sh.
-# PGMESH_APPLICATION_DATABASE turns on application.sh, and PGMESH_NAMESPACE is the pod's namespace.
+# PGMESH_APPLICATION_DATABASE turns on application.sh, and PGMESH_POD and PGMESH_NAMESPACE are the pod's name and namespace.
 # The files are copied to the volume at each start and whenever they change, because Kubernetes mounts them as symbolic
 # links with modes that pgmesh refuses. No vote file is ever copied: an empty volume may be one that was lost.
 set -eu
 umask 077
 
 source=/member volume=/var/lib/pgmesh etc=/var/lib/pgmesh/.etc # /etc/pgmesh leads there
+reserve_mb=160
 
 say() { printf 'pgmesh-container: %s\n' "$*" >&2; }
 fail() { # fact, hint
@@ -41,13 +42,21 @@ find_member() {
 }
 
 # A copy of a member has the same key and the same peers, so it would displace the original.
-check_namespace() {
+check_identity() {
     [ -n "${PGMESH_NAMESPACE:-}" ] || return 0
-    home=$(cat "$source/cluster" "$source/roster" 2>/dev/null |
-        sed -n "s/^\(.* \)\{0,1\}member [0-9]* $member .* mesh=[^ .]*\.\([^ .]*\)\.svc:.*/\2/p" | tail -n 1)
-    [ -z "$home" ] || [ "$home" = "$PGMESH_NAMESPACE" ] ||
+    address=$(cat "$source/cluster" "$source/roster" 2>/dev/null |
+        sed -n "s/^\(.* \)\{0,1\}member [0-9]* $member .* mesh=\([^ .]*\.[^ .]*\)\.svc:.*/\2/p" | tail -n 1)
+    [ -n "$address" ] || return 0
+    stateful_set=${address%.*} home=${address#*.}
+
+    [ "$home" = "$PGMESH_NAMESPACE" ] ||
         fail "member \"$member\" belongs to namespace \"$home\", and cannot run in namespace \"$PGMESH_NAMESPACE\"" \
             'A copy would join the original cluster. To copy the data, restore a backup into a new cluster.'
+
+    [ "${PGMESH_POD:-$stateful_set-0}" != "$stateful_set-0" ] || return 0
+    say "pod \"$PGMESH_POD\" stays idle, because only pod \"$stateful_set-0\" is member \"$member\""
+    printf 'HINT:  Scale StatefulSet "%s" back to 1. To add a standby, use "pgmesh member add --kubernetes".\n' "$stateful_set" >&2
+    while :; do pause 3600 || :; done
 }
 
 # A volume outlives "helm uninstall", and its keys must not be replaced by those of the next cluster of that name.
@@ -88,6 +97,18 @@ limit_wal() { # directory
         >"$1/pgmesh-volume.conf" && printf '\npg_conf_file = pgmesh-volume.conf\n' >>"$1/node.conf"
 }
 
+# PostgreSQL cannot start on a full volume, not even to drop a table. The operator then deletes this file.
+reserve_space() {
+    [ "$role" = database ] && [ -n "${PGMESH_POD:-}" ] && [ ! -e "$volume/disk.reserve" ] || return 0
+    [ "$(df --block-size=1M --output=avail "$volume" | tail -n 1)" -ge $((3 * reserve_mb)) ] || return 0
+    fallocate --posix --length "${reserve_mb}MiB" "$volume/disk.reserve" || rm -f "$volume/disk.reserve" || :
+}
+
+# Passwords are changed because they have leaked, so a rollback or an old copy of the values must not bring them back.
+sum_passwords() { grep -sE '^[^#]*:pgmesh(_replication|_rewind|_observer)?:' "$1/pg.pass" | sort | sha256sum; } # directory
+changes_passwords() { [ "$(sum_passwords "$1")" != "$(sum_passwords "$etc/$member")" ]; } # directory
+has_former_passwords() { changes_passwords "$1" && grep -qsxF "$(sum_passwords "$1")" "$etc/.former-passwords"; } # directory
+
 # Kubernetes replaces all files at once by moving the link ..data, so they are read from one version of it.
 stage_files() { # directory
     from=$source
@@ -123,9 +144,11 @@ install_files() {
         sync -f "$new" && mv -T "$new" "$etc/$member" && objection='' && return
     elif ! cmp -s "$new/cluster" "$etc/$member/cluster"; then
         objection="the files in $source belong to another cluster"
+    elif has_former_passwords "$new"; then
+        objection="the file pg.pass in $source has passwords that were replaced earlier (docs/runbooks/stolen-key.md)"
     elif ! said=$("$program" --config "$new/node.conf" --check 2>&1 >/dev/null); then
         objection="the configuration in $source is invalid: $(printf '%s' "$said" | tr -s '\n' ' ')"
-    else
+    elif ! changes_passwords "$new" || sum_passwords "$etc/$member" >>"$etc/.former-passwords"; then
         for path in "$etc/$member"/*; do
             [ -e "$new/${path##*/}" ] || rm -f "$path"
         done
@@ -182,6 +205,7 @@ watch_files() { # their sums when they were last read
     [ -z "$objection" ] || reload_member
     answer_request
     while sleep 2; do
+        [ $((turns % 30)) != 0 ] || reserve_space
         now=$(sum_files) turns=$((turns + 1))
         # Files that were refused are tried again every minute, since the cause may have been a full volume.
         [ "$now" != "$seen" ] || { [ -n "$refusal" ] && [ "$turns" -ge 30 ]; } || continue
@@ -207,7 +231,7 @@ keep_running() { # command
 trap 'exit 0' TERM INT
 name_user
 find_member
-check_namespace
+check_identity
 check_volume
 close_modes
 sums=$(sum_files)

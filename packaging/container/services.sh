@@ -31,10 +31,11 @@ call_api() { # path, options of curl
 }
 patch_object() { call_api "$1" --request PATCH --header 'Content-Type: application/merge-patch+json' --data "$2"; }
 
+# The selector has the pod's index and not its name, because a primary of an older version changes only the member.
 select_primary() { # cluster, term, member, id of the cluster
     problem=$(call_api "services/$1-rw") || return
     change=$(printf '%s' "$problem" | jq -c --arg cluster "$1" --argjson term "$2" --arg member "$3" --arg id "$4" '
-        {"pgmesh/cluster": $cluster, "pgmesh/member": $member} as $selector
+        {"pgmesh/cluster": $cluster, "pgmesh/member": $member, "apps.kubernetes.io/pod-index": "0"} as $selector
         | .metadata.annotations["pgmesh/cluster-id"] as $owner
         | (if ($owner // $id) == $id then (.metadata.annotations["pgmesh/term"] | tonumber?) // 0 else 0 end) as $known
         | if $known > $term then $known

@@ -70,6 +70,9 @@ database:
   volumeMounts: []
 
 witness:
+  # Options of node.conf for witnesses only, such as keep_wal.
+  settings: {}
+  # A witness log needs 1.1 times keep_wal, plus 128Mi.
   storage: {size: 1Gi, class: ""}
   resources:
     requests: {cpu: 50m, memory: 64Mi}

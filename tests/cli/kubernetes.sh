@@ -73,11 +73,46 @@ advises_for_relay() { # address of db1, words
 verdict "a pod's silent relay is looked at with kubectl" advises_for_relay live-db1.shop.svc:7400 'kubectl logs'
 verdict "a host's is started with systemd" advises_for_relay db1.example.org:7400 'start pgmesh-relay@db1'
 
+pods_say() { # command, words, change of {status, postgres}
+    jq "{status: (.status // .), postgres: {}} | .status.members[] |= (.addresses = [\"live-\(.name).shop.svc:7400\"]) | $3" \
+        "$here/recorded/healthy.json" >pods.json
+    run "$1" --from pods.json
+    [[ $(tr -s ' \n' ' ' <<<"$out") == *"$2"* ]]
+}
+verdict 'pods that are ready need no explanation' eval 'pods_say status healthy . && lacks spared <<<"$out"'
+verdict 'the status says why they are not' pods_say status 'an upgrade: no standby would take over' '.status.paused = true'
+verdict "a failed clone points to the pod's volume" pods_say status PersistentVolumeClaim '.status.members[1].preflight = ["clone_abandoned"]'
+verdict 'doctor compares the buffers with the request' pods_say doctor requests.memory '.postgres = {shared_bytes: 1073741824, memory_bytes: 536870912}'
+verdict 'and names the values for an option' pods_say doctor database.settings '.postgres.settings.max_slot_wal_keep_size = "-1"'
+
 # ---- control_command ----
 cluster_made orders
 witnesses_started
 expect 'the values of another cluster are not rewritten' 1 'belongs to another cluster' \
     member remove wit1 --kubernetes shop --config orders/wit1/node.conf
+expect 'member apply needs the directory' 2 'requires --kubernetes' member apply
+
+# The witness outside answers for a cluster whose pods do not run.
+expect 'a cluster has its witness here' 0 '' "${init[@]}" --member "wit1,witness,lux,192.0.2.7,listen=$net.3:7499" --set realtime=off \
+    --kubernetes --no-start --out edited
+start edited "$witness" --config edited/wit1/node.conf
+await "$pgmesh" members --config edited/wit1/node.conf
+apply=(member apply --kubernetes edited --config edited/wit1/node.conf)
+cp edited/values.yaml values.before
+expect 'an unchanged directory is applied' 0 '' "${apply[@]}"
+sed -i 's/:pgmesh_rewind:.*/:pgmesh_rewind:changed/' edited/db1/pg.pass
+expect 'passwords must change for all servers' 1 'different files pg.pass' "${apply[@]}"
+verdict 'neither has changed the values' cmp edited/values.yaml values.before
+cp edited/db1/pg.pass edited/db2/
+rm edited/db2/relay.key
+expect 'a changed directory is applied' 0 '' "${apply[@]}"
+verdict 'the values have the new passwords' cmp edited/db2/pg.pass <(file_of edited db2 pg.pass)
+verdict 'and a token for the new relay' eval 'grep -qFf edited/hosts.token edited/values.yaml && lacks -Ff edited/hosts.token values.before'
+cp shop/hosts.token edited/
+expect "another cluster's token is refused" 1 'belongs to another cluster' "${apply[@]}"
+echo 'pgmesh hosts' >edited/hosts.token
+expect 'so is other text' 1 'must contain only the token' "${apply[@]}"
+
 remote() { # commands
     printf 'cluster_file = orders/wit1/cluster\n' >remote.conf
     printf 'control_command = %s\n' "$@" >>remote.conf
@@ -107,7 +142,7 @@ printf shop >account/namespace
 printf secret >account/token
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api -addext subjectAltName=IP:127.0.0.1 \
     -keyout api.key -out account/ca.crt -days 1 2>/dev/null
-start api python3 "$here/kubernetes_api.py" account/ca.crt api.key
+start api python3 "$here/kubernetes_api.py" account/ca.crt api.key "$net.9"
 await test -s api.port
 ln -s "$pgmesh" bin/pgmesh
 serve() { # name, term, member that is asked, primary, readers, [id of the cluster]: runs the loop beside a member that says so; its id is $loop
@@ -120,7 +155,7 @@ serve() { # name, term, member that is asked, primary, readers, [id of the clust
 }
 end_loop() { kill -- "-$loop"; wait "$loop" 2>/dev/null; }
 api_has() { jq -e "$1" api.json >/dev/null; }
-selects() { api_has ".service | .spec.selector == {\"pgmesh/cluster\": \"live\", \"pgmesh/member\": \"$1\"} and .metadata.annotations[\"pgmesh/term\"] == \"$2\""; }
+selects() { api_has ".service | .spec.selector == {\"pgmesh/cluster\": \"live\", \"pgmesh/member\": \"$1\", \"apps.kubernetes.io/pod-index\": \"0\"} and .metadata.annotations[\"pgmesh/term\"] == \"$2\""; }
 
 touch api.down
 serve first 9 db1 db1 '["db3"]'
@@ -153,10 +188,10 @@ jq -n '{items: [("db1", "db2", "wit1") | {metadata: {name: "live-\(.)", generati
     >api.statefulsets
 # A pod is REVISION-STATE. One that has "started" has run for no time yet, however slow the test is.
 write_pods() { # db1, db2, wit1
-    jq -n '{items: [[["db1", "db2", "wit1"], $ARGS.positional] | transpose[] | .[0] as $name | .[1] | split("-") as [$revision, $state]
+    jq -n --arg podIP "$net.9" '{items: [[["db1", "db2", "wit1"], $ARGS.positional] | transpose[] | .[0] as $name | .[1] | split("-") as [$revision, $state]
         | select($state != "missing")
         | {metadata: {name: "live-\($name)-0", uid: $name, labels: {"controller-revision-hash": $revision}, deletionTimestamp: {deleted: "now"}[$state]},
-           status: {conditions: [{type: "Ready", status: ({ready: "True"}[$state] // "False")}], containerStatuses: [{name: "member",
+           status: {$podIP, conditions: [{type: "Ready", status: ({ready: "True"}[$state] // "False")}], containerStatuses: [{name: "member",
                state: ({ready: -60, running: -60, started: 3600}[$state] | if . then {running: {startedAt: (now + . | todate)}} else {} end)}]}}]}' \
         --args "$@" >api.pods
 }
@@ -170,9 +205,17 @@ job_replaces() { # pod or nothing, and the pods as for write_pods
     end_loop
     api_has ".replaced[$(jq '.replaced | length' <<<"$before"):] | unique | join(\" \") == \"$1\""
 }
+echo '{}' >api.member
 verdict 'the last outdated pod is evicted' job_replaces live-db1-0/eviction old-ready new-ready new-ready
 for state in new-stopped new-started new-missing old-deleted; do
     verdict "a crashed primary is kept while the standby is $state" job_replaces '' old-stopped "$state" old-running
 done
 verdict 'it is replaced once the new revision runs' job_replaces live-db1-0 old-stopped new-running old-running
 verdict 'a revert replaces the pod that could not start' job_replaces live-db2-0 new-running old-stopped new-running
+verdict 'a server that is being cloned is kept' job_replaces '' old-ready old-running old-ready
+echo '{"/health": [200, {}], "/readiness?whole": [503, {"not_whole": {"reason": "db2 is not voting", "strict": false}}]}' >api.member
+verdict 'the only pod that is not ready goes first' job_replaces live-db2-0/eviction old-ready old-running old-ready
+verdict 'but not one of two' job_replaces '' old-ready old-running old-running
+verdict 'the log has the reason' grep -q 'live-db2-0: db2 is not voting' upgrade.log
+echo '{"/health": [200, {}], "/primary": [200, {}]}' >api.member
+verdict 'nor does the primary go first' job_replaces '' old-running old-ready old-ready

@@ -1,16 +1,18 @@
 """As much of the Kubernetes API server as packaging/container/services.sh and the chart's upgrade.sh use.
 
-    kubernetes_api.py CERTIFICATE KEY
+    kubernetes_api.py CERTIFICATE KEY POD_ADDRESS
 
 It writes its port to api.port and its objects to api.json. While api.down exists, it answers 503. If api.race contains
 "MEMBER TERM", that member's write arrives just after the next read of the Service. The lists of objects come from
-api.statefulsets and api.pods. Deletions and evictions of pods are only recorded.
+api.statefulsets and api.pods. Deletions and evictions of pods are only recorded. Port 8008 of the pods gives the
+status and body that api.member has for each path.
 """
 
 import http.server
 import json
 import ssl
 import sys
+import threading
 from pathlib import Path
 from typing import Any
 
@@ -38,7 +40,7 @@ def read_service() -> Any:
     service, race = state["service"], Path("api.race")
     if race.exists():
         member, term = race.read_text().split()
-        write_service({"pgmesh/cluster": "live", "pgmesh/member": member}, {**service["metadata"]["annotations"], "pgmesh/term": term})
+        write_service({**service["spec"]["selector"], "pgmesh/member": member}, {**service["metadata"]["annotations"], "pgmesh/term": term})
         race.unlink()
     return service
 
@@ -52,7 +54,16 @@ def patch_service(patch: Any) -> int:
     return 200
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class JsonHandler(http.server.BaseHTTPRequestHandler):
+    def send_reply(self, status: int, reply: Any) -> None:
+        content = json.dumps(reply).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(content)))
+        self.end_headers()
+        self.wfile.write(content)
+
+
+class Handler(JsonHandler):
     def find_reply(self, body: bytes) -> tuple[int, Any]:
         if self.headers["Authorization"] != "Bearer secret":
             return 401, {}
@@ -75,16 +86,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def answer_request(self) -> None:
         status, reply = self.find_reply(self.rfile.read(int(self.headers["Content-Length"] or 0)))
         replace_file("api.json", json.dumps(state))
-        content = json.dumps(reply).encode()
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(content)))
-        self.end_headers()
-        self.wfile.write(content)
+        self.send_reply(status, reply)
 
     do_GET = do_PATCH = do_DELETE = do_POST = answer_request
 
 
+class MemberHandler(JsonHandler):
+    def do_GET(self) -> None:
+        self.send_reply(*json.loads(Path("api.member").read_text()).get(self.path, (503, {})))
+
+
 def main() -> None:
+    member = http.server.HTTPServer((sys.argv[3], 8008), MemberHandler)
+    threading.Thread(target=member.serve_forever, daemon=True).start()
     server = http.server.HTTPServer(("127.0.0.1", 0), Handler)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(sys.argv[1], sys.argv[2])

@@ -94,5 +94,5 @@ expect 'but not keep_wal = 0' 0 '' "${two[@]}" --set keep_wal=0MB
 expect 'it refuses a witness without a vote' 2 'without a vote' "${three[@]}" --set keep_wal=8GB --no-vote wit1
 expect 'async durability' 2 'async durability' "${three[@]}" --set keep_wal=8GB --durability async
 expect 'two synchronous standbys' 2 'only if "sync_standbys" is 1' "${three[@]}" --set keep_wal=8GB --set sync_standbys=2
-expect 'and a witness in a pod' 2 'cannot be set for a pod' "${pods[@]}" --member wit1,witness,z3 --set keep_wal=8GB
+expect 'a witness in a pod can have a log' 0 '' "${pods[@]}" --member wit1,witness,z3 --set keep_wal=8GB
 expect 'a witness outside Kubernetes can have a log' 0 '' "${pods[@]}" --member "wit1,witness,z3,203.0.113.9" --set keep_wal=8GB

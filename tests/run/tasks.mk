@@ -141,6 +141,7 @@ kube-test: container ## the Helm chart in a real Kubernetes: its guide, and lost
 	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)PG=17 packaging/container/build.sh $(BUILDDIR)/container/17 $(BUILDDIR)/deb
 	$(Q)PG='17 18' packaging/container/build.sh $(BUILDDIR)/container/17-18 $(BUILDDIR)/deb
+	$(Q)tests/kube/chart.sh
 	$(Q)KUBE_IMAGE=$(abspath $(BUILDDIR))/container/root.tar tests/kube/run.sh
 
 appliance-test: appliance ## boots it (software emulation) as a voter of a real mesh, and cuts its power

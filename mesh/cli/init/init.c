@@ -432,9 +432,11 @@ static bool plan_pods(struct init *in, struct problem *err)
         databases += p->members[i].role == ROLE_DATABASE;
     if (p->durability == DURABILITY_STRICT && databases < 3) {
         problem_fact(err, "--durability strict requires three database servers in Kubernetes");
-        return problem_detail(
+        problem_detail(
             err,
             "With fewer servers, writes would stop whenever a Kubernetes node that runs one is drained.");
+        return problem_hint(err, "With two, set up backups and a witness log first, and then run \"pgmesh "
+                                 "durability strict\" (docs/deploy/kubernetes.md#strict-mode).");
     }
     return pods_plan(p, in->kube_namespace != NULL ? in->kube_namespace : "default", err);
 }

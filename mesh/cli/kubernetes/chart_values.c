@@ -236,20 +236,68 @@ static bool write_outputs(const struct source *s, struct problem *err)
 
 /* ---- application hosts ---- */
 
-static bool make_relay_key(const struct source *s, const struct cluster_member *m, struct host_relay *relay,
+/* Creates the relay's key if the member has none yet. */
+static bool describe_relay(const struct source *s, const struct cluster_member *m, struct host_relay *relay,
                            struct problem *err)
 {
     const char *path = text("%s/%s/relay.key", s->folder, m->member.name);
     struct key key;
     uint8_t seed[32];
     keys_generate(&key, seed);
-    bool good = keys_write(path, seed, err) && (keys_curve_public(relay->key, key.public) ||
-                                                problem_fact(err, "could not create a relay key"));
+    bool good = access(path, F_OK) == 0 ? keys_read(path, &key, err) : keys_write(path, seed, err);
+    good = good &&
+           (keys_curve_public(relay->key, key.public) || problem_fact(err, "invalid relay key \"%s\"", path));
     keys_wipe(seed, sizeof seed);
     keys_wipe(&key, sizeof key);
+
     snprintf(relay->site, sizeof relay->site, "%s", m->member.site);
     relay->at = m->mesh[0];
     relay->at.port = RELAY_PORT;
+    return good;
+}
+
+/* A new host knows only the relays in its token.  If not all fit, the newest are named, which tend to stay the longest. */
+static bool write_token(const struct source *s, struct host_site_key *host, struct problem *err)
+{
+    const struct cluster *c = s->cluster;
+    char token[HOST_LINE_SIZE + 1];
+    int n_pods = 0;
+
+    for (const struct cluster_member *m = c->members; m < c->members + c->n; m++)
+        if (pods_include(c, m, s->kube_namespace) &&
+            !describe_relay(s, m, &host->relays[n_pods++ % HOST_LINE_RELAYS], err))
+            return false;
+    host->n_relays = n_pods < HOST_LINE_RELAYS ? n_pods : HOST_LINE_RELAYS;
+
+    host_token_put(token, host);
+    size_t n = strlen(token);
+    token[n++] = '\n';
+    bool good = file_replace(text("%s/hosts.token", s->folder), token, n, 0600, err);
+    keys_wipe(token, sizeof token);
+    return good;
+}
+
+static bool renew_token(const struct source *s, struct problem *err)
+{
+    struct host_site_key host;
+    size_t n;
+    char *line = file_read(text("%s/hosts.token", s->folder), FILE_TEXT, HOST_LINE_SIZE, &n, err);
+    if (line == NULL)
+        return false;
+
+    line[strcspn(line, "\r\n")] = '\0';
+    bool good =
+        host_token_get(&host, line, err) ||
+        problem_hint(
+            err, "\"%s/hosts.token\" must contain only the token that \"pgmesh hosts key --site %s\" prints.",
+            s->folder, hosts_site);
+    if (good && memcmp(&host.cluster, &s->cluster->id, sizeof host.cluster) != 0)
+        good = problem_fact(err, "\"%s/hosts.token\" belongs to another cluster", s->folder);
+    good = good && write_token(s, &host, err);
+
+    keys_wipe(&host, sizeof host);
+    keys_wipe(line, n);
+    free(line);
     return good;
 }
 
@@ -269,11 +317,10 @@ static void sign_site_key(struct source *s, const struct made *made, struct host
     s->roster_len = (size_t)snprintf(s->roster, sizeof s->roster, "pgmesh-roster 1\n%s\n", line);
 }
 
-static bool write_token(struct source *s, const struct made *made, struct problem *err)
+static bool create_token(struct source *s, const struct made *made, struct problem *err)
 {
     const struct cluster *c = s->cluster;
     struct host_site_key host = {.cluster = c->id};
-    char token[HOST_LINE_SIZE + 1];
     bool good = true;
 
     snprintf(host.name, sizeof host.name, "%s", c->name);
@@ -281,24 +328,11 @@ static bool write_token(struct source *s, const struct made *made, struct proble
     memcpy(host.root, c->root, KEY_SIZE);
     sign_site_key(s, made, &host);
 
-    for (int i = 0; good && i + 1 < c->n; i++) {
-        const struct cluster_member *m = &c->members[i];
-        struct host_relay relay;
-        good = file_replace(text("%s/%s/state/roster", s->folder, m->member.name), s->roster, s->roster_len,
-                            0644, err);
-        if (!good || !pods_include(c, m, s->kube_namespace))
-            continue;
-        good = make_relay_key(s, m, &relay, err);
-        if (host.n_relays < HOST_LINE_RELAYS)
-            host.relays[host.n_relays++] = relay;
-    }
-
-    host_token_put(token, &host);
-    size_t n = strlen(token);
-    token[n++] = '\n';
-    good = good && file_replace(text("%s/hosts.token", s->folder), token, n, 0600, err);
+    for (int i = 0; good && i + 1 < c->n; i++)
+        good = file_replace(text("%s/%s/state/roster", s->folder, c->members[i].member.name), s->roster,
+                            s->roster_len, 0644, err);
+    good = good && write_token(s, &host, err);
     keys_wipe(&host, sizeof host);
-    keys_wipe(token, sizeof token);
     return good;
 }
 
@@ -325,7 +359,7 @@ bool chart_values_create(const char *folder, const struct made *made, struct pro
         "# How to reach the members; the first that answers is used.\n",
         c->members[c->n - 1].member.name);
     return file_replace(text("%s/operator/pgmesh.conf", folder), conf, strlen(conf), 0644, err) &&
-           open_source(&s, folder, c, err) && write_token(&s, made, err) && write_password(folder, err) &&
+           open_source(&s, folder, c, err) && create_token(&s, made, err) && write_password(folder, err) &&
            write_outputs(&s, err);
 }
 
@@ -337,13 +371,5 @@ bool chart_values_update(const char *folder, const struct cluster *c, const stru
         return false;
     s.view = view;
     s.roster_len = roster_text(roster, s.roster);
-    for (int i = 0; i < c->n; i++) {
-        const struct cluster_member *m = &c->members[i];
-        struct host_relay unused;
-        if (pods_include(c, m, s.kube_namespace) &&
-            access(text("%s/%s/relay.key", folder, m->member.name), F_OK) != 0 &&
-            !make_relay_key(&s, m, &unused, err))
-            return false;
-    }
-    return write_outputs(&s, err);
+    return renew_token(&s, err) && write_outputs(&s, err);
 }

@@ -3,7 +3,7 @@
  *   values.yaml             for the Helm chart: every pod's files.  Never a vote file, the root key or an operator key
  *   public-values.yaml      the same without keys and passwords, for a release whose Secrets exist already
  *   application.password    for the application's role; it is in values.yaml, too
- *   hosts.token             for application hosts; it is in values.yaml, too
+ *   hosts.token             for application hosts, with the relays of the present pods; it is in values.yaml, too
  *   MEMBER/relay.key        made here, so that the token names the relays before they run and after a volume is lost
  *   operator/pgmesh.conf    reaches the members through kubectl */
 #ifndef PGMESH_MESH_CLI_KUBERNETES_CHART_VALUES_H
@@ -15,7 +15,7 @@
 
 /* Adds all of these to the directory of a new cluster. */
 bool chart_values_create(const char *folder, const struct made *made, struct problem *err);
-/* Brings them up to date with the roster, after a member was added or removed. */
+/* Brings them up to date with the roster, and with the files in the directory. */
 bool chart_values_update(const char *folder, const struct cluster *c, const struct roster *roster,
                          const struct view *view, struct problem *err);
 /* Tells whether the values list this member. */

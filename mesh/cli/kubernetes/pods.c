@@ -44,12 +44,6 @@ static bool check_options(const struct plan *p, const struct plan_member *m, str
         return problem_detail(err, "The Helm chart and the container image require the default value.");
     }
 
-    if (plan_keeps_wal(p, m)) {
-        problem_fact(err, "%s: \"keep_wal\" cannot be set for a pod", m->where);
-        problem_detail(err, "The Helm chart provides neither a port nor space for a witness log.");
-        return problem_hint(err, "Omit \"keep_wal\", or set it only for a witness outside Kubernetes.");
-    }
-
     if (data == NULL || (strncmp(data, DATA_PARENT, strlen(DATA_PARENT)) == 0 && strstr(data, "..") == NULL))
         return true;
     problem_fact(err, "%s: data directory \"%s\" is not on the pod's volume", m->where, data);

@@ -390,10 +390,8 @@ static bool plan_witness_log(const struct order *o, struct plan *p, struct probl
 {
     struct plan_member *m = &p->members[0];
     long long bytes = FIELD_NUMBER(o->view.json, keep_wal_bytes, FIELD_NUMBER(o->view.log.json, size_bytes, 0));
-    const char *domain = strrchr(m->mesh[0].host, '.');
-    bool is_pod = domain != NULL && strcmp(domain, ".svc") == 0;
 
-    if (m->role != ROLE_WITNESS || is_pod || bytes <= 0 || plan_value(p, m, "keep_wal") != NULL)
+    if (m->role != ROLE_WITNESS || bytes <= 0 || plan_value(p, m, "keep_wal") != NULL)
         return true;
 
     output_text(&o->x->out, 2, "%s will keep up to %s of WAL, and needs TCP port %u open to the database servers.",

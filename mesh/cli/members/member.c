@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/cli/kubernetes/chart_apply.h"
 #include "mesh/cli/kubernetes/chart_values.h"
 #include "mesh/cli/kubernetes/helm.h"
 #include "mesh/cli/kubernetes/pod_removal.h"
@@ -18,6 +19,8 @@
 #include "mesh/io/client/fault_tolerance.h"
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/cli/common/show.h"
+#include "mesh/io/client/pod_advice.h"
+#include "mesh/io/client/spare.h"
 #include "mesh/io/system/status_text.h"
 
 enum { WORDS_MAX = 3, OFFLINE_WORDS_MAX = 1 + 2 * MEMBERS_MAX };
@@ -61,9 +64,22 @@ static int invitation_give(struct order *o, struct enlist *e)
     return code;
 }
 
+static void warn_of_strict_pods(struct inspect *x)
+{
+    static struct view then;
+
+    view_read(&then, order.view.json);
+    then.durability = DURABILITY_STRICT;
+    if (pod_advice_applies(view_find(&then, then.primary)) && spare_is_barred_by_strict(&then))
+        output_notice(&x->out, text("this blocks drains and upgrades: %s", spare_explain_cluster(&then)),
+                      "Add a standby, or a witness log and backups (docs/deploy/kubernetes.md#strict-mode).");
+}
+
 static int change_durability(struct inspect *x, enum command_kind kind, const char *deed)
 {
     int code = order_open(&order, x);
+    if (code == EXIT_OK && kind == COMMAND_STRICT)
+        warn_of_strict_pods(x);
     return code == EXIT_OK ? order_execute(&order, kind, deed, MEMBER_NONE) : code;
 }
 
@@ -215,8 +231,8 @@ const struct option_row options_member[] = {
                       "add: print the join command for the new host, wait for it, and give the member a "
                       "vote; repeat to resume"},
     [MEMBER_YES] = {"yes", NULL, "remove, vote off: do not ask before reducing fault tolerance"},
-    [MEMBER_KUBERNETES] = {"kubernetes", "DIR", "add, remove: add a pod (SPEC is NAME,ROLE,ZONE) or remove one, in the cluster that \"init "
-                                                   "--kubernetes\" created in DIR; repeat to resume"},
+    [MEMBER_KUBERNETES] = {"kubernetes", "DIR", "add, remove, apply: the directory that \"init --kubernetes\" created; the SPEC "
+                                                "of a pod is NAME,ROLE,ZONE; repeat to resume"},
     [MEMBER_CHART] = {"chart", "CHART", "with --kubernetes: run helm upgrade with this chart (default: only rewrite the values)"},
     [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start, replace: do not make the new member a voter"},
     [MEMBER_NO_VOTE_FILE] = {"no-vote-file", NULL, "add: create the directory without a vote file, for mounting "
@@ -385,6 +401,17 @@ static int remove_pod(struct inspect *x, struct enlist *e, const char *name, boo
     return code == EXIT_OK ? pod_removal_finish(&order, x, &r) : code;
 }
 
+static int apply_directory(struct inspect *x, struct enlist *e)
+{
+    if (e->kubernetes == NULL)
+        return usage(x, "\"member apply\" requires --kubernetes DIR", NULL);
+    if (x->out.json)
+        return usage(x, "--kubernetes cannot be used with --output json", NULL);
+    if (!use_directory(x, e))
+        return usage(x, "the directory path is too long", NULL);
+    return chart_apply_directory(&order, x, e->kubernetes, e->chart);
+}
+
 static bool take_days(int64_t *valid_s, const char *value, struct problem *err)
 {
     *valid_s = units_ms(value, QUANTITY_D) / QUANTITY_S;
@@ -462,8 +489,10 @@ int command_member(struct inspect *x)
         return add_pod(&order, &e, word[1]);
     if (e.kubernetes != NULL && args_match(x, "remove", 2))
         return remove_pod(x, &e, word[1], yes);
+    if (args_match(x, "apply", 1))
+        return apply_directory(x, &e);
     if (e.kubernetes != NULL || e.chart != NULL)
-        return usage(x, "--kubernetes works only with \"member add SPEC\" and \"member remove MEMBER\", "
+        return usage(x, "--kubernetes works only with \"member add\", \"remove\" and \"apply\", "
                         "and --chart only with --kubernetes", NULL);
     if ((n == 1 || n == 2) && strcmp(word[0], "invite") == 0)
         return invite(x, &e, rekey.name);

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Replaces the members' pods that differ from their StatefulSets, one at a time, and the primary last. Then asks the members
-# whether they have accepted their settings, checks those of the proxy pods, and exits with status 3 if any are refused.
+# whether they have accepted their settings, and checks those of the proxy pods. Exits with status 3 if any are refused, or if
+# strict mode allows no pod to be replaced.
 #
 #     upgrade.sh NAMESPACE CLUSTER POD=SHA256...        the sum is that of the pod's settings.conf
 #     PORT_SETTINGS                                     the proxy pods' options, one OPTION=VALUE per line
@@ -38,7 +39,8 @@ list_members() {
         select(length == 2) | .[1].items as $pods | .[0].items | select(length > 0 and all(.status.observedGeneration == .metadata.generation))
         | map(. as $set | "\(.metadata.name)-0" as $name | ($pods | map(select(.metadata.name == $name))[0]) as $pod
             | (if $pod.metadata.labels["controller-revision-hash"] == $set.status.updateRevision then "current" else "outdated" end) as $age
-            | (if $pod == null or $pod.metadata.deletionTimestamp then "absent"
+            | (if $set.spec.replicas == 0 then "off"
+               elif $pod == null or $pod.metadata.deletionTimestamp then "absent"
                elif any($pod.status.conditions[]?; .type == "Ready" and .status == "True") then "\($age)-ready"
                elif any($pod.status.containerStatuses[]?; .name == "member" and .state.running
                    and ($age == "outdated" or now - (.state.running.startedAt | fromdate) >= 10)) then "\($age)-unready"
@@ -48,10 +50,51 @@ list_members() {
 
 select_members() { printf '%s\n' "$members" | grep -E "^($1) "; } # pattern of states
 
+call_member() { # address, path, options of curl
+    case $1 in *:*) url="http://[$1]:8008$2" ;; *) url="http://$1:8008$2" ;; esac
+    shift 2
+    curl --silent --noproxy '*' --max-time 2 "$@" "$url"
+}
+
 # A member that does not answer may be the primary.
-is_known_not_primary() { # address
-    case $1 in *:*) set -- "[$1]" ;; esac
-    [ "$(curl --silent --max-time 2 --output /dev/null --write-out '%{http_code}' "http://$1:8008/primary")" = 503 ]
+is_known_not_primary() { [ "$(call_member "$1" /primary --output /dev/null --write-out '%{http_code}')" = 503 ]; } # address
+
+# Prints why a running pod is not ready, after a "!" if strict mode alone is the cause. Version 0.5 gives no reason.
+ask_reason() { # address
+    call_member "$1" '/readiness?whole' | jq -jr '.not_whole // empty | (select(.strict) | "!"), .reason // "it gives no reason"' | grep . ||
+        call_member "$1" /status | jq -r 'select(.durability == "strict" and .healthy and (.paused or .joint | not)
+            and (.sync.members | length) - (if .witness_log.has_backup == false then 1 else 0 end) <= .sync.k)
+            | "!in strict mode, commits would wait while a database server is away"' | grep . ||
+        echo 'it gives no reason; see "pgmesh status"'
+}
+
+list_reasons() {
+    printf '%s\n' "$unready" | while read -r state pod uid address; do
+        case $state in
+            off) echo "  $pod: its StatefulSet is scaled to 0" ;;
+            *-unready) echo "  $pod: $(ask_reason "$address" 2>/dev/null)" ;;
+            *) echo "  $pod: it is not running, or has only just started" ;;
+        esac
+    done
+}
+
+# After a restart, the witness log can be unusable for a while. So the Job gives up only if it has not replaced any pod.
+wait_for_pods() {
+    reasons=$(list_reasons)
+    report "$(printf 'waiting until these pods are ready:\n%s' "$reasons" | tr -d !)"
+
+    strict=$(printf '%s\n' "$reasons" | sed -n 's/.*: !//p' | head -n 1)
+    if [ -n "$strict" ] && [ "$replaced" = no ]; then strict_rounds=$((strict_rounds + 1)); else strict_rounds=0; fi
+    [ "$strict_rounds" -ge 5 ] || return 0
+    printf 'ERROR:  cannot replace any pod: %s\nHINT:  %s\n' "$strict" \
+        'Run "pgmesh durability sync" for the time of the upgrade, or see "Strict mode" in the guide. Then upgrade again.'
+    exit 3
+}
+
+# If all other pods are ready, the cluster can spare this one, and the new revision may be what it needs. A server that is
+# being cloned is left alone.
+is_only_obstacle() { # the words of all pods that are not ready
+    [ $# = 4 ] && [ "$1" = outdated-unready ] && is_known_not_primary "$4" && call_member "$4" /health --fail --output /dev/null
 }
 
 choose_next() {
@@ -91,13 +134,21 @@ ask_member() { # pod, sum
 
 # A member on a dead node must not block a change, so one answer is enough once the others have had two minutes.
 check_settings() { # POD=SHA256...
-    request=$(cat /proc/sys/kernel/random/uuid) deadline=$(($(date +%s) + 120)) waiting=$* accepted=no
+    request=$(cat /proc/sys/kernel/random/uuid) deadline=$(($(date +%s) + 120)) waiting='' accepted=no
+    for one; do
+        select_members off | grep -qF " ${one%=*} " || waiting="$waiting $one"
+    done
     while [ -n "$waiting" ] && { [ "$accepted" = no ] || [ "$(date +%s)" -lt "$deadline" ]; }; do
         silent=''
         for one in $waiting; do
             answer=$(ask_member "${one%=*}" "${one#*=}")
             case $answer in
                 accepted) accepted=yes ;;
+                # This follows a rollback, and Helm would refuse the upgrade that corrects it if the rollback's hook had failed.
+                *'passwords that were replaced earlier'*)
+                    printf 'WARNING:  pod %s keeps its previous configuration\nDETAIL:  %s\nHINT:  %s\n' "${one%=*}" "${answer#refused: }" \
+                        'Run "pgmesh member apply". If its directory has the former passwords too, set new ones there first.'
+                    accepted=yes outcome='some members have not taken their configuration' ;;
                 refused:*)
                     printf 'ERROR:  pod %s has refused its configuration, and keeps the previous one\nDETAIL:  %s\nHINT:  %s\n' "${one%=*}" \
                         "${answer#refused: }" 'Correct the values and upgrade again, or roll back. Until then, no other change takes effect there.'
@@ -123,17 +174,17 @@ END
     exit 3
 }
 
-replaced=no
+replaced=no strict_rounds=0 outcome='all members are up to date'
 # shellcheck disable=SC2046,SC2086 # A member's line is split into its words.
 while :; do
     if ! members=$(list_members) || [ -z "$members" ]; then
         report 'waiting for the Kubernetes API server to report the current state of the members'
-    elif [ -n "$(select_members outdated-stopped)" ] && [ -z "$(select_members 'absent|current-stopped')" ]; then
+    elif [ -n "$(select_members outdated-stopped)" ] && [ -z "$(select_members 'off|absent|current-stopped')" ]; then
         delete_pod $(select_members outdated-stopped)
     elif [ "$replaced" = no ] && [ -z "$(select_members 'outdated-.*')" ]; then
         break
-    elif unready=$(select_members 'absent|.*-unready|.*-stopped'); then
-        report "waiting until these pods are ready: $(printf '%s\n' "$unready" | cut -d ' ' -f 2 | paste -s -d ' ')"
+    elif unready=$(select_members 'off|absent|.*-unready|.*-stopped'); then
+        if is_only_obstacle $unready; then evict_pod $unready; else wait_for_pods; fi
     elif [ -z "$(select_members outdated-ready)" ]; then
         break
     else
@@ -145,4 +196,4 @@ done
 # This Job runs the members' image, and that of version 0.2 does not answer.
 if grep -q answer_request /usr/share/pgmesh/pod.sh; then check_settings "$@"; fi
 [ -z "${PORT_SETTINGS:-}" ] || check_port_settings
-echo 'all members are up to date'
+echo "$outcome"

@@ -23,7 +23,7 @@
 {{- range $path, $_ := .Files.Glob "**.key" }}
 {{- include "pgmesh.refuse" (list (printf "the chart's directory contains the key file %q" $path) "Helm stores every file of the chart's directory in Kubernetes, which would expose the key." "Move the cluster's directory out of the chart.") }}
 {{- end }}
-{{- $all := list .Values.settings .Values.database.settings .Values.port.settings }}
+{{- $all := list .Values.settings .Values.database.settings (.Values.witness.settings | default dict) .Values.port.settings }}
 {{- range $name, $member := .Values.members }}
 {{- if has $name (list "rw" "ro") }}
 {{- include "pgmesh.refuse" (list (printf "member name %q is reserved" $name) (printf "The chart creates a Service named %s-%s." $.Values.cluster $name) "Create the cluster with another name for this member.") }}
@@ -31,13 +31,37 @@
 {{- if not (or $member.external $member.files $.Values.existingSecrets) }}
 {{- include "pgmesh.refuse" (list (printf "member %q has no keys" $name) "A member cannot be added by editing the values." "Use \"pgmesh member add --kubernetes\".") }}
 {{- end }}
+{{- if not $member.external }}{{ include "pgmesh.checkLog" (list $ $name $member) }}{{ end }}
 {{- $all = append $all ($member.settings | default dict) }}
 {{- end }}
 {{- range $settings := $all }}
-{{- range list "member" "listen" "relay_listen" "http_listen" "http_tls_cert" "pg_port" "data_dir" "state_dir" "control_socket" "cluster_file" "key_file" "user" "local_port" "local_port_replicas" "local_port_listen" "keep_wal" }}
+{{- range list "member" "listen" "relay_listen" "http_listen" "http_tls_cert" "pg_port" "data_dir" "state_dir" "control_socket" "cluster_file" "key_file" "user" "local_port" "local_port_replicas" "local_port_listen" }}
 {{- if hasKey $settings . }}
 {{- include "pgmesh.refuse" (list (printf "option %q cannot be set in this chart" .) "The chart's Services, probes and volumes depend on it." "Remove it from the values.") }}
 {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a list of the root, a member's name and the member. "pgmesh init" may have put the options into its node.conf. */}}
+{{- define "pgmesh.checkLog" -}}
+{{- $root := first . }}{{ $name := index . 1 }}{{ $member := last . }}
+{{- $lines := print (dig "files" "node.conf" "" $member | b64dec) "\n" (include "pgmesh.settings" (list $root $member)) }}
+{{- $size := include "pgmesh.option" (list "keep_wal" $lines) }}
+{{- $units := dict "" 1048576 "b" 1 "kb" 1024 "mb" 1048576 "gb" 1073741824 "tb" 1099511627776 }}
+{{- $bytes := mulf (regexFind "^[0-9.]+" $size) (get $units (regexFind "[a-z]*$" (lower $size))) }}
+{{- if and $bytes (eq $member.role "database") }}
+{{- include "pgmesh.refuse" (list (printf "option \"keep_wal\" cannot be set for database server %q" $name) "Only a witness keeps a log." "Move the option to witness.settings.") }}
+{{- else if $bytes }}
+{{- $volume := $root.Values.witness.storage.size }}
+{{- $units = dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $needed := addf (mulf $bytes 1.1) 134217728 }}
+{{- if gt $needed (mulf (regexFind "^[0-9.]+" $volume) (get $units (regexFind "[A-Za-z]+$" $volume))) }}
+{{- include "pgmesh.refuse" (list (printf "the log of witness %q does not fit on its volume" $name) (printf "keep_wal is %s, and witness.storage.size is %s." $size $volume) (printf "Lower keep_wal, or raise the size to %dGi. For an installed witness, see \"Enlarge the volumes\" in the guide." (divf $needed 1073741824 | ceil | int))) }}
+{{- end }}
+{{- $directory := include "pgmesh.option" (list "wal_dir" $lines) }}
+{{- if and (isAbs $directory) (not (hasPrefix "/var/lib/pgmesh/" (print (clean $directory) "/"))) }}
+{{- include "pgmesh.refuse" (list (printf "the log of witness %q is not on its volume" $name) (printf "Directory %q would be lost with the pod." $directory) "Remove the option wal_dir.") }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -46,9 +70,15 @@
 {{- define "pgmesh.checkInstalled" -}}
 {{- range $name, $member := .Values.members }}
 {{- if and (not $member.external) $member.files }}
-{{- $installed := lookup "v1" "Secret" $.Release.Namespace (printf "%s-%s" $.Values.cluster $name) | dig "data" "cluster" "" }}
+{{- $secret := lookup "v1" "Secret" $.Release.Namespace (printf "%s-%s" $.Values.cluster $name) }}
+{{- $installed := dig "data" "cluster" "" $secret }}
 {{- if and $installed (ne $installed (get $member.files "cluster")) }}
 {{- include "pgmesh.refuse" (list (printf "the values belong to another cluster named %q" $.Values.cluster) (printf "The cluster file of member %q differs from the installed one." $name) "Use the values.yaml that this cluster was installed with.") }}
+{{- end }}
+{{- $passwords := dig "data" "pg.pass" "" $secret }}
+{{- $isOurs := eq (sha256sum $passwords) (dig "metadata" "annotations" "pgmesh/passwords-checksum" "" $secret) }}
+{{- if and $passwords (ne $passwords (get $member.files "pg.pass")) (not $isOurs) (not $.Values.existingSecrets) }}
+{{- include "pgmesh.refuse" (list (printf "the Secret of member %q has passwords that are not in the values" $name) "Upgrading could bring back passwords that were changed in the Secret." "Follow \"Passwords that were changed in the Secrets\" in docs/reference/helm-chart.md.") }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -71,6 +71,11 @@ securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,
 {{- end }}
 {{- end }}
 
+{{/* The last value of an option, from a list of its name and the lines of a node.conf. */}}
+{{- define "pgmesh.option" -}}
+{{- regexFindAll (printf "(?m)^%s *=[^#\n]*" (first .)) (last .) -1 | last | default "" | splitList "=" | last | trimAll " '" }}
+{{- end }}
+
 {{/* A setting's value as text. YAML turns on and off into booleans, and Helm prints large numbers with an exponent. */}}
 {{- define "pgmesh.text" -}}
 {{- if kindIs "bool" . }}{{ ternary "on" "off" . }}{{ else if kindIs "string" . }}{{ . }}{{ else }}{{ toJson . }}{{ end }}

@@ -27,7 +27,7 @@ metadata:
   labels: {{- include "pgmesh.labels" $ | nindent 4 }}
 spec:
   publishNotReadyAddresses: true
-  selector: {pgmesh/cluster: {{ quote $cluster }}, pgmesh/member: {{ quote $name }}}
+  selector: {pgmesh/cluster: {{ quote $cluster }}, pgmesh/member: {{ quote $name }}, statefulset.kubernetes.io/pod-name: {{ $full }}-0}
   # UDP 7400 is not listed, because a client-side patch would merge it with TCP 7400. Local ports send it to the pod's address.
   ports:
     - {name: mesh, port: 7400}
@@ -35,6 +35,8 @@ spec:
     - {name: http, port: 8008}
     {{- if $isDatabase }}
     - {name: postgresql, port: 5432}
+    {{- else }}
+    - {name: wal, port: 17400}
     {{- end }}
 ---
 apiVersion: apps/v1
@@ -43,7 +45,7 @@ metadata:
   name: {{ $full }}
   labels: {{- include "pgmesh.labels" $ | nindent 4 }}
 spec:
-  replicas: 1
+  # The default is one replica. If that were stated here, an upgrade would start a member that was stopped on purpose.
   serviceName: {{ $full }}
   # Rolling updates ignore the disruption budget, and would replace all members at once. See upgrade.yaml.
   updateStrategy: {type: OnDelete}
@@ -87,6 +89,10 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: {{- include "pgmesh.memberSelector" $ | nindent 16 }}
+              {{- if semverCompare ">=1.31.0-0" $.Capabilities.KubeVersion.Version }}
+              # An idle second replica must not keep a member from its node.
+              matchLabelKeys: [apps.kubernetes.io/pod-index]
+              {{- end }}
         {{- end }}
       {{- end }}
       containers:
@@ -96,7 +102,9 @@ spec:
           resources: {{ toJson $role.resources }}
           env:
             - {{ include "pgmesh.namespaceVariable" . }}
+            - {name: PGMESH_POD, valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}}
           {{- if $isDatabase }}
+            - {name: PGMESH_MEMORY_REQUEST, valueFrom: {resourceFieldRef: {resource: requests.memory, divisor: "1"}}}
             {{- with $application }}
             - {name: PGMESH_APPLICATION_DATABASE, value: {{ quote .database }}}
             - {name: PGMESH_APPLICATION_OWNER, value: {{ quote .owner }}}
@@ -171,7 +179,10 @@ metadata:
   name: {{ $cluster }}-members
   labels: {{- include "pgmesh.labels" . | nindent 4 }}
 spec:
-  maxUnavailable: 1
-  selector: {{- include "pgmesh.memberSelector" . | nindent 4 }}
+  # maxUnavailable would count an idle second replica as a missing member.
+  {{- $pods := include "pgmesh.podNames" (list . "database" "witness") }}
+  minAvailable: {{ sub (fromJsonArray $pods | len) 1 }}
+  selector:
+    matchExpressions: [{key: statefulset.kubernetes.io/pod-name, operator: In, values: {{ $pods }}}]
 {{- end }}
 {{- end }}

@@ -15,7 +15,9 @@ spec:
       path: /metrics
       interval: {{ $monitoring.interval }}
       # The rules follow a member by its instance, and a pod's address changes.
-      relabelings: [{action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}]
+      relabelings:
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_name], regex: .*-0}
 {{- end }}
 {{- if $monitoring.rules }}
 ---

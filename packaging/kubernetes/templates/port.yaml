@@ -35,7 +35,8 @@ spec:
   template:
     metadata:
       labels: {{- include "pgmesh.podLabels" (list $ "port" $port.podLabels) | nindent 8 }}
-      annotations: {{ merge (dict "pgmesh/token-checksum" ($.Values.hostsToken | default "" | sha256sum)) ($port.podAnnotations | default dict) | toJson }}
+      # This part of the token is its keys. The rest names the relays, which running pods learn without a restart.
+      annotations: {{ merge (dict "pgmesh/token-checksum" ($.Values.hostsToken | default "" | trunc 121 | trunc -107 | sha256sum)) ($port.podAnnotations | default dict) | toJson }}
     spec:
       {{- include "pgmesh.pod" $ | nindent 6 }}
       automountServiceAccountToken: false

@@ -22,6 +22,9 @@ metadata:
   name: {{ $name }}
   namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "pgmesh.labels" $ | nindent 4 }}
+  {{- with get ($data | default dict) "pg.pass" }}
+  annotations: {pgmesh/passwords-checksum: {{ sha256sum . | quote }}}
+  {{- end }}
 data: {{ toJson $data }}
 {{- end }}
 {{- end }}
