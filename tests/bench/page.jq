@@ -28,7 +28,7 @@ def machine: measured_commits as $commits | hardware as $hardware | [.[] | selec
     "Measured " + ([$m[].day | select(. != null)] | unique | if length == 1 then "on \(.[0])" else "from \(.[0]) to \(.[-1])" end)
       + ($commits | if length == 0 then "" elif length == 1 then " at commit \(.[0])" else " at commits " + join(", ") end)
       + ": " + ($hardware | join("; "))
-      + ([said("postgres"), (said("patroni") | select(. != [])), (said("etcd") | select(. != []))] | map(", " + join(", ")) | add) + "." end;
+      + ([said("postgres"), (said("patroni") | select(. != [])), (said("etcd", "pgbouncer") | select(. != []))] | map(", " + join(", ")) | add) + "." end;
 
 # One row for a fault, one column for each system under sync.
 def glance: [groups[] | select(.[0].durability == "sync")] as $g | [systems[] as $s | select(any($g[]; .[0].system == $s)) | $s] as $have

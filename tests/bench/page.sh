@@ -8,7 +8,7 @@ compgen -G "$dir/*.jsonl" >/dev/null || { echo "page: there is no $dir/*.jsonl" 
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$to"
 
-query() { cat "$dir"/*.jsonl | jq -L "$here" -rs "include \"page\"; include \"ladder\"; $1"; }
+query() { cat "$dir"/*.jsonl | jq -L "$here" -rs "include \"page\"; include \"ladder\"; include \"pooled\"; $1"; }
 columns() { # lines of tab-separated fields, aligned
     awk -F '\t' '{ for (i = 1; i <= NF; i++) { cell[NR, i] = $i; if (length($i) > width[i]) width[i] = length($i) } if (NF > n) n = NF }
                   END { for (r = 1; r <= NR; r++) { line = ""; for (i = 1; i <= n; i++) line = line sprintf("%-*s  ", width[i], cell[r, i]); sub(/ +$/, "", line); print line } }'
@@ -29,8 +29,8 @@ markdown() { # columns of words: the same as a table
     printf '\n'
     query commits | columns
     printf '\n'
-    for table in flushes good_day drivers hops idle_port regions region_losses region_traffic kubernetes cutover rejoins ladder; do query "$table" | columns && printf '\n'; done
-    query proofs
+    for table in flushes good_day drivers pooled pooled_price hops idle_port regions region_losses region_traffic kubernetes cutover rejoins ladder; do query "$table" | columns && printf '\n'; done
+    query 'proofs, pooled_proof'
 } >"$to/summary.txt"
 
 query outage_svg >"$to/outage.svg"
@@ -51,6 +51,10 @@ section() { # title, query, columns of words, caption: left out if nothing was m
         query glance | markdown 1
     fi
     printf '\n%s\n' "$(query machine)"
+    if [ "$(query pooled_glance | wc -l)" -gt 1 ]; then
+        printf '\n%s\n\n' "$(query pooled_glance | markdown 1)"
+        echo 'Three drivers send 30 requests a second, and never retry. This is a [separate measurement](docs/reference/benchmarks.md#pooled-connections).'
+    fi
 } >"$to/headline.md"
 
 {
@@ -63,6 +67,8 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     section 'A bad day' ladder_excerpt 1 "The longest time without a commit, in seconds. Open sessions survive unless noted. $(query ladder_origin)"
     section 'Rejoining at real size' rejoins 3 'Seconds until the server is a synchronous standby again, and milliseconds without writes, under pgbench.'
     section 'Ordinary drivers' drivers 3 'Milliseconds that the slowest insert took, with its retries, and the errors of a pool of four connections.'
+    section 'Pooled connections' pooled 2 "Three drivers send 30 requests a second over 150 connections to PgBouncer, and never retry. Counts are for one fault, as mean (maximum). A *later* request began over 50 ms after the fault. $(query pooled_origin)"
+    section "Cost of PgBouncer's test" pooled_price 1 'Medians for one client, through PgBouncer and the local port, in the same run. On a real network, the test costs one round trip to the primary.'
     section 'Cost of the local port' hops 1 'Medians for one client without TLS. The CPU time is that of the proxy alone.'
     section 'Idle connections' idle_port 0 'The forwarder of a local port.'
     section 'Resources at rest' footprints 2 'The most demanding member of each role, without PostgreSQL.'
@@ -75,5 +81,5 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     section 'Kubernetes' kubernetes 1 "Milliseconds for which psycopg cannot write through the chart's host name when the primary's node dies, with the guide's three zones and the driver's defaults. $(query kubernetes_origin)"
     section 'Cutover from Patroni' cutover 0 'Milliseconds without writes when a new cluster takes over from Patroni on other hosts.'
     printf '## Data integrity\n\n'
-    query proofs
+    query 'proofs, pooled_proof'
 } >"$to/figures.md"

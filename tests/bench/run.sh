@@ -8,6 +8,7 @@
 #     BENCH_PEERS='fastest default'     Patroni's timeouts (patroni.sh)
 #     BENCH_PEER_N=3                    runs of each fault for Patroni
 #     BENCH_PORT_N=5                    runs of each fault with ordinary drivers (port.sh), and the local port's cost (port_cost.sh)
+#     BENCH_POOLED_N=20                 runs of each fault with 150 connections through PgBouncer (pooled.sh)
 #     BENCH_FLUSH_N=3                   failovers with flushes of 0, 10 and 20 ms (flushes.sh)
 #     BENCH_GOOD_DAY=1                  idle servers, short requests and a warm cache (good_day.sh)
 #     BENCH_ROUNDS=10                   runs of pgbench for the cost in throughput (price.sh)
@@ -65,6 +66,7 @@ measure_published() {
 
     measure "${BENCH_PORT_N:-5}" port.sh BENCH_PEER_N="$peer_runs"
     measure "${BENCH_PORT_N:-5}" port_cost.sh BENCH_ROUNDS=7
+    measure "${BENCH_POOLED_N:-20}" pooled.sh BENCH_PEER_N="$peer_runs"
     measure "${BENCH_FLUSH_N:-3}" flushes.sh
     measure "${BENCH_GOOD_DAY:-1}" good_day.sh
     measure "${BENCH_ROUNDS:-10}" price.sh BENCH_ROUNDS="${BENCH_ROUNDS:-10}"
