@@ -61,7 +61,7 @@ group=${1:-build}
 case $group in
     page)   wanted=("${build[@]}" "${demo[@]}" chromium-headless-shell fonts-dejavu-core) ;;
     build)  wanted=("${build[@]}") ;;
-    demo)   wanted=("${build[@]}" "${demo[@]}") ;;
+    demo)   wanted=("${build[@]}" "${demo[@]}" pgbouncer python3-psycopg) ;;
     live)   wanted=("${build[@]}" "${demo[@]}" "${server[@]}" "${routes[@]}") ;;
     test)   wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${lint[@]}") ;;
     package) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}") ;;

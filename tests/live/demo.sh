@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# `make demo`: a cluster on this machine, six things that go wrong with it, and the proof that nothing was lost.
+# `make demo`: a cluster on this machine, seven things that go wrong with it, and the proof that nothing was lost.
 #
 # Nothing is left behind: hosts are network namespaces, files are in one directory below /tmp, and both go at the end,
 # on Ctrl-C as well.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/witness.sh"
+. "$(dirname "$0")/pooler.sh"
 
 bold='' faint='' green='' red='' plain=''
 if [ -t 1 ] && [ -z "${NO_COLOR:-}" ] && [ "${TERM:-dumb}" != dumb ]; then
@@ -175,6 +176,24 @@ scene_site() {
     wait_whole
 }
 
+scene_pool() {
+    local open='?' later='?' idle='?'
+    scene "The primary's cable is pulled under a pool of connections" \
+        '31 clients are connected to PgBouncer, in front of the local port. None of them retries.'
+    sql "$was" 'SET ROLE app; CREATE TABLE notes (id bigint)' app
+    began_us=$(clock)
+    read -r open later idle < <(in_net app timeout 60 /usr/bin/python3 "$LIVE_ROOT/tests/live/routing/pooled_clients.py" 1 \
+        ip -n "$prefix-net" link set "h-$was" down 2>"$work/log/clients.txt") || :
+
+    line "Errors for the client with a transaction open on $was:   $open"
+    line "Errors for the 15 that write while $was is unreachable:  $later"
+    line "Errors for the 15 that are idle, at their next query:   $idle"
+    if [ "$open $later $idle" = '1 0 0' ]; then good 'Only the open transaction failed.'; else bad "$(cat "$work/log/clients.txt")"; fi
+    echo
+    plug "$was"
+    wait_whole
+}
+
 scene_witness() {
     local heir last
     read -r heir last < <(databases | grep -vx "$(primary)" | xargs)
@@ -234,11 +253,13 @@ live_begin demo
 printf '%spgmesh: a mesh that keeps a PostgreSQL writable%s\n\n' "$bold" "$plain"
 introduction
 heading 'From an empty folder to a cluster'
-three_databases local_port=5432
+three_databases "$(POOLER_OPTIONS)"
 EXTRA[wit1]=keep_wal=64MB
 live_network
 line "\$ pgmesh init --cluster live --out mesh --member db1,database,fra,${ADDRESS[db1]}:7400 ..."
 live_init
+pooler_prepare
+pooler_password
 sed -n '/MEMBER/,/^$/p' "$work/log/init.txt" | sed "s,$work/,," | shown
 began_us=$(clock)
 start_all
@@ -246,6 +267,7 @@ event 'all members are started: pgmesh-node --config mesh/db1/node.conf, and so 
 await 60 settled 2 || { bad 'the cluster did not come up'; pgmesh_says status; exit 1; }
 event 'one database is made, two are copied from it, both confirm commits'
 make_ledger "$(primary)"
+pooler_start >/dev/null || bad 'PgBouncer did not start'
 start_client
 echo
 pgmesh_says status
@@ -255,6 +277,7 @@ scene_postmaster
 scene_agent
 scene_switchover
 scene_site
+scene_pool
 scene_witness
 
 heading 'What is left of it'

@@ -6,7 +6,8 @@
 # Build after the installation, in a fresh make: this one asked pkg-config before it.
 demo: ## a cluster on this machine, a failover, and the proof that nothing was lost
 	$(Q)packaging/install-deps.sh demo
-	+$(Q)$(MAKE) --no-print-directory all live-build
+	+$(Q)$(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$$(nproc)) UNIT_SRC= FUZZ_SRC= \
+	    $(addprefix $(B)/,pgmesh-node pgmesh-guard pgmesh-witness pgmesh pgmesh-port live/writer live/checker live/jq_start.so)
 	$(Q)tests/live/demo.sh
 
 bench: ## measures outages, footprint and price, beside Patroni
@@ -109,8 +110,9 @@ packages-check: ## builds the packages, reads and installs them in a clean root
 
 packages-test: ## boots hosts with systemd: install, upgrade under writes, purge, adopt; and the rpm as far as Debian can
 	$(Q)packaging/install-deps.sh repo
-	+$(Q)$(MAKE) --no-print-directory live-build
+	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)tests/packages/test-booted.sh
+	$(Q)tests/packages/test-pgbouncer.sh
 	$(Q)tests/packages/test-adopted.sh
 	$(Q)tests/packages/test-upgrade.sh
 	$(Q)tests/packages/test-rpm.sh

@@ -10,7 +10,7 @@ live_possible() {
     done
     is_isolated || { echo "$NO_ISOLATION"; return 1; }
     [ -x "$PG_BIN/postgres" ] || { echo "there is no $PG_BIN/postgres (packaging/install-deps.sh demo)"; return 1; }
-    for tool in pgmesh-node pgmesh-guard pgmesh-witness pgmesh pgmesh-http live/writer live/checker; do
+    for tool in pgmesh-node pgmesh-guard pgmesh-witness pgmesh live/writer live/checker; do
         [ -x "$LIVE_BIN/$tool" ] || { echo "there is no $LIVE_BIN/$tool (make all live-build)"; return 1; }
     done
     live_room || return 1
