@@ -100,7 +100,7 @@ struct successors member_fitness_find_successors(const struct core *c, uint32_t 
     member_fitness_gather(c, &facts);
     bool is_reached = fitness_assess(&facts, c->self_index, among).is_reachable;
 
-    for (int i = 0; i < c->n_members; i++) {
+    for (int i = 0; i < facts.n; i++) {
         if (!facts.members[i].is_eligible)
             continue;
 
