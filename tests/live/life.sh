@@ -14,13 +14,13 @@
 #     --print             only prints the steps of the seed
 #     --tries N           replays that shrinking a failure may take (12); 0: it is not shrunk
 #     --ignore a,b        judges that stay silent, to look beyond faults that are known
-#     --programs DIR      the programs of another build, which must include `make live-build`
+#     --programs DIR      the programs of another build, which must include `make live-build`; 0.5 needs POOLER_ROUTES=1
 #
 # A seed fixes the steps but not the machine's timing, so a replay may get another answer.
 set -euo pipefail
-export POOLER_ROUTES=1
 LIFE=$(cd "$(dirname "$0")/life" && pwd)
-[ "${1:-}" != --each ] || exec "$LIFE/each.sh" "${@:2}"
+# In a life, PgBouncer stands in front of a local port. The single faults cover its file of routes.
+[ "${1:-}" != --each ] || POOLER_ROUTES=1 exec "$LIFE/each.sh" "${@:2}"
 # shellcheck source=life/plan.sh
 . "$LIFE/plan.sh"
 

@@ -138,7 +138,7 @@ arena_start() {
     sql "$(primary)" 'CREATE INDEX ON ledger (id)' app
     writer_start app --read-every 8 --every-ms "${WRITER_EVERY_MS:-10}"
     if [ "$pooler" = 1 ]; then
-        must 'PgBouncer serves, by the file that the observer wrote' pooler_start
+        must 'PgBouncer serves' pooler_start
         must 'a second writer goes through it' pooled_writer --first-id 100000001 --read-every 4 --every-ms "${WRITER_EVERY_MS:-20}"
     fi
     [ "$load" = 0 ] || load_start

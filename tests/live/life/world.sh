@@ -200,7 +200,7 @@ install_programs() {
     local name
     for name in "${MEMBERS[@]}"; do
         PROGRAMS["$name"]=$work/programs/$name
-        install -D -t "$work/programs/$name" "$LIVE_BIN"/pgmesh-{node,guard,witness}
+        install -D -t "$work/programs/$name" "$LIVE_BIN"/pgmesh-{node,guard,witness,port}
         find "$LIVE_BIN" -maxdepth 1 -name '*.so' -exec cp -t "$work/programs/$name" {} +
     done
 }
