@@ -435,10 +435,27 @@ static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const str
                            .data_dir = c->fresh,
                            .in_fence = true,
                            .input = "",
-                           .args = {"--single", "-D", c->fresh, "-c", PG_UPGRADE_NO_CONF, "-c",
-                                    "archive_mode=off", "-c", "wal_level=logical", "-c",
-                                    "max_replication_slots=1000", "-c", "hot_standby=off", "-c",
-                                    "restore_command=false", "-c", target, "template1", NULL}};
+                           .args = {"--single",
+                                    "-D",
+                                    c->fresh,
+                                    "-c",
+                                    PG_UPGRADE_NO_CONF,
+                                    "-c",
+                                    "archive_mode=off",
+                                    "-c",
+                                    "wal_level=logical",
+                                    "-c",
+                                    "max_replication_slots=1000",
+                                    "-c",
+                                    "hot_standby=off",
+                                    "-c",
+                                    "restore_command=false",
+                                    "-c",
+                                    target,
+                                    PG_RUN_MIN_WAL_SIZE,
+                                    PG_RUN_MAX_WAL_SIZE,
+                                    "template1",
+                                    NULL}};
     bool ok = pg_run(h, run) == 0 && pg_process_control_of(h, c->fresh, &control, err);
     unlink(path);
     return ok && (control.lsn >= end.lsn ||

@@ -287,6 +287,13 @@ static bool explain_replay(struct pg_restore_job *r)
         commit[0] ? ", and its last transaction was at " : "", commit);
 }
 
+/* A test restore limits its WAL to 1 GB, which PostgreSQL refuses if that is only one segment. */
+static bool has_largest_segments(struct pg_restore_job *r)
+{
+    struct pg_control control;
+    return pg_process_control_of(r->h, r->copy.fresh, &control, NULL) && control.segment_bytes == 1U << 30;
+}
+
 static bool replay_wal(struct pg_restore_job *r, bool promote)
 {
     char data[PG_RUN_OPTION], conf[PG_DIR_PATH + 64], hba[PG_DIR_PATH + 64], to[MOMENT_TEXT_SIZE + 32],
@@ -329,6 +336,8 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
             run.args[n++] = optional[i];
     for (size_t i = 0; (run.args[n] = pg_copy_get_override(r->h, &r->runner, i)); i++)
         n++;
+    if (r->runner.scratch && has_largest_segments(r))
+        run.args[n] = PG_RUN_MAX_WAL_SIZE;
 
     tell(r->h, true, r->own_wal ? "preparing the data from before the restore" : "replaying the WAL archive",
          "");

@@ -11,6 +11,10 @@ struct hand;
 
 enum { PG_RUN_ARGS = 96, PG_RUN_KEEP = 8192, PG_RUN_OPTION = FILE_PATH_SIZE + 80 };
 
+/* PostgreSQL refuses WAL sizes below two segments, so its defaults do not suit every data directory.  These do. */
+#define PG_RUN_MIN_WAL_SIZE "--min_wal_size=2GB"
+#define PG_RUN_MAX_WAL_SIZE "--max_wal_size=2GB"
+
 struct pg_run {
     const char *program;           /* in bin_dir, unless it begins with a slash */
     const char *args[PG_RUN_ARGS]; /* without the program; ends with NULL */

@@ -52,11 +52,12 @@ static bool try_loading(struct hand *h, struct pg_run *run, struct problem *why)
     if (!pg_dry_run_dir_make(h, &scratch))
         return problem_fact(why, "could not create a directory in /tmp: %s", strerror(errno));
 
-    *run = (struct pg_run){.program = "postgres",
-                           .args = {"-D", scratch.path, "--config_file=/dev/null", "--lc_messages=C", preload,
-                                    "-C", "shared_memory_size", NULL},
-                           .lasting = true,
-                           .limit_ms = LOAD_LIMIT_MS};
+    *run =
+        (struct pg_run){.program = "postgres",
+                        .args = {"-D", scratch.path, "--config_file=/dev/null", "--lc_messages=C", preload,
+                                 PG_RUN_MIN_WAL_SIZE, PG_RUN_MAX_WAL_SIZE, "-C", "shared_memory_size", NULL},
+                        .lasting = true,
+                        .limit_ms = LOAD_LIMIT_MS};
     bool loaded = false;
     if (!link_from_data(h, scratch.path, "PG_VERSION") || !link_from_data(h, scratch.path, "global"))
         problem_fact(why, "could not write to \"%s\"", scratch.path);

@@ -49,7 +49,7 @@ static void put_option(struct text *t, const char *name, const char *value)
 /* The parameters whose configured values we pass to the old server that pg_upgrade starts, and with `new_too` also to
  * the new server.  The old data return to service if the upgrade fails.  So the old server must retain the WAL that
  * standbys and the archive need, and must not raise or disable the settings that PostgreSQL records in pg_control and
- * sends to standbys. */
+ * sends to standbys.  Neither server starts unless its WAL sizes are at least two segments. */
 static const struct {
     const char *name;
     bool new_too;
@@ -57,6 +57,8 @@ static const struct {
                {"wal_level", true},
                {"max_connections", true},
                {"max_locks_per_transaction", true},
+               {"min_wal_size", true},
+               {"max_wal_size", true},
                {"max_replication_slots", false},
                {"archive_mode", false},
                {"max_wal_senders", false},

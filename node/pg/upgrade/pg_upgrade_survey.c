@@ -232,6 +232,10 @@ bool pg_upgrade_survey_run(struct hand *h, struct pg_upgrade_survey *out, struct
     int major = pg_install_version_of(h->config->data_dir);
     report_replication(&s, major);
     report_backups(&s);
+    report_names(
+        &s, "SELECT to_jsonb(d) ->> 'daticurules' FROM pg_database d WHERE datname = 'template0'", true,
+        "pg_upgrade does not keep the ICU rules of template0",
+        "The other databases keep theirs. Specify ICU_RULES when you create a database from template0.");
     return visit_databases(&s, major, out);
 }
 
