@@ -9,6 +9,8 @@ verdict 'says so' grep -q 'It is managed by pgmesh' <<<"$err"
 expect 'set: the option in its place' 1 'pgmesh durability' set synchronous_standby_names=db2
 expect 'set: a file of one host' 1 'refers to a file on a single host' set include=/etc/more.conf
 expect 'set: text after the value' 1 'text after the closing quote' set "search_path = 'app', 'public'"
+expect 'set: a text that a # might end' 1 'could end the value' set 'myapp.tag = a#b'
+verdict 'both quoted forms are shown' grep -qF "NAME = 'a#b' or NAME = 'a'." <(tr -s '\n ' ' ' <<<"$err")
 expect 'set: no name at all' 1 'not a valid parameter name' set 'work mem=1MB'
 expect 'set: a parameter that is gone' 1 'wal_keep_size' set wal_keep_segments=10
 expect 'region: a name that is too long' 2 'invalid name' region set "$(printf 'a%.0s' {1..32})" fra

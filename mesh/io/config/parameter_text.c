@@ -1,13 +1,13 @@
 /* parameter_text.c: see parameter_text.h. */
 #include "mesh/io/config/parameter_text.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "mesh/io/config/config_line.h"
+#include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/text.h"
-
-static const char AMBIGUOUS[] = "A # or a final semicolon could end the value, or be part of it.";
 
 static bool is_command(const char *name)
 {
@@ -39,38 +39,118 @@ static bool has_typeset_quotes(const char *text)
     return false;
 }
 
-/* Edits the unquoted value of NAME=VALUE.  It stays as it is, unless it is one word and the end of a line. */
-static const char *read_typed(char *value, const char *name)
+static bool is_boolean(const char *word)
 {
-    /* A prefix usually ends in a blank, and a command has comments and semicolons of its own. */
-    if (is_command(name) || strcasecmp(name, "log_line_prefix") == 0)
-        return NULL;
-
-    size_t word = measure_word(value);
-    if (word == 0 || memchr(value, '\'', word) != NULL || !is_line_end(value + word))
-        return NULL;
-
-    bool unused, has_more = *text_skip_blanks(value + word) != '\0';
-    value[word] = '\0';
-    bool is_text = strchr("-0123456789", value[0]) == NULL && !text_on_off(&unused, value);
-    return has_more && is_text ? AMBIGUOUS : NULL;
+    bool unused;
+    return text_on_off(&unused, word);
 }
 
-/* Edits the unquoted value of NAME = VALUE.  PostgreSQL allows only one word there, but we take several if that is clear. */
-static const char *read_pasted(char *value, const char *name)
+static bool begins_as_number(const char *word)
 {
-    size_t word = measure_word(value);
-    if (strcspn(value, "#") < word)
-        word = strcspn(value, "#");
-    if (word > 0 && strcspn(value, "%'\"") >= word && is_line_end(value + word)) {
-        value[word] = '\0';
+    return strspn(word, "-0123456789") > 0;
+}
+
+static bool is_quantity(const char *word)
+{
+    char *unit;
+
+    (void)strtod(word, &unit);
+    return unit > word && strspn(word, "+-.0123456789") > 0 &&
+           (*unit == '\0' || text_choice("B|kB|MB|GB|TB|us|ms|s|min|h|d", unit) >= 0);
+}
+
+/* `value` is the first word of `line`.  If a # or semicolon adjoins a text, some scripts mean it as part of the value and
+ * others do not. */
+static const char *check_cut(const char *value, const char *line)
+{
+    static char why[2 * PGCONF_VALUE_SIZE];
+    struct text t = {why, sizeof why, 0};
+    char next = line[strlen(value)];
+
+    if ((next != '#' && next != ';') || is_boolean(value) || is_quantity(value))
+        return NULL;
+
+    text_put(&t, "The \"%c\" could end the value, or be part of it. ", next);
+    config_quote_put(&t, QUOTE_POSTGRESQL, "Write either NAME", line);
+    config_quote_put(&t, QUOTE_POSTGRESQL, "or NAME", value);
+    for (char *end = why; (end = strchr(end, '\n')) != NULL;)
+        *end = end[1] != '\0' ? ' ' : '.';
+    return why;
+}
+
+/* Removes the quotes if they enclose the whole value, and leaves its backslashes alone. */
+static void remove_quotes(char *value)
+{
+    size_t n = strlen(value), used = 0;
+    if (n < 2 || value[n - 1] != '\'')
+        return;
+
+    for (size_t i = 1; i + 1 < n; i++)
+        if (value[i] == '\'' && (++i + 1 == n || value[i] != '\''))
+            return;
+
+    for (size_t i = 1; i + 1 < n; i++) {
+        i += value[i] == '\'';
+        value[used++] = value[i];
+    }
+    value[used] = '\0';
+}
+
+/* Reads the value of NAME=VALUE.  It stays as it is, unless it is a quoted string or one word, and the end of a line. */
+static const char *read_typed(char value[static PGCONF_VALUE_SIZE], const char *name, const char *line)
+{
+    size_t n = strlen(line), word = measure_word(line);
+
+    if (line[0] == '\'') {
+        const char *rest = pgconf_read_quoted(value, line + 1, line + n);
+        if (rest == NULL || !is_line_end(rest) || memchr(line, '\\', (size_t)(rest - line)) != NULL) {
+            memcpy(value, line, n + 1);
+            if (rest == NULL || is_line_end(rest) || !is_command(name))
+                remove_quotes(value);
+        }
         return NULL;
     }
 
-    const char *semicolon = strrchr(value, ';');
-    if (strchr(value, '#') != NULL || (!is_command(name) && semicolon != NULL && is_line_end(semicolon)))
-        return AMBIGUOUS;
-    if (text_unseen_in(value, strlen(value)) != NULL)
+    /* A prefix usually ends in a blank, and a command has comments and semicolons of its own. */
+    memcpy(value, line, n + 1);
+    if (is_command(name) || strcasecmp(name, "log_line_prefix") == 0 || word == 0 ||
+        memchr(line, '\'', word) != NULL || !is_line_end(line + word))
+        return NULL;
+
+    value[word] = '\0';
+    if (*text_skip_blanks(line + word) == '\0' || begins_as_number(value) || is_boolean(value))
+        return check_cut(value, line);
+
+    value[word] = line[word];
+    return NULL;
+}
+
+/* Reads the value of NAME = VALUE.  PostgreSQL allows only one unquoted word there, but we take several if that is clear. */
+static const char *read_pasted(char value[static PGCONF_VALUE_SIZE], const char *name, const char *line)
+{
+    size_t n = strlen(line), word = measure_word(line);
+
+    if (line[0] == '\'') {
+        const char *rest = pgconf_read_quoted(value, line + 1, line + n);
+        if (rest == NULL)
+            return "The closing quote is missing.";
+        return is_line_end(rest) ? NULL : "There is text after the closing quote.";
+    }
+    if (has_typeset_quotes(line))
+        return "The value is enclosed in typographic quotes.";
+
+    memcpy(value, line, n + 1);
+    if (strcspn(line, "#") < word)
+        word = strcspn(line, "#");
+    if (word > 0 && strcspn(line, "%'\"") >= word && is_line_end(line + word)) {
+        value[word] = '\0';
+        return check_cut(value, line);
+    }
+
+    const char *semicolon = strrchr(line, ';');
+    if (strchr(line, '#') != NULL || (!is_command(name) && semicolon != NULL && is_line_end(semicolon)))
+        return "A # or a final semicolon could end the value, or be part of it.";
+    if (text_unseen_in(line, n) != NULL)
         return "The value contains an invisible character, such as a no-break space.";
     return NULL;
 }
@@ -87,25 +167,7 @@ static const char *read_value(char value[static PGCONF_VALUE_SIZE], const char *
     memcpy(line, start, n);
     line[n] = '\0';
 
-    if (line[0] == '\'') {
-        const char *rest = pgconf_read_quoted(value, line + 1, line + n);
-        if (rest == NULL)
-            return "The closing quote is missing.";
-        if (is_line_end(rest) && start == text && memchr(line, '\\', (size_t)(rest - line)) != NULL)
-            return "A backslash could be an escape, or be part of the value. It is an escape if a blank follows the equal sign.";
-        if (is_line_end(rest))
-            return NULL;
-
-        /* A typed command may begin with the quoted path of its program. */
-        if (!is_command(name) || start != text)
-            return "There is text after the closing quote.";
-    }
-
-    if (has_typeset_quotes(line))
-        return "The value is enclosed in typographic quotes.";
-
-    memcpy(value, line, n + 1);
-    return start == text ? read_typed(value, name) : read_pasted(value, name);
+    return start == text ? read_typed(value, name, line) : read_pasted(value, name, line);
 }
 
 const char *parameter_text_read(char value[static PGCONF_VALUE_SIZE], const char *name, const char *argument)

@@ -56,6 +56,7 @@ record resume
 
 moment='maintenance'
 record set work_mem=8MB
+record set 'myapp.a=a#b' 'myapp.b = a #b' 'myapp.c=1st #2' 'myapp.d = 64MB;' "myapp.e = 'a\\\\b' # c" "myapp.f='it''s'"
 record hba add 'host app reports 10.77.0.0/16 scram-sha-256'
 record switchover --to db2
 await_readiness

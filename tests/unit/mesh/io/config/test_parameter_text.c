@@ -25,19 +25,45 @@ static const struct row {
     {"search_path", " app, public;", NULL},
     {"search_path", " ‘app’ # ours", NULL},
     {"search_path", " # none", NULL},
-    {"archive_command", "'find %p -exec cp {} /a \\;'", NULL},
+    {"archive_command", "'find %p -exec cp {} /a \\;'", "find %p -exec cp {} /a \\;"},
     {"cluster_name", " 'it''s \\'a\\' \\\\ \\101 # b'", "it's 'a' \\ A # b"},
     {"cluster_name", "it's # ours", "it's # ours"},
     {"pg.cluster_name", " 'a\\b' # from node.conf", "a\\b"},
     {"cluster_name", "a#1", "a#1"},
-    {"cluster_name", "a #1", NULL},
-    {"cluster_name", "'''", NULL},
+    {"cluster_name", "a #1", "a #1"},
+    {"cluster_name", "'''", "'''"},
     {"log_line_prefix", "%m ", "%m "},
     {"log_line_prefix", " '%m [%p] '\t# special values", "%m [%p] "},
     {"archive_command", "'/opt/a b' %p '%f'", "'/opt/a b' %p '%f'"},
     {"archive_command", "find %p -exec cp {} /a \\;", "find %p -exec cp {} /a \\;"},
     {"archive_command", " 'cp ''%p'' /a'   # shared", "cp '%p' /a"},
     {"archive_command", " 'cp %p /a' -- shared", NULL},
+
+    /* Versions 0.4 and 0.5 store different texts for these. */
+    {"myapp.x", " a#b", NULL},
+    {"myapp.x", " a;", NULL},
+    {"myapp.x", " 7f3a#b", NULL},
+    {"myapp.x", "7f3a;", NULL},
+    {"myapp.x", "10.0.0.1; # ours", NULL},
+    {"myapp.x", " inf#1", NULL},
+
+    /* Only version 0.4 accepts these. */
+    {"myapp.x", "'^\\d+$'", "^\\d+$"},
+    {"myapp.x", "'it''s C:\\'", "it's C:\\"},
+    {"myapp.x", "abc;", "abc;"},
+    {"myapp.x", "'tis", "'tis"},
+    {"myapp.x", "'a', 'b'", "'a', 'b'"},
+    {"myapp.x", "‘a’", "‘a’"},
+    {"pg.cluster_name", "a #1", "a #1"},
+
+    /* These are read as in version 0.5. */
+    {"myapp.x", "1st #2", "1st"},
+    {"myapp.x", " a #b", "a"},
+    {"myapp.x", " a ;", "a"},
+    {"myapp.x", "'a'; # b", "a"},
+    {"myapp.x", " '^\\d+$'", "^d+$"},
+    {"myapp.x", "-1;", "-1"},
+    {"myapp.x", " 1.5min;", "1.5min"},
 };
 
 START_TEST(value_is_read_or_refused)
