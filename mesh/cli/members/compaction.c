@@ -41,12 +41,28 @@ static bool is_proven(const struct cluster *c, const struct step *known, const s
                DOUBT_NONE;
 }
 
+/* The member may lack the record of a quorum recovery.  Nobody then counts as a known voter, so only a later snapshot can
+ * prove a record. */
+static void skip_recovery(struct step *known, const struct cluster *c)
+{
+    struct reform reform = cluster_reform(c);
+
+    known->ballot = reform_ballot(&reform);
+    for (int i = 0; i < known->record.voters.n; i++)
+        known->record.voters.v[i].id = MEMBER_NONE;
+}
+
 /* One member's word is not enough, because every member and host that is behind will believe the snapshot. */
 static void verify_step(const struct order *o, const struct step *step, void *arg)
 {
     struct proof *p = arg;
+    struct step known = p->proven;
+
+    if (ballot_epoch(known.ballot) < cluster_reform(&o->cluster).epoch && !ballot_reforms(step->ballot))
+        skip_recovery(&known, &o->cluster);
+
     p->shown = *step;
-    if (is_proven(&o->cluster, &p->proven, &p->shown))
+    if (is_proven(&o->cluster, &known, &p->shown))
         p->proven = p->shown;
 }
 

@@ -2,6 +2,7 @@
  * take it in; then, for a database, its place in the record.  And the revocation of one that was removed. */
 #include "mesh/cli/members/enlist.h"
 #include "mesh/cli/members/compaction.h"
+#include "mesh/cli/members/voter_steps.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -226,6 +227,7 @@ static void sign_lines(char lines[static 2 * ROSTER_LINE_SIZE], const struct ord
 static int enlist(struct order *o, struct enlist *e, struct made *made, const struct key *root)
 {
     static struct certificate decided;
+    static struct voter_chain chain;
     static char roster[ROSTER_MAX + 2 * ROSTER_LINE_SIZE + 32], line[2 * ROSTER_LINE_SIZE];
     struct plan_member *m = &e->plan.members[0];
     struct newcomer from = {.decided = &decided, .roster_text = roster, .elsewhere = e->sign != NULL};
@@ -238,8 +240,12 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     int code = client_ask(&o->client, json_pack("{s:s,s:b}", "command", "roster", "record", 1), &answer);
     if (code == EXIT_OK)
         code = read_record(o, answer, &decided);
+    if (code == EXIT_OK)
+        code = voter_steps_collect(o, decided.proposal.ballot, &chain);
     if (code != EXIT_OK)
         return code;
+    from.chain = chain.steps;
+    from.n_chain = chain.n;
     if (e->sign && !rekey_read_join(e->sign, key, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     member_fill(made, m, e->sign ? key : NULL, e->valid_s, root);

@@ -3,6 +3,7 @@
 
 #include "mesh/io/system/json_fields.h"
 #include "mesh/wire/wire_hosts.h"
+#include "policy/reform.h"
 
 #include <string.h>
 
@@ -46,4 +47,31 @@ int voter_steps_visit(struct order *o,
             break;
     }
     return EXIT_OK;
+}
+
+static void add_to_chain(const struct order *o, const struct step *step, void *arg)
+{
+    struct voter_chain *chain = arg;
+    const struct record *last = chain->n > 0 ? &chain->steps[chain->n - 1].record : &o->cluster.first;
+
+    if (ballot_cmp(step->ballot, chain->through) > 0)
+        return;
+    if (ballot_reforms(step->ballot))
+        chain->n = 0;
+    else if (voters_same(&last->voters, &step->record.voters))
+        return;
+
+    if (chain->n == CHAIN_MAX) {
+        int oldest = ballot_reforms(chain->steps[0].ballot);
+        chain->n--;
+        memmove(chain->steps + oldest, chain->steps + oldest + 1, (size_t)(chain->n - oldest) * sizeof *step);
+    }
+    chain->steps[chain->n++] = *step;
+}
+
+int voter_steps_collect(struct order *o, struct ballot through, struct voter_chain *chain)
+{
+    chain->through = through;
+    chain->n = 0;
+    return voter_steps_visit(o, add_to_chain, chain);
 }

@@ -9,4 +9,13 @@
 int voter_steps_visit(struct order *o,
                       void (*visit)(const struct order *o, const struct step *step, void *arg), void *arg);
 
+struct voter_chain {
+    struct ballot through;
+    int n;
+    struct step steps[CHAIN_MAX];
+};
+
+/* Collects the changes up to that ballot as a vote file keeps them: the last quorum recovery, and the latest others. */
+int voter_steps_collect(struct order *o, struct ballot through, struct voter_chain *chain);
+
 #endif

@@ -39,6 +39,8 @@ struct newcomer {
     const char *cluster_text, *roster_text, *pass;
     size_t cluster_len, roster_len, pass_len;
     const struct certificate *decided;
+    const struct step *chain; /* the changes of the voters that led to `decided` */
+    int n_chain;
     bool elsewhere;
 };
 bool make_write_one(const struct made *m, const struct plan *p, int at, const struct newcomer *from,

@@ -150,11 +150,14 @@ static bool write_all(const char *out, const void *arg, struct problem *err)
 }
 
 /* What a newcomer remembers before it ever ran: the record in force, of which it has promised nothing below. */
-static bool write_newcomer_store(const char *folder, const struct certificate *decided, struct problem *err)
+static bool write_newcomer_store(const char *folder, const struct newcomer *from, struct problem *err)
 {
     static struct durable d;
     static uint8_t bytes[DURABLE_MAX];
+    const struct certificate *decided = from->decided;
     memset(&d, 0, sizeof d);
+    for (int i = 0; i < from->n_chain; i++)
+        d.chain[d.n_chain++] = from->chain[i];
     d.decided = *decided;
     d.promised = decided->proposal.ballot;
     d.round = decided->proposal.ballot.round;
@@ -201,7 +204,7 @@ static bool write_newcomer(const char *out, const void *arg, struct problem *err
     return file_replace(text("%s/cluster", out), from->cluster_text, from->cluster_len, 0644, err) &&
            file_replace(text("%s/node.conf", out), made->node_conf[0], made->node_conf_len[0], 0644, err) &&
            write_secrets(out, made, one->at, from, err) && folder_make(state, 0700, err) &&
-           (made->plan->no_vote_file || write_newcomer_store(state, from->decided, err)) &&
+           (made->plan->no_vote_file || write_newcomer_store(state, from, err)) &&
            file_replace(text("%s/roster", state), from->roster_text, from->roster_len, 0644, err);
 }
 
