@@ -1,5 +1,7 @@
 #include "mesh/cli/history/eyewitness.h"
 
+#include "mesh/io/client/loss_report.h"
+#include "mesh/io/member/station_history.h"
 #include "mesh/io/system/json_fields.h"
 #include "policy/reform.h"
 
@@ -88,22 +90,29 @@ void eyewitness_complete_why(const struct client *client, const char *cluster, j
     }
 }
 
-static bool is_complete(const json_t *answer)
+/* Returns the newest term up to `through` whose beginning the list lacks, or 0. */
+static long long find_missed_term(const json_t *list, long long through)
 {
-    long long previous = 0;
-    json_t *entry;
-    size_t i;
+    for (size_t i = json_array_size(list); i-- > 0 && through > 1;) {
+        const json_t *entry = json_array_get(list, i);
+        if (read_term(entry) > through)
+            continue;
+        if (read_term(entry) < through || !saw_beginning(entry))
+            break;
 
-    json_array_foreach(FIELD(answer, history), i, entry)
-    {
         /* A quorum recovery skips terms. */
-        bool follows = read_term(entry) == previous + 1 || read_term(entry) % REFORM_JUMP == 0;
-
-        if (!follows || (read_term(entry) > 1 && !saw_beginning(entry)))
-            return false;
-        previous = read_term(entry);
+        through = through % REFORM_JUMP == 0 ? read_term(json_array_get(list, i - 1)) : through - 1;
     }
-    return previous >= read_term(answer);
+    return through > 1 ? through : 0;
+}
+
+/* A former primary misses the failover, but knows best what it has lost. */
+static void keep_loss_report(json_t *entry, const json_t *replaced)
+{
+    json_auto_t *fields = json_pack("{s:s}", KEY(settings), FIELD_TEXT(replaced, unsafe_settings));
+
+    loss_report_copy(fields, replaced);
+    loss_report_add(entry, FIELD_FLAG(replaced, commits_held) ? "+held" : "", fields);
 }
 
 static void merge_entry(json_t *list, json_t *entry)
@@ -113,29 +122,74 @@ static void merge_entry(json_t *list, json_t *entry)
     while (at < json_array_size(list) && read_term(json_array_get(list, at)) < read_term(entry))
         at++;
 
-    if (read_term(json_array_get(list, at)) != read_term(entry))
+    const json_t *own = json_array_get(list, at);
+    if (read_term(own) != read_term(entry)) {
         json_array_insert(list, at, entry);
-    else if (!saw_beginning(json_array_get(list, at)))
+    } else if (!saw_beginning(own)) {
+        keep_loss_report(entry, own);
         json_array_set(list, at, entry);
+    }
+}
+
+/* Of several accounts of a term, the one with the most measurements is used. */
+static bool is_best_account(const json_t *entry, const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *other = json_array_get(list, i);
+        if (read_term(other) == read_term(entry) && saw_beginning(other) &&
+            json_object_size(other) > json_object_size(entry))
+            return false;
+    }
+    return saw_beginning(entry);
+}
+
+static void merge_history(json_t *answer, const json_t *other)
+{
+    const json_t *list = FIELD(other, history);
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *entry = json_array_get(list, i);
+        if (read_term(entry) > 0 && read_term(entry) <= read_term(answer) && is_best_account(entry, list))
+            merge_entry(FIELD(answer, history), entry);
+    }
+}
+
+/* Has the member ask the others, newest terms first.  An older member refuses, which leaves the answer as it is. */
+static void inquire_through_member(struct client *c, json_t *answer)
+{
+    enum { REQUESTS_MAX = 16 };
+    long long through = find_missed_term(FIELD(answer, history), read_term(answer));
+    bool was_quiet = c->x->out.quiet;
+
+    c->x->out.quiet = true;
+    for (int i = 0; i < REQUESTS_MAX && through > 0; i++) {
+        json_auto_t *others = NULL;
+        json_t *request = json_pack("{s:s, s:I}", KEY(command), "inquire", KEY(through), (json_int_t)through);
+        if (client_ask_any(c, request, &others) != EXIT_OK)
+            break;
+
+        merge_history(answer, others);
+        if (json_array_size(FIELD(others, history)) < INQUIRY_ROWS)
+            break;
+        through = find_missed_term(FIELD(answer, history), through - INQUIRY_ROWS);
+    }
+    c->x->out.quiet = was_quiet;
 }
 
 void eyewitness_complete_history(const struct client *client, json_t *answer)
 {
     static struct client others;
     json_auto_t *request = json_pack("{s:s}", "command", "history");
-    json_t *entry;
-    size_t i;
 
     others = *client;
-    while (!is_complete(answer)) {
+    if (has_members(&others))
+        inquire_through_member(&others, answer);
+
+    while (find_missed_term(FIELD(answer, history), read_term(answer)) > 0) {
         json_auto_t *other = ask_next(&others, FIELD_TEXT(answer, cluster), request);
 
         if (other == NULL)
             return;
-        json_array_foreach(FIELD(other, history), i, entry)
-        {
-            if (saw_beginning(entry) && read_term(entry) <= read_term(answer))
-                merge_entry(FIELD(answer, history), entry);
-        }
+        merge_history(answer, other);
     }
 }

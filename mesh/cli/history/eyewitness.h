@@ -1,6 +1,6 @@
 /* eyewitness.h: completes one member's account of the past from the others that the client can reach.
  *
- * Nobody else is asked if the first answer is complete, or if --control or --from has named the source. */
+ * The client connects to nobody else if the first answer is complete, or if --control or --from has named the source. */
 #ifndef PGMESH_MESH_CLI_HISTORY_EYEWITNESS_H
 #define PGMESH_MESH_CLI_HISTORY_EYEWITNESS_H
 
@@ -10,7 +10,7 @@
 void eyewitness_complete_why(const struct client *client, const char *cluster, json_t *request,
                              json_t **answer);
 
-/* Adds to an answer to "history" the terms whose beginning only other members saw. */
+/* Adds to an answer to "history" the terms whose beginning only other members saw.  The member that answered asks them first. */
 void eyewitness_complete_history(const struct client *client, json_t *answer);
 
 #endif

@@ -6,6 +6,7 @@
 #include "mesh/io/transport/roster_parts.h"
 #include "mesh/io/member/station_backup.h"
 #include "mesh/io/member/station_disks.h"
+#include "mesh/io/member/station_history.h"
 #include "mesh/io/member/station_keep_wal.h"
 #include "mesh/io/util/timer_heap.h"
 #include "mesh/io/system/control.h"
@@ -33,9 +34,13 @@ struct awaited {
 struct question {
     struct json_t *request; /* NULL: free */
     control_client client;
+    member_id asker;      /* another member, in place of a client; or MEMBER_NONE */
     uint64_t after_batch; /* It waits until so many batches of the journal are written, */
     instant latest;       /* but no longer than this. */
 };
+
+/* The questions of other members have the last places, so that they never displace a client's. */
+enum { QUESTIONS_MAX = CONTROL_CLIENTS_MAX + INQUIRIES_MAX };
 
 struct station_past {
     struct job write, flush, read;
@@ -44,7 +49,7 @@ struct station_past {
     struct reader *counter;      /* with which `write` counts the terms of journal.2; NULL: it does not */
     struct reader *reader;       /* of `read` */
     instant unflushed_since;     /* never: all that was written is flushed, or is being flushed */
-    struct question questions[CONTROL_CLIENTS_MAX];
+    struct question questions[QUESTIONS_MAX];
     int next_question;
 };
 
@@ -93,6 +98,7 @@ struct station {
     instant tend, control_wake; /* when transport_tend() and control_serve() want to be called again */
     struct awaited awaited[CONTROL_CLIENTS_MAX];
     struct station_past past;
+    struct inquiry inquiries[INQUIRIES_MAX];
     struct station_disk state_disk, log_disk;
     struct station_keep_wal keep_wal;
     control_client recoverer; /* gets the survey when the recovered state is on disk; 0: nobody */
@@ -267,6 +273,8 @@ void station_tend_names(struct station *s, instant now);
 struct status_view;
 struct status_view station_view(const struct station *s, instant now);
 void station_past_ask(struct station *s, control_client client, const struct json_t *request, instant now);
+/* Takes the reference to `request`, which may be NULL. */
+void station_past_ask_for_member(struct station *s, member_id asker, struct json_t *request, instant now);
 void station_tend_past(struct station *s, instant now);
 instant station_past_wake(const struct station *s);
 bool station_past_is_busy(const struct station *s);

@@ -360,7 +360,9 @@ void station_drain(struct station *s)
         got = transport_receive(s->transport, now, &p);
         if (got != TRANSPORT_PACKET)
             continue;
-        if (list_exchange_is_packet(&p))
+        if (station_history_is_packet(&p))
+            station_past_ask_for_member(s, p.from, station_history_hear(s, &p), now);
+        else if (list_exchange_is_packet(&p))
             hear_rules(s, &p, now);
         else
             station_step(s, &(struct event){
@@ -532,6 +534,8 @@ static void on_request(void *arg, control_client client, struct json_t *request,
     else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0 ||
              strcmp(command, "parameters") == 0)
         station_past_ask(s, client, request, now);
+    else if (strcmp(command, "inquire") == 0)
+        station_history_inquire(s, client, request, now);
     else if (strcmp(command, "persons") == 0)
         answer = status_persons(&view);
     else if (strcmp(command, "rules") == 0)
@@ -563,7 +567,7 @@ static void on_request(void *arg, control_client client, struct json_t *request,
         answer = json_pack(
             "{s:s, s:s}", "error", "unknown command", "hint",
             "Valid commands are status, history, why, events, persons, parameters, rules, roster, recover, key, "
-            "invite, relay, follow, hosts, keep, submit.");
+            "invite, relay, follow, hosts, keep, submit, inquire.");
     if (errand)
         errands_add_request(&s->errands, errand, s->control, client, request);
     if (answer)

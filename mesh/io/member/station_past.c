@@ -26,6 +26,7 @@ struct reader {
     char state_dir[FILE_PATH_SIZE], data_dir[FILE_PATH_SIZE];
     struct roster *roster; /* only for "parameters" */
     control_client client;
+    member_id asker;
     json_t *request, *answer;
     struct core core;
 };
@@ -192,11 +193,13 @@ static void begin_reading(struct station *s, struct question *q, instant now)
             close_reader(&r);
     }
     if (r == NULL) {
-        send_answer(s, q->client, NULL, now);
+        if (q->asker == MEMBER_NONE)
+            send_answer(s, q->client, NULL, now);
         forget_question(q);
         return;
     }
     r->client = q->client;
+    r->asker = q->asker;
     r->request = q->request;
     q->request = NULL;
     s->past.reader = r;
@@ -207,16 +210,18 @@ static void tend_reading(struct station *s, instant now)
 {
     struct station_past *p = &s->past;
     if (job_finish(&p->read)) {
-        if (s->running)
+        if (s->running && p->reader->asker != MEMBER_NONE)
+            station_history_answer(s, p->reader->asker, p->reader->request, p->reader->answer, now);
+        else if (s->running)
             send_answer(s, p->reader->client, json_incref(p->reader->answer), now);
         close_reader(&p->reader);
     }
-    for (int i = 0; i < CONTROL_CLIENTS_MAX && !p->read.is_busy; i++) {
+    for (int i = 0; i < QUESTIONS_MAX && !p->read.is_busy; i++) {
         struct question *q = &p->questions[p->next_question];
-        p->next_question = (p->next_question + 1) % CONTROL_CLIENTS_MAX;
+        p->next_question = (p->next_question + 1) % QUESTIONS_MAX;
         if (q->request == NULL)
             continue;
-        if (!s->running || !control_waits(s->control, q->client))
+        if (!s->running || (q->asker == MEMBER_NONE && !control_waits(s->control, q->client)))
             forget_question(q);
         else if (p->n_written >= q->after_batch || instant_due_any(now, q->latest))
             begin_reading(s, q, now);
@@ -253,6 +258,16 @@ void station_past_ask(struct station *s, control_client client, const json_t *re
     send_answer(s, client, NULL, now);
 }
 
+void station_past_ask_for_member(struct station *s, member_id asker, json_t *request, instant now)
+{
+    for (int i = CONTROL_CLIENTS_MAX; i < QUESTIONS_MAX; i++)
+        if (s->past.questions[i].request == NULL) {
+            s->past.questions[i] = (struct question){.request = request, .asker = asker, .latest = now};
+            return;
+        }
+    json_decref(request);
+}
+
 /* ---- each turn --------------------------------------------------------------------------------------------------------- */
 
 void station_tend_past(struct station *s, instant now)
@@ -260,12 +275,13 @@ void station_tend_past(struct station *s, instant now)
     tend_writing(s, now);
     tend_flushing(s, now);
     tend_reading(s, now);
+    station_history_tend(s, now);
 }
 
 instant station_past_wake(const struct station *s)
 {
     instant due = find_flush_time(s);
-    for (int i = 0; i < CONTROL_CLIENTS_MAX && !s->past.read.is_busy; i++) {
+    for (int i = 0; i < QUESTIONS_MAX && !s->past.read.is_busy; i++) {
         const struct question *q = &s->past.questions[i];
         if (q->request != NULL)
             due = instant_is_never(due) ? q->latest : instant_min(due, q->latest);

@@ -72,5 +72,13 @@ start db2
 must 'the crashed primary returns' await 60 whole 1
 logged said.txt pgmesh_as db2 why "$failover" || :
 expect 'it does not date the failover by its return' not grep -E 'expired at [0-9]' "$work/log/said.txt"
+knows_failover() { # member
+    pgmesh_as "$1" history --output json | jq -e "[.history[].term] == [range(1; $failover + 1)] and
+        (.history[-1] | .kind == \"failover\" and .from == \"db2\" and .reason != null and .missed != true)" >/dev/null
+}
+expect 'its history has the failover from the members that saw it' await 10 knows_failover db2
+expect 'as has that of the member without a journal' await 10 knows_failover app
+
+unplug db2
 logged said.txt pgmesh_as db2 history
-expect 'and admits that it missed it' said "db2 did not see how term $failover began"
+expect 'cut off from them, it admits that it missed it' said "db2 did not see how term $failover began"
