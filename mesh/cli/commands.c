@@ -191,12 +191,14 @@ const struct command_row commands[] = {
      "    pgmesh region set eu fra ams\n"
      "    pgmesh region list",
      options_none, command_region},
-    {"config", "check FILE... | show FILE | sample", "check or show configuration files, or print a sample",
+    {"config", "check FILE... | show FILE | sample | adopt FILE", "check or show configuration files, or print a sample",
      "\"check\" validates node.conf files as the daemons would, including the cluster file and keys, and\n"
      "reports errors with file and line. It also explains settings of other programs and of older\n"
      "PostgreSQL versions, and accepts recovery.conf, repmgr.conf and patroni.yml. A postgresql.conf or\n"
      "pg_hba.conf is also parsed by the newest PostgreSQL that is installed.\n"
      "\"show\" prints the effective value of every option. \"sample\" prints every option with its default.\n"
+     "\"adopt\" is run by \"pgmesh-member add\". It copies the settings of this host's existing server into\n"
+     "the member directory, and prints those that will change.\n"
      "\n"
      "Example:\n"
      "    pgmesh config check orders/*/node.conf /etc/patroni/patroni.yml\n"

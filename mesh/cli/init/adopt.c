@@ -9,20 +9,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/cli/init/adopt_reading.h"
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/storage/foreign_data.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/util/text.h"
 #include "mesh/io/cluster/listen_check.h"
-
-/* What PostgreSQL reads: its file, and then what ALTER SYSTEM has set, which stays in the data directory. */
-struct reading {
-    struct adoption *a;
-    struct plan *p;
-    struct plan_member *primary;
-    struct pgconf conf, automatic;
-    FILE *lines; /* the postgresql.conf of all databases */
-};
+#include "mesh/wire/sign.h"
 
 /* ---- which one ------------------------------------------------------------------------------------------------------ */
 
@@ -80,50 +73,30 @@ static const struct plan_member *find_primary(const struct plan *p)
     return NULL;
 }
 
+static bool find_local_server(struct adopt_found *f, const struct plan *p, const struct plan_member *m)
+{
+    const char *data = m != NULL && m->role == ROLE_DATABASE ? plan_value(p, m, "data_dir") : NULL;
+    return data != NULL && listen_check_is_assigned(m->mesh[0].host) && adopt_find_at(f, data);
+}
+
 bool adopt_choose_planned(struct adoption *a, const struct plan *p)
 {
-    static struct adopt_found found[ADOPT_FOUND_MAX];
-    char own[FILE_PATH_SIZE];
-    const struct plan_member *m = find_primary(p);
-    const char *data = m != NULL ? plan_value(p, m, "data_dir") : NULL;
-    if (data == NULL || !file_path(own, data, "postgresql.conf") || access(own, F_OK) == 0 ||
-        !listen_check_is_assigned(m->mesh[0].host))
+    struct adopt_found found;
+    if (!find_local_server(&found, p, find_primary(p)))
         return false;
-    int n = adopt_find(found);
-    for (int i = 0; i < n; i++)
-        if (is_wanted(&found[i], data)) {
-            *a = (struct adoption){.from = found[i]};
-            return true;
-        }
-    return false;
+
+    /* Scripts for this layout expect each host to have its own certificate, and the default data directory. */
+    *a = (struct adoption){.from = found,
+                           .keeps_paths = access(text("%s/postgresql.conf", found.data), F_OK) == 0};
+    return true;
 }
 
-/* ---- what is told --------------------------------------------------------------------------------------------------- */
-
-static void add_change(struct adoption *a, const char *name, const char *now, const char *then, bool chosen)
-{
-    if (a->n_changes == ADOPT_CHANGES_MAX)
-        return;
-    struct adopt_change *c = &a->changes[a->n_changes++];
-    c->chosen = chosen;
-    snprintf(c->name, sizeof c->name, "%s", name);
-    snprintf(c->now, sizeof c->now, "%s", now);
-    snprintf(c->then, sizeof c->then, "%s", then);
-}
+/* ---- what is refused ------------------------------------------------------------------------------------------------ */
 
 /* The value in force; NULL: nobody has set it. */
 static const char *in_force(const struct reading *r, const char *name)
 {
-    return pgconf_value(&r->automatic, name, pgconf_value(&r->conf, name, NULL));
-}
-
-static void compare_given(struct reading *r, const struct config_given *g, bool fixed)
-{
-    for (; g->name != NULL; g++) {
-        const char *now = in_force(r, g->name);
-        if ((now == NULL || fixed) && !pgconf_is_same_value(now ? now : g->usual, g->value))
-            add_change(r->a, g->name, now ? now : g->usual, g->value, now != NULL);
-    }
+    return pgconf_value(&r->before, name, NULL);
 }
 
 /* Where the members need more of them than this, node.conf's value is raised. */
@@ -132,39 +105,9 @@ static bool is_raised(const char *name)
     return strcmp(name, "max_wal_senders") == 0 || strcmp(name, "max_replication_slots") == 0;
 }
 
-/* How many of them the members of the plan need at least. */
-static unsigned count_needed(const struct reading *r, const char *name)
-{
-    unsigned databases = 0;
-    const char *slots = plan_value(r->p, r->primary, "slots");
-    for (int i = 0; i < r->p->n_members; i++)
-        databases += r->p->members[i].role == ROLE_DATABASE;
-    struct config_pg_needs needs = config_pg_needs(slots ? slots : "", databases);
-    return strcmp(name, "max_wal_senders") == 0 ? needs.senders : needs.slots;
-}
-
 static bool is_minimal(const char *name, const char *value)
 {
     return strcmp(name, "wal_level") == 0 && strcasecmp(value, "minimal") == 0;
-}
-
-/* A number below what is needed.  What is no number is PostgreSQL's to refuse. */
-static bool is_too_few(const struct reading *r, const char *name, const char *value)
-{
-    return is_raised(name) && value[0] != '\0' && value[strspn(value, "0123456789")] == '\0' &&
-           strtoul(value, NULL, 10) < count_needed(r, name);
-}
-
-static void compare_needed(struct reading *r)
-{
-    static const char *const names[] = {"wal_level", "max_wal_senders", "max_replication_slots"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        const char *now = in_force(r, names[i]);
-        if (now != NULL && is_minimal(names[i], now))
-            add_change(r->a, names[i], now, "replica", true);
-        else if (now != NULL && is_too_few(r, names[i], now))
-            add_change(r->a, names[i], now, text("%u", count_needed(r, names[i])), true);
-    }
 }
 
 /* That counts more than all that pgmesh writes. */
@@ -175,9 +118,9 @@ static bool check_altered(const struct reading *r, struct problem *err)
         if (is_minimal(s->name, s->value))
             problem_fact(err, "ALTER SYSTEM has set wal_level to minimal: standbys would not be able to "
                               "replicate");
-        else if (is_too_few(r, s->name, s->value))
-            problem_fact(err, "ALTER SYSTEM has set %s to %s, but this cluster needs %u", s->name, s->value,
-                         count_needed(r, s->name));
+        else if (adopt_raise_value(r, s->name, s->value) != NULL)
+            problem_fact(err, "ALTER SYSTEM has set %s to %s, but this cluster needs %s", s->name, s->value,
+                         adopt_raise_value(r, s->name, s->value));
         else
             continue;
         problem_detail(err, "ALTER SYSTEM overrides every configuration file.");
@@ -185,37 +128,6 @@ static bool check_altered(const struct reading *r, struct problem *err)
                             s->name);
     }
     return true;
-}
-
-/* What somebody has set and pgmesh decides while it runs. */
-static void compare_owned(struct reading *r, const struct pgconf *c)
-{
-    static const char *const elsewhere[] = {
-        "config_file", "data_directory",          "hba_file",         "ident_file",
-        "port",        "unix_socket_directories", "listen_addresses", NULL};
-    for (int i = 0; i < c->n; i++) {
-        const struct pgconf_setting *s = &c->settings[i];
-        bool told = !config_owns(s->name) || s->value[0] == '\0' || in_force(r, s->name) != s->value;
-        for (const char *const *e = elsewhere; *e; e++)
-            told = told || strcmp(*e, s->name) == 0;
-        for (const struct config_given *g = config_pg_fixed; g->name; g++)
-            told = told || strcmp(g->name, s->name) == 0;
-        if (!told)
-            add_change(r->a, s->name, s->value, "(chosen by pgmesh)", true);
-    }
-}
-
-static void compare_settings(struct reading *r)
-{
-    const char *listens = in_force(r, "listen_addresses"), *then = plan_value(r->p, r->primary, "pg_listen");
-    if (strcmp(listens ? listens : "localhost", then ? then : "*") != 0)
-        add_change(r->a, "listen_addresses", listens ? listens : "localhost", then ? then : "*",
-                   listens != NULL);
-    compare_owned(r, &r->conf);
-    compare_owned(r, &r->automatic);
-    compare_given(r, config_pg_fixed, true);
-    compare_given(r, config_pg_defaults, false);
-    compare_needed(r);
 }
 
 /* ---- what is taken over ------------------------------------------------------------------------------------------------ */
@@ -250,7 +162,7 @@ static bool put_own(struct plan_member *m, const char *name, const char *value, 
 static bool take_certificate(struct reading *r, enum beside_kind kind, const char *path, struct problem *err)
 {
     const char *option = beside_rows[kind].option;
-    if (path[0] != '/' || extra_files_is_everywhere(path) || access(path, F_OK) != 0)
+    if (r->a->keeps_paths || path[0] != '/' || extra_files_is_everywhere(path) || access(path, F_OK) != 0)
         return put_common(r, option, path, err);
     if (!extra_files_read(&r->p->beside, kind, path, err))
         return false;
@@ -258,7 +170,7 @@ static bool take_certificate(struct reading *r, enum beside_kind kind, const cha
                    "%s is copied to the other database servers. When you renew it, also update "
                    "/etc/pgmesh/MEMBER/%s on those servers.",
                    path, beside_rows[kind].file);
-    return put_own(r->primary, option, path, err) && put_common(r, option, beside_rows[kind].file, err);
+    return put_own(r->self, option, path, err) && put_common(r, option, beside_rows[kind].file, err);
 }
 
 static bool is_left_out(const char *name)
@@ -284,7 +196,11 @@ static bool take_parameter(struct reading *r, const struct pgconf_setting *s, st
     const char *option = text("pg.%s", s->name);
     enum beside_kind kind = extra_files_find(option);
     bool names_file = kind != BESIDE_COUNT && s->value[0] != '\0', minimal = is_minimal(s->name, s->value);
-    bool changes = minimal || is_too_few(r, s->name, s->value) || (names_file && s->value[0] == '/');
+    char primarys[PGCONF_VALUE_SIZE];
+    bool changes =
+        adopt_raise_value(r, s->name, s->value) != NULL ||
+        (names_file && s->value[0] == '/' && !r->a->keeps_paths) ||
+        pgconf_find_in_text(primarys, sizeof primarys, r->p->beside.files[BESIDE_CONF].bytes, s->name);
     if (is_left_out(s->name) || (goes_with_data(r, s->file) && !changes))
         return true;
     if (minimal) { /* behind the data directory's own postgresql.conf */
@@ -324,8 +240,8 @@ static bool take_parameters(struct reading *r, struct problem *err)
 /* A pg_hba.conf in the data directory is read behind these lines, and was not in force before: it must let nobody in. */
 static char *end_hba(char *lines, size_t *n)
 {
-    static const char end[] = "\n# Reject all other connections. Add new rules above this line.\n"
-                              "local all,replication all reject\nhost all,replication all all reject\n";
+    static const char end[] =
+        ADOPT_HBA_END "local all,replication all reject\nhost all,replication all all reject\n";
     char *whole = realloc(lines, *n + sizeof end);
     if (whole == NULL)
         return lines;
@@ -335,19 +251,19 @@ static char *end_hba(char *lines, size_t *n)
 }
 
 /* pg_hba.conf or pg_ident.conf, by the parameter that names it; else beside postgresql.conf.  One in the data directory stays there. */
-static bool take_access(struct reading *r, enum beside_kind kind, const char *parameter, struct problem *err)
+static bool take_access(struct reading *r, enum beside_kind kind, struct problem *err)
 {
     char path[FILE_PATH_SIZE], own[FILE_PATH_SIZE];
     size_t n;
-    const char *named = in_force(r, parameter), *slash = strrchr(r->a->from.conf, '/');
-    const char *folder = text("%.*s", (int)(slash - r->a->from.conf), r->a->from.conf);
-    if (!file_path(path, named ? r->a->from.data : folder, named ? named : beside_rows[kind].file) ||
-        !file_path(own, r->a->from.data, beside_rows[kind].file))
+    if (!adopt_find_rules(path, r, kind, err))
+        return false;
+    if (!file_path(own, r->a->from.data, beside_rows[kind].file))
         return problem_fact(err, "the path of %s is too long", beside_rows[kind].file);
 
-    if (kind == BESIDE_HBA)
-        adopt_note_logins(r->a, path, plan_value(r->p, r->primary, "user"));
-    if (strcmp(path, own) == 0 || access(path, F_OK) != 0)
+    const char *base = strrchr(path, '/');
+    bool is_own = base != NULL && strcmp(base + 1, beside_rows[kind].file) == 0 &&
+                  is_wanted(&r->a->from, text("%.*s", (int)(base - path), path));
+    if (is_own || access(path, F_OK) != 0)
         return true;
 
     char *lines = hba_read(path, &n, err);
@@ -372,13 +288,13 @@ static bool take_access(struct reading *r, enum beside_kind kind, const char *pa
 static bool take_data(struct reading *r, struct problem *err)
 {
     const struct adopt_found *f = &r->a->from;
-    const char *data = plan_value(r->p, r->primary, "data_dir");
+    const char *data = plan_value(r->p, r->self, "data_dir");
     int version = pg_install_version_of(f->data);
     char signal[FILE_PATH_SIZE];
 
     if (data != NULL && !is_wanted(f, data)) {
-        problem_fact(err, "%s: data_dir %s is not the data directory of the server to adopt",
-                     r->primary->where, data);
+        problem_fact(err, "%s: data_dir %s is not the data directory of the server to adopt", r->self->where,
+                     data);
         return problem_detail(err, "The data directory of %s is %s. Set data_dir to that path, or omit it.",
                               f->name, f->data);
     }
@@ -392,7 +308,7 @@ static bool take_data(struct reading *r, struct problem *err)
                             "first.",
                             INSTALLED_OLDEST);
     }
-    const char *untested = plan_value(r->p, r->primary, "pg_allow_untested");
+    const char *untested = plan_value(r->p, r->self, "pg_allow_untested");
     bool allowed = false;
     if (!(untested != NULL && text_on_off(&allowed, untested) && allowed) &&
         !pg_install_check_tested(version, "add --set pg_allow_untested=on", err))
@@ -403,12 +319,12 @@ static bool take_data(struct reading *r, struct problem *err)
         return problem_hint(err, "Run this command on the primary's host.");
     }
 
-    if (!put_own(r->primary, "data_dir", f->data, err))
+    if (!r->a->keeps_paths && !put_own(r->self, "data_dir", f->data, err))
         return false;
     r->p->adopted_id = foreign_data_read_id(f->data);
 
     bool shared = false;
-    for (int i = 0; r->p->cluster != NULL && i < r->p->n_members; i++) {
+    for (int i = 0; r->p->cluster != NULL && !r->a->keeps_paths && i < r->p->n_members; i++) {
         struct plan_member *m = &r->p->members[i];
         if (m->role != ROLE_DATABASE || plan_value(r->p, m, "data_dir") != NULL)
             continue;
@@ -435,40 +351,50 @@ static bool take_socket(struct reading *r, struct problem *err)
 {
     struct adopt_found *f = &r->a->from;
     const char *sockets = in_force(r, "unix_socket_directories");
-    if (f->socket[0] != '\0' && (sockets == NULL || strncmp(sockets, f->socket, strlen(f->socket)) != 0))
-        sockets = f->socket; /* as it runs */
     if (sockets == NULL || sockets[0] != '/')
         return true;
     const char *first = text("%.*s", (int)strcspn(sockets, ", "), sockets);
-    bool hidden = strncmp(first, "/tmp", 4) == 0 || strncmp(first, "/var/tmp", 8) == 0;
+    bool hidden =
+        strncmp(text("%s/", first), "/tmp/", 5) == 0 || strncmp(text("%s/", first), "/var/tmp/", 9) == 0;
     if (hidden)
         first = "/var/run/postgresql";
-    if (strcmp(first, sockets) != 0)
-        add_change(r->a, "unix_socket_directories", sockets, first, true);
     snprintf(f->socket, sizeof f->socket, "%s", first);
     return strcmp(first, "/var/run/postgresql") == 0 || strcmp(first, "/run/postgresql") == 0 ||
            put_common(r, "socket_dir", first, err);
 }
 
 /* The same for all databases, but for those whose port was typed. */
-static bool take_port(struct reading *r, struct problem *err)
+static bool take_port(struct plan *p, const char *now, struct problem *err)
 {
-    const char *set = in_force(r, "port"), *now = r->a->from.port[0] ? r->a->from.port : set ? set : "5432";
-    for (int i = 0; i < r->p->n_members; i++) {
-        struct plan_member *m = &r->p->members[i];
-        const char *typed = plan_value(r->p, m, "pg_port");
-        if (typed == NULL && m->pg[0].port != 0)
-            typed = text("%u", (unsigned)m->pg[0].port);
-        if (m == r->primary && typed != NULL && strcmp(typed, now) != 0)
-            add_change(r->a, "port", now, typed, true);
-        if (m->role == ROLE_DATABASE && typed == NULL && strcmp(now, "5432") != 0 &&
+    for (int i = 0; i < p->n_members; i++) {
+        struct plan_member *m = &p->members[i];
+        bool typed = plan_value(p, m, "pg_port") != NULL || m->pg[0].port != 0;
+        if (m->role == ROLE_DATABASE && !typed && strcmp(now, "5432") != 0 &&
             !put_own(m, "pg_port", now, err))
             return false;
     }
     return true;
 }
 
-/* Programs outside of the packages' places, the owner of the data, socket and port. */
+bool adopt_take_local_port(struct plan *p, struct problem *err)
+{
+    struct adopt_found found;
+    for (int i = 0; i < p->n_members; i++)
+        if (p->members[i].pg[0].port == 0 && plan_value(p, &p->members[i], "pg_port") == NULL &&
+            find_local_server(&found, p, &p->members[i]) && found.port[0] != '\0' &&
+            strcmp(found.port, "5432") != 0) {
+            struct plan_notice *notice = &p->notices[p->n_notices++];
+            snprintf(notice->fact, sizeof notice->fact,
+                     "assuming that the other servers use port %s, like the standby on this host",
+                     found.port);
+            snprintf(notice->hint, sizeof notice->hint,
+                     "Otherwise add pg_port=PORT to their --member options.");
+            return take_port(p, found.port, err);
+        }
+    return true;
+}
+
+/* Programs outside of the packages' places, the owner of the data, and the port. */
 static bool take_server(struct reading *r, struct problem *err)
 {
     const struct adopt_found *f = &r->a->from;
@@ -481,7 +407,7 @@ static bool take_server(struct reading *r, struct problem *err)
     if (f->pid != 0 && !pg_install_programs(programs, "auto", f->data) &&
         !put_common(r, "bin_dir", f->programs, err))
         return false;
-    return take_port(r, err) && take_socket(r, err);
+    return take_port(r->p, pgconf_value(&r->before, "port", "5432"), err);
 }
 
 /* ---- the whole --------------------------------------------------------------------------------------------------------- */
@@ -496,6 +422,10 @@ static void note_files(struct reading *r)
             adopt_add_note(r->a, "%s is included by %s, so it must exist on every database server.", s->file,
                            r->a->from.conf);
         before = s->file;
+        if (r->a->keeps_paths && extra_files_find(text("pg.%s", s->name)) != BESIDE_COUNT &&
+            s->value[0] == '/' && !extra_files_is_everywhere(s->value))
+            adopt_add_note(r->a, "%s is not copied, so a server that is cloned needs a file at that path.",
+                           s->value);
     }
     for (int i = 0; i < r->automatic.n; i++) {
         const struct pgconf_setting *s = &r->automatic.settings[i];
@@ -513,7 +443,7 @@ static void note_host(struct reading *r)
     const char *collector = in_force(r, "logging_collector"),
                *libraries = in_force(r, "shared_preload_libraries");
     if (collector == NULL || !pgconf_is_same_value(collector, "on"))
-        adopt_add_note(a, "PostgreSQL's log will be /var/lib/pgmesh/%s/postgresql.log%s.", r->primary->name,
+        adopt_add_note(a, "PostgreSQL's log will be /var/lib/pgmesh/%s/postgresql.log%s.", r->self->name,
                        a->from.debian ? ", which is a link to its current log in /var/log/postgresql" : "");
     if (libraries != NULL && libraries[0] != '\0')
         adopt_add_note(a, "Every database server needs the packages for shared_preload_libraries: %s.",
@@ -527,26 +457,45 @@ static void note_host(struct reading *r)
             a->from.name);
 }
 
+bool adopt_take_settings(struct reading *r, struct problem *err)
+{
+    return check_altered(r, err) && take_socket(r, err) && take_parameters(r, err) &&
+           take_access(r, BESIDE_HBA, err) && take_access(r, BESIDE_IDENT, err) &&
+           adopt_find_dirs(r->a, r->p, &r->conf, &r->automatic, err);
+}
+
+const char *adopt_mark_option(const struct plan *p, const struct plan_value *v)
+{
+    uint8_t hash[HASH_SIZE];
+    enum beside_kind kind = extra_files_find(v->name);
+
+    if (kind != BESIDE_COUNT && p->beside.files[kind].bytes != NULL &&
+        strcmp(v->value, beside_rows[kind].file) == 0)
+        sign_hash(hash, (const uint8_t *)p->beside.files[kind].bytes, p->beside.files[kind].n);
+    else
+        sign_hash(hash, (const uint8_t *)v->value, strlen(v->value));
+    return text(" %s:%02x%02x%02x", v->name, hash[0], hash[1], hash[2]);
+}
+
 static bool take_all(struct reading *r, struct problem *err)
 {
-    char automatic[FILE_PATH_SIZE];
     const struct adopt_found *f = &r->a->from;
-    if (!file_path(automatic, f->data, "postgresql.auto.conf"))
-        return problem_fact(err, "the path of the data directory is too long");
-    if (!pgconf_read(&r->conf, f->conf, err) || !adopt_read_arguments(f, &r->conf, err) ||
-        (access(automatic, F_OK) == 0 && !pgconf_read(&r->automatic, automatic, err)) || !take_data(r, err) ||
-        !take_server(r, err))
+    struct text marks = {r->p->adopted_options, sizeof r->p->adopted_options, 0};
+    adopt_ask_server(r);
+    if (!adopt_read_files(r, err) || !take_data(r, err) || !take_server(r, err))
         return false;
 
-    compare_settings(r);
-    if (!check_altered(r, err) || !take_parameters(r, err) || !take_access(r, BESIDE_HBA, "hba_file", err) ||
-        !take_access(r, BESIDE_IDENT, "ident_file", err))
+    int first_taken = r->p->n_common;
+    /* The member directory does not exist yet, so no relative path leads to a file. */
+    if (!adopt_take_settings(r, err) || !adopt_compare(r, "/nonexistent", err))
         return false;
+    for (int i = first_taken; i < r->p->n_common; i++)
+        text_put(&marks, "%s", adopt_mark_option(r->p, &r->p->common[i]));
 
     note_files(r);
     note_host(r);
     const char *tls =
-        adopt_tls_note(r->p, r->primary, f->data, in_force(r, "ssl"), in_force(r, "ssl_cert_file"));
+        adopt_tls_note(r->p, r->self, f->data, in_force(r, "ssl"), in_force(r, "ssl_cert_file"));
     if (tls != NULL)
         adopt_add_note(r->a, "%s", tls);
     return true;
@@ -554,12 +503,11 @@ static bool take_all(struct reading *r, struct problem *err)
 
 bool adopt_take(struct adoption *a, struct plan *p, struct problem *err)
 {
-    struct reading r = {.a = a, .p = p, .primary = (struct plan_member *)find_primary(p)};
-    if (r.primary == NULL)
+    struct reading r = {.a = a, .p = p, .self = (struct plan_member *)find_primary(p)};
+    if (r.self == NULL)
         return true; /* the plan is refused for that */
-    if (!listen_check_is_assigned(r.primary->mesh[0].host)) {
-        problem_fact(err, "%s: the address of %s does not belong to this host", r.primary->where,
-                     r.primary->name);
+    if (!listen_check_is_assigned(r.self->mesh[0].host)) {
+        problem_fact(err, "%s: the address of %s does not belong to this host", r.self->where, r.self->name);
         problem_detail(err, "%s runs on this host and will become the first primary.", a->from.name);
         return problem_hint(
             err, "Specify this host's address for the first database server in --member, or choose "
@@ -568,9 +516,8 @@ bool adopt_take(struct adoption *a, struct plan *p, struct problem *err)
     }
 
     p->bootstrap = CONFIG_BOOTSTRAP_ADOPT;
-    bool good = take_all(&r, err) && adopt_find_dirs(a, p, &r.conf, &r.automatic, err);
-    pgconf_close(&r.conf);
-    pgconf_close(&r.automatic);
+    bool good = take_all(&r, err);
+    adopt_close_reading(&r);
     if (!good && geteuid() != 0 && err->hint[0] == '\0')
         problem_hint(err, "Run this command as root, so that it can read PostgreSQL's configuration.");
     return good;

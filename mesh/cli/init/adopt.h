@@ -9,7 +9,7 @@
 #include "mesh/cli/spec/plan.h"
 #include "mesh/io/config/pgconf.h"
 
-enum { ADOPT_CHANGES_MAX = 64, ADOPT_NOTES_MAX = 16, ADOPT_SHOWN = 96 };
+enum { ADOPT_CHANGES_MAX = 2 * PGCONF_MAX, ADOPT_NOTES_MAX = 64, ADOPT_SHOWN = 128 };
 
 /* A parameter with another value than before. */
 struct adopt_change {
@@ -18,6 +18,7 @@ struct adopt_change {
 };
 struct adoption {
     struct adopt_found from;
+    bool keeps_paths; /* The other hosts get neither this server's certificates nor the path of its data. */
     int n_parameters; /* taken over */
     int n_changes;
     struct adopt_change changes[ADOPT_CHANGES_MAX];
@@ -27,14 +28,18 @@ struct adoption {
 
 /* `wanted`: its name or data directory; NULL: the only one that there is. */
 bool adopt_choose(struct adoption *a, const char *wanted, struct problem *err);
-/* The one on whose data directory the plan's first primary is; false: its configuration is nobody's but its own. */
+/* The one on whose data directory the plan's first primary is; false: it is not on this host. */
 bool adopt_choose_planned(struct adoption *a, const struct plan *p);
 /* Its settings and files become the plan's, where the plan does not say otherwise. */
 bool adopt_take(struct adoption *a, struct plan *p, struct problem *err);
 
+/* For a primary on another host: the plan gets the port of a standby that runs on this one. */
+bool adopt_take_local_port(struct plan *p, struct problem *err);
+
 /* Does nothing if there are too many notes already. */
 void adopt_add_note(struct adoption *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void adopt_tell(struct output *out, const struct adoption *a);
+void adopt_tell_changes(struct output *out, const struct adoption *a);
 json_t *adopt_json(const struct adoption *a);
 
 /* Adds a note for each rule in that pg_hba.conf which pgmesh's own rule for the superuser `user` (NULL: postgres) hides. */

@@ -27,7 +27,12 @@ static bool is_open_anyway(const char *path)
                                          "/var/log/pgbackrest",
                                          "/var/spool/pgbackrest",
                                          "/var/lib/barman",
-                                         "/usr",
+                                         "/usr/bin",
+                                         "/usr/sbin",
+                                         "/usr/lib",
+                                         "/usr/share",
+                                         "/usr/local/bin",
+                                         "/usr/local/sbin",
                                          "/bin",
                                          "/sbin",
                                          "/lib",
@@ -40,7 +45,7 @@ static bool is_open_anyway(const char *path)
     for (const char *const *p = places; *p; p++)
         if (strncmp(path, *p, strlen(*p)) == 0 && (path[strlen(*p)] == '/' || path[strlen(*p)] == '\0'))
             return true;
-    return strcmp(path, "/") == 0;
+    return text_choice("/|/usr|/usr/local", path) >= 0;
 }
 
 /* One that a unit can name without quotes. */

@@ -118,6 +118,18 @@ static void read_arguments(const char *pid, char out[static ARGUMENTS_SIZE])
     out[procfs_read((pid_t)strtol(pid, NULL, 10), "cmdline", out, ARGUMENTS_SIZE - 1) + 1] = '\0';
 }
 
+/* A relative path on the command line starts where the server was started, which only its environment still tells. */
+static const char *find_start_directory(const struct adopt_found *f)
+{
+    static char environment[8 * ARGUMENTS_SIZE];
+    size_t n = procfs_read(f->pid, "environ", environment, sizeof environment);
+
+    for (const char *v = environment; v < environment + n; v += strlen(v) + 1)
+        if (strncmp(v, "PWD=/", 5) == 0)
+            return v + 4;
+    return f->data;
+}
+
 /* "-c" "config_file=PATH", "--config_file=PATH", "--config-file=PATH"; else the one in the folder behind -D, which may name the data
  * directory and not be it. */
 static void find_conf(struct adopt_found *f, const char *arguments)
@@ -128,9 +140,9 @@ static void find_conf(struct adopt_found *f, const char *arguments)
             folder = a + (a[2] != '\0' ? 2 : 3);
     snprintf(f->conf, sizeof f->conf, "%.*s/postgresql.conf", FILE_PATH_SIZE - 20, folder);
     for (const char *a = arguments; *a; a += strlen(a) + 1) {
-        const char *name = strncmp(a, "--", 2) == 0 ? a + 2 : a;
+        const char *name = strncmp(a, "--", 2) == 0 || strncmp(a, "-c", 2) == 0 ? a + 2 : a;
         if (strncmp(name, "config_file=", 12) == 0 || strncmp(name, "config-file=", 12) == 0)
-            snprintf(f->conf, sizeof f->conf, "%s", name + 12);
+            file_path(f->conf, find_start_directory(f), name + 12);
     }
 }
 
@@ -146,20 +158,27 @@ static bool is_postmaster(struct adopt_found *found, const char *pid)
     return true;
 }
 
-/* Not in a container: its paths would mean something else here. */
-static bool sees_our_files(const char *pid)
+static bool sees_same_file(const char *pid, const char *path)
 {
-    char ours[FILE_PATH_SIZE], theirs[FILE_PATH_SIZE];
-    return procfs_read_link(getpid(), "ns/mnt", ours, sizeof ours) && read_link(theirs, pid, "ns/mnt") &&
-           strcmp(ours, theirs) == 0;
+    char through[FILE_PATH_SIZE + 300];
+    struct stat ours, theirs;
+    snprintf(through, sizeof through, "/proc/%s/root%s", pid, path);
+    return stat(path, &ours) == 0 && stat(through, &theirs) == 0 && ours.st_dev == theirs.st_dev &&
+           ours.st_ino == theirs.st_ino;
+}
+
+/* The paths of a container would mean something else here.  Those of a service with mounts of its own do not. */
+static bool sees_our_files(const char *pid, const char *data)
+{
+    return sees_same_file(pid, "/etc") && sees_same_file(pid, data);
 }
 
 static bool take_running(struct adopt_found *f, const char *pid)
 {
     char arguments[ARGUMENTS_SIZE];
     *f = (struct adopt_found){.pid = (pid_t)atoi(pid)};
-    if (!sees_our_files(pid) || !read_link(f->programs, pid, "exe") || !read_link(f->data, pid, "cwd") ||
-        !is_postmaster(f, pid))
+    if (!read_link(f->programs, pid, "exe") || strstr(f->programs, "/postgres") == NULL ||
+        !read_link(f->data, pid, "cwd") || !sees_our_files(pid, f->data) || !is_postmaster(f, pid))
         return false;
     char *slash = strrchr(f->programs, '/');
     if (slash == NULL || strncmp(slash, "/postgres", 9) != 0) /* " (deleted)" may follow, after an upgrade */
@@ -193,6 +212,7 @@ static int add_running(struct adopt_found found[static ADOPT_FOUND_MAX], int n, 
     }
     if (i < n) {
         found[i].pid = f->pid;
+        memcpy(found[i].conf, f->conf, sizeof f->conf);
         memcpy(found[i].programs, f->programs, sizeof f->programs);
         memcpy(found[i].port, f->port, sizeof f->port);
         memcpy(found[i].socket, f->socket, sizeof f->socket);
@@ -208,7 +228,11 @@ bool adopt_read_arguments(const struct adopt_found *f, struct pgconf *c, struct 
     static const struct {
         char letter;
         const char *name;
-    } letters[] = {{'B', "shared_buffers"}, {'N', "max_connections"}, {'S', "work_mem"}};
+    } letters[] = {{'B', "shared_buffers"},
+                   {'N', "max_connections"},
+                   {'S', "work_mem"},
+                   {'h', "listen_addresses"},
+                   {'k', "unix_socket_directories"}};
     char arguments[ARGUMENTS_SIZE], pid[16], name[PGCONF_NAME_SIZE];
     bool good = true;
     if (f->pid == 0)
@@ -246,4 +270,23 @@ int adopt_find(struct adopt_found found[static ADOPT_FOUND_MAX])
             n = add_running(found, n, &f);
     listing_abandon(&processes);
     return n;
+}
+
+bool adopt_find_at(struct adopt_found *f, const char *data)
+{
+    static struct adopt_found found[ADOPT_FOUND_MAX];
+    char member[FILE_PATH_SIZE];
+
+    for (int i = adopt_find(found); i-- > 0;)
+        if (is_same(found[i].data, data)) {
+            *f = found[i];
+            return true;
+        }
+
+    *f = (struct adopt_found){0};
+    snprintf(f->data, sizeof f->data, "%s", data);
+    snprintf(f->name, sizeof f->name, "%s", data);
+    return file_path(f->conf, data, "postgresql.conf") && access(f->conf, R_OK) == 0 &&
+           file_path(member, data, "pgmesh.conf") && access(member, F_OK) != 0 &&
+           pg_install_version_of(data) != 0;
 }

@@ -24,6 +24,8 @@ struct adopt_found {
 
 /* How many there are.  Members of pgmesh are none of them. */
 int adopt_find(struct adopt_found found[static ADOPT_FOUND_MAX]);
+/* Finds the server of that data directory, in any layout.  Returns false if it has no configuration, or is a member's. */
+bool adopt_find_at(struct adopt_found *f, const char *data);
 /* Finds the Debian cluster ("15/main") with which pg_dropcluster would delete that data directory. */
 bool adopt_find_debian_owner(const char *data, char name[static FILE_PATH_SIZE]);
 /* Adds what a server that runs was given on its command line, as by Debian's pg_ctl.conf. */

@@ -51,14 +51,10 @@ static const char *show_value(const char *value)
     return value[0] != '\0' ? value : "''";
 }
 
-void adopt_tell(struct output *out, const struct adoption *a)
+void adopt_tell_changes(struct output *out, const struct adoption *a)
 {
     static const struct column columns[] = {
         {"PARAMETER", 0, false}, {"NOW", 0, false}, {"UNDER PGMESH", 0, false}};
-
-    output_text(out, 2, "%s is adopted in place, from %s. Parameters copied to every database server: %d.",
-                a->from.name, a->from.data, a->n_parameters);
-    output_blank(out);
 
     output_text(out, 2, "These settings will change:");
     output_blank(out);
@@ -75,6 +71,14 @@ void adopt_tell(struct output *out, const struct adoption *a)
     for (int i = 0; i < a->n_notes; i++)
         output_text(out, 2, "- %s", a->notes[i]);
     output_blank(out);
+}
+
+void adopt_tell(struct output *out, const struct adoption *a)
+{
+    output_text(out, 2, "%s is adopted in place, from %s. Parameters copied to every database server: %d.",
+                a->from.name, a->from.data, a->n_parameters);
+    output_blank(out);
+    adopt_tell_changes(out, a);
 }
 
 json_t *adopt_json(const struct adoption *a)

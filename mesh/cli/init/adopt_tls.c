@@ -65,6 +65,7 @@ const char *adopt_tls_note(const struct plan *p, const struct plan_member *prima
         return NULL;
     return text(
         "The certificate %s %s. Clients that connect to these addresses with sslmode=verify-full will "
-        "fail after a failover. Give each server its own certificate (docs/security/tls.md).",
+        "fail after a failover. Give each server its own certificate (docs/security/tls.md). A standby that "
+        "already runs with one keeps it.",
         certain ? "does not match" : "may not match", others);
 }

@@ -409,13 +409,15 @@ static int start_again(struct inspect *x, struct init *in, const struct cluster 
     return init_start_again(x, c, p->out, &in->door);
 }
 
-/* --bootstrap adopt with the data directory of a server whose configuration is elsewhere on this host means the same as --adopt. */
+/* --bootstrap adopt with the data directory of a server on this host means the same as --adopt. */
 static bool adopt(struct init *in, struct problem *err)
 {
-    bool asked = in->plan.bootstrap == CONFIG_BOOTSTRAP_ADOPT;
-    if (in->adopts ? !adopt_choose(&in->adoption, in->adopted, err)
-                   : !asked || !adopt_choose_planned(&in->adoption, &in->plan))
-        return !in->adopts;
+    if (in->adopts)
+        return adopt_choose(&in->adoption, in->adopted, err) && adopt_take(&in->adoption, &in->plan, err);
+    if (in->plan.bootstrap != CONFIG_BOOTSTRAP_ADOPT)
+        return true;
+    if (!adopt_choose_planned(&in->adoption, &in->plan))
+        return adopt_take_local_port(&in->plan, err);
     return adopt_take(&in->adoption, &in->plan, err);
 }
 

@@ -7,6 +7,7 @@
 
 #include "mesh/cli/common/node_check.h"
 #include "mesh/cli/common/client.h"
+#include "mesh/cli/pgconf/configcheck.h"
 #include "mesh/cli/pgconf/lint.h"
 #include "mesh/cli/pgconf/parse_check.h"
 #include "mesh/cli/pgconf/passfile.h"
@@ -244,7 +245,7 @@ static bool check_one(struct inspect *x, const char *file, json_t *results)
     return good;
 }
 
-static int check(struct inspect *x)
+int configcheck_check(struct inspect *x)
 {
     const char *file, **files = calloc((size_t)x->argc, sizeof *files);
     int code = EXIT_OK, n = 0, bad = 0, got = ARGS_END;
@@ -316,7 +317,7 @@ static void options_print(struct inspect *x, const json_t *options)
     table_print(&x->out, &t);
 }
 
-static int show(struct inspect *x)
+int configcheck_show(struct inspect *x)
 {
     static struct config config;
     struct problem problem = {0};
@@ -340,31 +341,10 @@ static int show(struct inspect *x)
 
 /* ---- the command -------------------------------------------------------------------------------------------------- */
 
-static int sample(struct inspect *x)
+int configcheck_sample(struct inspect *x)
 {
     int code = EXIT_OK;
     if (args_read(x, 1, "\"config sample\" takes no arguments.", &code))
         config_print_sample(x->out.to, NULL, 0);
     return code;
-}
-
-int command_config(struct inspect *x)
-{
-    static const char *const verbs[] = {"check", "show", "sample"};
-    const char *verb;
-    int code = EXIT_OK, got = args_next(x, &verb, &code);
-    if (got == ARGS_STOP)
-        return code;
-    if (got == ARGS_END)
-        return usage(x, "a subcommand is required",
-                     "Use \"config check FILE...\", \"config show FILE\" or \"config sample\".");
-    if (strcmp(verb, "check") == 0)
-        return check(x);
-    if (strcmp(verb, "show") == 0)
-        return show(x);
-    if (strcmp(verb, "sample") == 0)
-        return sample(x);
-    const char *near = text_nearest(verb, verbs, 3);
-    return usage(x, text("unknown subcommand \"%s\"", verb),
-                 near == NULL ? NULL : text("Perhaps \"%s\" was meant.", near));
 }

@@ -136,6 +136,8 @@ static void node_conf_print(FILE *out, const struct plan *p, const struct plan_m
             p->cluster);
     if (p->adopted_id != 0 && m->role == ROLE_DATABASE)
         fprintf(out, FOREIGN_DATA_COMMENT "%llu\n", (unsigned long long)p->adopted_id);
+    if (p->adopted_options[0] != '\0' && m->role == ROLE_DATABASE)
+        fprintf(out, "# Copied from the adopted server:%s\n", p->adopted_options);
     config_print_sample(out, set, n);
 }
 

@@ -180,7 +180,8 @@ static void notice_adopted_elsewhere(struct plan *p)
         !listen_check_is_assigned(plan_find(p, p->primary)->mesh[0].host))
         add_warning(
             p,
-            text("%s is on another host, so only the configuration files in its data directory are adopted",
+            text("%s is on another host, so only the configuration files in its data directory reach "
+                 "new standbys",
                  p->primary),
             "If that server keeps its configuration outside the data directory, such as in /etc/postgresql "
             "on Debian, run this command on that server's host instead.");

@@ -29,11 +29,11 @@ int start_check_name(struct inspect *x, const char *name)
         const char *moved = getenv(places[i][0]);
         const char *path = text("%s/%s", moved != NULL && *moved != '\0' ? moved : places[i][1], name);
         if (access(path, F_OK) == 0)
-            return output_fail(&x->out, EXIT_REFUSED,
-                               text("a member named %s is already installed on this host", name),
-                               text("\"%s\" exists, and existing files are never replaced.", path),
-                               "If that member is no longer needed, discard it as described in " START_OVER
-                               ", and run this command again.");
+            return output_fail(
+                &x->out, EXIT_REFUSED, text("a member named %s is already installed on this host", name),
+                text("\"%s\" exists, and existing files are never replaced.", path),
+                "A member of a second cluster needs another name. If that member is no longer needed, discard it as described in " START_OVER
+                ", and run this command again.");
     }
     return EXIT_OK;
 }
@@ -46,9 +46,18 @@ static void pass_on(struct output *out, char *said)
         fprintf(out->errors, "%s\n", line);
 }
 
+static bool adopts_server(const char *folder)
+{
+    static struct config config;
+    return config_load(text("%s/node.conf", folder), &config, &(struct problem){0}) &&
+           config.bootstrap == CONFIG_BOOTSTRAP_ADOPT &&
+           access(text("%s/PG_VERSION", config.data_dir), F_OK) == 0;
+}
+
 int start_member(struct inspect *x, const char *folder, const char *name, bool told)
 {
     char said[1024] = "";
+    told = told || (!x->out.json && adopts_server(folder)); /* The operator must see what changes. */
     struct run r = {.program = "pgmesh-member",
                     .args = (const char *const[]){"add", folder, "--start", NULL},
                     .output = {.at = said, .size = told ? 0 : sizeof said, .newest = true}};

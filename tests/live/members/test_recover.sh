@@ -75,5 +75,19 @@ must 'it fails over as before' await 30 primary_is_not "$new"
 expect 'writes flow' await 20 writes_flow
 start "$new"
 must 'all follow' await 60 whole 2
+
+# A member that joins now has seen neither the recovery nor the votes that were given since.
+signed() { logged signed.txt pgmesh_as "$@" --root-key "$work/mesh/root.key"; } # member, command...
+crash wit2
+must 'a witness gets a successor' await 30 eval 'signed db1 member replace wit2 --out "$work/new" --timeout 1; [ -s "$work/new/member.key" ]'
+rm -r "$work/mesh/wit2"
+mv "$work/new" "$work/mesh/wit2"
+start wit2
+must 'which is up' await 30 eval '[ "$(field db1 ".members[] | select(.name == \"wit2\") | .state")" = up ]'
+must 'and takes over its vote' signed db1 member replace wit2
+expect 'the new member can compact the roster' signed wit2 root compact
+expect "and renew an operator's key" signed wit2 operator renew operator --no-passphrase --out "$work/renewed.key"
+has_history() { pgmesh_as wit2 history --output json | jq -e 'any(.history[]; .kind == "re-formed")' >/dev/null; }
+expect 'its history begins before it joined' await 10 has_history
 expect 'no file was used on the thread of a lease' loops_used_no_file
 prove

@@ -1,7 +1,7 @@
 /* What becomes of a server's configuration that is adopted, wherever its files are. */
 // LINK: mesh/cli/init/adopt.c mesh/cli/init/adopt_tls.c mesh/cli/init/adopt_find.c mesh/cli/init/adopt_dirs.c mesh/cli/pgconf/hba.c
 // LINK: mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_keep_wal.c mesh/cli/spec/plan_warnings.c mesh/cli/common/output.c
-// LINK: mesh/cli/init/adopt_report.c
+// LINK: mesh/cli/init/adopt_report.c mesh/cli/init/adopt_reading.c mesh/cli/init/adopt_compare.c
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <signal.h>
@@ -211,6 +211,16 @@ START_TEST(files_that_other_hosts_need_are_told)
 }
 END_TEST
 
+START_TEST(only_a_socket_in_tmp_is_moved)
+{
+    scratch_text("etc/postgresql.conf",
+                 text("unix_socket_directories = '%s/pg'\n", _i == 0 ? "/tmp" : "/tmpfs"));
+    take("etc/postgresql.conf");
+    ck_assert_str_eq(change_of("unix_socket_directories"),
+                     _i == 0 ? "/tmp/pg -> /var/run/postgresql" : "none");
+}
+END_TEST
+
 START_TEST(a_directory_has_many_names)
 {
     char link[300];
@@ -326,6 +336,7 @@ int main(void)
     tcase_add_test(all, a_certificate_elsewhere_is_copied);
     tcase_add_test(all, who_may_connect_is_as_before);
     tcase_add_test(all, files_that_other_hosts_need_are_told);
+    tcase_add_loop_test(all, only_a_socket_in_tmp_is_moved, 0, 2);
     tcase_add_test(all, a_directory_has_many_names);
     tcase_add_test(all, a_server_that_runs_is_found);
     tcase_add_test(all, other_hosts_get_the_same_data_directory);
