@@ -111,7 +111,9 @@ static void print_who(const struct why *w)
         else if (p->verdict == VERDICT_RELEASED)
             line_add(&l, "%s%s agreed because the lease was given up", gap, name);
         else
-            line_add(&l, "%s%s agreed %s after the lease expired%s", gap, name, text_duration(p->silent_ms),
+            line_add(&l, "%s%s agreed %s%s after the lease expired%s", gap, name,
+                     p->silent_ms >= 1000 ? "at least " : "", /* A voter that was down counts from its start. */
+                     text_duration(p->silent_ms),
                      p->verdict == VERDICT_UNFENCED ? " (the old primary still showed activity)" : "");
     }
     for (int i = 0; i < voters->n; i++)

@@ -33,8 +33,8 @@ static const char *option_hint(const struct config_option *o, char *text, size_t
         snprintf(text, size, "Use a number from %lld to %lld.", (long long)o->min, (long long)o->max);
         break;
     case CONFIG_SIZE:
-        snprintf(text, size, "Use a size from %lld to %lld%.2s%s.", (long long)o->min, (long long)o->max,
-                 o->choices, config_takes_any(o) ? ", or any" : "");
+        snprintf(text, size, "Use a whole number of %.2s, from %lld to %lld%.2s%s.", o->choices,
+                 (long long)o->min, (long long)o->max, o->choices, config_takes_any(o) ? ", or any" : "");
         break;
     case CONFIG_TIME: {
         char min[24], max[24];
