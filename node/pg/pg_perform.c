@@ -354,6 +354,11 @@ static enum pg_outcome step_start(struct hand *h, enum pg_step step)
 /* Creates or adopts the first data of the cluster. */
 static enum pg_outcome step_create(struct hand *h, enum pg_step step)
 {
+    /* The first start needs the cluster's parameters.  Without archive_mode, a restore would not archive the history of
+     * its new timeline. */
+    if (pg_parameters_are_untried(h))
+        return OUTCOME_LATER;
+
     enum pg_outcome o = pg_data_pursue(h, WANT_NOTHING);
     if (o != OUTCOME_REACHED)
         return o;

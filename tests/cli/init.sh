@@ -24,6 +24,18 @@ expect 'settings for each host are accepted' 0 '' init --cluster orders --out ow
 verdict 'and init names the cluster-wide commands' grep -q 'override "pgmesh set".* "pgmesh hba" cannot change them' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 verdict 'the switchover can be declined' [ "$(grep '^switchover_on_stop' own/db1/node.conf)" = 'switchover_on_stop = off' ]
 
+expect 'cluster-wide settings are accepted' 0 '' init --cluster orders --out shared "${three[@]}" --parameter "work_mem = '8MB'" \
+    --hba 'host all all 10.0.0.0/8 md5' --hba 'host  all all 10.0.0.0/8 md5 # again'
+verdict 'every roster has the parameter, and the rule once' \
+    [ "$(cat shared/*/state/roster | grep -cE ' work_mem=8MB$|/1#host all all 10.0.0.0/8 md5$')" = 6 ]
+expect 'a managed parameter is refused' 1 'cannot be set for the whole cluster' init --cluster o --out x "${three[@]}" --parameter primary_conninfo=x
+expect 'so is half a rule' 1 'host all' init --cluster o --out x "${three[@]}" --hba 'host all'
+expect 'and more than the roster holds' 1 'parameter' init --cluster o --out x "${three[@]}" --parameter=a.p{1..70}_command=true
+verdict 'before anything is written' [ ! -e x ]
+expect 'a target with a zone name' 0 '' init --cluster o --out x "${three[@]}" --dry-run --output json --bootstrap restore --from /backup \
+    --to '2020-11-21 19:04 Europe/Berlin'
+holds 'is returned as node.conf takes it' '.restore_to | startswith("2020-11-21 18:04:00")'
+
 expect 'JSON' 0 '' init --cluster orders --out json "${three[@]}" --output json
 holds 'JSON tells the members' '.members | length == 3 and .[0].name == "db1" and .[0].role == "database" and .[0].votes'
 holds 'JSON tells cluster and primary' '.cluster == "orders" and (.cluster_id | length == 32) and .primary == "db1" and .rule == "majority"'

@@ -3,6 +3,7 @@
 
 #include "mesh/cli/init/adopt.h"
 #include "mesh/cli/init/init_kubernetes.h"
+#include "mesh/cli/init/init_settings.h"
 #include "mesh/cli/init/init_start.h"
 #include "mesh/cli/kubernetes/chart_values.h"
 #include "mesh/cli/kubernetes/pods.h"
@@ -34,6 +35,8 @@ enum {
     INIT_NO_VOTE,
     INIT_NO_VOTE_FILE,
     INIT_SET,
+    INIT_PARAMETER,
+    INIT_HBA,
     INIT_OPERATOR,
     INIT_PASSPHRASE_FILE,
     INIT_OPEN_ROOT_KEY,
@@ -103,6 +106,9 @@ const struct option_row options_init[] = {
                            "or keeping "
                            "in images; the cluster then waits for \"pgmesh start\""},
     [INIT_SET] = {"set", "OPTION=VALUE", "set an option in every node.conf to which it applies"},
+    [INIT_PARAMETER] = {"parameter", "NAME=VALUE", "start with this cluster-wide parameter, as if from \"pgmesh set\"; "
+                                                   "can be repeated"},
+    [INIT_HBA] = {"hba", "RULE", "start with this cluster-wide rule, as if from \"pgmesh hba add\"; can be repeated"},
     [INIT_OPERATOR] = {"operator", "NAME", "name of the first operator (default: operator)"},
     [INIT_PASSPHRASE_FILE] = {"passphrase-file", "FILE",
                               "file (mode 0600) or fd:N with the passphrase for the root key and the "
@@ -194,6 +200,17 @@ static bool take(struct init *in, int option, const char *value, struct problem 
     return false;
 }
 
+static int take_option(struct inspect *x, struct init *in, int option, const char *value)
+{
+    struct problem problem = {0};
+
+    if (option == INIT_PARAMETER)
+        return init_settings_add_parameter(x, value);
+    if (option == INIT_HBA)
+        return init_settings_add_rules(x, value);
+    return take(in, option, value, &problem) ? EXIT_OK : output_problem(&x->out, EXIT_USAGE, &problem);
+}
+
 /* ---- what was made ---------------------------------------------------------------------------------------------- */
 
 static const char *address_text(const struct address *a)
@@ -226,7 +243,7 @@ static void print_json(struct inspect *x, const struct init *in, const struct ma
         json_array_append_new(
             notices, json_pack("{s:s,s:s}", "message", p->notices[i].fact, "hint", p->notices[i].hint));
     output_json(&x->out,
-                json_pack("{s:s,s:s,s:s,s:s,s:s,s:i,s:s,s:i,s:s,s:i,s:b,s:b,s:o,s:o,s:b,s:o*}", "cluster",
+                json_pack("{s:s,s:s,s:s,s:s,s:s,s:i,s:s,s:i,s:s,s:i,s:b,s:b,s:o,s:o,s:b,s:s*,s:o*}", "cluster",
                           c->name, "cluster_id", text_hex(c->id.b, sizeof c->id.b), "folder", p->out,
                           "operator", p->operator_name, "durability", durability_words[p->durability],
                           "commit_sites", p->commit_sites == 2 ? 2 : 1, "rule",
@@ -234,7 +251,7 @@ static void print_json(struct inspect *x, const struct init *in, const struct ma
                           c->first.voters.n, "primary", p->primary, "lease_ms_max", (int)p->lease_ms_max,
                           "passphrase", made->passphrase != NULL, "operator_passphrase",
                           made->operator_passphrase != NULL, "members", members, "notices", notices,
-                          "dry_run", in->dry_run, "adopted",
+                          "dry_run", in->dry_run, "restore_to", p->restore_to, "adopted",
                           in->adoption.from.name[0] ? adopt_json(&in->adoption) : NULL));
 }
 
@@ -359,6 +376,10 @@ static int make(struct inspect *x, struct init *in)
     in->start = in->start && !in->dry_run;
     bool starts_pods = p->has_pods && !in->no_start && !in->dry_run;
     made.complete = p->has_pods ? chart_values_create : NULL;
+    if (code == EXIT_OK && init_settings_are_given()) {
+        made.complete = init_settings_write;
+        code = init_settings_sign(&made, &problem) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &problem);
+    }
     if (code == EXIT_OK && starts_pods && !init_kubernetes_check(&problem))
         code = output_problem(&x->out, EXIT_REFUSED, &problem);
     if (code == EXIT_OK && in->start)
@@ -429,6 +450,10 @@ static bool plan_pods(struct init *in, struct problem *err)
                problem_fact(err, "--namespace and --no-start work only with --kubernetes");
     if (in->start || in->adopts || p->bootstrap == CONFIG_BOOTSTRAP_ADOPT)
         return problem_fact(err, "--kubernetes cannot be used with --start, or to adopt a server");
+    if (init_settings_are_given()) {
+        problem_fact(err, "--kubernetes cannot be used with --parameter or --hba");
+        return problem_hint(err, "Run \"pgmesh set\" and \"pgmesh hba\" when the cluster has started.");
+    }
     int databases = 0;
     for (int i = 0; i < p->n_members; i++)
         databases += p->members[i].role == ROLE_DATABASE;
@@ -458,8 +483,8 @@ int command_init(struct inspect *x)
     while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && in.adopts && !in.adopted))
         if (option == ARGS_WORD)
             in.adopted = value;
-        else if (!take(&in, option, value, &problem))
-            return output_problem(&x->out, EXIT_USAGE, &problem);
+        else if ((code = take_option(x, &in, option, value)) != EXIT_OK)
+            return code;
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)

@@ -44,12 +44,20 @@ static bool runs_wal_g(const char *command)
 }
 
 /* WAL-G assumes segments of 16 MB. */
-static bool uses_wal_g(const struct config *c)
+static bool uses_wal_g(struct hand *h)
 {
+    const struct config *c = h->config;
+    char command[CONFIG_PARAMETER_SIZE];
+
     for (int i = 0; i < c->n_parameters; i++)
         if (strcasecmp(c->parameters[i].name, "archive_command") == 0)
             return runs_wal_g(c->parameters[i].value);
-    return false;
+
+    pthread_mutex_lock(&h->lock);
+    const struct config_parameter *shared = parameters_find(&h->parameters.asked, "archive_command");
+    snprintf(command, sizeof command, "%s", shared ? shared->value : "");
+    pthread_mutex_unlock(&h->lock);
+    return runs_wal_g(command);
 }
 
 /* Restores PostgreSQL's usual WAL sizes in postgresql.conf.  initdb sets max_wal_size and min_wal_size to 64
@@ -87,7 +95,7 @@ int pg_initdb(struct hand *h, const char *folder, const char *wal, struct pg_run
     while (r->args[n])
         n++;
 
-    bool has_small_segments = !uses_wal_g(h->config);
+    bool has_small_segments = !uses_wal_g(h);
     if (has_small_segments)
         r->args[n++] = SEGMENTS;
 

@@ -193,7 +193,7 @@ static char *write_text(struct pg_restore_job *r)
     pthread_mutex_lock(&h->lock);
     parameters_copy(&cluster, &h->parameters.taken);
     pthread_mutex_unlock(&h->lock);
-    s.cluster = r->timeline ? &cluster : NULL;
+    s.cluster = &cluster;
     restored = *h->config;
     int n = snprintf(restored.data_dir, sizeof restored.data_dir, "%s", r->copy.fresh);
     if (text && n < (int)sizeof restored.data_dir &&

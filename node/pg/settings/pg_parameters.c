@@ -97,6 +97,14 @@ bool pg_parameters_undecided(const struct hand *h)
            hand_ms_since(h->phase_since) < UNDECIDED_MS;
 }
 
+bool pg_parameters_are_untried(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    bool are_untried = h->parameters.asked.n > 0 && instant_is_never(h->parameters.tried_at);
+    pthread_mutex_unlock(&h->lock);
+    return are_untried;
+}
+
 /* ---- dry runs ------------------------------------------------------------------------------------------ */
 
 struct trial {

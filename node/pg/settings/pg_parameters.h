@@ -27,6 +27,8 @@ bool pg_parameters_due(struct hand *h);
 /* Tells whether a dry run of the parameters is pending or running.  A server that started now might have to
  * be restarted to apply the result. */
 bool pg_parameters_undecided(const struct hand *h);
+/* Tells whether parameters are requested, and this agent's first dry run of them has not ended. */
+bool pg_parameters_are_untried(struct hand *h);
 /* pg_parameters_start() chooses the parameters for a start and puts them into s->cluster.  Once that server
  * accepts connections, pg_parameters_started() saves them as `proven`.  Only the worker thread may call these. */
 void pg_parameters_start(struct hand *h, struct pg_config_state *s);

@@ -6,7 +6,10 @@ member db1 database fra
 member db2 database ams
 member wit1 witness lux
 live_network
-must 'the folders are made' live_init --set 'initdb_options=--locale-provider=icu --icu-locale=de-DE --locale=C.UTF-8 --wal-segsize=2 --encoding=UTF8'
+# These are too many for the roster. PostgreSQL rejects one of them, which must not hold up the first start.
+settings=(--parameter max_connections=77 --parameter archive_mode=on --parameter archive_command=true --parameter lock_timeout=soon)
+for i in $(seq 40); do settings+=(--parameter "app.p$i=$i" --hba "hostssl first user$i 10.0.0.0/8 scram-sha-256"); done
+must 'the folders are made' live_init "${settings[@]}" --set 'initdb_options=--locale-provider=icu --icu-locale=de-DE --locale=C.UTF-8 --wal-segsize=2 --encoding=UTF8'
 conf=$work/mesh/db1/node.conf
 names=$(printf ',somebody%s' $(seq 60)) # a line of 700 characters
 for i in $(seq 300); do echo "host all user$i$names 10.0.0.0/8 scram-sha-256"; done >"$work/hba"
@@ -40,6 +43,8 @@ cat "$work/good.conf" >"$conf"
 kill -HUP "$(guard_of db1)"
 must 'the cluster is whole once it is mended' await 90 whole 1
 for name in db1 db2; do
+    expect "$name has started with the cluster's parameters and rules" [ "$(sql "$name" "SELECT current_setting('max_connections'),
+        current_setting('archive_mode'), current_setting('app.p40'), count(*) FROM pg_hba_file_rules WHERE database = '{first}'")" = '77|on|40|40' ]
     expect "$name has the locale" [ "$(sql "$name" "SELECT datlocprovider::text || ' ' || pg_encoding_to_char(encoding) FROM pg_database WHERE datname = 'postgres'")" = 'i UTF8' ]
     expect "$name does not take lc_messages from the locale" [ "$(sql "$name" 'SHOW lc_messages')" = C ]
     expect "$name has the segment size" [ "$(sql "$name" 'SHOW wal_segment_size')" = 2MB ]
@@ -47,3 +52,5 @@ for name in db1 db2; do
 done
 rules() { sql "$1" "SELECT count(*) FROM pg_hba_file_rules WHERE 'somebody60' = ANY (user_name) AND error IS NULL"; }
 expect 'each line of pg_hba_file is in force, however long' [ "$(rules db1)" = 300 ]
+must 'an operator corrects the rejected parameter' logged set.txt pgmesh_as db1 set lock_timeout=7s
+expect 'which takes effect, and keeps the others' [ "$(sql db1 "SELECT current_setting('lock_timeout'), current_setting('app.p1')")" = '7s|1' ]

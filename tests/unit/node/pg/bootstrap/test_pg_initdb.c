@@ -92,6 +92,14 @@ START_TEST(only_wal_g_gets_segments_of_the_usual_size)
     scratch_text("copy.sh", "cp $1 /archive\n");
     EXPECT_INT(pg_initdb(&hand, scratch, "", &run), 0, r);
     EXPECT_INT(small, r->small, r);
+
+    /* The same holds for a cluster-wide parameter. */
+    hand.parameters.asked.of[0] = config.parameters[0];
+    hand.parameters.asked.n = 1;
+    config.n_parameters = 0;
+    EXPECT_INT(pg_initdb(&hand, scratch, "", &run), 0, r);
+    EXPECT_INT(small, r->small, r);
+    hand.parameters.asked.n = 0;
 }
 END_TEST
 
