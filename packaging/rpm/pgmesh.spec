@@ -168,7 +168,7 @@ for major in @MAJORS@; do
 done
 %endif
 rm %{buildroot}%{_docdir}/pgmesh/LICENSE
-install -d %{buildroot}%{_sysconfdir}/pgmesh
+install -d %{buildroot}%{_sysconfdir}/pgmesh %{buildroot}/var/lib/pgmesh
 
 %pre common
 # The user of witnesses and observers, as sysusers.d/pgmesh.conf has it, before the first file of theirs is there.
@@ -176,9 +176,6 @@ getent group pgmesh >/dev/null || groupadd -r pgmesh
 getent passwd pgmesh >/dev/null || \
     useradd -r -g pgmesh -d /var/lib/pgmesh -s /sbin/nologin -c "pgmesh member" pgmesh
 exit 0
-
-%post common
-[ -d /var/lib/pgmesh ] || mkdir -m 0755 /var/lib/pgmesh || :
 
 # An upgrade replaces the agents of running databases within their lease: PostgreSQL goes on, and so does the guard, until the
 # service is restarted. Nothing that does not run is started; removal stops the members in order, and leaves keys, votes and data.
@@ -191,6 +188,7 @@ if [ $1 -ge 2 ] && [ -d /run/systemd/system ]; then
 fi
 
 %preun node
+[ $1 -ne 0 ] || systemctl --no-reload disable pgmesh-node@.service pgmesh-observer@.service || :
 if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl stop 'pgmesh-node@*.service' 'pgmesh-observer@*.service' || :
 fi
@@ -202,6 +200,7 @@ if [ $1 -ge 2 ] && [ -d /run/systemd/system ]; then
 fi
 
 %preun witness
+[ $1 -ne 0 ] || systemctl --no-reload disable pgmesh-witness@.service || :
 if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl stop 'pgmesh-witness@*.service' || :
 fi
@@ -213,6 +212,7 @@ if [ $1 -ge 2 ] && [ -d /run/systemd/system ]; then
 fi
 
 %preun http
+[ $1 -ne 0 ] || systemctl --no-reload disable pgmesh-http@.service || :
 if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl stop 'pgmesh-http@*.service' || :
 fi
@@ -224,6 +224,7 @@ if [ $1 -ge 2 ] && [ -d /run/systemd/system ]; then
 fi
 
 %preun hosts
+[ $1 -ne 0 ] || systemctl --no-reload disable pgmesh-relay@.service pgmesh-hosts.service pgmesh-port.socket || :
 if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl stop 'pgmesh-relay@*.service' pgmesh-hosts.service || :
     systemctl stop pgmesh-port.socket 'pgmesh-port@*.service' || :
@@ -280,6 +281,7 @@ fi
 %files common
 %license LICENSE
 %dir %{_sysconfdir}/pgmesh
+%dir /var/lib/pgmesh
 %{_bindir}/pgmesh-member
 %{_sysusersdir}/pgmesh.conf
 %{_tmpfilesdir}/pgmesh.conf

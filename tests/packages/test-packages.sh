@@ -159,7 +159,9 @@ installation() {
     done
     members
     application_host
+    must 'a member is enabled' inside systemctl --quiet enable pgmesh-witness@wit1
     must 'the packages are purged' inside sh -c 'apt-get -qq purge -y "pgmesh*" >/debs/log 2>&1 || { cat /debs/log; exit 1; }'
+    expect 'no member stays enabled' empty "$(find "$clean/etc/systemd" -type l -name 'pgmesh-witness*')"
     expect 'purging says what it leaves' grep -q '/var/lib/pgmesh was not removed' "$clean/debs/log"
     expect 'purging leaves keys and votes' test -s "$clean/etc/pgmesh/wit1/member.key" -a -s "$clean/var/lib/pgmesh/wit1/store"
     expect 'and nothing that keeps PostgreSQL from making clusters' [ ! -e "$clean/etc/postgresql-common/createcluster.d/pgmesh.conf" ]
