@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what is missing from Debian's own packages (12 or later), and nothing else.
 #
-#   packaging/install-deps.sh [build|demo|live|test|package|repo|release|arm64|control|ansible|container|pgbackrest|appliance|peers|bench|fuzz|format|lint|all]      (default: build)
+#   packaging/install-deps.sh [build|demo|live|test|package|repo|release|arm64|control|play|ansible|container|pgbackrest|appliance|peers|bench|fuzz|format|lint|all]      (default: build)
 #
 # Each group holds the one before it where that makes sense: build < demo < live < test. When every package is
 # there already, nothing is asked of apt and no privilege is needed, so it may stand before every target.
@@ -69,6 +69,7 @@ case $group in
     release) wanted=("${build[@]}" "${packagers[@]}" "${repository[@]}" ansible-core git) ;;
     arm64)  wanted=("${build[@]}" "${demo[@]}" "${arm64[@]}") ;;
     control) wanted=("${control[@]}") ;;
+    play)   wanted=("${build[@]}" debhelper dpkg-dev "${control[@]}") ;;
     ansible) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}" "${repository[@]}" "${ansible[@]}") ;;
     container) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}" "${container[@]}") ;;
     pgbackrest) wanted=("${pgbackrest[@]}") ;;
@@ -80,7 +81,7 @@ case $group in
     lint)   wanted=("${lint[@]}") ;;
     all)    wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${packaging[@]}" "${repository[@]}" "${arm64[@]}" "${ansible[@]}" "${container[@]}" "${pgbackrest[@]}" "${appliance[@]}" "${peers[@]}" "${drivers[@]}" "${fuzz[@]}" "${lint[@]}") ;;
     -h | --help) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0"; exit 0 ;;
-    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, release, arm64, control, ansible, container, pgbackrest, appliance, peers, bench, fuzz, format, lint and all." \
+    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, release, arm64, control, play, ansible, container, pgbackrest, appliance, peers, bench, fuzz, format, lint and all." \
             "Try: packaging/install-deps.sh test" ;;
 esac
 

@@ -7,8 +7,12 @@ deb: ## Debian packages, in build/deb/
 	$(Q)packaging/install-deps.sh package
 	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
 
-ansible: deb ## those, and installs Ansible and the pgmesh command here, so that this machine can play the role
-	$(Q)packaging/install-deps.sh control
+ansible: ## the packages that the Ansible role needs, in build/deb/; also installs Ansible and the pgmesh command here
+	@echo 'Step 1 of 3: installing the compiler, the libraries and Ansible'
+	$(Q)packaging/install-deps.sh play
+	@echo 'Step 2 of 3: building the packages'
+	$(Q)FOR_PLAY=1 packaging/deb/build.sh $(BUILDDIR)/deb
+	@echo 'Step 3 of 3: installing the pgmesh command'
 	$(Q)$$([ "$$(id -u)" = 0 ] || echo sudo) apt-get install --yes --reinstall --no-remove --no-install-recommends \
 	    $(abspath $(BUILDDIR))/deb/pgmesh_*.deb
 
