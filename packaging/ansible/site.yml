@@ -2,6 +2,6 @@
 - name: A PostgreSQL cluster under pgmesh
   hosts: pgmesh
   become: true
-  gather_facts: false # the role needs none
+  gather_facts: false # the role gathers what it needs
   roles:
     - pgmesh

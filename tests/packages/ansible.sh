@@ -1,13 +1,18 @@
 # shellcheck shell=bash
 # ansible.sh: a laptop that runs the role of packaging/ansible against booted hosts. To be sourced after lib.sh and hosts.sh.
+#
+# Plays are slow. To continue after a failure, run a test with KEEP_HOSTS=DIRECTORY, and then again with the chapter "started" and
+# those that remain.
 # shellcheck disable=SC2154,SC2034
 
 passphrase='correct horse battery staple'
+three_passphrases=("pgmesh_root_passphrase: $passphrase 1" "pgmesh_operator_passphrase: $passphrase 2" "pgmesh_tls_ca_passphrase: $passphrase 3")
+ansible_environment=(ANSIBLE_HOST_KEY_CHECKING=False ANSIBLE_NOCOLOR=1 ANSIBLE_PIPELINING=True ANSIBLE_VAULT_PASSWORD_FILE=vault-password
+    ANSIBLE_SSH_ARGS='-o ControlMaster=auto -o ControlPersist=60s -o UserKnownHostsFile=/dev/null')
 next=$(sed -n 's/^VERSION *:= *//p' Makefile).1
-also_installed=python3-apt,sudo
-also_offered=(python3-cryptography python3-psycopg2 acl)
+also_installed=python3-apt,sudo,make
+also_offered=(python3-cryptography python3-psycopg2 acl pgbouncer ca-certificates)
 login=root
-chapters=0
 playbook=$PWD/packaging/ansible/site.yml
 packages=$(realpath -m --relative-to=packaging/ansible "$work/deb")
 export PYTHONDONTWRITEBYTECODE=1
@@ -33,9 +38,13 @@ set_up() { # lines of the vault...
     [ "${PACKAGES_BUILT:-0}" = 1 ] || must 'the packages are built' quietly packaging/deb/build.sh "$work/deb"
     make_later_version
     prepare "$work/deb" "$work/ansible-next"
-    laptop=$scratch/home keys=$scratch/home/pgmesh/orders
-    mkdir "$laptop"
+    laptop=$scratch/home keys=$scratch/home/orders/keys
+    mkdir -p "$laptop"
     dpkg-deb --extract "$(deb "$work/deb" pgmesh)" "$laptop"
+    make_vault "$@"
+}
+
+make_vault() { # line...
     install -m 600 "$scratch/base/root/.ssh/id_ed25519" "$laptop/key"
     : >"$laptop/ansible.cfg"
     echo 'opens the vault' >"$laptop/vault-password"
@@ -43,7 +52,13 @@ set_up() { # lines of the vault...
     must 'the secrets are in a vault' quietly on_laptop ansible-vault encrypt secrets.yml 2>&1
 }
 
+customize_host() { :; } # name
+boot_hosts() {         # name...
+    local name
+    for name; do boot_host "$name"; done
+}
 boot_host() { # name
+    customize_host "$1"
     ip -n "$prefix-net" link set "h-$1" up
     must "$1 boots" boot "$1"
     touch "$scratch/$1/root/var/lib/apt/lists" # It cannot ask Debian for newer ones.
@@ -62,15 +77,14 @@ destroy() { # name: an empty host takes its place
 
 on_laptop() { # command...
     nsenter --net="/run/netns/$prefix-laptop" -- env -C "$laptop" HOME="$laptop" PATH="$laptop/usr/bin:$PATH" LC_ALL=C.UTF-8 \
-        ANSIBLE_HOST_KEY_CHECKING=False ANSIBLE_NOCOLOR=1 ANSIBLE_PIPELINING=True ANSIBLE_VAULT_PASSWORD_FILE=vault-password \
-        ANSIBLE_SSH_ARGS='-o ControlMaster=auto -o ControlPersist=20s -o UserKnownHostsFile=/dev/null' "$@" </dev/null | cat
+        "${ansible_environment[@]}" "$@" </dev/null | cat
 }
 
 play() { # name, options of ansible-playbook...
     local name=$1 sockets status=0 began=$SECONDS
     sockets=$(mktemp -d) # The path of a socket must be short.
     on_laptop env ANSIBLE_SSH_CONTROL_PATH_DIR="$sockets" ansible-playbook -vvv -i inventory.yml --user "$login" --private-key key \
-        -e @secrets.yml -e pgmesh_wait=90 -e pgmesh_packages="$packages" "${@:2}" \
+        -e @secrets.yml -e pgmesh_wait=90 ${packages:+-e pgmesh_packages="$packages"} "${@:2}" \
         "$playbook" >"$scratch/$name.txt" 2>&1 || status=$?
     rm -r "$sockets"
     say "the play \"$name\" took $((SECONDS - began)) s"
@@ -130,13 +144,17 @@ ask() { # query: through the local port, with the server's certificate verified
     as_application psql -XAtqc "$1" "host=localhost connect_timeout=30 user=app dbname=app sslmode=verify-full
         sslrootcert=$scratch/app1/root/etc/ssl/pgmesh/orders/ca.crt"
 }
+ask_pooler() { as_application psql -XAtqc "$1" 'host=127.0.0.1 port=6432 connect_timeout=30 user=app dbname=app'; }
 is_writing() { await 60 more_acks "$(acks)"; }
 check_ledger() {
     PGPASSWORD='change me' nsenter --net="/run/netns/$prefix-app1" -- "${PGMESH_BUILD:-$builddir/default}/live/checker" check \
         --conninfo "host=${ADDRESS[$(primary wit1)]} user=app dbname=app" "$scratch"/chapter-*.acks | sed 's/^/# /'
 }
 under_writes() { # function
-    chapters=$((chapters + 1))
+    local chapters
+    chapters=$(($(find "$scratch" -maxdepth 1 -name 'chapter-*.acks' | wc -l) + 1))
+    : >"$scratch/chapter-$chapters.acks" # A chapter that has failed keeps its range of ids.
+    rm -f "$scratch/writer.acks"
     PGSSLMODE=require must "$1: the application writes" writer_start --every-ms 50 --probe-ms 100 --connect-ms 10000 \
         --first-id "${chapters}000000" "${further_servers[@]}"
     "$1"

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2153,SC2154
 #
 # Who sources it sets: hosts, the names; ADDRESS and UNIT, of each; members, those that are in the cluster by now; pages, whose blocks are typed.
+# With KEEP_HOSTS=DIRECTORY their disks stay there, and the next run boots the same ones.
 
 require_isolation "$@"
 prefix=pgmp$$
@@ -30,21 +31,15 @@ possible() {
     grep -qw overlay /proc/filesystems || modprobe overlay 2>/dev/null || { echo 'the kernel has no overlayfs'; return 1; }
 }
 
-prepare() { # [folder of the packages in /debs, folder of those in /next]
-    local base name
-    base=$(root host "systemd,systemd-sysv,dbus,iproute2,procps,jq,curl,openssh-server,openssh-client,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5${also_installed:+,$also_installed}" \
-        postgresql postgresql-client needrestart unattended-upgrades pgbackrest "${also_offered[@]}") ||
-        { skip booted "no Debian 12 root can be made: apt's sources cannot be reached"; exit 0; }
-    scratch=$(mktemp -d "$work/booted.XXXXXX")
-    cgroup=$(cgroup_mount)/$prefix
-    trap finish EXIT
-    trap 'exit 130' INT TERM HUP
-    mkdir "$cgroup" "$scratch/base"
-    tar -C "$scratch/base" -xf "$base"
-    mkdir "$scratch/base/debs" "$scratch/base/next"
-    cp "${1:-$work/deb}"/pgmesh*.deb "$scratch/base/debs/"
-    cp "${2:-$work/next}"/pgmesh*.deb "$scratch/base/next/" # a later version
-    (cd "$scratch/base/next" && dpkg-scanpackages -m . 2>/dev/null >Packages)
+unpack_base() { # file of the root, arguments of prepare...
+    mkdir "$scratch/base"
+    tar -C "$scratch/base" -xf "$1"
+    if [ "${2:-}" != none ]; then
+        mkdir "$scratch/base/debs" "$scratch/base/next"
+        cp "${2:-$work/deb}"/pgmesh*.deb "$scratch/base/debs/"
+        cp "${3:-$work/next}"/pgmesh*.deb "$scratch/base/next/" # a later version
+        (cd "$scratch/base/next" && dpkg-scanpackages -m . 2>/dev/null >Packages)
+    fi
     echo 'APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";' >"$scratch/base/etc/apt/apt.conf.d/99yes"
     echo force-unsafe-io >"$scratch/base/etc/dpkg/dpkg.cfg.d/fast" # A host's loss of power never loses what it wrote.
     mkdir -p "$scratch/base/root/.ssh" # root of each host may log in on the others
@@ -53,8 +48,21 @@ prepare() { # [folder of the packages in /debs, folder of those in /next]
     cp "$scratch/base/root/.ssh/id_ed25519.pub" "$scratch/base/root/.ssh/authorized_keys"
     echo 'StrictHostKeyChecking accept-new' >"$scratch/base/root/.ssh/config"
     mkfifo "$scratch/silence"
-    exec {silence}<>"$scratch/silence"
     ln -sf /dev/null "$scratch/base/etc/systemd/system/console-getty.service"
+}
+
+prepare() { # [folder of the packages in /debs or "none", folder of those in /next]
+    local base name
+    base=$(root host "systemd,systemd-sysv,dbus,iproute2,procps,jq,curl,openssh-server,openssh-client,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5${also_installed:+,$also_installed}" \
+        postgresql postgresql-client needrestart unattended-upgrades pgbackrest "${also_offered[@]}") ||
+        { skip booted "no Debian root can be made: apt's sources cannot be reached"; exit 0; }
+    scratch=${KEEP_HOSTS:-$(mktemp -d "$work/booted.XXXXXX")}
+    cgroup=$(cgroup_mount)/$prefix
+    trap finish EXIT
+    trap 'exit 130' INT TERM HUP
+    mkdir -p "$cgroup" "$scratch"
+    [ -d "$scratch/base" ] || unpack_base "$base" "$@"
+    exec {silence}<>"$scratch/silence"
     ip netns add "$prefix-net"
     ip -n "$prefix-net" link add bridge type bridge
     ip -n "$prefix-net" link set bridge up
@@ -156,7 +164,7 @@ finish() {
     done
     ip netns del "$prefix-net" 2>/dev/null
     find "$cgroup" -depth -type d -exec rmdir {} \; 2>/dev/null
-    rm -rf --one-file-system "$scratch"
+    [ -n "${KEEP_HOSTS:-}" ] || rm -rf --one-file-system "$scratch"
     exit "$status"
 }
 keep_logs() {

@@ -10,6 +10,7 @@ work=$builddir/packages
 mkdir -p "$work"
 work=$(cd "$work" && pwd)
 failed=0
+debian_release=bookworm
 
 ok() { printf 'ok %s\n' "$1"; }
 not_ok() {
@@ -43,17 +44,18 @@ apt_sources() {
     printf '%s\n' "${files[@]}"
 }
 
-# A clean Debian 12 root as a tar file, made once: root NAME PACKAGE,... [PACKAGE...]  Prints its path. The packages named last are not
+# A clean root of $debian_release as a tar file, made once: root NAME PACKAGE,... [PACKAGE...]  Prints its path. The packages named last are not
 # installed, but apt can install them there without a network.
 root() {
     local file sources later=()
-    file=$work/root-$1-$(cksum <<<"$*" | cut -d ' ' -f 1).tar # Another list of packages needs another root.
+    file=$work/root-$debian_release-$1-$(cksum <<<"$*" | cut -d ' ' -f 1).tar # Another list of packages needs another root.
     if [ ! -s "$file" ]; then
         mapfile -t sources < <(apt_sources)
+        [ "$debian_release" = bookworm ] || sources=("deb http://deb.debian.org/debian $debian_release main")
         [ $# -lt 3 ] || later=(--skip=cleanup/apt --customize-hook="APT_CONFIG=\$MMDEBSTRAP_APT_CONFIG apt-get --yes --no-install-recommends install --download-only ${*:3}")
         with_network mmdebstrap --mode=root --format=tar --variant=minbase --include="$2" \
             --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/doc/*' \
-            "${later[@]}" bookworm "$file.new" "${sources[@]}" >"$file.log" 2>&1 || { tail -n 5 "$file.log" >&2; rm -f "$file.new"; return 1; }
+            "${later[@]}" "$debian_release" "$file.new" "${sources[@]}" >"$file.log" 2>&1 || { tail -n 5 "$file.log" >&2; rm -f "$file.new"; return 1; }
         mv "$file.new" "$file"
     fi
     printf '%s\n' "$file"

@@ -11,7 +11,9 @@ TREE = Path(__file__).resolve().parents[2]
 ROLE = TREE / "packaging/ansible/roles/pgmesh"
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROLE / "filter_plugins"))
-planner, packages, variables = (importlib.import_module("pgmesh_" + name) for name in ("plan", "packages", "variables"))
+planner, packages, variables, differences = (
+    importlib.import_module("pgmesh_" + name) for name in ("plan", "packages", "variables", "differences")
+)
 failures = []
 
 
@@ -77,6 +79,11 @@ LOGGED = BOTH_LOST | dict(statuses=[status("db1- db2- wit1", witness_log={"to": 
 RESTORED = dict(hosts=hosts("db1", db1={"target": "latest"}), kept=kept("cluster.restoring"),
                 status=status("", members=[dict(name="db1", role="database", state="up", ready=True)]))
 SCHEDULED = dict(status=status("db1 db2 wit1", backup={"schedules": [{"name": "full", "cron": "0 2 * * *", "on": "standby"}]}))
+STRICT = dict(durability="strict", commit_sites={"wanted": 2})
+STRICT_LOST = BOTH_LOST | dict(hosts=hosts("db1+ db2+ wit1", db2={"site": "ams"}), statuses=[status("db1- db2- wit1", **STRICT)])
+FIRST = dict(parameters={"set": ["archive_mode = 'on'", "archive_command = 'x'"], "unset": []}, wanted_rules=["a"])
+STORED = SCHEDULED | dict(stored={"pgmesh.backup_full_command": "cron=0 2 * * *;on=standby;since=1;now=0;run=old #test=7d;rate=0;from="})
+FULL = {"cron": "0 2 * * *", True: "standby"}
 
 PLANS = [
     ("a cluster in order needs nothing", {}, dict(steps=[], notes=[], needs_root=False, creates=False)),
@@ -122,8 +129,6 @@ PLANS = [
     ("lost servers are not rebuilt unasked", BOTH_LOST | dict(restore=""), dict(problems="pgmesh_restore=latest")),
     ("they are with one variable", BOTH_LOST, dict(rebuilds=True, saves_wal=False, steps="has a backup.*wit1, app1: stop.*Create.*Restore")),
     ("also to a time", BOTH_LOST | dict(restore="2026-11-21 18:04:00+00"), dict(init_options="--type=time")),
-    ("which needs its zone", BOTH_LOST | dict(restore="2026-11-21 18:04:00"), dict(problems="with its zone")),
-    ("true is no target", BOTH_LOST | dict(restore="True"), dict(problems="must be latest")),
     ("a rebuild needs backups", BOTH_LOST | dict(has_backup=False), dict(problems="needs pgmesh_backup")),
     ("a living cluster is never rebuilt", dict(restore="latest", replace=["db1", "db2", "wit1"]), dict(problems="installed on db1, db2")),
     ("nor one with a stopped server", BOTH_LOST | dict(hosts=hosts("db1+ db2 wit1")), dict(problems="installed on db2")),
@@ -160,6 +165,31 @@ PLANS = [
     ("an empty log is no obstacle", BOTH_LOST | dict(statuses=[status("wit1", witness_log={"listed": True, "used_bytes": 0})]),
      dict(saves_wal=False)),
 
+    ("a new cluster starts with its settings", NEW | FIRST, dict(init_options=["--parameter=archive_mode = 'on'", "--hba=a"])),
+    ("a rebuilt one also archives at once", BOTH_LOST | FIRST, dict(init_options="--parameter=archive_command.*--hba=a")),
+    ("and is neither restarted nor drilled", BOTH_LOST, dict(may_restart=False, drills=False)),
+    ("except on request", BOTH_LOST | dict(drill=True, restart=True), dict(may_restart=True, steps="drill")),
+    ("a first server that does not start can be corrected", dict(kept=kept("cluster.new")), dict(corrects=True)),
+    ("an unreachable replacement is explained", ONE_DOWN | dict(replace=["db2"]), dict(notes="db2 cannot be replaced.*ssh-keygen")),
+
+    ("an unset durability is left alone", dict(status=status("db1", **STRICT)), dict(steps=[], durability={"mode": "strict", "sites": 2})),
+    ("so is an equal one", dict(status=status("db1", **STRICT), durability="strict"), dict(steps=[])),
+    ("another is set", dict(status=status("db1", **STRICT), durability="sync"), dict(steps=["Set the durability to sync"])),
+    ("a new cluster starts with it", NEW | dict(durability="strict"), dict(init_options=["--durability=strict"], sets_durability=False)),
+    ("a rebuild keeps what the witness reports", STRICT_LOST | dict(recorded={"mode": "sync"}),
+     dict(init_options="--durability=strict . --sites=2", steps="durability strict", notes=[])),
+    ("unless the variable differs", STRICT_LOST | dict(durability="sync"), dict(init_options="--durability=sync")),
+    ("or only one site is left", STRICT_LOST | dict(hosts=hosts("db1+ db2+ wit1")), dict(init_options="strict . --boot", notes="all in one")),
+    ("--sites overrides it too", STRICT_LOST | dict(init_options=["--sites", "1"]), dict(init_options="strict . --boot")),
+    ("async needs no second site", STRICT_LOST | dict(durability="async"), dict(init_options="async . --boot")),
+    ("an outdated --durability is named", STRICT_LOST | dict(init_options=["--durability=sync"]), dict(notes="strict, overrides")),
+    ("strict waits for a standby", ONE_DOWN | dict(durability="strict"), dict(steps=[], notes="cannot become strict")),
+    ("but sync does not", ONE_DOWN | dict(durability="sync"), dict(sets_durability=True)),
+    ("without a survivor, the last play counts", ALL_LOST | dict(recorded={"mode": "strict"}), dict(init_options="=strict", notes="last play")),
+    ("or else the plan says that it is unknown", ALL_LOST, dict(notes="set pgmesh_durability")),
+
+    ("a schedule's command is compared", STORED | dict(schedules={"full": FULL}), dict(steps="schedules: full")),
+    ("without its test", STORED | dict(schedules={"full": FULL | {"command": "old"}}), dict(steps=[])),
     ("parameters are shown", dict(parameters={"set": ["a = '1'"], "unset": ["b"]}), dict(steps=["Set a = '1'", "Unset b"])),
     ("so is a restart that is allowed", dict(parameters={"set": ["a"], "unset": []}, restart=True), dict(steps="Restart")),
     ("rules are compared", dict(wanted_rules=[" a ", "c"]), dict(steps=["Remove the rule: b", "Add the rule: c"])),
@@ -168,6 +198,41 @@ PLANS = [
     ("an equal schedule is no step", SCHEDULED | dict(schedules={"full": {"cron": "0 2 * * *", True: "standby"}}), dict(steps=[])),
     ("others are", SCHEDULED | dict(schedules={"full": None, "diff": {"every": "1d"}}), dict(steps="Set .*diff.*Remove .*full")),
 ]
+
+# ---- what a play cannot apply ----
+
+VIEW = dict(
+    status=dict(cluster="orders", durability="sync", rule="majority", backup={"schedules": [{"name": "full"}]}, members=[
+        dict(name="db1", role="database", site="fra", state="up", vote=True, addresses=["10.0.1.11:7400"], server_version_num=170006)]),
+    parameters=[{"name": name} for name in ("archive_mode", "work_mem", "pgmesh.regions")],
+    overridden=[dict(name="jit", member="db1", state="altered")],
+)
+HOST = dict(name="db1", role="database", site="fra", address="10.0.1.11", major="0", options=[], services=[], start_parameters="shared_buffers")
+INVENTORY = dict(cluster="orders", init_options=[], durability="", parameters=["Work_Mem"], changes=[], may_restart=False, has_backup=True,
+                 schedules=["full"])
+DIFFERENCES = [
+    ({}, []),
+    (dict(address="10.0.1.11:7400", major=17, init_options=["--rule=auto", "--sites=1"], changes=["work_mem = '1'"]), []),
+    (dict(site="ams"), "site fra, not ams"),
+    (dict(role="witness"), "role database, not witness"),
+    (dict(address="10.0.1.1"), "member address"),
+    (dict(major=18), "PostgreSQL 17, not 18"),
+    (dict(options=["data_dir"]), "data_dir"),
+    (dict(services=["pgmesh-http@db1"]), "never turns off"),
+    (dict(cluster="shop"), "named orders"),
+    (dict(init_options=["--durability", "strict", "--sites=2", "--no-vote=db1"]), "has sync.*has 1.*votes"),
+    (dict(parameters=["jit"]), "also sets work_mem,.*ALTER SYSTEM"),
+    (dict(has_backup=False), "archive_mode.*schedule full"),
+    (dict(changes=["shared_buffers = '1GB'"]), "restart=true: shared_buffers"),
+    (dict(changes=["shared_buffers"], may_restart=True), []),
+]
+
+
+def check_differences():
+    for edit, expected in DIFFERENCES:
+        host, inventory = ({key: edit.get(key, value) for key, value in base.items()} for base in (HOST, INVENTORY))
+        check(f"difference: {edit}", {"found": differences.list_differences(inventory | {"hosts": [host]}, VIEW)}, {"found": expected})
+
 
 # ---- the packages ----
 
@@ -199,6 +264,9 @@ PACKAGES = [
     ("a further package does not upgrade it", DASHBOARD | dict(files=["d/pgmesh-http_0.4_amd64.deb"]), "", dict(own=["pgmesh-http"], pin="=0.4")),
     ("an upgrade includes the library", MEMBER | dict(upgrades=True), "", dict(own="pgmesh-pg15", pin="")),
     ("two versions of a file are refused", DASHBOARD | dict(files=["pgmesh-http_1.deb", "pgmesh-http_2.deb"]), "", dict(problems="one version")),
+    ("an application host gets only PgBouncer", dict(role="application", purposes=["backup", "pgbouncer"]), "", dict(others=["pgbouncer"])),
+    ("a missing commit library is named", dict(purposes=["library"], wanted_major=17, directory="d",
+     files=[f"pgmesh{name}_1.deb" for name in ("", "-common", "-node", "-pg15")]), "", dict(notes="no pgmesh-pg17")),
     ("a source rpm is ignored", DASHBOARD | EL | dict(files=["pgmesh-http-1.src.rpm", "pgmesh-http-1.x86_64.rpm"]), "", {}),
 ]
 
@@ -206,8 +274,9 @@ VARIABLES = [
     ("pgmesh_tls", dict(notes=[])),
     ("pgmesh_backups", dict(problems="Use pgmesh_backup,")),
     ("pgmesh_backup_schedule", dict(problems="Use pgmesh_backup_schedules")),
-    ("pgmesh_ssl", dict(problems="Use pgmesh_tls")),
-    ("pgmesh_durability", dict(problems="--durability")),
+    ("pgmesh_ssl", dict(notes="meant pgmesh_tls")),
+    *(("pgmesh_" + word, dict(problems="Use")) for word in "tsl replce drilll durabilaty keepwal parameteres".split()),
+    *(("pgmesh_" + word, dict(notes="ignores")) for word in "user database key size sites delay rule upgraded backup_dir".split()),
     ("pgmesh_backup_mount", dict(notes="pgmesh_backup_mount")),
 ]
 
@@ -242,6 +311,9 @@ def check_keep_wal():
     """The filters need only the name of Ansible's exception."""
     sys.modules["ansible.errors"] = types.SimpleNamespace(AnsibleFilterError=ValueError)
     filters = importlib.import_module("pgmesh")
+    for value, expected in [(None, []), ("", []), (False, ["keep_wal=0"]), ("8GB", ["keep_wal=8GB"])]:
+        check(f"settings: pgmesh_keep_wal {value!r}", {"lines": filters.format_keep_wal(value)}, {"lines": expected})
+
     with_log = filters.apply_settings("", ["keep_wal=8GB"], "")
     for name, conf, expected in [
         ("without its variable, the witness log is turned off", with_log, [("keep_wal", "0")]),
@@ -261,6 +333,9 @@ def main():
         check("packages: " + name, packages.choose_packages(DEBIAN | facts, offer.split()), expected)
     for name, expected in VARIABLES:
         check("variable: " + name, variables.judge_variables([name], known), expected)
+    for value, expected in [("", dict(notes=[])), (None, dict(notes=[])), ("y", dict(notes="as false")), ("ture", dict(problems="true or"))]:
+        check(f"switch: {value!r}", variables.judge_variables([], known, {"pgmesh_tls": value}), expected)
+    check_differences()
     left = planner.drop_bootstrap(["--bootstrap", "follow", "--durability=strict", "--from=host=old"])
     check("rebuild: the first source of the data is forgotten", {"options": left}, dict(options=["--durability=strict"]))
     check_copies(known)

@@ -88,7 +88,7 @@ released_inventory() {
 
 take_over() {
     local before
-    add_variables 'pgmesh_keys: ~/pgmesh/orders'
+    add_variables 'pgmesh_keys: ~/orders/keys'
     expect 'the role makes no new keys for a cluster that exists' refuses no-keys 'does not contain the keys of its cluster'
     mkdir -p "$keys"
     must 'the keys move to the laptop' mv "$scratch"/db1/root/root/orders/{root.key,operator} "$keys/"

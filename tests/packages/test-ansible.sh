@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # `make ansible-test`: the role of packaging/ansible makes the cluster of the example's inventory, on four hosts that boot Debian 12's own
-# systemd, in namespaces. It is played with mistakes, and again under writes as a collection. Then it rebuilds the cluster
+# systemd, in namespaces, with backups on shared storage.
+# It is played with mistakes, and again under writes as a collection. Then it rebuilds the cluster
 # after the loss of both servers. test-ansible-story.sh edits a running cluster.
 #
-#     tests/packages/test-ansible.sh           PACKAGES_BUILT=1: with the packages of the last run
+#     tests/packages/test-ansible.sh [CHAPTER...] PACKAGES_BUILT=1: with the packages of the last run
 #
 # Needs root, cgroup v2, overlayfs, `make live-build` and packaging/install-deps.sh ansible.
 # shellcheck source=tests/packages/lib.sh
@@ -16,6 +17,7 @@
 hosts=(db1 db2 wit1 app1 laptop)
 members=(db1 db2 wit1)
 declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [wit1]=10.0.3.1 [app1]=10.0.1.9 [laptop]=10.0.9.9) # of the example
+further_servers=(--behind "db1=${ADDRESS[db1]}" --behind "db2=${ADDRESS[db2]}" port=127.0.0.1:5432)
 
 has_measured_outages() {
     on wit1 pgmesh history --output json | jq -e '[.history[] | select(.kind == "switchover") | .outage_ms] | length > 1 and all' >/dev/null
@@ -23,15 +25,15 @@ has_measured_outages() {
 log_has() { status db1 | jq -e ".witness_log | $1" >/dev/null; } # condition
 is_archived() { prints t sql db1 "SELECT last_archived_wal >= '$1' FROM pg_stat_archiver"; }
 
-begin() {
-    local name
-    set_up "pgmesh_root_passphrase: $passphrase 1" "pgmesh_operator_passphrase: $passphrase 2" "pgmesh_tls_ca_passphrase: $passphrase 3"
+described() {
     cp packaging/ansible/inventory.yml "$laptop/"
+    edit_inventory -e '/repo1-\(type\|s3\)/d; /keep_wal/d; /dashboard_tls/d' -e 's|/pgbackrest|/srv/backup/pgbackrest|'
+}
+
+started() {
     share_storage db1 /srv/backup
     share_storage db2 /srv/backup
-    for name in db1 db2 wit1 app1; do
-        boot_host "$name"
-    done
+    boot_hosts db1 db2 wit1 app1
 }
 
 previewed() {
@@ -54,8 +56,9 @@ refused() {
     edit_inventory 's/role: application/role: app/'
     expect 'nor with a wrong value on one host' refuses value 'pgmesh_role must be one of'
     edit_inventory 's/role: app/role: application/'
-    expect 'nothing is installed by then' not quietly on db1 sh -c 'command -v pgmesh'
     expect 'nor with a setting that does not exist' refuses setting leese -e '{"pgmesh_settings": ["leese=1s"]}'
+    expect 'nor with a time that has no zone' refuses zone 'has no time zone' -e pgmesh_restore=2020-01-01T10:00
+    expect 'nothing is installed by then' not quietly on db1 sh -c 'command -v pgmesh'
     expect 'and there is no key by then' not test -e "$keys/root.key"
 }
 
@@ -70,6 +73,8 @@ made() {
     expect 'no secret is left behind, logged or printed' empty "$(find_secrets)"
     expect 'the laptop can ask the cluster' quietly on_laptop pgmesh ready --config "$keys/pgmesh.conf"
     expect 'the application connects to its local port, and verifies the server' prints app ask 'SELECT current_user'
+    expect 'and through PgBouncer' prints app ask_pooler 'SELECT current_user'
+    expect 'the play has said what that version cannot do' says made 'does not support prepared statements'
     expect 'the parameters are in force' prints '200|16MB' ask "SELECT current_setting('max_connections'), current_setting('work_mem')"
     expect 'the rule admits no connection without TLS' not as_application psql -Xc '' 'host=localhost user=app sslmode=disable' 2>/dev/null
     expect 'the standby verifies the primary' prints t sql db2 "SELECT conninfo ~ 'sslmode=verify-full' FROM pg_stat_wal_receiver"
@@ -79,7 +84,6 @@ made() {
     expect 'pgBackRest archives the WAL' quietly as_postgres db1 env -C / pgbackrest --stanza=orders check
     expect 'the laptop opens the dashboard' quietly on_laptop curl --noproxy '*' -fsS -H 'Accept: text/html' "http://${ADDRESS[wit1]}:8008/"
     must 'the application makes its table' make_ledger
-    further_servers=(--behind "db1=${ADDRESS[db1]}" --behind "db2=${ADDRESS[db2]}" port=127.0.0.1:5432)
 }
 
 installed() {
@@ -107,7 +111,7 @@ repeated() {
     expect 'a living cluster is not rebuilt' refuses alive 'a member is installed on db1, db2' -e pgmesh_restore=latest
     expect 'nor if the inventory has only an empty server' refuses elsewhere 'these are running: db1, db2' -e pgmesh_restore=latest \
         -e '{"pgmesh_name": "new-{{ inventory_hostname }}"}'
-    must 'an edit is previewed' played edit --check -e pgmesh_keep_wal=64MB -e app_password=another -e '{"pgmesh_parameters": {"work_mem": "1MB"}}'
+    must 'an edit is previewed' played edit --check -e pgmesh_keep_wal=64MB -e app_password=another -e '{"pgmesh_parameters": {"max_connections": 200, "work_mem": "1MB"}}'
     expect 'with exactly its steps' plans edit '"1. wit1: change keep_wal in node.conf", "2. Set work_mem = .1MB.", "3. [^"]*passwords: app" ]'
     expect 'the password and the parameter are the same' prints 16MB ask 'SHOW work_mem'
     expect 'so are the term, the server and the files' [ "$(term) $(postmaster db1) $(list_files)" = "$before" ]
@@ -152,17 +156,17 @@ rebuilt() {
 }
 
 # The collection has pgmesh's release notes, and its version, which is below 1.0.
-if command -v ansible-lint >/dev/null; then
+linted() {
+    command -v ansible-lint >/dev/null || { skip 'ansible-lint finds nothing' 'it is not installed'; return; }
     expect 'ansible-lint finds nothing' ansible-lint --offline -q -x 'galaxy[no-changelog],galaxy[version-incorrect]' packaging/ansible
-else
-    skip 'ansible-lint finds nothing' 'it is not installed'
-fi
-begin
-previewed
-refused
-made
-installed
-under_writes repeated
-under_writes stands_in
-rebuilt
+}
+
+set_up "${three_passphrases[@]}"
+[ $# -gt 0 ] || set -- linted described started previewed refused made installed repeated stands_in rebuilt
+for chapter; do
+    case $chapter in
+        repeated | stands_in) under_writes "$chapter" ;;
+        *) "$chapter" ;;
+    esac
+done
 exit "$failed"

@@ -89,7 +89,7 @@ page-test: ## the page in a headless browser: recorded states, then a real clust
 	$(Q)tests/page/live.sh
 
 ##@ Tests of packages and images
-.PHONY: arm64-test release-test packages-check packages-test story-test ansible-test ansible-story-test container-test kube-test appliance-test
+.PHONY: arm64-test release-test packages-check packages-test story-test ansible-test ansible-example-test ansible-story-test container-test kube-test appliance-test
 
 arm64-test: ## unit tests under QEMU's user mode, and a witness there that votes in a mesh with members of this machine
 	$(Q)packaging/install-deps.sh arm64
@@ -127,6 +127,11 @@ ansible-test: ## the Ansible role makes a production cluster on hosts that boot 
 	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)tests/live/run.sh test_role_keys.sh test_role_cluster.sh
 	$(Q)tests/packages/test-ansible.sh
+
+ansible-example-test: ## the example inventory on Debian 13, with backups in S3: created, repaired and rebuilt
+	$(Q)packaging/install-deps.sh package
+	+$(Q)$(MAKE) --no-print-directory live-build
+	$(Q)tests/packages/test-ansible-example.sh
 
 ansible-story-test: ## the Ansible role edits a cluster under writes: settings, certificates, hosts and an upgrade
 	$(Q)packaging/install-deps.sh ansible

@@ -48,6 +48,7 @@ cat >"$work/facts.yml" <<END
     pgmesh_keys: $work/mesh/operator
     pgmesh_exists: true
     pgmesh_is_new: false
+    pgmesh_may_restart: false
     pgmesh_host: {host: "{{ inventory_hostname }}", name: "{{ inventory_hostname }}", role: "{{ pgmesh_role }}", exists: true}
     pgmesh_options: {data_dir: "$work/{{ inventory_hostname }}/data", pg_port: 5432, socket_dir: "$work/{{ inventory_hostname }}"}
 END

@@ -22,6 +22,10 @@ class ActionModule(ActionBase):  # type: ignore
     _requires_connection = False
 
     def run(self, tmp: None = None, task_vars: Any = None) -> dict[str, object]:
+        # If a playbook runs the role again, the results of the first run would look like the user's variables.
+        if "pgmesh_given" in task_vars:
+            return {"changed": False, "names": task_vars["pgmesh_given"]["names"]}
+
         skipped = set(self._task.args["internal"]) | {"vars", "hostvars", "ansible_facts"}
         given = {name: value for name, value in task_vars.items() if name not in skipped}
         used = set(find_references(given))

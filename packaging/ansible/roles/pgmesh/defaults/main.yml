@@ -12,11 +12,13 @@ pgmesh_operator_passphrase: ""
 pgmesh_passphrase: ""
 pgmesh_settings: []
 pgmesh_init_options: []
+pgmesh_durability: ""
 pgmesh_parameters: {}
 pgmesh_hba: null
 pgmesh_users: {}
 pgmesh_databases: {}
 pgmesh_dashboard: false
+pgmesh_dashboard_tls: false
 pgmesh_keep_wal: ""
 pgmesh_wait: 600
 
@@ -49,6 +51,7 @@ pgmesh_site: ""
 pgmesh_address: "{{ ansible_host | default(inventory_hostname) }}"
 pgmesh_member_options: ""
 pgmesh_local_port: 5432
+pgmesh_pgbouncer: false
 pgmesh_host_settings: []
 
 # How the pgmesh command on the control node gets a root shell on this host. The default repeats what Ansible was told.

@@ -32,7 +32,7 @@ delete_secrets() {
         rm -f "$data/pgmesh.pass" "$data".old*/pgmesh.pass "$data/pgmesh_tls.pem" "$data".old*/pgmesh_tls.pem
     fi
     has_other_server || rm -f "/etc/pgbackrest/conf.d/pgmesh-$cluster.conf"
-    rm -f "/etc/ssl/pgmesh/$cluster/$member.key" "/etc/ssl/pgmesh/$cluster/$member".key.*~
+    rm -f "/etc/ssl/pgmesh/$cluster/$member.key" "/etc/ssl/pgmesh/$cluster/$member".key.*~ "/etc/ssl/pgmesh/$cluster/$member.http.pem"
     rm -rf "$state"/*.key "$state"/*.key.* "$state"/invite.* "$state/own"
     rm -f "$etc"/*.key "$etc"/*.pass "$etc/environment" "$etc"/node.conf*
 }

@@ -67,6 +67,12 @@ def name_missing(conf: str, settings: list[str]) -> str:
     return ", ".join(name for name, value in map(split_setting, settings) if (name, value) not in read_settings(conf))
 
 
+def name_unapplied(conf: str, member_options: str) -> list[str]:
+    """Names the options in the fields of a --member option that node.conf lacks, or has with another value."""
+    fields = [re.sub("^data=", "data_dir=", field) for field in split_spec(member_options) if re.match(r"(?!pg=|app=).*=", field)]
+    return [name for name, value in map(split_setting, fields) if (name, value) not in read_settings(conf)]
+
+
 def read_logins(conf: str) -> dict[str, str]:
     """Returns the command that leads to each member's host. The line of a removed member is a comment until its host is clean."""
     pattern = r"(?m)^(?:# removed: )?control_command = (.*) pgmesh control --config /etc/pgmesh/([^/]+)/node\.conf$"
@@ -113,6 +119,11 @@ def format_value(value: object) -> str:
     return str(value)
 
 
+def format_keep_wal(value: object) -> list[str]:
+    """YAML reads "off" as false, and nothing as null."""
+    return [] if value in (None, "") else ["keep_wal=" + format_value(value or 0)]
+
+
 def quote_value(text: str) -> str:
     """Quotes a value as in postgresql.conf, so that "pgmesh set" takes no part of it for a comment."""
     return "'%s'" % text.replace("\\", "\\\\").replace("'", "''")
@@ -141,6 +152,12 @@ def compare_parameters(wanted: dict[str, object], shown: list[dict[str, Any]]) -
         if present.get(name.lower()) != text:
             changes["set"].append("%s = %s" % (name, quote_value(text)))
     return changes
+
+
+def list_refused(shown: list[dict[str, Any]]) -> list[str]:
+    """Returns the parameters that a server refuses, and that none has accepted."""
+    states = {one["name"]: {host["state"] for host in one["hosts"]} - {"away", "looking"} for one in shown}
+    return [name for name, found in states.items() if found == {"refused"}]
 
 
 def format_options(options: dict[object, object]) -> list[str]:
@@ -187,12 +204,15 @@ class FilterModule:
             compare_parameters,
             describe_hosts,
             format_alt_name,
+            format_keep_wal,
             format_options,
             list_addresses,
             list_differing,
+            list_refused,
             list_repository_paths,
             name_changes,
             name_missing,
+            name_unapplied,
             read_logins,
             read_statuses,
             share_settings,

@@ -14,13 +14,21 @@ PROGRAMS = {"database": "pgmesh-node", "observer": "pgmesh-node", "witness": "pg
 @dataclass(frozen=True)
 class System:
     server: tuple[str, ...]  # %s is the major version.
-    tools: dict[str, tuple[str, ...]]  # What a database server needs for each purpose.
+    tools: dict[str, tuple[str, ...]]  # What a host needs for each purpose.
     sources: dict[str, str]  # Where to get the packages whose names begin so.
     file: str  # What follows the package's name in the name of its file.
     pin: str  # What separates a name from a version.
 
 
-TOOLS = {"tls": ("python3-cryptography",), "users": ("python3-psycopg2",), "sudo": ("acl",)}
+TOOLS = {
+    "tls": ("python3-cryptography",),
+    "expiry": ("openssl",),
+    "users": ("python3-psycopg2",),
+    "sudo": ("acl",),
+    "store": ("ca-certificates",),
+    "pgbouncer": ("pgbouncer",),
+}
+ANY_ROLE = ("tls", "expiry", "pgbouncer")  # Only a database server needs the other tools.
 SYSTEMS = {
     "Debian": System(
         server=("postgresql-%s",),
@@ -32,7 +40,7 @@ SYSTEMS = {
     "RedHat": System(
         server=("postgresql%s-server", "postgresql%s-contrib"),
         tools={**TOOLS, "backup": ("pgbackrest", "libssh2")},
-        sources={"postgresql": "PGDG's repository", "pgbackrest": "PGDG's repository", "libssh2": "EPEL"},
+        sources={"postgresql": "PGDG's repository", "pgb": "PGDG's repository", "libssh2": "EPEL"},
         file=r"-\d.*(?<!\.src)\.rpm",
         pin="-",
     ),
@@ -96,7 +104,8 @@ def list_own_packages(request: Request) -> list[str]:
 
 def list_tools(request: Request, system: System) -> list[str]:
     """The first package of a purpose is the tool. The others are its prerequisites, which an installed tool already has."""
-    groups = [system.tools[purpose] for purpose in request.purposes if purpose in system.tools and request.role == "database"]
+    purposes = [purpose for purpose in request.purposes if request.role == "database" or purpose in ANY_ROLE]
+    groups = [system.tools[purpose] for purpose in purposes if purpose in system.tools]
     return [name for group in groups if group[0] not in request.installed for name in group]
 
 
@@ -148,6 +157,11 @@ def choose_packages(facts: dict[str, Any], offer: list[str]) -> dict[str, object
         "pin": system.pin + request.installed["pgmesh-common"] if is_pinned else "",
         "problems": problems,
         "unavailable": unavailable,
+        "notes": [
+            f"pgmesh_packages has no {name}, so this server gets no commit library. Run make ansible where apt offers PostgreSQL {major}."
+            for name in library
+            if request.directory and name not in files and name not in request.installed
+        ],
     }
 
 

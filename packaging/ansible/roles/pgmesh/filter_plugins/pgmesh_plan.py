@@ -4,9 +4,11 @@ Besides the keys, the directory pgmesh_keys records unfinished work, so that an 
 
     NAME/                           the files of a member that has never been started
     NAME.adding, NAME.replacing     a new member that has yet to get its place and its vote
-    cluster.new                     the first play has not reached the end of its drill
+    cluster.new                     the first play has not ended
     cluster.lost                    a rebuild is setting the old cluster aside, and no new member is installed yet
     cluster.restoring               the keys are those of a rebuilt cluster, whose first play has not ended
+
+Its file durability.json has the mode that the last play left, for a rebuild that no member survives.
 """
 
 import re
@@ -19,6 +21,8 @@ Json = dict[str, Any]
 # A member that has only just started may not have heard the others yet.
 SETTLED_MS = 10000
 
+NEW_HOST_KEY = "If SSH refuses the new key of a reinstalled host, run ssh-keygen -R ADDRESS."
+
 
 @dataclass(frozen=True)
 class Host:
@@ -29,6 +33,7 @@ class Host:
     exists: bool = False
     cluster: str = ""  # The checksum of its cluster file.
     login: str = ""
+    site: str = ""
     target: str = ""  # Its option restore_to.
     packages: list[str] = field(default_factory=list)
     edits: list[str] = field(default_factory=list)
@@ -60,6 +65,10 @@ class Survey:
     schedules: dict[str, Optional[Json]]
     users: list[str]  # These two have what is missing or differs.
     databases: list[str]
+    durability: str = ""
+    recorded: Json = field(default_factory=dict)  # The contents of durability.json.
+    init_options: list[str] = field(default_factory=list)
+    stored: dict[str, str] = field(default_factory=dict)  # The cluster's parameters.
 
     @property
     def members(self) -> list[Host]:
@@ -83,6 +92,11 @@ class Plan:
     gives_up_wal: bool = False
     is_new: bool = False
     needs_root: bool = False
+    corrects: bool = False  # The members run, but the first server has not started.
+    may_restart: bool = False
+    drills: bool = False
+    sets_durability: bool = False
+    durability: Json = field(default_factory=dict)  # The "mode" and the "sites" after this play, if they are known.
     init_options: list[str] = field(default_factory=list)
     restore_from: str = ""
     replace: list[str] = field(default_factory=list)
@@ -119,7 +133,7 @@ def choose_view(views: list[Json]) -> Json:
         status = view["status"]
         return status.get("term") or 0, status.get("version") or 0, status["self"] == status.get("primary")
 
-    nothing: Json = {"status": {}, "parameters": [], "rules": []}
+    nothing: Json = {"status": {}, "parameters": [], "overridden": [], "rules": []}
     return max((view for view in views if view["status"]), key=rank, default=nothing)
 
 
@@ -247,8 +261,6 @@ def plan_witness_log(survey: Survey, plan: Plan) -> None:
 def plan_restore(survey: Survey, plan: Plan) -> None:
     if not survey.has_backup:
         plan.problems.append("pgmesh_restore needs pgmesh_backup, which says where the backups are.")
-    if survey.restore and not re.fullmatch(r"latest|\d{4}-\d\d-\d\d[ T]\d\d:\d\d[:.\d]* ?[-+A-Za-z][-+:/\w]*", survey.restore):
-        plan.problems.append(f"pgmesh_restore must be latest, or a time with its zone such as 2026-11-21T18:04:00Z, not {survey.restore}.")
 
     tool = f"pgbackrest --stanza={survey.cluster}"
     target = "" if survey.restore == "latest" else ' --type=time "--target=%t"'
@@ -266,9 +278,7 @@ def plan_restore(survey: Survey, plan: Plan) -> None:
     if not plan.gives_up_wal:
         plan_witness_log(survey, plan)
 
-    # The server must archive from its first start, or the history of its new timeline would be missing.
-    plan.init_options = ["--bootstrap=restore", "--to=" + survey.restore, "--from=" + plan.restore_from]
-    plan.init_options += ["--set=pg.archive_mode=on", f"--set=pg.archive_command={tool} archive-push %p"]
+    plan.init_options += ["--bootstrap=restore", "--to=" + survey.restore, "--from=" + plan.restore_from]
     plan.notes += mention(
         "The former hosts of these members are not in this play. Make sure that they are off, and stay off: %s.",
         (name for name, login in survey.logins.items() if login not in [host.login for host in survey.hosts]),
@@ -277,6 +287,46 @@ def plan_restore(survey: Survey, plan: Plan) -> None:
         "These hosts cannot join the new cluster until you remove the old one there (docs/guides/application-hosts.md): %s.",
         (host.host for host in survey.hosts if not host.takes_part),
     )
+
+
+def read_durability(status: Json) -> Json:
+    return {"mode": status["durability"], "sites": status.get("commit_sites", {}).get("wanted", 1)} if "durability" in status else {}
+
+
+def recall_durability(survey: Survey, plan: Plan) -> Json:
+    """Returns the durability of a lost cluster, as far as the new one can have it."""
+    reported = read_durability(choose_view([{"status": status} for status in survey.statuses])["status"])
+    former = dict(reported or survey.recorded)
+    if not reported and not survey.durability:
+        source = "that of the last play" if former else "that of a new cluster"
+        plan.notes.append(f"No member reports the durability of the lost cluster, so it becomes {source}. To choose it, set pgmesh_durability.")
+
+    given = dict(re.findall(r"--(durability|sites)[= ](\w+)", " ".join(map(str, survey.init_options))))
+    if former and not survey.durability and given.get("durability", former["mode"]) != former["mode"]:
+        plan.notes.append(f"The lost cluster's durability, {former['mode']}, overrides pgmesh_init_options. To change it, set pgmesh_durability.")
+
+    if "sites" in given or (survey.durability or former.get("mode")) == "async":
+        former.pop("sites", None)
+    if former.get("sites") == 2 and len({host.site for host in survey.servers}) < 2:
+        plan.notes.append("The lost cluster stored each commit in two sites, but the new servers are all in one.")
+        former["sites"] = 1
+    return former
+
+
+def plan_durability(survey: Survey, plan: Plan) -> None:
+    present = recall_durability(survey, plan) if plan.rebuilds else read_durability(survey.status)
+    plan.durability = {**present, "mode": survey.durability} if survey.durability else present
+    plan.sets_durability = not plan.creates and plan.durability != present
+
+    if plan.creates and plan.durability:
+        plan.init_options += ["--durability=" + plan.durability["mode"]] + ["--sites=2"] * (present.get("sites") == 2)
+
+
+def plan_first_settings(survey: Survey, plan: Plan) -> None:
+    """A restored server must archive from its first start. A new one gets these commands when its stanza exists."""
+    later = () if plan.rebuilds else ("archive_command ", "restore_command ")
+    plan.init_options += ["--parameter=" + setting for setting in survey.parameters["set"] if not setting.startswith(later)]
+    plan.init_options += ["--hba=" + rule for rule in survey.wanted_rules or []]
 
 
 def is_unfinished(survey: Survey, name: str) -> bool:
@@ -354,6 +404,17 @@ def plan_absences(survey: Survey, plan: Plan) -> None:
         if member["state"] in ("silent", "never") and member["role"] != "observer" and name.partition("~")[0] not in handled
     ]
     plan.notes += mention("These hosts take no part in this play: %s.", (host.host for host in survey.hosts if not host.takes_part))
+    plan.notes += mention(
+        "%s cannot be replaced without its host. " + NEW_HOST_KEY,
+        (host.name for host in survey.members if not host.takes_part and host.name in survey.replace),
+    )
+
+    # The cluster would refuse this, and the play would end before the other edits.
+    standbys = [name for name, member in survey.roster.items() if member["role"] == "database" and name != survey.status.get("primary")]
+    if plan.sets_durability and survey.durability == "strict" and standbys and set(standbys) <= set(plan.down):
+        plan.sets_durability = False
+        plan.notes.append("The durability cannot become strict while all standbys are down.")
+
     plan.notes += mention("The cluster cannot become ready while these members are down: %s.", plan.down)
     if survey.upgrade or survey.drill or (survey.restart and list_pending(survey)):
         plan.problems += mention("An upgrade, a restart or a drill needs a healthy cluster. First start, replace or remove %s.", plan.down)
@@ -373,6 +434,7 @@ def describe_members(survey: Survey, plan: Plan) -> list[str]:
         steps += mention("%s: stop the lost cluster's services, and set its files aside", (host.host for host in present if host.exists))
     if plan.creates:
         steps += mention(f"Create the cluster {survey.cluster}, with new keys and the members %s", (host.name for host in survey.members))
+        steps += [f"Start it with durability {plan.durability['mode']}"] if plan.durability else []
 
     steps += mention("Replace %s, and revoke the old key", plan.replace) + mention("Add %s", plan.add)
     steps += group_by_text((host.host, edit) for host in present for edit in host.edits)
@@ -394,11 +456,19 @@ def describe_rules(present: list[str], wanted: Optional[list[str]]) -> list[str]
     return [re.sub(r"(passwd|secrets)=.*", r"\1=...", step) for step in steps]
 
 
-def describe_schedules(status: Json, wanted: dict[str, Optional[Json]]) -> list[str]:
-    present = {schedule["name"]: schedule for schedule in (status.get("backup") or {}).get("schedules", [])}
+def has_other_commands(survey: Survey, name: str, options: Json) -> bool:
+    """The status omits a schedule's commands, so they are read from its parameter (mesh/io/backup/backup_schedule.h)."""
+    stored = re.search(r";run=(.*?)(?: #test=.*?;from=(.*))?$", survey.stored.get(f"pgmesh.backup_{name}_command", ""))
+    command = options.get("command", f"pgbackrest --stanza={survey.cluster} --type={name} backup")
+    return stored is not None and stored.groups("") != (command, options.get("test-from", ""))
+
+
+def describe_schedules(survey: Survey) -> list[str]:
+    wanted = survey.schedules
+    present = {schedule["name"]: schedule for schedule in (survey.status.get("backup") or {}).get("schedules", [])}
 
     def differs(name: str, options: dict[Any, Any]) -> bool:
-        if name not in present:
+        if name not in present or has_other_commands(survey, name, options):
             return True
         shown = {**present[name], "test-every": (present[name].get("restore_test") or {}).get("every")}
         # YAML reads the name "on" as true.
@@ -414,14 +484,14 @@ def describe_settings(survey: Survey, plan: Plan) -> list[str]:
     steps = ["Set " + setting for setting in survey.parameters["set"]] + mention("Unset %s", survey.parameters["unset"])
     may_need_restart = bool(steps or list_pending(survey) or any(host.edits for host in survey.servers))
     steps += describe_rules(survey.rules, survey.wanted_rules)
-    if may_need_restart and (plan.is_new or survey.restart):
+    if may_need_restart and plan.may_restart and not plan.creates:
         steps.append("Restart the servers that need it, one at a time, with a switchover")
 
     if not any(host.name == survey.status.get("primary") and not host.takes_part for host in survey.servers):
         steps += mention("Create the roles, or change their passwords: %s", survey.users)
         steps += mention("Create the databases, or change their owners: %s", survey.databases)
     if survey.has_backup and all(host.takes_part for host in survey.servers):
-        steps += describe_schedules(survey.status, survey.schedules)
+        steps += describe_schedules(survey)
         steps += ["Take a first backup"] * (plan.creates and any(survey.schedules.values()))
     return steps
 
@@ -445,6 +515,12 @@ def make_plan(facts: Json) -> Json:
     else:
         plan.creates = any(host.takes_part and not host.exists for host in survey.hosts)
 
+    # A rebuilt cluster has applications from its first moment.
+    is_unused = plan.is_new and not plan.restores
+    plan.may_restart, plan.drills = is_unused or survey.restart, is_unused or survey.drill
+    plan.corrects = plan.is_new and bool(survey.status) and not has_restored(survey)
+    plan_durability(survey, plan)
+
     plan.problems += check_names(survey) + check_keys(survey, plan)
     if "cluster.lost" in survey.kept and not survey.restore:
         plan.problems.append("A rebuild was interrupted. Repeat the play with pgmesh_restore.")
@@ -452,9 +528,10 @@ def make_plan(facts: Json) -> Json:
         plan_restore(survey, plan)
 
     if plan.creates:
+        plan_first_settings(survey, plan)
         plan.problems += mention(
             f"The cluster is created on all members of the group {survey.group} at once, and these are missing: %s. "
-            "Make sure that all hosts are reachable, and run the playbook without --limit.",
+            "Make sure that all hosts are reachable, and run the playbook without --limit. " + NEW_HOST_KEY,
             (host.host for host in survey.members if not host.takes_part),
         )
     else:
@@ -466,18 +543,20 @@ def make_plan(facts: Json) -> Json:
     plan.notes += group_by_text((host.host, text) for host in survey.hosts for text in host.notes)
 
     plan.steps = describe_members(survey, plan)
+    plan.steps += [f"Set the durability to {survey.durability}"] * plan.sets_durability
     if survey.status or plan.is_new:
         plan.steps += describe_settings(survey, plan)
     elif survey.directory:
         plan.steps.append("Apply the parameters, rules, roles and schedules, which no member in this play could show")
-    if plan.is_new or survey.drill:
+    if plan.drills:
         plan.steps.append("Switch over and back, as a drill")
     return asdict(plan)
 
 
-def format_plan(plan: Json) -> list[str]:
+def format_plan(plan: Json, differences: list[str]) -> list[str]:
     steps = [f"{number}. {step}" for number, step in enumerate(plan["steps"], 1)]
-    return (steps or ["Nothing needs to change."]) + ["Note: " + note for note in plan["notes"]]
+    nothing = "This play changes nothing." if differences else "Nothing needs to change."
+    return (steps or [nothing]) + ["Not applied: " + text for text in differences] + ["Note: " + note for note in plan["notes"]]
 
 
 class FilterModule:

@@ -27,6 +27,11 @@ options:
     type: list
     elements: str
     required: true
+  optional:
+    description: Further services, of which those are returned that are running and enabled.
+    type: list
+    elements: str
+    required: true
   uses_rpm:
     description: Whether the host's packages are those of rpm.
     type: bool
@@ -49,7 +54,7 @@ def list_packages(module: Any) -> dict[str, str]:
     else:
         argv = ["dpkg-query", "-W", r"-f=${db:Status-Status} ${Package} ${Version}\n"]
     listing = module.run_command(argv, check_rc=True, expand_user_and_vars=False)[1]
-    return dict(re.findall(r"(?m)^installed ((?:pg|postgresql|python3-[cp]|acl|libssh2)\S*) (\S+)$", listing))
+    return dict(re.findall(r"(?m)^installed ((?:pg|postgresql|python3-[cp]|acl|openssl|ca-certificates|libssh2)\S*) (\S+)$", listing))
 
 
 def ask(module: Any, *arguments: str) -> Any:
@@ -69,10 +74,18 @@ def read_view(module: Any, config: str) -> dict[str, object]:
     def pick(source: dict[str, object], names: str) -> dict[str, Any]:
         return {name: source[name] for name in names.split() if name in source}
 
-    members = [pick(member, "name role state ready server_version_num pending_restart restart_for") for member in status["members"]]
+    members = [pick(member, "name role site addresses vote state ready server_version_num pending_restart restart_for") for member in status["members"]]
+    parameters = ask(module, "show", "--config=" + config).get("parameters", [])
+    fields = "cluster self term version primary durability commit_sites rule uptime_ms backup witness_log"
     return {
-        "status": {**pick(status, "self term version primary uptime_ms backup witness_log"), "members": members},
-        "parameters": [pick(one, "name value") for one in ask(module, "show", "--config=" + config).get("parameters", [])],
+        "status": {**pick(status, fields), "members": members},
+        "parameters": [pick(one, "name value") for one in parameters],
+        "overridden": [
+            {"name": one["name"], "member": host["name"], "state": host["state"]}
+            for one in parameters
+            for host in one.get("hosts", [])
+            if host["state"] in ("own", "altered", "refused", "managed")
+        ],
         "rules": ask(module, "hba", "--config=" + config).get("rules", []),
     }
 
@@ -80,6 +93,16 @@ def read_view(module: Any, config: str) -> dict[str, object]:
 def read_options(module: Any, config: str) -> dict[str, object]:
     options = ask(module, "config", "show", config).get("options", []) if config else []
     return {option["name"]: option["value"] for option in options if option["name"] in ("data_dir", "pg_port", "socket_dir", "restore_to")}
+
+
+def list_start_parameters(module: Any, options: dict[str, object]) -> str:
+    """Returns the names of the parameters that need a restart, or nothing if no server answers."""
+    if not options.get("data_dir"):
+        return ""
+
+    query = "SELECT lower(name) FROM pg_settings WHERE context = 'postmaster'"
+    psql = ["psql", "-XAtqw", "-h", str(options["socket_dir"]).split(",")[0], "-p", str(options["pg_port"]), "-c", query]
+    return str(module.run_command(["timeout", "10", "runuser", "-u", "postgres", "--", *psql], cwd="/")[1])
 
 
 def read_certificate(module: Any, path: str) -> dict[str, object]:
@@ -105,6 +128,7 @@ def main() -> None:
             "config": {"type": "path", "required": True},
             "certificate": {"type": "path", "required": True},
             "services": {"type": "list", "elements": "str", "required": True},
+            "optional": {"type": "list", "elements": "str", "required": True},
             "uses_rpm": {"type": "bool", "required": True},
         },
         supports_check_mode=True,
@@ -112,6 +136,7 @@ def main() -> None:
     config = module.params["config"]
     exists = os.path.lexists(config)
     member = config if exists and config.endswith("/node.conf") else ""
+    options = read_options(module, member)
     module.exit_json(
         changed=False,
         exists=exists,
@@ -120,7 +145,9 @@ def main() -> None:
         installed=list_packages(module),
         stopped=[unit for unit in module.params["services"] if not exists or not is_in_service(module, unit)],
         certificate=read_certificate(module, module.params["certificate"]),
-        options=read_options(module, member),
+        running=[unit for unit in module.params["optional"] if exists and is_in_service(module, unit)],
+        options=options,
+        start_parameters=list_start_parameters(module, options),
         view=read_view(module, member),
     )
 

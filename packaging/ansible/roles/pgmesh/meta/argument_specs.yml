@@ -1,9 +1,10 @@
 ---
 # "make docs" writes docs/reference/ansible-variables.md from this file. The comments between the options become its headings.
+# There is no entry "main", because Ansible would check it before the facts are known, and quote a secret that it cannot evaluate.
 argument_specs:
-  main:
+  variables:
     short_description: Create, change or rebuild a PostgreSQL cluster under pgmesh
-    description: The role also takes the variables of the entry point "secrets". See docs/deploy/ansible.md.
+    description: These are the variables of the whole role. See docs/deploy/ansible.md.
     options:
       # The cluster
       pgmesh_group:
@@ -31,7 +32,10 @@ argument_specs:
       pgmesh_init_options:
         type: list
         elements: str
-        description: Further options of C(pgmesh init), such as C(--durability=strict).
+        description: Further options of C(pgmesh init), such as C(--lease-max=5s). They apply only to a new or rebuilt cluster.
+      pgmesh_durability:
+        type: str
+        description: C(async), C(sync) or C(strict). If it is unset, the cluster keeps its mode, also in a rebuild.
       pgmesh_parameters:
         type: dict
         description: Cluster-wide parameters. The value C(null) unsets one.
@@ -46,7 +50,10 @@ argument_specs:
         description: Options of C(pgmesh backup schedule) for each type of backup, or C(null) to unschedule it. By default C(full) on Sundays, with a test restore, and C(diff) on other days.
       pgmesh_dashboard:
         type: bool
-        description: Whether each member serves the read-only dashboard on port 8008, without TLS or login.
+        description: Whether each member serves the read-only dashboard on port 8008, without a login.
+      pgmesh_dashboard_tls:
+        type: bool
+        description: Whether that port uses HTTPS, also for health checks and metrics. It needs pgmesh_tls.
       pgmesh_keep_wal:
         type: raw
         description: The size of the witness log, such as C(8GB); by default the witness keeps no WAL.
@@ -123,6 +130,9 @@ argument_specs:
       pgmesh_local_port:
         type: int
         description: An application host's port to the primary.
+      pgmesh_pgbouncer:
+        type: bool
+        description: Whether an application host runs PgBouncer on port 6432, for the roles in pgmesh_users.
       pgmesh_host_settings:
         type: list
         elements: str
@@ -130,11 +140,6 @@ argument_specs:
       pgmesh_ssh:
         type: str
         description: A command that runs its arguments as root on this host; by default derived from Ansible's settings.
-
-  # Ansible checks the variables of "main" by itself, and quotes a value that it cannot evaluate.
-  secrets:
-    short_description: Check the variables that contain secrets, as the entry point "main" does
-    options:
       # Secrets
       pgmesh_root_passphrase:
         type: str

@@ -15,6 +15,11 @@
       become: false
       throttle: 1
       register: pgmesh_site_token
+      # In a rebuild, the members and the relay have only just started.
+      until: pgmesh_site_token.rc == 0 or not pgmesh_plan.restores or 'no member of the cluster is in site' in pgmesh_site_token.msg
+      retries: 15
+      delay: 2
+      ignore_errors: true
       changed_when: false
       failed_when: false # A later task tells why, without the token.
       no_log: true

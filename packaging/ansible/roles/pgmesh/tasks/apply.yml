@@ -40,16 +40,17 @@
 
 - name: Prove that a standby can take over
   ansible.builtin.include_tasks: drill.yml
-  when: pgmesh_is_new or pgmesh_drill | bool
+  when: pgmesh_plan.drills
 
-- name: Note that the rebuild is complete
+# Later plays restart nothing unasked.
+- name: Note that the cluster is in service
   ansible.builtin.file:
-    path: "{{ pgmesh_dir }}/cluster.restoring"
+    path: "{{ pgmesh_dir }}/cluster.{{ item }}"
     state: absent
+  loop: "{{ ['new'] * pgmesh_is_new + ['restoring'] * (pgmesh_plan.restores and pgmesh_archives) }}"
   delegate_to: localhost
   become: false
   run_once: true
-  when: pgmesh_plan.restores and pgmesh_archives
 
 - name: Ask for a backup of the new keys
   ansible.builtin.debug:

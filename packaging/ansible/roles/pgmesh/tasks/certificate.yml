@@ -6,7 +6,7 @@
     type: ECC
     curve: secp256r1
     regenerate: never
-    owner: postgres
+    owner: "{{ 'postgres' if pgmesh_role == 'database' else 'root' }}"
     mode: "0600"
 
 - name: Read the present certificate

@@ -1,4 +1,22 @@
 ---
+# A value of the first play may be what keeps the first server from starting.
+- name: Correct the parameters of a cluster that has never accepted writes
+  pgmesh_command:
+    arguments: "{{ [item] + pgmesh_corrections[item] }}"
+    config: "{{ pgmesh_dir }}/pgmesh.conf"
+    secret: "{{ pgmesh_operator_secret }}"
+  vars:
+    pgmesh_corrections: "{{ pgmesh_parameters | pgmesh_compare_parameters(pgmesh_view.parameters) }}"
+  loop: "{{ ['set', 'unset'] * pgmesh_plan.corrects }}"
+  delegate_to: localhost
+  become: false
+  run_once: true
+  when: pgmesh_corrections[item] | length > 0
+
+- name: Prepare the application hosts while the data is restored
+  ansible.builtin.include_tasks: "{{ item }}"
+  loop: "{{ ['applications.yml'] + ['pgbouncer.yml'] * pgmesh_has_pooler if pgmesh_plan.restores and not pgmesh_is_member else [] }}"
+
 - name: Wait for the restore
   ansible.builtin.include_tasks: restore_wait.yml
   when: pgmesh_plan.restores and pgmesh_role == 'database'
@@ -7,12 +25,28 @@
   ansible.builtin.import_tasks: status.yml
 
 - name: Finish the changes of members
-  ansible.builtin.import_tasks: membership.yml
+  ansible.builtin.include_tasks: membership.yml
+  when: not pgmesh_creates
+
+- name: Set the durability
+  pgmesh_command:
+    arguments: [durability, "{{ pgmesh_plan.durability.mode }}"]
+    config: "{{ pgmesh_dir }}/pgmesh.conf"
+    secret: "{{ pgmesh_operator_secret }}"
+  delegate_to: localhost
+  become: false
+  run_once: true
+  when: pgmesh_plan.sets_durability
 
 # Their ports measure the outage of a restart.
 - name: Join the application hosts
   ansible.builtin.include_tasks: applications.yml
-  when: not pgmesh_is_member
+  when: not pgmesh_is_member and not pgmesh_plan.restores
+
+# A new cluster has started with its parameters. In any other, a change of password_encryption must come first.
+- name: Admit the applications to a new cluster
+  ansible.builtin.include_tasks: logins.yml
+  when: pgmesh_is_new
 
 - name: Apply the parameters and rules
   ansible.builtin.import_tasks: parameters.yml
@@ -21,9 +55,9 @@
   ansible.builtin.include_tasks: restore_end.yml
   when: pgmesh_plan.restores and pgmesh_archives and pgmesh_role == 'database'
 
-- name: Create the roles and databases
-  ansible.builtin.include_tasks: databases.yml
-  when: pgmesh_users | length + pgmesh_databases | length > 0 and pgmesh_role == 'database' and pgmesh_name == pgmesh_status.json.primary
+- name: Update the logins of the applications
+  ansible.builtin.include_tasks: logins.yml
+  when: not pgmesh_is_new
 
 - name: Schedule the backups
   ansible.builtin.include_tasks: schedules.yml

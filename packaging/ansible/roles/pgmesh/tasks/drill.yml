@@ -16,12 +16,6 @@
         secret: "{{ pgmesh_operator_secret }}"
       register: pgmesh_drilled
 
-    # Later plays restart nothing unasked.
-    - name: Note that the cluster is in service
-      ansible.builtin.file:
-        path: "{{ pgmesh_dir }}/cluster.new"
-        state: absent
-
     - name: Show the result of the drill
       ansible.builtin.debug:
         msg: "{{ pgmesh_drilled.stdout_lines | select | list }}"

@@ -43,3 +43,8 @@
       register: pgmesh_apt
       failed_when: pgmesh_apt is failed and 'No package matching' not in pgmesh_apt.msg
       when: pgmesh_chosen.library | length > 0
+
+    - name: Report a missing commit library
+      ansible.builtin.debug:
+        msg: The repository has no {{ pgmesh_chosen.library | first }}, so this server gets no commit library.
+      when: "'No package matching' in pgmesh_apt.msg | default('')"

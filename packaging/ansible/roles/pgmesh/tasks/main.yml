@@ -5,11 +5,10 @@
     tasks_from: plugins
   when: ansible_collection_name | default('', true) | length > 0
 
-- name: Check the variables, before any host is contacted
-  any_errors_fatal: true
-  block:
-    - name: Check the variables
-      ansible.builtin.include_tasks: variables.yml
+- name: List the user's variables
+  pgmesh_list_variables:
+    internal: "{{ lookup('ansible.builtin.file', role_path ~ '/vars/main.yml') | from_yaml | list }}"
+  register: pgmesh_given
 
 # An unreachable host leaves the play here. Any other failure stops the work on all hosts.
 - name: Find out which system this host has
@@ -21,6 +20,9 @@
 - name: Bring the cluster in line with the inventory
   any_errors_fatal: true
   block:
+    - name: Check the variables, which may depend on the facts
+      ansible.builtin.import_tasks: variables.yml
+
     - name: Read the hosts and the keys
       ansible.builtin.include_tasks: survey.yml
 

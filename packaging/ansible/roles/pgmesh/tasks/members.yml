@@ -12,6 +12,17 @@
   ansible.builtin.include_tasks: init.yml
   when: pgmesh_creates and not pgmesh_plan.rebuilds
 
+- name: Record the durability, for a rebuild
+  ansible.builtin.copy:
+    content: "{{ pgmesh_plan.durability | to_json(sort_keys=true) }}"
+    dest: "{{ pgmesh_dir }}/durability.json"
+    mode: "0600"
+  delegate_to: localhost
+  become: false
+  run_once: true
+  changed_when: false
+  when: pgmesh_plan.durability | length > 0
+
 - name: Set the lost cluster aside, and create another
   ansible.builtin.include_tasks: rebuild.yml
   when: pgmesh_plan.rebuilds

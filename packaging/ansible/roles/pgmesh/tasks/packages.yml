@@ -17,7 +17,10 @@
       dashboard: "{{ pgmesh_dashboard | bool }}"
       library: "{{ pgmesh_has_keys }}"
       backup: "{{ pgmesh_backup | length > 0 }}"
-      tls: "{{ pgmesh_tls | bool and not pgmesh_tls_cert }}"
+      store: "{{ pgmesh_backup.values() | select('in', ['s3', 'gcs', 'azure']) | list | length > 0 }}"
+      pgbouncer: "{{ pgmesh_has_pooler }}"
+      tls: "{{ pgmesh_has_certificate and not pgmesh_tls_cert }}"
+      expiry: "{{ pgmesh_has_certificate and not pgmesh_tls_cert }}"
       users: "{{ pgmesh_users | length + pgmesh_databases | length > 0 }}"
       sudo: "{{ pgmesh_users | length + pgmesh_databases | length > 0 and pgmesh_uses_sudo }}"
 

@@ -27,8 +27,18 @@
   run_once: true
   vars:
     pgmesh_archiving: "{{ pgmesh_parameters | pgmesh_add_archiving(pgmesh_cluster, pgmesh_shown.json.parameters) }}"
-    pgmesh_changes: "{{ (pgmesh_archiving if pgmesh_archives else pgmesh_parameters) | pgmesh_compare_parameters(pgmesh_shown.json.parameters) }}"
+    pgmesh_refused: "{{ pgmesh_shown.json.parameters | pgmesh_list_refused if pgmesh_is_new else [] }}"
+    pgmesh_changes: "{{ (pgmesh_archiving if pgmesh_archives else pgmesh_parameters)
+      | pgmesh_compare_parameters(pgmesh_shown.json.parameters | rejectattr('name', 'in', pgmesh_refused) | list) }}"
   block:
+    # "pgmesh init" had no server to ask. The next task sets them again, and fails with PostgreSQL's reason.
+    - name: Take back the first parameters that PostgreSQL has refused
+      pgmesh_command:
+        arguments: "{{ ['unset'] + pgmesh_refused }}"
+        config: "{{ pgmesh_dir }}/pgmesh.conf"
+        secret: "{{ pgmesh_operator_secret }}"
+      when: pgmesh_refused | length > 0
+
     - name: Set and unset the parameters that differ
       pgmesh_command:
         arguments: "{{ [item] + pgmesh_changes[item] }}"
@@ -63,9 +73,16 @@
           register: pgmesh_new_rules
           changed_when: pgmesh_new_rules.json.rules | default(none) != pgmesh_rules.json.rules
 
+    - name: Report the first rules if PostgreSQL has refused them
+      ansible.builtin.fail:
+        msg: "PostgreSQL rejects pgmesh_hba: {{ pgmesh_refusals[0].reason }}"
+      vars:
+        pgmesh_refusals: "{{ pgmesh_rules.json.hosts | selectattr('state', 'eq', 'refused') | list }}"
+      when: pgmesh_is_new and pgmesh_hba is not none and pgmesh_new_rules is not changed and pgmesh_refusals | length > 0
+
 - name: Ask which parameters wait for a restart
   ansible.builtin.import_tasks: status.yml
 
 - name: Restart PostgreSQL
   ansible.builtin.include_tasks: restart.yml
-  when: pgmesh_pending | length > 0 and (pgmesh_is_new or pgmesh_restart | bool)
+  when: pgmesh_pending | length > 0 and pgmesh_may_restart

@@ -103,7 +103,7 @@
   ansible.builtin.command:
     argv: [mv, --backup=numbered, "{{ pgmesh_tls_dir }}/ca.crt", "{{ pgmesh_tls_dir }}/ca.crt.lost"]
     removes: "{{ pgmesh_tls_dir }}/ca.crt"
-  when: pgmesh_has_tls and not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept
+  when: pgmesh_tls | bool and not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept
 
 # The certificate authority stays, so that applications trust the new servers.
 - name: Exchange the keys

@@ -1,5 +1,5 @@
 ---
-# They would override the cluster-wide parameters, which are set by now.
+# A rebuild that version 0.5 began has them there, where they would override the cluster-wide parameters.
 - name: Remove the archiving parameters from node.conf
   ansible.builtin.command:
     argv: [pgmesh-member, unset, "{{ pgmesh_name }}", archive_mode, archive_command]

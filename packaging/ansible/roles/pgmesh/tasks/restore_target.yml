@@ -31,7 +31,8 @@
         insertafter: ^bootstrap *=
         state: "{{ 'present' if item.value else 'absent' }}"
       loop: "{{ {'restore_wal': pgmesh_saved_wal if pgmesh_replays else ''}
-        | combine({'restore_from': pgmesh_plan.restore_from, 'restore_to': pgmesh_target} if pgmesh_target else {}) | dict2items }}"
+        | combine({'restore_from': pgmesh_plan.restore_from, 'restore_to': pgmesh_target} if pgmesh_target and not pgmesh_plan.rebuilds else {})
+        | dict2items }}"
       diff: false
       register: pgmesh_retargeted
 

@@ -34,7 +34,7 @@
         secret: "{{ pgmesh_operator_secret }}"
       loop: "{{ pgmesh_schedules | map(attribute='name') | select('in', pgmesh_backup_schedules) | reject('in', pgmesh_wanted_schedules) | list }}"
 
-    # The drill would interrupt it.
+    # A drill would interrupt it.
     - name: Wait for the first backup of a new cluster
       pgmesh_command:
         arguments: [backup, --output=json]

@@ -1,16 +1,10 @@
 ---
-- name: Check that the role can work on this host
-  ansible.builtin.fail:
-    msg: >-
-      {{ pgmesh_contact.msg if pgmesh_contact.failed else 'The role needs Debian, Ubuntu or Enterprise Linux.' }}
-      To go on without this host, use --limit.
-  when: pgmesh_contact is failed or ansible_facts.os_family not in ['Debian', 'RedHat']
-
 - name: Read the host
   pgmesh_survey:
     config: "{{ pgmesh_etc ~ '/node.conf' if pgmesh_is_member else '/etc/pgmesh/hosts/' ~ pgmesh_cluster ~ '/host.conf' }}"
     certificate: "{{ pgmesh_tls_dir }}/{{ pgmesh_name }}.crt"
     services: "{{ pgmesh_units }}"
+    optional: "{{ ['pgmesh-relay@' ~ pgmesh_name, 'pgmesh-http@' ~ pgmesh_name] if pgmesh_is_member else ['pgbouncer'] }}"
     uses_rpm: "{{ pgmesh_is_el }}"
   register: pgmesh_seen
   ignore_errors: true
@@ -27,9 +21,14 @@
   run_once: true
   when: pgmesh_has_keys
   block:
-    - name: Check that the control node has the pgmesh command
+    # These two values matter before there is a plan, so a cluster that is never created stands in for the real one.
+    - name: Have pgmesh read pgmesh_restore and pgmesh_durability
       pgmesh_command:
-        arguments: [--version]
+        arguments: "{{ ['init', '--dry-run', '--output=json', '--cluster=trial', '--out=' ~ pgmesh_dir ~ '/trial.tmp',
+          '--member=a,database,a,127.0.0.1', '--member=b,database,b,127.0.0.2', '--member=c,witness,c,127.0.0.3']
+          + (['--durability=' ~ pgmesh_durability] if pgmesh_durability else [])
+          + (['--bootstrap=restore', '--from=/backup', '--to=' ~ pgmesh_typed_target] if pgmesh_typed_target else []) }}"
+      register: pgmesh_judged
       check_mode: false
       changed_when: false
 

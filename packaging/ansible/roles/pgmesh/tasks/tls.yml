@@ -4,7 +4,7 @@
     src: "{{ pgmesh_tls_dir }}/ca.crt"
   register: pgmesh_trusted
   failed_when: false
-  when: pgmesh_role != 'witness'
+  when: pgmesh_has_tls or pgmesh_has_https
 
 - name: Generate a certificate authority
   when: not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept
@@ -53,7 +53,7 @@
         mode: "0644"
 
 - name: Install the authority and the certificate
-  when: pgmesh_role != 'witness'
+  when: pgmesh_has_tls or pgmesh_has_https
   vars:
     pgmesh_ca_file: "{{ [playbook_dir, pgmesh_tls_ca | expanduser] | path_join if pgmesh_tls_ca else pgmesh_dir ~ '/ca.crt' }}"
     pgmesh_old_authorities: "{{ pgmesh_trusted.content | default('') | b64decode | community.crypto.split_pem | map('trim') | list }}"
@@ -83,17 +83,35 @@
 
     - name: Issue the server's certificate
       ansible.builtin.include_tasks: certificate.yml
-      when: pgmesh_role == 'database' and not pgmesh_tls_cert
+      when: pgmesh_has_certificate and not pgmesh_tls_cert
 
     - name: Install the certificate and key that you supply, and keep the former ones
       ansible.builtin.copy:
         src: "{{ [playbook_dir, item.file | expanduser] | path_join }}"
         dest: "{{ pgmesh_tls_dir }}/{{ pgmesh_name }}.{{ item.suffix }}"
-        owner: postgres
+        owner: "{{ 'postgres' if pgmesh_role == 'database' else 'root' }}"
         mode: "{{ item.mode }}"
         backup: true
       loop:
         - {file: "{{ pgmesh_tls_key }}", suffix: key, mode: "0600"}
         - {file: "{{ pgmesh_tls_cert }}", suffix: crt, mode: "0644"}
       diff: false
-      when: pgmesh_role == 'database' and pgmesh_tls_cert | length > 0
+      when: pgmesh_has_certificate and pgmesh_tls_cert | length > 0
+
+    # pgmesh-http takes only a key that root owns, and reads it only when it starts or reloads.
+    - name: Give the dashboard a copy of the certificate and key
+      ansible.builtin.shell:  # noqa: risky-shell-pipe
+        chdir: "{{ pgmesh_tls_dir }}"
+        cmd: |
+          set -e
+          trap '' HUP
+          umask 077
+          print_both() { awk 1 {{ pgmesh_name }}.crt {{ pgmesh_name }}.key; }
+          ! print_both | cmp -s - {{ pgmesh_https_file }} || exit 0
+          print_both >{{ pgmesh_https_file }}.new
+          sync {{ pgmesh_https_file }}.new
+          mv -v {{ pgmesh_https_file }}.new {{ pgmesh_https_file }}
+          systemctl try-reload-or-restart pgmesh-http@{{ pgmesh_name }}
+      register: pgmesh_https_copy
+      changed_when: pgmesh_https_copy.stdout | length > 0
+      when: pgmesh_has_https

@@ -1,47 +1,38 @@
 ---
-# If a playbook runs the role again, the results of the first run would look like the user's variables.
-- name: Look for unknown variables
-  when: pgmesh_unknown is not defined
-  block:
-    - name: List the variables
-      pgmesh_list_variables:
-        internal: "{{ lookup('ansible.builtin.file', role_path ~ '/vars/main.yml') | from_yaml | list }}"
-      register: pgmesh_given
-
-    - name: Compare them with those of the role
-      ansible.builtin.set_fact:
-        pgmesh_unknown: "{{ pgmesh_given.names | pgmesh_judge_variables(pgmesh_entry_points.values() | map(attribute='options') | combine | list) }}"
-
-- name: Refuse mistyped variables
+- name: Check that the role can work on this host
   ansible.builtin.fail:
-    msg: "{{ pgmesh_mistyped }}"
-  vars:
-    pgmesh_mistyped: "{{ ansible_play_hosts | map('extract', hostvars, ['pgmesh_unknown', 'problems']) | flatten | unique }}"
-  run_once: true
-  when: pgmesh_mistyped | length > 0
-
-# Ansible's own check of the arguments stops only the host that fails it, which would then pass for unreachable.
-- name: Stop if a host has left the play because of its variables
-  ansible.builtin.validate_argument_spec:
-    argument_spec: "{{ pgmesh_entry_points.main.options }}"
-    provided_arguments: "{{ dict(pgmesh_set | zip(pgmesh_set | map('extract', hostvars[item]))) }}"
-  vars:
-    pgmesh_set: "{{ pgmesh_entry_points.main.options | select('in', hostvars[item]) | list }}"
-  loop: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) }}"
-  run_once: true
+    msg: >-
+      {{ pgmesh_contact.msg if pgmesh_contact.failed else 'The role needs Debian, Ubuntu or Enterprise Linux.' }}
+      To go on without this host, use --limit.
+  when: pgmesh_contact is failed or ansible_facts.os_family not in ['Debian', 'RedHat']
 
 - name: Check that the secrets are plain text
   ansible.builtin.import_tasks: secrets.yml
+
+- name: Look for mistyped names and switches
+  ansible.builtin.set_fact:
+    pgmesh_unknown: "{{ pgmesh_given.names | pgmesh_judge_variables(pgmesh_defaults | list,
+      dict(pgmesh_switches | zip(query('ansible.builtin.vars', *pgmesh_switches)))) }}"
+  vars:
+    pgmesh_switches: "{{ pgmesh_defaults | dict2items | selectattr('value', 'boolean') | map(attribute='key') | list }}"
 
 - name: Check the variables of this host
   ansible.builtin.fail:
     msg: "{{ pgmesh_broken }}"
   when: pgmesh_broken | length > 0
   vars:
-    pgmesh_broken: "{{ pgmesh_demands | rejectattr('that') | map(attribute='otherwise') | list }}"
+    pgmesh_broken: "{{ pgmesh_unknown.problems + pgmesh_demands | rejectattr('that') | map(attribute='otherwise') | list }}"
     pgmesh_demands:
       - that: "{{ inventory_hostname in groups[pgmesh_group] | default([]) }}"
         otherwise: This host is not in the inventory group {{ pgmesh_group }}. Add it, or set pgmesh_group.
+      - that: "{{ pgmesh_role in ['database', 'witness', 'observer', 'application'] }}"
+        otherwise: pgmesh_role must be one of database, witness, observer and application.
+      - that: "{{ [pgmesh_parameters, pgmesh_databases, pgmesh_backup_schedules] | select | reject('mapping') | list == [] }}"
+        otherwise: pgmesh_parameters, pgmesh_databases and pgmesh_backup_schedules must be dictionaries.
+      - that: "{{ not pgmesh_has_https or (pgmesh_tls | bool and (not pgmesh_tls_ca or (pgmesh_tls_ca_key ~ pgmesh_tls_cert) | length > 0)) }}"
+        otherwise: pgmesh_dashboard_tls needs pgmesh_tls. With your own authority, it also needs pgmesh_tls_ca_key, or pgmesh_tls_cert on every member.
+      - that: "{{ not pgmesh_has_pooler or pgmesh_users | length > 0 }}"
+        otherwise: pgmesh_pgbouncer needs pgmesh_users, because PgBouncer must know the passwords.
       - that: "{{ pgmesh_site | length > 0 }}"
         otherwise: Set pgmesh_site to the name of this host's data center or availability zone.
       - that: "{{ not pgmesh_relay | bool or pgmesh_role in ['witness', 'observer'] }}"

@@ -30,20 +30,32 @@ pgmesh_pending: "{{ (pgmesh_status.json.members | selectattr('pending_restart', 
   | map(attribute='restart_for') | join(',')).split(',') | map('trim') | select | unique | list }}"
 
 # This is where "make deb" puts the packages, if the role runs from the source tree.
-pgmesh_built: "{{ (role_path ~ '/../../../../build/deb') | realpath }}"
-pgmesh_entry_points: "{{ (lookup('ansible.builtin.file', role_path ~ '/meta/argument_specs.yml') | from_yaml).argument_specs }}"
-pgmesh_target: "{{ pgmesh_restore | default('', true) | string }}"
+pgmesh_built: "{{ pgmesh_source_tree }}/build/deb"
+pgmesh_source_tree: "{{ (role_path ~ '/../../../..') | realpath }}"
+pgmesh_defaults: "{{ lookup('ansible.builtin.file', role_path ~ '/defaults/main.yml') | from_yaml }}"
+pgmesh_typed_target: "{{ pgmesh_restore | default('', true) | string | regex_replace('(?i)^latest$', 'latest') }}"
+pgmesh_target: "{{ pgmesh_judged.json.restore_to | default(pgmesh_typed_target) }}"
+pgmesh_has_pooler: "{{ pgmesh_pgbouncer | bool and not pgmesh_is_member }}"
 pgmesh_upgrading: "{{ pgmesh_upgrade | bool and pgmesh_exists }}"
 pgmesh_units: "{{ ([pgmesh_unit] + ['pgmesh-relay@' ~ pgmesh_name] * (pgmesh_relay | bool) + ['pgmesh-http@' ~ pgmesh_name] * (pgmesh_dashboard | bool))
   * pgmesh_is_member }}"
+pgmesh_init_arguments: "{{ ['init', '--cluster=' ~ pgmesh_cluster]
+  + pgmesh_members | map(attribute='host') | map('extract', hostvars, 'pgmesh_first_spec') | map('regex_replace', '^', '--member=') | list
+  + pgmesh_servers | map(attribute='settings') | list | pgmesh_share_settings
+  + (pgmesh_init_options | pgmesh_drop_bootstrap if pgmesh_plan.rebuilds else pgmesh_init_options) + pgmesh_plan.init_options }}"
 pgmesh_saved_wal: /var/lib/{{ 'pgsql' if pgmesh_is_el else 'postgresql' }}/{{ pgmesh_cluster }}-witness.wal
 
 # The options of node.conf that follow from other variables.
 pgmesh_has_tls: "{{ pgmesh_tls | bool and pgmesh_role != 'witness' }}"
+pgmesh_has_https: "{{ pgmesh_dashboard | bool and pgmesh_dashboard_tls | bool and pgmesh_is_member }}"
+pgmesh_has_certificate: "{{ (pgmesh_tls | bool and pgmesh_role == 'database') or pgmesh_has_https }}"
+pgmesh_https_file: "{{ pgmesh_tls_dir }}/{{ pgmesh_name }}.http.pem"
+pgmesh_log_setting: "{{ pgmesh_keep_wal | pgmesh_format_keep_wal if pgmesh_role == 'witness' else [] }}"
 pgmesh_http_host: "{{ pgmesh_address | pgmesh_list_addresses | first | regex_replace('^(.*:.*)$', '[\\1]') }}"
 pgmesh_tls_files: [pg.ssl=on, "pg.ssl_cert_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.crt", "pg.ssl_key_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.key"]
 pgmesh_implied: "{{ pgmesh_tls_files * (pgmesh_has_tls and pgmesh_role == 'database')
   + ['pg_tls=verify-full', 'pg_tls_ca=' ~ pgmesh_tls_dir ~ '/ca.crt'] * (pgmesh_has_tls and pgmesh_verifies | default(true))
-  + ['keep_wal=' ~ pgmesh_keep_wal] * (pgmesh_role == 'witness' and pgmesh_keep_wal | string | length > 0)
+  + pgmesh_log_setting
+  + ['http_tls_cert=' ~ pgmesh_https_file, 'http_tls_key=' ~ pgmesh_https_file] * pgmesh_has_https
   + ['http_listen=' ~ pgmesh_http_host ~ ':8008,127.0.0.1:8008'] * (pgmesh_dashboard | bool) }}"
 pgmesh_begins_tls: "{{ pgmesh_has_tls and pgmesh_is_member and pgmesh_exists and pgmesh_seen.conf is not search('(?m)^ *pg_tls *= *.?verify-full') }}"
