@@ -55,6 +55,7 @@ test_all_replaced() {
     own_step standby
     must 'its successor takes over' eval 'await 120 is_streaming db3 && quietly pgmesh member vote db3 on && make_primary db3'
     must 'the first server follows' await 120 is_streaming db1
+    must 'commits need no standby' quietly pgmesh durability async
     own_step remove s/db3/db1/
     quietly kubectl delete pods -l "pgmesh/cluster=$cluster,pgmesh/role=port"
     expect 'a new proxy pod finds the cluster' await 120 connects_by_secret
