@@ -61,11 +61,10 @@ bool signals_goes_on(void)
 
 void signals_reexec(char *const *argv)
 {
-    sigset_t none;
     if (!again)
         return;
     log_event(LOG_LEVEL_INFO, "reload", "restarting to reload the configuration");
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+
+    /* The signals stay blocked, because a second SIGHUP would kill the new program before it can read it. */
     reexec_reload(argv);
 }
