@@ -37,13 +37,18 @@ expect 'a malformed list is refused' refuses 'Line 2 does not have the form' set
 expect 'and nothing is written' [ ! -e "$work/pooler-web" ]
 expect "somebody else's PgBouncer is left alone" refuses 'already configured' set_up --out "$work/pooler" --users - <<<app:app
 must 'one command sets PgBouncer up' logged setup.txt set_up --users - <<<app:app
+expect 'a second PgBouncer does not detach it' refuses 'already controls' set_up --out "$work/second" --users - <<<app:app
 expect 'a second run changes nothing' says 'Nothing has changed' set_up
 start_host web --config "$work/web-host/host.conf"
+agent=$!
 
 must "the observer's PgBouncer serves" logged pooler.txt pooler_start
 POOLER_AT=web must "and the host's" logged pooler.txt pooler_start
 expect 'sessions are encrypted' [ "$(pooled app 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()')" = t ]
 PGOPTIONS='-c default_transaction_read_only=on' expect 'a client that asks to be read-only does not write' not pooled app 'INSERT INTO notes VALUES (0)'
+
+reload_often() { for _ in $(seq 20); do kill -HUP "$agent" && sleep 0.01 || return 1; done; }
+must 'the agent survives reloads that overlap' reload_often
 
 examine() { PATH=$LIVE_BIN:$PATH in_net "$1" pgmesh doctor --control "$2/state/control.sock"; } # host, its directory
 expect "the doctor approves of the host's PgBouncer" says 'PgBouncer has the settings' examine web "$work/web-host"
