@@ -118,6 +118,7 @@ version_of() { on "$1" dpkg-query -W -f='${Version}' "${2:-pgmesh-common}"; } # 
 has_member() { on "$1" test -e "/etc/pgmesh/$1/node.conf"; }                  # name
 is_ready() { on "${1:-db1}" pgmesh ready >"$scratch/ready.txt" 2>&1; }
 on_primary() { sql "$(primary wit1)" "$@"; }
+is_archived() { prints t on_primary "SELECT last_archived_wal >= '$1' FROM pg_stat_archiver"; } # segment
 has_backup() { status wit1 | jq -e '.backup.last_success != null' >/dev/null; }
 
 # With -vvv, Ansible prints the arguments of every module, and every command line.

@@ -143,6 +143,7 @@ patched() { under_writes patch_both; }
 lost() {
     power_off "$(find_standby)"
     must 'the witness stands in' await 60 has_status '.witness_log.stands_in'
+    must 'the archive reaches its log' await 60 is_archived "$(on_primary 'SELECT pg_walfile_name(pg_switch_wal())')"
     must 'a last commit is wanted' ask 'CREATE TABLE last AS SELECT 42'
     TZ=Europe/Berlin date '+%F %T.%6N Europe/Berlin' >"$scratch/target"
     must 'and a later one is not' ask 'DROP TABLE last'

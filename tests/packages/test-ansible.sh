@@ -23,7 +23,6 @@ has_measured_outages() {
     on wit1 pgmesh history --output json | jq -e '[.history[] | select(.kind == "switchover") | .outage_ms] | length > 1 and all' >/dev/null
 }
 log_has() { status db1 | jq -e ".witness_log | $1" >/dev/null; } # condition
-is_archived() { prints t sql db1 "SELECT last_archived_wal >= '$1' FROM pg_stat_archiver"; }
 
 described() {
     cp packaging/ansible/inventory.yml "$laptop/"
