@@ -9,7 +9,7 @@ def setup_name: {port: "pgmesh, local port", routes: "pgmesh, file of routes", p
 def events: ["host_cut", "postmaster_kill", "switchover", "restart", "partition"];
 def event_name: {restart: "rolling restart"}[.] // fault_name;
 def runs_of($setup; $event): map(select(.pooled == $setup and .event == $event));
-def mean_and_most(f): map(f) | if max == 0 then "0" else "\(add / length * 100 | round / 100) (\(max))" end;
+def mean_and_most(f): map(f) | if max == 0 then "0" else "\(add / length | if . < 1 then (. * 100 | ceil / 100) else (. * 10 | round / 10) end) (\(max))" end;
 
 def pooled: (["fault", "behind PgBouncer", "n", "failed requests", "of those, later", "broken connections", "longest wait: median", "max"] | @tsv),
     (events[] as $event | setups[] as $setup | runs_of($setup; $event) | select(. != [])

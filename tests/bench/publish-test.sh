@@ -31,8 +31,9 @@ is_refused() { ! publish_edited "$2" && grep -q "exactly one $1" "$work/output" 
 expect 'the published results are accepted' publish_edited .
 expect 'they yield the figures of the manual' is_unchanged
 
-declare -A ORIGIN=([main]='select(.machine)' [ladder]='select(.rung).measured' [Kubernetes]='select(.control_plane).origin')
-for part in main ladder Kubernetes; do
+declare -A ORIGIN=([main]='select(.machine)' [ladder]='select(.rung).measured' [Kubernetes]='select(.control_plane).origin'
+    [PgBouncer]='select(.pooled).origin')
+for part in main ladder Kubernetes PgBouncer; do
     origins=".[] | ${ORIGIN[$part]}"
     expect "$part: two commits are refused" is_refused commit "first($origins).commit = \"0badc0de\""
     expect "$part: two machines are refused" is_refused machine "first($origins).machine.cpus += 1"

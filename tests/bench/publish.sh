@@ -6,7 +6,7 @@
 # It writes tests/bench/results.jsonl, two pictures, and the figures of docs/reference/benchmarks.md and README.md. It refuses
 # measurements from several machines, from several commits, or from edited sources.
 #
-# The results of ladder.sh, of kube.sh and of all the others are three parts, each with its own machine and commit. A part
+# The results of ladder.sh, kube.sh, pooled.sh and all the others are four parts, each with its own machine and commit. A part
 # that DIRECTORY lacks stays as it was published.
 set -euo pipefail
 if [ $# != 1 ] || ! compgen -G "$1/*.jsonl" >/dev/null; then
@@ -19,19 +19,20 @@ cat "$1"/*.jsonl >"$work/measured"
 cd "$(dirname "$0")/../.."
 
 select_newest() { grep "$@" "$work/measured" || grep "$@" tests/bench/results.jsonl || :; } # arguments of grep
-select_newest -vE '^\{"(rung|control_plane)":' >"$work/results.jsonl"
+select_newest -vE '^\{"(rung|control_plane|pooled)":' >"$work/results.jsonl"
 select_newest '^{"control_plane":' >>"$work/results.jsonl"
+select_newest '^{"pooled":' >>"$work/results.jsonl"
 select_newest '^{"rung":' >>"$work/results.jsonl"
 
 require_one() { # what, query that lists them
     local found
-    found=$(jq -L tests/bench -cs "include \"page\"; include \"ladder\"; $2" "$work/results.jsonl")
+    found=$(jq -L tests/bench -cs "include \"page\"; include \"ladder\"; include \"pooled\"; $2" "$work/results.jsonl")
     if [ "$(jq 'length == 1 and (.[0] // "" | test("^$|-edited$") | not)' <<<"$found")" != true ]; then
         echo "publish: the measurements must be from exactly one $1, but are from $found" >&2
         exit 1
     fi
 }
-for part in . ladder_series kubernetes_series; do
+for part in . ladder_series kubernetes_series pooled_series; do
     require_one machine "$part | hardware"
     require_one commit "$part | measured_commits"
 done
