@@ -170,6 +170,8 @@ static void save_logs(struct saving *s, int data, const char *path)
     int fd = openat(data, ".", FOLDER_FLAGS);
     for (char *step = strtok_r(rest, "/", &next); step && fd >= 0; step = strtok_r(NULL, "/", &next)) {
         int inner = step[0] == '.' ? -1 : openat(fd, step, FOLDER_FLAGS);
+        if (inner < 0 && step[0] != '.' && errno != ENOENT && errno != ENOTDIR && errno != ELOOP)
+            count_lost(s);
         close(fd);
         fd = inner;
     }
@@ -350,7 +352,8 @@ bool pg_host_only_save_others(const char *data_dir, const char *carried)
         return errno == ENOENT;
 
     /* What ALTER SYSTEM has set is not replicated, and the other server's file replaces it. */
-    if (file_tree_read_start_at(data, AUTO_CONF, text, sizeof text) > 0 && strchr(text, '='))
+    ssize_t length = file_tree_read_start_at(data, AUTO_CONF, text, sizeof text);
+    if (length < 0 || (length > 0 && strchr(text, '=')))
         save_file(&s, data, AUTO_CONF, "files", false);
 
     int other = open(carried, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

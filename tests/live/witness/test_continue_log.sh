@@ -61,6 +61,8 @@ began=$(log_begins)
 sleep 4 # The primary looks at its archive every second, and no status shows what the witness has heard of it.
 crash "$leader"
 chmod a-w "$archive"
+# A power failure can take what the standby knew of the archive, and right after a rewind it knows nothing.
+rm "$work/mesh/$standby/state/hand.archived"
 start "$standby"
 must 'the standby takes over from the log, and commits' writes_go_on 60
 expect 'it has not begun the log again' not is_before "$(log_begins)" "$began"

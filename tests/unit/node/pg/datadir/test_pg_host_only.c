@@ -70,8 +70,8 @@ START_TEST(logs_that_cannot_be_listed_are_not_saved)
     scratch_text("data/log/postgresql.log", "lines");
     ck_assert_int_eq(chmod(data, 0755) | chmod(scratch_path("."), 0777), 0);
 
-    /* The directory can be opened, but not searched, except by root. */
-    ck_assert_int_eq(chmod(scratch_path("data/log"), 0444), 0);
+    /* Except for root, the directory cannot be opened, or cannot be searched. */
+    ck_assert_int_eq(chmod(scratch_path("data/log"), _i == 0 ? 0 : 0444), 0);
     ck_assert_int_eq(seteuid(own == 0 ? NOBODY : own), 0);
     bool is_saved = pg_host_only_save(data, data, false);
     ck_assert_int_eq(seteuid(own), 0);
@@ -99,7 +99,7 @@ int main(void)
     tcase_add_test(wal, a_segment_that_stays_parked_is_not_saved);
     tcase_add_test(wal, an_unreadable_directory_is_not_empty);
     tcase_add_test(wal, an_unreadable_status_does_not_mean_archived);
-    tcase_add_test(wal, logs_that_cannot_be_listed_are_not_saved);
+    tcase_add_loop_test(wal, logs_that_cannot_be_listed_are_not_saved, 0, 2);
     tcase_add_test(wal, a_lost_wal_disk_does_not_prevent_a_new_copy);
     return suite_run(suite);
 }
