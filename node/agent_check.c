@@ -20,10 +20,11 @@
 static bool listens_there(const char *listen, const struct virtual_address *a)
 {
     const char *all = a->family == AF_INET ? "0.0.0.0" : "::";
-    for (size_t n; *(listen += strspn(listen, ", ")); listen += n) {
-        n = strcspn(listen, ", ");
-        if ((n == 1 && *listen == '*') || (n == strlen(all) && memcmp(listen, all, n) == 0))
+    for (const char *p = listen + strspn(listen, ", "); *p; p += strspn(p, ", ")) {
+        size_t n = strcspn(p, ", ");
+        if ((n == 1 && *p == '*') || (n == strlen(all) && memcmp(p, all, n) == 0))
             return true;
+        p += n;
     }
     return false;
 }

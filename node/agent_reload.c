@@ -90,7 +90,10 @@ enum agent_reload_answer agent_reload_take(struct agent_reload *r, struct proble
     bool good = r->good, again = r->again;
     if (again)
         agent_reload_ask(r);
-    return !good ? AGENT_RELOAD_BAD : again ? AGENT_RELOAD_LATER : AGENT_RELOAD_GOOD;
+
+    if (!good)
+        return AGENT_RELOAD_BAD;
+    return again ? AGENT_RELOAD_LATER : AGENT_RELOAD_GOOD;
 }
 
 void agent_reload_tell(const struct config *c, const struct problem *why)

@@ -1,6 +1,8 @@
 /* commands.c: the table of commands, with the help text of each. */
 #include "mesh/cli/commands.h"
 
+#include <string.h>
+
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/upgrade/upgrade.h"
 
@@ -580,6 +582,30 @@ const int commands_count = sizeof commands / sizeof *commands;
 static int command_completion(struct inspect *x)
 {
     return completion_print(x, commands, commands_count);
+}
+
+const char *commands_find_heading(const char *command)
+{
+    static const struct {
+        const char *first, *heading;
+    } groups[] = {
+        {"status", "Monitor the cluster:"},  {"switchover", "Do planned maintenance:"},
+        {"show", "Change settings:"},        {"doctor", "Investigate a problem:"},
+        {"failover", "Repair the cluster:"}, {"init", "Create, extend or upgrade a cluster:"},
+        {"operator", "Manage access:"},      {"completion", "Set up the shell:"},
+    };
+    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
+        if (strcmp(groups[i].first, command) == 0)
+            return groups[i].heading;
+    return NULL;
+}
+
+const struct command_row *commands_find(const char *name)
+{
+    for (int i = 0; i < commands_count; i++)
+        if (strcmp(commands[i].name, name) == 0)
+            return &commands[i];
+    return NULL;
 }
 
 const char *commands_find_nearest(const char *name)

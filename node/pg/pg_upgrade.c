@@ -343,9 +343,13 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
 
     static struct pg_run run;
     static struct pg_upgrade_program t;
-    bool ok = w->how == PG_UPGRADE_BACK      ? find_kept(h, w->undo, &n, *found, err)
-              : w->how == PG_UPGRADE_RESTORE ? fetch_backup(h, w, &n, *found, err)
-                                             : make_ready(h, w, &t, &n, *found, &run, err);
+    bool ok;
+    if (w->how == PG_UPGRADE_BACK)
+        ok = find_kept(h, w->undo, &n, *found, err);
+    else if (w->how == PG_UPGRADE_RESTORE)
+        ok = fetch_backup(h, w, &n, *found, err);
+    else
+        ok = make_ready(h, w, &t, &n, *found, &run, err);
 
     if (hand_ends(h)) {
         *err = (struct problem){0};

@@ -36,7 +36,9 @@ static enum match match_host(const char *cert, const char *host)
 
 static const char *find_application_host(const struct plan_member *m)
 {
-    return m->has_app ? m->app.host : m->n_pg > 0 ? m->pg[0].host : m->mesh[0].host;
+    if (m->has_app)
+        return m->app.host;
+    return m->n_pg > 0 ? m->pg[0].host : m->mesh[0].host;
 }
 
 const char *adopt_tls_note(const struct plan *p, const struct plan_member *primary, const char *data_dir,

@@ -163,12 +163,10 @@ static json_t *member_json(struct http *h, instant now)
         return json_object();
 
     bool leads = health_is_primary(v, left);
-    json_t *out =
-        json_pack("{s:s, s:s, s:{s:s, s:s, s:s}}", "state", m->is_database ? state_of(m) : "running", "role",
-                  leads            ? "primary"
-                  : m->is_database ? "replica"
-                                   : m->role_text,
-                  "patroni", "version", PATRONI_VERSION, "scope", v->cluster, "name", v->self);
+    const char *other_role = m->is_database ? "replica" : m->role_text;
+    json_t *out = json_pack("{s:s, s:s, s:{s:s, s:s, s:s}}", "state",
+                            m->is_database ? state_of(m) : "running", "role", leads ? "primary" : other_role,
+                            "patroni", "version", PATRONI_VERSION, "scope", v->cluster, "name", v->self);
 
     if (m->is_database)
         add_database(out, v, m, leads);
@@ -229,11 +227,14 @@ static void add_positions(json_t *out, const struct view *v, const struct view_m
     const struct view_member *primary = view_find(v, v->primary);
     const char *replayed = FIELD_TEXT(m->json, replay_lsn);
     long long at = view_lsn(replayed);
-    bool known = m->heard && primary != NULL && primary->lsn >= 0 && at >= 0;
+    long long replay_lag = -1;
+    if (m->heard && primary != NULL && primary->lsn >= 0 && at >= 0)
+        replay_lag = primary->lsn > at ? primary->lsn - at : 0;
+
     json_object_set_new(out, "lag", lag_json(m->heard ? m->lag_bytes : -1));
     json_object_set_new(out, "receive_lag", lag_json(m->heard ? m->lag_bytes : -1));
     json_object_set_new(out, "receive_lsn", json_text_or_null(m->lsn_text));
-    json_object_set_new(out, "replay_lag", lag_json(!known ? -1 : primary->lsn > at ? primary->lsn - at : 0));
+    json_object_set_new(out, "replay_lag", lag_json(replay_lag));
     json_object_set_new(out, "replay_lsn", json_text_or_null(replayed));
 }
 
@@ -262,14 +263,15 @@ static json_t *database_json(const struct http *h, const struct view_member *m)
     const struct view *v = &h->snapshot.view;
     const char *address = json_text(m->json, ADDRESS_KEY);
     struct address a;
-    json_t *out = json_pack("{s:s, s:s, s:s, s:o, s:s, s:o}", "name", m->name, "role",
-                            m->is_primary && m->ready ? "leader"
-                            : m->in_sync              ? "sync_standby"
-                                                      : "replica",
-                            "state",
-                            !m->heard      ? "unknown"
-                            : m->streaming ? "streaming"
-                                           : state_of(m),
+
+    const char *role = m->in_sync ? "sync_standby" : "replica";
+    if (m->is_primary && m->ready)
+        role = "leader";
+    const char *state = "unknown";
+    if (m->heard)
+        state = m->streaming ? "streaming" : state_of(m);
+
+    json_t *out = json_pack("{s:s, s:s, s:s, s:o, s:s, s:o}", "name", m->name, "role", role, "state", state,
                             "timeline", json_number_or_null(m->timeline > 0 ? m->timeline : -1), "site",
                             m->site, "tags", tags_of(m));
 

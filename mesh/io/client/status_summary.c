@@ -17,7 +17,9 @@
 enum telling_state summary_state(const struct view *v, const struct view_estimate *e)
 {
     bool healthy = v->healthy && e->who != NULL && fault_tolerance_warning(v) == NULL;
-    return !v->serving ? TELLING_NOT_SERVING : healthy ? TELLING_HEALTHY : TELLING_DEGRADED;
+    if (!v->serving)
+        return TELLING_NOT_SERVING;
+    return healthy ? TELLING_HEALTHY : TELLING_DEGRADED;
 }
 
 /* No primary has served yet, and nothing that is known keeps the first one from it. */
@@ -40,7 +42,9 @@ const char *summary_state_text(const struct view *v, enum telling_state state)
 
 enum tone summary_state_tone(enum telling_state state)
 {
-    return state == TELLING_HEALTHY ? TONE_GOOD : state == TELLING_DEGRADED ? TONE_WARN : TONE_BAD;
+    if (state == TELLING_HEALTHY)
+        return TONE_GOOD;
+    return state == TELLING_DEGRADED ? TONE_WARN : TONE_BAD;
 }
 
 const char *summary_names(const json_t *list, const char *empty)
@@ -117,13 +121,12 @@ static void tell_planned(const struct view *v, summary_line *line, void *arg)
 
     if (!json_is_object(planned))
         return;
+
+    const char *preposition = strcmp(what, WORD(work, switchover)) == 0 ? " to " : " of ";
     local_time_print(at, (uint64_t)(clock_parse(FIELD_TEXT(planned, at)) / 1000000));
     if (strcmp(state, WORD(planned, waits)) == 0)
         line(arg, TONE_PLAIN,
-             text("scheduled for %s: %s%s%s, requested by %s", at, what,
-                  *target == '\0'                             ? ""
-                  : strcmp(what, WORD(work, switchover)) == 0 ? " to "
-                                                              : " of ",
+             text("scheduled for %s: %s%s%s, requested by %s", at, what, *target == '\0' ? "" : preposition,
                   target, FIELD_TEXT(planned, by)));
     else if (strcmp(state, WORD(planned, stopped)) == 0)
         line(
@@ -291,11 +294,15 @@ static const char *explain_standstill(const struct view *v, const struct view_es
     if (holds_term && view_quorum(v) && *primary->trouble != '\0')
         return text("%s is not accepting writes, and no standby can take over: %s.%s", v->primary,
                     primary->trouble, advise_space(v, primary));
-    const char *advice = !view_quorum(v) ? " Start the missing voters, or see \"pgmesh recover --dry-run\"."
-                         : holds_term
-                             ? ""
-                             : " If starting the missing servers does not help, run \"pgmesh failover "
-                               "--to MEMBER\" (docs/runbooks/standby-not-promoted.md).";
+
+    const char *advice = "";
+    if (!view_quorum(v))
+        advice = " Start the missing voters, or see \"pgmesh recover --dry-run\".";
+    else if (!holds_term)
+        advice = " If starting the missing servers does not help, run \"pgmesh failover "
+                 "--to MEMBER\" (docs/runbooks/standby-not-promoted.md).";
+
+    /* That advice could cost the commits that only the witness log has. */
     if (!holds_term && FIELD_FLAG(v->log.json, base_is_backup) &&
         FIELD_NUMBER(v->log.json, used_bytes, 0) > 0)
         advice = " Do not force a failover; see docs/runbooks/restore-witness.md.";
@@ -320,6 +327,13 @@ static const char *describe_commits(const struct view *v, const struct view_esti
     if (v->log.is_usable && FIELD(v->log.json, has_backup) == NULL)
         return " The witness then stands in, provided that a backup can replay its log.";
     return " Commits then wait until a standby returns (strict mode).";
+}
+
+static const char *describe_risk(long long bytes)
+{
+    if (bytes < 0)
+        return "an unknown number of bytes";
+    return bytes == 0 ? "0 bytes" : text_bytes(bytes);
 }
 
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e)
@@ -359,10 +373,8 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
     return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.%s%s", v->primary, e->who->name,
                 (double)e->ms / 1000,
                 e->replay_bytes ? text(" or more, after replaying %s", text_bytes(e->replay_bytes)) : "",
-                e->bytes_at_risk < 0    ? "an unknown number of bytes"
-                : e->bytes_at_risk == 0 ? "0 bytes"
-                                        : text_bytes(e->bytes_at_risk),
-                warm >= 0 ? text(" Its cache is %lld%% warm.", warm) : "", describe_commits(v, e));
+                describe_risk(e->bytes_at_risk), warm >= 0 ? text(" Its cache is %lld%% warm.", warm) : "",
+                describe_commits(v, e));
 }
 
 /* ---- one member ------------------------------------------------------------------------------------------------------ */
@@ -381,8 +393,10 @@ const char *summary_postgres(const struct view *v, const struct view_member *m)
     if (follow_summary_find(m) != NULL)
         return text("follower · %s", FIELD_TEXT(follow_summary_find(m), state));
 
+    if (m->postgres == PG_PRIMARY && !m->is_primary)
+        return "primary, NOT ELECTED";
     if (m->postgres == PG_PRIMARY)
-        return !m->is_primary ? "primary, NOT ELECTED" : m->ready ? "primary" : "primary, not ready";
+        return m->ready ? "primary" : "primary, not ready";
     if (m->postgres != PG_RECOVERY)
         return *m->postgres_text == '\0' ? "?" : m->postgres_text;
 
@@ -393,16 +407,18 @@ const char *summary_postgres(const struct view *v, const struct view_member *m)
 
     char purpose[VIEW_PURPOSE_SIZE];
     view_purpose(purpose, m);
-    bool told = m->delay_ms > 0 || !m->confirms ||
-                v->durability == DURABILITY_ASYNC; /* that no commit waits for it */
     const char *upstream = FIELD_TEXT(m->json, upstream);
     if (v->has_regions && m->streaming && *upstream != '\0' && strcmp(upstream, v->primary) != 0)
         return text("standby · via %s%s%s", upstream, *purpose ? " · " : "", purpose);
-    return text("standby%s%s%s",
-                m->in_sync ? " · sync"
-                : told     ? ""
-                           : " · async",
-                *purpose ? " · " : "", purpose);
+
+    /* "async" is left out where the purpose or the durability already says that no commit waits for it. */
+    bool told = m->delay_ms > 0 || !m->confirms || v->durability == DURABILITY_ASYNC;
+    const char *mode = "";
+    if (m->in_sync)
+        mode = " · sync";
+    else if (!told)
+        mode = " · async";
+    return text("standby%s%s%s", mode, *purpose ? " · " : "", purpose);
 }
 
 const char *summary_lag(const struct view_member *m)
@@ -417,7 +433,9 @@ const char *summary_lag(const struct view_member *m)
 
 enum tone summary_member_tone(const struct view_member *m)
 {
-    return m->is_self || m->state == MEMBER_UP ? TONE_GOOD : m->state == MEMBER_LATE ? TONE_WARN : TONE_BAD;
+    if (m->is_self || m->state == MEMBER_UP)
+        return TONE_GOOD;
+    return m->state == MEMBER_LATE ? TONE_WARN : TONE_BAD;
 }
 
 /* One that was started a moment ago grants leases, and takes no part in a takeover yet. */

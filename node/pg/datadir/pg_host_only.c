@@ -163,7 +163,7 @@ static void save_logs(struct saving *s, int data, const char *path)
     struct dirent **names = NULL;
     snprintf(rest, sizeof rest, "%s", path);
     snprintf(part, sizeof part, "%s", path);
-    for (char *slash; (slash = strchr(part, '/'));)
+    for (char *slash = strchr(part, '/'); slash; slash = strchr(slash, '/'))
         *slash = '_';
 
     /* Descend one name at a time, so that no link or ".." leads out of the data directory. */

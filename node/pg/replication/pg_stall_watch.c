@@ -167,9 +167,13 @@ static enum log_state ask_log_state(struct hand *h)
         " WHEN 'log_destination' THEN setting !~* 'stderr' WHEN 'log_error_verbosity' THEN setting = 'verbose'"
         " WHEN 'log_min_messages' THEN setting ~* 'fatal|panic' END",
         ASK_MS, true);
-    enum log_state state = pg_conn_bool(r, 0, "plain")        ? LOG_PLAIN
-                           : pg_conn_bool(r, 0, "overridden") ? LOG_OVERRIDDEN
-                                                              : LOG_NOT_YET;
+
+    enum log_state state = LOG_NOT_YET;
+    if (pg_conn_bool(r, 0, "plain"))
+        state = LOG_PLAIN;
+    else if (pg_conn_bool(r, 0, "overridden"))
+        state = LOG_OVERRIDDEN;
+
     PQclear(r);
     return state;
 }

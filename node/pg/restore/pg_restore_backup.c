@@ -220,7 +220,7 @@ static bool prepare_replay(struct pg_restore_job *r)
 static const char *last_named(char out[static 64], const char *before)
 {
     out[0] = '\0';
-    for (const char *at = run.output; (at = strstr(at, before)) != NULL;) {
+    for (const char *at = strstr(run.output, before); at; at = strstr(at, before)) {
         at += strlen(before);
         snprintf(out, 64, "%.*s", (int)strcspn(at, "\"\r\n"), at);
     }
@@ -324,18 +324,27 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
         "--recovery_target_xid=", "--recovery_target_inclusive=on",
         promote ? "--recovery_target_action=promote" : "--recovery_target_action=shutdown",
         promote || r->to[0] || r->stop[0] ? to : "--recovery_target=immediate"}};
-    /* pg_restore_scan() reads the last of the WAL. */
-    const char *keep = r->own_wal || r->keeps_wal ? "--wal_keep_size=2000000" : promote ? NULL : "--wal_keep_size=1024";
-    const char *const optional[] = {timeline, fetch, keep, r->is_copy ? "--allow_in_place_tablespaces=on" : NULL};
     // clang-format on
+
+    const char *keep = NULL;
+    if (r->own_wal || r->keeps_wal)
+        keep = "--wal_keep_size=2000000";
+    else if (!promote) /* pg_restore_scan() reads the last of the WAL. */
+        keep = "--wal_keep_size=1024";
+
+    const char *const optional[] = {timeline, fetch, keep,
+                                    r->is_copy ? "--allow_in_place_tablespaces=on" : NULL};
     size_t n = 0;
     while (run.args[n])
         n++;
     for (size_t i = 0; i < sizeof optional / sizeof *optional; i++)
         if (optional[i])
             run.args[n++] = optional[i];
-    for (size_t i = 0; (run.args[n] = pg_copy_get_override(r->h, &r->runner, i)); i++)
-        n++;
+    for (size_t i = 0;; i++, n++) {
+        run.args[n] = pg_copy_get_override(r->h, &r->runner, i);
+        if (!run.args[n])
+            break;
+    }
     if (r->runner.scratch && has_largest_segments(r))
         run.args[n] = PG_RUN_MAX_WAL_SIZE;
 

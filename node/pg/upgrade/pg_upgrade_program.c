@@ -82,6 +82,7 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsign
     struct text old = {t->old_options, sizeof t->old_options, 0};
     struct text new = {t->new_options, sizeof t->new_options, 0};
     unsigned long connections = 0, locks = 0;
+
     text_put(&old, "-c " PG_UPGRADE_NO_CONF " -c hba_file=%s/hba -c max_logical_replication_workers=0",
              t->work);
     /* ALTER SYSTEM may have turned ssl on, but the certificate may be set in a file that these servers do not read. */
@@ -94,6 +95,7 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsign
         text_put(&new, " -c event_triggers=off");
     if (t->to >= PG_UPGRADE_FIRST_WITH_ORIGINS)
         text_put(&new, " -c max_active_replication_origins=%d", SLOTS_MAX);
+
     for (size_t i = 0; i < sizeof carried / sizeof *carried; i++) {
         const char *name = carried[i].name;
         if (!pg_requirements_ask(h, h->config->data_dir, name, run))
@@ -109,6 +111,7 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsign
         if (strcmp(name, "max_locks_per_transaction") == 0)
             locks = strtoul(value, NULL, 10);
     }
+
     put_locks(&old, tables, connections, locks);
     put_locks(&new, tables, connections, locks);
     t->jobs_max = connections / 2;
@@ -145,10 +148,15 @@ bool pg_upgrade_call(struct hand *h, struct pg_upgrade_program *t, const char *f
                      struct pg_run *run, struct problem *err)
 {
     static char program[FILE_PATH_SIZE + 16], jobs[8];
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    cores = cores > (long)t->jobs_max ? (long)t->jobs_max : cores;
+    long n_jobs = sysconf(_SC_NPROCESSORS_ONLN);
+
+    if (n_jobs > (long)t->jobs_max)
+        n_jobs = (long)t->jobs_max;
+    if (n_jobs > JOBS_MAX)
+        n_jobs = JOBS_MAX;
+
     snprintf(program, sizeof program, "%s/pg_upgrade", t->new_bin);
-    snprintf(jobs, sizeof jobs, "%ld", cores < 1 ? 1 : cores > JOBS_MAX ? JOBS_MAX : cores);
+    snprintf(jobs, sizeof jobs, "%ld", n_jobs < 1 ? 1 : n_jobs);
     const char *mode = link ? "--link" : NULL;
     // clang-format off
     *run = (struct pg_run){.program = program, .folder = t->work, .in_fence = !check, .progress = check ? NULL : show_line,
@@ -158,6 +166,7 @@ bool pg_upgrade_call(struct hand *h, struct pg_upgrade_program *t, const char *f
     // clang-format on
     bool ok = pg_run(h, run) == 0;
     snprintf(t->output, sizeof t->output, "%s", run->output);
+
     hand_files_as_postgres(h, true);
     if (!ok)
         pg_upgrade_logs_explain(run->output, err);
