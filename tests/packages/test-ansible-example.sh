@@ -103,10 +103,10 @@ made() {
 }
 
 compared() {
-    must 'edits are previewed' played compared --check -e '{pgmesh_site: par, pgmesh_init_options: [--durability=strict], pgmesh_user: own,
+    must 'edits are previewed' played compared --check -e '{pgmesh_site: par, pgmesh_init_options: [--durability=async], pgmesh_user: own,
         pgmesh_parameters: {shared_buffers: 64MB}, pgmesh_upgrade: "", pgmesh_postgresql: "{{ 16 if ansible_facts.distribution else 0 }}"}'
     expect 'the plan has one step, and names what it cannot apply' plans compared \
-        '"1. Set shared_buffers[^"]*", "Not applied: db1 has the site fra.*PostgreSQL 17, not 16.*has sync.*also sets max_conn.*restart=true: shared_buffers'
+        '"1. Set shared_buffers[^"]*", "Not applied: db1 has the site fra.*PostgreSQL 17, not 16.*durability=async, but.*also sets max_conn.*restart=true: shared_buffers'
 }
 
 replace_primary() {
