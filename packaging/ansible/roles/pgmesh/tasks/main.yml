@@ -5,10 +5,9 @@
     tasks_from: plugins
   when: ansible_collection_name | default('', true) | length > 0
 
-- name: List the user's variables
-  pgmesh_list_variables:
-    internal: "{{ lookup('ansible.builtin.file', role_path ~ '/vars/main.yml') | from_yaml | list }}"
-  register: pgmesh_given
+# In a collection, only an included file can use those plugins.
+- name: List the user's variables, before the role sets its own
+  ansible.builtin.include_tasks: names.yml
 
 # An unreachable host leaves the play here. Any other failure stops the work on all hosts.
 - name: Find out which system this host has
@@ -21,7 +20,7 @@
   any_errors_fatal: true
   block:
     - name: Check the variables, which may depend on the facts
-      ansible.builtin.import_tasks: variables.yml
+      ansible.builtin.include_tasks: variables.yml
 
     - name: Read the hosts and the keys
       ansible.builtin.include_tasks: survey.yml
