@@ -20,9 +20,11 @@ cd "$(dirname "$0")/../.."
 
 select_newest() { grep "$@" "$work/measured" || grep "$@" tests/bench/results.jsonl || :; } # arguments of grep
 select_newest -vE '^\{"(rung|control_plane|pooled)":' >"$work/results.jsonl"
-select_newest '^{"control_plane":' >>"$work/results.jsonl"
-select_newest '^{"pooled":' >>"$work/results.jsonl"
-select_newest '^{"rung":' >>"$work/results.jsonl"
+{
+    select_newest '^{"control_plane":'
+    select_newest '^{"pooled":'
+    select_newest '^{"rung":'
+} >>"$work/results.jsonl"
 
 require_one() { # what, query that lists them
     local found
