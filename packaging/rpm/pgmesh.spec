@@ -35,7 +35,7 @@ BuildRequires:  pkgconfig(libsodium)
 BuildRequires:  pkgconfig(libzmq)
 BuildRequires:  (pkgconfig(msgpack-c) or pkgconfig(msgpack))
 BuildRequires:  systemd-rpm-macros
-Recommends:     curl
+Recommends:     curl openssl
 %{?needs_libs}
 
 %description
@@ -110,6 +110,8 @@ Summary:        High-availability mesh for PostgreSQL: common files
 BuildArch:      noarch
 Requires(pre):  shadow-utils
 Requires:       systemd
+# The units and the scripts call these. util-linux has kill, runuser and setpriv.
+Requires:       coreutils findutils gawk grep sed util-linux
 Conflicts:      pgmesh < 0.3
 
 %description common

@@ -135,13 +135,24 @@ from_repository() {
         'apt-get -qq install -y --no-install-recommends pgmesh pgmesh-node pgmesh-witness pgmesh-http pgmesh-hosts >/debs/log 2>&1 || { cat /debs/log; exit 1; }'
 }
 
+# The root has procps only because apt cannot download it there, so it goes unless a package depends on it.
+has_programs_of_units() {
+    local program
+    quietly inside sh -c 'apt-mark auto procps &&
+        apt-get -qq autoremove -o APT::AutoRemove::RecommendsImportant=false -o APT::AutoRemove::SuggestsImportant=false' || return 1
+
+    sed -n 's/^Exec[A-Za-z]*=-\?//p' "$clean"/lib/systemd/system/pgmesh* | while read -r program _; do
+        inside test -x "$program" || { echo "# $program is missing"; return 1; }
+    done
+}
+
 installation() {
     local base
     if [ "$(id -u)" -ne 0 ]; then
         skip installation 'it needs root'
         return
     fi
-    if ! base=$(root small systemd,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5); then
+    if ! base=$(root small systemd,procps,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5); then
         skip installation "no Debian 12 root can be made: apt's sources cannot be reached"
         return
     fi
@@ -150,6 +161,7 @@ installation() {
     tar -C "$clean" -xf "$base"
     mkdir "$clean/debs"
     from_repository
+    expect 'the packages bring every program that their units call' has_programs_of_units
     expect 'the system user is there' quietly inside id -u pgmesh
     expect 'the folders are there' [ -d "$clean/etc/pgmesh" ]
     expect "PostgreSQL's packages will make no cluster" grep -qx 'create_main_cluster = false' "$clean/etc/postgresql-common/createcluster.d/pgmesh.conf"

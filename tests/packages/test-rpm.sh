@@ -48,7 +48,7 @@ in_root() { rpm --root "$clean" --nodeps --define '_dbpath /var/lib/rpm' "$@"; }
 installation() {
     local base package files=()
     [ "$(id -u)" -eq 0 ] || { skip installation 'it needs root'; return; }
-    base=$(root small systemd,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5) ||
+    base=$(root small systemd,procps,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5) ||
         { skip installation "no Debian 12 root can be made: apt's sources cannot be reached"; return; }
     clean=$(mktemp -d "$work/clean.XXXXXX")
     trap 'rm -rf "$clean"' EXIT
