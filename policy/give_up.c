@@ -37,7 +37,7 @@ static bool may_still_commit(const struct trouble_facts *f)
     int64_t limit_ms = limps ? QUEUED_FLUSHES * f->patience_ms : f->patience_ms;
 
     /* If only new sessions hang, the test writes alone keep some WAL flowing. */
-    if (f->unwritten_ms == 0 && !limps && !f->is_used)
+    if (f->unwritten_ms == 0 && !limps && !f->is_used && f->uncommitted_ms > f->patience_ms)
         return false;
 
     return f->unsent_ms <= limit_ms && f->unwritten_ms <= longer(f->patience_ms, GIVE_UP_SILENT_MS);
@@ -103,7 +103,7 @@ static enum remedy choose_for_stall(const struct trouble_facts *f)
         return REMEDY_WAIT;
 
     /* The test write touches no table, so it goes on while every application waits for the data disk. */
-    if (f->data_disk_hangs && !f->is_used)
+    if (f->data_disk_hangs && !f->is_used && f->uncommitted_ms > QUEUED_FLUSHES * f->patience_ms)
         return kill_if(f, true);
 
     /* The stall harms nobody yet, but sooner or later a process will wait for that disk. */

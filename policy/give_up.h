@@ -38,6 +38,7 @@ struct trouble_facts {
     int64_t own_disk_ms; /* for how long its own disk has completed test writes quickly */
     int64_t blocked_ms;  /* for how long commits have waited during a stall, with a sound successor at hand */
     int64_t unsent_ms;   /* since its WAL last arrived at a standby, or applications last wrote some */
+    int64_t uncommitted_ms; /* since another session than the test's was seen to commit */
     int64_t unwritten_ms; /* for how long the test write has failed; 0: only new sessions do */
     int64_t limped_ms;    /* since a late test write last completed */
     int late_percent;     /* the share of the last minute in which it was late without an excuse */

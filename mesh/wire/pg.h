@@ -239,6 +239,7 @@ struct pg_sample {
     uint64_t disk_findings; /* enum preflight, for the disks of the data and the WAL */
     uint32_t disk_test_ms;  /* how long the last test flush of the data's disk took, or the current one has waited; 0: not known */
     uint32_t unanswered_ms; /* not answering: since its last good answer; 0: not known */
+    uint32_t commits_seen;  /* grows when the test write finds that another session has committed */
     char old_version[16]; /* of the guard or forwarder, if that is older than the agent; otherwise "" */
     uint32_t guard_late_ms; /* the latest that its timer was in the last hour or two */
     bool confirmed_dead; /* DOWN, and no process is left but a postmaster that is exiting after a clean shutdown */

@@ -166,6 +166,11 @@ static void note_sent_wal(struct core *c)
         w->used_own = c->sample.lsn;
         w->used_at = w->sent_at = c->now;
     }
+
+    if (c->sample.commits_seen != w->commits_seen) {
+        w->commits_seen = c->sample.commits_seen;
+        w->committed = w->sent_at = c->now;
+    }
 }
 
 static void keep_since(const struct core *c, instant *since, bool holds)
@@ -296,6 +301,7 @@ static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int
         .is_loaded = count_ms(c, w->loaded) <= patience_ms,
         .is_async = decided(c)->durability == DURABILITY_ASYNC,
         .unsent_ms = count_ms(c, w->sent_at),
+        .uncommitted_ms = count_ms(c, w->committed),
         .unwritten_ms = c->sample.unanswered_ms,
         .limped_ms = count_ms(c, w->limped),
         .is_needed_as_standby = any.committing == 0,

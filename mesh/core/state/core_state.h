@@ -238,6 +238,8 @@ struct trouble_watch {
     instant sent_at;
     lsn_t used_sent, used_own;  /* `sent` and our own position, when one last grew by more than the test writes explain */
     instant used_at;
+    uint32_t commits_seen;      /* as in the last sample */
+    instant committed;          /* when that last grew */
     instant limped;             /* when a late test write last completed */
     struct lateness lateness;   /* of the test writes, unless it was excused */
     bool is_late, is_ailing, shuts_down;

@@ -142,6 +142,7 @@ struct test_session {
  * never be seen to answer, although each write ended well within answer_timeout. */
 struct test_sessions {
     struct test_session current, late;
+    struct pg_write_test write;
 };
 
 static void close_session(struct test_session *s)
@@ -152,7 +153,7 @@ static void close_session(struct test_session *s)
 
 static void swap_sessions(struct test_sessions *t)
 {
-    *t = (struct test_sessions){.current = t->late, .late = t->current};
+    *t = (struct test_sessions){.current = t->late, .late = t->current, .write = t->write};
 }
 
 /* A backend that waits for the disk stays after its session is closed.  So each repetition of a test gets as much time
@@ -221,7 +222,7 @@ static enum pg_conn_trouble ask_once(struct hand *h, struct test_sessions *t, co
         pthread_mutex_unlock(&h->lock);
     }
     if (hand_phase_now(h) == PG_PRIMARY)
-        pg_write_test_judge(h, r);
+        pg_write_test_judge(h, &t->write, r);
     if (PQstatus(t->current.conn) != CONNECTION_OK)
         close_session(&t->current);
     PQclear(r);
@@ -230,8 +231,7 @@ static enum pg_conn_trouble ask_once(struct hand *h, struct test_sessions *t, co
 
 static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase phase)
 {
-    const char *sql = phase == PG_PRIMARY ? "SELECT pg_logical_emit_message(true, 'pgmesh', '')"
-                                          : "SELECT pg_last_wal_replay_lsn()";
+    const char *sql = phase == PG_PRIMARY ? pg_write_test_compose(&t->write) : "SELECT pg_last_wal_replay_lsn()";
     uint32_t epoch = hand_read_epoch(h);
     enum pg_conn_trouble trouble = PG_CONN_FAILED;
     char why[PG_DETAIL_SIZE] = "timed out waiting for a response";
@@ -267,7 +267,7 @@ void *pg_probe_writer(void *hand)
     while (!atomic_load(&h->closing)) {
         enum pg_phase phase = hand_phase_now(h);
         if (phase != PG_PRIMARY) {
-            pg_write_test_forget(h);
+            pg_write_test_forget(h, &t.write);
             close_session(&t.late);
         }
         if (phase == PG_PRIMARY || (phase == PG_RECOVERY && !t.current.conn))

@@ -19,7 +19,8 @@ struct hand_member;
     " 'pg_last_wal_replay_lsn', 'pg_last_wal_receive_lsn', 'pg_current_wal_lsn', 'pg_current_wal_insert_lsn'," \
     " 'pg_current_wal_flush_lsn', 'pg_get_wal_replay_pause_state', 'pg_is_wal_replay_paused', 'pg_walfile_name'," \
     " 'pg_control_system', 'pg_control_checkpoint', 'pg_wal_lsn_diff', 'pg_size_bytes', 'pg_postmaster_start_time'," \
-    " 'pg_conf_load_time', 'pg_last_xact_replay_timestamp', 'pg_database_collation_actual_version'"
+    " 'pg_conf_load_time', 'pg_last_xact_replay_timestamp', 'pg_database_collation_actual_version'," \
+    " 'pg_current_xact_id', 'pg_xact_status'"
 #define PG_CONN_VIEWS \
     "'pg_stat_replication', 'pg_stat_activity', 'pg_stat_wal_receiver', 'pg_replication_slots', 'pg_settings'," \
     " 'pg_stat_database', 'pg_stat_archiver', 'pg_database'"

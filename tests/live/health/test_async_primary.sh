@@ -18,7 +18,8 @@ start_all
 must 'a cluster comes up from nothing' await 90 whole 1
 must 'the application makes its table' make_ledger "$(primary)"
 begin_with_db1 1
-writer_start app --every-ms 50 --connect-ms 10000 --answer-ms 60000
+# So few commits write less WAL than the agent's own tests.
+writer_start app --every-ms 1000 --connect-ms 10000 --answer-ms 60000
 
 LIVE_POLL=0.3
 was_killed() { grep -aq primary-failing "$work/log/$1.log"; } # server
@@ -40,3 +41,7 @@ expect 'writes go on' writes_resume
 mend_disks db1-wal
 must 'the former primary rejoins' await 60 whole 1
 prove
+
+# Without an application's commits, nothing speaks for a primary that admits nobody.
+kill -STOP "$(head -n 1 "$work/db2/data/postmaster.pid")"
+expect 'a primary that admits nobody and commits nothing is replaced' await 40 primary_is db1

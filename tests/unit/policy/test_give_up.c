@@ -110,11 +110,15 @@ START_TEST(async_mode_kills_only_a_primary_that_commits_nothing)
                               .patience_ms = PATIENCE,
                               .idle_ms = LONG,
                               .unsent_ms = PATIENCE,
+                              .uncommitted_ms = PATIENCE,
                               .limped_ms = LONG,
                               .has_successor = true,
                               .is_async = true};
 
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
+
     /* Only the test writes arrive. */
+    f.uncommitted_ms++;
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
     f.is_used = true;
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
@@ -126,6 +130,21 @@ START_TEST(async_mode_kills_only_a_primary_that_commits_nothing)
     f.is_used = false;
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
     f.unwritten_ms = GIVE_UP_SILENT_MS + 1;
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
+}
+END_TEST
+
+START_TEST(a_hung_data_disk_is_tolerated_while_applications_commit)
+{
+    struct trouble_facts f = {.trouble = TROUBLE_STALLED,
+                              .lasted_ms = LONG,
+                              .patience_ms = PATIENCE,
+                              .idle_ms = LONG,
+                              .uncommitted_ms = 15000,
+                              .has_sound_successor = true,
+                              .data_disk_hangs = true};
+    ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
+    f.uncommitted_ms++;
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_KILL);
 }
 END_TEST
@@ -163,6 +182,7 @@ int main(void)
     tcase_add_test(t, a_slow_disk_is_better_than_a_dead_one);
     tcase_add_test(t, a_slow_disk_is_awaited_if_the_successor_would_need_it_too);
     tcase_add_test(t, async_mode_kills_only_a_primary_that_commits_nothing);
+    tcase_add_test(t, a_hung_data_disk_is_tolerated_while_applications_commit);
     tcase_add_loop_test(t, a_primary_that_commits_is_switched_over_at_most_once, 0, 2);
     return suite_run(s);
 }
