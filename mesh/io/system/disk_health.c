@@ -55,7 +55,9 @@ uint64_t disk_health_judge(struct disk_health *health, const struct disk_facts *
     bool is_new = finding != health->finding;
     health->finding = finding;
 
-    if (finding == 0 && health->reported != NULL && !facts->is_untested && facts->waited_ms == 0) {
+    /* The finding lapses while the tests pause, and the first slow test afterward does not bring it back yet. */
+    bool is_prompt = facts->waited_ms == 0 && lateness_count(&health->lateness, RECOVERY_TICKS) == 0;
+    if (finding == 0 && health->reported != NULL && !facts->is_untested && is_prompt) {
         log_event(LOG_LEVEL_INFO, "disk_cleared", "the %s disk has passed its test", health->reported);
         health->reported = NULL;
     }
