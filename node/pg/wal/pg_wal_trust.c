@@ -114,13 +114,13 @@ void pg_wal_trust_keep(struct hand *h)
 /* Checks that crash recovery will reach all the WAL that this primary had flushed, and distrusts the directory if
  * not.  Intact records after an unreadable one also suggest damage, but a power failure can leave unflushed writes in
  * the same state.  They therefore cause distrust only if another server can take over. */
-static void examine_primary(struct hand *h, const struct pg_control *control, lsn_t flushed)
+static bool examine_primary(struct hand *h, const struct pg_control *control, lsn_t flushed)
 {
     char why[PG_DETAIL_SIZE];
     struct wal_end end = {0};
     struct wal_reader *r = wal_reader_open(h->config->data_dir, control->timeline);
     if (!r)
-        return;
+        return false;
 
     lsn_t readable = wal_reader_walk_from_redo(r, control->redo, UINT64_MAX);
     lsn_t known = flushed > h->goal.reported ? flushed : h->goal.reported;
@@ -130,7 +130,7 @@ static void examine_primary(struct hand *h, const struct pg_control *control, ls
     bool failed = r->failed; /* PostgreSQL cannot read that file either, and refuses to start. */
     wal_reader_close(r);
     if (failed || (!is_short && end.complete <= readable))
-        return;
+        return !failed;
 
     snprintf(why, sizeof why,
              "this primary's WAL is unreadable at %X/%X, although it was written up to %X/%X",
@@ -140,6 +140,7 @@ static void examine_primary(struct hand *h, const struct pg_control *control, ls
     else
         log_event(LOG_LEVEL_WARNING, "wal_cut_short", "%s; no standby can take over, so recovery ends there",
                   why);
+    return true;
 }
 
 /* Detects a standby that somebody started as a primary by removing standby.signal.  Unlike a promoted standby, such a
@@ -162,31 +163,36 @@ bool pg_wal_trust_forget_role(struct hand *h)
     return pg_process_note(h, ROLE_NOTE, NULL);
 }
 
-static void examine(struct hand *h)
+/* Returns false if a file could not be read, so that the next start must look again. */
+static bool examine(struct hand *h)
 {
     struct pg_control control;
     const struct wal_role role = read_role(h);
     bool was_primary = role.primary && role.dir == h->goal.dir;
     h->content.wrote_timeline = was_primary ? role.timeline : 0;
     if (was_primary && role.timeline != h->goal.timeline && h->goal.upstream != MEMBER_NONE)
-        return; /* This former primary's WAL will be compared with the new primary's instead. */
-    if (!pg_process_control(h, &control, NULL) || control.standby || pg_process_has_file(h, "backup_label"))
-        return;
+        return true; /* This former primary's WAL will be compared with the new primary's instead. */
+
+    if (!pg_process_control(h, &control, NULL))
+        return false;
+    if (control.standby || pg_process_has_file(h, "backup_label"))
+        return true;
     if (pg_wal_trust_ran_alone(h, &control)) {
         distrust(h, "this standby was started as a primary outside pgmesh");
-        return;
+        return true;
     }
+
     h->content.wrote_timeline = control.timeline;
-    if (h->goal.upstream == MEMBER_NONE && control.timeline == h->goal.timeline)
-        examine_primary(h, &control, was_primary && role.timeline == control.timeline ? role.flushed : 0);
+    if (h->goal.upstream != MEMBER_NONE || control.timeline != h->goal.timeline)
+        return true;
+    return examine_primary(h, &control, was_primary && role.timeline == control.timeline ? role.flushed : 0);
 }
 
 bool pg_wal_trust_examine(struct hand *h)
 {
     if (h->goal.system_id == 0 || h->goal.dir == 0)
         return true;
-    if (!hand_sample(h).distrusted && !h->content.examined)
-        examine(h);
-    h->content.examined = true;
+    if (!h->content.examined)
+        h->content.examined = hand_sample(h).distrusted || examine(h);
     return hand_sample(h).distrusted != h->goal.dir;
 }
