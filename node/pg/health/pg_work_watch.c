@@ -44,6 +44,7 @@ struct pg_work_watch {
     pid_t tested_server; /* the postmaster for which the test files are open; 0: they are closed */
     instant requested;   /* the last test */
     int64_t paused_ms;   /* the part of h->paused_ms that has been discounted */
+    int64_t leased_ms;   /* the part of it that came before the lease ended */
     instant read_at;     /* never: there is no reading since PostgreSQL became late */
     struct pg_work_reading reading;
     bool is_busy, is_loaded;
@@ -229,17 +230,21 @@ static uint64_t judge_disks(struct pg_work_watch *w, instant now)
 }
 
 /* The guard freezes PostgreSQL when the lease ends, and its page outlives this agent. */
-static uint32_t measure_freeze(const struct hand *h)
+static uint32_t measure_freeze(struct pg_work_watch *w)
 {
+    const struct hand *h = w->h;
     HAND_ASSERT_LOCKED(h);
 
     struct fence_lease lease;
-    if (!atomic_load(&h->setup.page->frozen) || !fence_page_read(h->setup.page, &lease) ||
-        instant_is_never(lease.until))
+    if (!fence_page_read(h->setup.page, &lease) || instant_is_never(lease.until))
+        return 0;
+    if (hand_ms_since(lease.until) <= 0)
+        w->leased_ms = h->paused_ms;
+    if (!atomic_load(&h->setup.page->frozen))
         return 0;
 
     /* A pause of the whole host does not count, because the lease can return only afterward. */
-    int64_t ms = hand_ms_since(lease.until) - h->paused_ms;
+    int64_t ms = hand_ms_since(lease.until) - (h->paused_ms - w->leased_ms);
     return ms > 0 && ms < INT32_MAX ? (uint32_t)ms : 0;
 }
 
@@ -268,7 +273,7 @@ static bool report(struct pg_work_watch *w, enum pg_late late)
                         pg_tablespace_test_judge(&w->tablespaces, h->config->core.answer_timeout_ms, now);
     is_news |= findings != h->sample.disk_findings;
     h->sample.disk_findings = findings;
-    h->sample.frozen_ms = measure_freeze(h);
+    h->sample.frozen_ms = measure_freeze(w);
     h->sample.loaded = w->is_loaded;
     h->sample.disk_test_ms = test_ms;
     h->sample.busy = w->is_busy;
