@@ -59,12 +59,22 @@ static bool has_quorum(const struct fitness_facts *f, uint32_t among)
     return quorum_reached(&f->record->voters, votes);
 }
 
-/* A standby that may not be promoted helps with its seal.  If it is ahead, the candidate copies the rest, which takes a
- * session there. */
-static bool has_seals(const struct fitness_facts *f, const struct fitness_member *candidate, uint32_t among)
+static bool have_commits(const struct fitness_facts *f, uint32_t among)
 {
     struct sealed seals[MEMBERS_MAX];
     size_t n = 0;
+
+    for (int i = 0; i < f->n; i++)
+        if ((among >> i & 1) && f->members[i].sealed_dir != 0)
+            seals[n++] = (struct sealed){.id = f->members[i].id, .dir = f->members[i].sealed_dir};
+    return seals_suffice(f->record, seals, n);
+}
+
+/* A standby that may not be promoted helps with its seal.  If it is ahead, the candidate copies the rest, which takes a
+ * session there. */
+static uint32_t find_helpers(const struct fitness_facts *f, const struct fitness_member *candidate)
+{
+    uint32_t helpers = 0;
 
     for (int i = 0; i < f->n; i++) {
         const struct fitness_member *m = &f->members[i];
@@ -72,10 +82,10 @@ static bool has_seals(const struct fitness_facts *f, const struct fitness_member
 
         if (dir_is_log(m->sealed_dir))
             helps = candidate->reaches_log;
-        if ((among >> i & 1) && helps && m->sealed_dir != 0 && can_store(m))
-            seals[n++] = (struct sealed){.id = m->id, .dir = m->sealed_dir};
+        if (helps && can_store(m))
+            helpers |= 1U << i;
     }
-    return seals_suffice(f->record, seals, n);
+    return helpers;
 }
 
 static void assess_takeover(const struct fitness_facts *f, int server, uint32_t among, struct fitness *out)
@@ -83,7 +93,8 @@ static void assess_takeover(const struct fitness_facts *f, int server, uint32_t 
     const struct fitness_member *m = &f->members[server];
 
     out->has_quorum = has_quorum(f, among);
-    out->has_seals = has_seals(f, m, among);
+    out->has_commits = have_commits(f, among);
+    out->has_seals = have_commits(f, among & find_helpers(f, m));
 
     out->lag_bytes = -1;
     if (f->written != 0 && m->lsn != 0)
@@ -137,6 +148,7 @@ static void assess_commits(const struct fitness_facts *f, int server, uint32_t a
         if (i == server || !(among >> i & 1) || !follows)
             continue;
 
+        out->listed += sync_set_find(&f->record->sync[0], m->id) != NULL;
         if (f->needs_two_sites && !is_same_site(m, primary))
             far++;
         else

@@ -46,6 +46,7 @@ struct fitness {
 
     /* If the primary were lost: */
     bool has_quorum;    /* Enough voters could store a vote. */
+    bool has_commits;   /* Those who could be sealed hold every commit between them. */
     bool has_seals;     /* Enough seals would prove that it, or another eligible server, has every commit. */
     int64_t lag_bytes;  /* the WAL that it lacks; -1: not known */
     int64_t loss_bytes; /* how much of that may have been acknowledged; -1: not known */
@@ -55,7 +56,8 @@ struct fitness {
 
     /* If it were the primary: */
     unsigned copies, sites; /* how many standbys, and how many sites, each commit would be sure to reach */
-    bool has_standbys;      /* They are as many as the durability needs, and at least sync_standbys. */
+    unsigned listed;        /* how many of those that could acknowledge are synchronous standbys already */
+    bool has_standbys;      /* The copies are as many as the durability needs, and at least sync_standbys. */
     bool has_log;           /* A witness would stand in for them. */
     bool can_commit;
 };

@@ -45,18 +45,11 @@ static void base_read(const struct view *v, struct record *base)
     }
 }
 
-static bool has_witness(const struct view *v, uint32_t there)
+/* Tells whether a listed witness is on that side, and would give its seal. */
+static bool has_log_seal(const struct view *v, uint32_t there)
 {
-    return v->log.witness != NULL && there >> (v->log.witness - v->members) & 1;
-}
-
-/* Adds the seal of a listed witness, if it would give one.  Returns the new number of seals. */
-static size_t add_log_seal(const struct view *v, uint32_t there, struct sealed seals[static DATABASES_MAX],
-                           size_t n)
-{
-    if (n < DATABASES_MAX && has_witness(v, there) && FIELD_FLAG(v->log.json, sealable))
-        seals[n++] = (struct sealed){.id = v->log.witness->id, .dir = 1};
-    return n;
+    return v->log.witness != NULL && there >> (v->log.witness - v->members) & 1 &&
+           FIELD_FLAG(v->log.json, sealable);
 }
 
 static struct fitness_member describe_member(const struct view *v, const struct view_member *m)
@@ -117,15 +110,6 @@ static struct fitness assess(const struct view *v, const struct view_member *m, 
     return fitness_assess(&facts, (int)(m - v->members), there);
 }
 
-static void count_votes(const struct view *v, struct view_side *s)
-{
-    for (int i = 0; i < v->n; i++) {
-        s->voters += v->members[i].voter;
-        s->votes += v->members[i].voter && v->members[i].votes && s->there >> i & 1;
-    }
-    s->quorum = v->n > 0 && assess(v, v->members, s->there).has_quorum;
-}
-
 /* Returns a member of that side which is heard, but would stop as soon as it had to store something. */
 static const struct view_member *find_unwritable(const struct view *v, uint32_t there)
 {
@@ -137,37 +121,40 @@ static const struct view_member *find_unwritable(const struct view *v, uint32_t 
     return NULL;
 }
 
-/* Would the databases of this side be enough to be sealed?  The policy's own arithmetic. */
-static void count_seals(const struct view *v, struct view_side *s)
+static void assess_side(const struct view *v, struct view_side *s)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    if (v->n == 0)
+        return;
+
+    for (int i = 0; i < v->n; i++) {
+        s->voters += v->members[i].voter;
+        s->votes += v->members[i].voter && v->members[i].votes && s->there >> i & 1;
+    }
+
+    struct fitness fit = assess(v, primary != NULL ? primary : v->members, s->there);
+    s->quorum = fit.has_quorum;
+    s->seals = fit.has_commits;
+    s->wanted = v->durability == DURABILITY_ASYNC ? 0 : (int)v->sync_k;
+    s->confirming = (int)fit.listed + (has_log_seal(v, s->there) && v->log.is_usable && v->log.witness->in_sync);
+}
+
+static void explain_missing_seals(const struct view *v, struct view_side *s)
 {
     struct record base;
-    struct sealed seals[DATABASES_MAX];
-    size_t n = 0;
     base_read(v, &base);
 
     const char *unfit = NULL;
-    for (int i = 0; i < v->n && n < DATABASES_MAX; i++) {
+    for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
-        if (!(s->there >> i & 1) || !m->is_database)
-            continue;
-        if (m->sealable)
-            seals[n++] = (struct sealed){.id = m->id, .dir = 1};
-        else if (strcmp(m->name, v->primary) != 0)
+        if (s->there >> i & 1 && m->is_database && !m->is_primary && !m->sealable)
             unfit = m->name;
     }
-
-    size_t with_log = add_log_seal(v, s->there, seals, n);
-    s->seals = seals_suffice(&base, seals, with_log);
-    s->wanted = base.durability == DURABILITY_ASYNC ? 0 : base.sync[0].k;
-    for (size_t i = 0; i < (v->log.is_usable ? with_log : n); i++)
-        s->confirming += sync_set_find(&base.sync[0], seals[i].id) != NULL;
-    if (s->seals)
-        return;
 
     if (base.sync[0].n == 0 || (base.joint && base.sync[1].n == 0))
         snprintf(s->blocked, sizeof s->blocked,
                  "no standby is known to have every commit, so only %s can resume as primary", v->primary);
-    else if (with_log == n && v->log.witness != NULL && v->log.witness->in_sync)
+    else if (!has_log_seal(v, s->there) && v->log.witness != NULL && v->log.witness->in_sync)
         snprintf(s->blocked, sizeof s->blocked,
                  "the log of %s may hold acknowledged commits, but is unreachable or was lost",
                  v->log.witness->name);
@@ -351,18 +338,20 @@ static bool is_log_sufficient(const struct view *v, const struct view_side *s)
 
     if (base != NULL)
         with_base.there |= 1U << (base - v->members);
-    count_seals(v, &with_base);
+    assess_side(v, &with_base);
     if (with_base.seals)
         return true;
 
     /* A successor that is still listed does not acknowledge its own commits. */
     struct record record;
-    struct sealed seals[DATABASES_MAX];
+    struct sealed seals[2];
+    size_t n = 0;
     base_read(v, &record);
-    seals[0] = (struct sealed){.id = record.primary, .dir = 1};
+    seals[n++] = (struct sealed){.id = record.primary, .dir = 1};
+    if (has_log_seal(v, s->there))
+        seals[n++] = (struct sealed){.id = v->log.witness->id, .dir = 1};
     record.primary = MEMBER_NONE;
-    return FIELD_FLAG(v->log.json, base_is_backup) &&
-           seals_suffice(&record, seals, add_log_seal(v, s->there, seals, 1));
+    return FIELD_FLAG(v->log.json, base_is_backup) && seals_suffice(&record, seals, n);
 }
 
 /* Under async the best may lack more than max_loss of what the primary was last heard to have written. */
@@ -390,8 +379,9 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
     const struct view_member *primary = view_find(v, v->primary);
     *s = (struct view_side){.there = there};
     s->primary = primary != NULL && (there >> (primary - v->members) & 1);
-    count_votes(v, s);
-    count_seals(v, s);
+    assess_side(v, s);
+    if (!s->seals)
+        explain_missing_seals(v, s);
 
     if (s->primary)
         s->blocked[0] = '\0';
