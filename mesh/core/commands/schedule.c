@@ -4,6 +4,7 @@
 #include "mesh/core/state/log_view.h"
 #include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
+#include "mesh/core/state/operation.h"
 #include "mesh/core/primary/two_sites.h"
 
 #include <stdio.h>
@@ -46,45 +47,53 @@ const char *schedule_lacks(const struct core *c, char *out, size_t size)
     return NULL;
 }
 
-/* Counts the standbys other than `id` that may acknowledge commits.  Sets *confirm to the number of those that are
- * synchronous standbys now. */
-static unsigned count_others(const struct core *c, member_id id, unsigned *confirm)
+/* Assesses this primary as if all standbys in the mask were running. */
+static struct fitness assess_at_best(const struct core *c, uint32_t among)
 {
-    const struct record *r = decided(c);
-    unsigned others = 0;
-    *confirm = 0;
-    for (int i = 0; i < r->n_databases; i++) {
-        int m = member_index(c, r->databases[i]);
-        if (r->databases[i] == r->primary || r->databases[i] == id || m < 0 || !database_confirms(c, m))
-            continue;
-        others++;
-        *confirm += sync_set_find(&r->sync[0], r->databases[i]) != NULL;
+    struct fitness_facts f;
+
+    member_fitness_gather(c, &f);
+    for (int i = 0; i < f.n; i++)
+        f.members[i].confirms = record_is_database(f.record, f.members[i].id) && database_confirms(c, i);
+    return fitness_assess(&f, c->self_index, among);
+}
+
+/* Returns the members that the rules for sites and regions may leave unlisted until they are needed. */
+static uint32_t find_reserves(const struct core *c)
+{
+    uint32_t reserves = 0;
+
+    for (int i = 0; i < c->n_members; i++) {
+        bool is_reserve = c->roster.regions.near && member_is_remote(c, c->members[i].id, c->self);
+        if (operation_commit_sites(c) == 2)
+            is_reserve = strcmp(c->members[i].site, c->members[c->self_index].site) == 0;
+        reserves |= (uint32_t)is_reserve << i;
     }
-    return others;
+    return reserves;
 }
 
 bool schedule_could_spare(const struct core *c, member_id id)
 {
-    unsigned confirm;
-    return decided(c)->durability != DURABILITY_STRICT ||
-           count_others(c, id, &confirm) >= c->set.sync_standbys || member_fitness_has_stand_in(c, id);
+    return decided(c)->durability != DURABILITY_STRICT || assess_at_best(c, ~mask_of(c, id)).has_standbys ||
+           member_fitness_has_stand_in(c, id);
 }
 
 bool schedule_can_spare(const struct core *c, member_id id)
 {
     const struct record *r = decided(c);
-    unsigned confirm, others = count_others(c, id, &confirm);
     if (r->durability == DURABILITY_ASYNC || MUTANT(RESTART_TOGETHER))
         return true;
-    bool strict = r->durability == DURABILITY_STRICT;
+    if (r->joint)
+        return false;
 
     /* Another standby that is about to be listed is worth waiting for, because it could also take over. */
-    if (strict && !member_fitness_assess(c, c->self_index, ~mask_of(c, id)).has_standbys &&
-        member_fitness_has_stand_in(c, id))
-        return !r->joint && record_find_witness(r) != MEMBER_NONE;
+    uint32_t others = ~mask_of(c, id);
+    struct fitness rest = member_fitness_assess(c, c->self_index, others);
+    if (r->durability == DURABILITY_STRICT && !rest.has_standbys)
+        return member_fitness_has_stand_in(c, id) && record_find_witness(r) != MEMBER_NONE;
 
-    unsigned least = others < c->set.sync_standbys && !strict ? others : c->set.sync_standbys;
-    return !r->joint && confirm >= least;
+    bool do_enough_run = rest.has_standbys || rest.copies >= assess_at_best(c, others).copies;
+    return do_enough_run && rest.listed >= assess_at_best(c, others & ~find_reserves(c)).copies;
 }
 
 /* ---- how a command changes the cluster state ------------------------------------------------------------------- */

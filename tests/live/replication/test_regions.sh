@@ -50,6 +50,9 @@ must 'without its feeder, db4 streams from the primary' await 30 streams_from db
 start db3
 must 'and cascades again later' await 90 streams_from db4 db3
 
+must 'the only standby in Europe can be restarted' logged restart.txt pgmesh restart db2
+must 'and is synchronous again afterward' await 60 sync_set_is db2
+
 crash db2
 must 'without db2, the standbys in America are synchronous' await 30 sync_set_is 'db3 db4'
 start db2

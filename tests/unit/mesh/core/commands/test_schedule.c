@@ -215,6 +215,22 @@ START_TEST(strict_commits_would_wait_and_so_nobody_restarts)
 }
 END_TEST
 
+START_TEST(the_only_remote_standby_restarts_unless_commits_need_its_site)
+{
+    bool is_strict = _i == 1;
+    struct rig *r = order(running(), COMMAND_SITES_TWO, MEMBER_NONE, 0);
+    wait(r, 2000);
+    if (is_strict)
+        order(r, COMMAND_STRICT, MEMBER_NONE, 0);
+    wait(r, 2000);
+    ck_assert(!confirms(r, DB2) && confirms(r, DB3));
+
+    order(r, COMMAND_RESTART, DB3, 0);
+    wait(r, 2000);
+    ck_assert(r->answer.done != is_strict && confirms(r, DB2) != is_strict && confirms(r, DB3) == is_strict);
+}
+END_TEST
+
 START_TEST(the_cause_of_a_failed_restart_is_logged_in_full)
 {
     static const char cause[] = "could not access file \"/usr/lib/postgresql/15/lib/pg_stat_statements.so\": "
@@ -581,6 +597,7 @@ static Suite *suite(void)
     tcase_add_test(turn, nobody_is_next_before_the_former_confirms);
     tcase_add_test(turn, one_that_is_not_heard_is_not_waited_for);
     tcase_add_test(turn, strict_commits_would_wait_and_so_nobody_restarts);
+    tcase_add_loop_test(turn, the_only_remote_standby_restarts_unless_commits_need_its_site, 0, 2);
     tcase_add_test(turn, it_stops_at_one_that_does_not_come_back);
     tcase_add_test(turn, the_cause_of_a_failed_restart_is_logged_in_full);
     tcase_add_test(turn, a_standby_leaves_the_sync_set_first);
