@@ -16,8 +16,11 @@ enum { SHORT_ID_BYTES = 8 };
 /* What is known of one directory on the disk.  An empty `dir` marks one that has been removed. */
 struct installed {
     char dir[FILE_PATH_SIZE];
-    char cluster[NAME_SIZE];
+    char cluster[NAME_SIZE]; /* This is empty if its cluster file could not be loaded. */
     struct cluster_id id;
+    uint8_t key[KEY_SIZE];  /* The public key of a member that cannot start, or zeros. */
+    const char *unreadable; /* A file for which the system reported `error`, or NULL. */
+    int error;
     int n_listen; /* This is 0 if the member cannot start. */
     struct address listen[ADDRESSES_MAX];
 };
@@ -46,6 +49,25 @@ static const char *format_id(char out[static 2 * SHORT_ID_BYTES + 1], const stru
     return out;
 }
 
+static bool is_absent(const char *path)
+{
+    return access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
+}
+
+static bool read_public_key(const char *dir, uint8_t public[static KEY_SIZE], struct problem *err)
+{
+    struct key key;
+
+    *err = (struct problem){0};
+    if (!keys_read_later(join_path(dir, "state"), &key, err) &&
+        (err->fact[0] != '\0' || !keys_read(join_path(dir, "member.key"), &key, err)))
+        return false;
+
+    memcpy(public, key.public, KEY_SIZE);
+    keys_wipe(&key, sizeof key);
+    return true;
+}
+
 /* ---- the disk -------------------------------------------------------------------------------------------------- */
 
 static void note_member(struct installed *m, const char *dir, const struct cluster *cluster,
@@ -58,21 +80,50 @@ static void note_member(struct installed *m, const char *dir, const struct clust
         m->n_listen = listen_check_list(f, m->listen);
 }
 
-static bool read_disk(struct disk *disk, struct problem *err)
+/* A missing or invalid file keeps a member from starting until a seed corrects it, but a read error may pass. */
+static void note_read_error(struct installed *m)
+{
+    static const char *const files[] = {"cluster", "node.conf", "member.key", "state/member.key",
+                                        "state/roster"};
+
+    for (size_t i = 0; m->unreadable == NULL && i < sizeof files / sizeof files[0]; i++) {
+        size_t n = 0;
+        char *bytes = file_read(join_path(m->dir, files[i]), FILE_PUBLIC, FILE_TEXT_MAX, &n, NULL);
+        if (bytes != NULL) {
+            keys_wipe(bytes, n);
+            free(bytes);
+        } else if (errno != 0 && errno != ENOENT && errno != ENOTDIR) {
+            m->unreadable = files[i];
+            m->error = errno;
+        }
+    }
+}
+
+static void read_member(struct installed *m, const char *dir)
 {
     static struct cluster cluster;
+    struct problem ignored;
+
+    struct folder *f = folder_open(join_path(dir, "node.conf"), 1u << ROLE_WITNESS, &ignored);
+    if (f != NULL) {
+        note_member(m, dir, &f->cluster, f);
+        folder_close(&f);
+        return;
+    }
+
+    if (!cluster_load(join_path(dir, "cluster"), &cluster, NULL))
+        memset(&cluster, 0, sizeof cluster);
+    note_member(m, dir, &cluster, NULL);
+    read_public_key(m->dir, m->key, &ignored);
+    note_read_error(m);
+}
+
+static bool read_disk(struct disk *disk, struct problem *err)
+{
     struct listing l = listing_open(disk->members, ".");
 
-    for (const char *name; disk->n < LOOP_CLUSTERS_MAX && (name = listing_next(&l)) != NULL;) {
-        const char *dir = join_path(disk->members, name);
-        if (!cluster_load(join_path(dir, "cluster"), &cluster, NULL))
-            continue;
-
-        struct problem ignored;
-        struct folder *f = folder_open(join_path(dir, "node.conf"), 1u << ROLE_WITNESS, &ignored);
-        note_member(&disk->all[disk->n++], dir, &cluster, f);
-        folder_close(&f);
-    }
+    for (const char *name; disk->n < LOOP_CLUSTERS_MAX && (name = listing_next(&l)) != NULL;)
+        read_member(&disk->all[disk->n++], join_path(disk->members, name));
 
     /* A member that we overlooked would be installed a second time. */
     return listing_close(&l) ||
@@ -135,7 +186,7 @@ static bool remove_listed_clusters(struct disk *disk, const char *list, struct p
         bool is_known = false;
         for (struct installed *m = disk->all; m < disk->all + disk->n; m++) {
             const struct installed was = *m;
-            if (m->dir[0] == '\0' || !has_id(&m->id, entry))
+            if (m->cluster[0] == '\0' || !has_id(&m->id, entry))
                 continue;
             if (!discard_member(disk, m, err))
                 return false;
@@ -149,16 +200,19 @@ static bool remove_listed_clusters(struct disk *disk, const char *list, struct p
     }
 
     for (const struct installed *m = disk->all; is_any_unknown && m < disk->all + disk->n; m++)
-        if (m->dir[0] != '\0')
+        if (m->cluster[0] != '\0')
             printf("The ID of cluster \"%s\" is %s.\n", m->cluster, format_id(id, &m->id));
     return true;
 }
 
 /* ---- one directory of the seed --------------------------------------------------------------------------------- */
 
-static bool is_of_cluster(const struct installed *m, const struct cluster *cluster)
+/* A member without a usable cluster file is recognized by `key`, which is that of the seed's member. */
+static bool is_of_cluster(const struct installed *m, const struct cluster *cluster, const uint8_t *key)
 {
-    return m->dir[0] != '\0' && memcmp(&m->id, &cluster->id, sizeof m->id) == 0;
+    if (m->cluster[0] == '\0')
+        return memcmp(m->key, key, KEY_SIZE) == 0;
+    return memcmp(&m->id, &cluster->id, sizeof m->id) == 0;
 }
 
 /* Gives the seed's directory the disk's roster, plus its own lines as far as a member would accept them from a peer.  The
@@ -175,7 +229,7 @@ static bool merge_roster(const struct installed *m, const char *dir, struct prob
         return false;
 
     const char *path = join_path(dir, "state/roster");
-    if (access(path, F_OK) == 0) {
+    if (!is_absent(path)) {
         char *lines = file_read(path, FILE_TEXT, ROSTER_MAX, &n, err);
         if (lines == NULL)
             return false;
@@ -183,7 +237,7 @@ static bool merge_roster(const struct installed *m, const char *dir, struct prob
         /* Lines that a former root key signed are refused, and an old seed is full of them. */
         f.roster.judges = true;
         if (!roster_merge(&f.roster, &f.cluster, lines, n, path, &news, &ignored))
-            printf("Cluster \"%s\": some lines of the seed's roster were ignored: %s.\n", m->cluster,
+            printf("Cluster \"%s\": some lines of the seed's roster were ignored: %s.\n", f.cluster.name,
                    ignored.fact);
         free(lines);
     }
@@ -206,14 +260,16 @@ static bool check_directories(const struct config *config, const char *dir, stru
     return problem_hint(err, "Remove it from node.conf.");
 }
 
-static struct folder *open_seed_directory(const struct disk *disk, const char *dir, struct problem *err)
+/* Sets `key` to the public key of the seed's member. */
+static struct folder *open_seed_directory(const struct disk *disk, const char *dir,
+                                          uint8_t key[static KEY_SIZE], struct problem *err)
 {
     static struct cluster cluster;
 
-    if (!cluster_load(join_path(dir, "cluster"), &cluster, err))
+    if (!cluster_load(join_path(dir, "cluster"), &cluster, err) || !read_public_key(dir, key, err))
         return NULL;
     for (const struct installed *m = disk->all; m < disk->all + disk->n; m++)
-        if (is_of_cluster(m, &cluster) && !merge_roster(m, dir, err))
+        if (is_of_cluster(m, &cluster, key) && !merge_roster(m, dir, err))
             return NULL;
 
     struct folder *f = folder_open(join_path(dir, "node.conf"), 1u << ROLE_WITNESS, err);
@@ -227,30 +283,27 @@ static struct folder *open_seed_directory(const struct disk *disk, const char *d
 static bool find_owner(const struct installed *m, const struct cluster *cluster,
                        const struct cluster_member **owner, struct problem *err)
 {
-    struct key key;
+    uint8_t key[KEY_SIZE];
 
-    *err = (struct problem){0};
-    if (!keys_read_later(join_path(m->dir, "state"), &key, err) &&
-        (err->fact[0] != '\0' || !keys_read(join_path(m->dir, "member.key"), &key, err)))
+    if (!read_public_key(m->dir, key, err))
         return false;
 
     *owner = NULL;
     for (int i = 0; i < cluster->n; i++) {
         const struct member *candidate = &cluster->members[i].member;
-        if (!candidate->revoked && cluster_member_has_key(candidate, key.public))
+        if (!candidate->revoked && cluster_member_has_key(candidate, key))
             *owner = &cluster->members[i];
     }
-    keys_wipe(&key, sizeof key);
     return true;
 }
 
 /* Sets *same to the directory of the seed's member, if it has one, and removes those of the cluster's former members. */
-static bool match_member(struct disk *disk, const struct folder *f, struct installed **same,
-                         struct problem *err)
+static bool match_member(struct disk *disk, const struct folder *f, const uint8_t *key,
+                         struct installed **same, struct problem *err)
 {
     for (struct installed *m = disk->all; m < disk->all + disk->n; m++) {
         const struct cluster_member *owner = NULL;
-        if (!is_of_cluster(m, &f->cluster))
+        if (!is_of_cluster(m, &f->cluster, key))
             continue;
         if (!find_owner(m, &f->cluster, &owner, err))
             return false;
@@ -317,18 +370,31 @@ static bool correct_member(struct installed *m, const char *dir, const struct fo
 
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         const char *from = join_path(dir, files[i]), *to = join_path(m->dir, files[i]);
-        if (access(from, F_OK) != 0 || has_same_text(from, to))
+        if (is_absent(from) || has_same_text(from, to))
             continue;
         if (!file_rename(from, to, err))
             return false;
-        printf("Cluster \"%s\": took %s for member \"%s\".\n", m->cluster, files[i], f->config.member);
+        printf("Cluster \"%s\": took %s for member \"%s\".\n", f->cluster.name, files[i], f->config.member);
         is_changed = true;
     }
     if (!is_changed)
-        printf("Cluster \"%s\": the seed has nothing new for member \"%s\".\n", m->cluster, f->config.member);
+        printf("Cluster \"%s\": the seed has nothing new for member \"%s\".\n", f->cluster.name,
+               f->config.member);
 
     snprintf(home, sizeof home, "%s", m->dir);
     note_member(m, home, &f->cluster, f);
+    return true;
+}
+
+static bool check_all_readable(const struct disk *disk, struct problem *err)
+{
+    for (const struct installed *m = disk->all; m < disk->all + disk->n; m++) {
+        if (m->unreadable == NULL)
+            continue;
+        problem_fact(err, "could not read \"%s/%s\": %s", m->dir, m->unreadable, strerror(m->error));
+        problem_detail(err, "That directory may hold the same member, or one with the same port.");
+        return problem_hint(err, "Restart the appliance when its disk works again, or replace the disk.");
+    }
     return true;
 }
 
@@ -338,6 +404,8 @@ static bool add_member(struct disk *disk, const char *dir, const struct folder *
 
     if (disk->n == LOOP_CLUSTERS_MAX)
         return problem_fact(err, "the appliance cannot have more than %d witnesses", LOOP_CLUSTERS_MAX);
+    if (!check_all_readable(disk, err))
+        return false;
 
     /* The witnesses of several clusters often have the same name. */
     snprintf(name, sizeof name, "%s", f->config.member);
@@ -356,14 +424,15 @@ static bool add_member(struct disk *disk, const char *dir, const struct folder *
 static bool take_directory(struct disk *disk, const char *dir, const char *removed, struct problem *err)
 {
     struct installed *same = NULL;
-    struct folder *f = open_seed_directory(disk, dir, err);
+    uint8_t key[KEY_SIZE];
+    struct folder *f = open_seed_directory(disk, dir, key, err);
     if (f == NULL)
         return false;
 
     bool is_taken = false;
     if (is_listed(removed, &f->cluster.id))
         problem_fact(err, "cluster \"%s\" is listed in the file \"remove\"", f->cluster.name);
-    else if (match_member(disk, f, &same, err) && check_ports(disk, f, same, err))
+    else if (match_member(disk, f, key, &same, err) && check_ports(disk, f, same, err))
         is_taken = same != NULL ? correct_member(same, dir, f, err) : add_member(disk, dir, f, err);
 
     folder_close(&f);
@@ -411,7 +480,7 @@ int seed_install(const char *staged, const char *members)
 
     char *removed = NULL;
     bool is_whole = true;
-    if (access(join_path(staged, "remove"), F_OK) == 0) {
+    if (!is_absent(join_path(staged, "remove"))) {
         removed = file_read(join_path(staged, "remove"), FILE_TEXT, FILE_TEXT_MAX, NULL, &err);
         if (removed == NULL || !remove_listed_clusters(&disk, removed, &err))
             is_whole = report_refusal("remove", &err);

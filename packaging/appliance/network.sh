@@ -6,7 +6,8 @@ resolv_conf=${resolv_conf:-/etc/resolv.conf}
 
 # Prints a file of settings as plain ASCII, whether it was saved in UTF-8 or UTF-16, and with any kind of line end.
 read_text() { # file
-    LC_ALL=C tr -d '\000\357\273\277\376\377' <"$1" | awk '{ sub(/\r$/, ""); gsub(/\r/, "\n") } 1'
+    text=$(LC_ALL=C tr -d '\000\357\273\277\376\377' <"$1") || return
+    printf '%s\n' "$text" | awk '{ sub(/\r$/, ""); gsub(/\r/, "\n") } 1'
 }
 
 # Prints "CARD KEY VALUE" for each setting, or "? REASON" for a line that is not one.
@@ -63,9 +64,10 @@ read_network_file() { # file, cards...
     mkdir -p "$settings"
     file=$1
     shift
-    [ -f "$file" ] || return 0
+    [ -e "$file" ] || return 0
+    lines=$(read_text "$file") || notice 'Could not read the file "network" from the disk, so all cards use DHCP.'
 
-    read_text "$file" | parse_settings "$*" | while read -r card key value; do
+    printf '%s\n' "$lines" | parse_settings "$*" | while read -r card key value; do
         case $card in
             '?') notice "$key $value" ;;
             *) echo "$value" >>"$settings/$card.$key" ;;

@@ -9,19 +9,20 @@ has_members() {
 
 # Windows and some tools for CD images change the case of a name, and Notepad appends ".txt".
 find_file() { # directory, name
-    find "$1" -mindepth 1 -maxdepth 1 \( -iname "$2" -o -iname "$2.txt" \) 2>/dev/null | sort | head -n 1
+    found=$(find "$1" -mindepth 1 -maxdepth 1 \( -iname "$2" -o -iname "$2.txt" \)) || return
+    printf '%s\n' "$found" | sort | head -n 1
 }
 copy_file() { # directory, name, other directory
-    path=$(find_file "$1" "$2")
-    [ -z "$path" ] || cp "$path" "$3/$2" || echo "Could not copy \"${path#"$seed_root"/}\" from the seed."
+    path=$(find_file "$1" "$2") || return
+    [ -z "$path" ] || cp "$path" "$3/$2"
 }
 
 # The vote file is not among these files. A seed can be read any number of times, so that file could be older than a vote.
 stage_member() { # directory on the seed, its copy
-    mkdir -p "$2/state"
-    for name in node.conf cluster member.key; do copy_file "$1" "$name" "$2"; done
-    state=$(find_file "$1" state)
-    for name in roster member.key; do [ -z "$state" ] || copy_file "$state" "$name" "$2/state"; done
+    mkdir -p "$2/state" || return
+    for name in node.conf cluster member.key; do copy_file "$1" "$name" "$2" || return; done
+    state=$(find_file "$1" state) || return
+    for name in roster member.key; do [ -z "$state" ] || copy_file "$state" "$name" "$2/state" || return; done
 }
 
 find_cluster() { awk '$1 == "name" { print $2 }' "${1%/*}/cluster" | tr -d '\r'; } # node.conf
@@ -36,13 +37,17 @@ report_lost_logs() { # what list_log_keepers printed before
     done
 }
 
-set_keep_wal() { # file with the size
-    size=$(read_text "$1" | head -n 1)
+copy_with_keep_wal() { # node.conf, its copy, size
+    lines=$(cat "$1") && cp -p "$1" "$2" || return
+    printf '%s\nkeep_wal = %s\n' "$(printf '%s\n' "$lines" | sed '/^[[:space:]]*keep_wal[[:space:]=]/d')" "$3" >"$2"
+}
+
+set_keep_wal() { # contents of the file
+    size=$(printf '%s\n' "$1" | head -n 1)
     for conf in "$votes"/members/*/node.conf; do
         [ -f "$conf" ] || continue
-        cp -p "$conf" "$conf.new"
-        sed '/^[[:space:]]*keep_wal[[:space:]=]/d' "$conf" | awk -v size="$size" '1; END { print "keep_wal = " size }' >"$conf.new"
-        if said=$(as_witness pgmesh-witness --config "$conf.new" --show keep_wal 2>&1); then
+        if said=$(copy_with_keep_wal "$conf" "$conf.new" "$size" 2>&1) &&
+            said=$(as_witness pgmesh-witness --config "$conf.new" --show keep_wal 2>&1); then
             sync
             mv "$conf.new" "$conf"
             echo "Cluster \"$(find_cluster "$conf")\": took keep_wal = $size."
@@ -53,43 +58,48 @@ set_keep_wal() { # file with the size
     done
 }
 
-take_network_file() { # file
-    if cp "$1" "$votes/network.new" && sync && mv "$votes/network.new" "$votes/network"; then
-        echo 'Took the file "network" from the seed.'
-    else
-        echo 'Could not copy the file "network" from the seed.'
-    fi
-}
-
-import_seed() { # directory
-    seed_root=$1
-    former_keepers=$(list_log_keepers)
-    rm -rf "$votes/new"
+# Copies the seed to $votes/new, and sets $keep_wal if it has that file.
+stage_seed() { # directory
+    unset keep_wal
+    rm -rf "$votes/new" "$votes/network.new"
     mkdir "$votes/new"
 
-    for entry in "$seed_root"/*; do
+    for entry in "$1"/*; do
         case $(printf '%s' "${entry##*/}" | tr '[:upper:]' '[:lower:]') in
-            network | network.txt) take_network_file "$entry" ;;
+            network | network.txt) cp "$entry" "$votes/network.new" ;;
             remove | remove.txt) read_text "$entry" >"$votes/new/remove" ;;
-            keep_wal | keep_wal.txt | 'system volume information' | '*') ;;
+            keep_wal | keep_wal.txt) keep_wal=$(read_text "$entry") ;;
+            'system volume information' | '*') ;;
             *)
-                if [ -n "$(find_file "$entry" node.conf)" ]; then
+                conf=$(find_file "$entry" node.conf) || return
+                if [ -n "$conf" ]; then
                     stage_member "$entry" "$votes/new/${entry##*/}"
                 else
                     echo "NOT TAKEN from the seed: \"${entry##*/}\", which is not a directory with a node.conf."
                 fi
                 ;;
-        esac
+        esac || return
     done
+}
+
+import_seed() { # directory
+    former_keepers=$(list_log_keepers)
+
+    # A part of a seed can be valid and still be wrong, such as half of node.conf, or a member without the file keep_wal.
+    if ! stage_seed "$1" 2>&1; then
+        echo "NOT TAKEN from the seed: all files, because \"${entry##*/}\" could not be copied."
+        rm -rf "$votes/new" "$votes/network.new"
+        return
+    fi
 
     chmod -R u=rwX,go= "$votes/new"
     give_to_witness "$votes/new" "$votes/members"
     sync
+    [ ! -e "$votes/network.new" ] || { mv "$votes/network.new" "$votes/network" 2>&1 && echo 'Took the file "network" from the seed.'; }
     as_witness pgmesh-witness --install-seed "$votes/new" "$votes/members" 2>&1
     rm -rf "$votes/new"
 
-    path=$(find_file "$seed_root" keep_wal)
-    [ -z "$path" ] || set_keep_wal "$path"
+    [ -z "${keep_wal+set}" ] || set_keep_wal "$keep_wal"
     report_lost_logs "$former_keepers"
     sync
 }

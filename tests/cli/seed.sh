@@ -84,6 +84,40 @@ boot
 verdict "another member's roster brings the certificate" grep -q ' wit1 ' disk/members/wit1/state/roster
 verdict 'none of this touched the votes' [ "$(cksum <disk/members/wit1/state/store)" = "$votes" ]
 
+# Not even root can read a link that leads to itself.
+make_unreadable() { # files
+    local file
+    for file; do rm -f "$file" && ln -s "${file##*/}" "$file"; done
+}
+before=$(describe_disk disk)
+make_seed old/wit1
+for damage in 'truncate -s 40' rm make_unreadable; do
+    $damage disk/members/wit1/cluster
+    boot
+    verdict "$damage: the cluster file is repaired" has 'Cluster "orders": took cluster'
+    verdict "$damage: the member is installed once, with its votes and its roster" [ "$(describe_disk disk)" = "$before" ]
+done
+
+make_unreadable disk/members/wit1/{cluster,member.key}
+boot
+verdict 'a member that cannot be identified is reported' has "could not read \"$PWD/disk/members/wit1/cluster\""
+verdict 'and is not installed again' [ "$(ls disk/members)" = wit1 ]
+cp --remove-destination -p old/wit1/{cluster,member.key} disk/members/wit1/
+
+for file in wit1/state/roster keep_wal remove network; do
+    make_seed old/wit1
+    echo '# edited' >>seed/wit1/node.conf
+    make_unreadable "seed/$file"
+    boot
+    verdict "an unreadable $file on the seed is reported" has "\"${file%%/*}\" could not be copied"
+    verdict 'and nothing is taken' [ "$(describe_disk disk)" = "$before" ]
+done
+
+echo 'mtu = 1400' >network
+make_seed network
+boot
+verdict 'a readable file "network" is taken' cmp -s network disk/network
+
 # Another cluster has a witness of the same name.
 make_cluster() { # name, directory, port
     "$pgmesh" init --open-root-key --cluster "$1" --out "$2" --member "db1,database,fra,$net.1:$3" \
@@ -95,6 +129,14 @@ make_seed again/wit1
 boot
 verdict 'a cluster cannot take the port of another, even under its name' has 'port 7400 is used by the installed cluster "orders"'
 id=$(sed -n 's/.*(ID \([0-9a-f]*\)).*/\1/p' <<<"$out")
+make_unreadable disk/members/wit1/node.conf
+boot
+verdict 'nor while the port of the other cannot be read' [ "$(ls disk/members)" = wit1 ]
+cp --remove-destination -p old/wit1/node.conf disk/members/wit1/
+
+# Version 0.5 installed any directory with a node.conf. One that can never start is no obstacle.
+mkdir disk/members/incomplete
+cp old/wit1/node.conf disk/members/incomplete/
 make_cluster stock stock 7401
 make_seed stock/wit1
 boot
@@ -165,6 +207,9 @@ printf '%s\n' 'eth1.address=10.1.3.5/24' 'gateway=10.1.3.1' 'address=10.0.3.5' >
 apply_file
 verdict 'an address needs its prefix' has 'Line 3 of the file'
 verdict 'a setting of a card without an address is reported' has 'The setting gateway of eth0 was ignored'
+
+appliance 'read_network_file disk eth0'
+verdict 'a file that cannot be read is reported' has 'Could not read the file "network"'
 
 : >network
 apply_file
