@@ -40,6 +40,7 @@ struct sender_order {
     uint64_t run; /* 0: stay idle.  With each new number, begin again by witness_log_needs_reset(). */
     struct wal_position base; /* Trim up to here, also while idle; zeros: do not. */
     bool is_alone; /* No standby is listed: report "applied", and let logical clients wait for us. */
+    bool is_archive_shared; /* A standby reads our archive, so what we can read there is not only ours. */
     uint8_t n_history;
     struct history_row history[HISTORY_MAX];
 };
@@ -88,7 +89,7 @@ struct log_news {
      * heard from a primary, for a successor that was away. */
     struct wal_position backup_reach;
 
-    /* A standby's directory, if it has shown that it can read the archive; otherwise 0.  A witness repeats what it last
+    /* A server's directory, if it has shown that it can read the archive; otherwise 0.  A witness repeats what it last
      * heard from the log's base, for a primary whose agent restarts. */
     dir_id archive_reader;
 };

@@ -331,7 +331,9 @@ struct pg_sample {
     char idle_slot[PG_SLOT_SIZE]; /* the slot of a streamed archive that is late because nobody reads it, or "" */
     lsn_t archived_lsn;      /* The archive has the WAL before this position; 0: not known. */
     bool archive_unverified; /* It may lack WAL of an earlier primary. */
-    bool reads_archive;      /* A standby's restore_command has fetched a segment that equals its own. */
+    bool reads_archive;      /* Its restore_command has fetched a segment that equals its own. */
+    bool fetches_back;       /* As the primary, it is not known to lack a command that reads the archive. */
+    lsn_t fetched_lsn;       /* It has fetched the WAL from the witness log's base up to here. */
     lsn_t backup_reach;      /* A good backup and the archive lead up to here, and pg_wal has the rest; 0: they do not. */
     char archive_lacks[2][PG_SEGMENT_SIZE]; /* first and last segment that is missing in the archive; "" */
     uint8_t n_standbys;

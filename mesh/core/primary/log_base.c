@@ -100,10 +100,24 @@ static void count_archive(struct core *c, const struct log_news *log)
 
     const struct wal_log_state *state = &log->report.state;
     bool is_filling = log->report.is_full || state->used_bytes > state->size_bytes / 4 * 3;
-    bool is_archive_whole =
-        s->reads_archive && !s->archive_unverified && !(s->preflight & PREFLIGHT_ARCHIVE_GAP);
-    if (is_filling && is_archive_whole && s->archived_lsn <= s->lsn)
-        consider_standby(c, standby.member, standby.dir, s->archived_lsn);
+    bool is_archive_whole = s->fetches_back && !s->archive_unverified && !(s->preflight & PREFLIGHT_ARCHIVE_GAP);
+    if (is_filling && is_archive_whole && s->fetched_lsn <= s->archived_lsn && s->archived_lsn <= s->lsn)
+        consider_standby(c, standby.member, standby.dir, s->fetched_lsn);
+}
+
+/* Returns the position up to which a backup and the archive can stand for a log that now starts at `begin`.  The log may
+ * have the only other copy of WAL that archive_command has discarded, so it keeps what was not fetched back. */
+static lsn_t find_backup_base(const struct core *c, const struct log_news *log, lsn_t begin)
+{
+    const struct pg_sample *s = &c->sample;
+    if (s->system_id != decided(c)->system_id)
+        return 0;
+
+    lsn_t reach = log_view_find_backup_reach(c, log);
+    bool has_copy = log != NULL && !wal_log_is_empty(&log->report.state) &&
+                    log->report.base.term == decided(c)->term && s->sender.state != SENDER_WAL_GONE;
+    lsn_t proven = s->fetched_lsn > begin ? s->fetched_lsn : begin;
+    return has_copy && s->fetches_back && proven < reach ? proven : reach;
 }
 
 /* Injects deliberate bugs to test the simulator.  Otherwise this returns `lsn`. */
@@ -141,7 +155,7 @@ struct log_base log_base_choose(struct core *c, const struct log_news *log)
     struct log_base base = *standby;
     bool is_of_use =
         standby->member != MEMBER_NONE && standby->at.lsn >= begin && s->sender.state != SENDER_WAL_GONE;
-    lsn_t reach = s->system_id == decided(c)->system_id ? log_view_find_backup_reach(c, log) : 0;
+    lsn_t reach = find_backup_base(c, log, begin);
     if ((!is_of_use && reach > standby->at.lsn) || log_view_is_leaving(c, standby->member))
         base = (struct log_base){.at.lsn = reach};
     else if (standby->at.lsn < begin && count_ms_since(c, c->started) < BACKUP_KNOWN_MS)

@@ -321,6 +321,7 @@ static struct sender_order make_order(struct core *c, member_id witness, const s
         return o;
     o.log_id = log->report.state.id;
     o.dir = log->dir;
+    o.is_archive_shared = log->archive_reader != 0 && log->archive_reader == s->base.dir;
 
     /* An agent that has just started may not know that it was replaced. */
     if (term_is_released(c) || c->hold.failing || c->disk.dir != r->primary_dir || !c->hold.confirmed)
@@ -343,7 +344,7 @@ static void give_order(struct core *c, const struct sender_order *o)
     struct sender_order *last = &c->standing_in.order;
     if (o->witness == last->witness && o->dir == last->dir && o->log_id == last->log_id &&
         o->term == last->term && o->run == last->run && o->is_alone == last->is_alone &&
-        wal_position_cmp(o->base, last->base) == 0)
+        o->is_archive_shared == last->is_archive_shared && wal_position_cmp(o->base, last->base) == 0)
         return;
 
     c->speech.beat_now |= o->run != last->run;
@@ -407,11 +408,11 @@ void standing_in_drive(struct core *c)
     bool is_leaving = c->operation.phase == OPERATION_REINIT || c->directory.reclone;
     c->log_news = (struct log_news_list){.n = witness != MEMBER_NONE,
                                          .of = {{.witness = witness, .is_leaving = is_leaving}}};
+    c->log_news.of[0].archive_reader = c->sample.reads_archive ? c->disk.dir : 0;
     const struct log_news *log = log_view_find_news(c, witness);
 
     /* An order without a term has a standby test its connection to the log. */
     if (witness == MEMBER_NONE || !is_primary(c)) {
-        c->log_news.of[0].archive_reader = c->sample.reads_archive ? c->disk.dir : 0;
         give_order(
             c, &(struct sender_order){.witness = witness, .log_id = log != NULL ? log->report.state.id : 0});
         return;

@@ -396,7 +396,6 @@ bool pg_archive_doubt(struct hand *h)
     lsn_t reach = find_reach(h, &wal, known);
     hand_edit(h);
     h->sample.archived_lsn = reach;
-    h->sample.reads_archive = false;
     h->sample.archive_unverified = reach == 0 && !m.e.reelected && known.timeline != timeline;
     pthread_mutex_unlock(&h->lock);
 

@@ -124,9 +124,6 @@ lsn_t pg_archive_age_find_reach(struct hand *h, const struct wal_folder *wal, co
 void pg_archive_age_set_reach(struct hand *h, lsn_t reach)
 {
     hand_edit(h);
-    if (h->sample.phase == PG_PRIMARY && reach != h->sample.archived_lsn)
-        h->sample.reads_archive =
-            false; /* until the further segments are fetched back (pg_archive_proof.h) */
     h->sample.archived_lsn = reach;
     pthread_mutex_unlock(&h->lock);
 }

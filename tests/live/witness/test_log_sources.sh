@@ -55,8 +55,9 @@ must 'a backup is scheduled' logged backup.txt pgmesh_as "$leader" backup schedu
     --command "$PG_BIN/pg_basebackup -c fast -N -D $work/store/backup"
 must 'the standby knows that it is good' await 60 has_backup
 must 'the witness is relieved' await 30 is_at_rest
+expect 'the primary shows it too, for the day when it is the one that leaves' await 30 grep -aq archive_readable "$work/log/$leader.log"
 
-crash "$standby"
+stop "$standby"
 must 'the witness stands in a third time' await 20 witness_is_alone "$leader"
 touch "$work/drops"
 write_megabytes 2

@@ -216,7 +216,8 @@ START_TEST(relies_on_the_archive_only_if_it_must_and_can)
     r->beat[DB2].log.of[0].archive_reader = row->reader;
     upset(r, STANDBY_AWAY);
     r->pg.archived_lsn = r->pg.lsn = RIG_LSN + 0x100;
-    r->pg.reads_archive = !row->is_not_fetched;
+    r->pg.fetches_back = true;
+    r->pg.fetched_lsn = row->is_not_fetched ? RIG_LSN : r->pg.archived_lsn;
     r->pg.preflight = row->has_gap ? PREFLIGHT_ARCHIVE_GAP : 0;
     get_log(r)->report.state.size_bytes = 100;
     get_log(r)->report.state.used_bytes = row->used_percent;
@@ -224,6 +225,35 @@ START_TEST(relies_on_the_archive_only_if_it_must_and_can)
 
     EXPECT_INT(r->core->standing_in.order.base.lsn, row->is_trimmed ? r->pg.archived_lsn : RIG_LSN, row);
     EXPECT_INT(r->core->standing_in.base.dir, 102, row);
+}
+END_TEST
+
+START_TEST(a_backup_stands_only_for_wal_that_was_fetched_back)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+    const struct sender_order *order = &r->core->standing_in.order;
+    struct log_report *log = &get_log(r)->report;
+
+    r->pg.fetches_back = true;
+    upset(r, STANDBY_CLONED | BACKUP);
+    run_obeying(r, 500);
+    log->base.term = RIG_TERM;
+    log->state.begin = order->base;
+    log->state.end = log->state.complete = (struct wal_position){RIG_TERM, RIG_TIMELINE, RIG_LSN};
+    run_obeying(r, 500);
+
+    r->pg.backup_reach = RIG_LSN;
+    run_obeying(r, 500);
+    ck_assert_uint_eq(order->base.lsn, ARCHIVED_LSN);
+
+    r->pg.fetched_lsn = ARCHIVED_LSN + 8;
+    run_obeying(r, 500);
+    ck_assert_uint_eq(order->base.lsn, r->pg.fetched_lsn);
+
+    /* Without a command that reads the archive, waiting would only fill the log. */
+    r->pg.fetches_back = false;
+    run_obeying(r, 500);
+    ck_assert_uint_eq(order->base.lsn, RIG_LSN);
 }
 END_TEST
 
@@ -497,6 +527,7 @@ int main(void)
     tcase_add_test(tcase, starts_for_a_lagging_standby_only_if_commits_wait);
     tcase_add_test(tcase, turns_to_the_backup_only_if_wal_is_gone);
     tcase_add_loop_test(tcase, relies_on_the_archive_only_if_it_must_and_can, 0, ROWS(trims));
+    tcase_add_test(tcase, a_backup_stands_only_for_wal_that_was_fetched_back);
     tcase_add_test(tcase, a_clone_is_no_base_until_it_is_consistent);
     tcase_add_loop_test(tcase, continues_a_log_that_the_archive_has_reached, 0, ROWS(successors));
     tcase_add_loop_test(tcase, erases_a_large_log_only_if_the_archive_stays_behind, 0, 2);
