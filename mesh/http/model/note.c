@@ -75,7 +75,8 @@ static void lasting(struct looking *l, enum note_kind kind, bool so, int looks, 
 struct conditions {
     bool down, no_quorum, no_takeover, paused;
     bool switching;      /* a planned switchover is under way */
-    const char *blocked; /* why nobody would take over */
+    bool takes_over;     /* While paused or without a primary, neither this nor no_takeover holds. */
+    struct view_estimate failover;
 };
 
 static struct conditions conditions_of(const struct view *v)
@@ -87,7 +88,8 @@ static struct conditions conditions_of(const struct view *v)
                                .no_takeover = v->serving && e.who == NULL && !v->paused,
                                .paused = v->paused,
                                .switching = *FIELD_TEXT(v->json, switchover_to) != '\0',
-                               .blocked = e.blocked};
+                               .takes_over = v->serving && e.who != NULL,
+                               .failover = e};
 }
 
 static const char serves_again[] = "a primary accepts writes again",
@@ -116,9 +118,9 @@ int note_look(struct note_watch *w, const struct view *v, int64_t wall_us, struc
     lasting(&l, NOTE_QUORUM_LOST, c.no_quorum, NOTE_LOOKS, "no quorum: too few voters are reachable",
             quorum_again);
     snprintf(text, sizeof text, "if %s failed now, there would be no automatic failover: %s", v->primary,
-             c.blocked);
-    lasting(&l, NOTE_NO_TAKEOVER, c.no_takeover, w->recent > 0 ? PATIENT_LOOKS : 3 * NOTE_LOOKS, text,
-            takeover_again);
+             c.failover.blocked);
+    lasting(&l, NOTE_NO_TAKEOVER, w->told[NOTE_NO_TAKEOVER] ? !c.takes_over : c.no_takeover,
+            w->recent > 0 ? PATIENT_LOOKS : 3 * NOTE_LOOKS, text, takeover_again);
     snprintf(text, sizeof text, "automatic failover is paused: %s", v->paused_why);
     lasting(&l, NOTE_PAUSED, c.paused, 1, text, resumed);
     w->known = true;
@@ -137,7 +139,7 @@ int note_settle(const struct view *v, int64_t wall_us, struct note out[static NO
         add(&l, NOTE_PRIMARY_DOWN, true, "%s", serves_again);
     if (!c.no_quorum)
         add(&l, NOTE_QUORUM_LOST, true, "%s", quorum_again);
-    if (!c.no_takeover)
+    if (c.takes_over)
         add(&l, NOTE_NO_TAKEOVER, true, "%s", takeover_again);
     if (!c.paused)
         add(&l, NOTE_PAUSED, true, "%s", resumed);

@@ -77,6 +77,8 @@ static const struct story {
       {"db1", 1, 1, 1, 0, 0, ""},
       {"db1", 1, 1, 1, 0, 0, ""},
       {"db1", 1, 1, 1, 0, 0, "no_takeover"},
+      {"db1", 1, 1, 1, 1, 0, "paused"},
+      {"db1", 1, 0, 1, 0, 0, "!paused"},
       {"db1", 1, 1, 1, 0, 1, "!no_takeover"}}},
     {"paused and resumed",
      {{"db1", 1, 1, 1, 0, 1, ""}, {"db1", 1, 1, 1, 1, 1, "paused"}, {"db1", 1, 1, 1, 0, 1, "!paused"}}},
@@ -117,9 +119,7 @@ START_TEST(settled)
     json_decref(j);
     j = sight("db1", 1, false, false, true, false);
     view_read(&v, j);
-    ck_assert_int_eq(note_settle(&v, 1000000, notes),
-                     1); /* without a primary nobody asks who would follow it */
-    ck_assert_int_eq(notes[0].kind, NOTE_NO_TAKEOVER);
+    ck_assert_int_eq(note_settle(&v, 1000000, notes), 0);
     json_decref(j);
 }
 END_TEST
