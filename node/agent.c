@@ -175,6 +175,7 @@ static void on_goal(void *arg, const struct pg_goal *goal)
     if (lead != a->leads)
         route_hook_self(a->hook, lead ? HOOK_PROMOTE : HOOK_DEMOTE, goal->term);
     a->leads = lead;
+    promote_program_follow(a->permit, goal->upstream);
     if (goal->kind != GOAL_PROMOTE &&
         goal->kind != GOAL_KEEP) /* KEEP: the lease is not here for the moment */
         promote_program_cancel(a->permit);
@@ -282,6 +283,12 @@ static void tell_address(const struct agent *a, enum pg_phase phase)
     char serves = phase == PG_PRIMARY ? 1 : 0;
     if (a->address >= 0 && !silent && write(a->address, &serves, 1) < 0)
         return; /* full: nobody has read for long, and the guard starts another keeper */
+}
+
+static bool on_can_permit(void *arg, struct problem *why)
+{
+    struct agent *a = arg;
+    return promote_program_can_run(a->permit, why);
 }
 
 static enum hand_permit on_permit(void *arg, uint64_t term, char *why, size_t size)
@@ -451,6 +458,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
                                .post = on_post,
                                .post_arg = a,
                                .permit = on_permit,
+                               .can_permit = on_can_permit,
                                .permit_arg = a};
     int page = inherited("PGMESH_GUARD_PAGE");
     setup.bell = inherited("PGMESH_GUARD_BELL");

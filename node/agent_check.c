@@ -108,7 +108,7 @@ bool agent_check_network(const struct config *c, struct problem *err)
 bool agent_check(const struct folder *f, struct problem *err)
 {
     const struct config *c = &f->config;
-    if (!route_hook_check(c, err) || !route_pgbouncer_check(c, err))
+    if (!route_pgbouncer_check(c, err))
         return false;
     if (f->self->member.role != ROLE_DATABASE)
         return local_port_check(c, err);
@@ -117,7 +117,7 @@ bool agent_check(const struct folder *f, struct problem *err)
         return problem_hint(err, "\"pgmesh init\" creates the password file. Its location is set by "
                                  "pg_pass_file.");
     }
-    return promote_program_check(c, err) && check_virtual_address(f, err) && pg_slots_named_check(c, err);
+    return promote_program_check_timeout(c, err) && check_virtual_address(f, err) && pg_slots_named_check(c, err);
 }
 
 static bool check_socket_folder(const char *path, const char *option, struct problem *err)
@@ -138,6 +138,10 @@ bool agent_check_whole(const struct folder *f, int cut, struct problem *err)
 {
     const struct config *c = &f->config;
     if (!agent_check(f, err) || !listen_check_mesh(f, err))
+        return false;
+
+    /* A broken hook does not prevent a start, because the cluster needs the member more than the hook. */
+    if (!route_hook_check(c, err) || (f->self->member.role == ROLE_DATABASE && !promote_program_check(c, err)))
         return false;
 
     bool elsewhere = strncmp(c->control_socket, c->state_dir, strlen(c->state_dir)) != 0;

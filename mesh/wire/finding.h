@@ -70,8 +70,8 @@ enum finding_effect {
       "losing this server would leave a gap in the archive", "") \
     X(ARCHIVE_GAP, 19, "archive_gap", FINDING_WARNS_PRIMARY, \
       "WAL is missing in the archive", "take a base backup now", "") \
-    X(FORBIDDEN, 20, "forbidden", FINDING_BARS, "promote_program recently vetoed a promotion", "", \
-      "Its `promote_program` vetoed a promotion within the last 10 s") \
+    X(FORBIDDEN, 20, "forbidden", FINDING_BARS, "promote_program recently vetoed a promotion, or cannot run", "", \
+      "Its `promote_program` vetoed a promotion within the last 10 s, or cannot be executed") \
     X(CERTIFICATE, 21, "certificate", FINDING_WARNS, \
       "a TLS certificate of PostgreSQL, or of its authority, has expired or expires soon", "", \
       "A TLS certificate expires within three weeks") \

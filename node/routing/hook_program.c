@@ -2,10 +2,12 @@
 
 #include <errno.h>
 #include <grp.h>
+#include <limits.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "mesh/io/util/clock.h"
@@ -38,6 +40,33 @@ bool hook_program_user(const struct config *c, struct run_user *u, struct proble
     return true;
 }
 
+/* An access control list may grant anybody the group's permissions. */
+static bool is_denied(const char *path, const struct run_user *u)
+{
+    struct stat st;
+    if (stat(path, &st) < 0)
+        return false;
+    if (st.st_uid == u->uid)
+        return !(st.st_mode & S_IXUSR);
+
+    bool is_member = st.st_gid == u->gid || getxattr(path, "system.posix_acl_access", NULL, 0) > 0;
+    for (int i = 0; i < u->n_groups; i++)
+        is_member |= st.st_gid == u->groups[i];
+    return !(st.st_mode & (is_member ? S_IXGRP | S_IXOTH : S_IXOTH));
+}
+
+static bool may_execute(const char *path, const struct run_user *u)
+{
+    char part[PATH_MAX];
+    if (!u->drop || u->uid == 0 || realpath(path, part) == NULL)
+        return eaccess(path, X_OK) == 0;
+
+    for (char *slash; (slash = strrchr(part, '/')) != NULL; *slash = '\0')
+        if (is_denied(part, u))
+            return false;
+    return true;
+}
+
 bool hook_program_fit(const char *option, const char *path, const struct run_user *u, struct problem *err)
 {
     struct stat st;
@@ -47,6 +76,10 @@ bool hook_program_fit(const char *option, const char *path, const struct run_use
         problem_fact(err, "the %s \"%s\" is not an executable file", option, path);
         return problem_hint(err, "Specify an executable file without arguments. To pass arguments, use a "
                                  "wrapper script.");
+    }
+    if (!may_execute(path, u)) {
+        problem_fact(err, "the %s \"%s\" cannot be executed by its user", option, path);
+        return problem_hint(err, "Check hook_user, and the permissions of the file and its directories.");
     }
     bool trusted = st.st_uid == 0 || st.st_uid == geteuid() || (u->drop && u->uid && st.st_uid == u->uid);
     if (trusted && !(st.st_mode & (S_IWGRP | S_IWOTH)))

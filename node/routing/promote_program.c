@@ -27,21 +27,32 @@ struct promote_program {
     enum hand_permit answer;
     char why[WHY_SIZE];
     struct routing route;
+    member_id followed;
     struct hook_names names;
 };
 
-bool promote_program_check(const struct config *c, struct problem *err)
+bool promote_program_check_timeout(const struct config *c, struct problem *err)
 {
-    struct run_user u = {0};
-    if (!c->promote_program[0])
-        return true;
-    if (c->promote_program_timeout_ms >= c->core.promote_timeout_ms) {
+    if (c->promote_program[0] && c->promote_program_timeout_ms >= c->core.promote_timeout_ms) {
         problem_fact(err, "promote_program_timeout must be shorter than promote_timeout");
         return problem_hint(
             err, "promote_timeout covers the time from the election until PostgreSQL accepts writes, "
                  "including the time that promote_program runs.");
     }
-    return hook_program_user(c, &u, err) && hook_program_fit("promote_program", c->promote_program, &u, err);
+    return true;
+}
+
+bool promote_program_check(const struct config *c, struct problem *err)
+{
+    struct run_user u = {0};
+    return !c->promote_program[0] ||
+           (hook_program_user(c, &u, err) && hook_program_fit("promote_program", c->promote_program, &u, err));
+}
+
+bool promote_program_can_run(const struct promote_program *p, struct problem *err)
+{
+    const char *path = p->folder->config.promote_program;
+    return !path[0] || hook_program_fit("promote_program", path, &p->user, err);
 }
 
 /* ---- one run ----------------------------------------------------------------------------------------------------------- */
@@ -50,6 +61,8 @@ static char *build_request(struct promote_program *p, const struct hook_names *n
 {
     pthread_mutex_lock(&p->lock);
     struct routing route = p->route;
+    if (route.primary == MEMBER_NONE)
+        route.primary = p->followed;
     uint64_t term = p->term;
     pthread_mutex_unlock(&p->lock);
     member_id self = names->self;
@@ -92,7 +105,7 @@ static bool run_once(struct promote_program *p, const struct hook_names *names, 
     const struct config *c = &p->folder->config;
     struct problem unfit = {0};
 
-    if (!hook_program_fit("promote_program", c->promote_program, &p->user, &unfit)) {
+    if (!promote_program_can_run(p, &unfit)) {
         snprintf(why, WHY_SIZE, "%s", unfit.fact);
         return false;
     }
@@ -195,6 +208,14 @@ void promote_program_route(struct promote_program *p, const struct routing *rout
 {
     pthread_mutex_lock(&p->lock);
     p->route = *route;
+    pthread_mutex_unlock(&p->lock);
+}
+
+void promote_program_follow(struct promote_program *p, member_id primary)
+{
+    pthread_mutex_lock(&p->lock);
+    if (primary != MEMBER_NONE)
+        p->followed = primary;
     pthread_mutex_unlock(&p->lock);
 }
 

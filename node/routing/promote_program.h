@@ -18,7 +18,9 @@
 
 struct promote_program;
 
-/* Can it be run, and does it leave the promotion enough time?  true as well when none is configured. */
+/* These three checks also pass if no program is configured. */
+bool promote_program_check_timeout(const struct config *c, struct problem *err);
+bool promote_program_can_run(const struct promote_program *p, struct problem *err);
 bool promote_program_check(const struct config *c, struct problem *err);
 /* The folder must outlive it.  NULL and a problem. */
 struct promote_program *promote_program_open(const struct folder *f, struct problem *err);
@@ -28,6 +30,8 @@ struct promote_program *promote_program_open(const struct folder *f, struct prob
 enum hand_permit promote_program_ask(struct promote_program *p, uint64_t term, char *why, size_t size);
 /* Where applications went until now: the program is told. */
 void promote_program_route(struct promote_program *p, const struct routing *route);
+/* An agent that starts after the primary was lost has no route, so the program is told of the primary in the record. */
+void promote_program_follow(struct promote_program *p, member_id primary);
 /* Nobody waits for the answer any more: a program that still runs is killed with its process group. */
 void promote_program_cancel(struct promote_program *p);
 void promote_program_close(struct promote_program **p);

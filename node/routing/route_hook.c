@@ -141,7 +141,7 @@ struct route_hook *route_hook_open(const struct folder *f, void (*quiet)(void *a
     if (!f->config.hook[0])
         return h;
     route_hook_members(h);
-    bool ok = hook_program_user(&f->config, &h->user, err) && hook_program_fit("hook", f->config.hook, &h->user, err) &&
+    bool ok = hook_program_user(&f->config, &h->user, err) &&
               (workers_start_joinable(&h->thread, run, h, STACK_BYTES) ||
                problem_fact(err, "could not start a thread: %s", strerror(errno)));
     if (!ok) {

@@ -85,6 +85,21 @@ static instant judge_and_reschedule(struct hand *h)
     return instant_add(fence_now(), span_ms(REFUSED_AGAIN_MS + 10 * hand_ms_since(began)));
 }
 
+/* A promote_program that cannot run vetoes every promotion, and the forecast must know that beforehand. */
+static void watch_promote_program(struct hand *h)
+{
+    struct problem why = {0};
+    if (h->setup.can_permit == NULL || h->setup.can_permit(h->setup.permit_arg, &why))
+        return;
+
+    hand_edit(h);
+    bool is_new = !(h->sample.preflight & PREFLIGHT_FORBIDDEN);
+    h->forbidden = instant_max(h->forbidden, instant_add(fence_now(), span_ms(3 * (int64_t)TURN_MS)));
+    hand_post_if(h, is_new);
+    if (is_new)
+        log_problem(LOG_LEVEL_ERROR, "promote_program", &why);
+}
+
 /* Sleeps for TURN_MS, even if woken, so that a file which is being written has time to become complete.  The
  * wait ends early only at shutdown, or if cluster-wide parameters are due for a dry run. */
 static void await_next_turn(struct hand *h, struct pg_hazards *hazards, struct pg_in_force *in_force)
@@ -120,6 +135,9 @@ void *pg_config_watch_thread(void *hand)
         pg_drift_flush(h);
 
         enum pg_phase phase = hand_phase_now(h);
+        if (phase == PG_RECOVERY)
+            watch_promote_program(h);
+
         bool runs = phase == PG_PRIMARY || phase == PG_RECOVERY;
         uint64_t now = runs ? sum_of_all(h) : before;
         if (judged == 0 && !found)

@@ -24,6 +24,7 @@ struct hand_setup {
     /* Asks whether this server may be promoted in `term`.  The manager repeats the call until it gets a decision.
      * `why` receives the reason for a refusal.  If the callback is NULL, a promotion is always permitted. */
     enum hand_permit (*permit)(void *arg, uint64_t term, char *why, size_t size);
+    bool (*can_permit)(void *arg, struct problem *why); /* false: it would refuse; may be NULL too */
     void *permit_arg;
 };
 

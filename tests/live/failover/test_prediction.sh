@@ -68,6 +68,7 @@ priority = 0           | async | no  | configure priority 0        | $s.priority
 a delayed standby      | async | no  | configure delay 1s          | $s.delay_ms > 0 and $s.postgres == "recovery"        | unconfigure
 maintenance            | async | no  | order member maintenance $second on | $s.maintenance                                      | order member maintenance $second off
 a vetoed standby       | async | no  | veto                        | any($s.preflight[]; . == "forbidden") and $p.ready   | rm $work/veto-$second
+an unusable program    | async | no  | chmod 610 $work/gate-$second | any($s.preflight[]; . == "forbidden") | chmod 755 $work/gate-$second
 max_loss exceeded      | async | no  | exceed_max_loss             | $s.lag_bytes > 500000                                | heal $second; unconfigure
 ROWS
 

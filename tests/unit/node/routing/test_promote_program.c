@@ -140,7 +140,7 @@ START_TEST(unfit)
     promote_program_close(&p);
     ck_assert_int_eq(chmod(scratch_path("program"), 0755), 0);
     folder.config.promote_program_timeout_ms = 60000;
-    ck_assert(!promote_program_check(&folder.config, &problem));
+    ck_assert(!promote_program_check_timeout(&folder.config, &problem));
     folder.config.promote_program[0] = '\0';
     ck_assert(promote_program_check(&folder.config, &problem));
     p = promote_program_open(&folder, &problem);
