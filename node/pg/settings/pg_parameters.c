@@ -362,18 +362,10 @@ void pg_parameters_start(struct hand *h, struct pg_config_state *s)
     p->goes_back = h->start_failed && others && !p->goes_back;
     parameters_copy(&p->started, p->goes_back ? &p->proven : &p->taken);
     p->starts = true;
-    uint8_t hash[HASH_SIZE];
-    bool has_list = roster_hba_find_list(hash, &p->taken);
-    pthread_mutex_unlock(&h->lock);
 
-    /* When falling back to the parameters of the last successful start, keep the current pg_hba rules in two cases.
-     * The old rules may have been deleted.  Or the current rules are so many that they are stored in a separate file,
-     * and a server must not start without those. */
-    if (p->goes_back && (has_list || !has_rules(h, &p->started))) {
-        pthread_mutex_lock(&h->lock);
-        copy_rules(&p->started, &p->taken);
-        pthread_mutex_unlock(&h->lock);
-    }
+    /* The rules never go back, because the old ones may admit somebody who has been shut out since. */
+    copy_rules(&p->started, &p->taken);
+    pthread_mutex_unlock(&h->lock);
     s->cluster = &p->started;
 
     if (p->goes_back)

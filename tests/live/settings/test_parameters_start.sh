@@ -15,6 +15,7 @@ slot() { sql "$was" "SELECT pg_create_logical_replication_slot('reader', 'test_d
 said() { tr -s '\n ' ' ' <"$work/log/set.txt" | grep -q "$1"; }
 put_back() { grep -q ' parameters_put_back ' "$work/log/$was.log"; }
 
+must 'a rule is added' logged hba.txt pgmesh_as wit1 hba add 'host all leaver all trust'
 must 'wal_level is set' logged set.txt pgmesh_as wit1 set wal_level=logical
 must 'the primary is restarted' logged restart.txt pgmesh_as app restart "$was" --yes
 must 'it has the new value' await 30 has logical
@@ -25,9 +26,11 @@ expect 'the primary refuses it, and says why' said "$was keeps its previous valu
 must 'the slot is dropped' sql "$was" "SELECT pg_drop_replication_slot('reader')"
 must 'the value is taken back' logged set.txt pgmesh_as wit1 unset wal_level
 must 'a slot is made after that' slot
+must 'the rule is removed' logged hba.txt pgmesh_as wit1 hba remove 1
 must 'the primary is restarted once more' logged restart.txt pgmesh_as app restart "$was" --yes
 must 'it serves' await 60 primary_is "$was"
 expect 'with the value that it had' has logical
+expect 'but without the removed rule' not grep -q leaver "$work/$was/data/pgmesh_hba.conf"
 expect 'its log tells so' put_back
 warns() { [[ $(pgmesh_as wit1 status | tr -s '\n ' ' ') == *"$was: PostgreSQL did not start with the current"* ]]; }
 expect 'and so does the status' await 20 warns
