@@ -286,13 +286,34 @@ static size_t reject_revoked(char *text, size_t size)
     return n;
 }
 
+/* PostgreSQL ignores all rules if one is invalid, including those that shut out a revoked member or admit a new one.  So
+ * while the user's files are refused, a running server keeps the lines that it last got from them. */
+static bool read_own_rules(struct hand *h, const char *folder, char **lines, struct problem *err)
+{
+    static char *written; /* Only the worker writes the server's own files. */
+    bool is_live = folder == h->config->data_dir;
+
+    if (is_live && written != NULL && h->postmaster != 0 && atomic_load(&h->conf_refused)) {
+        *lines = strdup(written);
+        return *lines != NULL || problem_fact(err, "out of memory");
+    }
+
+    const char *adopted = h->config->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : "pg_hba.conf";
+    if (!read_lines(h, h->config->pg_hba_file, adopted, lines, err))
+        return false;
+    if (is_live) {
+        free(written);
+        written = *lines != NULL ? strdup(*lines) : NULL;
+    }
+    return true;
+}
+
 /* Writes the user name maps first, because the rules refer to them. */
 static bool write_rules(struct hand *h, const char *folder, const char *rules, bool decodes, struct problem *err)
 {
     char *adopted, map[HBA_MAP_SIZE];
     size_t size;
-    if (!read_lines(h, h->config->pg_hba_file,
-                    h->config->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : "pg_hba.conf", &adopted, err))
+    if (!read_own_rules(h, folder, &adopted, err))
         return false;
     char *room = make_room(adopted, strlen(rules) + PG_REVOKED_TEXT_SIZE, &size, err);
     size_t n =

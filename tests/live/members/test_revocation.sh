@@ -4,7 +4,8 @@
 . "$(dirname "$0")/../lib.sh"
 . "$LIVE_ROOT/tests/lib/blocks.sh"
 live_begin revocation
-member db1 database fra
+echo '# no rules' >"$work/own.hba"
+member db1 database fra "pg_hba_file=$work/own.hba"
 member db2 database ams
 member db3 database par
 member wit1 witness lux
@@ -43,6 +44,9 @@ for server in db1 db2; do
 done
 sender=$(list_sessions db1 "$stream")
 
+echo 'host all bob all scram-sha256' >"$work/own.hba"
+must "a typo in db1's own rules is noticed" await 30 grep -aq configuration_refused "$work/log/db1.log"
+
 # A member that hears nothing of its removal keeps streaming.
 cut_mesh() { # -A or -D, name
     in_net "$2" iptables "$1" INPUT -p tcp -m multiport --ports 7400 -j DROP
@@ -65,6 +69,7 @@ for server in db1 db2; do
     expect 'an address that was never revoked still serves an observer' is_admitted wit1 "$server" user=pgmesh_observer
 done
 crash db3 old
+: >"$work/own.hba"
 must 'the cluster is whole' await 60 whole 1
 
 must 'a witness is revoked' await 30 revoke wit2
