@@ -196,6 +196,10 @@ enum finding_effect {
       "it cannot connect to the witness log, which it may need to take over and to commit", \
       "check the firewall for the log's port", \
       "The standby cannot connect to the [witness log](../guides/witness-wal.md)") \
+    X(CERTIFICATE_REFUSED, 63, "certificate_refused", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
+      "the other servers would reject its new TLS certificate, which any reload of PostgreSQL loads", \
+      "see \"certificate_refused\" in its log", \
+      "The other servers would reject its [new certificate](../security/tls.md#renewal)") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),

@@ -433,6 +433,7 @@ static void preflight(struct status *s, enum pg_phase phase)
     int64_t until = pg_tls_watch(h, &s->tls, pg_conn_text(r, 0, "cert"), pg_conn_text(r, 0, "key"),
                                  pg_conn_text(r, 0, "ca"));
     bits |= pg_tls_judge_expiry(h, until);
+    bits |= until != 0 && s->tls.refused != 0 ? PREFLIGHT_CERTIFICATE_REFUSED : 0;
     s->preflight = bits;
     hand_edit(h);
     h->sample.ssl = !pg_conn_text(r, 0, "cert")[0]     ? PG_SSL_OFF

@@ -51,7 +51,8 @@ static bool take_renewed(struct hand *h, struct pg_tls_watch *w, const struct se
     const struct config *c = h->config;
     uint64_t before = w->seen, now = sum_of(f->cert) * 11 + sum_of(f->key) * 7 + sum_of(f->client_ca) * 5 +
                                      sum_of(c->pg_tls_cert) * 3 + sum_of(c->pg_tls_ca);
-    if (now == before || (before && !pg_tls_cert_fits(f->cert, f->key, NULL)))
+    /* The old files are loaded again if they return, because a reload may have replaced them meanwhile. */
+    if ((now == before && w->refused == 0) || (before && !pg_tls_cert_fits(f->cert, f->key, NULL)))
         return false;
 
     if (before && c->pg_tls == CONFIG_TLS_VERIFY && !pg_tls_check_server(h, f->cert, &why)) {

@@ -143,6 +143,7 @@ expect 'it is loaded once it is valid' await 40 shows_its_new_one db2
 before=$(shown db1)
 certificate db1 strangers 365
 expect 'one that the others would refuse is told' await 30 grep -q 'certificate_refused' "$work/log/db1.log"
+expect 'also by the status' await 20 says 'would reject its new TLS' pgmesh_as wit1 status
 expect 'and not taken' [ "$(shown db1)" = "$before" ]
 
 sql db1 'SELECT pg_reload_conf()' >/dev/null
