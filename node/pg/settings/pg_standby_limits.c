@@ -158,7 +158,8 @@ void pg_standby_limits_of_primary(struct hand *h, struct pg_config_state *s)
         return;
     for (int i = 0; i < LEAST_COUNT; i++)
         if (wants.of[i] > had.of[i] && wants.of[i] > lowest.of[i]) {
-            s->least[i] = lowest.of[i] > had.of[i] ? lowest.of[i] : had.of[i];
+            uint32_t kept = lowest.of[i] > had.of[i] ? lowest.of[i] : had.of[i];
+            s->least[i] = kept != 0 ? kept : LEAST_ZERO;
             held = true;
         }
     if (held)

@@ -290,7 +290,7 @@ static const char *const LEAST[LEAST_COUNT] = {[LEAST_CONNECTIONS] = "max_connec
 
 bool pg_config_least(char *out, size_t size, const struct pg_config_state *s, enum pg_least which)
 {
-    snprintf(out, size, "%s=%u", LEAST[which], s->least[which]);
+    snprintf(out, size, "%s=%u", LEAST[which], s->least[which] == LEAST_ZERO ? 0 : s->least[which]);
     return s->least[which] > 0;
 }
 
@@ -448,7 +448,7 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
         keep_wal(&t, c, s);
     for (int i = 0; i < LEAST_COUNT; i++)
         if (s->least[i])
-            text_put(&t, "%s = %u\n", LEAST[i], s->least[i]);
+            text_put(&t, "%s = %u\n", LEAST[i], s->least[i] == LEAST_ZERO ? 0 : s->least[i]);
     if (s->delay_ms) {
         text_put(&t, "recovery_min_apply_delay = %" PRIu32 "ms\n", s->delay_ms);
         /* What it can still read would keep the primary from removing dead rows for as long. */

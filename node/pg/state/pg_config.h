@@ -40,6 +40,7 @@ enum { PG_CONNINFO_SIZE = 5 * FILE_PATH_SIZE };
 #define PG_CONFIG_MAP "pgmesh_tls" /* which certificates are our roles' */
 
 /* Parameters that a standby must not have below its primary's: it would not start, or stop replaying. */
+#define LEAST_ZERO UINT32_MAX /* stands for a limit of 0 in pg_config_state.least */
 enum pg_least {
     LEAST_CONNECTIONS,
     LEAST_WORKER_PROCESSES,
