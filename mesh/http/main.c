@@ -162,7 +162,7 @@ static bool read_operator(const struct config *c, struct http *h, struct problem
     return problem_hint(err, "\"pgmesh operator list\" shows who may run commands.");
 }
 
-static bool read_all(const char *file, struct server_options *o, struct problem *err)
+static bool read_all(const char *file, bool is_check, struct server_options *o, struct problem *err)
 {
     static struct config config;
     static struct cluster cluster, founded;
@@ -177,7 +177,15 @@ static bool read_all(const char *file, struct server_options *o, struct problem 
         return false;
     if (cluster_find(&cluster, config.member) == NULL)
         return config_check_cluster(&config, &cluster, err);
-    return read_operator(&config, o->http, err) && token_read(config.http_tokens, &o->http->tokens, err) &&
+
+    /* Load balancers need the health checks, also after the key has been replaced or removed. */
+    if (!read_operator(&config, o->http, err)) {
+        if (is_check)
+            return false;
+        log_problem(LOG_LEVEL_ERROR, "http-key", err);
+        *err = (struct problem){0};
+    }
+    return token_read(config.http_tokens, &o->http->tokens, err) &&
            hook_read(config.webhooks, &o->http->hooks, err) &&
            peers_read(config.http_clusters, &o->http->others, err) && read_tls(&config, o, err);
 }
@@ -352,7 +360,7 @@ int main(int argc, char **argv)
     keys_begin();
     if (a.token != NULL)
         return process_end(program, token_make(a.token, &why) ? 0 : cannot(&a, &why));
-    if (!read_all(a.config, &options, &why) || !find_user(http.config, &uid, &gid, &why) ||
+    if (!read_all(a.config, a.check, &options, &why) || !find_user(http.config, &uid, &gid, &why) ||
         !check_ports(http.config, &why))
         return cannot(&a, &why);
     if (a.check && !check_addresses(http.config, &why))

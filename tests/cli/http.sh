@@ -24,7 +24,7 @@ complains 'tokens that others can read' 'tokens' 78 --config "$conf" --check
 chmod 600 tokens
 complains 'keys and tokens' 'configuration is valid' 0 --config "$conf" --check
 sed "s,^http_operator_key.*,http_operator_key = $PWD/orders/wit2/member.key," "$conf" >orders/wit1/foreign.conf
-complains "a key that is no operator's" 'does not belong to an operator' 78 --config orders/wit1/foreign.conf
+complains "a key that is no operator's" 'does not belong to an operator' 78 --config orders/wit1/foreign.conf --check
 sed 's,^http_listen.*,http_tls_cert = tokens,' "$conf" >orders/wit1/half.conf
 complains 'half of TLS' 'only one of' 78 --config orders/wit1/half.conf
 
@@ -36,6 +36,11 @@ is() { # what, status, curl's arguments...
 }
 echo 'log_format = json' >>orders/wit2/node.conf
 is_up() { [ "$(status_of "$url/liveness")" = 200 ]; }
+start keyless "$http" --config orders/wit1/foreign.conf
+keyless_pid=$!
+is_answering() { [ "$(status_of "$url/health")" = 503 ]; }
+verdict 'it answers health checks without a valid key' await is_answering
+kill "$keyless_pid" && wait "$keyless_pid"
 # In front of the library: answers that hold until the next question. The sanitizers want to be the first library themselves.
 lent=$build/live/borrowed.so
 case $build in *san-* | /usr/bin) lent='' ;; esac # installed programs come without it

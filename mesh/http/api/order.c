@@ -299,7 +299,7 @@ static bool claim(struct http *h, const struct request *r, struct reply *out, co
 {
     struct order *o = h->order;
     if (h->signer == NULL)
-        return refuse(out, 403, "commands are disabled on this server", "pgmesh-http has no operator key.",
+        return refuse(out, 403, "commands are disabled on this server", "pgmesh-http has no valid operator key.",
                       "Set http_operator_key in node.conf, or use the pgmesh command instead of HTTP.");
     if (o->state != IDLE)
         return refuse(out, 409, "another command is in progress", o->deed, "Wait for that command to finish, "

@@ -272,7 +272,7 @@ static void list_other_keys(struct text *names, const json_t *object, const char
     json_t *value;
     json_object_foreach((json_t *)object, key, value)
     {
-        if (strcmp(key, supported) != 0)
+        if (strcmp(key, supported) != 0 && (prefix[0] != '\0' || strcmp(key, KEY(reason)) != 0))
             text_put(names, "%s\"%s%s\"", names->used > 0 ? ", " : "", prefix, key);
     }
 }
