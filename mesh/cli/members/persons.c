@@ -271,6 +271,9 @@ static void tell_parameters_of(struct order *o, const struct member *m)
         output_notice(
             &o->x->out, text("the cluster-wide parameters that %s set remain in effect: %s", m->name, names),
             text("\"pgmesh show\" lists the values. If that key was stolen, run pgmesh unset %s", names));
+    if (m->role == ROLE_ADMIN && parameters_version(&o->roster) > 1)
+        output_notice(&o->x->out, text("%s may have made settings whose author is no longer recorded", m->name),
+                      "If that key was stolen, check all of \"pgmesh show\", \"pgmesh hba\" and \"pgmesh backup\".");
 }
 
 static int remove_person(struct inspect *x, const struct person *p)

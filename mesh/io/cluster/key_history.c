@@ -95,14 +95,17 @@ bool key_history_store(const struct roster *r, const struct cluster *before, con
 bool key_history_check_new(const struct cluster *before, const struct cluster *after, const char *state_dir,
                            struct problem *err)
 {
-    char *text = key_history_read(state_dir), hex[2 * KEY_SIZE + 1];
+    char path[FILE_PATH_SIZE], hex[2 * KEY_SIZE + 1], *text = NULL;
     const struct member *reused = NULL;
     for (int i = 0; i < after->n; i++) {
         const struct member *m = &after->members[i].member;
         if (cluster_member(before, m->id) != NULL)
             continue;
+        if (text == NULL && (text = read_file(path, state_dir, err)) == NULL)
+            return false;
+
         hex_put(hex, m->key, KEY_SIZE);
-        if (text != NULL && strstr(text, hex) != NULL)
+        if (strstr(text, hex) != NULL)
             reused = m;
         for (int k = 0; k < before->n; k++)
             if (cluster_member_has_key(&before->members[k].member, m->key))

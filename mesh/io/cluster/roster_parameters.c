@@ -358,6 +358,14 @@ void parameter_number(char out[static PARAMETER_NUMBER_SIZE], const struct roste
     snprintf(out, PARAMETER_NUMBER_SIZE, "%.*s", PARAMETER_NUMBER_SIZE - 1, strchr(line->text, ' ') + 1);
 }
 
+static bool has_decided_line(const struct roster *r, const struct roster_line *waiting)
+{
+    for (int i = 0; i < r->n; i++)
+        if (r->line[i].kind == ROSTER_PARAMETER && parameter_line_same(&r->line[i], waiting))
+            return true;
+    return false;
+}
+
 char *parameters_endorse(const struct roster *r, const struct cluster *c, const struct key *root)
 {
     char *lines = NULL, line[ROSTER_LINE_SIZE];
@@ -368,8 +376,14 @@ char *parameters_endorse(const struct roster *r, const struct cluster *c, const 
         return NULL;
 
     for (int i = 0; i < r->n; i++) {
-        if (r->line[i].kind != ROSTER_PARAMETER || !parameter_line_read(&l, r->line[i].text))
+        if (!roster_is_parameter(r->line[i].kind) || !parameter_line_read(&l, r->line[i].text))
             continue;
+
+        /* A request is superseded by what is in force.  A member that was away could not verify it once its key has gone. */
+        if (r->line[i].kind == ROSTER_WAITING && has_decided_line(r, &r->line[i]))
+            continue;
+        l.has_value &= r->line[i].kind != ROSTER_WAITING;
+
         uint64_t version =
             parameter_line_is_claim(&r->line[i]) ? parameters_version(r) : parameters_version_of_copies(r);
         parameter_sign(line, c, MEMBER_NONE, l.is.name, l.has_value ? l.is.value : NULL, false, version,

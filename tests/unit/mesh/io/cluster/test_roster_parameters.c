@@ -263,11 +263,14 @@ START_TEST(what_was_set_outlives_its_author)
     int news;
     fresh(true);
     ck_assert(take(line_of(SECOND_ADMIN, "work_mem", "64MB", 1, &bert)));
+    parameter_sign(lines, &cluster, SECOND_ADMIN, "archive_command", "true", true, 2, &bert);
+    ck_assert(take(lines));
     roster_sign_revocation(revoked, &cluster, SECOND_ADMIN, 1, &base.root);
     char *endorsed = parameters_endorse(&roster, &cluster, &base.root);
     snprintf(lines, sizeof lines, "%s%s", revoked, endorsed);
     ck_assert_msg(take(lines), "%s", problem.fact);
     free(endorsed);
+    ck_assert_ptr_null(parameter_line_find(&roster, "archive_command"));
     ck_assert_str_eq(value_of("work_mem"), "64MB");
     size_t n = roster_text(&roster, kept);
     uint64_t digest = roster.digest;
