@@ -162,6 +162,15 @@ tests:
       - expr: 'count(ALERTS{alertname="ManyFailovers", alertstate="firing"}) or vector(0)'
         eval_time: 55m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: "crashes of PostgreSQL count as failovers"
+    interval: 1m
+    input_series:
+      - {series: 'failover_total{cluster="orders",member="db1"}', values: '0+0x60'}
+      - {series: 'pgmesh_unplanned_changes_total{cluster="orders",member="db1"}', values: '0+0x40 1 2 3+0x20'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname=~"FailoverOccurred|ManyFailovers", alertstate="firing"}) or vector(0)'
+        eval_time: 45m
+        exp_samples: [{labels: '{}', value: 2}]
   - name: "ManyFailovers stays quiet"
     interval: 1m
     input_series:

@@ -94,6 +94,9 @@ static void put_takeovers(struct text *t, const struct takeover_counts *c)
     counter(t, "pgmesh_handovers_total",
             "Switchovers and PostgreSQL crashes in which the primary gave up its lease.",
             (double)c->planned);
+    counter(t, "pgmesh_unplanned_changes_total",
+            "Changes of primary that nobody ordered, including those after a crash of PostgreSQL.",
+            (double)(c->failovers + c->handovers));
     family(
         t, "pg_failover_time", "histogram",
         "Seconds from detecting the loss of the primary until the new one was ready.");

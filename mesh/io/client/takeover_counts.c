@@ -33,6 +33,7 @@ void takeover_counts_add(struct takeover_counts *c, const json_t *row)
         return;
 
     c->failovers += FIELD_IS(row, kind, WORD(takeover, failover));
+    c->handovers += FIELD_IS(row, kind, WORD(takeover, handover));
     c->planned +=
         FIELD_IS(row, kind, WORD(takeover, switchover)) || FIELD_IS(row, kind, WORD(takeover, handover));
 
@@ -51,6 +52,7 @@ json_t *takeover_counts_json(const struct takeover_counts *c)
 {
     json_t *out = json_pack("{s:I, s:I, s:I}", "through", (json_int_t)c->through, "failovers",
                             (json_int_t)c->failovers, "planned", (json_int_t)c->planned);
+    FIELD_SET(out, handovers, json_integer((json_int_t)c->handovers));
     for (int i = 0; i < TAKEOVER_SPANS; i++) {
         json_t *within = json_array();
         for (int b = 0; b < TAKEOVER_BOUNDS; b++)
@@ -72,6 +74,7 @@ struct takeover_counts takeover_counts_of(const json_t *object)
 {
     struct takeover_counts c = {.through = count_of(object, KEY(through)),
                                 .failovers = count_of(object, KEY(failovers)),
+                                .handovers = count_of(object, KEY(handovers)),
                                 .planned = count_of(object, KEY(planned))};
     for (int i = 0; i < TAKEOVER_SPANS; i++) {
         const json_t *one = json_object_get(object, names[i]), *within = FIELD(one, within);

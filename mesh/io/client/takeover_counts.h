@@ -33,6 +33,7 @@ struct takeover_counts {
     uint64_t through;   /* the newest term that is counted; 0: none */
     uint64_t failovers; /* terms whose primary was lost */
     uint64_t planned;   /* terms that were handed over: switchovers, crashes on a living host */
+    uint64_t handovers; /* those of them that nobody had ordered */
     struct takeover_histogram of[TAKEOVER_SPANS];
 };
 

@@ -35,7 +35,7 @@ struct json_keys {
         upstream, valid_until, value, verdict, verdict_rule, what, who, why, write_error, wrong, xmin_slots;
     field_number age_ms, age_s, all, archive_age_s, archive_wait_s, asked_ms, at_us, attempt, backlog_bytes, bytes,
         cancelled_waits, connected, connecting, connections, connections_max, delay_ms, down_since_us,
-        duration_s, epoch, exit_status, failovers, failures, failures_total, files, flush_us, free_bytes,
+        duration_s, epoch, exit_status, failovers, failures, failures_total, files, flush_us, free_bytes, handovers,
         from_s, gap_bytes, goal_failures, grant_left_ms, grants, guard_late_ms, heard_ms, held_commits,
         holding, judged_ms, k, kept_bytes, lag_bytes, lag_ms, lease_left_ms, lease_ms, left_s, limit, line,
         links_rebuilt, location, loop_late_us, lost_bytes, lost_commits, lost_hosts, max_loss_kb, most, n,

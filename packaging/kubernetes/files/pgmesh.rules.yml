@@ -102,7 +102,8 @@ groups:
       - alert: FailoverOccurred
         expr: >
           round(max by (cluster) (
-            delta(failover_total[10m]) unless resets(failover_total[1h]) > 0
+            delta(pgmesh_unplanned_changes_total[10m]) unless resets(pgmesh_unplanned_changes_total[1h]) > 0
+            or delta(failover_total[10m]) unless resets(failover_total[1h]) > 0
             or changes(failover_total[10m]) - resets(failover_total[10m]) unless failover_total == max_over_time(failover_total[1h])
           )) > 0
           unless on (cluster) delta(max by (cluster) (pgmesh_term)[10m:]) == 0
@@ -115,7 +116,8 @@ groups:
       - alert: ManyFailovers
         expr: >
           round(max by (cluster) (
-            delta(failover_total[1h]) unless resets(failover_total[1h]) > 0
+            delta(pgmesh_unplanned_changes_total[1h]) unless resets(pgmesh_unplanned_changes_total[1h]) > 0
+            or delta(failover_total[1h]) unless resets(failover_total[1h]) > 0
             or changes(failover_total[1h]) - resets(failover_total[1h]) unless failover_total == max_over_time(failover_total[1h])
           )) > 2
           unless on (cluster) delta(max by (cluster) (pgmesh_term)[1h:]) == 0

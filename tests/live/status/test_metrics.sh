@@ -48,6 +48,7 @@ down     | pgmesh_votes                                | db2       | 0     | run
 down     | pgmesh_port_waiting                         | port      | 0     | echo 1
 
 replaced | failover_total                              | db2       | 0     | echo $(($(timeline db2) - 1))
+replaced | pgmesh_unplanned_changes_total              | db2       | 0     | echo $(($(timeline db2) - 1))
 replaced | patroni_postgres_timeline                   | db2       | 0     | timeline db2
 replaced | pg_failover_time_count                      | db2       | 0     | echo 1
 replaced | pg_failover_time_sum                        | db2       | 0.5   | between ${at[returning]} "$(promoted_at)"; between ${at[cutting]} ${at[ready]}
