@@ -56,7 +56,7 @@ bool route_file_update(struct route_file_state *s, const struct config *c, const
                        int n, const struct routing *r)
 {
     struct problem why = {0};
-    if (r->primary == MEMBER_NONE || r->term <= s->written)
+    if (r->primary == MEMBER_NONE || r->term < s->written || (r->term == s->written && n == s->n_members))
         return true;
     if (!route_file_write(c, members, n, r, &why)) {
         if (!s->failed)
@@ -64,7 +64,7 @@ bool route_file_update(struct route_file_state *s, const struct config *c, const
         s->failed = true;
         return false;
     }
-    *s = (struct route_file_state){.written = r->term};
+    *s = (struct route_file_state){.written = r->term, .n_members = n};
     const struct hand_member *m = hand_member_find(members, n, r->primary);
     log_event(LOG_LEVEL_INFO, "route", "routing applications to %s, %s:%u, in term %llu", m->name,
               m->app.host, m->app.port, (unsigned long long)r->term);

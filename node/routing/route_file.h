@@ -18,9 +18,10 @@ bool route_file_write(const struct config *c, const struct hand_member *members,
 
 struct route_file_state {
     uint64_t written; /* the term that the files name; 0 makes them be written again */
+    int n_members;    /* how many servers they name */
     bool failed;      /* the last attempt failed, and that was logged */
 };
-/* Writes the files if the route has a later term than they have, and logs the result.  false: try again later. */
+/* Writes the files if the route has a later term than they have, or a server was added, and logs the result.  false: try again later. */
 bool route_file_update(struct route_file_state *s, const struct config *c, const struct hand_member *members,
                        int n, const struct routing *r);
 

@@ -179,6 +179,8 @@ static void update_port(const struct followed *f, instant now)
 
     to.routing.upgrading = upgrading && !ready;
     to.doubted = heard && !ready;
+    if (routes_now(f->routes)->successor != MEMBER_NONE)
+        to.delay_ms = 0; /* A planned switchover delays only the pooler. */
     to.keep_replicas = !ready && known->route.n_replicas == 0;
 
     /* A record that is ahead of the route names a primary that is elected but does not serve yet. */

@@ -109,13 +109,13 @@ void routes_members(struct routes *r)
         r->n_members = 0;
     }
     hand_member_add(r->members, &r->n_members, members, n);
+    r->again = clock_now();
     if (!moved)
         return;
 
     if (had && !open_pooler(r, &problem))
         log_problem(LOG_LEVEL_ERROR, "pooler_failed", &problem);
     r->files.written = 0;
-    r->again = clock_now();
     if (r->now.primary != MEMBER_NONE)
         route_pgbouncer_route(r->pooler, &r->now);
 }
