@@ -10,7 +10,7 @@ static struct candidate describe_candidate(const struct core *c, int i)
 {
     const struct pg_report *report = &c->peers[i].beat.pg;
     return (struct candidate){.sealed.id = c->members[i].id,
-                              .defects = finding_count_defects(report->preflight),
+                              .defects = member_count_defects(c, i),
                               .remote = member_is_remote(c, c->members[i].id, c->self),
                               .priority = report->priority,
                               .synchronous = sync_set_find(&decided(c)->sync[0], c->members[i].id) != NULL};

@@ -185,7 +185,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     h->xid_age = s->xid_age;
     h->scrub = s->scrub;
     h->warm = s->warm;
-    h->has_virtual_address = s->virtual_address >= VIRTUAL_ADDRESS_USABLE;
+    h->has_virtual_address = member_has_virtual_address(c, c->self_index);
     h->trial_asked = s->version_trial.asked;
     h->trial_answered = s->version_trial.answered;
     memcpy(h->trial_error, s->version_trial.error, sizeof h->trial_error);

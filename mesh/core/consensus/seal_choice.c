@@ -81,7 +81,7 @@ static struct candidate as_candidate(const struct core *c, const struct record *
                                       : trouble_news_find_heir(c, base->term) == s->sealed.id;
     struct pg_report report = member_report(c, i);
     k.priority = report.priority;
-    k.defects = finding_count_defects(report.preflight);
+    k.defects = member_count_defects(c, i);
     k.remote = member_is_remote(c, s->sealed.id, base->primary);
     k.same_site = primary >= 0 && strcmp(c->members[i].site, c->members[primary].site) == 0;
     return k;

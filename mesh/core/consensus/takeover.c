@@ -52,7 +52,7 @@ static struct candidate candidate_of(const struct core *c, int i)
     struct candidate k = {
         .sealed = {.id = c->members[i].id, .dir = g.dir, .timeline = g.timeline, .lsn = g.lsn, .wal_term = g.wal_term},
         .eligible = g.phase == PG_RECOVERY,
-        .defects = finding_count_defects(g.preflight),
+        .defects = member_count_defects(c, i),
         .priority = g.priority};
     int primary = member_index(c, decided(c)->primary);
     k.named = trouble_news_find_heir(c, decided(c)->term) == c->members[i].id;

@@ -463,3 +463,15 @@ bool member_is_remote(const struct core *c, member_id id, member_id other)
     const struct member *a = member_of(c, id), *b = member_of(c, other);
     return a != NULL && b != NULL && regions_separate(&c->roster.regions, a->site, b->site);
 }
+
+bool member_has_virtual_address(const struct core *c, int i)
+{
+    if (i == c->self_index)
+        return c->sample.virtual_address >= VIRTUAL_ADDRESS_USABLE;
+    return c->peers[i].beat.has_virtual_address;
+}
+
+unsigned member_count_defects(const struct core *c, int i)
+{
+    return finding_count_defects(member_report(c, i).preflight) + !member_has_virtual_address(c, i);
+}

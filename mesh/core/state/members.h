@@ -49,6 +49,9 @@ bool seals_prove(const struct core *c, const struct record *base, const struct s
 /* Returns a server's report on its PostgreSQL.  For a peer, this comes from its last heartbeat.  For this member,
  * it is the report that we would send now. */
 struct pg_report member_report(const struct core *c, int index);
+bool member_has_virtual_address(const struct core *c, int i);
+/* Counts what makes a server a worse successor than another. */
+unsigned member_count_defects(const struct core *c, int i);
 /* Stores the end of a server's WAL in *end, and returns true.  A stopped server's report names only its last checkpoint,
  * so if it has not read its WAL, this stores that lower bound and returns false. */
 bool member_find_wal_end(const struct core *c, int index, struct sealed *end);

@@ -217,8 +217,8 @@ const char *view_second(const struct view *v, const struct view_member *m, const
         return text("it has %s of WAL to replay", text_bytes(view_backlog(m)));
 
     const struct finding_row *defect = finding_first(m->findings & ~best->findings & PREFLIGHT_DEFECTS);
-    if (strcmp(step, "defects") == 0 && defect != NULL)
-        return defect->text;
+    if (strcmp(step, "defects") == 0)
+        return defect != NULL ? defect->text : "it has no virtual address";
 
     if (strcmp(step, "confirms") == 0)
         return "it is configured with confirms = off";

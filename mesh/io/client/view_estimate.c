@@ -175,7 +175,7 @@ static struct candidate candidate_of(const struct view *v, const struct view_mem
     return (struct candidate){
         .sealed = {.id = m->id, .wal_term = v->term, .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn},
         .eligible = *view_barred(m) == '\0',
-        .defects = finding_count_defects(m->findings),
+        .defects = finding_count_defects(m->findings) + !FIELD_FLAG(m->json, has_virtual_address),
         .remote = v->has_regions && primary != NULL && strcmp(primary->region, m->region) != 0,
         .same_site = primary != NULL && strcmp(primary->site, m->site) == 0,
         .priority = (uint16_t)FIELD_NUMBER(m->json, priority, 0)};

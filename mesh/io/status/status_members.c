@@ -345,6 +345,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
     FIELD_SET(out, supports_restore,
               json_boolean(m->member.id == c->self || s.beat.roster_reads >= ROSTER_READS_RESTORE));
     FIELD_SET(out, supports_parameter_list, json_boolean(s.beat.roster_reads >= ROSTER_READS_LIST));
+    FIELD_SET(out, has_virtual_address, json_boolean(s.beat.has_virtual_address));
 
     if (m->n_pg) {
         json_t *replication = json_array();

@@ -2,6 +2,7 @@
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"
+#include "mesh/core/commands/successor.h"
 #include "policy/warm.h"
 
 static void wait(struct rig *r, int ms)
@@ -228,6 +229,17 @@ START_TEST(the_only_remote_standby_restarts_unless_commits_need_its_site)
     order(r, COMMAND_RESTART, DB3, 0);
     wait(r, 2000);
     ck_assert(r->answer.done != is_strict && confirms(r, DB2) != is_strict && confirms(r, DB3) == is_strict);
+}
+END_TEST
+
+START_TEST(the_successor_is_one_that_has_the_virtual_address)
+{
+    struct rig *r = running();
+    member_id holder = _i == 0 ? DB2 : DB3;
+
+    r->beat[holder].has_virtual_address = 1;
+    wait(r, 500);
+    ck_assert_int_eq(successor_choose(r->core), holder);
 }
 END_TEST
 
@@ -598,6 +610,7 @@ static Suite *suite(void)
     tcase_add_test(turn, one_that_is_not_heard_is_not_waited_for);
     tcase_add_test(turn, strict_commits_would_wait_and_so_nobody_restarts);
     tcase_add_loop_test(turn, the_only_remote_standby_restarts_unless_commits_need_its_site, 0, 2);
+    tcase_add_loop_test(turn, the_successor_is_one_that_has_the_virtual_address, 0, 2);
     tcase_add_test(turn, it_stops_at_one_that_does_not_come_back);
     tcase_add_test(turn, the_cause_of_a_failed_restart_is_logged_in_full);
     tcase_add_test(turn, a_standby_leaves_the_sync_set_first);
