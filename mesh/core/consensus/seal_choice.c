@@ -131,7 +131,7 @@ static bool is_copying_log(const struct core *c, const struct sealed *chosen)
 {
     const struct pg_report own = member_report(c, c->self_index);
     struct sealed log;
-    if (!log_view_predict_seal(c, &log) || sealed_cmp(&log, chosen) <= 0 ||
+    if (!log_view_find_copyable(c, &log) || sealed_cmp(&log, chosen) <= 0 ||
         !log_view_is_within_reach(c, &own))
         return false;
 

@@ -255,7 +255,7 @@ static void choose_log(const struct core *c, struct pg_goal *g)
 {
     const struct pg_sample *s = &c->sample;
     struct sealed log;
-    if (!log_view_predict_seal(c, &log) || log.wal_term == 0 || !continues_our_wal(c, log.timeline))
+    if (!log_view_find_copyable(c, &log) || log.wal_term == 0 || !continues_our_wal(c, log.timeline))
         return;
 
     lsn_t readable = s->replay == PG_REPLAY_STUCK ? s->replay_lsn : s->lsn;

@@ -10,7 +10,7 @@ enum log_gap log_gap_find(const struct core *c)
 {
     struct sealed log, own;
     if (record_find_witness(decided(c)) == MEMBER_NONE)
-        return LOG_GAP_NONE;
+        return log_view_is_copying(c) ? LOG_GAP_COPYABLE : LOG_GAP_NONE;
     if (!log_view_predict_seal(c, &log))
         return LOG_GAP_UNKNOWN;
 

@@ -142,6 +142,28 @@ bool log_view_predict_seal(const struct core *c, struct sealed *seal)
     return true;
 }
 
+/* In sync mode, a primary goes on alone once the log is full.  That log proves nothing, but still has commits. */
+static const struct log_news *find_source(const struct core *c)
+{
+    const struct record *r = decided(c);
+    const struct log_news *news = log_view_find_news(c, log_view_find_witness(c));
+    if (news == NULL || record_find_witness(r) != MEMBER_NONE)
+        return news;
+
+    bool is_alone = r->durability == DURABILITY_SYNC && r->sync[0].n == 0;
+    return is_alone && news->report.is_full && news->dir != 0 && is_reachable(c, news->witness) ? news : NULL;
+}
+
+bool log_view_find_copyable(const struct core *c, struct sealed *end)
+{
+    const struct log_news *news = find_source(c);
+    if (news == NULL || record_find_witness(decided(c)) != MEMBER_NONE)
+        return log_view_predict_seal(c, end);
+
+    *end = log_view_make_seal(c, news);
+    return true;
+}
+
 static bool can_replay(const struct core *c, const struct wal_log_state *log, struct wal_position from)
 {
     struct wal_position seal = witness_log_find_seal(log, decided(c));
@@ -152,7 +174,7 @@ static bool can_replay(const struct core *c, const struct wal_log_state *log, st
 
 bool log_view_is_within_reach(const struct core *c, const struct pg_report *g)
 {
-    const struct log_news *news = log_view_find_news(c, record_find_witness(decided(c)));
+    const struct log_news *news = find_source(c);
     if (news == NULL || lineage_join(decided(c), g->timeline, g->lsn) != JOIN_FOLLOW)
         return false;
 
@@ -206,6 +228,6 @@ bool log_view_describe(const struct core *c, struct log_status *status)
 
 bool log_view_is_copying(const struct core *c)
 {
-    return c->goal.fetch_from != MEMBER_NONE && c->goal.fetch_from == record_find_witness(decided(c)) &&
+    return c->goal.fetch_from != MEMBER_NONE && c->goal.fetch_from == log_view_find_witness(c) &&
            (!c->sample.sealed || c->sample.replay == PG_REPLAY_RUNS);
 }

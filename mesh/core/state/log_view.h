@@ -32,6 +32,8 @@ bool log_view_is_leaving(const struct core *c, member_id standby);
 struct sealed log_view_make_seal(const struct core *c, const struct log_news *news);
 /* Stores the seal that the listed witness would give now.  Returns false if none is to be expected. */
 bool log_view_predict_seal(const struct core *c, struct sealed *seal);
+/* Likewise, but also finds a full log that is no longer listed, from which a forced failover saves what it can. */
+bool log_view_find_copyable(const struct core *c, struct sealed *end);
 /* Tells whether a server with this report has all that the listed log has acknowledged, or could copy the rest. */
 bool log_view_is_within_reach(const struct core *c, const struct pg_report *g);
 /* Returns false if no witness keeps WAL. */
