@@ -114,7 +114,7 @@ make_sick() { # resource, sickness, disk
 reboot_host() { # host, disk
     local device
     device=$(findmnt -n -o SOURCE --mountpoint "$work/$2")
-    crash "$1" && umount -R "$work/mesh/$1/state" || return 1
+    crash "$1" && await 10 umount -R "$work/mesh/$1/state" || return 1
     # The open descriptor keeps the loop device attached.
     # shellcheck disable=SC2094
     { await 10 umount "$work/$2" && mount "$device" "$work/$2"; } <"$device" && bind_disks "$1" && start "$1"
