@@ -99,6 +99,8 @@ START_TEST(told)
         for (int k = 0; k < n; k++)
             snprintf(said + strlen(said), sizeof said - strlen(said), "%s%s%s", k ? " " : "",
                      notes[k].over ? "!" : "", note_kind_name(notes[k].kind));
+        if (strcmp(said, "no_takeover") == 0)
+            ck_assert_ptr_nonnull(strstr(notes[0].text, "no automatic failover: too few voters"));
         ck_assert_msg(strcmp(said, s->said) == 0, "row \"%s\", step %d: said \"%s\", expected \"%s\"",
                       row->name, i, said, s->said);
         json_decref(j);
