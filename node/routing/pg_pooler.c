@@ -329,14 +329,14 @@ static bool leads_to(const PGresult *r, int row, const struct address *to)
     return host[0] == '\0' || host[0] == '/' || strcmp(host, "localhost") == 0 || listen_check_address(host, "host", NULL);
 }
 
-bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, struct problem *err)
+bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, uint16_t read_port, struct problem *err)
 {
     PGresult *r = show(p, "SHOW DATABASES", err);
     bool has_database = false, has_port = false;
 
     /* The databases of * are listed only while they are in use. */
     for (int row = 0; row < PQntuples(r) && !has_port; row++) {
-        if (strcmp(field(r, row, "name"), "pgbouncer") == 0)
+        if (strcmp(field(r, row, "name"), "pgbouncer") == 0 || leads_to(r, row, &(struct address){.port = read_port}))
             continue;
         has_database = true;
         has_port = leads_to(r, row, port);

@@ -42,8 +42,9 @@ bool pg_pooler_follows(struct pg_pooler *p, const char *file, struct problem *er
  * session pooling by a setting of their own are left out: PAUSE would wait for their clients to go. */
 bool pg_pooler_find_open(struct pg_pooler *p, const struct address *primary, struct pooler_names *to,
                          struct problem *err);
-/* Fails if the console does not answer, or if PgBouncer has databases and none leads to that port of this machine. */
-bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, struct problem *err);
+/* Fails if the console does not answer, or if PgBouncer has databases and none leads to that port of this machine.
+ * Those that lead to the read port do not count. */
+bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, uint16_t read_port, struct problem *err);
 /* Calls `visit` for each global setting in effect, and for the overrides of the databases that are named or lead to `port`. */
 bool pg_pooler_visit_settings(struct pg_pooler *p, const struct address *port,
                               void (*visit)(const struct pooler_setting *, void *), void *arg, struct problem *err);

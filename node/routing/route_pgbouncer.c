@@ -369,7 +369,7 @@ static bool check_setup(struct route_pgbouncer *p)
 {
     struct problem why = {0};
 
-    if (!pg_pooler_check_port(&p->pooler, &p->local_port, &why))
+    if (!pg_pooler_check_port(&p->pooler, &p->local_port, p->setup.config->local_port_replicas, &why))
         return complain(p, &why);
 
     p->failures = 0;

@@ -378,6 +378,13 @@ static void check_relays(struct doctor *d)
                                            : NULL);
 }
 
+static void check_local_port(struct doctor *d, const json_t *port)
+{
+    if (!FIELD_FLAG(port, listening) && *FIELD_TEXT(port, error) != '\0')
+        doctor_say(d, "network", FINDING_BAD, text("the local port is not listening: %s", FIELD_TEXT(port, error)),
+                   "Applications reach whatever else uses that port. Stop it, or choose another local_port.");
+}
+
 static void gather(struct doctor *d)
 {
     struct problem ignored;
@@ -400,6 +407,7 @@ static void gather(struct doctor *d)
     d->is_pod |= pod_advice_applies(view_find(&d->view, d->view.self));
     if (status_host_is(&d->view)) {
         check_relays(d);
+        check_local_port(d, FIELD(FIELD(d->status, host), local_port));
         return;
     }
     check_member(d);

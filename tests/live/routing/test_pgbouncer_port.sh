@@ -80,4 +80,12 @@ expect 'a lost host fails only the open transaction' [ "$(<"$work/log/counts.txt
 expect 'each later insert is stored once' [ "$(sql db2 'SELECT count(*), count(DISTINCT id) FROM notes' app)" = '15|15' ]
 writers_stop || not_ok 'the writers end'
 expect 'every acknowledged row is there' nothing_lost db2
+
+must 'another host joins' logged join.txt "$LIVE_BIN/pgmesh" hosts join "$token" --set member=late --local-port 5432 --out "$work/late"
+start_host app --config "$work/late/host.conf"
+set_up_late() { run_pooler_command "$work/late/host.conf" --out "$work/late-pooler" --users - <<<app:app; }
+expect 'the doctor reports that its port is taken' await 20 says 'local port is not listening' examine app "$work/late"
+expect 'PgBouncer is not led to that port' refuses 'local port is not listening' set_up_late
+echo "local_port_listen = ${ADDRESS[app]}" >>"$work/late/host.conf"
+expect 'nor to an address on which nothing listens' refuses 'does not listen on localhost' set_up_late
 exit "$failed"
