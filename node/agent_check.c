@@ -117,7 +117,8 @@ bool agent_check(const struct folder *f, struct problem *err)
         return problem_hint(err, "\"pgmesh init\" creates the password file. Its location is set by "
                                  "pg_pass_file.");
     }
-    return promote_program_check_timeout(c, err) && check_virtual_address(f, err) && pg_slots_named_check(c, err);
+    return promote_program_check_timeout(c, err) && check_virtual_address(f, err) &&
+           pg_slots_named_check(c, err);
 }
 
 static bool check_socket_folder(const char *path, const char *option, struct problem *err)
@@ -141,7 +142,8 @@ bool agent_check_whole(const struct folder *f, int cut, struct problem *err)
         return false;
 
     /* A broken hook does not prevent a start, because the cluster needs the member more than the hook. */
-    if (!route_hook_check(c, err) || (f->self->member.role == ROLE_DATABASE && !promote_program_check(c, err)))
+    if (!route_hook_check(c, err) ||
+        (f->self->member.role == ROLE_DATABASE && !promote_program_check(c, err)))
         return false;
 
     bool elsewhere = strncmp(c->control_socket, c->state_dir, strlen(c->state_dir)) != 0;

@@ -39,9 +39,9 @@ struct trouble_facts {
     int64_t blocked_ms;  /* for how long commits have waited during a stall, with a sound successor at hand */
     int64_t unsent_ms;   /* since its WAL last arrived at a standby, or applications last wrote some */
     int64_t uncommitted_ms; /* since another session than the test's was seen to commit */
-    int64_t unwritten_ms; /* for how long the test write has failed; 0: only new sessions do */
-    int64_t limped_ms;    /* since a late test write last completed */
-    int late_percent;     /* the share of the last minute in which it was late without an excuse */
+    int64_t unwritten_ms;   /* for how long the test write has failed; 0: only new sessions do */
+    int64_t limped_ms;      /* since a late test write last completed */
+    int late_percent;       /* the share of the last minute in which it was late without an excuse */
     bool has_successor; /* Another server would take over, and every disk that the election needs is quick. */
     bool has_sound_successor; /* Such a server would also commit, and needs no sick disk for that. */
     bool keeps_applications;  /* They could reach that server, or cannot reach this one either. */

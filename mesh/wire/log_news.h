@@ -39,7 +39,7 @@ struct sender_order {
     uint64_t term;
     uint64_t run; /* 0: stay idle.  With each new number, begin again by witness_log_needs_reset(). */
     struct wal_position base; /* Trim up to here, also while idle; zeros: do not. */
-    bool is_alone; /* No standby is listed: report "applied", and let logical clients wait for us. */
+    bool is_alone;          /* No standby is listed: report "applied", and let logical clients wait for us. */
     bool is_archive_shared; /* A standby reads our archive, so what we can read there is not only ours. */
     uint8_t n_history;
     struct history_row history[HISTORY_MAX];

@@ -45,8 +45,8 @@ bool promote_program_check_timeout(const struct config *c, struct problem *err)
 bool promote_program_check(const struct config *c, struct problem *err)
 {
     struct run_user u = {0};
-    return !c->promote_program[0] ||
-           (hook_program_user(c, &u, err) && hook_program_fit("promote_program", c->promote_program, &u, err));
+    return !c->promote_program[0] || (hook_program_user(c, &u, err) &&
+                                      hook_program_fit("promote_program", c->promote_program, &u, err));
 }
 
 bool promote_program_can_run(const struct promote_program *p, struct problem *err)

@@ -100,7 +100,8 @@ static void count_archive(struct core *c, const struct log_news *log)
 
     const struct wal_log_state *state = &log->report.state;
     bool is_filling = log->report.is_full || state->used_bytes > state->size_bytes / 4 * 3;
-    bool is_archive_whole = s->fetches_back && !s->archive_unverified && !(s->preflight & PREFLIGHT_ARCHIVE_GAP);
+    bool is_archive_whole =
+        s->fetches_back && !s->archive_unverified && !(s->preflight & PREFLIGHT_ARCHIVE_GAP);
     if (is_filling && is_archive_whole && s->fetched_lsn <= s->archived_lsn && s->archived_lsn <= s->lsn)
         consider_standby(c, standby.member, standby.dir, s->fetched_lsn);
 }

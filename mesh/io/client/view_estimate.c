@@ -136,7 +136,8 @@ static void assess_side(const struct view *v, struct view_side *s)
     s->quorum = fit.has_quorum;
     s->seals = fit.has_commits;
     s->wanted = v->durability == DURABILITY_ASYNC ? 0 : (int)v->sync_k;
-    s->confirming = (int)fit.listed + (has_log_seal(v, s->there) && v->log.is_usable && v->log.witness->in_sync);
+    s->confirming =
+        (int)fit.listed + (has_log_seal(v, s->there) && v->log.is_usable && v->log.witness->in_sync);
 }
 
 static void explain_missing_seals(const struct view *v, struct view_side *s)

@@ -70,15 +70,16 @@ static void prove_reading(struct hand *h)
         is_wanted = h->sender_order.is_archive_shared && h->sender_order.run == 0;
     pthread_mutex_unlock(&h->lock);
 
-    if (!is_wanted || s.archived_lsn == 0 ||
-        !instant_due_any(fence_now(), reading_due) || !name_segment(h, &s, name))
+    if (!is_wanted || s.archived_lsn == 0 || !instant_due_any(fence_now(), reading_due) ||
+        !name_segment(h, &s, name))
         return;
 
     /* A standby's answer counts only while it streams, because a seal clears the setting. */
     const instant began = fence_now();
-    PGresult *r = pg_archive_ask(h, NULL,
-                                 "SELECT current_setting('restore_command') AS command"
-                                 " WHERE current_setting('primary_conninfo') <> '' OR NOT pg_is_in_recovery()");
+    PGresult *r =
+        pg_archive_ask(h, NULL,
+                       "SELECT current_setting('restore_command') AS command"
+                       " WHERE current_setting('primary_conninfo') <> '' OR NOT pg_is_in_recovery()");
     const char *command = pg_restore_filter_skip(pg_conn_text(r, 0, "command"));
     bool reads = command[0] && pg_archive_duplicate_fetch(h, command, name, FETCH_MS) == ARCHIVE_HAS_IT;
 
@@ -114,8 +115,10 @@ static bool fetch_back(struct hand *h, const struct pg_sample *s, const char *co
 
     if (!is_found && fetched.missed != fetched.to && !hand_ends(h)) {
         fetched.missed = fetched.to;
-        log_event(LOG_LEVEL_WARNING, "archive_unreadable",
-                  "could not fetch segment %s back from the archive, so the witness log keeps it and can fill", name);
+        log_event(
+            LOG_LEVEL_WARNING, "archive_unreadable",
+            "could not fetch segment %s back from the archive, so the witness log keeps it and can fill",
+            name);
     }
     return is_found;
 }

@@ -231,7 +231,8 @@ static enum pg_conn_trouble ask_once(struct hand *h, struct test_sessions *t, co
 
 static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase phase)
 {
-    const char *sql = phase == PG_PRIMARY ? pg_write_test_compose(&t->write) : "SELECT pg_last_wal_replay_lsn()";
+    const char *sql =
+        phase == PG_PRIMARY ? pg_write_test_compose(&t->write) : "SELECT pg_last_wal_replay_lsn()";
     uint32_t epoch = hand_read_epoch(h);
     enum pg_conn_trouble trouble = PG_CONN_FAILED;
     char why[PG_DETAIL_SIZE] = "timed out waiting for a response";

@@ -113,7 +113,9 @@ static void judge_answering(struct hand *h)
     if (s->frozen)
         h->answered = fence_now();
     int64_t silent = hand_ms_since(h->answered);
-    s->unanswered_ms = h->writer_ok || instant_is_never(h->answered) ? 0 : (uint32_t)(silent < INT32_MAX ? silent : INT32_MAX);
+    s->unanswered_ms = h->writer_ok || instant_is_never(h->answered)
+                           ? 0
+                           : (uint32_t)(silent < INT32_MAX ? silent : INT32_MAX);
     if (h->receiver_known && s->upstream != MEMBER_NONE) {
         int64_t age = hand_ms_since(h->receiver_heard);
         s->upstream_age_ms = age > 3600000 ? EVIDENCE_NEVER : (uint32_t)age;
