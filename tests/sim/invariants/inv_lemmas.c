@@ -295,6 +295,17 @@ static bool has_roles(const struct world *w)
     return false;
 }
 
+/* Such a standby is listed only after the turn has been given, in the place of the one that restarts. */
+static bool is_reserve(const struct world *w, const struct record *r, member_id id)
+{
+    int primary = world_index(w, r->primary);
+    const struct regions *regions = &w->m[primary].setup.roster.regions;
+    const char home[] = {(char)('a' + w->m[primary].site), '\0'};
+    const char site[] = {(char)('a' + w->m[world_index(w, id)].site), '\0'};
+
+    return r->commit_sites == 2 ? site[0] == home[0] : regions->near && regions_separate(regions, site, home);
+}
+
 static void turn_given(struct world *w, const struct record *was, const struct record *now)
 {
     member_id turn = now->care.work.turn;
@@ -304,7 +315,7 @@ static void turn_given(struct world *w, const struct record *was, const struct r
         return;
     for (int i = 0; i < now->n_databases; i++)
         if (now->databases[i] != now->primary && now->databases[i] != turn && !record_rests(now, now->databases[i])) {
-            others++;
+            others += !is_reserve(w, now, now->databases[i]);
             confirm += sync_set_find(&now->sync[0], now->databases[i]) != NULL;
         }
     bool has_stand_in = now->durability == DURABILITY_STRICT && record_find_witness(now) != MEMBER_NONE;
