@@ -293,6 +293,23 @@ static void prepare_change(const struct order *o, const char *rules)
     }
 }
 
+/* A request holds the whole list, so only one can wait. */
+static void notice_waiting_change(struct order *o)
+{
+    struct parameter_line waiting;
+
+    for (const struct roster_line *l = o->roster.line; l < o->roster.line + o->roster.n; l++) {
+        if (l->kind != ROSTER_WAITING || !parameter_line_read(&waiting, l->text) ||
+            !roster_hba_is_part(waiting.is.name))
+            continue;
+
+        output_notice(&o->x->out,
+                      "this change replaces another change of the rules that is waiting for approval",
+                      "Repeat that change once this one is in force.");
+        return;
+    }
+}
+
 /* Sends only the parts that lose a rule, and last the first part, which has the digest.  Version 0.2 applies such a change, but
  * cannot approve it, so this is only for a roster without room for the whole list. */
 static bool prepare_removal(const char *rules)
@@ -323,6 +340,7 @@ static int fit_change(struct order *o, const char *old, const char *rules, bool 
     struct problem p = {0};
     uint8_t hash[HASH_SIZE];
 
+    notice_waiting_change(o);
     if (roster_hba_split(&parts, rules)) {
         prepare_change(o, rules);
         if (parameter_change_fits(o, &change, &p) ||

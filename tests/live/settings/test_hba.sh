@@ -78,7 +78,9 @@ must 'the old primary follows' await 60 whole 1
 
 must 'a second admin is added' exits 0 pgmesh_as wit1 operator add anna --role admin --out "$work/anna.key" --no-passphrase \
     --root-key "$work/mesh/root.key"
+must 'a first request is made' exits 9 pgmesh_as wit1 hba add 'host all first all reject'
 must 'now a change waits for approval' exits 9 pgmesh_as wit1 hba add "$guest" --before 1
+expect 'and says that it replaces the first' said 'replaces another change'
 number=$(pgmesh_as wit1 pending --output json | jq -r '.parameters[] | select(.name == "pg_hba") | .number')
 expect 'until then nothing changes' rejects db2
 must 'the other admin approves it' exits 0 pgmesh_as wit1 approve "$number" --key "$work/anna.key"
