@@ -62,7 +62,10 @@ bool log_gap_explain(const struct core *c, char detail[static TEXT_SIZE * 2], ch
         break;
     case LOG_GAP_TRIMMED:
         snprintf(detail, SIZE, "%s must first replay WAL that the log of %s no longer has.", self, witness);
-        snprintf(hint, SIZE, "If it does not advance, repair its restore_command or the archive.");
+        snprintf(
+            hint, SIZE,
+            "If it does not advance, repair its restore_command or the archive. If that WAL has expired, "
+            "see docs/runbooks/restore-witness.md.");
         break;
     case LOG_GAP_CUT_OFF:
         snprintf(detail, SIZE, "%s cannot connect to the log of %s, which has the latest commits.", self,

@@ -268,8 +268,8 @@ static const char *describe_copy(const struct view *v, const struct view_member 
 
     if (trimmed > 0)
         return text("%s is not accepting writes; %s must first replay %s of WAL that the log of %s no longer "
-                    "has. If that amount does not fall, repair its restore_command or the archive. Do not "
-                    "force a failover.",
+                    "has. If that amount does not fall, repair its restore_command or the archive. If that "
+                    "WAL has expired, see docs/runbooks/restore-witness.md. Do not force a failover.",
                     v->primary, successor->name, text_bytes(trimmed), v->log.witness->name);
 
     return text("%s is not accepting writes; %s takes over by itself once it has copied and replayed %s of "

@@ -300,6 +300,13 @@ static bool is_cut_off_from_log(const struct view *v, const struct view_member *
     return lacks_wal && (m->findings & PREFLIGHT_WITNESS_UNREACHABLE);
 }
 
+/* The log begins a little after the standby's last report even if nothing was dropped. */
+static bool may_need_archive(const struct view *v, const struct view_member *base)
+{
+    long long dropped = view_lsn(FIELD_TEXT(FIELD(v->log.json, from), lsn)) - base->lsn;
+    return dropped > FIELD_NUMBER(v->log.json, size_bytes, 0) / 8;
+}
+
 /* The successor must first copy what only the witness has. */
 static void require_log_reach(const struct view *v, struct view_side *s)
 {
@@ -321,8 +328,9 @@ static void require_log_reach(const struct view *v, struct view_side *s)
     else if (base != NULL && !(s->there >> (base - v->members) & 1) &&
              FIELD_FLAG(v->log.json, allows_failover))
         snprintf(s->blocked, sizeof s->blocked,
-                 "%s must return first, and can then take over with the latest commits from %s", base->name,
-                 witness->name);
+                 "%s must return first, and can then take over with the latest commits from %s%s", base->name,
+                 witness->name,
+                 may_need_archive(v, base) ? ", unless WAL that it needs has expired from the archive" : "");
     else if (FIELD_FLAG(v->log.json, base_is_backup))
         snprintf(s->blocked, sizeof s->blocked,
                  "only if %s never returns must the data be restored from a backup and the log of %s",

@@ -77,6 +77,7 @@ write_tenfold() {
     done
 }
 must 'writes go on through ten times the size of the log' write_tenfold
+expect 'the forecast says that it now depends on the archive' says 'unless WAL that it needs has expired' pgmesh_as wit1 status
 
 crash "$leader"
 rm "$work/readable"
