@@ -14,14 +14,15 @@
 
 - name: Record the durability, for a rebuild
   ansible.builtin.copy:
-    content: "{{ pgmesh_plan.durability | to_json(sort_keys=true) }}"
+    content: "{{ ({'mode': pgmesh_new_cluster.json.durability, 'sites': pgmesh_new_cluster.json.commit_sites}
+      if pgmesh_creates else pgmesh_plan.durability) | to_json(sort_keys=true) }}"
     dest: "{{ pgmesh_dir }}/durability.json"
     mode: "0600"
   delegate_to: localhost
   become: false
   run_once: true
   changed_when: false
-  when: pgmesh_plan.durability | length > 0
+  when: pgmesh_creates or pgmesh_plan.durability | length > 0
 
 - name: Set the lost cluster aside, and create another
   ansible.builtin.include_tasks: rebuild.yml

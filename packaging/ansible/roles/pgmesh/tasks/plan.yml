@@ -121,6 +121,7 @@
   delegate_to: localhost
   become: false
   run_once: true
+  register: pgmesh_new_cluster
   check_mode: false
   changed_when: false
   when: pgmesh_plan.creates and pgmesh_has_keys
