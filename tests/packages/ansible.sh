@@ -13,6 +13,7 @@ next=$(sed -n 's/^VERSION *:= *//p' Makefile).1
 also_installed=python3-apt,sudo,make
 also_offered=(python3-cryptography python3-psycopg2 acl pgbouncer ca-certificates)
 login=root
+major=15
 playbook=$PWD/packaging/ansible/site.yml
 packages=$(realpath -m --relative-to=packaging/ansible "$work/deb")
 export PYTHONDONTWRITEBYTECODE=1
@@ -79,6 +80,9 @@ on_laptop() { # command...
     nsenter --net="/run/netns/$prefix-laptop" -- env -C "$laptop" HOME="$laptop" PATH="$laptop/usr/bin:$PATH" LC_ALL=C.UTF-8 \
         "${ansible_environment[@]}" "$@" </dev/null | cat
 }
+operate() { # arguments of pgmesh...
+    on_laptop sh -c "echo '$passphrase 2' | pgmesh $* --config ~/orders/keys/pgmesh.conf --key-passphrase-file fd:0" >>"$scratch/operator.txt"
+}
 
 play() { # name, options of ansible-playbook...
     local name=$1 sockets status=0 began=$SECONDS
@@ -119,7 +123,9 @@ has_member() { on "$1" test -e "/etc/pgmesh/$1/node.conf"; }                  # 
 is_ready() { on "${1:-db1}" pgmesh ready >"$scratch/ready.txt" 2>&1; }
 on_primary() { sql "$(primary wit1)" "$@"; }
 is_archived() { prints t on_primary "SELECT last_archived_wal >= '$1' FROM pg_stat_archiver"; } # segment
-has_backup() { status wit1 | jq -e '.backup.last_success != null' >/dev/null; }
+has_status() { status wit1 | jq -e "$1" >/dev/null; } # condition
+has_backup() { has_status '.backup.last_success != null'; }
+find_standby() { printf '%s\n' db1 db2 | grep -vx "$(primary wit1)"; }
 
 # With -vvv, Ansible prints the arguments of every module, and every command line.
 find_secrets() {
@@ -135,6 +141,44 @@ find_keys_on_hosts() {
     local name
     for name in "${!INIT[@]}"; do
         find "$scratch/$name/upper" -name root.key -o -name operator.key -o -name ca.key
+    done
+}
+
+# ---- a minor upgrade of PostgreSQL ----
+
+# The role will install the oldest minor version that apt offers. The hosts must have this machine's release of Debian.
+hold_back_postgresql() { # name...
+    local name version wanted=("postgresql-$major" "postgresql-client-$major")
+    version=$(on "$1" apt-cache madison "postgresql-$major" | awk 'END { print $3 }')
+    for name; do
+        with_network env -C "$scratch/$name/root/var/cache/apt/archives" \
+            apt-get -qq -o APT::Sandbox::User=root download "${wanted[@]/%/=$version}" || return 1
+        printf '%s\n' "Package: ${wanted[*]}" "Pin: version $version" 'Pin-Priority: 900' >"$scratch/$name/root/etc/apt/preferences.d/postgresql"
+    done
+}
+
+# If apt offers nothing newer, the packages take their own place.
+upgrade_standby() {
+    local name before after is_outdated='any(.members[].preflight[]?; . == "program_replaced")'
+    name=$(find_standby)
+    before=$(version_of "$name" "postgresql-$major")
+    on "$name" rm -f /etc/apt/preferences.d/postgresql
+    must "apt replaces PostgreSQL $before on $name" quietly on "$name" apt-get install --reinstall "postgresql-$major" "postgresql-client-$major"
+    after=$(version_of "$name" "postgresql-$major")
+    expect 'the status warns of that' await 90 has_status "$is_outdated"
+
+    must 'the server restarts' operate restart "$name"
+    expect "as version $after" grep -qF "$after" <<<"$(sql "$name" 'SHOW server_version')"
+    expect 'which ends the warning' await 90 has_status "$is_outdated | not"
+    must 'the cluster is ready again' await 120 is_ready
+}
+
+# This follows docs/guides/upgrades.md, and returns to the first primary.
+upgrade_postgresql() {
+    for _ in standby primary; do
+        upgrade_standby
+        must 'the primary moves' operate switchover --yes
+        must 'the cluster is ready' await 120 is_ready
     done
 }
 

@@ -15,7 +15,7 @@
 hosts=(db1 db2 wit1 app1 laptop store)
 members=(db1 db2 wit1)
 declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [wit1]=10.0.3.1 [app1]=10.0.1.9 [laptop]=10.0.9.9 [store]=10.0.9.1)
-debian_release=trixie
+debian_release=trixie major=17
 playbook=/root/pgmesh/packaging/ansible/site.yml packages=''
 further_servers=(--behind "db1=${ADDRESS[db1]}" --behind "db2=${ADDRESS[db2]}" port=127.0.0.1:5432)
 
@@ -25,7 +25,6 @@ in_laptop() { # network namespace, [NAME=VALUE...] command...
     nsenter --net="$1" -- bash -c '. packaging/root.sh && in_root "$@"' bash "$scratch/laptop/root" "${@:2}" </dev/null | cat
 }
 on_laptop() { in_laptop "/run/netns/$prefix-laptop" "${ansible_environment[@]}" env -C /root/orders "$@"; }
-operate() { on_laptop sh -c "echo '$passphrase 2' | pgmesh $* --config keys/pgmesh.conf --key-passphrase-file fd:0" >>"$scratch/operator.txt"; }
 
 start_store() {
     # shellcheck disable=SC2016
@@ -57,10 +56,8 @@ begin() {
 
 # ---- questions ----
 
-has_status() { status wit1 | jq -e "$1" >/dev/null; } # condition
 count_switchovers() { on wit1 pgmesh history --output json | jq '[.history[] | select(.kind == "switchover")] | length'; }
 read_dashboard() { on_laptop curl --noproxy '*' -fsS --cacert keys/ca.crt -H 'Accept: text/html' "https://${ADDRESS[$1]}:8008/"; }
-find_standby() { printf '%s\n' db1 db2 | grep -vx "$(primary wit1)"; }
 
 # ---- chapters ----
 
@@ -122,23 +119,7 @@ replace_primary() {
 }
 replaced() { under_writes replace_primary; }
 
-# This follows docs/guides/upgrades.md. Debian offers only its latest minor version, so that package takes its own place.
-patch_standby() {
-    local name is_outdated='any(.members[].preflight[]?; . == "program_replaced")'
-    name=$(find_standby)
-    must "apt replaces PostgreSQL on $name" quietly on "$name" apt-get install --reinstall postgresql-17
-    expect 'the status warns of that' await 90 has_status "$is_outdated"
-    must 'the server restarts' operate restart "$name"
-    expect 'which ends the warning' await 90 has_status "$is_outdated | not"
-    must 'the cluster is ready again' await 120 is_ready
-}
-patch_both() {
-    patch_standby
-    must 'the primary moves' operate switchover --yes
-    must 'the cluster is ready' await 120 is_ready
-    patch_standby
-}
-patched() { under_writes patch_both; }
+patched() { under_writes upgrade_postgresql; }
 
 lost() {
     power_off "$(find_standby)"

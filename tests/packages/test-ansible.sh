@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # `make ansible-test`: the role of packaging/ansible makes the cluster of the example's inventory, on four hosts that boot Debian 12's own
 # systemd, in namespaces, with backups on shared storage.
-# It is played with mistakes, and again under writes as a collection. Then it rebuilds the cluster
-# after the loss of both servers. test-ansible-story.sh edits a running cluster.
+# It is played with mistakes, and again under writes as a collection. PostgreSQL gets a minor upgrade. Then the role rebuilds the
+# cluster after the loss of both servers. test-ansible-story.sh edits a running cluster.
 #
 #     tests/packages/test-ansible.sh [CHAPTER...] PACKAGES_BUILT=1: with the packages of the last run
 #
@@ -62,6 +62,7 @@ refused() {
 }
 
 made() {
+    must 'the servers will get the oldest minor version' hold_back_postgresql db1 db2
     must 'the cluster is made' played made
     expect 'it is whole' whole
     expect 'the play has ended with a drill' says made 'TASK [pgmesh : Show the result of the drill]'
@@ -76,7 +77,8 @@ made() {
     expect 'the play has said what that version cannot do' says made 'does not support prepared statements'
     expect 'the parameters are in force' prints '200|16MB' ask "SELECT current_setting('max_connections'), current_setting('work_mem')"
     expect 'the rule admits no connection without TLS' not as_application psql -Xc '' 'host=localhost user=app sslmode=disable' 2>/dev/null
-    expect 'the standby verifies the primary' prints t sql db2 "SELECT conninfo ~ 'sslmode=verify-full' FROM pg_stat_wal_receiver"
+    # After a change of timeline, PostgreSQL 15.18 shows the value with its quotes.
+    expect 'the standby verifies the primary' prints t sql db2 "SELECT conninfo ~ 'sslmode=.?verify-full' FROM pg_stat_wal_receiver"
     expect 'the commit library is loaded' prints true jq .commits_held <<<"$(status db1)"
     expect 'there is a backup' has_backup
     expect 'and there are two schedules' prints 'diff full' jq -r '[.backup.schedules[].name] | sort | join(" ")' <<<"$(status db1)"
@@ -116,6 +118,8 @@ repeated() {
     expect 'so are the term, the server and the files' [ "$(term) $(postmaster db1) $(list_files)" = "$before" ]
     mv "$laptop/root.key" "$keys/"
 }
+
+patched() { under_writes upgrade_postgresql; }
 
 stands_in() {
     add_variables 'pgmesh_keep_wal: 256MB'
@@ -161,7 +165,7 @@ linted() {
 }
 
 set_up "${three_passphrases[@]}"
-[ $# -gt 0 ] || set -- linted described started previewed refused made installed repeated stands_in rebuilt
+[ $# -gt 0 ] || set -- linted described started previewed refused made installed repeated patched stands_in rebuilt
 for chapter; do
     case $chapter in
         repeated | stands_in) under_writes "$chapter" ;;
