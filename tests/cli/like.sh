@@ -34,6 +34,20 @@ verdict 'the port in pg= goes before it' has 'pg_port = 5434' db7
 run "${add[@]}" "db8,database,fra,$net.13:7400,pg=$net.13:5432" --out db8
 verdict 'so does the usual one' not grep -q '^pg_port' db8/node.conf
 verdict 'lines of pg_hba come together' [ "$(grep -c '^pg_hba' db3/node.conf)" = 2 ]
+cp -r etc/db1 etc/routed
+printf '%s\n' 'virtual_address = 192.0.2.9' 'promote_program = /usr/local/bin/veto' 'hook = beside' 'watchdog = /dev/watchdog9' \
+    'http_read = token' >>etc/routed/node.conf
+printf %s "$(grep pgmesh_observer etc/db1/pg.pass)" >etc/routed/pg.pass
+run "${add[@]/%etc\/db1/etc/routed}" "db22,database,fra,$net.42:7400" --set watchdog= --out db22
+for line in 'virtual_address = 192.0.2.9' 'promote_program = /usr/local/bin/veto' 'http_read = token'; do
+    verdict "a database server inherits $line" has "$line" db22
+done
+verdict 'but not what --set has cleared' not grep -q watchdog9 db22/node.conf
+verdict 'a program that the new host needs is named' grep -q 'db22 has promote_program' <<<"$err"
+verdict "so is one in the other member's directory" grep -q 'hook is not set for the new member' <<<"$err"
+run "${add[@]/%etc\/db1/etc/routed}" "app4,observer,fra,$net.43:7400" --out app4
+verdict 'an observer inherits none of them' not grep -qE '^(virtual_address|promote_program)' app4/node.conf
+verdict 'a password without a line end is copied exactly' cmp etc/routed/pg.pass app4/pg.pass
 # Authorities are everybody's, certificates and keys are not.
 cp -r etc/db1 etc/tls
 echo authorities >etc/company.crt

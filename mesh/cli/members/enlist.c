@@ -159,19 +159,6 @@ static char *read_pass(const struct enlist *e, enum role role, size_t *n, struct
     return NULL;
 }
 
-/* The file may have another place on the new host, or be another one. */
-static void tell_hba_file(struct output *out, const struct enlist *e)
-{
-    const struct plan_member *m = &e->plan.members[0];
-    const char *path = e->like.settings.pg_hba_file;
-    if (m->role == ROLE_DATABASE && path[0] != '\0' && plan_value(&e->plan, m, "pg_hba_file") == NULL)
-        output_notice(out,
-                      text("pg_hba_file is not set for the new member %s, although %s uses %s", m->name,
-                           e->like.settings.member, path),
-                      "Before you start the member, copy the file to the new host and set pg_hba_file in its "
-                      "node.conf.");
-}
-
 /* Certificates and keys are each host's own. */
 static void tell_certificate(struct output *out, const struct enlist *e)
 {
@@ -268,7 +255,7 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     free(cluster_text);
     if (!good)
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
-    tell_hba_file(&o->x->out, e);
+    inherit_report_needs(&o->x->out, &e->like, &e->plan);
     tell_certificate(&o->x->out, e);
     tell_secrets(&o->x->out, e);
     const struct cluster_member *newcomer = &made->cluster.members[at];

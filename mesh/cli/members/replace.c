@@ -222,8 +222,12 @@ static int plan_successor(struct order *o, struct enlist *e, const struct cluste
     e->plan.cluster = o->cluster.name;
     if (!plan_addresses(&e->plan, old, addresses, &err) ||
         !plan_purpose(&e->plan, view_find(&o->view, old->member.name), &err) ||
-        !open_local_settings(o, e, old->member.role, &err) ||
-        !inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
+        !open_local_settings(o, e, old->member.role, &err))
+        return output_problem(&o->x->out, EXIT_USAGE, &err);
+
+    if (strcmp(e->like.settings.member, old->member.name) != 0)
+        inherit_drop_role(&e->like);
+    if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&o->x->out, EXIT_USAGE, &err);
     make_addresses(&at, &e->plan.members[0]);
     return address_check_peers(&o->cluster, &at, &err) ? EXIT_OK

@@ -36,6 +36,14 @@ static bool is_shared(const struct config_option *o)
            o->group == config_find_option("lease")->group;
 }
 
+/* What a database server needs in order to take the other's place as the primary. */
+static bool is_for_failover(const struct config_option *o)
+{
+    return text_choice("virtual_address|virtual_address_device|watchdog|fence|hook|hook_user|hook_timeout|"
+                       "promote_program|promote_program_timeout|replica_lag_kb|hosts_delay|http_read",
+                       o->name) >= 0;
+}
+
 /* pg=HOST:PORT tells the port, too. */
 static bool is_said(const struct plan *p, const char *name)
 {
@@ -198,6 +206,64 @@ static bool take_settings(struct plan *p, const struct config *c, const struct c
            take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, false, err) && take_plain(p, c, err);
 }
 
+static bool take_failover_settings(struct plan *p, const struct config *c, const struct config *defaults,
+                                   struct problem *err)
+{
+    char value[CONFIG_SHOWN_SIZE], usual[CONFIG_SHOWN_SIZE];
+    bool good = true;
+
+    for (const struct config_option *o = config_options; good && o < config_options + config_options_n; o++) {
+        /* "virtual_address = none" is an exception for one server. */
+        if (!is_for_failover(o) || strcmp(config_show(c, o, value), config_show(defaults, o, usual)) == 0 ||
+            strcmp(value, "none") == 0)
+            continue;
+        good = o->type == CONFIG_PATH ? take_own_path(p, c, o->name, value, err)
+                                      : put_setting(p, o->name, value, err);
+    }
+    return good;
+}
+
+void inherit_drop_role(struct like *l)
+{
+    l->settings.core.delay_ms = 0;
+    l->settings.core.confirms = l->settings.core.readers = true;
+}
+
+void inherit_report_needs(struct output *out, const struct like *l, const struct plan *p)
+{
+    static const struct {
+        const char *option, *hint;
+    } needs[] = {
+        {"hook", "Install that program on the new host first."},
+        {"promote_program", "Install that program on the new host first."},
+        {"watchdog", "Give the service on the new host access to that device first."},
+        {"virtual_address",
+         "Permit the service on the new host to add addresses first. See docs/guides/applications.md."},
+        {"pg_hba_file", NULL},
+        {"webhooks", NULL},
+        {"http_tokens", NULL}};
+    const struct plan_member *m = &p->members[0];
+    char other[CONFIG_SHOWN_SIZE];
+
+    for (size_t i = 0; l->has_settings && m->role == ROLE_DATABASE && i < sizeof needs / sizeof *needs; i++) {
+        const char *option = needs[i].option, *value = plan_value(p, m, option);
+
+        if (*config_show(&l->settings, config_find_option(option), other) == '\0' ||
+            strcmp(other, "none") == 0)
+            continue;
+        if (value == NULL)
+            output_notice(out,
+                          text("%s is not set for the new member %s, although %s uses %s", option, m->name,
+                               l->settings.member, other),
+                          text("Before you start the member, copy the file to the new host and set %s in its "
+                               "node.conf.",
+                               option));
+        else if (needs[i].hint != NULL && *value != '\0' && strcmp(value, "none") != 0)
+            output_notice(out, text("%s has %s = %s, and does not start without it", m->name, option, value),
+                          needs[i].hint);
+    }
+}
+
 bool inherit_take_settings(const struct like *l, struct plan *p, struct problem *err)
 {
     static struct config defaults; /* the same profile's */
@@ -207,7 +273,8 @@ bool inherit_take_settings(const struct like *l, struct plan *p, struct problem 
     const struct config *c = &l->settings;
     const char *same = text("member = %s\nprofile = %s\n", c->member,
                             config_show(c, config_find_option("profile"), profile));
-    return config_parse(same, strlen(same), c->file, &defaults, err) && take_settings(p, c, &defaults, err);
+    return config_parse(same, strlen(same), c->file, &defaults, err) && take_settings(p, c, &defaults, err) &&
+           (p->members[0].role != ROLE_DATABASE || take_failover_settings(p, c, &defaults, err));
 }
 
 bool inherit_check_data(const struct like *l, const struct plan *p, const struct cluster *c,
@@ -235,7 +302,9 @@ char *inherit_read_pass(const struct like *l, enum role role, size_t *n, struct 
         return pass;
     char *line =
         strstr(pass, "*:*:*:pgmesh_observer:"); /* an application's host gets to know no more than its own */
-    *n = line ? strcspn(line, "\n") + 1 : 0;
+    *n = line ? strcspn(line, "\n") : 0;
+    if (line && line[*n] == '\n')
+        ++*n;
     if (line)
         memmove(pass, line, *n);
     return pass;
