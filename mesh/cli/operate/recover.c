@@ -210,7 +210,8 @@ static int await_primary(struct recovery *r, uint64_t term, json_t **status, str
     return output_fail(&r->x->out, EXIT_NO_PRIMARY,
                        "the quorum has been restored, but no primary accepts writes yet",
                        text("pgmesh waited %d seconds.", SERVES_TRIES * SERVES_MS / 1000),
-                       "\"pgmesh status\" and \"pgmesh why-not\" show what the cluster is waiting for.");
+                       "\"pgmesh status\" and \"pgmesh why-not\" show what the cluster is waiting for. "
+                       "If node.conf keeps the survivors from being promoted, edit it and reload the member.");
 }
 
 static int reform_voters(struct recovery *r, const struct key *root)

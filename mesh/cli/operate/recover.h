@@ -21,6 +21,7 @@ struct remnant {
     bool readmitted;                     /* it does */
     bool counted;                        /* in a sync set, with the directory that it has now */
     bool end_unknown;                    /* Its WAL may reach beyond wal.lsn. */
+    bool is_delayed;
     long long heard_ms;                  /* -1: never */
     unsigned long long promised, sealed; /* rounds of ballots */
     const char *postgres;
@@ -54,6 +55,7 @@ struct recovery {
     const struct remnant *primary; /* whose directory counts from now on, loss accepted; NULL: the record's */
     const struct remnant *unread;  /* a reachable server whose end of WAL is unknown, or NULL */
     bool complete;                 /* the record proves that nothing acknowledged is missing */
+    bool may_be_stale;             /* The cluster may have gone on while the survivors were down. */
     long long behind; /* of `most` behind the last position that the primary told, -1 not known */
 };
 

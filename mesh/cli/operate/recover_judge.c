@@ -63,6 +63,7 @@ static void read_member(struct recovery *r, const json_t *json)
                              .timeline = m->timeline,
                              .lsn = (lsn_t)FIELD_NUMBER(json, lsn, 0),
                              .wal_term = (uint64_t)FIELD_NUMBER(json, wal_term, 0)};
+    m->is_delayed = FIELD_NUMBER(json, delay_ms, 0) > 0;
     m->end_unknown = FIELD_FLAG(json, lsn_unknown);
     /* A server that has lost its vote file may have taken part in failovers that no survivor knows of. */
     if (!m->whole && m->timeline > base(r)->timeline)
@@ -227,14 +228,17 @@ static int choose_data(struct recovery *r)
     struct sealed seals[MEMBERS_MAX];
     size_t n = 0;
     long long told = -1;
+    bool has_log = false;
     for (int i = 0; i < r->n; i++) {
         const struct remnant *m = &r->all[i];
         if (m->m->member.id == base(r)->primary && m->wal.lsn)
             told = (long long)m->wal.lsn;
         if (m->database && m->heard && m->end_unknown && (m->wal.dir != 0 || !m->whole))
             r->unread = m;
-        if (m->votes && dir_is_log(m->wal.dir)) /* The election copies what only its log has. */
+        if (m->votes && dir_is_log(m->wal.dir)) { /* The election copies what only its log has. */
             seals[n++] = m->wal;
+            has_log = true;
+        }
         if (!usable(r, m))
             continue;
         seals[n++] = m->wal;
@@ -242,6 +246,7 @@ static int choose_data(struct recovery *r)
             r->most = m;
     }
     r->complete = r->most && !r->unread && r->most->wal.wal_term <= base(r)->term && seals_suffice(base(r), seals, n);
+    r->may_be_stale = told < 0 && !r->majority && !has_log;
     r->behind = r->most && told >= 0 ? told - (long long)r->most->wal.lsn : -1;
     if (r->behind < 0 && r->most && told >= 0)
         r->behind = 0;
@@ -281,6 +286,12 @@ static int choose_primary(struct recovery *r)
                            "The new primary must be a reachable database server that has data.", NULL);
     if ((!r->complete && r->old.system_id == 0) || (r->loss && r->to))
         r->primary = m;
+    if (r->primary != NULL && r->primary->is_delayed)
+        return output_fail(&r->x->out, EXIT_REFUSED,
+                           text("cannot recover yet: %s is a delayed standby", r->primary->m->member.name),
+                           "The cluster would continue with its data, but could not promote it.",
+                           "Nothing was changed. Remove \"delay\" and any \"candidate = off\" from its "
+                           "node.conf, reload the member, and run the command again.");
     if (r->old.system_id != 0 && r->primary != NULL)
         memset(&r->old.holders, 0, sizeof r->old.holders);
     if (r->old.system_id != 0 && !r->loss && !r->dry)

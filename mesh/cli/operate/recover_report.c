@@ -118,6 +118,11 @@ static void tell_loss(const struct recovery *r)
         output_tone(o, TONE_WARN, 2,
                     "Loss: durability is async, so the last commits that %s acknowledged may be missing.",
                     primary);
+    else if (r->complete && r->may_be_stale)
+        output_tone(o, TONE_WARN, 2,
+                    "Loss: unknown, because %s has not heard %s since it started. If the cluster went on while the "
+                    "survivors were down, the commits of that time are missing.",
+                    r->self, primary);
     else if (r->complete)
         output_tone(
             o, TONE_GOOD, 2,

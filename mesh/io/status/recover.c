@@ -56,6 +56,7 @@ static void add_data(const struct status_view *v, int i, json_t *out)
     FIELD_SET(out, timeline, json_integer(end.timeline));
     FIELD_SET(out, lsn, json_integer((json_int_t)end.lsn));
     FIELD_SET(out, wal_term, json_integer((json_int_t)end.wal_term));
+    FIELD_SET(out, delay_ms, json_integer(i == c->self_index ? c->set.delay_ms : c->peers[i].beat.delay_ms));
     add_hex(out, "dir", g.dir);
     if (renewals_allow(&c->renewals, g.system_id, decided(c)->system_id)) {
         add_hex(out, "old_system_id", g.system_id);

@@ -379,6 +379,31 @@ START_TEST(an_unread_wal_or_an_unknown_timeline_leaves_the_loss_open)
 }
 END_TEST
 
+START_TEST(a_delay_matters_only_on_the_chosen_server)
+{
+    make();
+    survey(&(struct seen){TWO, 0, 0, {0, 90, 60, 70}});
+    loss_to_db2();
+    json_object_set_new(json_array_get(json_object_get(r.survey, "members"), _i - 1), "delay_ms", json_integer(1000));
+    ck_assert_int_eq(recover_judge(&r), _i == DB2 ? EXIT_REFUSED : EXIT_OK);
+    fclose(x.out.errors);
+    free(complained);
+    json_decref(r.survey);
+}
+END_TEST
+
+START_TEST(a_survivor_that_never_heard_the_primary_may_be_stale)
+{
+    make();
+    survey(&(struct seen){TWO, 0, 0, {0, _i ? 70 : 0, 60, 70}});
+    ck_assert_int_eq(recover_judge(&r), EXIT_OK);
+    ck_assert_int_eq(r.may_be_stale, !_i);
+    fclose(x.out.errors);
+    free(complained);
+    json_decref(r.survey);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("recover");
@@ -387,5 +412,7 @@ int main(void)
     tcase_add_test(tcase, who_is_silent_and_how_much_is_missing);
     tcase_add_test(tcase, no_loss_is_suggested_while_a_standby_starts);
     tcase_add_loop_test(tcase, an_unread_wal_or_an_unknown_timeline_leaves_the_loss_open, 0, 2);
+    tcase_add_loop_test(tcase, a_delay_matters_only_on_the_chosen_server, DB2, DB3 + 1);
+    tcase_add_loop_test(tcase, a_survivor_that_never_heard_the_primary_may_be_stale, 0, 2);
     return suite_run(suite);
 }
