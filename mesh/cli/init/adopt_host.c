@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/cli/init/adopt_patroni.h"
 #include "mesh/cli/init/adopt_reading.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/config/config_line.h"
@@ -126,6 +127,51 @@ static bool keep_recovery_settings(struct host *h, struct problem *err)
     return add_value(&h->plan, "delay", units_ms(delay, 0) > 0 ? delay : text("%sms", delay), err);
 }
 
+static bool keep_patroni_tags(struct host *h, struct problem *err)
+{
+    if (access(text("%s/patroni.dynamic.json", h->adoption.from.data), F_OK) != 0)
+        return true;
+
+    char *yaml = adopt_patroni_read_config(h->adoption.from.data);
+    if (yaml == NULL) {
+        adopt_add_note(&h->adoption,
+                       "Patroni's configuration was not found, so its tags are not kept. If this server has "
+                       "any, set its role in node.conf (docs/guides/replication.md#standby-roles).");
+        return true;
+    }
+
+    const char *priority = adopt_patroni_find_value(yaml, "failover_priority");
+    bool is_barred = strcmp(priority, "0") == 0 || priority[0] == '-';
+    const struct {
+        const char *option;
+        bool is_off;
+    } roles[] = {{"candidate", is_barred || adopt_patroni_is_on(yaml, "nofailover")},
+                 {"confirms", adopt_patroni_is_on(yaml, "nosync")},
+                 {"readers", adopt_patroni_is_on(yaml, "noloadbalance")}};
+    free(yaml);
+
+    for (size_t i = 0; i < sizeof roles / sizeof *roles; i++)
+        if (roles[i].is_off && find_value(&h->plan, roles[i].option) == NULL &&
+            !add_value(&h->plan, roles[i].option, "off", err))
+            return false;
+    return true;
+}
+
+/* The mode is in the signed cluster file, so it cannot be kept here. */
+static void note_patroni_mode(struct host *h)
+{
+    char *settings = file_read(text("%s/patroni.dynamic.json", h->adoption.from.data),
+                               FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+
+    if (settings != NULL && adopt_patroni_is_on(settings, "synchronous_mode_strict") &&
+        h->folder.cluster.first.durability != DURABILITY_STRICT)
+        adopt_add_note(
+            &h->adoption,
+            "Patroni has synchronous_mode_strict, but this cluster will acknowledge commits without "
+            "a standby. To prevent that, run \"pgmesh durability strict\" once it has started.");
+    free(settings);
+}
+
 static const char *get_file(const struct plan *p, enum beside_kind kind)
 {
     return p->beside.files[kind].bytes != NULL ? p->beside.files[kind].bytes : "";
@@ -211,7 +257,8 @@ static bool keep_own_settings(struct host *h, struct problem *err)
     bool is_standby = access(text("%s/standby.signal", h->adoption.from.data), F_OK) == 0;
 
     drop_copied_options(h);
-    if ((is_standby && !keep_recovery_settings(h, err)) || !adopt_take_settings(&h->reading, err))
+    if ((is_standby && (!keep_recovery_settings(h, err) || !keep_patroni_tags(h, err))) ||
+        !adopt_take_settings(&h->reading, err))
         return false;
 
     for (int i = h->n_unchanged; i < h->plan.n_common; i++) {
@@ -323,6 +370,7 @@ static bool run_as_owner(bool (*step)(struct host *, struct problem *), struct h
 
 static bool read_server(struct host *h, struct problem *err)
 {
+    note_patroni_mode(h);
     return adopt_read_files(&h->reading, err) &&
            (!has_own_settings(h) || (check_port(h, err) && keep_own_settings(h, err)));
 }
