@@ -262,6 +262,19 @@ static int check_cluster(struct cutover *c)
     return code == EXIT_OK && streams ? await_replay(c) : code;
 }
 
+/* The proof covers only what is in the WAL. */
+static void report_unreplicated(struct cutover *c)
+{
+    struct output *out = &c->order.x->out;
+
+    if (follow_summary_is(c->first, FOLLOW_STREAMING) && *c->first->trouble != '\0')
+        output_notice(out, c->first->trouble,
+                      "To keep their rows, first run ALTER TABLE ... SET LOGGED on the source.");
+    output_notice(out,
+                  "the new servers have the source's settings and pg_hba rules from the time of their copy",
+                  "Repeat any later change on each of them. See docs/start/move.md.");
+}
+
 /* ---- the stop ---- */
 
 static int stop_source(struct cutover *c)
@@ -389,5 +402,7 @@ int command_cutover(struct inspect *x)
     code = check_cluster(&c);
     if (code != EXIT_OK)
         return code;
+
+    report_unreplicated(&c);
     return x->given[CUTOVER_DRY_RUN] ? report_dry_run(&c) : run_cutover(&c);
 }

@@ -20,6 +20,7 @@
 #include "node/pg/server/pg_log.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/settings/pg_commit_library.h"
+#include "node/pg/settings/pg_hazards.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/state/hand_state.h"
@@ -372,6 +373,15 @@ static void examine_stall(struct follower *f)
         discard_copy(f, false, "the source has removed WAL that this server needs");
 }
 
+static const char *describe_loss(struct follower *f)
+{
+    static struct pg_hazards hazards;
+
+    return pg_hazards_find_unlogged(f->h, &hazards)
+               ? "the source has unlogged tables, which a cutover empties"
+               : "";
+}
+
 static void report_position(struct follower *f)
 {
     const char *obstacle = pg_cutover_find_obstacle(f), *doubt = pg_cutover_find_doubt(f);
@@ -391,7 +401,7 @@ static void report_position(struct follower *f)
     else if (find_objection(f))
         report_state(f, FOLLOW_WAITING, "not streaming from %s: %s", f->source.name, find_objection(f));
     else if (p->streaming)
-        report_state(f, FOLLOW_STREAMING, "%s", obstacle ? obstacle : "");
+        report_state(f, FOLLOW_STREAMING, "%s", obstacle ? obstacle : describe_loss(f));
     else if (p->paused)
         report_state(f, FOLLOW_WAITING, "%s", obstacle);
     else

@@ -87,13 +87,13 @@ static uint64_t sum_directories(const struct hand *h, const char *pattern)
     return sum;
 }
 
-/* Reports whether there are unlogged relations, by searching for their initialization forks.  Querying the
+/* This searches for initialization forks.  Querying the
  * catalogs would take a session in each database. */
-static void find_unlogged(struct hand *h, struct pg_hazards *w)
+bool pg_hazards_find_unlogged(struct hand *h, struct pg_hazards *w)
 {
     instant began = fence_now();
     if (!instant_due_any(began, w->search_at))
-        return;
+        return w->has_unlogged;
 
     hand_files_as_postgres(h, true);
     uint64_t sum = sum_directories(h, "base/[0-9]*") + sum_directories(h, "pg_tblspc/*/PG_*/[0-9]*");
@@ -103,11 +103,11 @@ static void find_unlogged(struct hand *h, struct pg_hazards *w)
             may_have_file(h, "base/[0-9]*/*_init") || may_have_file(h, "pg_tblspc/*/PG_*/[0-9]*/*_init");
     w->directories = sum;
     hand_files_as_postgres(h, false);
-    hand_set_finding(h, PREFLIGHT_UNLOGGED, w->has_unlogged);
 
     int64_t pause_ms = hand_ms_since(began) * SEARCH_SHARE;
     w->search_at =
         instant_add(began, span_ms(pause_ms < SEARCH_PAUSE_MAX_MS ? pause_ms : SEARCH_PAUSE_MAX_MS));
+    return w->has_unlogged;
 }
 
 /* An upgrade replaces the agent, but not the guard, which is its parent.  We ask the guard's program, which the kernel keeps
@@ -138,7 +138,7 @@ void pg_hazards_watch(struct hand *h, struct pg_hazards *w)
     hand_set_finding(h, PREFLIGHT_PROGRAM_REPLACED, postmaster != 0 && is_program_replaced(h, postmaster));
     hand_set_finding(h, PREFLIGHT_UNTESTED, pg_install_version_of(h->config->data_dir) > INSTALLED_TESTED);
     if (hand_phase_now(h) == PG_PRIMARY) {
-        find_unlogged(h, w);
+        hand_set_finding(h, PREFLIGHT_UNLOGGED, pg_hazards_find_unlogged(h, w));
     } else {
         hand_set_finding(h, PREFLIGHT_UNLOGGED, false);
         w->search_at = instant_never();

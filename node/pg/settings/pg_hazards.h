@@ -17,4 +17,7 @@ struct pg_hazards {
  * disk, so the probe threads must not call it. */
 void pg_hazards_watch(struct hand *h, struct pg_hazards *w);
 
+/* Tells whether the data directory has unlogged relations.  The answer may be up to a minute old. */
+bool pg_hazards_find_unlogged(struct hand *h, struct pg_hazards *w);
+
 #endif
