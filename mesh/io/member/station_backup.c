@@ -1,5 +1,6 @@
 #include "mesh/io/member/station_backup.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -74,6 +75,11 @@ void station_start_backups(struct station *s)
         char *text = file_path(b->path, s->folder->config.state_dir, kind ? "restore_tests" : "backups")
                          ? file_read(b->path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, NULL, NULL)
                          : NULL;
+        b->is_unread = text == NULL && errno != ENOENT;
+        if (b->is_unread)
+            log_event(LOG_LEVEL_WARNING, "backup_needed",
+                      "could not read \"%s\", so only what the other servers know of backups counts",
+                      b->path);
         if (text != NULL)
             backup_ledger_parse(&b->runs, text);
         free(text);
@@ -159,7 +165,9 @@ static void publish_ledger(struct station *s, struct station_backups *b, instant
     if (strcmp(text, b->saved) == 0)
         return;
     memcpy(b->saved, text, sizeof text);
-    b->is_unsaved = true;
+    for (int i = 0; i < b->runs.n; i++)
+        b->is_unread = b->is_unread && b->runs.of[i].success.serial == 0;
+    b->is_unsaved = !b->is_unread;
     b->has_witness_log = log_view_find_witness(s->core) != MEMBER_NONE;
     const struct backup_runs both[BACKUP_KINDS] = {s->backups[0].runs, s->backups[1].runs};
     station_take_event(s, &(struct event){.kind = EVENT_BACKUPS, .now = now, .backups = both});

@@ -42,6 +42,7 @@ struct station_backups {
     struct job save;
     char saving[BACKUP_LEDGER_TEXT], path[FILE_PATH_SIZE]; /* of that job */
     bool must_flush, has_failed;                           /* likewise */
+    bool is_unread; /* The file could not be read, and we know of no success that is worth more. */
     struct backup_call call;
     bool needs_timeline;  /* a run is due, so the next call reads the timeline of the last checkpoint */
     uint64_t origin_term; /* the last term in which this primary has carried backups over a restore */

@@ -90,13 +90,19 @@ void station_judge_backups(struct station *s, bool is_archive_known)
     const struct core *c = s->core;
     uint32_t gap = station_is_leading(c) ? find_gap(s, &c->sample) : 0;
 
+    /* A gap beyond our WAL was one in the data that a restore has replaced. */
+    struct backup_damage lost = {0};
+    if (c->sample.archive_gap_end <= c->sample.lsn)
+        lost.wal_end = c->sample.archive_gap_end;
+
     /* Only a primary that holds the lease stores these verdicts, because any other member's record may be out of date. */
     bool stores = station_is_leading(c) && !station_needs_origin(c, b);
     for (int i = 0; i < b->runs.n; i++) {
         const struct backup_run *run = &b->runs.of[i];
         enum backup_verdict verdict = backup_ledger_judge(run, &tests->runs.of[i], decided(c), gap);
 
-        if (verdict == BACKUP_GOOD && is_archive_known && b->lacks_archive)
+        if (verdict == BACKUP_GOOD && is_archive_known &&
+            (b->lacks_archive || backup_ledger_is_affected(&b->schedules.of[i], run, &lost)))
             verdict = BACKUP_GAP;
         if (stores && verdict != BACKUP_NONE && verdict != run->verdict)
             withdraw_backup(b, i, verdict);

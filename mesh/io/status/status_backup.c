@@ -52,17 +52,18 @@ static json_t *list_unsupported(const struct core *c)
     return list;
 }
 
-/* A test may take long, so it is overdue only when a whole further interval has passed. */
+/* A test may take long, so it is overdue only when a whole further interval has passed.  A substitute is not
+ * tested, and has been proven by its restore. */
 static json_t *describe_test(const struct core *c, const struct backup_schedule *backup,
-                             const struct backup_run *run, uint64_t now)
+                             const struct backup_run *run, bool is_substitute, uint64_t now)
 {
     const struct backup_schedule s = backup_schedule_derive_test(backup);
     uint64_t from = run->success.serial != 0 ? run->success.finished_at : s.since;
     if (!s.valid)
         return json_null();
     return json_pack("{s:s, s:b, s:o, s:o}", KEY(every), s.when, KEY(overdue),
-                     (int)(now > from + 2 * (uint64_t)s.every_s), KEY(last_run), describe_run(c, run),
-                     KEY(last_success), describe_success(c, &s, &run->success, now));
+                     (int)(!is_substitute && now > from + 2 * (uint64_t)s.every_s), KEY(last_run),
+                     describe_run(c, run), KEY(last_success), describe_success(c, &s, &run->success, now));
 }
 
 static json_t *describe_nature(const struct backup_run *run)
@@ -117,17 +118,17 @@ json_t *status_backup_describe(const struct core *c, const struct backup_schedul
 
         if (run->success.finished_at > runs.of[newest].success.finished_at)
             newest = i;
-        json_array_append_new(list,
-                              json_pack("{s:s, s:b, s:o, s:o, s:s, s:o, s:b, s:o, s:o, s:s?, s:o, s:o}",
-                                        KEY(name), s->name, KEY(valid), (int)s->valid, KEY(cron),
-                                        json_text_or_null(s->valid && !s->every_s ? s->when : ""), KEY(every),
-                                        json_text_or_null(s->valid && s->every_s ? s->when : ""), KEY(on),
-                                        s->on_standby ? "standby" : "primary", KEY(next_at),
-                                        describe_time(backup_ledger_find_next(s, run, now)), KEY(overdue),
-                                        (int)is_overdue, KEY(last_run), describe_run(c, run),
-                                        KEY(last_success), describe_success(c, s, &run->success, now),
-                                        KEY(withdrawn), flaw, KEY(physical), describe_nature(run),
-                                        KEY(restore_test), describe_test(c, s, &tests->of[i], now)));
+        json_array_append_new(
+            list, json_pack("{s:s, s:b, s:o, s:o, s:s, s:o, s:b, s:o, s:o, s:s?, s:o, s:o}", KEY(name),
+                            s->name, KEY(valid), (int)s->valid, KEY(cron),
+                            json_text_or_null(s->valid && !s->every_s ? s->when : ""), KEY(every),
+                            json_text_or_null(s->valid && s->every_s ? s->when : ""), KEY(on),
+                            s->on_standby ? "standby" : "primary", KEY(next_at),
+                            describe_time(backup_ledger_find_next(s, run, now)), KEY(overdue),
+                            (int)is_overdue, KEY(last_run), describe_run(c, run), KEY(last_success),
+                            describe_success(c, s, &run->success, now), KEY(withdrawn), flaw, KEY(physical),
+                            describe_nature(run), KEY(restore_test),
+                            describe_test(c, s, &tests->of[i], run->substitute_at != 0, now)));
     }
     const struct backup_success *last = &runs.of[newest].success;
     return json_pack("{s:o, s:b, s:o, s:o}", KEY(last_success),

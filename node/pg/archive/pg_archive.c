@@ -11,6 +11,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/archive/pg_archive_age.h"
+#include "node/pg/archive/pg_archive_audit.h"
 #include "node/pg/archive/pg_archive_check.h"
 #include "node/pg/archive/pg_archive_late.h"
 #include "node/pg/archive/pg_archive_proof.h"
@@ -78,6 +79,7 @@ struct archive {
     bool told_unfilled;
     instant watched;
     struct archive_age age;
+    struct archive_audit audit;
 };
 
 /* ---- the primary's last answer ------------------------------------------------------------------------- */
@@ -550,6 +552,7 @@ static void watch_backlog(struct archive *a, bool primary)
     int64_t since = 0, now = (int64_t)time(NULL);
     uint32_t n = primary && a->any ? wal_waiting(&a->wal, &since) : 0;
     int64_t wait_s = since > 0 && now > since ? now - since : 0;
+    bool keeps = a->any && !a->audit.discards;
 
     a->watched = fence_now();
     if (n > 1 || (a->known && a->holds))
@@ -557,14 +560,18 @@ static void watch_backlog(struct archive *a, bool primary)
 
     hand_edit(h);
     h->sample.archive_files = n;
-    h->sample.archives_nothing = primary && a->known && !a->any;
+    h->sample.archives_nothing = primary && a->known && !keeps;
     h->sample.archive_bytes = (uint64_t)n * a->segment_bytes;
     h->sample.archive_kept_bytes = a->kept_bytes;
     pthread_mutex_unlock(&h->lock);
 
-    pg_archive_late_watch(h, (struct archive_backlog){primary, a->any, since >= 0, n, wait_s});
-    if (primary && a->any) {
+    pg_archive_late_watch(h, (struct archive_backlog){primary, keeps, since >= 0, n, wait_s});
+    if (primary && keeps)
         pg_archive_age_watch(h, &a->age, &a->wal);
+    else if (a->audit.discards)
+        pg_archive_age_forget(h, &a->age);
+    if (primary && a->any) {
+        pg_archive_audit_watch(h, &a->audit, a->age.archived, a->segment_bytes, wait_s >= FAILS_S);
         pg_archive_duplicate_retry(h, &a->wal);
     }
 
@@ -589,6 +596,8 @@ static void run_turn(struct archive *a)
         /* Timeline 1 has no history file. */
         a->unfilled = 2;
         pg_archive_age_forget(a->h, &a->age);
+        a->audit = (struct archive_audit){0};
+        pg_archive_gap_set_lost(a->h, 0);
         pg_archive_keep_forget();
         pg_archive_proof_forget(a->h);
         report_unfilled(a, false);

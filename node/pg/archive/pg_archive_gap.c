@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "mesh/io/system/log.h"
@@ -109,11 +110,24 @@ struct search {
     const struct hand_member *source;
 };
 
+/* The ends of the WAL that the former primary has left out, and that the archive has lost during our own tenure.  Only the
+ * archive thread uses these. */
+static lsn_t gap_end, lost_end;
+
+void pg_archive_gap_set_lost(struct hand *h, lsn_t end)
+{
+    lost_end = end == 0 ? 0 : MAX(end, lost_end);
+    hand_edit(h);
+    h->sample.archive_gap_end = MAX(gap_end, lost_end);
+    pthread_mutex_unlock(&h->lock);
+}
+
 /* Publishes the gap in the server's status (h->sample), and logs each new cause.  `g` is NULL if no WAL is missing. */
 static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_bytes, struct search search)
 {
     char first[WAL_NAME_SIZE] = "", last[WAL_NAME_SIZE] = "";
-    lsn_t gap_end = g ? wal_number(g->to, segment_bytes) * segment_bytes : 0;
+
+    gap_end = g ? wal_number(g->to, segment_bytes) * segment_bytes : 0;
 
     /* After a later backup, the warning stays only if the WAL is known to exist, and waits for the operator. */
     if (g && g->is_passed && search.cause != GAP_NO_ROOM)
@@ -127,7 +141,7 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
     hand_edit(h);
     snprintf(h->sample.archive_lacks[0], sizeof h->sample.archive_lacks[0], "%s", first);
     snprintf(h->sample.archive_lacks[1], sizeof h->sample.archive_lacks[1], "%s", last);
-    h->sample.archive_gap_end = gap_end;
+    h->sample.archive_gap_end = MAX(gap_end, lost_end);
     bool is_new = h->sample.gap_cause != search.cause;
     h->sample.gap_cause = (uint8_t)(g ? search.cause : GAP_UNEXPLAINED);
     pthread_mutex_unlock(&h->lock);
@@ -318,7 +332,7 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
     bool is_over = (is_empty && !g.is_unverified) || age_s >= TOLD_S;
     bool is_certain = age_s * 1000 >= TELL_MS && !is_shrinking;
 
-    if (is_empty && hand_sample(h).archive_gap_end != 0)
+    if (is_empty && gap_end != 0)
         log_event(LOG_LEVEL_INFO, "archive_gap_closed", "the WAL archive no longer has a gap");
 
     /* The gap is reported before it is stored as passed, so that no older backup counts on the archive in between. */

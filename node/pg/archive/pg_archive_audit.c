@@ -1,0 +1,170 @@
+#include "node/pg/archive/pg_archive_audit.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "mesh/io/config/pgbackrest.h"
+#include "mesh/io/system/log.h"
+#include "node/pg/archive/pg_archive_duplicate.h"
+#include "node/pg/archive/pg_archive_gap.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/wal/pg_wal_reader.h"
+
+enum {
+    ANSWER_MS = 10000, /* The archive thread does nothing else meanwhile. */
+    RETRY_MS = 30000,
+    LIST_MS = 60000,
+    DOUBTS_MAX = 4 /* A queue is dropped from its head. */
+};
+
+#define FETCHED "pg_wal/pgmesh-from-archive"
+
+/* The state of one call. */
+static struct inquiry {
+    struct hand *h;
+    uint32_t timeline, bytes;
+    struct pgbackrest tool;
+    char command[4096];       /* pgBackRest with the options that select its repositories */
+    char name[WAL_NAME_SIZE]; /* the segment for which we have asked last */
+    bool names_limit;         /* archive_command itself sets archive-push-queue-max. */
+    struct pg_run run;
+} q;
+
+static int run_tool(const char *arguments)
+{
+    static const char *const inherited[] = {NULL};
+
+    q.run = (struct pg_run){.program = "/bin/sh",
+                            .folder = q.h->config->data_dir,
+                            .args = {"-c", "eval \"$1 $2\"", "sh", q.command, arguments, q.name},
+                            .environment = inherited,
+                            .limit_ms = ANSWER_MS,
+                            .lasting = true};
+    return pg_run(q.h, &q.run);
+}
+
+static enum archive_found ask_for_segment(lsn_t segment)
+{
+    char path[FILE_PATH_SIZE];
+
+    snprintf(q.name, sizeof q.name, "%08X%016" PRIX64, q.timeline, wal_place(segment, q.bytes));
+    int status =
+        run_tool("--pg1-path=\"$PWD\" --no-archive-async --log-level-console=warn archive-get $3 " FETCHED);
+    if (hand_path(path, q.h->config->data_dir, FETCHED))
+        unlink(path);
+
+    /* pgBackRest only warns of a repository that it cannot read, as long as it can read another. */
+    if (status == 1 && !q.run.interrupted && !strstr(q.run.output, "repo"))
+        return ARCHIVE_LACKS_IT;
+    return status == 0 ? ARCHIVE_HAS_IT : ARCHIVE_NO_ANSWER;
+}
+
+/* Without this option, pgBackRest drops nothing. */
+static bool has_queue_limit(void)
+{
+    return q.names_limit ||
+           run_tool("help archive-push archive-push-queue-max | grep ^current: >/dev/null") == 0;
+}
+
+static void report_loss(lsn_t end, const char *cause)
+{
+    pg_archive_gap_set_lost(q.h, end);
+    log_event(
+        LOG_LEVEL_WARNING, "archive_gap",
+        "%s is missing in the archive, although archive_command has succeeded for it: %s, so take a base backup now",
+        q.name, cause);
+}
+
+static void examine_doubt(struct archive_audit *a)
+{
+    const struct wal_folder wal = {.data_dir = q.h->config->data_dir};
+    enum archive_found found = ask_for_segment(a->doubt);
+
+    if (found == ARCHIVE_NO_ANSWER) {
+        a->failed = fence_now();
+        return;
+    }
+
+    /* A later backup may have expired the segment. */
+    bool is_lost = found == ARCHIVE_LACKS_IT && wal_last_backup(&wal) <= wal_place(a->doubt, q.bytes);
+    if (is_lost)
+        report_loss(a->doubt + q.bytes, "pgBackRest may have dropped it (archive-push-queue-max)");
+    a->doubt = is_lost ? a->doubt_end : a->doubt + q.bytes;
+}
+
+/* pgBackRest expires no WAL of a repository without a backup. */
+static void examine_repository(struct archive_audit *a)
+{
+    enum archive_found found = ARCHIVE_HAS_IT;
+    static const char is_empty[] = "--output=json info | grep -F '\"backup\":[]' >/dev/null";
+
+    if (a->anchor != 0 && run_tool(is_empty) == 0)
+        found = ask_for_segment(a->anchor);
+    if (found == ARCHIVE_LACKS_IT && run_tool(is_empty) == 0)
+        report_loss(a->archived, "the repository is new, and has no backup");
+
+    if (found != ARCHIVE_NO_ANSWER)
+        a->anchor = a->archived - q.bytes;
+    a->listed = fence_now();
+}
+
+/* Returns true if our server archives with a pgBackRest that we can run too. */
+static bool ask_server(struct archive_audit *a)
+{
+    struct wal_file refused;
+    PGresult *r = pg_archive_ask(
+        q.h, NULL,
+        "SELECT c AS command, c ~ '^ *((/usr)?(/bin/)?true|:|exit 0|cd [.]) *(#|$)' AS discards, last_failed_wal"
+        " FROM current_setting('archive_command') c, pg_stat_archiver WHERE current_setting('archive_library') = ''");
+
+    if (PQresultStatus(r) == PGRES_TUPLES_OK)
+        a->discards = pg_conn_bool(r, 0, "discards");
+    if (wal_file_parse(&refused, pg_conn_text(r, 0, "last_failed_wal")) &&
+        refused.place >= wal_place(a->archived, q.bytes))
+        a->has_waited = true;
+
+    bool is_pgbackrest =
+        pgbackrest_inspect(&q.tool, pg_conn_text(r, 0, "command"), (const char *const *)environ);
+    q.names_limit = strcasestr(pg_conn_text(r, 0, "command"), "queue") != NULL;
+    PQclear(r);
+    return is_pgbackrest && !q.tool.in_script &&
+           pgbackrest_put_command(&(struct text){q.command, sizeof q.command, 0}, &q.tool);
+}
+
+void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archived, uint32_t segment_bytes,
+                            bool is_behind)
+{
+    q.h = h;
+    q.bytes = segment_bytes;
+    q.timeline = hand_sample(h).timeline;
+
+    /* The WAL of earlier timelines is left to pg_archive_gap.h. */
+    lsn_t fork = wal_reader_find_fork(h->config->data_dir, q.timeline);
+    if (a->archived == 0 && archived + q.bytes > fork)
+        a->archived = a->doubt = a->doubt_end = archived;
+
+    /* An idle server is not asked anything. */
+    bool has_advanced = a->archived != 0 && archived > a->archived;
+    bool must_list =
+        a->anchor == 0 ? has_advanced : a->anchor + q.bytes < archived && hand_ms_since(a->listed) >= LIST_MS;
+    bool can_ask = (has_advanced || must_list || a->discards || a->doubt < a->doubt_end) && ask_server(a);
+
+    if (has_advanced && can_ask && (a->has_waited || is_behind) && has_queue_limit()) {
+        if (a->doubt == a->doubt_end)
+            a->doubt = a->archived;
+        a->doubt_end = MIN(archived, a->archived + (lsn_t)DOUBTS_MAX * q.bytes);
+    }
+    if (has_advanced)
+        a->archived = archived;
+    a->has_waited = is_behind;
+
+    const instant began = fence_now();
+    while (can_ask && a->doubt < a->doubt_end && hand_ms_since(a->failed) >= RETRY_MS &&
+           hand_ms_since(began) < ANSWER_MS)
+        examine_doubt(a);
+    if (can_ask && must_list)
+        examine_repository(a);
+}
