@@ -314,6 +314,8 @@ bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_
         ok = pg_old_data_find(h, PG_OLD_DATA_ANY, kept, &unused, *found = json_object(), err);
     else if (ok)
         ok = pg_upgrade_prepare(h, &w, found, err);
+    if (ok && w.how == PG_UPGRADE_BACK && !w.undo)
+        w.major = (int)json_number(*found, "to", 0);
     if (ok && w.major > 0)
         ok = pg_version_trial_request(h, w.major, *found, err);
     json_decref(restore);

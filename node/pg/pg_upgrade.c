@@ -30,6 +30,7 @@
 #include "node/pg/upgrade/pg_upgrade_space.h"
 #include "node/pg/upgrade/pg_upgrade_survey.h"
 #include "node/pg/state/pg_record.h"
+#include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/datadir/pg_local_files.h"
 
 enum { CHECKSUMS_DEFAULT = 18, KILL_WAIT_MS = 5000 };
@@ -282,7 +283,8 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
     }
     pg_dry_run_dir_remove(&work);
 
-    if (!ok || !pg_process_control_of(h, c.fresh, &control, err))
+    if (!ok || !pg_process_control_of(h, c.fresh, &control, err) ||
+        (!w->forget && !pg_upgrade_survey_await_backlog(h, err)))
         return false;
     n->system_id = control.system_id;
     return save_note(h, n, err);
@@ -311,6 +313,9 @@ static bool find_kept(struct hand *h, bool undo, struct pg_upgrade_note *n, json
                           err) ||
         !pg_upgrade_end_check(h, n->kept, undo ? "restore" : "upgrade", &verified, err))
         return false;
+    if (!undo && !pg_upgrade_settings_try(h, n->kept, err))
+        return false;
+
     json_object_set_new(found, "verified", json_boolean(verified));
     if (undo)
         pg_upgrade_survey_restore(h, NULL, found, NULL);
@@ -469,6 +474,24 @@ static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const str
                                (unsigned)(end.lsn >> 32), (unsigned)end.lsn));
 }
 
+/* pg_resetwal records wal_level = minimal.  Until a server has run again, the data could not start as a standby, which
+ * they must if their first start as the primary fails. */
+static bool renew_kept(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
+                       const struct pg_control *stopped, struct pg_run *run, struct problem *err)
+{
+    return wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err) &&
+           wake_kept(h, n, c, run, err);
+}
+
+/* A backup of the present timeline may have expired the ones that lead to the previous data. */
+static bool has_own_backup(struct hand *h, const struct pg_control *stopped)
+{
+    const struct wal_folder wal = {.data_dir = h->config->data_dir};
+    lsn_t fork = wal_reader_find_fork(wal.data_dir, stopped->timeline);
+
+    return wal_last_backup(&wal) > wal_place(fork, stopped->segment_bytes);
+}
+
 static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
                     const struct pg_control *stopped, struct pg_run *run, struct problem *err)
 {
@@ -496,10 +519,28 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
 
     bool ok = (!undo || !kept.clean || kept.standby || pg_restore_move_unlogged(h, c, true, err)) &&
               (replays ? pg_restore_undo(h, c, end.timeline, end.lsn, err)
-                       : wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err));
-    if (ok && replays)
+                       : renew_kept(h, n, c, stopped, run, err));
+    if (!ok)
+        return false;
+    if (replays && !has_own_backup(h, stopped))
         pg_restore_origin_note(h, c->fresh, false);
-    return ok && (!undo || pg_restore_record(h, c, stopped, err));
+
+    /* Only the data go back.  The present rules and settings replace the host's files in the old directory. */
+    if (!pg_host_only_save_replaced(h->config->data_dir, c->fresh))
+        return problem_fact(err, "could not save your files in the previous data; free some disk space");
+    return undo ? pg_restore_record(h, c, stopped, err) : pg_upgrade_settings_carry(h, c->fresh, err);
+}
+
+static void report_unarchived(struct hand *h)
+{
+    int64_t since;
+    uint32_t n = wal_waiting(&(struct wal_folder){.data_dir = h->config->data_dir}, &since);
+
+    if (n > 0)
+        log_event(
+            LOG_LEVEL_WARNING, "backup_needed",
+            "%u WAL files were not archived before the upgrade, so existing base backups do not reach it",
+            (unsigned)n);
 }
 
 static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
@@ -513,6 +554,7 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
                problem_fact(err, "could not create a directory in /tmp: %s", strerror(errno)));
     if (ok) {
         pg_upgrade_bundle_announce(h);
+        report_unarchived(h);
         ok = pg_upgrade_ask_options(h, t, n->tables, run) &&
              pg_upgrade_call(h, t, c->fresh, n->how == PG_UPGRADE_LINK, false, run, err);
         /* The old data stay startable until the cluster commits to the upgrade. */
@@ -522,11 +564,9 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
             pg_upgrade_writes_read(h, &t->writes, c->fresh, 0);
         }
 
-        ok =
-            ok && begin_timeline(h, c, stopped, run, err) &&
-            pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
-            (pg_upgrade_settings_carry(h, c->fresh) ||
-             problem_fact(err, "could not copy the settings to the new data directory: %s", strerror(errno)));
+        ok = ok && begin_timeline(h, c, stopped, run, err) &&
+             pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
+             pg_upgrade_settings_carry(h, c->fresh, err);
 
         /* Save pg_upgrade's logs, which also removes them from the new data directory. */
         pg_upgrade_logs_keep(h, c->fresh, t->work, t->output);

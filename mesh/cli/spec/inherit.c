@@ -259,7 +259,8 @@ void inherit_report_needs(struct output *out, const struct like *l, const struct
                                "node.conf.",
                                option));
         else if (needs[i].hint != NULL && *value != '\0' && strcmp(value, "none") != 0)
-            output_notice(out, text("%s has %s = %s, and does not start without it", m->name, option, value),
+            output_notice(out,
+                          text("%s has %s = %s, for which its host must be prepared", m->name, option, value),
                           needs[i].hint);
     }
 }

@@ -288,20 +288,7 @@ static int inspect_data(struct upgrade *u)
     fflush(u->x->out.to);
     snprintf(what, sizeof what, "%s%s%s%s", u->back ? "back" : text("%d", u->to), u->link ? "-link" : "",
              u->no_rollback ? "-norollback" : "", u->dry ? "-check" : "");
-    code = upgrade_ask_agent(u, what);
-
-    /* The check has prepared the upgrade, which is taken back if a standby could not follow. */
-    if (code == EXIT_OK && !u->back) {
-        code = upgrade_standbys_check(&u->order.client, u->found);
-        if (code != EXIT_OK && !u->dry)
-            upgrade_ask_agent(u, "forget");
-    }
-
-    if (code == EXIT_OK && u->back)
-        code = check_hosts(u, (int)FIELD_NUMBER(u->found, to, 0));
-    if (code == EXIT_OK)
-        note_missing_library(u, (int)FIELD_NUMBER(u->found, to, 0));
-    return code;
+    return upgrade_ask_agent(u, what);
 }
 
 /* COPY_MB_S is not measured. It only scales the estimate, and is printed with it. */
@@ -589,6 +576,26 @@ int upgrade_replace(struct upgrade *u)
     return code;
 }
 
+/* Gets the consent of the standbys, the operator and the keys. */
+static int confirm_plan(struct upgrade *u)
+{
+    int major = (int)FIELD_NUMBER(u->found, to, 0);
+    int code = u->back ? check_hosts(u, major) : EXIT_OK;
+    if (code == EXIT_OK)
+        code = upgrade_standbys_check(&u->order.client, u->found);
+    if (code != EXIT_OK)
+        return code;
+
+    note_missing_library(u, major);
+    report_plan(u);
+    upgrade_report_notices(u, false);
+    if (u->dry)
+        return EXIT_OK;
+
+    code = u->back ? upgrade_confirm(u, "Everything written since the upgrade will be lost.") : EXIT_OK;
+    return code == EXIT_OK ? upgrade_unlock(u) : code;
+}
+
 static int run_upgrade(struct upgrade *u)
 {
     struct order *o = &u->order;
@@ -596,8 +603,13 @@ static int run_upgrade(struct upgrade *u)
     if (code != EXIT_OK)
         return code;
 
-    report_plan(u);
-    upgrade_report_notices(u, false);
+    /* The inspection has prepared the upgrade, which a refusal takes back. */
+    code = confirm_plan(u);
+    if (code != EXIT_OK && !u->dry)
+        upgrade_ask_agent(u, "forget");
+    if (code != EXIT_OK)
+        return code;
+
     if (u->dry) {
         output_json(&u->x->out, json_incref(u->found));
         output_text(&u->x->out, 2, "Nothing was done (--dry-run).");
@@ -606,11 +618,7 @@ static int run_upgrade(struct upgrade *u)
 
     snprintf(o->command.why, sizeof o->command.why, "to PostgreSQL %d", (int)FIELD_NUMBER(u->found, to, 0));
     snprintf(o->deed, sizeof o->deed, "%s", u->back ? "undo the upgrade" : "upgrade");
-    code = u->back ? upgrade_confirm(u, "Everything written since the upgrade will be lost.") : EXIT_OK;
-    if (code == EXIT_OK)
-        code = upgrade_unlock(u);
-    if (code == EXIT_OK)
-        code = upgrade_replace(u);
+    code = upgrade_replace(u);
     return code == EXIT_OK ? finish_upgrade(u) : code;
 }
 

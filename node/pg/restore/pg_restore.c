@@ -225,8 +225,9 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
         !pg_upgrade_survey_restore(h, &archive, wish->beside ? NULL : found, err))
         return false;
 
-    if (job.timeline == 0 && job.to_us != 0)
-        job.timeline = pg_restores_find_timeline(h->config->data_dir, job.to_us);
+    if (job.timeline == 0 && job.to_us != 0 &&
+        !pg_restores_find_timeline(h->config->data_dir, job.to_us, &job.timeline))
+        return problem_fact(err, "could not read \"%s/" PG_RESTORES_FILE "\"", h->config->data_dir);
     if (job.timeline == 0)
         job.timeline = archive.timeline;
     json_object_set_new(found, "timeline", json_integer(job.timeline));
@@ -319,11 +320,12 @@ bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct
 {
     char end[PG_UPGRADE_END_SIZE];
     const struct pg_data_id id = {.system_id = stopped->system_id, .data_id = h->goal.system_id};
-    if (!pg_restore_move_unlogged(h, c, false, err))
+    struct pg_control made;
+
+    if (!pg_restore_move_unlogged(h, c, false, err) || !pg_upgrade_settings_carry(h, c->fresh, err) ||
+        !pg_process_control_of(h, c->fresh, &made, err))
         return false;
-    if (!pg_upgrade_settings_carry(h, c->fresh))
-        return problem_fact(err, "could not copy the settings to the new data directory: %s",
-                            strerror(errno));
+
     /* Remove any files left by an interrupted undo.  Otherwise pg_restore_undo_was_cut_short() would take every later
      * undo to this directory for an interrupted one. */
     reset_job(h, c);
@@ -331,6 +333,7 @@ bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct
         return pg_restore_backup_explain(&job, err);
     hand_files_as_postgres(h, true);
     bool ok =
+        pg_restores_mark_history(c->fresh, made.timeline, stopped->timeline) &&
         pg_restores_write(c->fresh, id, c->root, stopped->timeline, pg_upgrade_end_format(end, stopped));
     hand_files_as_postgres(h, false);
     return ok || problem_fact(err, "could not write to \"%s\": %s", c->fresh, strerror(errno));

@@ -260,11 +260,17 @@ static bool find_last_segment(struct pg_restore_target target)
     fetch_segment(first);
     archive.n_timelines = read_history(target.timeline, archive.history);
     snprintf(name, sizeof name, "%08X.history", target.timeline + 1);
-    if (target.is_latest)
-        fetch_file(name);
+    bool seems_newest = target.is_latest && !fetch_file(name);
 
     archive.last = pg_restore_archive_search(first, has_segment);
     archive.last_timeline = find_timeline(archive.last);
+
+    /* The next timeline would begin in the segment that this one has left incomplete. */
+    if (seems_newest && fetch_file(name_segment(name, target.timeline + 1, archive.last + 1))) {
+        snprintf(archive.failure, sizeof archive.failure, "the archive has %s, but lacks %08X.history", name,
+                 target.timeline + 1);
+        return false;
+    }
 
     /* The command must still work, or the search may have taken a silent failure for the end.  A backup that has its own
      * WAL can be newer than all of the archive, which then ends with the segment before it. */

@@ -20,6 +20,7 @@
 #include "mesh/io/util/timestamp.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/restore/pg_restore_archive.h"
+#include "node/pg/restore/pg_restore_choice.h"
 #include "node/pg/restore/pg_restore_files.h"
 #include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/state/hand_state.h"
@@ -42,6 +43,9 @@ enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, KILL_WAIT_MS = 5000, TELL_MS = 1000, P
 /* Only the worker thread uses these variables. */
 static struct pg_run run;
 static instant told;
+static struct pg_restore_target followed; /* by the last replay */
+static bool
+    is_off_history; /* That replay failed because its backup is not in the history of that timeline. */
 static struct {
     bool failed;
     instant at;
@@ -247,6 +251,15 @@ static int watch_replay(struct hand *h, const char *line)
     return 0;
 }
 
+/* Tells whether a later restore has left the backup's timeline.  Otherwise the newer timeline may be a foreign one. */
+static bool is_discarded(struct pg_restore_job *r)
+{
+    struct pg_control backup;
+
+    return pg_process_control_of(r->h, r->copy.fresh, &backup, NULL) &&
+           backup.timeline <= followed.discarded && backup.checkpoint_s <= followed.discarded_s;
+}
+
 static bool explain_replay(struct pg_restore_job *r)
 {
     char file[64], commit[64];
@@ -258,11 +271,13 @@ static bool explain_replay(struct pg_restore_job *r)
                                "pg.restore_command");
     if (strstr(run.output, "before consistent recovery point"))
         return fail_restore(r, "the base backup had not finished yet at the recovery target %s", r->to);
-    if (r->timeline && (strstr(run.output, "is not a child of this server's history") ||
-                        strstr(run.output, "does not contain minimum recovery point")))
+
+    is_off_history = strstr(run.output, "is not a child of this server's history") ||
+                     strstr(run.output, "does not contain minimum recovery point");
+    if (is_off_history && (r->timeline || is_discarded(r)))
         return fail_restore(
-            r, "the base backup is not in the history of timeline %u: specify an earlier one with --from",
-            r->timeline);
+            r, "the base backup is not in the history of timeline %u: specify an earlier one with %s",
+            followed.timeline, r->timeline ? "--from" : "restore_from");
     if (r->timeline && strstr(run.output, "FATAL:  recovery target timeline"))
         return fail_restore(r, "timeline %u is neither in the cluster's history nor in the archive",
                             r->timeline);
@@ -307,9 +322,9 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
         snprintf(to, sizeof to, "--recovery_target=immediate");
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
 
-    struct pg_restore_target target = {.timeline = r->timeline};
-    const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r, &target, &run);
-    if (promote && r->checks_end && !pg_restore_archive_survey(r, target))
+    followed = (struct pg_restore_target){.timeline = r->timeline};
+    const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r, &followed, &run);
+    if (promote && r->checks_end && !pg_restore_archive_survey(r, followed))
         return false;
 
     const char *fetch = r->own_wal ? "--restore_command=false" : pg_restore_timeline_confine(r, &run);
@@ -478,12 +493,57 @@ bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *contr
     return finish_restore(r, control);
 }
 
+static bool make_data(struct pg_restore_job *r, struct pg_control *control)
+{
+    followed = (struct pg_restore_target){0};
+    is_off_history = false;
+    return make_room(r, r->h->goal.dir) && pg_restore_saved_check_file(r) && pg_restore_backup_fetch(r) &&
+           (!r->to[0] || pg_restore_backup_reach(r)) && pg_restore_backup_replay(r, control);
+}
+
+/* pgBackRest takes its newest backup, even if that is of data that a restore has discarded. */
+static bool switch_backup(struct pg_restore_job *r)
+{
+    struct pg_control backup;
+
+    if (!is_discarded(r) || !pg_restore_timeline_copy_history(r, followed.timeline, &run) ||
+        !pg_process_control_of(r->h, r->copy.fresh, &backup, NULL))
+        return false;
+
+    /* For a backup on a sibling timeline, PostgreSQL says only that WAL is missing. */
+    if (!(is_off_history ||
+          wal_reader_is_abandoned(r->copy.fresh, followed.timeline, backup.timeline, backup.lsn)) ||
+        !pg_restore_choose_ancestor(r, followed.timeline))
+        return false;
+
+    tell(r->h, true, "starting again with an earlier backup, because a restore has discarded the newest", "");
+    pg_restore_backup_cut_links(r->h, &r->copy);
+    pg_dir_discard(&r->copy);
+    return true;
+}
+
+/* A restore to a time leaves later commits behind, which the next restore must be able to find. */
+static bool record_restore(struct pg_restore_job *r, const struct pg_control *made)
+{
+    const struct pg_data_id id = {made->system_id, made->data_id};
+    const char *fresh = r->copy.fresh;
+
+    if (r->to_us == 0 || followed.newest == 0)
+        return true;
+
+    hand_files_as_postgres(r->h, true);
+    bool is_written = pg_restores_mark_history(fresh, made->timeline, followed.newest) &&
+                      pg_restores_write(fresh, id, fresh, followed.timeline, "");
+    hand_files_as_postgres(r->h, false);
+    return is_written || fail_restore(r, "could not write to \"%s\": %s", fresh, strerror(errno));
+}
+
 static bool run_restore(struct pg_restore_job *r)
 {
     struct pg_control control;
-    if (!make_room(r, r->h->goal.dir) || !pg_restore_saved_check_file(r) || !pg_restore_backup_fetch(r) ||
-        (r->to[0] && !pg_restore_backup_reach(r)) || !pg_restore_backup_replay(r, &control) ||
-        !put_in_place(r, true))
+    bool is_made = make_data(r, &control) || (switch_backup(r) && make_data(r, &control));
+
+    if (!is_made || !record_restore(r, &control) || !put_in_place(r, true))
         return false;
     pg_restore_backup_log_end(r, control.timeline);
     return true;

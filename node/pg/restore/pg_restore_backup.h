@@ -44,6 +44,7 @@ struct pg_restore_job {
     bool is_damaged; /* The failure lies in the backup or the archive, and not in this host or its network. */
     struct pg_restore_set set; /* of the backup that a derived command fetches */
     int64_t since_us;          /* For a test restore, when the backup to be tested began. */
+    lsn_t tested_lsn;          /* It began before this position; 0: that is not known. */
     char stop[24];             /* the LSN at which the replay stops instead of at `to`, or "" */
     bool keeps_wal;    /* pg_wal has segments that are not archived yet, so the replay must remove none. */
     uint32_t timeline; /* the target timeline, or 0 for a new cluster, which takes the latest */

@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/timestamp.h"
 #include "node/pg/restore/pg_restore_backup.h"
@@ -19,7 +20,7 @@ struct backup {
     int repository; /* 0 if pgBackRest is too old to have several */
     int64_t began_s, ended_us;
     uint32_t timeline;
-    lsn_t end; /* 0 if pgBackRest is too old to report it */
+    lsn_t start, end; /* 0 if pgBackRest is too old to report them */
     json_int_t bytes;
 };
 
@@ -29,10 +30,11 @@ static json_t *list_backups(struct pg_restore_job *job, const char *pgbackrest)
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run;
     char path[PG_DIR_PATH + 32];
-    dprintf(STDOUT_FILENO, "#asking the repository for its backups\n"); /* "pgmesh restore" prints this. */
+
     snprintf(path, sizeof path, "%s/pgmesh.restore.info", job->copy.fresh);
     run = (struct pg_run){.program = "/bin/sh",
                           .environment = nothing_more,
+                          .lasting = true,
                           .args = {"-c", "eval \"$1\" --log-level-console=off --output=json info >\"$2\"",
                                    "sh", pgbackrest, path, NULL}};
     bool listed = pg_restore_run(job, &run) == 0;
@@ -45,15 +47,15 @@ static json_t *list_backups(struct pg_restore_job *job, const char *pgbackrest)
 
 static bool read_backup(json_t *json, struct backup *b)
 {
-    const char *segment, *end = "";
+    const char *segment, *start = "", *end = "";
     json_int_t began = 0, ended;
     *b = (struct backup){0};
     if (json_unpack(json, "{s:s,s:{s:I},s:{s:s}}", "label", &b->label, "timestamp", "stop", &ended, "archive",
                     "stop", &segment) != 0)
         return false;
-    json_unpack(json, "{s:{s:s}}", "lsn", "stop", &end);
-    if (!lsn_parse(end, &b->end))
-        b->end = 0;
+    json_unpack(json, "{s:{s:s,s:s}}", "lsn", "start", &start, "stop", &end);
+    if (!lsn_parse(start, &b->start) || !lsn_parse(end, &b->end))
+        b->start = b->end = 0;
     b->ended_us = ended * 1000000;
     json_unpack(json, "{s:{s:I}}", "timestamp", "start", &began);
     b->began_s = began;
@@ -113,7 +115,7 @@ static bool is_list_complete(const json_t *stanza)
     return json_array_size(repositories) > 0;
 }
 
-/* An older backup must not stand in for the one that a test is to prove.  The slack allows for a slow clock on the
+/* Another backup must not stand in for the one that a test is to prove.  The slack allows for a slow clock on the
  * server that ran the backup. */
 static bool check_tested_backup(struct pg_restore_job *job, const json_t *stanza, struct problem *err)
 {
@@ -121,10 +123,17 @@ static bool check_tested_backup(struct pg_restore_job *job, const json_t *stanza
     json_t *backups = json_object_get(stanza, "backup");
     struct backup b;
 
-    for (size_t i = 0; i < json_array_size(backups); i++)
-        if (read_backup(json_array_get(backups, i), &b) && b.ended_us >= job->since_us &&
-            b.ended_us <= job->to_us + SLACK_US)
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        if (!read_backup(json_array_get(backups, i), &b) || b.ended_us < job->since_us)
+            continue;
+        if (b.ended_us < job->to_us)
             return true;
+
+        if (b.ended_us <= job->to_us + SLACK_US && (job->tested_lsn == 0 || b.start <= job->tested_lsn)) {
+            job->to_us = b.ended_us + 1000000;
+            return true;
+        }
+    }
 
     job->is_damaged = is_list_complete(stanza);
     if (job->is_damaged)
@@ -166,9 +175,10 @@ bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest
 {
     struct backup b, oldest = {0}, chosen = {0};
     bool any_known = false;
-    json_t *info = list_backups(job, pgbackrest), *one;
     size_t i;
 
+    dprintf(STDOUT_FILENO, "#asking the repository for its backups\n"); /* "pgmesh restore" prints this. */
+    json_t *info = list_backups(job, pgbackrest), *one;
     if (job->since_us != 0 && !check_tested_backup(job, json_array_get(info, 0), err)) {
         json_decref(info);
         return false;
@@ -201,4 +211,42 @@ bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest
         snprintf(choice, PG_RESTORE_CHOICE_SIZE, "--set=%s ", chosen.label);
     json_decref(info);
     return ok;
+}
+
+/* Writes the program and the options of job->from, if that only runs pgBackRest and leaves it the choice of the backup. */
+static bool find_tool(const struct pg_restore_job *job, struct text *tool)
+{
+    static struct pgbackrest found;
+    char push[CONFIG_TEXT_SIZE + 16];
+
+    if (strpbrk(job->from, ";&|#<>") || strstr(job->from, "--set"))
+        return false;
+
+    /* pgbackrest_inspect() accepts only a command that archives. */
+    snprintf(push, sizeof push, "%s archive-push", job->from);
+    return pgbackrest_inspect(&found, push, (const char *const *)environ) && !found.in_script &&
+           pgbackrest_put_command(tool, &found);
+}
+
+bool pg_restore_choose_ancestor(struct pg_restore_job *job, uint32_t timeline)
+{
+    static char command[4 * FILE_PATH_SIZE];
+    struct backup b, chosen = {0};
+
+    if (!find_tool(job, &(struct text){command, sizeof command, 0}))
+        return false;
+
+    json_t *info = list_backups(job, command), *backups = json_object_get(json_array_get(info, 0), "backup");
+    for (size_t i = 0; i < json_array_size(backups); i++)
+        if (read_backup(json_array_get(backups, i), &b) && precedes_target(job, &b) &&
+            b.ended_us >= chosen.ended_us &&
+            !wal_reader_is_abandoned(job->copy.fresh, timeline, b.timeline, b.end))
+            chosen = b;
+
+    if (chosen.label) {
+        snprintf(command, sizeof command, "%s --set=%s", job->from, chosen.label);
+        job->from = command;
+    }
+    json_decref(info);
+    return job->from == command;
 }

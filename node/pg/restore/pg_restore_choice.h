@@ -16,4 +16,8 @@ enum { PG_RESTORE_CHOICE_SIZE = 128 };
 bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest,
                               char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err);
 
+/* For a new cluster, makes job->from fetch the newest backup that leads to `timeline`, whose history file must be in the
+ * new directory.  Returns false if there is none, or if that command cannot be changed. */
+bool pg_restore_choose_ancestor(struct pg_restore_job *job, uint32_t timeline);
+
 #endif

@@ -2,8 +2,16 @@
 
 #include <string.h>
 
-/* pgBackRest reports these for a file that it has read, also as the cause of a more general error. */
-static const char *const bad_contents[] = {"ERROR: [026]", "ERROR: [029]", "[ChecksumError]", "[FormatError]",
+/* pgBackRest reports these for a file that it has read, also as the cause of a more general error.  With a wrong
+ * passphrase it fails earlier, on the repository's info file. */
+static const char *const bad_contents[] = {"ERROR: [026]",
+                                           "ERROR: [029]",
+                                           "[ChecksumError]",
+                                           "[FormatError]",
+                                           "protocol: unable to flush",
+                                           "protocol: cipher header",
+                                           "[CryptoError] unable to flush",
+                                           "[CryptoError] cipher header",
                                            NULL};
 
 /* These show that a tool could not reach the backup or the archive, in either case of their first letter. */

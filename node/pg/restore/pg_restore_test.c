@@ -9,6 +9,7 @@
 #include "mesh/io/system/json.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/restore/pg_backup_runner.h"
+#include "node/pg/restore/pg_restore_damage.h"
 #include "node/pg/restore/pg_restore_files.h"
 #include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/restore/pg_restore_verify.h"
@@ -117,6 +118,7 @@ static bool choose_backup(struct restore_test *t, int64_t since_s, int64_t befor
     struct pg_restore_job *r = &t->job;
     const char *archive = ask_server(r->h, NULL, "SELECT current_setting('archive_command') AS value");
 
+    r->tested_lsn = (lsn_t)json_number(t->order, "lsn", 0);
     r->since_us = since_s * 1000000;
     r->to_us = before_s * 1000000;
     if (!pg_restore_derive_command(r, t->command, archive, err))
@@ -328,6 +330,36 @@ static void blame_wal(struct restore_test *t)
 
 /* ---- the test ---- */
 
+/* The replay has had the standby's history files.  A restore with only the archive would end at the first that is missing. */
+static bool verify_histories(struct restore_test *t, struct problem *err)
+{
+    static struct pg_run run;
+    char name[WAL_NAME_SIZE] = "";
+    struct pg_restore_job *r = &t->job;
+    uint32_t timeline = t->backup.timeline + 1;
+
+    for (instant found = fence_now();
+         timeline <= r->timeline && hand_ms_since(found) < ARCHIVE_WAIT_MS && !hand_ends(r->h);) {
+        snprintf(name, sizeof name, "%08X.history", timeline);
+        if (pg_restore_timeline_has_file(r, name, &run)) {
+            timeline++;
+            found = fence_now();
+        } else {
+            poll(&(struct pollfd){r->h->end, POLLIN, 0}, 1, ARCHIVE_LOOK_MS);
+        }
+    }
+    if (timeline > r->timeline)
+        return true;
+
+    /* The archive is not merely late if it has delivered WAL of the present timeline. */
+    r->is_damaged = !run.interrupted && !pg_restore_damage_is_outage(run.output) &&
+                    r->end > wal_reader_find_fork(r->copy.root, r->timeline);
+    t->damage = (struct backup_damage){.repository = r->set.repository,
+                                       .wal_end = wal_reader_find_fork(r->copy.root, timeline)};
+    problem_fact(err, "could not fetch %s from the archive", name);
+    return problem_hint(err, "Archive that file from the primary's pg_wal by hand, or take a base backup.");
+}
+
 static bool restore_copy(struct restore_test *t, struct problem *err)
 {
     bool is_fetched = fetch_backup(t, err);
@@ -338,7 +370,7 @@ static bool restore_copy(struct restore_test *t, struct problem *err)
     if (!is_fetched || !verify_manifest(t, err) || !choose_target(t, err))
         return false;
     if (replay_archive(t, err))
-        return true;
+        return verify_histories(t, err);
 
     t->damage = (struct backup_damage){.repository = t->job.set.repository};
     blame_wal(t);

@@ -24,6 +24,15 @@ enum {
     FETCH_MS = 120000
 };
 enum history { HISTORY_ABSENT, HISTORY_OF_UPGRADE, HISTORY_ORDINARY };
+
+/* What the history files tell of earlier restores. */
+struct restores {
+    long long next_s;   /* the time of the first one after the target time, or 0 */
+    uint32_t at_target; /* the timeline that it has ended */
+    uint32_t discarded; /* the last timeline that one before the target has ended */
+    long long discarded_s;
+};
+
 #define PROGRAM "pgmesh.restore.node"
 
 /* Reads the setting `name` with "postgres -C" into run->output.  Returns false on failure or if it is empty. */
@@ -120,10 +129,27 @@ bool pg_restore_timeline_copy_history(struct pg_restore_job *r, uint32_t timelin
     return is_copied;
 }
 
+static void note_restore(struct restores *found, const char *line, int64_t to_us)
+{
+    long long wall_s;
+    uint32_t ended;
+
+    if (!pg_restores_parse_mark(line, &wall_s, &ended))
+        return;
+
+    if (to_us == 0 || wall_s <= to_us / 1000000) {
+        found->discarded = ended;
+        found->discarded_s = wall_s;
+    } else if (found->next_s == 0 || wall_s < found->next_s) {
+        found->next_s = wall_s;
+        found->at_target = ended;
+    }
+}
+
 /* Fetches the history file of `timeline` from the archive.  Returns HISTORY_OF_UPGRADE if it has the upgrade mark
  * and does not list `own`, the backup's timeline, as an ancestor.  Each ancestor's line begins with its number. */
 static enum history fetch_history(struct pg_restore_job *r, const char *command, uint32_t timeline,
-                                  uint32_t own, struct pg_run *run)
+                                  uint32_t own, struct restores *restores, struct pg_run *run)
 {
     char name[WAL_NAME_SIZE], path[PATH_MAX], line[1024];
     bool has_mark = false, lists_own = false;
@@ -136,10 +162,12 @@ static enum history fetch_history(struct pg_restore_job *r, const char *command,
     FILE *file = fopen(name_fetched(r, path), "re");
     hand_files_as_postgres(r->h, false);
 
+    restores->discarded = 0;
     while (file && fgets(line, sizeof line, file)) {
         line[strcspn(line, "\n")] = '\0';
         has_mark = has_mark || strcmp(line, PG_RESTORE_UPGRADE_MARK) == 0;
         lists_own = lists_own || strtoul(line, NULL, 10) == own;
+        note_restore(restores, line, r->to_us);
     }
     if (file)
         fclose(file);
@@ -212,27 +240,39 @@ const char *pg_restore_timeline_choose(struct pg_restore_job *r, struct pg_resto
         return NULL;
 
     uint32_t named = (uint32_t)strtoul(run->output, NULL, 0);
-    *chosen = (struct pg_restore_target){named ? named : backup.timeline, strcmp(run->output, "latest") == 0};
+    *chosen = (struct pg_restore_target){.timeline = named ? named : backup.timeline,
+                                         .is_latest = strcmp(run->output, "latest") == 0};
     if (!chosen->is_latest || !pg_restore_timeline_ask_command(r, command, run))
         return NULL;
 
-    uint32_t target = backup.timeline, newest = backup.timeline;
-    for (; newest - backup.timeline < TIMELINES_MAX; newest++) {
-        enum history history = fetch_history(r, command, newest + 1, backup.timeline, run);
+    struct restores restores = {0};
+    uint32_t last = backup.timeline;
+    for (chosen->newest = last; last - backup.timeline < TIMELINES_MAX; last++) {
+        enum history history = fetch_history(r, command, last + 1, backup.timeline, &restores, run);
         if (history == HISTORY_ABSENT)
             break;
-        if (history == HISTORY_ORDINARY)
-            target = newest + 1;
+        if (history != HISTORY_ORDINARY)
+            continue;
+
+        chosen->newest = last + 1;
+        if (restores.next_s == 0) {
+            chosen->discarded = restores.discarded;
+            chosen->discarded_s = restores.discarded_s;
+        }
     }
     pg_restore_timeline_drop_fetched(r);
 
+    bool is_discarded = restores.at_target >= backup.timeline && restores.at_target < chosen->newest;
+    uint32_t target = is_discarded ? restores.at_target : chosen->newest;
     chosen->timeline = target;
-    if (target == newest)
+    if (target == last)
         return NULL;
-    log_event(LOG_LEVEL_WARNING, "restore_before_upgrade",
-              "the base backup was taken before a major upgrade, so recovery stays on timeline %u and "
-              "cannot go past the upgrade",
-              target);
+
+    if (!is_discarded)
+        log_event(LOG_LEVEL_WARNING, "restore_before_upgrade",
+                  "the base backup was taken before a major upgrade, so recovery stays on timeline %u and "
+                  "cannot go past the upgrade",
+                  target);
     /* A timeline that is named by its number must have a history file in the archive. */
     snprintf(option, sizeof option, "--recovery_target_timeline=%u", target);
     return target == backup.timeline ? "--recovery_target_timeline=current" : option;

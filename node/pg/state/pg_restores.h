@@ -27,11 +27,17 @@ static inline uint64_t pg_restores_map_id(struct pg_data_id id, uint64_t system_
 {
     return system_id == id.system_id ? id.data_id : system_id;
 }
-/* Returns the timeline that was ended by the first restore after `wall_us`, or 0 if there was no such restore. */
-uint32_t pg_restores_find_timeline(const char *data_dir, int64_t wall_us);
+/* Finds the timeline that was ended by the first restore after `wall_us`, or 0 if there was no such restore.  Returns
+ * false if the file is unreadable. */
+bool pg_restores_find_timeline(const char *data_dir, int64_t wall_us, uint32_t *timeline);
 /* Writes pgmesh.restores in the new data directory `fresh`.  It contains `id`, the restores recorded in
  * `data_dir`, a new entry for this restore, which ends `timeline`, and the final line `end`. */
 bool pg_restores_write(const char *fresh, struct pg_data_id id, const char *data_dir, uint32_t timeline,
                        const char *end);
+
+/* A new cluster has only the archive, so a restore also leaves a comment in the history file of the timeline that it
+ * has begun.  PostgreSQL copies that into the files of all descendants. */
+bool pg_restores_mark_history(const char *fresh, uint32_t begun, uint32_t ended);
+bool pg_restores_parse_mark(const char *line, long long *wall_s, uint32_t *ended);
 
 #endif

@@ -251,14 +251,16 @@ bool pg_upgrade_bundle_make(struct hand *h, struct pg_upgrade_program *t, const 
         pg_config_slot(slot, complete[i]);
         text_put(&names, "%s ", slot);
     }
-    if (n == 0)
-        problem_fact(&why, "%s", why_none);
-    bool listed = n > 0 && pg_upgrade_server_prepare_standbys(h, t, fresh, stopped, slots, run, &why);
+
+    /* This is needed without any standby too, because we restart as one if our first start fails. */
+    bool listed = pg_upgrade_server_prepare_standbys(h, t, fresh, stopped, slots, run, &why) && n > 0;
 
     if (atomic_load(&h->interrupt) || !pg_process_control_of(h, fresh, &made, err))
         return false;
     if (!made.clean)
         return problem_fact(err, "the new version did not shut down cleanly: %s", why.fact);
+    if (n == 0)
+        problem_fact(&why, "%s", why_none);
 
     struct pg_bundle_relations carried = {0};
     if (listed && read_carried(h, t, fresh, &carried, &why))

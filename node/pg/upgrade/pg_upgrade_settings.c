@@ -1,6 +1,8 @@
 #include "node/pg/upgrade/pg_upgrade_settings.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -22,11 +24,15 @@ bool pg_upgrade_settings_try(struct hand *h, const char *fresh, struct problem *
     h->version_dir = NULL;
     if (ok)
         return true;
-    problem_fact(err, "the new PostgreSQL version rejects the configuration: %s", why.fact);
+
+    bool is_older = pg_install_version_of(fresh) < pg_install_version_of(h->config->data_dir);
+    problem_fact(err, "the %s PostgreSQL version rejects the configuration: %s", is_older ? "old" : "new",
+                 why.fact);
     if (why.detail[0])
         problem_detail(err, "%s", why.detail);
-    return problem_hint(err, "Change or remove the setting in node.conf or postgresql.conf. The result "
-                             "must be valid for both versions.");
+    return problem_hint(
+        err, "Change or remove the setting in node.conf or postgresql.conf, with \"pgmesh unset\" or "
+             "with ALTER SYSTEM RESET. The result must be valid for both versions.");
 }
 
 /* Returns the max_active_replication_origins that the upgraded server needs in order to start, or 0 if the
@@ -44,7 +50,7 @@ static long count_origins_needed(const struct hand *h, const char *fresh)
     return origins + ORIGINS_FOR_COPIES > ORIGINS_DEFAULT ? origins + ORIGINS_DEFAULT : 0;
 }
 
-bool pg_upgrade_settings_carry(struct hand *h, const char *fresh)
+static bool copy_settings(struct hand *h, const char *fresh)
 {
     char from[FILE_PATH_SIZE], to[PG_DIR_PATH + 32];
     size_t n = 0;
@@ -67,4 +73,10 @@ bool pg_upgrade_settings_carry(struct hand *h, const char *fresh)
     hand_files_as_postgres(h, false);
     free(text);
     return ok;
+}
+
+bool pg_upgrade_settings_carry(struct hand *h, const char *fresh, struct problem *err)
+{
+    return copy_settings(h, fresh) ||
+           problem_fact(err, "could not copy the settings to the new data directory: %s", strerror(errno));
 }

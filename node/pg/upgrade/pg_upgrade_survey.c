@@ -1,10 +1,12 @@
 #include "node/pg/upgrade/pg_upgrade_survey.h"
 
 #include <jansson.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "mesh/io/system/pg_install.h"
 #include "node/pg/datadir/pg_slot_file.h"
@@ -185,6 +187,35 @@ static void report_backups(struct survey *s)
             s->found, false, "Each standby copies the whole data directory from the primary.",
             "the standbys are cloned with pg_basebackup, because copy_command would restore "
             "the old version");
+}
+
+bool pg_upgrade_survey_await_backlog(struct hand *h, struct problem *err)
+{
+    /* A busy server always has a few waiting, which its shutdown archives. */
+    enum { FEW_FILES = 2 };
+    static const char sql[] =
+        "SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'"
+        " AND current_setting('archive_mode') <> 'off' AND NOT EXISTS (" FAILING_WAL ")";
+    struct survey s = {.h = h, .err = err};
+    long waiting = 0, fewest = LONG_MAX;
+
+    for (instant shrunk = fence_now(); hand_ms_since(shrunk) < ARCHIVE_MS; poll(NULL, 0, LOOK_MS)) {
+        waiting = strtol(query(&s, "template1", sql), NULL, 10);
+        if (waiting <= FEW_FILES)
+            return !s.failed;
+
+        if (fewest == LONG_MAX) /* "pgmesh upgrade" prints this. */
+            dprintf(STDOUT_FILENO, "#waiting for %ld WAL files to be archived\n", waiting);
+        if (waiting < fewest) {
+            fewest = waiting;
+            shrunk = fence_now();
+        }
+    }
+
+    problem_fact(err, "%ld WAL files are waiting to be archived, and the archive is not catching up",
+                 waiting);
+    problem_detail(err, "They could not be archived after the upgrade.");
+    return problem_hint(err, "Check archive_command, or upgrade when less is being written.");
 }
 
 /* ---- each database ------------------------------------------------------------------------------------- */

@@ -41,4 +41,7 @@ void pg_upgrade_survey_await_archive(struct hand *h, const struct pg_upgrade_arc
 void pg_upgrade_survey_add(struct json_t *found, bool after, const char *hint, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
+/* Waits while the archive catches up, and fails if it does not.  An archive_command that fails has its own notice. */
+bool pg_upgrade_survey_await_backlog(struct hand *h, struct problem *err);
+
 #endif

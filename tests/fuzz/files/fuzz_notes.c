@@ -139,7 +139,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(!postmaster_pid_read(directory, &postmaster) || postmaster.pid > 0);
     if (pg_restores_read_id(directory, &id))
         assert(id.system_id != 0 && id.data_id != 0);
-    pg_restores_find_timeline(directory, 0);
+    pg_restores_find_timeline(directory, 0, &(uint32_t){0});
     list_store_find_accepted(hash, directory);
     return 0;
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A pgBackRest backup is disproved if it is gone or its WAL is damaged, but not if the repository cannot be read.
 # DEEP
-# LIMIT: 300
+# LIMIT: 420
 . "$(dirname "$0")/../lib.sh"
 live_begin backup_damaged
 . "$(dirname "$0")/../pgbackrest.sh"
@@ -47,9 +47,18 @@ expect 'a damaged segment disproves the backup' test_exits_with 3
 
 back_up expired
 must 'it expires' backrest expire --set="$(readlink "$backups/latest")"
-expect 'an older backup does not stand in for it' eval 'test_exits_with 3 && grep -q "no longer in the repository" "$report"'
+must 'a later one is taken' backrest backup
+expect 'no other backup stands in for it' eval 'test_exits_with 3 && grep -q "no longer in the repository" "$report"'
 
 back_up removed
 rm -r "${backups:?}/$(readlink "$backups/latest")"
 expect 'a backup whose files are gone is disproved' test_exits_with 3
+
+back_up history
+must 'a new timeline begins' logged moved.txt pgmesh_as db1 switchover --to db2
+begin_with_db1 1
+switch_wal >/dev/null
+must 'its WAL is archived' await 60 backrest check
+rm "$work"/repository/archive/orders/*/00000002.history
+expect 'a missing history file disproves the backup' eval 'test_exits_with 3 && grep -q "could not fetch 00000002.history" "$report"'
 exit "$failed"
