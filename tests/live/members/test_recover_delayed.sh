@@ -11,7 +11,7 @@ printf '%s\n' 'delay = 1h' 'confirms = off' 'readers = off' >>"$work/mesh/db3/no
 kill -HUP "${PID[db3]}"
 
 member_is() { [ "$(field db3 ".members[] | select(.name == \"$1\") | $2")" = true ]; } # name, condition
-recover() { pgmesh_as db3 recover --root-key "$work/mesh/root.key" --confirm live --fenced db1 --allow-data-loss; }
+recover() { pgmesh_as db3 recover --root-key "$work/mesh/root.key" --confirm live --fenced db1,db2 --allow-data-loss; }
 shows() { [ "$(sql db3 "$1" app 2>/dev/null)" = "$2" ]; } # query, result
 
 must 'db3 is delayed' await 30 shows 'SHOW recovery_min_apply_delay' 1h
