@@ -127,8 +127,9 @@ static bool has_log(const struct fitness_facts *f, const struct fitness_member *
 
     for (int i = 0; i < f->n; i++) {
         const struct fitness_member *m = &f->members[i];
+        bool is_usable = m->keeps_log || (m->is_spare && primary->id != f->record->primary);
 
-        if ((among >> i & 1) && m->keeps_log && !(f->needs_two_sites && is_same_site(m, primary)))
+        if ((among >> i & 1) && is_usable && !(f->needs_two_sites && is_same_site(m, primary)))
             return true;
     }
     return false;

@@ -18,6 +18,7 @@ struct fitness_member {
     bool confirms;     /* It is a database server that runs, and may acknowledge commits. */
     bool is_eligible;  /* Nothing bars its promotion. */
     bool keeps_log;    /* It is a witness whose log is usable. */
+    bool is_spare;     /* It is a witness to whose log a successor could turn. */
     bool reaches_log;  /* It has all that the listed witness has acknowledged, or could copy the rest. */
     dir_id sealed_dir; /* the directory or log that it would seal; 0: none */
     lsn_t lsn;         /* 0: not known */

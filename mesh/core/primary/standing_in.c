@@ -71,16 +71,6 @@ const struct pg_standby *standing_in_find_row(const struct core *c)
 
 /* ---- judging the witness ---- */
 
-/* A server of an earlier release takes no seal from a witness, so it could not win an election. */
-static bool has_old_member(const struct core *c)
-{
-    for (int i = 0; i < c->n_members; i++)
-        if (c->peers[i].heard && c->peers[i].beat.log.n == 0 &&
-            record_is_database(decided(c), c->members[i].id))
-            return true;
-    return false;
-}
-
 /* Tells whether the log has commits that a forced failover gave up.  A restore may yet want them. */
 static bool holds_abandoned_wal(const struct record *r, const struct wal_log_state *log)
 {
@@ -105,7 +95,7 @@ static enum log_obstacle find_obstacle(const struct core *c, member_id witness, 
     enum log_obstacle own = witness_choice_find_obstacle(c, witness);
     if (own != LOG_USABLE)
         return own;
-    if (has_old_member(c))
+    if (log_view_has_old_member(c))
         return LOG_OLD_MEMBER;
 
     enum log_obstacle bar = find_bar(c, log);

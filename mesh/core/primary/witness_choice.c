@@ -24,33 +24,17 @@ static bool is_recent(const struct core *c, instant then, uint64_t ms)
 
 static bool is_wanted(const struct core *c, member_id witness)
 {
-    const struct record *r = decided(c);
     const struct command *m = &c->operation.command;
     bool is_leaving = c->operation.phase == OPERATION_AMEND && m->target == witness &&
                       (m->kind == COMMAND_MEMBER_REMOVE || m->kind == COMMAND_VOTE_TAKE);
     bool is_too_near = operation_commit_sites(c) == 2 && two_sites_same_site(c, witness, c->self);
 
-    return r->durability != DURABILITY_ASYNC && c->set.sync_standbys == 1 && r->n_databases < DATABASES_MAX &&
-           !record_is_database(r, witness) && !is_leaving && !is_too_near;
+    return !is_leaving && !is_too_near;
 }
 
 enum log_obstacle witness_choice_find_obstacle(const struct core *c, member_id witness)
 {
-    if (!is_wanted(c, witness))
-        return LOG_UNWANTED;
-
-    int i = member_index(c, witness);
-    const struct log_news *log = log_view_find_news(c, witness);
-    if (log == NULL || !peer_fresh(c, i, span_ms(c->set.lease_ms / 2)) || c->peers[i].beat.farewell)
-        return LOG_ABSENT;
-
-    const struct heartbeat *h = &c->peers[i].beat;
-    if (!h->votes || !record_voter(decided(c), witness))
-        return LOG_NO_VOTE;
-    if (log->dir == 0 || log->report.error[0] != '\0' || (h->pg.preflight & PREFLIGHT_SICK) ||
-        log->report.disk_ms > c->set.standby_timeout_ms || h->disk_ms > c->set.standby_timeout_ms)
-        return LOG_SICK;
-    return LOG_USABLE;
+    return is_wanted(c, witness) ? log_view_find_obstacle(c, witness) : LOG_UNWANTED;
 }
 
 bool witness_choice_is_on_probation(const struct core *c, member_id witness)

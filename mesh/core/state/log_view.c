@@ -73,6 +73,48 @@ member_id log_view_find_witness(const struct core *c)
     return found;
 }
 
+enum log_obstacle log_view_find_obstacle(const struct core *c, member_id witness)
+{
+    const struct record *r = decided(c);
+    if (r->durability == DURABILITY_ASYNC || c->set.sync_standbys != 1 || r->n_databases >= DATABASES_MAX ||
+        record_is_database(r, witness))
+        return LOG_UNWANTED;
+
+    int i = member_index(c, witness);
+    bool is_self = i == c->self_index;
+    const struct log_news *log = log_view_find_news(c, witness);
+    if (log == NULL || !(is_self || peer_fresh(c, i, span_ms(c->set.lease_ms / 2))) ||
+        c->peers[i].beat.farewell)
+        return LOG_ABSENT;
+
+    const struct heartbeat *h = &c->peers[i].beat;
+    if (!(is_self ? may_vote(c) : h->votes) || !record_voter(r, witness))
+        return LOG_NO_VOTE;
+    if (log->dir == 0 || log->report.error[0] != '\0' || (member_report(c, i).preflight & PREFLIGHT_SICK) ||
+        log->report.disk_ms > c->set.standby_timeout_ms || h->disk_ms > c->set.standby_timeout_ms)
+        return LOG_SICK;
+    return LOG_USABLE;
+}
+
+bool log_view_has_old_member(const struct core *c)
+{
+    for (int i = 0; i < c->n_members; i++)
+        if (c->peers[i].heard && c->peers[i].beat.log.n == 0 &&
+            record_is_database(decided(c), c->members[i].id))
+            return true;
+    return false;
+}
+
+bool log_view_is_spare(const struct core *c, member_id witness)
+{
+    /* The primary knows better whether the log that it uses works. */
+    const struct log_news *primary = log_view_find_news(c, decided(c)->primary);
+    if (primary == NULL || (primary->witness == witness && primary->obstacle != LOG_UNWANTED))
+        return false;
+
+    return log_view_find_obstacle(c, witness) == LOG_USABLE && !log_view_has_old_member(c);
+}
+
 uint32_t log_view_find_wanted_mb(const struct core *c, uint32_t remembered_mb)
 {
     uint64_t largest = 0;

@@ -34,6 +34,12 @@ struct sealed log_view_make_seal(const struct core *c, const struct log_news *ne
 bool log_view_predict_seal(const struct core *c, struct sealed *seal);
 /* Likewise, but also finds a full log that is no longer listed, from which a forced failover saves what it can. */
 bool log_view_find_copyable(const struct core *c, struct sealed *end);
+/* Returns what keeps that witness from standing in, whichever server is the primary. */
+enum log_obstacle log_view_find_obstacle(const struct core *c, member_id witness);
+/* A server of an earlier release takes no seal from a witness, so it could not win an election. */
+bool log_view_has_old_member(const struct core *c);
+/* Tells whether the witness has a log that this primary does not use, but that a successor could. */
+bool log_view_is_spare(const struct core *c, member_id witness);
 /* Tells whether a server with this report has all that the listed log has acknowledged, or could copy the rest. */
 bool log_view_is_within_reach(const struct core *c, const struct pg_report *g);
 /* Returns false if no witness keeps WAL. */

@@ -49,6 +49,7 @@ static void describe_witness(const struct core *c, struct fitness_member *m)
     struct sealed seal;
 
     m->keeps_log = m->id == c->standing_in.order.witness && c->standing_in.obstacle == LOG_USABLE;
+    m->is_spare = log_view_is_spare(c, m->id);
     if (log_view_predict_seal(c, &seal) && seal.id == m->id && !c->drift.withdraw)
         m->sealed_dir = seal.dir;
 }

@@ -66,6 +66,7 @@ static struct fitness_member describe_member(const struct view *v, const struct 
                                                view_may_acknowledge(v, m),
                                    .is_eligible = m->is_database && m->bar == BAR_NONE,
                                    .keeps_log = is_witness && v->log.is_usable,
+                                   .is_spare = view_is_listed(FIELD(v->log.json, spares), m->name),
                                    .sealed_dir = seals ? 1 : 0,
                                    .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn,
                                    .findings = m->findings,

@@ -54,6 +54,16 @@ static json_t *list_within_reach(const struct status_view *v)
     return names;
 }
 
+static json_t *list_spares(const struct status_view *v)
+{
+    json_t *names = json_array();
+
+    for (const struct member *m = v->core->members; m < v->core->members + v->core->n_members; m++)
+        if (m->role == ROLE_WITNESS && log_view_is_spare(v->core, m->id))
+            json_array_append_new(names, name_json(v->cluster, m->id));
+    return names;
+}
+
 void status_add_witness_log(json_t *status, const struct status_view *v)
 {
     struct log_status log;
@@ -84,6 +94,7 @@ void status_add_witness_log(json_t *status, const struct status_view *v)
     FIELD_SET(out, base_is_backup, json_boolean(log.base.member == MEMBER_NONE && log.base.at.lsn != 0));
     FIELD_SET(out, allows_failover, json_boolean(log.allows_failover));
     FIELD_SET(out, within_reach, list_within_reach(v));
+    FIELD_SET(out, spares, list_spares(v));
     if (v->core->role == ROLE_DATABASE)
         FIELD_SET(out, has_backup, json_boolean(v->core->sample.backup_reach != 0));
 }

@@ -133,6 +133,11 @@ START_TEST(a_log_stands_in_if_it_is_elsewhere_and_has_a_base)
     facts.needs_two_sites = facts.has_backup = facts.members[W2].keeps_log = true;
     ck_assert(!assess_successor().can_commit);
 
+    facts.members[W1].is_spare = true;
+    ck_assert(assess_successor().can_commit);
+    ck_assert(!fitness_assess(&facts, DB1, 1 << DB1 | 1 << W1).can_commit);
+
+    facts.members[W1].is_spare = false;
     facts.members[W1].keeps_log = true;
     ck_assert(assess_successor().can_commit);
 
