@@ -257,6 +257,7 @@ struct pg_sample {
     bool unmounted;     /* ABSENT, because the volume that held the data is not mounted */
     uint64_t goal_seq;
     enum pg_progress progress;
+    bool blames_host;       /* FAILED, for a reason that other data would not cure */
     uint32_t goal_failures; /* since the agent's start, for people to watch */
     char detail[PG_DETAIL_SIZE]; /* of BROKEN, FAILED, or what goes on ("base backup 43 %") */
     uint64_t sync_seq;

@@ -79,7 +79,7 @@ static void take_goal(struct hand *h)
         h->sample.copy_paid = pg_clone_backoff_paid(&h->patience, h->goal.term);
     }
     if (fresh) {
-        h->reached = false;
+        h->reached = h->sample.blames_host = false;
         h->act.failures = 0;
         if (commands_primary(h->goal.kind)) /* decided anew */
             h->stillborn = 0;

@@ -237,6 +237,15 @@ static enum pg_outcome give_up_rewind(struct hand *h)
     return hand_fail(h, "PostgreSQL does not start after the rewind: %s", cause);
 }
 
+/* A standby that fails repeatedly is cloned, which does not help against a busy port or a missing file of rules. */
+static enum pg_outcome fail_on_host(struct hand *h, const struct problem *why)
+{
+    hand_edit(h);
+    h->sample.blames_host = true;
+    pthread_mutex_unlock(&h->lock);
+    return hand_fail(h, "%s", why->fact);
+}
+
 static enum pg_outcome start_standby(struct hand *h, bool sealed)
 {
     struct problem why = {0};
@@ -297,10 +306,10 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     pg_seal_note_start(h, sealed);
     pg_admission_prepare(h, &s);
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, true, &why))
-        return hand_fail(h, "%s", why.fact);
+        return fail_on_host(h, &why);
     pg_commit_library_prepare(h);
     if (!pg_process_start(h, false, &why))
-        return hand_fail(h, "%s", why.fact);
+        return fail_on_host(h, &why);
     return OUTCOME_AGAIN;
 }
 

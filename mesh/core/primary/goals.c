@@ -441,7 +441,7 @@ void goals_drive(struct core *c)
     bool again = failed && instant_elapsed_least(c->now, c->goal_set).ns > span_ms(RETRY_MS).ns;
     if (same_goal(&g, &c->goal) && !again && !outlived(c))
         return;
-    if (again && g.kind == GOAL_FOLLOW && ++c->directory.follow_failures >= 5)
+    if (again && g.kind == GOAL_FOLLOW && !c->sample.blames_host && ++c->directory.follow_failures >= 5)
         c->directory.reclone = true;
     if (g.kind != GOAL_FOLLOW)
         c->directory.follow_failures = 0;
