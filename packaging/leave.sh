@@ -345,7 +345,8 @@ leave_as_primary() { # node.conf, options of "pgmesh pause"
         as_owner rm -f "$data/pgmesh.conf" "$data/pgmesh_hba.conf" "$data/pgmesh_ident.conf" "$data/pgmesh.pass"
     fi
     start_cluster
-    { drop_slots && drop_roles; } ||
+    # While its role can log in, a standby takes its slot again before that is dropped.
+    { drop_slots 2>/dev/null || :; drop_roles && drop_slots; } ||
         fail "could not drop the replication slots and roles of pgmesh" "PostgreSQL is running." "Fix the problem, and run this command again."
     printf 'done\n' >"$etc/$member/left"
     printf 'PostgreSQL now runs as %s on port %s, without the slots and roles of pgmesh.\n' "$title" "$port"
