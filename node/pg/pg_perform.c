@@ -281,9 +281,11 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
                                 .upstream = sealed ? NULL : hand_member(h, h->goal.upstream)};
 
     pid_t foreign = pg_process_foreign(h);
-    if (foreign && !pg_process_adopts(h))
-        return hand_fail(h, "process %d, which pgmesh did not start, is using the data directory",
-                         (int)foreign);
+    if (foreign && !pg_process_adopts(h)) {
+        problem_fact(&why, "process %d, which pgmesh did not start, is using the data directory",
+                     (int)foreign);
+        return fail_on_host(h, &why);
+    }
     if (foreign)
         return pg_process_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
 

@@ -24,6 +24,8 @@
 #include <string.h>
 
 enum { RETRY_MS = 2000 };
+/* Failures that are this far apart do not add up to a clone, if the standby has streamed in between. */
+enum { FORGIVEN_MS = 600000 };
 
 /* ---- samples ----------------------------------------------------------------------------------------------------------- */
 
@@ -439,6 +441,9 @@ void goals_drive(struct core *c)
     bool failed =
         c->sample.goal_seq == c->goal.seq && c->sample.progress == PG_GOAL_FAILED && c->goal.seq != 0;
     bool again = failed && instant_elapsed_least(c->now, c->goal_set).ns > span_ms(RETRY_MS).ns;
+    if (c->sample.upstream != MEMBER_NONE && c->sample.upstream_age_ms < RETRY_MS && !failed &&
+        count_ms_since(c, c->goal_set) > FORGIVEN_MS)
+        c->directory.follow_failures = 0;
     if (same_goal(&g, &c->goal) && !again && !outlived(c))
         return;
     if (again && g.kind == GOAL_FOLLOW && !c->sample.blames_host && ++c->directory.follow_failures >= 5)
