@@ -45,6 +45,7 @@ struct route_pgbouncer {
     pthread_mutex_t lock;
     struct routing latest; /* under lock */
     bool closing;          /* under lock */
+    uint64_t pause_term, pause_ms; /* under lock: the last pause that ended with a new term */
     struct address local_port;  /* without a host; the port is 0 if PgBouncer has routes of its own */
     _Atomic bool is_unpaused;   /* It is in front of the local port, and a switchover has yet to pause it. */
     /* the thread's own */
@@ -383,6 +384,12 @@ static bool step_before_port(struct route_pgbouncer *p, const struct routing *r)
 {
     if (r->term > p->term || r->successor == MEMBER_NONE)
         p->given_up = false;
+    if (r->term > p->term && p->term != 0 && p->pause != FREE && p->held.n > 0) {
+        pthread_mutex_lock(&p->lock);
+        p->pause_term = r->term;
+        p->pause_ms = (uint64_t)held_ms(p);
+        pthread_mutex_unlock(&p->lock);
+    }
     p->term = r->term;
 
     if (r->successor != MEMBER_NONE)
@@ -543,6 +550,17 @@ void route_pgbouncer_delay_drain(const struct route_pgbouncer *p, struct routing
 {
     if (p && p->is_unpaused)
         for_port->successor = MEMBER_NONE;
+}
+
+uint64_t route_pgbouncer_find_pause(struct route_pgbouncer *p, uint64_t term)
+{
+    if (!p)
+        return 0;
+
+    pthread_mutex_lock(&p->lock);
+    uint64_t ms = p->pause_term == term ? p->pause_ms : 0;
+    pthread_mutex_unlock(&p->lock);
+    return ms;
 }
 
 void route_pgbouncer_close(struct route_pgbouncer **pooler)

@@ -38,6 +38,8 @@ void route_pgbouncer_route(struct route_pgbouncer *p, const struct routing *r);
 /* Hides a switchover from the local port until the PgBouncer in front of it has been told to pause.  A draining port would
  * hold a connection test for which PAUSE waits, or a login that PAUSE counts as failed.  `told` runs when that changes. */
 void route_pgbouncer_delay_drain(const struct route_pgbouncer *p, struct routing *for_port);
+/* Returns the milliseconds for which a PgBouncer in front of the local port was paused before that term, or 0. */
+uint64_t route_pgbouncer_find_pause(struct route_pgbouncer *p, uint64_t term);
 /* Ends a pause of its own first. */
 void route_pgbouncer_close(struct route_pgbouncer **p);
 

@@ -405,11 +405,19 @@ uint8_t followed_evidence(const struct followed *f)
 void followed_add_outage(const struct followed *f, uint16_t position, struct hosts_ping *ping)
 {
     struct port_report report = local_port_report(f->port);
-    if (report.outage_term == 0 || report.outage_term != f->follow.route.term || report.outage_ms > INT32_MAX)
+    uint64_t term = f->follow.route.term;
+    bool is_measured = term != 0 && report.outage_term == term;
+
+    /* Requests that wait in PgBouncer never reach the port. */
+    uint64_t ms = routes_find_pause(f->routes, term);
+    if (is_measured && report.outage_ms > ms)
+        ms = report.outage_ms;
+    if ((!is_measured && ms == 0) || ms > INT32_MAX)
         return;
+
     ping->outage_cluster = position;
-    ping->outage_term = report.outage_term;
-    ping->outage_ms = (uint32_t)report.outage_ms;
+    ping->outage_term = term;
+    ping->outage_ms = (uint32_t)ms;
 }
 
 static void on_request(void *arg, control_client client, struct json_t *request, instant now)

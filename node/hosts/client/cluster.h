@@ -85,7 +85,7 @@ bool followed_has_relay(const struct followed *f, const struct host_relay *r);
 /* Where applications connect to the primary; host "": not known. */
 struct address followed_primary(const struct followed *f);
 uint8_t followed_evidence(const struct followed *f);
-/* Puts the outage before the current term into the PING, if the local port measured it. */
+/* Puts the outage before the current term into the PING, if the local port measured it or PgBouncer was paused. */
 void followed_add_outage(const struct followed *f, uint16_t position, struct hosts_ping *ping);
 /* Routes that are due; questions at the control socket. */
 void followed_drive(struct followed *f, instant now);

@@ -135,6 +135,11 @@ void routes_delay_drain(const struct routes *r, struct routing *for_port)
     route_pgbouncer_delay_drain(r->pooler, for_port);
 }
 
+uint64_t routes_find_pause(const struct routes *r, uint64_t term)
+{
+    return route_pgbouncer_find_pause(r->pooler, term);
+}
+
 enum pooler_state routes_pooler(const struct routes *r)
 {
     return (enum pooler_state)atomic_load(&r->pooler_state);

@@ -33,5 +33,7 @@ const struct routing *routes_now(const struct routes *r);
 enum pooler_state routes_pooler(const struct routes *r);
 /* See route_pgbouncer_delay_drain(). */
 void routes_delay_drain(const struct routes *r, struct routing *for_port);
+/* As route_pgbouncer_find_pause(). */
+uint64_t routes_find_pause(const struct routes *r, uint64_t term);
 
 #endif
