@@ -237,15 +237,6 @@ static enum pg_outcome give_up_rewind(struct hand *h)
     return hand_fail(h, "PostgreSQL does not start after the rewind: %s", cause);
 }
 
-/* A standby that fails repeatedly is cloned, which does not help against a busy port or a missing file of rules. */
-static enum pg_outcome fail_on_host(struct hand *h, const struct problem *why)
-{
-    hand_edit(h);
-    h->sample.blames_host = true;
-    pthread_mutex_unlock(&h->lock);
-    return hand_fail(h, "%s", why->fact);
-}
-
 static enum pg_outcome start_standby(struct hand *h, bool sealed)
 {
     struct problem why = {0};
@@ -284,7 +275,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     if (foreign && !pg_process_adopts(h)) {
         problem_fact(&why, "process %d, which pgmesh did not start, is using the data directory",
                      (int)foreign);
-        return fail_on_host(h, &why);
+        return hand_fail_on_host(h, why.fact);
     }
     if (foreign)
         return pg_process_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
@@ -308,10 +299,10 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     pg_seal_note_start(h, sealed);
     pg_admission_prepare(h, &s);
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, true, &why))
-        return fail_on_host(h, &why);
+        return hand_fail_on_host(h, why.fact);
     pg_commit_library_prepare(h);
     if (!pg_process_start(h, false, &why))
-        return fail_on_host(h, &why);
+        return hand_fail_on_host(h, why.fact);
     return OUTCOME_AGAIN;
 }
 
@@ -391,6 +382,8 @@ enum pg_outcome pg_perform_step(struct hand *h, enum pg_step step)
     case STEP_REST: return OUTCOME_LATER;
     case STEP_REACHED: return OUTCOME_REACHED;
     case STEP_FAIL:
+        if (hand_phase_now(h) == PG_BROKEN && hand_sample(h).detail[0] && pg_process_foreign(h))
+            return hand_fail_on_host(h, hand_sample(h).detail);
         if (hand_phase_now(h) == PG_BROKEN && hand_sample(h).detail[0]) /* The detail gives the cause. */
             return hand_fail(h, "%s", hand_sample(h).detail);
         return hand_fail(h, "cannot bring PostgreSQL into the required state while it is %s",

@@ -67,7 +67,7 @@ enum pg_outcome pg_switch_follow(struct hand *h)
     h->sample.sealed = false;
     hand_post(h);
     if (!pg_config_write(h, &s, &why))
-        return hand_fail(h, "%s", why.fact);
+        return hand_fail_on_host(h, why.fact);
     pg_process_reload(h);
     h->sealed_at = fence_now();
     if (s.delay_ms)

@@ -295,6 +295,14 @@ enum pg_outcome hand_fail(struct hand *h, const char *fmt, ...)
     return OUTCOME_FAILED;
 }
 
+enum pg_outcome hand_fail_on_host(struct hand *h, const char *why)
+{
+    hand_edit(h);
+    h->sample.blames_host = true;
+    pthread_mutex_unlock(&h->lock);
+    return hand_fail(h, "%s", why);
+}
+
 enum pg_outcome hand_in_time(struct hand *h)
 {
     /* While we hold the lease for the goal's term, ignore the goal's deadline (not_after).  The core has renewed the

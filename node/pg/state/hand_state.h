@@ -305,6 +305,8 @@ enum pg_phase hand_phase_now(struct hand *h);
 
 /* Reports a failure of the goal under way. */
 enum pg_outcome hand_fail(struct hand *h, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Likewise, for a cause that a clone would not cure, such as a busy port or a full disk. */
+enum pg_outcome hand_fail_on_host(struct hand *h, const char *why);
 /* At the point of use: is the order still in time and does the guard hold a deadline of its term?
  * OUTCOME_AGAIN: yes. */
 enum pg_outcome hand_in_time(struct hand *h);
