@@ -68,6 +68,13 @@ for to in db2 db1; do
     for log in "${WRITER_LOGS[@]}"; do expect 'writes go on' await 20 acks_after "$log" "$(clock)"; done
     must 'the other server follows' await 60 settled 1
 done
+counts_pause() {
+    local paused_ms reported_ms
+    paused_ms=$(sed -n 's/.*paused PgBouncer \([0-9]*\) ms after.*/\1/p' "$work/log/hosts-web.log" | tail -n 1)
+    reported_ms=$(sed -n "s/.*+outage \([0-9]*\) ms .*before term $(term), as application hosts.*/\1/p" "$work/mesh/db1/state/journal")
+    [ "${reported_ms:-0}" -gt "$paused_ms" ]
+}
+expect "the outage in the journal includes PgBouncer's pause" await 20 counts_pause
 expect 'no writer met an error' not grep -q '^lost\|^fail' "${WRITER_LOGS[@]}"
 for log in app.log hosts-web.log; do
     expect "$log: PgBouncer was resumed each time" [ "$(grep -c pooler_resumed "$work/log/$log")" = 2 ]

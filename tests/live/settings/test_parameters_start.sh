@@ -19,6 +19,7 @@ must 'a rule is added' logged hba.txt pgmesh_as wit1 hba add 'host all leaver al
 must 'wal_level is set' logged set.txt pgmesh_as wit1 set wal_level=logical
 must 'the primary is restarted' logged restart.txt pgmesh_as app restart "$was" --yes
 must 'it has the new value' await 30 has logical
+must 'the rule is removed' logged hba.txt pgmesh_as wit1 hba remove 1
 must 'somebody makes a logical slot' slot
 
 must 'another value is set, with which no server starts that has such a slot' logged set.txt pgmesh_as wit1 set wal_level=replica
@@ -26,7 +27,6 @@ expect 'the primary refuses it, and says why' said "$was keeps its previous valu
 must 'the slot is dropped' sql "$was" "SELECT pg_drop_replication_slot('reader')"
 must 'the value is taken back' logged set.txt pgmesh_as wit1 unset wal_level
 must 'a slot is made after that' slot
-must 'the rule is removed' logged hba.txt pgmesh_as wit1 hba remove 1
 must 'the primary is restarted once more' logged restart.txt pgmesh_as app restart "$was" --yes
 must 'it serves' await 60 primary_is "$was"
 expect 'with the value that it had' has logical
