@@ -50,9 +50,9 @@ void takeover_counts_add(struct takeover_counts *c, const json_t *row)
 
 json_t *takeover_counts_json(const struct takeover_counts *c)
 {
-    json_t *out = json_pack("{s:I, s:I, s:I}", "through", (json_int_t)c->through, "failovers",
-                            (json_int_t)c->failovers, "planned", (json_int_t)c->planned);
-    FIELD_SET(out, handovers, json_integer((json_int_t)c->handovers));
+    json_t *out = json_pack("{s:I, s:I, s:I, s:I}", "through", (json_int_t)c->through, "failovers",
+                            (json_int_t)c->failovers, "planned", (json_int_t)c->planned, "handovers",
+                            (json_int_t)c->handovers);
     for (int i = 0; i < TAKEOVER_SPANS; i++) {
         json_t *within = json_array();
         for (int b = 0; b < TAKEOVER_BOUNDS; b++)
