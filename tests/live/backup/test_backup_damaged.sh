@@ -47,7 +47,8 @@ expect 'a damaged segment disproves the backup' test_exits_with 3
 
 back_up expired
 must 'it expires' backrest expire --set="$(readlink "$backups/latest")"
-must 'a later one is taken' backrest backup
+sql db1 'SELECT pg_sleep(2)' >/dev/null # Backups are told apart by their times, with this much slack.
+must 'a later one is taken' backrest --type=full backup
 expect 'no other backup stands in for it' eval 'test_exits_with 3 && grep -q "no longer in the repository" "$report"'
 
 back_up removed
