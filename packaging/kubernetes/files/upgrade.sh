@@ -61,6 +61,11 @@ is_known_not_primary() { [ "$(call_member "$1" /primary --output /dev/null --wri
 
 # Prints why a running pod is not ready, after a "!" if strict mode alone is the cause. Version 0.5 gives no reason.
 ask_reason() { # address
+    if call_member "$1" '/readiness?whole' --fail --output /dev/null; then
+        echo 'it is ready, but Kubernetes has not noticed that yet'
+        return
+    fi
+
     call_member "$1" '/readiness?whole' | jq -jr '.not_whole // empty | (select(.strict) | "!"), .reason // "it gives no reason"' | grep . ||
         call_member "$1" /status | jq -r 'select(.durability == "strict" and .healthy and (.paused or .joint | not)
             and (.sync.members | length) - (if .witness_log.has_backup == false then 1 else 0 end) <= .sync.k)
