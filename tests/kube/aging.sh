@@ -270,15 +270,17 @@ fill_volume() {
     expect 'the reserve returns' await 120 eval 'has_reserve db1 && has_reserve db2'
 }
 
-# This release is applied on the client's side, as by Helm 3.
+# Helm 3 applies changes on the client's side, so no conflict protects an edited Secret.
 test_small_volumes() {
     cluster=small
     create_small_volumes
-    install_release '' '--server-side=false --set database.storage.size=1000Mi,database.storage.class=small'
+    use_helm 3
+    install_release '' '--set database.storage.size=1000Mi,database.storage.class=small'
     edit_secrets
     upgrade_under_writes
     change_passwords
     outlast_slot
     fill_volume
     uninstall_cluster
+    use_helm 4
 }

@@ -33,6 +33,11 @@ type_block() { # name, [sed script for the reader's own names]
 }
 step() { must "the guide's block $1 works" quietly type_block "$@"; }
 change_values() { quietly as_admin helm upgrade "$cluster" packaging/kubernetes -n "$namespace" --reuse-values "$@"; }
+use_helm() { # major version
+    rm -f "$admin/bin/helm"
+    [ "$1" != 3 ] || ln -s "$(with_network "$LIVE_ROOT/tests/kube/kube.sh" helm3)" "$admin/bin/helm"
+    must "the administrator has Helm $1" says "^v$1" as_admin helm version --short
+}
 
 # ---- the cluster ---------------------------------------------------------------------------------------------------
 
@@ -65,7 +70,7 @@ create_ledger() {
 
 copy_tools() {
     mkdir -p "$admin"/{bin,packaging}
-    rm -rf "$admin"/packaging/*
+    rm -rf "$admin"/packaging/* "$admin/bin/helm"
     cp -a "$LIVE_ROOT/packaging/kubernetes" "$admin/packaging/"
     cp --remove-destination "$LIVE_BIN"/{pgmesh,pgmesh-witness,live/writer} "$LIVE_ROOT"/tests/kube/*.{py,pl} "$admin/bin/"
 }
