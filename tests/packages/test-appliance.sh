@@ -39,6 +39,7 @@ for cut in $(seq "$cuts"); do
     sleep "0.0$((cut * 17 % 90 + 9))" # somewhere in the takeover: that is what is tried
     power_cut
     must "cut $cut: the databases go on without it" await 60 primary_is_not ''
+    must "cut $cut: the mesh notices that it is gone" await 30 not wit1_is true
     power_on "${how[@]}"
     must "cut $cut: it votes again, with the votes it had" await 120 wit1_is true
     phases
