@@ -156,3 +156,4 @@ appliance-test: appliance ## boots it (software emulation) as a voter of a real 
 	$(Q)tests/packages/test-appliance.sh
 	$(Q)tests/packages/test-appliance-wal.sh
 	$(Q)tests/packages/test-appliance-faults.sh
+	$(Q)tests/packages/test-appliance-upgrade.sh
