@@ -31,10 +31,6 @@ expect 'the values of an older chart lack witness.settings' quietly render --set
 expect 'one of three pods may be evicted' says 'minAvailable: 2' render
 expect 'Kubernetes 1.30 gets no field that it lacks' eval 'says podAntiAffinity render --kube-version 1.30.0 && ! said pod-index'
 
-removed=members.db3.role=database,members.db3.site=d,members.db3.external=true,members.db3.votes=false
-expect 'a removed server is no obstacle' quietly render --set "$removed"
-expect 'and does not count as a second site' refuses 'in the same site' render --set "$removed,members.db2.site=a"
-
 token=$(cat "$work/orders/hosts.token")
 expect 'other relays in the token keep the proxy pods' [ "$(sum_token)" = "$(sum_token --set "hostsToken=${token:0:150}")" ]
 expect 'another key replaces them' [ "$(sum_token)" != "$(sum_token --set "hostsToken=${token:0:90}otherkey${token:98}")" ]

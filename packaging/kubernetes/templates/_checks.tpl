@@ -99,8 +99,7 @@
 {{- $voters = add1 $voters }}
 {{- $_ := set $votes .site (add1 (get $votes .site | default 0)) }}
 {{- end }}
-{{- /* A removed member stays in the values, as an external one without a vote. */}}
-{{- if and (eq .role "database") (or .votes (not .external)) }}{{ $_ := set $databaseSites .site true }}{{ end }}
+{{- if eq .role "database" }}{{ $_ := set $databaseSites .site true }}{{ end }}
 {{- end }}
 {{- $hint := "Use at least three sites; one site can be a witness outside Kubernetes. If you have only one zone, set siteLabel to a node label that identifies racks or nodes. If you do not need high availability, set development to true." }}
 {{- if lt (len $databaseSites) 2 }}
