@@ -60,6 +60,7 @@ must 'a new timeline begins' logged moved.txt pgmesh_as db1 switchover --to db2
 begin_with_db1 1
 switch_wal >/dev/null
 must 'its WAL is archived' await 60 backrest check
+must 'the primary will not archive the history again' await 60 test -e "$work/db1/data/pg_wal/archive_status/00000002.history.done"
 rm "$work"/repository/archive/orders/*/00000002.history
 expect 'a missing history file disproves the backup' eval 'test_exits_with 3 && grep -q "could not fetch 00000002.history" "$report"'
 exit "$failed"
