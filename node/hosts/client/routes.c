@@ -109,7 +109,8 @@ void routes_members(struct routes *r)
         r->n_members = 0;
     }
     hand_member_add(r->members, &r->n_members, members, n);
-    r->again = clock_now();
+    if (r->now.primary != MEMBER_NONE)
+        r->again = clock_now();
     if (!moved)
         return;
 
