@@ -4,8 +4,10 @@
 
 #include "mesh/io/config/pgconf.h"
 
-#define FILTER_BEGIN "case %f in "
-#define FILTER_END   "*.history) exit 1 ;; esac; "
+#define FILTER_BEGIN   "case %f in "
+#define FILTER_END     "*.history) exit 1 ;; esac; "
+/* PostgreSQL shuts down if the command is missing, or exits as ssh does without a connection.  That would hide the stall. */
+#define SOFTEN_FAILURE "*) trap ''case $? in 12[67]|255) exit 1 ;; esac'' EXIT ;; esac; "
 
 /* Refuses the segments of `parent` from its fork on.  A fork below the first segment stands for an unknown one. */
 static void put_fork(struct text *t, uint32_t parent, lsn_t fork, uint32_t segment_bytes)
@@ -19,6 +21,7 @@ static void put_fork(struct text *t, uint32_t parent, lsn_t fork, uint32_t segme
 
 static void put_lineage(struct text *t, const struct pg_lineage *lineage, uint32_t segment_bytes)
 {
+    text_put(t, "%s", SOFTEN_FAILURE FILTER_BEGIN);
     for (unsigned i = 0; i < lineage->n; i++)
         text_put(t, "%s%08X.history", i ? "|" : "", lineage->timelines[i]);
     text_put(t, ") ;; ");

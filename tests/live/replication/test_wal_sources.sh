@@ -13,7 +13,7 @@ printf '#!/bin/sh\ncp -a %s/. "$PGMESH_COPY_DATA"\n' "$work/backup" >"$work/fetc
 chmod 755 "$work/fetch-backup"
 live_cluster --durability strict --set lease=2s --set initdb_options=--wal-segsize=1 --set pg.archive_mode=on \
     --set pg.max_slot_wal_keep_size=4MB --set pg.wal_keep_size=0 --set 'pg_hba=local replication postgres peer' \
-    --set "pg.restore_command=while test -e $work/hangs; do sleep 0.2; done; cp $archive/%f %p" \
+    --set "pg.restore_command=while test -e $work/hangs; do sleep 0.2; done; test -e $work/down && exit 255; cp $archive/%f %p" \
     --set "pg.archive_command=cmp -s %p $archive/%f || { cp %p $archive/\$\$ && mv $archive/\$\$ $archive/%f; }"
 begin_with_db1 2
 outrun() {
@@ -40,7 +40,10 @@ needed=$(sql "$leader" 'SELECT pg_walfile_name(pg_current_wal_lsn())')
 must 'the primary removes WAL that db1 lacks' await 60 outrun
 start db1
 expect 'status names the command that hangs' await 30 says 'db1: replay is stuck at [0-9A-F/]*: restore_command hangs' pgmesh_as "$leader" status
-rm "$work/hangs"
+postmaster=$(postmaster_of db1)
+mv "$work/hangs" "$work/down"
+expect 'a command that fails as ssh does is no crash' never 2 not kill -0 "$postmaster"
+rm "$work/down"
 must 'db1 returns once the archive answers' await 30 whole 2
 expect '... without a clone' [ "$(copies db1)" = "$before" ]
 expect '... and leaves the archive again' await 10 is_filtered db1

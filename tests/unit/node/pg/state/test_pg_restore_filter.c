@@ -7,7 +7,9 @@
 
 #include <string.h>
 
-#define FILTER "case %f in 00000001.history|0000001A.history) ;; *.history) exit 1 ;; esac; "
+#define FILTER \
+    "case %f in *) trap ''case $? in 12[67]|255) exit 1 ;; esac'' EXIT ;; esac; " \
+    "case %f in 00000001.history|0000001A.history) ;; *.history) exit 1 ;; esac; "
 
 static const struct filter_row {
     const char *name, *value, *conf, *command; /* NULL for `command`: no line is written */
