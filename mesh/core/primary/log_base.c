@@ -82,11 +82,18 @@ static void recall_standby(struct core *c, const struct log_news *log)
         consider_standby(c, base->member, base->dir, base->at.lsn);
 }
 
-static bool can_read_archive(const struct core *c, const struct log_base *standby, const struct log_news *log)
+/* Tells whether the archive could stand for WAL that the standby lacks, once we have fetched that back. */
+static bool can_use_archive(const struct core *c, const struct log_news *log)
 {
-    const struct log_news *news = log_view_find_news(c, standby->member);
+    const struct log_base *standby = &c->log_bases.standby;
+    const struct pg_sample *s = &c->sample;
+    if (log == NULL || standby->member == MEMBER_NONE)
+        return false;
 
-    return log->archive_reader == standby->dir || (news != NULL && news->archive_reader == standby->dir);
+    const struct log_news *news = log_view_find_news(c, standby->member);
+    bool reads =
+        log->archive_reader == standby->dir || (news != NULL && news->archive_reader == standby->dir);
+    return reads && s->fetches_back && !s->archive_unverified && !(s->preflight & PREFLIGHT_ARCHIVE_GAP);
 }
 
 /* Lets the archive stand for the WAL that the standby lacks, so that the log is trimmed.  A failover then depends on the
@@ -95,14 +102,13 @@ static void count_archive(struct core *c, const struct log_news *log)
 {
     const struct log_base standby = c->log_bases.standby;
     const struct pg_sample *s = &c->sample;
-    if (log == NULL || standby.member == MEMBER_NONE || !can_read_archive(c, &standby, log))
+    if (!can_use_archive(c, log))
         return;
 
     const struct wal_log_state *state = &log->report.state;
     bool is_filling = log->report.is_full || state->used_bytes > state->size_bytes / 4 * 3;
-    bool is_archive_whole =
-        s->fetches_back && !s->archive_unverified && !(s->preflight & PREFLIGHT_ARCHIVE_GAP);
-    if (is_filling && is_archive_whole && s->fetched_lsn <= s->archived_lsn && s->archived_lsn <= s->lsn)
+    bool is_needed = is_filling || s->sender.state == SENDER_WAL_GONE;
+    if (is_needed && s->fetched_lsn <= s->archived_lsn && s->archived_lsn <= s->lsn)
         consider_standby(c, standby.member, standby.dir, s->fetched_lsn);
 }
 
@@ -154,8 +160,8 @@ struct log_base log_base_choose(struct core *c, const struct log_news *log)
     if (begin == 0 && log != NULL && !wal_log_is_empty(&log->report.state))
         begin = log->report.state.begin.lsn;
     struct log_base base = *standby;
-    bool is_of_use =
-        standby->member != MEMBER_NONE && standby->at.lsn >= begin && s->sender.state != SENDER_WAL_GONE;
+    bool has_hole = s->sender.state == SENDER_WAL_GONE && !can_use_archive(c, log);
+    bool is_of_use = standby->member != MEMBER_NONE && standby->at.lsn >= begin && !has_hole;
     lsn_t reach = find_backup_base(c, log, begin);
     if ((!is_of_use && reach > standby->at.lsn) || log_view_is_leaving(c, standby->member))
         base = (struct log_base){.at.lsn = reach};

@@ -228,6 +228,25 @@ START_TEST(relies_on_the_archive_only_if_it_must_and_can)
 }
 END_TEST
 
+START_TEST(a_standby_that_reads_the_archive_stays_the_base_if_wal_is_gone)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+
+    r->beat[DB2].log.of[0].archive_reader = 102;
+    upset(r, STANDBY_AWAY);
+    r->pg.backup_reach = r->pg.archived_lsn = r->pg.lsn = RIG_LSN + 0x100;
+    r->pg.fetches_back = true;
+    r->pg.sender.state = SENDER_WAL_GONE;
+    run_obeying(r, 200);
+    ck_assert_uint_eq(r->core->standing_in.order.base.lsn, RIG_LSN);
+
+    r->pg.fetched_lsn = r->pg.archived_lsn;
+    run_obeying(r, 200);
+    ck_assert_uint_eq(r->core->standing_in.order.base.lsn, r->pg.archived_lsn);
+    ck_assert_uint_eq(r->core->standing_in.base.dir, 102);
+}
+END_TEST
+
 START_TEST(a_backup_stands_only_for_wal_that_was_fetched_back)
 {
     struct rig *r = start_whole(DURABILITY_STRICT, NULL);
@@ -528,6 +547,7 @@ int main(void)
     tcase_add_test(tcase, turns_to_the_backup_only_if_wal_is_gone);
     tcase_add_loop_test(tcase, relies_on_the_archive_only_if_it_must_and_can, 0, ROWS(trims));
     tcase_add_test(tcase, a_backup_stands_only_for_wal_that_was_fetched_back);
+    tcase_add_test(tcase, a_standby_that_reads_the_archive_stays_the_base_if_wal_is_gone);
     tcase_add_test(tcase, a_clone_is_no_base_until_it_is_consistent);
     tcase_add_loop_test(tcase, continues_a_log_that_the_archive_has_reached, 0, ROWS(successors));
     tcase_add_loop_test(tcase, erases_a_large_log_only_if_the_archive_stays_behind, 0, 2);
