@@ -81,8 +81,13 @@ writes_resume() { in_time "$1" acks_after "${WRITER_LOGS[0]}" "$(clock)"; } # se
 # ---- sickness and cure ----
 
 fill_disk() { # disk
-    fallocate -l 5G "$work/$1/ballast" || cat /dev/zero >"$work/$1/ballast-rest" || :
+    fallocate -l 5G "$work/$1/ballast" || cat /dev/zero >>"$work/$1/ballast-rest" || :
 } 2>/dev/null
+# The old data of an earlier cell's clone are removed later, which frees space again.
+is_named_while_sick() { # sickness, disk, host, words
+    [ "$1" != full ] || [ ! -d "$work/$2" ] || fill_disk "$2"
+    is_named "$3" "$4"
+}
 take_connections() {
     for _ in $(seq 30); do
         in_net app "$PG_BIN/psql" -X "host=${ADDRESS[db1]} user=app application_name=crowd" -c 'SELECT pg_sleep(100)' &>/dev/null &
@@ -193,7 +198,7 @@ run_cell() { # name, outcome, seconds, words of the status
 
     [ "$2" != replaced ] || check_step "$1: the primary is replaced" in_time "$3" is_not_led_by db1
     check_step "$1: writes go on" writes_resume "$3"
-    check_step "$1: status names the member and the resource" in_time "$named_s" is_named "$host" "$4"
+    check_step "$1: status names the member and the resource" in_time "$named_s" is_named_while_sick "$sickness" "$disk" "$host" "$4"
     [[ $4 != *disk* ]] || expect "$1: the cluster is not healthy" [ -z "$(field wit2 .healthy)" ]
     [ "$2" = replaced ] || expect "$1: the primary stays" in_time 10 stays_while_answering "$1" "$before" "$silences"
 
