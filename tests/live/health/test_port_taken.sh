@@ -39,9 +39,16 @@ expect '"pgmesh doctor" does' await 5 tells db2 doctor --config "$work/mesh/db2/
 expect 'the log does' grep -q 'port 5432 is used by another PostgreSQL' "$work/log/db2.log"
 expect 'no session was opened there' eval '! tail -n +$((said + 1)) "$work/log/other.log" | grep "connection authorized"'
 expect 'nothing was made there' [ "$(sql db2 "SELECT string_agg(rolname, ',') FROM pg_roles WHERE rolname LIKE 'pgmesh%'")" = pgmesh ]
-has_failed_often() { [ "$(field db2 '[.. | .goal_failures? | numbers] | max')" -gt 6 ]; }
-must 'the start fails again and again' await 60 has_failed_often
 other_stop
 expect 'db2 is a standby as soon as the port is free' await 60 whole 1
-expect 'without another copy of the data' [ "$(copies db2)" = 1 ]
 expect 'the trouble is not told any more' await 10 answers_without db2 'is used by another PostgreSQL' status
+
+has_failed_often() { [ "$(field db2 '[.. | .goal_failures? | numbers] + [0] | max')" -gt 6 ] 2>/dev/null; }
+stop db2
+before=$(copies db2)
+must 'the port is taken while the standby is stopped' other_start db2 -c 'listen_addresses=*'
+start db2
+must 'its start fails again and again' await 60 has_failed_often
+other_stop
+must 'it returns when the port is free' await 60 whole 1
+expect 'without a clone' [ "$(copies db2)" = "$before" ]
