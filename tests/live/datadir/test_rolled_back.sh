@@ -57,7 +57,10 @@ crash db1 db2
 restore db1
 start db1
 must "a primary's restored directory is noticed" await 20 noticed db1 1
-expect '... and does not serve' never 5 primary_is db1
+# The witness still shows the state before the crash until the lease has expired, so the server itself is asked.
+is_writable() { [ "$(sql "$1" 'SELECT pg_is_in_recovery()' 2>/dev/null)" = f ]; } # name
+expect '... and does not serve' never 5 is_writable db1
+expect '... nor is it named as the primary' not primary_is db1
 start db2
 must 'the standby takes over' await 60 eval 'primary_is db2 && whole 1'
 expect '... with every commit' has_rows db2 3

@@ -79,7 +79,7 @@ must 'a primary serves when the cause is mended' await 60 whole 1
 expect 'it is not told any more' await 10 answers_without wit1 'does not start' status
 
 # The pause lasts until the failover is over, as the snapshot of a virtual machine might.
-explains() { pgmesh_as "$1" why 2>/dev/null | tr -s ' \n' ' ' | grep -F -- "$2" >/dev/null; } # member asked, words
+explains() { { pgmesh_as "$1" why 2>&1 || :; } | tr -s ' \n' ' ' | grep -F -- "$2" >/dev/null; } # member asked, words
 if [ -n "$cgroup" ]; then
     must 'every voter may vote' await 30 settled 1
     primary=$(primary)
