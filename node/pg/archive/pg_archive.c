@@ -279,11 +279,6 @@ static void follow_archiver(struct archive *a)
     bool cascades = h->sample.upstream != MEMBER_NONE && h->sample.upstream == h->goal.feeder;
     const struct hand_member *up = hand_member(h, cascades ? h->goal.upstream : h->sample.upstream);
     lsn_t lsn = h->sample.lsn;
-    /* Until we have reached its timeline, the elected server may still be a standby. */
-    if (up && up->id == h->goal.upstream && h->sample.timeline == h->goal.timeline) {
-        a->former = up->id;
-        a->former_timeline = h->sample.timeline;
-    }
     pthread_mutex_unlock(&h->lock);
 
     bool same = up && before.of == up->id && !instant_is_never(a->asked);
@@ -583,9 +578,27 @@ static void watch_backlog(struct archive *a, bool primary)
     tell_far(h, (uint64_t)n * a->segment_bytes, a->archives ? a->kept_bytes : 0);
 }
 
+/* Notes whom to ask about the archive after our promotion.  That primary may be lost before we have streamed from it.
+ * But until we are on its timeline, it may still be a standby. */
+static void note_former(struct archive *a)
+{
+    struct hand *h = a->h;
+
+    pthread_mutex_lock(&h->lock);
+    bool is_standby = h->goal.kind == GOAL_FOLLOW || h->goal.kind == GOAL_SEAL;
+    bool is_on_timeline = h->goal.kind == GOAL_CLONE || (is_standby && h->sample.timeline == h->goal.timeline);
+    if (is_on_timeline && h->goal.upstream != MEMBER_NONE) {
+        a->former = h->goal.upstream;
+        a->former_timeline = h->goal.timeline;
+    }
+    pthread_mutex_unlock(&h->lock);
+}
+
 static void run_turn(struct archive *a)
 {
     enum pg_phase phase = hand_phase_now(a->h);
+
+    note_former(a);
 
     /* What was learned in one role does not hold in the next.  The settings hold until the server stops. */
     if (phase != a->phase) {
