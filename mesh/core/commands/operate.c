@@ -519,6 +519,14 @@ static void refuse_after_leave(struct core *c, const struct command *m, member_i
                      "starting with the primary's host.");
 }
 
+/* The network may deliver a command twice.  Its client would take a refusal of the copy for the result. */
+static bool is_being_executed(const struct core *c, const struct command *m)
+{
+    bool is_failover = c->failover.armed || c->failover.decided;
+    return (c->operation.phase != OPERATION_NONE && c->operation.command.id == m->id) ||
+           (is_failover && c->failover.command.id == m->id);
+}
+
 enum reject on_command(struct core *c, const struct command *m, const uint8_t *bytes, size_t n,
                        member_id from)
 {
@@ -531,6 +539,8 @@ enum reject on_command(struct core *c, const struct command *m, const uint8_t *b
     case RIGHT_SECOND: await_second(c, m, from); return REJECT_NONE;
     case RIGHT_GIVEN: break;
     }
+    if (from != c->self && is_being_executed(c, m))
+        return REJECT_NONE;
     member_id to = executor(c, m);
     pending_drop(c, m->id);
     if (record_is_last_term(decided(c)))

@@ -557,12 +557,28 @@ START_TEST(a_failover_is_done_when_the_new_primary_is_ready)
 }
 END_TEST
 
+START_TEST(only_another_command_is_refused_while_one_runs)
+{
+    static uint8_t body[FRAME_BODY_MAX];
+    struct rig *r = rig_running(DB1);
+    struct command m = rig_command(r, COMMAND_PAUSE, MEMBER_NONE);
+
+    r->voting = 0;
+    for (int copy = 0; copy < 2; copy++, m.id += (uint64_t)_i) {
+        rig_sign_command(r, &m);
+        rig_frame(r, FRAME_COMMAND, OP, W1, body, wire_put_command(body, &m));
+    }
+    ck_assert_int_eq(rig_said(r, "-command"), _i);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("operate");
     TCase *tcase = suite_case(suite, "refused");
     tcase_add_loop_test(tcase, refused, 0, ROWS(refused_rows));
     tcase_add_test(tcase, a_command_with_a_broken_signature_is_not_answered);
+    tcase_add_loop_test(tcase, only_another_command_is_refused_while_one_runs, 0, 2);
     tcase_add_test(tcase, a_member_is_no_operator);
     tcase = suite_case(suite, "done");
     tcase_add_loop_test(tcase, carried, 0, ROWS(carried_rows));
