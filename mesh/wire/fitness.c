@@ -42,7 +42,7 @@ static void assess_findings(const struct fitness_member *m, struct fitness *out)
         out->disks = hindrances == PREFLIGHT_DISK_UNTESTED ? FITNESS_UNTESTED : FITNESS_SICK;
 
     out->can_acknowledge = can_acknowledge(m);
-    out->is_reachable = !(m->findings & (PREFLIGHT_UNREACHABLE | PREFLIGHT_NO_VIRTUAL_ADDRESS));
+    out->is_reachable = !(m->findings & FITNESS_UNREACHABLE);
 }
 
 static bool has_quorum(const struct fitness_facts *f, uint32_t among)

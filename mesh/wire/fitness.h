@@ -66,4 +66,7 @@ struct fitness {
 /* Assesses f->members[server], if only the members in the mask `among` take part. */
 struct fitness fitness_assess(const struct fitness_facts *f, int server, uint32_t among);
 
+/* The findings of a server to which applications could not connect. */
+#define FITNESS_UNREACHABLE (PREFLIGHT_UNREACHABLE | PREFLIGHT_NO_VIRTUAL_ADDRESS)
+
 #endif

@@ -5,10 +5,11 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/log_gap.h"
 #include "mesh/core/state/log_view.h"
+#include "mesh/wire/fitness.h"
 
 #include <string.h>
 
-/* How long an election waits for a switchover's target to state its final WAL position, in units of seal_wait. */
+/* How long an election waits for the server that it prefers, in units of seal_wait. */
 enum { SUCCESSOR_WAITS = 25 };
 
 const struct sealed_statement *seal_find(const struct proposer *p, member_id id)
@@ -83,6 +84,8 @@ static struct candidate as_candidate(const struct core *c, const struct record *
     k.priority = report.priority;
     k.defects = member_count_defects(c, i);
     k.remote = member_is_remote(c, s->sealed.id, base->primary);
+    k.is_left_out = k.remote && c->roster.regions.near;
+    k.is_unreachable = (report.preflight & FITNESS_UNREACHABLE) != 0;
     k.same_site = primary >= 0 && strcmp(c->members[i].site, c->members[primary].site) == 0;
     return k;
 }
@@ -139,25 +142,13 @@ static bool is_copying_log(const struct core *c, const struct sealed *chosen)
            count_ms_since(c, c->proposer.started) < c->set.switchover_timeout_ms / 2;
 }
 
-/* Chooses the best server that may be promoted, and puts into `use` the seals (signed final WAL positions) that justify
- * the choice.  Only seals that are not ahead of the chosen server count, and they must prove that it has every
- * acknowledged commit.  Seals of servers that must not be promoted are included only if the proof needs them.  Returns
- * the number of seals, or 0 if no server can be chosen. */
-static int choose_seals(const struct core *c, const struct record *base, struct sealed_statement *use,
-                        int *best)
+/* Puts into `use` the seals (signed final WAL positions) that justify the choice.  Only seals that are not ahead of the
+ * chosen server count, and unless a `loss` is accepted, they must prove that it has every acknowledged commit.  Returns the
+ * number of seals, or 0 if they do not suffice. */
+static int justify_choice(const struct core *c, const struct record *base, const struct sealed_statement *chosen, bool loss,
+                          struct sealed_statement *use, int *best)
 {
     const struct proposer *p = &c->proposer;
-    const struct sealed_statement *chosen = NULL;
-    bool loss = p->has_command && p->command.allow_data_loss;
-    if (MUTANT(RELEASE_SKIPS_SEALING))
-        loss |= c->judged.verdict == VERDICT_RELEASED;
-
-    for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
-        if (seal_is_usable(base, s) && seal_eligible(c, s) && (!chosen || seal_is_better(c, base, s, chosen)))
-            chosen = s;
-    if (!chosen || (loss && is_copying_log(c, &chosen->sealed)) ||
-        (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
-        return 0;
 
     /* The first pass leaves out the servers that may not be promoted, and the second includes them. */
     for (int pass = 0; pass < 2; pass++) {
@@ -177,6 +168,64 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
             return n;
     }
     return 0;
+}
+
+static const struct sealed_statement *find_best_seal(const struct core *c, const struct record *base)
+{
+    const struct proposer *p = &c->proposer;
+    const struct sealed_statement *chosen = NULL;
+
+    for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
+        if (seal_is_usable(base, s) && seal_eligible(c, s) && (!chosen || seal_is_better(c, base, s, chosen)))
+            chosen = s;
+    return chosen;
+}
+
+/* Returns a server that applications reach better than `ahead`, and that lacks only WAL which was never acknowledged.  It
+ * may still be replaying.  Returns NULL if there is none. */
+static const struct sealed_statement *find_better_placed(const struct core *c, const struct record *base,
+                                                         const struct sealed_statement *ahead)
+{
+    const struct proposer *p = &c->proposer;
+    const struct sealed_statement *found = NULL;
+
+    /* Seals prove too little in async mode and after a recovery, and an operator's command gives up no WAL by itself. */
+    if (!ahead || base->durability == DURABILITY_ASYNC || reform_in_force(c) || p->has_command)
+        return NULL;
+
+    const struct candidate rival = as_candidate(c, base, ahead);
+    for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++) {
+        const struct candidate one = as_candidate(c, base, s);
+        bool may_win = database_is_willing(c, member_index(c, s->sealed.id)) && !seal_is_stuck(c, s->sealed.id);
+
+        if (may_win && seal_is_usable(base, s) && candidate_is_better_placed(&one, &rival) &&
+            (!found || seal_is_better(c, base, s, found)))
+            found = s;
+    }
+
+    /* A server that is passed over must be rewound, and in strict mode a shorter distance is not worth waiting for that. */
+    struct sealed_statement use[DATABASES_MAX];
+    int best, followers = base->durability == DURABILITY_STRICT && !rival.is_unreachable ? (int)c->set.sync_standbys : 0;
+    return found && justify_choice(c, base, found, false, use, &best) > followers ? found : NULL;
+}
+
+/* Chooses the server to promote, and returns the result of justify_choice() for it. */
+static int choose_seals(const struct core *c, const struct record *base, struct sealed_statement *use,
+                        int *best)
+{
+    const struct proposer *p = &c->proposer;
+    bool loss = p->has_command && p->command.allow_data_loss;
+    if (MUTANT(RELEASE_SKIPS_SEALING))
+        loss |= c->judged.verdict == VERDICT_RELEASED;
+
+    const struct sealed_statement *chosen = find_best_seal(c, base), *placed = find_better_placed(c, base, chosen);
+    if (placed && seal_eligible(c, placed))
+        chosen = placed;
+
+    if (!chosen || (loss && is_copying_log(c, &chosen->sealed)) ||
+        (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
+        return 0;
+    return justify_choice(c, base, chosen, loss, use, best);
 }
 
 /* Returns the server that blocks a failover although enough servers have stated their final WAL positions: it has the
@@ -268,8 +317,7 @@ int seals_choose(const struct core *c, const struct record *base, struct sealed_
     return add_unsealed(c, use, best, n);
 }
 
-/* Tells whether to keep waiting for the final WAL position of a switchover's target, which may be this member.  The
- * target has all the WAL, so it is worth a longer wait than any other server. */
+/* Tells whether a switchover's target, which may be this member, has yet to state its final WAL position. */
 static bool successor_awaited(const struct core *c)
 {
     const struct release *r = &c->disk.release;
@@ -277,9 +325,16 @@ static bool successor_awaited(const struct core *c)
         return false;
     int i = member_index(c, r->successor);
     bool there = i == c->self_index ? database_is_willing(c, i) : i >= 0 && database_eligible(c, i);
-    return there && !has_finished(c, r->successor) &&
-           !instant_due_any(c->now, instant_add(c->proposer.enough,
-                                                span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms)));
+    return there && !has_finished(c, r->successor);
+}
+
+/* A switchover's target, or a better placed server, is worth a longer wait than any other. */
+static bool is_favorite_awaited(const struct core *c)
+{
+    const struct sealed_statement *placed = find_better_placed(c, decided(c), find_best_seal(c, decided(c)));
+    instant limit = instant_add(c->proposer.enough, span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms));
+
+    return (successor_awaited(c) || (placed && seal_is_unfinished(c, placed))) && !instant_due_any(c->now, limit);
 }
 
 /* Tells whether a failover should wait for member i's final WAL position.  Under durability async, any standby may have
@@ -296,7 +351,7 @@ static bool is_awaited(const struct core *c, int i)
 bool seals_are_complete(const struct core *c)
 {
     const struct proposer *p = &c->proposer;
-    if (successor_awaited(c))
+    if (is_favorite_awaited(c))
         return false;
     /* Wait for our own final WAL position and replay even if those of the other servers suffice, because this member
      * may be the better one to promote. */

@@ -12,6 +12,12 @@ static bool is_hindered(const struct core *c, int i)
     return i >= 0 && (c->peers[i].beat.pg.preflight & PREFLIGHT_HINDERS) && !MUTANT(SICK_STANDBY_KEPT);
 }
 
+/* A listed standby may be the only one with the last commit, and must then be promoted even if nobody can reach it. */
+static bool is_unwanted(const struct core *c, int i)
+{
+    return is_hindered(c, i) || (i >= 0 && (c->peers[i].beat.pg.preflight & FITNESS_UNREACHABLE));
+}
+
 bool sick_standbys_is_unsealable(const struct core *c, member_id id)
 {
     int i = member_index(c, id);
@@ -41,7 +47,7 @@ static bool is_dispensable(const struct core *c, const struct sync_member *could
             continue;
 
         rivals |= 1U << i;
-        if (!is_hindered(c, i))
+        if (is_hindered(c, standby) ? !is_hindered(c, i) : !is_unwanted(c, i))
             sound |= 1U << i;
     }
 
@@ -58,7 +64,7 @@ unsigned sick_standbys_leave_out(const struct core *c, struct sync_member could[
 
     for (unsigned k = 0; k < n; k++) {
         int i = member_index(c, could[k].id);
-        if (!is_hindered(c, i) || !is_dispensable(c, could, n, i))
+        if (!is_unwanted(c, i) || !is_dispensable(c, could, n, i))
             kept[n_kept++] = could[k];
     }
 
