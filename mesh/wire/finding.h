@@ -197,7 +197,7 @@ enum finding_effect {
       "check the firewall for the log's port", \
       "The standby cannot connect to the [witness log](../guides/witness-wal.md)") \
     X(CERTIFICATE_REFUSED, 63, "certificate_refused", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
-      "the other servers would reject its new TLS certificate, which any reload of PostgreSQL loads", \
+      "the other servers would reject its new TLS certificate, which a restart of PostgreSQL would load", \
       "see \"certificate_refused\" in its log", \
       "The other servers would reject its [new certificate](../security/tls.md#renewal)") \
     /* Add new rows above this line. */

@@ -106,6 +106,7 @@ static bool has_file(const char *folder, const char *name)
 static bool provide_certificate(struct hand *h, const char *folder, struct pg_config_state *s, struct problem *err)
 {
     char pem[PG_TLS_PEM_SIZE];
+    s->keeps_certificate = folder == h->config->data_dir && h->postmaster && atomic_load(&h->certificate_refused);
     s->self_signed = pg_config_lacks_certificate(h->config, s, has_file(h->config->data_dir, "server.crt"));
     if (!s->self_signed || (h->postmaster && has_file(folder, PG_CONFIG_PEM)))
         return true;

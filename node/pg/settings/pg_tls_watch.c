@@ -41,6 +41,14 @@ struct server_files {
     char cert[FILE_PATH_SIZE], key[FILE_PATH_SIZE], client_ca[FILE_PATH_SIZE];
 };
 
+/* The worker rewrites pgmesh.conf, so that nobody's reload loads a refused certificate. */
+static void set_refused(struct hand *h, struct pg_tls_watch *w, uint64_t files)
+{
+    w->refused = files;
+    if (atomic_exchange(&h->certificate_refused, files != 0) != (files != 0))
+        atomic_store(&h->conf_news, true);
+}
+
 /* Reloads PostgreSQL when its certificate files have changed.  Certificate and key are replaced one after the
  * other, so this waits until they match.  A certificate that the other servers would reject is reported, and
  * checked again each time, because it may merely not be valid yet.  Returns true if the files are new and
@@ -58,12 +66,12 @@ static bool take_renewed(struct hand *h, struct pg_tls_watch *w, const struct se
     if (before && c->pg_tls == CONFIG_TLS_VERIFY && !pg_tls_check_server(h, f->cert, &why)) {
         if (now != w->refused)
             log_problem(LOG_LEVEL_ERROR, "certificate_refused", &why);
-        w->refused = now;
+        set_refused(h, w, now);
         return false;
     }
 
     w->seen = now;
-    w->refused = 0;
+    set_refused(h, w, 0);
     if (!before)
         return true;
     log_event(LOG_LEVEL_INFO, "certificate_renewed", "reloading PostgreSQL's certificate \"%s\"", f->cert);
@@ -102,8 +110,10 @@ int64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w, const char *cert, c
     bool owners = cert[0] && strcmp(cert, PG_CONFIG_PEM) != 0;
     w->lacks_app = false;
     if (!owners || !file_path(f.cert, c->data_dir, cert) || !file_path(f.key, c->data_dir, key) ||
-        (client_ca[0] && !file_path(f.client_ca, c->data_dir, client_ca)))
+        (client_ca[0] && !file_path(f.client_ca, c->data_dir, client_ca))) {
+        set_refused(h, w, 0);
         return 0;
+    }
 
     hand_files_as_postgres(h, true);
     if (take_renewed(h, w, &f) || w->until == 0)

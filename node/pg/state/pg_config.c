@@ -458,6 +458,8 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     }
     if (s->plain)
         put_plain_log(&t);
+    if (s->keeps_certificate) /* PostgreSQL keeps its present TLS files if it cannot load one of the new ones. */
+        put_setting(&t, "ssl_dh_params_file", "pgmesh has refused the new certificate");
     put_setting(&t, "wal_retrieve_retry_interval", !s->sealed ? "100ms" : s->slow ? "1s" : "5ms");
     if (s->sealed)
         put_setting(&t, "restore_command", "");

@@ -60,6 +60,7 @@ struct pg_config_state {
     bool nobody;          /* synchronous_standby_names = a name that nobody bears */
     bool plain;           /* the last start failed: what this one says is for us, in words that we know */
     bool self_signed;     /* while the text is made: the server uses PG_CONFIG_PEM */
+    bool keeps_certificate; /* while the text is made: a reload must not load the TLS files */
     bool keeps_wal;       /* a standby that has WAL which no archive has: it removes none */
     bool limits_wal;      /* The primary has that WAL too, so the standby keeps only as much as a slot would. */
     struct sync_set sync; /* unless nobody */

@@ -144,8 +144,11 @@ before=$(shown db1)
 certificate db1 strangers 365
 expect 'one that the others would refuse is told' await 30 grep -q 'certificate_refused' "$work/log/db1.log"
 expect 'also by the status' await 20 says 'would reject its new TLS' pgmesh_as wit1 status
-expect 'and not taken' [ "$(shown db1)" = "$before" ]
+sql db1 'SELECT pg_reload_conf()' >/dev/null
+expect 'and not taken, even by a reload' never 2 shows_its_new_one db1
+expect 'the former one stays in use' [ "$(shown db1)" = "$before" ]
 
+sql db1 "ALTER SYSTEM SET ssl_dh_params_file = ''"
 sql db1 'SELECT pg_reload_conf()' >/dev/null
 must 'somebody makes PostgreSQL take it' await 20 shows_its_new_one db1
 stop db3
