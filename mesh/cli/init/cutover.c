@@ -40,7 +40,7 @@ const struct option_row options_cutover[] = {
 struct cutover {
     struct order order;
     const char *stop, *patroni;
-    bool loss;
+    bool loss, has_unlogged;
     const struct view_member *first;
 };
 
@@ -267,7 +267,8 @@ static void report_unreplicated(struct cutover *c)
 {
     struct output *out = &c->order.x->out;
 
-    if (follow_summary_is(c->first, FOLLOW_STREAMING) && *c->first->trouble != '\0')
+    c->has_unlogged = follow_summary_is(c->first, FOLLOW_STREAMING) && *c->first->trouble != '\0';
+    if (c->has_unlogged)
         output_notice(out, c->first->trouble,
                       "To keep their rows, first run ALTER TABLE ... SET LOGGED on the source.");
     output_notice(out,
@@ -369,7 +370,11 @@ static int run_cutover(struct cutover *c)
     o->command = (struct command){.kind = COMMAND_CUTOVER, .target = MEMBER_NONE, .allow_data_loss = !proven};
     snprintf(o->command.why, sizeof o->command.why, "%016llx", (unsigned long long)c->first->lsn);
     snprintf(o->deed, sizeof o->deed, "cut over");
-    return order_give(o);
+    code = order_give(o);
+    if (code == EXIT_OK && c->has_unlogged)
+        output_notice(&o->x->out, "the proof does not cover unlogged tables, which are empty now",
+                      "Their rows are still in the source's data directory.");
+    return code;
 }
 
 static int report_dry_run(struct cutover *c)

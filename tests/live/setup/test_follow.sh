@@ -70,6 +70,7 @@ expect 'and if the stop command fails' is_refused 'exited with status 3' --stop 
 
 began=$(clock)
 must 'the cutover is proven' cutover_says 0 'nothing was lost \(proven\)' --stop "$(stop_command old)"
+expect 'except for that table' grep -q 'does not cover unlogged tables' "$work/log/cutover.txt"
 must 'the standby acknowledges commits' await 60 whole 1
 expect 'writes resume' outage_below 10000 "$began"
 expect 'on a timeline 16 above that of the source' [ "$(field db1 '.members[0].timeline')" = 17 ]
