@@ -56,6 +56,7 @@ struct recovery {
     const struct remnant *unread;  /* a reachable server whose end of WAL is unknown, or NULL */
     bool complete;                 /* the record proves that nothing acknowledged is missing */
     bool may_be_stale;             /* The cluster may have gone on while the survivors were down. */
+    bool may_discard;              /* A silent server may still have the commits of that time. */
     long long behind; /* of `most` behind the last position that the primary told, -1 not known */
 };
 

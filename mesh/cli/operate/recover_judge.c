@@ -228,13 +228,14 @@ static int choose_data(struct recovery *r)
     struct sealed seals[MEMBERS_MAX];
     size_t n = 0;
     long long told = -1;
-    bool has_log = false;
+    bool has_log = false, has_silent_server = false;
     for (int i = 0; i < r->n; i++) {
         const struct remnant *m = &r->all[i];
         if (m->m->member.id == base(r)->primary && m->wal.lsn)
             told = (long long)m->wal.lsn;
         if (m->database && m->heard && m->end_unknown && (m->wal.dir != 0 || !m->whole))
             r->unread = m;
+        has_silent_server |= m->database && !m->heard;
         if (m->votes && dir_is_log(m->wal.dir)) { /* The election copies what only its log has. */
             seals[n++] = m->wal;
             has_log = true;
@@ -247,6 +248,7 @@ static int choose_data(struct recovery *r)
     }
     r->complete = r->most && !r->unread && r->most->wal.wal_term <= base(r)->term && seals_suffice(base(r), seals, n);
     r->may_be_stale = told < 0 && !r->majority && !has_log;
+    r->may_discard = r->may_be_stale && has_silent_server && base(r)->durability != DURABILITY_ASYNC;
     r->behind = r->most && told >= 0 ? told - (long long)r->most->wal.lsn : -1;
     if (r->behind < 0 && r->most && told >= 0)
         r->behind = 0;
@@ -300,6 +302,12 @@ static int choose_primary(struct recovery *r)
                            "Everything written since the upgrade would be lost.",
                            "Nothing was changed. Use --dry-run to see what is left. To accept the loss, "
                            "which cannot be undone, run the command again with --allow-data-loss.");
+    if (r->complete && r->may_discard && !r->loss && !r->dry)
+        return output_fail(&r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
+                           text("%s has not heard the primary since it started, so the cluster may have gone on "
+                                "without it.", r->self),
+                           "Nothing was changed. Run the command on a survivor that was not restarted, or accept "
+                           "the possible loss with --allow-data-loss.");
     if (!r->complete && !r->loss && !r->dry)
         return output_fail(&r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
                            r->unread ? text("The end of the WAL of %s is unknown.", r->unread->m->member.name)

@@ -203,7 +203,7 @@ json_t *recover_json(const struct recovery *r)
         "recover", "asked", r->self, "version", (json_int_t)b->version, "term", (json_int_t)b->term,
         "primary", name_of(r, b->primary), "confirmed_by", sync_text(r), "undecided", (int)r->undecided,
         "most_wal", r->most->m->member.name, "lsn", (json_int_t)r->most->wal.lsn, "silent", recover_silent(r),
-        "complete", (int)r->complete, "behind_bytes", json_number_or_null(r->behind));
+        "complete", r->complete && !r->may_be_stale, "behind_bytes", json_number_or_null(r->behind));
     json_t *voters = json_array();
     for (int i = 0; i < r->left.n; i++)
         json_array_append_new(voters, json_string(name_of(r, r->left.v[i].id)));

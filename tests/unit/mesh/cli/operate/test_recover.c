@@ -396,7 +396,7 @@ START_TEST(a_survivor_that_never_heard_the_primary_may_be_stale)
 {
     make();
     survey(&(struct seen){TWO, 0, 0, {0, _i ? 70 : 0, 60, 70}});
-    ck_assert_int_eq(recover_judge(&r), EXIT_OK);
+    ck_assert_int_eq(recover_judge(&r), _i ? EXIT_OK : EXIT_REFUSED);
     ck_assert_int_eq(r.may_be_stale, !_i);
     fclose(x.out.errors);
     free(complained);
