@@ -160,16 +160,12 @@ static bool keep_patroni_tags(struct host *h, struct problem *err)
 /* The mode is in the signed cluster file, so it cannot be kept here. */
 static void note_patroni_mode(struct host *h)
 {
-    char *settings = file_read(text("%s/patroni.dynamic.json", h->adoption.from.data),
-                               FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
-
-    if (settings != NULL && adopt_patroni_is_on(settings, "synchronous_mode_strict") &&
+    if (adopt_patroni_is_strict(h->adoption.from.data) &&
         h->folder.cluster.first.durability != DURABILITY_STRICT)
         adopt_add_note(
             &h->adoption,
             "Patroni has synchronous_mode_strict, but this cluster will acknowledge commits without "
             "a standby. To prevent that, run \"pgmesh durability strict\" once it has started.");
-    free(settings);
 }
 
 static const char *get_file(const struct plan *p, enum beside_kind kind)

@@ -73,3 +73,20 @@ char *adopt_patroni_read_config(const char *data_dir)
     free(found);
     return NULL;
 }
+
+bool adopt_patroni_is_strict(const char *data_dir)
+{
+    char path[FILE_PATH_SIZE];
+
+    if (!file_path(path, data_dir, "patroni.dynamic.json"))
+        return false;
+    char *settings = file_read(path, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+    if (settings == NULL)
+        return false;
+
+    bool is_synchronous = adopt_patroni_is_on(settings, "synchronous_mode") ||
+                          strcmp(adopt_patroni_find_value(settings, "synchronous_mode"), "quorum") == 0;
+    bool is_strict = is_synchronous && adopt_patroni_is_on(settings, "synchronous_mode_strict");
+    free(settings);
+    return is_strict;
+}

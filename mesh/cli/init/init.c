@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "mesh/cli/init/adopt.h"
+#include "mesh/cli/init/adopt_patroni.h"
 #include "mesh/cli/init/init_kubernetes.h"
 #include "mesh/cli/init/init_settings.h"
 #include "mesh/cli/init/init_start.h"
@@ -45,7 +46,7 @@ enum {
 struct init {
     struct plan plan;
     bool adopts, dry_run, start;
-    bool no_start;
+    bool no_start, has_durability;
     const char *kube_namespace;
     pid_t starter; /* waits for the pods, to start the cluster; 0: nothing does */
     struct door door;
@@ -204,6 +205,7 @@ static int take_option(struct inspect *x, struct init *in, int option, const cha
 {
     struct problem problem = {0};
 
+    in->has_durability |= option == INIT_DURABILITY;
     if (option == INIT_PARAMETER)
         return init_settings_add_parameter(x, value);
     if (option == INIT_HBA)
@@ -431,15 +433,25 @@ static int start_again(struct inspect *x, struct init *in, const struct cluster 
 }
 
 /* --bootstrap adopt with the data directory of a server on this host means the same as --adopt. */
+static bool take_server(struct init *in, struct problem *err)
+{
+    if (!in->has_durability && adopt_patroni_is_strict(in->adoption.from.data)) {
+        in->plan.durability = DURABILITY_STRICT;
+        adopt_add_note(&in->adoption, "Patroni has synchronous_mode_strict, so the durability is strict, and commits "
+                                      "wait until a standby has joined. Use --durability to choose another.");
+    }
+    return adopt_take(&in->adoption, &in->plan, err);
+}
+
 static bool adopt(struct init *in, struct problem *err)
 {
     if (in->adopts)
-        return adopt_choose(&in->adoption, in->adopted, err) && adopt_take(&in->adoption, &in->plan, err);
+        return adopt_choose(&in->adoption, in->adopted, err) && take_server(in, err);
     if (in->plan.bootstrap != CONFIG_BOOTSTRAP_ADOPT)
         return true;
     if (!adopt_choose_planned(&in->adoption, &in->plan))
         return adopt_take_local_port(&in->plan, err);
-    return adopt_take(&in->adoption, &in->plan, err);
+    return take_server(in, err);
 }
 
 static bool plan_pods(struct init *in, struct problem *err)
