@@ -41,6 +41,7 @@ struct sender_order {
     struct wal_position base; /* Trim up to here, also while idle; zeros: do not. */
     bool is_alone;          /* No standby is listed: report "applied", and let logical clients wait for us. */
     bool is_archive_shared; /* A standby reads our archive, so what we can read there is not only ours. */
+    lsn_t archive_needed;   /* The base needs the WAL from here on from the archive; 0 if it needs none. */
     uint8_t n_history;
     struct history_row history[HISTORY_MAX];
 };
@@ -92,6 +93,9 @@ struct log_news {
     /* A server's directory, if it has shown that it can read the archive; otherwise 0.  A witness repeats what it last
      * heard from the log's base, for a primary whose agent restarts. */
     dir_id archive_reader;
+
+    lsn_t base_end;      /* a witness: where the base's own WAL ended when it was last heard, or 0 */
+    uint8_t has_expired; /* the primary: the archive no longer has the WAL between that end and the log */
 };
 
 struct log_news_list {

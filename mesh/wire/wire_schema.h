@@ -146,7 +146,7 @@
     X(FLAG, report.is_full) X(NUM, report.disk_ms) X(NUM, report.bytes_per_s) X(TEXT, report.error) \
     X(FLAG, sends) X(FLAG, stands_in) X(NUM, obstacle) X(LATER, is_leaving) \
     X(LATER, backup_reach.term) X(LATER, backup_reach.timeline) X(LATER, backup_reach.lsn) \
-    X(LATER, archive_reader) X(REST, )
+    X(LATER, archive_reader) X(LATER, base_end) X(LATER, has_expired) X(REST, )
 #define HEARTBEAT(X) \
     X(PART, ballot, decided) X(PART, ballot, accepted) X(PART, ballot, promised) X(PART, ballot, sealed_for) \
     X(NUM, decided_term) X(NUM, accepted_term) X(FLAG, votes) X(FLAG, lost) X(NUM, request_term) X(NUM, request_ms) \

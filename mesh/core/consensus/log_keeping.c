@@ -78,6 +78,7 @@ void log_keeping_drive(struct core *c)
     bool is_listed = record_lists(r, news->report.base.member, news->report.base.dir);
     if (base != NULL && (base->archive_reader != 0 || is_listed))
         news->archive_reader = base->archive_reader;
+    news->base_end = log_view_find_base_end(c, &news->report.base);
 
     bool has_same_base = next.base.term == last->base.term && next.base.dir == last->base.dir &&
                          next.base.at.lsn == last->base.at.lsn;

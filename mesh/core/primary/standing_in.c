@@ -299,6 +299,17 @@ static bool should_send(struct core *c, const struct log_news *log)
     return !instant_is_never(s->needed) && count_ms_since(c, s->needed) < LINGER_MS;
 }
 
+/* An agent that has started since the standby left learns from the witness where its WAL ends. */
+static lsn_t find_archive_need(const struct core *c, const struct log_news *log)
+{
+    const struct log_base *base = &c->standing_in.base;
+    lsn_t end = log_view_find_base_end(c, base);
+
+    if (end == 0 && log->report.base.dir == base->dir)
+        end = log->base_end;
+    return !lists_standby(c) && end < log->report.state.begin.lsn ? end : 0;
+}
+
 static struct sender_order make_order(struct core *c, member_id witness, const struct log_news *log)
 {
     const struct record *r = decided(c);
@@ -312,6 +323,7 @@ static struct sender_order make_order(struct core *c, member_id witness, const s
     o.log_id = log->report.state.id;
     o.dir = log->dir;
     o.is_archive_shared = log->archive_reader != 0 && log->archive_reader == s->base.dir;
+    o.archive_needed = find_archive_need(c, log);
 
     /* An agent that has just started may not know that it was replaced. */
     if (term_is_released(c) || c->hold.failing || c->disk.dir != r->primary_dir || !c->hold.confirmed)
@@ -334,7 +346,8 @@ static void give_order(struct core *c, const struct sender_order *o)
     struct sender_order *last = &c->standing_in.order;
     if (o->witness == last->witness && o->dir == last->dir && o->log_id == last->log_id &&
         o->term == last->term && o->run == last->run && o->is_alone == last->is_alone &&
-        o->is_archive_shared == last->is_archive_shared && wal_position_cmp(o->base, last->base) == 0)
+        o->is_archive_shared == last->is_archive_shared && o->archive_needed == last->archive_needed &&
+        wal_position_cmp(o->base, last->base) == 0)
         return;
 
     c->speech.beat_now |= o->run != last->run;
@@ -352,6 +365,7 @@ static void tell_news(struct core *c, struct log_news *news)
     memcpy(news->report.error, c->sample.sender.error, sizeof news->report.error);
     news->obstacle = (uint8_t)s->obstacle;
     news->backup_reach = witness_log_locate(decided(c), c->sample.backup_reach);
+    news->has_expired = c->sample.expired_lsn != 0 && c->sample.expired_lsn == s->order.archive_needed;
     news->sends = s->order.run != 0;
     news->stands_in = is_listed(c) && standing_in_find_row(c) != NULL && is_standby_missed(c);
 

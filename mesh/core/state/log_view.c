@@ -40,6 +40,16 @@ const struct log_news *log_view_find_news(const struct core *c, member_id id)
     return list->n > 0 ? &list->of[0] : NULL;
 }
 
+lsn_t log_view_find_base_end(const struct core *c, const struct log_base *base)
+{
+    struct sealed end = {0};
+    int i = member_index(c, base->member);
+
+    if (i >= 0)
+        member_find_wal_end(c, i, &end);
+    return end.dir == base->dir ? end.lsn : 0;
+}
+
 static bool is_reachable(const struct core *c, member_id id)
 {
     int i = member_index(c, id);
@@ -263,7 +273,8 @@ bool log_view_describe(const struct core *c, struct log_status *status)
                                    .timeline = status->base.at.timeline,
                                    .lsn = status->base.at.lsn};
     struct sealed seal;
-    status->allows_failover = status->base.member != MEMBER_NONE && status->base.term == r->term &&
+    status->has_expired = primary != NULL && primary->has_expired;
+    status->allows_failover = status->base.member != MEMBER_NONE && status->base.term == r->term && !status->has_expired &&
                               log_view_predict_seal(c, &seal) && log_view_is_within_reach(c, &base);
     return true;
 }

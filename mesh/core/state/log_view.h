@@ -13,11 +13,14 @@ struct log_status {
     const char *sender_error;
     struct log_report report;
     struct log_base base;
+    bool has_expired;     /* The archive no longer has WAL that the base needs. */
     bool allows_failover; /* The base is a standby that could replay the log.  A backup needs a restore. */
 };
 
 /* Returns the last news of that member, which may be this one, or NULL if it has sent none. */
 const struct log_news *log_view_find_news(const struct core *c, member_id id);
+/* Returns where the WAL of the base ended when we last heard that standby, or 0. */
+lsn_t log_view_find_base_end(const struct core *c, const struct log_base *base);
 /* Returns the witness that the record lists, or else the primary's choice, or else one that offers a log, or
  * MEMBER_NONE. */
 member_id log_view_find_witness(const struct core *c);

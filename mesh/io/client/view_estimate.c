@@ -348,7 +348,7 @@ static void require_log_reach(const struct view *v, struct view_side *s)
                  "%s must return first, and can then take over with the latest commits from %s%s", base->name,
                  witness->name,
                  may_need_archive(v, base) ? ", unless WAL that it needs has expired from the archive" : "");
-    else if (FIELD_FLAG(v->log.json, base_is_backup))
+    else if (FIELD_FLAG(v->log.json, base_is_backup) || FIELD_FLAG(v->log.json, wal_expired))
         snprintf(s->blocked, sizeof s->blocked,
                  "only if %s never returns must the data be restored from a backup and the log of %s",
                  v->primary, witness->name);

@@ -53,7 +53,7 @@ struct json_keys {
         lsn_unknown, maintenance, near, nothing_lost_proven, observe_only, ok, overdue, overruled, own_rules_differ,
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
-        missed, none_good, physical, scrub_overdue, allows_failover, base_is_backup, damaged, has_backup, has_virtual_address, stands_in,
+        missed, none_good, physical, scrub_overdue, allows_failover, base_is_backup, damaged, has_backup, has_virtual_address, stands_in, wal_expired,
         acknowledged_kept, ailing, busy, frozen, listed, supports_parameter_list, supports_restore,
         two_persons, undecided, unset, valid, verified, vote, voter;
     field_other accepted, addresses, apart, archive, archive_command, archiver, backup, ballot, behind,

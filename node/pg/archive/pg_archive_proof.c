@@ -14,7 +14,7 @@ enum {
     PROVEN_MS = 300000  /* Each proof costs a segment from a repository that may be paid for by the byte. */
 };
 
-static instant reading_due;
+static instant reading_due, retention_due;
 static struct {
     lsn_t from, to;
     lsn_t missed; /* the last position whose failure was logged */
@@ -92,6 +92,16 @@ static void prove_reading(struct hand *h)
 
 /* ---- on the primary ---- */
 
+/* Tells whether the archive has the segment that contains `lsn`, and names that segment. */
+static bool fetch_segment(struct hand *h, struct wal_reader *r, const char *command, lsn_t lsn,
+                          char name[static WAL_SEGMENT_NAME_SIZE])
+{
+    lsn_t end = lsn - lsn % r->segment_bytes + r->segment_bytes;
+
+    wal_reader_name_segment(r, name, wal_reader_find_timeline(r, end), lsn);
+    return pg_archive_duplicate_has_whole(h, command, name, r->segment_bytes, FETCH_MS);
+}
+
 /* Advances fetched.to toward the archive's end, but leaves the thread time for its other work.  Returns false if a
  * segment could not be fetched. */
 static bool fetch_back(struct hand *h, const struct pg_sample *s, const char *command)
@@ -104,12 +114,9 @@ static bool fetch_back(struct hand *h, const struct pg_sample *s, const char *co
 
     bool is_found = true;
     while (is_found && fetched.to < s->archived_lsn && hand_ms_since(began) < UNPROVEN_MS) {
-        lsn_t end = fetched.to - fetched.to % r->segment_bytes + r->segment_bytes;
-
-        wal_reader_name_segment(r, name, wal_reader_find_timeline(r, end), fetched.to);
-        is_found = pg_archive_duplicate_has_whole(h, command, name, r->segment_bytes, FETCH_MS);
+        is_found = fetch_segment(h, r, command, fetched.to, name);
         if (is_found)
-            fetched.to = end;
+            fetched.to += r->segment_bytes - fetched.to % r->segment_bytes;
     }
     wal_reader_close(r);
 
@@ -156,16 +163,64 @@ static void prove_contents(struct hand *h)
     publish_fetched(h, has_command);
 }
 
+/* Asks the archive for the first segment that the standby needs.  A failure counts only if the newest one can be fetched
+ * in between, because an archive that is down fails in the same way. */
+static enum archive_found find_needed(struct hand *h, const struct pg_sample *s, lsn_t needed, lsn_t base)
+{
+    static struct archive_reader archive;
+    char name[WAL_SEGMENT_NAME_SIZE];
+
+    struct wal_reader *r = wal_reader_open(h->config->data_dir, s->timeline);
+    if (r == NULL)
+        return ARCHIVE_NO_ANSWER;
+
+    /* A standby's last heartbeat can be behind its WAL, so only a segment that the log has left behind counts. */
+    lsn_t end = needed - needed % r->segment_bytes + r->segment_bytes;
+    bool can_ask = end <= base && end < s->archived_lsn && pg_archive_duplicate_find_reader(h, &archive) && archive.command[0];
+
+    enum archive_found found = ARCHIVE_NO_ANSWER;
+    if (can_ask && fetch_segment(h, r, archive.command, needed, name))
+        found = ARCHIVE_HAS_IT;
+    else if (can_ask && fetch_segment(h, r, archive.command, s->archived_lsn - 1, name))
+        found = fetch_segment(h, r, archive.command, needed, name) ? ARCHIVE_HAS_IT : ARCHIVE_LACKS_IT;
+    wal_reader_close(r);
+    return found;
+}
+
+/* A backup tool expires WAL without regard to a standby that is away. */
+static void prove_retention(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    const lsn_t needed = h->sender_order.archive_needed, base = h->sender_order.base.lsn;
+    const struct pg_sample s = h->sample;
+    pthread_mutex_unlock(&h->lock);
+
+    if (needed == 0 || !instant_due_any(fence_now(), retention_due))
+        return;
+
+    const instant began = fence_now();
+    enum archive_found found = find_needed(h, &s, needed, base);
+    retention_due = found == ARCHIVE_NO_ANSWER ? plan_retry(began) : instant_add(fence_now(), span_ms(PROVEN_MS));
+    if (found == ARCHIVE_NO_ANSWER)
+        return;
+
+    hand_edit(h);
+    h->sample.expired_lsn = found == ARCHIVE_LACKS_IT ? needed : 0;
+    hand_post(h);
+}
+
 void pg_archive_proof_watch(struct hand *h)
 {
-    if (hand_phase_now(h) == PG_PRIMARY)
+    if (hand_phase_now(h) == PG_PRIMARY) {
         prove_contents(h);
+        prove_retention(h);
+    }
     prove_reading(h);
 }
 
 void pg_archive_proof_forget(struct hand *h)
 {
     fetched.from = fetched.to = 0;
-    fetched.due = reading_due = fence_now();
+    fetched.due = reading_due = retention_due = fence_now();
     publish_fetched(h, true);
 }

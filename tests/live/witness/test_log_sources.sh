@@ -66,9 +66,13 @@ write_megabytes 8
 expect 'WAL that archive_command has dropped stays in the log' eval 'await 20 is_full && never 2 not is_full'
 mv "$work"/dropped/* "$archive"
 must 'once the archive has it, writes go on' writes_go_on 30
-agent=$(agent_of "$leader")
-kill -HUP "$(guard_of "$leader")"
-must "the primary's agent is replaced" await 20 has_other_agent "$leader" "$agent"
+replace_agent() {
+    local agent
+    agent=$(agent_of "$leader")
+    kill -HUP "$(guard_of "$leader")"
+    must "the primary's agent is replaced" await 20 has_other_agent "$leader" "$agent"
+}
+replace_agent
 write_tenfold() {
     for _ in $(seq 10); do
         write_megabytes 7
@@ -78,6 +82,17 @@ write_tenfold() {
 }
 must 'writes go on through ten times the size of the log' write_tenfold
 expect 'the forecast says that it now depends on the archive' says 'unless WAL that it needs has expired' pgmesh_as wit1 status
+
+# A new agent checks the archive at once.
+mkdir "$work/expired"
+find "$archive" -name '????????????????????????' | sort | head -n -20 | xargs mv -t "$work/expired"
+replace_agent
+expect 'WAL that has expired is noticed' await 30 says "WAL that $standby needs has expired" pgmesh_as wit1 status
+expect '... and no takeover is promised' answers_without wit1 'must return first' status
+expect '... but writes go on' writes_go_on
+mv "$work"/expired/* "$archive"
+replace_agent
+must 'with that WAL, the promise is back' await 30 says 'must return first' pgmesh_as wit1 status
 
 crash "$leader"
 rm "$work/readable"
