@@ -145,8 +145,9 @@ static bool is_copying_log(const struct core *c, const struct sealed *chosen)
 /* Puts into `use` the seals (signed final WAL positions) that justify the choice.  Only seals that are not ahead of the
  * chosen server count, and unless a `loss` is accepted, they must prove that it has every acknowledged commit.  Returns the
  * number of seals, or 0 if they do not suffice. */
-static int justify_choice(const struct core *c, const struct record *base, const struct sealed_statement *chosen, bool loss,
-                          struct sealed_statement *use, int *best)
+static int justify_choice(const struct core *c, const struct record *base,
+                          const struct sealed_statement *chosen, bool loss, struct sealed_statement *use,
+                          int *best)
 {
     const struct proposer *p = &c->proposer;
 
@@ -196,7 +197,8 @@ static const struct sealed_statement *find_better_placed(const struct core *c, c
     const struct candidate rival = as_candidate(c, base, ahead);
     for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++) {
         const struct candidate one = as_candidate(c, base, s);
-        bool may_win = database_is_willing(c, member_index(c, s->sealed.id)) && !seal_is_stuck(c, s->sealed.id);
+        bool may_win =
+            database_is_willing(c, member_index(c, s->sealed.id)) && !seal_is_stuck(c, s->sealed.id);
 
         if (may_win && seal_is_usable(base, s) && candidate_is_better_placed(&one, &rival) &&
             (!found || seal_is_better(c, base, s, found)))
@@ -205,7 +207,9 @@ static const struct sealed_statement *find_better_placed(const struct core *c, c
 
     /* A server that is passed over must be rewound, and in strict mode a shorter distance is not worth waiting for that. */
     struct sealed_statement use[DATABASES_MAX];
-    int best, followers = base->durability == DURABILITY_STRICT && !rival.is_unreachable ? (int)c->set.sync_standbys : 0;
+    int best, followers = base->durability == DURABILITY_STRICT && !rival.is_unreachable
+                              ? (int)c->set.sync_standbys
+                              : 0;
     return found && justify_choice(c, base, found, false, use, &best) > followers ? found : NULL;
 }
 
@@ -218,7 +222,8 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
     if (MUTANT(RELEASE_SKIPS_SEALING))
         loss |= c->judged.verdict == VERDICT_RELEASED;
 
-    const struct sealed_statement *chosen = find_best_seal(c, base), *placed = find_better_placed(c, base, chosen);
+    const struct sealed_statement *chosen = find_best_seal(c, base),
+                                  *placed = find_better_placed(c, base, chosen);
     if (placed && seal_eligible(c, placed))
         chosen = placed;
 
@@ -334,7 +339,8 @@ static bool is_favorite_awaited(const struct core *c)
     const struct sealed_statement *placed = find_better_placed(c, decided(c), find_best_seal(c, decided(c)));
     instant limit = instant_add(c->proposer.enough, span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms));
 
-    return (successor_awaited(c) || (placed && seal_is_unfinished(c, placed))) && !instant_due_any(c->now, limit);
+    return (successor_awaited(c) || (placed && seal_is_unfinished(c, placed))) &&
+           !instant_due_any(c->now, limit);
 }
 
 /* Tells whether a failover should wait for member i's final WAL position.  Under durability async, any standby may have

@@ -274,8 +274,9 @@ bool log_view_describe(const struct core *c, struct log_status *status)
                                    .lsn = status->base.at.lsn};
     struct sealed seal;
     status->has_expired = primary != NULL && primary->has_expired;
-    status->allows_failover = status->base.member != MEMBER_NONE && status->base.term == r->term && !status->has_expired &&
-                              log_view_predict_seal(c, &seal) && log_view_is_within_reach(c, &base);
+    status->allows_failover = status->base.member != MEMBER_NONE && status->base.term == r->term &&
+                              !status->has_expired && log_view_predict_seal(c, &seal) &&
+                              log_view_is_within_reach(c, &base);
     return true;
 }
 

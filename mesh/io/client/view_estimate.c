@@ -217,7 +217,8 @@ static bool is_passed_over(const struct view_member *m, const struct view_member
 }
 
 /* Tells whether an election would give up the WAL that only the other standby has. */
-static bool is_better_placed(const struct view *v, const struct view_member *m, const struct view_member *other)
+static bool is_better_placed(const struct view *v, const struct view_member *m,
+                             const struct view_member *other)
 {
     const struct candidate x = candidate_of(v, m), y = candidate_of(v, other);
 

@@ -65,9 +65,10 @@ void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
     if (FIELD_FLAG(log->json, damaged) && !notes)
         json_array_append_new(list, json_sprintf("the log of %s is damaged: check its disk", name));
     if (FIELD_FLAG(log->json, wal_expired) && !notes)
-        json_array_append_new(list, json_sprintf("WAL that %s needs has expired from the archive, so it cannot take over: "
-                                                 "start or replace it, and keep the latest backup",
-                                                 FIELD_TEXT(log->json, base)));
+        json_array_append_new(
+            list, json_sprintf("WAL that %s needs has expired from the archive, so it cannot take over: "
+                               "start or replace it, and keep the latest backup",
+                               FIELD_TEXT(log->json, base)));
 
     if (!notes)
         return;

@@ -586,7 +586,8 @@ static void note_former(struct archive *a)
 
     pthread_mutex_lock(&h->lock);
     bool is_standby = h->goal.kind == GOAL_FOLLOW || h->goal.kind == GOAL_SEAL;
-    bool is_on_timeline = h->goal.kind == GOAL_CLONE || (is_standby && h->sample.timeline == h->goal.timeline);
+    bool is_on_timeline =
+        h->goal.kind == GOAL_CLONE || (is_standby && h->sample.timeline == h->goal.timeline);
     if (is_on_timeline && h->goal.upstream != MEMBER_NONE) {
         a->former = h->goal.upstream;
         a->former_timeline = h->goal.timeline;

@@ -176,7 +176,8 @@ static enum archive_found find_needed(struct hand *h, const struct pg_sample *s,
 
     /* A standby's last heartbeat can be behind its WAL, so only a segment that the log has left behind counts. */
     lsn_t end = needed - needed % r->segment_bytes + r->segment_bytes;
-    bool can_ask = end <= base && end < s->archived_lsn && pg_archive_duplicate_find_reader(h, &archive) && archive.command[0];
+    bool can_ask = end <= base && end < s->archived_lsn && pg_archive_duplicate_find_reader(h, &archive) &&
+                   archive.command[0];
 
     enum archive_found found = ARCHIVE_NO_ANSWER;
     if (can_ask && fetch_segment(h, r, archive.command, needed, name))
@@ -200,7 +201,8 @@ static void prove_retention(struct hand *h)
 
     const instant began = fence_now();
     enum archive_found found = find_needed(h, &s, needed, base);
-    retention_due = found == ARCHIVE_NO_ANSWER ? plan_retry(began) : instant_add(fence_now(), span_ms(PROVEN_MS));
+    retention_due =
+        found == ARCHIVE_NO_ANSWER ? plan_retry(began) : instant_add(fence_now(), span_ms(PROVEN_MS));
     if (found == ARCHIVE_NO_ANSWER)
         return;
 
