@@ -125,5 +125,9 @@ bool member_fitness_has_stand_in(const struct core *c, member_id standby)
     /* A standby with confirms = off would cease to be the log's base, and a witness in maintenance is about to stop. */
     if (i < 0 || c->peers[i].beat.confirms_off || record_rests(decided(c), witness))
         return false;
+
+    /* A new log cannot show that a restarted primary has all its WAL, so it is not listed until that one is open. */
+    if (c->sample.closed && !record_lists(decided(c), witness, c->standing_in.order.dir))
+        return false;
     return member_fitness_assess(c, c->self_index, mask_of(c, witness)).has_log;
 }
