@@ -64,14 +64,30 @@ static bool predecessor_remembered(const struct world *w)
     return remembered(w, &known->voters);
 }
 
+static bool is_open(const struct world *w, const struct decided *d)
+{
+    return d->known && !d->done && (w->top < 0 || ballot_cmp(d->ballot, w->decided[w->top].ballot) > 0);
+}
+
+/* A proposer that finds an empty sync set must assume that it was decided, and that the primary went on alone. */
+static bool may_have_run_alone(const struct world *w)
+{
+    for (const struct decided *d = w->decided; d < w->decided + w->n_decided; d++) {
+        if (!is_open(w, d) || d->record.durability == DURABILITY_ASYNC || d->record.sync[0].n != 0)
+            continue;
+        for (int i = 0; i < w->n; i++)
+            if (w->m[i].up && ballot_cmp(w->m[i].core->disk.accepted.ballot, d->ballot) == 0)
+                return true;
+    }
+    return false;
+}
+
 /* Nor can a change of voters that somebody may have accepted be finished without a quorum of those that it names. */
 static bool all_remembered(const struct world *w)
 {
     for (int k = 0; k < w->n_decided; k++) {
         const struct decided *d = &w->decided[k];
-        bool open =
-            d->known && !d->done && (w->top < 0 || ballot_cmp(d->ballot, w->decided[w->top].ballot) > 0);
-        if (open && !remembered(w, &d->record.voters))
+        if (is_open(w, d) && !remembered(w, &d->record.voters))
             return false;
     }
     return remembered(w, &world_record(w)->voters) && predecessor_remembered(w);
@@ -112,7 +128,7 @@ bool inv_i6_recoverable(struct world *w)
     for (int i = w->n_databases; i < w->n; i++)
         if (n > 0 && log_find_useful_seal(w, i, &seals[n]))
             n++;
-    if (roles_need_hand(w, primary) || waits_for_a_site(w))
+    if (roles_need_hand(w, primary) || waits_for_a_site(w) || (!primary && may_have_run_alone(w)))
         return false;
     return all_remembered(w) && n > 0 && fit && seals_suffice(r, seals, n) && !r->paused && !w->lossy_command;
 }
