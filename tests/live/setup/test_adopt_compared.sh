@@ -74,6 +74,13 @@ init() { # host, options...
         --member "db3,database,lux,10.0.3.1,data=$data,pg.cluster_name=typed" "${@:2}"
 }
 expect "on a standby's host, init finds the port" says 'pg_port = 5433' init db3 --dry-run
+plans_durability() { [ "$(init db1 --dry-run --output json "${@:2}" 2>/dev/null | jq -r .durability)" = "$1" ]; } # mode, options...
+as_owner db1 sh -c "echo '{\"synchronous_mode\": true, \"synchronous_mode_strict\": true}' >$data/patroni.dynamic.json"
+expect "Patroni's strict mode is kept" plans_durability strict
+expect '... unless another is chosen' plans_durability sync --durability sync
+as_owner db1 sed -i s/true/false/ "$data/patroni.dynamic.json"
+expect '... or it had no effect' plans_durability sync
+as_owner db1 rm "$data/patroni.dynamic.json"
 must 'the cluster is created' logged init.txt init db1
 for name in db1 db2 db3; do at db1 scp -pr "orders/$name" "root@$name:"; done
 
