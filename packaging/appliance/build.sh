@@ -90,6 +90,7 @@ make_root() {
     install_program "$bin/pgmesh" /usr/bin/pgmesh
     install_program "$(command -v setpriv)" /usr/bin/setpriv
     install_program "$(command -v mke2fs)" /sbin/mke2fs
+    install_program "$(command -v e2fsck)" /sbin/e2fsck
     find "$root" -type f -perm -u+x -size +20k -exec strip --strip-unneeded {} + 2>/dev/null || :
     install_modules
     users "$root/etc"

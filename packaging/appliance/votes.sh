@@ -53,8 +53,18 @@ find_votes() {
 count_errors() { cat /sys/fs/ext4/*/errors_count 2>/dev/null; }
 can_write_votes() { [ -s /run/errors_at_mount ] && [ "$(count_errors)" = "$(cat /run/errors_at_mount)" ]; }
 
+# A disk that is detached and attached again gets another name.
+follow_device() {
+    [ -b "$device" ] || device=$(findfs LABEL=pgmesh-votes 2>/dev/null)
+}
+
 try_mount() {
     rm -f /run/errors_at_mount
+    follow_device || return 1
+
+    # This makes only the repairs that need no decision. Without them, one damaged file stops the witness of every cluster.
+    /sbin/e2fsck -p "$device" >/dev/null 2>&1
+    [ $? != 1 ] || say "The file system on $device was checked and repaired."
     mount -t ext4 -o nosuid,nodev,noexec,noatime,errors=remount-ro "$device" "$votes" 2>/dev/null || return 1
 
     errors=$(count_errors)
@@ -110,7 +120,7 @@ watch_votes() {
         [ -n "$has_failed" ] || say "The disk of the votes, $device, has failed. It will be mounted again when it works."
         has_failed=yes
 
-        if dd if="$device" of=/run/sector bs=4096 count=1 iflag=direct 2>/dev/null; then
+        if follow_device && dd if="$device" of=/run/sector bs=4096 count=1 iflag=direct 2>/dev/null; then
             unreadable_s=0
             ! dd if=/run/sector of="$device" bs=512 count=1 conv=fsync 2>/dev/null || can_write_votes || killall -q -KILL pgmesh-witness
         else

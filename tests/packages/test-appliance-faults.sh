@@ -56,11 +56,27 @@ cp "$work/node.conf" "$work/seed/wit1/node.conf"
 boot
 must 'with a corrected seed the witness gets its vote, without a command' await 120 witness_votes
 
+tell_emulator sendkey scroll_lock
 prlimit --pid "${PID[wit1]}" --fsize=0:unlimited
 must 'the console shows a storage error' await 90 screen_has 'it has no working disk'
 expect 'and the last messages' await 20 screen_has 'has failed'
 prlimit --pid "${PID[wit1]}" --fsize=unlimited:unlimited
-must 'when the storage works again, so does the witness' await 90 logged ready.txt pgmesh_as db1 ready
+must 'when the storage works again, so does the witness, despite Scroll Lock' await 90 logged ready.txt pgmesh_as db1 ready
+tell_emulator sendkey scroll_lock
+
+tell_emulator device_del votes
+must 'a detached disk is noticed' await 90 screen_has 'it has no working disk'
+tell_emulator "drive_add 0 file=$votes,format=raw,if=none,id=again"
+tell_emulator device_add virtio-blk-pci,drive=again
+must 'it is found under its new name' await 90 console_has 'stores its votes on /dev/vdc'
+must 'and the witness votes again' await 90 logged ready.txt pgmesh_as db1 ready
+
+crash wit1
+e2fsck -p "$votes" >/dev/null || :
+must "the journal's inode is damaged" logged debugfs.txt debugfs -w -R 'clri members/wit1/state/journal' "$votes"
+boot
+must 'the file system is repaired' await 120 console_has 'checked and repaired'
+must 'and the witness has kept its vote' await 90 logged ready.txt pgmesh_as db1 ready
 
 type_word p o w e r o f f
 must 'typing "poweroff" turns it off' await 30 not is_running
