@@ -43,7 +43,7 @@ copy_with_keep_wal() { # node.conf, its copy, size
 }
 
 set_keep_wal() { # contents of the file
-    size=$(printf '%s\n' "$1" | head -n 1)
+    size=$(printf '%s\n' "$1" | grep -vE '^[[:space:]]*(#|$)' | head -n 1)
     for conf in "$votes"/members/*/node.conf; do
         [ -f "$conf" ] || continue
         if said=$(copy_with_keep_wal "$conf" "$conf.new" "$size" 2>&1) &&

@@ -9,7 +9,7 @@ must 'the image is built (make appliance)' [ -s "$image" ]
 
 boot_with_seed() { # contents of the file keep_wal
     local options
-    printf '%s\r\n' "$1" >"$work/seed/keep_wal"
+    printf '%s\r\n' '' '# The size of the log' "$1" >"$work/seed/keep_wal"
     pack_seed
     mapfile -t options < <(as_cd; with_seed)
     power_on "${options[@]}"
