@@ -1,12 +1,12 @@
 #!/bin/sh
-# Creates the application's role and database, and keeps the role's password equal to /application/password. It runs beside every
+# Creates the application's role and database, and gives the role each new password in /application/password. It runs beside every
 # database server, and acts only on the primary.
 #
 # A comment marks the role. A role without it is somebody else's, and is never changed. The database is created only together with
 # the role, so one that was dropped does not come back empty.
 set -u
 # The application may be able to create functions in the schema public.
-export PGOPTIONS='-c search_path=pg_catalog'
+export PGOPTIONS='-c search_path=pg_catalog -c log_statement=none -c log_min_duration_statement=-1 -c client_min_messages=warning'
 
 database=$PGMESH_APPLICATION_DATABASE owner=$PGMESH_APPLICATION_OWNER file=/application/password
 mark='Managed by the pgmesh Helm chart'
@@ -33,20 +33,40 @@ set_password() {
     printf '%s\n%s\n' "$password" "$password" | setsid --wait psql -Xq --dbname postgres --command "\\password \"$owner\"" 2>&1
 }
 
+# A password that was changed with SQL, perhaps after a leak, must outlast a failover. So the database itself remembers which one we
+# have set. A restore brings back the password of its target time, and counts as a change.
+run_with_digest() { # statement about :'digest'
+    run_psql <<END
+CREATE SCHEMA IF NOT EXISTS pgmesh_chart;
+CREATE TABLE IF NOT EXISTS pgmesh_chart.passwords (owner name PRIMARY KEY, digest text);
+SELECT sha256(format('%s %s $(printf '%s' "$password" | sha256sum)', oid, pg_read_file('pgmesh.restores', 0, 65536, true))::bytea) AS digest
+    FROM pg_roles WHERE rolname = :'owner' \\gset
+$1;
+END
+}
+
+apply_password() {
+    found=$(run_with_digest "SELECT 'is applied' FROM pgmesh_chart.passwords WHERE digest = :'digest'") || { echo "$found" && return 1; }
+    case $found in *'is applied') return 0 ;; esac
+
+    set_password &&
+        run_with_digest "INSERT INTO pgmesh_chart.passwords VALUES (:'owner', :'digest') ON CONFLICT (owner) DO UPDATE SET digest = :'digest'" &&
+        say "role \"$owner\" has the password of the application's Secret"
+}
+
 applied='' told=''
 while sleep 3; do
     password=$(cat "$file" 2>/dev/null)
     [ -n "$password" ] || continue
     primary=$(curl --silent --fail --noproxy '*' --max-time 2 http://127.0.0.1:8008/primary) || continue
-    # A restore brings back the password of its target time, and begins a new timeline.
+    # A restore begins a new timeline.
     wanted="$(printf '%s' "$primary" | jq .timeline) $password"
     [ "$wanted" != "$applied" ] || continue
     # The server's warnings come before the answer.
     if said=$(create_objects) && said=$(printf '%s\n' "$said" | sed '/^\(WARNING\|DETAIL\|HINT\): /d') && [ "$said" != "$mark" ]; then
         say "role \"$owner\" was not created by the chart, so its password is not changed"
         applied=$wanted
-    elif [ "$said" = "$mark" ] && said=$(set_password); then
-        say "role \"$owner\" has the password of the application's Secret"
+    elif [ "$said" = "$mark" ] && said=$(apply_password); then
         applied=$wanted
     elif [ "$said" != "$told" ]; then
         say "could not set up role \"$owner\" and database \"$database\", and will keep trying: $said"

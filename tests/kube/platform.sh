@@ -58,7 +58,11 @@ test_application() {
     must 'the password is changed' change_values -f password.yaml
     expect 'the new one connects' await 60 connects_by_secret
     expect 'the old one does not' not leads_to orders 5432 f
-    quietly sql "$member" 'COMMENT ON ROLE app IS NULL'
+    quietly sql "$member" "ALTER ROLE app PASSWORD 'app'"
+    must 'the primary changes' await 60 quietly pgmesh switchover --yes
+    expect 'a password that was set with SQL stays' eval 'never 10 connects_by_secret && leads_to orders 5432 f'
+    member=$(primary)
+    quietly sql "$member" "COMMENT ON ROLE app IS NULL; ALTER ROLE app PASSWORD 'its own'"
     must 'the password is changed back' change_values --set application.password=app
     expect "a role without the chart's comment is not changed" eval 'await 60 has_logged "$(pod_of "$member")" "was not created by the chart" && ! connects_by_secret'
     quietly sql "$member" "COMMENT ON ROLE app IS 'Managed by the pgmesh Helm chart'; ALTER ROLE app PASSWORD 'app'"
