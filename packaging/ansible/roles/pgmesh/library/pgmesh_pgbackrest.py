@@ -24,6 +24,7 @@ options:
       - C(create) creates the stanza where it is missing.
       - C(push) sends a small file to every repository with C(archive-push), and removes it again.
       - C(archive) installs the configuration on a primary that archives, and takes it back unless WAL is then archived.
+        It returns C(has_gap) unless the repository has the file that was archived last before that.
     type: str
     choices: [read, create, push, archive]
     required: true
@@ -151,17 +152,27 @@ def await_archiver(module: Any) -> None:
         time.sleep(0.5)
 
 
-def try_archiver(module: Any, path: Path) -> bool:
-    """Only the server itself compresses, uses the spool, and is confined by its service. Returns whether the file has changed."""
+def has_segment(module: Any, segment: str) -> bool:
+    with tempfile.TemporaryDirectory(dir="/var/tmp", prefix="pgmesh-trial-") as directory:
+        shutil.chown(directory, "postgres")
+        options = ["--stanza=" + module.params["stanza"], "--no-archive-async"]
+        with contextlib.suppress(TrialError):
+            run_as_postgres(module, ["pgbackrest"] + options + ["archive-get", segment, directory + "/segment"])
+        return Path(directory, "segment").exists()
+
+
+def try_archiver(module: Any, path: Path) -> dict[str, bool]:
+    """Only the server itself compresses, uses the spool, and is confined by its service."""
     is_running = Path(module.params["server"]["data_dir"], "postmaster.pid").exists()
     is_standby = Path(module.params["server"]["data_dir"], "standby.signal").exists()
     if not path.exists() or not is_running or is_standby or ask_server(module, ARCHIVES) != "t":
-        return False
+        return {"changed": False}
 
     # An interrupted play must not leave options that have not passed.
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: None)
     former = path.read_text(encoding="utf-8")
+    last = ask_server(module, "SELECT last_archived_wal FROM pg_stat_archiver")
     write_stanza(path, module.params["content"])
     try:
         await_archiver(module)
@@ -169,7 +180,9 @@ def try_archiver(module: Any, path: Path) -> bool:
         write_stanza(path, former)
         ask_server(module, SWITCH)  # This ends the archiver's pause.
         raise
-    return True
+
+    # A repository that was copied to its new place lacks the WAL that has been archived since.
+    return {"changed": True, "has_gap": not last or not has_segment(module, last if last.endswith((".history", ".partial")) else last[:24])}
 
 
 def main() -> None:
@@ -184,7 +197,7 @@ def main() -> None:
     name = "pgmesh-%s.conf" % module.params["stanza"]
     try:
         if module.params["step"] == "archive":
-            module.exit_json(changed=try_archiver(module, INCLUDES / name))
+            module.exit_json(**try_archiver(module, INCLUDES / name))
         module.exit_json(**try_copy(module, name))
     except (TrialError, OSError) as error:
         module.fail_json(msg="pgBackRest does not work with pgmesh_backup. Check its options and the repositories. %s" % error)

@@ -133,7 +133,18 @@
         stanza: "{{ pgmesh_cluster }}"
         content: "{{ lookup('ansible.builtin.template', 'pgbackrest.conf.j2') }}"
         server: "{{ pgmesh_options }}"
+      register: pgmesh_archive_trial
       when: pgmesh_exists and pgmesh_stanza_file.changed
+
+    # This outlasts a play that fails before it has started that backup.
+    - name: Note that the backups in this repository do not lead to the present
+      ansible.builtin.file:
+        path: "{{ pgmesh_dir }}/archive.gap"
+        state: touch
+        mode: "0600"
+      delegate_to: localhost
+      become: false
+      when: pgmesh_archive_trial.has_gap | default(false)
 
 - name: Configure the stanza
   ansible.builtin.template: *stanza
