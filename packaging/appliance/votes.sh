@@ -37,6 +37,9 @@ format_disk() { # disk
 find_votes() {
     device=$(findfs LABEL=pgmesh-votes 2>/dev/null) && ! is_half_formatted "${device##*/}" && return
 
+    # Without a seed there is nothing to install, and the disk of the votes may only be late. A second one would hide it.
+    findfs LABEL=PGMESHSEED >/dev/null 2>&1 || return 1
+
     # A disk that cannot be read may be the one with the votes.
     for disk in $(list_disks); do
         [ "$(count_sectors "$disk")" = 0 ] || dd if="/dev/$disk" of=/dev/null bs=4096 count=1 2>/dev/null || return 1
@@ -86,7 +89,7 @@ mount_votes() {
         if [ "$tries" = 10 ] && [ -n "$device" ]; then
             say "Could not mount the disk of the votes, $device, for writing. The appliance keeps trying."
         elif [ "$tries" = 10 ]; then
-            say 'The witness needs a disk to store its votes. Attach an empty disk, or its existing disk labelled pgmesh-votes.'
+            say 'The witness needs a disk to store its votes. Attach an empty disk and the seed, or its existing disk labelled pgmesh-votes.'
         fi
         if [ "$tries" -lt 10 ]; then usleep 100000; else : >/run/show && sleep 2; fi
     done
