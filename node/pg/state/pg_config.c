@@ -376,6 +376,13 @@ static void put_plain_log(struct text *t)
     put_setting(t, "log_destination", "stderr");
 }
 
+/* PostgreSQL keeps its present TLS files if one of the new settings fails.  There are two, because ALTER SYSTEM may override one. */
+static void block_tls_reload(struct text *t)
+{
+    put_setting(t, "ssl_ciphers", "certificate-refused-by-pgmesh");
+    put_setting(t, "ssl_crl_file", "certificate-refused-by-pgmesh");
+}
+
 void pg_config_includes(struct text *t, const struct config *c)
 {
     char path[FILE_PATH_SIZE + 32], whole[PATH_MAX];
@@ -458,8 +465,8 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     }
     if (s->plain)
         put_plain_log(&t);
-    if (s->keeps_certificate) /* PostgreSQL keeps its present TLS files if it cannot load one of the new ones. */
-        put_setting(&t, "ssl_dh_params_file", "pgmesh has refused the new certificate");
+    if (s->keeps_certificate)
+        block_tls_reload(&t);
     put_setting(&t, "wal_retrieve_retry_interval", !s->sealed ? "100ms" : s->slow ? "1s" : "5ms");
     if (s->sealed)
         put_setting(&t, "restore_command", "");

@@ -148,7 +148,8 @@ sql db1 'SELECT pg_reload_conf()' >/dev/null
 expect 'and not taken, even by a reload' never 2 shows_its_new_one db1
 expect 'the former one stays in use' [ "$(shown db1)" = "$before" ]
 
-sql db1 "ALTER SYSTEM SET ssl_dh_params_file = ''"
+sql db1 "ALTER SYSTEM SET ssl_crl_file = ''"
+sql db1 "ALTER SYSTEM SET ssl_ciphers = 'HIGH'"
 sql db1 'SELECT pg_reload_conf()' >/dev/null
 must 'somebody makes PostgreSQL take it' await 20 shows_its_new_one db1
 stop db3
