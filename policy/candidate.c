@@ -68,12 +68,3 @@ int candidate_cmp(const struct candidate *a, const struct candidate *b, const ch
     *step = "id";
     return larger_first(b->sealed.id, a->sealed.id);
 }
-
-bool candidate_is_better_placed(const struct candidate *a, const struct candidate *b)
-{
-    if (b->named)
-        return false;
-    if (a->is_unreachable != b->is_unreachable)
-        return b->is_unreachable;
-    return b->is_left_out && !a->is_left_out && a->defects <= b->defects;
-}

@@ -12,8 +12,6 @@ struct candidate {
     unsigned defects;       /* known findings that would harm it as a primary */
     uint64_t backlog_bytes; /* WAL received but not replayed */
     bool remote;            /* in another region than the former primary */
-    bool is_left_out;       /* It is remote, and "durability near" is in force. */
-    bool is_unreachable;    /* Applications could not connect to it. */
     bool same_site;         /* as the former primary */
     uint16_t priority;      /* configured; higher first */
     bool synchronous;       /* set only for a planned change */
@@ -21,7 +19,5 @@ struct candidate {
 /* Which is better: <0 a, >0 b, never 0 for different ids.  `step` (may be NULL) gets the name of the deciding step:
  * "eligible", "wal", "named", "defects", "region", "backlog", "site", "priority", "synchronous", "id". */
 int candidate_cmp(const struct candidate *a, const struct candidate *b, const char **step);
-/* Tells whether a should be promoted although b has more WAL.  The caller must prove that a has every acknowledged commit. */
-bool candidate_is_better_placed(const struct candidate *a, const struct candidate *b);
 
 #endif

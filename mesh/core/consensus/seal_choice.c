@@ -84,8 +84,6 @@ static struct candidate as_candidate(const struct core *c, const struct record *
     k.priority = report.priority;
     k.defects = member_count_defects(c, i);
     k.remote = member_is_remote(c, s->sealed.id, base->primary);
-    k.is_left_out = k.remote && c->roster.regions.near;
-    k.is_unreachable = (report.preflight & FITNESS_UNREACHABLE) != 0;
     k.same_site = primary >= 0 && strcmp(c->members[i].site, c->members[primary].site) == 0;
     return k;
 }
@@ -182,35 +180,41 @@ static const struct sealed_statement *find_best_seal(const struct core *c, const
     return chosen;
 }
 
-/* Returns a server that applications reach better than `ahead`, and that lacks only WAL which was never acknowledged.  It
- * may still be replaying.  Returns NULL if there is none. */
-static const struct sealed_statement *find_better_placed(const struct core *c, const struct record *base,
-                                                         const struct sealed_statement *ahead)
+static bool is_unreachable(const struct core *c, const struct sealed_statement *s)
+{
+    return member_report(c, member_index(c, s->sealed.id)).preflight & FITNESS_UNREACHABLE;
+}
+
+/* If applications could not connect to `ahead`, returns a server that they can reach, and that is proven to have every
+ * acknowledged commit.  It may still be replaying.  Returns NULL otherwise.
+ *
+ * No lesser advantage justifies this, because the server that is passed over loses WAL, and cannot take over until it
+ * has been rewound. */
+static const struct sealed_statement *find_reachable(const struct core *c, const struct record *base,
+                                                     const struct sealed_statement *ahead)
 {
     const struct proposer *p = &c->proposer;
     const struct sealed_statement *found = NULL;
 
-    /* Seals prove too little in async mode and after a recovery, and an operator's command gives up no WAL by itself. */
-    if (!ahead || base->durability == DURABILITY_ASYNC || reform_in_force(c) || p->has_command)
+    if (!ahead || !is_unreachable(c, ahead) || as_candidate(c, base, ahead).named)
         return NULL;
 
-    const struct candidate rival = as_candidate(c, base, ahead);
+    /* In these cases, sufficient seals do not show that the rest was never acknowledged. */
+    if (base->durability == DURABILITY_ASYNC || reform_in_force(c))
+        return NULL;
+
     for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++) {
-        const struct candidate one = as_candidate(c, base, s);
         bool may_win =
             database_is_willing(c, member_index(c, s->sealed.id)) && !seal_is_stuck(c, s->sealed.id);
 
-        if (may_win && seal_is_usable(base, s) && candidate_is_better_placed(&one, &rival) &&
+        if (may_win && seal_is_usable(base, s) && !is_unreachable(c, s) &&
             (!found || seal_is_better(c, base, s, found)))
             found = s;
     }
 
-    /* A server that is passed over must be rewound, and in strict mode a shorter distance is not worth waiting for that. */
     struct sealed_statement use[DATABASES_MAX];
-    int best, followers = base->durability == DURABILITY_STRICT && !rival.is_unreachable
-                              ? (int)c->set.sync_standbys
-                              : 0;
-    return found && justify_choice(c, base, found, false, use, &best) > followers ? found : NULL;
+    int best;
+    return found && justify_choice(c, base, found, false, use, &best) > 0 ? found : NULL;
 }
 
 /* Chooses the server to promote, and returns the result of justify_choice() for it. */
@@ -223,9 +227,9 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
         loss |= c->judged.verdict == VERDICT_RELEASED;
 
     const struct sealed_statement *chosen = find_best_seal(c, base),
-                                  *placed = find_better_placed(c, base, chosen);
-    if (placed && seal_eligible(c, placed))
-        chosen = placed;
+                                  *reachable = find_reachable(c, base, chosen);
+    if (reachable && seal_eligible(c, reachable))
+        chosen = reachable;
 
     if (!chosen || (loss && is_copying_log(c, &chosen->sealed)) ||
         (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
@@ -333,13 +337,13 @@ static bool successor_awaited(const struct core *c)
     return there && !has_finished(c, r->successor);
 }
 
-/* A switchover's target, or a better placed server, is worth a longer wait than any other. */
+/* A switchover's target, or a server that applications can reach, is worth a longer wait than any other. */
 static bool is_favorite_awaited(const struct core *c)
 {
-    const struct sealed_statement *placed = find_better_placed(c, decided(c), find_best_seal(c, decided(c)));
+    const struct sealed_statement *reachable = find_reachable(c, decided(c), find_best_seal(c, decided(c)));
     instant limit = instant_add(c->proposer.enough, span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms));
 
-    return (successor_awaited(c) || (placed && seal_is_unfinished(c, placed))) &&
+    return (successor_awaited(c) || (reachable && seal_is_unfinished(c, reachable))) &&
            !instant_due_any(c->now, limit);
 }
 

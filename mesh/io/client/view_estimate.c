@@ -174,14 +174,11 @@ static void explain_missing_seals(const struct view *v, struct view_side *s)
 static struct candidate candidate_of(const struct view *v, const struct view_member *m)
 {
     const struct view_member *primary = view_find(v, v->primary);
-    bool is_remote = v->has_regions && primary != NULL && strcmp(primary->region, m->region) != 0;
     return (struct candidate){
         .sealed = {.id = m->id, .wal_term = v->term, .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn},
         .eligible = *view_barred(m) == '\0',
         .defects = finding_count_defects(m->findings) + !FIELD_FLAG(m->json, has_virtual_address),
-        .remote = is_remote,
-        .is_left_out = is_remote && v->near,
-        .is_unreachable = (m->findings & FITNESS_UNREACHABLE) != 0,
+        .remote = v->has_regions && primary != NULL && strcmp(primary->region, m->region) != 0,
         .same_site = primary != NULL && strcmp(primary->site, m->site) == 0,
         .priority = (uint16_t)FIELD_NUMBER(m->json, priority, 0)};
 }
@@ -216,14 +213,11 @@ static bool is_passed_over(const struct view_member *m, const struct view_member
     return view_backlog(m) > 0 && view_backlog(other) == 0 && other->lsn + BACKLOG_BYTES >= m->lsn;
 }
 
-/* Tells whether an election would give up the WAL that only the other standby has. */
-static bool is_better_placed(const struct view *v, const struct view_member *m,
-                             const struct view_member *other)
+/* Tells whether an election would give up the WAL that only an unreachable standby has. */
+static bool gives_way(const struct view_member *m, const struct view_member *other)
 {
-    const struct candidate x = candidate_of(v, m), y = candidate_of(v, other);
-
-    return m->in_sync && !other->in_sync && candidate_is_better_placed(&x, &y) &&
-           (v->durability == DURABILITY_SYNC || (v->durability == DURABILITY_STRICT && y.is_unreachable));
+    return !m->in_sync && (m->findings & FITNESS_UNREACHABLE) && other->in_sync &&
+           !(other->findings & FITNESS_UNREACHABLE);
 }
 
 /* Who confirms commits asks first, and waits for no other: <0 a, >0 b. */
@@ -239,9 +233,9 @@ static int compare(const struct view *v, const struct view_member *a, const stru
         *step = "backlog";
         return is_passed_over(a, b) ? 1 : -1;
     }
-    if (is_better_placed(v, a, b) || is_better_placed(v, b, a)) {
-        *step = x.is_unreachable != y.is_unreachable ? "defects" : "region";
-        return is_better_placed(v, a, b) ? -1 : 1;
+    if (gives_way(a, b) || gives_way(b, a)) {
+        *step = "defects";
+        return gives_way(a, b) ? 1 : -1;
     }
     if (a->confirms == b->confirms || v->durability == DURABILITY_ASYNC)
         return candidate_cmp(&x, &y, step);

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# WAL that was never acknowledged does not get a standby promoted that has a closed port, or is in another region. Such a standby
+# WAL that was never acknowledged does not get a standby promoted that has a closed port. Such a standby
 # still acknowledges commits, and takes over, when no other can.
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
-live_begin better_placed
+live_begin passed_over
 member db1 database fra
 member db2 database fra
 member db3 database ams
@@ -12,7 +12,6 @@ member wit2 witness lux
 live_cluster --set lease=2s --set standby_timeout=3s
 begin_with_db1 2
 
-firewall() { in_net db3 iptables "$1" INPUT ! -i lo -p tcp --syn --dport 5432 -j REJECT; } # -A or -D
 lists() { [ "$(field wit1 'select(.joint == null) | .sync.members | join(" ")')" = "$1" ]; } # names
 has_row() { [ "$(sql "$1" "SELECT count(*) FROM ledger WHERE id = $2" app)" = 1 ]; } # name, id
 lose_with_db3_ahead() { # primary, the other standby, id
@@ -25,17 +24,7 @@ lose_with_db3_ahead() { # primary, the other standby, id
     in_net "$2" iptables -D INPUT -p tcp --sport 5432 -j DROP
 }
 
-must 'commits stay in the region' logged near.txt pgmesh_as wit1 durability near
-must 'only db2 is synchronous' await 30 lists db2
-must 'the primary is lost while the remote standby is ahead' lose_with_db3_ahead db1 db2 1
-expect 'the near one takes over' primary_is db2
-expect '... with the acknowledged row' has_row "$(primary)" 1
-start db1
-must 'any standby may acknowledge again' await 30 logged any.txt pgmesh_as wit1 durability any
-must 'the others rejoin' await 90 whole 2
-begin_with_db1 2
-
-firewall -A
+in_net db3 iptables -A INPUT ! -i lo -p tcp --syn --dport 5432 -j REJECT
 expect 'a standby with a closed port stops being synchronous' await 30 lists db2
 must 'the primary is lost while it is ahead' lose_with_db3_ahead db1 db2 2
 must 'the other one takes over' primary_is db2
