@@ -39,7 +39,7 @@ run_with_digest() { # statement about :'digest'
     run_psql <<END
 CREATE SCHEMA IF NOT EXISTS pgmesh_chart;
 CREATE TABLE IF NOT EXISTS pgmesh_chart.passwords (owner name PRIMARY KEY, digest text);
-SELECT sha256(format('%s %s $(printf '%s' "$password" | sha256sum)', oid, pg_read_file('pgmesh.restores', 0, 65536, true))::bytea) AS digest
+SELECT sha256(convert_to(format('%s %s $(printf '%s' "$password" | sha256sum)', oid, pg_read_file('pgmesh.restores', 0, 65536, true)), 'UTF8')) AS digest
     FROM pg_roles WHERE rolname = :'owner' \\gset
 $1;
 END

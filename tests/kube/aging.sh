@@ -64,6 +64,13 @@ test_all_replaced() {
     must 'the former key is revoked' quietly pgmesh hosts key --site kubernetes --revoke-former
     quietly kubectl delete pods -l "pgmesh/cluster=$cluster,pgmesh/role=port"
     expect 'a proxy pod connects with the new one' await 120 connects_by_secret
+
+    local join
+    join=$(pgmesh hosts key --site kubernetes --new)
+    must 'only the Secret gets another token' quietly kubectl patch secret "$cluster.token" -p "{\"stringData\": {\"token\": \"${join##* }\"}}"
+    expect 'the running proxy pod takes it' await 150 port_has_logged 'has changed; reloading'
+    must 'that key is revoked too' quietly pgmesh hosts key --site kubernetes --revoke-former
+    expect 'and the pod stays connected to a relay' never 15 not says 'relays .* up' kubectl exec "deployment/$cluster-port" -- pgmesh status
     uninstall_cluster
 }
 

@@ -106,6 +106,11 @@ compared() {
         '"1. Set shared_buffers[^"]*", "Not applied: db1 has the site fra.*PostgreSQL 17, not 16.*durability=async, but.*also sets max_conn.*restart=true: shared_buffers'
 }
 
+limited() {
+    must 'a new password is played without the primary' played limited --limit app1 -e '{pgmesh_users: {app: another}}'
+    expect 'PgBouncer still admits the application' prints app ask_pooler 'SELECT current_user'
+}
+
 replace_primary() {
     local lost
     lost=$(primary wit1)
@@ -161,6 +166,6 @@ settled() {
 }
 
 begin
-[ $# -gt 0 ] || set -- built described started made compared replaced patched lost rebuilt settled
+[ $# -gt 0 ] || set -- built described started made compared limited replaced patched lost rebuilt settled
 for chapter; do "$chapter"; done
 exit "$failed"
