@@ -225,7 +225,8 @@ int main(int argc, char **argv)
     if (a.check && !service_user_become(a.config, false, &why))
         return tell(&a, 1, NULL, &why);
     struct folder *f = folder_open(a.config, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER, &why);
-    bool elsewhere = f && a.check && !listen_check_has_member(f);
+    /* A new pod's name does not lead to it yet, but it has no other member's files. */
+    bool elsewhere = f && a.check && getenv("PGMESH_POD") == NULL && !listen_check_has_member(f);
     if (!f || !(a.check ? check_start(f, elsewhere, &why)
                         : agent_check(f, &why) && agent_check_network(&f->config, &why)))
         return tell(&a, GUARD_EXIT_CONFIG, NULL, &why);

@@ -84,6 +84,14 @@ test_refused_settings() {
         step rollback
         expect 'then the warning is gone' await 30 not warns_of_refusal
     done
+    local standby
+    standby=$(database_members | grep -vx "$(primary)" | head -n 1)
+    expect 'so does a missing library' not quietly change_values --set 'database.settings.pg\.shared_preload_libraries=missing'
+    quietly kubectl delete pod "$(pod_of "$standby")"
+    expect 'a new pod refuses it too' await 120 has_logged "$(pod_of "$standby")" 'keeping the previous one'
+    expect '... and starts' await 120 is_streaming "$standby"
+    step rollback
+
     expect 'a refused option of the proxy pods fails the upgrade' eval '! change_values --set port.settings.local_port_wait=soon >/dev/null'
     expect 'the Job names the option' has_logged job/orders-upgrade local_port_wait
     expect 'so does the new pod' await 60 port_has_logged local_port_wait
