@@ -124,6 +124,10 @@ expect 'commands that fail or hang are passed over' 0 '' members --config remote
 holds 'and the member behind the next one answers' '.self == "wit2"'
 remote "sh -c 'sleep 21; exec $answering'"
 expect '--timeout also waits for a slow command' 0 '' members --config remote.conf --timeout 60
+remote "env as=kubectl $answering"
+expect "kubectl's answer counts for its own cluster" 0 '' members --config remote.conf
+sed -i 's,orders/wit1/cluster,shop/wit1/cluster,' remote.conf
+expect 'but not for a namesake' 7 'kubectl has reached another cluster' ready --config remote.conf
 remote 'ls /no-such-pod'
 expect "the command's own complaint is shown" 3 no-such-pod status --config remote.conf
 remote 'echo Welcome to this host'

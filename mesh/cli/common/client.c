@@ -3,6 +3,7 @@
 
 #include "mesh/cli/common/node_step.h"
 #include "mesh/cli/common/systemd_unit.h"
+#include "mesh/io/cluster/cluster.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/util/file.h"
@@ -543,10 +544,31 @@ int client_refused(struct inspect *x, const json_t *answer)
                        *detail == '\0' ? NULL : detail, *hint == '\0' ? NULL : hint);
 }
 
+/* A socket or a host name stands for one member, but kubectl's current context may lead to any cluster of that name. */
+static int check_context(const struct client *c, const json_t *answer)
+{
+    static struct cluster ours;
+    struct problem unread = {0};
+    const char *id = FIELD_TEXT(answer, cluster_id);
+
+    if (*id == '\0' || c->commands.n == 0 || strstr(c->commands.of[c->commands.preferred], "kubectl") == NULL)
+        return EXIT_OK;
+
+    keys_begin();
+    if (!cluster_load(c->cluster_file, &ours, &unread) || strcmp(id, text_hex(ours.id.b, sizeof ours.id.b)) == 0)
+        return EXIT_OK;
+    return output_fail(&c->x->out, EXIT_OTHER_CLUSTER, "kubectl has reached another cluster",
+                       text("Its ID is %s, which is not the one in \"%s\".", id, c->cluster_file),
+                       "Check \"kubectl config current-context\", or add --context to each control_command.");
+}
+
 int client_ask_any(struct client *c, json_t *request, json_t **answer)
 {
     *answer = NULL;
-    return client_stream(c, request, false, 5000, take_one, answer);
+    int code = client_stream(c, request, false, 5000, take_one, answer);
+    if (code == EXIT_OK && (code = check_context(c, *answer)) != EXIT_OK)
+        json_decrefp(answer);
+    return code;
 }
 
 int client_ask(struct client *c, json_t *request, json_t **answer)
