@@ -282,7 +282,8 @@ static int finish_restore(struct upgrade *u)
     output_blank(out);
     output_text(out, 2, "Next:");
     output_text(out, 4, "  pgmesh status            shows the standbys being cloned");
-    output_text(out, 4, "  take a base backup, unless a schedule of pgmesh does that now");
+    output_text(out, 4,
+                "  take a base backup once you are sure of the result, because it can expire older ones");
     output_text(
         out, 4,
         "  delete the replaced data when you no longer need \"pgmesh restore --undo\"; \"pgmesh doctor\" lists it on each host");

@@ -286,6 +286,22 @@ static int find_first_repository(const struct backup_runs *runs, const struct ba
     return first;
 }
 
+/* Tells whether a backup of the discarded data was taken later, and may have expired this one.  Only a restore shows that
+ * the repository still has a backup of the new data; an undo reads none. */
+static bool may_have_expired(const struct backup_runs *runs, const struct backup_schedules *schedules,
+                             int index, const struct backup_origin *origin)
+{
+    for (int i = 0; origin->backup_at == 0 && i < runs->n; i++) {
+        const struct backup_run *later = &runs->of[i];
+
+        if (later->success.finished_at > runs->of[index].success.finished_at &&
+            later->nature != BACKUP_UNSEEN && !is_ancestor(later, origin) &&
+            backup_command_may_share(schedules->of[i].tool.repository, schedules->of[index].tool.repository))
+            return true;
+    }
+    return false;
+}
+
 void backup_ledger_inherit(struct backup_runs *runs, const struct backup_schedules *schedules,
                            const struct record *record, const struct backup_origin *origin)
 {
@@ -306,7 +322,7 @@ void backup_ledger_inherit(struct backup_runs *runs, const struct backup_schedul
     for (int i = 0; i < runs->n; i++) {
         struct backup_run *run = &runs->of[i];
 
-        if (!is_inheritable(run, record))
+        if (!is_inheritable(run, record) || may_have_expired(runs, schedules, i, origin))
             continue;
         if (is_ancestor(run, origin))
             carry_over(run, record, 0);
