@@ -336,6 +336,8 @@ struct pg_sample {
     bool fetches_back;       /* As the primary, it is not known to lack a command that reads the archive. */
     lsn_t fetched_lsn;       /* It has fetched the WAL from the witness log's base up to here. */
     lsn_t expired_lsn;       /* The sender order's archive_needed, if the archive has later WAL but not that. */
+    lsn_t missing_lsn;       /* The same for fetched_lsn. */
+    lsn_t backup_end;        /* The newest good physical backup needs no WAL of the witness log before this. */
     lsn_t backup_reach;      /* A good backup and the archive lead up to here, and pg_wal has the rest; 0: they do not. */
     char archive_lacks[2][PG_SEGMENT_SIZE]; /* first and last segment that is missing in the archive; "" */
     uint8_t n_standbys;

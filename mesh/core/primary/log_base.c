@@ -112,6 +112,15 @@ static void count_archive(struct core *c, const struct log_news *log)
         consider_standby(c, standby.member, standby.dir, s->fetched_lsn);
 }
 
+/* Tells whether the log is full because the archive lacks a segment, which a later backup does not need. */
+static bool is_stuck_before_backup(const struct core *c, const struct log_news *log)
+{
+    const struct pg_sample *s = &c->sample;
+
+    return log != NULL && log->report.is_full && s->missing_lsn != 0 && s->missing_lsn == s->fetched_lsn &&
+           s->missing_lsn < s->backup_end && s->backup_end <= s->backup_reach;
+}
+
 /* Returns the position up to which a backup and the archive can stand for a log that now starts at `begin`.  The log may
  * have the only other copy of WAL that archive_command has discarded, so it keeps what was not fetched back. */
 static lsn_t find_backup_base(const struct core *c, const struct log_news *log, lsn_t begin)
@@ -124,6 +133,8 @@ static lsn_t find_backup_base(const struct core *c, const struct log_news *log, 
     bool has_copy = log != NULL && !wal_log_is_empty(&log->report.state) &&
                     log->report.base.term == decided(c)->term && s->sender.state != SENDER_WAL_GONE;
     lsn_t proven = s->fetched_lsn > begin ? s->fetched_lsn : begin;
+    if (is_stuck_before_backup(c, log) && s->backup_end > proven)
+        proven = s->backup_end;
     return has_copy && s->fetches_back && proven < reach ? proven : reach;
 }
 
@@ -145,7 +156,8 @@ struct log_base log_base_choose(struct core *c, const struct log_news *log)
     const struct pg_sample *s = &c->sample;
     struct log_base *standby = &c->log_bases.standby;
 
-    if (!is_usable(c, standby))
+    /* Commits must not wait for the sake of a standby that the archive can no longer bring up to date. */
+    if (!is_usable(c, standby) || is_stuck_before_backup(c, log))
         *standby = (struct log_base){0};
     recall_standby(c, log);
     if (s->phase == PG_PRIMARY && s->timeline == decided(c)->timeline) {

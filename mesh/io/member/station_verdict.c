@@ -38,11 +38,17 @@ void station_find_backup_reach(const struct station *s, struct pg_sample *sample
     const struct backup_runs *runs = &s->backups[BACKUP_TAKE].runs, *tests = &s->backups[BACKUP_TEST].runs;
     uint32_t gap = is_primary(s->core) ? find_gap(s, sample) : 0;
 
-    sample->backup_reach = 0;
-    for (int i = 0; i < runs->n; i++)
-        if (runs->of[i].nature == BACKUP_PHYSICAL &&
-            backup_ledger_judge(&runs->of[i], &tests->of[i], decided(s->core), gap) == BACKUP_GOOD)
-            sample->backup_reach = sample->archived_lsn;
+    sample->backup_reach = sample->backup_end = 0;
+    for (int i = 0; i < runs->n; i++) {
+        const struct backup_run *run = &runs->of[i];
+        if (run->nature != BACKUP_PHYSICAL ||
+            backup_ledger_judge(run, &tests->of[i], decided(s->core), gap) != BACKUP_GOOD)
+            continue;
+
+        sample->backup_reach = sample->archived_lsn;
+        if (run->substitute_at == 0 && run->success_lsn > sample->backup_end)
+            sample->backup_end = run->success_lsn;
+    }
 }
 
 static void withdraw_backup(struct station_backups *b, int index, enum backup_verdict verdict)

@@ -17,7 +17,8 @@ enum {
 static instant reading_due, retention_due;
 static struct {
     lsn_t from, to;
-    lsn_t missed; /* the last position whose failure was logged */
+    lsn_t missed;  /* the last position whose failure was logged */
+    lsn_t missing; /* the last position whose segment the archive lacked, although it had later ones */
     instant due;
 } fetched; /* A primary has fetched back the segments in this range. */
 
@@ -130,12 +131,37 @@ static bool fetch_back(struct hand *h, const struct pg_sample *s, const char *co
     return is_found;
 }
 
+/* Asks the archive for the segment of `needed`, if that ends by `limit`.  A failure counts only if the newest one can be fetched
+ * in between, because an archive that is down fails in the same way. */
+static enum archive_found find_needed(struct hand *h, const struct pg_sample *s, lsn_t needed, lsn_t limit)
+{
+    static struct archive_reader archive;
+    char name[WAL_SEGMENT_NAME_SIZE];
+
+    struct wal_reader *r = wal_reader_open(h->config->data_dir, s->timeline);
+    if (r == NULL)
+        return ARCHIVE_NO_ANSWER;
+
+    lsn_t end = needed - needed % r->segment_bytes + r->segment_bytes;
+    bool can_ask = end <= limit && end < s->archived_lsn && pg_archive_duplicate_find_reader(h, &archive) &&
+                   archive.command[0];
+
+    enum archive_found found = ARCHIVE_NO_ANSWER;
+    if (can_ask && fetch_segment(h, r, archive.command, needed, name))
+        found = ARCHIVE_HAS_IT;
+    else if (can_ask && fetch_segment(h, r, archive.command, s->archived_lsn - 1, name))
+        found = fetch_segment(h, r, archive.command, needed, name) ? ARCHIVE_HAS_IT : ARCHIVE_LACKS_IT;
+    wal_reader_close(r);
+    return found;
+}
+
 static void publish_fetched(struct hand *h, bool fetches_back)
 {
     hand_edit(h);
     bool has_changed = h->sample.fetches_back != fetches_back || h->sample.fetched_lsn != fetched.to;
     h->sample.fetches_back = fetches_back;
     h->sample.fetched_lsn = fetched.to;
+    h->sample.missing_lsn = fetched.missing;
     hand_post_if(h, has_changed);
 }
 
@@ -158,34 +184,13 @@ static void prove_contents(struct hand *h)
         return;
 
     bool has_command = archive.command[0] != '\0';
-    if (!has_command || !fetch_back(h, &s, archive.command))
+    if (!has_command || !fetch_back(h, &s, archive.command)) {
+        if (fetched.missing != fetched.to && hand_ms_since(began) < FETCH_MS &&
+            find_needed(h, &s, fetched.to, s.archived_lsn) == ARCHIVE_LACKS_IT)
+            fetched.missing = fetched.to;
         fetched.due = plan_retry(began);
+    }
     publish_fetched(h, has_command);
-}
-
-/* Asks the archive for the first segment that the standby needs.  A failure counts only if the newest one can be fetched
- * in between, because an archive that is down fails in the same way. */
-static enum archive_found find_needed(struct hand *h, const struct pg_sample *s, lsn_t needed, lsn_t base)
-{
-    static struct archive_reader archive;
-    char name[WAL_SEGMENT_NAME_SIZE];
-
-    struct wal_reader *r = wal_reader_open(h->config->data_dir, s->timeline);
-    if (r == NULL)
-        return ARCHIVE_NO_ANSWER;
-
-    /* A standby's last heartbeat can be behind its WAL, so only a segment that the log has left behind counts. */
-    lsn_t end = needed - needed % r->segment_bytes + r->segment_bytes;
-    bool can_ask = end <= base && end < s->archived_lsn && pg_archive_duplicate_find_reader(h, &archive) &&
-                   archive.command[0];
-
-    enum archive_found found = ARCHIVE_NO_ANSWER;
-    if (can_ask && fetch_segment(h, r, archive.command, needed, name))
-        found = ARCHIVE_HAS_IT;
-    else if (can_ask && fetch_segment(h, r, archive.command, s->archived_lsn - 1, name))
-        found = fetch_segment(h, r, archive.command, needed, name) ? ARCHIVE_HAS_IT : ARCHIVE_LACKS_IT;
-    wal_reader_close(r);
-    return found;
 }
 
 /* A backup tool expires WAL without regard to a standby that is away. */
@@ -199,6 +204,7 @@ static void prove_retention(struct hand *h)
     if (needed == 0 || !instant_due_any(fence_now(), retention_due))
         return;
 
+    /* A standby's last heartbeat can be behind its WAL, so only a segment that the log has left behind counts. */
     const instant began = fence_now();
     enum archive_found found = find_needed(h, &s, needed, base);
     retention_due =
@@ -222,7 +228,7 @@ void pg_archive_proof_watch(struct hand *h)
 
 void pg_archive_proof_forget(struct hand *h)
 {
-    fetched.from = fetched.to = 0;
+    fetched.from = fetched.to = fetched.missing = 0;
     fetched.due = reading_due = retention_due = fence_now();
     publish_fetched(h, true);
 }

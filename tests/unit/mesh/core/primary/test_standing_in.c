@@ -269,6 +269,16 @@ START_TEST(a_backup_stands_only_for_wal_that_was_fetched_back)
     run_obeying(r, 500);
     ck_assert_uint_eq(order->base.lsn, r->pg.fetched_lsn);
 
+    /* A later backup leads past a segment only if that is missing for good, and has filled the log. */
+    r->pg.backup_end = ARCHIVED_LSN + 16;
+    log->is_full = true;
+    run_obeying(r, 500);
+    ck_assert_uint_eq(order->base.lsn, r->pg.fetched_lsn);
+    r->pg.missing_lsn = r->pg.fetched_lsn;
+    run_obeying(r, 500);
+    ck_assert_uint_eq(order->base.lsn, r->pg.backup_end);
+    log->is_full = false;
+
     /* Without a command that reads the archive, waiting would only fill the log. */
     r->pg.fetches_back = false;
     run_obeying(r, 500);
