@@ -294,8 +294,8 @@ static bool may_have_expired(const struct backup_runs *runs, const struct backup
     for (int i = 0; origin->backup_at == 0 && i < runs->n; i++) {
         const struct backup_run *later = &runs->of[i];
 
-        if (later->success.finished_at > runs->of[index].success.finished_at &&
-            later->nature != BACKUP_UNSEEN && !is_ancestor(later, origin) &&
+        if (later->success_timeline > runs->of[index].success_timeline && later->nature != BACKUP_UNSEEN &&
+            !is_ancestor(later, origin) &&
             backup_command_may_share(schedules->of[i].tool.repository, schedules->of[index].tool.repository))
             return true;
     }

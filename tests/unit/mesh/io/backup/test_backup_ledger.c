@@ -376,6 +376,19 @@ START_TEST(an_undo_brings_a_discarded_backup_back)
 }
 END_TEST
 
+START_TEST(an_undo_revives_no_backup_that_may_have_expired)
+{
+    schedules.of[0].tool = (struct backup_tool){true, 1};
+    schedules.of[1].tool = (struct backup_tool){true, _i};
+    take(0, FIRST, 500);
+    take(1, FIRST + 1, 800);
+    db1.of[1].success_timeline = 2;
+
+    restore(3, 900, 0);
+    ck_assert_int_eq(db1.of[0].verdict, _i == 1 ? BACKUP_REPLACED : BACKUP_GOOD);
+}
+END_TEST
+
 START_TEST(a_restore_vouches_for_no_other_backup)
 {
     const struct record upgraded = {
@@ -552,6 +565,7 @@ int main(void)
     tcase_add_loop_test(all, the_used_backup_stands_in_for_its_whole_repository, 0,
                         sizeof substitutes / sizeof *substitutes);
     tcase_add_test(all, an_undo_brings_a_discarded_backup_back);
+    tcase_add_loop_test(all, an_undo_revives_no_backup_that_may_have_expired, 1, 3);
     tcase_add_test(all, a_restore_vouches_for_no_other_backup);
     tcase_add_loop_test(all, a_repeat_costs_no_older_backup, 0, sizeof repeats / sizeof *repeats);
     tcase_add_test(all, a_retry_expires_only_if_its_run_would_have);
