@@ -83,6 +83,12 @@ static void examine_doubt(struct archive_audit *a)
     const struct wal_folder wal = {.data_dir = q.h->config->data_dir};
     enum archive_found found = ask_for_segment(a->doubt);
 
+    /* The command has failed and then succeeded, but the repository is still out of order.  Waiting for it would leave the
+     * backups good, and a restart would forget the doubt. */
+    bool was_refused = a->refused >= wal_place(a->doubt, q.bytes);
+    if (found == ARCHIVE_NO_ANSWER && was_refused && !q.run.interrupted)
+        found = ARCHIVE_LACKS_IT;
+
     if (found == ARCHIVE_NO_ANSWER) {
         a->failed = fence_now();
         return;
@@ -123,8 +129,10 @@ static bool ask_server(struct archive_audit *a)
     if (PQresultStatus(r) == PGRES_TUPLES_OK)
         a->discards = pg_conn_bool(r, 0, "discards");
     if (wal_file_parse(&refused, pg_conn_text(r, 0, "last_failed_wal")) &&
-        refused.place >= wal_place(a->archived, q.bytes))
+        refused.place >= wal_place(a->archived, q.bytes)) {
         a->has_waited = true;
+        a->refused = refused.place;
+    }
 
     bool is_pgbackrest =
         pgbackrest_inspect(&q.tool, pg_conn_text(r, 0, "command"), (const char *const *)environ);
@@ -150,7 +158,12 @@ void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archi
     bool has_advanced = a->archived != 0 && archived > a->archived;
     bool must_list =
         a->anchor == 0 ? has_advanced : a->anchor + q.bytes < archived && hand_ms_since(a->listed) >= LIST_MS;
+    bool has_discarded = a->discards;
     bool can_ask = (has_advanced || must_list || a->discards || a->doubt < a->doubt_end) && ask_server(a);
+
+    /* Such a command may have been set for only a moment, to get rid of a backlog. */
+    if (has_discarded && !a->discards)
+        pg_archive_gap_set_lost(h, a->archived);
 
     if (has_advanced && can_ask && (a->has_waited || is_behind) && has_queue_limit()) {
         if (a->doubt == a->doubt_end)

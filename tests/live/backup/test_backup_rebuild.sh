@@ -67,10 +67,10 @@ expect 'WAL that is only late costs no backup' never 12 has_logged 'no longer co
 
 fail_archive 12
 must 'pgBackRest drops WAL' await 30 grep -qa 'dropped WAL' "$work/mesh/db1/state/postgresql.log"
+must 'which withdraws the backup, before the repository is back' await 60 has_logged 'no longer counts' 1
 chmod 755 "$work/repository"
 switch_wal
-must 'which withdraws the backup' await 60 has_logged 'no longer counts' 1
-must '... and repeats it' await 60 has_logged backup_succeeded 2
+must '... and repeats it' await 120 has_logged backup_succeeded 2
 
 rm -r "$work"/repository/{archive,backup}
 must 'the repository is created anew' eval 'backrest stanza-create && switch_wal'
@@ -86,4 +86,13 @@ expect 'until it archives again' await 60 has_logged backup_succeeded 4
 must 'an unscheduled backup expires the others, and is undone' \
     eval 'restore --to latest && backrest --type=full --repo1-retention-full=1 backup && restore --undo'
 expect 'pgmesh takes a new one' await 60 has_logged backup_succeeded 5
+
+# The primary looks at its archive every five seconds.
+sql db1 "ALTER SYSTEM SET archive_command = 'true'"
+switch_wal
+switch_wal
+sql db1 'SELECT pg_sleep(6)' >/dev/null
+sql db1 'ALTER SYSTEM RESET archive_command'
+switch_wal
+expect 'as it does after a few seconds without an archive' await 60 has_logged backup_succeeded 6
 exit "$failed"
