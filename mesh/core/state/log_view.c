@@ -194,7 +194,7 @@ bool log_view_predict_seal(const struct core *c, struct sealed *seal)
     return true;
 }
 
-/* In sync mode, a primary goes on alone once the log is full.  That log proves nothing, but still has commits. */
+/* In sync mode, a primary goes on alone once the log is full, slow or cut off.  That log proves nothing, but still has commits. */
 static const struct log_news *find_source(const struct core *c)
 {
     const struct record *r = decided(c);
@@ -203,7 +203,8 @@ static const struct log_news *find_source(const struct core *c)
         return news;
 
     bool is_alone = r->durability == DURABILITY_SYNC && r->sync[0].n == 0;
-    return is_alone && news->report.is_full && news->dir != 0 && is_reachable(c, news->witness) ? news : NULL;
+    bool has_commits = news->report.base.term == r->term && !wal_log_is_empty(&news->report.state);
+    return is_alone && has_commits && news->dir != 0 && is_reachable(c, news->witness) ? news : NULL;
 }
 
 bool log_view_find_copyable(const struct core *c, struct sealed *end)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# In sync mode, a primary goes on alone once the witness log is full. A forced failover then keeps what the log has, but
+# In sync mode, a primary goes on alone once the witness log is full or cut off. A forced failover then keeps what the log has, but
 # does not wait for a log that it cannot read.
 # DEEP
 . "$(dirname "$0")/../lib.sh"
@@ -26,6 +26,19 @@ lose_primary_after_full_log saved
 start "$standby"
 must 'a failover is forced' await 40 force_failover
 expect 'it keeps the commit that the witness has acknowledged' sql "$standby" 'TABLE saved'
+
+start "$leader"
+must 'the witness is listed again' await 60 is_protected
+crash "$standby"
+must 'and stands in' await 20 witness_is_alone "$leader"
+sql "$leader" 'CREATE TABLE before_cut ()'
+in_net wit1 iptables -A INPUT -s "${ADDRESS[$leader]}" -p tcp --dport 17400 -j DROP
+sql "$leader" 'CREATE TABLE after_cut ()'
+crash "$leader"
+heal wit1
+start "$standby"
+must 'a failover is forced after the log was cut off' await 40 force_failover
+expect 'it keeps what that log has, too' sql "$standby" 'TABLE before_cut'
 
 start "$leader"
 lose_primary_after_full_log lost
