@@ -161,6 +161,13 @@ def has_segment(module: Any, segment: str) -> bool:
         return Path(directory, "segment").exists()
 
 
+def push_histories(module: Any) -> None:
+    """A new backup does not replace these files. One that the repository refuses is there already."""
+    for history in Path(module.params["server"]["data_dir"], "pg_wal").glob("*.history"):
+        with contextlib.suppress(TrialError):
+            run_as_postgres(module, ["pgbackrest", "--stanza=" + module.params["stanza"], "--no-archive-async", "archive-push", str(history)])
+
+
 def try_archiver(module: Any, path: Path) -> dict[str, bool]:
     """Only the server itself compresses, uses the spool, and is confined by its service."""
     is_running = Path(module.params["server"]["data_dir"], "postmaster.pid").exists()
@@ -182,7 +189,10 @@ def try_archiver(module: Any, path: Path) -> dict[str, bool]:
         raise
 
     # A repository that was copied to its new place lacks the WAL that has been archived since.
-    return {"changed": True, "has_gap": not last or not has_segment(module, last if last.endswith((".history", ".partial")) else last[:24])}
+    has_gap = not last or not has_segment(module, last if last.endswith((".history", ".partial")) else last[:24])
+    if has_gap:
+        push_histories(module)
+    return {"changed": True, "has_gap": has_gap}
 
 
 def main() -> None:
