@@ -156,7 +156,8 @@ check_settings() { # POD=SHA256...
                     accepted=yes outcome='some members have not taken their configuration' ;;
                 refused:*)
                     printf 'ERROR:  pod %s has refused its configuration, and keeps the previous one\nDETAIL:  %s\nHINT:  %s\n' "${one%=*}" \
-                        "${answer#refused: }" 'Correct the values and upgrade again, or roll back. Until then, no other change takes effect there.'
+                        "${answer#refused: }" \
+                        'Correct the values and repeat the whole command, because Helm reuses no value of a failed upgrade, not even the image. Until then, or a rollback, no other change takes effect there.'
                     exit 3 ;;
                 *) silent="$silent $one" ;;
             esac
