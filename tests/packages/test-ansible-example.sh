@@ -111,6 +111,12 @@ limited() {
     expect 'PgBouncer still admits the application' prints app ask_pooler 'SELECT current_user'
 }
 
+miscertified() {
+    cp "$scratch"/s3/{cert,key}.pem "$laptop"
+    expect "a stranger's certificate is refused" refuses miscertified 'is not valid under' \
+        -e 'pgmesh_tls_ca=~/orders/keys/ca.crt pgmesh_tls_cert=~/orders/cert.pem pgmesh_tls_key=~/orders/key.pem'
+}
+
 replace_primary() {
     local lost
     lost=$(primary wit1)
@@ -166,6 +172,6 @@ settled() {
 }
 
 begin
-[ $# -gt 0 ] || set -- built described started made compared limited replaced patched lost rebuilt settled
+[ $# -gt 0 ] || set -- built described started made compared limited miscertified replaced patched lost rebuilt settled
 for chapter; do "$chapter"; done
 exit "$failed"

@@ -45,7 +45,7 @@
     force: "{{ not pgmesh_old_facts.valid_at.renewal | default(true) }}"
     csr_content: "{{ pgmesh_request.csr }}"
     provider: ownca
-    ownca_path: "{{ pgmesh_ca_file }}"
+    ownca_path: "{{ pgmesh_authority }}"
     ownca_privatekey_path: "{{ [playbook_dir, pgmesh_tls_ca_key | expanduser] | path_join if pgmesh_tls_ca_key else pgmesh_dir ~ '/ca.key' }}"
     ownca_privatekey_passphrase: "{{ pgmesh_tls_ca_passphrase | default(omit, true) if pgmesh_tls_ca_key else pgmesh_ca_secret }}"
     ownca_not_before: -1d

@@ -39,7 +39,6 @@
     pgmesh_conf: "{{ pgmesh_seen.conf if pgmesh_exists else '\n' }}"
     pgmesh_differing: "{{ pgmesh_conf | pgmesh_name_changes(pgmesh_conf | pgmesh_apply_settings(pgmesh_implied + pgmesh_settings, pgmesh_member_options))
       if pgmesh_is_member else pgmesh_conf | pgmesh_name_missing(['local_port=' ~ pgmesh_local_port] + pgmesh_host_settings) }}"
-    pgmesh_authority: "{{ [playbook_dir, pgmesh_tls_ca | expanduser] | path_join if pgmesh_tls_ca else pgmesh_dir ~ '/ca.crt' }}"
     pgmesh_names: "{{ ((pgmesh_address ~ ',' ~ pgmesh_member_options) | pgmesh_list_addresses + pgmesh_tls_alt_names) | map('pgmesh_format_alt_name') | list }}"
     pgmesh_edits:
       - if: "{{ (pgmesh_has_tls or pgmesh_has_https) and (not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept
@@ -114,6 +113,10 @@
     msg: "{{ pgmesh_plan.problems }}"
   run_once: true
   when: pgmesh_plan.problems | length > 0
+
+- name: Check a new certificate
+  ansible.builtin.include_tasks: certificate_check.yml
+  when: pgmesh_role == 'database' and pgmesh_has_certificate and pgmesh_tls_cert | length > 0 and pgmesh_authority is exists
 
 - name: Have pgmesh check the new cluster
   pgmesh_command:

@@ -55,9 +55,8 @@
 - name: Install the authority and the certificate
   when: pgmesh_has_tls or pgmesh_has_https
   vars:
-    pgmesh_ca_file: "{{ [playbook_dir, pgmesh_tls_ca | expanduser] | path_join if pgmesh_tls_ca else pgmesh_dir ~ '/ca.crt' }}"
     pgmesh_old_authorities: "{{ pgmesh_trusted.content | default('') | b64decode | community.crypto.split_pem | map('trim') | list }}"
-    pgmesh_new_authorities: "{{ lookup('ansible.builtin.file', pgmesh_ca_file) | community.crypto.split_pem | map('trim') | list }}"
+    pgmesh_new_authorities: "{{ lookup('ansible.builtin.file', pgmesh_authority) | community.crypto.split_pem | map('trim') | list }}"
   block:
     - name: Check that the hosts will still trust each other
       ansible.builtin.assert:
@@ -65,7 +64,7 @@
           or (pgmesh_old_authorities | intersect(pgmesh_new_authorities) | length > 0
           and pgmesh_listed | rejectattr('role', 'eq', 'witness') | map(attribute='host') | list is subset(ansible_play_hosts))
         fail_msg: >-
-          {{ pgmesh_ca_file }} has other authorities than this host trusts. To change the authority, first run the playbook on all hosts
+          {{ pgmesh_authority }} has other authorities than this host trusts. To change the authority, first run the playbook on all hosts
           with a file that contains the new certificate, followed by the old one.
         quiet: true
 
@@ -77,7 +76,7 @@
 
     - name: Install the authority's certificate
       ansible.builtin.copy:
-        src: "{{ pgmesh_ca_file }}"
+        src: "{{ pgmesh_authority }}"
         dest: "{{ pgmesh_tls_dir }}/ca.crt"
         mode: "0644"
 

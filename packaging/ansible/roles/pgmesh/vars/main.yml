@@ -12,6 +12,7 @@ pgmesh_is_el: "{{ ansible_facts.os_family == 'RedHat' }}"
 pgmesh_uses_sudo: "{{ ansible_facts.env.SUDO_USER | default('root') != 'root' }}"
 pgmesh_etc: /etc/pgmesh/{{ pgmesh_name }}
 pgmesh_unit: pgmesh-{{ 'node' if pgmesh_role == 'database' else pgmesh_role }}@{{ pgmesh_name }}
+pgmesh_authority: "{{ [playbook_dir, pgmesh_tls_ca | expanduser] | path_join if pgmesh_tls_ca else pgmesh_dir ~ '/ca.crt' }}"
 pgmesh_tls_dir: /etc/ssl/pgmesh/{{ pgmesh_cluster }}
 
 # The hosts that take part in this play, as survey.yml describes them. Unreachable hosts and those outside --limit are not among them.
