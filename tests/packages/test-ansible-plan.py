@@ -86,6 +86,7 @@ STORED = SCHEDULED | dict(stored={"pgmesh.backup_full_command": "cron=0 2 * * *;
 FULL = {"cron": "0 2 * * *", True: "standby"}
 
 PLANS = [
+    ("no upgrade beside a stopped standby", dict(status=status("db1 db2- wit1"), upgrade=True), dict(problems="db2 is not running")),
     ("a cluster in order needs nothing", {}, dict(steps=[], notes=[], needs_root=False, creates=False)),
     ("empty hosts get a cluster", NEW, dict(creates=True, is_new=True, needs_root=True, steps="Create the cluster.*drill")),
     ("but only all at once", NEW | dict(hosts=hosts("db1+ db2+ wit1-")), dict(problems="missing: wit1")),

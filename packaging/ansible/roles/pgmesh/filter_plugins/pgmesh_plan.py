@@ -398,11 +398,8 @@ def list_pending(survey: Survey) -> list[str]:
 
 def plan_absences(survey: Survey, plan: Plan) -> None:
     handled = [host.name for host in survey.members if host.takes_part] + survey.remove
-    plan.down = [
-        name
-        for name, member in survey.roster.items()
-        if member["state"] in ("silent", "never") and member["role"] != "observer" and name.partition("~")[0] not in handled
-    ]
+    missing = [name for name, member in survey.roster.items() if member["state"] in ("silent", "never") and member["role"] != "observer"]
+    plan.down = [name for name in missing if name.partition("~")[0] not in handled]
     plan.notes += mention("These hosts take no part in this play: %s.", (host.host for host in survey.hosts if not host.takes_part))
     plan.notes += mention(
         "%s cannot be replaced without its host. " + NEW_HOST_KEY,
@@ -418,6 +415,12 @@ def plan_absences(survey: Survey, plan: Plan) -> None:
     plan.notes += mention("The cluster cannot become ready while these members are down: %s.", plan.down)
     if survey.upgrade or survey.drill or (survey.restart and list_pending(survey)):
         plan.problems += mention("An upgrade, a restart or a drill needs a healthy cluster. First start, replace or remove %s.", plan.down)
+
+    # The hosts are upgraded before any service is started.
+    plan.problems += mention(
+        "An upgrade needs a healthy cluster, but %s is not running. First run the playbook without pgmesh_upgrade.",
+        (host.name for host in survey.members if survey.upgrade and host.exists and host.name in missing),
+    )
 
 
 # ---- the steps, in the order of tasks/apply.yml ----
