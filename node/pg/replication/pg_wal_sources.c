@@ -76,19 +76,21 @@ static uint32_t find_timeline(const struct pg_lineage *lineage, lsn_t end)
     return i >= 0 ? lineage->timelines[i] : 0;
 }
 
+static bool has_page_before(struct hand *h, struct wal_point at)
+{
+    struct wal_reader *r = wal_reader_open(h->config->data_dir, at.timeline);
+    bool has_page = r && wal_reader_is_current(r, at.lsn - 1);
+
+    wal_reader_close(r);
+    return has_page;
+}
+
 /* The log may begin within a record of which we have the first part. */
 static bool is_continued_by(struct hand *h, struct wal_point end, const struct wal_log_state *log)
 {
     if (wal_log_is_empty(log) || log->complete.lsn <= end.lsn)
         return false;
-    if (log->begin.lsn <= end.lsn)
-        return true;
-
-    struct wal_reader *r = wal_reader_open(h->config->data_dir, end.timeline);
-    bool has_first_part = r && wal_reader_is_current(r, log->begin.lsn - 1);
-
-    wal_reader_close(r);
-    return has_first_part;
+    return log->begin.lsn <= end.lsn || has_page_before(h, (struct wal_point){end.timeline, log->begin.lsn});
 }
 
 /* Returns WAL_SOURCE_LOG if it has added WAL, and otherwise WAL_SOURCE_UNANSWERED or WAL_SOURCE_NONE. */
@@ -144,8 +146,16 @@ static bool has_diverged(const struct pg_lineage *lineage, struct wal_point end)
     return true;
 }
 
+/* Tells whether the archive has delivered all WAL before `until`.  Replay cannot get there if a record crosses it. */
+static bool has_fetched_all(struct hand *h, lsn_t from, lsn_t until)
+{
+    const struct pg_sample s = hand_sample(h);
+
+    return s.replay_lsn > from && has_page_before(h, (struct wal_point){s.timeline, until});
+}
+
 /* Waits until replay has reached `until`, or has ceased to advance.  Returns its position. */
-static lsn_t await_replay(struct hand *h, lsn_t until)
+static lsn_t await_replay(struct hand *h, lsn_t from, lsn_t until)
 {
     lsn_t replayed = 0;
     pid_t command = 0;
@@ -156,7 +166,7 @@ static lsn_t await_replay(struct hand *h, lsn_t until)
         pid_t running = pg_consistency_find_command(h);
 
         /* A command that fails at once is never seen twice. */
-        if (now != replayed || (running != 0 && running == command))
+        if (now != replayed || (running != 0 && running == command && !has_fetched_all(h, from, until)))
             worked = fence_now();
         if (now != replayed)
             moved = fence_now();
@@ -205,9 +215,9 @@ bool pg_wal_sources_reach_log(struct hand *h, struct wal_point end)
               LSN_ARGS(log.begin.lsn), LSN_ARGS(end.lsn));
 
     lsn_t until = log.begin.lsn < h->goal.fetch_to ? log.begin.lsn : h->goal.fetch_to;
-    lsn_t replayed = apply_config(h, &s) ? await_replay(h, until) : 0;
+    lsn_t replayed = apply_config(h, &s) ? await_replay(h, end.lsn, until) : 0;
 
-    if (replayed <= end.lsn && !atomic_load(&h->interrupt))
+    if ((replayed <= end.lsn || has_fetched_all(h, end.lsn, until)) && !atomic_load(&h->interrupt))
         h->seal.archive_at = instant_add(fence_now(), span_ms(AGAIN_MS));
     finish_command(h);
     return true;
