@@ -30,6 +30,7 @@ static struct inquiry {
     char command[4096];       /* pgBackRest with the options that select its repositories */
     char name[WAL_NAME_SIZE]; /* the segment for which we have asked last */
     bool names_limit;         /* archive_command itself sets archive-push-queue-max. */
+    bool has_failed; /* archive_command has failed for a segment that was unarchived at the last call. */
     struct pg_run run;
 } q;
 
@@ -83,12 +84,6 @@ static void examine_doubt(struct archive_audit *a)
     const struct wal_folder wal = {.data_dir = q.h->config->data_dir};
     enum archive_found found = ask_for_segment(a->doubt);
 
-    /* The command has failed and then succeeded, but the repository is still out of order.  Waiting for it would leave the
-     * backups good, and a restart would forget the doubt. */
-    bool was_refused = a->refused >= wal_place(a->doubt, q.bytes);
-    if (found == ARCHIVE_NO_ANSWER && was_refused && !q.run.interrupted)
-        found = ARCHIVE_LACKS_IT;
-
     if (found == ARCHIVE_NO_ANSWER) {
         a->failed = fence_now();
         return;
@@ -99,6 +94,15 @@ static void examine_doubt(struct archive_audit *a)
     if (is_lost)
         report_loss(a->doubt + q.bytes, "pgBackRest may have dropped it (archive-push-queue-max)");
     a->doubt = is_lost ? a->doubt_end : a->doubt + q.bytes;
+}
+
+/* The segment for which the command kept failing counts as archived now.  If the repository is still out of order, it was
+ * dropped.  Waiting for an answer would leave the backups good meanwhile, and a restart would forget the doubt. */
+static void examine_refused(const struct archive_audit *a)
+{
+    if (ask_for_segment(a->archived) == ARCHIVE_NO_ANSWER && !q.run.interrupted)
+        report_loss(a->archived + q.bytes,
+                    "the repository cannot be read, and archive-push-queue-max is set");
 }
 
 /* pgBackRest expires no WAL of a repository without a backup. */
@@ -128,11 +132,8 @@ static bool ask_server(struct archive_audit *a)
 
     if (PQresultStatus(r) == PGRES_TUPLES_OK)
         a->discards = pg_conn_bool(r, 0, "discards");
-    if (wal_file_parse(&refused, pg_conn_text(r, 0, "last_failed_wal")) &&
-        refused.place >= wal_place(a->archived, q.bytes)) {
-        a->has_waited = true;
-        a->refused = refused.place;
-    }
+    q.has_failed = wal_file_parse(&refused, pg_conn_text(r, 0, "last_failed_wal")) &&
+                   refused.place >= wal_place(a->archived, q.bytes);
 
     bool is_pgbackrest =
         pgbackrest_inspect(&q.tool, pg_conn_text(r, 0, "command"), (const char *const *)environ);
@@ -165,7 +166,9 @@ void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archi
     if (has_discarded && !a->discards)
         pg_archive_gap_set_lost(h, a->archived);
 
-    if (has_advanced && can_ask && (a->has_waited || is_behind) && has_queue_limit()) {
+    if (has_advanced && can_ask && (a->has_waited || q.has_failed || is_behind) && has_queue_limit()) {
+        if (a->has_waited && q.has_failed)
+            examine_refused(a);
         if (a->doubt == a->doubt_end)
             a->doubt = a->archived;
         a->doubt_end = MIN(archived, a->archived + (lsn_t)DOUBTS_MAX * q.bytes);

@@ -19,7 +19,6 @@ struct archive_audit {
     bool has_waited;        /* The archive was behind at the last call. */
     lsn_t archived;         /* the first unarchived segment at the last call */
     lsn_t doubt, doubt_end; /* the segments for which we have yet to ask */
-    uint64_t refused;       /* the place of the last segment for which archive_command has failed */
     lsn_t anchor;           /* the last archived segment when the repository was last listed */
     instant listed, failed;
 };

@@ -65,7 +65,9 @@ chmod 755 "$work/repository"
 switch_wal
 expect 'WAL that is only late costs no backup' never 12 has_logged 'no longer counts' 1
 
-fail_archive 12
+fail_archive 2
+expect 'nor does a repository that is down' never 12 has_logged 'no longer counts' 1
+fail_archive 10
 must 'pgBackRest drops WAL' await 30 grep -qa 'dropped WAL' "$work/mesh/db1/state/postgresql.log"
 must 'which withdraws the backup, before the repository is back' await 60 has_logged 'no longer counts' 1
 chmod 755 "$work/repository"
