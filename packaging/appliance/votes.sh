@@ -54,7 +54,10 @@ find_votes() {
 
 # After an error the file system stays read-only, though /proc/mounts need not say so.
 count_errors() { cat /sys/fs/ext4/*/errors_count 2>/dev/null; }
-can_write_votes() { [ -s /run/errors_at_mount ] && [ "$(count_errors)" = "$(cat /run/errors_at_mount)" ]; }
+can_write_votes() {
+    [ -s /run/errors_at_mount ] && [ "$(count_errors)" = "$(cat /run/errors_at_mount)" ] &&
+        [ -b "$(awk -v point="$votes" '$2 == point { print $1 }' /proc/mounts)" ]
+}
 
 # A disk that is detached and attached again gets another name.
 follow_device() {

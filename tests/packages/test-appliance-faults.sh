@@ -64,9 +64,10 @@ prlimit --pid "${PID[wit1]}" --fsize=unlimited:unlimited
 must 'when the storage works again, so does the witness, despite Scroll Lock' await 90 logged ready.txt pgmesh_as db1 ready
 tell_emulator sendkey scroll_lock
 
+must 'the console shows that too' await 30 not screen_has 'it has no working disk'
 tell_emulator device_del votes
 must 'a detached disk is noticed' await 90 screen_has 'it has no working disk'
-tell_emulator "drive_add 0 file=$votes,format=raw,if=none,id=again"
+tell_emulator "drive_add 0 file=$votes,format=raw,if=none,id=again,file.locking=off"
 tell_emulator device_add virtio-blk-pci,drive=again
 must 'it is found under its new name' await 90 console_has 'stores its votes on /dev/vdc'
 must 'and the witness votes again' await 90 logged ready.txt pgmesh_as db1 ready
