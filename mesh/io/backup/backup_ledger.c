@@ -368,12 +368,17 @@ static bool needs_repeat(const struct backup_run *run, const struct backup_run *
            (run->verdict != BACKUP_GOOD && run->term < term);
 }
 
-/* A dump does not make up for a physical backup. */
+/* A dump does not make up for a physical backup, nor does a later backup for a damaged one on which it may build. */
 static bool has_alternative(const struct backup_runs *runs, const struct backup_run *withdrawn)
 {
-    for (const struct backup_run *run = runs->of; run < runs->of + runs->n; run++)
-        if (is_good(run) && (run->nature != BACKUP_UNSEEN || withdrawn->nature == BACKUP_UNSEEN))
+    for (const struct backup_run *run = runs->of; run < runs->of + runs->n; run++) {
+        bool may_depend = withdrawn->verdict == BACKUP_UNRESTORABLE && withdrawn->nature != BACKUP_UNSEEN &&
+                          run->success.finished_at > withdrawn->success.finished_at;
+
+        if (is_good(run) && !may_depend &&
+            (run->nature != BACKUP_UNSEEN || withdrawn->nature == BACKUP_UNSEEN))
             return true;
+    }
     return false;
 }
 
