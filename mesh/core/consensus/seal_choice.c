@@ -204,8 +204,10 @@ static const struct sealed_statement *find_reachable(const struct core *c, const
         return NULL;
 
     for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++) {
-        bool may_win =
-            database_is_willing(c, member_index(c, s->sealed.id)) && !seal_is_stuck(c, s->sealed.id);
+        /* A server that has just failed, or vetoed its promotion, would otherwise be tried for ever. */
+        bool may_win = s->sealed.id != base->primary &&
+                       database_is_willing(c, member_index(c, s->sealed.id)) &&
+                       !seal_is_stuck(c, s->sealed.id);
 
         if (may_win && seal_is_usable(base, s) && !is_unreachable(c, s) &&
             (!found || seal_is_better(c, base, s, found)))
