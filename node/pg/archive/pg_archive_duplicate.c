@@ -89,7 +89,8 @@ void pg_archive_duplicate_restore(struct hand *h)
 static bool fetch_file(struct hand *h, const char *restore_command, const char *name, int limit_ms,
                        char fetched[static FILE_PATH_SIZE])
 {
-    static const char *const nothing_more[] = {NULL};
+    /* An asynchronous archive-get of pgBackRest would compete with our own archive-push for their lock. */
+    static const char *const synchronous[] = {"PGBACKREST_ARCHIVE_ASYNC=n", NULL};
     static struct pg_run run; /* used only by the archive thread */
     char command[COMMAND_SIZE];
 
@@ -101,7 +102,7 @@ static bool fetch_file(struct hand *h, const char *restore_command, const char *
     run =
         (struct pg_run){.program = "/bin/sh",
                         .args = {"-c", "cd \"$1\" && eval \"$2\"", "sh", h->config->data_dir, command, NULL},
-                        .environment = nothing_more,
+                        .environment = synchronous,
                         .lasting = true,
                         .limit_ms = limit_ms};
 
