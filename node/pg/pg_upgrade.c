@@ -12,6 +12,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
+#include "node/pg/archive/pg_archive_audit.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/datadir/pg_dir.h"
@@ -483,15 +484,6 @@ static bool renew_kept(struct hand *h, const struct pg_upgrade_note *n, const st
            wake_kept(h, n, c, run, err);
 }
 
-/* A backup of the present timeline may have expired the ones that lead to the previous data. */
-static bool has_own_backup(struct hand *h, const struct pg_control *stopped)
-{
-    const struct wal_folder wal = {.data_dir = h->config->data_dir};
-    lsn_t fork = wal_reader_find_fork(wal.data_dir, stopped->timeline);
-
-    return wal_last_backup(&wal) > wal_place(fork, stopped->segment_bytes);
-}
-
 static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
                     const struct pg_control *stopped, struct pg_run *run, struct problem *err)
 {
@@ -522,7 +514,7 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
                        : renew_kept(h, n, c, stopped, run, err));
     if (!ok)
         return false;
-    if (replays && !has_own_backup(h, stopped))
+    if (replays && !pg_archive_audit_has_backup(h, stopped->timeline, stopped->segment_bytes))
         pg_restore_origin_note(h, c->fresh, false);
 
     /* Only the data go back.  The present rules and settings replace the host's files in the old directory. */

@@ -1,6 +1,7 @@
 #include "node/pg/archive/pg_archive_audit.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -8,7 +9,9 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/archive/pg_archive_gap.h"
+#include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/wal/pg_wal_reader.h"
@@ -143,6 +146,23 @@ static bool ask_server(struct archive_audit *a)
            pgbackrest_put_command(&(struct text){q.command, sizeof q.command, 0}, &q.tool);
 }
 
+/* PostgreSQL keeps only the last backup history file, so the next clone would remove all trace of a backup. */
+bool pg_archive_audit_has_backup(struct hand *h, uint32_t timeline, uint32_t segment_bytes)
+{
+    const struct wal_folder wal = {.data_dir = h->config->data_dir};
+    char noted[16], text[16];
+
+    snprintf(text, sizeof text, "%" PRIu32 "\n", timeline);
+    if (pg_process_noted(h, "backed_up", noted, sizeof noted) && strtoul(noted, NULL, 10) == timeline)
+        return true;
+    if (wal_last_backup(&wal) <= wal_place(wal_reader_find_fork(wal.data_dir, timeline), segment_bytes))
+        return false;
+
+    if (!pg_process_note(h, "backed_up", text))
+        pg_archive_mark_fail("hand.backed_up");
+    return true;
+}
+
 void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archived, uint32_t segment_bytes,
                             bool is_behind)
 {
@@ -175,6 +195,7 @@ void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archi
     }
     if (has_advanced)
         a->archived = archived;
+    a->has_backup = a->has_backup || pg_archive_audit_has_backup(h, q.timeline, q.bytes);
     a->has_waited = is_behind;
 
     const instant began = fence_now();
