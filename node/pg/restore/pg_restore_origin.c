@@ -60,6 +60,24 @@ static int64_t find_backup_time(const char *fresh)
     return MAX(started, MAX(label, manifest));
 }
 
+/* A copy that was made by other means says nothing of what pgBackRest's repository can restore. */
+static bool is_outside_repository(struct hand *h, const char *fresh)
+{
+    char command[CONFIG_PARAMETER_SIZE], path[FILE_PATH_SIZE];
+    struct pg_config_state s = {.nobody = true};
+
+    pg_config_read_own(h, &s);
+    pg_config_find_archive_command(command, h->config, &s);
+    pg_config_forget_own(&s);
+    if (strstr(command, "pgbackrest") == NULL || !file_path(path, fresh, "backup_label.old"))
+        return false;
+
+    char *label = file_read(path, READ_FLAGS, FILE_TEXT_MAX, NULL, NULL);
+    bool is_outside = label != NULL && strstr(label, "\nLABEL: pgBackRest") == NULL;
+    free(label);
+    return is_outside;
+}
+
 bool pg_restore_origin_forget(struct hand *h)
 {
     return pg_process_note(h, "origin", NULL);
@@ -72,7 +90,7 @@ void pg_restore_origin_note(struct hand *h, const char *fresh, bool is_from_back
     bool is_read = pg_process_control_of(h, fresh, &made, NULL);
 
     snprintf(text, sizeof text, "%" PRIu64 " %" PRIu32 " %" PRId64 "\n", h->goal.system_id, made.timeline,
-             is_from_backup ? find_backup_time(fresh) : 0);
+             is_from_backup && !is_outside_repository(h, fresh) ? find_backup_time(fresh) : 0);
     if (!is_read || !pg_process_note(h, "origin", text))
         log_event(LOG_LEVEL_WARNING, "backup_needed",
                   "could not record the origin of the restored data, so existing backups no longer count");
