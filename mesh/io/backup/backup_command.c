@@ -49,12 +49,25 @@ static bool is_program(struct word w)
            (begins_with(next, "--") || is_word(next, "backup") || is_word(next, "expire"));
 }
 
+/* Tells whether another command has begun between the two words, other than in parentheses. */
+static bool is_in_next_command(struct word program, struct word w)
+{
+    int depth = 0;
+
+    for (const char *p = program.at; p < w.at; p++) {
+        depth += (*p == '(') - (*p == ')');
+        if (depth <= 0 && (*p == ';' || *p == '|' || (p[0] == '&' && p[1] == '&')))
+            return true;
+    }
+    return false;
+}
+
 /* Returns the first argument of `program` that is `name`, or begins with "name=". */
 static struct word find_argument(struct word program, const char *name)
 {
     struct word w = find_next(program);
 
-    for (; w.length > 0 && !is_program(w); w = find_next(w))
+    for (; w.length > 0 && !is_program(w) && !is_in_next_command(program, w); w = find_next(w))
         if (is_word(w, name) || (begins_with(w, name) && w.at[strlen(name)] == '='))
             return w;
     return (struct word){w.at, 0};
