@@ -28,6 +28,9 @@
 #include "node/pg/settings/pg_tls_watch.h"
 #include "node/pg/state/pg_network.h"
 
+/* These findings are about the settings of one run.  A stopped server that they barred would never be started for an election. */
+#define ENDS_WITH_SERVER (PREFLIGHT_RESTART | PREFLIGHT_DELAYED | PREFLIGHT_RECOVERY_TARGET)
+
 enum {
     COMMITS_EVERY_MS = 500,
     COMMITS_MS_PER_SESSION = 1,
@@ -90,7 +93,7 @@ static void status_close(struct status *s)
     s->lists_witness = false;
     pg_standbys_forget(&s->senders);
     s->preflight_at = s->defaults_at = instant_never();
-    s->preflight &= ~(uint64_t)PREFLIGHT_RESTART; /* the next server has begun with the new values */
+    s->preflight &= ~(uint64_t)ENDS_WITH_SERVER; /* the next server has begun with the new values */
 }
 
 static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const char *sql)
@@ -570,7 +573,7 @@ void *pg_probe_status(void *hand)
             status_standby(&s, top);
         } else {
             hand_edit(s.h);
-            s.h->sample.preflight &= ~(uint64_t)PREFLIGHT_RESTART;
+            s.h->sample.preflight &= ~(uint64_t)ENDS_WITH_SERVER;
             s.h->sample.restart_for[0] = '\0';
             s.h->scrub.is_known = false;
             post_if_new(&s, false);

@@ -28,6 +28,7 @@ must 'the primary is lost too' await 30 member_is db1 '.heard_ms > 14000'
 expect 'the recovery is refused' refuses 'db3 is a delayed standby' recover
 sed -i '/^delay/d' "$work/mesh/db3/node.conf"
 kill -HUP "${PID[db3]}"
+must 'the new agent finds the former delay still in effect' await 30 member_is db3 '.delay_ms == 0 and any(.preflight[]; . == "delayed")'
 must 'it succeeds without the delay' await 30 logged recover.txt recover
 expect '... and has that commit' shows 'SELECT count(*) FROM ledger' 1
 exit "$failed"
