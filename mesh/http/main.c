@@ -145,7 +145,15 @@ static bool nobody_to_ask(void *arg, struct passphrase *p, struct problem *err)
              "--no-passphrase.");
 }
 
-static bool read_operator(const struct config *c, struct http *h, struct problem *err)
+static bool is_key_of_member(const struct cluster *c, const struct key *key)
+{
+    for (const struct cluster_member *m = c->members; m < c->members + c->n; m++)
+        if (!role_is_person(m->member.role) && memcmp(m->member.key, key->public, KEY_SIZE) == 0)
+            return true;
+    return false;
+}
+
+static bool read_operator(const struct config *c, struct http *h, bool is_check, struct problem *err)
 {
     if (c->http_operator_key[0] == '\0')
         return true;
@@ -159,7 +167,14 @@ static bool read_operator(const struct config *c, struct http *h, struct problem
                  c->http_operator_key, h->cluster->name);
     problem_detail(err, "The key is not listed in cluster file \"%s\", and was not added with \"pgmesh "
                         "operator add\".", c->cluster_file);
-    return problem_hint(err, "\"pgmesh operator list\" shows who may run commands.");
+    problem_hint(err, "\"pgmesh operator list\" shows who may run commands.");
+    if (is_check || is_key_of_member(h->cluster, &h->key))
+        return false;
+
+    /* The key may have been replaced or removed since the last start, and load balancers need the health checks. */
+    log_problem(LOG_LEVEL_ERROR, "http-key", err);
+    *err = (struct problem){0};
+    return true;
 }
 
 static bool read_all(const char *file, bool is_check, struct server_options *o, struct problem *err)
@@ -177,15 +192,7 @@ static bool read_all(const char *file, bool is_check, struct server_options *o, 
         return false;
     if (cluster_find(&cluster, config.member) == NULL)
         return config_check_cluster(&config, &cluster, err);
-
-    /* Load balancers need the health checks, also after the key has been replaced or removed. */
-    if (!read_operator(&config, o->http, err)) {
-        if (is_check)
-            return false;
-        log_problem(LOG_LEVEL_ERROR, "http-key", err);
-        *err = (struct problem){0};
-    }
-    return token_read(config.http_tokens, &o->http->tokens, err) &&
+    return read_operator(&config, o->http, is_check, err) && token_read(config.http_tokens, &o->http->tokens, err) &&
            hook_read(config.webhooks, &o->http->hooks, err) &&
            peers_read(config.http_clusters, &o->http->others, err) && read_tls(&config, o, err);
 }

@@ -24,6 +24,9 @@ complains 'tokens that others can read' 'tokens' 78 --config "$conf" --check
 chmod 600 tokens
 complains 'keys and tokens' 'configuration is valid' 0 --config "$conf" --check
 sed "s,^http_operator_key.*,http_operator_key = $PWD/orders/wit2/member.key," "$conf" >orders/wit1/foreign.conf
+complains "a member's key" 'does not belong to an operator' 78 --config orders/wit1/foreign.conf
+"$pgmesh" init --cluster former --out former --open-root-key --member db1,database,fra,192.0.2.1 --durability async >/dev/null 2>&1
+sed -i 's,orders/wit2/member.key,former/operator/operator.key,' orders/wit1/foreign.conf
 complains "a key that is no operator's" 'does not belong to an operator' 78 --config orders/wit1/foreign.conf --check
 sed 's,^http_listen.*,http_tls_cert = tokens,' "$conf" >orders/wit1/half.conf
 complains 'half of TLS' 'only one of' 78 --config orders/wit1/half.conf
