@@ -432,7 +432,6 @@ static int start_again(struct inspect *x, struct init *in, const struct cluster 
     return init_start_again(x, c, p->out, &in->door);
 }
 
-/* --bootstrap adopt with the data directory of a server on this host means the same as --adopt. */
 static bool take_server(struct init *in, struct problem *err)
 {
     if (!in->has_durability && adopt_patroni_is_strict(in->adoption.from.data)) {
@@ -443,6 +442,7 @@ static bool take_server(struct init *in, struct problem *err)
     return adopt_take(&in->adoption, &in->plan, err);
 }
 
+/* --bootstrap adopt with the data directory of a server on this host means the same as --adopt. */
 static bool adopt(struct init *in, struct problem *err)
 {
     if (in->adopts)
