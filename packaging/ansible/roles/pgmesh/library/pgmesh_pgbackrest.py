@@ -162,10 +162,12 @@ def has_segment(module: Any, segment: str) -> bool:
 
 
 def push_histories(module: Any) -> None:
-    """A new backup does not replace these files. One that the repository refuses is there already."""
+    """A new backup does not replace these files. A failure must not keep the play from starting that backup."""
     for history in Path(module.params["server"]["data_dir"], "pg_wal").glob("*.history"):
-        with contextlib.suppress(TrialError):
+        try:
             run_as_postgres(module, ["pgbackrest", "--stanza=" + module.params["stanza"], "--no-archive-async", "archive-push", str(history)])
+        except TrialError as error:
+            module.warn("Could not archive %s, which a rebuild may need: %s" % (history, error))
 
 
 def try_archiver(module: Any, path: Path) -> dict[str, bool]:
