@@ -223,8 +223,9 @@ history_start() {
 }
 history_holds() {
     kill -TERM "$history_pid"
-    await 20 not kill -0 "$history_pid" 2>/dev/null &&
-        in_net app "$LIVE_ROOT/tests/live/programs/list_append.py" check "${history_options[@]}" "$(all_databases)" "$work/log/history.json"
+    await 20 not kill -0 "$history_pid" 2>/dev/null || return 1
+    in_net app "$LIVE_ROOT/tests/live/programs/list_append.py" check "${history_options[@]}" \
+        "host=${ADDRESS[$(primary)]} user=app dbname=app connect_timeout=60" "$work/log/history.json"
 }
 
 # pgbench's bank beside the writer, through one connection string; begun again whenever it breaks off.

@@ -30,10 +30,18 @@ APPEND = ("INSERT INTO lists VALUES (%(key)s, ARRAY[%(value)s::int]) ON CONFLICT
 
 
 def connect(conninfo):
+    """Tries each host by itself, because Debian 12's psycopg gives up on all of them when one times out."""
     import psycopg
-    connection = psycopg.connect(conninfo, prepare_threshold=None)
-    connection.isolation_level = psycopg.IsolationLevel.SERIALIZABLE
-    return connection
+    errors = []
+    for host in psycopg.conninfo.conninfo_to_dict(conninfo)["host"].split(","):
+        try:
+            connection = psycopg.connect(conninfo, host=host, prepare_threshold=None)
+        except psycopg.OperationalError as error:
+            errors.append(f"{host}: {error}")
+            continue
+        connection.isolation_level = psycopg.IsolationLevel.SERIALIZABLE
+        return connection
+    raise psycopg.OperationalError("; ".join(errors))
 
 
 def interrupt(connection, transaction, cancel):
@@ -67,7 +75,9 @@ def attempt(connection, transaction, keys, cancel):
         connection.close()
         return "unknown" if committing and error.sqlstate != "40001" else "failed"
     finally:
+        # A cancel that is still on its way would meet the next transaction, which is not marked.
         timer.cancel()
+        timer.join()
 
 
 def run_client(conninfo, number, values, history, stop):
