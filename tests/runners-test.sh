@@ -73,8 +73,12 @@ export LIVE_RETRY=1
 plant 1 'not ok x: too slow'
 counted '1 passed, 0 failed' 'a test that passes the second time' "${live[@]}"
 expect 'it is listed with its first failure' ends_with 'FLAKY tests/live/run.sh test_x.sh: x: too slow'
-plant 2 'not ok x: too slow'
+plant 1 'no answer\nnot ok x: too slow'
+counted '1 passed, 0 failed' 'the same with a reason' "${live[@]}"
+expect 'the reason is listed' ends_with 'x: too slow (no answer)'
+plant 2 'no answer\nnot ok x: too slow'
 counted '0 passed, 1 failed' 'there is one retry only' "${live[@]}"
+expect 'that failure has its reason too' ends_with 'x: too slow (no answer)'
 for said in 'not ok x: every acknowledged row is there' 'not ok x: there are never two primaries' 'not ok x: too slow\n# UNSAFE: the ledger'; do
     plant 1 "$said"
     counted '0 passed, 1 failed' "never retried: ${said##*: }" "${live[@]}"

@@ -53,12 +53,12 @@ record() { # stage, limit, exit status, seconds taken, command, [processor secon
         { sub(/\r$/, ""); gsub(/\t/, " ") }
         /^# its hosts used /  { hosts += $5 }
         /^# took [0-9.]+ s.*: / { hold("took", $3); hold("cost", $3 " " (substr($5, 2) + 0) " " (hosts + 0)); hosts = 0
-                                tests++; release(substr($0, index($0, ": ") + 2)); next }
+                                tests++; release(substr($0, index($0, ": ") + 2)); before = ""; next }
         /^FLAKY /             { hold("flaky", $0); next }
         /^ok .*# SKIP/        { hold(strict ? "failed" : "skipped", substr($0, 4)); lines++; next }
         /^ok /                { hold("passed", substr($0, 4)); lines++; notes = 0 }
         /^not ok /            { hold("failed", substr($0, 8) before); lines++; notes = 8 }
-                              { before = /^# not within|^# came true/ ? " (" substr($0, 3, 120) ")" : "" }
+                              { before = /^((not )?ok |$)/ ? "" : " (" substr($0, /^# / ? 3 : 1, 160) ")" }
         /^# / && notes        { hold("note", substr($0, 1, 200)); notes-- }
         !error && /error:|ERROR: |undefined reference|^seed .*invariant/ { error = $0 }
         /./ && !/^(ok |make.*\*\*\*)/ { last = $0 }

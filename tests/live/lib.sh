@@ -114,11 +114,14 @@ keep_logs() {
 }
 
 live_end() {
-    local code=$? name pid
+    local code=$? command=${BASH_COMMAND%%$'\n'*} name pid
     trap '' INT TERM HUP
     trap - EXIT
     set +e
-    [ "$code" -eq 0 ] || [ "$code" -ge 128 ] || [ "$failed" = 1 ] || not_ok "the script ended early, with status $code"
+    if [ "$code" -ne 0 ] && [ "$code" -lt 128 ] && [ "$failed" != 1 ]; then
+        say "the last command was: $command"
+        not_ok "the script ended early, with status $code"
+    fi
     if [ -n "$work" ]; then
         { [ "$failed" = 0 ] && [ "$code" = 0 ]; } || [ "${LIVE_RETRY:-0}" != 1 ] || check_ledger_after_failure
         [ -z "$cgroup" ] || awk '$1 == "usage_usec" { printf "# its hosts used %.1f s of processor time\n", $2 / 1e6 }' "$cgroup/cpu.stat"

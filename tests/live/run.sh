@@ -99,6 +99,13 @@ try_first() { # file
     return "$status"
 }
 
+# Whoever reads the summary may not have the logs. The line before a failure usually has its reason.
+explain_failure() { # file with the output
+    awk '/^not ok / && !failures++ { printf "%s%s", substr($0, 8), before }
+        failures == 1 && / (\+takeover|guard_late) / { printf " (%s)", substr($0, 3, 160) }
+        { before = /^(ok |$)/ ? "" : " (" substr($0, 1, 160) ")" }' "$1"
+}
+
 try_again() { # file
     local first=$held/${1##*/} second=$held/second name logs
     name=$(name_of "$1")
@@ -111,7 +118,7 @@ try_again() { # file
         return 1
     fi
     cat "$second"
-    echo "FLAKY $(repeat_command "$1"): $(sed -n 's/^not ok //p' "$first" | head -n 1) (logs: $logs.first)"
+    echo "FLAKY $(repeat_command "$1"): $(explain_failure "$first") (logs: $logs.first)"
 }
 
 sets_of() { # file

@@ -21,7 +21,7 @@ init wrong 10.0.3.7 &
 waiting=$!
 must 'init with a mistyped address prints a token' await 30 find_token wrong
 must 'db2 joins' join db2
-at wit1 userdel pgmesh
+at wit1 userdel --force pgmesh 2>/dev/null # The witness of another test may run under the same user ID.
 expect 'a witness whose user is missing cannot be installed' not join wit1 --member wit1
 expect 'and the error keeps its lines' eval 'said join-wit1 "^pgmesh-member: " && said join-wit1 "^DETAIL: " && ! said join-wit1 "?DETAIL"'
 must 'init ends' wait "$waiting"
