@@ -11,7 +11,7 @@
 # With --released as the first argument, the tests run on the programs of the last release, or with --released=COMMIT on
 # those of that commit.
 #
-# LIVE_JOBS        tests at a time; by default two for each processor and one more
+# LIVE_JOBS        tests at a time; by default one for each processor and one more
 # LIVE_TIMEOUT     seconds of an idle machine for each test; by default what its line `# LIMIT: N` says, or 150
 # LIVE_RETRY=1     a test that fails is run once more alone, and is listed as FLAKY if it then passes;
 #                  a failure that concerns rows or two primaries is never retried
@@ -25,7 +25,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib/jobs.sh
 export PGMESH_BUILD=${PGMESH_BUILD:-build/default}
 
-# At the 200 rows a second of the benchmarks, the writers of five tests take a whole processor.
+# At the 200 rows a second of the benchmarks, the writer of each test takes a fifth of a processor.
 export WRITER_EVERY_MS=${WRITER_EVERY_MS:-30}
 
 MEMORY_PER_TEST_MB=1200
@@ -40,8 +40,9 @@ limit_of() { sed -n 's/^# LIMIT: //p' "$1" | grep . || echo 150; } # file
 repeat_command() { echo "${LIVE_REPEAT:+$LIVE_REPEAT }tests/live/run.sh ${released:+$released }${1##*/}"; } # file
 memory_mb() { awk '$1 == "MemAvailable:" { print int($2 / 1024) }' /proc/meminfo; }
 
+# More clusters would starve each other of processor time, and a starved primary is rightly replaced.
 default_jobs() {
-    local jobs=$(($(nproc) * 2 + 1)) fit=$(($(memory_mb) / 600))
+    local jobs=$(($(nproc) + 1)) fit=$(($(memory_mb) / 600))
     jobs=$((jobs > 12 ? 12 : jobs))
     echo $((fit < 1 ? 1 : fit < jobs ? fit : jobs))
 }
