@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -12,6 +13,7 @@
 #include "mesh/io/util/timestamp.h"
 #include "node/pg/restore/pg_restore_backup.h"
 #include "node/pg/wal/pg_wal_reader.h"
+#include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 
@@ -24,20 +26,28 @@ struct backup {
     json_int_t bytes;
 };
 
-/* The list is longer than the output that pg_run() keeps, so it passes through the still empty new directory. */
-static json_t *list_backups(struct pg_restore_job *job, const char *pgbackrest)
+/* In the arguments, $3 stands for `path`, and $4 for the present data directory. */
+static bool run_tool(struct pg_restore_job *job, const char *pgbackrest, const char *arguments,
+                     const char *path)
 {
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run;
+
+    run = (struct pg_run){
+        .program = "/bin/sh",
+        .environment = nothing_more,
+        .lasting = true,
+        .args = {"-c", "eval \"$1 $2\"", "sh", pgbackrest, arguments, path, job->copy.root, NULL}};
+    return pg_restore_run(job, &run) == 0;
+}
+
+/* The list is longer than the output that pg_run() keeps, so it passes through the still empty new directory. */
+static json_t *list_backups(struct pg_restore_job *job, const char *pgbackrest)
+{
     char path[PG_DIR_PATH + 32];
 
     snprintf(path, sizeof path, "%s/pgmesh.restore.info", job->copy.fresh);
-    run = (struct pg_run){.program = "/bin/sh",
-                          .environment = nothing_more,
-                          .lasting = true,
-                          .args = {"-c", "eval \"$1\" --log-level-console=off --output=json info >\"$2\"",
-                                   "sh", pgbackrest, path, NULL}};
-    bool listed = pg_restore_run(job, &run) == 0;
+    bool listed = run_tool(job, pgbackrest, "--log-level-console=off --output=json info >\"$3\"", path);
     hand_files_as_postgres(job->h, true);
     json_t *info = listed ? json_load_file(path, 0, NULL) : NULL;
     unlink(path);
@@ -170,6 +180,39 @@ static struct pg_restore_set find_set(const json_t *backups, const struct backup
     return set;
 }
 
+/* Returns a data directory with the history of the target timeline.  If a restore has discarded that timeline, only the
+ * archive may have its file. */
+static const char *fetch_history(struct pg_restore_job *job, const char *pgbackrest)
+{
+    char path[PG_DIR_PATH + 32];
+
+    if (job->timeline <= 1 || wal_reader_find_fork(job->copy.root, job->timeline) != 0)
+        return job->copy.root;
+
+    snprintf(path, sizeof path, "%s/pg_wal", job->copy.fresh);
+    hand_files_as_postgres(job->h, true);
+    bool is_made = mkdir(path, 0700) == 0;
+    hand_files_as_postgres(job->h, false);
+    if (!is_made)
+        return job->copy.root;
+
+    /* If this fails, no backup is ruled out, and PostgreSQL refuses a wrong one. */
+    snprintf(path, sizeof path, "%s/pg_wal/%08X.history", job->copy.fresh, job->timeline);
+    run_tool(job, pgbackrest, "--pg1-path=\"$4\" archive-get \"${3##*/}\" \"$3\"", path);
+    return job->copy.fresh;
+}
+
+/* pgBackRest refuses to restore into a directory that is not empty. */
+static void drop_history(const struct pg_restore_job *job)
+{
+    char path[PG_DIR_PATH + 32];
+
+    snprintf(path, sizeof path, "%s/pg_wal", job->copy.fresh);
+    hand_files_as_postgres(job->h, true);
+    pg_process_remove_tree(path);
+    hand_files_as_postgres(job->h, false);
+}
+
 bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest,
                               char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err)
 {
@@ -185,17 +228,21 @@ bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest
     }
 
     /* Find the newest usable backup before the target, and the oldest for the message if there is none. */
+    const char *history = fetch_history(job, pgbackrest);
     json_array_foreach(json_object_get(json_array_get(info, 0), "backup"), i, one)
     {
         if (!read_backup(one, &b))
             continue;
-        bool abandoned = wal_reader_is_abandoned(job->copy.root, job->timeline, b.timeline, b.end);
+        bool abandoned = wal_reader_is_abandoned(history, job->timeline, b.timeline, b.end);
         any_known = true;
         if (!abandoned && (oldest.label == NULL || b.ended_us < oldest.ended_us))
             oldest = b;
         if (!abandoned && precedes_target(job, &b) && b.ended_us >= chosen.ended_us)
             chosen = b;
     }
+
+    if (history == job->copy.fresh)
+        drop_history(job);
 
     /* Without a list, the restore command reports what is wrong with the repository. */
     bool ok = chosen.label ? check_room(job, &chosen, err) : !any_known || refuse_target(job, &oldest, err);

@@ -140,6 +140,8 @@ must '... with the rows of that time' await 90 all_have '1 2 3'
 # ---- undone, from the data of a former standby --------------------------------------------------------------------------
 
 must 'all have settled' await 30 settled 1
+undone=$(timeline) while_restored=$(now)
+insert 9
 must 'the primary moves' logged switchover.txt pgmesh_as db1 switchover --to "$(other_than "$(primary)")"
 must 'the standby follows' await 60 settled 1
 newer=$work/$(primary)/newer
@@ -148,6 +150,8 @@ expect 'a backup from before a tablespace is refused' refuses_restore 'use a lat
 must 'the restore is undone, although a tablespace is newer' restores --undo
 must '... with every row from before it' await 90 all_have '1 2 5'
 expect '... and that tablespace is still there' test -d "$newer/PG_15_0"
+rm -f "$work/$(primary)/data/pg_wal/$(printf %08X.history "$undone")" # Only the server that made the restore is sure to have it.
+expect 'the undone data are reached without their history file' restores --to "$while_restored" --dry-run
 insert 6
 
 # ---- a crash during the replay ------------------------------------------------------------------------------------------
