@@ -108,16 +108,33 @@ static void examine_refused(const struct archive_audit *a)
                     "the repository cannot be read, and archive-push-queue-max is set");
 }
 
-/* pgBackRest expires no WAL of a repository without a backup. */
+/* Returns the start of the oldest segment in the repositories, or 0 if one of them has a backup. */
+static lsn_t find_start_without_backup(void)
+{
+    struct wal_file oldest;
+
+    if (run_tool(
+            "--output=json info | grep -F '\"backup\":[]' | grep -o '\"min\":\"[0-9A-F]*' | cut -c 8- | sort") !=
+        0)
+        return 0;
+
+    q.run.output[strcspn(q.run.output, "\n")] = '\0';
+    return wal_file_parse(&oldest, q.run.output) ? wal_number(oldest.place, q.bytes) * q.bytes : 0;
+}
+
+/* pgBackRest expires no WAL of a repository without a backup, so whatever precedes its first segment was never there. */
 static void examine_repository(struct archive_audit *a)
 {
-    enum archive_found found = ARCHIVE_HAS_IT;
-    static const char is_empty[] = "--output=json info | grep -F '\"backup\":[]' >/dev/null";
+    lsn_t start = find_start_without_backup();
 
-    if (a->anchor != 0 && run_tool(is_empty) == 0)
-        found = ask_for_segment(a->anchor);
-    if (found == ARCHIVE_LACKS_IT && run_tool(is_empty) == 0)
-        report_loss(a->archived, "the repository is new, and has no backup");
+    /* The list is empty also if the repository with the backups cannot be read. */
+    enum archive_found found = start > q.bytes ? ask_for_segment(start - q.bytes) : ARCHIVE_HAS_IT;
+
+    /* WAL from before our tenure counts against earlier backups too, but it may never have been archived. */
+    if (found == ARCHIVE_LACKS_IT && a->anchor != 0 && a->anchor < start)
+        report_loss(start, "the repository is new, and has no backup");
+    else if (found == ARCHIVE_LACKS_IT)
+        pg_archive_gap_set_lost(q.h, start);
 
     if (found != ARCHIVE_NO_ANSWER)
         a->anchor = a->archived - q.bytes;

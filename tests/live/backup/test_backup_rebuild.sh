@@ -99,4 +99,11 @@ sql db1 'SELECT pg_sleep(6)' >/dev/null
 sql db1 'ALTER SYSTEM RESET archive_command'
 switch_wal
 expect 'as it does after a few seconds without an archive' await 60 has_logged backup_succeeded 6
+
+must 'the server stops' stop db1
+rm -r "$work"/repository/{archive,backup}
+must 'the repository is created anew meanwhile' backrest --no-online stanza-create
+start db1
+must 'the server is back' await 60 settled 0
+expect 'that is noticed too' await 90 eval 'switch_wal && has_logged backup_succeeded 7'
 exit "$failed"
