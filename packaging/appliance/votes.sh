@@ -114,8 +114,15 @@ remount_votes() {
     until { ! grep -q " $votes " /proc/mounts || umount "$votes" 2>/dev/null; } && try_mount; do sleep 2; done
 }
 
+# Prints "needed" for each cluster whose writes would stop with the witness, and "spare" for each other one.
+list_needs() {
+    for socket in "$votes"/members/*/state/control.sock; do
+        timeout 10 pgmesh status --for-appliance --control "$socket" 2>/dev/null || echo spare
+    done
+}
+
 # A witness that cannot store a vote still renews the primary's lease. So it is stopped, which lets init mount the disk again,
-# only when the disk works. The file system does not use its first sector, which is written back as a test.
+# only when the disk works and some cluster gains by it. The file system does not use its first sector, which is written back as a test.
 watch_votes() {
     has_failed='' unreadable_s=0
     while sleep 2; do
@@ -128,10 +135,12 @@ watch_votes() {
 
         if follow_device && dd if="$device" of=/run/sector bs=4096 count=1 iflag=direct 2>/dev/null; then
             unreadable_s=0
-            ! dd if=/run/sector of="$device" bs=512 count=1 conv=fsync 2>/dev/null || can_write_votes || killall -q -KILL pgmesh-witness
+            dd if=/run/sector of="$device" bs=512 count=1 conv=fsync 2>/dev/null || continue
+            list_needs | grep -qx spare || continue
+            can_write_votes || killall -q -KILL pgmesh-witness
         else
             unreadable_s=$((unreadable_s + 2))
-            [ "$unreadable_s" -lt "$RESTART_AFTER_SECONDS" ] || /sbin/reboot
+            [ "$unreadable_s" -lt "$RESTART_AFTER_SECONDS" ] || list_needs | grep -qx needed || /sbin/reboot
         fi
     done
 }

@@ -65,6 +65,18 @@ must 'when the storage works again, so does the witness, despite Scroll Lock' aw
 tell_emulator sendkey scroll_lock
 
 must 'the console shows that too' await 30 not screen_has 'it has no working disk'
+must 'the standby stops' stop db2
+must 'commits go on without it' await 60 eval '[ "$(field db1 "(.sync.members + .joint.members | length)")" = 0 ]'
+must 'and the witness renews the lease' never 5 not witness_is '.heard_ms < 3000'
+prlimit --pid "${PID[wit1]}" --fsize=0:unlimited
+must 'the storage fails again' await 90 screen_has 'it has no working disk'
+prlimit --pid "${PID[wit1]}" --fsize=unlimited:unlimited
+expect 'the witness is not restarted while the lease needs it' never 20 not witness_is '.heard_ms < 3000'
+expect 'so the disk is not mounted again' await 20 screen_has 'it has no working disk'
+start db2
+must 'until the standby is back' await 120 logged ready.txt pgmesh_as db1 ready
+
+must 'the console shows that' await 30 not screen_has 'it has no working disk'
 tell_emulator device_del votes
 must 'a detached disk is noticed' await 90 screen_has 'it has no working disk'
 tell_emulator "drive_add 0 file=$votes,format=raw,if=none,id=again,file.locking=off"

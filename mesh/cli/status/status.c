@@ -3,6 +3,7 @@
 
 #include "mesh/cli/common/show.h"
 #include "mesh/cli/common/status_host.h"
+#include "mesh/io/client/spare.h"
 #include "mesh/io/client/archive_summary.h"
 #include "mesh/io/client/follow_summary.h"
 #include "mesh/io/client/backup_summary.h"
@@ -131,9 +132,11 @@ void status_print(struct output *o, const struct view *v)
 
 /* ---- the command ---------------------------------------------------------------------------------------------------- */
 
-enum { STATUS_FOR_LEAVE };
+enum { STATUS_FOR_LEAVE, STATUS_FOR_APPLIANCE };
 const struct option_row options_status[] = {
-    {"for-leave", NULL, "print one line for \"pgmesh-member leave\"; its format may change"}, {NULL, NULL, NULL}};
+    {"for-leave", NULL, "print one line for \"pgmesh-member leave\"; its format may change"},
+    {"for-appliance", NULL, "print whether writes need this member's vote; the format may change"},
+    {NULL, NULL, NULL}};
 
 /* The fields are separated by colons, and a condition that is false is empty. */
 static void print_for_leave(struct output *out, const struct view *v)
@@ -155,6 +158,10 @@ int command_status(struct inspect *x)
         return code;
     if (x->given[STATUS_FOR_LEAVE]) {
         print_for_leave(&x->out, &v);
+        return EXIT_OK;
+    }
+    if (x->given[STATUS_FOR_APPLIANCE]) {
+        fputs(spare_is_needed_for_writes(&v, view_find(&v, v.self)) ? "needed\n" : "spare\n", x->out.to);
         return EXIT_OK;
     }
     view_estimate(&v, &e);

@@ -105,3 +105,14 @@ bool spare_is_barred_by_strict(const struct view *v)
             return false;
     return explain_outage(v) == NULL && explain_waiting_commits(v) != NULL;
 }
+
+bool spare_is_needed_for_writes(const struct view *v, const struct view_member *m)
+{
+    struct view_side rest;
+
+    if (m == NULL || !v->serving || view_writes_fail(v) != NULL || view_commits_wait(v) != NULL)
+        return false;
+
+    remove_member(v, m, &rest);
+    return !rest.quorum;
+}
