@@ -64,13 +64,24 @@ follow_device() {
     [ -b "$device" ] || device=$(findfs LABEL=pgmesh-votes 2>/dev/null)
 }
 
+# One damaged file would stop the witness of every cluster. A member that loses its vote file in the repair votes no more.
+repair_votes() {
+    /sbin/e2fsck -p "$device" >/dev/null 2>&1
+    status=$?
+
+    # With -y, e2fsck overwrites what it cannot read, so that must not be a passing error.
+    if [ $((status & 4)) != 0 ] && dd if="$device" of=/dev/null bs=1M iflag=direct 2>/dev/null; then
+        /sbin/e2fsck -y "$device" >/dev/null 2>&1
+        status=$?
+    fi
+    [ "$status" != 1 ] || say "The file system on $device was checked and repaired."
+}
+
 try_mount() {
     rm -f /run/errors_at_mount
     follow_device || return 1
 
-    # This makes only the repairs that need no decision. Without them, one damaged file stops the witness of every cluster.
-    /sbin/e2fsck -p "$device" >/dev/null 2>&1
-    [ $? != 1 ] || say "The file system on $device was checked and repaired."
+    repair_votes
     mount -t ext4 -o nosuid,nodev,noexec,noatime,errors=remount-ro "$device" "$votes" 2>/dev/null || return 1
 
     errors=$(count_errors)

@@ -87,6 +87,7 @@ must 'and the witness votes again' await 90 logged ready.txt pgmesh_as db1 ready
 crash wit1
 e2fsck -p "$votes" >/dev/null || :
 must "the journal's inode is damaged" logged debugfs.txt debugfs -w -R 'clri members/wit1/state/journal' "$votes"
+must 'and so is a directory' logged debugfs.txt debugfs -w -R 'zap_block -f lost+found 0' "$votes"
 boot
 must 'the file system is repaired' await 120 console_has 'checked and repaired'
 must 'and the witness has kept its vote' await 90 logged ready.txt pgmesh_as db1 ready
