@@ -99,7 +99,7 @@ add_route() { # card, metric, destination, gateway
 }
 
 # The arguments after the card are what DHCP offers. Routes are pairs of a destination and a gateway.
-apply_network() { # card, address, routes, MTU, name servers
+apply_network() { # card, address, routes, MTU, name servers, [domains to search]
     card=$1 offered_routes=$3
     address=$(get_setting "$card" address "$2")
     mtu=$(get_setting "$card" mtu "$4")
@@ -114,6 +114,7 @@ apply_network() { # card, address, routes, MTU, name servers
     run_ip addr replace "$address" dev "$card"
 
     get_setting "$card" dns "$5" | awk '{ for (i = 1; i <= NF; i++) print "nameserver " $i }' >"$settings/$card.resolv"
+    [ -z "${6:-}" ] || echo "search $6" >>"$settings/$card.resolv"
     cat "$settings"/*.resolv >"$resolv_conf"
 
     # Of several cards with DHCP, the first one's routes are preferred.

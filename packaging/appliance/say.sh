@@ -7,6 +7,6 @@ say() {
 }
 # The same for what the console goes on showing, because only a corrected seed changes it.
 notice() {
-    printf '%s\n' "$*" >>/run/notices
+    grep -qsxF -- "$*" /run/notices || printf '%s\n' "$*" >>/run/notices
     say "$*"
 }

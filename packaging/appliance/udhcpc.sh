@@ -5,8 +5,8 @@
 case $1 in
     deconfig) ip addr flush dev "$interface" ;;
     bound | renew)
-        # A server that sends routes includes the default route among them (RFC 3442).
-        apply_network "$interface" "$ip/${mask:-24}" "${staticroutes:-${router:+0.0.0.0/0 ${router%% *}}}" "$mtu" "$dns"
+        # A server that sends routes should include the default route among them (RFC 3442). If it does, that replaces the router's.
+        apply_network "$interface" "$ip/${mask:-24}" "${router:+0.0.0.0/0 ${router%% *}} $staticroutes" "$mtu" "$dns" "${search:-$domain}"
         [ "$1" = renew ] || say "$interface has the address $ip."
         ;;
 esac

@@ -216,4 +216,10 @@ apply_file
 appliance "apply_network eth0 10.0.3.5/32 '10.0.3.1/32 0.0.0.0 0.0.0.0/0 10.0.3.1' 1400 10.0.3.9"
 verdict "a cloud's lease gives a route" goes_via 192.0.2.1 10.0.3.1 eth0
 verdict 'and a name server' [ "$(cat resolv.conf)" = 'nameserver 10.0.3.9' ]
+
+ip addr flush dev eth0
+appliance "set -- renew; interface=eth0 ip=10.0.3.5 router=10.0.3.7 staticroutes='10.8.0.0/16 10.0.3.2' domain=example.org
+    $(grep -v '^\. ' "$here/../../packaging/appliance/udhcpc.sh")"
+verdict "a lease's routes do not displace its router" eval 'goes_via 192.0.2.1 10.0.3.7 eth0 && goes_via 10.8.0.1 10.0.3.2 eth0'
+verdict 'and its domain is searched' grep -qx 'search example.org' resolv.conf
 ip link delete eth0

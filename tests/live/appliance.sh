@@ -27,7 +27,7 @@ power_on() { # what to boot, more options of QEMU
         -serial stdio -chardev file,id=firmware,path=/dev/fd/3 -device isa-debugcon,iobase=0x402,chardev=firmware \
         -drive "file=$votes,format=raw,if=none,id=disk" -device virtio-blk-pci,drive=disk,id=votes \
         -netdev "user,id=n,hostfwd=tcp:${ADDRESS[wit1]}:7400-:7400,hostfwd=tcp:${ADDRESS[wit1]}:17400-:17400" \
-        -device virtio-net-pci,netdev=n,romfile= -netdev user,id=second,net=10.0.5.0/24 -device virtio-net-pci,netdev=second,romfile= \
+        -device virtio-net-pci,netdev=n,id=card,romfile= -netdev user,id=second,net=10.0.5.0/24 -device virtio-net-pci,netdev=second,romfile= \
         "$@" </dev/null 2>>"$work/log/qemu.txt" > >(stamped >>"$console") 3> >(stamped >>"$console") &
     PID[wit1]=$!
     echo "${PID[wit1]}" >"$work/emulator"
