@@ -402,7 +402,7 @@ static void list_libraries(char *out, size_t size, const char *list, const char 
 {
     size_t used = 0;
     for (const char *p = list + strspn(list, ", "); *p && used < size; p += strspn(p, ", ")) {
-        size_t n = strcspn(p, ", ");
+        size_t n = strcspn(p, ","); /* To PostgreSQL, "a b" is one name. */
         used += (size_t)snprintf(out + used, size - used, "%s%s%.*s", used ? "," : "",
                                  memchr(p, '/', n) ? "" : prefix, (int)n, p);
         p += n;

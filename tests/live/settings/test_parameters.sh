@@ -62,6 +62,7 @@ expect 'one that pgmesh sets itself is refused' exits 1 pgmesh_as wit1 set synch
 expect 'nothing of that is in force' all_have work_mem 5MB
 expect 'a library that no host has is refused' exits 1 pgmesh_as wit1 set work_mem=8MB session_preload_libraries=nowhere
 expect 'the whole command is undone' all_have work_mem 5MB
+expect 'so is a list without its comma' exits 1 pgmesh_as wit1 set 'session_preload_libraries=auto_explain plpgsql'
 expect 'the library is not stored' exits 6 pgmesh_as wit1 show session_preload_libraries
 
 old=$(primary)
