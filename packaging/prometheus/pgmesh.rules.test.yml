@@ -354,6 +354,20 @@ tests:
       - expr: 'count(ALERTS{alertname="PgmeshSyncEmpty", alertstate="firing"}) or vector(0)'
         eval_time: 3m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: "a member that is cut off hides no alert"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_quorum{cluster="orders",member="db1"}', values: '1+0x40'}
+      - {series: 'pgmesh_quorum{cluster="orders",member="db2"}', values: '0+0x40'}
+      - {series: 'pgmesh_sync_standbys{cluster="orders",member="db1"}', values: '0+0x40'}
+      - {series: 'pgmesh_sync_standbys{cluster="orders",member="db2"}', values: '1+0x40'}
+      - {series: 'pgmesh_durability{cluster="orders",member="db1",mode="async"}', values: '0+0x40'}
+      - {series: 'pgmesh_backup_failed{cluster="orders",member="db1",schedule="full"}', values: '1+0x40'}
+      - {series: 'pgmesh_backup_failed{cluster="orders",member="db2",schedule="full"}', values: '0+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname=~"PgmeshSyncEmpty|PgmeshBackupFailed", alertstate="firing"})'
+        eval_time: 4m
+        exp_samples: [{labels: '{}', value: 2}]
   - name: "PgmeshSyncEmpty stays quiet"
     interval: 1m
     input_series:

@@ -147,6 +147,10 @@ groups:
           or 0 * (pgmesh:pgmesh_quorum:told and on (job, instance) up unless on (job, instance) pgmesh_up == 1)
           or 0 * (max_over_time(pgmesh:pgmesh_quorum:told{job=""}[1h]) == 1)
 
+      # What these members last heard must not hide what the majority has learned since.
+      - record: pgmesh:cut_off
+        expr: pgmesh_quorum == 0 and on (cluster) max by (cluster) (pgmesh_quorum) == 1
+
       - alert: PgmeshTargetDown
         expr: >
           (up{job=~".*pgmesh.*"} == 0 or up == 0 and on (job, instance) pgmesh:pgmesh_quorum:told)
@@ -192,7 +196,7 @@ groups:
           runbook: "docs/runbooks/lost-majority.md"
 
       - alert: PgmeshCutOff
-        expr: pgmesh_quorum == 0 and on (cluster) max by (cluster) (pgmesh_quorum) == 1
+        expr: pgmesh:cut_off
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -226,9 +230,9 @@ groups:
 
       - alert: PgmeshSyncEmpty
         expr: >
-          max by (cluster) (pgmesh_sync_standbys) == 0
-          and on (cluster) max by (cluster) (pgmesh_durability{mode="async"}) == 0
-          unless on (cluster) pgmesh_witness_stands_in == 1
+          max by (cluster) (pgmesh_sync_standbys unless on (cluster, member) pgmesh:cut_off) == 0
+          and on (cluster) max by (cluster) (pgmesh_durability{mode="async"} unless on (cluster, member) pgmesh:cut_off) == 0
+          unless on (cluster) (pgmesh_witness_stands_in == 1 unless on (cluster, member) pgmesh:cut_off)
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -339,7 +343,7 @@ groups:
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshNoGoodBackup
-        expr: min by (cluster) (pgmesh_backup_none_good) == 1
+        expr: min by (cluster) (pgmesh_backup_none_good unless on (cluster, member) pgmesh:cut_off) == 1
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -348,7 +352,7 @@ groups:
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshBackupFailed
-        expr: min by (cluster, schedule) (pgmesh_backup_failed) == 1
+        expr: min by (cluster, schedule) (pgmesh_backup_failed unless on (cluster, member) pgmesh:cut_off) == 1
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -360,7 +364,7 @@ groups:
       - alert: PgmeshRestoreUnproven
         expr: >
           (min by (cluster, schedule) (pgmesh_restore_test_age_seconds) or -min by (cluster, schedule) (pgmesh_restore_test_failing))
-          and min by (cluster, schedule) (pgmesh_restore_test_failing) == 1
+          and min by (cluster, schedule) (pgmesh_restore_test_failing unless on (cluster, member) pgmesh:cut_off) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
