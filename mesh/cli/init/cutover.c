@@ -266,14 +266,15 @@ static int check_cluster(struct cutover *c)
 static void report_unreplicated(struct cutover *c)
 {
     struct output *out = &c->order.x->out;
+    const char *losses = follow_summary_is(c->first, FOLLOW_STREAMING) ? c->first->trouble : "";
 
-    c->has_unlogged = follow_summary_is(c->first, FOLLOW_STREAMING) && *c->first->trouble != '\0';
-    if (c->has_unlogged)
-        output_notice(out, c->first->trouble,
-                      "To keep their rows, first run ALTER TABLE ... SET LOGGED on the source.");
-    output_notice(out,
-                  "the new servers have the source's settings and pg_hba rules from the time of their copy",
-                  "Repeat any later change on each of them. See docs/start/move.md.");
+    c->has_unlogged = strstr(losses, "unlogged tables") != NULL;
+    if (*losses != '\0')
+        output_notice(out, losses, "See docs/start/move.md for how to keep them.");
+    output_notice(
+        out,
+        "the new servers have only the configuration files that were in the source's data directory when it was copied",
+        "Run \"pgmesh hba\" on one of them to check its rules. See docs/start/move.md.");
 }
 
 /* ---- the stop ---- */

@@ -16,6 +16,7 @@
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/follow/pg_cutover.h"
+#include "node/pg/follow/pg_source_settings.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_log.h"
 #include "node/pg/server/pg_process.h"
@@ -376,10 +377,16 @@ static void examine_stall(struct follower *f)
 static const char *describe_loss(struct follower *f)
 {
     static struct pg_hazards hazards;
+    static char loss[PG_DETAIL_SIZE];
+    struct text t = {loss, sizeof loss, 0};
+    const char *names = pg_source_settings_compare(f->h, f->source.link, f->session);
 
-    return pg_hazards_find_unlogged(f->h, &hazards)
-               ? "the source has unlogged tables, which a cutover empties"
-               : "";
+    loss[0] = '\0';
+    if (pg_hazards_find_unlogged(f->h, &hazards))
+        text_put(&t, "the source has unlogged tables, which a cutover empties%s", *names ? "; " : "");
+    if (*names)
+        text_put(&t, "these settings differ from the source's: %s", names);
+    return loss;
 }
 
 static void report_position(struct follower *f)

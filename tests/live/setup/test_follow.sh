@@ -62,8 +62,13 @@ must 'the first primary follows again' await 60 all_are streaming
 
 must 'the checks pass' await 30 cutover_says 0 'ready for the cutover' --dry-run
 expect 'without a word of unlogged tables' not grep -q unlogged "$work/log/cutover.txt"
+expect 'the borrowed limit is named' await 30 status_says "differ from the source's: max_connections"
+must 'it is set for the cluster' logged set.txt pgmesh_as wit1 set max_connections=200
+expect 'then no setting differs' await 60 answers_without wit1 differ status
+source_set old "timezone = 'Asia/Tokyo'"
+expect 'a setting that the copy lacks is named' await 60 status_says "differ from the source's: TimeZone"
 sql old 'CREATE UNLOGGED TABLE cart ()'
-expect 'until the source has one' await 60 says 'NOTICE: the source has unlogged tables' pgmesh_as wit1 cutover --dry-run
+expect 'and so is an unlogged table' await 60 says 'NOTICE: the source has unlogged tables' pgmesh_as wit1 cutover --dry-run
 expect 'it is refused while the source runs' is_refused 'still running as a primary' --timeout 1s
 expect 'also with --allow-data-loss' is_refused 'does not allow two primaries' --allow-data-loss
 expect 'and if the stop command fails' is_refused 'exited with status 3' --stop 'exit 3'
