@@ -197,6 +197,22 @@ static bool print_remaining_settings(struct pgconf *c, char *const *arguments, s
     return good;
 }
 
+/* Prints the names that the second file sets, although they are no longer among the remaining settings in the first. */
+static bool print_removed(struct pgconf *c, char *const *arguments, struct problem *err)
+{
+    struct pgconf former = {0};
+
+    if (!pgconf_survey(c, arguments[0], NULL, NULL, err))
+        return false;
+
+    pgconf_survey(&former, arguments[1], NULL, NULL, err);
+    for (const struct pgconf_setting *s = former.settings; s < former.settings + former.n; s++)
+        if (is_carried_over(s->name) && !config_owns(s->name) && pgconf_find(c, s->name) == NULL)
+            puts(s->name);
+    pgconf_close(&former);
+    return true;
+}
+
 static bool lists_only_own_roles(char *list)
 {
     char *rest = NULL, *role = strtok_r(list, ",", &rest);
@@ -270,6 +286,7 @@ bool query_answer(const char *query, int n_arguments, char *const *arguments, st
         {"settings", 1, print_settings},                     /* FILE */
         {"schedules", 1, print_schedules},                   /* FILE */
         {"missing", 2, print_missing},                       /* FILE FILE */
+        {"removed", 2, print_removed},                       /* FILE FILE */
         {"pid", 1, print_pid},                               /* DATA_DIR */
         {"disable", 2, edit_files},                          /* FILE PARAMETER */
         {"enable", 1, edit_files},                           /* FILE */

@@ -53,6 +53,14 @@ put_configuration() {
             printf "%s_file = '%s'\n" "$kind" "$conf/pg_$kind.conf" >>"$private/moved"
     done
     as_owner tee "$stage/wanted.conf" <"$private/moved" >/dev/null
+
+    # The files of an adopted cluster still have what was removed under pgmesh, such as a library that is gone.
+    if [ ! -d "$stage/etc" ]; then
+        for name in $(ask removed "$stage/wanted.conf" "$conf/postgresql.conf"); do
+            ask disable "$conf/postgresql.conf" "$name" || printf 'Warning: %s was not set under pgmesh, but is set in %s.\n' "$name" "$conf"
+        done
+    fi
+
     changed=$(ask missing "$stage/wanted.conf" "$conf/postgresql.conf")
     [ -z "$changed" ] || printf '\n# These settings were in force under pgmesh.\n%s\n' "$changed" |
         as_owner tee -a "$conf/postgresql.conf" >/dev/null

@@ -38,7 +38,7 @@ upgrade_package() { at "$1" sh -s configure 0.1 <"$LIVE_ROOT/packaging/deb/pgmes
 checksums() { at "$1" sh -c "cd $conf && find . ! -name start.conf ! -name postgresql.conf ! -type d | sort | xargs cksum"; }
 
 must 'the hosts have file systems of their own' eval 'is_private db1 && is_private db2'
-must "Debian's cluster runs" on db1 'pg_createcluster 15 main; systemctl enable --now postgresql@15-main'
+must "Debian's cluster runs" on db1 'pg_createcluster 15 main -o jit=off; systemctl enable --now postgresql@15-main'
 must 'the standby has one too, as after Patroni or repmgr' on db2 "pg_createcluster 15 main; rm -r $data"
 must 'Debian takes backups of it' on db1 "mkdir -p /etc/cron.d /etc/systemd/system/postgresql@15-main.service.wants
     ln -s /lib/systemd/system/pg_dump@.timer /etc/systemd/system/postgresql@15-main.service.wants/pg_dump@15-main.timer
@@ -94,6 +94,7 @@ expect 'also by doctor' eval '{ at db2 pgmesh doctor || :; } | grep "cluster 14/
 
 value() { [ "$(sql db1 "$1" 2>/dev/null)" = "$2" ]; } # query, result
 refuses() { not on "$1" "pgmesh-member $2" && tail -n 3 "$work/log/commands.txt" | grep -qF -- "$3"; } # host, arguments, reason
+must 'an adopted setting is removed' on db1 "sed -i '/^jit /d' /etc/pgmesh/db1/postgresql.conf"
 must 'a parameter is set for the cluster' on db1 "pgmesh set 'application_name=it'\\''s # ours' --key orders/operator/operator.key"
 must "a role of pgmesh owns a table, in a database with an odd name" eval 'sql db1 "CREATE DATABASE \"host=x y\"" &&
     on db1 "cd /; PGDATABASE=\"host=x y\" runuser -u postgres -- psql -qc \"CREATE TABLE owned (); ALTER TABLE owned OWNER TO pgmesh\""'
@@ -114,6 +115,7 @@ expect 'it names the schedule that it ends' grep -qxF "    full (0 2 29 2 *): pr
 expect "Debian's cluster is online" eval 'at db1 pg_lsclusters -h | grep -q "^15 *main *5432 online "'
 expect 'it serves the row, and accepts writes' value 'INSERT INTO kept VALUES (2); SELECT sum(n) FROM kept' 3
 expect "with the cluster's parameter" value "SELECT setting FROM pg_file_settings WHERE name = 'application_name' AND applied" "it's # ours"
+expect 'without the setting that was removed' value 'SHOW jit' on
 expect "without pgmesh's limit on slots" value 'SHOW max_slot_wal_keep_size' -1
 expect "only the owner's slot is left" value 'SELECT slot_name FROM pg_replication_slots' barman
 expect 'no role of pgmesh is left' value "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'pgmesh%'" 0
