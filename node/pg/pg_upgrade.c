@@ -419,7 +419,7 @@ static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, const st
 static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
                       struct pg_run *run, struct problem *err)
 {
-    char path[PG_DIR_PATH + 32], target[64];
+    char path[PG_DIR_PATH + 32], target[64], prepared[64];
     struct pg_control control;
     if (!pg_process_control_of(h, c->fresh, &control, err))
         return false;
@@ -441,6 +441,7 @@ static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const str
     if (fd >= 0)
         close(fd);
 
+    snprintf(prepared, sizeof prepared, "--max_prepared_transactions=%u", control.max_prepared);
     *run = (struct pg_run){.program = "postgres",
                            .data_dir = c->fresh,
                            .in_fence = true,
@@ -462,6 +463,7 @@ static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const str
                                     "restore_command=false",
                                     "-c",
                                     target,
+                                    prepared,
                                     PG_RUN_MIN_WAL_SIZE,
                                     PG_RUN_MAX_WAL_SIZE,
                                     "template1",

@@ -291,6 +291,32 @@ static int inspect_data(struct upgrade *u)
     return upgrade_ask_agent(u, what);
 }
 
+static int count_standbys(const struct view *v, bool must_stream)
+{
+    int n = 0;
+
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        n += m->is_database && !m->is_primary && (!must_stream || (m->heard && m->streaming));
+    return n;
+}
+
+/* If the primary cannot keep its old data, only a standby with all of the WAL can. */
+static bool lacks_rollback(const struct upgrade *u)
+{
+    return json_is_false(FIELD(u->found, keeps_old_data)) && count_standbys(&u->order.view, true) == 0;
+}
+
+static int check_rollback(const struct upgrade *u)
+{
+    if (!u->link || u->no_rollback || !lacks_rollback(u) || count_standbys(&u->order.view, false) == 0)
+        return EXIT_OK;
+
+    return output_fail(&u->x->out, EXIT_REFUSED,
+                       "this upgrade could not be rolled back, because no standby is streaming",
+                       "With --link, only a standby can keep the old data.",
+                       "Wait for a standby to catch up, leave out --link, or add --no-rollback.");
+}
+
 /* COPY_MB_S is not measured. It only scales the estimate, and is printed with it. */
 enum { MB = 1 << 20, COPY_MB_S = 100 };
 
@@ -334,7 +360,7 @@ static void report_plan(const struct upgrade *u)
         out, 2,
         "  then each standby keeps its table files if it can, and is re-cloned otherwise; commits are not "
         "replicated until a standby is streaming again");
-    if (u->no_rollback)
+    if (u->no_rollback || lacks_rollback(u))
         output_text(out, 2,
                     "  no server is told to keep the old data, so do not count on \"pgmesh upgrade --back\"");
     else if (json_is_false(FIELD(u->found, keeps_old_data)))
@@ -580,7 +606,7 @@ int upgrade_replace(struct upgrade *u)
 static int confirm_plan(struct upgrade *u)
 {
     int major = (int)FIELD_NUMBER(u->found, to, 0);
-    int code = u->back ? check_hosts(u, major) : EXIT_OK;
+    int code = u->back ? check_hosts(u, major) : check_rollback(u);
     if (code == EXIT_OK)
         code = upgrade_standbys_check(&u->order.client, u->found);
     if (code != EXIT_OK)

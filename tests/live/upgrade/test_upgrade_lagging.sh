@@ -12,7 +12,7 @@ fi
 member db1 database fra
 member db2 database ams
 member db3 database lux
-live_cluster --durability strict
+live_cluster --durability strict --set pg.max_prepared_transactions=2
 begin_with_db1 2
 root=$work/mesh/root.key
 
@@ -45,7 +45,14 @@ expect '... and has kept its vote' [ "$(field db2 '[.members[] | select(.vote)] 
 
 begin_with_db1 2
 cut_wal db3
+cut_wal db2
+must 'no standby streams' await 90 eval '[ "$(field db1 "[.members[] | select(.streaming)] | length")" = 0 ]'
+expect '--link is then refused' eval '! upgrade db1 --to "$PG_NEW" --link --dry-run && grep -q "not be rolled back" "$work/log/upgrade-db1.txt"'
+heal db2
+must 'one streams again' await 60 eval '[ "$(field db1 "[.members[] | select(.streaming)] | length")" = 1 ]'
 insert 101 200
+sql db2 'SELECT pg_wal_replay_pause()' >/dev/null
+sql db1 "BEGIN; PREPARE TRANSACTION 'late'" && sql db1 "COMMIT PREPARED 'late'"
 upgrade db1 --to "$PG_NEW" --link &
 asked=$!
 must 'the second upgrade is decided' await 180 upgraded 2
