@@ -265,7 +265,7 @@ static void tell_parameters_of(struct order *o, const struct member *m)
     struct parameter_line l;
     for (int i = 0; i < o->roster.n; i++)
         if (o->roster.line[i].kind == ROSTER_PARAMETER && parameter_line_read(&l, o->roster.line[i].text) &&
-            l.has_value && l.who == m->id)
+            l.has_value && l.who == m->id && strncmp(l.is.name, "pgmesh.", 7) != 0)
             text_put(&t, "%s%s", t.used ? " " : "", l.is.name);
     if (t.used)
         output_notice(

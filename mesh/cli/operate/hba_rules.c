@@ -80,8 +80,8 @@ static int refuse_unknown(struct inspect *x, const char *word)
                        "\"pgmesh hba\" lists the rules with their numbers.");
 }
 
-/* Appends the rules of `source` that are neither in `present` nor in the list already. */
-static int append_rules(struct inspect *x, struct text *list, const char *source, const char *present)
+/* Appends the rules of `source` that are not in the list already. */
+static int append_rules(struct inspect *x, struct text *list, const char *source)
 {
     char rule[HBA_RULE_SIZE];
     struct problem p = {0};
@@ -92,10 +92,10 @@ static int append_rules(struct inspect *x, struct text *list, const char *source
     while (hba_rule_next(&lines, rule)) {
         if (!hba_rule_check_shared(rule, &p))
             return output_problem(&x->out, EXIT_REFUSED, &p);
-        int number = find_rule(present, rule);
+        int number = find_rule(list->at, rule);
         if (number > 0)
             output_notice(&x->out, text("rule %d already exists: \"%s\"", number, rule), NULL);
-        else if (find_rule(list->at, rule) == 0)
+        else
             text_put(list, "%s\n", rule);
     }
     return EXIT_OK;
@@ -103,19 +103,25 @@ static int append_rules(struct inspect *x, struct text *list, const char *source
 
 static int add_rules(struct inspect *x, const struct request *r, const char *old, struct text *list)
 {
-    const char *place = x->given[OPTION_BEFORE], *rest = old;
+    char rule[HBA_RULE_SIZE];
+    struct text_lines lines = {.next = old, .end = old + strlen(old)};
+    const char *place = x->given[OPTION_BEFORE];
     int before = place != NULL ? read_number(old, place) : count_rules(old) + 1, code = EXIT_OK;
     if (before == 0)
         return refuse_unknown(x, place);
-    for (int i = 1; i < before; i++)
-        rest += strcspn(rest, "\n") + 1;
-    text_put(list, "%.*s", (int)(rest - old), old);
+
+    for (int i = 1; i < before && hba_rule_next(&lines, rule); i++)
+        text_put(list, "%s\n", rule);
     for (int i = 0; code == EXIT_OK && i < r->n_words; i++)
         code = count_rules(r->words[i]) == 0 || strpbrk(r->words[i], " \t") == NULL
                    ? usage(x, text("\"%s\" is not a rule", r->words[i]),
                            "Put each rule in quotes: pgmesh hba add 'host all all 10.0.0.0/8 scram-sha-256'")
-                   : append_rules(x, list, r->words[i], old);
-    text_put(list, "%s", rest);
+                   : append_rules(x, list, r->words[i]);
+
+    /* The first rule that matches decides, so one that stood further down has moved. */
+    while (hba_rule_next(&lines, rule))
+        if (find_rule(list->at, rule) == 0)
+            text_put(list, "%s\n", rule);
     return code;
 }
 
@@ -155,7 +161,7 @@ static int load_rules(struct inspect *x, const char *path, struct text *list)
         return output_problem(&x->out, EXIT_REFUSED, &p);
     /* An empty file is more often the result of a failed command than a wish to shut everybody out. */
     int code = count_rules(source) > 0
-                   ? append_rules(x, list, source, "")
+                   ? append_rules(x, list, source)
                    : output_fail(&x->out, EXIT_REFUSED, text("\"%s\" contains no rules", path), NULL,
                                  "Use \"pgmesh hba remove\" to remove rules.");
     free(source);
@@ -379,8 +385,8 @@ static int refuse_concurrent(struct order *o)
 }
 
 /* Servers with different rules would admit different clients after a failover, so one refusal undoes the change.  A
- * server that merely lacks a long list does not, because a removal must stay in force on the others. */
-static int judge_change(struct order *o, const json_t *answer)
+ * removal must stay in force on the others, though, and so it does if a server merely lacks a long list. */
+static int judge_change(struct order *o, const json_t *answer, bool is_removal)
 {
     uint8_t hash[HASH_SIZE];
     bool is_long = roster_hba_find_list(hash, &parts);
@@ -391,6 +397,11 @@ static int judge_change(struct order *o, const json_t *answer)
         if (reason != NULL && is_long && strcmp(reason, HBA_INCOMPLETE_REASON) == 0)
             output_notice(&o->x->out, text("%s still uses its previous rules", FIELD_TEXT(host, name)),
                           "It applies the new ones when they reach it. If it runs pgmesh 0.2, upgrade it.");
+        else if (reason != NULL && is_removal)
+            return output_fail(&o->x->out, EXIT_REFUSED,
+                               text("%s still uses its previous rules: %s", FIELD_TEXT(host, name), reason),
+                               "The removal is stored, and \"pgmesh hba\" shows where it is in force.",
+                               "Correct that server's own files. It then applies the removal by itself.");
         else if (reason != NULL)
             return parameter_take_back(
                 o, &change, text("PostgreSQL on %s rejects the rules: %s", FIELD_TEXT(host, name), reason));
@@ -421,7 +432,7 @@ static int submit_rules(struct order *o, const char *old, const char *rules)
         return code;
 
     if (!change.waits)
-        return judge_change(o, answer);
+        return judge_change(o, answer, only_removes(old, rules));
     const json_t *waiting = parameter_named(FIELD(answer, waiting), HBA_RESULT_NAME);
     return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
                          "cannot change the rules yet: the command needs approval by a second admin",
@@ -506,10 +517,11 @@ int hba_approve(struct order *o, uint64_t version)
                            "Run the command again, or on the host where the change was requested.");
     if (!known)
         return refuse_concurrent(o);
-    print_changes(&o->x->out, read_stored(o, &whole), rules);
+    const char *old = read_stored(o, &whole);
+    print_changes(&o->x->out, old, rules);
     parameters_of_roster(&change.before, &o->roster);
     int code = parameter_submit(o, sign_approval(o, version), &answer);
-    return code == EXIT_OK ? judge_change(o, answer) : code;
+    return code == EXIT_OK ? judge_change(o, answer, only_removes(old, rules)) : code;
 }
 
 /* ---- the command --------------------------------------------------------------------------------------------- */

@@ -53,6 +53,14 @@ alone() { PATH=/nonexistent LIVE_BIN=$work pgmesh_as wit1 "$@"; }
 expect 'without a local PostgreSQL the servers refuse it' exits 1 alone hba add 'host all all 10.0.0.0/33 md5'
 expect 'and it is undone' said 'rejects the rules: invalid CIDR mask.*undone'
 expect 'the previous rules are stored and in force' shows wit1 ".rules == [\"$guest\"] and all(.hosts[]; .state == \"in force\")"
+must 'a rule that rejects is added at the end' exits 0 pgmesh_as wit1 hba add 'host all guest all reject'
+must 'and again at the top' exits 0 pgmesh_as wit1 hba add --before 1 'host all guest all reject'
+expect 'where it takes effect' not admits db1
+echo 'work_memm = 4MB' >>"$work/db2/data/postgresql.conf"
+expect "a typo in a standby's files holds up a removal there" eval 'exits 1 pgmesh_as wit1 hba remove 1 && said "db2 still uses"'
+expect 'but not on the primary' admits db1
+sed -i '/^work_memm/d' "$work/db2/data/postgresql.conf"
+must 'nor once it is corrected' await 90 admits db2
 expect 'a dry run changes nothing' exits 0 pgmesh_as wit1 hba remove "$guest" --dry-run
 expect 'the role is still admitted' admits db1
 expect 'an unknown rule cannot be removed' exits 6 pgmesh_as wit1 hba remove 2
