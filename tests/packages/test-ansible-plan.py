@@ -86,6 +86,8 @@ STORED = SCHEDULED | dict(stored={"pgmesh.backup_full_command": "cron=0 2 * * *;
 FULL = {"cron": "0 2 * * *", True: "standby"}
 
 PLANS = [
+    ("a member keeps its role", dict(hosts=hosts("db1 db2 wit1", db2={"role": "witness"})), dict(problems="role database, not witness")),
+    ("and the cluster its name", dict(status=status("db1 db2 wit1", cluster="shop")), dict(problems="named shop, not orders")),
     ("no upgrade beside a stopped standby", dict(status=status("db1 db2- wit1"), upgrade=True), dict(problems="db2 is not running")),
     ("a cluster in order needs nothing", {}, dict(steps=[], notes=[], needs_root=False, creates=False)),
     ("empty hosts get a cluster", NEW, dict(creates=True, is_new=True, needs_root=True, steps="Create the cluster.*drill")),
@@ -209,18 +211,16 @@ VIEW = dict(
     overridden=[dict(name="jit", member="db1", state="altered")],
 )
 HOST = dict(name="db1", role="database", site="fra", address="10.0.1.11", major="0", options=[], services=[], start_parameters="shared_buffers")
-INVENTORY = dict(cluster="orders", init_options=[], durability="", parameters=["Work_Mem"], changes=[], may_restart=False, has_backup=True,
+INVENTORY = dict(init_options=[], durability="", parameters=["Work_Mem"], changes=[], may_restart=False, has_backup=True,
                  schedules=["full"])
 DIFFERENCES = [
     ({}, []),
     (dict(address="10.0.1.11:7400", major=17, init_options=["--rule=auto", "--sites=1"], changes=["work_mem = '1'"]), []),
     (dict(site="ams"), "site fra, not ams"),
-    (dict(role="witness"), "role database, not witness"),
     (dict(address="10.0.1.1"), "member address"),
     (dict(major=18), "PostgreSQL 17, not 18"),
     (dict(options=["data_dir"]), "data_dir"),
     (dict(services=["pgmesh-http@db1"]), "never turns off"),
-    (dict(cluster="shop"), "named orders"),
     (dict(init_options=["--durability", "strict", "--sites=2", "--no-vote=db1"]), "has sync.*has 1.*votes"),
     (dict(parameters=["jit"]), "also sets work_mem,.*ALTER SYSTEM"),
     (dict(has_backup=False), "archive_mode.*schedule full"),

@@ -31,7 +31,6 @@ class Host:
 
 @dataclass(frozen=True)
 class Inventory:
-    cluster: str
     hosts: list[Json]  # Those that are installed and take part.
     init_options: list[str]
     durability: str
@@ -43,9 +42,8 @@ class Inventory:
 
 
 def compare_member(host: Host, member: Json) -> Iterator[str]:
-    for key, wanted in (("role", host.role), ("site", host.site)):
-        if member[key] != wanted:
-            yield f"{host.name} has the {key} {member[key]}, not {wanted}. Remove the member, and add a new one."
+    if member["site"] != host.site:
+        yield f"{host.name} has the site {member['site']}, not {host.site}. Remove the member, and add a new one."
 
     address = host.address.split(",")[0].strip()
     if not any(found.lower().startswith((f"{address}:".lower(), f"[{address}]:".lower())) or found == address for found in member["addresses"]):
@@ -99,11 +97,11 @@ def list_differences(facts: Json, view: Json) -> list[str]:
     hosts = [Host(**host) for host in inventory.hosts]
     members = {member["name"]: member for member in status["members"] if member["state"] != "revoked"}
 
-    found = [f"The cluster is named {status['cluster']}, not {inventory.cluster}."] * (status["cluster"] != inventory.cluster)
+    found: list[str] = []
     for host in hosts:
         if host.name in members and host.role != "application":
             found += compare_member(host, members[host.name])
-        found += [f"{host.name} runs {service}, which the role never turns off." for service in host.services]
+        found += [f"{host.name} runs {service}, which the role never turns off, but no longer configures." for service in host.services]
 
     found += compare_init_options(inventory, status, members)
     found += compare_parameters(inventory, view)

@@ -333,6 +333,18 @@ def is_unfinished(survey: Survey, name: str) -> bool:
     return name + ".adding" in survey.kept or name + ".replacing" in survey.kept
 
 
+def check_identities(survey: Survey) -> list[str]:
+    """Services, owners of files and the backups' stanza follow from these, so a play cannot merely leave them as they are."""
+    name = survey.status.get("cluster", survey.cluster)
+    problems = [f"The cluster is named {name}, not {survey.cluster}. Correct pgmesh_cluster."] * (name != survey.cluster)
+
+    for host in survey.members:
+        role = survey.roster.get(host.name, {}).get("role", host.role)
+        if host.exists and role != host.role:
+            problems.append(f"{host.name} has the role {role}, not {host.role}. Correct pgmesh_role, or remove the member and add a new one.")
+    return problems
+
+
 def plan_newcomers(survey: Survey, plan: Plan) -> None:
     # The files of a first member need no further signature. For any other, the command that made them may have been cut short.
     empty = [host.name for host in survey.members if host.takes_part and not host.exists]
@@ -538,6 +550,7 @@ def make_plan(facts: Json) -> Json:
             (host.host for host in survey.members if not host.takes_part),
         )
     else:
+        plan.problems += check_identities(survey)
         plan_newcomers(survey, plan)
         plan_removals(survey, plan)
         plan_absences(survey, plan)

@@ -134,7 +134,6 @@
     msg: "{{ pgmesh_plan | pgmesh_format_plan(pgmesh_described | pgmesh_list_differences(pgmesh_view)) }}"
   vars:
     pgmesh_described:
-      cluster: "{{ pgmesh_cluster }}"
       hosts: "{{ pgmesh_hosts | selectattr('exists') | map(attribute='host') | map('extract', hostvars, 'pgmesh_fixed') | list }}"
       init_options: "{{ pgmesh_init_options }}"
       durability: "{{ pgmesh_plan.durability.mode | default('') }}"
