@@ -79,6 +79,13 @@
         src: "{{ pgmesh_authority }}"
         dest: "{{ pgmesh_tls_dir }}/ca.crt"
         mode: "0644"
+      register: pgmesh_trust
+
+    - name: Have PgBouncer read it, before any server has a certificate from a new authority  # noqa: no-handler
+      ansible.builtin.systemd:
+        name: pgbouncer
+        state: reloaded
+      when: pgmesh_trust is changed and pgmesh_has_pooler and 'pgbouncer' in pgmesh_seen.running
 
     - name: Issue the server's certificate
       ansible.builtin.include_tasks: certificate.yml
