@@ -149,6 +149,13 @@ static bool must_keep_older(const struct pg_backup_runner *r, const struct backu
     return r->kind == BACKUP_TAKE && order != NULL && (order->run->is_repeat || order->must_be_full);
 }
 
+/* The target of a rebuild may turn out to be too late, and the next attempt then needs the same backup. */
+static bool is_first_after_rebuild(const struct hand *h, const struct backup_order *order)
+{
+    return h->config->bootstrap == CONFIG_BOOTSTRAP_RESTORE && order != NULL &&
+           order->run->success.serial == 0;
+}
+
 static void make_environment(struct command_environment *e, const struct hand *h, const char *schedule,
                              bool keeps_older)
 {
@@ -236,7 +243,8 @@ static bool start_command(struct pg_backup_runner *r, const struct hand *h, cons
     keep_failed_log(r, h);
     int log = open_state_file(r, h, "log", O_WRONLY | O_CREAT | O_EXCL);
     int status = log < 0 ? -1 : open_state_file(r, h, "status", O_WRONLY | O_CREAT | O_EXCL);
-    make_environment(&environment, h, order ? order->schedule->name : "", must_keep_older(r, order));
+    make_environment(&environment, h, order ? order->schedule->name : "",
+                     must_keep_older(r, order) || is_first_after_rebuild(h, order));
 
     pid_t pid = status >= 0 && flock(status, LOCK_EX | LOCK_NB) == 0 ? fork() : -1;
     if (pid == 0)

@@ -55,8 +55,9 @@ fail_archive() { # segments
     for _ in $(seq "$1"); do switch_wal; done
 }
 must 'a backup is scheduled' logged schedule.txt pgmesh_as db1 backup schedule full --every 7d --now \
-    --command 'pgbackrest --stanza=orders --type=full backup'
+    --command 'pgbackrest --stanza=orders --type=full --repo1-retention-full=1 backup'
 must 'and taken' await 60 has_logged backup_succeeded 1
+expect 'it expires none from before the rebuild' [ "$(compgen -G "$work/repository/backup/orders/2*F" | wc -l)" -gt 1 ]
 
 sed -i 's/^start-fast=y$/&\narchive-push-queue-max=6MiB/' "$conf"
 fail_archive 2
