@@ -37,6 +37,10 @@ expect 'a malformed list is refused' refuses 'Line 2 does not have the form' set
 expect 'and nothing is written' [ ! -e "$work/pooler-web" ]
 expect "somebody else's PgBouncer is left alone" refuses 'already configured' set_up --out "$work/pooler" --users - <<<app:app
 must 'one command sets PgBouncer up' logged setup.txt set_up --users - <<<app:app
+must 'a role is added and removed' eval 'logged users.txt set_up --users - <<<"app:app
+gone:secret" && logged users.txt set_up --users - <<<app:app'
+expect 'it keeps a password that nobody knows' grep -qxE '"gone" "removed-[0-9a-f]{48}"' "$work"/pooler-*/userlist.txt
+expect 'which a repetition leaves alone' says 'Nothing has changed' set_up --users - <<<app:app
 expect 'a second PgBouncer does not detach it' refuses 'already controls' set_up --out "$work/second" --users - <<<app:app
 expect 'a second run changes nothing' says 'Nothing has changed' set_up
 start_host web --config "$work/web-host/host.conf"
