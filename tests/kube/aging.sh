@@ -71,6 +71,12 @@ test_all_replaced() {
     expect 'the running proxy pod takes it' await 150 port_has_logged 'has changed; reloading'
     must 'that key is revoked too' quietly pgmesh hosts key --site kubernetes --revoke-former
     expect 'and the pod stays connected to a relay' never 15 not says 'relays .* up' kubectl exec "deployment/$cluster-port" -- pgmesh status
+
+    expect "the directory's old token is not deployed" says 'has been revoked' pgmesh member apply --kubernetes "$cluster"
+    must 'it gets into the Secret all the same' quietly kubectl patch secret "$cluster.token" \
+        -p "{\"stringData\": {\"token\": \"$(as_admin cat "$cluster/hosts.token")\"}}"
+    expect 'the pod returns to the valid one' await 150 port_has_logged 'returning to the former one'
+    expect 'and to a relay' await 30 says 'relays .* up' kubectl exec "deployment/$cluster-port" -- pgmesh status
     uninstall_cluster
 }
 

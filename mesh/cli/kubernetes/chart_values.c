@@ -277,7 +277,30 @@ static bool write_token(const struct source *s, struct host_site_key *host, stru
     return good;
 }
 
-static bool renew_token(const struct source *s, struct problem *err)
+/* A site without any key has no application hosts to lose. */
+static bool check_site_key(const struct source *s, const struct roster *roster,
+                           const struct host_site_key *host, struct problem *err)
+{
+    static struct site_key_line sites[HOST_SITES_MAX];
+    uint8_t public[KEY_SIZE];
+    int n = site_keys_of_roster(sites, roster);
+
+    keys_curve_base(public, host->secret);
+    for (const struct site_key_line *l = sites; l < sites + n; l++) {
+        if (strcmp(l->site, host->site) != 0 || l->n_keys == 0 || memcmp(l->keys[0], public, KEY_SIZE) == 0 ||
+            memcmp(l->keys[l->n_keys - 1], public, KEY_SIZE) == 0)
+            continue;
+
+        problem_fact(err, "the token in \"%s/hosts.token\" has been revoked", s->folder);
+        problem_detail(err, "The directory may be an old copy.");
+        return problem_hint(
+            err, "Use the current directory, or store the token that \"pgmesh hosts key --site %s\" prints.",
+            host->site);
+    }
+    return true;
+}
+
+static bool renew_token(const struct source *s, const struct roster *roster, struct problem *err)
 {
     struct host_site_key host;
     size_t n;
@@ -293,7 +316,7 @@ static bool renew_token(const struct source *s, struct problem *err)
             s->folder, hosts_site);
     if (good && memcmp(&host.cluster, &s->cluster->id, sizeof host.cluster) != 0)
         good = problem_fact(err, "\"%s/hosts.token\" belongs to another cluster", s->folder);
-    good = good && write_token(s, &host, err);
+    good = good && check_site_key(s, roster, &host, err) && write_token(s, &host, err);
 
     keys_wipe(&host, sizeof host);
     keys_wipe(line, n);
@@ -371,5 +394,5 @@ bool chart_values_update(const char *folder, const struct cluster *c, const stru
         return false;
     s.view = view;
     s.roster_len = roster_text(roster, s.roster);
-    return renew_token(&s, err) && write_outputs(&s, err);
+    return renew_token(&s, roster, err) && write_outputs(&s, err);
 }
