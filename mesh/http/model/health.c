@@ -43,12 +43,24 @@ static bool replicates_as(const struct view_member *m, const struct health_limit
     return false;
 }
 
+static bool hears_primary(const struct view *v)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    return primary != NULL && primary->heard_ms >= 0 && primary->heard_ms <= PRIMARY_HEARD_MS;
+}
+
+/* A standby that is cut off does not learn that commits have stopped waiting for it. */
+static bool is_synchronous(const struct view *v)
+{
+    return self_of(v)->in_sync && hears_primary(v);
+}
+
 static bool within_limits(const struct view *v, const struct view_member *m, const struct health_limits *l)
 {
     const struct view_member *primary = view_find(v, v->primary);
     if (l->lag_bytes < 0 && l->lag_ms < 0)
         return true;
-    if (primary == NULL || primary->heard_ms < 0 || primary->heard_ms > PRIMARY_HEARD_MS)
+    if (!hears_primary(v))
         return false;
     bool delayed = m->delay_ms > 0; /* it receives all, and readers would see none of it */
     long long behind = !l->received || delayed ? replay_lag(m, primary) : m->lag_bytes;
@@ -104,9 +116,9 @@ bool health_good(enum health_check check, const struct view *v, long long lease_
     case HEALTH_REPLICA: return serves_readers(v, l);
     case HEALTH_READ_ONLY: return serves_readers(v, l) || health_is_primary(v, lease_left_ms);
     case HEALTH_STANDBY_LEADER: return false;
-    case HEALTH_SYNC: return serves_readers(v, l) && self_of(v)->in_sync;
+    case HEALTH_SYNC: return serves_readers(v, l) && is_synchronous(v);
     case HEALTH_READ_ONLY_SYNC:
-        return (serves_readers(v, l) && self_of(v)->in_sync) || health_is_primary(v, lease_left_ms);
+        return (serves_readers(v, l) && is_synchronous(v)) || health_is_primary(v, lease_left_ms);
     case HEALTH_ASYNC: return serves_readers(v, l) && !self_of(v)->in_sync;
     case HEALTH_RUNNING: return runs(v);
     case HEALTH_LIVENESS: return true;

@@ -69,6 +69,7 @@ static const struct check_row {
     {"read-only: not without the lease", "db1", HEALTH_READ_ONLY, 0, NULL, "{}", "{}", "{}", false},
     {"read-only: a standby", "db2", HEALTH_READ_ONLY, 0, NULL, "{}", "{}", "{}", true},
     {"no standby leader", "db1", HEALTH_STANDBY_LEADER, 400, NULL, "{}", "{}", "{}", false},
+    {"in the sync set when it was cut off", "db2", HEALTH_SYNC, 0, NULL, "{}", "{\"heard_ms\":6000}", "{}", false},
     {"in the sync set", "db2", HEALTH_SYNC, 0, NULL, "{}", "{}", "{}", true},
     {"read-only-sync: a standby that confirms", "db2", HEALTH_READ_ONLY_SYNC, 0, NULL, "{}", "{}", "{}",
      true},
