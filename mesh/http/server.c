@@ -74,9 +74,11 @@ static void post_news(struct http *h)
         h->changed = notes[i];
         h->changed_waits = true;
     }
+    /* An empty sync set from before our start is followed too, or its incident would never be resolved. */
     for (size_t i = fresh < size ? size - (size_t)fresh : 0; i < size; i++)
         if (note_event(json_array_get(s->events, i), cluster, member, &notes[0]) &&
-            notes[0].at_us > h->started_us && note_is_due(&h->notes, &notes[0]))
+            (notes[0].at_us > h->started_us || notes[0].term == s->view.term) &&
+            note_is_due(&h->notes, &notes[0]) && notes[0].at_us > h->started_us)
             hook_post(&h->hooks, &notes[0], cluster, member);
     if (note_lasts(&h->notes, &s->view, clock_wall_us(), &notes[0]))
         hook_post(&h->hooks, &notes[0], cluster, member);

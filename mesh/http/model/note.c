@@ -61,13 +61,15 @@ static void lasting(struct looking *l, enum note_kind kind, bool so, int looks, 
                     const char *end)
 {
     struct note_watch *w = l->watch;
+    w->inherited[kind] |= so && !w->known;
     w->looks[kind] = so ? w->looks[kind] + 1 : 0;
     if (so && !w->told[kind] && w->looks[kind] >= looks) {
         w->told[kind] = true;
         add(l, kind, false, "%s", text);
-    } else if (!so && w->told[kind]) {
-        w->told[kind] = false;
+    } else if (!so && (w->told[kind] || w->inherited[kind])) {
         add(l, kind, true, "%s", end);
+        l->out[l->n - 1].settles = !w->told[kind];
+        w->told[kind] = w->inherited[kind] = false;
     }
 }
 

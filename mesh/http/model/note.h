@@ -39,6 +39,7 @@ struct note_watch {
     char primary[NAME_SIZE];
     int looks[NOTE_KINDS]; /* for how many in a row it has been so */
     bool told[NOTE_KINDS];
+    bool inherited[NOTE_KINDS]; /* It held at our start, so the program before us may have reported it. */
     int recent; /* looks for which the last change of the primary is still recent */
     struct note empty; /* "+sync-empty": it is over within the second of a planned switchover */
     enum { EMPTY_NOT, EMPTY_WAITS, EMPTY_TOLD } empty_is;
