@@ -1012,6 +1012,23 @@ tests:
       - expr: 'count(ALERTS{alertname="PgmeshReloadRefused", alertstate="firing"}) or vector(0)'
         eval_time: 7m
         exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshConfigurationInvalid fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_finding{cluster="orders",member="wit1",peer="db1",finding="configuration"}', values: '0 1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshConfigurationInvalid", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshConfigurationInvalid stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_finding{cluster="orders",member="wit1",peer="db1",finding="configuration"}', values: '0+0x40'}
+      - {series: 'pgmesh_finding{cluster="orders",member="wit1",peer="db1",finding="unlogged"}', values: '1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshConfigurationInvalid", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 0}]
   - name: "PgmeshSlotKeepsWal fires"
     interval: 1m
     input_series:

@@ -499,6 +499,15 @@ groups:
           description: "No change to its files takes effect until they are corrected. The event `reload_refused` in its log gives the reason."
           runbook: "docs/guides/configuration.md"
 
+      - alert: PgmeshConfigurationInvalid
+        expr: max by (cluster, peer) (pgmesh_finding{finding="configuration"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "PostgreSQL on {{ $labels.peer }} of {{ $labels.cluster }} would not start again"
+          description: "Its configuration files are invalid. `pgmesh doctor` on its host gives the reason."
+          runbook: "docs/guides/configuration.md"
+
       - alert: PgmeshSlotKeepsWal
         expr: pgmesh_slot_wal_bytes > 0
         for: 15m
