@@ -66,6 +66,11 @@ follow_device() {
 
 # One damaged file would stop the witness of every cluster. A member that loses its vote file in the repair votes no more.
 repair_votes() {
+    # The kernel replays the journal first. Unlike e2fsck, it keeps the journal if the disk does not take the writes.
+    case $(mount -t ext4 -o ro "$device" "$votes" 2>&1 && umount "$votes" 2>&1) in
+        *'Input/output error'* | *'No space'* | *busy*) return 1 ;;
+    esac
+
     /sbin/e2fsck -p "$device" >/dev/null 2>&1
     status=$?
 
@@ -75,13 +80,14 @@ repair_votes() {
         status=$?
     fi
     [ "$status" != 1 ] || say "The file system on $device was checked and repaired."
+    return 0
 }
 
 try_mount() {
     rm -f /run/errors_at_mount
     follow_device || return 1
 
-    repair_votes
+    repair_votes || return 1
     mount -t ext4 -o nosuid,nodev,noexec,noatime,errors=remount-ro "$device" "$votes" 2>/dev/null || return 1
 
     errors=$(count_errors)
