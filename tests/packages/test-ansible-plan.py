@@ -318,7 +318,9 @@ def check_keep_wal():
     with_log = filters.apply_settings("", ["keep_wal=8GB"], "")
     for name, conf, expected in [
         ("without its variable, the witness log is turned off", with_log, [("keep_wal", "0")]),
-        ("and stays off", filters.apply_settings(with_log, [], ""), [("keep_wal", "0")]),
+        ("an overridden line returns", filters.apply_settings("archive_within = 60s", ["archive_within=30s"], ""), [("archive_within", "60s")]),
+        ("unless it came from the inventory", filters.apply_settings("lease = 3s", ["lease=3s"], ""), []),
+        ("a log that was turned off stays off", filters.apply_settings(with_log, [], ""), [("keep_wal", "0")]),
         ("a log that was set by hand stays", "keep_wal = 1GB\n", [("keep_wal", "1GB")]),
     ]:
         check("settings: " + name, {"lines": filters.read_settings(filters.apply_settings(conf, [], ""))}, {"lines": expected})

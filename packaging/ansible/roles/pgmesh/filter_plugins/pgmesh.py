@@ -9,6 +9,7 @@ from ansible.errors import AnsibleFilterError  # type: ignore
 
 BEGIN = "# BEGIN settings from Ansible; the next play overwrites changes up to END"
 END = "# END settings from Ansible"
+OVERRIDDEN = "# overridden by Ansible: "
 BLOCK = re.compile("^%s\n.*?^%s\n" % (BEGIN, END), re.MULTILINE | re.DOTALL)
 
 
@@ -30,10 +31,29 @@ def strip_settings(conf: str) -> str:
     return BLOCK.sub("", conf)
 
 
+def override_lines(conf: str, settings: dict[str, str]) -> list[str]:
+    """Comments out the lines with another value for one of the settings, and restores those whose setting has gone.
+
+    A line with the same value is dropped, because "pgmesh init" has taken it from the inventory.
+    """
+    active = dict(read_settings(conf))
+    lines = []
+    for line in conf.splitlines():
+        bare = line.removeprefix(OVERRIDDEN)
+        name = bare.partition("=")[0].strip()
+        if bare != line and name in active:
+            continue
+        if name not in settings:
+            lines.append(bare)
+        elif active.get(name) != settings[name]:
+            lines.append(OVERRIDDEN + bare)
+    return lines
+
+
 def apply_settings(conf: str, settings: list[str], member_options: str) -> str:
     """Returns node.conf with the settings in a block at its end. Of two settings of one option, the later one counts.
 
-    An option can appear only once, so other lines that set it are dropped. The member's own options take precedence, as in
+    An option can appear only once, so other lines that set it give way. The member's own options take precedence, as in
     "pgmesh init". pg_hba is the exception to both rules, because it can be repeated.
     """
     own = {field.partition("=")[0].strip() for field in split_spec(member_options) if "=" in field}
@@ -45,7 +65,7 @@ def apply_settings(conf: str, settings: list[str], member_options: str) -> str:
         pairs.append(("keep_wal", "0"))
     single = {name: value for name, value in pairs if name != "pg_hba" and name not in own}
     wanted = list(single.items()) + [pair for pair in pairs if pair[0] == "pg_hba"]
-    lines = [line for line in strip_settings(conf).splitlines() if line.partition("=")[0].strip() not in single]
+    lines = override_lines(strip_settings(conf), single)
     if wanted:
         lines += [BEGIN] + ["%s = '%s'" % (name, value.replace("'", "''")) for name, value in wanted] + [END]
     return "\n".join(lines) + "\n"
