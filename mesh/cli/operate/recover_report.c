@@ -125,9 +125,10 @@ static void tell_loss(const struct recovery *r)
                     r->self, primary);
     else if (r->complete)
         output_tone(
-            o, TONE_GOOD, 2,
+            o, TONE_WARN, 2,
             "Loss: none, according to this cluster state: every acknowledged commit is on a surviving "
-            "server. This assumes that the lost voters made no further decisions after contact was lost.");
+            "server. But if the lost members ran on after contact was lost, the commits of that time are "
+            "missing. Compare the times above with the time at which they failed.");
     else
         output_tone(o, TONE_BAD, 2,
                     "Loss: acknowledged commits may be missing, because they may have reached only the lost "
