@@ -11,7 +11,9 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/settings/pg_hba_reload.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_hba_gate.h"
 #include "node/pg/state/pg_revoked.h"
 
 enum {
@@ -38,16 +40,38 @@ bool pg_access_is_revoking(void)
     return revocation.closed_s != 0 || revocation.count != pg_revoked_count();
 }
 
+static const char *find_own_lines(const char *file)
+{
+    const char *heading = file != NULL ? strstr(file, PG_HBA_FILES_HEADING) : NULL;
+    return heading != NULL ? heading : "";
+}
+
+/* No dry run may have seen an edit of the user's files yet, and one invalid line would void all new rules. */
+static bool drop_invalid_edit(struct hand *h, const char *old, const char *new, struct problem *err)
+{
+    struct problem invalid = {0};
+
+    if (strcmp(find_own_lines(old), find_own_lines(new)) == 0 || pg_hba_reload_verify(h, &invalid))
+        return true;
+
+    if (!atomic_exchange(&h->conf_refused, true))
+        log_problem(LOG_LEVEL_ERROR, "configuration_refused", &invalid);
+    return pg_config_put_file(h, "pgmesh_hba.conf", old, err) && pg_config_write_hba(h, err);
+}
+
 static void write_rules(struct hand *h)
 {
     struct problem why = {0};
     unsigned count = pg_revoked_count();
 
-    /* If an earlier agent has written the same rules, it has also ended the sessions. */
-    char *old = revocation.has_written ? NULL : pg_config_read_file(h, "pgmesh_hba.conf", NULL);
+    char *old = pg_config_read_file(h, "pgmesh_hba.conf", NULL);
     h->members_unwritten = !pg_config_write_hba(h, &why);
     char *new = old != NULL && !h->members_unwritten ? pg_config_read_file(h, "pgmesh_hba.conf", NULL) : NULL;
-    bool was_done = new != NULL &&strcmp(old, new) == 0;
+    if (new != NULL)
+        h->members_unwritten = !drop_invalid_edit(h, old, new, &why);
+
+    /* If an earlier agent has written the same rules, it has also ended the sessions. */
+    bool was_done = !revocation.has_written && new != NULL &&strcmp(old, new) == 0;
     free(old);
     free(new);
 

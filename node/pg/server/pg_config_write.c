@@ -291,21 +291,18 @@ static size_t reject_revoked(char *text, size_t size)
  * while the user's files are refused, a running server keeps the lines that it last got from them. */
 static bool read_own_rules(struct hand *h, const char *folder, char **lines, struct problem *err)
 {
-    static char *written; /* Only the worker writes the server's own files. */
-    bool is_live = folder == h->config->data_dir;
-
-    if (is_live && written != NULL && h->postmaster != 0 && atomic_load(&h->conf_refused)) {
-        *lines = strdup(written);
-        return *lines != NULL || problem_fact(err, "out of memory");
-    }
-
     const char *adopted = h->config->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : "pg_hba.conf";
-    if (!read_lines(h, h->config->pg_hba_file, adopted, lines, err))
-        return false;
-    if (is_live) {
-        free(written);
-        written = *lines != NULL ? strdup(*lines) : NULL;
-    }
+    bool keeps_lines = folder == h->config->data_dir && h->postmaster != 0 && atomic_load(&h->conf_refused);
+
+    *lines = keeps_lines ? pg_config_read_file(h, "pgmesh_hba.conf", NULL) : NULL;
+    if (*lines == NULL)
+        return read_lines(h, h->config->pg_hba_file, adopted, lines, err);
+
+    const char *heading = strstr(*lines, PG_HBA_FILES_HEADING);
+    const char *own = heading != NULL ? heading + strlen(PG_HBA_FILES_HEADING) : "";
+    size_t n = strlen(own) - (*own != '\0');
+    memmove(*lines, own, n);
+    (*lines)[n] = '\0';
     return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include "node/connect/pg_tls.h"
 #include "node/pg/state/hand_setup.h"
+#include "node/pg/state/pg_hba_gate.h"
 
 /* The connection type and authentication method for pgmesh's own roles over the network. */
 struct entry {
@@ -96,7 +97,7 @@ size_t pg_config_hba(char *out, size_t size, const struct config *c, const struc
         if (!names_own_role(c->hba[i]))
             text_put(&t, "%s\n", c->hba[i]);
     if (adopted)
-        text_put(&t, "\n# from pg_hba_file, and the adopted directory's pg_hba.conf\n%s\n", adopted);
+        text_put(&t, PG_HBA_FILES_HEADING "%s\n", adopted);
     return text_length(&t);
 }
 

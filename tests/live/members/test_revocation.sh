@@ -46,6 +46,10 @@ sender=$(list_sessions db1 "$stream")
 
 echo 'host all bob all scram-sha256' >"$work/own.hba"
 must "a typo in db1's own rules is noticed" await 30 grep -aq configuration_refused "$work/log/db1.log"
+must 'failover is paused' logged pause.txt pgmesh_as db1 pause
+kill_agent db1
+must 'a new agent notices it too' await 30 eval '[ "$(grep -ac configuration_refused "$work/log/db1.log")" -ge 2 ]'
+must 'failover is resumed' await 30 logged resume.txt pgmesh_as db1 resume
 
 # A member that hears nothing of its removal keeps streaming.
 cut_mesh() { # -A or -D, name
