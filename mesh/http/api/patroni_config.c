@@ -20,12 +20,26 @@ enum {
 
 /* ---- shown ---------------------------------------------------------------------------------------------------------------- */
 
+/* Applications keep such things as their key for JSON Web Tokens in parameters of their own. */
+static bool may_be_secret(const char *name)
+{
+    static const char *const words[] = {"secret", "pass", "token", "key", "conninfo"};
+    const char *custom = strchr(name, '.');
+
+    for (size_t i = 0; custom != NULL && i < sizeof words / sizeof *words; i++)
+        if (strcasestr(custom, words[i]) != NULL)
+            return true;
+    return false;
+}
+
 /* `told`: the member's answer to {"command":"parameters"}.  Commands that PostgreSQL runs may have passwords in them. */
-static json_t *settings_json(const struct view *v, const json_t *told)
+static json_t *settings_json(const struct view *v, const json_t *told, bool has_token)
 {
     json_t *parameters = json_object(), *out, *one;
     size_t i;
-    json_array_foreach(FIELD(told, parameters), i, one) if (!FIELD_FLAG(one, runs_program))
+    json_array_foreach(FIELD(told, parameters), i,
+                       one) if (!FIELD_FLAG(one, runs_program) &&
+                                (has_token || !may_be_secret(FIELD_TEXT(one, name))))
         json_object_set(parameters, FIELD_TEXT(one, name), FIELD(one, value));
     out = json_pack("{s:{s:o}}", "postgresql", "parameters", parameters);
     if (v->paused)
@@ -35,14 +49,13 @@ static json_t *settings_json(const struct view *v, const json_t *told)
 
 void settings_answer(struct http *h, const struct request *r, struct reply *out)
 {
-    (void)r;
     if (h->snapshot.parameters == NULL) {
         answer_error(out, 503, "no_contact", "the member does not support cluster-wide parameters",
                      "The member runs an older pgmesh version.", NULL);
         return;
     }
     out->status = 200;
-    out->json = settings_json(&h->snapshot.view, h->snapshot.parameters);
+    out->json = settings_json(&h->snapshot.view, h->snapshot.parameters, r->user != NULL);
 }
 
 /* ---- changed: new lines are signed and handed in, the servers try them, and a refused change is undone ---------------- */
@@ -108,7 +121,8 @@ static bool take_changed(void *arg, json_t *answer, const char *why)
                  reason);
         ask_member(json_pack("{s:s}", "command", "roster"), take_roster);
     } else {
-        struct reply reply = {.status = 200, .json = settings_json(&change.http->snapshot.view, answer)};
+        struct reply reply = {.status = 200,
+                              .json = settings_json(&change.http->snapshot.view, answer, true)};
         order_settle(change.http, &reply, "set");
     }
     return true;
