@@ -530,7 +530,7 @@ static int await_upgrade(struct upgrade *u)
             if (*why)
                 return output_fail(
                     &u->x->out, EXIT_REFUSED, "the cluster was not upgraded", text("%s.", why),
-                    text("No data was lost, and the old version is still running. Fix the problem and run "
+                    text("No data was lost, and the same version is still running. Fix the problem and run "
                          "the command again.%s",
                          u->back ? "" : text(" The logs are in \"%s\".", FIELD_TEXT(u->found, logs))));
         }
