@@ -93,7 +93,7 @@ check_quiet_stop() {
 }
 # A host counts as stopped only when its pgmesh-http has ended, too.
 for pid in $(pids_of db1) $(pids_of wit1); do
-    [ "$(cat "/proc/$pid/comm" 2>/dev/null)" != pgmesh-http ] || kill "$pid"
+    [ "$(cat "/proc/$pid/comm" 2>/dev/null)" != pgmesh-http ] || kill "$pid" 2>/dev/null || : # One half ends with the other.
 done
 
 prepare_stop
