@@ -165,28 +165,31 @@ check_sources() {
     stage publish-test 300 tests/bench/publish-test.sh
 }
 
-compute_more() {
-    check_sources
-    has_time san-build && build_stage san-build 1500 "${sanitized[@]}" unit-build fuzz-build "$san"/pgmesh{,-witness,-http,-hosts}
-    has_time races-build && build_stage races-build 900 "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
-}
-
 check_more() {
+    local ahead san_build=("${sanitized[@]}" unit-build fuzz-build "$san"/pgmesh{,-witness,-http,-hosts})
+
     install_dependencies test
     install_dependencies repo
     build_stage build 900 all live-build bench-build
     build_next
 
+    in_idle_time check_sources
     stage runners-self-test 120 tests/runners-test.sh
     root_stage packages 1200 "$make" packages-check
-
-    in_idle_time compute_more
-    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} stage live 7200 tests/live/run.sh --rest
     wait
 
+    # The live tests may leave no idle time, so this build counts for nothing. The stage after them completes it.
+    tests/lib/patience.sh --idle 7200 "$make" "${parallel[@]}" "${san_build[@]}" >/dev/null 2>&1 </dev/null &
+    ahead=$!
+    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} stage live 7200 tests/live/run.sh --rest
+    ! jobs -pr | grep -qx "$ahead" || kill "$ahead"
+    wait
+
+    has_time san-build && build_stage san-build 1500 "${san_build[@]}"
     skippable_stage san-unit 900 "$make" "${sanitized[@]}" unit-run
     skippable_stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
     skippable_stage fuzz-corpus 300 "$make" "${sanitized[@]}" fuzz-corpus
+    has_time races-build && build_stage races-build 900 "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
     LIVE_RETRY=1 skippable_stage races 700 tests/live/run.sh test_races.sh
     LIVE_RETRY=1 skippable_stage postgresql-18 900 tests/suite.sh 18
 }
