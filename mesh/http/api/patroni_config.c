@@ -37,10 +37,13 @@ static json_t *settings_json(const struct view *v, const json_t *told, bool has_
 {
     json_t *parameters = json_object(), *out, *one;
     size_t i;
-    json_array_foreach(FIELD(told, parameters), i,
-                       one) if (!FIELD_FLAG(one, runs_program) &&
-                                (has_token || !may_be_secret(FIELD_TEXT(one, name))))
-        json_object_set(parameters, FIELD_TEXT(one, name), FIELD(one, value));
+    json_array_foreach(FIELD(told, parameters), i, one)
+    {
+        const char *name = FIELD_TEXT(one, name);
+        if (!FIELD_FLAG(one, runs_program) && (has_token || !may_be_secret(name)))
+            json_object_set(parameters, name, FIELD(one, value));
+    }
+
     out = json_pack("{s:{s:o}}", "postgresql", "parameters", parameters);
     if (v->paused)
         json_object_set_new(out, "pause", json_true());

@@ -111,11 +111,11 @@ static void examine_refused(const struct archive_audit *a)
 /* Returns the start of the oldest segment in the repositories, or 0 if one of them has a backup. */
 static lsn_t find_start_without_backup(void)
 {
+    static const char list_starts[] =
+        "--output=json info | grep -F '\"backup\":[]' | grep -o '\"min\":\"[0-9A-F]*' | cut -c 8- | sort";
     struct wal_file oldest;
 
-    if (run_tool(
-            "--output=json info | grep -F '\"backup\":[]' | grep -o '\"min\":\"[0-9A-F]*' | cut -c 8- | sort") !=
-        0)
+    if (run_tool(list_starts) != 0)
         return 0;
 
     q.run.output[strcspn(q.run.output, "\n")] = '\0';
