@@ -33,8 +33,19 @@ format_disk() { # disk
         write_mark "$1" formatted
 }
 
+# The label of ext4 is at byte 1144.
+list_labelled_disks() {
+    for disk in $(list_disks); do
+        [ "$(dd if="/dev/$disk" bs=8 skip=143 count=2 2>/dev/null | tr -d '\0')" != pgmesh-votes ] || echo "$disk"
+    done
+}
+
+# One of them is a copy, or was formatted while the other was away. Nothing on them shows which has the latest votes.
+has_rival_disks() { [ "$(list_labelled_disks | wc -l)" -gt 1 ]; }
+
 # Sets $device.
 find_votes() {
+    ! has_rival_disks || return 1
     device=$(findfs LABEL=pgmesh-votes 2>/dev/null) && ! is_half_formatted "${device##*/}" && return
 
     # Without a seed there is nothing to install, and the disk of the votes may only be late. A second one would hide it.
@@ -61,7 +72,7 @@ can_write_votes() {
 
 # A disk that is detached and attached again gets another name.
 follow_device() {
-    [ -b "$device" ] || device=$(findfs LABEL=pgmesh-votes 2>/dev/null)
+    [ -b "$device" ] || { ! has_rival_disks && device=$(findfs LABEL=pgmesh-votes 2>/dev/null); }
 }
 
 # One damaged file would stop the witness of every cluster. A member that loses its vote file in the repair votes no more.
@@ -106,7 +117,9 @@ mount_votes() {
     tries=0
     until drivers; find_votes && try_mount; do
         tries=$((tries + 1))
-        if [ "$tries" = 10 ] && [ -n "$device" ]; then
+        if [ "$tries" = 10 ] && has_rival_disks; then
+            say "Several disks are labelled pgmesh-votes: $(list_labelled_disks | tr '\n' ' ' | sed 's/ $//'). Detach all but the one with which the witness last voted."
+        elif [ "$tries" = 10 ] && [ -n "$device" ]; then
             say "Could not mount the disk of the votes, $device, for writing. The appliance keeps trying."
         elif [ "$tries" = 10 ]; then
             say 'The witness needs a disk to store its votes. Attach an empty disk and the seed, or its existing disk labelled pgmesh-votes.'

@@ -11,11 +11,11 @@ must 'the image is built (make appliance)' [ -s "$image" ]
 trap '' XFSZ
 mkfifo "$work"/monitor.{in,out}
 
-boot() {
+boot() { # options of the emulator...
     local options
     pack_seed
     mapfile -t options < <(as_kernel; with_seed)
-    power_on "${options[@]}" -monitor "pipe:$work/monitor"
+    power_on "${options[@]}" -monitor "pipe:$work/monitor" "$@"
 }
 tell_emulator() { echo "$*" 1<>"$work/monitor.in"; }
 type_word() { # letters...
@@ -93,7 +93,10 @@ crash wit1
 e2fsck -p "$votes" >/dev/null || :
 must "the journal's inode is damaged" logged debugfs.txt debugfs -w -R 'clri members/wit1/state/journal' "$votes"
 must 'and so is a directory' logged debugfs.txt debugfs -w -R 'zap_block -f lost+found 0' "$votes"
-boot
+cp "$votes" "$work/copy.img"
+boot -drive "file=$work/copy.img,format=raw,if=none,id=copy" -device virtio-blk-pci,drive=copy,id=rival
+must 'it does not choose between its disk and a copy' await 120 console_has 'Several disks are labelled'
+tell_emulator device_del rival
 must 'the file system is repaired' await 120 console_has 'checked and repaired'
 must 'and the witness has kept its vote' await 90 logged ready.txt pgmesh_as db1 ready
 
