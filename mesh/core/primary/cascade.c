@@ -1,9 +1,11 @@
 #include "mesh/core/primary/cascade.h"
 
 #include "mesh/core/state/members.h"
+#include "policy/lineage.h"
 
 enum {
     FRESH_LEASES = 4,
+    TURN_MS = 300000,  /* how long a rewind waits for that of a neighbor */
     STARVED_MS = 3000, /* how long our upstream standby (the feeder) may send no WAL before we leave it */
     RETRY_MS = 60000,  /* how long to stream from the primary after a feeder has failed */
     BEHIND_BYTES = 64 << 20,
@@ -129,4 +131,37 @@ bool cascade_doubts_divergence(const struct core *c, const struct record *r)
      * known primary after leaving that standby. */
     return c->sample.timeline > r->timeline &&
            c->peers[member_index(c, r->primary)].at.boot_ns <= c->goal_set.boot_ns;
+}
+
+/* A rewound server is usable only once it has started.  Of two that have yet to begin, the lower id goes first. */
+static bool rewinds_before_us(const struct core *c, const struct record *r, int i)
+{
+    const struct heartbeat *h = &c->peers[i].beat;
+
+    if (h->rewinding)
+        return true;
+    if (c->members[i].id > c->self || h->delay_ms != 0)
+        return false;
+    if (h->pg.phase == PG_RECOVERY)
+        return lineage_join(r, h->pg.timeline, h->pg.lsn) == JOIN_REWIND;
+    return (h->pg.phase == PG_DOWN || h->pg.phase == PG_STARTING) && record_is_database(r, c->members[i].id);
+}
+
+bool cascade_awaits_rewind(const struct core *c, const struct record *r)
+{
+    const struct pg_report primary = member_report(c, member_index(c, r->primary));
+    bool stops_writes = r->durability == DURABILITY_STRICT &&
+                        (!primary.ready || (primary.preflight & PREFLIGHT_COMMITS_WAIT));
+    bool is_overdue =
+        c->goal.kind == GOAL_SEAL && c->goal.term == r->term && count_ms_since(c, c->goal_set) > TURN_MS;
+
+    if (stops_writes || is_overdue || c->sample.phase != PG_RECOVERY ||
+        !member_is_remote(c, c->self, r->primary))
+        return false;
+
+    for (int i = 0; i < c->n_members; i++)
+        if (i != c->self_index && !member_is_remote(c, c->members[i].id, c->self) &&
+            peer_fresh(c, i, span_ms(FRESH_LEASES * (int64_t)c->set.lease_ms)) && rewinds_before_us(c, r, i))
+            return true;
+    return false;
 }

@@ -15,5 +15,8 @@ member_id cascade_choose_feeder(struct core *c, const struct record *r);
  * upstream onto a new timeline, perhaps before it learns of the failover.  Also, the exact end of its WAL is known only
  * after it has stopped receiving WAL. */
 bool cascade_doubts_divergence(const struct core *c, const struct record *r);
+/* Tells whether this running standby should put off its rewind until another of its region has had its own.  If the
+ * primary's region were lost while both were being rewound, neither could be promoted. */
+bool cascade_awaits_rewind(const struct core *c, const struct record *r);
 
 #endif

@@ -361,7 +361,7 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
         case JOIN_REWIND:
         case JOIN_CLONE:
             g->kind = GOAL_SEAL;
-            if (upstream_writable(c, r) && !cascade_doubts_divergence(c, r))
+            if (upstream_writable(c, r) && !cascade_doubts_divergence(c, r) && !cascade_awaits_rewind(c, r))
                 rebuild(c, g, join == JOIN_REWIND ? GOAL_REWIND : GOAL_CLONE);
             break;
         }

@@ -99,6 +99,29 @@ START_TEST(a_stray_timeline_is_rewound_after_a_seal)
 }
 END_TEST
 
+START_TEST(a_region_rewinds_one_standby_at_a_time_but_not_for_ever)
+{
+    struct rig *r = start_leaf();
+    r->pg.upstream = MEMBER_NONE;
+    r->pg.timeline = r->beat[DB2].pg.timeline = RIG_TIMELINE + 1;
+    rig_sample(r);
+    r->pg.sealed = true;
+    r->pg.goal_seq = r->core->goal.seq;
+    rig_wait(r, 2000);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_SEAL);
+
+    r->beat[DB2].rewinding = true;
+    r->beat[DB2].pg.timeline = RIG_TIMELINE;
+    rig_wait(r, 2000);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_SEAL);
+
+    bool hangs = _i == 1;
+    r->beat[DB2].rewinding = hangs;
+    rig_wait(r, hangs ? 300000 : 200);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_REWIND);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cascade");
@@ -109,5 +132,6 @@ int main(void)
     tcase_add_test(tcase, failover_slots_are_copied_from_the_primary);
     tcase_add_test(tcase, nobody_cascades_under_a_released_primary);
     tcase_add_test(tcase, a_stray_timeline_is_rewound_after_a_seal);
+    tcase_add_loop_test(tcase, a_region_rewinds_one_standby_at_a_time_but_not_for_ever, 0, 2);
     return suite_run(suite);
 }
