@@ -9,6 +9,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/workers.h"
+#include "mesh/io/util/file.h"
 #include "node/routing/hook_program.h"
 
 enum { OUTPUT_SIZE = 4096, STACK_BYTES = 256 * 1024, WHY_SIZE = 160 };
@@ -16,6 +17,7 @@ enum { OUTPUT_SIZE = 4096, STACK_BYTES = 256 * 1024, WHY_SIZE = 160 };
 struct promote_program {
     const struct folder *folder;
     struct run_user user;
+    char former_file[FILE_PATH_SIZE];
     char output[OUTPUT_SIZE]; /* the thread's own */
     int cancel;               /* eventfd: readable once nobody waits */
     pthread_t thread;
@@ -57,6 +59,27 @@ bool promote_program_can_run(const struct promote_program *p, struct problem *er
 
 /* ---- one run ----------------------------------------------------------------------------------------------------------- */
 
+/* The cluster state does not name the former primary, so a file does, for an agent that restarts before the program has
+ * agreed.  It counts only if no other member can have served since. */
+static member_id recall_former(const char *path, uint64_t term)
+{
+    char *text = file_read(path, FILE_TEXT, WHY_SIZE, NULL, NULL), *rest = NULL;
+    bool is_current = text != NULL && strtoull(text, &rest, 10) + 1 >= term;
+    member_id former = is_current ? (member_id)strtoul(rest, NULL, 10) : MEMBER_NONE;
+
+    free(text);
+    return former;
+}
+
+/* A promotion must not wait for the disk. */
+static void remember_former(const char *path, uint64_t term, member_id former)
+{
+    char text[WHY_SIZE];
+    int n = snprintf(text, sizeof text, "%llu %u\n", (unsigned long long)term, former);
+
+    file_replace_at_once(path, text, (size_t)n, 0600, NULL);
+}
+
 static char *build_request(struct promote_program *p, const struct hook_names *names)
 {
     pthread_mutex_lock(&p->lock);
@@ -65,6 +88,11 @@ static char *build_request(struct promote_program *p, const struct hook_names *n
         route.primary = p->followed;
     uint64_t term = p->term;
     pthread_mutex_unlock(&p->lock);
+
+    if (route.primary == MEMBER_NONE)
+        route.primary = recall_former(p->former_file, term);
+    remember_former(p->former_file, term, route.primary);
+
     member_id self = names->self;
     json_t *json = hook_program_event(names, "promotion", term);
     /* A primary that crashed and is promoted again was not another host: there is nobody whose power may be cut. */
@@ -121,6 +149,8 @@ static bool run_once(struct promote_program *p, const struct hook_names *names, 
                     .output = {.at = p->output, .size = sizeof p->output, .newest = true}};
     bool allowed = json && hook_program_run(&r, &p->user);
     free(json);
+    if (allowed)
+        unlink(p->former_file);
 
     if (allowed)
         log_event(LOG_LEVEL_INFO, "promote_program", "promote_program allowed the promotion after %lld ms",
@@ -162,6 +192,7 @@ struct promote_program *promote_program_open(const struct folder *f, struct prob
         return NULL;
     }
     p->folder = f;
+    file_path(p->former_file, f->config.state_dir, "promotion");
     p->cancel = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     pthread_mutex_init(&p->lock, NULL);
     promote_program_members(p);

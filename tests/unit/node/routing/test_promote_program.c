@@ -30,6 +30,7 @@ static struct promote_program *program(const char *script, uint32_t timeout_ms)
     strcpy(folder.config.user, "root");
     snprintf(folder.config.promote_program, sizeof folder.config.promote_program, "%s",
              scratch_path("program"));
+    snprintf(folder.config.state_dir, sizeof folder.config.state_dir, "%s", scratch_path("."));
     folder.config.promote_program_timeout_ms = timeout_ms;
     folder.config.core.promote_timeout_ms = 60000;
     ck_assert_msg(promote_program_check(&folder.config, &why), "%s", why.fact);
@@ -149,6 +150,24 @@ START_TEST(unfit)
 }
 END_TEST
 
+START_TEST(a_restarted_agent_names_the_former_primary_unless_it_missed_a_term)
+{
+    char why[256];
+    struct promote_program *p = program("exit 1", 20000);
+    answer(p, 7, why, sizeof why);
+    promote_program_close(&p);
+
+    remove(scratch_path("asked"));
+    p = promote_program_open(&folder, NULL);
+    answer(p, 8, why, sizeof why);
+    ck_assert_ptr_nonnull(strstr(asked(), "\"former\":{\"name\":\"db1\""));
+
+    answer(p, 10, why, sizeof why);
+    ck_assert_ptr_nonnull(strstr(asked(), "\"former\":null"));
+    promote_program_close(&p);
+}
+END_TEST
+
 int main(void)
 {
     signal(SIGPIPE, SIG_IGN); /* as the agent does */
@@ -159,5 +178,6 @@ int main(void)
     tcase_add_test(tcase, members_are_read_from_a_copy);
     tcase_add_test(tcase, another_term);
     tcase_add_test(tcase, unfit);
+    tcase_add_test(tcase, a_restarted_agent_names_the_former_primary_unless_it_missed_a_term);
     return suite_run(suite);
 }
