@@ -55,6 +55,12 @@ static void post_news(struct http *h)
     const struct snapshot *s = &h->snapshot;
     const char *cluster = h->cluster->name, *member = h->config->member;
     struct note notes[NOTES_MAX];
+
+    if (note_silence(&h->notes, s->status == NULL, cluster, member, clock_wall_us(), &notes[0]))
+        hook_post(&h->hooks, &notes[0], cluster, member);
+    if (s->status == NULL)
+        return;
+
     int settled = h->notes.known ? 0 : note_settle(&s->view, clock_wall_us(), notes);
     for (int i = 0; i < settled; i++)
         hook_post(&h->hooks, &notes[i], cluster, member);
@@ -93,7 +99,7 @@ static void look(struct http *h)
         last_hour_look(&h->course, &s->view, clock_wall_us());
     if (s->status != NULL)
         counter_handoff_run(h, clock_now());
-    if (h->hooks.n > 0 && s->status != NULL)
+    if (h->hooks.n > 0)
         post_news(h);
 }
 

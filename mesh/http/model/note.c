@@ -208,6 +208,21 @@ bool note_lasts(struct note_watch *w, const struct view *v, int64_t wall_us, str
     return news != NOTHING;
 }
 
+bool note_silence(struct note_watch *w, bool is_silent, const char *cluster, const char *member, int64_t wall_us, struct note *out)
+{
+    bool was_told = w->silent_looks == NOTE_SILENT_LOOKS;
+
+    w->silent_looks = is_silent ? w->silent_looks + !was_told : 0;
+
+    *out = (struct note){.kind = NOTE_EVENT, .over = !is_silent, .settles = !is_silent && !was_told, .severity = kinds[NOTE_EVENT].severity, .at_us = wall_us, .term = w->term};
+    snprintf(out->key, sizeof out->key, "pgmesh/%s/%s/silent", cluster, member);
+    snprintf(out->text, sizeof out->text, "silent: %s %s", member, is_silent ? "does not answer, so this host cannot report on the cluster" : "answers again");
+
+    if (is_silent)
+        return !was_told && w->silent_looks == NOTE_SILENT_LOOKS;
+    return was_told || !w->known;
+}
+
 bool note_is_planned(const json_t *events, uint64_t term)
 {
     bool planned = false;

@@ -8,7 +8,7 @@
 
 #include "mesh/io/client/view.h"
 
-enum { NOTE_LOOKS = 3, NOTES_MAX = 8, NOTE_TEXT_SIZE = 400, NOTE_KEY_SIZE = 160 };
+enum { NOTE_LOOKS = 3, NOTE_SILENT_LOOKS = 60, NOTES_MAX = 8, NOTE_TEXT_SIZE = 400, NOTE_KEY_SIZE = 160 };
 
 enum note_kind {
     NOTE_PRIMARY_CHANGED, /* another primary, or the same in another term */
@@ -43,7 +43,7 @@ struct note_watch {
     int recent; /* looks for which the last change of the primary is still recent */
     struct note empty; /* "+sync-empty": it is over within the second of a planned switchover */
     enum { EMPTY_NOT, EMPTY_WAITS, EMPTY_TOLD } empty_is;
-    int empty_looks;
+    int empty_looks, silent_looks;
 };
 /* What this look brings, at most NOTES_MAX; the first one only remembers. */
 int note_look(struct note_watch *w, const struct view *v, int64_t wall_us, struct note out[static NOTES_MAX]);
@@ -57,6 +57,9 @@ bool note_event(const struct json_t *event, const char *cluster, const char *mem
 bool note_is_due(struct note_watch *w, const struct note *event);
 /* At each look: such a one that has lasted for NOTE_LOOKS looks, or its end. */
 bool note_lasts(struct note_watch *w, const struct view *v, int64_t wall_us, struct note *out);
+/* To be called first at each look.  Reports that our own member has stopped answering, or answers again.  Nothing else
+ * is reported while all members are down. */
+bool note_silence(struct note_watch *w, bool is_silent, const char *cluster, const char *member, int64_t wall_us, struct note *out);
 /* Was that term's change of the primary ordered?  By the events of the member's journal. */
 bool note_is_planned(const struct json_t *events, uint64_t term);
 

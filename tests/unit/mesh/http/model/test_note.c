@@ -367,6 +367,20 @@ START_TEST(posted)
 }
 END_TEST
 
+START_TEST(a_silent_member_is_reported_once_but_a_restart_is_not)
+{
+    struct note_watch w = {.known = true};
+    struct note note;
+
+    for (int i = 1; i <= NOTE_SILENT_LOOKS; i++)
+        ck_assert(!note_silence(&w, i < NOTE_SILENT_LOOKS, "orders", "wit1", 1, &note));
+
+    for (int i = 1; i <= 3 * NOTE_SILENT_LOOKS; i++)
+        ck_assert(note_silence(&w, true, "orders", "wit1", 1, &note) == (i == NOTE_SILENT_LOOKS));
+    ck_assert(note_silence(&w, false, "orders", "wit1", 1, &note) && note.over && !note.settles);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("note");
@@ -381,5 +395,6 @@ int main(void)
     TCase *post = suite_case(suite, "post");
     tcase_set_timeout(post, 60);
     tcase_add_test(post, posted);
+    tcase_add_test(suite_case(suite, "a_silent_member_is_r"), a_silent_member_is_reported_once_but_a_restart_is_not);
     return suite_run(suite);
 }
