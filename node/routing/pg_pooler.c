@@ -399,6 +399,44 @@ bool pg_pooler_visit_settings(struct pg_pooler *p, const struct address *port,
     return databases != NULL;
 }
 
+/* libpq verifies the certificate as PgBouncer would.  It has no error codes, and the login itself is meant to fail. */
+static bool check_certificate(const PGresult *config, const char *host, const char *port, struct problem *err)
+{
+    const char *mode = find_setting(config, "server_tls_sslmode"), *ca = find_setting(config, "server_tls_ca_file");
+    bool verifies = strncmp(mode, "verify", strlen("verify")) == 0;
+    const char *keys[] = {"host", "port", "sslmode", "sslrootcert", "gssencmode", "user", NULL};
+    const char *values[] = {host, port, mode, verifies ? ca : "", "disable", "pgmesh_doctor", NULL};
+    char why[300] = "";
+
+    if (strcmp(mode, "require") != 0 && !(verifies && *ca == '/'))
+        return true;
+
+    PQfinish(pg_link_open(keys, values, soon(), why, sizeof why));
+    if (!strstr(why, "certificate verify failed") && !strstr(why, "does not match host name") && !strstr(why, "does not support SSL"))
+        return true;
+
+    problem_fact(err, "PgBouncer cannot open new connections to the primary with server_tls_sslmode = %s", mode);
+    problem_detail(err, "%s.", why);
+    return problem_hint(err, "Correct the servers' certificates, or PgBouncer's TLS settings.");
+}
+
+bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, struct problem *err)
+{
+    PGresult *config = show(p, "SHOW CONFIG", err);
+    PGresult *databases = config ? show(p, "SHOW DATABASES", err) : NULL;
+    bool is_good = databases != NULL;
+    int row = 0;
+
+    while (row < PQntuples(databases) && !is_led(p, databases, row, port))
+        row++;
+    if (row < PQntuples(databases))
+        is_good = check_certificate(config, field(databases, row, "host"), field(databases, row, "port"), err);
+
+    PQclear(config);
+    PQclear(databases);
+    return is_good;
+}
+
 static bool can_be_paused(const PGresult *r, int row)
 {
     return strcmp(field(r, row, "paused"), "0") == 0 && strcmp(field(r, row, "pool_mode"), "session") != 0;

@@ -80,7 +80,7 @@ for host; do
     must "$host: the guide's command succeeds" logged "guide-$host.txt" follow_guide
     say "$(on pgbouncer --version | sed -n 1p)"
     expect "$host: the application logs in" logs_in app
-    expect "$host: the agent reaches PgBouncer" await 20 says 'PgBouncer is active' on pgmesh status
+    expect "$host: the agent reaches PgBouncer" await 20 says 'PgBouncer is not paused' on pgmesh status
     expect "$host: the doctor approves" says 'PgBouncer has the settings' on pgmesh doctor
     expect "$host: PgBouncer starts at boot" on systemctl is-enabled --quiet pgbouncer
 

@@ -99,7 +99,8 @@ void status_host_print(struct output *o, const struct view *v)
 
     if (strcmp(pooler, WORD(pooler, none)) != 0)
         output_field(o, "pooler", "%s",
-                     strcmp(pooler, WORD(pooler, held)) == 0 ? "PgBouncer is paused" : "PgBouncer is active");
+                     strcmp(pooler, WORD(pooler, held)) == 0 ? "PgBouncer is paused"
+                                                             : "PgBouncer is not paused");
     print_local_port(o, FIELD(host, local_port));
 
     if (FIELD_FLAG(host, key_refused))

@@ -32,7 +32,8 @@ bool pooler_check_run(const char *config_file, struct problem *err)
     uint32_t port_wait_ms = has_routes ? 0 : config.local_port_wait_ms;
 
     bool is_good = (has_routes || pg_pooler_check_port(&pooler, &port, config.local_port_replicas, err)) &&
-                   pg_pooler_visit_settings(&pooler, &port, warn_of_setting, &port_wait_ms, err);
+                   pg_pooler_visit_settings(&pooler, &port, warn_of_setting, &port_wait_ms, err) &&
+                   pg_pooler_check_tls(&pooler, &port, err);
     pg_pooler_hang_up(&pooler);
     return is_good;
 }

@@ -61,6 +61,10 @@ sed -i 's/^server_check_delay = 0/server_check_delay = 30/; /^\* =/a other = hos
 console RELOAD
 expect "it warns of a setting of the observer's" says "server_check_delay = '30' .* Set it to 0" examine app "$work/mesh/app"
 expect "and of one database's" said "min_pool_size = '3' for database .other"
+openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout /dev/null -out "$work/other.crt" 2>/dev/null
+sed -i "s,^server_tls_sslmode.*,server_tls_sslmode = verify-ca\nserver_tls_ca_file = $work/other.crt," "$work/pooler/pgbouncer.ini"
+console RELOAD
+expect 'it reports a certificate that PgBouncer rejects' await 10 says 'cannot open new connections' examine app "$work/mesh/app"
 cp "$work/good.ini" "$work/pooler/pgbouncer.ini"
 console RELOAD
 
