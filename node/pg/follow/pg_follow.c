@@ -204,6 +204,7 @@ static void copy_source(struct follower *f)
     if (from_backup ? pg_restore_backup_for_standby(h, f->copy != COPY_REPLACES, why)
                     : clone_source(f, why)) {
         f->copy = COPY_NOT_NEEDED;
+        pg_source_settings_drop_unused_rules(h);
     } else {
         report_state(f, FOLLOW_WAITING, "%s", why);
         /* Wait longer after a long attempt, because each clone forces a checkpoint on the source. */

@@ -1,8 +1,11 @@
 #include "node/pg/follow/pg_source_settings.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/io/config/config.h"
+#include "mesh/io/config/pgconf.h"
+#include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
@@ -74,4 +77,34 @@ const char *pg_source_settings_compare(struct hand *h, PGconn *source, PGconn *l
     PQclear(own);
     asked = fence_now();
     return names;
+}
+
+/* The source's own path is not known, and Patroni names the file in the data directory by that path. */
+static bool reads_rules_elsewhere(const char *configuration)
+{
+    char file[FILE_PATH_SIZE];
+
+    if (configuration == NULL)
+        return true;
+    if (!pgconf_find_in_text(file, sizeof file, configuration, "hba_file"))
+        return false;
+    return strncmp(file, "/etc/", strlen("/etc/")) == 0 || strcmp(basename(file), "pg_hba.conf") != 0;
+}
+
+void pg_source_settings_drop_unused_rules(struct hand *h)
+{
+    char path[FILE_PATH_SIZE], rules[FILE_PATH_SIZE], unused[FILE_PATH_SIZE];
+    const char *data = h->config->data_dir;
+
+    if (!file_path(path, data, "postgresql.conf") || !file_path(rules, data, "pg_hba.conf") ||
+        !file_path(unused, data, "pg_hba.conf.unused"))
+        return;
+
+    char *configuration = pgconf_flatten(path);
+    if (reads_rules_elsewhere(configuration) && file_rename(rules, unused, NULL))
+        log_event(
+            LOG_LEVEL_WARNING, "following",
+            "the source is configured outside its data directory, so the copied pg_hba.conf is now \"%s\"",
+            unused);
+    free(configuration);
 }

@@ -15,6 +15,8 @@ must 'a plain server runs' source_create old "recovery_end_command = 'touch $wor
 sql old "CREATE TABLESPACE fast LOCATION '$work/space'"
 sql old "CREATE TABLE big TABLESPACE fast AS SELECT n, repeat('x', 100) FROM generate_series(1, 50000) n" app
 add_rows old 10
+install -o postgres "$work/old/data/pg_hba.conf" "$work/old/rules.conf"
+echo "hba_file = '$work/old/rules.conf'" >>"$work/old/data/postgresql.conf"
 # Each host has a directory of its own under the tablespace's path.
 printf '#!/bin/sh\nmount --bind %s/space-of-"$1" %s/space && shift && exec "$@"\n' "$work" "$work" >"$work/own-space"
 chmod 755 "$work/own-space"
@@ -31,6 +33,7 @@ crash db1
 sed -i '/^copy_rate/d' "$work/mesh/db1/node.conf"
 start db1
 must 'both servers follow the source after a copy was cut short' await 90 eval 'has_rows db1 10 && all_are streaming'
+expect 'rules that the source does not name are not used' [ "$(sql db1 "SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{mover}'")" = 0 ]
 
 touch "$work/hold"
 must 'the checks pass' await 30 cutover_says 0 'ready for the cutover' --dry-run
