@@ -346,6 +346,11 @@ int wal_reader_parse_history(FILE *file, uint32_t timeline, struct wal_timeline 
         begin = high << 32 | strtoul(end + 1, NULL, 16);
     }
     out[n++] = (struct wal_timeline){.id = timeline, .begin = begin};
+
+    /* A restore that stops before its target timeline has begun still gets all lines of that timeline's history. */
+    for (int i = n - 1; i > 0; i--)
+        if (out[i - 1].begin > out[i].begin)
+            out[i - 1].begin = out[i].begin;
     return n;
 }
 
