@@ -111,6 +111,11 @@ struct backup_tool backup_command_inspect(const char *command)
                                 .repository = backups == 1 ? repository : 0};
 }
 
+bool backup_command_is_plain(const char *command)
+{
+    return backup_command_inspect(command).can_keep && !strpbrk(command, ";|") && !strstr(command, "&&");
+}
+
 /* The command line overrides the environment, which ssh and sudo do not pass on either.  pgBackRest refuses an option that
  * is given twice, so the operator's own are replaced. */
 void backup_command_rewrite(struct text *out, const char *command, bool is_full)

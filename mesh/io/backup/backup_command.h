@@ -17,6 +17,8 @@ struct backup_tool {
 };
 
 struct backup_tool backup_command_inspect(const char *command);
+/* Tells whether the command is one backup of pgBackRest and nothing else, so that its failure is that of the backup. */
+bool backup_command_is_plain(const char *command);
 /* Writes the command so that it expires no older backup.  With `is_full`, the backup builds on no older one either. */
 void backup_command_rewrite(struct text *out, const char *command, bool is_full);
 

@@ -50,8 +50,9 @@ struct backup_result {
     uint64_t finished_at;
     char error[200]; /* the line of its output that best explains a failure */
     bool is_idle;    /* nothing is left to stop, so another call without an order would do nothing */
-    struct backup_evidence evidence; /* of a backup that has succeeded */
-    struct backup_damage damage;     /* of a test that has ended with BACKUP_EXIT_UNRESTORABLE */
+    struct backup_evidence
+        evidence; /* of a command that has succeeded, or may have failed only after its backup */
+    struct backup_damage damage; /* of a test that has ended with BACKUP_EXIT_UNRESTORABLE */
 };
 
 /* Starts the command of a run at most once, and stops the command of any other run; with `order` NULL, of every run.  It is

@@ -293,7 +293,14 @@ static void finish_run(struct station *s, struct station_backups *b, const struc
                   "%s \"%s\" succeeded after %u s", name_kind(b), name, (unsigned)run->success.duration_s);
         return;
     }
-    problem_fact(&why, "%s \"%s\" failed with exit status %d", name_kind(b), name, result->exit_status);
+
+    /* Each retry would take another backup, which pushes an older one out of the tool's retention. */
+    bool has_backup = result->evidence.nature == BACKUP_PHYSICAL;
+    if (has_backup)
+        run->attempt = BACKUP_ATTEMPTS_MAX;
+
+    problem_fact(&why, "%s \"%s\" failed with exit status %d%s", name_kind(b), name, result->exit_status,
+                 has_backup ? " after PostgreSQL had completed it, and is not retried" : "");
     problem_detail(&why, "%s", result->error);
     bool is_changed = !is_test && run->is_repeat && b->schedules.of[b->active].tool.can_keep;
     problem_hint(

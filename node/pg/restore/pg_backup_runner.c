@@ -281,8 +281,9 @@ static void watch_backup(struct pg_backup_runner *r, struct hand *h, const struc
 {
     if (result->state == BACKUP_COMMAND_RUNS)
         pg_backup_watch_look(&r->watch, h, order);
-    else if (result->state == BACKUP_COMMAND_EXITED && result->exit_status == 0)
-        result->evidence = pg_backup_watch_judge(&r->watch, h, order, result->finished_at);
+    else if (result->state == BACKUP_COMMAND_EXITED &&
+             (result->exit_status == 0 || !backup_command_is_plain(order->schedule->command)))
+        result->evidence = pg_backup_watch_judge(&r->watch, h, order, result);
 }
 
 void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const struct backup_order *order,

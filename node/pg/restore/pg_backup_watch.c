@@ -83,20 +83,22 @@ static struct backup_evidence ask_history(struct hand *h, member_id id, uint64_t
 }
 
 struct backup_evidence pg_backup_watch_judge(struct pg_backup_watch *w, struct hand *h,
-                                             const struct backup_order *order, uint64_t finished_at)
+                                             const struct backup_order *order,
+                                             const struct backup_result *result)
 {
     if (w->is_judged)
         return w->evidence;
 
     /* A command that runs on a standby may still start its backup on the primary, as pgBackRest does.  We have not
      * watched the primary's sessions for a clone then. */
-    struct backup_evidence found = ask_history(h, order->primary, order->run->assigned_at, finished_at,
-                                               w->has_seen_clone || !order->run->on_primary);
+    struct backup_evidence found =
+        ask_history(h, order->primary, order->run->assigned_at, result->finished_at,
+                    w->has_seen_clone || !order->run->on_primary);
 
     /* A backup of our standby may end later than one that somebody else has taken of the primary meanwhile. */
     if (!order->run->on_primary)
         found = (struct backup_evidence){.nature = found.nature};
-    if (w->has_seen_backup)
+    if (w->has_seen_backup && result->exit_status == 0)
         found.nature = BACKUP_PHYSICAL;
 
     pg_backup_watch_end(w);

@@ -24,7 +24,8 @@ struct pg_backup_watch {
 /* The first is called repeatedly while the command runs, and the second after it has succeeded. */
 void pg_backup_watch_look(struct pg_backup_watch *w, struct hand *h, const struct backup_order *order);
 struct backup_evidence pg_backup_watch_judge(struct pg_backup_watch *w, struct hand *h,
-                                             const struct backup_order *order, uint64_t finished_at);
+                                             const struct backup_order *order,
+                                             const struct backup_result *result);
 void pg_backup_watch_end(struct pg_backup_watch *w);
 
 /* Tells whether any server still has the history file of a backup that nobody has watched. */

@@ -76,4 +76,8 @@ must 'the data are replaced' logged restore.txt pgmesh_as db2 restore --to lates
     --root-key "$work/mesh/root.key"
 expect 'the backup that was used is good for every member' await 30 eval '[ "$(last_good)" = "$good" ] && status_says "Last good backup: [0-9]"'
 expect 'and is not repeated' never 6 eval '[ "$(field db2 ".backup.schedules[0].last_run.state")" != succeeded ] || [ "$(last_good)" != "$good" ]'
+
+must 'a command fails after its backup' logged schedule.txt pgmesh_as wit1 backup schedule pinged --cron '0 2 29 2 *' --now \
+    --command 'pgbackrest --stanza=orders --type=full backup && false'
+expect 'which is not taken again' await 90 grep -q 'had completed it, and is not retried' "$work"/log/db[12].log
 exit "$failed"
