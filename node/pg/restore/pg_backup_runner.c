@@ -203,8 +203,10 @@ static char *write_test_order(const struct backup_order *o)
                                           "finished_at", (json_int_t)o->backup->success.finished_at, "lsn",
                                           (json_int_t)o->backup->success_lsn, "timeline",
                                           (json_int_t)o->timeline, "primary", (json_int_t)o->primary);
-    if (o != NULL)
+    if (o != NULL) {
         json_object_set_new(order, "duration_s", json_integer(o->backup->success.duration_s));
+        json_object_set_new(order, "unseen", json_boolean(o->backup->nature == BACKUP_UNSEEN));
+    }
     char *text = json_dumps(order, JSON_COMPACT);
     json_decref(order);
     return text;

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "mesh/io/system/json.h"
@@ -137,9 +138,19 @@ static bool fetch_backup(struct restore_test *t, struct problem *err)
     int64_t finished_s = json_number(t->order, "finished_at", 0);
     int64_t began_s = finished_s - json_number(t->order, "duration_s", finished_s);
 
+    /* The backup of another schedule may have ended in the first second. */
+    int64_t since_s = MIN(began_s + 1, finished_s - CLOCK_SLACK_S);
+
     r->from = json_text(t->order, "from");
-    if (r->from[0] == '\0' && !choose_backup(t, began_s - CLOCK_SLACK_S, finished_s + CLOCK_SLACK_S, err))
-        return false;
+    if (r->from[0] == '\0' && !choose_backup(t, since_s, finished_s + CLOCK_SLACK_S, err)) {
+        if (!r->is_damaged || !json_is_true(json_object_get(t->order, "unseen")))
+            return false;
+
+        r->is_damaged = false;
+        return problem_fact(
+            err,
+            "the command took no backup of pgBackRest; a dump cannot be tested, and another tool needs --test-from");
+    }
     if (!pg_restore_backup_fetch(r))
         return pg_restore_backup_explain(r, err);
     if (!pg_process_control_of(r->h, r->copy.fresh, &t->backup, err))
