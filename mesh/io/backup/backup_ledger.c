@@ -305,7 +305,7 @@ static bool may_have_expired(const struct backup_runs *runs, const struct backup
 void backup_ledger_inherit(struct backup_runs *runs, const struct backup_schedules *schedules,
                            const struct record *record, const struct backup_origin *origin)
 {
-    int repository = find_first_repository(runs, schedules);
+    int repository = origin->repository != 0 ? origin->repository : find_first_repository(runs, schedules);
     struct backup_run *dump = NULL;
     bool has_good = false;
 
@@ -318,7 +318,7 @@ void backup_ledger_inherit(struct backup_runs *runs, const struct backup_schedul
             return;
 
     /* The ledger has only the last backup of each schedule, and the restore may have used an earlier one.  That stands in
-     * for every discarded one of the main repository, because a repeat of any would count towards its retention. */
+     * for every discarded one of its repository, because a repeat of any would count towards its retention. */
     for (int i = 0; i < runs->n; i++) {
         struct backup_run *run = &runs->of[i];
 

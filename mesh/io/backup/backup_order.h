@@ -42,6 +42,7 @@ struct backup_origin {
         uint32_t timeline;
         lsn_t end;
     } ancestors[BACKUP_ANCESTORS_MAX];
+    int repository; /* of the backup that it used; 0: not known */
 };
 
 struct backup_result {

@@ -77,6 +77,10 @@ static inline bool pg_restore_backup_explain(const struct pg_restore_job *r, str
     else if (strstr(r->why, "restore_command") && strstr(r->why, "ermission denied"))
         problem_hint(err, "It cannot create files next to the live data. Create such files beforehand. See "
                           "docs/runbooks/restore.md#protection-of-the-live-data.");
+    else if (r->is_derived && r->is_damaged && strstr(r->why, "restore command"))
+        problem_hint(
+            err,
+            "To try an earlier backup of those that \"pgbackrest info\" lists, use --from \"pgbackrest --stanza=NAME --pg1-path=%%d --set=LABEL restore\".");
     return false;
 }
 

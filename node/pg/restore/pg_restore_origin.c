@@ -83,6 +83,14 @@ bool pg_restore_origin_forget(struct hand *h)
     return pg_process_note(h, "origin", NULL);
 }
 
+bool pg_restore_origin_note_repository(struct hand *h, int repository)
+{
+    char text[NOTE_SIZE];
+
+    snprintf(text, sizeof text, "%d\n", repository);
+    return pg_process_note(h, "origin_repository", text);
+}
+
 void pg_restore_origin_note(struct hand *h, const char *fresh, bool is_from_backup)
 {
     struct pg_control made = {0};
@@ -110,6 +118,9 @@ void pg_restore_origin_read(struct hand *h, struct backup_origin *out)
         noted.backup_at > UINT32_MAX ||
         !hand_path(path, h->config->data_dir, "pg_wal/%08X.history", noted.timeline))
         return;
+
+    if (pg_process_noted(h, "origin_repository", text, sizeof text))
+        noted.repository = (int)strtol(text, NULL, 10);
 
     char *contents = file_read(path, READ_FLAGS, FILE_TEXT_MAX, &size, NULL);
     FILE *file = contents != NULL ? fmemopen(contents, size, "r") : NULL;

@@ -14,6 +14,8 @@ struct hand;
  * archive leads to.  Without the note, backups are merely repeated. */
 bool pg_restore_origin_forget(struct hand *h);
 void pg_restore_origin_note(struct hand *h, const char *fresh, bool is_from_backup);
+/* Only the process that fetches the backup, before the server stops, knows its repository. */
+bool pg_restore_origin_note_repository(struct hand *h, int repository);
 
 void pg_restore_origin_read(struct hand *h, struct backup_origin *out);
 

@@ -299,7 +299,7 @@ static struct record restore(uint32_t n, lsn_t fork, uint64_t backup_at)
 {
     const struct record made = {
         .term = n, .system_id = n, .timeline = n, .n_history = 1, .history = {{n, 0, n}}};
-    const struct backup_origin origin = {n, n, backup_at, 1, {{1, fork}}};
+    const struct backup_origin origin = {n, n, backup_at, 1, {{1, fork}}, 0};
 
     backup_ledger_inherit(&db1, &schedules, &made, &origin);
     for (struct backup_run *run = db1.of; run < db1.of + db1.n; run++)
@@ -393,7 +393,7 @@ START_TEST(a_restore_vouches_for_no_other_backup)
 {
     const struct record upgraded = {
         .term = 3, .system_id = 3, .timeline = 3, .n_history = 1, .history = {{3, 0, 3}}};
-    const struct backup_origin earlier = {2, 2, SINCE, 1, {{1, 900}}};
+    const struct backup_origin earlier = {2, 2, SINCE, 1, {{1, 900}}, 0};
 
     take(0, FIRST, 500);
     backup_ledger_inherit(&db1, &schedules, &upgraded, &earlier);
@@ -544,6 +544,23 @@ START_TEST(reads_the_file_of_version_0_2)
 }
 END_TEST
 
+START_TEST(a_backup_of_the_second_repository_does_not_stand_in_for_the_first)
+{
+    const struct record made = {
+        .term = 2, .system_id = 2, .timeline = 2, .n_history = 1, .history = {{2, 0, 2}}};
+
+    set_up();
+    schedules.of[0].tool = (struct backup_tool){true, 1};
+    schedules.of[1].tool = (struct backup_tool){true, 2};
+    take(0, FIRST, 500);
+    take(1, FIRST + 1, 800);
+    backup_ledger_inherit(&db1, &schedules, &made, &(struct backup_origin){2, 2, SINCE, 1, {{1, 400}}, 2});
+
+    ck_assert_uint_eq(db1.of[0].substitute_at, 0);
+    ck_assert_uint_eq(db1.of[1].substitute_at, SINCE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("backup_ledger");
@@ -577,5 +594,7 @@ int main(void)
     tcase_add_test(all, failing_tests_do_not_use_up_the_retention);
     tcase_add_test(all, reads_the_file_of_version_0_3);
     tcase_add_test(all, reads_the_file_of_version_0_2);
+    tcase_add_test(suite_case(suite, "a_backup_of_the_seco"),
+                   a_backup_of_the_second_repository_does_not_stand_in_for_the_first);
     return suite_run(suite);
 }
