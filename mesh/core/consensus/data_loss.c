@@ -3,6 +3,22 @@
 #include "mesh/core/state/members.h"
 
 #include <stdio.h>
+#include <string.h>
+
+/* A standby that is further behind than this does not make a failover safe. */
+enum { FOLLOWS_MS = 5000 };
+
+static void note_followers(struct core *c)
+{
+    struct written *w = &c->written;
+
+    for (int i = 0; i < c->n_members; i++) {
+        if (i != c->self_index && c->peers[i].beat.pg.lsn >= w->mark && database_eligible(c, i)) {
+            w->mark = w->lsn;
+            w->marked = c->now;
+        }
+    }
+}
 
 /* Keeps the highest WAL position that the primary has reported in its term.  A primary that gave up the term states its
  * final position in its RELEASE message.  A heartbeat's position is ignored while PostgreSQL is stopped, because it is
@@ -15,7 +31,7 @@ void data_loss_hear(struct core *c)
     lsn_t end = 0;
 
     if (w->term != r->term)
-        *w = (struct written){.term = r->term};
+        *w = (struct written){.term = r->term, .marked = c->now};
 
     if (i >= 0 && i == c->self_index)
         end = c->sample.phase == PG_PRIMARY ? c->sample.lsn : 0;
@@ -29,6 +45,24 @@ void data_loss_hear(struct core *c)
         end = c->disk.release.lsn;
     if (end > w->lsn)
         w->lsn = end;
+    if (is_primary(c))
+        note_followers(c);
+}
+
+bool data_loss_forbids_release(const struct core *c)
+{
+    bool is_followed = count_ms_since(c, c->written.marked) < FOLLOWS_MS;
+
+    return decided(c)->durability == DURABILITY_ASYNC && (c->set.max_loss_kb == 0 || !is_followed);
+}
+
+bool data_loss_follows_clean_stop(const struct core *c, const struct sealed *s)
+{
+    const struct release *r = &c->disk.release;
+    bool is_clean = r->successor != MEMBER_NONE || strcmp(r->reason, RELEASE_STOPPED) == 0;
+
+    return c->disk.has_release && r->term == decided(c)->term && is_clean && s->id != r->who &&
+           s->lsn < r->lsn;
 }
 
 static uint64_t count_missing(const struct core *c, lsn_t end)

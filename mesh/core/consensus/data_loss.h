@@ -22,4 +22,10 @@ void data_loss_describe(const struct core *c, char *text, size_t size);
 /* Emits the event which tells the operator that max_loss prevents a failover. */
 void data_loss_emit(struct core *c);
 
+#define RELEASE_STOPPED "PostgreSQL was stopped"
+/* Tells whether that server lacks WAL of a primary that has shut down cleanly, and so is likely to return. */
+bool data_loss_follows_clean_stop(const struct core *c, const struct sealed *s);
+/* Tells whether a primary whose PostgreSQL has crashed should restart it: nothing may be lost, or no standby keeps up. */
+bool data_loss_forbids_release(const struct core *c);
+
 #endif

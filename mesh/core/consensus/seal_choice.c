@@ -11,6 +11,8 @@
 
 /* How long an election waits for the server that it prefers, in units of seal_wait. */
 enum { SUCCESSOR_WAITS = 25 };
+/* How long it waits in async mode for commits that another standby has, or that a cleanly stopped primary has. */
+enum { STANDBY_WAL_MS = 10000, PRIMARY_WAL_MS = 30000 };
 
 const struct sealed_statement *seal_find(const struct proposer *p, member_id id)
 {
@@ -104,14 +106,12 @@ static bool seal_is_usable(const struct record *base, const struct sealed_statem
     return seal_has_place(base, &s->sealed) && seal_counts(base, &s->sealed);
 }
 
-/* After "pgmesh recover", the record may be older than the last commits, so seals that satisfy it prove too little.  Tells
- * whether a reachable server then has more WAL than `chosen`.  The record's primary is exempt, because the operator may
- * have named it. */
-static bool passes_over_wal(const struct core *c, const struct record *base, const struct sealed *chosen)
+/* Tells whether a reachable server other than `exempt` has more WAL than `chosen`. */
+static bool is_outrun(const struct core *c, const struct record *base, const struct sealed *chosen,
+                      member_id exempt)
 {
     const struct proposer *p = &c->proposer;
-    if (!reform_in_force(c) || (chosen->id == base->primary && chosen->dir == base->primary_dir))
-        return false;
+
     for (int i = 0; i < c->n_members; i++) {
         struct sealed end;
         const struct pg_report g = member_report(c, i);
@@ -120,10 +120,19 @@ static bool passes_over_wal(const struct core *c, const struct record *base, con
             end = s->sealed.id == end.id ? s->sealed : end;
         if ((i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))) &&
             record_is_database(base, end.id) && g.system_id == base->system_id && report_can_seal(&g) &&
-            sealed_cmp(&end, chosen) > 0)
+            end.id != exempt && sealed_cmp(&end, chosen) > 0)
             return true;
     }
     return false;
+}
+
+/* After "pgmesh recover", the record may be older than the last commits, so seals that satisfy it prove too little.  The
+ * record's primary is exempt, because the operator may have named it. */
+static bool passes_over_wal(const struct core *c, const struct record *base, const struct sealed *chosen)
+{
+    bool is_former = chosen->id == base->primary && chosen->dir == base->primary_dir;
+
+    return reform_in_force(c) && !is_former && is_outrun(c, base, chosen, MEMBER_NONE);
 }
 
 /* An operator's acceptance of a loss gives up only what cannot be had.  Tells whether we are copying commits from the
@@ -339,14 +348,49 @@ static bool successor_awaited(const struct core *c)
     return there && !has_finished(c, r->successor);
 }
 
-/* A switchover's target, or a server that applications can reach, is worth a longer wait than any other. */
+/* Tells whether a server that was named, or that is in the primary's region, loses only because it is still replaying. */
+static bool is_better_placed_replaying(const struct core *c, const struct sealed_statement *best)
+{
+    const struct proposer *p = &c->proposer;
+    const struct record *r = decided(c);
+
+    for (const struct sealed_statement *s = p->seals; best && s < p->seals + p->n_seals; s++) {
+        const struct candidate k = as_candidate(c, r, s);
+
+        if ((k.named || (!k.remote && as_candidate(c, r, best).remote)) && !has_finished(c, s->sealed.id) &&
+            database_is_willing(c, member_index(c, s->sealed.id)) &&
+            sealed_cmp(&s->sealed, &best->sealed) >= 0)
+            return true;
+    }
+    return false;
+}
+
+/* A switchover's target, or a server that is better placed for applications, is worth a longer wait than any other. */
 static bool is_favorite_awaited(const struct core *c)
 {
-    const struct sealed_statement *reachable = find_reachable(c, decided(c), find_best_seal(c, decided(c)));
+    const struct sealed_statement *best = find_best_seal(c, decided(c)),
+                                  *reachable = find_reachable(c, decided(c), best);
     instant limit = instant_add(c->proposer.enough, span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms));
 
-    return (successor_awaited(c) || (reachable && seal_is_unfinished(c, reachable))) &&
+    return (successor_awaited(c) || (reachable && seal_is_unfinished(c, reachable)) ||
+            is_better_placed_replaying(c, best)) &&
            !instant_due_any(c->now, limit);
+}
+
+/* In async mode any seal suffices, but all WAL may hold acknowledged commits.  A primary that has failed is not waited for. */
+static bool is_async_wal_awaited(const struct core *c)
+{
+    const struct record *r = decided(c);
+    const struct sealed_statement *best = find_best_seal(c, r);
+    bool accepts_loss = c->proposer.has_command && c->proposer.command.allow_data_loss;
+
+    if (r->durability != DURABILITY_ASYNC || !best || accepts_loss || instant_is_never(c->quorum_since))
+        return false;
+
+    uint64_t waited_ms = count_ms_since(c, c->quorum_since);
+    if (waited_ms < PRIMARY_WAL_MS && data_loss_follows_clean_stop(c, &best->sealed))
+        return true;
+    return waited_ms < STANDBY_WAL_MS && is_outrun(c, r, &best->sealed, r->primary);
 }
 
 /* Tells whether a failover should wait for member i's final WAL position.  Under durability async, any standby may have
@@ -363,7 +407,7 @@ static bool is_awaited(const struct core *c, int i)
 bool seals_are_complete(const struct core *c)
 {
     const struct proposer *p = &c->proposer;
-    if (is_favorite_awaited(c))
+    if (is_favorite_awaited(c) || is_async_wal_awaited(c))
         return false;
     /* Wait for our own final WAL position and replay even if those of the other servers suffice, because this member
      * may be the better one to promote. */

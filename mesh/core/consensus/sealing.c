@@ -215,7 +215,7 @@ static bool is_source(const struct core *c, int i)
 {
     const struct heartbeat *h = &c->peers[i].beat;
     const struct record *r = decided(c);
-    bool needed = reform_in_force(c) || (r->durability != DURABILITY_ASYNC && seal_needed(r, c->members[i].id));
+    bool needed = reform_in_force(c) || r->durability == DURABILITY_ASYNC || seal_needed(r, c->members[i].id);
 
     /* A witness log begins where the WAL of its base ends, whether or not that standby is listed. */
     const struct log_news *log = log_view_find_news(c, record_find_witness(r));

@@ -7,6 +7,7 @@
 #include "mesh/core/primary/primary.h"
 
 #include "mesh/core/consensus/acceptor.h"
+#include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/primary/content.h"
 #include "mesh/core/primary/trouble.h"
 #include "mesh/core/state/members.h"
@@ -125,7 +126,7 @@ static const char *why_down(const struct core *c)
         return CHILD_CRASHED;
     /* After a long pause of the agent alone, the lease can be back before the guard's kill is seen. */
     bool was_leased = lease_held(c) && instant_due_any(c->now, c->tilt);
-    return c->sample.clean ? "PostgreSQL was stopped"
+    return c->sample.clean ? RELEASE_STOPPED
            : was_leased    ? "PostgreSQL crashed"
                            : "the lease expired and PostgreSQL was fenced";
 }
@@ -145,10 +146,8 @@ static bool crash_follows_client(const struct core *c)
 
 static void crash_decide(struct core *c)
 {
-    /* What was written last nobody was told: if nothing may be lost, our own directory alone is sure to have it. */
-    bool all = decided(c)->durability == DURABILITY_ASYNC && c->set.max_loss_kb == 0;
     bool over = c->set.on_crash == ON_CRASH_FAILOVER ||
-                (c->set.on_crash == ON_CRASH_AUTO && !all && takeover_expected(c));
+                (c->set.on_crash == ON_CRASH_AUTO && !data_loss_forbids_release(c) && takeover_expected(c));
     if (takeover_needs_order(c))
         over = false;
     if (over && c->set.on_crash == ON_CRASH_AUTO && crash_follows_client(c)) {

@@ -375,6 +375,8 @@ struct upkeep {
 struct written {
     uint64_t term;
     lsn_t lsn;
+    lsn_t mark; /* On the primary, `lsn` at the time `marked`, which no standby has reached yet. */
+    instant marked;
     bool told; /* people know that too much is missing here */
 };
 
