@@ -43,7 +43,9 @@ void ring_file_pack_header(uint8_t sector[static RING_HEADER_SIZE], const struct
     out = wal_put_number(out, h->base.term);
     out = wal_put_number(out, h->base.member);
     out = wal_put_number(out, h->base.dir);
-    wal_put_position(out, h->base.at);
+    out = wal_put_position(out, h->base.at);
+    out = wal_put_number(out, h->archive_reader);
+    wal_put_number(out, h->base_end);
 
     wal_put_number(sector, sum_header(sector));
 }
@@ -87,6 +89,8 @@ enum ring_header_kind ring_file_parse_header(struct ring_header *h,
     h->base.member = (member_id)wal_get_number(&in);
     h->base.dir = wal_get_number(&in);
     h->base.at = wal_get_position(&in);
+    h->archive_reader = wal_get_number(&in);
+    h->base_end = wal_get_number(&in);
 
     return is_plausible(h) ? RING_HEADER_GOOD : RING_HEADER_INVALID;
 }

@@ -36,6 +36,8 @@ struct ring_header {
     uint64_t damaged_to; /* No damage is known from this offset on. */
     uint64_t keys_slot, keys_size, keys_checksum;
     struct log_base base;
+    dir_id archive_reader; /* Version 0.5 writes zeros in these two. */
+    lsn_t base_end;
 };
 
 struct ring_file {

@@ -132,6 +132,8 @@ static void send_report(struct service *s)
     if (is_ring_open(s)) {
         report.log.state = ring_get_state(&s->log.ring);
         report.log.base = s->log.ring.file.header.base;
+        report.log.archive_reader = s->log.ring.file.header.archive_reader;
+        report.log.base_end = s->log.ring.file.header.base_end;
         report.log.is_full = ring_is_full(&s->log.ring);
         report.log.bytes_per_s = measure_rate(s, &report.log.state);
     }
@@ -143,8 +145,17 @@ static void send_report(struct service *s)
 
 static void adopt_base(struct service *s)
 {
-    if (s->order.rules.permit.base.term != 0)
-        s->log.ring.file.header.base = s->order.rules.permit.base;
+    const struct log_permit *permit = &s->order.rules.permit;
+    struct ring_header *header = &s->log.ring.file.header;
+
+    if (permit->base.term != 0)
+        header->base = permit->base;
+
+    /* The core names a writer only after it has read what is stored. */
+    if (permit->writer != MEMBER_NONE) {
+        header->archive_reader = permit->archive_reader;
+        header->base_end = permit->base_end;
+    }
 }
 
 /* Returns false if the parent has gone. */

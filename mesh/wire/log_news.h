@@ -17,7 +17,9 @@ struct log_permit {
     uint64_t number;
     member_id writer; /* who may append, trim and reset; MEMBER_NONE: nobody */
     uint64_t term;
-    struct log_base base; /* to be stored with the next flush, for a primary whose agent restarts */
+    struct log_base base;  /* to be stored with the next flush, for a primary whose agent restarts */
+    dir_id archive_reader; /* likewise: the directory that has shown that it can read the archive */
+    lsn_t base_end;        /* likewise: where the base's own WAL ends */
 };
 
 /* From the log to the witness's core. */
@@ -29,6 +31,8 @@ struct log_report {
     uint32_t disk_ms; /* how long the last write or test took, or the current one has waited */
     uint64_t bytes_per_s;
     char error[TEXT_SIZE]; /* "": the disk works */
+    dir_id archive_reader; /* These two are as stored, and reach other members in struct log_news. */
+    lsn_t base_end;
 };
 
 /* From the primary's core to its sender. */

@@ -16,6 +16,8 @@ void log_keeping_take_report(struct core *c, const struct log_report *report)
 
     c->speech.beat_now |=
         report->state.id != news->report.state.id || report->is_full != news->report.is_full;
+    if (news->report.state.id == 0 && news->archive_reader == 0)
+        news->archive_reader = report->archive_reader;
     c->log_news.n = 1;
     news->witness = c->self;
     news->report = *report;
@@ -63,7 +65,7 @@ void log_keeping_drive(struct core *c)
 
     /* The base moves all the time in a whole cluster, so the log is told of it only while that matters. */
     struct log_permit *last = &c->log_keeping.permit;
-    struct log_permit next = {last->number + 1, choose_writer(c), r->term, last->base};
+    struct log_permit next = {last->number + 1, choose_writer(c), r->term, last->base, 0, 0};
     const struct log_news *primary = log_view_find_news(c, r->primary);
     if (primary != NULL && primary->report.base.term == r->term) {
         if (wal_position_cmp(primary->backup_reach, news->backup_reach) > 0)
@@ -79,9 +81,13 @@ void log_keeping_drive(struct core *c)
     if (base != NULL && (base->archive_reader != 0 || is_listed))
         news->archive_reader = base->archive_reader;
     news->base_end = log_view_find_base_end(c, &news->report.base);
+    if (news->base_end == 0 && news->report.archive_reader == news->report.base.dir)
+        news->base_end = news->report.base_end;
+    next.archive_reader = news->archive_reader;
+    next.base_end = news->base_end;
 
     bool has_same_base = next.base.term == last->base.term && next.base.dir == last->base.dir &&
-                         next.base.at.lsn == last->base.at.lsn;
+                         next.base.at.lsn == last->base.at.lsn && next.archive_reader == last->archive_reader;
     if (next.writer == last->writer && next.term == last->term && has_same_base)
         return;
 

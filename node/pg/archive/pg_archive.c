@@ -658,6 +658,8 @@ void *pg_archive_thread(void *hand)
                         .former = last.of,
                         .former_timeline = last.said.timeline};
     struct pollfd nudge = {.fd = h->nudge[HAND_NUDGE_ARCHIVE], .events = POLLIN};
+
+    pg_archive_proof_recall(h);
     while (!atomic_load(&h->closing)) {
         eventfd_t count;
         run_turn(&a);

@@ -2,7 +2,9 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
+#include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_restore_filter.h"
 #include "node/pg/wal/pg_wal_reader.h"
@@ -48,6 +50,9 @@ static void publish_result(struct hand *h, bool reads)
     h->sample.reads_archive = reads;
     hand_post_if(h, has_changed);
 
+    if (has_changed && !pg_process_note(h, "reads_archive", reads ? "yes\n" : NULL))
+        pg_archive_mark_fail("hand.reads_archive");
+
     if (has_changed && reads)
         log_event(
             LOG_LEVEL_INFO, "archive_readable",
@@ -56,6 +61,14 @@ static void publish_result(struct hand *h, bool reads)
         log_event(
             LOG_LEVEL_WARNING, "archive_unreadable",
             "restore_command no longer reads the archive, so the witness log can fill while this server is away");
+}
+
+void pg_archive_proof_recall(struct hand *h)
+{
+    char text[8];
+
+    if (pg_process_noted(h, "reads_archive", text, sizeof text))
+        publish_result(h, true);
 }
 
 static void prove_reading(struct hand *h)

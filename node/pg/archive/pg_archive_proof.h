@@ -14,5 +14,7 @@ struct hand;
 void pg_archive_proof_watch(struct hand *h);
 /* Forgets what a primary has fetched back.  That a server reads the archive matters most once it has stopped, so it stays. */
 void pg_archive_proof_forget(struct hand *h);
+/* Takes over the proof of the previous agent, because a server that does not start cannot repeat it. */
+void pg_archive_proof_recall(struct hand *h);
 
 #endif

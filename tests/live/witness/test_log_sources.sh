@@ -72,7 +72,10 @@ replace_agent() {
     kill -HUP "$(guard_of "$leader")"
     must "the primary's agent is replaced" await 20 has_other_agent "$leader" "$agent"
 }
+stop wit1
 replace_agent
+start wit1
+must 'writes go on after both have restarted' writes_go_on 30
 write_tenfold() {
     for _ in $(seq 10); do
         write_megabytes 7
