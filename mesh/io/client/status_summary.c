@@ -234,6 +234,19 @@ const char *view_second(const struct view *v, const struct view_member *m, const
 /* So long after its last word a lost primary is no reason to call for help: the usual takeover is over by then. */
 enum { DECIDING_MS = 3000 };
 
+/* The log cannot show that a restarted primary still has the commits that a standby acknowledged. */
+static const char *explain_closed_primary(const struct view *v)
+{
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (v->durability == DURABILITY_STRICT && m->is_database && !m->is_primary && m->in_sync && !m->heard)
+            return text(
+                "%s has restarted, and waits for %s, which alone can show that it has lost no commit. To go on without that proof, run \"pgmesh durability sync\".",
+                v->primary, m->name);
+
+    return text("%s is the primary, and accepts writes once %s or a standby has caught up.", v->primary,
+                v->log.witness->name);
+}
+
 /* A takeover that is under way, and for whose end nobody has to do anything; NULL: there is none. */
 static const char *under_way(const struct view *v, const struct view_estimate *e)
 {
@@ -246,8 +259,7 @@ static const char *under_way(const struct view *v, const struct view_estimate *e
         return text("%s is taking over: its PostgreSQL is being promoted.", v->primary);
     if (holds_term && primary->postgres == PG_PRIMARY && v->log.is_usable && *primary->trouble == '\0' &&
         *FIELD_TEXT(primary->json, failing) == '\0' && e->who == NULL)
-        return text("%s is the primary, and accepts writes once %s or a standby has caught up.", v->primary,
-                    v->log.witness->name);
+        return explain_closed_primary(v);
     if (e->who == NULL && !primary->heard && primary->heard_ms >= 0 && primary->heard_ms < DECIDING_MS &&
         view_quorum(v))
         return text("%s became unreachable %s ago: the other members are electing a new primary.", v->primary,
