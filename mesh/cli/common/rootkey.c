@@ -47,6 +47,26 @@ int rootkey_for(struct inspect *x, const struct cluster *c, const struct roster 
                : "Use the root.key that \"pgmesh init\" created for this cluster.");
 }
 
+static int refresh_roster(struct order *o)
+{
+    member_id next = cluster_next_id(&o->cluster);
+    int code = client_roster(&o->client, &o->roster, &o->cluster);
+
+    /* The caller may have chosen that id already. */
+    if (code == EXIT_OK && cluster_next_id(&o->cluster) != next)
+        return output_fail(&o->x->out, EXIT_STALE, "a member or an operator was added while this command waited", "Nothing was changed.", "Run the command again.");
+    return code;
+}
+
+int rootkey_of(struct order *o, const struct rootkey *r, struct key *root)
+{
+    int code = rootkey_for(o->x, &o->cluster, &o->roster, r, root);
+
+    if (code == EXIT_OK && (code = refresh_roster(o)) != EXIT_OK)
+        keys_wipe(root, sizeof *root);
+    return code;
+}
+
 bool rootkey_would_be_taken(struct order *o, const char *lines, struct problem *err)
 {
     static char whole[ROSTER_MAX];

@@ -15,10 +15,8 @@ int rootkey_read(struct inspect *x, const struct rootkey *r, struct key *root, b
 /* The same, and that it is the cluster's root key, as its roster says now. */
 int rootkey_for(struct inspect *x, const struct cluster *c, const struct roster *roster,
                 const struct rootkey *r, struct key *root);
-static inline int rootkey_of(struct order *o, const struct rootkey *r, struct key *root)
-{
-    return rootkey_for(o->x, &o->cluster, &o->roster, r, root);
-}
+/* The same, and then it reads the roster again.  A signature over an older one would undo what has changed during the prompt. */
+int rootkey_of(struct order *o, const struct rootkey *r, struct key *root);
 /* A line about a person, or about how many persons an order takes, to the members.  What persons have set for the whole cluster goes
  * along in the root key's name: a member that hears of it later would else judge it by the persons of then. */
 int rootkey_tell_of_person(struct order *o, const char *line, const struct key *root);

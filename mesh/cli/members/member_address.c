@@ -73,7 +73,7 @@ static int sign_addresses(struct order *o, const char *const *words, size_t n, c
     for (size_t i = 0; code == EXIT_OK && i < n; i++)
         code = readdress(o, words[2 * i], words[2 * i + 1], &changed[i]);
     if (code == EXIT_OK)
-        code = rootkey_of(o, root_key, &root);
+        code = rootkey_for(o->x, &o->cluster, &o->roster, root_key, &root);
     if (code != EXIT_OK)
         return code;
 

@@ -44,12 +44,15 @@ int person_read_options(struct order *o, const struct person *p, struct cluster_
 int person_fill(struct order *o, const struct person *p, struct cluster_member *m)
 {
     struct problem err = {0};
-    m->member.id = cluster_next_id(&o->cluster);
     snprintf(m->member.name, sizeof m->member.name, "%s", p->name);
     snprintf(m->member.site, sizeof m->member.site, "%s", o->cluster.members[0].member.site);
     if (p->out != NULL && !person_make_key(o->x, p, m->member.key, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
-    return EXIT_OK;
+
+    /* The prompt for the new key's passphrase may have taken long. */
+    int code = client_roster(&o->client, &o->roster, &o->cluster);
+    m->member.id = cluster_next_id(&o->cluster);
+    return code;
 }
 
 /* ---- pgmesh operator renew ---- */

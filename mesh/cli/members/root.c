@@ -141,6 +141,9 @@ static int hand_over(struct root *r, struct order *o, const struct key *present)
     keys_generate(&next, NULL);
     /* On disk before anybody is told: a root key that is lost cannot be replaced. */
     int code = write_key(r, r->new, &next, false);
+    /* What has changed during that prompt would be void without the new key's signature. */
+    if (code == EXIT_OK)
+        code = client_roster(&o->client, &o->roster, &o->cluster);
     char *lines = code == EXIT_OK ? lines_of(o, present, &next) : NULL;
     if (code == EXIT_OK && lines == NULL)
         code = output_fail(&r->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);

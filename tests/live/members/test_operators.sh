@@ -114,4 +114,13 @@ start_all
 must 'after a restart of everybody all come back' await 90 whole 2
 expect 'her orders are refused still' exits 5 by anna db1 pause
 expect 'one admin is enough again' exits 0 pgmesh_as db1 durability async
+
+mkfifo "$work/keyboard"
+timeout 90 script -qfec "$LIVE_BIN/pgmesh root rotate ${root[*]} --new $work/root2.key --config $work/mesh/operator/pgmesh.conf \
+    --control $work/mesh/db1/state/control.sock" /dev/null <>"$work/keyboard" >"$work/log/rotate.txt" &
+has_prompts() { [ "$(grep -c ': *.\?$' "$work/log/rotate.txt")" -ge "$1" ]; } # number
+must 'a rotation of the root key waits for its passphrase' await 20 has_prompts 1
+must 'an operator is revoked meanwhile' logged revoke.txt pgmesh_as db1 operator remove otto "${root[@]}"
+for prompt in 1 2; do await 20 has_prompts "$prompt" && cat "$work/pass" >"$work/keyboard"; done
+expect 'the new root key signs that revocation too' await 30 grep -q 'otto, .*revoked' "$work/log/rotate.txt"
 prove
