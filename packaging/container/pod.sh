@@ -146,7 +146,8 @@ install_files() {
         objection="the files in $source belong to another cluster"
     elif has_former_passwords "$new"; then
         objection="the file pg.pass in $source has passwords that were replaced earlier (docs/runbooks/stolen-key.md)"
-    elif ! said=$("$program" --config "$new/node.conf" --check 2>&1 >/dev/null); then
+    elif ! said=$("$program" --config "$new/node.conf" --check 2>&1 >/dev/null) ||
+        ! said=$(pgmesh-http --config "$new/node.conf" --check 2>&1 >/dev/null); then
         objection="the configuration in $source is invalid: $(printf '%s' "$said" | tr -s '\n' ' ')"
     elif ! changes_passwords "$new" || sum_passwords "$etc/$member" >>"$etc/.former-passwords"; then
         for path in "$etc/$member"/*; do

@@ -95,8 +95,10 @@ pods_reconfigured() {
     expect 'and overrides that' await 30 pod_answers db2 'SHOW max_slot_wal_keep_size' 3GB
     project db2 'pg.work_mem = 7MB'
     expect 'a changed setting reaches a running member' await 30 pod_answers db2 'SHOW work_mem' 7MB
+    project db2 'webhooks = absent'
+    expect 'an option that pgmesh-http cannot use is refused' await 30 grep -q 'is invalid: pgmesh-http' "$scratch/db2.txt"
     project db2 'leese = 1s'
-    expect 'an invalid one is refused' await 30 grep -q 'keeping the previous one' "$scratch/db2.txt"
+    expect 'an invalid one is refused' await 30 grep -q 'leese.*keeping the previous one' "$scratch/db2.txt"
     expect 'and the status shows that' await 30 has_refused db2
     expect 'a standby stops cleanly' stopped db2
     expect 'without it no pod is ready, so that no other can be evicted' await 30 probe_is 503 db1 wit1
