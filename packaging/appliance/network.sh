@@ -118,7 +118,7 @@ apply_network() { # card, address, routes, MTU, name servers, [domains to search
     cat "$settings"/*.resolv >"$resolv_conf"
 
     # Of several cards with DHCP, the first one's routes are preferred.
-    metric=$(ip -o link show "$card" | cut -d : -f 1)
+    metric=$((${card##*[!0-9]} + 1))
     # shellcheck disable=SC2086
     set -- $offered_routes
     while [ $# -ge 2 ]; do

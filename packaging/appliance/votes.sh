@@ -117,7 +117,7 @@ mount_votes() {
     tries=0
     until drivers; find_votes && try_mount; do
         tries=$((tries + 1))
-        if [ "$tries" = 10 ] && has_rival_disks; then
+        if [ $((tries % 60)) = 10 ] && has_rival_disks; then
             say "Several disks are labelled pgmesh-votes: $(list_labelled_disks | tr '\n' ' ' | sed 's/ $//'). Detach all but the one with which the witness last voted."
         elif [ "$tries" = 10 ] && [ -n "$device" ]; then
             say "Could not mount the disk of the votes, $device, for writing. The appliance keeps trying."

@@ -86,8 +86,8 @@ must 'and the witness votes again' await 90 logged ready.txt pgmesh_as db1 ready
 
 tell_emulator device_del card
 must 'its network card is unplugged' await 60 witness_is '.state != "up"'
-tell_emulator device_add virtio-net-pci,netdev=n,romfile=,mac=52:54:00:12:34:56
-must 'and is set up when it returns' await 90 witness_votes
+tell_emulator device_add e1000,netdev=n,romfile=,mac=52:54:00:12:34:56
+must 'and is set up when it returns as another model' await 90 witness_votes
 
 crash wit1
 e2fsck -p "$votes" >/dev/null || :
