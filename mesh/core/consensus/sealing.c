@@ -217,6 +217,9 @@ static bool is_source(const struct core *c, int i)
     const struct record *r = decided(c);
     bool needed = reform_in_force(c) || r->durability == DURABILITY_ASYNC || seal_needed(r, c->members[i].id);
 
+    /* An election that is stuck may be forced, and should then lose no more than it must. */
+    needed |= !instant_is_never(c->quorum_since) && count_ms_since(c, c->quorum_since) > c->set.lease_ms;
+
     /* A witness log begins where the WAL of its base ends, whether or not that standby is listed. */
     const struct log_news *log = log_view_find_news(c, record_find_witness(r));
     needed |= log != NULL && log->report.base.dir == h->pg.dir;
