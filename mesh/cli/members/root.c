@@ -7,6 +7,7 @@
 #include "mesh/cli/common/secret.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/cli/members/compaction.h"
+#include "mesh/io/system/json_fields.h"
 
 enum { ROOT_KEY, ROOT_PASSPHRASE_FILE, ROOT_NEW, ROOT_NEW_PASSPHRASE_FILE, ROOT_NO_PASSPHRASE, ROOT_VOTERS };
 // clang-format off
@@ -168,6 +169,8 @@ static int rotate(struct root *r)
     if (r->new == NULL)
         return usage(r->x, "no file was specified for the new key", "Specify one with --new FILE.");
     int code = order_open(&order, r->x);
+    if (code == EXIT_OK && *FIELD_TEXT(order.status, system_id) != '\0' && !view_quorum(&order.view))
+        return output_fail(&r->x->out, EXIT_NO_PRIMARY, "cannot rotate the root key: this member cannot reach a quorum of the voters", "The new key would undo any revocation that this member has missed.", "Run the command on another member, or start the missing voters.");
     if (code != EXIT_OK || (code = rootkey_of(&order, &r->present, &present)) != EXIT_OK)
         return code;
     if ((code = compaction_make_room(&order, &present, COMPACTION_FOR_ROOT)) == EXIT_OK)

@@ -34,6 +34,7 @@ exits 4 db2 set log_lock_waits=on & pids+=($!)
 exits 4 db2 region set west fra ams & pids+=($!)
 exits 4 db2 backup schedule full --every 1d --command true & pids+=($!)
 expect 'it refuses every kind of change' all_succeed "${pids[@]}"
+expect 'and a new root key' exits 4 db2 root rotate --root-key "$work/mesh/root.key" --new "$work/root2.key" --no-passphrase
 plug db2
 must 'the cluster is whole again' await 60 whole 1
 expect 'db2 gets the new value' await 30 has db2 statement_timeout 2h
