@@ -50,7 +50,7 @@ patches() { # value of statement_timeout, HTTP status
         -X PATCH -d "{\"postgresql\": {\"parameters\": {\"statement_timeout\": $1}}}" http://127.0.0.1:8008/config)" = "$2" ]
 }
 must 'pgmesh-http answers' await 20 in_net db1 curl -sfo /dev/null http://127.0.0.1:8008/primary
-must 'a secret is set' run db1 set app.jwt_secret=sesame
+must 'a secret is set' run db1 set app.jwt_secret=sesame secrets.shop=sesame app.uri=postgres://a:sesame@h/d
 shows_secret() { says sesame in_net db1 curl -s "$@" http://127.0.0.1:8008/config; }
 expect 'it is shown to a token' await 20 shows_secret -H "Authorization: Bearer $(sed -n '2s/ *//p' "$work/made")"
 expect 'and to nobody else' eval '! shows_secret && log_matches said.txt parameters'
