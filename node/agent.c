@@ -171,7 +171,8 @@ static void on_goal(void *arg, const struct pg_goal *goal)
     struct agent *a = arg;
     /* A first primary may follow a foreign one for days, and no hook may send applications to it meanwhile. */
     bool follows = goal->kind == GOAL_INIT && a->folder->config.bootstrap == CONFIG_BOOTSTRAP_FOLLOW;
-    bool lead = !follows && leads(goal, a->leads);
+    bool may_be_vetoed = goal->kind == GOAL_PROMOTE && a->folder->config.promote_program[0] != '\0';
+    bool lead = !follows && !may_be_vetoed && leads(goal, a->leads);
     if (lead != a->leads)
         route_hook_self(a->hook, lead ? HOOK_PROMOTE : HOOK_DEMOTE, goal->term);
     a->leads = lead;

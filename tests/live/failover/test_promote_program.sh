@@ -15,9 +15,11 @@ done
 program db1 'exit 0'
 program db2 'echo "no power switch answers"; exit 3'
 program db3 "until [ -e $work/go ]; do sleep 0.1; done"
+install -o postgres /dev/null "$work/log/hooks.txt"
+printf '#!/bin/sh\necho "$1" >>%s\n' "$work/log/hooks.txt" | install -m 755 /dev/stdin "$work/hook"
 member db1 database fra "promote_program=$work/program-db1"
-member db2 database ams "promote_program=$work/program-db2,priority=200"
-member db3 database ams "promote_program=$work/program-db3,promote_program_timeout=50s"
+member db2 database ams "promote_program=$work/program-db2,priority=200,hook=$work/hook"
+member db3 database ams "promote_program=$work/program-db3,promote_program_timeout=50s,hook=$work/hook"
 member wit1 witness lux
 member wit2 witness lux
 member app observer -
@@ -27,6 +29,7 @@ begin_with_db1 2
 asked_last() { tail -n 1 "$work/log/asked-$1.jsonl" | jq -e "$2" >/dev/null 2>&1; } # name, jq
 
 before=$(term)
+: >"$work/log/hooks.txt"
 crash db1
 waits() { field app '.members[] | select(.name == "db3") | .trouble' | grep -q 'waiting for promote_program'; }
 must 'db2 comes first and forbids it: db3 waits for its program, and every member says so' await 30 waits
@@ -34,9 +37,11 @@ expect 'nobody serves meanwhile' not writes_flow 100
 expect 'db2 was asked' asked_last db2 ".event == \"promotion\" and .term > $before and .former.name == \"db1\" and (.planned | not)"
 gave_up() { "$LIVE_BIN/pgmesh" history --control "$work/mesh/app/state/control.sock" --output json | grep -q 'vetoed by promote_program: exit status 3: no power switch answers'; }
 expect 'why is in the journal of the others' await 10 gave_up
+expect 'no promote hook has run' not grep -qx promote "$work/log/hooks.txt"
 touch "$work/go"
 must 'db3 is allowed to: it takes over' await 20 primary_is db3
 expect 'the application writes on' await 20 writes_flow
+expect 'and now the hook has run' await 10 grep -qx promote "$work/log/hooks.txt"
 told_by_why() { "$LIVE_BIN/pgmesh" why --control "$work/mesh/app/state/control.sock" >"$work/log/why.txt" 2>&1 && grep -q 'vetoed by promote_program:' "$work/log/why.txt"; }
 expect '"why" tells what the program said' await 10 told_by_why
 expect 'it was asked once' eval '[ "$(wc -l <"$work/log/asked-db3.jsonl")" = 1 ]'
