@@ -126,9 +126,8 @@ static void tell_loss(const struct recovery *r)
     else if (r->complete)
         output_tone(
             o, TONE_WARN, 2,
-            "Loss: none, according to this cluster state: every acknowledged commit is on a surviving "
-            "server. But if the lost members ran on after contact was lost, the commits of that time are "
-            "missing. Compare the times above with the time at which they failed.");
+            "Loss: none, according to this cluster state: every synchronous commit is on a surviving "
+            "server. Those with synchronous_commit = local or off may be missing. So are all later ones, if the lost members ran on after contact was lost. Compare the times above with the time at which they failed.");
     else
         output_tone(o, TONE_BAD, 2,
                     "Loss: acknowledged commits may be missing, because they may have reached only the lost "
