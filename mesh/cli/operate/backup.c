@@ -163,6 +163,19 @@ static uint64_t choose_run_time(const struct order *o, const char *name)
     return last >= now && last < now + BACKUP_CLOCK_SKEW_S ? last + 1 : now;
 }
 
+static bool is_last_base(const struct view *v, const char *name)
+{
+    const json_t *schedules = FIELD(FIELD(v->json, backup), schedules);
+
+    for (size_t i = 0; i < json_array_size(schedules); i++) {
+        const json_t *other = json_array_get(schedules, i);
+
+        if (!FIELD_IS(other, name, name) && FIELD_FLAG(other, physical))
+            return false;
+    }
+    return v->durability == DURABILITY_STRICT && v->log.stands_in && FIELD_FLAG(v->log.json, base_is_backup);
+}
+
 /* Completes `s`, of which only what was typed is known, from the schedules in force. */
 static int plan_change(struct order *o, enum action action, struct backup_schedule *s,
                        const struct backup_schedule **old)
@@ -189,6 +202,12 @@ static int plan_change(struct order *o, enum action action, struct backup_schedu
         return output_fail(out, EXIT_REFUSED,
                            text("a cluster can have at most %d backup schedules", BACKUP_SCHEDULES_MAX), NULL,
                            "Remove one with \"pgmesh backup unschedule NAME\".");
+
+    if (action == ACTION_UNSCHEDULE && is_last_base(&o->view, (*old)->name))
+        return output_fail(out, EXIT_REFUSED,
+                           text("removing backup schedule \"%s\" would stop writes", (*old)->name),
+                           "The witness stands in, and only this schedule's backup could replay its log.",
+                           "First bring a standby back, or take a backup with another schedule.");
 
     if (*old == NULL || action == ACTION_UNSCHEDULE)
         return EXIT_OK;
