@@ -123,6 +123,7 @@ struct version_trial {
     uint32_t asked;    /* the primary's request, or 0 */
     uint32_t answered; /* the last request that was carried out; 0 if the member's version makes no trials */
     char error[2 * TEXT_SIZE]; /* empty if the server would start */
+    bool cannot_keep; /* A clone could not be made beside the old data. */
 };
 
 struct pg_goal {

@@ -316,6 +316,7 @@ struct heartbeat {
     uint8_t has_virtual_address; /* databases: its node.conf names one */
     uint8_t allows_log;          /* witnesses: its node.conf does not say "keep_wal = 0" */
     char idle_slot[PG_SLOT_SIZE]; /* the primary: as in struct pg_sample */
+    uint8_t trial_cannot_keep; /* databases: as in struct version_trial */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -190,7 +190,7 @@
     X(LATER, archived_s) X(LATER, archive_age_s) X(LATER, gap_cause) X(LATER, warm) \
     X(ROWS, log_news, log) \
     X(LATER, has_virtual_address) X(LATER, allows_log) \
-    X(WORDS, idle_slot) \
+    X(WORDS, idle_slot) X(LATER, trial_cannot_keep) \
     X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

@@ -300,16 +300,33 @@ static int count_standbys(const struct view *v, bool must_stream)
     return n;
 }
 
+/* Any standby that streams may be the one that is told to keep the old data. */
+static const struct view_member *find_unable_keeper(const struct view *v)
+{
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (m->streaming && json_is_false(FIELD(FIELD(m->json, version_trial), keeps_old_data)))
+            return m;
+    return NULL;
+}
+
 /* If the primary cannot keep its old data, only a standby with all of the WAL can. */
 static bool lacks_rollback(const struct upgrade *u)
 {
-    return json_is_false(FIELD(u->found, keeps_old_data)) && count_standbys(&u->order.view, true) == 0;
+    return json_is_false(FIELD(u->found, keeps_old_data)) &&
+           (count_standbys(&u->order.view, true) == 0 || find_unable_keeper(&u->order.view) != NULL);
 }
 
 static int check_rollback(const struct upgrade *u)
 {
     if (!u->link || u->no_rollback || !lacks_rollback(u) || count_standbys(&u->order.view, false) == 0)
         return EXIT_OK;
+
+    const struct view_member *unable = find_unable_keeper(&u->order.view);
+    if (unable != NULL)
+        return output_fail(
+            &u->x->out, EXIT_REFUSED, text("%s could not keep the old data for a rollback", unable->name),
+            "It has no room for a second copy, or its data directory cannot be renamed.",
+            "Free some disk space there, or add --no-rollback, with which no standby needs a copy.");
 
     return output_fail(&u->x->out, EXIT_REFUSED,
                        "this upgrade could not be rolled back, because no standby is streaming",
@@ -362,7 +379,7 @@ static void report_plan(const struct upgrade *u)
         "replicated until a standby is streaming again");
     if (u->no_rollback || lacks_rollback(u))
         output_text(out, 2,
-                    "  no server is told to keep the old data, so do not count on \"pgmesh upgrade --back\"");
+                    "  no server is sure to keep the old data, so do not count on \"pgmesh upgrade --back\"");
     else if (json_is_false(FIELD(u->found, keeps_old_data)))
         output_text(
             out, 2,
@@ -606,9 +623,13 @@ int upgrade_replace(struct upgrade *u)
 static int confirm_plan(struct upgrade *u)
 {
     int major = (int)FIELD_NUMBER(u->found, to, 0);
-    int code = u->back ? check_hosts(u, major) : check_rollback(u);
+    int code = u->back ? check_hosts(u, major) : EXIT_OK;
     if (code == EXIT_OK)
         code = upgrade_standbys_check(&u->order.client, u->found);
+    if (code == EXIT_OK)
+        code = order_refresh(&u->order);
+    if (code == EXIT_OK)
+        code = check_rollback(u);
     if (code != EXIT_OK)
         return code;
 

@@ -188,6 +188,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     h->has_virtual_address = member_has_virtual_address(c, c->self_index);
     h->trial_asked = s->version_trial.asked;
     h->trial_answered = s->version_trial.answered;
+    h->trial_cannot_keep = s->version_trial.cannot_keep;
     memcpy(h->trial_error, s->version_trial.error, sizeof h->trial_error);
     snprintf(h->long_transactions, sizeof h->long_transactions, "%s",
              s->phase == PG_PRIMARY ? s->long_transactions : "");

@@ -120,6 +120,7 @@ void status_cause_add(json_t *member, const struct core *c, member_id id, const 
 
     if (h->trial_answered != 0)
         FIELD_SET(member, version_trial,
-                  json_pack("{s:I,s:o}", KEY(id), (json_int_t)h->trial_answered, KEY(error),
+                  json_pack("{s:I,s:b,s:o}", KEY(id), (json_int_t)h->trial_answered, KEY(keeps_old_data),
+                            !h->trial_cannot_keep, KEY(error),
                             h->trial_error[0] != '\0' ? status_text(h->trial_error) : json_null()));
 }

@@ -5,12 +5,15 @@
 #include <string.h>
 
 #include "mesh/io/system/json_fields.h"
+#include "mesh/io/system/pg_install.h"
 #include "mesh/io/util/clock.h"
+#include "node/pg/datadir/pg_dir.h"
 #include "node/pg/settings/pg_dry_run.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_note.h"
+#include "node/pg/upgrade/pg_upgrade_space.h"
 
 #define REQUEST_NOTE "trial"
 
@@ -78,6 +81,17 @@ static bool try_version(struct hand *h, unsigned major, struct problem *err)
     return starts;
 }
 
+static bool can_keep_old_data(struct hand *h)
+{
+    static struct pg_dir_copy copy;
+    json_auto_t *sizes = json_object();
+
+    snprintf(copy.root, sizeof copy.root, "%s", h->config->data_dir);
+    snprintf(copy.fresh, sizeof copy.fresh, "%s", h->config->data_dir);
+    return !pg_dir_is_fixed(h) &&
+           pg_upgrade_check_space(&copy, pg_install_version_of(copy.root), false, "", sizes, NULL);
+}
+
 static uint32_t take_request(struct hand *h)
 {
     char note[24];
@@ -107,11 +121,13 @@ void pg_version_trial_serve(struct hand *h, instant *asked)
     if (wanted == 0)
         return;
     bool starts = try_version(h, wanted % VERSION_TRIAL_MAJORS, &why);
+    bool can_keep = can_keep_old_data(h);
     if (hand_ends(h))
         return;
 
     hand_edit(h);
     trial->answered = wanted;
+    trial->cannot_keep = !can_keep;
     snprintf(trial->error, sizeof trial->error, "%.*s", (int)sizeof trial->error - 1, starts ? "" : why.fact);
     hand_post(h);
 }

@@ -30,3 +30,14 @@ expect 'the standby still streams' whole 1
 mv "$library.away" "$library"
 expect 'the check passes as soon as the library is installed' upgrade --dry-run
 expect 'and has left out no standby' not said 'could not check'
+
+expect 'a standby with room allows --link' upgrade --dry-run --link
+stop db2
+mv "$work/db2/data" "$work/db2/volume"
+mkdir "$work/db2/data"
+mount --bind "$work/db2/volume" "$work/db2/data"
+start db2
+must 'the standby streams from a mount point' await 60 whole 1
+expect 'then no rollback is promised' eval '! upgrade --dry-run --link && said "db2 could not keep the old data"'
+expect 'but one can do without it' upgrade --dry-run --link --no-rollback
+exit "$failed"
