@@ -486,8 +486,10 @@ static bool renew_kept(struct hand *h, const struct pg_upgrade_note *n, const st
            wake_kept(h, n, c, run, err);
 }
 
+/* `knows_backups` means that we have been the primary since the restore, and so have seen every backup since. */
 static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
-                    const struct pg_control *stopped, struct pg_run *run, struct problem *err)
+                    const struct pg_control *stopped, bool knows_backups, struct pg_run *run,
+                    struct problem *err)
 {
     struct pg_control kept;
     struct pg_upgrade_end end;
@@ -516,7 +518,8 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
                        : renew_kept(h, n, c, stopped, run, err));
     if (!ok)
         return false;
-    if (replays && !pg_archive_audit_has_backup(h, stopped->timeline, stopped->segment_bytes))
+    if (replays && knows_backups &&
+        !pg_archive_audit_has_backup(h, stopped->timeline, stopped->segment_bytes))
         pg_restore_origin_note(h, c->fresh, false);
 
     /* Only the data go back.  The present rules and settings replace the host's files in the old directory. */
@@ -576,6 +579,9 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
 static bool make_data(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
                       const struct pg_control *stopped, struct pg_run *run, struct problem *err)
 {
+    struct backup_origin origin;
+
+    pg_restore_origin_read(h, &origin);
     if (!pg_restore_origin_forget(h))
         return problem_fact(err, "could not write to state_dir: %s", strerror(errno));
     if (n->how == PG_UPGRADE_RESTORE) {
@@ -586,7 +592,9 @@ static bool make_data(struct hand *h, const struct pg_upgrade_note *n, const str
     }
     bool back = n->how == PG_UPGRADE_BACK;
     hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "preparing the previous data" : "running pg_upgrade");
-    return (back ? go_back : upgrade_data)(h, n, c, stopped, run, err);
+    if (back)
+        return go_back(h, n, c, stopped, origin.timeline == stopped->timeline, run, err);
+    return upgrade_data(h, n, c, stopped, run, err);
 }
 
 /* Returns the timeline of the new data directory, or 0 if it does not have the identifier recorded in `n`. */
