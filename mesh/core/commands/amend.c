@@ -197,7 +197,7 @@ static bool durability_barred(const struct core *c, const struct command *m, str
         return bars(b, ANSWER_NO_STANDBY_ELSEWHERE,
                     "Commits must reach two sites, so strict mode would block them all. Start a standby in "
                     "another site first, or run \"pgmesh durability sites 1\".");
-    if (streaming >= needed)
+    if (streaming >= needed || (c->log_news.n > 0 && c->log_news.of[0].stands_in))
         return false;
     snprintf(b->detail, sizeof b->detail, "Only %d standby%s streaming from the primary, but %d %s "
                                           "required to acknowledge each commit.",
