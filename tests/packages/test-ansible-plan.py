@@ -151,6 +151,8 @@ PLANS = [
     ("the witness log is saved first", LOGGED, dict(saves_wal=True, steps="Save the commits.*stop the lost")),
     ("which needs the old root key", LOGGED | dict(kept={}), dict(problems="old root key")),
     ("unless it is given up", LOGGED | dict(kept={}, replace=["wit1"]), dict(saves_wal=False, gives_up_wal=True)),
+    ("naming another witness does not give it up",
+     LOGGED | dict(replace=["wit1"], statuses=[status("db1- wit1", witness_log={"member": "wit2", "to": {}})]), dict(saves_wal=True)),
     ("a rebuild continues without its witness", ELSEWHERE | dict(kept=kept("cluster.lost")), dict(rebuilds=True)),
     ("and never turns into an empty cluster", NEW | dict(kept={"cluster.lost": ""}), dict(problems="interrupted")),
     ("new members are not set aside again", dict(restore="latest", kept=kept("cluster.restoring", "cluster.new")),
@@ -320,6 +322,7 @@ def check_keep_wal():
         ("without its variable, the witness log is turned off", with_log, [("keep_wal", "0")]),
         ("an overridden line returns", filters.apply_settings("archive_within = 60s", ["archive_within=30s"], ""), [("archive_within", "60s")]),
         ("unless it came from the inventory", filters.apply_settings("lease = 3s", ["lease=3s"], ""), []),
+        ("as a rule can", filters.apply_settings("pg_hba = 'local all all peer'", ["pg_hba=local all all peer"], ""), []),
         ("a log that was turned off stays off", filters.apply_settings(with_log, [], ""), [("keep_wal", "0")]),
         ("a log that was set by hand stays", "keep_wal = 1GB\n", [("keep_wal", "1GB")]),
     ]:

@@ -66,6 +66,9 @@ def apply_settings(conf: str, settings: list[str], member_options: str) -> str:
     single = {name: value for name, value in pairs if name != "pg_hba" and name not in own}
     wanted = list(single.items()) + [pair for pair in pairs if pair[0] == "pg_hba"]
     lines = override_lines(strip_settings(conf), single)
+
+    # A rule that "pgmesh init" has taken from the inventory must not outlast its entry there.
+    lines = [line for line in lines if not set(read_settings(line)) & set(wanted)]
     if wanted:
         lines += [BEGIN] + ["%s = '%s'" % (name, value.replace("'", "''")) for name, value in wanted] + [END]
     return "\n".join(lines) + "\n"

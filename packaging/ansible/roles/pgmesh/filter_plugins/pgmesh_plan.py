@@ -265,7 +265,9 @@ def plan_restore(survey: Survey, plan: Plan) -> None:
     tool = f"pgbackrest --stanza={survey.cluster}"
     target = "" if survey.restore == "latest" else ' --type=time "--target=%t"'
     plan.restore_from = f"{tool} --pg1-path=%d{target} restore"
-    plan.gives_up_wal = any(host.role == "witness" and host.name in survey.replace for host in survey.members)
+    keepers = [status["witness_log"].get("member") for status in survey.statuses if status.get("witness_log")]
+    named = [host.name for host in survey.members if host.role == "witness" and host.name in survey.replace]
+    plan.gives_up_wal = any(name in keepers or not any(keepers) for name in named)
     if not plan.rebuilds:
         if survey.restore and has_restored(survey):
             plan.problems += mention(
