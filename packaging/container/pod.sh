@@ -181,7 +181,7 @@ reload_member() {
         # Without the file, the witness would restart with the files that it already has.
         if [ -z "$objection" ] || [ -e "$volume/$member/reload.objection" ]; then kill -HUP "$child" || :; fi
     elif ! said=$(pgmesh-guard --reload "$child" 2>&1); then
-        refusal=${objection:-$(printf '%s' "$said" | tr -s '\n' ' ')}
+        refusal=${objection:-$(printf '%s' "$said" | tr -s '\n' ' ') The next pod will start with the new files.}
     fi
 }
 

@@ -51,6 +51,8 @@ static const char *explain_outage(const struct view *v)
     view_estimate(v, &failover);
     if (failover.who == NULL)
         return text("no standby would take over from %s: %s", v->primary, failover.blocked);
+    if (failover.is_unreachable)
+        return text("applications may be unable to connect to %s, which would take over", failover.who->name);
 
     for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
         remove_member(v, m, &rest);

@@ -157,7 +157,7 @@ check_settings() { # POD=SHA256...
                 refused:*)
                     printf 'ERROR:  pod %s has refused its configuration, and keeps the previous one\nDETAIL:  %s\nHINT:  %s\n' "${one%=*}" \
                         "${answer#refused: }" \
-                        'Correct the values and repeat the whole command, because Helm reuses no value of a failed upgrade, not even the image. Until then, or a rollback, no other change takes effect there.'
+                        'Correct the values and repeat the whole command, because Helm reuses no value of a failed upgrade, not even the image. Until then, or a rollback, no other change takes effect there. If this was a rollback, roll back to another revision first.'
                     exit 3 ;;
                 *) silent="$silent $one" ;;
             esac
