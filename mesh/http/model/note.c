@@ -85,8 +85,8 @@ static struct conditions conditions_of(const struct view *v)
 {
     struct view_estimate e;
     view_estimate(v, &e);
-    return (struct conditions){.down = !v->serving,
-                               .no_quorum = !view_quorum(v),
+    return (struct conditions){.down = !v->serving || (view_find(v, v->primary)->findings & PREFLIGHT_STOPS_WRITES),
+.no_quorum = !view_quorum(v),
                                .no_takeover = v->serving && e.who == NULL && !v->paused,
                                .paused = v->paused,
                                .switching = *FIELD_TEXT(v->json, switchover_to) != '\0',

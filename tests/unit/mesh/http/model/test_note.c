@@ -381,6 +381,21 @@ START_TEST(a_silent_member_is_reported_once_but_a_restart_is_not)
 }
 END_TEST
 
+START_TEST(a_primary_that_refuses_writes_is_down)
+{
+    static struct view v;
+    struct note_watch w = {0};
+    struct note notes[NOTES_MAX];
+    json_auto_t *status = sight("db1", 1, true, true, false, true);
+
+    view_read(&v, status);
+    v.members[0].findings = PREFLIGHT_CANNOT_WRITE;
+    for (int i = 1; i <= NOTE_LOOKS; i++)
+        ck_assert_int_eq(note_look(&w, &v, 1, notes), i == NOTE_LOOKS);
+    ck_assert_int_eq(notes[0].kind, NOTE_PRIMARY_DOWN);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("note");
@@ -396,5 +411,6 @@ int main(void)
     tcase_set_timeout(post, 60);
     tcase_add_test(post, posted);
     tcase_add_test(suite_case(suite, "a_silent_member_is_r"), a_silent_member_is_reported_once_but_a_restart_is_not);
+    tcase_add_test(suite_case(suite, "a_primary_that_refus"), a_primary_that_refuses_writes_is_down);
     return suite_run(suite);
 }
