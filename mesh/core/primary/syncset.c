@@ -331,8 +331,8 @@ static enum supply form_of_standbys(const struct core *c, struct sync_set *want)
             return SUPPLY_UNSETTLED; /* gone for a moment: it comes back or goes, but no joint names what is not streaming */
         could[n++] = (struct sync_member){.id = r->databases[i], .dir = row->dir};
     }
-    n = sick_standbys_leave_out(c, could, n);
-    bool is_enough = form_of_heirs(c, could, n, want) || two_sites_form(c, could, near_keep(c, could, n), want);
+    n = near_keep(c, could, sick_standbys_leave_out(c, could, n));
+    bool is_enough = form_of_heirs(c, could, n, want) || two_sites_form(c, could, n, want);
     return is_enough || (want->n > 0 && durability != DURABILITY_STRICT) ? SUPPLY_ENOUGH : SUPPLY_SHORT;
 }
 
