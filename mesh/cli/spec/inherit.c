@@ -229,6 +229,21 @@ void inherit_drop_role(struct like *l)
     l->settings.core.confirms = l->settings.core.readers = true;
 }
 
+/* Either difference could admit a client that the other servers refuse. */
+static void report_access(struct output *out, const struct config *c, const struct plan *p)
+{
+    const char *name = p->members[0].name;
+
+    if (c->pg_listen[0] != '\0' && strcmp(c->pg_listen, "*") != 0 && !is_said(p, "pg_listen"))
+        output_notice(out,
+                      text("PostgreSQL on %s will listen on all addresses, unlike on %s", name, c->member),
+                      "To restrict that, set pg_listen in its node.conf before you start it.");
+    if (c->bootstrap != CONFIG_BOOTSTRAP_INITDB && is_said(p, "pg_hba_file"))
+        output_notice(
+            out, text("%s will not read the pg_hba.conf in its data directory, unlike %s", name, c->member),
+            "It gets a copy of those rules beside its node.conf. Make later changes there.");
+}
+
 void inherit_report_needs(struct output *out, const struct like *l, const struct plan *p)
 {
     static const struct {
@@ -263,6 +278,9 @@ void inherit_report_needs(struct output *out, const struct like *l, const struct
                           text("%s has %s = %s, for which its host must be prepared", m->name, option, value),
                           needs[i].hint);
     }
+
+    if (l->has_settings && m->role == ROLE_DATABASE)
+        report_access(out, &l->settings, p);
 }
 
 bool inherit_take_settings(const struct like *l, struct plan *p, struct problem *err)
