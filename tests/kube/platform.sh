@@ -75,10 +75,10 @@ port_has_logged() { { kubectl logs -l "pgmesh/cluster=$cluster,pgmesh/role=port"
 test_refused_settings() {
     local setting
     begin_writing
-    for setting in database.settings.{'pg\.work_mem=16mb',pg_listen=0.0.0.0} members.wit1.settings.log_level=loud; do
+    for setting in database.settings.{'pg\.work_mem=16mb',webhooks=absent} members.wit1.settings.log_level=loud; do
         expect "$setting fails the upgrade" eval '! change_values --set "$setting" >/dev/null'
         kubectl logs job/orders-upgrade | sed 's/^/# /'
-        expect 'the Job names the setting' has_logged job/orders-upgrade "$(grep -oE 'work_mem|pg_listen|log_level' <<<"$setting")"
+        expect 'the Job names the setting' has_logged job/orders-upgrade "$(grep -oE 'work_mem|absent|log_level' <<<"$setting")"
         expect 'the status warns' await 30 warns_of_refusal
         expect 'the primary still accepts connections' leads_to orders 5432 f
         step rollback
