@@ -123,6 +123,14 @@ kill -STOP "${processes[@]}" 2>/dev/null || :
 expect 'it is reset when that standby freezes' await 40 has_ended "$reader"
 kill -CONT "${processes[@]}" 2>/dev/null || :
 
+run_in_background web cut.txt psql -XAt 'host=127.0.0.1 port=5433 user=app dbname=app application_name=cut' -c 'SELECT pg_sleep(600)'
+reader=$!
+find_reader() { for server in db1 db2 db3; do has_sessions 1 "$server" "application_name = 'cut' AND state = 'active'" && return; done; return 1; }
+must 'another reader waits' await 30 find_reader
+in_net web iptables -A INPUT -p tcp --dport "$(sql "$server" "SELECT client_port FROM pg_stat_activity WHERE application_name = 'cut'")" -j DROP
+expect 'it outlasts a short fault of its path' never 8 has_ended "$reader"
+expect 'but not a long one, which the cluster does not see' await 40 has_ended "$reader"
+
 # ---- what became of the remote clients, and the removal of the host ------------------------------------------------------------
 
 expect 'the session of a vanished client ends' await 90 has_sessions 0 db1 "application_name = 'idle'"
