@@ -19,6 +19,7 @@
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/vote_file.h"
 #include "mesh/core/consensus/takeover.h"
+#include "mesh/wire/fitness.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -144,10 +145,19 @@ static bool crash_follows_client(const struct core *c)
            instant_elapsed_least(c->now, c->hold.began).ns < span_ms(CRASH_SERIES_MS).ns;
 }
 
+/* A server that nobody can connect to would stay the primary, and no standby could follow it. */
+static bool has_open_successor(const struct core *c)
+{
+    for (int i = 0; i < c->n_members; i++)
+        if (i != c->self_index && database_eligible(c, i) && !(member_report(c, i).preflight & FITNESS_UNREACHABLE))
+            return true;
+    return false;
+}
+
 static void crash_decide(struct core *c)
 {
     bool over = c->set.on_crash == ON_CRASH_FAILOVER ||
-                (c->set.on_crash == ON_CRASH_AUTO && !data_loss_forbids_release(c) && takeover_expected(c));
+                (c->set.on_crash == ON_CRASH_AUTO && !data_loss_forbids_release(c) && has_open_successor(c) && takeover_expected(c));
     if (takeover_needs_order(c))
         over = false;
     if (over && c->set.on_crash == ON_CRASH_AUTO && crash_follows_client(c)) {
