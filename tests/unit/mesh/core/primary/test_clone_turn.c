@@ -95,6 +95,20 @@ START_TEST(an_order_does_not_wait)
 }
 END_TEST
 
+START_TEST(a_synchronous_standby_is_not_cloned_from_a_lost_primary)
+{
+    struct rig *r = rig_running(DB2);
+    r->alive &= ~(1U << (DB1 - 1));
+    rig_wait(r, 2 * (int)r->core->set.lease_ms);
+
+    struct command m = rig_command(r, COMMAND_REINIT, DB2);
+    rig_submit(r, &m);
+    rig_wait(r, 100);
+    ck_assert(!r->core->directory.reclone);
+    ck_assert_int_eq(r->core->operation.phase, OPERATION_NONE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("copy_turn");
@@ -102,5 +116,6 @@ int main(void)
     tcase_add_loop_test(tcase, turns, 0, ROWS(rows));
     tcase_add_test(tcase, the_others_are_told);
     tcase_add_test(tcase, an_order_does_not_wait);
+    tcase_add_test(tcase, a_synchronous_standby_is_not_cloned_from_a_lost_primary);
     return suite_run(suite);
 }
