@@ -12,6 +12,7 @@ member wit1 witness lux
 follow_network old
 must 'the source runs' source_create old 'wal_level = logical'
 sql old 'ALTER ROLE app SUPERUSER; CREATE TABLE orders (id serial PRIMARY KEY); INSERT INTO orders DEFAULT VALUES' app
+sql old 'CREATE UNLOGGED TABLE "Cart" AS SELECT 7; CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY); ALTER TABLE t ALTER id RESTART 50' app
 live_init
 start_all
 must 'an ordinary cluster runs' await 90 whole 1
@@ -40,5 +41,7 @@ must 'the application stops' writers_stop
 step finish
 expect 'every acknowledged row has arrived, and none twice' nothing_lost db2
 expect 'sequences continue' [ "$(sql db2 'INSERT INTO orders DEFAULT VALUES RETURNING id' app)" = 3 ]
+expect 'also one that was restarted' [ "$(sql db2 'INSERT INTO t DEFAULT VALUES RETURNING id' app)" = 50 ]
+expect 'unlogged tables have their rows' [ "$(sql db2 'TABLE "Cart"' app)" = 7 ]
 expect 'no slot is left on the source' [ "$(sql old 'SELECT count(*) FROM pg_replication_slots')" = 0 ]
 exit "$failed"
