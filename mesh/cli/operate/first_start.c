@@ -101,7 +101,7 @@ static int check_cluster(struct order *o)
                 text("cannot start cluster %s: %s is not reachable", o->cluster.name, missing->name),
                 "pgmesh must check every database server and voter to be sure that the cluster is new and "
                 "has no data yet.",
-                "Start every database server and voter, and repeat the command.");
+                "Start every database server and voter, and repeat the command. To begin without that member, create the cluster again without it, and add it later.");
         poll(NULL, 0, POLL_MS);
         int code = order_refresh(o);
         if (code != EXIT_OK)
