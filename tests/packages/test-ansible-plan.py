@@ -322,11 +322,15 @@ def check_keep_wal():
         ("without its variable, the witness log is turned off", with_log, [("keep_wal", "0")]),
         ("an overridden line returns", filters.apply_settings("archive_within = 60s", ["archive_within=30s"], ""), [("archive_within", "60s")]),
         ("unless it came from the inventory", filters.apply_settings("lease = 3s", ["lease=3s"], ""), []),
-        ("as a rule can", filters.apply_settings("pg_hba = 'local all all peer'", ["pg_hba=local all all peer"], ""), []),
+        ("but a protection stays on", filters.apply_settings("archive_within = 30s", ["archive_within=30s"], ""), [("archive_within", "60s")]),
+        ("a rule from the inventory goes", filters.apply_settings("pg_hba = 'local all all peer'", ["pg_hba=local all all peer"], ""), []),
         ("a log that was turned off stays off", filters.apply_settings(with_log, [], ""), [("keep_wal", "0")]),
         ("a log that was set by hand stays", "keep_wal = 1GB\n", [("keep_wal", "1GB")]),
     ]:
         check("settings: " + name, {"lines": filters.read_settings(filters.apply_settings(conf, [], ""))}, {"lines": expected})
+
+    host = "local_port_listen = *\nlog_level = debug\n" + filters.format_record(["local_port_listen=*"])
+    check("settings: a host loses only its deleted options", {"names": filters.list_deleted(host, [])}, {"names": ["local_port_listen"]})
 
 
 def main():

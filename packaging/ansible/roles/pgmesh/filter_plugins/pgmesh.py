@@ -10,6 +10,9 @@ from ansible.errors import AnsibleFilterError  # type: ignore
 BEGIN = "# BEGIN settings from Ansible; the next play overwrites changes up to END"
 END = "# END settings from Ansible"
 OVERRIDDEN = "# overridden by Ansible: "
+RECORDED = "# options from Ansible: "
+# "pgmesh init" turns these on unless it is given another value. Without any line they are off.
+PROTECTIONS = {"archive_within": "60s", "hold_commits": "on", "scrub_every": "7d", "switchover_on_stop": "on"}
 BLOCK = re.compile("^%s\n.*?^%s\n" % (BEGIN, END), re.MULTILINE | re.DOTALL)
 
 
@@ -69,6 +72,8 @@ def apply_settings(conf: str, settings: list[str], member_options: str) -> str:
 
     # A rule that "pgmesh init" has taken from the inventory must not outlast its entry there.
     lines = [line for line in lines if not set(read_settings(line)) & set(wanted)]
+    gone = dict(read_settings(conf)).keys() - single.keys() - dict(read_settings("\n".join(lines))).keys()
+    lines += ["%s = %s" % pair for pair in PROTECTIONS.items() if pair[0] in gone]
     if wanted:
         lines += [BEGIN] + ["%s = '%s'" % (name, value.replace("'", "''")) for name, value in wanted] + [END]
     return "\n".join(lines) + "\n"
@@ -86,8 +91,19 @@ def name_changes(conf: str, wanted: str) -> str:
     return ", ".join(sorted(names)) or "the order of the lines"
 
 
+def list_deleted(conf: str, settings: list[str]) -> list[str]:
+    """Returns the options that an earlier play has set in host.conf, and that the inventory no longer has."""
+    recorded = " ".join(re.findall("(?m)^%s(.*)" % RECORDED, conf)).split()
+    return [name for name in recorded if name not in dict(map(split_setting, settings))]
+
+
+def format_record(settings: list[str]) -> str:
+    return RECORDED + " ".join(dict(map(split_setting, settings)))
+
+
 def name_missing(conf: str, settings: list[str]) -> str:
-    return ", ".join(name for name, value in map(split_setting, settings) if (name, value) not in read_settings(conf))
+    missing = [name for name, value in map(split_setting, settings) if (name, value) not in read_settings(conf)]
+    return ", ".join(missing + list_deleted(conf, settings))
 
 
 def name_unapplied(conf: str, member_options: str) -> list[str]:
@@ -229,7 +245,9 @@ class FilterModule:
             format_alt_name,
             format_keep_wal,
             format_options,
+            format_record,
             list_addresses,
+            list_deleted,
             list_differing,
             list_refused,
             list_repository_paths,

@@ -51,3 +51,24 @@
         secret: "{{ pgmesh_token.json.line }}"
       register: pgmesh_host_joined
       changed_when: pgmesh_host_joined.json.changed | default(false)
+
+    - name: Remove the options that have left the inventory
+      ansible.builtin.lineinfile:
+        path: /etc/pgmesh/hosts/{{ pgmesh_cluster }}/host.conf
+        regexp: ^{{ item | regex_escape }} *=
+        state: absent
+      loop: "{{ pgmesh_seen.conf | pgmesh_list_deleted(['local_port=', 'member='] + pgmesh_host_settings) }}"
+      register: pgmesh_host_pruned
+
+    - name: Have the host do without them
+      ansible.builtin.systemd:
+        name: pgmesh-hosts
+        state: reloaded
+      when: pgmesh_host_pruned.results | length > 0
+
+    - name: Note which options come from the inventory
+      ansible.builtin.lineinfile:
+        path: /etc/pgmesh/hosts/{{ pgmesh_cluster }}/host.conf
+        regexp: ^{{ [] | pgmesh_format_record }}
+        line: "{{ pgmesh_host_settings | pgmesh_format_record }}"
+        state: "{{ 'present' if pgmesh_host_settings else 'absent' }}"
