@@ -408,8 +408,10 @@ void followed_add_outage(const struct followed *f, uint16_t position, struct hos
     uint64_t term = f->follow.route.term;
     bool is_measured = term != 0 && report.outage_term == term;
 
-    /* Requests that wait in PgBouncer never reach the port. */
-    uint64_t ms = routes_find_pause(f->routes, term);
+    /* Requests that wait in PgBouncer never reach the port.  Its pause is the whole outage only if it then got through. */
+    bool is_over =
+        is_measured || (f->contact == CONTACT_CONNECTED && f->contacted == f->follow.route.primary);
+    uint64_t ms = is_over ? routes_find_pause(f->routes, term) : 0;
     if (is_measured && report.outage_ms > ms)
         ms = report.outage_ms;
     if ((!is_measured && ms == 0) || ms > INT32_MAX)

@@ -42,8 +42,9 @@ struct followed {
     struct local_port *port; /* NULL: none is configured */
     int bell;                /* an eventfd, written when the port has news for the relays */
     struct control *control;
-    instant wake;    /* when routes, or the control socket, want to be called again */
-    uint8_t contact; /* enum host_contact, as found last */
+    instant wake;        /* when routes, or the control socket, want to be called again */
+    uint8_t contact;     /* enum host_contact, as found last */
+    member_id contacted; /* the primary at that time */
     instant
         ignorant[CHOICE_SLOTS]; /* since then that relay has told nothing of this cluster; never: it has */
     bool shut_out;              /* a relay did not take the key in door.key */

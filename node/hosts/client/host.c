@@ -23,8 +23,10 @@ static void take_reach(struct host *h)
 {
     uint8_t contacts[HOST_CLUSTERS_MAX];
     int n = reachability_take(h->reach, contacts);
-    for (int i = 0; i < n && i < h->n; i++)
+    for (int i = 0; i < n && i < h->n; i++) {
         h->of[i]->contact = contacts[i];
+        h->of[i]->contacted = h->of[i]->follow.route.primary;
+    }
     if (n > 0)
         relays_report_evidence(h);
 }
