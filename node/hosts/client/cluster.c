@@ -398,7 +398,10 @@ struct address followed_primary(const struct followed *f)
 
 uint8_t followed_evidence(const struct followed *f)
 {
-    return host_evidence((enum host_contact)f->contact,
+    /* A connection that is rejected leaves no socket to find. */
+    bool is_rejected = f->contact == CONTACT_NONE && local_port_report(f->port).waiting > 0;
+
+    return host_evidence(is_rejected ? CONTACT_CONNECTING : (enum host_contact)f->contact,
                          local_port_pooler_state(f->port, routes_pooler(f->routes)));
 }
 
