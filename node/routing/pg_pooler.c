@@ -399,28 +399,45 @@ bool pg_pooler_visit_settings(struct pg_pooler *p, const struct address *port,
     return databases != NULL;
 }
 
+static bool resolve_host(char ip[static NI_MAXHOST], const char *host)
+{
+    struct addrinfo *found;
+
+    if (getaddrinfo(host, NULL, NULL, &found) != 0)
+        return false;
+
+    int error = getnameinfo(found->ai_addr, found->ai_addrlen, ip, NI_MAXHOST, NULL, 0, NI_NUMERICHOST);
+    freeaddrinfo(found);
+    return error == 0;
+}
+
 /* libpq verifies the certificate as PgBouncer would.  It has no error codes, and the login itself is meant to fail. */
-static bool check_certificate(const PGresult *config, const char *host, const char *port, struct problem *err)
+static bool check_certificate(const PGresult *config, const char *host, const struct address *server, struct problem *err)
 {
     const char *mode = find_setting(config, "server_tls_sslmode"), *ca = find_setting(config, "server_tls_ca_file");
+    char ip[NI_MAXHOST], port[8];
     bool verifies = strncmp(mode, "verify", strlen("verify")) == 0;
-    const char *keys[] = {"host", "port", "sslmode", "sslrootcert", "gssencmode", "user", NULL};
-    const char *values[] = {host, port, mode, verifies ? ca : "", "disable", "pgmesh_doctor", NULL};
+    const char *keys[] = {"host", "hostaddr", "port", "sslmode", "sslrootcert", "gssencmode", "user", NULL};
+    const char *values[] = {host, ip, port, mode, verifies ? ca : "", "disable", "pgmesh_doctor", NULL};
     char why[300] = "";
 
     if (strcmp(mode, "require") != 0 && !(verifies && *ca == '/'))
         return true;
 
+    if (!resolve_host(ip, server->host))
+        return true;
+
+    snprintf(port, sizeof port, "%u", server->port);
     PQfinish(pg_link_open(keys, values, soon(), why, sizeof why));
     if (!strstr(why, "certificate verify failed") && !strstr(why, "does not match host name") && !strstr(why, "does not support SSL"))
         return true;
 
-    problem_fact(err, "PgBouncer cannot open new connections to the primary with server_tls_sslmode = %s", mode);
+    problem_fact(err, "PgBouncer cannot open new connections to %s with server_tls_sslmode = %s", server->host, mode);
     problem_detail(err, "%s.", why);
     return problem_hint(err, "Correct the servers' certificates, or PgBouncer's TLS settings.");
 }
 
-bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, struct problem *err)
+bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, const struct address *server, struct problem *err)
 {
     PGresult *config = show(p, "SHOW CONFIG", err);
     PGresult *databases = config ? show(p, "SHOW DATABASES", err) : NULL;
@@ -429,8 +446,12 @@ bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, struct
 
     while (row < PQntuples(databases) && !is_led(p, databases, row, port))
         row++;
-    if (row < PQntuples(databases))
-        is_good = check_certificate(config, field(databases, row, "host"), field(databases, row, "port"), err);
+
+    /* Through the local port, every server must have the name by which PgBouncer knows that port. */
+    if (row < PQntuples(databases)) {
+        const char *name = leads_to(databases, row, port) ? field(databases, row, "host") : server->host;
+        is_good = *name == '/' || *name == '\0' || check_certificate(config, name, server, err);
+    }
 
     PQclear(config);
     PQclear(databases);

@@ -1,6 +1,9 @@
 /* pooler_check.c: see pooler_check.h. */
 #include "node/hosts/client/pooler_check.h"
 
+#include <stdlib.h>
+
+#include "mesh/io/cluster/roster.h"
 #include "node/routing/pg_pooler.h"
 
 static void warn_of_setting(const struct pooler_setting *setting, void *port_wait_ms)
@@ -9,6 +12,29 @@ static void warn_of_setting(const struct pooler_setting *setting, void *port_wai
 
     if (!pooler_settings_check(setting, *(const uint32_t *)port_wait_ms, &problem))
         problem_print(stdout, "WARNING", &problem);
+}
+
+static bool check_servers(struct pg_pooler *pooler, const struct config *c, const struct address *port,
+                          struct problem *err)
+{
+    static struct cluster cluster;
+    static struct roster roster;
+    struct problem unknown = {0};
+    size_t n = 0;
+
+    /* A host that has never reached a relay knows no servers. */
+    char *text = file_read(c->cluster_file, FILE_TEXT | FILE_SERVICES, FILE_TEXT_MAX, &n, &unknown);
+    bool is_known = text != NULL && cluster_parse(text, n, c->cluster_file, &cluster, &unknown) &&
+                    roster_load(&roster, &cluster, c->state_dir, &unknown);
+    free(text);
+    if (!is_known)
+        return true;
+
+    for (const struct cluster_member *m = cluster.members; m < cluster.members + cluster.n; m++)
+        if (m->member.role == ROLE_DATABASE && !m->member.revoked &&
+            !pg_pooler_check_tls(pooler, port, &m->app, err))
+            return false;
+    return true;
 }
 
 bool pooler_check_run(const char *config_file, struct problem *err)
@@ -33,7 +59,7 @@ bool pooler_check_run(const char *config_file, struct problem *err)
 
     bool is_good = (has_routes || pg_pooler_check_port(&pooler, &port, config.local_port_replicas, err)) &&
                    pg_pooler_visit_settings(&pooler, &port, warn_of_setting, &port_wait_ms, err) &&
-                   pg_pooler_check_tls(&pooler, &port, err);
+                   check_servers(&pooler, &config, &port, err);
     pg_pooler_hang_up(&pooler);
     return is_good;
 }
