@@ -45,7 +45,8 @@ static bool replay_is_behind(struct core *c, const struct pg_report *g)
 static int find_rewinding(const struct core *c)
 {
     for (int i = 0; i < c->n_members; i++)
-        if (i != c->self_index && c->peers[i].beat.rewinding && peer_fresh(c, i, span_ms(c->set.lease_ms)))
+        if (i != c->self_index && c->peers[i].beat.rewinding && !record_rests(decided(c), c->members[i].id) &&
+            peer_fresh(c, i, span_ms(c->set.lease_ms)))
             return i;
     return -1;
 }
