@@ -109,7 +109,7 @@ int note_look(struct note_watch *w, const struct view *v, int64_t wall_us, struc
     char text[NOTE_TEXT_SIZE];
     if (!w->known) {
         w->told[NOTE_PAUSED] = v->paused; /* began before us: only its end is news */
-    } else if (v->term > w->term && *v->primary != '\0') {
+    } else if (v->term > w->term && v->serving) {
         w->recent = RECENT_LOOKS;
         add(&l, NOTE_PRIMARY_CHANGED, false, "%s is the new primary in term %llu (previous primary: %s)", v->primary, v->term,
             *w->primary != '\0' ? w->primary : "none");
@@ -125,11 +125,11 @@ int note_look(struct note_watch *w, const struct view *v, int64_t wall_us, struc
             w->recent > 0 ? PATIENT_LOOKS : 3 * NOTE_LOOKS, text, takeover_again);
     snprintf(text, sizeof text, "automatic failover is paused: %s", v->paused_why);
     lasting(&l, NOTE_PAUSED, c.paused, 1, text, resumed);
-    w->known = true;
-    if (v->term >= w->term) {
+    if (v->term >= w->term && (v->serving || !w->known)) {
         w->term = v->term;
         snprintf(w->primary, sizeof w->primary, "%s", v->primary);
     }
+    w->known = true;
     return l.n;
 }
 

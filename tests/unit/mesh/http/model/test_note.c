@@ -45,6 +45,8 @@ static const struct story {
      {{"db2", 7, 1, 1, 1, 1, ""}, {"db2", 7, 1, 1, 1, 1, ""}, {"db2", 7, 1, 1, 0, 1, "!paused"}}},
     {"another primary",
      {{"db1", 1, 1, 1, 0, 1, ""}, {"db2", 2, 1, 1, 0, 1, "primary_changed"}, {"db2", 2, 1, 1, 0, 1, ""}}},
+    {"a server that is elected but never serves is no new primary",
+     {{"db1", 1, 1, 1, 0, 1, ""}, {"db2", 2, 0, 1, 0, 1, ""}, {"db1", 3, 1, 1, 0, 1, "primary_changed"}}},
     {"an older answer names no new primary",
      {{"db2", 2, 1, 1, 0, 1, ""}, {"db1", 1, 1, 1, 0, 1, "!no_takeover"}, {"db2", 2, 1, 1, 0, 1, ""}}},
     {"the end of an outage from before a reload",
