@@ -273,7 +273,7 @@ bool pg_restore_prepare(struct hand *h, const struct pg_restore_wish *wish, cons
 bool pg_restore_make(struct hand *h, const struct pg_dir_copy *c, const char *to, uint32_t timeline,
                      const struct pg_control *stopped, struct problem *err)
 {
-    struct pg_control made;
+    struct pg_control made = {0};
     char last[WAL_SEGMENT_NAME_SIZE];
     timeline = timeline ? timeline : stopped->timeline;
     bool current = timeline == stopped->timeline;
@@ -295,7 +295,7 @@ bool pg_restore_make(struct hand *h, const struct pg_dir_copy *c, const char *to
 bool pg_restore_undo(struct hand *h, const struct pg_dir_copy *c, uint32_t timeline, lsn_t end,
                      struct problem *err)
 {
-    struct pg_control made;
+    struct pg_control made = {0};
     begin_job(h, c, "latest", timeline, err);
     job.own_wal = job.runner.owns_links = true;
     if (!replay(h->goal.timeline, &made, err) || !check_end(end, "the WAL of the old data", err))
@@ -323,7 +323,7 @@ bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct
 {
     char end[PG_UPGRADE_END_SIZE];
     const struct pg_data_id id = {.system_id = stopped->system_id, .data_id = h->goal.system_id};
-    struct pg_control made;
+    struct pg_control made = {0};
 
     if (!pg_restore_move_unlogged(h, c, false, err) || !pg_upgrade_settings_carry(h, c->fresh, err) ||
         !pg_process_control_of(h, c->fresh, &made, err))
