@@ -80,4 +80,8 @@ expect 'and is not repeated' never 6 eval '[ "$(field db2 ".backup.schedules[0].
 must 'a command fails after its backup' logged schedule.txt pgmesh_as wit1 backup schedule pinged --cron '0 2 29 2 *' --now \
     --command 'pgbackrest --stanza=orders --type=full backup && false'
 expect 'which is not taken again' await 90 grep -q 'had completed it, and is not retried' "$work"/log/db[12].log
+
+must 'a dump is scheduled with tests' logged schedule.txt pgmesh_as wit1 backup schedule dump --cron '0 2 29 2 *' --now --test-every 1d \
+    --command 'pg_dump -f /dev/null app'
+expect 'the backup before it does not prove it' await 90 grep -q 'a dump cannot be tested' "$work"/log/db[12].log
 exit "$failed"

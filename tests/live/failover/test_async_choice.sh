@@ -20,6 +20,12 @@ kill_postmaster db1
 expect 'a crashed primary restarts in place' await 30 grep -q '+restart' "$work/log/db1.log"
 must '... with its row' await 30 eval 'primary_is db1 && has_row db1 1'
 
+stop_wal db3 db2
+stop db1
+start db1
+must 'a restart of its service loses nothing either' await 60 eval 'primary_is db1 && has_row db1 1'
+in_net db3 iptables -D INPUT -s "${ADDRESS[db2]}" -p tcp --sport 5432 -j DROP
+
 add_row db1 2
 must 'the other standby has the next row' await 30 has_row db2 2
 crash db1

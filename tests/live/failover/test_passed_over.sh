@@ -32,6 +32,8 @@ expect '... with the acknowledged row' has_row db2 2
 
 must 'as the last standby, db3 is synchronous' await 90 lists db3
 must '... although its port is known to be closed' await 30 says 'db2 cannot connect to PostgreSQL on db3' pgmesh_as wit1 status
+http_start db2
+expect '... so no pod could be spared' await 20 says 'unable to connect to db3' in_net db2 curl -s 'http://127.0.0.1:8008/readiness?whole'
 kill_postmaster db2
 expect 'a crash of PostgreSQL is then no reason to promote it' await 30 grep -q +restart "$work/log/db2.log"
 must '... so the primary stays' await 60 eval 'primary_is db2 && lists db3'
