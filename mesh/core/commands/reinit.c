@@ -34,18 +34,11 @@ static void order_clone(struct core *c, const struct command *m, member_id from)
     operation_answer(c, from, m, true, ANSWER_COPYING, "", "\"pgmesh status\" shows the progress.");
 }
 
-static bool is_primary_heard(const struct core *c)
-{
-    int primary = member_index(c, decided(c)->primary);
-
-    return primary >= 0 && peer_fresh(c, primary, span_ms(c->set.lease_ms));
-}
-
 void reinit_begin(struct core *c, const struct command *m, member_id from)
 {
     if (c->role != ROLE_DATABASE || is_primary(c)) {
         operation_refuse(c, from, m, ANSWER_NOT_STANDBY, "", "");
-    } else if (awaits_log(c) || (directory_is_listed(c, decided(c)) && !is_primary_heard(c))) {
+    } else if (awaits_log(c)) {
         operation_begin(c, OPERATION_REINIT, m, from);
         c->speech.beat_now = true;
     } else {
@@ -56,9 +49,11 @@ void reinit_begin(struct core *c, const struct command *m, member_id from)
 void reinit_drive(struct core *c)
 {
     const struct operation o = c->operation;
+    int primary = member_index(c, decided(c)->primary);
 
     /* A failover may need these data. */
-    if (decided(c)->term != o.command.term || !is_primary_heard(c)) {
+    if (decided(c)->term != o.command.term || primary < 0 ||
+        !peer_fresh(c, primary, span_ms(c->set.lease_ms))) {
         operation_finish(
             c, false, ANSWER_RECORD_CHANGED,
             "The primary was lost or replaced before the clone began. The data were not touched.",

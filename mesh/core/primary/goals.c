@@ -225,6 +225,12 @@ static bool upstream_writable(const struct core *c, const struct record *r)
            h->request_term == r->term && h->pg.phase == PG_PRIMARY && h->pg.timeline == r->timeline;
 }
 
+/* A clone takes our directory out of the sync set, so it does not begin once the primary's lease has expired. */
+static bool is_needed_for_failover(const struct core *c, const struct record *r)
+{
+    return directory_is_listed(c, r) && verdict_promises(c->judged.verdict, r->durability);
+}
+
 /* Under a new id, drawn and stored before the old contents are touched. */
 static void rebuild(struct core *c, struct pg_goal *g, enum pg_goal_kind kind)
 {
@@ -341,7 +347,7 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
         g->dir = c->disk.dir_next;
     } else if (unusable || c->disk.dir == 0) {
         g->kind = GOAL_KEEP;
-        if (upstream_writable(c, r) && clone_turn_known(c) &&
+        if (upstream_writable(c, r) && clone_turn_known(c) && !is_needed_for_failover(c, r) &&
             (unusable || (c->disk.dir_next != 0 && !directory_id_may_rewind_again(c))))
             rebuild(c, g, GOAL_CLONE);
     } else if (s->system_id != r->system_id) {
