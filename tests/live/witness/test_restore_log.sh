@@ -48,12 +48,12 @@ since=$(clock)
 unplug "$leader"
 must 'the primary loses power' cut_power "$leader"
 must 'its successor commits in strict mode' writes_go_on
-expect 'the backup that this rests on stays scheduled' await 10 refuses 'would stop writes' pgmesh_as wit1 backup unschedule full
-for mode in sync strict; do
-    must "the durability can become $mode meanwhile" await 20 logged durability.txt pgmesh_as wit1 durability "$mode"
-done
 say "the application waited for $(outage "$since" "$(clock)" | cut -d' ' -f1) ms"
 must 'the witness alone acknowledges that' await 20 witness_is_alone "$standby"
+expect 'the backup that this rests on stays scheduled' refuses 'would stop writes' pgmesh_as "$standby" backup unschedule full
+for mode in sync strict; do
+    must "the durability can become $mode meanwhile" await 20 logged durability.txt pgmesh_as "$standby" durability "$mode"
+done
 sql "$standby" "SELECT pg_logical_emit_message(true, 'test', repeat('x', 1500000))" >/dev/null
 expect 'the log is not saved while it grows' save_is_refused 'still writing' "${with_root_key[@]}"
 cp "$work/$standby"/data/pg_wal/*.history "$store"
