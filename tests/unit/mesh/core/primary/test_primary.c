@@ -328,6 +328,11 @@ static void alone(struct rig *r)
 {
     r->alive &= ~6u;
 }
+static void close_standbys(struct rig *r)
+{
+    r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = PREFLIGHT_UNREACHABLE;
+}
+
 static const struct recovery_row {
     const char *name;
     void (*disk)(struct durable *);
@@ -339,6 +344,7 @@ static const struct recovery_row {
     {"one that takes longer than answer_timeout, and another is fit", served, nothing, 4000, false},
     {"nobody else is fit", served, alone, 8000, true},
     {"restarts are wanted", served, want_restart, 8000, true},
+    {"every standby has a closed port", served, close_standbys, 8000, true},
     {"while paused", served_paused, nothing, 8000, true},
     {"the first start of this term", unserved, nothing, 8000, true},
 };
