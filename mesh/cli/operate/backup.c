@@ -163,17 +163,34 @@ static uint64_t choose_run_time(const struct order *o, const char *name)
     return last >= now && last < now + BACKUP_CLOCK_SKEW_S ? last + 1 : now;
 }
 
+/* Just after a takeover, the witness still names the new primary as its base, and is not yet known to stand in. */
+static bool has_standby_base(const struct view *v)
+{
+    const struct view_member *base = view_find(v, FIELD_TEXT(v->log.json, base));
+
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (!m->is_primary && (m == base || (m->heard && m->streaming && m->in_sync)))
+            return true;
+    return false;
+}
+
 static bool is_last_base(const struct view *v, const char *name)
 {
     const json_t *schedules = FIELD(FIELD(v->json, backup), schedules);
+    bool is_base = false;
 
     for (size_t i = 0; i < json_array_size(schedules); i++) {
-        const json_t *other = json_array_get(schedules, i);
+        const json_t *one = json_array_get(schedules, i);
 
-        if (!FIELD_IS(other, name, name) && FIELD_FLAG(other, physical))
+        if (!FIELD_FLAG(one, physical) || *FIELD_TEXT(one, withdrawn) != '\0')
+            continue;
+        if (!FIELD_IS(one, name, name))
             return false;
+        is_base = true;
     }
-    return v->durability == DURABILITY_STRICT && v->log.stands_in && FIELD_FLAG(v->log.json, base_is_backup);
+
+    return is_base && v->durability == DURABILITY_STRICT && FIELD_FLAG(v->log.json, listed) &&
+           !has_standby_base(v);
 }
 
 /* Completes `s`, of which only what was typed is known, from the schedules in force. */

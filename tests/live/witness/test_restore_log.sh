@@ -49,8 +49,9 @@ unplug "$leader"
 must 'the primary loses power' cut_power "$leader"
 must 'its successor commits in strict mode' writes_go_on
 say "the application waited for $(outage "$since" "$(clock)" | cut -d' ' -f1) ms"
-must 'the witness alone acknowledges that' await 20 witness_is_alone "$standby"
-expect 'the backup that this rests on stays scheduled' refuses 'would stop writes' pgmesh_as "$standby" backup unschedule full
+expect 'the backup that this rests on stays scheduled' refuses 'would stop writes' pgmesh_as wit1 backup unschedule full
+must 'the witness alone acknowledges commits' await 20 witness_is_alone "$standby"
+expect 'the primary protects the schedule too' refuses 'would stop writes' pgmesh_as "$standby" backup unschedule full
 for mode in sync strict; do
     must "the durability can become $mode meanwhile" await 20 logged durability.txt pgmesh_as "$standby" durability "$mode"
 done
