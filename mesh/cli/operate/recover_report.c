@@ -126,8 +126,10 @@ static void tell_loss(const struct recovery *r)
     else if (r->complete)
         output_tone(
             o, TONE_WARN, 2,
-            "Loss: none, according to this cluster state: every synchronous commit is on a surviving "
-            "server. Those with synchronous_commit = local or off may be missing. So are all later ones, if the lost members ran on after contact was lost. Compare the times above with the time at which they failed.");
+            "Loss: none of the synchronous commits up to the last contact with %s. If the lost members ran on "
+            "after that, all later commits are missing, so compare the times above with the time at which they "
+            "failed. Commits with synchronous_commit = local or off may be missing in any case.",
+            primary);
     else
         output_tone(o, TONE_BAD, 2,
                     "Loss: acknowledged commits may be missing, because they may have reached only the lost "

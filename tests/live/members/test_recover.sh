@@ -40,7 +40,7 @@ must 'the standbys only observe' set_observe_only on
 crash "${lost[@]}"
 must 'nobody serves' await 20 not writes_flow 2000
 must 'it is seen that a majority is silent' await 20 eval 'recover dry --dry-run && says dry "These members must be down: $dead"'
-expect 'nothing acknowledged is lost, it says' says dry 'Loss: none, according to this cluster state'
+expect 'nothing acknowledged is lost, it says' says dry 'Loss: none of the synchronous commits up to the last contact'
 expect 'another name is refused' not recover name --confirm lively --fenced "$dead"
 expect '... with the reason' says name 'this is cluster live, not lively'
 expect 'a silent member that nobody calls dead is refused' not recover forgotten --confirm live --fenced "$old"
