@@ -142,6 +142,8 @@ PLANS = [
      dict(problems="running: db1")),
     ("the witness of another cluster is left alone", BOTH_LOST | dict(hosts=hosts("db1+ wit1", wit1={"cluster": "other"})),
      dict(problems="member on wit1,")),
+    ("a rehearsal takes no host from a running cluster",
+     ELSEWHERE | dict(hosts=hosts("db1+ db2+ wit1+ app1", app1={"is_served": True}), replace=["db1", "db2"]), dict(problems="that app1 uses")),
     ("a stopped witness is no evidence", BOTH_LOST | dict(statuses=[]), dict(problems="wit1 may know")),
     ("nor is one that has just started", BOTH_LOST | dict(statuses=[status("db1- wit1", uptime_ms=5)]), dict(problems="wit1 may know")),
     ("nor is the silence of former hosts", ELSEWHERE, dict(problems="pgmesh_replace=db1,db2")),

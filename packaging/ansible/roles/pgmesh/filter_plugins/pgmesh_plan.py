@@ -31,6 +31,7 @@ class Host:
     role: str
     takes_part: bool = False  # The remaining fields are known only if it does.
     exists: bool = False
+    is_served: bool = False  # It is an application host, and its cluster has a primary.
     cluster: str = ""  # The checksum of its cluster file.
     login: str = ""
     site: str = ""
@@ -197,8 +198,12 @@ def check_loss(survey: Survey) -> list[str]:
             if member["role"] == "database" and member["state"] != "revoked" and (is_heard(member) or member["name"] == status["self"])
         ),
     )
-    if installed or alive or "cluster.lost" in survey.kept:
-        return installed or alive
+    served = mention(
+        "The cluster that %s uses has a running primary. If this is a rehearsal, remove that host from the inventory.",
+        (host.host for host in survey.hosts if host.is_served),
+    )
+    if installed or alive or served or "cluster.lost" in survey.kept:
+        return installed or alive or served
 
     answering = [status["self"] for status in survey.statuses if status["uptime_ms"] >= SETTLED_MS]
     silent = mention(

@@ -90,6 +90,12 @@ def read_view(module: Any, config: str) -> dict[str, object]:
     }
 
 
+def is_served(module: Any, config: str) -> bool:
+    """Tells whether this is an application host whose cluster has a primary that accepts writes."""
+    control = os.path.dirname(config) + "/state/control.sock"
+    return config.endswith("/host.conf") and os.path.exists(control) and bool(ask(module, "status", "--control=" + control).get("healthy"))
+
+
 def read_options(module: Any, config: str) -> dict[str, object]:
     options = ask(module, "config", "show", config).get("options", []) if config else []
     return {option["name"]: option["value"] for option in options if option["name"] in ("data_dir", "pg_port", "socket_dir", "restore_to")}
@@ -140,6 +146,7 @@ def main() -> None:
     module.exit_json(
         changed=False,
         exists=exists,
+        is_served=is_served(module, config),
         conf=read_text(config),
         cluster=module.sha1(os.path.dirname(config) + "/cluster") or "",
         installed=list_packages(module),

@@ -21,6 +21,7 @@
       role: "{{ pgmesh_role }}"
       takes_part: true
       exists: "{{ pgmesh_seen.exists }}"
+      is_served: "{{ pgmesh_seen.is_served }}"
       cluster: "{{ pgmesh_seen.cluster }}"
       target: "{{ pgmesh_seen.options.restore_to | default('', true) }}"
       site: "{{ pgmesh_site }}"
