@@ -28,9 +28,15 @@ save_wal() { logged save.txt in_net app "$LIVE_BIN/pgmesh" restore --save-wal "$
 save_is_refused() { ! save_wal refused "${@:2}" && grep -q "$1" "$work/log/save.txt" && [ ! -e "$store/refused" ]; } # words, options...
 with_root_key=(--config "$work/mesh/operator/pgmesh.conf" --control "$work/nobody" --root-key "$work/mesh/root.key")
 
-must 'a backup is scheduled' logged backup.txt pgmesh_as "$leader" backup schedule full --every 7d --now \
-    --command "$PG_BIN/pg_basebackup -c fast -N -D $store/backup"
-must 'it is good' await 60 has_backup
+take_backup() { # schedule, directory
+    logged backup.txt pgmesh_as "$leader" backup schedule "$1" --every 7d --now --command "$PG_BIN/pg_basebackup -c fast -N -D $store/$2" &&
+        await 60 has_backup
+}
+
+must 'a first backup is good' take_backup trial trial
+must 'its schedule can be removed while a standby streams' logged backup.txt pgmesh_as "$leader" backup unschedule trial
+must 'that backup no longer counts' await 20 not has_backup
+must 'another backup is good' take_backup full backup
 writer_start
 must 'a switchover begins a later timeline' logged switchover.txt pgmesh_as "$leader" switchover --to "$standby"
 must 'the cluster is whole again' await 60 is_protected
