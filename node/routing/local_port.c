@@ -62,6 +62,7 @@ struct local_port {
 
     /* These belong to the thread. */
     struct port_listeners listeners;
+    struct file_writer *metrics;
     long long retry_at, resolve_at, metrics_at; /* 0: nothing to do */
     int retry_ms;
     bool adopted; /* the forwarder was running before this agent */
@@ -517,7 +518,7 @@ static void *run_thread(void *arg)
             resolve_names(p);
         if (is_due(p->metrics_at)) {
             p->metrics_at = 0;
-            port_report_write_metrics(config_of(p)->state_dir, p->cluster, &p->report, has_news);
+            port_report_write_metrics(p->metrics, p->cluster, &p->report, has_news);
         }
     }
 }
@@ -541,6 +542,7 @@ static void free_port(struct local_port *p)
     for (int i = 0; i < p->n_servers; i++)
         lookup_end(&p->servers[i].lookup);
     port_listeners_close(&p->listeners);
+    file_writer_close(&p->metrics);
     file_close(p->link);
     file_close(p->wake);
     pthread_mutex_destroy(&p->lock);
@@ -562,8 +564,13 @@ bool local_port_open(struct local_port **port, const struct local_port_setup *se
     }
 
     struct local_port *p = calloc(1, sizeof *p);
-    if (!p)
+    if (p)
+        p->metrics = port_report_open_metrics(setup->folder);
+    if (!p || !p->metrics) {
+        free(p);
         return problem_fact(err, "out of memory");
+    }
+
     p->setup = *setup;
     p->link = -1;
     p->retry_ms = FIRST_RETRY_MS;

@@ -48,10 +48,25 @@ static void put_metric(FILE *out, const char *cluster, const char *name, const c
             cluster, value);
 }
 
-void port_report_write_metrics(const char *state_dir, const char *cluster, const struct port_report *r,
+/* A failed write is not repeated, because the next report brings newer figures. */
+static bool write_metrics_file(void *state_dir, const void *text, size_t size)
+{
+    char path[FILE_PATH_SIZE];
+    if (file_path(path, state_dir, "port.prom"))
+        file_replace_at_once(path, text, size, 0644, NULL);
+    return true;
+}
+
+struct file_writer *port_report_open_metrics(const struct folder *f)
+{
+    return file_writer_open(write_metrics_file, (void *)f->config.state_dir, f->cluster.name,
+                            f->config.member);
+}
+
+void port_report_write_metrics(struct file_writer *writer, const char *cluster, const struct port_report *r,
                                bool has_news)
 {
-    char path[FILE_PATH_SIZE], *text = NULL;
+    char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     if (!out)
@@ -81,7 +96,7 @@ void port_report_write_metrics(const char *state_dir, const char *cluster, const
                    "Duration of the last outage that applications on this host saw.",
                    (double)r->outage_ms / 1000);
 
-    if (fclose(out) == 0 && file_path(path, state_dir, "port.prom"))
-        file_replace_at_once(path, text, size, 0644, NULL);
+    if (fclose(out) == 0)
+        file_writer_submit(writer, text, size);
     free(text);
 }

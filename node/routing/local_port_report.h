@@ -2,12 +2,15 @@
 #ifndef PGMESH_NODE_ROUTING_LOCAL_PORT_REPORT_H
 #define PGMESH_NODE_ROUTING_LOCAL_PORT_REPORT_H
 
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/file_writer.h"
 #include "node/port/protocol.h"
 
 /* Logs what has changed since the report before.  `max_connections` is the configured limit. */
 void port_report_log(const struct port_report *was, const struct port_report *r, uint32_t max_connections);
 /* Application hosts run no HTTP server, so the metrics go to STATE/port.prom, for node_exporter's textfile collector. */
-void port_report_write_metrics(const char *state_dir, const char *cluster, const struct port_report *r,
+struct file_writer *port_report_open_metrics(const struct folder *f);
+void port_report_write_metrics(struct file_writer *writer, const char *cluster, const struct port_report *r,
                                bool has_news);
 
 #endif

@@ -21,6 +21,7 @@ struct route_hook {
     const struct folder *folder;
     void (*quiet)(void *arg);
     void *arg;
+    struct file_writer *writer; /* NULL: events wait for no files */
     struct run_user user;
     char output[OUTPUT_SIZE]; /* the thread's own */
     pthread_t thread;
@@ -109,6 +110,8 @@ static void *run(void *arg)
         struct queued q = h->queue[0];
         h->running = true;
         pthread_mutex_unlock(&h->lock);
+        if (h->writer)
+            file_writer_await(h->writer);
         run_one(h, &q);
         free(q.json);
         pthread_mutex_lock(&h->lock);
@@ -149,6 +152,11 @@ struct route_hook *route_hook_open(const struct folder *f, void (*quiet)(void *a
         return NULL;
     }
     return h;
+}
+
+void route_hook_run_after(struct route_hook *h, struct file_writer *writer)
+{
+    h->writer = writer;
 }
 
 void route_hook_close(struct route_hook **hook)

@@ -14,6 +14,7 @@
 #define PGMESH_NODE_ROUTING_ROUTE_HOOK_H
 
 #include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/file_writer.h"
 
 enum route_hook_event {
     HOOK_START,      /* databases: the agent starts, no PostgreSQL runs; gates */
@@ -35,6 +36,9 @@ bool route_hook_check(const struct config *c, struct problem *err);
  * Without a configured program every call below does nothing. */
 struct route_hook *route_hook_open(const struct folder *f, void (*quiet)(void *arg), void *arg,
                                    struct problem *err);
+/* Makes each event wait until the writer has tried what was submitted before.  Call this before the first event, and
+ * close the writer after the hook. */
+void route_hook_run_after(struct route_hook *h, struct file_writer *writer);
 
 /* From any thread; never blocks. */
 void route_hook_self(struct route_hook *h, enum route_hook_event e, uint64_t term);

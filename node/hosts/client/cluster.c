@@ -73,24 +73,6 @@ static bool path_of(const struct followed *f, const char *name, char path[static
            problem_fact(err, "the path of the state directory is too long");
 }
 
-/* A roster that could not be saved is tried again, or a restart would bring back revoked members. */
-enum { SAVE_AGAIN_MS = 5000 };
-
-static bool save_roster(struct followed *f, struct problem *err)
-{
-    f->roster_unsaved = !roster_save(&f->folder.roster, f->folder.config.state_dir, err);
-    return !f->roster_unsaved;
-}
-
-void followed_tend_roster(struct followed *f, instant now)
-{
-    struct problem already_logged = {0};
-    if (!f->roster_unsaved || !instant_due_any(now, f->save_again_at))
-        return;
-    f->save_again_at = instant_add(now, span_ms(SAVE_AGAIN_MS));
-    save_roster(f, &already_logged);
-}
-
 /* The cluster file is for ever the same; lines of the roster are only added to, so nobody who shows us an old one brings back a revoked
  * member. */
 static bool take_members(struct followed *f, const struct hosts_members *m, struct problem *err)
@@ -99,10 +81,13 @@ static bool take_members(struct followed *f, const struct hosts_members *m, stru
     char path[FILE_PATH_SIZE];
     int news = 0;
 
-    if (f->known)
-        return roster_merge(&to->roster, &to->cluster, (const char *)m->roster_text, m->roster_text_len,
-                            "a relay's roster", &news, err) &&
-               (news == 0 || save_roster(f, err));
+    if (f->known) {
+        bool is_merged = roster_merge(&to->roster, &to->cluster, (const char *)m->roster_text,
+                                      m->roster_text_len, "a relay's roster", &news, err);
+        if (is_merged && news != 0)
+            state_files_save_roster(f->state_files, &to->roster);
+        return is_merged;
+    }
 
     /* The first cluster file is stored only if it belongs to the cluster of this host's key. */
     roster_clear(&to->roster);
@@ -138,19 +123,6 @@ bool followed_members(struct followed *f, const struct hosts_members *m, instant
 }
 
 /* ---- news ---------------------------------------------------------------------------------------------------------------- */
-
-/* Before anything is done about it.  The disk is waited for only where a term begins: one that is lost with the host is not believed again by
- * state/route.term. */
-static void save_state(const struct followed *f, bool term)
-{
-    uint8_t bytes[FOLLOW_KEPT_MAX];
-    char path[FILE_PATH_SIZE];
-    struct problem problem;
-    size_t n = follow_keep(bytes, &f->follow);
-    if (!path_of(f, "followed", path, &problem) ||
-        !(term ? file_replace : file_replace_at_once)(path, bytes, n, 0600, &problem))
-        log_problem(LOG_LEVEL_WARNING, "followed_not_kept", &problem);
-}
 
 /* A switchover waits as long for a host that has fallen silent (POOLERS_MS in mesh/core/commands/switchover.c). */
 enum { VALID_MS = 2000 };
@@ -250,10 +222,10 @@ bool followed_news(struct followed *f, int slot, const struct hosts_news *news, 
         routes_set(f->routes, &f->follow.route, now);
         f->wake = now;
     }
-    update_port(f, now); /* before the disk is waited for; the forwarder remembers the term itself */
+    update_port(f, now);
 
     if (out.decided || out.routed)
-        save_state(f, f->follow.record.term > term);
+        state_files_save_followed(f->state_files, &f->follow);
 
     if (out.refusal != FOLLOW_REFUSAL_NONE && f->refused_told != (uint64_t)out.refusal)
         log_event(LOG_LEVEL_WARNING, "news_refused", "rejected an update from a %s: %s",
@@ -544,6 +516,10 @@ bool followed_start(struct followed *f, uint64_t seed, int bell, int epoll, inst
         return false;
 
     load_state(f);
+    f->state_files = state_files_open(&f->folder, err);
+    if (!f->state_files)
+        return false;
+
     f->folder.addresses = address_book_open(c->state_dir);
     f->members = members_open(&f->folder, &f->site_key, epoll, f);
     if (!f->members)
@@ -587,6 +563,7 @@ void followed_close(struct followed **at)
     control_close(&f->control);
     local_port_close(&f->port);
     routes_close(&f->routes);
+    state_files_close(&f->state_files);
     members_close(&f->members);
     address_book_close(&f->folder.addresses);
     if (f->lock >= 0)

@@ -14,6 +14,7 @@
 #include "mesh/io/join/host_credentials.h"
 #include "node/hosts/client/members.h"
 #include "node/hosts/client/routes.h"
+#include "node/hosts/client/state_files.h"
 #include "node/routing/local_port.h"
 
 struct link;
@@ -25,8 +26,7 @@ struct followed {
     bool known;          /* the cluster's members are: without them nothing can be believed */
     bool damaged;        /* the files that tell of them could not be read */
     bool roster_renewed; /* a source has shown since the start that it has the same roster */
-    bool roster_unsaved; /* the roster in memory is newer than the file */
-    instant save_again_at;
+    struct state_files *state_files;
     struct follow follow;
     struct choice choice;
     int n_relays;
@@ -92,7 +92,5 @@ void followed_add_outage(const struct followed *f, uint16_t position, struct hos
 void followed_drive(struct followed *f, instant now);
 /* Lets the local port begin to drain, if it was waiting for PgBouncer's pause. */
 void followed_note_pooler(const struct followed *f, instant now);
-/* Repeats a failed write of the roster.  No relay sends it again, because the one in memory is current. */
-void followed_tend_roster(struct followed *f, instant now);
 
 #endif

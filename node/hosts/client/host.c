@@ -84,10 +84,8 @@ static void run_turn(struct host *h, bool *more)
     relays_leave_silent(h, now);
     relays_choose(h, now);
 
-    for (int i = 0; i < h->n; i++) {
+    for (int i = 0; i < h->n; i++)
         names_tend(h->of[i], now);
-        followed_tend_roster(h->of[i], now);
-    }
     for (int i = 0; i < h->n_links; i++)
         names_connect(h->of[h->links[i]->site_key], h->links[i]);
 
@@ -209,14 +207,15 @@ static bool open_all(struct host *h)
     return n_started > 0;
 }
 
-/* Hooks that run are waited for at the end, while nobody would follow anything, nor answer the watchdog: to begin anew can wait. */
+/* Closing waits for hooks and for the disk, and meanwhile nobody follows the clusters or answers the watchdog.  A reload
+ * is therefore put off until they are done. */
 static bool is_over(struct host *h)
 {
     bool busy = false;
     if (!signals_ends(check_files, h))
         return false;
     for (int i = 0; i < h->n; i++)
-        busy = busy || routes_busy(h->of[i]->routes);
+        busy = busy || routes_busy(h->of[i]->routes) || state_files_are_busy(h->of[i]->state_files);
     return !busy || !signals_goes_on();
 }
 

@@ -1,6 +1,7 @@
 /* routes.c: see routes.h. */
 #include "node/hosts/client/routes.h"
 
+#include "mesh/io/system/file_writer.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 #include "node/routing/route_file.h"
@@ -9,11 +10,17 @@
 
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 
-enum {
-    AGAIN_MS = 1000, /* between two attempts to write the route files */
-    UNKNOWN_MS = 100 /* Short, because clients wait while the roster lacks the new primary. */
+enum { UNKNOWN_MS = 100 }; /* Short, because clients wait while the roster lacks the new primary. */
+
+/* What the connection files are written from. */
+struct files_snapshot {
+    struct routing route;
+    unsigned list_version;
+    int n_members;
+    struct hand_member members[MEMBERS_MAX];
 };
 
 struct routes {
@@ -21,13 +28,17 @@ struct routes {
     int bell;
     uint8_t n_members; /* databases */
     struct hand_member members[MEMBERS_MAX];
+    unsigned list_version; /* counts the times that `members` was replaced instead of extended */
     struct route_hook *hook;
     struct route_pgbouncer *pooler; /* NULL: none is configured */
     _Atomic int pooler_state;
     struct routing next, now; /* the newest; acted upon */
     instant due;              /* never: `now` is the newest */
+    struct file_writer *writer;
+
+    /* These belong to the writer's thread. */
     struct route_file_state files;
-    instant again; /* the files could not be written; never: they could */
+    unsigned written_list_version;
 };
 
 bool routes_check(const struct config *c, struct problem *err)
@@ -54,6 +65,43 @@ static bool open_pooler(struct routes *r, struct problem *err)
     return route_pgbouncer_open(&r->pooler, &pooler, err);
 }
 
+static bool write_files(void *arg, const void *snapshot, size_t size)
+{
+    struct routes *r = arg;
+    const struct files_snapshot *s = snapshot;
+    (void)size;
+
+    if (s->list_version != r->written_list_version)
+        r->files.written = 0;
+    r->written_list_version = s->list_version;
+    return route_file_update(&r->files, &r->folder->config, s->members, s->n_members, &s->route);
+}
+
+static void submit_files(struct routes *r)
+{
+    static struct files_snapshot s;
+    size_t size = r->n_members * sizeof s.members[0];
+
+    s.route = r->now;
+    s.list_version = r->list_version;
+    s.n_members = r->n_members;
+    memcpy(s.members, r->members, size);
+    file_writer_submit(r->writer, &s, offsetof(struct files_snapshot, members) + size);
+}
+
+/* A hook may read the connection files, so it waits for them. */
+static bool open_files_and_hook(struct routes *r, struct problem *err)
+{
+    r->writer = file_writer_open(write_files, r, r->folder->cluster.name, r->folder->config.member);
+    if (!r->writer)
+        return problem_fact(err, "out of memory");
+
+    r->hook = route_hook_open(r->folder, NULL, NULL, err);
+    if (r->hook)
+        route_hook_run_after(r->hook, r->writer);
+    return r->hook != NULL;
+}
+
 struct routes *routes_open(const struct folder *f, int bell, struct problem *err)
 {
     struct routes *r = calloc(1, sizeof *r);
@@ -66,8 +114,7 @@ struct routes *routes_open(const struct folder *f, int bell, struct problem *err
     r->now.term = route_file_term(&f->config); /* of nobody yet: only a term as high is believed */
     routes_members(r);
 
-    r->hook = route_hook_open(f, NULL, NULL, err);
-    if (!r->hook || !open_pooler(r, err))
+    if (!open_files_and_hook(r, err) || !open_pooler(r, err))
         routes_close(&r);
     return r;
 }
@@ -80,6 +127,7 @@ void routes_close(struct routes **routes)
         return;
     route_pgbouncer_close(&r->pooler);
     route_hook_close(&r->hook);
+    file_writer_close(&r->writer);
     free(r);
 }
 
@@ -107,23 +155,23 @@ void routes_members(struct routes *r)
     if (moved) {
         route_pgbouncer_close(&r->pooler);
         r->n_members = 0;
+        r->list_version++;
     }
     hand_member_add(r->members, &r->n_members, members, n);
     if (r->now.primary != MEMBER_NONE)
-        r->again = clock_now();
+        submit_files(r);
     if (!moved)
         return;
 
     if (had && !open_pooler(r, &problem))
         log_problem(LOG_LEVEL_ERROR, "pooler_failed", &problem);
-    r->files.written = 0;
     if (r->now.primary != MEMBER_NONE)
         route_pgbouncer_route(r->pooler, &r->now);
 }
 
 bool routes_busy(const struct routes *r)
 {
-    return route_hook_busy(r->hook);
+    return route_hook_busy(r->hook) || file_writer_is_busy(r->writer);
 }
 
 const struct routing *routes_now(const struct routes *r)
@@ -176,13 +224,6 @@ uint32_t routes_delay_left_ms(const struct routes *r, instant now)
     return ms > 0 ? (uint32_t)ms : 0;
 }
 
-/* Tried again until it is there: an application that starts reads it. */
-static void write_files(struct routes *r, instant now)
-{
-    bool done = route_file_update(&r->files, &r->folder->config, r->members, r->n_members, &r->now);
-    r->again = done ? instant_never() : instant_add(now, span_ms(AGAIN_MS));
-}
-
 /* Of a database that has just been added the record may tell before the roster does: a hook is told once, and should hear where it is. */
 static void await_member(struct routes *r, instant now)
 {
@@ -198,10 +239,8 @@ instant routes_drive(struct routes *r, instant now)
         r->due = instant_never();
         r->now = r->next;
         route_pgbouncer_route(r->pooler, &r->now); /* clients wait in it */
-        write_files(r, now);
+        submit_files(r);
         route_hook_route(r->hook, &r->now);
-    } else if (!instant_is_never(r->again) && instant_due_any(now, r->again)) {
-        write_files(r, now);
     }
-    return !instant_is_never(r->due) ? r->due : r->again;
+    return r->due;
 }

@@ -15,7 +15,7 @@ bool routes_check(const struct config *c, struct problem *err);
 struct routes;
 /* The folder must outlive it.  `bell`: an eventfd that is written when routes_pooler() has changed. */
 struct routes *routes_open(const struct folder *f, int bell, struct problem *err);
-/* Ends a pause of PgBouncer, and runs the hooks that wait. */
+/* Ends a pause of PgBouncer, and finishes the files and the hooks that wait. */
 void routes_close(struct routes **routes);
 /* The folder's cluster has more databases, or they have other addresses. */
 void routes_members(struct routes *r);
@@ -26,7 +26,7 @@ void routes_set(struct routes *r, const struct routing *to, instant now);
 uint32_t routes_delay_left_ms(const struct routes *r, instant now);
 /* Does what is due; the answer: when to call again, instant_never() if only something new can make a difference. */
 instant routes_drive(struct routes *r, instant now);
-/* Does a hook run, or wait for its turn?  routes_close() would wait for it. */
+/* Tells whether routes_close() would wait for a hook or for the disk. */
 bool routes_busy(const struct routes *r);
 /* As it is acted upon, term 0: there is none yet. */
 const struct routing *routes_now(const struct routes *r);

@@ -150,6 +150,9 @@ expect 'the observer leads to the new primary' await 20 reaches app db2
 
 must 'all have settled again' await 60 settled 1
 start_session web waiting '' 'SELECT pg_sleep(600)'
+# The host's disk stalls too: a named pipe in the place of a temporary file blocks its writer.
+stalled=("$work"/hosts/web/state/{followed,route.term,port.prom}.tmp)
+for pipe in "${stalled[@]}"; do must "${pipe##*/} blocks" await 10 mkfifo "$pipe"; done
 began=$(wall_ms)
 for name in db1 wit1 app; do deafen db2 "$name" && deafen "$name" db2; done
 expect 'a connection that only waits is reset' await 20 has_ended "$session"
@@ -158,6 +161,10 @@ unplug db2
 must 'psycopg writes again after the failover' await 20 driver_writes_since psycopg "$(wall_ms)"
 say "the slowest insert took $(driver_slowest_since psycopg "$began") ms"
 expect 'that cost at most one error for each open connection' test "$(driver_errors_since psycopg "$began")" -le 4
+for pipe in "${stalled[@]}"; do
+    expect "the port did not wait for ${pipe##*/}" logged pipes.txt timeout 20 cat "$pipe"
+done
+expect 'the connection file catches up' await 20 grep -qF "host=${ADDRESS[db1]} " "$work/hosts/web/state/primary.conninfo"
 expect 'the metrics count the resets' await 10 grep -q '^pgmesh_port_resets_total{cluster="live"} [1-9]' "$work/hosts/web/state/port.prom"
 hosts_reported() { grep -q "before term $(term), as application hosts saw it" "$work/mesh/db1/state/journal"; }
 expect "the outage that the host saw reaches the primary's journal" await 20 hosts_reported

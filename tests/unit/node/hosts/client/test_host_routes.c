@@ -8,7 +8,9 @@
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
+#include <fcntl.h>
 #include <poll.h>
+#include <sys/stat.h>
 
 static struct cluster_base base;
 static struct folder folder;
@@ -57,6 +59,8 @@ static void set(uint64_t term, member_id primary, member_id successor)
 static bool file_leads_to(const char *host)
 {
     size_t n;
+    while (routes_busy(routes))
+        poll(NULL, 0, 1);
     return access(scratch_path("primary.conninfo"), F_OK) == 0 &&
            strstr(scratch_read("primary.conninfo", &n), host) != NULL;
 }
@@ -196,6 +200,53 @@ START_TEST(a_hook_that_runs_is_told_of)
 }
 END_TEST
 
+/* Opening a named pipe in the place of the temporary file blocks, as a stalled disk does, and the write then fails. */
+START_TEST(a_stalled_disk_delays_only_the_files_and_the_hook)
+{
+    char text[1024];
+    size_t n;
+    snprintf(text, sizeof text, "#!/bin/sh\ncat %s/primary.conninfo >>%s/seen\n", scratch, scratch);
+    scratch_write("hook", text, strlen(text), 0755);
+    hook = scratch_path("hook");
+    begin(0);
+    ck_assert_int_eq(mkfifo(scratch_path("route.term.tmp"), 0600), 0);
+
+    for (member_id primary = 1; primary <= 2; primary++) {
+        set(2 + primary, primary, 0);
+        routes_drive(routes, now);
+        ck_assert_uint_eq(routes_now(routes)->primary, primary);
+    }
+    poll(NULL, 0, 300);
+    ck_assert(routes_busy(routes) && access(scratch_path("seen"), F_OK) != 0);
+
+    int reader = open(scratch_path("route.term.tmp"), O_RDONLY | O_NONBLOCK);
+    while (!file_leads_to("host=10.0.0.2 "))
+        poll(NULL, 0, 10);
+    close(reader);
+    ck_assert_str_eq(scratch_read("route.term", &n), "4\n");
+    ck_assert_int_eq(access(scratch_path("seen"), F_OK), 0);
+}
+END_TEST
+
+START_TEST(a_failed_write_holds_up_nothing_and_is_repeated)
+{
+    begin(0);
+    ck_assert_int_eq(mkdir(scratch_path("route.term.tmp"), 0700), 0);
+    set(3, 1, 0);
+    routes_drive(routes, now);
+    ck_assert(!file_leads_to("host="));
+
+    ck_assert_int_eq(rmdir(scratch_path("route.term.tmp")), 0);
+    while (!file_leads_to("host=10.0.0.1 "))
+        poll(NULL, 0, 10);
+
+    ck_assert_int_eq(mkdir(scratch_path("route.term.tmp"), 0700), 0);
+    set(4, 2, 0);
+    routes_drive(routes, now);
+    routes_close(&routes);
+}
+END_TEST
+
 START_TEST(a_lower_term_is_not_routed_to_after_a_restart)
 {
     begin(0);
@@ -225,6 +276,8 @@ int main(void)
     tcase_add_test(t, a_database_with_another_address_is_led_to_there);
     tcase_add_test(t, a_primary_that_the_roster_does_not_know_yet_is_awaited);
     tcase_add_test(t, a_hook_that_runs_is_told_of);
+    tcase_add_test(t, a_stalled_disk_delays_only_the_files_and_the_hook);
+    tcase_add_test(t, a_failed_write_holds_up_nothing_and_is_repeated);
     tcase_add_test(t, a_lower_term_is_not_routed_to_after_a_restart);
     return suite_run(s);
 }
