@@ -82,6 +82,7 @@ struct connection {
     bool encrypted;        /* transaction boundaries cannot be seen */
     bool replication;      /* never idle, so a drain does not wait for it */
     bool idle;             /* between transactions; if encrypted, the server spoke last */
+    bool is_detour;        /* a reader that passed over a nearer standby, in case it is a cancel request */
     bool draining;         /* a switchover waits for its transaction */
     uint8_t rejections;    /* how often in a row a server has closed the connection instead of answering */
     enum packet_kind kind; /* of the last complete packet */
@@ -222,12 +223,12 @@ void route_set_upgrading(struct port *p, bool upgrading);
 port_time route_count_wait(const struct port *p, const struct connection *c);
 void route_forget(struct port *p);
 /* The server for a new connection; NULL: it has to wait. */
-struct server *route_choose(struct port *p, const struct connection *c);
+struct server *route_choose(struct port *p, struct connection *c);
 void route_note_failure(struct port *p, struct server *s, unsigned address, int error);
 void route_run_timers(struct port *p);
 
 /* standby.c */
-struct server *standby_choose(struct port *p, const struct connection *c);
+struct server *standby_choose(struct port *p, struct connection *c);
 void standby_advance_probe(struct port *p, struct server *s, uint32_t events);
 void standby_run_timers(struct port *p);
 

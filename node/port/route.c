@@ -166,7 +166,7 @@ static struct server *choose_primary(struct port *p, const struct connection *c)
     return s;
 }
 
-struct server *route_choose(struct port *p, const struct connection *c)
+struct server *route_choose(struct port *p, struct connection *c)
 {
     struct server *s = c->for_replicas ? standby_choose(p, c) : NULL;
     if (!s)

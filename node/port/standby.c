@@ -7,6 +7,7 @@
 
 enum {
     PROBE_MS = 1200,        /* long enough for one lost SYN to be repeated */
+    LONG_WAIT_MS = 1000,    /* Statements are rarely canceled sooner than this. */
     FROZEN_MS = 10000,      /* A server that is merely overloaded starts a process within this time. */
     UNFIT_GRACE_MS = 10000, /* Standbys drop out briefly after every failover and every bulk load. */
     SILENCE_MS = 30000, /* An encrypted session that is quiet for this long counts as between transactions. */
@@ -16,7 +17,8 @@ enum {
 /* The encrypted connections that one client has to one server. */
 struct affinity {
     uint32_t connections;
-    bool waits; /* for the answer to a statement */
+    bool waits;      /* for the answer to a statement */
+    bool waits_long; /* and that justifies a detour */
 };
 
 static void count_affinity(const struct port *p, const struct connection_list *list,
@@ -28,7 +30,13 @@ static void count_affinity(const struct port *p, const struct connection_list *l
             continue;
         struct affinity *a = &of[c->server - p->servers];
         a->connections++;
-        a->waits = a->waits || (c->phase == PHASE_OPEN && !c->idle);
+        if (c->phase != PHASE_OPEN || c->idle)
+            continue;
+
+        /* If one detour could cause the next, a pool that is never idle would stay away for ever. */
+        a->waits = true;
+        if (p->now - c->since >= LONG_WAIT_MS && !c->is_detour)
+            a->waits_long = true;
     }
 }
 
@@ -36,10 +44,12 @@ static bool is_better(const struct port *p, const struct server *s, const struct
                       const struct affinity of[static SERVER_SLOTS])
 {
     const struct affinity *a = &of[s - p->servers], *b = &of[best - p->servers];
-    if (a->waits != b->waits)
-        return a->waits;
+    if (a->waits_long != b->waits_long)
+        return a->waits_long;
     if (s->is.is_local != best->is.is_local)
         return s->is.is_local > best->is.is_local;
+    if (a->waits != b->waits)
+        return a->waits;
     if (a->connections != b->connections)
         return a->connections > b->connections;
     if (s->connections != best->connections)
@@ -48,18 +58,28 @@ static bool is_better(const struct port *p, const struct server *s, const struct
 }
 
 /* An encrypted cancel request looks like any new session, and cannot be copied to several servers.  It reaches
- * the right one because all encrypted connections from one address go to the same standby. */
-struct server *standby_choose(struct port *p, const struct connection *c)
+ * the right one because all encrypted connections from one address go to the same standby.  When a nearer
+ * standby appears, they go there, except while an earlier session waits long enough to be canceled. */
+struct server *standby_choose(struct port *p, struct connection *c)
 {
     struct affinity of[SERVER_SLOTS] = {0};
     if (c->encrypted) {
         count_affinity(p, &p->open, c, of);
         count_affinity(p, &p->starting, c, of);
     }
+
     struct server *best = NULL;
-    for (struct server *s = p->servers; s < p->servers + SERVER_SLOTS; s++)
-        if (s->listed && s != p->primary && server_can_try(p, s, c) && (!best || is_better(p, s, best, of)))
+    uint8_t nearest = 0;
+    for (struct server *s = p->servers; s < p->servers + SERVER_SLOTS; s++) {
+        if (!s->listed || s == p->primary || !server_can_try(p, s, c))
+            continue;
+        if (!best || is_better(p, s, best, of))
             best = s;
+        if (s->is.is_local > nearest)
+            nearest = s->is.is_local;
+    }
+
+    c->is_detour = best && best->is.is_local < nearest;
     return best;
 }
 
