@@ -49,6 +49,24 @@ expect 'HAProxy saw the primary lose its lease' await 10 has_lost_lease
 for name in db1 db2 db3 wit1 wit2; do [ "$name" = "$was" ] || plug "$name"; done
 expect 'the session survives the blackout' await 20 grep -q '^kept' "$work/log/session.txt"
 must 'all stand after it' await 60 settled 2
+
+# As in a power cut, the primary's host forgets a connection without a word, and stays the primary.
+was=$(primary)
+rm "$work/log/session.txt"
+must 'a session waits for the primary' open_proxied_session 'SELECT pg_sleep(601)'
+find_session() { port=$(sql "$was" "SELECT client_port FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(601)'") && [ -n "$port" ]; }
+is_acknowledged() { [ "$(in_net app ss -Htn sport = ":$port" dport = :5432 | awk '{ print $3 }')" = 0 ]; }
+must 'nothing is left to retransmit' await 10 eval 'find_session && is_acknowledged'
+in_net "$was" iptables -A OUTPUT -p tcp --sport 5432 --dport "$port" -j DROP
+forgotten=$(in_net "$was" ss -HKtn sport = :5432 dport = ":$port" 2>/dev/null)
+heal "$was"
+if [ -n "$forgotten" ]; then
+    expect 'a session that the server has forgotten is closed' await 15 grep -q 'closed\|lost' "$work/log/session.txt"
+else
+    echo 'ok route_haproxy: a forgotten session # SKIP this kernel cannot destroy sockets'
+fi
+logged terminate.txt sql "$was" "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE client_port = $port"
+
 was=$(primary)
 to=$(other_than "$was")
 at=$(clock)
@@ -71,3 +89,8 @@ expect 'the waiting session is closed' await 10 grep -q 'closed\|lost' "$work/lo
 say "a host unplugged: no write through HAProxy for $ms ms"
 expect 'it leads to the new primary' leads_to "$(primary)"
 expect 'readers come to a standby' await 10 reads
+
+for name in db1 db2 db3; do [ "$name" = "$(primary)" ] || deafen app "$name"; done
+expect 'without a standby, they come to the primary' await 20 eval '[ "$(through 5001 "SELECT pg_is_in_recovery()")" = f ]'
+heal app
+expect 'and then to a standby again' await 20 reads
