@@ -2,6 +2,7 @@
 #include "mesh/cli/members/compaction.h"
 
 #include "mesh/cli/members/voter_steps.h"
+#include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/core/state/quorum_proof.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/cluster/roster_snapshot.h"
@@ -129,7 +130,10 @@ static int sign_snapshot(struct order *o, const struct key *root, const struct p
 
 static int submit_snapshot(struct order *o)
 {
-    int code = client_roster_add(&o->client, compaction.lines);
+    /* The snapshot voids every line of a forgotten operator, so a change that this member has missed would be undone. */
+    int code = compaction.operators > 0 ? parameter_agree(o, "") : EXIT_OK;
+    if (code == EXIT_OK)
+        code = client_roster_add(&o->client, compaction.lines);
     if (code == EXIT_OK && compaction.waiting > 0)
         output_notice(&o->x->out,
                       "compacting the roster has canceled parameter changes that were waiting for approval",

@@ -8,6 +8,7 @@
 
 #include "mesh/cli/common/order.h"
 #include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/roster_claim.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/join/host_token.h"
 
@@ -58,7 +59,8 @@ static int tell_members(struct key_command *k)
     struct order *o = k->o;
     char line[ROSTER_LINE_SIZE];
     k->site_key.who = o->who->member.id;
-    site_key_sign(line, &o->cluster, &k->site_key, site_keys_version(&o->roster), &o->key);
+    uint64_t version = site_keys_version(&o->roster) + ROSTER_VERSIONS_FOR_COPIES;
+    site_key_sign(line, &o->cluster, &k->site_key, version, &o->key);
     return client_roster_add(&o->client, line);
 }
 

@@ -118,7 +118,7 @@ static bool store_offline(const char *config, const char *lines, struct problem 
     bool stored =
         f != NULL && roster_change_apply(&f->roster, &f->cluster,
                                          &(struct roster_change){lines, strlen(lines), "the new addresses",
-                                                                 f->config.state_dir, true},
+                                                                 f->config.state_dir, true, NULL},
                                          &news, err);
 
     folder_close(&f);

@@ -137,7 +137,7 @@ static bool would_accept(struct agreement *a, const char *claim, const char *lin
     static char text[ROSTER_MAX + 2 * ROSTER_LINE_SIZE];
     int unused, n = snprintf(text, sizeof text, ROSTER_HEADING "\n%s%s%s%s", claim, *claim ? "\n" : "", lines,
                              *lines ? "\n" : "");
-    const struct roster_change change = {text, (size_t)n, "the submitted change", NULL, true};
+    const struct roster_change change = {text, (size_t)n, "the submitted change", NULL, true, NULL};
     return roster_change_apply(&a->roster, &a->cluster, &change, &unused, err);
 }
 

@@ -499,6 +499,14 @@ bool roster_merge(struct roster *r, struct cluster *c, const char *text, size_t 
     return good;
 }
 
+bool roster_has_line(const struct roster *r, const char *line, size_t n)
+{
+    for (int i = 0; i < r->n; i++)
+        if (strlen(r->line[i].text) == n && memcmp(r->line[i].text, line, n) == 0)
+            return true;
+    return false;
+}
+
 const uint8_t *roster_first_root(const struct roster *r, const struct cluster *c)
 {
     return r->n_roots > 0 ? r->roots[0] : c->root;

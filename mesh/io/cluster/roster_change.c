@@ -29,6 +29,17 @@ static bool store_roster(const struct roster *new, const struct roster *old, con
                         "Make the member's state directory writable, or send the command to another member.");
 }
 
+/* Returns the number of new lines.  Their signatures are still verified. */
+static int merge_agreed(struct roster *r, struct cluster *c, const char *agreed)
+{
+    int news = 0;
+
+    r->judges = false;
+    roster_merge(r, c, agreed, strlen(agreed), "", &news, &(struct problem){0});
+    r->judges = true;
+    return news;
+}
+
 bool roster_change_apply(struct roster *r, struct cluster *c, const struct roster_change *change, int *news,
                          struct problem *err)
 {
@@ -47,6 +58,8 @@ bool roster_change_apply(struct roster *r, struct cluster *c, const struct roste
     next->cluster = *c;
     bool good =
         roster_merge(&next->roster, &next->cluster, change->text, change->len, change->source, &count, err);
+    if (change->agreed != NULL)
+        count += merge_agreed(&next->roster, &next->cluster, change->agreed);
 
     if (change->command)
         good = good && roster_space_admit(r, c, &next->roster, &next->cluster, err);

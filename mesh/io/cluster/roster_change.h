@@ -14,6 +14,7 @@ struct roster_change {
      * reserved space (roster_space.h).  False for another member's roster, from which every valid line is
      * taken. */
     bool command;
+    const char *agreed; /* a roster of lines that a quorum has judged already (roster_agreed.h), or NULL */
 };
 
 /* Copies a roster.  Only the lines in use are copied, so that the memory pages of the others are never touched. */

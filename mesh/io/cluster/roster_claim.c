@@ -1,10 +1,6 @@
 /* roster_claim.c: see roster_claim.h. */
 #include "mesh/io/cluster/roster_claim.h"
 
-/* A revocation or compaction signs the settings again under the next version, even on a member that is cut off.  We skip
- * these versions, so that such copies of old values lose against an agreed change. */
-enum { VERSIONS_FOR_COPIES = 3 };
-
 uint64_t roster_claim_choose_version(const struct roster *r, const struct cluster *c, member_id self)
 {
     unsigned rank = 0, members = 1;
@@ -15,7 +11,7 @@ uint64_t roster_claim_choose_version(const struct roster *r, const struct cluste
         rank += m->member.id < self;
     }
 
-    uint64_t version = parameters_version(r) + VERSIONS_FOR_COPIES;
+    uint64_t version = parameters_version(r) + ROSTER_VERSIONS_FOR_COPIES;
     while (version % members != rank)
         version++;
     return version;

@@ -2,6 +2,7 @@
 #ifndef PGMESH_MESH_IO_MEMBER_LOOP_STATE_H
 #define PGMESH_MESH_IO_MEMBER_LOOP_STATE_H
 
+#include "mesh/io/cluster/roster_agreed.h"
 #include "mesh/io/lists/list_exchange.h"
 #include "mesh/io/transport/roster_parts.h"
 #include "mesh/io/member/station_backup.h"
@@ -112,6 +113,7 @@ struct station {
         told; /* a roster that another member sent, kept until a worker can store it; NULL: none */
     size_t told_len;
     struct roster_parts parts;
+    struct roster_agreed agreed;
     struct errands errands;
     struct list_exchange rules;
     const struct certificate

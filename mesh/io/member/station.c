@@ -224,6 +224,7 @@ void station_stop(struct station *s)
     free(s->core);
     free(s->told);
     roster_parts_clear(&s->parts);
+    roster_agreed_clear(&s->agreed);
     list_exchange_clear(&s->rules);
     s->core = NULL;
     s->told = NULL;

@@ -17,7 +17,7 @@
 
 struct roster_task {
     struct roster_change change;
-    char *text;
+    char *text, *agreed;
     struct certificate *recovered; /* the cluster state that `pgmesh recover` brings with its line */
     bool is_good;
     int n_stored;
@@ -35,7 +35,7 @@ static bool open_task(struct errand *e, char *text, size_t len, const char *sour
         return problem_fact(&e->problem, "out of memory");
     }
     t->text = text;
-    t->change = (struct roster_change){text, len, source, e->state_dir, is_command};
+    t->change = (struct roster_change){text, len, source, e->state_dir, is_command, NULL};
     t->cluster = s->folder->cluster;
     roster_copy(&t->roster, &s->folder->roster);
     e->data = t;
@@ -71,6 +71,7 @@ bool station_adopt_change(struct errand *e)
         return false;
 
     free(t->text);
+    free(t->agreed);
     f->roster.forked = f->roster.forked || t->roster.forked;
 
     if (t->n_stored > 0) {
@@ -93,7 +94,13 @@ static bool begin_told(struct errand *e)
     struct station *s = e->owner;
     char *text = (char *)s->told;
     s->told = NULL;
-    return open_task(e, text, s->told_len, "roster of another member", false);
+    if (!open_task(e, text, s->told_len, "roster of another member", false))
+        return false;
+
+    struct roster_task *t = e->data;
+    t->agreed = roster_agreed_collect(&s->agreed, &decided(s->core)->voters);
+    t->change.agreed = t->agreed;
+    return true;
 }
 
 static void end_told(struct errand *e)

@@ -90,6 +90,9 @@ static void roster_effect(struct station *s, const struct effect *e)
             part.from = s->core->members[i].id;
             part.digest = s->core->peers[i].beat.roster;
         }
+    roster_agreed_note(&s->agreed, &s->folder->roster, &decided(s->core)->voters, part.from, part.text,
+                       part.len);
+
     size_t len = 0;
     uint8_t *whole = (uint8_t *)roster_parts_add(&s->parts, &s->folder->roster, &part, &len);
     if (whole == NULL)

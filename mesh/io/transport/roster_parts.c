@@ -20,14 +20,6 @@ static size_t line_length(const struct text_lines *lines)
     return (size_t)(lines->line_end - lines->line);
 }
 
-static bool is_held(const struct roster *own, const char *line, size_t n)
-{
-    for (int i = 0; i < own->n; i++)
-        if (strlen(own->line[i].text) == n && memcmp(own->line[i].text, line, n) == 0)
-            return true;
-    return false;
-}
-
 /* Such lines come first in a roster, and a first part is filled to the last line that fits. */
 static bool needs_more(const struct roster *own, const struct roster_part *part)
 {
@@ -38,7 +30,7 @@ static bool needs_more(const struct roster *own, const struct roster_part *part)
         if (sscanf(line, "%*s %*s %15s", kind) != 1 ||
             (strcmp(kind, "root") != 0 && strcmp(kind, "snapshot") != 0))
             break;
-        if (!is_held(own, lines.line, line_length(&lines)))
+        if (!roster_has_line(own, lines.line, line_length(&lines)))
             return true;
     }
     return false;

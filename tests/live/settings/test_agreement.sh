@@ -16,6 +16,7 @@ exits() { # status, member, command...
 }
 all_succeed() { local pid result=0; for pid; do wait "$pid" || result=1; done; return "$result"; }
 has() { [ "$(sql "$1" "SHOW $2" 2>/dev/null)" = "$3" ]; } # server, parameter, value
+has_rule() { [ "$(sql "$1" "SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{contractor}'")" = "$2" ]; } # server, how often
 rule='host all contractor 10.77.0.0/16 trust'
 
 pids=()
@@ -24,8 +25,13 @@ expect 'three simultaneous commands succeed' all_succeed "${pids[@]}"
 must 'a rule is added' run db1 hba add "$rule"
 must 'so many parameters are set that they need a list' run db1 set app.p{1..39}=1 statement_timeout=1h
 
+root=(--root-key "$work/mesh/root.key")
+must 'a second admin is added' run db1 operator add anna --role admin --no-two-persons --no-passphrase --out "$work/anna.key" "${root[@]}"
+must 'db2 has the rule' await 30 has_rule db2 1
+
 unplug db2
-must 'the majority removes the rule' run db1 hba remove "$rule"
+must 'the majority removes the rule' logged last.txt "$LIVE_BIN/pgmesh" hba remove "$rule" --key "$work/anna.key" \
+    --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/db1/state/control.sock"
 must 'and changes a parameter' run db1 set statement_timeout=2h
 pids=()
 exits 4 db2 hba add 'host all monitor 10.9.0.0/16 scram-sha-256' & pids+=($!)
@@ -35,8 +41,12 @@ exits 4 db2 region set west fra ams & pids+=($!)
 exits 4 db2 backup schedule full --every 1d --command true & pids+=($!)
 expect 'it refuses every kind of change' all_succeed "${pids[@]}"
 expect 'and a new root key' exits 4 db2 root rotate --root-key "$work/mesh/root.key" --new "$work/root2.key" --no-passphrase
+must 'it still revokes the admin who removed the rule' run db2 operator remove anna "${root[@]}"
+expect 'but does not void her changes' exits 4 db2 root compact "${root[@]}"
 plug db2
 must 'the cluster is whole again' await 60 whole 1
+expect 'the rule ends on db2 too' await 30 has_rule db2 0
+expect 'and the revocation reaches the others' run db2 operator remove anna "${root[@]}"
 expect 'db2 gets the new value' await 30 has db2 statement_timeout 2h
 expect 'the rule stays removed' [ "$(pgmesh_as db2 hba --output json | jq -c .rules)" = '[]' ]
 expect 'no refused change was stored' not grep -q 'log_lock_waits\|pgmesh\.regions\|pgmesh\.backup' <(pgmesh_as db2 show; cat "$work/mesh/db2/state/roster")

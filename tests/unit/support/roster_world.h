@@ -51,7 +51,7 @@ static inline void world_open(void)
 static inline bool take_text(struct copy *m, const char *text, bool command)
 {
     int news;
-    struct roster_change change = {text, strlen(text), "test", m->state_dir, command};
+    struct roster_change change = {text, strlen(text), "test", m->state_dir, command, NULL};
     return roster_change_apply(&m->roster, &m->cluster, &change, &news, &problem);
 }
 

@@ -38,7 +38,7 @@ static bool apply(const char *lines, bool command)
     uint64_t digest = roster.digest;
     memcpy(&cluster_before, &cluster, sizeof cluster);
     snprintf(text, sizeof text, ROSTER_HEADING "\n%s\n", lines);
-    struct roster_change change = {text, strlen(text), "test", scratch, command};
+    struct roster_change change = {text, strlen(text), "test", scratch, command, NULL};
     bool good = roster_change_apply(&roster, &cluster, &change, &news, &problem);
     ck_assert(good || !command || news == 0);
     if (news == 0) {
