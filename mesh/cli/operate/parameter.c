@@ -310,9 +310,11 @@ static void report_change(struct order *o, json_t *answer, bool set)
     for (unsigned i = 0; i < change.wanted.n; i++) {
         const json_t *one = parameter_named(FIELD(answer, parameters), change.wanted.of[i].name), *host;
         size_t k;
-        if (!set && one == NULL && !(lines.waits && parameter_takes_two(change.wanted.of[i].name)))
+        if (!set && one == NULL && !(lines.waits && parameter_takes_two(change.wanted.of[i].name))) {
             output_tone(&x->out, TONE_GOOD, 2, "%s is no longer set for the whole cluster",
                         change.wanted.of[i].name);
+            restart = parameter_tell_kept(x, answer, change.wanted.of[i].name) || restart;
+        }
         if (!set || one == NULL)
             continue;
 

@@ -10,6 +10,9 @@
 int parameter_ask(struct client *c, json_t **answer);
 /* What became of one on the hosts, a line for each state. */
 void parameter_tell_hosts(struct inspect *x, const json_t *parameter);
+/* Names the servers that still run with the value of a parameter that is not set any more.  Returns whether a restart
+ * is pending for it. */
+bool parameter_tell_kept(struct inspect *x, const json_t *answer, const char *name);
 /* The oldest major version that a database server runs; 0 if that is not known. */
 int parameter_server_version(const json_t *status);
 /* Of `list`, the one of that name; NULL: it is not set. */

@@ -1,5 +1,5 @@
 #include "mesh/cli/operate/parameter.h"
-#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/cluster/roster_hba.h"
 #include "mesh/io/system/json_fields.h"
 
 #include <string.h>
@@ -65,7 +65,7 @@ static json_t *host_state(const json_t *status, const json_t *host, const json_t
         state = FIELD_TEXT(result, how);
     else if (FIELD(host, unconfirmed) != NULL)
         state = WORD_IN_FORCE;
-    else if (lists_name(restart_for(status, where), name))
+    else if (lists_name(FIELD_TEXT(host, restart_for), name))
         state = WORD(parameter, restart);
     else
         reason = "that server or this member runs pgmesh 0.4 or older, or lacks the list of parameters";
@@ -88,6 +88,9 @@ int parameter_ask(struct client *c, json_t **answer)
         json_decrefp(answer);
         return code;
     }
+
+    json_array_foreach(FIELD(*answer, hosts), k, host)
+        FIELD_SET(host, restart_for, json_text_or_null(restart_for(status, FIELD_TEXT(host, name))));
 
     json_array_foreach(FIELD(*answer, parameters), i, one)
     {
@@ -171,6 +174,66 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
         output_text(out, 4, "    %s: will be applied when that server is running again", away);
 }
 
+/* Servers report a state only for what is set, so this goes by their refusals and pending restarts. */
+static const char *find_kept_state(const json_t *host, const char *name)
+{
+    const json_t *result = parameter_named(FIELD(host, apart), name);
+
+    if (!FIELD_FLAG(host, runs))
+        return WORD(parameter, away);
+    if (!FIELD_FLAG(host, current))
+        return WORD(parameter, looking);
+    if (result != NULL)
+        return FIELD_TEXT(result, how);
+    return lists_name(FIELD_TEXT(host, restart_for), name) ? WORD(parameter, restart) : "";
+}
+
+bool parameter_tell_kept(struct inspect *x, const json_t *answer, const char *name)
+{
+    char room[LIST_SIZE];
+    json_auto_t *parameter = json_pack("{s:s, s:[]}", "name", name, "hosts");
+    json_t *host;
+    size_t i;
+
+    json_array_foreach(FIELD(answer, hosts), i, host)
+    {
+        const json_t *result = parameter_named(FIELD(host, apart), name);
+        json_array_append_new(FIELD(parameter, hosts),
+                              json_pack("{s:O, s:s, s:O*, s:O*}", "name", FIELD(host, name), "state",
+                                        find_kept_state(host, name), "value", FIELD(result, value), "reason",
+                                        FIELD(result, reason)));
+    }
+
+    parameter_tell_hosts(x, parameter);
+    return *names_of(room, parameter, WORD(parameter, restart)) != '\0';
+}
+
+/* Tells whether the host has refused to give up a parameter that is not set any more. */
+static bool is_kept(const json_t *answer, const json_t *result)
+{
+    const char *name = FIELD_TEXT(result, name);
+    return FIELD_IS(result, how, WORD(parameter, refused)) && strcmp(name, HBA_RESULT_NAME) != 0 &&
+           strcmp(name, PARAMETER_LIST) != 0 && parameter_named(FIELD(answer, parameters), name) == NULL;
+}
+
+/* Shows such refusals, for one parameter or, with NULL, for all. */
+static void print_kept(struct inspect *x, const json_t *answer, const char *name)
+{
+    json_t *host, *result;
+    size_t i, k;
+
+    json_array_foreach(FIELD(answer, hosts), i, host)
+    {
+        json_array_foreach(FIELD(host, apart), k, result)
+        {
+            bool is_asked = name == NULL || strcasecmp(name, FIELD_TEXT(result, name)) == 0;
+            if (is_asked && FIELD_FLAG(host, current) && is_kept(answer, result))
+                output_tone(&x->out, TONE_WARN, 2, "%s is unset, but %s keeps its previous value: %s",
+                            FIELD_TEXT(result, name), FIELD_TEXT(host, name), FIELD_TEXT(result, reason));
+        }
+    }
+}
+
 /* ---- pgmesh show ---------------------------------------------------------------------------------------------------------- */
 
 static const char *apart_of(char out[static LIST_SIZE], const json_t *parameter)
@@ -227,6 +290,7 @@ static void print_all(struct inspect *x, const json_t *answer)
         output_text(&x->out, 0,
                     "No parameter is set for the whole cluster. Set one with \"pgmesh set "
                     "NAME=VALUE\".");
+    print_kept(x, answer, NULL);
 
     if (restart)
         output_text(&x->out, 0,
@@ -245,6 +309,7 @@ static int print_some(struct inspect *x, const json_t *answer)
     for (int i = 0; i < x->n_words; i++) {
         const json_t *one = parameter_named(FIELD(answer, parameters), x->words[i]);
         if (one == NULL) {
+            print_kept(x, answer, x->words[i]);
             code = output_fail(&x->out, EXIT_UNKNOWN,
                                text("\"%s\" is not set for the whole cluster", x->words[i]),
                                "Each host has its own value, or PostgreSQL's default.",

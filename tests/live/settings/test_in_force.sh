@@ -5,7 +5,7 @@ live_begin in_force
 member db1 database fra
 member db2 database ams
 member wit1 witness lux
-live_cluster --set lease=2s --set pg.shared_preload_libraries=auto_explain --set pg.temp_buffers=9MB
+live_cluster --parameter wal_level=logical --set lease=2s --set pg.shared_preload_libraries=auto_explain --set pg.temp_buffers=9MB
 begin_with_db1 1
 
 run() { logged last.txt pgmesh_as wit1 "$@"; }
@@ -25,6 +25,15 @@ restart=(archive_mode=on archive_command=true autovacuum_freeze_max_age=30000000
 respelled=('DateStyle=iso, dmy' TimeZone=utc jit=false max_wal_size=2GB tcp_keepalives_idle=60 log_file_mode=0640 log_connections=yes
     synchronous_commit=true restore_command=false auto_explain.log_min_duration=5s app.text=café "search_path= 'app, public' # pasted")
 for name in "${altered[@]}"; do sql db2 "ALTER SYSTEM SET $name = 9000"; done
+
+sql db1 "SELECT pg_create_logical_replication_slot('reader', 'pgoutput')" >/dev/null
+must 'a parameter that the primary needs is unset' run unset wal_level
+expect 'the primary is said to keep it' said 'db1 keeps its previous value.*logical replication slot exists'
+expect 'and the standby to need a restart' said 'requires a restart of PostgreSQL on db2'
+expect '"show" has the reason too' eval 'run show && said "wal_level is unset, but db1 keeps"'
+must 'it is set again' run set wal_level=logical
+expect 'then nothing is kept' eval 'run show && ! said keeps'
+sql db1 "SELECT pg_drop_replication_slot('reader')" >/dev/null
 
 must 'nearly 500 parameters are set' run set "${altered[@]/%/=8000}" "${restart[@]}" "${respelled[@]}" app.p{1..460}=1 \
     temp_buffers=10MB wal_receiver_timeout=77s pg_stat_statements.max=2000
