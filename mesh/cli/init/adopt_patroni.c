@@ -74,6 +74,14 @@ char *adopt_patroni_read_config(const char *data_dir)
     return NULL;
 }
 
+bool adopt_patroni_has_strict_mode(const char *settings)
+{
+    bool is_synchronous = adopt_patroni_is_on(settings, "synchronous_mode") ||
+                          strcmp(adopt_patroni_find_value(settings, "synchronous_mode"), "quorum") == 0;
+
+    return is_synchronous && adopt_patroni_is_on(settings, "synchronous_mode_strict");
+}
+
 bool adopt_patroni_is_strict(const char *data_dir)
 {
     char path[FILE_PATH_SIZE];
@@ -84,9 +92,7 @@ bool adopt_patroni_is_strict(const char *data_dir)
     if (settings == NULL)
         return false;
 
-    bool is_synchronous = adopt_patroni_is_on(settings, "synchronous_mode") ||
-                          strcmp(adopt_patroni_find_value(settings, "synchronous_mode"), "quorum") == 0;
-    bool is_strict = is_synchronous && adopt_patroni_is_on(settings, "synchronous_mode_strict");
+    bool is_strict = adopt_patroni_has_strict_mode(settings);
     free(settings);
     return is_strict;
 }

@@ -5,9 +5,11 @@
  * The proof counts only if this command saw the source run, because a port that was closed before may hide a running server. */
 
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/cli/common/order.h"
+#include "mesh/cli/init/adopt_patroni.h"
 #include "mesh/io/client/follow_summary.h"
 #include "mesh/io/system/run.h"
 #include "mesh/io/util/clock.h"
@@ -94,6 +96,7 @@ static int refuse_unproven(struct cutover *c, const char *detail)
 
 /* ---- Patroni ---- */
 
+/* Returns NULL if there is no answer.  That refuses the cutover, unless `code` is NULL. */
 static json_t *ask_patroni(struct cutover *c, const char *path, int *code)
 {
     static char body[BODY_MAX];
@@ -107,7 +110,7 @@ static json_t *ask_patroni(struct cutover *c, const char *path, int *code)
                     .output = {.at = body, .size = sizeof body},
                     .errors = {.at = said, .size = sizeof said}};
     json_t *answer = run_program(&r) ? json_loads(body, 0, NULL) : NULL;
-    if (answer == NULL)
+    if (answer == NULL && code != NULL)
         *code = refuse_cutover(
             c, text("Patroni does not answer at %s", url),
             *said ? text("%.*s", (int)strcspn(said, "\n"), said) : NULL,
@@ -160,6 +163,23 @@ static int check_manager(struct cutover *c)
                               "The system identifier that Patroni reports differs from that of the source.",
                               "Give --patroni the URL of the Patroni that runs on the source server.");
     return code == EXIT_OK ? check_pause(c) : code;
+}
+
+static void report_strict_mode(struct cutover *c)
+{
+    if (c->patroni == NULL || c->order.view.durability == DURABILITY_STRICT)
+        return;
+
+    json_auto_t *config = ask_patroni(c, "config", NULL);
+    char *settings = json_dumps(config, 0);
+    if (settings != NULL && adopt_patroni_has_strict_mode(settings))
+        output_notice(
+            &c->order.x->out,
+            "Patroni has synchronous_mode_strict, but this cluster will acknowledge commits without a "
+            "standby",
+            "To prevent that, run \"pgmesh durability strict\" after the cutover, or create the cluster "
+            "again with --durability strict.");
+    free(settings);
 }
 
 /* ---- before the source is stopped ---- */
@@ -410,5 +430,6 @@ int command_cutover(struct inspect *x)
         return code;
 
     report_unreplicated(&c);
+    report_strict_mode(&c);
     return x->given[CUTOVER_DRY_RUN] ? report_dry_run(&c) : run_cutover(&c);
 }

@@ -119,6 +119,10 @@ const char *pg_cutover_find_obstacle(const struct follower *f)
     if (f->local.shares_archive)
         return "the source's archive_command is still in effect: point pg.archive_command at a new "
                "archive, and run ALTER SYSTEM RESET archive_command";
+    /* This must not delay the replacement of a source that is lost. */
+    if (f->source.verdict == SOURCE_PRIMARY && f->source.archives && f->local.is_archiving_unset)
+        return "the source archives WAL, but this server would not: set archive_mode to on, or to off if no "
+               "archive is needed, and restart the member";
     if (f->others.timeline > f->source.timeline && f->others.timeline > f->local.timeline)
         snprintf(text, sizeof text, "the standby %s is on a later timeline: add its primary to follow_from",
                  f->others.standby);

@@ -293,7 +293,8 @@ static const char POSITION_SQL[] =
     " (SELECT received_tli FROM pg_stat_wal_receiver WHERE status = 'streaming') AS received_on,"
     " current_setting('archive_mode') <> 'off' AND EXISTS (SELECT FROM pg_settings WHERE name IN ('archive_command',"
     " 'archive_library') AND reset_val <> '' AND starts_with(sourcefile, current_setting('data_directory') || '/')"
-    " AND sourcefile NOT LIKE '%/pgmesh.conf') AS shares_archive";
+    " AND sourcefile NOT LIKE '%/pgmesh.conf') AS shares_archive,"
+    " (SELECT source = 'default' FROM pg_settings WHERE name = 'archive_mode') AS archiving_unset";
 
 static bool read_position(struct follower *f)
 {
@@ -311,6 +312,7 @@ static bool read_position(struct follower *f)
                                               .streaming = pg_conn_number(r, 0, "received_on") != 0,
                                               .paused = pg_conn_bool(r, 0, "paused"),
                                               .shares_archive = pg_conn_bool(r, 0, "shares_archive"),
+                                              .is_archiving_unset = pg_conn_bool(r, 0, "archiving_unset"),
                                               .connections = (uint32_t)pg_conn_number(r, 0, "c"),
                                               .worker_processes = (uint32_t)pg_conn_number(r, 0, "w"),
                                               .wal_senders = (uint32_t)pg_conn_number(r, 0, "s"),

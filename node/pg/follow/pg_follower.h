@@ -8,6 +8,7 @@
 /* The local standby's latest answer about its position and settings. */
 struct follower_position {
     bool known, in_recovery, streaming, paused, shares_archive;
+    bool is_archiving_unset; /* archive_mode is off only because that is its default */
     uint32_t connections, worker_processes, wal_senders, prepared, locks; /* max_connections and so on */
     uint32_t timeline;
     lsn_t received, replayed;

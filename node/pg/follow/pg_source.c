@@ -124,6 +124,20 @@ static bool identify_primary(struct hand *h, struct source *s)
     return ok;
 }
 
+/* Once for each connection is enough, because a change of archive_mode needs a restart. */
+static bool ask_archives(struct hand *h, struct source *s)
+{
+    PGresult *r = pg_link_query(s->link, "SHOW archive_mode", make_deadline(h));
+    bool ok = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1;
+
+    if (ok)
+        s->archives = strcmp(PQgetvalue(r, 0, 0), "off") != 0;
+    else
+        pg_source_disconnect(s);
+    PQclear(r);
+    return ok;
+}
+
 static bool identify_standby(struct hand *h, struct source *s)
 {
     PGresult *id = pg_link_query(s->link, "IDENTIFY_SYSTEM", make_deadline(h));
@@ -150,7 +164,7 @@ static enum source_verdict probe_host(struct hand *h, struct source *s)
         snprintf(s->why, sizeof s->why, "%s is a standby: follow_from must name the primary", s->name);
         return SOURCE_STANDBY;
     }
-    if (s->link && identify_primary(h, s))
+    if (s->link && ask_archives(h, s) && identify_primary(h, s))
         return SOURCE_PRIMARY;
 
     const char *cause = strstr(said, " failed: ") ? strstr(said, " failed: ") + strlen(" failed: ") : said;

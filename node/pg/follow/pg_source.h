@@ -36,6 +36,7 @@ struct source {
     lsn_t flushed;
     int major;
     bool counts_us;            /* the source's synchronous_standby_names would match our standby's name */
+    bool archives;             /* its archive_mode is not "off" */
     uint32_t standby_timeline; /* These two give the end of the host's WAL if it is a standby. */
     lsn_t standby_lsn;
 };
