@@ -455,6 +455,7 @@ static void on_roster(void *arg)
 static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *err)
 {
     struct hand_setup setup = {.config = &a->folder->config,
+                               .cluster = a->folder->cluster.id,
                                .self = a->folder->self->member.id,
                                .post = on_post,
                                .post_arg = a,

@@ -92,8 +92,10 @@ enum finding_effect {
     X(ARCHIVE_SETUP, 30, "archive_setup", FINDING_DEFECT | FINDING_WARNS, \
       "pgBackRest cannot archive on this server", "see \"archive_unusable\" in its log", \
       "[pgBackRest could not archive](../guides/backup.md#set-up-pgbackrest) on this server") \
-    X(ROLES, 47, "roles", FINDING_WARNS_PRIMARY, \
-      "a role that a failover needs cannot log in, and pgmesh could not repair it", "see \"roles_failed\" in its log", "") \
+    X(ROLES, 47, "roles", FINDING_WARNS, \
+      "a role that a failover needs cannot log in, or its pg.pass has a password that was replaced", \
+      "see \"roles_failed\" in its log", \
+      "The primary could not repair a role that a failover needs, or the server's `pg.pass` is [outdated](../runbooks/stolen-key.md#postgresql-passwords)") \
     X(NO_SESSIONS, 48, "no_sessions", FINDING_DEFECT | FINDING_WARNS, \
       "the standby admits no sessions yet, so promoting it takes several seconds longer", \
       "end the primary's long transaction with many savepoints", "") \

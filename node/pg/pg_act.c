@@ -157,6 +157,8 @@ static void idle(struct hand *h, enum pg_state state)
     if (serves && instant_due_any(fence_now(), h->upkeep_at)) {
         h->upkeep_at = instant_add(fence_now(), span_ms(UPKEEP_MS));
         pg_access_follow_passwords(h);
+        if (state == STATE_RECOVERY)
+            pg_roles_watch_standby(h);
         if (h->parameters.unwritten)
             pg_parameters_write(h);
         pg_commit_library_find_installed(h);

@@ -7,7 +7,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/clock.h"
-#include "node/pg/bootstrap/pg_roles.h"
+#include "node/pg/bootstrap/pg_passwords.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
@@ -123,19 +123,6 @@ void pg_access_follow_roster(struct hand *h)
     revocation.again_at = instant_add(fence_now(), span_ms(AGAIN_MS));
 }
 
-/* An editor may be in the middle of writing the file. */
-static bool has_all_passwords(struct hand *h)
-{
-    static const char *const roles[] = {"pgmesh", "pgmesh_replication", "pgmesh_rewind", "pgmesh_observer"};
-    char password[PG_ROLES_PASSWORD_SIZE];
-    bool has_all = true;
-
-    for (size_t i = 0; has_all && i < sizeof roles / sizeof *roles; i++)
-        has_all = pg_roles_read_password(h, roles[i], password, NULL);
-    explicit_bzero(password, sizeof password);
-    return has_all;
-}
-
 static void free_secret(char *secret)
 {
     if (secret != NULL)
@@ -143,6 +130,7 @@ static void free_secret(char *secret)
     free(secret);
 }
 
+/* An incomplete file is ignored, because an editor may be in the middle of writing it. */
 void pg_access_follow_passwords(struct hand *h)
 {
     char *wanted = file_read(h->config->pg_pass_file, FILE_SECRET, PASS_MAX, NULL, NULL);
@@ -150,12 +138,13 @@ void pg_access_follow_passwords(struct hand *h)
     const char *text = wanted != NULL ? wanted + file_mark(wanted, strlen(wanted)) : "";
 
     bool has_changed = text[0] != '\0' && copy != NULL && strcmp(text, copy) != 0;
-    if (has_changed && has_all_passwords(h) &&
+    if (has_changed && pg_passwords_has_all(h) &&
         pg_config_file_write(h, h->config->data_dir, "pgmesh.pass", text, strlen(text), NULL)) {
         log_event(LOG_LEVEL_INFO, "passwords_changed", "applying the changed password file \"%s\"",
                   h->config->pg_pass_file);
 
         /* pg_roles_repair() sets the passwords, and tries until it succeeds. */
+        h->roles.edited |= pg_passwords_compare(copy, text);
         h->roles.term = 0;
         h->roles.check_at = instant_never();
     }

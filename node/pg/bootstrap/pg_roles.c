@@ -14,15 +14,15 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/bootstrap/pg_initdb.h"
+#include "node/pg/bootstrap/pg_passwords.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
-#include "node/connect/pg_tls.h"
 #include "node/pg/settings/pg_dry_run.h"
 #include "node/pg/datadir/pg_data.h"
 #include "node/pg/state/pg_record.h"
 #include "node/preload/commit_library.h"
 
-enum { SQL_SIZE = 16384, PASSWORD_SIZE = PG_ROLES_PASSWORD_SIZE, LOGIN_MS = 5000, MAKE_MS = 30000 };
+enum { SQL_SIZE = 16384, LOGIN_MS = 5000, MAKE_MS = 30000 };
 
 /* ---- the directory ------------------------------------------------------------------------------------------------------ */
 
@@ -107,59 +107,13 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
 
 /* ---- the roles ------------------------------------------------------------------------------------------------------------ */
 
-/* The password of a role in a passfile: "*:*:*:ROLE:PASSWORD", with \: and \\; lines end as libpq takes them, CR LF too. */
-static bool password_of(const char *text, const char *role, char out[static PASSWORD_SIZE])
+static void put_role(struct text *sql, const char *role, const char *attributes)
 {
-    for (const char *line = text; *line; line += strcspn(line, "\n"), line += *line == '\n') {
-        const char *p = line, *end = line + strcspn(line, "\n");
-        while (end > line && end[-1] == '\r')
-            end--;
-        for (int field = 0; field < 3 && p; field++) {
-            p = memchr(p, ':', (size_t)(end - p));
-            p = p ? p + 1 : NULL;
-        }
-        size_t n = strlen(role), used = 0;
-        if (!p || (size_t)(end - p) <= n || strncmp(p, role, n) != 0 || p[n] != ':')
-            continue;
-        for (p += n + 1; p < end && used < PASSWORD_SIZE - 1; p++) {
-            if (*p == '\\' && p + 1 < end)
-                p++;
-            out[used++] = *p;
-        }
-        out[used] = '\0';
-        return used > 0;
-    }
-    return false;
-}
-
-bool pg_roles_read_password(struct hand *h, const char *role, char out[static PG_ROLES_PASSWORD_SIZE],
-                            struct problem *err)
-{
-    size_t n;
-    char *pass = file_read(h->config->pg_pass_file, FILE_SECRET | FILE_TEXT, 65536, &n, err);
-    if (!pass)
-        return false;
-    out[0] = '\0';
-    bool ok = password_of(pass, role, out) || pg_tls_by_certificate(h->config) ||
-              problem_fact(err, "password file pg.pass has no line for role %s", role);
-    explicit_bzero(pass, n);
-    free(pass);
-    return ok;
-}
-
-/* The password goes as its SCRAM verifier: whoever reads statements in a log or in pg_stat_activity learns nothing.  "": it has none. */
-static bool put_role(struct text *sql, PGconn *c, const char *role, const char *attributes, const char *password)
-{
-    char *verifier = *password ? PQencryptPasswordConn(c, password, role, "scram-sha-256") : NULL;
-    const char *quote = verifier ? "'" : "";
-    if (verifier || !*password)
-        text_put(sql,
-                 "DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '%s') THEN CREATE ROLE %s; END IF;"
-                 " END $$;\nALTER ROLE %s LOGIN INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE NOBYPASSRLS"
-                 " CONNECTION LIMIT -1 VALID UNTIL 'infinity' %s PASSWORD %s%s%s;\n",
-                 role, role, role, attributes, quote, verifier ? verifier : "NULL", quote);
-    PQfreemem(verifier);
-    return verifier || !*password;
+    text_put(sql,
+             "DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '%s') THEN CREATE ROLE %s; END IF;"
+             " END $$;\nALTER ROLE %s LOGIN INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE NOBYPASSRLS"
+             " CONNECTION LIMIT -1 VALID UNTIL 'infinity' %s;\n",
+             role, role, role, attributes);
 }
 
 /* What somebody has set for our roles goes; what only a superuser may set for a session stands with the role: our questions
@@ -202,7 +156,7 @@ static const char GRANTS[] =
     "FOR g IN SELECT rolname AS role FROM pg_roles WHERE rolname IN ('pgmesh', 'pgmesh_rewind', 'pgmesh_observer')"
     " AND NOT has_schema_privilege(oid, 'pg_catalog', 'USAGE') LOOP\n"
     " EXECUTE format('GRANT USAGE ON SCHEMA pg_catalog TO %I', g.role); END LOOP;\n"
-    "FOR g IN SELECT c.oid::regclass AS view, v.role FROM (SELECT unnest(ARRAY[" PG_CONN_VIEWS "]), 'pgmesh'"
+    "FOR g IN SELECT c.oid::regclass AS view, v.role FROM (SELECT unnest(ARRAY[" PG_CONN_VIEWS ", 'pg_shdescription']), 'pgmesh'"
     " UNION ALL SELECT unnest(ARRAY[" REWIND_VIEWS "]), 'pgmesh_rewind')"
     " v(name, role) JOIN pg_class c ON c.relname = v.name AND c.relnamespace = 'pg_catalog'::regnamespace"
     " WHERE NOT has_table_privilege(v.role, c.oid, 'SELECT') LOOP\n"
@@ -231,21 +185,16 @@ static bool write_sql(struct hand *h, PGconn *c, const char *end, struct text *s
                  {"pgmesh_replication", "REPLICATION"},
                  {"pgmesh_rewind", "NOREPLICATION"},
                  {"pgmesh_observer", "NOREPLICATION"}};
-    char password[PASSWORD_SIZE];
     /* What we run is written in PL/pgSQL, which some drop from their databases: then it is there for our transaction only. */
     bool lacks = pg_conn_is_true(h, c, "SELECT NOT EXISTS (SELECT FROM pg_language WHERE lanname = 'plpgsql')", LOGIN_MS);
-    bool ok = true;
     /* somebody's open transaction may hold one of our roles: the worker has other things to do than to wait for it.  And what
      * people have an event trigger do about GRANT is not for us: 15 and 16 have no event_triggers = off. */
     text_put(sql, "BEGIN;\nSET LOCAL lock_timeout = '1s';\nSET LOCAL session_replication_role = replica;\n%s",
              lacks ? "CREATE EXTENSION plpgsql;\n" : "");
-    for (size_t i = 0; ok && i < sizeof roles / sizeof *roles; i++) {
-        ok = pg_roles_read_password(h, roles[i].role, password, err);
-        ok = ok && (put_role(sql, c, roles[i].role, roles[i].attributes, password) ||
-                    problem_fact(err, "the password of %s in pg.pass is invalid", roles[i].role));
-    }
+    for (size_t i = 0; i < sizeof roles / sizeof *roles; i++)
+        put_role(sql, roles[i].role, roles[i].attributes);
+    bool ok = pg_passwords_put_sql(h, c, sql, err);
     text_put(sql, "%s%s%s%s;\n", SETTINGS, GRANTS, lacks ? "DROP EXTENSION plpgsql;\n" : "", end);
-    explicit_bzero(password, sizeof password);
     return ok;
 }
 

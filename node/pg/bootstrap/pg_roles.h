@@ -5,8 +5,8 @@
  *   pgmesh_rewind       pg_rewind's reads of the source's files
  *   pgmesh_observer     probes of the observers: connects, nothing else
  *
- * Their passwords are in pg.pass.  Whatever a dump or a hand has made of them is put right by the superuser (`user`, over the
- * socket) in each term of a primary (pg_roles_repair.h). */
+ * Their passwords are in pg.pass (pg_passwords.h).  Whatever a dump or a hand has made of the roles is put right by the superuser
+ * (`user`, over the socket) in each term of a primary (pg_roles_repair.h). */
 #ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_ROLES_H
 #define PGMESH_NODE_PG_BOOTSTRAP_PG_ROLES_H
 
@@ -39,9 +39,5 @@ PGconn *pg_roles_connect(struct hand *h, struct problem *err);
 /* Creates the roles that are missing, and gives all of them their attributes, passwords and privileges.  `end` is
  * "COMMIT" or "ROLLBACK". */
 bool pg_roles_make(struct hand *h, PGconn *c, const char *end, struct problem *err);
-/* Reads a role's password from pg.pass.  It is empty for a role that logs in with a certificate. */
-enum { PG_ROLES_PASSWORD_SIZE = 256 };
-bool pg_roles_read_password(struct hand *h, const char *role, char out[static PG_ROLES_PASSWORD_SIZE],
-                            struct problem *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
 #include "node/connect/pg_scram.h"
+#include "node/pg/bootstrap/pg_passwords.h"
 #include "node/pg/bootstrap/pg_roles.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
@@ -44,13 +45,15 @@ static const char DESCRIBE_SQL[] =
     " FROM unnest(ARRAY['pgmesh', 'pgmesh_replication', 'pgmesh_rewind', 'pgmesh_observer']) role"
     " LEFT JOIN pg_authid r ON rolname = role ORDER BY 1";
 
-static bool had_other_password(struct hand *h, const PGresult *before, int row)
+static bool has_put_back_password(struct hand *h, const PGresult *before, const PGresult *after, int row)
 {
-    char password[PG_ROLES_PASSWORD_SIZE];
-    bool other = pg_roles_read_password(h, pg_conn_text(before, row, "role"), password, NULL) &&
-                 !pg_scram_matches(pg_conn_text(before, row, "verifier"), password);
+    char password[PG_PASSWORD_SIZE];
+    const char *verifier = pg_conn_text(before, row, "verifier");
+    bool is_put_back = strcmp(verifier, pg_conn_text(after, row, "verifier")) != 0 &&
+                       pg_passwords_read(h, pg_conn_text(before, row, "role"), password, NULL) &&
+                       !pg_scram_matches(verifier, password);
     explicit_bzero(password, sizeof password);
-    return other;
+    return is_put_back;
 }
 
 static void log_changes(struct hand *h, const PGresult *before, const PGresult *after, int row)
@@ -66,7 +69,7 @@ static void log_changes(struct hand *h, const PGresult *before, const PGresult *
     for (int column = FIRST_COMPARED; column < PQnfields(before); column++)
         if (strcmp(PQgetvalue(before, row, column), PQgetvalue(after, row, column)) != 0)
             text_put(&changes, ", %s", PQfname(before, column));
-    if (had_other_password(h, before, row))
+    if (has_put_back_password(h, before, after, row))
         text_put(&changes, ", the password in pg.pass");
     if (list[0])
         log_event(LOG_LEVEL_WARNING, "role_repaired", "role %s had been altered; pgmesh has put back: %s",
@@ -100,6 +103,18 @@ static bool is_locked_out(struct hand *h)
     return locked_out;
 }
 
+static void report_roles(struct hand *h, bool locked_out)
+{
+    bool has_outdated = pg_passwords_has_outdated(h, pg_conn_cache_control(h));
+    hand_set_finding(h, PREFLIGHT_ROLES, locked_out || has_outdated);
+}
+
+void pg_roles_watch_standby(struct hand *h)
+{
+    h->roles.edited = 0; /* Only an edit on the primary may bring back an earlier password. */
+    report_roles(h, false);
+}
+
 void pg_roles_repair(struct hand *h)
 {
     struct problem why = {0};
@@ -119,7 +134,7 @@ void pg_roles_repair(struct hand *h)
     h->roles.check_at = instant_add(fence_now(), span_ms(CHECK_EVERY_MS));
     bool needed = new_term || is_locked_out(h);
     if (!needed)
-        hand_set_finding(h, PREFLIGHT_ROLES, false);
+        report_roles(h, false);
     if (!needed && !suspected)
         return;
 
@@ -130,10 +145,12 @@ void pg_roles_repair(struct hand *h)
         return;
     }
     h->roles.repair_at = instant_add(fence_now(), span_ms(SUSPICION_EVERY_MS));
-    hand_set_finding(h, PREFLIGHT_ROLES, !made && is_locked_out(h));
-    if (made)
+    report_roles(h, !made && is_locked_out(h));
+    if (made) {
         h->roles.term = h->goal.term;
-    else if (!h->roles.told)
+        h->roles.edited = 0;
+    } else if (!h->roles.told) {
         log_problem(LOG_LEVEL_WARNING, "roles_failed", &why);
+    }
     h->roles.told = !made;
 }

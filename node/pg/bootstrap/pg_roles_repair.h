@@ -11,5 +11,7 @@ struct hand;
 /* The worker of a primary calls this repeatedly.  It repairs the roles once in each term, after a refused login, after
  * a standby has disconnected, and when a role that a failover needs can no longer log in. */
 void pg_roles_repair(struct hand *h);
+/* The worker of a standby calls this instead.  It reports an outdated pg.pass, which an open stream would hide. */
+void pg_roles_watch_standby(struct hand *h);
 
 #endif

@@ -11,6 +11,7 @@
 
 struct hand_setup {
     const struct config *config; /* must outlive the manager */
+    struct cluster_id cluster;
     member_id self;
     _Atomic uint8_t
         n_members; /* raised only after the new entries are complete, because other threads read them */

@@ -123,6 +123,8 @@ struct pg_roles_state {
     instant check_at;  /* when their attributes are read next */
     bool told;         /* A failed repair has been logged. */
     unsigned standbys; /* how many streamed at the last check */
+    unsigned edited;   /* the roles whose password in pg.pass has changed, and is yet to be set (pg_passwords.h) */
+    bool has_outdated; /* pg.pass has a password that was replaced earlier. */
 };
 
 /* A standby's connection to its upstream (pg_upstream.h). */

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A clean-up of accounts alters or drops pgmesh's roles. They are put back, the log says so, and a failover that comes
-# first still ends in commits.
+# first still ends in commits. A server that has missed a change of the passwords does not undo it.
 # LIMIT: 200
 . "$(dirname "$0")/../lib.sh"
 live_begin roles_repair
@@ -39,4 +39,23 @@ expect 'the log says that a changed password was put back' \
 roles=pgmesh_replication,pgmesh_rewind
 fail_over 'roles are dropped' db2 db1 "DROP OWNED BY $roles; DROP ROLE $roles"
 expect 'the log says that they were created again' grep -q 'role_repaired.*pgmesh_rewind was missing' "$work"/log/db?.log
+
+logs_in() { # server, password file
+    in_net db1 "$PG_BIN/psql" -XAtwc 'SELECT 1' "host=${ADDRESS[$1]} dbname=postgres user=pgmesh_rewind passfile=$work/$2" >/dev/null 2>&1
+}
+is_outdated() { says 'db2: [^:]*pg.pass has a password that was replaced' pgmesh_as wit1 status; }
+install -m 600 "$work/mesh/db1/pg.pass" "$work/old.pass"
+sed '/:pgmesh/s/$/new/' "$work/old.pass" | install -m 600 /dev/stdin "$work/new.pass"
+cat "$work/new.pass" >"$work/mesh/db1/pg.pass"
+must 'the passwords are changed, but db2 is forgotten' await 20 logs_in db1 new.pass
+expect 'the status warns while db2 still streams' await 20 is_outdated
+fail_over 'the forgotten standby takes over' db1 db2 'ALTER ROLE pgmesh_observer NOLOGIN'
+expect 'it repairs the roles' await 20 logs db2 'pgmesh_observer .*put back: LOGIN$'
+expect 'but the old password stays invalid' not logs_in db2 old.pass
+expect 'and the status still warns' await 20 is_outdated
+cat "$work/new.pass" >"$work/mesh/db2/pg.pass"
+expect 'until the file is corrected' await 20 answers_without wit1 pg.pass status
+for name in db1 db2; do cat "$work/old.pass" >"$work/mesh/$name/pg.pass"; done
+expect "an edit of the primary's file can return to the old passwords" await 20 logs_in db2 old.pass
+expect 'without a lasting warning' await 20 answers_without wit1 pg.pass status
 prove

@@ -7,6 +7,7 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/bootstrap/pg_initdb.h"
+#include "node/pg/bootstrap/pg_passwords.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_dry_run.h"
@@ -100,6 +101,7 @@ NEVER(struct data_record pg_record_get(const char *state_dir))
 NEVER(bool pg_record_write(const char *state_dir, struct data_record *r))
 NEVER(bool pg_dir_sync(const struct pg_dir_copy *c))
 NEVER(int pg_initdb(struct hand *h, const char *folder, const char *wal, struct pg_run *r))
+NEVER(bool pg_passwords_put_sql(struct hand *h, PGconn *c, struct text *sql, struct problem *err))
 NEVER(bool pg_process_control(struct hand *h, struct pg_control *out, struct problem *err))
 NEVER(void pg_process_look(struct hand *h))
 NEVER(bool pg_process_note(struct hand *h, const char *name, const char *text))
