@@ -34,6 +34,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/bootstrap/pg_roles.h"
 #include "node/pg/settings/pg_dry_run.h"
+#include "node/pg/settings/pg_tls_watch.h"
 #include "node/pg/datadir/pg_old_data.h"
 #include "node/pg/restore/pg_restore_beside.h"
 #include "node/pg/pg_upgrade.h"
@@ -369,6 +370,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
         pg_data_resume(h);
         pg_datadir_check_volume(h);
         pg_process_find(h);
+        pg_tls_watch_resume(h);
         pg_follow_resume(h);
         h->sample.installed = pg_install_all(h->config->bin_dir);
         ok = (start_thread(h, pg_act_thread) && start_thread(h, pg_probe_writer) &&

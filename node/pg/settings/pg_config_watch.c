@@ -53,6 +53,7 @@ static uint64_t sum_of_all(const struct hand *h)
     uint64_t sum =
         sum_of_files(h->config->data_dir) + sum_of_file(AT_FDCWD, h->config->pg_hba_file) +
         sum_of_file(AT_FDCWD, h->config->pg_ident_file) + sum_of_file(AT_FDCWD, h->config->pg_conf_file) +
+        atomic_load(&h->tls_files) +
         /* Add whether PostgreSQL rejected the files at the worker thread's last check, because the checksums
                     * above miss an error in an included file. */
         (h->files.verdict >= FILES_BAD_VALUE);

@@ -20,15 +20,27 @@ enum {
 
 /* The certificate files that PostgreSQL would use. */
 struct files {
-    char cert[FILE_PATH_SIZE], ca[FILE_PATH_SIZE]; /* "" if unset or unknown */
+    char cert[FILE_PATH_SIZE], ca[FILE_PATH_SIZE]; /* "" if unset */
 };
 
-static void ask_path(char out[static FILE_PATH_SIZE], struct hand *h, const char *folder,
-                     const char *parameter, struct pg_run *r)
+static bool ask_setting(struct hand *h, const char *folder, const char *parameter, struct pg_run *r,
+                        struct problem *err)
 {
-    bool known = pg_requirements_ask(h, folder, parameter, r) && !pg_run_ends_empty(r);
-    if (!known || !file_path(out, folder, pg_run_last_line(r)))
+    if (pg_requirements_ask(h, folder, parameter, r))
+        return true;
+    problem_fact(err, "could not check the certificates, because \"postgres -C %s\" failed or took too long",
+                 parameter);
+    return problem_hint(err, "Check the host's load and free memory, and try again.");
+}
+
+static bool ask_path(char out[static FILE_PATH_SIZE], struct hand *h, const char *folder,
+                     const char *parameter, struct pg_run *r, struct problem *err)
+{
+    if (!ask_setting(h, folder, parameter, r, err))
+        return false;
+    if (pg_run_ends_empty(r) || !file_path(out, folder, pg_run_last_line(r)))
         out[0] = '\0';
+    return true;
 }
 
 /* Adds a HINT with the pg_tls_names setting that would match the certificate's own name. */
@@ -99,12 +111,18 @@ bool pg_tls_check_applications(struct hand *h, const char *cert, struct problem 
              "address added.");
 }
 
-/* Tells whether libpq would refuse the key file because of its permissions. */
+/* Tells whether libpq and PostgreSQL would refuse the key file because of its permissions. */
 static bool is_open_to_others(const char *key)
 {
     struct stat s;
     return stat(key, &s) == 0 &&
            (s.st_mode & (s.st_uid == 0 ? S_IWGRP | S_IXGRP | S_IRWXO : S_IRWXG | S_IRWXO));
+}
+
+bool pg_tls_check_server_key(const struct hand *h, const char *key)
+{
+    struct stat s;
+    return stat(key, &s) == 0 && (s.st_uid == h->uid || s.st_uid == 0) && !is_open_to_others(key);
 }
 
 static bool check_client(const struct config *c, const struct files *f, struct problem *err)
@@ -201,12 +219,17 @@ bool pg_tls_check(struct hand *h, const char *folder, struct pg_run *r, struct p
     struct files f;
     if (h->config->pg_tls != CONFIG_TLS_VERIFY)
         return true;
-    if (pg_requirements_ask(h, folder, "ssl", r) && strcmp(pg_run_last_line(r), "on") != 0) {
+
+    if (!ask_setting(h, folder, "ssl", r, err))
+        return false;
+    if (strcmp(pg_run_last_line(r), "on") != 0) {
         problem_fact(err, "ssl is off, but pg_tls = verify-full requires TLS between database servers");
         return problem_hint(err, "Set pg.ssl = on in node.conf. That overrides postgresql.conf.");
     }
-    ask_path(f.cert, h, folder, "ssl_cert_file", r);
-    ask_path(f.ca, h, folder, "ssl_ca_file", r);
+    if (!ask_path(f.cert, h, folder, "ssl_cert_file", r, err) ||
+        !ask_path(f.ca, h, folder, "ssl_ca_file", r, err))
+        return false;
+
     hand_files_as_postgres(h, true);
     bool ok = (!f.cert[0] || pg_tls_check_server(h, f.cert, err)) && check_client(h->config, &f, err);
     struct problem why = {0};

@@ -14,6 +14,8 @@ struct problem;
 bool pg_tls_check(struct hand *h, const char *folder, struct pg_run *r, struct problem *err);
 /* Checks that the other database servers would accept `cert` as our server's certificate. */
 bool pg_tls_check_server(struct hand *h, const char *cert, struct problem *err);
+/* Tells whether PostgreSQL would accept the owner and the mode of its key file. */
+bool pg_tls_check_server_key(const struct hand *h, const char *key);
 /* Checks that `cert` is valid for the address at which applications connect to our server. */
 bool pg_tls_check_applications(struct hand *h, const char *cert, struct problem *err);
 

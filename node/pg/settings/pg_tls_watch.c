@@ -1,6 +1,7 @@
 #include "node/pg/settings/pg_tls_watch.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -19,8 +20,10 @@ static uint64_t sum_of(const char *path)
     struct stat s;
     if (stat(path, &s) < 0)
         return 1;
-    return ((s.st_ino * 31 + (uint64_t)s.st_size) * 1000003 + (uint64_t)s.st_mtim.tv_sec) * 1000003 +
-           (uint64_t)s.st_mtim.tv_nsec;
+
+    uint64_t sum = (s.st_ino * 31 + (uint64_t)s.st_size) * 1000003 + (uint64_t)s.st_mtim.tv_sec;
+    sum = sum * 1000003 + (uint64_t)s.st_mtim.tv_nsec;
+    return ((sum * 1000003 + s.st_mode) * 1000003 + s.st_uid) * 1000003 + s.st_gid;
 }
 
 static bool ends_soon(int64_t until)
@@ -49,21 +52,37 @@ static void set_refused(struct hand *h, struct pg_tls_watch *w, uint64_t files)
         atomic_store(&h->conf_news, true);
 }
 
+void pg_tls_watch_resume(struct hand *h)
+{
+    char *conf = h->postmaster ? pg_config_read_file(h, "pgmesh.conf", NULL) : NULL;
+
+    atomic_store(&h->certificate_refused, conf != NULL && strstr(conf, PG_CONFIG_TLS_BLOCKED) != NULL);
+    free(conf);
+}
+
 /* Reloads PostgreSQL when its certificate files have changed.  Certificate and key are replaced one after the
- * other, so this waits until they match.  A certificate that the other servers would reject is reported, and
- * checked again each time, because it may merely not be valid yet.  Returns true if the files are new and
- * PostgreSQL uses them. */
+ * other, so this waits until PostgreSQL can load them; if that lasts, the dry run of pg_config_watch.h reports why.
+ * A certificate that the other servers would reject is reported, and checked again each time, because it may merely
+ * not be valid yet.  Returns true if the files are new and PostgreSQL uses them. */
 static bool take_renewed(struct hand *h, struct pg_tls_watch *w, const struct server_files *f)
 {
     struct problem why = {0};
     const struct config *c = h->config;
     uint64_t before = w->seen, now = sum_of(f->cert) * 11 + sum_of(f->key) * 7 + sum_of(f->client_ca) * 5 +
                                      sum_of(c->pg_tls_cert) * 3 + sum_of(c->pg_tls_ca);
+
+    if (w->first == 0)
+        w->first = now;
+    atomic_store(&h->tls_files, now - w->first);
+
     /* The old files are loaded again if they return, because a reload may have replaced them meanwhile. */
-    if ((now == before && w->refused == 0) || (before && !pg_tls_cert_fits(f->cert, f->key, NULL)))
+    if (now == before && w->refused == 0)
+        return false;
+    if (before && !(pg_tls_cert_fits(f->cert, f->key, NULL) && pg_tls_check_server_key(h, f->key)))
         return false;
 
-    if (before && c->pg_tls == CONFIG_TLS_VERIFY && !pg_tls_check_server(h, f->cert, &why)) {
+    /* The first files that we see are checked too, because the server may be running with older ones. */
+    if (c->pg_tls == CONFIG_TLS_VERIFY && !pg_tls_check_server(h, f->cert, &why)) {
         if (now != w->refused)
             log_problem(LOG_LEVEL_ERROR, "certificate_refused", &why);
         set_refused(h, w, now);

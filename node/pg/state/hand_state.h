@@ -206,6 +206,7 @@ struct hand {
     _Atomic uint32_t archive_timeline; /* the highest that was ever found there; no promotion may take its number */
     _Atomic bool conf_refused; /* PostgreSQL runs, and would not start again with its configuration */
     _Atomic bool certificate_refused; /* The other servers would reject the certificate that is in the files now. */
+    _Atomic uint64_t tls_files;       /* 0 at first, and changes whenever PostgreSQL's TLS files do */
     _Atomic uint32_t cancels_taken; /* the sample's cancelled_waits that the core has last dealt with */
     _Atomic bool slots_lack;   /* a standby without the copy of a logical slot; a primary with one that stays behind */
     _Atomic uint32_t slots_hold_vacuum; /* bit i: the slot of setup.members[i] has held VACUUM back for a while, in its absence */

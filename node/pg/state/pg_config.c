@@ -379,8 +379,8 @@ static void put_plain_log(struct text *t)
 /* PostgreSQL keeps its present TLS files if one of the new settings fails.  There are two, because ALTER SYSTEM may override one. */
 static void block_tls_reload(struct text *t)
 {
-    put_setting(t, "ssl_ciphers", "certificate-refused-by-pgmesh");
-    put_setting(t, "ssl_crl_file", "certificate-refused-by-pgmesh");
+    put_setting(t, "ssl_ciphers", PG_CONFIG_TLS_BLOCKED);
+    put_setting(t, "ssl_crl_file", PG_CONFIG_TLS_BLOCKED);
 }
 
 void pg_config_includes(struct text *t, const struct config *c)

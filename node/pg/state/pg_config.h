@@ -37,6 +37,8 @@ enum { PG_CONNINFO_SIZE = 5 * FILE_PATH_SIZE };
 
 #define PG_NOBODY     "pgmesh_nobody"
 #define PG_CONFIG_PEM "pgmesh_tls.pem" /* in the data directory: a self-signed certificate and its key */
+/* This invalid value of TLS settings keeps a reload from loading a refused certificate. */
+#define PG_CONFIG_TLS_BLOCKED "certificate-refused-by-pgmesh"
 #define PG_CONFIG_MAP "pgmesh_tls" /* which certificates are our roles' */
 
 /* Parameters that a standby must not have below its primary's: it would not start, or stop replaying. */

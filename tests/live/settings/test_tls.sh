@@ -15,12 +15,12 @@ authority() { # name
         -keyout "$tls/$1.key" -out "$tls/$1.crt" 2>/dev/null
 }
 # One for both ends, of host names: addresses are in none.
-certificate() { # member, authority, days
+certificate() { # member, authority, days, [mode of the key]
     openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1.example.org" -keyout "$tls/new.key" -out "$tls/new.csr" 2>/dev/null &&
         openssl x509 -req -in "$tls/new.csr" -CA "$tls/$2.crt" -CAkey "$tls/$2.key" -days "$3" -set_serial "$RANDOM$RANDOM" \
             -extfile <(echo "subjectAltName=DNS:$1.example.org,DNS:$1") -out "$tls/new.crt" 2>/dev/null || return 1
     chown postgres: "$tls/new.key"
-    chmod 600 "$tls/new.key"
+    chmod "${4:-600}" "$tls/new.key"
     mv "$tls/new.key" "$tls/$1.key" && mv "$tls/new.crt" "$tls/$1.crt"
 }
 serial() { openssl x509 -in "$tls/$1.crt" -noout -serial; }                     # member
@@ -120,6 +120,9 @@ must 'all databases are in place again' await 60 whole 2
 
 # ---- renewal -------------------------------------------------------------------------------------------------------------------
 
+count_renewals() { grep -ac certificate_renewed "$work/log/db3.log" || :; }
+renewals=$(count_renewals)
+certificate db3 ours 365 640
 certificate db1 ours 10
 expect 'a renewed certificate is in use by itself' await 30 shows_its_new_one db1
 warned() {
@@ -129,6 +132,11 @@ warned() {
 expect 'one that ends soon is told' await 30 warned
 certificate db1 ours 365
 expect 'until it is renewed' await 30 not warned
+expect 'a key that PostgreSQL refuses is reported' await 30 says 'db3: PostgreSQL would not start again' pgmesh_as wit1 status
+expect 'with the reason' grep -q 'configuration_refused.*has group or world access' "$work/log/db3.log"
+expect 'and does not count as renewed' [ "$(count_renewals)" = "$renewals" ]
+chmod 600 "$tls/db3.key"
+expect 'it is loaded once its mode is corrected' await 30 shows_its_new_one db3
 issue_early_certificate() { # member; the authority's clock is ahead
     : >"$tls/index"
     printf '%s\n' '[ca]' default_ca=c '[c]' "database=$tls/index" "new_certs_dir=$tls" rand_serial=yes default_md=sha256 policy=p \
@@ -140,12 +148,20 @@ issue_early_certificate() { # member; the authority's clock is ahead
 }
 must 'a certificate is issued that is not valid yet' issue_early_certificate db2
 expect 'it is loaded once it is valid' await 40 shows_its_new_one db2
+expect 'the warning about the key has ended' await 30 answers_without wit1 'would not start' status
 before=$(shown db1)
 certificate db1 strangers 365
 expect 'one that the others would refuse is told' await 30 grep -q 'certificate_refused' "$work/log/db1.log"
 expect 'also by the status' await 20 says 'would reject its new TLS' pgmesh_as wit1 status
+must 'PostgreSQL is told to keep its certificate' await 20 says refused-by-pgmesh sql db1 'SHOW ssl_ciphers'
 sql db1 'SELECT pg_reload_conf()' >/dev/null
 expect 'and not taken, even by a reload' never 2 shows_its_new_one db1
+must 'failover is paused' logged pause.txt pgmesh_as db1 pause
+kill_agent db1
+expect 'a new agent refuses it too' await 30 eval '[ "$(grep -ac "certificate_refused.*failed verification" "$work/log/db1.log")" -ge 2 ]'
+must 'failover is resumed' await 30 logged resume.txt pgmesh_as db1 resume
+sql db1 'SELECT pg_reload_conf()' >/dev/null
+expect 'and does not load it' never 1 shows_its_new_one db1
 expect 'the former one stays in use' [ "$(shown db1)" = "$before" ]
 
 sql db1 "ALTER SYSTEM SET ssl_crl_file = ''"

@@ -1,6 +1,7 @@
 /* A server's certificate is made for every address at which the other databases look for it. */
 // LINK: node/pg/*.c node/pg/*/*.c node/connect/*.c node/fence/fence.c node/fence/fence_page.c
 #define _GNU_SOURCE
+#include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_tls_check.h"
 #include "node/pg/settings/pg_tls_watch.h"
 #include "node/pg/state/hand_state.h"
@@ -94,10 +95,32 @@ START_TEST(the_first_end_counts)
 }
 END_TEST
 
+START_TEST(settings_that_cannot_be_read_do_not_pass)
+{
+    static struct config config;
+    static struct hand hand;
+    static struct pg_run run;
+    struct problem problem = {0};
+
+    scratch_open();
+    config_default(&config);
+    config.pg_tls = CONFIG_TLS_VERIFY;
+    snprintf(config.bin_dir, sizeof config.bin_dir, "%s", scratch);
+    const char *killed = "#!/bin/sh\nkill -9 $$\n";
+    scratch_write("postgres", killed, strlen(killed), 0755);
+    hand = (struct hand){.config = &config, .wake = -1, .end = -1};
+
+    ck_assert(!pg_tls_check(&hand, scratch, &run, &problem));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "could not check the certificates"));
+    scratch_close();
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_tls_check");
     tcase_add_loop_test(suite_case(suite, "the server's"), for_all_addresses, 0, ROWS(rows));
     tcase_add_loop_test(suite_case(suite, "ends"), the_first_end_counts, 0, ROWS(ends));
+    tcase_add_test(suite_case(suite, "no answer"), settings_that_cannot_be_read_do_not_pass);
     return suite_run(suite);
 }
