@@ -11,9 +11,12 @@
 #include <unistd.h>
 
 #include "mesh/io/util/clock.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/system/log.h"
 
-enum { LINES_MAX = 8 };
+enum { LINES_MAX = 8, SHEBANG_SIZE = 256 /* as much of a script as Linux reads */ };
+
+#define HOOK_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 bool hook_program_user(const struct config *c, struct run_user *u, struct problem *err)
 {
@@ -58,13 +61,81 @@ static bool is_denied(const char *path, const struct run_user *u)
 static bool may_execute(const char *path, const struct run_user *u)
 {
     char part[PATH_MAX];
+
+    if (eaccess(path, X_OK) != 0)
+        return false;
     if (!u->drop || u->uid == 0 || realpath(path, part) == NULL)
-        return eaccess(path, X_OK) == 0;
+        return true;
 
     for (char *slash; (slash = strrchr(part, '/')) != NULL; *slash = '\0')
         if (is_denied(part, u))
             return false;
     return true;
+}
+
+/* A relative name is resolved from the root directory, where the program runs. */
+static bool may_execute_in(const char *directory, const char *name, const struct run_user *u)
+{
+    char path[PATH_MAX];
+    struct stat st;
+
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return stat(path, &st) == 0 && S_ISREG(st.st_mode) && may_execute(path, u);
+}
+
+static bool may_execute_command(const char *name, const struct run_user *u)
+{
+    char directories[] = HOOK_PATH, *rest = directories;
+
+    if (strchr(name, '/') != NULL)
+        return may_execute_in("", name, u);
+
+    while (rest != NULL)
+        if (may_execute_in(strsep(&rest, ":"), name, u))
+            return true;
+    return false;
+}
+
+/* Returns the interpreter in a script's first line if it cannot be executed, or else NULL.  Modifies the line. */
+static const char *find_missing_interpreter(char *line, const struct run_user *u)
+{
+    char *rest;
+
+    if (strncmp(line, "#!", 2) != 0)
+        return NULL;
+    line[strcspn(line, "\n")] = '\0';
+
+    const char *interpreter = strtok_r(line + 2, " \t", &rest);
+    if (interpreter == NULL || !may_execute_in("", interpreter, u))
+        return interpreter;
+    if (strcmp(basename(interpreter), "env") != 0)
+        return NULL;
+
+    /* A wrong guess would veto promotions, so env's options, variables and quoting get the benefit of the doubt. */
+    const char *command = strtok_r(NULL, " \t", &rest);
+    if (command != NULL && strcmp(command, "-S") == 0)
+        command = strtok_r(NULL, " \t", &rest);
+    if (command == NULL || command[0] == '-' || strpbrk(command, "=$'\"\\") != NULL)
+        return NULL;
+    return may_execute_command(command, u) ? NULL : command;
+}
+
+static bool check_interpreter(const char *option, const char *path, const struct run_user *u,
+                              struct problem *err)
+{
+    char line[SHEBANG_SIZE];
+
+    file_tree_read_start(path, line, sizeof line);
+    const char *missing = find_missing_interpreter(line, u);
+    if (missing == NULL)
+        return true;
+
+    problem_fact(err, "the interpreter \"%.*s\" of the %s \"%s\" cannot be executed",
+                 (int)strcspn(missing, "\r"), missing, option, path);
+    if (strchr(missing, '\r') != NULL)
+        return problem_hint(err, "Convert the file's line endings from CRLF to LF.");
+    return problem_hint(err,
+                        "Install the interpreter, or correct the file's first line. PATH is " HOOK_PATH ".");
 }
 
 bool hook_program_fit(const char *option, const char *path, const struct run_user *u, struct problem *err)
@@ -83,7 +154,7 @@ bool hook_program_fit(const char *option, const char *path, const struct run_use
     }
     bool trusted = st.st_uid == 0 || st.st_uid == geteuid() || (u->drop && u->uid && st.st_uid == u->uid);
     if (trusted && !(st.st_mode & (S_IWGRP | S_IWOTH)))
-        return true;
+        return check_interpreter(option, path, u, err);
     problem_fact(err, "the %s \"%s\" can be modified by other users", option, path);
     problem_detail(err, "It is owned by uid %u and has mode %04o.", (unsigned)st.st_uid,
                    (unsigned)st.st_mode & 07777);
@@ -92,8 +163,7 @@ bool hook_program_fit(const char *option, const char *path, const struct run_use
 
 bool hook_program_run(struct run *r, const struct run_user *user)
 {
-    static const char *const env[] = {
-        "LC_ALL=C.UTF-8", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", NULL};
+    static const char *const env[] = {"LC_ALL=C.UTF-8", "PATH=" HOOK_PATH, NULL};
     r->env = env;
     r->folder = "/";
     r->user = user;

@@ -10,7 +10,8 @@
 
 /* Whom it runs as. */
 bool hook_program_user(const struct config *c, struct run_user *u, struct problem *err);
-/* Is it a regular file that nobody but root and those two users can change?  `option` names it. */
+/* Checks that the user can execute the file and its interpreter, and that only root and those two users can change
+ * it.  `option` names the setting. */
 bool hook_program_fit(const char *option, const char *path, const struct run_user *u, struct problem *err);
 
 /* A copy of what events say about the cluster, for other threads: the roster changes the folder's members, and moves them. */

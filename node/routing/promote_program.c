@@ -71,13 +71,17 @@ static member_id recall_former(const char *path, uint64_t term)
     return former;
 }
 
-/* A promotion must not wait for the disk. */
+/* A promotion must neither wait for the disk nor fail because of it. */
 static void remember_former(const char *path, uint64_t term, member_id former)
 {
+    struct problem why = {0};
     char text[WHY_SIZE];
     int n = snprintf(text, sizeof text, "%llu %u\n", (unsigned long long)term, former);
 
-    file_replace_at_once(path, text, (size_t)n, 0600, NULL);
+    if (file_replace_at_once(path, text, (size_t)n, 0600, &why))
+        return;
+    problem_detail(&why, "If the agent restarts now, promote_program may not be told the former primary.");
+    log_problem(LOG_LEVEL_WARNING, "promote_program", &why);
 }
 
 static char *build_request(struct promote_program *p, const struct hook_names *names)

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 
+#include "node/routing/hook_program.h"
 #include "node/routing/promote_program.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
@@ -150,6 +151,63 @@ START_TEST(unfit)
 }
 END_TEST
 
+static const struct interpreter_row {
+    const char *name, *line;
+    const char *missing; /* NULL if the script runs */
+} interpreter_rows[] = {
+    {"a shell", "#!/bin/sh", NULL},
+    {"blanks and an option", "#! /bin/sh -e", NULL},
+    {"a relative path", "#!bin/sh", NULL},
+    {"no such line", "", NULL},
+    {"no name", "#!", NULL},
+    {"through env", "#!/usr/bin/env sh ", NULL},
+    {"env with a path", "#!/usr/bin/env /bin/sh", NULL},
+    {"env splits", "#!/usr/bin/env -S sh -e", NULL},
+    {"env with a variable", "#!/usr/bin/env -S A=b sh", NULL},
+    {"env with an option", "#!/usr/bin/env -S -u A sh", NULL},
+    {"env with quotes", "#!/usr/bin/env -S 'sh' -e", NULL},
+    {"not installed", "#!/usr/bin/absent -u", "\"/usr/bin/absent\""},
+    {"a directory", "#!/usr/bin", "\"/usr/bin\""},
+    {"CRLF", "#!/bin/sh\r", "\"/bin/sh\""},
+    {"not in PATH", "#!/usr/bin/env absent", "\"absent\""},
+    {"not in PATH, split", "#!/usr/bin/env -S absent -u", "\"absent\""},
+};
+
+START_TEST(the_check_of_the_interpreter_agrees_with_a_run)
+{
+    const struct interpreter_row *row = &interpreter_rows[_i];
+    struct problem problem = {0};
+    char text[100], output[200];
+    struct promote_program *p = program("exit 0", 20000);
+
+    snprintf(text, sizeof text, "%s\nexit 0\n", row->line);
+    scratch_write("program", text, strlen(text), 0755);
+    struct run run = {.program = folder.config.promote_program,
+                      .args = (const char *[]){NULL},
+                      .timeout_ms = 20000,
+                      .output = {.at = output, .size = sizeof output}};
+    EXPECT_INT(hook_program_run(&run, &(struct run_user){0}), row->missing == NULL, row);
+
+    EXPECT_INT(promote_program_can_run(p, &problem), row->missing == NULL, row);
+    EXPECT(row->missing == NULL || strstr(problem.fact, row->missing) != NULL, row);
+    promote_program_close(&p);
+}
+END_TEST
+
+START_TEST(an_unwritable_state_is_logged_and_vetoes_nothing)
+{
+    char why[256];
+    size_t size;
+    struct promote_program *p = program("exit 0", 20000);
+
+    ck_assert_int_eq(mkdir(scratch_path("promotion"), 0700), 0);
+    ck_assert_ptr_nonnull(freopen(scratch_path("log"), "w", stderr));
+    ck_assert_int_eq(answer(p, 7, why, sizeof why), HAND_PERMIT_GIVEN);
+    promote_program_close(&p);
+    ck_assert_ptr_nonnull(strstr(scratch_read("log", &size), "may not be told the former primary"));
+}
+END_TEST
+
 START_TEST(a_restarted_agent_names_the_former_primary_unless_it_missed_a_term)
 {
     char why[256];
@@ -178,6 +236,8 @@ int main(void)
     tcase_add_test(tcase, members_are_read_from_a_copy);
     tcase_add_test(tcase, another_term);
     tcase_add_test(tcase, unfit);
+    tcase_add_loop_test(tcase, the_check_of_the_interpreter_agrees_with_a_run, 0, ROWS(interpreter_rows));
+    tcase_add_test(tcase, an_unwritable_state_is_logged_and_vetoes_nothing);
     tcase_add_test(tcase, a_restarted_agent_names_the_former_primary_unless_it_missed_a_term);
     return suite_run(suite);
 }
