@@ -412,7 +412,8 @@ static bool resolve_host(char ip[static NI_MAXHOST], const char *host)
 }
 
 /* libpq verifies the certificate as PgBouncer would.  It has no error codes, and the login itself is meant to fail. */
-static bool check_certificate(const PGresult *config, const char *host, const struct address *server, struct problem *err)
+static bool check_certificate(const PGresult *config, const char *host, const struct address *server,
+                              struct problem *untested, struct problem *err)
 {
     const char *mode = find_setting(config, "server_tls_sslmode"), *ca = find_setting(config, "server_tls_ca_file");
     char ip[NI_MAXHOST], port[8];
@@ -424,20 +425,28 @@ static bool check_certificate(const PGresult *config, const char *host, const st
     if (strcmp(mode, "require") != 0 && !(verifies && *ca == '/'))
         return true;
 
-    if (!resolve_host(ip, server->host))
-        return true;
-
     snprintf(port, sizeof port, "%u", server->port);
-    PQfinish(pg_link_open(keys, values, soon(), why, sizeof why));
-    if (!strstr(why, "certificate verify failed") && !strstr(why, "does not match host name") && !strstr(why, "does not support SSL"))
+    if (resolve_host(ip, server->host))
+        PQfinish(pg_link_open(keys, values, soon(), why, sizeof why));
+    else
+        snprintf(why, sizeof why, "The host name could not be resolved");
+
+    if (!strstr(why, "certificate verify failed") && !strstr(why, "does not match host name") && !strstr(why, "does not support SSL")) {
+        /* Only a login, a request for a password or a server's error ("FATAL:  ", in any language) follows the handshake. */
+        if (why[0] == '\0' || strstr(why, "fe_sendauth") || strstr(why, ":  "))
+            return true;
+        problem_fact(untested, "could not test whether PgBouncer accepts the certificate of %s", server->host);
+        problem_detail(untested, "%s.", why);
         return true;
+    }
 
     problem_fact(err, "PgBouncer cannot open new connections to %s with server_tls_sslmode = %s", server->host, mode);
     problem_detail(err, "%s.", why);
     return problem_hint(err, "Correct the servers' certificates, or PgBouncer's TLS settings.");
 }
 
-bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, const struct address *server, struct problem *err)
+bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, const struct address *server,
+                         struct problem *untested, struct problem *err)
 {
     PGresult *config = show(p, "SHOW CONFIG", err);
     PGresult *databases = config ? show(p, "SHOW DATABASES", err) : NULL;
@@ -450,7 +459,7 @@ bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, const 
     /* Through the local port, every server must have the name by which PgBouncer knows that port. */
     if (row < PQntuples(databases)) {
         const char *name = leads_to(databases, row, port) ? field(databases, row, "host") : server->host;
-        is_good = *name == '/' || *name == '\0' || check_certificate(config, name, server, err);
+        is_good = *name == '/' || *name == '\0' || check_certificate(config, name, server, untested, err);
     }
 
     PQclear(config);

@@ -48,8 +48,10 @@ bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, uint1
 /* Calls `visit` for each global setting in effect, and for the overrides of the databases that are named or lead to `port`. */
 bool pg_pooler_visit_settings(struct pg_pooler *p, const struct address *port,
                               void (*visit)(const struct pooler_setting *, void *), void *arg, struct problem *err);
-/* Fails if PgBouncer would reject that server's certificate.  Its open connections hide that until a failover. */
-bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, const struct address *server, struct problem *err);
+/* Fails if PgBouncer would reject that server's certificate.  Its open connections hide that until a failover.
+ * If the server does not answer, this succeeds and fills in `untested`. */
+bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, const struct address *server,
+                         struct problem *untested, struct problem *err);
 /* To be called now and then: keeps consoles connected, so that no client waits for that later, as long as there are clients. */
 void pg_pooler_prepare(struct pg_pooler *p);
 /* The databases from number `first` on: PAUSED when all are, by `until` and before `wake`; PAUSING when some transaction still

@@ -30,10 +30,16 @@ static bool check_servers(struct pg_pooler *pooler, const struct config *c, cons
     if (!is_known)
         return true;
 
-    for (const struct cluster_member *m = cluster.members; m < cluster.members + cluster.n; m++)
-        if (m->member.role == ROLE_DATABASE && !m->member.revoked &&
-            !pg_pooler_check_tls(pooler, port, &m->app, err))
+    for (const struct cluster_member *m = cluster.members; m < cluster.members + cluster.n; m++) {
+        struct problem untested = {0};
+
+        if (m->member.role != ROLE_DATABASE || m->member.revoked)
+            continue;
+        if (!pg_pooler_check_tls(pooler, port, &m->app, &untested, err))
             return false;
+        if (untested.fact[0] != '\0')
+            problem_print(stdout, "WARNING", &untested);
+    }
     return true;
 }
 

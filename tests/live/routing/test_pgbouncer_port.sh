@@ -65,6 +65,14 @@ openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout /dev/null -out 
 sed -i "s,^server_tls_sslmode.*,server_tls_sslmode = verify-ca\nserver_tls_ca_file = $work/other.crt," "$work/pooler/pgbouncer.ini"
 console RELOAD
 expect 'it reports a certificate that PgBouncer rejects' await 10 says 'cannot open new connections' examine app "$work/mesh/app"
+sed -i 's/^server_tls_sslmode.*/server_tls_sslmode = require/' "$work/pooler/pgbouncer.ini"
+console RELOAD
+passes_certificates() { says min_pool_size examine app "$work/mesh/app" && ! said 'cannot open new\|could not test'; }
+expect 'it does not object to one that passes' await 10 passes_certificates
+drop_new_connections() { in_net app iptables "$1" OUTPUT -d "${ADDRESS[db2]}" -p tcp --syn --dport 5432 -j DROP; } # -A or -D
+drop_new_connections -A
+expect 'it warns of one that it could not test' says 'could not test whether PgBouncer accepts.*timed out' examine app "$work/mesh/app"
+drop_new_connections -D
 cp "$work/good.ini" "$work/pooler/pgbouncer.ini"
 console RELOAD
 
