@@ -944,6 +944,23 @@ tests:
       - expr: 'count(ALERTS{alertname="PgmeshTlsCertificateExpired", alertstate="firing"}) or vector(0)'
         eval_time: 3m
         exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshTlsCertificateRefused fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_finding{cluster="orders",member="wit1",peer="db1",finding="certificate_refused"}', values: '0 1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshTlsCertificateRefused", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshTlsCertificateRefused stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_finding{cluster="orders",member="wit1",peer="db1",finding="certificate_refused"}', values: '0+0x40'}
+      - {series: 'pgmesh_finding{cluster="orders",member="wit1",peer="db1",finding="unlogged"}', values: '1+0x40'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshTlsCertificateRefused", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 0}]
   - name: "PgmeshRoleBroken fires"
     interval: 1m
     input_series:

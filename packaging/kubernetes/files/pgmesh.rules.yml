@@ -464,13 +464,22 @@ groups:
           description: "Clients and standbys that verify it cannot connect. The event `certificate_ends` in its log names the file."
           runbook: "docs/security/tls.md"
 
+      - alert: PgmeshTlsCertificateRefused
+        expr: max by (cluster, peer) (pgmesh_finding{finding="certificate_refused"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The other servers would reject the new TLS certificate of {{ $labels.peer }} of {{ $labels.cluster }}"
+          description: "A restart of PostgreSQL would load it. The event `certificate_refused` in its log gives the reason."
+          runbook: "docs/security/tls.md"
+
       - alert: PgmeshRoleBroken
         expr: max by (cluster, peer) (pgmesh_finding{finding="roles"}) == 1
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "A role of pgmesh cannot log in on {{ $labels.peer }} of {{ $labels.cluster }}"
-          description: "A failover needs this role, and pgmesh could not repair it. The event `roles_failed` in its log gives the reason."
+          description: "pgmesh could not repair a role that a failover needs, or the server's `pg.pass` is outdated. The event `roles_failed` in its log gives the reason."
 
       - alert: PgmeshSubscriptionAtRisk
         expr: max by (cluster, peer) (pgmesh_finding{finding="subscription"}) == 1
