@@ -18,7 +18,7 @@
 #include "node/pg/replication/pg_delayed.h"
 #include "node/pg/pg_datadir_watch.h"
 #include "node/pg/settings/pg_drift_watch.h"
-#include "node/pg/restore/pg_restore_backup.h"
+#include "node/pg/restore/pg_rebuild.h"
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/server/pg_log.h"
 #include "node/pg/settings/pg_parameters.h"
@@ -364,8 +364,8 @@ static enum pg_outcome step_create(struct hand *h, enum pg_step step)
     enum pg_outcome o = pg_data_pursue(h, WANT_NOTHING);
     if (o != OUTCOME_REACHED)
         return o;
-    if (pg_restore_backup_is_due(h))
-        o = pg_restore_backup(h);
+    if (pg_rebuild_is_due(h))
+        o = pg_rebuild_run(h);
     else
         o = step == STEP_INITDB ? pg_roles_initdb(h) : pg_roles_adopt(h);
     return step == STEP_ADOPT && o == OUTCOME_REACHED ? step_start_primary(h) : o;

@@ -20,7 +20,6 @@
 #include "mesh/io/util/timestamp.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/restore/pg_restore_archive.h"
-#include "node/pg/restore/pg_restore_choice.h"
 #include "node/pg/restore/pg_restore_files.h"
 #include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/state/hand_state.h"
@@ -35,23 +34,13 @@
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_version.h"
 #include "node/pg/datadir/pg_data.h"
-#include "node/pg/state/pg_record.h"
 #include "node/pg/wal/pg_wal_reader.h"
 
-enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, KILL_WAIT_MS = 5000, TELL_MS = 1000, PRINT_MS = 5000 };
+enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, TELL_MS = 1000, PRINT_MS = 5000 };
 
 /* Only the worker thread uses these variables. */
 static struct pg_run run;
 static instant told;
-static struct pg_restore_target followed; /* by the last replay */
-static bool
-    is_off_history; /* That replay failed because its backup is not in the history of that timeline. */
-static struct {
-    bool failed;
-    instant at;
-    int64_t took_ms;
-    char why[PG_DETAIL_SIZE];
-} last;
 
 static bool fail_restore(struct pg_restore_job *r, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -94,7 +83,10 @@ static int run_long(struct pg_restore_job *r, const char *command)
     run.in_fence = true;
     /* During "pgmesh restore" (GOAL_UPGRADE), a failover must be able to interrupt the command. */
     run.lasting = r->h->goal.kind != GOAL_UPGRADE;
-    return pg_copy_run(r->h, &r->runner, &r->copy, &run, command);
+
+    int status = pg_copy_run(r->h, &r->runner, &r->copy, &run, command);
+    r->is_interrupted = run.interrupted;
+    return status;
 }
 
 /* ---- the base backup ----------------------------------------------------------------------------------- */
@@ -251,13 +243,12 @@ static int watch_replay(struct hand *h, const char *line)
     return 0;
 }
 
-/* Tells whether a later restore has left the backup's timeline.  Otherwise the newer timeline may be a foreign one. */
-static bool is_discarded(struct pg_restore_job *r)
+bool pg_restore_backup_is_discarded(struct pg_restore_job *r)
 {
     struct pg_control backup;
 
     return pg_process_control_of(r->h, r->copy.fresh, &backup, NULL) &&
-           backup.timeline <= followed.discarded && backup.checkpoint_s <= followed.discarded_s;
+           backup.timeline <= r->followed.discarded && backup.checkpoint_s <= r->followed.discarded_s;
 }
 
 static bool explain_replay(struct pg_restore_job *r)
@@ -272,12 +263,12 @@ static bool explain_replay(struct pg_restore_job *r)
     if (strstr(run.output, "before consistent recovery point"))
         return fail_restore(r, "the base backup had not finished yet at the recovery target %s", r->to);
 
-    is_off_history = strstr(run.output, "is not a child of this server's history") ||
-                     strstr(run.output, "does not contain minimum recovery point");
-    if (is_off_history && (r->timeline || is_discarded(r)))
+    r->is_off_history = strstr(run.output, "is not a child of this server's history") ||
+                        strstr(run.output, "does not contain minimum recovery point");
+    if (r->is_off_history && (r->timeline || pg_restore_backup_is_discarded(r)))
         return fail_restore(
             r, "the base backup is not in the history of timeline %u: specify an earlier one with %s",
-            followed.timeline, r->timeline ? "--from" : "restore_from");
+            r->followed.timeline, r->timeline ? "--from" : "restore_from");
     if (r->timeline && strstr(run.output, "FATAL:  recovery target timeline"))
         return fail_restore(r, "timeline %u is neither in the cluster's history nor in the archive",
                             r->timeline);
@@ -322,9 +313,9 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
         snprintf(to, sizeof to, "--recovery_target=immediate");
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
 
-    followed = (struct pg_restore_target){.timeline = r->timeline};
-    const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r, &followed, &run);
-    if (promote && r->checks_end && !pg_restore_archive_survey(r, followed))
+    r->followed = (struct pg_restore_target){.timeline = r->timeline};
+    const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r, &r->followed, &run);
+    if (promote && r->checks_end && !pg_restore_archive_survey(r, r->followed))
         return false;
 
     const char *fetch = r->own_wal ? "--restore_command=false" : pg_restore_timeline_confine(r, &run);
@@ -404,7 +395,7 @@ void pg_restore_backup_log_end(const struct pg_restore_job *r, uint32_t timeline
               r->commit[0] ? r->commit : "before the replayed WAL");
 }
 
-static bool put_in_place(struct pg_restore_job *r, bool keep)
+bool pg_restore_backup_install(struct pg_restore_job *r, bool keep)
 {
     return (pg_dir_sync(&r->copy) &&
             pg_data_install(r->h, &r->copy, keep ? ORIGIN_COPY : ORIGIN_LATER_COPY)) ||
@@ -419,8 +410,13 @@ void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
     pg_restore_stage_remove_links(c);
 }
 
-/* Creates an empty directory for the restore, after removing what an interrupted attempt has left there. */
-static bool make_room(struct pg_restore_job *r, dir_id id)
+void pg_restore_backup_discard(struct pg_restore_job *r)
+{
+    pg_restore_backup_cut_links(r->h, &r->copy);
+    pg_dir_discard(&r->copy);
+}
+
+bool pg_restore_backup_make_room(struct pg_restore_job *r, dir_id id)
 {
     bool found = pg_dir_prepare(r->h, &r->copy, NULL, 0, PG_DIR_AGAIN, id);
     int failure = errno;
@@ -478,9 +474,8 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
 
     tell(r->h, true, "starting again, to stop before a DROP that had not committed at the target", "");
     dir_id id = r->copy.wal[0] ? strtoull(strrchr(r->copy.wal, '-') + 1, NULL, 16) : 0;
-    pg_restore_backup_cut_links(r->h, &r->copy);
-    pg_dir_discard(&r->copy);
-    return make_room(r, id) && pg_restore_backup_fetch(r);
+    pg_restore_backup_discard(r);
+    return pg_restore_backup_make_room(r, id) && pg_restore_backup_fetch(r);
 }
 
 bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *control)
@@ -493,62 +488,6 @@ bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *contr
     return finish_restore(r, control);
 }
 
-static bool make_data(struct pg_restore_job *r, struct pg_control *control)
-{
-    followed = (struct pg_restore_target){0};
-    is_off_history = false;
-    return make_room(r, r->h->goal.dir) && pg_restore_saved_check_file(r) && pg_restore_backup_fetch(r) &&
-           (!r->to[0] || pg_restore_backup_reach(r)) && pg_restore_backup_replay(r, control);
-}
-
-/* pgBackRest takes its newest backup, even if that is of data that a restore has discarded. */
-static bool switch_backup(struct pg_restore_job *r)
-{
-    struct pg_control backup;
-
-    if (!is_discarded(r) || !pg_restore_timeline_copy_history(r, followed.timeline, &run) ||
-        !pg_process_control_of(r->h, r->copy.fresh, &backup, NULL))
-        return false;
-
-    /* For a backup on a sibling timeline, PostgreSQL says only that WAL is missing. */
-    if (!(is_off_history ||
-          wal_reader_is_abandoned(r->copy.fresh, followed.timeline, backup.timeline, backup.lsn)) ||
-        !pg_restore_choose_ancestor(r, followed.timeline))
-        return false;
-
-    tell(r->h, true, "starting again with an earlier backup, because a restore has discarded the newest", "");
-    pg_restore_backup_cut_links(r->h, &r->copy);
-    pg_dir_discard(&r->copy);
-    return true;
-}
-
-/* A restore to a time leaves later commits behind, which the next restore must be able to find. */
-static bool record_restore(struct pg_restore_job *r, const struct pg_control *made)
-{
-    const struct pg_data_id id = {made->system_id, made->data_id};
-    const char *fresh = r->copy.fresh;
-
-    if (r->to_us == 0 || followed.newest == 0)
-        return true;
-
-    hand_files_as_postgres(r->h, true);
-    bool is_written = pg_restores_mark_history(fresh, made->timeline, followed.newest) &&
-                      pg_restores_write(fresh, id, fresh, followed.timeline, "");
-    hand_files_as_postgres(r->h, false);
-    return is_written || fail_restore(r, "could not write to \"%s\": %s", fresh, strerror(errno));
-}
-
-static bool run_restore(struct pg_restore_job *r)
-{
-    struct pg_control control;
-    bool is_made = make_data(r, &control) || (switch_backup(r) && make_data(r, &control));
-
-    if (!is_made || !record_restore(r, &control) || !put_in_place(r, true))
-        return false;
-    pg_restore_backup_log_end(r, control.timeline);
-    return true;
-}
-
 /* ---- for a standby ---- */
 
 bool pg_restore_backup_for_standby(struct hand *h, bool keep, char why[static PG_DETAIL_SIZE])
@@ -558,87 +497,11 @@ bool pg_restore_backup_for_standby(struct hand *h, bool keep, char why[static PG
     dir_id name = pg_dir_is_empty(h)
                       ? h->goal.dir
                       : (dir_id)clock_wall_us(); /* A second restore needs a WAL directory of its own. */
-    if (make_room(&r, name) && pg_restore_backup_fetch(&r) && pg_restore_files_make_standby(&r) &&
-        put_in_place(&r, keep))
+    if (pg_restore_backup_make_room(&r, name) && pg_restore_backup_fetch(&r) &&
+        pg_restore_files_make_standby(&r) && pg_restore_backup_install(&r, keep))
         return true;
-    if (!pg_dir_is_between(h)) {
-        pg_restore_backup_cut_links(h, &r.copy);
-        pg_dir_discard(&r.copy);
-    }
+    if (!pg_dir_is_between(h))
+        pg_restore_backup_discard(&r);
     snprintf(why, PG_DETAIL_SIZE, "%s", r.why);
     return false;
-}
-
-/* ---- bootstrap = restore ---- */
-
-bool pg_restore_backup_is_due(struct hand *h)
-{
-    return h->config->bootstrap == CONFIG_BOOTSTRAP_RESTORE &&
-           !pg_record_get(h->config->state_dir).is_created;
-}
-
-static enum pg_outcome take_restored(struct hand *h, const char *mark)
-{
-    struct data_record r = pg_record_get(h->config->state_dir);
-    r.owes_roles = r.is_created = true;
-    return pg_record_write(h->config->state_dir, &r) && unlink(mark) == 0
-               ? OUTCOME_REACHED
-               : hand_fail(h, "could not write to state_dir; check its free space and permissions");
-}
-
-/* Cleans up after a failed restore, and makes the next attempt wait as long as this one took.  A restore can take
- * hours, and the pause gives the operator time to fix the cause. */
-static enum pg_outcome pause_after_failure(struct pg_restore_job *r, instant begun)
-{
-    fence_kill(&r->h->setup.fence, KILL_WAIT_MS);
-    if (!pg_dir_is_between(r->h)) {
-        pg_restore_backup_cut_links(r->h, &r->copy);
-        pg_dir_discard(&r->copy);
-    }
-    pg_process_look(r->h);
-    if (run.interrupted || hand_ends(r->h))
-        return OUTCOME_AGAIN;
-    last.failed = true;
-    last.at = fence_now();
-    last.took_ms = hand_ms_since(begun);
-    snprintf(last.why, sizeof last.why, "%s", r->why);
-    return hand_fail(r->h, "%s", r->why);
-}
-
-enum pg_outcome pg_restore_backup(struct hand *h)
-{
-    static struct pg_restore_job r;
-    char mark[FILE_PATH_SIZE];
-    struct problem why = {0};
-
-    /* The mark shows that restored data are in place, and have only to be recorded. */
-    if (hand_path(mark, h->config->data_dir, PG_RESTORE_MARK) && access(mark, F_OK) == 0)
-        return take_restored(h, mark);
-
-    pid_t foreign = pg_process_foreign(h);
-    if (foreign)
-        return hand_fail(h, "process %d is using the data directory: stop it, and restart this member",
-                         (int)foreign);
-    if (pg_dir_is_fixed(h) && !pg_dir_is_empty(h))
-        return hand_fail(h, "the data directory is a mount point and is not empty: move its files elsewhere");
-    if (last.failed && hand_ms_since(last.at) < last.took_ms)
-        return hand_fail(h, "%s", last.why);
-
-    pg_restore_backup_reset(&r, h, h->config->restore_from);
-    r.saved_wal = h->config->restore_wal[0] ? h->config->restore_wal : NULL;
-    if (text_choice("latest", h->config->restore_to) != 0) {
-        if (!timestamp_parse(&r.to_us, h->config->restore_to, &why))
-            return hand_fail(h, "restore_to: %s", why.fact);
-        timestamp_print(r.to, r.to_us);
-    }
-    r.checks_end = !r.to[0];
-
-    instant begun = fence_now();
-    hand_phase(h, PG_BUSY);
-    if (!run_restore(&r))
-        return pause_after_failure(&r, begun);
-
-    last.failed = false;
-    pg_process_look(h);
-    return OUTCOME_AGAIN;
 }

@@ -1,11 +1,7 @@
-/* pg_restore_backup.h: creates the first primary's data directory from a backup (bootstrap = restore).
+/* pg_restore_backup.h: fetches a base backup into a new directory, and replays the archive there.
  *
- *   1  restore_from puts a base backup into a new directory beside the data directory.
- *   2  PostgreSQL replays the archive there up to restore_to, with all connections refused, and is promoted.
- *   3  The new directory replaces the data directory.  Any old data are kept beside it, as DATA.old.
- *
- * The data directory is not changed before step 3.  After a failure or an interruption, the new directory is
- * removed and the restore starts again from step 1. */
+ * These steps are common to "pgmesh restore", a test restore and a new cluster (pg_rebuild.h).  PostgreSQL refuses all
+ * connections during the replay, and only pg_restore_backup_install() changes the data directory. */
 #ifndef PGMESH_NODE_PG_RESTORE_PG_RESTORE_BACKUP_H
 #define PGMESH_NODE_PG_RESTORE_PG_RESTORE_BACKUP_H
 
@@ -31,6 +27,15 @@ struct pg_restore_set {
         next_began; /* the start of the first backup that builds on it, and of the next full one */
 };
 
+/* The timeline that a replay follows. */
+struct pg_restore_target {
+    uint32_t timeline;
+    bool is_latest;        /* Nobody has chosen it. */
+    uint32_t newest;       /* the last one in the archive, before any major upgrade */
+    uint32_t discarded;    /* the last one that a restore on the way to `timeline` has ended, or 0 */
+    long long discarded_s; /* the time of that restore */
+};
+
 struct pg_restore_job {
     struct hand *h;
     struct pg_dir_copy copy;
@@ -52,8 +57,11 @@ struct pg_restore_job {
     bool is_copy; /* The result never replaces the data, so the replay is confined (pg_restore_confine.h). */
     bool is_dry_run; /* A copy that must fail where the real restore would. */
     bool checks_end; /* Only the archive can tell how far the replay must get (pg_restore_archive.h). */
-    lsn_t end;       /* where the replay has ended */
-    char commit[64]; /* the time of the last replayed transaction, or "" if there was none */
+    struct pg_restore_target followed; /* by the last replay */
+    bool is_off_history; /* That replay failed because its backup is not in the history of that timeline. */
+    bool is_interrupted; /* The last fetch or replay was killed. */
+    lsn_t end;           /* where the replay has ended */
+    char commit[64];     /* the time of the last replayed transaction, or "" if there was none */
     char why[PG_DETAIL_SIZE]; /* the error message, after a failure */
 };
 
@@ -98,10 +106,13 @@ void pg_restore_backup_log_end(const struct pg_restore_job *r, uint32_t timeline
  * the files behind the links could be removed with it. */
 void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c);
 
-/* Tells whether this member has bootstrap = restore, and has not been initialized yet. */
-bool pg_restore_backup_is_due(struct hand *h);
-/* Restores the backup for GOAL_INIT.  Returns OUTCOME_REACHED once PostgreSQL can be started on it. */
-enum pg_outcome pg_restore_backup(struct hand *h);
+/* Creates an empty directory for the restore, after removing what an interrupted attempt has left there. */
+bool pg_restore_backup_make_room(struct pg_restore_job *r, dir_id id);
+void pg_restore_backup_discard(struct pg_restore_job *r);
+/* Makes the new directory the data directory.  If `keep` is set, the old one is kept as DATA.old. */
+bool pg_restore_backup_install(struct pg_restore_job *r, bool keep);
+/* Tells whether a later restore has left the backup's timeline.  Otherwise the newer timeline may be a foreign one. */
+bool pg_restore_backup_is_discarded(struct pg_restore_job *r);
 
 /* This file exists in a data directory for as long as the server follows a primary outside the cluster. */
 #define PG_RESTORE_STANDBY_MARK "pgmesh.follows"

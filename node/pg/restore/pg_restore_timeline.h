@@ -18,15 +18,6 @@ struct pg_run;
 
 enum { PG_RESTORE_FETCH_COMMAND = 4096 };
 
-/* The timeline that a replay follows. */
-struct pg_restore_target {
-    uint32_t timeline;
-    bool is_latest;        /* Nobody has chosen it. */
-    uint32_t newest;       /* the last one in the archive, before any major upgrade */
-    uint32_t discarded;    /* the last one that a restore on the way to `timeline` has ended, or 0 */
-    long long discarded_s; /* the time of that restore */
-};
-
 /* Returns a --recovery_target_timeline option that keeps the recovery of the fetched backup off the timelines
  * of a later upgrade, or of a restore after the target time.
  * Returns NULL if there are none, or if the user has chosen a timeline.  Sets *target in either

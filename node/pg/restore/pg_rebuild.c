@@ -1,0 +1,157 @@
+#include "node/pg/restore/pg_rebuild.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/io/util/text.h"
+#include "node/pg/restore/pg_restore_choice.h"
+#include "node/pg/restore/pg_restore_files.h"
+#include "node/pg/restore/pg_restore_saved.h"
+#include "node/pg/restore/pg_restore_timeline.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_record.h"
+#include "node/pg/wal/pg_wal_reader.h"
+
+enum { KILL_WAIT_MS = 5000 };
+
+/* The last failure.  Only the worker thread uses it. */
+static struct {
+    bool failed;
+    instant at;
+    int64_t took_ms;
+    char why[PG_DETAIL_SIZE];
+} last;
+
+static bool make_data(struct pg_restore_job *r, struct pg_control *control)
+{
+    r->followed = (struct pg_restore_target){0};
+    r->is_off_history = false;
+    return pg_restore_backup_make_room(r, r->h->goal.dir) && pg_restore_saved_check_file(r) &&
+           pg_restore_backup_fetch(r) && (!r->to[0] || pg_restore_backup_reach(r)) &&
+           pg_restore_backup_replay(r, control);
+}
+
+/* pgBackRest takes its newest backup, even if that is of data that a restore has discarded. */
+static bool switch_backup(struct pg_restore_job *r)
+{
+    static struct pg_run run;
+    struct pg_control backup;
+
+    if (!pg_restore_backup_is_discarded(r) ||
+        !pg_restore_timeline_copy_history(r, r->followed.timeline, &run) ||
+        !pg_process_control_of(r->h, r->copy.fresh, &backup, NULL))
+        return false;
+
+    /* For a backup on a sibling timeline, PostgreSQL says only that WAL is missing. */
+    if (!(r->is_off_history ||
+          wal_reader_is_abandoned(r->copy.fresh, r->followed.timeline, backup.timeline, backup.lsn)) ||
+        !pg_restore_choose_ancestor(r, r->followed.timeline))
+        return false;
+
+    hand_progress(r->h, PG_GOAL_RUNNING,
+                  "starting again with an earlier backup, because a restore has discarded the newest");
+    pg_restore_backup_discard(r);
+    return true;
+}
+
+/* A restore to a time leaves later commits behind, which the next restore must be able to find. */
+static bool record_restore(struct pg_restore_job *r, const struct pg_control *made)
+{
+    const struct pg_data_id id = {made->system_id, made->data_id};
+    const char *fresh = r->copy.fresh;
+
+    if (r->to_us == 0 || r->followed.newest == 0)
+        return true;
+
+    hand_files_as_postgres(r->h, true);
+    bool is_written = pg_restores_mark_history(fresh, made->timeline, r->followed.newest) &&
+                      pg_restores_write(fresh, id, fresh, r->followed.timeline, "");
+    hand_files_as_postgres(r->h, false);
+    if (!is_written)
+        snprintf(r->why, sizeof r->why, "could not write to \"%.180s\": %s", fresh, strerror(errno));
+    return is_written;
+}
+
+static bool run_restore(struct pg_restore_job *r)
+{
+    struct pg_control control;
+    bool is_made = make_data(r, &control) || (switch_backup(r) && make_data(r, &control));
+
+    if (!is_made || !record_restore(r, &control) || !pg_restore_backup_install(r, true))
+        return false;
+    pg_restore_backup_log_end(r, control.timeline);
+    return true;
+}
+
+bool pg_rebuild_is_due(struct hand *h)
+{
+    return h->config->bootstrap == CONFIG_BOOTSTRAP_RESTORE &&
+           !pg_record_get(h->config->state_dir).is_created;
+}
+
+static enum pg_outcome take_restored(struct hand *h, const char *mark)
+{
+    struct data_record r = pg_record_get(h->config->state_dir);
+    r.owes_roles = r.is_created = true;
+    return pg_record_write(h->config->state_dir, &r) && unlink(mark) == 0
+               ? OUTCOME_REACHED
+               : hand_fail(h, "could not write to state_dir; check its free space and permissions");
+}
+
+/* Cleans up after a failed restore, and makes the next attempt wait as long as this one took.  A restore can take
+ * hours, and the pause gives the operator time to fix the cause. */
+static enum pg_outcome pause_after_failure(struct pg_restore_job *r, instant begun)
+{
+    fence_kill(&r->h->setup.fence, KILL_WAIT_MS);
+    if (!pg_dir_is_between(r->h))
+        pg_restore_backup_discard(r);
+    pg_process_look(r->h);
+    if (r->is_interrupted || hand_ends(r->h))
+        return OUTCOME_AGAIN;
+    last.failed = true;
+    last.at = fence_now();
+    last.took_ms = hand_ms_since(begun);
+    snprintf(last.why, sizeof last.why, "%s", r->why);
+    return hand_fail(r->h, "%s", r->why);
+}
+
+enum pg_outcome pg_rebuild_run(struct hand *h)
+{
+    static struct pg_restore_job r;
+    char mark[FILE_PATH_SIZE];
+    struct problem why = {0};
+
+    /* The mark shows that restored data are in place, and have only to be recorded. */
+    if (hand_path(mark, h->config->data_dir, PG_RESTORE_MARK) && access(mark, F_OK) == 0)
+        return take_restored(h, mark);
+
+    pid_t foreign = pg_process_foreign(h);
+    if (foreign)
+        return hand_fail(h, "process %d is using the data directory: stop it, and restart this member",
+                         (int)foreign);
+    if (pg_dir_is_fixed(h) && !pg_dir_is_empty(h))
+        return hand_fail(h, "the data directory is a mount point and is not empty: move its files elsewhere");
+    if (last.failed && hand_ms_since(last.at) < last.took_ms)
+        return hand_fail(h, "%s", last.why);
+
+    pg_restore_backup_reset(&r, h, h->config->restore_from);
+    r.saved_wal = h->config->restore_wal[0] ? h->config->restore_wal : NULL;
+    if (text_choice("latest", h->config->restore_to) != 0) {
+        if (!timestamp_parse(&r.to_us, h->config->restore_to, &why))
+            return hand_fail(h, "restore_to: %s", why.fact);
+        timestamp_print(r.to, r.to_us);
+    }
+    r.checks_end = !r.to[0];
+
+    instant begun = fence_now();
+    hand_phase(h, PG_BUSY);
+    if (!run_restore(&r))
+        return pause_after_failure(&r, begun);
+
+    last.failed = false;
+    pg_process_look(h);
+    return OUTCOME_AGAIN;
+}
