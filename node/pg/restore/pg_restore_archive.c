@@ -2,23 +2,17 @@
 
 #include <inttypes.h>
 #include <limits.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 
 #include "mesh/io/util/listing.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/restore/pg_restore_damage.h"
+#include "node/pg/restore/pg_restore_segment.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/wal/pg_wal_reader.h"
-
-/* PostgreSQL's XLogLongPageHeaderData, as far as we need it. */
-struct segment_header {
-    uint16_t magic, info;
-    uint32_t timeline;
-    lsn_t address;
-    uint32_t continued_bytes, padding;
-    uint64_t system_id;
-};
 
 /* A process runs one restore at a time, in one thread. */
 static struct archive {
@@ -28,11 +22,15 @@ static struct archive {
     char command[PG_RESTORE_FETCH_COMMAND];
     struct wal_timeline history[WAL_TIMELINES_MAX];
     int n_timelines;
+    uint32_t target; /* the last of them */
     bool is_noisy;   /* The command speaks of an outage even when it succeeds, or a file is merely missing. */
     bool has_failed; /* It has failed for another reason than a missing file, and is not run again. */
+    bool is_alarmist;             /* It speaks of damage even when a file is merely missing. */
+    bool has_damage;              /* The last file that it was asked for exists, but could not be unpacked. */
     char failure[PG_DETAIL_SIZE]; /* what it said about the last file that it did not deliver */
 
-    /* The last segment that the archive is known to hold, by its number.  0 means none. */
+    /* The replay must reach `end`, which lies in the segment `last`.  0 means that nothing is known. */
+    lsn_t end;
     uint64_t last;
     uint32_t last_timeline;
     bool is_from_old_data;
@@ -74,6 +72,7 @@ static bool fetch_file(const char *name)
     /* PostgreSQL itself gives up at a higher exit status. */
     enum { STATUS_MAX = 125 };
 
+    archive.has_damage = false;
     if (archive.has_failed)
         return false;
 
@@ -84,6 +83,7 @@ static bool fetch_file(const char *name)
         return true;
     }
 
+    archive.has_damage = pg_restore_damage_in_wal_file(archive.run.output) && !archive.is_alarmist;
     archive.has_failed = status < 0 || status > STATUS_MAX || (shows_outage && !archive.is_noisy);
     snprintf(archive.failure, sizeof archive.failure, "restore_command could not fetch %s: %.190s", name,
              archive.run.interrupted ? "it did not finish in time" : pg_run_first_error(&archive.run));
@@ -141,21 +141,54 @@ static bool fetch_segment(uint64_t segment)
     return fetch_file(name_segment(name, find_timeline(segment), segment));
 }
 
-/* Tells whether the archive has a segment that a replay is sure to get into.  It may deliver a file that is still empty,
- * or one that only continues a large record, whose end was never archived. */
-static bool has_segment(uint64_t segment)
+static void require_replay(uint32_t timeline, uint64_t segment, lsn_t end)
 {
-    struct segment_header header;
-    FILE *file = fetch_segment(segment) ? open_in_copy(PG_RESTORE_FETCHED) : NULL;
+    archive.last_timeline = timeline;
+    archive.last = segment;
+    archive.end = end;
+}
 
-    if (!file)
+/* Sets *end to the position that the fetched file requires, and tells whether it has the segment's header. */
+static bool examine_fetched(uint64_t segment, lsn_t *end)
+{
+    struct stat st;
+    FILE *file = open_in_copy(PG_RESTORE_FETCHED);
+    void *bytes = MAP_FAILED;
+
+    if (file && fstat(fileno(file), &st) == 0)
+        bytes = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fileno(file), 0);
+    if (file)
+        fclose(file);
+    if (bytes == MAP_FAILED)
         return false;
-    bool is_read = fread(&header, sizeof header, 1, file) == 1;
-    fclose(file);
 
-    return is_read && header.system_id == archive.backup.system_id &&
-           header.address == segment * archive.backup.segment_bytes &&
-           header.continued_bytes < archive.backup.segment_bytes / 2;
+    const struct pg_restore_segment fetched = {.system_id = archive.backup.system_id,
+                                               .start = segment * archive.backup.segment_bytes,
+                                               .segment_bytes = archive.backup.segment_bytes,
+                                               .bytes = bytes,
+                                               .size = (size_t)st.st_size};
+    bool is_genuine = pg_restore_segment_is_genuine(&fetched);
+
+    *end = pg_restore_segment_find_end(&fetched);
+    munmap(bytes, fetched.size);
+    return is_genuine;
+}
+
+/* Notes how far a segment requires the replay to get, and tells whether the search can go on from it.  A damaged one
+ * counts only for the former, because a broken command may make every name look like that. */
+static bool probe_segment(uint64_t segment)
+{
+    lsn_t end = 0;
+    bool is_delivered = fetch_segment(segment);
+
+    /* A command that fails on a damaged file may have written its beginning. */
+    bool is_genuine = !archive.has_failed && examine_fetched(segment, &end);
+    if (!is_delivered)
+        end = is_genuine || archive.has_damage ? segment * archive.backup.segment_bytes + 1 : 0;
+
+    if (end > archive.end)
+        require_replay(find_timeline(segment), segment, end);
+    return is_delivered && is_genuine && end != 0;
 }
 
 uint64_t pg_restore_archive_search(uint64_t first, bool (*has)(uint64_t segment))
@@ -231,8 +264,7 @@ static void consult_old_data(struct pg_restore_target target)
     if (!is_later)
         return;
 
-    archive.last = last;
-    archive.last_timeline = old.timeline;
+    require_replay(old.timeline, last, last * archive.backup.segment_bytes + 1);
     archive.is_from_old_data = true;
 }
 
@@ -248,6 +280,7 @@ static void learn_wording(uint64_t segment)
     pg_restore_timeline_fetch(archive.job, archive.command, name_segment(name, UNUSED_TIMELINE, segment),
                               &archive.run);
     archive.is_noisy = pg_restore_damage_is_outage(archive.run.output);
+    archive.is_alarmist = pg_restore_damage_in_wal_file(archive.run.output);
 }
 
 static bool find_last_segment(struct pg_restore_target target)
@@ -258,15 +291,18 @@ static bool find_last_segment(struct pg_restore_target target)
     /* The first segment shows what the command prints when it works. */
     learn_wording(first);
     fetch_segment(first);
+    archive.target = target.timeline;
     archive.n_timelines = read_history(target.timeline, archive.history);
     snprintf(name, sizeof name, "%08X.history", target.timeline + 1);
     bool seems_newest = target.is_latest && !fetch_file(name);
+    if (seems_newest && archive.has_damage)
+        return false;
 
-    archive.last = pg_restore_archive_search(first, has_segment);
-    archive.last_timeline = find_timeline(archive.last);
+    probe_segment(first);
+    uint64_t last = pg_restore_archive_search(first, probe_segment);
 
     /* The next timeline would begin in the segment that this one has left incomplete. */
-    if (seems_newest && fetch_file(name_segment(name, target.timeline + 1, archive.last + 1))) {
+    if (seems_newest && fetch_file(name_segment(name, target.timeline + 1, last + 1))) {
         snprintf(archive.failure, sizeof archive.failure, "the archive has %s, but lacks %08X.history", name,
                  target.timeline + 1);
         return false;
@@ -274,9 +310,8 @@ static bool find_last_segment(struct pg_restore_target target)
 
     /* The command must still work, or the search may have taken a silent failure for the end.  A backup that has its own
      * WAL can be newer than all of the archive, which then ends with the segment before it. */
-    if (archive.last > first)
-        return fetch_segment(archive.last);
-    archive.last = 0;
+    if (last > first)
+        return fetch_segment(last);
     return fetch_segment(first - 1) || fetch_segment(first);
 }
 
@@ -301,24 +336,29 @@ bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline)
     char name[WAL_NAME_SIZE];
     struct problem why = {0};
 
-    if (archive.last == 0)
+    if (archive.end == 0)
         return true;
 
-    /* The new timeline's parent is the one on which the replay has ended. */
+    /* The new timeline's parent is the one that the replay was to follow, even if it has ended before that began.  One
+     * that the survey did not know of may have left the archive's earlier. */
     int n = read_history(timeline, history);
-    uint32_t ended_on = n > 1 ? history[n - 2].id : 0;
-    if (ended_on > archive.last_timeline ||
-        (ended_on == archive.last_timeline && r->end > archive.last * archive.backup.segment_bytes))
+    uint32_t parent = n > 1 ? history[n - 2].id : 0;
+    bool is_unsurveyed = parent > archive.target && parent > archive.last_timeline;
+    if (is_unsurveyed || (parent >= archive.last_timeline && r->end >= archive.end))
         return true;
 
     uint64_t segment = r->end / archive.backup.segment_bytes;
-    bool is_delivered = fetch_segment(segment) && fetch_segment(segment + 1);
+    bool is_delivered = fetch_segment(segment) && (segment == archive.last || fetch_segment(segment + 1));
     name_segment(name, archive.last_timeline, archive.last);
     problem_fact(
         &why, "the replay ended at %X/%X, but %s %s: %s", LSN_ARGS(r->end),
         archive.is_from_old_data ? "the previous data directory has archived" : "the archive has", name,
         is_delivered ? "the WAL is damaged, or restore_command has failed for a while" : archive.failure);
-    return fail(why.fact);
+    if (!r->commit[0])
+        return fail(why.fact);
+
+    snprintf(r->why, sizeof r->why, "%.180s; the last transaction was at %.40s", why.fact, r->commit);
+    return false;
 }
 
 /* ---- after a failed replay ---- */
@@ -341,7 +381,7 @@ bool pg_restore_archive_blame_command(struct pg_restore_job *r, const char *rest
     pg_restore_timeline_drop_fetched(r);
 
     /* If a command that has delivered WAL merely lacks the next segment, the archive does end there. */
-    if (is_fetched || (has_delivered && !archive.has_failed))
+    if (is_fetched || (has_delivered && !archive.has_failed && !archive.has_damage))
         return false;
 
     r->is_damaged = r->is_damaged && !archive.has_failed;

@@ -8,9 +8,9 @@
 
 #include "node/pg/restore/pg_restore_timeline.h"
 
-/* Proves that restore_command delivers WAL, and finds the last segment that the archive is known to hold. */
+/* Proves that restore_command delivers WAL, and finds the end of the WAL that the archive is known to hold. */
 bool pg_restore_archive_survey(struct pg_restore_job *r, struct pg_restore_target target);
-/* Checks that the replay after the survey, which has begun `timeline`, got as far as that segment. */
+/* Checks that the replay after the survey, which has begun `timeline`, got that far. */
 bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline);
 
 /* After a replay that has run out of WAL, tells whether restore_command is the cause.  `restored` is the last file that

@@ -67,6 +67,17 @@ bool pg_restore_damage_in_replay(const char *output)
     return has_any(output, signs);
 }
 
+bool pg_restore_damage_in_wal_file(const char *output)
+{
+    /* These come from gzip, bzip2, xz, lz4 and zstd. */
+    static const char *const of_unpackers[] = {
+        "unexpected end of file", "invalid compressed data", "not in gzip format", "ends unexpectedly",
+        "Data integrity error",   "nexpected end of input",  "data is corrupt",    "Unfinished stream",
+        "Decompression error",    "premature end",           "Decoding error",     NULL};
+
+    return has_any(output, bad_contents) || has_any(output, of_unpackers);
+}
+
 bool pg_restore_damage_is_outage(const char *output)
 {
     /* rsync also reports a broken connection for a file that is merely missing. */
