@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "mesh/io/util/text.h"
@@ -28,6 +30,7 @@ static struct {
 static bool make_data(struct pg_restore_job *r, struct pg_control *control)
 {
     r->followed = (struct pg_restore_target){0};
+    r->restores.n = 0;
     r->is_off_history = false;
     return pg_restore_backup_make_room(r, r->h->goal.dir) && pg_restore_saved_check_file(r) &&
            pg_restore_backup_fetch(r) && (!r->to[0] || pg_restore_backup_reach(r)) &&
@@ -57,21 +60,24 @@ static bool switch_backup(struct pg_restore_job *r)
     return true;
 }
 
-/* A restore to a time leaves later commits behind, which the next restore must be able to find. */
+/* The next restore must be able to find the commits that earlier ones have left behind.  This one leaves some too, unless it
+ * has followed the newest timeline to its end. */
 static bool record_restore(struct pg_restore_job *r, const struct pg_control *made)
 {
     const struct pg_data_id id = {made->system_id, made->data_id};
     const char *fresh = r->copy.fresh;
+    uint32_t ended = MAX(MAX(r->followed.newest, r->followed.timeline), pg_restore_saved_find_timeline(r));
 
-    if (r->to_us == 0 || r->followed.newest == 0)
-        return true;
+    if (r->to_us != 0 || !r->followed.is_latest)
+        pg_restores_add(&r->restores, (struct pg_restores_entry){time(NULL), ended});
 
     hand_files_as_postgres(r->h, true);
-    bool is_written = pg_restores_mark_history(fresh, made->timeline, r->followed.newest) &&
-                      pg_restores_write(fresh, id, fresh, r->followed.timeline, "");
+    bool is_written = pg_restores_add_known(&r->restores, fresh, made->timeline) &&
+                      (r->restores.n == 0 || pg_restores_write(&r->restores, fresh, made->timeline, id, ""));
     hand_files_as_postgres(r->h, false);
     if (!is_written)
-        snprintf(r->why, sizeof r->why, "could not write to \"%.180s\": %s", fresh, strerror(errno));
+        snprintf(r->why, sizeof r->why, "could not record the restore in \"%.160s\": %s", fresh,
+                 strerror(errno));
     return is_written;
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "mesh/io/config/pgbackrest.h"
@@ -55,6 +56,13 @@ static bool begin_job(struct hand *h, const struct pg_dir_copy *c, const char *t
 }
 
 /* ---- the timeline -------------------------------------------------------------------------------------- */
+
+static bool read_restores(uint32_t present_timeline, struct problem *err)
+{
+    return pg_restores_add_known(&job.restores, job.copy.root, present_timeline) ||
+           problem_fact(err, "could not read " PG_RESTORES_FILE " or the timeline history in \"%s\"",
+                        job.copy.root);
+}
 
 /* Replays the WAL and starts a new timeline numbered at least `lowest`.  If `made` is NULL, the replay only reaches the
  * target. */
@@ -226,9 +234,10 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
         !pg_upgrade_survey_restore(h, &archive, wish->beside ? NULL : found, err))
         return false;
 
-    if (job.timeline == 0 && job.to_us != 0 &&
-        !pg_restores_find_timeline(h->config->data_dir, job.to_us, &job.timeline))
-        return problem_fact(err, "could not read \"%s/" PG_RESTORES_FILE "\"", h->config->data_dir);
+    if (!read_restores(archive.timeline, err))
+        return false;
+    if (job.timeline == 0 && job.to_us != 0)
+        job.timeline = pg_restores_find_timeline(&job.restores, job.to_us);
     if (job.timeline == 0)
         job.timeline = archive.timeline;
     json_object_set_new(found, "timeline", json_integer(job.timeline));
@@ -334,10 +343,14 @@ bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct
     reset_job(h, c);
     if (!pg_restore_files_remove_temporary(&job))
         return pg_restore_backup_explain(&job, err);
+
+    if (!read_restores(stopped->timeline, err))
+        return false;
+    pg_restores_add(&job.restores, (struct pg_restores_entry){time(NULL), stopped->timeline});
+
     hand_files_as_postgres(h, true);
     bool ok =
-        pg_restores_mark_history(c->fresh, made.timeline, stopped->timeline) &&
-        pg_restores_write(c->fresh, id, c->root, stopped->timeline, pg_upgrade_end_format(end, stopped));
+        pg_restores_write(&job.restores, c->fresh, made.timeline, id, pg_upgrade_end_format(end, stopped));
     hand_files_as_postgres(h, false);
     return ok || problem_fact(err, "could not write to \"%s\": %s", c->fresh, strerror(errno));
 }

@@ -53,7 +53,7 @@ static bool fail_restore(struct pg_restore_job *r, const char *format, ...)
     return false;
 }
 
-/* A compound literal could be built on the stack, and would take more than a third of the worker's. */
+/* A compound literal could be built on the stack, and would take much of the worker's. */
 void pg_restore_backup_reset(struct pg_restore_job *r, struct hand *h, const char *from)
 {
     memset(r, 0, sizeof *r);

@@ -10,6 +10,7 @@
 #include "mesh/io/util/timestamp.h"
 #include "node/pg/clone/pg_copy_runner.h"
 #include "node/pg/plan/pg_step.h"
+#include "node/pg/state/pg_restores.h"
 
 struct hand;
 struct pg_control;
@@ -58,6 +59,7 @@ struct pg_restore_job {
     bool is_dry_run; /* A copy that must fail where the real restore would. */
     bool checks_end; /* Only the archive can tell how far the replay must get (pg_restore_archive.h). */
     struct pg_restore_target followed; /* by the last replay */
+    struct pg_restores restores;       /* the earlier ones */
     bool is_off_history; /* That replay failed because its backup is not in the history of that timeline. */
     bool is_interrupted; /* The last fetch or replay was killed. */
     lsn_t end;           /* where the replay has ended */

@@ -155,6 +155,11 @@ bool pg_restore_saved_add(struct pg_restore_job *r, struct pg_run *run)
     return is_added || fail(r, &why);
 }
 
+uint32_t pg_restore_saved_find_timeline(const struct pg_restore_job *r)
+{
+    return r->saved_wal ? wal_saved_find_timeline(&saved, saved.end) : 0;
+}
+
 bool pg_restore_saved_check_end(struct pg_restore_job *r, uint32_t timeline)
 {
     struct problem why = {0};
@@ -162,7 +167,7 @@ bool pg_restore_saved_check_end(struct pg_restore_job *r, uint32_t timeline)
     if (!r->saved_wal || r->to[0])
         return true;
 
-    uint32_t last = wal_saved_find_timeline(&saved, saved.end);
+    uint32_t last = pg_restore_saved_find_timeline(r);
     lsn_t fork = wal_reader_find_fork(r->copy.fresh, timeline);
 
     if (fork < saved.end)

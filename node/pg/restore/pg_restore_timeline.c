@@ -25,14 +25,6 @@ enum {
 };
 enum history { HISTORY_ABSENT, HISTORY_OF_UPGRADE, HISTORY_ORDINARY };
 
-/* What the history files tell of earlier restores. */
-struct restores {
-    long long next_s;   /* the time of the first one after the target time, or 0 */
-    uint32_t at_target; /* the timeline that it has ended */
-    uint32_t discarded; /* the last timeline that one before the target has ended */
-    long long discarded_s;
-};
-
 #define PROGRAM "pgmesh.restore.node"
 
 /* Reads the setting `name` with "postgres -C" into run->output.  Returns false on failure or if it is empty. */
@@ -129,27 +121,11 @@ bool pg_restore_timeline_copy_history(struct pg_restore_job *r, uint32_t timelin
     return is_copied;
 }
 
-static void note_restore(struct restores *found, const char *line, int64_t to_us)
-{
-    long long wall_s;
-    uint32_t ended;
-
-    if (!pg_restores_parse_mark(line, &wall_s, &ended))
-        return;
-
-    if (to_us == 0 || wall_s <= to_us / 1000000) {
-        found->discarded = ended;
-        found->discarded_s = wall_s;
-    } else if (found->next_s == 0 || wall_s < found->next_s) {
-        found->next_s = wall_s;
-        found->at_target = ended;
-    }
-}
-
-/* Fetches the history file of `timeline` from the archive.  Returns HISTORY_OF_UPGRADE if it has the upgrade mark
- * and does not list `own`, the backup's timeline, as an ancestor.  Each ancestor's line begins with its number. */
+/* Fetches the history file of `timeline` from the archive, and lists the restores in it.  Returns HISTORY_OF_UPGRADE if it
+ * has the upgrade mark and does not list `own`, the backup's timeline, as an ancestor.  Each ancestor's line begins with
+ * its number. */
 static enum history fetch_history(struct pg_restore_job *r, const char *command, uint32_t timeline,
-                                  uint32_t own, struct restores *restores, struct pg_run *run)
+                                  uint32_t own, struct pg_restores *restores, struct pg_run *run)
 {
     char name[WAL_NAME_SIZE], path[PATH_MAX], line[1024];
     bool has_mark = false, lists_own = false;
@@ -162,16 +138,47 @@ static enum history fetch_history(struct pg_restore_job *r, const char *command,
     FILE *file = fopen(name_fetched(r, path), "re");
     hand_files_as_postgres(r->h, false);
 
-    restores->discarded = 0;
+    restores->n = 0;
     while (file && fgets(line, sizeof line, file)) {
         line[strcspn(line, "\n")] = '\0';
         has_mark = has_mark || strcmp(line, PG_RESTORE_UPGRADE_MARK) == 0;
         lists_own = lists_own || strtoul(line, NULL, 10) == own;
-        note_restore(restores, line, r->to_us);
+        pg_restores_add_history(restores, line);
     }
     if (file)
         fclose(file);
     return has_mark && !lists_own ? HISTORY_OF_UPGRADE : HISTORY_ORDINARY;
+}
+
+/* Reads the history files after the backup's timeline, up to `limit` or the first that is missing, and adds their restores
+ * to the job's.  Returns the last timeline that has such a file. */
+static uint32_t read_histories(struct pg_restore_job *r, const char *command, uint32_t own, uint32_t limit,
+                               struct pg_restore_target *chosen, struct pg_run *run)
+{
+    static struct pg_restores listed;
+    const int64_t to_us = r->to_us != 0 ? r->to_us : INT64_MAX;
+    uint32_t last = own;
+
+    for (chosen->newest = own; last < limit; last++) {
+        enum history history = fetch_history(r, command, last + 1, own, &listed, run);
+        if (history == HISTORY_ABSENT)
+            break;
+        if (history != HISTORY_ORDINARY)
+            continue;
+
+        chosen->newest = last + 1;
+        for (int i = 0; i < listed.n; i++)
+            pg_restores_add(&r->restores, listed.of[i]);
+
+        /* Only the file's own restores count here, because a foreign timeline does not descend from the others. */
+        if (pg_restores_find_timeline(&r->restores, to_us) == 0) {
+            chosen->discarded = listed.n > 0 ? listed.of[listed.n - 1].ended : 0;
+            chosen->discarded_s = listed.n > 0 ? listed.of[listed.n - 1].wall_s : 0;
+        }
+    }
+
+    pg_restore_timeline_drop_fetched(r);
+    return last;
 }
 
 /* PostgreSQL's user may be unable to reach this program where it is, and then gets a copy. */
@@ -242,28 +249,18 @@ const char *pg_restore_timeline_choose(struct pg_restore_job *r, struct pg_resto
     uint32_t named = (uint32_t)strtoul(run->output, NULL, 0);
     *chosen = (struct pg_restore_target){.timeline = named ? named : backup.timeline,
                                          .is_latest = strcmp(run->output, "latest") == 0};
-    if (!chosen->is_latest || !pg_restore_timeline_ask_command(r, command, run))
+    if (!pg_restore_timeline_ask_command(r, command, run))
         return NULL;
 
-    struct restores restores = {0};
-    uint32_t last = backup.timeline;
-    for (chosen->newest = last; last - backup.timeline < TIMELINES_MAX; last++) {
-        enum history history = fetch_history(r, command, last + 1, backup.timeline, &restores, run);
-        if (history == HISTORY_ABSENT)
-            break;
-        if (history != HISTORY_ORDINARY)
-            continue;
+    /* The timelines after one that the user has chosen may be foreign. */
+    uint32_t limit = chosen->is_latest ? backup.timeline + TIMELINES_MAX : chosen->timeline;
+    uint32_t last = read_histories(r, command, backup.timeline, limit, chosen, run);
+    if (!chosen->is_latest)
+        return NULL;
 
-        chosen->newest = last + 1;
-        if (restores.next_s == 0) {
-            chosen->discarded = restores.discarded;
-            chosen->discarded_s = restores.discarded_s;
-        }
-    }
-    pg_restore_timeline_drop_fetched(r);
-
-    bool is_discarded = restores.at_target >= backup.timeline && restores.at_target < chosen->newest;
-    uint32_t target = is_discarded ? restores.at_target : chosen->newest;
+    uint32_t at_target = r->to_us != 0 ? pg_restores_find_timeline(&r->restores, r->to_us) : 0;
+    bool is_discarded = at_target >= backup.timeline && at_target < chosen->newest;
+    uint32_t target = is_discarded ? at_target : chosen->newest;
     chosen->timeline = target;
     if (target == last)
         return NULL;

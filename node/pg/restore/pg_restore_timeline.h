@@ -21,7 +21,7 @@ enum { PG_RESTORE_FETCH_COMMAND = 4096 };
 /* Returns a --recovery_target_timeline option that keeps the recovery of the fetched backup off the timelines
  * of a later upgrade, or of a restore after the target time.
  * Returns NULL if there are none, or if the user has chosen a timeline.  Sets *target in either
- * case.  Only the worker thread calls this. */
+ * case, and adds the restores that the archive tells of to r->restores.  Only the worker thread calls this. */
 const char *pg_restore_timeline_choose(struct pg_restore_job *r, struct pg_restore_target *target,
                                        struct pg_run *run);
 

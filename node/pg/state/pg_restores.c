@@ -5,25 +5,33 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "mesh/io/util/file.h"
 
 /* Archives contain this text, so it must never change. */
 #define MARK "# a restore at %lld ended timeline %u\n"
 
-static char *read_file(const char *data_dir)
+enum { HISTORY_NAME_SIZE = 32 };
+
+/* A history file may name a restore point in any encoding. */
+static char *read_file(const char *data_dir, const char *name)
 {
     char path[FILE_PATH_SIZE];
+    int rules = FILE_ITSELF | FILE_ANYBODYS | (strcmp(name, PG_RESTORES_FILE) == 0 ? FILE_TEXT : 0);
+
     errno = ENAMETOOLONG;
-    return file_path(path, data_dir, PG_RESTORES_FILE)
-               ? file_read(path, FILE_TEXT | FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL)
-               : NULL;
+    return file_path(path, data_dir, name) ? file_read(path, rules, FILE_TEXT_MAX, NULL, NULL) : NULL;
+}
+
+static const char *name_history(char name[static HISTORY_NAME_SIZE], uint32_t timeline)
+{
+    snprintf(name, HISTORY_NAME_SIZE, "pg_wal/%08X.history", timeline);
+    return name;
 }
 
 bool pg_restores_read_id(const char *data_dir, struct pg_data_id *out)
 {
-    char *text = read_file(data_dir), *at = text;
+    char *text = read_file(data_dir, PG_RESTORES_FILE), *at = text;
     *out = (struct pg_data_id){0};
     if (!text)
         return errno == ENOENT;
@@ -33,54 +41,118 @@ bool pg_restores_read_id(const char *data_dir, struct pg_data_id *out)
     return out->system_id != 0 && out->data_id != 0;
 }
 
-bool pg_restores_find_timeline(const char *data_dir, int64_t wall_us, uint32_t *timeline)
+void pg_restores_add(struct pg_restores *list, struct pg_restores_entry entry)
 {
-    char *text = read_file(data_dir);
+    for (int i = 0; i < list->n; i++)
+        if (list->of[i].wall_s == entry.wall_s && list->of[i].ended == entry.ended)
+            return;
 
-    *timeline = 0;
+    if (list->n == PG_RESTORES_MAX) {
+        if (entry.wall_s < list->of[0].wall_s)
+            return;
+        memmove(list->of, list->of + 1, (size_t)--list->n * sizeof entry);
+    }
+
+    int at = list->n++;
+    for (; at > 0 && list->of[at - 1].wall_s > entry.wall_s; at--)
+        list->of[at] = list->of[at - 1];
+    list->of[at] = entry;
+}
+
+static void add_lines(struct pg_restores *list, const char *text, bool is_history)
+{
+    struct pg_restores_entry entry;
+    char line[80];
+
+    for (const char *at = text; *at; at += *at == '\n') {
+        int n = (int)strcspn(at, "\n");
+
+        snprintf(line, sizeof line, "%.*s", n, at);
+        if (sscanf(line, is_history ? MARK : "%lld %u", &entry.wall_s, &entry.ended) == 2)
+            pg_restores_add(list, entry);
+        at += n;
+    }
+}
+
+void pg_restores_add_history(struct pg_restores *list, const char *text)
+{
+    add_lines(list, text, true);
+}
+
+bool pg_restores_add_known(struct pg_restores *list, const char *data_dir, uint32_t timeline)
+{
+    char name[HISTORY_NAME_SIZE];
+
+    char *text = read_file(data_dir, PG_RESTORES_FILE);
+    if (!text && errno != ENOENT)
+        return false;
+    if (text)
+        add_lines(list, text + strcspn(text, "\n"), false);
+    free(text);
+
+    /* A standby that was cloned from an older backup has that backup's file, but the present history. */
+    text = read_file(data_dir, name_history(name, timeline));
     if (!text)
         return errno == ENOENT;
-
-    for (char *at = strchr(text, '\n'); at && *timeline == 0; at = strchr(at, '\n'))
-        if (strtoll(at + 1, &at, 10) > wall_us / 1000000)
-            *timeline = (uint32_t)strtoul(at, &at, 10);
+    pg_restores_add_history(list, text);
     free(text);
     return true;
 }
 
-bool pg_restores_write(const char *fresh, struct pg_data_id id, const char *data_dir, uint32_t timeline,
+int pg_restores_count_until(const struct pg_restores *list, int64_t wall_us)
+{
+    int n = 0;
+
+    while (n < list->n && list->of[n].wall_s <= wall_us / 1000000)
+        n++;
+    return n;
+}
+
+uint32_t pg_restores_find_timeline(const struct pg_restores *list, int64_t wall_us)
+{
+    int next = pg_restores_count_until(list, wall_us);
+
+    return next < list->n ? list->of[next].ended : 0;
+}
+
+static bool write_list(const struct pg_restores *list, const char *fresh, struct pg_data_id id,
                        const char *end)
 {
-    char path[FILE_PATH_SIZE], *text = NULL, *before = read_file(data_dir);
-    if (!before && errno != ENOENT)
-        return false;
-
-    const char *earlier = before && strchr(before, '\n') ? strchr(before, '\n') + 1 : "";
+    char path[FILE_PATH_SIZE], *text = NULL;
     size_t n = 0;
     FILE *f = open_memstream(&text, &n);
-    bool ok = f && fprintf(f, "%" PRIu64 " %" PRIu64 "\n%.*s%lld %u\n%s", id.system_id, id.data_id,
-                           (int)strcspn(earlier, "#"), earlier, (long long)time(NULL), timeline, end) > 0;
-    ok = f && fclose(f) == 0 && ok && file_path(path, fresh, PG_RESTORES_FILE) &&
+    if (!f)
+        return false;
+
+    bool ok = fprintf(f, "%" PRIu64 " %" PRIu64 "\n", id.system_id, id.data_id) > 0;
+    for (int i = 0; ok && i < list->n; i++)
+        ok = fprintf(f, "%lld %u\n", list->of[i].wall_s, list->of[i].ended) > 0;
+    ok = ok && fputs(end, f) >= 0;
+
+    ok = fclose(f) == 0 && ok && file_path(path, fresh, PG_RESTORES_FILE) &&
          file_replace(path, text, n, 0640, NULL);
-    free(before);
     free(text);
     return ok;
 }
 
-bool pg_restores_mark_history(const char *fresh, uint32_t begun, uint32_t ended)
+static bool mark_history(const struct pg_restores *list, const char *fresh, uint32_t begun)
 {
-    char name[32], path[FILE_PATH_SIZE];
+    char name[HISTORY_NAME_SIZE], path[FILE_PATH_SIZE], mark[80];
+    char *inherited = read_file(fresh, name_history(name, begun));
+    FILE *file = inherited && file_path(path, fresh, name) ? fopen(path, "ae") : NULL;
+    bool ok = file != NULL;
 
-    snprintf(name, sizeof name, "pg_wal/%08X.history", begun);
-    FILE *file = file_path(path, fresh, name) ? fopen(path, "ae") : NULL;
-    if (!file)
-        return false;
+    for (int i = 0; ok && i < list->n; i++) {
+        snprintf(mark, sizeof mark, MARK, list->of[i].wall_s, list->of[i].ended);
+        ok = strstr(inherited, mark) || fputs(mark, file) >= 0;
+    }
 
-    bool is_written = fprintf(file, MARK, (long long)time(NULL), ended) > 0;
-    return fclose(file) == 0 && is_written;
+    free(inherited);
+    return file && fclose(file) == 0 && ok;
 }
 
-bool pg_restores_parse_mark(const char *line, long long *wall_s, uint32_t *ended)
+bool pg_restores_write(const struct pg_restores *list, const char *fresh, uint32_t begun,
+                       struct pg_data_id id, const char *end)
 {
-    return sscanf(line, MARK, wall_s, ended) == 2;
+    return mark_history(list, fresh, begun) && write_list(list, fresh, id, end);
 }

@@ -22,6 +22,7 @@
 #include "node/pg/warm/pg_warm_cache.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* The stored inputs describe this directory, or they would be discarded at their first field. */
@@ -139,7 +140,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(!postmaster_pid_read(directory, &postmaster) || postmaster.pid > 0);
     if (pg_restores_read_id(directory, &id))
         assert(id.system_id != 0 && id.data_id != 0);
-    pg_restores_find_timeline(directory, 0, &(uint32_t){0});
+
+    static struct pg_restores restores;
+    restores.n = 0;
+    pg_restores_add_known(&restores, directory, 1);
+    char *history = file_path(path, directory, PG_RESTORES_FILE)
+                        ? file_read(path, FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL)
+                        : NULL;
+    pg_restores_add_history(&restores, history ? history : "");
+    free(history);
+
     list_store_find_accepted(hash, directory);
     return 0;
 }
