@@ -27,14 +27,47 @@ static struct {
     char why[PG_DETAIL_SIZE];
 } last;
 
+/* Tells whether the copy's pg_control shows that the old cluster allowed more prepared transactions than we knew.  Neither
+ * a replay nor a primary can start without room for those that are open. */
+static bool learn_max_prepared(struct pg_restore_job *r)
+{
+    struct pg_control control;
+
+    if (!pg_process_control_of(r->h, r->copy.fresh, &control, NULL) ||
+        control.max_prepared <= r->max_prepared)
+        return false;
+    r->max_prepared = control.max_prepared;
+    return true;
+}
+
 static bool make_data(struct pg_restore_job *r, struct pg_control *control)
 {
     r->followed = (struct pg_restore_target){0};
     r->restores.n = 0;
     r->is_off_history = false;
-    return pg_restore_backup_make_room(r, r->h->goal.dir) && pg_restore_saved_check_file(r) &&
-           pg_restore_backup_fetch(r) && (!r->to[0] || pg_restore_backup_reach(r)) &&
-           pg_restore_backup_replay(r, control);
+    if (!pg_restore_backup_make_room(r, r->h->goal.dir) || !pg_restore_saved_check_file(r) ||
+        !pg_restore_backup_fetch(r))
+        return false;
+
+    learn_max_prepared(r);
+    if (!pg_restore_files_allow_prepared(r))
+        return false;
+
+    /* The backup is fetched again if the target cuts a DROP in two. */
+    if (r->to[0] && !(pg_restore_backup_reach(r) && (!r->stop[0] || pg_restore_files_allow_prepared(r))))
+        return false;
+    return pg_restore_backup_replay(r, control);
+}
+
+/* The limit may have been raised after the backup, which the failed replay has then recorded in pg_control. */
+static bool raise_max_prepared(struct pg_restore_job *r)
+{
+    if (!strstr(r->why, "maximum number of prepared transactions") || !learn_max_prepared(r))
+        return false;
+
+    hand_progress(r->h, PG_GOAL_RUNNING, "starting again with a higher max_prepared_transactions");
+    pg_restore_backup_discard(r);
+    return true;
 }
 
 /* pgBackRest takes its newest backup, even if that is of data that a restore has discarded. */
@@ -84,9 +117,12 @@ static bool record_restore(struct pg_restore_job *r, const struct pg_control *ma
 static bool run_restore(struct pg_restore_job *r)
 {
     struct pg_control control;
-    bool is_made = make_data(r, &control) || (switch_backup(r) && make_data(r, &control));
 
-    if (!is_made || !record_restore(r, &control) || !pg_restore_backup_install(r, true))
+    while (!make_data(r, &control))
+        if (!raise_max_prepared(r) && !switch_backup(r))
+            return false;
+
+    if (!record_restore(r, &control) || !pg_restore_backup_install(r, true))
         return false;
     pg_restore_backup_log_end(r, control.timeline);
     return true;

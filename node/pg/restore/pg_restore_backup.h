@@ -60,6 +60,7 @@ struct pg_restore_job {
     bool checks_end; /* Only the archive can tell how far the replay must get (pg_restore_archive.h). */
     struct pg_restore_target followed; /* by the last replay */
     struct pg_restores restores;       /* the earlier ones */
+    uint32_t max_prepared;             /* for a new cluster, the old one's max_prepared_transactions */
     bool is_off_history; /* That replay failed because its backup is not in the history of that timeline. */
     bool is_interrupted; /* The last fetch or replay was killed. */
     lsn_t end;           /* where the replay has ended */

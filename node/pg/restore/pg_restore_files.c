@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -61,6 +62,30 @@ static bool prepare(const struct pg_restore_job *r, const void *conf, struct pro
 bool pg_restore_files_prepare(struct pg_restore_job *r, const char *conf)
 {
     return pg_restore_step_run(r, prepare, conf);
+}
+
+static bool allow_prepared(const struct pg_restore_job *r, const void *unused, struct problem *err)
+{
+    char *before = file_read("postgresql.conf", FILE_ANYBODYS, FILE_TEXT_MAX, NULL, err), *after;
+
+    (void)unused;
+    if (!before && errno != ENOENT)
+        return false;
+
+    int n = asprintf(&after, "%s\nmax_prepared_transactions = %u # as in the restored cluster\n",
+                     before ? before : "", (unsigned)r->max_prepared);
+    free(before);
+    if (n < 0)
+        return problem_fact(err, "out of memory");
+
+    bool is_written = pg_restore_step_write("postgresql.conf", after, err);
+    free(after);
+    return is_written;
+}
+
+bool pg_restore_files_allow_prepared(struct pg_restore_job *r)
+{
+    return r->max_prepared == 0 || pg_restore_step_run(r, allow_prepared, NULL);
 }
 
 static bool add_histories(const struct pg_restore_job *r, const void *lowest, struct problem *err)

@@ -11,6 +11,8 @@
 
 /* Checks the copy's links (pg_restore_links.h), and writes recovery.signal and the configuration `conf` for the replay. */
 bool pg_restore_files_prepare(struct pg_restore_job *r, const char *conf);
+/* Appends r->max_prepared, unless it is 0, to the copy's postgresql.conf.  Every setting of the new cluster overrides that. */
+bool pg_restore_files_allow_prepared(struct pg_restore_job *r);
 
 /* Copies this server's timeline history files, and creates empty ones for the timelines between r->timeline and `lowest`.
  * PostgreSQL chooses the first timeline that has no history file in pg_wal or the archive. */

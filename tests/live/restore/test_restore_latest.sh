@@ -7,11 +7,19 @@ archive=$work/archive base=$work/store/base
 install -d -o postgres "$archive" "$work/store"
 options=(--durability async --set initdb_options=--wal-segsize=1 --set 'pg_hba=local replication postgres peer'
     --set pg.archive_mode=on --set "pg.archive_command=cp %p $archive/part && mv $archive/part $archive/%f")
-live_cluster "${options[@]}"
+live_cluster "${options[@]}" --set pg.max_prepared_transactions=1
 
 pay() { sql db1 'INSERT INTO payment SELECT generate_series(1, 1000); SELECT pg_walfile_name(pg_current_wal_insert_lsn())'; sql db1 'SELECT FROM pg_switch_wal()'; }
+prepare() { sql db1 "BEGIN; INSERT INTO payment VALUES (0); PREPARE TRANSACTION '$1'"; } # name
 sql db1 'CREATE TABLE payment (id int)'
+prepare early
 must 'a base backup with its own WAL is taken' as_postgres "$PG_BIN/pg_basebackup" -h "$work/db1" -D "$base" -c fast -N
+
+# The WAL needs room for more prepared transactions than the backup shows.  The new clusters are configured for none.
+stop db1
+sed -i 's/^\(pg.max_prepared_transactions *= *\)1/\12/' "$work/mesh/db1/node.conf"
+start db1
+must 'a second transaction is prepared' eval 'await 60 primary_is db1 && await 20 prepare late'
 pay >/dev/null
 middle=$(pay | head -n 1)
 must 'the archive keeps up' await 30 test -e "$archive/$middle"
@@ -58,11 +66,19 @@ chmod 0 "$archive/$last"
 expect 'so does a segment that cannot be read' rebuild_says "could not fetch $last.*Permission denied" "$fetch"
 chmod 600 "$archive/$last"
 
+cp "$archive/$last" "$work/store/damaged"
+printf 'DAMAGED!' | dd of="$work/store/damaged" bs=1 seek=20000 conv=notrunc status=none
+chmod 644 "$work/store/damaged"
+expect 'so does damage within the last segment' \
+    rebuild_says "the archive has $last: .*damaged" "case %f in $last) cp $work/store/damaged %p ;; *) $fetch ;; esac"
+
 must 'a sound command starts the restore, however it reports a missing file' \
     rebuild "$fetch 2>/dev/null || { echo %f: not found, AccessDenied; exit 1; }"
 must '... and a primary' await 60 primary_is db1
 expect '... with every payment' [ "$(sql db1 'SELECT count(*) FROM payment')" = 3000 ]
-expect '... which says where the replay ended' grep -qa 'restored the backup up to WAL position 0/' "$work/log/db1.log"
+expect '... and both prepared transactions' sql db1 "COMMIT PREPARED 'early'"
+expect '... of which the later one is rolled back' sql db1 "ROLLBACK PREPARED 'late'"
+expect 'the log says where the replay ended' grep -qa 'restored the backup up to WAL position 0/' "$work/log/db1.log"
 must 'the cluster is stopped again' stop db1
 expect 'a backup can be restored without any archive' rebuild_says 'restored the backup' false
 exit "$failed"
