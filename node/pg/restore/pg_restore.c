@@ -190,6 +190,49 @@ static bool fetch(const struct pg_control *present, struct problem *err)
     return problem_hint(err, "Specify another backup with --from.");
 }
 
+/* Fetches the best backup of pgBackRest whose files are intact.  If there is none, `err` tells of the last one's damage. */
+static bool fetch_chosen(const struct pg_upgrade_archive *archive, const struct pg_control *present,
+                         struct problem *err)
+{
+    static char command[COMMAND_SIZE];
+    struct problem damage = {0};
+
+    job.from = command;
+    job.choice.may_go_back = job.to[0] || job.timeline == archive->timeline;
+    if (!pg_restore_derive_command(&job, command, archive->command, err))
+        return false;
+
+    while (!fetch(present, &damage)) {
+        if (!job.is_damaged || !pg_restore_choice_reject(&job.choice) ||
+            !pg_restore_backup_start_over(&job) ||
+            !pg_restore_derive_command(&job, command, archive->command, NULL)) {
+            *err = damage;
+            return false;
+        }
+        damage = (struct problem){0};
+    }
+    return true;
+}
+
+static void report_flawed(json_t *found)
+{
+    pg_upgrade_survey_add(
+        found, true,
+        "Run \"pgbackrest info --set=LABEL\" for the affected files, and check them with pg_amcheck.",
+        "the base backup %s has damaged pages, which the restored data may contain", job.choice.label);
+}
+
+/* Adds to the error of a replay that may have failed only because its backup is an earlier one. */
+static bool offer_avoided(struct problem *err)
+{
+    if (!job.choice.avoided[0] || err->hint[0])
+        return false;
+    return problem_hint(err,
+                        "To use the later backup in spite of its damaged pages, add --from \"pgbackrest "
+                        "--stanza=NAME --pg1-path=%%d --set=%s restore\".",
+                        job.choice.avoided);
+}
+
 static bool check_position(const struct pg_upgrade_archive *archive, struct problem *err)
 {
     lsn_t target;
@@ -222,7 +265,6 @@ static bool reach_target(struct problem *err)
 
 static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *found, struct problem *err)
 {
-    static char command[COMMAND_SIZE];
     struct pg_upgrade_archive archive;
     struct pg_control present, made;
     struct hand *h = job.h;
@@ -242,11 +284,14 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
         job.timeline = archive.timeline;
     json_object_set_new(found, "timeline", json_integer(job.timeline));
 
-    job.from = wish->from[0] ? wish->from : command;
+    job.from = wish->from;
     if (!check_position(&archive, err) ||
-        (!wish->from[0] && !pg_restore_derive_command(&job, command, archive.command, err)) ||
-        !fetch(&present, err) || !reach_target(err))
+        !(wish->from[0] ? fetch(&present, err) : fetch_chosen(&archive, &present, err)))
         return false;
+    if (!reach_target(err))
+        return offer_avoided(err);
+    if (job.choice.is_flawed)
+        report_flawed(found);
 
     if (!rehearse) {
         if (!pg_restore_origin_note_repository(h, job.set.repository))

@@ -426,6 +426,14 @@ bool pg_restore_backup_make_room(struct pg_restore_job *r, dir_id id)
            fail_restore(r, "could not create \"%s\": %s", r->copy.fresh, strerror(errno));
 }
 
+bool pg_restore_backup_start_over(struct pg_restore_job *r)
+{
+    dir_id id = r->copy.wal[0] ? strtoull(strrchr(r->copy.wal, '-') + 1, NULL, 16) : 0;
+
+    pg_restore_backup_discard(r);
+    return pg_restore_backup_make_room(r, id);
+}
+
 bool pg_restore_backup_fetch(struct pg_restore_job *r)
 {
     r->runner.owns_links = false;
@@ -473,9 +481,7 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
             scan.statement, r->stop);
 
     tell(r->h, true, "starting again, to stop before a DROP that had not committed at the target", "");
-    dir_id id = r->copy.wal[0] ? strtoull(strrchr(r->copy.wal, '-') + 1, NULL, 16) : 0;
-    pg_restore_backup_discard(r);
-    return pg_restore_backup_make_room(r, id) && pg_restore_backup_fetch(r);
+    return pg_restore_backup_start_over(r) && pg_restore_backup_fetch(r);
 }
 
 bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *control)

@@ -28,6 +28,18 @@ struct pg_restore_set {
         next_began; /* the start of the first backup that builds on it, and of the next full one */
 };
 
+/* What "pgmesh restore" has chosen among the backups of pgBackRest.  A flawed backup has pages with wrong checksums. */
+enum { PG_RESTORE_LABEL_SIZE = 64, PG_RESTORE_REJECTED_MAX = 8 };
+struct pg_restore_choice {
+    bool may_go_back; /* An earlier backup may be used, because a gap in its WAL would fail the replay. */
+    char label[PG_RESTORE_LABEL_SIZE];
+    bool is_flawed;
+    char avoided[PG_RESTORE_LABEL_SIZE]; /* the newest backup, if it was passed over as flawed */
+    int n_rejected;
+    char rejected[PG_RESTORE_REJECTED_MAX]
+                 [PG_RESTORE_LABEL_SIZE]; /* how the labels of damaged backups begin */
+};
+
 /* The timeline that a replay follows. */
 struct pg_restore_target {
     uint32_t timeline;
@@ -48,6 +60,7 @@ struct pg_restore_job {
     int64_t to_us;             /* the target time in microseconds, or 0 if `to` is not a time */
     bool by_position;
     bool is_damaged; /* The failure lies in the backup or the archive, and not in this host or its network. */
+    struct pg_restore_choice choice;
     struct pg_restore_set set; /* of the backup that a derived command fetches */
     int64_t since_us;          /* For a test restore, when the backup to be tested began. */
     lsn_t tested_lsn;          /* It began before this position; 0: that is not known. */
@@ -112,6 +125,8 @@ void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c);
 /* Creates an empty directory for the restore, after removing what an interrupted attempt has left there. */
 bool pg_restore_backup_make_room(struct pg_restore_job *r, dir_id id);
 void pg_restore_backup_discard(struct pg_restore_job *r);
+/* Replaces the new directory with an empty one. */
+bool pg_restore_backup_start_over(struct pg_restore_job *r);
 /* Makes the new directory the data directory.  If `keep` is set, the old one is kept as DATA.old. */
 bool pg_restore_backup_install(struct pg_restore_job *r, bool keep);
 /* Tells whether a later restore has left the backup's timeline.  Otherwise the newer timeline may be a foreign one. */

@@ -24,6 +24,8 @@ struct backup {
     uint32_t timeline;
     lsn_t start, end; /* 0 if pgBackRest is too old to report them */
     json_int_t bytes;
+    int database;  /* This number is local to the repository, and changes with a major upgrade. */
+    int is_flawed; /* pgBackRest has seen a page with a wrong checksum. */
 };
 
 /* In the arguments, $3 stands for `path`, and $4 for the present data directory. */
@@ -71,8 +73,10 @@ static bool read_backup(json_t *json, struct backup *b)
     b->began_s = began;
     json_unpack(json, "{s:{s:i}}", "database", "repo-key", &b->repository);
     json_unpack(json, "{s:{s:I}}", "info", "size", &b->bytes);
+    json_unpack(json, "{s:{s:i}}", "database", "id", &b->database);
+    json_unpack(json, "{s:b}", "error", &b->is_flawed);
     size_t n = strspn(b->label, "0123456789-_FDI");
-    return b->label[n] == '\0' && n < PG_RESTORE_CHOICE_SIZE / 2 && sscanf(segment, "%8x", &b->timeline) == 1;
+    return b->label[n] == '\0' && n < PG_RESTORE_LABEL_SIZE && sscanf(segment, "%8x", &b->timeline) == 1;
 }
 
 /* Like pgBackRest, this accepts only a backup that ended in an earlier second than the target. */
@@ -213,41 +217,138 @@ static void drop_history(const struct pg_restore_job *job)
     hand_files_as_postgres(job->h, false);
 }
 
+/* Returns the system identifier of the data in a backup, or 0. */
+static json_int_t find_system(const json_t *stanza, const struct backup *b)
+{
+    json_t *databases = json_object_get(stanza, "db");
+
+    for (size_t i = 0; i < json_array_size(databases); i++) {
+        int id = 0, repository = 0;
+        json_int_t system = 0;
+
+        json_unpack(json_array_get(databases, i), "{s:i,s?i,s:I}", "id", &id, "repo-key", &repository,
+                    "system-id", &system);
+        if (id == b->database && repository == b->repository)
+            return system;
+    }
+    return 0;
+}
+
+static bool is_rejected(const struct pg_restore_choice *choice, const char *label)
+{
+    for (int i = 0; i < choice->n_rejected; i++)
+        if (strncmp(label, choice->rejected[i], strlen(choice->rejected[i])) == 0)
+            return true;
+    return false;
+}
+
+/* Among the backups in the history of a timeline, these are of interest.  A missing one has no label. */
+struct candidates {
+    bool is_listed; /* There is any backup at all. */
+    struct backup oldest;
+    struct backup newest; /* before the target, as are the next two */
+    struct backup unrejected, sound;
+};
+
+static void keep_newer(struct backup *kept, const struct backup *b)
+{
+    if (b->ended_us >= kept->ended_us)
+        *kept = *b;
+}
+
+/* `history` is a data directory with the history file of `timeline`. */
+static struct candidates find_candidates(const struct pg_restore_job *job, const json_t *stanza,
+                                         const char *history, uint32_t timeline)
+{
+    json_t *backups = json_object_get(stanza, "backup");
+    struct candidates found = {0};
+    struct backup b;
+
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        if (!read_backup(json_array_get(backups, i), &b))
+            continue;
+        found.is_listed = true;
+        if (wal_reader_is_abandoned(history, timeline, b.timeline, b.end))
+            continue;
+
+        if (found.oldest.label == NULL || b.ended_us < found.oldest.ended_us)
+            found.oldest = b;
+        if (precedes_target(job, &b))
+            keep_newer(&found.newest, &b);
+    }
+
+    /* The history does not rule out a backup from before a major upgrade. */
+    json_int_t system = find_system(stanza, &found.newest);
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        if (!read_backup(json_array_get(backups, i), &b) || !precedes_target(job, &b) ||
+            find_system(stanza, &b) != system || is_rejected(&job->choice, b.label) ||
+            wal_reader_is_abandoned(history, timeline, b.timeline, b.end))
+            continue;
+
+        keep_newer(&found.unrejected, &b);
+        if (!b.is_flawed)
+            keep_newer(&found.sound, &b);
+    }
+    return found;
+}
+
+/* A flawed backup is better than none.  "pgmesh restore" prints the lines that begin with #. */
+static struct backup choose_candidate(struct pg_restore_choice *choice, const struct candidates *found)
+{
+    const struct backup chosen = choice->may_go_back && found->sound.label ? found->sound : found->unrejected;
+
+    snprintf(choice->label, sizeof choice->label, "%s", chosen.label ? chosen.label : "");
+    choice->is_flawed = chosen.is_flawed;
+    if (chosen.label == found->unrejected.label) {
+        choice->avoided[0] = '\0';
+    } else if (strcmp(choice->avoided, found->unrejected.label) != 0) {
+        snprintf(choice->avoided, sizeof choice->avoided, "%s", found->unrejected.label);
+        dprintf(STDOUT_FILENO, "#passing over the backup %s, which has damaged pages\n", choice->avoided);
+    }
+    return chosen;
+}
+
+bool pg_restore_choice_reject(struct pg_restore_choice *choice)
+{
+    size_t n = strcspn(choice->label, "_");
+
+    if (!choice->may_go_back || n == 0 || choice->n_rejected == PG_RESTORE_REJECTED_MAX)
+        return false;
+
+    /* The backups that build on one full backup share most of their files, so only that one is still worth a fetch. */
+    n += choice->label[n] == '_';
+    snprintf(choice->rejected[choice->n_rejected++], PG_RESTORE_LABEL_SIZE, "%.*s", (int)n, choice->label);
+    dprintf(STDOUT_FILENO, "#passing over the backup %s, which has damaged or missing files\n",
+            choice->label);
+    return true;
+}
+
 bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest,
                               char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err)
 {
-    struct backup b, oldest = {0}, chosen = {0};
-    bool any_known = false;
-    size_t i;
-
-    dprintf(STDOUT_FILENO, "#asking the repository for its backups\n"); /* "pgmesh restore" prints this. */
-    json_t *info = list_backups(job, pgbackrest), *one;
-    if (job->since_us != 0 && !check_tested_backup(job, json_array_get(info, 0), err)) {
+    dprintf(STDOUT_FILENO, "#asking the repository for its backups\n");
+    json_t *info = list_backups(job, pgbackrest), *stanza = json_array_get(info, 0);
+    if (job->since_us != 0 && !check_tested_backup(job, stanza, err)) {
         json_decref(info);
         return false;
     }
 
-    /* Find the newest usable backup before the target, and the oldest for the message if there is none. */
     const char *history = fetch_history(job, pgbackrest);
-    json_array_foreach(json_object_get(json_array_get(info, 0), "backup"), i, one)
-    {
-        if (!read_backup(one, &b))
-            continue;
-        bool abandoned = wal_reader_is_abandoned(history, job->timeline, b.timeline, b.end);
-        any_known = true;
-        if (!abandoned && (oldest.label == NULL || b.ended_us < oldest.ended_us))
-            oldest = b;
-        if (!abandoned && precedes_target(job, &b) && b.ended_us >= chosen.ended_us)
-            chosen = b;
-    }
-
+    const struct candidates found = find_candidates(job, stanza, history, job->timeline);
+    const struct backup chosen = choose_candidate(&job->choice, &found);
     if (history == job->copy.fresh)
         drop_history(job);
 
     /* Without a list, the restore command reports what is wrong with the repository. */
-    bool ok = chosen.label ? check_room(job, &chosen, err) : !any_known || refuse_target(job, &oldest, err);
-    if (chosen.label)
-        job->set = find_set(json_object_get(json_array_get(info, 0), "backup"), &chosen);
+    bool ok = true;
+    if (chosen.label) {
+        ok = check_room(job, &chosen, err);
+        job->set = find_set(json_object_get(stanza, "backup"), &chosen);
+    } else if (job->choice.n_rejected > 0) {
+        ok = problem_fact(err, "no other base backup leads to the recovery target");
+    } else if (found.is_listed) {
+        ok = refuse_target(job, &found.oldest, err);
+    }
 
     /* pgBackRest copies --repo into restore_command.  A real restore takes its WAL from any repository that has it, but
      * a test must show that the backup's own would do. */
@@ -278,18 +379,13 @@ static bool find_tool(const struct pg_restore_job *job, struct text *tool)
 bool pg_restore_choose_ancestor(struct pg_restore_job *job, uint32_t timeline)
 {
     static char command[4 * FILE_PATH_SIZE];
-    struct backup b, chosen = {0};
 
     if (!find_tool(job, &(struct text){command, sizeof command, 0}))
         return false;
 
-    json_t *info = list_backups(job, command), *backups = json_object_get(json_array_get(info, 0), "backup");
-    for (size_t i = 0; i < json_array_size(backups); i++)
-        if (read_backup(json_array_get(backups, i), &b) && precedes_target(job, &b) &&
-            b.ended_us >= chosen.ended_us &&
-            !wal_reader_is_abandoned(job->copy.fresh, timeline, b.timeline, b.end))
-            chosen = b;
-
+    json_t *info = list_backups(job, command);
+    const struct backup chosen =
+        find_candidates(job, json_array_get(info, 0), job->copy.fresh, timeline).newest;
     if (chosen.label) {
         snprintf(command, sizeof command, "%s --set=%s", job->from, chosen.label);
         job->from = command;
