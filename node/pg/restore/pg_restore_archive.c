@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "mesh/io/util/listing.h"
@@ -330,7 +331,16 @@ bool pg_restore_archive_survey(struct pg_restore_job *r, struct pg_restore_targe
     return true;
 }
 
-bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline)
+/* If PostgreSQL cannot get a segment, it takes that of an earlier timeline, and so replays WAL that was discarded. */
+static bool has_strayed(const char *restored)
+{
+    struct wal_file file;
+
+    return wal_file_parse(&file, restored) && file.timeline < archive.last_timeline &&
+           wal_number(file.place, archive.backup.segment_bytes) >= archive.last;
+}
+
+bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline, const char *restored)
 {
     struct wal_timeline history[WAL_TIMELINES_MAX];
     char name[WAL_NAME_SIZE];
@@ -344,20 +354,21 @@ bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline)
     int n = read_history(timeline, history);
     uint32_t parent = n > 1 ? history[n - 2].id : 0;
     bool is_unsurveyed = parent > archive.target && parent > archive.last_timeline;
-    if (is_unsurveyed || (parent >= archive.last_timeline && r->end >= archive.end))
+    if (is_unsurveyed || (parent >= archive.last_timeline && r->end >= archive.end && !has_strayed(restored)))
         return true;
 
-    uint64_t segment = r->end / archive.backup.segment_bytes;
+    uint64_t segment = MIN(r->end / archive.backup.segment_bytes, archive.last);
     bool is_delivered = fetch_segment(segment) && (segment == archive.last || fetch_segment(segment + 1));
     name_segment(name, archive.last_timeline, archive.last);
     problem_fact(
         &why, "the replay ended at %X/%X, but %s %s: %s", LSN_ARGS(r->end),
         archive.is_from_old_data ? "the previous data directory has archived" : "the archive has", name,
         is_delivered ? "the WAL is damaged, or restore_command has failed for a while" : archive.failure);
-    if (!r->commit[0])
-        return fail(why.fact);
 
-    snprintf(r->why, sizeof r->why, "%.180s; the last transaction was at %.40s", why.fact, r->commit);
+    /* The time shows a target that can be reached, but must not crowd out the cause. */
+    if (!r->commit[0] || snprintf(r->why, sizeof r->why, "%s; the last transaction was at %s", why.fact,
+                                  r->commit) >= (int)sizeof r->why)
+        return fail(why.fact);
     return false;
 }
 

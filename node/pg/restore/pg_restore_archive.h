@@ -10,8 +10,9 @@
 
 /* Proves that restore_command delivers WAL, and finds the end of the WAL that the archive is known to hold. */
 bool pg_restore_archive_survey(struct pg_restore_job *r, struct pg_restore_target target);
-/* Checks that the replay after the survey, which has begun `timeline`, got that far. */
-bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline);
+/* Checks that the replay after the survey, which has begun `timeline`, got that far.  `restored` is the last segment that
+ * PostgreSQL has fetched, or "". */
+bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline, const char *restored);
 
 /* After a replay that has run out of WAL, tells whether restore_command is the cause.  `restored` is the last file that
  * PostgreSQL has fetched, or "". */

@@ -225,6 +225,20 @@ static const char *last_named(char out[static 64], const char *before)
 
 #define RESTORED_FILE "restored log file \""
 #define LAST_COMMIT   "last completed transaction was at log time "
+
+/* Returns the last WAL segment that the server has fetched, or "".  History files may have followed it. */
+static const char *find_last_segment(char out[static 64])
+{
+    out[0] = '\0';
+    for (const char *at = strstr(run.output, RESTORED_FILE); at; at = strstr(at, RESTORED_FILE)) {
+        at += strlen(RESTORED_FILE);
+        int n = (int)strspn(at, "0123456789ABCDEF");
+        if (at[n] == '"')
+            snprintf(out, 64, "%.*s", n, at);
+    }
+    return out;
+}
+
 static const char *replays_in; /* the data directory of the replaying server; NULL once it is told to stop */
 
 /* Watches the output of the replaying server, and reports its progress.  Requests a fast shutdown once the server
@@ -368,7 +382,7 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
 
 static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
 {
-    char end[64];
+    char end[64], restored[64];
     struct problem why = {0};
 
     if (!pg_process_control_of(r->h, r->copy.fresh, control, &why))
@@ -378,7 +392,7 @@ static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
 
     r->end = wal_reader_find_fork(r->copy.fresh, control->timeline);
     if (!pg_restore_saved_check_end(r, control->timeline) ||
-        (r->checks_end && !pg_restore_archive_check_end(r, control->timeline)))
+        (r->checks_end && !pg_restore_archive_check_end(r, control->timeline, find_last_segment(restored))))
         return false;
     snprintf(end, sizeof end, "%X/%X", LSN_ARGS(r->end));
     tell(r->h, true, "the replay ended at WAL position ", end);

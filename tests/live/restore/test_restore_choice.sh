@@ -13,14 +13,14 @@ live_cluster "${options[@]}" --set initdb_options=--wal-segsize=1
 
 pay() { sql db1 "INSERT INTO ledger VALUES ($1)" app && sql db1 'SELECT clock_timestamp()'; } # number: prints the time
 has_paid() { [ "$(sql db1 'SELECT id FROM ledger ORDER BY 1' app 2>/dev/null | xargs)" = "$*" ]; }
-switch_wal() { sql db1 'SELECT txid_current(), pg_reload_conf(); SELECT pg_walfile_name(pg_switch_wal())' | tail -n 1; }
+switch_wal() { sql db1 'SELECT txid_current(), pg_reload_conf(); SELECT pg_switch_wal()' >/dev/null; }
 is_archived() { [ -z "$(find "$work/db1/data/pg_wal/archive_status" -name '*.ready')" ]; }
 restore() { pgmesh_as db1 restore --node "$work/mesh/db1/node.conf" --root-key "$work/mesh/root.key" --confirm live "$@"; }
 back_up() { backrest --type=full backup && sql db1 'SELECT pg_sleep(1)' >/dev/null; } # pgBackRest compares whole seconds.
 newest() { readlink "$work/repository/backup/orders/latest"; }
 damage() { printf 'DAMAGED!DAMAGED!' | dd of="$1" bs=1 seek=5000 conv=notrunc status=none; }
-lose_cluster() { # sets `last`
-    last=$(switch_wal)
+lose_cluster() {
+    switch_wal
     await 30 is_archived
     crash db1
 }
@@ -36,7 +36,7 @@ rebuild() { # target, options of pgBackRest
 sql db1 'CREATE TABLE item WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 20000)' app
 sql db1 'VACUUM (FREEZE) item' app
 file=$(sql db1 "SELECT pg_relation_filepath('item')" app)
-must 'a sound backup is taken' eval 'backrest stanza-create && switch_wal >/dev/null && back_up'
+must 'a sound backup is taken' eval 'backrest stanza-create && switch_wal && back_up'
 sound=$(newest)
 must 'a second one' back_up
 damage "$work/repository/backup/orders/$(newest)/pg_data/$file.lz4"
@@ -78,12 +78,14 @@ expect '... and then a later one' eval 'logged restore.txt restore "${from[@]}" 
 
 # ---- a damaged last segment ----
 
+# PostgreSQL would take the segment of the discarded timeline in its place.
 await 30 settled 0
 pay 7 >/dev/null
 lose_cluster
 last=$(find "$work/repository/archive" -name '*.lz4' -printf '%f\n' | sort | tail -n 1)
 truncate -s 100 "$work"/repository/archive/orders/*/*/"$last"
 rebuild latest "--set=$sound"
+must 'the rebuild ends' await 60 grep -qaE 'goal_failed| restored ' "$work/log/db1.log"
 expect 'a segment that pgBackRest cannot read is not the end of the archive' \
-    await 60 grep -qa "goal_failed.*the archive has ${last%%-*}" "$work/log/db1.log"
+    grep -qa "goal_failed.*the archive has ${last%%-*}" "$work/log/db1.log"
 exit "$failed"

@@ -66,11 +66,14 @@ chmod 0 "$archive/$last"
 expect 'so does a segment that cannot be read' rebuild_says "could not fetch $last.*Permission denied" "$fetch"
 chmod 600 "$archive/$last"
 
-cp "$archive/$last" "$work/store/damaged"
-printf 'DAMAGED!' | dd of="$work/store/damaged" bs=1 seek=20000 conv=notrunc status=none
-chmod 644 "$work/store/damaged"
-expect 'so does damage within the last segment' \
-    rebuild_says "the archive has $last: .*damaged" "case %f in $last) cp $work/store/damaged %p ;; *) $fetch ;; esac"
+# This archive ends with the last payments, and no old data tell of more.
+cp "$archive/$last" "$work/store/outdated"
+chmod 644 "$work/store/outdated/$last"
+printf 'DAMAGED!' | dd of="$work/store/outdated/$last" bs=1 seek=20000 conv=notrunc status=none
+mv "$work/db1/data" "$work/db1/aside"
+expect 'so does damage within the last segment' rebuild_says "the archive has $last: .*damaged" "cp $work/store/outdated/%f %p"
+rm -rf "$work/db1/data"
+mv "$work/db1/aside" "$work/db1/data"
 
 must 'a sound command starts the restore, however it reports a missing file' \
     rebuild "$fetch 2>/dev/null || { echo %f: not found, AccessDenied; exit 1; }"

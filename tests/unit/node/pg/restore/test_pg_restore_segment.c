@@ -23,21 +23,22 @@ static const struct row {
     } words[3];
     size_t zeros_from, size;
 } rows[] = {
-    {"a sound segment", END},
+    {"a sound segment", END, .size = SIZE},
     {"an empty file", NONE, .zeros_from = 1},
-    {"an error page in place of the file", NONE, {{ADDRESS, 0x2020202020}}, .size = 300},
-    {"another database system", NONE, {{SYSTEM_ID, 78}}},
+    {"an error page in place of the file", NONE, .words = {{ADDRESS, 0x2020202020}}, .size = 300},
+    {"another database system", NONE, .words = {{SYSTEM_ID, 78}}},
     {"a truncated file", 1, .size = PAGE},
-    {"a damaged first page", END, {{ADDRESS, UINT64_MAX}}},
-    {"a damaged last page header", PAGE + 1, {{PAGE + ADDRESS, UINT64_MAX}}},
-    {"an old page of a recycled file", END, {{2 * PAGE, MAGIC}, {2 * PAGE + ADDRESS, 2 * PAGE}}},
-    {"a page that only continues a record", 40 + 2 * RECORD, {{PAGE + REMAINING, 3 * PAGE}}},
-    {"a segment that does", NONE, {{REMAINING, 2 * SIZE}, {PAGE + REMAINING, SIZE}}},
-    {"a record that is cut off", FOURTH, {{FOURTH + LENGTH, 3 * PAGE}}},
-    {"one that is the first of its page", PAGE, {{THIRD + LENGTH, 3 * PAGE}}, .zeros_from = FOURTH},
-    {"a damaged length", THIRD + 1, {{THIRD + LENGTH, 3 * PAGE}}},
-    {"a length of zero", THIRD + 1, {{THIRD + LENGTH, 0}}},
-    {"garbage at the end", FOURTH + 1, {{FOURTH + LENGTH, UINT64_MAX}, {FOURTH + PREVIOUS, UINT64_MAX}}},
+    {"a damaged first page", END, .words = {{ADDRESS, UINT64_MAX}}},
+    {"a damaged last page header", PAGE + 1, .words = {{PAGE + ADDRESS, UINT64_MAX}}},
+    {"an old page of a recycled file", END, .words = {{2 * PAGE, MAGIC}, {2 * PAGE + ADDRESS, 2 * PAGE}}},
+    {"a page that only continues a record", 40 + 2 * RECORD, .words = {{PAGE + REMAINING, 3 * PAGE}}},
+    {"a segment that does", NONE, .words = {{REMAINING, 2 * SIZE}, {PAGE + REMAINING, SIZE}}},
+    {"a record that is cut off", FOURTH, .words = {{FOURTH + LENGTH, 3 * PAGE}}},
+    {"one that is the first of its page", PAGE, .words = {{THIRD + LENGTH, 3 * PAGE}}, .zeros_from = FOURTH},
+    {"a damaged length", THIRD + 1, .words = {{THIRD + LENGTH, 3 * PAGE}}},
+    {"a length of zero", THIRD + 1, .words = {{THIRD + LENGTH, 0}}},
+    {"garbage at the end", FOURTH + 1,
+     .words = {{FOURTH + LENGTH, UINT64_MAX}, {FOURTH + PREVIOUS, UINT64_MAX}}},
 };
 
 static void put(size_t at, uint64_t value)
