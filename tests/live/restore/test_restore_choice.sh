@@ -38,6 +38,8 @@ sql db1 'VACUUM (FREEZE) item' app
 file=$(sql db1 "SELECT pg_relation_filepath('item')" app)
 must 'a sound backup is taken' eval 'backrest stanza-create && switch_wal && back_up'
 sound=$(newest)
+between=$(sql db1 'SELECT pg_walfile_name(pg_current_wal_insert_lsn()) FROM txid_current()')
+switch_wal
 must 'a second one' back_up
 damage "$work/repository/backup/orders/$(newest)/pg_data/$file.lz4"
 unreadable=$(newest)
@@ -46,9 +48,15 @@ must 'and a third, with a bad page' back_up
 flawed=$(newest)
 
 mv "$work/repository/backup/orders/$sound/pg_data/$file.lz4" "$work/repository/kept"
-expect 'the bad page is not restored in place of damaged backups without a word' \
+expect 'the flawed backup is taken with a warning if no other is left' \
     says "$flawed.* has damaged pages" restore --to latest --dry-run
 mv "$work/repository/kept" "$work/repository/backup/orders/$sound/pg_data/$file.lz4"
+
+segment=$(echo "$work"/repository/archive/orders/*/*/"$between"-*)
+mv "$segment" "$work/repository/kept"
+expect 'it is offered if the sound backup does not lead to the target' \
+    refuses "in spite of its damaged pages.*--set=$flawed" restore --to latest --dry-run
+mv "$work/repository/kept" "$segment"
 
 first=$(pay 1) second=$(pay 2)
 pay 3 >/dev/null

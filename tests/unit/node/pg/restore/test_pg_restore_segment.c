@@ -11,6 +11,7 @@ enum { LENGTH = 0, PREVIOUS = 8, ADDRESS = 8, REMAINING = 16, SYSTEM_ID = 24 };
 
 /* The sample has two records on its first page, and two on its second. */
 enum { THIRD = PAGE + 24, FOURTH = THIRD + RECORD, END = FOURTH + RECORD, NONE = -START };
+enum { NEXT = 2 * PAGE, LONG = 3 * PAGE, HUGE = 2 * SIZE };
 
 static uint8_t bytes[SIZE];
 
@@ -19,7 +20,7 @@ static const struct row {
     int end;
     struct {
         size_t at;
-        uint64_t value;
+        int64_t value;
     } words[3];
     size_t zeros_from, size;
 } rows[] = {
@@ -28,17 +29,16 @@ static const struct row {
     {"an error page in place of the file", NONE, .words = {{ADDRESS, 0x2020202020}}, .size = 300},
     {"another database system", NONE, .words = {{SYSTEM_ID, 78}}},
     {"a truncated file", 1, .size = PAGE},
-    {"a damaged first page", END, .words = {{ADDRESS, UINT64_MAX}}},
-    {"a damaged last page header", PAGE + 1, .words = {{PAGE + ADDRESS, UINT64_MAX}}},
-    {"an old page of a recycled file", END, .words = {{2 * PAGE, MAGIC}, {2 * PAGE + ADDRESS, 2 * PAGE}}},
-    {"a page that only continues a record", 40 + 2 * RECORD, .words = {{PAGE + REMAINING, 3 * PAGE}}},
-    {"a segment that does", NONE, .words = {{REMAINING, 2 * SIZE}, {PAGE + REMAINING, SIZE}}},
-    {"a record that is cut off", FOURTH, .words = {{FOURTH + LENGTH, 3 * PAGE}}},
-    {"one that is the first of its page", PAGE, .words = {{THIRD + LENGTH, 3 * PAGE}}, .zeros_from = FOURTH},
-    {"a damaged length", THIRD + 1, .words = {{THIRD + LENGTH, 3 * PAGE}}},
+    {"a damaged first page", END, .words = {{ADDRESS, -1}}},
+    {"a damaged last page header", PAGE + 1, .words = {{PAGE + ADDRESS, -1}}},
+    {"an old page of a recycled file", END, .words = {{NEXT, MAGIC}, {NEXT + ADDRESS, NEXT}}},
+    {"a page that only continues a record", 40 + 2 * RECORD, .words = {{PAGE + REMAINING, LONG}}},
+    {"a segment that does", NONE, .words = {{REMAINING, HUGE}, {PAGE + REMAINING, SIZE}}},
+    {"a record that is cut off", FOURTH, .words = {{FOURTH + LENGTH, LONG}}},
+    {"one that is the first of its page", PAGE, .words = {{THIRD + LENGTH, LONG}}, .zeros_from = FOURTH},
+    {"a damaged length", THIRD + 1, .words = {{THIRD + LENGTH, LONG}}},
     {"a length of zero", THIRD + 1, .words = {{THIRD + LENGTH, 0}}},
-    {"garbage at the end", FOURTH + 1,
-     .words = {{FOURTH + LENGTH, UINT64_MAX}, {FOURTH + PREVIOUS, UINT64_MAX}}},
+    {"garbage at the end", FOURTH + 1, .words = {{FOURTH + LENGTH, -1}, {FOURTH + PREVIOUS, -1}}},
 };
 
 static void put(size_t at, uint64_t value)
@@ -71,7 +71,7 @@ START_TEST(finds_the_end)
 
     make_sample();
     for (size_t i = 0; row->words[i].at != 0; i++)
-        put(row->words[i].at, row->words[i].value);
+        put(row->words[i].at, (uint64_t)row->words[i].value);
     if (row->zeros_from != 0)
         memset(bytes + row->zeros_from - 1, 0, SIZE - row->zeros_from);
 
