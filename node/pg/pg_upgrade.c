@@ -312,6 +312,7 @@ static bool find_kept(struct hand *h, bool undo, struct pg_upgrade_note *n, json
     bool verified = false;
     if (!pg_old_data_find(h, undo ? PG_OLD_DATA_RESTORE : PG_OLD_DATA_UPGRADE, n->kept, &n->system_id, found,
                           err) ||
+        !pg_old_data_check_spaces(n->kept, err) ||
         !pg_upgrade_end_check(h, n->kept, undo ? "restore" : "upgrade", &verified, err))
         return false;
     if (!undo && !pg_upgrade_settings_try(h, n->kept, err))

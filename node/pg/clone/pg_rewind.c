@@ -22,6 +22,7 @@
 #include "node/pg/wal/pg_diverged.h"
 #include "node/pg/datadir/pg_host_only.h"
 #include "node/pg/datadir/pg_local_files.h"
+#include "node/pg/datadir/pg_separate.h"
 #include "node/pg/wal/pg_wal_end.h"
 #include "node/pg/wal/pg_wal_trust.h"
 #include "node/pg/server/pg_process.h"
@@ -432,6 +433,11 @@ enum data_result pg_rewind_run(struct hand *h, struct data_run *run)
     static struct held_wal held; /* used only by the worker thread */
     struct problem why = {0};
     const struct hand_member *from = pg_clone_source(h);
+
+    if (!pg_separate_locations(h, &why)) {
+        log_event(LOG_LEVEL_WARNING, "rewind_failed", "%s; taking a base backup instead", why.fact);
+        return pg_data_fail(run, "%s", why.fact);
+    }
 
     if (!pg_process_signal_file(h, false, &why) || !pg_clone_lend_passwords(h)) {
         pg_data_fail(run, "could not prepare the rewind: %s", why.fact[0] ? why.fact : strerror(errno));

@@ -137,6 +137,27 @@ static char *own_part(char *path)
                : NULL;
 }
 
+/* Returns the location that `place` is or belongs to, which is the path without a final /pgmesh-ID. */
+static const char *find_location(char out[static PG_DIR_PATH], const char *place)
+{
+    snprintf(out, PG_DIR_PATH, "%s", place);
+    for (size_t n = strlen(out); n > 1 && out[n - 1] == '/'; n--)
+        out[n - 1] = '\0';
+
+    char *own = own_part(out);
+    if (own)
+        *own = '\0';
+    return out;
+}
+
+bool pg_dir_name_place(char out[static PG_DIR_PATH], const char *place, dir_id id)
+{
+    char base[PG_DIR_PATH];
+
+    errno = ENAMETOOLONG;
+    return snprintf(out, PG_DIR_PATH, "%s" PLACE "%016" PRIx64, find_location(base, place), id) < PG_DIR_PATH;
+}
+
 static bool read_link(const char *path, char out[static PG_DIR_PATH])
 {
     ssize_t n = readlink(path, out, PG_DIR_PATH - 1);
@@ -218,6 +239,11 @@ static bool is_wal(const char *name)
            (strspn(name, "0123456789ABCDEF") == 8 && name[8] == '.');
 }
 
+bool pg_dir_is_servers_entry(const char *name, const char *version)
+{
+    return version ? strncmp(name, version, strlen(version)) == 0 : is_wal(name);
+}
+
 /* Held while a directory is removed or created, so that the set of directories in use cannot change during a
  * removal. */
 static pthread_mutex_t removal = PTHREAD_MUTEX_INITIALIZER;
@@ -254,7 +280,7 @@ static void remove_linked(const struct pg_used *used, const char *link, const ch
 
     struct listing entries = listing_open(place, "");
     for (const char *name; (name = listing_next(&entries));) {
-        if (version ? strncmp(name, version, strlen(version)) != 0 : !is_wal(name))
+        if (!pg_dir_is_servers_entry(name, version))
             continue;
         join_path(path, place, name);
         if (path[0] && (own_part(place) || pg_remove_read_birth(path) >= since))
@@ -384,19 +410,13 @@ static bool choose_place(struct hand *h, const struct pg_dir_copy *c, char out[s
                          const char *now, unsigned how, dir_id id)
 {
     char base[PG_DIR_PATH];
-    snprintf(base, sizeof base, "%s", now);
-    for (size_t n = strlen(base); n > 1 && base[n - 1] == '/'; n--)
-        base[n - 1] = '\0';
-    char *own = own_part(base);
-    if (own)
-        *own = '\0';
-    snprintf(out, PG_DIR_PATH, "%s", base);
+    snprintf(out, PG_DIR_PATH, "%s", find_location(base, now));
     if (access(base, F_OK) < 0 && !make_path(h, base))
         return false;
     if (pg_dir_is_empty_at(base) && !is_mount(base) && !is_used(c, base) && make_path(h, base))
         return true;
-    snprintf(out, PG_DIR_PATH, "%.*s" PLACE "%016" PRIx64, FILE_PATH_SIZE, base, id);
-    return ((how & PG_DIR_AGAIN) || pg_dir_remove_unused(c, out)) && make_folder(h, out);
+    return pg_dir_name_place(out, now, id) && ((how & PG_DIR_AGAIN) || pg_dir_remove_unused(c, out)) &&
+           make_folder(h, out);
 }
 
 /* Returns the part of `path` after the data directory's name, or NULL if the path is not inside the data

@@ -1,4 +1,4 @@
-/* pg_dir_parts.h: the parts of a swap of directories.  Only pg_dir.c, pg_swap.c and pg_data.c include it. */
+/* pg_dir_parts.h: the parts of a swap of directories.  Only the files of this directory include it. */
 #ifndef PGMESH_NODE_PG_DATADIR_PG_DIR_PARTS_H
 #define PGMESH_NODE_PG_DATADIR_PG_DIR_PARTS_H
 
@@ -9,6 +9,12 @@
 void pg_dir_find_root(const struct hand *h, const char *data_dir, struct pg_dir_copy *c);
 /* Tells whether the directory is empty or does not exist. */
 bool pg_dir_is_empty_at(const char *path);
+/* Names LOCATION/pgmesh-ID, where `place` is that location or another such directory in it.  Returns false with errno
+ * if the name is too long. */
+bool pg_dir_name_place(char out[static PG_DIR_PATH], const char *place, dir_id id);
+/* Tells whether an entry in a tablespace's location belongs to the server whose directories begin with `version`.  If that
+ * is NULL, tells whether the entry belongs in pg_wal. */
+bool pg_dir_is_servers_entry(const char *name, const char *version);
 /* Finds the name of the old directory that is to be removed. */
 void pg_dir_name_dropped(const struct pg_dir_copy *c, char out[static PG_DIR_PATH]);
 /* Chooses the name for the old directory and, unless it is kept, marks it for removal.  Returns false with

@@ -1,6 +1,8 @@
 #include "node/pg/datadir/pg_old_data.h"
 
+#include <ctype.h>
 #include <dirent.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -118,4 +120,40 @@ bool pg_old_data_find(struct hand *h, enum pg_old_data_kind kind, char path[stat
     return problem_hint(err,
                         "If another database server still has the old data, switch over to it and %s there.",
                         restore ? "undo the restore" : "roll back the upgrade");
+}
+
+/* Tells whether the tablespace at `link` has a directory of that major version. */
+static bool has_version(const char *link, int major)
+{
+    char prefix[24];
+    bool found = false;
+
+    snprintf(prefix, sizeof prefix, "PG_%d_", major);
+    struct listing entries = listing_open(link, "");
+    for (const char *name; !found && (name = listing_next(&entries));)
+        found = strncmp(name, prefix, strlen(prefix)) == 0;
+    listing_abandon(&entries);
+    return found;
+}
+
+bool pg_old_data_check_spaces(const char *kept, struct problem *err)
+{
+    char link[PG_DIR_PATH + NAME_MAX + 16];
+    int major = pg_install_version_of(kept);
+    bool is_complete = true;
+
+    struct listing links = listing_open(kept, "pg_tblspc");
+    for (const char *oid; is_complete && (oid = listing_next(&links));) {
+        snprintf(link, sizeof link, "%s/pg_tblspc/%s", kept, oid);
+        is_complete = !isdigit((unsigned char)oid[0]) || has_version(link, major);
+    }
+    if (!listing_close(&links))
+        return problem_fact(err, "could not read \"%s/pg_tblspc\": %s", kept, strerror(errno));
+    if (is_complete)
+        return true;
+
+    problem_fact(err, "the old data on this host lacks a tablespace");
+    problem_detail(err, "No directory PG_%d_* was found in \"%s\".", major, link);
+    return problem_hint(err, "Mount the tablespace's volume, or switch over to another database server that "
+                             "still has its old data, and run the command there.");
 }

@@ -24,5 +24,7 @@ enum pg_old_data_kind { PG_OLD_DATA_ANY, PG_OLD_DATA_UPGRADE, PG_OLD_DATA_RESTOR
  * identifier.  Adds the path ("kept") and both major versions ("from", "to") to the JSON object `found`. */
 bool pg_old_data_find(struct hand *h, enum pg_old_data_kind kind, char path[static PG_DIR_PATH],
                       uint64_t *system_id, struct json_t *found, struct problem *err);
+/* Checks that the directory `kept` still has its tablespaces.  PostgreSQL would start without them. */
+bool pg_old_data_check_spaces(const char *kept, struct problem *err) __attribute__((warn_unused_result));
 
 #endif

@@ -113,7 +113,31 @@ expect 'every acknowledged row is there' nothing_lost "$(primary)"
 # ---- back, by the data that the standby has kept -------------------------------------------------------------------------
 
 old_rows=$(sql db2 "SELECT count(*), md5(string_agg(id || server || timeline, ',' ORDER BY id)) FROM ledger WHERE timeline <= '$old_timeline'" app)
+old_space=$(readlink "$work"/db2/data.old/pg_tblspc/*)
+old_space=$(echo "$work/db2-space${old_space#"$space"}/PG_${old}_"*)
+mv "$old_space" "$work/db2-space/away"
+expect 'there is no way back without the tablespace' not upgrade lacking db2 --back --dry-run
+expect '... and it is told why' says lacking 'lacks a tablespace'
+mv "$work/db2-space/away" "$old_space"
 must 'it goes back' upgrade back db2 --back --root-key "$work/mesh/root.key" --confirm live
 must "all run PostgreSQL $old again" await 180 eval 'whole 1 && all_run "$old"'
 expect 'the tablespace is as it was' [ "$(sql db2 'SELECT count(*) FROM far' app)" = 1000 ]
 expect 'every row from before the upgrade is there, and no other' [ "$(digest db2)" = "$old_rows" ]
+
+# ---- a rewind spares the data that were set aside, whose WAL and tablespace lie within those in use ----------------------
+
+list_kept() { on_host db2 find -L "$work"/db2/data.old*/pg_wal "$work"/db2/data.old*/pg_tblspc -type f -printf '%p %s\n' | sort; }
+must 'all have settled' await 60 settled 1
+kept=$(list_kept) before=$(copies db2)
+must 'they have both' eval 'grep -q "/PG_${new}_" <<<"$kept" && grep -q /pg_wal/ <<<"$kept"'
+in_net db2 iptables -A OUTPUT -p tcp --sport 5432 -j DROP
+sql db2 'SET synchronous_commit = local; CREATE TABLE diverged ()'
+crash db2
+heal db2
+must 'db1 takes over' await 30 primary_is db1
+start db2
+must 'db2 follows it' await 90 whole 1
+expect 'it was rewound' grep -q ' rewound ' "$work/log/db2.log"
+expect '... and not cloned' [ "$(copies db2)" = "$before" ]
+expect 'the data that were set aside are unchanged' [ "$(list_kept)" = "$kept" ]
+expect 'its own tablespace is complete' await 20 eval '[ "$(sql db2 "SELECT count(*) FROM far" app)" = 1000 ]'

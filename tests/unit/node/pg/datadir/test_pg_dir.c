@@ -1,10 +1,11 @@
 /* What lies beside a data directory that goes, and what a second version needs beside one that stays. */
-// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_owner.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_swap.c node/pg/plan/*.c node/pg/state/pg_record*.c node/pg/state/pg_note.c node/pg/upgrade/pg_upgrade_space.c
+// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_owner.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_separate.c node/pg/datadir/pg_swap.c node/pg/plan/*.c node/pg/state/pg_record*.c node/pg/state/pg_note.c node/pg/upgrade/pg_upgrade_space.c
 #define _GNU_SOURCE
 #include "node/pg/datadir/pg_dir_parts.h"
 
 #include <jansson.h>
 
+#include "node/pg/datadir/pg_separate.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/upgrade/pg_upgrade_space.h"
 #include "tests/unit/support/scratch.h"
@@ -167,6 +168,54 @@ START_TEST(room)
 }
 END_TEST
 
+#define OWN    "pgmesh-0123456789abcdef"
+#define SPACE  "data/pg_tblspc/16384"
+#define IN_OWN "mkdir fast/" OWN "; mv fast/PG_* fast/" OWN "; ln -sfn $PWD/fast/" OWN " " SPACE ";"
+
+/* data is of version 17, and leads to the tablespace "fast", which has a directory of version 15 too.  `more` changes that. */
+static const struct separate_row {
+    const char *name, *more, *check;
+} separate_rows[] = {
+    {"another version", ":", "test \"$(ls " SPACE ")\" = " V17 " -a -d fast/" V15 " -a ! -e fast/" V17},
+    {"nothing else", "rmdir fast/" V15, "test " SPACE " -ef fast"},
+    {"an operator's file", "rmdir fast/" V15 "; touch fast/notes",
+     "test \"$(ls " SPACE ")\" = " V17 " -a -f fast/notes"},
+    {"another server's place", "mkdir fast/" OWN "; mv fast/" V15 " fast/" OWN,
+     "test \"$(ls " SPACE ")\" = " V17 " -a -d fast/" OWN "/" V15},
+    {"kept data in a clone's place", IN_OWN "cp -a data data.old; echo 15 >data.old/PG_VERSION",
+     "test \"$(ls " SPACE ")\" = " V17 " -a \"$(ls fast/" OWN ")\" = " V15},
+    {"what an earlier rewind has copied there", IN_OWN, "test " SPACE " -ef fast/" OWN},
+    {"inside the data directory", "mv fast data; ln -sfn $PWD/data/fast " SPACE,
+     "test " SPACE " -ef data/fast"},
+    {"a volume that is missing", "rm -r fast", "test -L " SPACE},
+    {"WAL above that of kept data",
+     "mkdir -p w/" OWN " w/archive_status; touch w/" WAL " w/" OWN "/" WAL "; ln -s $PWD/w data/pg_wal",
+     "test \"$(ls data/pg_wal | xargs)\" = '" WAL " archive_status' -a -f w/" OWN "/" WAL},
+    {"WAL with a stray file", "mkdir w; touch w/" WAL " w/RECOVERYHISTORY; ln -s $PWD/w data/pg_wal",
+     "test data/pg_wal -ef w"},
+};
+
+START_TEST(separates)
+{
+    const struct separate_row *row = &separate_rows[_i];
+    static struct config config;
+    static struct hand hand = {.config = &config};
+    struct problem why = {0};
+
+    make_server("data", "17\n", scratch_path("fast"));
+    snprintf(config.data_dir, sizeof config.data_dir, "%s", scratch_path("data"));
+    EXPECT_INT(run_shell(row->more), 0, row);
+
+    EXPECT(pg_separate_locations(&hand, &why), row);
+    EXPECT_INT(run_shell(row->check), 0, row);
+
+    /* A second rewind finds nothing more to move. */
+    EXPECT_INT(run_shell("ls -l data/pg_tblspc data | grep -e '->' >links"), 0, row);
+    EXPECT(pg_separate_locations(&hand, &why), row);
+    EXPECT_INT(run_shell("ls -l data/pg_tblspc data | grep -e '->' | cmp - links"), 0, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_dir");
@@ -175,5 +224,6 @@ int main(void)
     tcase_add_loop_test(all, discards, 0, ROWS(discard_rows));
     tcase_add_test(all, avoids_what_is_not_its_own);
     tcase_add_loop_test(all, room, 0, ROWS(room_rows));
+    tcase_add_loop_test(all, separates, 0, ROWS(separate_rows));
     return suite_run(suite);
 }
