@@ -120,9 +120,18 @@ void pg_clone_resume_old(struct hand *h, const struct data_run *run)
 void pg_clone_report_postponed(struct hand *h, const struct data_run *run)
 {
     enum data_result examined = run->facts.results[DATA_EXAMINE_OLD];
-    if (run->facts.prefers_clone && examined != RESULT_LATER && !atomic_load(&h->interrupt))
+    if (!run->facts.prefers_clone || examined == RESULT_LATER || atomic_load(&h->interrupt))
+        return;
+
+    if (!run->is_source_unreadable) {
         log_event(LOG_LEVEL_WARNING, "rewind_resumed", "could not clone the primary, so rewinding after all: %s",
                   run->why);
+        return;
+    }
+
+    /* The goal does not fail, because the consensus core would then give up the rewind for good. */
+    pg_clone_back_off(h, run);
+    log_event(LOG_LEVEL_WARNING, "rewind_blocked", "can neither rewind nor clone the data directory: %s", run->why);
 }
 
 void pg_clone_report_done(struct hand *h, const struct data_run *run)
@@ -350,7 +359,7 @@ static bool may_ask_primary(struct hand *h, const struct hand_member *from, cons
                      from->name, h->config->member);
         return false;
     }
-    if (pg_clone_check_reads(h, from, why, size)) {
+    if (pg_clone_check_reads(h, from, false, why, size)) {
         unread = instant_never();
         return true;
     }

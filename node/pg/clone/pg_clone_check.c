@@ -222,30 +222,33 @@ bool pg_clone_check_serves(const struct hand_member *from, const struct pg_sourc
     return false;
 }
 
-/* Reads one byte of the files that a base backup would send, level by level.  Empty files are skipped, because opening a
+/* Opens the files that a base backup or a rewind would fetch, level by level.  Empty files are skipped, because opening a
  * named pipe would hang.  Symbolic links can form a loop, which statement_timeout ends. */
 static const char READ_SQL[] =
     "SET jit = off;" /* The planner overestimates this query, and compiling it takes half a second. */
     " SET statement_timeout = '30s'; WITH RECURSIVE files(path, size, folder) AS (SELECT f, s.size, s.isdir FROM pg_ls_dir('.', true, false) f,"
-    "  pg_stat_file(f, true) s WHERE f NOT IN ('pg_wal', 'pg_dynshmem', 'pg_notify', 'pg_serial', 'pg_snapshots',"
-    "  'pg_stat_tmp', 'pg_subtrans', 'pg_replslot', 'postmaster.pid', 'postmaster.opts') AND f NOT LIKE 'pgsql_tmp%%'"
+    "  pg_stat_file(f, true) s WHERE f NOT IN ('%s', 'pg_dynshmem', 'pg_notify', 'pg_serial', 'pg_snapshots',"
+    "  'pg_stat_tmp', 'pg_subtrans', 'pg_replslot', 'postmaster.pid', 'postmaster.opts', 'backup_manifest')"
+    "  AND f NOT LIKE 'pgsql_tmp%%'"
     " UNION ALL SELECT path || '/' || f, s.size, s.isdir FROM files, pg_ls_dir(path, true, false) f,"
     "  pg_stat_file(path || '/' || f, true) s WHERE folder AND f NOT LIKE 'pgsql_tmp%%')"
-    " SELECT sum(length(pg_read_binary_file(path, 0, 1, true)))"
+    " SELECT sum(length(pg_read_binary_file(path, 0, 0, true)))"
     " FROM (SELECT * FROM files LIMIT %s) f WHERE NOT folder AND size > 0";
 
-bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size)
+bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, bool includes_wal, char *why,
+                          size_t why_size)
 {
     /* Stray files are usually near the top.  Reading all others is worth its time only after a clone has failed. */
-    char sql[sizeof READ_SQL + 8];
-    snprintf(sql, sizeof sql, READ_SQL, h->patience.copies > 0 ? "ALL" : "5000");
+    char sql[sizeof READ_SQL + 16];
+    snprintf(sql, sizeof sql, READ_SQL, includes_wal ? "" : "pg_wal",
+             h->patience.copies > 0 ? "ALL" : "5000");
 
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, CONNECT_MS, true, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, COUNT_MS, true) : NULL;
     const char *where = PQresultErrorField(r, PG_DIAG_SOURCE_FUNCTION),
                *what = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
     /* Fail only if the server was denied access to a file.  If instead our role may not call the file functions, we
-     * have learned nothing, and the clone is tried. */
+     * have learned nothing, and the copy is tried. */
     bool refused = is_denied(r) && where && !strstr(where, "aclcheck");
     if (refused)
         snprintf(why, why_size, "%s: %s", from->name,

@@ -44,9 +44,10 @@ bool pg_clone_check_has_spaces(struct hand *h);
  * has the reason. */
 bool pg_clone_check_serves(const struct hand_member *from, const struct pg_source *s, char *why,
                            size_t why_size);
-/* Checks that the source can read the files of a base backup, which would otherwise fail only after its
- * checkpoint.  On failure, `why` has the reason. */
-bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size);
+/* Checks that the source can read its files.  A base backup would otherwise fail only after its checkpoint, and
+ * pg_rewind, which copies all of pg_wal too, after its first writes.  On failure, `why` has the reason. */
+bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, bool includes_wal, char *why,
+                          size_t why_size);
 /* Checks that there is disk space for the clone beside the old directory, which is kept until the clone is
  * complete. */
 bool pg_clone_check_fits(const struct pg_source *s, const struct pg_dir_copy *to, char *why, size_t why_size);

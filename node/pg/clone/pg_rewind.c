@@ -182,6 +182,17 @@ static bool is_clone_faster(struct hand *h, const struct hand_member *from, uint
     return (bytes >> 20) + MARGIN_MB < rewind_mb;
 }
 
+/* Tells whether pg_rewind would fail on one of the source's files, and leave the directory torn.  It fetches none unless
+ * our data have passed the fork.  Crash recovery always takes them there, because it ends with a checkpoint. */
+static bool is_source_unreadable(struct hand *h, const struct hand_member *from, char *why, size_t size)
+{
+    const struct pg_control *control = &examined.control;
+    const struct pg_fork *fork = &examined.fork;
+    bool has_passed_fork = !control->clean || control->checkpoint >= fork->at || control->lsn > fork->at;
+
+    return !fork->same_timeline && has_passed_fork && !pg_clone_check_reads(h, from, true, why, size);
+}
+
 /* ---- the WAL that is replayed after a rewind ---- */
 
 /* The WAL segments from our last redo point up to the fork, which we keep open during pg_rewind to copy them back
@@ -370,10 +381,13 @@ enum data_result pg_rewind_examine(struct hand *h, struct data_run *run)
     if (!examined.listing && pg_archive_waits(h))
         return postpone(run, "the server did not say which unarchived WAL it has");
 
-    /* A clone is preferred only once, so that the rewind is still tried if the clone fails. */
-    bool clones =
-        !fork->same_timeline && clone_tried_for != h->goal.dir &&
-        is_clone_faster(h, from, estimate_rewind_mb(&source, control, fork), run->why, sizeof run->why);
+    /* A clone may succeed where the rewind cannot, as it copies fewer files, and perhaps from a standby.  For its speed
+     * alone it is preferred only once, so that the rewind is still tried if the clone fails. */
+    run->is_source_unreadable = is_source_unreadable(h, from, run->why, sizeof run->why);
+    bool clones = run->is_source_unreadable;
+    if (!clones && !fork->same_timeline && clone_tried_for != h->goal.dir)
+        clones =
+            is_clone_faster(h, from, estimate_rewind_mb(&source, control, fork), run->why, sizeof run->why);
     if (!clones && source.checkpointed != fork->theirs && !checkpoint_source(h, from, text, sizeof text))
         return postpone(run, text);
 

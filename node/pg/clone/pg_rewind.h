@@ -6,7 +6,8 @@
  * pg_rewind runs, the directory's record marks the data as inconsistent, because an interrupted rewind can
  * leave them unusable.
  *
- * If a clone is estimated to be much faster, it is tried once in place of the rewind. */
+ * If a clone is estimated to be much faster, it is tried once in place of the rewind.  While the source cannot read one
+ * of its own files, only clones are tried, so that the directory can still be rewound once that is repaired. */
 #ifndef PGMESH_NODE_PG_CLONE_PG_REWIND_H
 #define PGMESH_NODE_PG_CLONE_PG_REWIND_H
 

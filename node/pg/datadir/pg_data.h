@@ -10,9 +10,10 @@ struct data_run {
     struct data_goal goal;
     struct data_record record;
     struct data_facts facts;
-    struct pg_dir_copy copy;  /* The directories of the job that this run has worked on. */
-    char why[PG_DETAIL_SIZE]; /* Why the last action or the run has failed. */
-    bool has_changed;         /* The run has stored the record. */
+    struct pg_dir_copy copy;   /* The directories of the job that this run has worked on. */
+    char why[PG_DETAIL_SIZE];  /* Why the last action or the run has failed. */
+    bool has_changed;          /* The run has stored the record. */
+    bool is_source_unreadable; /* The source cannot read one of its files, so no rewind can succeed. */
 };
 
 /* Performs any action other than the two renames of a swap. */
