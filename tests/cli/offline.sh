@@ -146,6 +146,7 @@ shows 'in a fault, status says that writes work' 0 '^Writes work, and each commi
 shows 'or that a commit has one copy' 0 '^Writes work, but a commit is acknowledged with only one copy' healthy '.sync = {k: 0, members: []}' status
 shows 'or that they are blocked' 0 '^Writes are blocked' healthy "$both" status
 shows 'or that they fail' 0 '^Writes fail' healthy "$(found db1 cannot_write) | .healthy = false" status
+shows 'or that nobody may be able to connect' 0 '^Applications may be unable to connect to db1' healthy "$(found db1 port_closed) | .healthy = false" status
 shows 'or that some have one copy' 0 '^Writes work, but some commits may have only one copy' healthy "$(of db1 '{commits_at_risk: true}') | .healthy = false" status
 shows 'a standby that has stopped streaming keeps its warnings' 0 "^db2: PostgreSQL's programs were replaced" healthy "$(found db2 program_replaced) | $(of db2 '{streaming: false}')" status
 from healthy "$(found db2 program_replaced) | $(of db2 '{streaming: false, postgres: "down"}')" status

@@ -115,6 +115,8 @@ const char *status_fault_describe_writes(const struct view *v)
     bool needs_other_site = view_one_site(v) != NULL && v->durability == DURABILITY_STRICT;
     if (view_commits_wait(v) != NULL || needs_other_site)
         return "Writes are blocked.";
+    if (view_find(v, v->primary)->findings & (PREFLIGHT_PORT_CLOSED | PREFLIGHT_NO_VIRTUAL_ADDRESS))
+        return text("Applications may be unable to connect to %s.", v->primary);
     if (count_copies(v) == 1)
         return "Writes work, but a commit is acknowledged with only one copy.";
     if (FIELD_FLAG(view_find(v, v->primary)->json, commits_at_risk))
