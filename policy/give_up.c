@@ -62,8 +62,9 @@ static bool silence_is_cured(const struct trouble_facts *f)
     bool works =
         seems_to_work(f, patience_ms) && (f->lasted_ms <= limit_ms || repeats > 0) && !MUTANT(WORK_IGNORED);
 
-    /* Commits would wait for the same slow disk afterward, and for a rewind on it too. */
-    bool is_futile = f->is_needed_as_standby && f->own_disk_ms <= patience_ms && f->lasted_ms <= limit_ms;
+    /* A slow disk may recover.  That is worth waiting for if commits would need it afterward too, or the successor is unfit. */
+    bool is_poor_trade = f->is_needed_as_standby || !f->is_successor_fit;
+    bool is_futile = is_poor_trade && f->own_disk_ms <= patience_ms && f->lasted_ms <= limit_ms;
     bool has_successor = (f->has_successor && !is_futile) || MUTANT(ONLY_COPY_KILLED);
     return (has_successor && f->lasted_ms > patience_ms && !works) || is_stuck(f, limit_ms);
 }
@@ -86,7 +87,7 @@ static enum remedy choose_for_limp(const struct trouble_facts *f)
     /* If the last primary was given up too, the cause has probably followed it here. */
     if (f->late_percent < LIMPING_PERCENT || f->repeats > 0 || MUTANT(LIMPING_KEPT))
         return REMEDY_WAIT;
-    if (!f->has_sound_successor || !f->keeps_applications)
+    if (!f->has_sound_successor || !f->is_successor_fit)
         return REMEDY_WAIT;
 
     return f->is_async ? choose_gentle_remedy(f) : kill_if(f, true);
@@ -96,10 +97,13 @@ static enum remedy choose_for_stall(const struct trouble_facts *f)
 {
     if (!f->has_sound_successor || seems_to_work(f, f->patience_ms))
         return REMEDY_WAIT;
-    if (!f->is_async && f->blocked_ms > damp_patience(f->patience_ms, f->repeats) && !MUTANT(STALLED_KEPT))
+
+    int64_t limit_ms = longer(f->patience_ms, GIVE_UP_SILENT_MS);
+    int64_t patience_ms = f->is_successor_fit ? damp_patience(f->patience_ms, f->repeats) : limit_ms;
+    if (!f->is_async && f->blocked_ms > patience_ms && !MUTANT(STALLED_KEPT))
         return kill_if(f, true);
 
-    if (f->lasted_ms <= longer(f->patience_ms, GIVE_UP_SILENT_MS))
+    if (f->lasted_ms <= limit_ms)
         return REMEDY_WAIT;
 
     /* The test write touches no table, so it goes on while every application waits for the data disk. */
@@ -108,6 +112,15 @@ static enum remedy choose_for_stall(const struct trouble_facts *f)
 
     /* The stall harms nobody yet, but sooner or later a process will wait for that disk. */
     return choose_gentle_remedy(f);
+}
+
+/* A server that starts has no sessions to lose, so its progress counts only if no other could properly take its place. */
+static bool start_is_cured(const struct trouble_facts *f)
+{
+    bool is_worth_awaiting = f->prefers_restart && !f->is_successor_fit && f->idle_ms <= f->patience_ms;
+
+    return (f->has_successor && f->lasted_ms > f->patience_ms && !is_worth_awaiting) ||
+           is_stuck(f, f->patience_ms);
 }
 
 enum remedy give_up_choose_remedy(const struct trouble_facts *f)
@@ -120,9 +133,7 @@ enum remedy give_up_choose_remedy(const struct trouble_facts *f)
     case TROUBLE_LIMPING: return choose_for_limp(f);
     case TROUBLE_SILENT: return is_ordered ? REMEDY_KILL : kill_if(f, silence_is_cured(f));
     case TROUBLE_STALLED: return is_ordered ? REMEDY_KILL : choose_for_stall(f);
-    case TROUBLE_STARTING:
-        /* Such a server has no sessions to lose, so its progress counts only if it is the only copy. */
-        return kill_if(f, (f->has_successor && f->lasted_ms > f->patience_ms) || is_stuck(f, f->patience_ms));
+    case TROUBLE_STARTING: return kill_if(f, start_is_cured(f));
     case TROUBLE_NO_LEASE: break;
     }
 

@@ -44,7 +44,8 @@ struct trouble_facts {
     int late_percent;       /* the share of the last minute in which it was late without an excuse */
     bool has_successor; /* Another server would take over, and every disk that the election needs is quick. */
     bool has_sound_successor; /* Such a server would also commit, and needs no sick disk for that. */
-    bool keeps_applications;  /* They could reach that server, or cannot reach this one either. */
+    bool is_successor_fit;    /* Applications could reach that server, and in async mode it has kept up. */
+    bool prefers_restart;     /* It starts again in its term, and on_crash does not demand a failover. */
     bool can_switch_over;     /* That server has caught up, and our own disks answer. */
     bool has_switched_over;   /* A primary has tried that of its own accord within GIVE_UP_DAMPED_MS. */
     bool data_disk_hangs;     /* It has done so for GIVE_UP_SILENT_MS. */

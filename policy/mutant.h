@@ -72,6 +72,7 @@
     X(DELAYED_SEALED, "L19", "a delayed standby is asked for seals that no proof needs") \
     X(DELAYED_PROMOTED, "L19", "a delayed standby may be promoted") \
     X(LOSS_UNBOUNDED, "L20", "a takeover under async loses more than max_loss") \
+    X(STALE_SUCCESSOR, "L20", "under async a primary that could restart makes way for a standby that is far behind") \
     X(UNREPLAYED_CHOSEN, "L7", "a standby is proposed whose replay has not reached the end of its seal") \
     X(UNREADABLE_LOWERS, "I2", "a standby with unreadable WAL seals at the position that it can read") \
     X(PROMOTE_SHORT, "I2", "a standby is promoted although its replay has not reached the certified position") \

@@ -14,6 +14,7 @@
 #include "mesh/core/commands/departure.h"
 #include "mesh/core/commands/operate.h"
 #include "mesh/core/state/pace.h"
+#include "mesh/core/state/reachability.h"
 #include "mesh/core/commands/pending.h"
 #include "mesh/core/primary/primary.h"
 #include "mesh/core/primary/risks.h"
@@ -298,6 +299,7 @@ static void react(struct core *c)
     commit_hold_observe(c);
     verdict_update(c);
     data_loss_hear(c);
+    reachability_observe(c);
     primary_drive(c);
     trouble_news_drive(c);
     log_keeping_drive(c);

@@ -197,6 +197,7 @@ void plan_recover_early(struct world *w);
 void plan_votes(struct world *w);
 void plan_site_lost(struct world *w);
 void plan_barred_ahead(struct world *w);
+void plan_stale_standbys(struct world *w);
 void plan_unreadable_ahead(struct world *w);
 void plan_replay_backlog(struct world *w);
 void plan_damaged_elect(struct world *w);

@@ -58,7 +58,7 @@ bool switchover_target_is_closed(const struct core *c, member_id target, char *d
     int i = member_index(c, target);
     int objector = reachability_find_objector(c, i);
 
-    if (objector < 0 || c->departure.phase != DEPARTURE_NONE)
+    if (objector < 0)
         return false;
 
     snprintf(detail, size, "%s cannot connect to PostgreSQL on %s: %s.", c->members[objector].name,
@@ -75,10 +75,13 @@ bool switchover_target_is_sick(const struct core *c, member_id target, char *det
 
     if (!fit.is_reachable && own.is_reachable)
         reasons |= PREFLIGHT_NO_VIRTUAL_ADDRESS;
-    if (fit.disks != FITNESS_SOUND && own.disks == FITNESS_SOUND)
+
+    /* If the primary is leaving anyway, a failover to the same sick disk would follow. */
+    if (fit.disks != FITNESS_SOUND && own.disks == FITNESS_SOUND && c->departure.phase == DEPARTURE_NONE)
         reasons |= PREFLIGHT_HINDERS;
+
     reasons &= member_report(c, i).preflight;
-    if (reasons == 0 || c->departure.phase != DEPARTURE_NONE)
+    if (reasons == 0)
         return false;
 
     snprintf(detail, size, "%s", finding_first(reasons)->refusal);

@@ -8,8 +8,6 @@
 /* Returns an objection that not even --force overrides, or ANSWER_NONE.  The other functions need a target that has passed. */
 enum answer_code switchover_target_check(const struct core *c, member_id target, char *detail, size_t size);
 
-/* These two object to nothing if the primary is leaving anyway, because a failover to the same standby would follow. */
-
 /* Tells whether failed connection tests rule out the target. */
 bool switchover_target_is_closed(const struct core *c, member_id target, char *detail, size_t size);
 /* Tells whether the target lacks the virtual address or a sound disk, while the primary does not. */

@@ -1,28 +1,23 @@
 #include "mesh/core/consensus/data_loss.h"
 
+#include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* A standby that is further behind than this does not make a failover safe. */
-enum { FOLLOWS_MS = 5000 };
-
-static void note_followers(struct core *c)
+/* Returns the WAL position in the primary's last heartbeat, or 0.  While PostgreSQL is stopped that is only a lower bound,
+ * which must not make an unknown loss look small. */
+static lsn_t find_reported(const struct core *c, const struct heartbeat *h)
 {
-    struct written *w = &c->written;
+    const struct pg_report *g = &h->pg;
+    bool runs = g->phase == PG_PRIMARY || g->phase == PG_PROMOTING || g->phase == PG_RECOVERY;
 
-    for (int i = 0; i < c->n_members; i++) {
-        if (i != c->self_index && c->peers[i].beat.pg.lsn >= w->mark && database_eligible(c, i)) {
-            w->mark = w->lsn;
-            w->marked = c->now;
-        }
-    }
+    return runs || (h->farewell && c->written.lsn != 0) ? g->lsn : 0;
 }
 
 /* Keeps the highest WAL position that the primary has reported in its term.  A primary that gave up the term states its
- * final position in its RELEASE message.  A heartbeat's position is ignored while PostgreSQL is stopped, because it is
- * then only a lower bound. */
+ * final position in its RELEASE message, and one that was shut down in its last heartbeat. */
 void data_loss_hear(struct core *c)
 {
     const struct record *r = decided(c);
@@ -30,39 +25,47 @@ void data_loss_hear(struct core *c)
     int i = member_index(c, r->primary);
     lsn_t end = 0;
 
-    if (w->term != r->term)
-        *w = (struct written){.term = r->term, .marked = c->now};
+    if (w->term != r->term) {
+        *w = (struct written){.term = r->term, .is_away = i >= 0 && !c->peers[i].heard};
+        member_fitness_follow_wal(c); /* This forgets the previous term. */
+    }
 
     if (i >= 0 && i == c->self_index)
         end = c->sample.phase == PG_PRIMARY ? c->sample.lsn : 0;
     else if (i >= 0 && c->peers[i].heard && c->peers[i].beat.decided_term == r->term) {
-        const struct pg_report *g = &c->peers[i].beat.pg;
-        bool runs = g->phase == PG_PRIMARY || g->phase == PG_PROMOTING || g->phase == PG_RECOVERY;
-        end = runs ? g->lsn : 0;
+        const struct heartbeat *h = &c->peers[i].beat;
+        end = find_reported(c, h);
+        w->is_away = h->farewell || (w->is_away && !h->pg.ready);
     }
 
     if (c->disk.has_release && c->disk.release.term == r->term && c->disk.release.lsn > end)
         end = c->disk.release.lsn;
-    if (end > w->lsn)
+    if (end > w->lsn) {
         w->lsn = end;
-    if (is_primary(c))
-        note_followers(c);
+        w->grew = c->now;
+    }
+    member_fitness_follow_wal(c);
 }
 
 bool data_loss_forbids_release(const struct core *c)
 {
-    bool is_followed = count_ms_since(c, c->written.marked) < FOLLOWS_MS;
-
-    return decided(c)->durability == DURABILITY_ASYNC && (c->set.max_loss_kb == 0 || !is_followed);
+    return decided(c)->durability == DURABILITY_ASYNC && c->set.max_loss_kb == 0;
 }
 
-bool data_loss_follows_clean_stop(const struct core *c, const struct sealed *s)
+bool data_loss_awaits_primary(const struct core *c, const struct sealed *s)
 {
-    const struct release *r = &c->disk.release;
-    bool is_clean = r->successor != MEMBER_NONE || strcmp(r->reason, RELEASE_STOPPED) == 0;
+    const struct record *r = decided(c);
+    const struct release *release = &c->disk.release;
+    bool lacks_commits = r->durability == DURABILITY_ASYNC && s->lsn < c->written.lsn;
 
-    return c->disk.has_release && r->term == decided(c)->term && is_clean && s->id != r->who &&
-           s->lsn < r->lsn;
+    if (s->id == r->primary || record_unserved(r) || reform_in_force(c))
+        return false;
+
+    /* A primary that has given up its term wants to be replaced, and one that has failed may not return at all. */
+    if (c->disk.has_release && release->term == r->term)
+        return lacks_commits &&
+               (release->successor != MEMBER_NONE || strcmp(release->reason, RELEASE_STOPPED) == 0);
+    return c->written.is_away && (lacks_commits || !member_fitness_is_fit(c, member_index(c, s->id)));
 }
 
 static uint64_t count_missing(const struct core *c, lsn_t end)

@@ -23,9 +23,10 @@ void data_loss_describe(const struct core *c, char *text, size_t size);
 void data_loss_emit(struct core *c);
 
 #define RELEASE_STOPPED "PostgreSQL was stopped"
-/* Tells whether that server lacks WAL of a primary that has shut down cleanly, and so is likely to return. */
-bool data_loss_follows_clean_stop(const struct core *c, const struct sealed *s);
-/* Tells whether a primary whose PostgreSQL has crashed should restart it: nothing may be lost, or no standby keeps up. */
+/* Tells whether the primary may only be restarting, and is worth waiting for, because the server whose final WAL position is
+ * `s` lacks commits or is no fit successor. */
+bool data_loss_awaits_primary(const struct core *c, const struct sealed *s);
+/* Tells whether nothing may be lost, so that a primary whose PostgreSQL has crashed must restart it. */
 bool data_loss_forbids_release(const struct core *c);
 
 #endif

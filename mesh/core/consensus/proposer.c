@@ -161,15 +161,6 @@ static void seal_myself(struct core *c, const struct seal *m)
         take_own_nack(c, m->ballot, refused);
 }
 
-/* A delayed standby is never promoted, and gets WAL again only after a restart once it was cut off.  So it is asked only where the
- * proof needs its seal. */
-static bool is_spared(const struct core *c, member_id id)
-{
-    int i = member_index(c, id);
-    return i >= 0 && database_delay_ms(c, i) && !seal_needed(decided(c), id) &&
-           !seal_needed(base_record(c), id) && !reform_in_force(c) && !MUTANT(DELAYED_SEALED);
-}
-
 /* Until every replay is done, a seal may still be replaced by a better one, and that message can be lost. */
 static bool seals_may_change(const struct core *c)
 {
@@ -185,7 +176,7 @@ static void send_seal(struct core *c)
     struct seal m = {.ballot = c->proposer.ballot, .term = decided(c)->term};
     for (int i = 0; i < decided(c)->n_databases; i++) {
         member_id to = decided(c)->databases[i];
-        if ((seal_find(&c->proposer, to) && !again) || is_spared(c, to))
+        if ((seal_find(&c->proposer, to) && !again) || seal_is_spared(c, base_record(c), to))
             continue;
         if (to == c->self)
             seal_myself(c, &m);
@@ -513,8 +504,10 @@ static void takeover_accept(struct core *c)
     }
     if (instant_is_never(p->enough))
         p->enough = c->now;
-    if (!seals_are_complete(c))
+    if (!seals_are_complete(c)) {
+        seal_wait_tell(c);
         return;
+    }
     takeover_build(c, use, n, best);
     accept_begin(c);
 }

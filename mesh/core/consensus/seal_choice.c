@@ -2,17 +2,17 @@
 
 #include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/trouble/trouble_news.h"
+#include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/log_gap.h"
 #include "mesh/core/state/log_view.h"
-#include "mesh/wire/fitness.h"
 
 #include <string.h>
 
 /* How long an election waits for the server that it prefers, in units of seal_wait. */
 enum { SUCCESSOR_WAITS = 25 };
-/* How long it waits in async mode for commits that another standby has, or that a cleanly stopped primary has. */
-enum { STANDBY_WAL_MS = 10000, PRIMARY_WAL_MS = 30000 };
+/* How long it waits in async mode for commits that another standby has, and in any mode for a primary that restarts. */
+enum { STANDBY_WAL_MS = 10000, PRIMARY_RETURN_MS = 30000 };
 
 const struct sealed_statement *seal_find(const struct proposer *p, member_id id)
 {
@@ -20,6 +20,15 @@ const struct sealed_statement *seal_find(const struct proposer *p, member_id id)
         if (p->seals[i].sealed.id == id)
             return &p->seals[i];
     return NULL;
+}
+
+/* A delayed standby is never promoted, and gets WAL again only after a restart once it was cut off.  So it is asked only where the
+ * proof needs its seal. */
+bool seal_is_spared(const struct core *c, const struct record *base, member_id id)
+{
+    int i = member_index(c, id);
+    return i >= 0 && database_delay_ms(c, i) && !seal_needed(decided(c), id) && !seal_needed(base, id) &&
+           !reform_in_force(c) && !MUTANT(DELAYED_SEALED);
 }
 
 /* Tells whether the server has yet to replay WAL that it received before the election.  Older pgmesh versions, which do
@@ -106,7 +115,7 @@ static bool seal_is_usable(const struct record *base, const struct sealed_statem
     return seal_has_place(base, &s->sealed) && seal_counts(base, &s->sealed);
 }
 
-/* Tells whether a reachable server other than `exempt` has more WAL than `chosen`. */
+/* Tells whether a reachable server other than `exempt` has more WAL than `chosen`, and is asked to seal it. */
 static bool is_outrun(const struct core *c, const struct record *base, const struct sealed *chosen,
                       member_id exempt)
 {
@@ -120,7 +129,7 @@ static bool is_outrun(const struct core *c, const struct record *base, const str
             end = s->sealed.id == end.id ? s->sealed : end;
         if ((i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))) &&
             record_is_database(base, end.id) && g.system_id == base->system_id && report_can_seal(&g) &&
-            end.id != exempt && sealed_cmp(&end, chosen) > 0)
+            end.id != exempt && !seal_is_spared(c, base, end.id) && sealed_cmp(&end, chosen) > 0)
             return true;
     }
     return false;
@@ -195,7 +204,7 @@ static bool is_unreachable(const struct core *c, const struct sealed_statement *
 }
 
 /* If applications could not connect to `ahead`, returns a server that they can reach, and that is proven to have every
- * acknowledged commit.  It may still be replaying.  Returns NULL otherwise.
+ * acknowledged commit, or in async mode has kept up with the primary.  It may still be replaying.  Returns NULL otherwise.
  *
  * No lesser advantage justifies this, because the server that is passed over loses WAL, and cannot take over until it
  * has been rewound. */
@@ -208,24 +217,32 @@ static const struct sealed_statement *find_reachable(const struct core *c, const
     if (!ahead || !is_unreachable(c, ahead) || as_candidate(c, base, ahead).named)
         return NULL;
 
-    /* In these cases, sufficient seals do not show that the rest was never acknowledged. */
-    if (base->durability == DURABILITY_ASYNC || reform_in_force(c))
+    /* After a quorum recovery, sufficient seals do not show that the rest was never acknowledged. */
+    if (reform_in_force(c) || base->durability != decided(c)->durability)
         return NULL;
 
     for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++) {
         /* A server that has just failed, or vetoed its promotion, would otherwise be tried for ever. */
-        bool may_win = s->sealed.id != base->primary &&
-                       database_is_willing(c, member_index(c, s->sealed.id)) &&
-                       !seal_is_stuck(c, s->sealed.id);
+        int i = member_index(c, s->sealed.id);
+        bool may_win =
+            s->sealed.id != base->primary && database_is_willing(c, i) && !seal_is_stuck(c, s->sealed.id);
+        bool is_fit =
+            !is_unreachable(c, s) && member_fitness_is_fit(c, i) && !data_loss_is_too_large(c, &s->sealed);
 
-        if (may_win && seal_is_usable(base, s) && !is_unreachable(c, s) &&
-            (!found || seal_is_better(c, base, s, found)))
+        if (may_win && is_fit && seal_is_usable(base, s) && (!found || seal_is_better(c, base, s, found)))
             found = s;
     }
 
     struct sealed_statement use[DATABASES_MAX];
     int best;
     return found && justify_choice(c, base, found, false, use, &best) > 0 ? found : NULL;
+}
+
+static const struct sealed_statement *find_successor(const struct core *c, const struct record *base)
+{
+    const struct sealed_statement *best = find_best_seal(c, base), *reachable = find_reachable(c, base, best);
+
+    return reachable && seal_eligible(c, reachable) ? reachable : best;
 }
 
 /* Chooses the server to promote, and returns the result of justify_choice() for it. */
@@ -237,11 +254,7 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
     if (MUTANT(RELEASE_SKIPS_SEALING))
         loss |= c->judged.verdict == VERDICT_RELEASED;
 
-    const struct sealed_statement *chosen = find_best_seal(c, base),
-                                  *reachable = find_reachable(c, base, chosen);
-    if (reachable && seal_eligible(c, reachable))
-        chosen = reachable;
-
+    const struct sealed_statement *chosen = find_successor(c, base);
     if (!chosen || (loss && is_copying_log(c, &chosen->sealed)) ||
         (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
         return 0;
@@ -377,20 +390,33 @@ static bool is_favorite_awaited(const struct core *c)
            !instant_due_any(c->now, limit);
 }
 
-/* In async mode any seal suffices, but all WAL may hold acknowledged commits.  A primary that has failed is not waited for. */
+/* Tells whether a wait of that length for a better choice may go on.  An operator who accepts a loss ends it. */
+static bool may_wait(const struct core *c, uint32_t limit_ms)
+{
+    bool accepts_loss = c->proposer.has_command && c->proposer.command.allow_data_loss;
+
+    return !accepts_loss && !instant_is_never(c->quorum_since) &&
+           count_ms_since(c, c->quorum_since) < limit_ms;
+}
+
+static bool is_primary_awaited(const struct core *c)
+{
+    const struct sealed_statement *chosen = find_successor(c, decided(c));
+
+    /* An operator who names the successor accepts a closed port, but not a loss. */
+    if (c->proposer.has_command && decided(c)->durability != DURABILITY_ASYNC)
+        return false;
+    return chosen && may_wait(c, PRIMARY_RETURN_MS) && data_loss_awaits_primary(c, &chosen->sealed);
+}
+
+/* In async mode any seal suffices, but all WAL may hold acknowledged commits. */
 static bool is_async_wal_awaited(const struct core *c)
 {
     const struct record *r = decided(c);
     const struct sealed_statement *best = find_best_seal(c, r);
-    bool accepts_loss = c->proposer.has_command && c->proposer.command.allow_data_loss;
 
-    if (r->durability != DURABILITY_ASYNC || !best || accepts_loss || instant_is_never(c->quorum_since))
-        return false;
-
-    uint64_t waited_ms = count_ms_since(c, c->quorum_since);
-    if (waited_ms < PRIMARY_WAL_MS && data_loss_follows_clean_stop(c, &best->sealed))
-        return true;
-    return waited_ms < STANDBY_WAL_MS && is_outrun(c, r, &best->sealed, r->primary);
+    return r->durability == DURABILITY_ASYNC && best && may_wait(c, STANDBY_WAL_MS) &&
+           is_outrun(c, r, &best->sealed, r->primary);
 }
 
 /* Tells whether a failover should wait for member i's final WAL position.  Under durability async, any standby may have
@@ -407,7 +433,7 @@ static bool is_awaited(const struct core *c, int i)
 bool seals_are_complete(const struct core *c)
 {
     const struct proposer *p = &c->proposer;
-    if (is_favorite_awaited(c) || is_async_wal_awaited(c))
+    if (is_favorite_awaited(c) || is_primary_awaited(c) || is_async_wal_awaited(c))
         return false;
     /* Wait for our own final WAL position and replay even if those of the other servers suffice, because this member
      * may be the better one to promote. */
@@ -475,6 +501,18 @@ static void tell_log(struct core *c, member_id witness)
         p->told_replay = true;
         event_emit(c, EV_LOG_AWAITED, .member = member_name(c, witness));
     }
+}
+
+void seal_wait_tell(struct core *c)
+{
+    struct proposer *p = &c->proposer;
+    const struct record *r = decided(c);
+    if (p->told_replay || !is_primary_awaited(c) || count_ms_since(c, c->quorum_since) < c->set.lease_ms)
+        return;
+
+    p->told_replay = true;
+    event_emit(c, EV_PRIMARY_AWAITED, .primary = member_name(c, r->primary),
+               .member = member_name(c, find_successor(c, r)->sealed.id));
 }
 
 void seal_shortage_tell(struct core *c, const struct record *base)

@@ -12,6 +12,8 @@ const struct sealed_statement *seal_find(const struct proposer *p, member_id id)
  * returns their number.  Sets *best to the index in `use` of the server to promote.  Returns 0 if no server may be
  * promoted. */
 int seals_choose(const struct core *c, const struct record *base, struct sealed_statement *use, int *best);
+/* Tells whether a takeover from the cluster state `base` leaves that server alone, and asks it for no seal. */
+bool seal_is_spared(const struct core *c, const struct record *base, member_id id);
 /* Tells whether the server has not yet replayed up to the final WAL position that it states in `s`. */
 bool seal_is_unfinished(const struct core *c, const struct sealed_statement *s);
 /* Returns where the new timeline would begin if this server were promoted.  That is the final WAL position in `s`, or
@@ -21,6 +23,8 @@ struct sealed seal_find_fork(const struct core *c, const struct sealed_statement
  * positions or the time is up. */
 bool seals_are_complete(const struct core *c);
 
+/* Says that an election waits for the primary to return, if it does. */
+void seal_wait_tell(struct core *c);
 /* Says why an election that has its votes cannot promote anybody, and whether an operator is needed.  Never
  * suggests a loss of data while a server that would prevent it is recovering. */
 void seal_shortage_tell(struct core *c, const struct record *base);

@@ -19,7 +19,6 @@
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/vote_file.h"
 #include "mesh/core/consensus/takeover.h"
-#include "mesh/wire/fitness.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -87,20 +86,6 @@ static void lease_length(struct core *c)
 
 /* ---- health ------------------------------------------------------------------------------------------------------- */
 
-/* A server that nobody can connect to would stay the primary, and no standby could follow it. */
-static bool has_open_successor(const struct core *c)
-{
-    for (int i = 0; i < c->n_members; i++)
-        if (i != c->self_index && database_eligible(c, i) && !(member_report(c, i).preflight & FITNESS_UNREACHABLE))
-            return true;
-    return false;
-}
-
-static bool has_good_successor(const struct core *c)
-{
-    return !data_loss_forbids_release(c) && has_open_successor(c) && takeover_expected(c);
-}
-
 /* What is started again in its term, by an agent that was started again itself, may have to recover for minutes.  A crash
  * that the agent sees is failed over at once under the same conditions (crash_decide); here there is a chance that it is
  * quick. */
@@ -108,7 +93,7 @@ static bool rather_another(const struct core *c)
 {
     if (c->set.on_crash == ON_CRASH_RESTART || c->hold.ever_ready || !c->hold.restarted)
         return false;
-    return c->set.on_crash == ON_CRASH_FAILOVER ? takeover_expected(c) : has_good_successor(c);
+    return c->set.on_crash == ON_CRASH_FAILOVER ? takeover_expected(c) : trouble_has_fit_successor(c);
 }
 
 static uint32_t patience_ms(const struct core *c)
@@ -164,7 +149,7 @@ static bool crash_follows_client(const struct core *c)
 static void crash_decide(struct core *c)
 {
     bool over = c->set.on_crash == ON_CRASH_FAILOVER ||
-                (c->set.on_crash == ON_CRASH_AUTO && has_good_successor(c));
+                (c->set.on_crash == ON_CRASH_AUTO && trouble_has_fit_successor(c));
     if (takeover_needs_order(c))
         over = false;
     if (over && c->set.on_crash == ON_CRASH_AUTO && crash_follows_client(c)) {

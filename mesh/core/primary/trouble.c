@@ -1,6 +1,7 @@
 /* trouble.c: see trouble.h. */
 #include "mesh/core/primary/trouble.h"
 
+#include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/consensus/takeover.h"
 #include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
@@ -66,6 +67,12 @@ bool trouble_is_replaceable_by(const struct core *c, int i)
     struct fitness fit = member_fitness_assess(c, i, UINT32_MAX);
     return fit.loss_bytes == 0 && !takeover_needs_order(c) &&
            member_fitness_find_successors(c, find_quick_members(c, 0)).committing != 0;
+}
+
+bool trouble_has_fit_successor(const struct core *c)
+{
+    return !takeover_needs_order(c) && !data_loss_forbids_release(c) &&
+           member_fitness_find_successors(c, UINT32_MAX).fit != 0;
 }
 
 static bool is_standby(const struct core *c, int i)
@@ -283,6 +290,9 @@ static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int
     /* A switchover must store its steps and write a checkpoint, and on a failing disk that would crash the server. */
     bool own_disks_answer = vote_file_measure_disks(c) < c->set.switchover_timeout_ms;
 
+    bool needs_sound = trouble == TROUBLE_LIMPING || trouble == TROUBLE_STALLED;
+    uint32_t fit = needs_sound ? sound.fit & sound.sound : any.fit;
+
     return give_up_choose_remedy(&(struct trouble_facts){
         .trouble = trouble,
         .lasted_ms = lasted_ms,
@@ -293,7 +303,8 @@ static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int
         .late_percent = lateness_count(&w->lateness, LATENESS_TICKS) * 100 / LATENESS_TICKS,
         .has_successor = disks_are_quick && any.able != 0,
         .has_sound_successor = has_been_sound && sound.sound != 0,
-        .keeps_applications = sound.reachable != 0,
+        .is_successor_fit = fit != 0,
+        .prefers_restart = c->hold.restarted && c->set.on_crash != ON_CRASH_FAILOVER,
         .can_switch_over = own_disks_answer && sound.caught_up != 0,
         .has_switched_over = trouble_news_has_switched_over(c),
         .data_disk_hangs = c->sample.disk_test_ms > GIVE_UP_SILENT_MS,

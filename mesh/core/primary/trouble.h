@@ -16,6 +16,8 @@ bool trouble_needs_kill(const struct core *c, enum trouble trouble, int64_t last
 uint32_t trouble_advise_switchover(const struct core *c, const char **why);
 /* Tells whether that member could replace this primary now, without losing a commit, and would then accept commits. */
 bool trouble_is_replaceable_by(const struct core *c, int i);
+/* Tells whether a failover would be better than a restart of PostgreSQL in this term. */
+bool trouble_has_fit_successor(const struct core *c);
 /* Asks the guard to keep PostgreSQL frozen instead of killing it, for as long as the rule allows. */
 void trouble_await_lease(struct core *c);
 

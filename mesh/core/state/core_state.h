@@ -8,7 +8,7 @@
  *   vote_file.c  which STORE is on disk; how quick the disks are                         (vote_file)
  *   trouble_news.c the primary's account of its trouble; damping                         (news, pause)
  *   members.c    who is heard, in which incarnation; who could be promoted               (peers, vouching)
- *   member_fitness.c what each server could do                                           (reads only)
+ *   member_fitness.c what each server could do                                           (peers)
  *   heartbeat.c  heartbeats in and out; which are passed on                              (peers, speech.answer, hosts)
  *   version.c    in which version of the protocol we speak                               (speech.version)
  *   send.c       frames leave                                                            (speech.seq, speech.sent_at)
@@ -93,6 +93,9 @@ struct peer {
     instant sealed_at;       /* when that digest arrived */
     instant streaming_since; /* when it last began to stream; never: not since it started as a standby */
     instant stalled;         /* when it last reported a stalled disk */
+    lsn_t mark;              /* In async mode, a WAL position of the primary that it has yet to reach. */
+    instant marked;          /* when the primary was there */
+    instant level_at;        /* It has all that the primary had at this time; never: that is not known. */
 };
 
 /* What we have sent, and when the next heartbeat is due. */
@@ -375,8 +378,8 @@ struct upkeep {
 struct written {
     uint64_t term;
     lsn_t lsn;
-    lsn_t mark; /* On the primary, `lsn` at the time `marked`, which no standby has reached yet. */
-    instant marked;
+    instant grew;
+    bool is_away; /* It was shut down, or has not been seen to serve since our start. */
     bool told; /* people know that too much is missing here */
 };
 
@@ -508,6 +511,7 @@ struct core {
     struct deafness deafness;
     struct trouble_news news;
     bool has_said_farewell;
+    bool was_unreachable; /* Others could not connect to this standby when a primary last served. */
     struct vouching vouching;
     struct peer peers[MEMBERS_MAX];
     struct grant grant;

@@ -142,6 +142,9 @@
     X(REPLAY_AWAITED, "+replay-awaited", INFO, "member backlog_bytes", \
       "A failover waits until the standby with the last commits has replayed them.", \
       "{member} has {backlog_bytes} bytes of WAL to replay; the failover continues when it is done") \
+    X(PRIMARY_AWAITED, "+primary-awaited", INFO, "primary member", \
+      "A failover waits up to 30 s for a primary that may be restarting.", \
+      "the failover waits up to 30 s for {primary} to return, because {member} may lack commits or be unreachable for applications") \
     X(RECOVERY_AWAITED, "+recovery-awaited", INFO, "member", \
       "A failover waits for a server that may have the last commits and is still starting.", \
       "the failover waits for {member}, which may have the last commits and is recovering") \

@@ -7,6 +7,8 @@
 
 /* The wait that a member reports begins at zero with each write, so a short one does not show that a stall is over. */
 enum { STALL_COUNTS_MS = 60000 };
+/* A standby that lacks older writes than this has not kept up. */
+enum { KEEPS_UP_MS = 5000 };
 
 void member_fitness_observe(struct core *c)
 {
@@ -16,6 +18,48 @@ void member_fitness_observe(struct core *c)
         else if (p->beat.disk_ms > FITNESS_STALLED_MS)
             p->stalled = c->now;
     }
+}
+
+void member_fitness_follow_wal(struct core *c)
+{
+    lsn_t written = c->written.lsn;
+
+    for (int i = 0; i < c->n_members; i++) {
+        struct peer *p = &c->peers[i];
+        lsn_t lsn = i == c->self_index ? c->sample.lsn : p->beat.pg.lsn;
+
+        if (written == 0) {
+            p->mark = 0;
+            p->marked = p->level_at = instant_never();
+        } else if (lsn >= p->mark) {
+            p->level_at = lsn >= written ? c->now : p->marked;
+            p->mark = written;
+            p->marked = c->now;
+        }
+    }
+}
+
+/* The time is counted up to the primary's last write, because a standby falls no further behind after that. */
+static bool has_kept_up(const struct core *c, int i)
+{
+    instant level_at = c->peers[i].level_at;
+
+    return !instant_is_never(level_at) &&
+           span_to_ms(instant_elapsed_least(c->written.grew, level_at)) < KEEPS_UP_MS;
+}
+
+static bool is_reachable(const struct core *c, int i)
+{
+    return i >= 0 && !(member_report(c, i).preflight & FITNESS_UNREACHABLE);
+}
+
+bool member_fitness_is_fit(const struct core *c, int standby)
+{
+    const struct record *r = decided(c);
+
+    if (r->durability == DURABILITY_ASYNC && !has_kept_up(c, standby) && !MUTANT(STALE_SUCCESSOR))
+        return false;
+    return is_reachable(c, standby) || !is_reachable(c, member_index(c, r->primary));
 }
 
 /* A standby goes on acknowledging commits while its agent is away. */
@@ -99,7 +143,6 @@ struct successors member_fitness_find_successors(const struct core *c, uint32_t 
     struct fitness_facts facts;
 
     member_fitness_gather(c, &facts);
-    bool is_reached = fitness_assess(&facts, c->self_index, among).is_reachable;
 
     for (int i = 0; i < facts.n; i++) {
         if (!facts.members[i].is_eligible)
@@ -111,8 +154,8 @@ struct successors member_fitness_find_successors(const struct core *c, uint32_t 
         s.able |= fit.can_take_over ? bit : 0;
         s.committing |= fit.can_commit ? s.able & bit : 0;
         s.sound |= fit.disks != FITNESS_SICK || MUTANT(SICK_SUCCESSOR) ? s.committing & bit : 0;
-        s.reachable |= fit.is_reachable || !is_reached ? s.sound & bit : 0;
-        s.caught_up |= fit.is_caught_up ? s.reachable & bit : 0;
+        s.fit |= fit.can_take_over && member_fitness_is_fit(c, i) ? bit : 0;
+        s.caught_up |= fit.is_caught_up ? s.sound & s.fit & bit : 0;
     }
     return s;
 }

@@ -311,7 +311,8 @@ struct pg_report member_report(const struct core *c, int i)
         findings |= PREFLIGHT_WAL_DISTRUSTED;
     if (s->diverged_term && s->diverged_term == decided(c)->term)
         findings |= PREFLIGHT_WAL_DIVERGED;
-    if (s->phase == PG_RECOVERY && reachability_find_objector(c, i) >= 0 && may_be_promoted(c) && !c->set.delay_ms)
+    if (s->phase == PG_RECOVERY && (c->was_unreachable || reachability_find_objector(c, i) >= 0) &&
+        may_be_promoted(c) && !c->set.delay_ms)
         findings |= PREFLIGHT_UNREACHABLE;
     if (c->hold.ready && reachability_is_own_port_closed(c))
         findings |= PREFLIGHT_PORT_CLOSED;

@@ -276,8 +276,16 @@ void notice_decided(struct core *c, const struct record *before)
     lsn_t at = own ? c->sample.lsn : c->peers[i].beat.pg.lsn;
     uint32_t timeline = own ? c->sample.timeline : c->peers[i].beat.pg.timeline;
     lsn_t from = r->history[r->n_history - 1].switch_lsn;
-    if (at == 0 || from == 0 || timeline != before->timeline)
+    if (timeline != before->timeline)
+        at = 0;
+
+    /* A server that is down or recovering reports less than it has, so its position can only add to what is known. */
+    lsn_t written = c->written.term == before->term ? c->written.lsn : 0;
+    if (written > at)
+        at = written;
+    if (from == 0 || (written == 0 && at <= from))
         return;
+
     char lsn[sizeof "FFFFFFFF/FFFFFFFF"];
     snprintf(lsn, sizeof lsn, "%X/%08X", (unsigned)(from >> 32), (unsigned)from);
     event_emit(c, EV_GAP, .gap_bytes = at > from ? at - from : 0, .former = member_name(c, before->primary),

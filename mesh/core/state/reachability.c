@@ -92,9 +92,41 @@ int reachability_find_objector(const struct core *c, int target)
     return find_observer(c, target);
 }
 
+/* Tells whether a standby or an observer has connected to this primary. */
+static bool is_connected_to(const struct core *c)
+{
+    for (int k = 0; k < c->sample.n_standbys; k++)
+        if (c->sample.standbys[k].streaming)
+            return true;
+
+    for (int i = 0; i < c->n_members; i++) {
+        const struct heartbeat *h = &c->peers[i].beat;
+
+        if (c->members[i].role == ROLE_OBSERVER && h->decided_term == decided(c)->term &&
+            h->sql_seen_ms != EVIDENCE_NEVER)
+            return true;
+    }
+    return false;
+}
+
+void reachability_observe(struct core *c)
+{
+    int primary = member_index(c, decided(c)->primary);
+
+    /* A primary that is the only database server might never be tested again. */
+    if (primary == c->self_index)
+        c->was_unreachable = c->was_unreachable && !is_connected_to(c) && decided(c)->n_databases > 1;
+    else if (c->role == ROLE_DATABASE && primary >= 0 && c->peers[primary].beat.pg.ready &&
+             instant_due_all(c->peers[primary].at, c->now))
+        c->was_unreachable = reachability_find_objector(c, c->self_index) >= 0;
+}
+
 bool reachability_is_own_port_closed(const struct core *c)
 {
     bool has_failed = false;
+
+    if (c->was_unreachable)
+        return true;
 
     for (int i = 0; i < c->n_members; i++) {
         const struct heartbeat *h = &c->peers[i].beat;

@@ -18,7 +18,11 @@ unsigned reachability_find_failure(const struct core *c, int from, int target);
  * can.  Otherwise returns -1. */
 int reachability_find_objector(const struct core *c, int target);
 
-/* Tells whether standbys stream from this server, and none of them can open another connection to it. */
+/* Keeps what was last known of our own port while no primary tests it, and after our promotion.  Call it in every step. */
+void reachability_observe(struct core *c);
+
+/* Tells whether standbys stream from this server, and none of them can open another connection to it; or whether its port was
+ * closed before its promotion, and nobody has connected since. */
 bool reachability_is_own_port_closed(const struct core *c);
 
 /* Tells whether applications could not reach this server by the virtual address, if it were the primary. */

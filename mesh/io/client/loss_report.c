@@ -96,8 +96,10 @@ const char *loss_report_clause(const json_t *failover)
                     because);
     if (*causes)
         return text("the loss is unknown until the previous primary returns%s", because);
+    if (FIELD(failover, gap_bytes) == NULL)
+        return "the loss is unknown until the previous primary returns";
     return text("the loss is unknown until the previous primary returns (%sany commits that it "
                 "acknowledged %s)",
                 gap > 0 ? text("%s of WAL, and ", text_bytes(gap)) : "",
-                "between its last heartbeat and the end of its lease");
+                "after its last heartbeat to this member");
 }

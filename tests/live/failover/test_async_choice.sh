@@ -13,6 +13,7 @@ add_row() { sql "$1" "INSERT INTO ledger VALUES ($2)" app; }                    
 stop_wal() { in_net "$1" iptables -A INPUT -s "${ADDRESS[$2]}" -p tcp --sport 5432 -j DROP; }    # standby, source
 
 must 'db1 is the primary' primary_is db1
+stop_wal db2 db1
 stop_wal db3 db1
 add_row db1 1
 must 'the only candidate falls behind' never 6 has_row db3 1
@@ -20,11 +21,11 @@ kill_postmaster db1
 expect 'a crashed primary restarts in place' await 30 grep -q '+restart' "$work/log/db1.log"
 must '... with its row' await 30 eval 'primary_is db1 && has_row db1 1'
 
-stop_wal db3 db2
 stop db1
+expect 'a failover waits for a primary that was shut down' await 20 grep -q '+primary-awaited' "$work/log/db3.log"
 start db1
 must 'a restart of its service loses nothing either' await 60 eval 'primary_is db1 && has_row db1 1'
-in_net db3 iptables -D INPUT -s "${ADDRESS[db2]}" -p tcp --sport 5432 -j DROP
+in_net db2 iptables -D INPUT -s "${ADDRESS[db1]}" -p tcp --sport 5432 -j DROP
 
 add_row db1 2
 must 'the other standby has the next row' await 30 has_row db2 2

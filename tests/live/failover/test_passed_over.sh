@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 live_begin passed_over
 member db1 database fra
-member db2 database fra
+member db2 database fra switchover_on_stop=on
 member db3 database ams
 member wit1 witness lux
 member wit2 witness lux
@@ -38,7 +38,11 @@ kill_postmaster db2
 expect 'a crash of PostgreSQL is then no reason to promote it' await 30 grep -q +restart "$work/log/db2.log"
 must '... so the primary stays' await 60 eval 'primary_is db2 && lists db3'
 sql db2 'INSERT INTO ledger VALUES (3)' app
-crash db2
-expect '... and takes over' await 30 primary_is db3
+must 'the port is found closed again' await 40 says 'db2 cannot connect to PostgreSQL on db3' pgmesh_as wit1 ready
+kill -TERM "$(guard_of db2)"
+expect 'a primary that was shut down is waited for' await 20 grep -q '+primary-awaited' "$work/log/db3.log"
+expect '... unless an operator names the standby' logged said.txt pgmesh_as db3 failover --to db3
+expect '... which takes over' await 30 primary_is db3
 expect '... with the last commit' has_row db3 3
+expect 'the status does not claim that writes work' await 10 says 'Applications may be unable to connect to db3' pgmesh_as wit1 status
 exit "$failed"

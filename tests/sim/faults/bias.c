@@ -83,6 +83,7 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_SETTING_COUNTS, SYNC, .databases = 3, .witnesses = 2, .k = 1, .slow_wal = 1, .directed = plan_role_changed},
     {.mutant = MUTANT_DELAYED_SEALED, ONLY, .weight = {LATE_WAL, CUTS}, .databases = 3, .roles = 1},
     {.mutant = MUTANT_DELAYED_PROMOTED, ONLY, .weight = {LATE_WAL, CUTS}, .databases = 3, .roles = 1},
+    {.mutant = MUTANT_STALE_SUCCESSOR, ASYNC, .databases = 2, .witnesses = 1, .k = 1, .quiet = 1, .directed = plan_stale_standbys},
     {.mutant = MUTANT_LOSS_UNBOUNDED, ONLY, .weight = {[FAULT_CUT_REPLICATION] = 40, [FAULT_HOST_CRASH] = 40}, .durability = DURABILITY_ASYNC + 1, .databases = 3, .roles = 1},
     {.mutant = MUTANT_ONE_SITE_SUFFICES, SYNC, .two_sites = 1, .directed = plan_site_lost},
     {.mutant = MUTANT_BARRED_CONFIRMS, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_barred_ahead},

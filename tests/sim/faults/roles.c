@@ -2,7 +2,7 @@
  *
  *   L19  a delayed standby asks for no takeover, and nobody asks it for a seal that no record known there needs
  *   L20  under async a database asks for no takeover that loses more than max_loss of what the primary told it, unless an operator
- *        accepts the loss */
+ *        accepts the loss; and a primary that could restart makes no way for a standby that is far behind */
 #include "mesh/core/state/core_state.h"
 
 #include "tests/sim/sim.h"
@@ -78,6 +78,18 @@ bool roles_need_hand(const struct world *w, bool primary_intact)
     return r->durability == DURABILITY_ASYNC && s->max_loss_kb != MAX_LOSS_ANY && !primary_intact;
 }
 
+/* No standby has received WAL for six seconds when PostgreSQL crashes on the primary. */
+void plan_stale_standbys(struct world *w)
+{
+    ns_t cut_at = MS(1000 + rng_below(&w->rng, 500)), crash_at = cut_at + SECONDS(6);
+
+    w->m[0].setup.settings.on_crash = ON_CRASH_AUTO;
+    plan_add(w,
+             &(struct fault){.kind = FAULT_CUT_REPLICATION, .other = -1, .at = cut_at, .lasts = SECONDS(7)});
+    plan_add(w, &(struct fault){.kind = FAULT_PG_CRASH, .other = -1, .at = crash_at});
+    w->healed_at = cut_at + SECONDS(7) + MS(100);
+}
+
 /* ---- lemmas ---------------------------------------------------------------------------------------------------------- */
 
 static void asks_for_takeover(struct world *w, int i, const struct prepare *m)
@@ -123,4 +135,7 @@ void lemma_roles(struct world *w, int i, const struct frame *f)
         asks_for_takeover(w, i, &m);
     else if (f->kind == FRAME_SEAL)
         asks_for_seal(w, i, world_index(w, f->addressee));
+    else if (f->kind == FRAME_RELEASE && w->bias && w->bias->directed == plan_stale_standbys)
+        violate(w, "L20", "%s gives up its term, although every standby lacks seconds of commits",
+                world_name(w, i));
 }

@@ -47,6 +47,7 @@ static struct trouble_facts make_facts(const struct row *row)
                                   .idle_ms = row->idle_ms,
                                   .own_disk_ms = row->own_disk_ms,
                                   .has_successor = row->successor == SUCCESSOR,
+                                  .is_successor_fit = true,
                                   .repeats = row->repeats};
 }
 
@@ -91,6 +92,7 @@ START_TEST(a_slow_disk_is_awaited_if_the_successor_would_need_it_too)
                               .patience_ms = PATIENCE,
                               .idle_ms = LONG,
                               .has_successor = true,
+                              .is_successor_fit = true,
                               .is_needed_as_standby = true};
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
     f.lasted_ms++;
@@ -113,6 +115,7 @@ START_TEST(async_mode_kills_only_a_primary_that_commits_nothing)
                               .uncommitted_ms = PATIENCE,
                               .limped_ms = LONG,
                               .has_successor = true,
+                              .is_successor_fit = true,
                               .is_async = true};
 
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
@@ -157,7 +160,7 @@ START_TEST(a_primary_that_commits_is_switched_over_at_most_once)
                               .idle_ms = LONG,
                               .late_percent = 100,
                               .has_sound_successor = true,
-                              .keeps_applications = true,
+                              .is_successor_fit = true,
                               .is_async = true};
     ck_assert_int_eq(give_up_choose_remedy(&f), REMEDY_WAIT);
     f.can_switch_over = true;

@@ -535,8 +535,14 @@ END_TEST
 START_TEST(a_departure_promotes_no_unfit_standby)
 {
     struct rig *r = rig_running(DB1);
-    for (int i = 0; i < r->core->n_members; i++)
-        r->beat[r->core->members[i].id].pg.streaming = false;
+    for (member_id id = DB2; id <= DB3; id++) {
+        if (_i == 0)
+            r->beat[id].pg.streaming = false;
+        else if (_i == 1)
+            r->beat[id].pg.preflight = PREFLIGHT_NO_VIRTUAL_ADDRESS;
+        else
+            connect_test_record(&r->pg.connect_failures, id, CONNECT_REFUSED, r->core->now);
+    }
     rig_wait(r, 100);
     depart(r);
     rig_wait(r, 2500);
@@ -591,7 +597,7 @@ int main(void)
     tcase_add_test(tcase, a_departing_primary_switches_over);
     tcase_add_loop_test(tcase, a_departing_primary_stays_in_its_region, 0, 2);
     tcase_add_test(tcase, a_departure_makes_one_attempt);
-    tcase_add_test(tcase, a_departure_promotes_no_unfit_standby);
+    tcase_add_loop_test(tcase, a_departure_promotes_no_unfit_standby, 0, 3);
     tcase_add_test(tcase, a_departing_standby_waits_for_nothing);
     tcase_add_test(tcase, the_hosts_of_our_own_relay_are_waited_for);
     return suite_run(suite);

@@ -1,6 +1,8 @@
-/* Seals of standbys that have not replayed their WAL: who gets them, what they count for, and who is proposed. */
+/* Seals of standbys that have not replayed their WAL: who gets them, what they count for, who is proposed, and when. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "tests/unit/support/takeover_base.h"
+
+#include <stdio.h>
 
 enum { AHEAD = RIG_LSN + 64, READABLE = RIG_LSN - 64, OLDER_VERSION = 0 };
 
@@ -216,6 +218,178 @@ START_TEST(an_accepted_loss_begins_the_timeline_where_replay_ends)
 }
 END_TEST
 
+/* ---- what an election waits for, and for how long ---- */
+
+/* The primary writes for that long, and only db3 receives it. */
+static void fall_behind(struct rig *r, int ms)
+{
+    r->alive |= 1U << (DB1 - 1);
+    for (; ms > 0; ms -= 500) {
+        r->beat[DB1].pg.lsn = r->beat[DB3].pg.lsn += 64;
+        r->n_sent = r->handled = 0;
+        rig_wait(r, 500);
+    }
+    r->alive &= ~(1U << (DB1 - 1));
+}
+
+static void lose_db3(struct rig *r)
+{
+    r->alive &= ~(1U << (DB3 - 1));
+}
+
+static void stop_primary(struct rig *r)
+{
+    lose_db3(r);
+    r->beat[DB1].pg.phase = PG_DOWN;
+    r->beat[DB1].pg.ready = false;
+    r->beat[DB1].request_term = 0;
+    r->beat[DB1].farewell = 1;
+    rig_beat(r, DB1);
+}
+
+static void lost_ahead(struct rig *r)
+{
+    fall_behind(r, 6000), lose_db3(r);
+}
+
+static void stopped_ahead(struct rig *r)
+{
+    r->beat[DB1].pg.lsn = AHEAD;
+    stop_primary(r);
+}
+
+static void starting_again(struct rig *r)
+{
+    stopped_ahead(r);
+    r->beat[DB1].farewell = 0;
+    r->beat[DB1].pg.lsn = READABLE;
+    r->beat[DB1].connect_failures.n = 0;
+    rig_beat(r, DB1);
+}
+
+static void lost_after_restart(struct rig *r)
+{
+    struct heartbeat serving = r->beat[DB1];
+    stopped_ahead(r);
+    r->beat[DB1] = serving;
+    rig_beat(r, DB1);
+}
+
+static void release_with(struct rig *r, const char *reason)
+{
+    stopped_ahead(r);
+    r->core->disk.has_release = true;
+    r->core->disk.release = (struct release){.who = DB1, .term = RIG_TERM, .lsn = AHEAD};
+    snprintf(r->core->disk.release.reason, sizeof r->core->disk.release.reason, "%s", reason);
+}
+
+static void released_ahead(struct rig *r)
+{
+    release_with(r, "PostgreSQL was stopped");
+}
+
+static void crashed_ahead(struct rig *r)
+{
+    release_with(r, "PostgreSQL crashed");
+}
+
+static void absent_meanwhile(struct rig *r)
+{
+    lose_db3(r);
+    rig_restart(r);
+    r->n_sent = r->handled = 0;
+    rig_wait(r, (int)r->core->set.boot_grace_ms);
+}
+
+static void closed_here(struct rig *r)
+{
+    lose_db3(r);
+    connect_test_record(&r->beat[DB1].connect_failures, DB2, CONNECT_REFUSED, r->core->now);
+    rig_beat(r, DB1);
+}
+
+static void closed_and_starting(struct rig *r)
+{
+    closed_here(r), starting_again(r);
+}
+
+static void barred_ahead(struct rig *r)
+{
+    r->beat[DB3].pg.priority = 0;
+    fall_behind(r, 500);
+}
+
+static void delayed_ahead(struct rig *r)
+{
+    r->beat[DB3].delay_ms = 60000;
+    barred_ahead(r);
+}
+
+static void closed_ahead(struct rig *r)
+{
+    r->beat[DB3].pg.preflight = PREFLIGHT_UNREACHABLE;
+    fall_behind(r, 500);
+}
+
+static void closed_far_ahead(struct rig *r)
+{
+    closed_ahead(r), fall_behind(r, 6000);
+}
+
+static const struct wait_row {
+    const char *name;
+    void (*disk)(struct durable *);
+    void (*before)(struct rig *);
+    int seconds;
+    member_id proposed;
+} wait_rows[] = {
+    {"a lost primary had more", async_empty, lost_ahead, 0, DB2},
+    {"a primary that was shut down had no more", async_empty, stop_primary, 0, DB2},
+    {"it had more, and kept its term", async_empty, stopped_ahead, 30, DB2},
+    {"it had more, and gave up its term", async_empty, released_ahead, 30, DB2},
+    {"it is heard again, but does not serve", async_empty, starting_again, 30, DB2},
+    {"it has served again, and is lost", async_empty, lost_after_restart, 0, DB2},
+    {"it had crashed before it was shut down", async_empty, crashed_ahead, 0, DB2},
+    {"this standby did not see how it ended", async_empty, absent_meanwhile, 30, DB2},
+    {"sync: the seals prove that nothing is lost", only_db2, stopped_ahead, 0, DB2},
+    {"sync: our port is closed, and the primary is lost", only_db2, closed_here, 0, DB2},
+    {"sync: our port is closed, and the primary restarts", only_db2, closed_and_starting, 30, DB2},
+    {"a standby that may not be promoted has more", async_empty, barred_ahead, 10, DB2},
+    {"a delayed standby has more", async_empty, delayed_ahead, 0, DB2},
+    {"a standby with a closed port has a little more", async_empty, closed_ahead, 0, DB2},
+    {"it has seconds more", async_empty, closed_far_ahead, 0, DB3},
+};
+
+START_TEST(every_wait_has_a_reason_and_an_end)
+{
+    const struct wait_row *row = &wait_rows[_i];
+    struct rig *r = asking_with(row->disk, row->before);
+    bool db3_seals = r->beat[DB3].pg.preflight & PREFLIGHT_UNREACHABLE;
+
+    for (int i = 0; i < 400 && !find_proposed(r); i++) {
+        r->n_sent = r->handled = 0;
+        if (db3_seals)
+            say_seal(r, 1 + PG_REPLAY_DONE, r->beat[DB3].pg.lsn, 0);
+        report_own_seal(r, PG_REPLAY_DONE, RIG_LSN);
+        collect_promises(r);
+        rig_wait(r, 100);
+    }
+
+    EXPECT_INT(find_proposed(r) ? find_proposed(r)->primary : MEMBER_NONE, row->proposed, row);
+    EXPECT_INT(count_ms_since(r->core, r->core->quorum_since) / 2000 * 2, row->seconds, row);
+    EXPECT_INT(rig_said(r, "+primary-awaited"), row->seconds == 30, row);
+}
+END_TEST
+
+START_TEST(the_reported_gap_survives_a_restart_of_the_primary)
+{
+    struct rig *r = asking_with(async_empty, starting_again);
+    rig_clear(r);
+    rig_decide(r, rig_takeover(r, 200, DB2));
+    ck_assert(rig_said(r, "+gap: gap_bytes=64 "));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("seal_replay");
@@ -229,5 +403,7 @@ int main(void)
     tcase_add_loop_test(proposing, only_a_standby_that_has_replayed_is_proposed, 0, ROWS(choice_rows));
     tcase_add_test(proposing, the_seal_after_replay_replaces_the_one_before);
     tcase_add_test(proposing, an_accepted_loss_begins_the_timeline_where_replay_ends);
+    tcase_add_loop_test(proposing, every_wait_has_a_reason_and_an_end, 0, ROWS(wait_rows));
+    tcase_add_test(proposing, the_reported_gap_survives_a_restart_of_the_primary);
     return suite_run(suite);
 }

@@ -168,6 +168,20 @@ static void crash_exact(struct rig *r)
 {
     r->core->set.max_loss_kb = 0, dead(r);
 }
+/* db2 receives nothing for six seconds, and db3 everything. */
+static void crash_db2_stale(struct rig *r)
+{
+    for (int i = 0; i < 12; i++) {
+        r->beat[DB3].pg.lsn = r->pg.lsn += 64;
+        r->n_sent = r->handled = 0;
+        rig_wait(r, 500);
+    }
+    dead(r);
+}
+static void crash_stale_or_closed(struct rig *r)
+{
+    r->beat[DB3].pg.preflight = PREFLIGHT_UNREACHABLE, crash_db2_stale(r);
+}
 static void crash_restart(struct rig *r)
 {
     r->core->set.on_crash = ON_CRASH_RESTART, dead(r);
@@ -258,6 +272,9 @@ static const struct outcome_row {
      STARTS_AGAIN},
     {"a crash under async, and a little may be lost: released", async, crash_bounded, GIVES_UP},
     {"a crash under async, and nothing may be lost: started again", async, crash_exact, STARTS_AGAIN},
+    {"a crash under async, and one standby keeps up: released", async_empty, crash_db2_stale, GIVES_UP},
+    {"a crash under async, and that one has a closed port: started again", async_empty, crash_stale_or_closed,
+     STARTS_AGAIN},
     {"a crash under sync: max_loss does not matter", NULL, crash_exact, GIVES_UP},
     {"a crash, and restarts are wanted", NULL, crash_restart, STARTS_AGAIN},
     {"a crash, and failovers are wanted", NULL, crash_alone_failover, GIVES_UP},
@@ -320,6 +337,22 @@ static void served_paused(struct durable *d)
 {
     served(d), paused(d);
 }
+static void served_async(struct durable *d)
+{
+    served(d), async_empty(d);
+}
+static void want_failover(struct rig *r)
+{
+    r->core->set.on_crash = ON_CRASH_FAILOVER;
+}
+static void exceed_limit_idly(struct rig *r)
+{
+    r->core->set.start_timeout_ms = 5000;
+}
+static void exceed_limit_busily(struct rig *r)
+{
+    exceed_limit_idly(r), r->pg.busy = true;
+}
 static void want_restart(struct rig *r)
 {
     r->core->set.on_crash = ON_CRASH_RESTART;
@@ -345,6 +378,10 @@ static const struct recovery_row {
     {"nobody else is fit", served, alone, 8000, true},
     {"restarts are wanted", served, want_restart, 8000, true},
     {"every standby has a closed port", served, close_standbys, 8000, true},
+    {"async: no standby is known to have kept up", served_async, nothing, 8000, true},
+    {"async: failovers are wanted", served_async, want_failover, 4000, false},
+    {"async: it still works after start_timeout", served_async, exceed_limit_busily, 8000, true},
+    {"async: it has done nothing for start_timeout", served_async, exceed_limit_idly, 8000, false},
     {"while paused", served_paused, nothing, 8000, true},
     {"the first start of this term", unserved, nothing, 8000, true},
 };

@@ -247,6 +247,23 @@ START_TEST(a_finding_does_not_delay_the_replacement_of_a_silent_primary)
 }
 END_TEST
 
+/* Either the test write waits for the WAL's disk, or commits wait for a vote that cannot be stored. */
+START_TEST(a_sick_disk_gets_a_minute_if_every_standby_has_a_closed_port)
+{
+    struct rig *r = rig_running(DB1);
+    uint32_t *waited_ms = _i == 0 ? &r->pg.disk_test_ms : &r->core->disks.state_ms;
+    r->pg.answering = _i != 0;
+    r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = PREFLIGHT_UNREACHABLE;
+
+    for (int seconds = 1; seconds <= 65; seconds++) {
+        *waited_ms += 1000;
+        wait_long(r, 1000);
+        ck_assert(r->core->hold.asking || seconds >= 60);
+    }
+    ck_assert_ptr_nonnull(r->core->hold.failing);
+}
+END_TEST
+
 START_TEST(a_limping_primary_is_not_replaced_by_one_without_the_virtual_address)
 {
     struct rig *r = rig_running(DB1);
@@ -450,6 +467,7 @@ int main(void)
     tcase_add_test(t, lateness_is_not_chased);
     tcase_add_test(t, shared_lateness_is_not_held_against_the_primary);
     tcase_add_loop_test(t, a_finding_does_not_delay_the_replacement_of_a_silent_primary, 0, 4);
+    tcase_add_loop_test(t, a_sick_disk_gets_a_minute_if_every_standby_has_a_closed_port, 0, 2);
     tcase_add_test(t, a_limping_primary_is_not_replaced_by_one_without_the_virtual_address);
     tcase_add_loop_test(t, a_primary_that_cannot_switch_over_stays_while_applications_commit, 0, 2);
     tcase_add_test(t, a_stall_that_blocks_no_commit_leads_to_one_switchover);

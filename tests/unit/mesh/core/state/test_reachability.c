@@ -57,6 +57,32 @@ START_TEST(failover_stays_possible)
 }
 END_TEST
 
+START_TEST(a_closed_port_is_reported_after_the_promotion_until_somebody_connects)
+{
+    struct rig *r = rig_running(DB2);
+
+    fail_test(r, &r->beat[DB1].connect_failures);
+    r->beat[APP1].sql_seen_ms = EVIDENCE_NEVER;
+    rig_silence(r);
+    rig_decide(r, rig_takeover(r, 20, DB2));
+    r->pg.phase = PG_PRIMARY;
+    r->pg.timeline = decided(r->core)->timeline;
+    r->pg.answering = true;
+    rig_wait(r, 500);
+    ck_assert(member_report(r->core, r->core->self_index).preflight & PREFLIGHT_PORT_CLOSED);
+
+    if (_i == 0) {
+        r->beat[APP1].sql_seen_ms = 10;
+    } else {
+        r->pg.n_standbys = 1;
+        r->pg.standbys[0].id = DB3;
+        r->pg.standbys[0].streaming = true;
+    }
+    rig_wait(r, 200);
+    ck_assert(!(member_report(r->core, r->core->self_index).preflight & PREFLIGHT_PORT_CLOSED));
+}
+END_TEST
+
 static const struct address_row {
     const char *name;
     enum virtual_address_state own;
@@ -93,6 +119,7 @@ int main(void)
 
     tcase_add_loop_test(all, planned_change, 0, sizeof rows / sizeof *rows);
     tcase_add_test(all, failover_stays_possible);
+    tcase_add_loop_test(all, a_closed_port_is_reported_after_the_promotion_until_somebody_connects, 0, 2);
     tcase_add_loop_test(all, virtual_address, 0, sizeof address_rows / sizeof *address_rows);
     suite_add_tcase(s, all);
     return suite_run(s);
