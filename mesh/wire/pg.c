@@ -42,3 +42,9 @@ const char *pg_goal_name(enum pg_goal_kind k)
     }
     return "?";
 }
+
+bool pg_applies_settings(enum pg_phase phase, unsigned follow_state)
+{
+    return phase == PG_PRIMARY || phase == PG_RECOVERY || follow_state == FOLLOW_STREAMING ||
+           follow_state == FOLLOW_ARCHIVE;
+}

@@ -105,6 +105,8 @@ enum follow_state {
     FOLLOW_JOINING   /* After the cutover, it is on its way to the cluster's timeline. */
 };
 const char *follow_state_name(unsigned state);
+/* Tells whether a server answers queries and applies its settings.  While it follows a source, its phase is PG_BUSY. */
+bool pg_applies_settings(enum pg_phase phase, unsigned follow_state);
 enum follow_flag { FOLLOW_PATRONI = 1 << 0, FOLLOW_BARRED = 1 << 1 /* The detail says what prevents a cutover. */ };
 
 struct pg_following {

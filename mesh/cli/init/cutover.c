@@ -291,6 +291,11 @@ static void report_unreplicated(struct cutover *c)
     c->has_unlogged = strstr(losses, "unlogged tables") != NULL;
     if (*losses != '\0')
         output_notice(out, losses, "See docs/start/move.md for how to keep them.");
+    for (const struct view_member *m = c->order.view.members; m < c->order.view.members + c->order.view.n;
+         m++)
+        if (m->heard && *m->restart_for != '\0')
+            output_notice(out, text("%s still runs with the previous value of %s", m->name, m->restart_for),
+                          "Restart its service before the cutover. Afterwards, that takes a switchover.");
     output_notice(
         out,
         "the new servers have only the configuration files that were in the source's data directory when it was copied",

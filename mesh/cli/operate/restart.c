@@ -8,6 +8,7 @@
 #include "mesh/cli/common/show.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/local_time.h"
+#include "mesh/io/client/follow_summary.h"
 #include "mesh/io/client/status_summary.h"
 #include "mesh/io/crypto/tty_secret.h"
 #include "mesh/io/system/json_fields.h"
@@ -290,6 +291,11 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
                                        "restart", "done", 1, "restarted"));
         return EXIT_OK;
     }
+
+    if (follow_summary_applies(&order.view))
+        return output_fail(&x->out, EXIT_NO_PRIMARY, "cannot restart servers that follow a source server",
+                           "\"pgmesh status\" names the servers that need a restart.",
+                           "Restart the service on each: systemctl restart pgmesh-node@MEMBER");
 
     /* A rolling restart includes a switchover, so its losses are shown before the question. */
     const struct view_member *primary = view_find(&order.view, order.view.primary);

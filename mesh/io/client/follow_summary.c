@@ -27,6 +27,9 @@ const char *follow_summary_describe(const struct view_member *m)
 {
     const json_t *f = follow_summary_find(m);
     const char *source = FIELD_TEXT(f, source), *more = *m->trouble == '\0' ? "" : text("; %s", m->trouble);
+    if (*m->restart_for != '\0')
+        more = text("%s; restart its service to apply the new value of %s", more, m->restart_for);
+
     if (follow_summary_is(m, FOLLOW_STREAMING) && FIELD_NUMBER(f, lag_bytes, -1) < 0)
         return text("replicating from %s, with an unknown lag%s", source, more);
     if (follow_summary_is(m, FOLLOW_STREAMING))

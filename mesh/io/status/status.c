@@ -187,7 +187,7 @@ static json_t *time_or_null(int64_t at_us)
 static void add_identity(json_t *out, const struct pg_sample *p, bool runs)
 {
     FIELD_SET(out, version, runs && p->version ? json_integer(p->version) : json_null());
-    FIELD_SET(out, pending_restart, json_boolean(runs && p->restart_for[0]));
+    FIELD_SET(out, pending_restart, json_boolean(p->restart_for[0] && pg_applies_settings(p->phase, p->following.state)));
     FIELD_SET(out, started_at, time_or_null(runs ? p->started_us : 0));
     FIELD_SET(out, replayed_at, time_or_null(runs ? p->replayed_us : 0));
     FIELD_SET(out, certificate_until, time_or_null(runs ? p->certificate_until * 1000000 : 0));

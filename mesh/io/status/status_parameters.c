@@ -110,9 +110,10 @@ static json_t *host_json(const struct status_view *v, const struct cluster_membe
          up = self || (i >= 0 && peer_fresh(c, i, span_ms(2 * (int64_t)c->set.lease_ms)));
     const struct heartbeat *h = i < 0 ? &(struct heartbeat){0} : &c->peers[i].beat;
     enum pg_phase phase = self ? c->sample.phase : h->pg.phase;
+    unsigned follow_state = self ? c->sample.following.state : h->follow_state;
     uint32_t seen = self ? c->sample.parameters : h->parameters;
     json_t *out = json_pack("{s:s, s:b, s:b, s:b}", KEY(name), m->member.name, KEY(heard), (int)up, KEY(runs),
-                            (int)(up && (phase == PG_PRIMARY || phase == PG_RECOVERY)), KEY(current),
+                            (int)(up && pg_applies_settings(phase, follow_state)), KEY(current),
                             (int)(up && seen == digest));
 
     const struct parameter_states *states = self ? &c->sample.parameter_states : &h->parameter_states;

@@ -272,7 +272,10 @@ static void update_settings(struct follower *f)
         return;
     memcpy(f->lines, lines, sizeof lines);
     f->lines_written = pg_config_write(h, &s, NULL) && pg_config_write_hba(h, NULL);
+    int64_t told_us = clock_wall_us();
     pg_process_reload(h);
+    if (f->lines_written)
+        pg_parameters_note_reload(h, told_us);
 }
 
 static void close_session(struct follower *f)
@@ -449,6 +452,8 @@ static void follow_source(struct follower *f)
         return;
 
     report_position(f);
+    if (pg_applies_settings(PG_BUSY, f->report.state))
+        pg_source_settings_watch(h, f->session);
     if (f->local.streaming)
         pg_dir_tidy(h);
 

@@ -8,9 +8,10 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/server/pg_conn.h"
+#include "node/pg/settings/pg_parameters.h"
 #include "node/pg/state/hand_state.h"
 
-enum { ASK_MS = 3000, AGAIN_MS = 5000, NAMES_SIZE = 140 };
+enum { ASK_MS = 3000, AGAIN_MS = 5000, WATCH_MS = 1000, NAMES_SIZE = 140 };
 
 static const char OWN_SQL[] =
     "SELECT name, current_setting(name) AS setting FROM pg_settings"
@@ -18,6 +19,11 @@ static const char OWN_SQL[] =
     " AND name !~ '^(tcp_|client_encoding$|application_name$|transaction_)'"
     " AND lower(name) NOT IN (SELECT lower(name) FROM pg_file_settings WHERE sourcefile ~ '/pgmesh[.]conf$' AND name <> '')"
     " ORDER BY category ~ 'Logging', name";
+
+static const char LOADED_SQL[] =
+    "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint AS started,"
+    " (extract(epoch FROM pg_conf_load_time()) * 1000000)::bigint AS loaded,"
+    " (SELECT string_agg(name, ', ' ORDER BY name) FROM pg_settings WHERE pending_restart) AS restart_for";
 
 static bool has_other_value(const PGresult *settings, const char *name, const char *value)
 {
@@ -77,6 +83,30 @@ const char *pg_source_settings_compare(struct hand *h, PGconn *source, PGconn *l
     PQclear(own);
     asked = fence_now();
     return names;
+}
+
+void pg_source_settings_watch(struct hand *h, PGconn *local)
+{
+    static instant asked;
+
+    if (hand_ms_since(asked) < WATCH_MS)
+        return;
+
+    PGresult *r = pg_conn_query(h, local, LOADED_SQL, ASK_MS, false);
+    if (PQresultStatus(r) == PGRES_TUPLES_OK) {
+        const char *pending = pg_conn_text(r, 0, "restart_for");
+
+        hand_edit(h);
+        h->sample.started_us = (int64_t)pg_conn_number(r, 0, "started");
+        h->sample.preflight &= ~(uint64_t)PREFLIGHT_RESTART;
+        h->sample.preflight |= pending[0] != '\0' ? PREFLIGHT_RESTART : 0;
+        pg_parameters_note_pending(h, pending);
+        pg_parameters_tell(h, (int64_t)pg_conn_number(r, 0, "loaded"));
+        hand_post(h);
+    }
+
+    PQclear(r);
+    asked = fence_now();
 }
 
 /* The source's own path is not known, and Patroni names the file in the data directory by that path. */

@@ -573,8 +573,10 @@ void *pg_probe_status(void *hand)
             status_standby(&s, top);
         } else {
             hand_edit(s.h);
-            s.h->sample.preflight &= ~(uint64_t)ENDS_WITH_SERVER;
-            s.h->sample.restart_for[0] = '\0';
+            if (!pg_applies_settings(phase, s.h->sample.following.state)) {
+                s.h->sample.preflight &= ~(uint64_t)ENDS_WITH_SERVER;
+                s.h->sample.restart_for[0] = '\0';
+            }
             s.h->scrub.is_known = false;
             post_if_new(&s, false);
         }

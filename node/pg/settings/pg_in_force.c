@@ -57,7 +57,7 @@ static bool is_due(const struct hand *h, const struct pg_in_force *watch)
     HAND_ASSERT_LOCKED(h);
 
     const struct pg_sample *sample = &h->sample;
-    if (sample->phase != PG_PRIMARY && sample->phase != PG_RECOVERY)
+    if (!pg_applies_settings(sample->phase, sample->following.state))
         return false;
     if (sample->loaded_us < h->parameters.told_us)
         return false;
@@ -85,7 +85,7 @@ static struct survey *begin_survey(struct hand *h, const struct pg_in_force *wat
     s->details = h->parameters.apart;
     s->tried = h->parameters.tried;
     s->conf = h->conf;
-    s->is_standby = h->sample.phase == PG_RECOVERY;
+    s->is_standby = h->sample.phase != PG_PRIMARY;
     s->loaded_us = h->sample.loaded_us;
     pthread_mutex_unlock(&h->lock);
 

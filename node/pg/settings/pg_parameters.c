@@ -437,7 +437,15 @@ void pg_parameters_write(struct hand *h)
         note_failed_rules(&h->parameters.apart, why.fact);
         h->parameters.refused = true;
     }
+    pthread_mutex_unlock(&h->lock);
+
+    pg_parameters_note_reload(h, told_us);
+}
+
+void pg_parameters_note_reload(struct hand *h, int64_t told_us)
+{
     /* If conf_news is set, a newer dry run has finished, and its result must not be reported until it is written. */
+    pthread_mutex_lock(&h->lock);
     if (!atomic_load(&h->conf_news))
         h->parameters.told_us = told_us;
     bool refused = h->parameters.refused;

@@ -39,6 +39,8 @@ void pg_parameters_try(struct hand *h);
 /* Rewrites pgmesh.conf with the accepted parameters, and reloads PostgreSQL.  Only the worker thread calls this.
  * A failure sets h->parameters.unwritten, and the caller must try again later. */
 void pg_parameters_write(struct hand *h);
+/* Records that the files have the accepted parameters, and that a reload was requested after `told_us`. */
+void pg_parameters_note_reload(struct hand *h, int64_t told_us);
 /* Records when PostgreSQL last loaded its configuration.  After each load, pg_in_force.h reports the states of the
  * parameters.  The caller must hold h->lock. */
 void pg_parameters_tell(struct hand *h, int64_t loaded_us);

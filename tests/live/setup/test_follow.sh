@@ -65,6 +65,12 @@ expect 'without a word of unlogged tables' not grep -q unlogged "$work/log/cutov
 expect 'the borrowed limit is named' await 30 status_says "differ from the source's: max_connections"
 must 'it is set for the cluster' logged set.txt pgmesh_as wit1 set max_connections=200
 expect 'then no setting differs' await 60 answers_without wit1 differ status
+must 'a parameter that needs a restart is set' says 'requires a restart of PostgreSQL on db1, db2' pgmesh_as wit1 set max_files_per_process=900
+expect 'status names it' await 20 status_says 'db2: .*restart its service to apply the new value of max_files_per_process'
+expect 'the restart is not called needless' refuses 'systemctl restart' pgmesh_as wit1 restart --pending
+expect 'the cutover warns of it' await 30 says 'db1 still runs with the previous value of max_files' pgmesh_as wit1 cutover --dry-run
+must 'it is set back' logged set.txt pgmesh_as wit1 set max_files_per_process=1000
+expect 'then no restart is pending' await 20 answers_without wit1 'restart its service' status
 source_set old "timezone = 'Asia/Tokyo'"
 expect 'a setting that the copy lacks is named' await 60 status_says "differ from the source's: TimeZone"
 sql old 'CREATE UNLOGGED TABLE cart ()'
