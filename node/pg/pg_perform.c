@@ -278,7 +278,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
         return hand_fail_on_host(h, why.fact);
     }
     if (foreign)
-        return pg_process_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
+        return pg_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
 
     /* Delay the start until this host has checked newly set cluster-wide parameters, or the server might need another
      * restart at once. */

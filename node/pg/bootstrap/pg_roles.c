@@ -17,6 +17,7 @@
 #include "node/pg/bootstrap/pg_passwords.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
+#include "node/pg/server/pg_stop.h"
 #include "node/pg/settings/pg_dry_run.h"
 #include "node/pg/datadir/pg_data.h"
 #include "node/pg/state/pg_record.h"
@@ -96,7 +97,7 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
         return pg_record_write(h->config->state_dir, &r)
                    ? OUTCOME_REACHED
                    : hand_fail(h, "could not write to state_dir; check its free space and permissions");
-    if (!pg_process_stop_foreign(h, foreign))
+    if (!pg_stop_foreign(h, foreign))
         return atomic_load(&h->interrupt)
                    ? OUTCOME_AGAIN
                    : hand_fail(h, "could not stop process %d, which is using the data directory",

@@ -222,24 +222,6 @@ bool pg_process_adopts(struct hand *h)
     return !r.is_created && !r.is_adopted;
 }
 
-bool pg_process_stop_foreign(struct hand *h, pid_t pid)
-{
-    int fd = (int)syscall(SYS_pidfd_open, pid, 0);
-    if (fd < 0 || pg_process_server(h) != pid)
-        return false;
-    log_event(LOG_LEVEL_WARNING, "adopt",
-              "stopping the PostgreSQL server (process %d) to restart it under the control of pgmesh", (int)pid);
-    h->adopted_at = fence_now();
-    kill(pid, SIGINT); /* fast shutdown */
-    bool gone = false;
-    while (!gone && hand_wait(h, fd, POLLIN, 1000)) {
-        struct pollfd p = {.fd = fd, .events = POLLIN};
-        gone = poll(&p, 1, 0) > 0;
-    }
-    close(fd);
-    return gone;
-}
-
 bool pg_process_check(struct hand *h, struct problem *err)
 {
     static const char *const programs[] = {

@@ -52,8 +52,6 @@ bool pg_process_is_ready(struct hand *h);
 pid_t pg_process_foreign(struct hand *h);
 /* May it be stopped?  Once in a member's life, when it is to adopt what it finds. */
 bool pg_process_adopts(struct hand *h);
-/* Stops that one in order (adopting); true when it is gone. */
-bool pg_process_stop_foreign(struct hand *h, pid_t pid);
 
 /* Forks the postmaster; configuration and signal file must stand.  The phase is STARTING afterwards. */
 bool pg_process_start(struct hand *h, bool primary, struct problem *err);

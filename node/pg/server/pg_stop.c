@@ -4,9 +4,11 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/procfs.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
@@ -25,13 +27,25 @@ enum {
         2000,      /* without a successor by name one standby is enough after so long, all of them before */
     REST_MS = 250, /* for the archive, once all that counts is done */
     COMMAND_MS = 3000, /* for one archive_command, from its own beginning: one that takes longer hangs */
+    /* In an adoption, standbys cannot be told from other receivers, so all get this much longer. */
+    FOREIGN_GRACE_MS = 750,
     KILL_WAIT_MS = 5000,
+    CHECKPOINT_MS = 60000,
     CHECKPOINT_FRESH_MS = 5000,
     SLOW_MS = 500, /* a stop after a checkpoint takes some 20 */
     SLOW_AGAIN_MS = 1000,
+    FIRST_WITH_LATE_CHECKPOINTER = 18,
     LEFT_MAX = 4096,
     TITLE_SIZE = 128 /* cluster_name comes first, with up to 63 bytes */
 };
+
+/* Set while the worker stops a server that pgmesh has not started, whose processes are outside our cgroup. */
+static const struct fence *foreign;
+
+static const struct fence *find_fence(const struct hand *h)
+{
+    return foreign ? foreign : &h->setup.fence;
+}
 
 /* ---- what it waits for ---------------------------------------------------------------------------------------------- */
 
@@ -86,13 +100,13 @@ static struct left press(struct hand *h)
 {
     static pid_t pids[LEFT_MAX]; /* the worker's alone */
     struct left worst = {.rank = -2}, one;
-    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    int n = fence_list(find_fence(h), pids, LEFT_MAX);
     for (int i = 0; i < n; i++) {
         if (!look_at(pids[i], &one))
             continue;
         if (one.rank > worst.rank)
             worst = one;
-        if (h->setup.fence.cgroup[0] && (one.state == 'T' || one.state == 't'))
+        if (find_fence(h)->cgroup[0] && (one.state == 'T' || one.state == 't'))
             kill(pids[i], SIGCONT);
     }
     return worst;
@@ -102,7 +116,7 @@ static struct left press(struct hand *h)
 static int64_t command_ms(struct hand *h, pid_t parent)
 {
     static pid_t pids[LEFT_MAX]; /* the worker's alone */
-    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    int n = fence_list(find_fence(h), pids, LEFT_MAX);
     int64_t now_ms = fence_now().boot_ns / 1000000;
     for (int i = 0; i < n; i++) {
         struct procfs_stat s;
@@ -117,7 +131,7 @@ static const char *state_words(char state)
     return state == 'T' || state == 't' ? ", stopped" : state == 'D' ? ", blocked in the kernel" : "";
 }
 
-static void slow(struct hand *h)
+static void slow(struct hand *h, int64_t ms)
 {
     struct left l = press(h);
     if (!l.pid)
@@ -127,14 +141,14 @@ static void slow(struct hand *h)
     if (instant_is_never(h->stop_slow))
         log_event(LOG_LEVEL_WARNING, "stop_slow",
                   "PostgreSQL has not stopped within %d ms and is waiting for process %d (%s)%s",
-                  (int)hand_ms_since(h->phase_since), (int)l.pid, l.title, state_words(l.state));
+                  (int)ms, (int)l.pid, l.title, state_words(l.state));
     h->stop_slow = fence_now();
 }
 
 int pg_stop_commands(struct hand *h, pid_t parent)
 {
     static pid_t pids[LEFT_MAX]; /* the worker's alone */
-    int killed = 0, n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    int killed = 0, n = fence_list(find_fence(h), pids, LEFT_MAX);
     for (int i = 0; i < n && parent > 1; i++) {
         struct procfs_stat s;
         if (procfs_read_stat(pids[i], &s) && s.parent == parent)
@@ -172,11 +186,30 @@ static member_id receiver_of(const struct hand *h, const char *application)
     return MEMBER_NONE;
 }
 
-static void note_senders(struct hand *h)
+static void forget_stop(struct hand *h)
 {
     stop.n = 0;
     stop.sent_away = stop.cut_short = false;
-    stop.done_at = stop.archived_at = instant_never();
+    stop.done_at = stop.archived_at = h->stop_slow = instant_never();
+}
+
+/* A foreign server may not admit us, so its senders are found by their titles.  None is needed, because the same server
+ * starts again with all its WAL. */
+static void note_foreign_senders(struct hand *h)
+{
+    static pid_t pids[LEFT_MAX]; /* the worker's alone */
+    struct left one;
+    int n = fence_list(find_fence(h), pids, LEFT_MAX);
+
+    stop.n = 0;
+    stop.is_complete = true;
+    for (int i = 0; i < n && stop.n < SENDERS_MAX; i++)
+        if (look_at(pids[i], &one) && is_called(one.title, "walsender"))
+            stop.senders[stop.n++] = (struct sender){.pid = one.pid, .to = MEMBER_NONE};
+}
+
+static void note_senders(struct hand *h)
+{
     PGresult *r = pg_conn_query(h, pg_conn_cache_control(h),
                                 "SELECT pid, application_name FROM pg_stat_replication", ASK_MS, true);
     for (int i = 0; r && i < PQntuples(r) && stop.n < SENDERS_MAX; i++)
@@ -198,7 +231,7 @@ static member_id find_awaited(const struct hand *h)
 
 static bool is_there(const struct hand *h, const struct sender *s)
 {
-    return s->pid > 1 && fence_has(&h->setup.fence, s->pid);
+    return s->pid > 1 && fence_has(find_fence(h), s->pid);
 }
 
 /* The successor must have everything; without one whichever standby may take over. */
@@ -245,7 +278,7 @@ static pid_t find_process(struct hand *h, const char *name)
 {
     static pid_t pids[LEFT_MAX]; /* the worker's alone */
     struct left one;
-    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    int n = fence_list(find_fence(h), pids, LEFT_MAX);
     for (int i = 0; i < n; i++)
         if (look_at(pids[i], &one) && is_called(one.title, name))
             return one.pid;
@@ -258,25 +291,38 @@ static int64_t archive_command_ms(struct hand *h)
     return archiver ? command_ms(h, archiver) : -1;
 }
 
-int64_t pg_stop_await_archive(struct hand *h)
+static int64_t await_archive(struct hand *h, int server_fd)
 {
     instant began = fence_now();
     int64_t ms, before = 0; /* the next command has run for less */
     /* Its command outlives a server that crashed. */
-    struct pollfd server = {.fd = h->postmaster_fd, .events = POLLIN};
+    struct pollfd server = {.fd = server_fd, .events = POLLIN};
     while (!atomic_load(&h->interrupt) && poll(&server, 1, 0) == 0 &&
            (ms = archive_command_ms(h)) >= before && ms < COMMAND_MS) {
         before = ms;
-        hand_wait(h, h->postmaster_fd, POLLIN, TICK_MS);
+        hand_wait(h, server_fd, POLLIN, TICK_MS);
     }
     return hand_ms_since(began);
+}
+
+int64_t pg_stop_await_archive(struct hand *h)
+{
+    return await_archive(h, h->postmaster_fd);
+}
+
+/* From PostgreSQL 18 on, the checkpointer outlives the archiver and the senders, and only its title shows that it is done. */
+static bool has_checkpointer_work(struct hand *h)
+{
+    bool exits_last = pg_install_version_of(h->config->data_dir) >= FIRST_WITH_LATE_CHECKPOINTER;
+
+    return find_process(h, exits_last ? "checkpointer performing" : "checkpointer") != 0;
 }
 
 /* The data directory is as it will stay: the checkpointer is the last that writes to it. */
 static bool is_shut_down(struct hand *h)
 {
     struct pg_control control;
-    if (instant_is_never(stop.done_at) && !find_process(h, "checkpointer") &&
+    if (instant_is_never(stop.done_at) && !has_checkpointer_work(h) &&
         pg_process_control(h, &control, NULL) && control.clean)
         stop.done_at = fence_now();
     return !instant_is_never(stop.done_at);
@@ -302,17 +348,20 @@ static void cut_short(struct hand *h)
         log_event(
             LOG_LEVEL_WARNING, "stop_cut_short",
             "PostgreSQL has shut down%s: killing remaining process %d (%s)",
-            stop.is_complete ? " and the next primary has all WAL" : "",
+            stop.is_complete && !foreign ? " and the next primary has all WAL" : "",
             (int)l.pid, l.title);
     stop.cut_short = true;
-    pg_process_kill(h, KILL_WAIT_MS);
+    if (foreign)
+        fence_kill(foreign, KILL_WAIT_MS);
+    else
+        pg_process_kill(h, KILL_WAIT_MS);
 }
 
 static bool is_postmaster_alone(struct hand *h)
 {
     pid_t pids[3];
     struct left one;
-    int others = 0, n = fence_list(&h->setup.fence, pids, 3);
+    int others = 0, n = fence_list(find_fence(h), pids, 3);
     for (int i = 0; i < n; i++)
         others += pids[i] != h->postmaster && !(look_at(pids[i], &one) && is_called(one.title, "logger"));
     return n > 0 && others == 0;
@@ -335,21 +384,19 @@ static bool report_early(struct hand *h)
 
 static void begin(struct hand *h)
 {
+    forget_stop(h);
     note_senders(h);
     hand_phase(h, PG_STOPPING);
     pg_conn_cache_forget(h);
-    h->stop_slow = instant_never();
     kill(h->postmaster, SIGINT);
 }
 
-static void go_on(struct hand *h)
+/* Ends whatever holds up a stop that began `ms` ago.  Receivers and the archiver get `grace_ms` more than usual. */
+static void hasten_stop(struct hand *h, int64_t ms, int64_t grace_ms)
 {
-    int64_t ms = hand_ms_since(h->phase_since);
-    if (report_early(h) || ms < LOOK_MS)
+    if (ms < LOOK_MS)
         return;
     bool done = is_shut_down(h);
-    /* After a major upgrade nobody can send or archive the old WAL, so subscribers and the archiver get more time. */
-    int64_t grace_ms = h->goal.kind == GOAL_UPGRADE ? h->config->core.switchover_timeout_ms / 3 : 0;
     if (done && hand_ms_since(stop.done_at) >= REST_MS + grace_ms && successor_has_all(h, ms) &&
         !archives_last_file(h)) {
         cut_short(h);
@@ -358,7 +405,16 @@ static void go_on(struct hand *h)
     if (!done && ms >= SENDER_MS + grace_ms)
         send_away(h);
     if (ms >= SLOW_MS && hand_ms_since(h->stop_slow) >= SLOW_AGAIN_MS)
-        slow(h);
+        slow(h, ms);
+}
+
+static void go_on(struct hand *h)
+{
+    /* After a major upgrade nobody can send or archive the old WAL, so subscribers and the archiver get more time. */
+    int64_t grace_ms = h->goal.kind == GOAL_UPGRADE ? h->config->core.switchover_timeout_ms / 3 : 0;
+
+    if (!report_early(h))
+        hasten_stop(h, hand_ms_since(h->phase_since), grace_ms);
 }
 
 enum pg_outcome pg_stop_cleanly(struct hand *h)
@@ -368,7 +424,7 @@ enum pg_outcome pg_stop_cleanly(struct hand *h)
         if (hand_phase_now(h) == PG_PRIMARY)
             pg_stop_await_archive(h); /* the stop would wait for the same one, and nobody could write */
         if (hand_phase_now(h) == PG_PRIMARY && !fresh && pg_conn_cache_control(h))
-            pg_conn_command(h, h->control, "CHECKPOINT", 60000, true);
+            pg_conn_command(h, h->control, "CHECKPOINT", CHECKPOINT_MS, true);
         if (hand_phase_now(h) == PG_PRIMARY && (fresh || h->goal.upstream != MEMBER_NONE))
             pg_drain_transactions(h);
         if (atomic_load(&h->interrupt))
@@ -380,4 +436,48 @@ enum pg_outcome pg_stop_cleanly(struct hand *h)
     if (h->postmaster)
         hand_wait(h, h->postmaster_fd, POLLIN, TICK_MS);
     return OUTCOME_AGAIN;
+}
+
+/* ---- a server that is adopted ---- */
+
+static bool stop_foreign(struct hand *h, pid_t pid, int fd)
+{
+    struct pollfd server = {.fd = fd, .events = POLLIN};
+
+    /* Do what we can of the shutdown's work while the clients still write. */
+    PGconn *c = pg_conn_open_former(h, pid, ASK_MS, NULL);
+    if (c)
+        pg_conn_command(h, c, "CHECKPOINT", CHECKPOINT_MS, true);
+    PQfinish(c);
+    await_archive(h, fd);
+    if (atomic_load(&h->interrupt) || pg_process_server(h) != pid)
+        return poll(&server, 1, 0) > 0;
+
+    log_event(LOG_LEVEL_WARNING, "adopt",
+              "stopping the PostgreSQL server (process %d) to restart it under the control of pgmesh", (int)pid);
+    forget_stop(h);
+    h->adopted_at = fence_now();
+    kill(pid, SIGINT);
+
+    while (hand_wait(h, fd, POLLIN, LOOK_MS) && poll(&server, 1, 0) <= 0) {
+        note_foreign_senders(h);
+        hasten_stop(h, hand_ms_since(h->adopted_at), FOREIGN_GRACE_MS);
+    }
+    return poll(&server, 1, 0) > 0;
+}
+
+bool pg_stop_foreign(struct hand *h, pid_t pid)
+{
+    static struct fence processes; /* the worker's alone */
+    int fd = (int)syscall(SYS_pidfd_open, pid, 0);
+
+    if (fd < 0)
+        return false;
+
+    fence_attach(&processes, "", h->config->data_dir);
+    foreign = &processes;
+    bool is_gone = stop_foreign(h, pid, fd);
+    foreign = NULL;
+    close(fd);
+    return is_gone;
 }

@@ -22,6 +22,8 @@ struct hand;
 
 /* One turn of it: the checkpoint and the order first, then it waits.  Interrupted by a goal that cannot wait. */
 enum pg_outcome pg_stop_cleanly(struct hand *h);
+/* Stops the server `pid`, which pgmesh has not started, in the same way.  Returns true when it is gone. */
+bool pg_stop_foreign(struct hand *h, pid_t pid);
 /* Before a stop that is planned, while everybody still writes: until the running archive_command ends, or has taken so long that the stop
  * will not wait for it.  How many milliseconds that took. */
 int64_t pg_stop_await_archive(struct hand *h);

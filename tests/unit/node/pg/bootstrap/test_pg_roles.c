@@ -9,6 +9,7 @@
 #include "node/pg/bootstrap/pg_initdb.h"
 #include "node/pg/bootstrap/pg_passwords.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_stop.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_dry_run.h"
 #include "node/pg/datadir/pg_data.h"
@@ -105,6 +106,6 @@ NEVER(bool pg_passwords_put_sql(struct hand *h, PGconn *c, struct text *sql, str
 NEVER(bool pg_process_control(struct hand *h, struct pg_control *out, struct problem *err))
 NEVER(void pg_process_look(struct hand *h))
 NEVER(bool pg_process_note(struct hand *h, const char *name, const char *text))
-NEVER(bool pg_process_stop_foreign(struct hand *h, pid_t pid))
+NEVER(bool pg_stop_foreign(struct hand *h, pid_t pid))
 NEVER(const char *pg_run_first_error(struct pg_run *r))
 NEVER(bool pg_dry_run_start(struct hand *h, const struct pg_config_state *s, struct problem *err))
