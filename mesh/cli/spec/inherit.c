@@ -147,6 +147,17 @@ static bool take_lines(struct plan *p, const struct config *c, enum beside_kind 
     return put_setting(p, beside_rows[kind].option, beside_rows[kind].file, err);
 }
 
+/* A server whose rules are all in its data directory passes on that place and not a copy, so that an edit there has the same
+ * effect on every server. */
+static bool take_rules(struct plan *p, const struct config *c, struct problem *err)
+{
+    const char *data = plan_value(p, &p->members[0], "data_dir"), *other = config_find_other_rules(c);
+
+    if (config_reads_data_rules(c) && other[0] == '\0' && data != NULL)
+        return put_setting(p, "pg_hba_file", text("%s/pg_hba.conf", data), err);
+    return take_lines(p, c, BESIDE_HBA, other, config_reads_data_rules(c), err);
+}
+
 /* Those that no option names. */
 static bool take_plain(struct plan *p, const struct config *c, struct problem *err)
 {
@@ -202,8 +213,8 @@ static bool take_settings(struct plan *p, const struct config *c, const struct c
         if (!take_parameter(p, c, &c->parameters[i], err))
             return false;
 
-    return take_lines(p, c, BESIDE_HBA, c->pg_hba_file, c->bootstrap != CONFIG_BOOTSTRAP_INITDB, err) &&
-           take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, false, err) && take_plain(p, c, err);
+    return take_rules(p, c, err) && take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, false, err) &&
+           take_plain(p, c, err);
 }
 
 static bool take_failover_settings(struct plan *p, const struct config *c, const struct config *defaults,
@@ -238,7 +249,7 @@ static void report_access(struct output *out, const struct config *c, const stru
         output_notice(out,
                       text("PostgreSQL on %s will listen on all addresses, unlike on %s", name, c->member),
                       "To restrict that, set pg_listen in its node.conf before you start it.");
-    if (c->bootstrap != CONFIG_BOOTSTRAP_INITDB && is_said(p, "pg_hba_file"))
+    if (config_reads_data_rules(c) && plan_has_beside(p, &p->members[0], BESIDE_HBA))
         output_notice(
             out, text("%s will not read the pg_hba.conf in its data directory, unlike %s", name, c->member),
             "It gets a copy of those rules beside its node.conf. Make later changes there.");

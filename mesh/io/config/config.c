@@ -471,3 +471,19 @@ bool config_print_option(const char *path, const char *name, struct problem *err
     puts(config_show(&c, o, value));
     return true;
 }
+
+static bool names_data_rules(const struct config *c)
+{
+    char own[FILE_PATH_SIZE];
+    return file_path(own, c->data_dir, "pg_hba.conf") && strcmp(own, c->pg_hba_file) == 0;
+}
+
+bool config_reads_data_rules(const struct config *c)
+{
+    return c->bootstrap != CONFIG_BOOTSTRAP_INITDB || names_data_rules(c);
+}
+
+const char *config_find_other_rules(const struct config *c)
+{
+    return names_data_rules(c) ? "" : c->pg_hba_file;
+}

@@ -224,4 +224,10 @@ const char *config_show(const struct config *c, const struct config_option *o,
 /* The nearest known option, or NULL; for did-you-mean. */
 const char *config_nearest(const char *name);
 
+/* Tells whether the server reads the pg_hba.conf in its data directory, because that directory was not created by pgmesh or
+ * because pg_hba_file names the file. */
+bool config_reads_data_rules(const struct config *c);
+/* Returns pg_hba_file, or "" if it names that file, which does not exist before the first clone. */
+const char *config_find_other_rules(const struct config *c);
+
 #endif

@@ -291,12 +291,12 @@ static size_t reject_revoked(char *text, size_t size)
  * while the user's files are refused, a running server keeps the lines that it last got from them. */
 static bool read_own_rules(struct hand *h, const char *folder, char **lines, struct problem *err)
 {
-    const char *adopted = h->config->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : "pg_hba.conf";
+    const char *adopted = config_reads_data_rules(h->config) ? "pg_hba.conf" : NULL;
     bool keeps_lines = folder == h->config->data_dir && h->postmaster != 0 && atomic_load(&h->conf_refused);
 
     *lines = keeps_lines ? pg_config_read_file(h, "pgmesh_hba.conf", NULL) : NULL;
     if (*lines == NULL)
-        return read_lines(h, h->config->pg_hba_file, adopted, lines, err);
+        return read_lines(h, config_find_other_rules(h->config), adopted, lines, err);
 
     const char *heading = strstr(*lines, PG_HBA_FILES_HEADING);
     const char *own = heading != NULL ? heading + strlen(PG_HBA_FILES_HEADING) : "";
