@@ -9,6 +9,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/listing.h"
 #include "node/pg/settings/pg_hazards.h"
+#include "node/pg/settings/pg_hba_reload.h"
 #include "node/pg/settings/pg_in_force.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/settings/pg_parameters.h"
@@ -31,28 +32,43 @@ static uint64_t sum_of_file(int folder, const char *name)
     return (sum * 1000003 + (uint64_t)s.st_mtim.tv_sec) * 1000003 + (uint64_t)s.st_mtim.tv_nsec;
 }
 
-/* Returns a checksum that changes whenever a .conf file in the directory does, except for those that pgmesh
- * writes. */
+static bool has_settings(const char *name)
+{
+    size_t n = strlen(name);
+    return n >= 5 && strcmp(name + n - 5, ".conf") == 0 && strncmp(name, "pgmesh", 6) != 0 &&
+           strcmp(name, "pg_hba.conf") != 0 && strcmp(name, "pg_ident.conf") != 0;
+}
+
+/* Returns a checksum that changes whenever one of the user's files of settings in the directory does. */
 static uint64_t sum_of_files(const char *folder)
 {
     uint64_t sum = 0;
     struct listing files = listing_open(folder, "");
-    for (const char *name; (name = listing_next(&files));) {
-        size_t n = strlen(name);
-        if (n >= 5 && strcmp(name + n - 5, ".conf") == 0 && strncmp(name, "pgmesh", 6) != 0)
+    for (const char *name; (name = listing_next(&files));)
+        if (has_settings(name))
             /* A sum does not depend on the order of the entries. */
             sum += sum_of_file(files.fd, name);
-    }
     listing_abandon(&files);
     return sum;
 }
 
-static uint64_t sum_of_all(const struct hand *h)
+static uint64_t sum_of_rules(const struct config *c)
+{
+    char path[FILE_PATH_SIZE];
+    uint64_t sum = sum_of_file(AT_FDCWD, c->pg_hba_file) + sum_of_file(AT_FDCWD, c->pg_ident_file);
+
+    if (file_path(path, c->data_dir, "pg_hba.conf"))
+        sum += sum_of_file(AT_FDCWD, path);
+    if (file_path(path, c->data_dir, "pg_ident.conf"))
+        sum += sum_of_file(AT_FDCWD, path);
+    return sum;
+}
+
+static uint64_t sum_of_settings(const struct hand *h)
 {
     char below[FILE_PATH_SIZE];
     uint64_t sum =
-        sum_of_files(h->config->data_dir) + sum_of_file(AT_FDCWD, h->config->pg_hba_file) +
-        sum_of_file(AT_FDCWD, h->config->pg_ident_file) + sum_of_file(AT_FDCWD, h->config->pg_conf_file) +
+        sum_of_files(h->config->data_dir) + sum_of_file(AT_FDCWD, h->config->pg_conf_file) +
         atomic_load(&h->tls_files) +
         /* Add whether PostgreSQL rejected the files at the worker thread's last check, because the checksums
                     * above miss an error in an included file. */
@@ -125,7 +141,8 @@ void *pg_config_watch_thread(void *hand)
     /* The files of a server that is already running may have changed since its start, so they are checked
      * once. */
     bool found = atomic_load(&h->postmaster) != 0;
-    uint64_t judged = 0, before = 0;
+    uint64_t judged = 0, before = 0, settings = 0, judged_settings = 0;
+    int64_t reloaded_us = 0;
     instant again_at = fence_now();
     struct pg_hazards hazards = {0};
     struct pg_in_force in_force = {0};
@@ -139,18 +156,29 @@ void *pg_config_watch_thread(void *hand)
         if (phase == PG_RECOVERY)
             watch_promote_program(h);
 
-        bool runs = phase == PG_PRIMARY || phase == PG_RECOVERY;
-        uint64_t now = runs ? sum_of_all(h) : before;
-        if (judged == 0 && !found)
-            judged = now;                     /* The server has just started with these files. */
+        bool runs = pg_applies_settings(phase, hand_sample(h).following.state);
+        settings = runs ? sum_of_settings(h) : settings;
+        uint64_t now = runs ? settings + sum_of_rules(h->config) : before;
+        if (judged == 0 && !found) { /* The server has just started with these files. */
+            judged = now;
+            judged_settings = settings;
+        }
+
+        bool was_refused = atomic_load(&h->conf_refused);
         if (now != judged && now == before) { /* The files have changed, but not in the last TURN_MS. */
             again_at = judge_and_reschedule(h);
-            pg_parameters_try(h); /* The change may override a cluster-wide parameter on this host. */
+            /* The change may override a cluster-wide parameter on this host.  Trying them ends in a reload, which must
+             * not apply rules that are still being edited. */
+            if (settings != judged_settings || was_refused)
+                pg_parameters_try(h);
             judged = now;
-        } else if (runs && now == judged && atomic_load(&h->conf_refused) &&
-                   instant_due_any(fence_now(), again_at)) {
+            judged_settings = settings;
+        } else if (runs && now == judged && was_refused && instant_due_any(fence_now(), again_at)) {
             again_at = judge_and_reschedule(h);
         }
+
+        if (runs && now == judged && !atomic_load(&h->conf_refused))
+            pg_hba_reload_follow_edits(h, &reloaded_us);
 
         before = now;
         await_next_turn(h, &hazards, &in_force);

@@ -2,8 +2,11 @@
 #include "node/pg/settings/pg_hba_reload.h"
 
 #include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
 
 #include "mesh/io/lists/list_store.h"
+#include "mesh/io/system/log.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_hba_gate.h"
@@ -40,4 +43,43 @@ bool pg_hba_reload_verify(struct hand *h, struct problem *err)
     PQclear(r);
     PQfinish(c);
     return good;
+}
+
+/* Goes by the time of the last status change, because an editor or "cp -p" may set the modification time. */
+static bool was_edited(const char *directory, const char *name, int64_t after_us, int64_t until_us)
+{
+    char path[FILE_PATH_SIZE];
+    struct stat s;
+    if (name[0] == '\0' || !file_path(path, directory, name) || stat(path, &s) != 0)
+        return false;
+
+    int64_t edited_us = (int64_t)s.st_ctim.tv_sec * 1000000 + s.st_ctim.tv_nsec / 1000;
+    return edited_us > after_us && edited_us <= until_us;
+}
+
+void pg_hba_reload_follow_edits(struct hand *h, int64_t *seen_us)
+{
+    const struct config *c = h->config;
+    const struct pg_sample sample = hand_sample(h);
+    if (sample.loaded_us == *seen_us)
+        return;
+
+    int64_t after_us = *seen_us > sample.started_us ? *seen_us : sample.started_us;
+    *seen_us = sample.loaded_us;
+
+    bool has_edit = was_edited(c->data_dir, "pg_hba.conf", after_us, *seen_us);
+    if (has_edit && !config_reads_data_rules(c)) {
+        log_event(LOG_LEVEL_WARNING, "pg_hba-ignored",
+                  "\"%s/pg_hba.conf\" was edited, but this server does not read it: use \"pgmesh hba\"",
+                  c->data_dir);
+        has_edit = false;
+    }
+
+    if (has_edit || was_edited(c->data_dir, "pg_ident.conf", after_us, *seen_us) ||
+        was_edited(".", c->pg_hba_file, after_us, *seen_us) ||
+        was_edited(".", c->pg_ident_file, after_us, *seen_us)) {
+        /* A server that follows a source writes all its files together. */
+        atomic_store(sample.following.state != FOLLOW_NONE ? &h->conf_news : &h->members_news, true);
+        eventfd_write(h->wake, 1);
+    }
 }

@@ -3,7 +3,7 @@
 . "$(dirname "$0")/../lib.sh"
 live_begin in_force
 member db1 database fra
-member db2 database ams
+member db2 database ams "pg_hba_file=$work/db2/data/pg_hba.conf" # as "member add" writes it in a moved cluster
 member wit1 witness lux
 live_cluster --parameter wal_level=logical --set lease=2s --set pg.shared_preload_libraries=auto_explain --set pg.temp_buffers=9MB
 begin_with_db1 1
@@ -34,6 +34,20 @@ expect '"show" has the reason too' eval 'run show && said "wal_level is unset, b
 must 'it is set again' run set wal_level=logical
 expect 'then nothing is kept' eval 'run show && ! said keeps'
 sql db1 "SELECT pg_drop_replication_slot('reader')" >/dev/null
+
+has_rule() { [ "$(sql "$1" "SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{clerk}'")" = "$2" ]; } # server, how often
+reload() { sql "$1" 'SELECT pg_reload_conf()' >/dev/null; }
+for name in db1 db2; do echo 'host all clerk all md5' >>"$work/$name/data/pg_hba.conf"; done
+reload db1
+expect 'an edit of pg_hba.conf waits for a reload' never 12 has_rule db2 1
+expect 'a server that does not read the file says so' await 20 grep -aq pg_hba-ignored "$work/log/db1.log"
+reload db2
+expect 'a reload of PostgreSQL applies the edit' await 30 has_rule db2 1
+sed -i 's/clerk all md5/clerk all md6/' "$work/db2/data/pg_hba.conf" && reload db2
+must 'a typo is noticed' await 30 grep -aq configuration_refused "$work/log/db2.log"
+expect 'and the previous rule stays' has_rule db2 1
+sed -i '/clerk/d' "$work/db2/data/pg_hba.conf" && reload db2
+expect 'the corrected file is applied' await 30 has_rule db2 0
 
 must 'nearly 500 parameters are set' run set "${altered[@]/%/=8000}" "${restart[@]}" "${respelled[@]}" app.p{1..460}=1 \
     temp_buffers=10MB wal_receiver_timeout=77s pg_stat_statements.max=2000
