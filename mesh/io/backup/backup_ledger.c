@@ -166,6 +166,26 @@ void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *ru
     copy_success(run, &before);
 }
 
+static bool has_disproved(const struct backup_run *test)
+{
+    return test->state == BACKUP_FAILED && test->exit_status == BACKUP_EXIT_UNRESTORABLE;
+}
+
+/* Only a success ends this.  A test that is running, or has failed for another reason, proves nothing. */
+static bool has_open_damage(const struct backup_run *test)
+{
+    return has_disproved(test) || test->verdict == BACKUP_UNRESTORABLE;
+}
+
+void backup_ledger_assign_test(const struct backup_schedule *s, struct backup_run *test,
+                               const struct backup_run *backup, uint64_t term, uint64_t now)
+{
+    if (has_open_damage(test))
+        test->verdict = BACKUP_UNRESTORABLE;
+    backup_ledger_assign(s, test, term, now);
+    test->tested = backup->success.serial;
+}
+
 void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now)
 {
     run->state = exit_status == 0 ? BACKUP_SUCCEEDED : BACKUP_FAILED;
@@ -240,8 +260,7 @@ enum backup_verdict backup_ledger_judge(const struct backup_run *run, const stru
     if (term < record_term_of_timeline(record, gap) || (gap != 0 && is_inherited(run, record)))
         return BACKUP_GAP;
 
-    bool is_disproved = test->state == BACKUP_FAILED && test->exit_status == BACKUP_EXIT_UNRESTORABLE;
-    return is_disproved && test->tested == run->success.serial ? BACKUP_UNRESTORABLE : BACKUP_GOOD;
+    return has_disproved(test) && test->tested == run->success.serial ? BACKUP_UNRESTORABLE : BACKUP_GOOD;
 }
 
 /* ---- after a restore ---- */
@@ -271,6 +290,11 @@ static void carry_over(struct backup_run *run, const struct record *record, uint
     run->substitute_at = substitute_at;
 }
 
+static bool may_share_repository(const struct backup_schedules *schedules, int a, int b)
+{
+    return backup_command_may_share(schedules->of[a].tool.repository, schedules->of[b].tool.repository);
+}
+
 /* Returns the lowest number among the repositories with physical backups, or 0. */
 static int find_first_repository(const struct backup_runs *runs, const struct backup_schedules *schedules)
 {
@@ -295,8 +319,7 @@ static bool may_have_expired(const struct backup_runs *runs, const struct backup
         const struct backup_run *later = &runs->of[i];
 
         if (later->success_timeline > runs->of[index].success_timeline && later->nature != BACKUP_UNSEEN &&
-            !is_ancestor(later, origin) &&
-            backup_command_may_share(schedules->of[i].tool.repository, schedules->of[index].tool.repository))
+            !is_ancestor(later, origin) && may_share_repository(schedules, i, index))
             return true;
     }
     return false;
@@ -408,11 +431,38 @@ int backup_ledger_find_owed(const struct backup_runs *runs, const struct backup_
 bool backup_ledger_must_be_full(const struct backup_runs *runs, const struct backup_schedules *schedules,
                                 int index)
 {
-    for (int i = 0; i < runs->n; i++)
-        if (is_good(&runs->of[i]) && runs->of[i].nature != BACKUP_UNSEEN &&
-            backup_command_may_share(schedules->of[i].tool.repository, schedules->of[index].tool.repository))
+    bool has_damage = runs->of[index].verdict == BACKUP_UNRESTORABLE;
+
+    for (int i = 0; i < runs->n; i++) {
+        if (runs->of[i].nature == BACKUP_UNSEEN || !may_share_repository(schedules, i, index))
+            continue;
+        if (is_good(&runs->of[i]))
             return false;
-    return runs->of[index].verdict == BACKUP_UNRESTORABLE;
+        has_damage = has_damage || runs->of[i].verdict == BACKUP_UNRESTORABLE;
+    }
+    return has_damage;
+}
+
+bool backup_ledger_must_keep_older(const struct backup_runs *runs, const struct backup_runs *tests,
+                                   const struct backup_schedules *schedules, int index, bool is_rebuilt)
+{
+    const struct backup_run *run = &runs->of[index];
+
+    /* A backup that the operator has not asked for in this form must not cost an older one. */
+    if (run->is_repeat || backup_ledger_must_be_full(runs, schedules, index))
+        return true;
+
+    /* The target of a rebuild may turn out to be too late, and the next attempt then needs the same backup. */
+    if (is_rebuilt && run->success.serial == 0)
+        return true;
+
+    /* A bad page is in every later backup too, and the tool counts each of them towards its retention.  A schedule
+     * without tests is passed over, because nothing could end its doubt. */
+    for (int i = 0; i < tests->n; i++)
+        if (has_open_damage(&tests->of[i]) && schedules->of[i].test_when[0] != '\0' &&
+            may_share_repository(schedules, i, index))
+            return true;
+    return false;
 }
 
 const char *backup_ledger_explain(enum backup_verdict verdict)

@@ -32,6 +32,10 @@ int backup_ledger_find_due(const struct backup_runs *runs, const struct backup_s
 /* Begins the next run.  The caller chooses its member. */
 void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *run, uint64_t term,
                           uint64_t now);
+/* Begins the next test restore of `backup`.  The test's own verdict keeps the damage that an earlier test has found,
+ * until one succeeds. */
+void backup_ledger_assign_test(const struct backup_schedule *s, struct backup_run *test,
+                               const struct backup_run *backup, uint64_t term, uint64_t now);
 void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now);
 
 /* What the primary knows against the archive. */
@@ -64,6 +68,10 @@ int backup_ledger_find_owed(const struct backup_runs *runs, const struct backup_
 /* Tells whether a schedule's next backup would otherwise build on a damaged one. */
 bool backup_ledger_must_be_full(const struct backup_runs *runs, const struct backup_schedules *schedules,
                                 int index);
+/* Tells whether a schedule's present run must expire no older backup.  `is_rebuilt` tells that the cluster was created
+ * from a backup. */
+bool backup_ledger_must_keep_older(const struct backup_runs *runs, const struct backup_runs *tests,
+                                   const struct backup_schedules *schedules, int index, bool is_rebuilt);
 /* Returns why a backup no longer counts, or NULL if it is good or there is none. */
 const char *backup_ledger_explain(enum backup_verdict verdict);
 /* Should there be a newer successful backup by now? */

@@ -13,8 +13,9 @@ struct backup_order {
     const struct backup_run *backup; /* a test restore: the run that holds the success to be tested */
     member_id primary;
     uint32_t timeline;
-    bool may_start;    /* otherwise it only asks what became of the command */
-    bool must_be_full; /* The backups on which it would build may be damaged. */
+    bool may_start;       /* otherwise it only asks what became of the command */
+    bool must_be_full;    /* The backups on which it would build may be damaged. */
+    bool must_keep_older; /* It must expire no backup. */
 };
 
 /* What PostgreSQL has seen of a backup. */

@@ -244,10 +244,10 @@ static void assign_due_test(struct station *s, struct station_backups *b)
     if (due < 0 || first == c->self)
         return;
     struct backup_run *run = &b->runs.of[due];
-    backup_ledger_assign(&b->schedules.of[due], run, b->term, wall_s);
+    backup_ledger_assign_test(&b->schedules.of[due], run, &s->backups[BACKUP_TAKE].runs.of[due], b->term,
+                              wall_s);
     member_id next = choose_standby(c, b->kind, run->attempt);
     run->member = next != c->self ? next : first;
-    run->tested = s->backups[BACKUP_TAKE].runs.of[due].success.serial;
 }
 
 static void watch_other_member(struct station *s, struct station_backups *b, instant now)
@@ -272,6 +272,11 @@ static bool is_fit(const struct core *c, const struct station_backups *b, const 
         return b->kind == BACKUP_TAKE && (!run->on_primary || run->term == decided(c)->term);
     return !run->on_primary && c->sample.phase == PG_RECOVERY &&
            is_heard(c, member_index(c, decided(c)->primary));
+}
+
+static bool adds_no_expiry(const struct backup_call *call)
+{
+    return call->order.must_keep_older && call->schedule.tool.can_keep;
 }
 
 static void finish_run(struct station *s, struct station_backups *b, const struct backup_result *result)
@@ -302,12 +307,12 @@ static void finish_run(struct station *s, struct station_backups *b, const struc
     problem_fact(&why, "%s \"%s\" failed with exit status %d%s", name_kind(b), name, result->exit_status,
                  has_backup ? " after PostgreSQL had completed it, and is not retried" : "");
     problem_detail(&why, "%s", result->error);
-    bool is_changed = !is_test && run->is_repeat && b->schedules.of[b->active].tool.can_keep;
     problem_hint(
         &why, "The command's output is in \"%s/%s.log\".%s", s->folder->config.state_dir,
         is_test ? "restore_test" : "backup",
-        is_changed ? " A rule for sudo or ssh must allow the option --no-expire-auto, which pgmesh has added."
-                   : "");
+        adds_no_expiry(&b->call)
+            ? " A rule for sudo or ssh must allow the option --no-expire-auto, which pgmesh has added."
+            : "");
     log_problem(LOG_LEVEL_ERROR, is_test ? "restore_test_failed" : "backup_failed", &why);
 
     if (is_test && result->exit_status == BACKUP_EXIT_UNRESTORABLE)
@@ -354,7 +359,8 @@ static void judge_own_run(struct station *s, struct station_backups *b, instant 
     } else if (result.state == BACKUP_COMMAND_RUNS && assigned) {
         run->state = BACKUP_RUNNING;
         log_event(LOG_LEVEL_INFO, b->kind == BACKUP_TEST ? "restore_test_started" : "backup_started",
-                  "%s \"%s\" started", name_kind(b), b->call.schedule.name);
+                  "%s \"%s\" started%s", name_kind(b), b->call.schedule.name,
+                  adds_no_expiry(&b->call) ? " with --no-expire-auto" : "");
     }
 }
 
@@ -365,6 +371,14 @@ static bool may_start_own_run(const struct station *s, const struct station_back
     const struct backup_run *run = &b->runs.of[b->active];
     bool announced = !run->on_primary || has_lasted(b->active_since, now, s->core->hold.ask_ms + TEND_MS);
     return run->state == BACKUP_ASSIGNED && is_fit(s->core, b, run) && announced && run->term == b->term;
+}
+
+static bool must_keep_older(const struct station *s, const struct station_backups *b)
+{
+    bool is_rebuilt = s->folder->config.bootstrap == CONFIG_BOOTSTRAP_RESTORE;
+
+    return b->kind == BACKUP_TAKE && backup_ledger_must_keep_older(&b->runs, &s->backups[BACKUP_TEST].runs,
+                                                                   &b->schedules, b->active, is_rebuilt);
 }
 
 static void call_agent(void *arg)
@@ -405,7 +419,8 @@ static void submit_call(struct station *s, struct station_backups *b, bool has_o
                                             decided(s->core)->primary,
                                             decided(s->core)->timeline,
                                             may_start_own_run(s, b, now),
-                                            backup_ledger_must_be_full(&b->runs, &b->schedules, b->active)};
+                                            backup_ledger_must_be_full(&b->runs, &b->schedules, b->active),
+                                            must_keep_older(s, b)};
     }
     workers_submit(s->loop->chores, &call->job, call_agent, b);
 }

@@ -143,19 +143,6 @@ struct command_environment {
     char own[VARIABLES][FILE_PATH_SIZE + 16];
 };
 
-/* A backup that the operator has not asked for in this form must not make the tool expire an older one. */
-static bool must_keep_older(const struct pg_backup_runner *r, const struct backup_order *order)
-{
-    return r->kind == BACKUP_TAKE && order != NULL && (order->run->is_repeat || order->must_be_full);
-}
-
-/* The target of a rebuild may turn out to be too late, and the next attempt then needs the same backup. */
-static bool is_first_after_rebuild(const struct hand *h, const struct backup_order *order)
-{
-    return h->config->bootstrap == CONFIG_BOOTSTRAP_RESTORE && order != NULL &&
-           order->run->success.serial == 0;
-}
-
 static void make_environment(struct command_environment *e, const struct hand *h, const char *schedule,
                              bool keeps_older)
 {
@@ -235,7 +222,8 @@ static bool start_command(struct pg_backup_runner *r, const struct hand *h, cons
     const char *const test_argv[] = {
         "sh", "-c", WRAPPER, "pgmesh-restore-test", self, "--config", r->config, "--upgrade", test, NULL};
 
-    if (must_keep_older(r, order))
+    bool keeps_older = order != NULL && order->must_keep_older;
+    if (keeps_older)
         backup_command_rewrite(&(struct text){command, sizeof command, 0}, order->schedule->command,
                                order->must_be_full);
     else if (order != NULL)
@@ -245,8 +233,7 @@ static bool start_command(struct pg_backup_runner *r, const struct hand *h, cons
     keep_failed_log(r, h);
     int log = open_state_file(r, h, "log", O_WRONLY | O_CREAT | O_EXCL);
     int status = log < 0 ? -1 : open_state_file(r, h, "status", O_WRONLY | O_CREAT | O_EXCL);
-    make_environment(&environment, h, order ? order->schedule->name : "",
-                     must_keep_older(r, order) || is_first_after_rebuild(h, order));
+    make_environment(&environment, h, order ? order->schedule->name : "", keeps_older);
 
     pid_t pid = status >= 0 && flock(status, LOCK_EX | LOCK_NB) == 0 ? fork() : -1;
     if (pid == 0)

@@ -54,8 +54,9 @@ fail_archive() { # segments
     chmod 0 "$work/repository"
     for _ in $(seq "$1"); do switch_wal; done
 }
+# Like ssh and sudo, the command does not pass the variable on.
 must 'a backup is scheduled' logged schedule.txt pgmesh_as db1 backup schedule full --every 7d --now \
-    --command 'pgbackrest --stanza=orders --type=full --repo1-retention-full=1 backup'
+    --command 'env -u PGBACKREST_EXPIRE_AUTO pgbackrest --stanza=orders --type=full --repo1-retention-full=1 backup'
 must 'and taken' await 60 has_logged backup_succeeded 1
 expect 'it expires none from before the rebuild' [ "$(compgen -G "$work/repository/backup/orders/2*F" | wc -l)" -gt 1 ]
 

@@ -428,6 +428,8 @@ static const struct {
     {true, BACKUP_UNRESTORABLE, BACKUP_GOOD, BACKUP_PHYSICAL, 0, false},
     {true, BACKUP_UNRESTORABLE, BACKUP_GOOD, BACKUP_UNSEEN, 0, true},
     {true, BACKUP_UNRESTORABLE, BACKUP_UNRESTORABLE, BACKUP_PHYSICAL, 1, true},
+    {true, BACKUP_GAP, BACKUP_UNRESTORABLE, BACKUP_PHYSICAL, 1, true},
+    {true, BACKUP_GAP, BACKUP_UNRESTORABLE, BACKUP_UNSEEN, 1, false},
 };
 
 START_TEST(a_repeat_costs_no_older_backup)
@@ -459,6 +461,60 @@ START_TEST(a_retry_expires_only_if_its_run_would_have)
         ck_assert(assign_due(&db1, 1, FIRST + HOUR));
         ck_assert(!db1.of[0].is_repeat);
     }
+}
+END_TEST
+
+static bool keeps_older(const struct backup_runs *tests, int index)
+{
+    return backup_ledger_must_keep_older(&db1, tests, &schedules, index, false);
+}
+
+/* Only the first schedule is tested.  The loop's index is the repository of the second. */
+START_TEST(nothing_expires_between_damage_and_the_next_proof)
+{
+    struct backup_runs tests = {0}, heard;
+    char text[BACKUP_LEDGER_TEXT];
+
+    schedules.of[0].tool = (struct backup_tool){true, 1};
+    schedules.of[1].tool = (struct backup_tool){true, _i};
+    schedules.of[0].test_when[0] = '1';
+    backup_ledger_align(&tests, &schedules);
+    take(0, FIRST, 500);
+
+    /* The first failure says nothing about the backup, and neither does the last. */
+    static const uint8_t exits[] = {1, BACKUP_EXIT_UNRESTORABLE, BACKUP_EXIT_NO_ROOM};
+    for (int i = 0; i < 3; i++) {
+        backup_ledger_assign_test(&schedules.of[0], &tests.of[0], &db1.of[0], 1, FIRST);
+        ck_assert(keeps_older(&tests, 0) == (i > 1));
+        backup_ledger_finish(&tests.of[0], exits[i], FIRST);
+        ck_assert(keeps_older(&tests, 0) == (i > 0));
+        ck_assert(keeps_older(&tests, 1) == (i > 0 && _i == 1));
+    }
+
+    /* The doubt outlasts later backups and a restart, but not the removal of the tests. */
+    take(0, FIRST + HOUR, 800);
+    backup_ledger_print(text, &tests);
+    backup_ledger_parse(&heard, text);
+    ck_assert(keeps_older(&heard, 0));
+    schedules.of[0].test_when[0] = '\0';
+    ck_assert(!keeps_older(&heard, 0));
+    schedules.of[0].test_when[0] = '1';
+
+    /* A proof ends it, whatever another member remembers. */
+    backup_ledger_assign_test(&schedules.of[0], &tests.of[0], &db1.of[0], 1, FIRST + HOUR);
+    backup_ledger_finish(&tests.of[0], 0, FIRST + HOUR);
+    backup_ledger_merge(&tests, &heard, true, 1);
+    backup_ledger_merge(&heard, &tests, false, 1);
+    ck_assert(!keeps_older(&tests, 0) && !keeps_older(&heard, 1));
+}
+END_TEST
+
+START_TEST(only_the_first_backup_after_a_rebuild_expires_nothing)
+{
+    ck_assert(!backup_ledger_must_keep_older(&db1, &no_tests, &schedules, 0, false));
+    ck_assert(backup_ledger_must_keep_older(&db1, &no_tests, &schedules, 0, true));
+    take(0, FIRST, 500);
+    ck_assert(!backup_ledger_must_keep_older(&db1, &no_tests, &schedules, 0, true));
 }
 END_TEST
 
@@ -588,6 +644,8 @@ int main(void)
     tcase_add_test(all, a_restore_vouches_for_no_other_backup);
     tcase_add_loop_test(all, a_repeat_costs_no_older_backup, 0, sizeof repeats / sizeof *repeats);
     tcase_add_test(all, a_retry_expires_only_if_its_run_would_have);
+    tcase_add_loop_test(all, nothing_expires_between_damage_and_the_next_proof, 1, 3);
+    tcase_add_test(all, only_the_first_backup_after_a_rebuild_expires_nothing);
     tcase_add_loop_test(all, damage_affects_the_backups_that_need_it, 0, sizeof damages / sizeof *damages);
     tcase_add_test(all, the_nature_belongs_to_one_backup);
     tcase_add_test(all, reads_the_file_of_version_0_5);
