@@ -28,11 +28,16 @@ static const char *get_option(const struct options *o, const char *name, const c
     return otherwise;
 }
 
+static bool is_queue_limit(const char *name)
+{
+    return text_choice("archive-push-queue-max|archive-queue-max", name) >= 0;
+}
+
 /* Other options are not kept: some of them are secrets. */
 static bool is_wanted(const char *name)
 {
     const char *last = strrchr(name, '-');
-    return last != NULL ? text_choice("-path|-host|-type", last) >= 0
+    return last != NULL ? text_choice("-path|-host|-type", last) >= 0 || is_queue_limit(name)
                         : text_choice("stanza|config", name) >= 0;
 }
 
@@ -275,6 +280,20 @@ static void collect_dirs(const struct options *o, struct pgbackrest *out)
         snprintf(out->pg_path, sizeof out->pg_path, "%s", get_option(o, "pg1-path", ""));
 }
 
+static uint64_t find_queue_limit(const struct options *o)
+{
+    static const char units[] = "bkmgtp";
+    const char *value = get_option(o, "archive-push-queue-max", get_option(o, "archive-queue-max", NULL));
+    char *end;
+
+    if (value == NULL)
+        return UINT64_MAX;
+
+    uint64_t number = strtoull(value, &end, 10);
+    const char *unit = *end != '\0' ? strchr(units, tolower((unsigned char)*end)) : NULL;
+    return unit != NULL ? number << 10 * (unit - units) : number;
+}
+
 bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char *const *environment)
 {
     struct options *o = calloc(1, sizeof *o);
@@ -290,12 +309,13 @@ bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char 
     /* Only a shell could tell what a variable or a substitution stands for. */
     bool found = (direct || out->in_script) && strpbrk(out->program, "$`(") == NULL;
     for (int i = 0; i < o->n; i++)
-        found = found && strpbrk(o->of[i].value, "$`") == NULL;
+        found = found && (strpbrk(o->of[i].value, "$`") == NULL || is_queue_limit(o->of[i].name));
 
     if (found) {
         snprintf(out->stanza, sizeof out->stanza, "%s", get_option(o, "stanza", ""));
         read_configs(o, out);
         collect_dirs(o, out);
+        out->queue_max_bytes = find_queue_limit(o);
     }
 
     free(o);

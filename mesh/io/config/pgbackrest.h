@@ -4,6 +4,8 @@
 #ifndef PGMESH_MESH_IO_CONFIG_PGBACKREST_H
 #define PGMESH_MESH_IO_CONFIG_PGBACKREST_H
 
+#include <stdint.h>
+
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/text.h"
 
@@ -24,6 +26,8 @@ struct pgbackrest {
     int n_repositories;                                   /* the first of `dirs` are local repositories, */
     int n_dirs; /* and the others its spool, log and lock directories, where they are set */
     char dirs[PGBACKREST_DIRS_MAX][FILE_PATH_SIZE];
+    /* It drops a longer queue of WAL.  UINT64_MAX: it drops none; 0: also if only the shell knows the limit. */
+    uint64_t queue_max_bytes;
 };
 
 /* `environment` is a list of NAME=VALUE that ends with NULL.  Returns false if the command does not run archive-push, or if only

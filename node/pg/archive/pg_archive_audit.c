@@ -20,7 +20,7 @@ enum {
     ANSWER_MS = 10000, /* The archive thread does nothing else meanwhile. */
     RETRY_MS = 30000,
     LIST_MS = 60000,
-    DOUBTS_MAX = 4 /* A queue is dropped from its head. */
+    DOUBTS_MS = 2000 /* A call asks for no further segment after this time. */
 };
 
 #define FETCHED "pg_wal/pgmesh-from-archive"
@@ -32,7 +32,8 @@ static struct inquiry {
     struct pgbackrest tool;
     char command[4096];       /* pgBackRest with the options that select its repositories */
     char name[WAL_NAME_SIZE]; /* the segment for which we have asked last */
-    bool names_limit;         /* archive_command itself sets archive-push-queue-max. */
+    lsn_t written;            /* the end of the server's WAL */
+    bool is_answered;         /* The server has answered. */
     bool has_failed; /* archive_command has failed for a segment that was unarchived at the last call. */
     struct pg_run run;
 } q;
@@ -66,13 +67,6 @@ static enum archive_found ask_for_segment(lsn_t segment)
     return status == 0 ? ARCHIVE_HAS_IT : ARCHIVE_NO_ANSWER;
 }
 
-/* Without this option, pgBackRest drops nothing. */
-static bool has_queue_limit(void)
-{
-    return q.names_limit ||
-           run_tool("help archive-push archive-push-queue-max | grep ^current: >/dev/null") == 0;
-}
-
 static void report_loss(lsn_t end, const char *cause)
 {
     pg_archive_gap_set_lost(q.h, end);
@@ -92,11 +86,20 @@ static void examine_doubt(struct archive_audit *a)
         return;
     }
 
-    /* A later backup may have expired the segment. */
-    bool is_lost = found == ARCHIVE_LACKS_IT && wal_last_backup(&wal) <= wal_place(a->doubt, q.bytes);
-    if (is_lost)
-        report_loss(a->doubt + q.bytes, "pgBackRest may have dropped it (archive-push-queue-max)");
-    a->doubt = is_lost ? a->doubt_end : a->doubt + q.bytes;
+    bool precedes_backup = wal_last_backup(&wal) > wal_place(a->doubt, q.bytes);
+    a->doubt += q.bytes;
+    if (found == ARCHIVE_HAS_IT)
+        return;
+
+    /* A later backup may have expired the segment, which is no news.  But no earlier backup gets past it either way. */
+    if (precedes_backup) {
+        pg_archive_gap_set_lost(q.h, a->doubt);
+        return;
+    }
+
+    /* We do not ask for the rest, so that counts as lost too. */
+    a->doubt = a->doubt_end;
+    report_loss(a->doubt_end, "pgBackRest may have dropped it (archive-push-queue-max)");
 }
 
 /* The segment for which the command kept failing counts as archived now.  If the repository is still out of order, it was
@@ -106,6 +109,23 @@ static void examine_refused(const struct archive_audit *a)
     if (ask_for_segment(a->archived) == ARCHIVE_NO_ANSWER && !q.run.interrupted)
         report_loss(a->archived + q.bytes,
                     "the repository cannot be read, and archive-push-queue-max is set");
+}
+
+/* Extends the doubt to those of the newly archived segments that may have been dropped.  A burst of WAL can exceed the limit
+ * between two calls, without any failure or delay.  But the queue from a segment on was never longer than the WAL that
+ * now follows it, and one segment for history files. */
+static void raise_doubts(struct archive_audit *a, lsn_t archived)
+{
+    if (q.written + q.bytes - a->archived <= q.tool.queue_max_bytes)
+        return;
+
+    lsn_t end = q.written + q.bytes - q.tool.queue_max_bytes;
+    if (a->doubt == a->doubt_end)
+        a->doubt = a->archived;
+    a->doubt_end = MIN(archived, roundup(end, q.bytes));
+
+    if (a->has_waited && q.has_failed)
+        examine_refused(a);
 }
 
 /* Returns the start of the oldest segment in the repositories, or 0 if one of them has a backup. */
@@ -147,17 +167,19 @@ static bool ask_server(struct archive_audit *a)
     struct wal_file refused;
     PGresult *r = pg_archive_ask(
         q.h, NULL,
-        "SELECT c AS command, c ~ '^ *((/usr)?(/bin/)?true|:|exit 0|cd [.]) *(#|$)' AS discards, last_failed_wal"
-        " FROM current_setting('archive_command') c, pg_stat_archiver WHERE current_setting('archive_library') = ''");
+        "SELECT c AS command, c ~ '^ *((/usr)?(/bin/)?true|:|exit 0|cd [.]) *(#|$)' AS discards, last_failed_wal,"
+        " pg_current_wal_lsn() AS written FROM current_setting('archive_command') c, pg_stat_archiver"
+        " WHERE current_setting('archive_library') = ''");
 
-    if (PQresultStatus(r) == PGRES_TUPLES_OK)
+    q.is_answered = PQresultStatus(r) == PGRES_TUPLES_OK;
+    if (q.is_answered)
         a->discards = pg_conn_bool(r, 0, "discards");
+    q.written = pg_conn_lsn(r, 0, "written");
     q.has_failed = wal_file_parse(&refused, pg_conn_text(r, 0, "last_failed_wal")) &&
                    refused.place >= wal_place(a->archived, q.bytes);
 
     bool is_pgbackrest =
         pgbackrest_inspect(&q.tool, pg_conn_text(r, 0, "command"), (const char *const *)environ);
-    q.names_limit = strcasestr(pg_conn_text(r, 0, "command"), "queue") != NULL;
     PQclear(r);
     return is_pgbackrest && !q.tool.in_script &&
            pgbackrest_put_command(&(struct text){q.command, sizeof q.command, 0}, &q.tool);
@@ -203,21 +225,18 @@ void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archi
     if (has_discarded && !a->discards)
         pg_archive_gap_set_lost(h, a->archived);
 
-    if (has_advanced && can_ask && (a->has_waited || q.has_failed || is_behind) && has_queue_limit()) {
-        if (a->has_waited && q.has_failed)
-            examine_refused(a);
-        if (a->doubt == a->doubt_end)
-            a->doubt = a->archived;
-        a->doubt_end = MIN(archived, a->archived + (lsn_t)DOUBTS_MAX * q.bytes);
-    }
-    if (has_advanced)
+    if (has_advanced && can_ask)
+        raise_doubts(a, archived);
+
+    /* A server that is too busy to answer is the most likely to have a long queue, so the next call covers this WAL. */
+    if (has_advanced && q.is_answered)
         a->archived = archived;
     a->has_backup = a->has_backup || pg_archive_audit_has_backup(h, q.timeline, q.bytes);
     a->has_waited = is_behind;
 
     const instant began = fence_now();
     while (can_ask && a->doubt < a->doubt_end && hand_ms_since(a->failed) >= RETRY_MS &&
-           hand_ms_since(began) < ANSWER_MS)
+           hand_ms_since(began) < DOUBTS_MS)
         examine_doubt(a);
     if (can_ask && must_list)
         examine_repository(a);

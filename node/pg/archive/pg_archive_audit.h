@@ -2,7 +2,7 @@
  *
  * The command may do nothing at all.  pgBackRest drops WAL beyond archive-push-queue-max, and goes on in a repository
  * that has been created anew.  Fetching every segment back would double the traffic, so we ask only for those that
- * have waited.  Other tools are not asked, because they do not tell a missing file from an error or a delay.
+ * can have been in so long a queue.  Other tools are not asked, because they do not tell a missing file from an error or a delay.
  *
  * Only the archive thread calls these functions while the server runs. */
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_AUDIT_H

@@ -56,6 +56,26 @@ START_TEST(finds_the_directories)
 }
 END_TEST
 
+static const struct limit {
+    const char *command, *config;
+    uint64_t bytes;
+} limits[] = {
+    {PUSH, "[global]\nprocess-max=4\n", UINT64_MAX},
+    {PUSH, "[global:archive-push]\narchive-push-queue-max=4GiB\n", 4ULL << 30},
+    {PUSH, "[main]\narchive-queue-max = 1000\n", 1000},
+    {PUSH " --archive-push-queue-max 6m", "[main]\narchive-push-queue-max=1PB\n", 6 << 20},
+    {"PGBACKREST_ARCHIVE_PUSH_QUEUE_MAX=1PB " PUSH, "", 1ULL << 50},
+    {PUSH " --archive-push-queue-max=$LIMIT", "", 0},
+};
+
+START_TEST(finds_the_limit_of_the_queue)
+{
+    static struct pgbackrest tool;
+    ck_assert(inspect_command(&tool, limits[_i].command, limits[_i].config, ""));
+    ck_assert_uint_eq(tool.queue_max_bytes, limits[_i].bytes);
+}
+END_TEST
+
 START_TEST(looks_into_a_script)
 {
     static struct pgbackrest tool;
@@ -103,6 +123,7 @@ int main(void)
     tcase_add_checked_fixture(all, scratch_open, scratch_close);
     tcase_add_loop_test(all, finds_the_directories, 0, ROWS(rows));
     tcase_add_loop_test(all, repeats_the_configuration, 0, ROWS(repetitions));
+    tcase_add_loop_test(all, finds_the_limit_of_the_queue, 0, ROWS(limits));
     tcase_add_test(all, looks_into_a_script);
     return suite_run(suite);
 }
