@@ -2,6 +2,7 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
+#include "node/pg/archive/pg_archive_gap.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
@@ -23,6 +24,14 @@ static struct {
     lsn_t missing; /* the last position whose segment the archive lacked, although it had later ones */
     instant due;
 } fetched; /* A primary has fetched back the segments in this range. */
+
+/* A position whose segment a primary could not fetch.  The backups need it even when the log no longer does, so we keep
+ * asking until the archive answers. */
+static struct doubt {
+    lsn_t lsn;      /* 0: there is none */
+    bool is_missed; /* The archive has lacked it once. */
+    instant due;
+} doubt;
 
 static instant plan_retry(instant began)
 {
@@ -106,14 +115,25 @@ static void prove_reading(struct hand *h)
 
 /* ---- on the primary ---- */
 
-/* Tells whether the archive has the segment that contains `lsn`, and names that segment. */
-static bool fetch_segment(struct hand *h, struct wal_reader *r, const char *command, lsn_t lsn,
-                          char name[static WAL_SEGMENT_NAME_SIZE])
+/* Names the file that a restore needs for `lsn`, and returns where it ends. */
+static lsn_t name_needed(struct wal_reader *r, lsn_t lsn, char name[static WAL_SEGMENT_NAME_SIZE])
 {
     lsn_t end = lsn - lsn % r->segment_bytes + r->segment_bytes;
 
     wal_reader_name_segment(r, name, wal_reader_find_timeline(r, end), lsn);
-    return pg_archive_duplicate_has_whole(h, command, name, r->segment_bytes, FETCH_MS);
+    return end;
+}
+
+/* Fetches the segment that contains `lsn`, and names it.  ARCHIVE_LACKS_IT only means that the command has failed by itself. */
+static enum archive_found fetch_segment(struct hand *h, struct wal_reader *r, const char *command, lsn_t lsn,
+                                        char name[static WAL_SEGMENT_NAME_SIZE])
+{
+    const instant began = fence_now();
+
+    name_needed(r, lsn, name);
+    if (pg_archive_duplicate_has_whole(h, command, name, r->segment_bytes, FETCH_MS))
+        return ARCHIVE_HAS_IT;
+    return hand_ms_since(began) >= FETCH_MS || hand_ends(h) ? ARCHIVE_NO_ANSWER : ARCHIVE_LACKS_IT;
 }
 
 /* Advances fetched.to toward the archive's end, but leaves the thread time for its other work.  Returns false if a
@@ -128,7 +148,7 @@ static bool fetch_back(struct hand *h, const struct pg_sample *s, const char *co
 
     bool is_found = true;
     while (is_found && fetched.to < s->archived_lsn && hand_ms_since(began) < UNPROVEN_MS) {
-        is_found = fetch_segment(h, r, command, fetched.to, name);
+        is_found = fetch_segment(h, r, command, fetched.to, name) == ARCHIVE_HAS_IT;
         if (is_found)
             fetched.to += r->segment_bytes - fetched.to % r->segment_bytes;
     }
@@ -155,15 +175,17 @@ static enum archive_found find_needed(struct hand *h, const struct pg_sample *s,
     if (r == NULL)
         return ARCHIVE_NO_ANSWER;
 
-    lsn_t end = needed - needed % r->segment_bytes + r->segment_bytes;
+    lsn_t end = name_needed(r, needed, name);
     bool can_ask = end <= limit && end < s->archived_lsn && pg_archive_duplicate_find_reader(h, &archive) &&
                    archive.command[0];
 
-    enum archive_found found = ARCHIVE_NO_ANSWER;
-    if (can_ask && fetch_segment(h, r, archive.command, needed, name))
-        found = ARCHIVE_HAS_IT;
-    else if (can_ask && fetch_segment(h, r, archive.command, s->archived_lsn - 1, name))
-        found = fetch_segment(h, r, archive.command, needed, name) ? ARCHIVE_HAS_IT : ARCHIVE_LACKS_IT;
+    enum archive_found found =
+        can_ask ? fetch_segment(h, r, archive.command, needed, name) : ARCHIVE_NO_ANSWER;
+    if (found == ARCHIVE_LACKS_IT) {
+        bool is_up = fetch_segment(h, r, archive.command, s->archived_lsn - 1, name) == ARCHIVE_HAS_IT;
+
+        found = is_up ? fetch_segment(h, r, archive.command, needed, name) : ARCHIVE_NO_ANSWER;
+    }
     wal_reader_close(r);
     return found;
 }
@@ -176,6 +198,52 @@ static void publish_fetched(struct hand *h, bool fetches_back)
     h->sample.fetched_lsn = fetched.to;
     h->sample.missing_lsn = fetched.missing;
     hand_post_if(h, has_changed);
+}
+
+static void raise_doubt(lsn_t lsn)
+{
+    if (doubt.lsn == 0)
+        doubt = (struct doubt){.lsn = lsn, .due = fence_now()};
+}
+
+/* Withdraws the backups that need the segment at `lsn`, so that they are repeated, and are no base for the log. */
+static void report_loss(struct hand *h, const struct pg_sample *s, lsn_t lsn)
+{
+    char name[WAL_SEGMENT_NAME_SIZE];
+    struct wal_reader *r = wal_reader_open(h->config->data_dir, s->timeline);
+    if (r == NULL)
+        return;
+
+    lsn_t end = name_needed(r, lsn, name);
+    wal_reader_close(r);
+    pg_archive_gap_set_lost(h, end);
+    log_event(LOG_LEVEL_WARNING, "archive_gap",
+              "%s is missing in the archive, which has later WAL: older backups cannot be restored past it",
+              name);
+
+    if (lsn == fetched.to) {
+        fetched.missing = lsn;
+        publish_fetched(h, s->fetches_back);
+    }
+    doubt.lsn = 0;
+}
+
+/* A loss can cost the log its base, so it takes two inquiries, in case the archive fails now and then. */
+static void settle_doubt(struct hand *h)
+{
+    const instant began = fence_now();
+    if (doubt.lsn == 0 || !instant_due_any(began, doubt.due))
+        return;
+
+    const struct pg_sample s = hand_sample(h);
+    enum archive_found found = find_needed(h, &s, doubt.lsn, s.archived_lsn);
+
+    if (found == ARCHIVE_HAS_IT)
+        doubt.lsn = 0;
+    else if (found == ARCHIVE_LACKS_IT && doubt.is_missed)
+        report_loss(h, &s, doubt.lsn);
+    doubt.is_missed = found == ARCHIVE_LACKS_IT;
+    doubt.due = plan_retry(began);
 }
 
 static void prove_contents(struct hand *h)
@@ -198,9 +266,8 @@ static void prove_contents(struct hand *h)
 
     bool has_command = archive.command[0] != '\0';
     if (!has_command || !fetch_back(h, &s, archive.command)) {
-        if (fetched.missing != fetched.to && hand_ms_since(began) < FETCH_MS &&
-            find_needed(h, &s, fetched.to, s.archived_lsn) == ARCHIVE_LACKS_IT)
-            fetched.missing = fetched.to;
+        if (has_command && fetched.missing != fetched.to && hand_ms_since(began) < FETCH_MS)
+            raise_doubt(fetched.to);
         fetched.due = plan_retry(began);
     }
     publish_fetched(h, has_command);
@@ -225,6 +292,9 @@ static void prove_retention(struct hand *h)
     if (found == ARCHIVE_NO_ANSWER)
         return;
 
+    if (found == ARCHIVE_LACKS_IT && s.expired_lsn != needed)
+        raise_doubt(needed);
+
     hand_edit(h);
     h->sample.expired_lsn = found == ARCHIVE_LACKS_IT ? needed : 0;
     hand_post(h);
@@ -235,13 +305,14 @@ void pg_archive_proof_watch(struct hand *h)
     if (hand_phase_now(h) == PG_PRIMARY) {
         prove_contents(h);
         prove_retention(h);
+        settle_doubt(h);
     }
     prove_reading(h);
 }
 
 void pg_archive_proof_forget(struct hand *h)
 {
-    fetched.from = fetched.to = fetched.missing = 0;
+    fetched.from = fetched.to = fetched.missing = doubt.lsn = 0;
     fetched.due = reading_due = retention_due = fence_now();
     publish_fetched(h, true);
 }

@@ -10,7 +10,8 @@ struct hand;
 
 /* Each server fetches the last archived segment from time to time, and compares it with its own.  A primary also
  * fetches the segments from the log's base up to h->sample.archived_lsn, and checks that the archive keeps those
- * that an absent standby needs.  Nothing is done without a witness log. */
+ * that an absent standby needs.  A missing segment goes to pg_archive_gap_set_lost().  Nothing is done
+ * without a witness log. */
 void pg_archive_proof_watch(struct hand *h);
 /* Forgets what a primary has fetched back.  That a server reads the archive matters most once it has stopped, so it stays. */
 void pg_archive_proof_forget(struct hand *h);

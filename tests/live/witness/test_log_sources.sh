@@ -29,7 +29,7 @@ outrun() {
 }
 has_logged() { grep -aq " $1 " "$work/log/$standby.log"; } # event
 is_full() { says 'log is full' pgmesh_as "$leader" status; }
-has_backup() { [ "$(field "$standby" .witness_log.has_backup)" = true ]; }
+has_backup() { [ "$(field "$1" .witness_log.has_backup)" = true ]; } # server
 
 crash "$standby"
 needed=$(sql "$leader" 'SELECT pg_walfile_name(pg_current_wal_lsn())')
@@ -52,20 +52,23 @@ must 'the standby returns again' await 90 is_protected
 write_megabytes 2
 must 'it shows that it can read the archive' await 30 has_logged archive_readable
 must 'a backup is scheduled' logged backup.txt pgmesh_as "$leader" backup schedule full --every 7d --now \
-    --command "$PG_BIN/pg_basebackup -c fast -N -D $work/store/backup"
-must 'the standby knows that it is good' await 60 has_backup
+    --command "while test -e $work/held; do sleep 0.2; done; $PG_BIN/pg_basebackup -c fast -N -D $work/store/\$\$"
+must 'the standby knows that it is good' await 60 has_backup "$standby"
 must 'the witness is relieved' await 30 is_at_rest
 expect 'the primary shows it too, for the day when it is the one that leaves' await 30 grep -aq archive_readable "$work/log/$leader.log"
 
 stop "$standby"
 must 'the witness stands in a third time' await 20 witness_is_alone "$leader"
-touch "$work/drops"
+touch "$work/drops" "$work/held" # A new backup would replace the standby as the base of the full log.
 write_megabytes 2
 rm "$work/drops"
 write_megabytes 8
 expect 'WAL that archive_command has dropped stays in the log' eval 'await 20 is_full && never 2 not is_full'
+must '... and withdraws the backup' await 30 not has_backup "$leader"
 mv "$work"/dropped/* "$archive"
 must 'once the archive has it, writes go on' writes_go_on 30
+rm "$work/held"
+must 'the backup is repeated' await 60 has_backup "$leader"
 replace_agent() {
     local agent
     agent=$(agent_of "$leader")
