@@ -49,3 +49,16 @@ struct wal_position witness_log_find_seal(const struct wal_log_state *log, const
             seal.lsn = r->history[i].switch_lsn;
     return seal;
 }
+
+struct wal_position witness_log_find_fork(const struct record *r)
+{
+    return witness_log_locate(r, r->n_history > 0 ? r->history[r->n_history - 1].switch_lsn : 0);
+}
+
+bool witness_log_lacks_commits(const struct wal_log_state *log, struct wal_position fork)
+{
+    /* The end of a damaged log may be a write that was never acknowledged. */
+    bool was_reset = !log->is_damaged && wal_position_cmp(log->end, log->complete) < 0;
+
+    return was_reset || wal_position_cmp(log->end, fork) < 0;
+}

@@ -44,5 +44,10 @@ bool witness_log_needs_reset(const struct wal_log_state *log, struct wal_positio
 bool witness_log_is_continued_by(const struct wal_log_state *log, struct wal_position from);
 /* Returns the position up to which a new primary needs the log's WAL. */
 struct wal_position witness_log_find_seal(const struct wal_log_state *log, const struct record *r);
+/* Returns where the record's timeline left the previous one, or zeros if there is none. */
+struct wal_position witness_log_find_fork(const struct record *r);
+/* Tells whether the log ends before commits that an earlier primary or the log itself has acknowledged.  That is so while
+ * it is being filled from the end of the archive. */
+bool witness_log_lacks_commits(const struct wal_log_state *log, struct wal_position fork);
 
 #endif

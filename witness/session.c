@@ -66,14 +66,18 @@ static enum wal_failure append_piece(struct session *s, struct session_log *log,
 }
 
 /* The ring remembers a failed write, and send_answer() reports it. */
-static enum wal_failure run_request(struct session *s, struct session_log *log, struct request request,
+static enum wal_failure run_request(struct session *s, struct session_log *log,
+                                    const struct log_permit *permit, struct request request,
                                     struct reply *reply)
 {
     struct ring *ring = &log->ring;
     uint8_t *payload = reply->bytes + WAL_ANSWER_HEAD;
 
     switch (request.kind) {
-    case WAL_REQUEST_STATE: break;
+    case WAL_REQUEST_STATE:
+        wal_put_position(payload, permit->fork);
+        reply->payload_size = WAL_POSITION_SIZE;
+        break;
     case WAL_REQUEST_SEEK:
         s->has_sought = true;
         reply->payload_size = ring_read_keys(ring, payload);
@@ -105,7 +109,7 @@ static enum wal_failure handle_request(struct session *s, struct session_log *lo
     if (!is_well_formed(&request) ||
         !admit_request(s, log, &rules->permit, rules->readers.ids[reader], request))
         return WAL_FAILURE_REFUSED;
-    return run_request(s, log, request, reply);
+    return run_request(s, log, &rules->permit, request, reply);
 }
 
 /* The state is an acknowledgment, so after a failed flush the previous one is repeated. */

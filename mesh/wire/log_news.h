@@ -12,6 +12,11 @@ struct log_base {
     struct wal_position at; /* zeros: there is no base */
 };
 
+static inline bool log_base_is_backup(const struct log_base *base)
+{
+    return base->member == MEMBER_NONE && base->at.lsn != 0;
+}
+
 /* From the witness's core to its log.  A log acknowledges nothing before its first permit. */
 struct log_permit {
     uint64_t number;
@@ -20,6 +25,9 @@ struct log_permit {
     struct log_base base;  /* to be stored with the next flush, for a primary whose agent restarts */
     dir_id archive_reader; /* likewise: the directory that has shown that it can read the archive */
     lsn_t base_end;        /* likewise: where the base's own WAL ends */
+
+    /* Where that term's timeline began.  A reader learns from it whether the log has the commits of earlier terms. */
+    struct wal_position fork;
 };
 
 /* From the log to the witness's core. */

@@ -26,6 +26,9 @@ is_protected() {
         [[ $(list_synchronous "$leader") == *"pgmesh_${standby}_"*pgmesh_witness.* && -z $(field "$leader" .joint) ]]
 }
 is_at_rest() { is_protected && sender_is_idle "$leader"; }
+narrow_link_to() { # member, rate
+    ip netns exec "$prefix-net" tc qdisc replace dev "h-$1" root tbf rate "$2" burst 32k latency 30ms
+}
 writes_go_on() { await "${1:-20}" acks_after "${WRITER_LOGS[0]}" "$(clock)"; } # [seconds]
 # Unlike prove, this needs no standby, and lets the writer run.
 has_every_row() { nothing_lost "$1" --running; } # server

@@ -222,18 +222,29 @@ static int report_result(struct saving *s)
     const char *from = text("%X/%X", LSN_ARGS(s->saved.begins[0])),
                *to = text("%X/%X", LSN_ARGS(s->saved.end));
 
+    /* This is no failure, because the file is the best that is left if every server is lost. */
+    bool lacks_commits = witness_log_lacks_commits(&s->log, wal_client_get_fork(s->client));
+    if (lacks_commits)
+        output_notice(
+            out,
+            text("the log of %s has not received all earlier commits, so a restore from it can lose some",
+                 s->witness),
+            "If a database server has survived, fail over to it instead "
+            "(docs/runbooks/standby-not-promoted.md).");
+
     if (timeline < promised.timeline || (timeline == promised.timeline && s->saved.end < promised.lsn))
         return output_fail(
             out, EXIT_REFUSED,
             text("the log of %s is readable up to %s, but reached %X/%X", s->witness, to,
                  LSN_ARGS(promised.lsn)),
-            "The rest is damaged, or was being written when the witness lost power.",
+            lacks_commits ? NULL : "The rest is damaged, or was being written when the witness lost power.",
             text("\"%s\" has the readable part. A restore from it can lose the last commits.", s->path));
 
-    output_json(out, json_pack("{s:s,s:o,s:s,s:s,s:I}", "witness", s->witness, "file", output_string(s->path),
-                               "from", from, "to", to, "timeline", (json_int_t)timeline));
-    output_tone(out, TONE_GOOD, 2, "saved the log of %s, from %s to %s on timeline %u", s->witness, from, to,
-                timeline);
+    output_json(out, json_pack("{s:s,s:o,s:s,s:s,s:I,s:b}", "witness", s->witness, "file",
+                               output_string(s->path), "from", from, "to", to, "timeline",
+                               (json_int_t)timeline, "lacks_commits", lacks_commits));
+    output_tone(out, lacks_commits ? TONE_WARN : TONE_GOOD, 2,
+                "saved the log of %s, from %s to %s on timeline %u", s->witness, from, to, timeline);
     output_text(out, 2, "The file is not encrypted. To restore it, see docs/runbooks/restore-witness.md.");
     return EXIT_OK;
 }

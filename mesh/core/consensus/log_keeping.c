@@ -65,7 +65,11 @@ void log_keeping_drive(struct core *c)
 
     /* The base moves all the time in a whole cluster, so the log is told of it only while that matters. */
     struct log_permit *last = &c->log_keeping.permit;
-    struct log_permit next = {last->number + 1, choose_writer(c), r->term, last->base, 0, 0};
+    struct log_permit next = {.number = last->number + 1,
+                              .writer = choose_writer(c),
+                              .term = r->term,
+                              .base = last->base,
+                              .fork = witness_log_find_fork(r)};
     const struct log_news *primary = log_view_find_news(c, r->primary);
     if (primary != NULL && primary->report.base.term == r->term) {
         if (wal_position_cmp(primary->backup_reach, news->backup_reach) > 0)

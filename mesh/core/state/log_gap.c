@@ -30,12 +30,14 @@ enum log_gap log_gap_find(const struct core *c)
 
 static void advise_other_way(const struct core *c, char *hint, size_t size)
 {
-    struct log_status log;
+    struct log_status log = {0};
 
     if (log_view_describe(c, &log) && log.allows_failover && log.base.member != c->self)
         snprintf(hint, size,
                  "Start %s, which can replay that log. If it is lost, see docs/runbooks/restore-witness.md.",
                  member_name(c, log.base.member));
+    else if (log.lacks_commits)
+        snprintf(hint, size, "Start the other database servers. A restore from that log would lose commits.");
     else
         snprintf(hint, size,
                  "Bring %s back, or restore from a backup and that log (docs/runbooks/restore-witness.md).",

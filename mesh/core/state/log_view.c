@@ -275,6 +275,8 @@ bool log_view_describe(const struct core *c, struct log_status *status)
                                    .lsn = status->base.at.lsn};
     struct sealed seal;
     status->has_expired = primary != NULL && primary->has_expired;
+    status->lacks_commits = log != NULL && log_base_is_backup(&status->base) &&
+                            witness_log_lacks_commits(&log->report.state, witness_log_find_fork(r));
     status->allows_failover = status->base.member != MEMBER_NONE && status->base.term == r->term &&
                               !status->has_expired && log_view_predict_seal(c, &seal) &&
                               log_view_is_within_reach(c, &base);

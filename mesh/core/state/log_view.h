@@ -14,6 +14,7 @@ struct log_status {
     struct log_report report;
     struct log_base base;
     bool has_expired;     /* The archive no longer has WAL that the base needs. */
+    bool lacks_commits;   /* The base is a backup, but a restore of it and the log would lose commits. */
     bool allows_failover; /* The base is a standby that could replay the log.  A backup needs a restore. */
 };
 

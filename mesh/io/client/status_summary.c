@@ -315,10 +315,11 @@ static const char *explain_standstill(const struct view *v, const struct view_es
                  "--to MEMBER\" (docs/runbooks/standby-not-promoted.md).";
 
     /* That advice could cost the commits that only the witness log has. */
-    if (!holds_term && FIELD_FLAG(v->log.json, base_is_backup) &&
-        FIELD_NUMBER(v->log.json, used_bytes, 0) > 0)
+    bool has_commits =
+        FIELD_NUMBER(v->log.json, used_bytes, 0) > 0 && !FIELD_FLAG(v->log.json, lacks_commits);
+    if (!holds_term && FIELD_FLAG(v->log.json, base_is_backup) && has_commits)
         advice = " Do not force a failover; see docs/runbooks/restore-witness.md.";
-    else if (!view_quorum(v) && FIELD_NUMBER(v->log.json, used_bytes, 0) > 0)
+    else if (!view_quorum(v) && has_commits)
         advice = " Start the missing voters. A quorum recovery could lose the commits in the witness log.";
 
     const struct view_member *best = view_best(v, view_up(v));

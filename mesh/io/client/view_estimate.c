@@ -343,6 +343,10 @@ static void require_log_reach(const struct view *v, struct view_side *s)
                  "%s must return first, and can then take over with the latest commits from %s%s", base->name,
                  witness->name,
                  may_need_archive(v, base) ? ", unless WAL that it needs has expired from the archive" : "");
+    else if (FIELD_FLAG(v->log.json, lacks_commits))
+        snprintf(s->blocked, sizeof s->blocked,
+                 "the log of %s has not received all earlier commits, so a restore from it would lose some",
+                 witness->name);
     else if (FIELD_FLAG(v->log.json, base_is_backup) || FIELD_FLAG(v->log.json, wal_expired))
         snprintf(s->blocked, sizeof s->blocked,
                  "only if %s never returns must the data be restored from a backup and the log of %s",

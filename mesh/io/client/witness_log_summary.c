@@ -75,7 +75,10 @@ void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
 
     /* The log is still in use for a while after the standby has returned, but nothing depends on it. */
     bool has_wal = log->witness->in_sync && FIELD_NUMBER(log->json, used_bytes, 0) > 0;
-    if (log->stands_in || (has_wal && !has_synchronous_standby(v))) {
+    if (has_wal && !log->stands_in && FIELD_FLAG(log->json, lacks_commits)) {
+        json_array_append_new(list, json_sprintf("%s has not received all earlier commits yet: %s", name,
+                                                 describe_space(log->json)));
+    } else if (log->stands_in || (has_wal && !has_synchronous_standby(v))) {
         const char *state = log->stands_in ? "stands in, and has the second copy of each commit"
                                            : "has the second copy of recent commits";
         json_array_append_new(list, json_sprintf("%s %s: %s; %s", name, state, describe_space(log->json),

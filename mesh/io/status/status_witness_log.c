@@ -91,7 +91,8 @@ void status_add_witness_log(json_t *status, const struct status_view *v)
         FIELD_SET(out, error, status_text(error));
 
     FIELD_SET(out, base, name_json(v->cluster, log.base.member));
-    FIELD_SET(out, base_is_backup, json_boolean(log.base.member == MEMBER_NONE && log.base.at.lsn != 0));
+    FIELD_SET(out, base_is_backup, json_boolean(log_base_is_backup(&log.base)));
+    FIELD_SET(out, lacks_commits, json_boolean(log.lacks_commits));
     FIELD_SET(out, wal_expired, json_boolean(log.has_expired));
     FIELD_SET(out, allows_failover, json_boolean(log.allows_failover));
     FIELD_SET(out, within_reach, list_within_reach(v));

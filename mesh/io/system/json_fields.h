@@ -31,7 +31,7 @@ struct json_keys {
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,
         failing, not_serving, released, withdrawn, scrub, scrubbed_at, archived_until, archive_gap_cause, warm,
-        base, obstacle, idle_slot,
+        base, last_base, obstacle, idle_slot,
         upstream, valid_until, value, verdict, verdict_rule, what, who, why, write_error, wrong, xmin_slots;
     field_number age_ms, age_s, all, archive_age_s, archive_wait_s, asked_ms, at_us, attempt, backlog_bytes, bytes,
         cancelled_waits, connected, connecting, connections, connections_max, delay_ms, down_since_us,
@@ -54,6 +54,7 @@ struct json_keys {
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
         missed, none_good, physical, scrub_overdue, allows_failover, base_is_backup, damaged, has_backup, has_virtual_address, stands_in, wal_expired,
+        backup_is_last_base, lacks_commits,
         acknowledged_kept, ailing, busy, frozen, listed, supports_parameter_list, supports_restore,
         two_persons, undecided, unset, valid, verified, vote, voter;
     field_other accepted, addresses, apart, archive, archive_command, archiver, backup, ballot, behind,

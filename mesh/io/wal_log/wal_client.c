@@ -26,6 +26,7 @@ struct wal_client {
     struct wal_answer answer; /* the latest */
     const uint8_t *payload;   /* the unread part of it */
     size_t payload_size;
+    struct wal_position fork;
 
     /* A writer may also read, and must not then encrypt with whatever keyring the witness returns. */
     struct wal_keyring write_keys, read_keys;
@@ -241,7 +242,18 @@ int wal_client_get_fd(const struct wal_client *c)
 
 bool wal_client_refresh(struct wal_client *c, struct problem *err)
 {
-    return run_request(c, WAL_REQUEST_STATE, c->request + 1, err);
+    if (!run_request(c, WAL_REQUEST_STATE, c->request + 1, err))
+        return false;
+
+    const uint8_t *in = c->payload;
+    if (c->payload_size >= WAL_POSITION_SIZE)
+        c->fork = wal_get_position(&in);
+    return true;
+}
+
+struct wal_position wal_client_get_fork(const struct wal_client *c)
+{
+    return c->fork;
 }
 
 /* ---- writing ---- */

@@ -19,6 +19,8 @@ struct wal_client *wal_client_open(const struct wal_access *access, int timeout_
 void wal_client_close(struct wal_client **client);
 /* The state in the witness's latest answer.  All of it is flushed. */
 const struct wal_log_state *wal_client_get_state(const struct wal_client *client);
+/* Where the cluster's timeline began, as of the last refresh; zeros if the witness does not say. */
+struct wal_position wal_client_get_fork(const struct wal_client *client);
 enum wal_failure wal_client_get_failure(const struct wal_client *client);
 /* Waits until all earlier requests are flushed, and fetches the state again. */
 bool wal_client_refresh(struct wal_client *client, struct problem *err);

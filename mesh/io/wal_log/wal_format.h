@@ -26,14 +26,14 @@ enum {
 
 /* A request is one of these bytes and its arguments. */
 enum wal_request {
-    WAL_REQUEST_STATE = 1,
-    WAL_REQUEST_SEEK,   /* position; answered with the keyring */
-    WAL_REQUEST_READ,   /* answered with the next pieces, or with none at the end */
-    WAL_REQUEST_WRITE,  /* the log's id, term; answered with the keyring */
-    WAL_REQUEST_KEYS,   /* keyring */
-    WAL_REQUEST_APPEND, /* piece */
-    WAL_REQUEST_TRIM,   /* position */
-    WAL_REQUEST_RESET,  /* position */
+    WAL_REQUEST_STATE = 1, /* answered with the permit's fork, except by version 0.5 */
+    WAL_REQUEST_SEEK,      /* position; answered with the keyring */
+    WAL_REQUEST_READ,      /* answered with the next pieces, or with none at the end */
+    WAL_REQUEST_WRITE,     /* the log's id, term; answered with the keyring */
+    WAL_REQUEST_KEYS,      /* keyring */
+    WAL_REQUEST_APPEND,    /* piece */
+    WAL_REQUEST_TRIM,      /* position */
+    WAL_REQUEST_RESET,     /* position */
 };
 
 /* One answer covers all the appends that were flushed together.  After a failure, further requests are ignored. */

@@ -72,6 +72,7 @@ must "a database's key reads the log" await 20 save_wal by-member --node "$work/
 expect "the witness's own key does not" save_is_refused 'requires the root key' --node "$work/mesh/wit1/node.conf"
 rm -r "$work"/db{1,2}/data "$work"/mesh/db{1,2}/member.key
 must 'with both hosts gone, the root key reads it' save_wal witness.wal "${with_root_key[@]}"
+expect '... and misses no commit' not grep -q 'all earlier commits' "$work/log/save.txt"
 expect 'both get the same' cmp "$store/by-member" "$store/witness.wal"
 expect 'a saved file is not overwritten' not save_wal witness.wal "${with_root_key[@]}"
 

@@ -10,6 +10,7 @@
 /* This ends one sync set, and begins the one that replaces it. */
 #define BECOMES "]},'joint':{'k':1,'members':["
 #define BACKUP  BUSY ",'base':null,'base_is_backup':true,'allows_failover':false"
+#define FILLING BACKUP ",'stands_in':false,'lacks_commits':true,'within_reach':[]"
 
 static const struct row {
     const char *name, *set, *standby, *log;
@@ -31,6 +32,8 @@ static const struct row {
      "to prove"},
     {"a successor with a lost log", "'db1','wit1'" BECOMES ALONE, "up", BACKUP ",'sealable':false",
      "was lost", "restored from"},
+    {"the log is being filled", "'db1','wit1'" BECOMES ALONE, "up", FILLING, "a restore from it would lose some",
+     "second copy"},
     {"commits had one copy", BECOMES ALONE, "up", BACKUP, "only db1 can resume", "restored from"},
     {"a lost log", BOTH, "up", "'sealable':false", "is unreachable or was lost", "takes over"},
     {"a full log", ALONE, "silent", "'obstacle':'full','reason':'its log is full'", "Writes are blocked",
@@ -125,6 +128,11 @@ START_TEST(suggests_a_restore_only_if_the_primary_is_gone)
     view_read(&v, status);
     view_estimate(&v, &estimate);
     ck_assert_ptr_nonnull(strstr(view_estimate_text(&v, &estimate), "restore-witness.md"));
+
+    FIELD_SET(FIELD(status, witness_log), lacks_commits, json_true());
+    view_read(&v, status);
+    view_estimate(&v, &estimate);
+    ck_assert_ptr_null(strstr(view_estimate_text(&v, &estimate), "restore-witness.md"));
 }
 END_TEST
 
