@@ -314,7 +314,7 @@ struct heartbeat {
     uint32_t warm; /* databases: a packed struct warm_report */
     struct log_news_list log; /* empty unless a witness keeps WAL */
     uint8_t has_virtual_address; /* databases: its node.conf names one */
-    uint8_t allows_log;          /* witnesses: its node.conf does not say "keep_wal = 0" */
+    uint8_t allows_log;          /* databases: it could use a log; witnesses: its node.conf does not say "keep_wal = 0" */
     char idle_slot[PG_SLOT_SIZE]; /* the primary: as in struct pg_sample */
     uint8_t trial_cannot_keep; /* databases: as in struct version_trial */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS

@@ -330,7 +330,7 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     }
 
     h->log = c->log_news;
-    h->allows_log = c->role == ROLE_WITNESS && c->set.allows_log;
+    h->allows_log = c->role == ROLE_DATABASE || (c->role == ROLE_WITNESS && c->set.allows_log);
     caveats_fill(c, h);
     rollback_fill(c, h);
     reachability_list_failures(c, &h->connect_failures);

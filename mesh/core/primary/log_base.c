@@ -151,7 +151,7 @@ static lsn_t apply_mutants(const struct core *c, lsn_t lsn)
     return lsn;
 }
 
-struct log_base log_base_choose(struct core *c, const struct log_news *log)
+void log_base_track_standby(struct core *c, const struct log_news *log)
 {
     const struct pg_sample *s = &c->sample;
     struct log_base *standby = &c->log_bases.standby;
@@ -165,6 +165,12 @@ struct log_base log_base_choose(struct core *c, const struct log_news *log)
             consider_row(c, &s->standbys[k]);
         count_archive(c, log);
     }
+}
+
+struct log_base log_base_choose(const struct core *c, const struct log_news *log)
+{
+    const struct pg_sample *s = &c->sample;
+    const struct log_base *standby = &c->log_bases.standby;
 
     /* A standby is preferred, because it needs no operator.  But a backup stays the base until the standby has reached
      * the log, since commits would wait while the log is filled again from further back. */

@@ -8,7 +8,8 @@
 #include "mesh/core/state/core_state.h"
 
 void log_base_begin_term(struct core *c, const struct record *before);
-/* Takes in the last sample and heartbeats, and returns the base.  `log` is the witness's news, or NULL. */
-struct log_base log_base_choose(struct core *c, const struct log_news *log);
+/* Takes in the last sample and heartbeats.  `log` is the witness's news, or NULL. */
+void log_base_track_standby(struct core *c, const struct log_news *log);
+struct log_base log_base_choose(const struct core *c, const struct log_news *log);
 
 #endif

@@ -415,6 +415,10 @@ void standing_in_drive(struct core *c)
     c->log_news.of[0].archive_reader = c->sample.reads_archive ? c->disk.dir : 0;
     const struct log_news *log = log_view_find_news(c, witness);
 
+    /* A witness may begin to keep WAL only after the standby has left. */
+    if (is_primary(c))
+        log_base_track_standby(c, log);
+
     /* An order without a term has a standby test its connection to the log. */
     if (witness == MEMBER_NONE || !is_primary(c)) {
         give_order(

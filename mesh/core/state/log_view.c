@@ -56,6 +56,13 @@ static bool is_reachable(const struct core *c, member_id id)
     return i == c->self_index || (i >= 0 && peer_fresh(c, i, span_ms(c->set.lease_ms)));
 }
 
+/* A server of version 0.5 shows that it can use a log only once it has heard of one, and tells nothing of its backups. */
+static bool is_older_server(const struct core *c, member_id id)
+{
+    int i = member_index(c, id);
+    return i >= 0 && i != c->self_index && !c->peers[i].beat.allows_log;
+}
+
 static member_id find_choice_of_primary(const struct core *c)
 {
     const struct log_news *primary = log_view_find_news(c, decided(c)->primary);
@@ -109,7 +116,7 @@ enum log_obstacle log_view_find_obstacle(const struct core *c, member_id witness
 bool log_view_has_old_member(const struct core *c)
 {
     for (int i = 0; i < c->n_members; i++)
-        if (c->peers[i].heard && c->peers[i].beat.log.n == 0 &&
+        if (c->peers[i].heard && c->peers[i].beat.log.n == 0 && is_older_server(c, c->members[i].id) &&
             record_is_database(decided(c), c->members[i].id))
             return true;
     return false;
@@ -261,7 +268,7 @@ bool log_view_describe(const struct core *c, struct log_status *status)
     if (!is_reachable(c, r->primary)) {
         status->obstacle = status->is_reachable ? LOG_USABLE : LOG_ABSENT;
     } else if (primary == NULL) {
-        status->obstacle = LOG_OLD_MEMBER;
+        status->obstacle = is_older_server(c, r->primary) ? LOG_OLD_MEMBER : LOG_ABSENT;
     } else {
         status->stands_in = primary->stands_in;
         status->obstacle = primary->obstacle;

@@ -1,15 +1,26 @@
 #!/usr/bin/env bash
 # A backup is a base for the witness log only if PostgreSQL saw a base backup, on a standby too. A clone is none. Backups that an
-# older version has recorded are examined at once.
+# older version has recorded are examined at once. A standby is a base even if it left before keep_wal was turned on.
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../witness.sh"
 live_begin physical_base
 store=$work/store
 install -d -o postgres "$store"
-keeping_members 64MB
+keeping_members 0
 live_cluster --durability strict --set lease=2s --set initdb_options=--wal-segsize=1 --set 'pg_hba=local replication postgres peer' \
     --set pg.archive_mode=on --set "pg.archive_command=cp %p $store/%f"
+leader=$(primary)
+standby=$(other_than "$leader")
+writer_start app --every-ms 50
+
+crash "$standby"
+sed -i 's/^keep_wal.*/keep_wal = 64MB/' "$work/mesh/wit1/node.conf"
+kill -HUP "$(guard_of wit1)"
+must 'a log that is turned on without the standby acknowledges commits' await 30 witness_is_alone "$leader"
+must '... and writes go on' writes_go_on
+
+start "$standby"
 must 'the witness is listed' await 60 is_protected
 
 natures() { field "$leader" '[.backup.schedules[] | select(.last_success) | "\(.name)=\(.physical)"] | join(" ")'; }

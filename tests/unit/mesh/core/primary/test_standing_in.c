@@ -24,6 +24,13 @@ static void run_obeying(struct rig *r, int ms)
     }
 }
 
+static void offer_log(struct rig *r)
+{
+    r->beat[W1].log.n = 1;
+    *get_log(r) =
+        (struct log_news){.witness = W1, .dir = witness_log_derive_dir(LOG_ID, 0), .report.state.id = LOG_ID};
+}
+
 /* Only db2 streams, and w1 offers a log. */
 static struct rig *start_whole(enum durability durability, void (*edit)(struct durable *))
 {
@@ -34,9 +41,8 @@ static struct rig *start_whole(enum durability durability, void (*edit)(struct d
         edit(&r->disk);
     r->accepted = r->disk.decided.proposal;
 
-    r->beat[DB2].log.n = r->beat[DB3].log.n = r->beat[W1].log.n = 1;
-    *get_log(r) =
-        (struct log_news){.witness = W1, .dir = witness_log_derive_dir(LOG_ID, 0), .report.state.id = LOG_ID};
+    r->beat[DB2].log.n = r->beat[DB3].log.n = 1;
+    offer_log(r);
     rig_start(r);
     run_obeying(r, 5000);
 
@@ -122,6 +128,32 @@ START_TEST(follows_the_rules_and_recovers)
     upset(r, 0);
     run_obeying(r, 11000);
     EXPECT(seal_needed(record, DB2) && seal_needed(record, W1) && s->order.run == 0, row);
+}
+END_TEST
+
+START_TEST(is_turned_on_while_the_standby_is_away)
+{
+    const bool is_older = _i == 1;
+    struct rig *r = rig_new(DB1);
+
+    only_db2(&r->disk);
+    strict(&r->disk);
+    r->accepted = r->disk.decided.proposal;
+    r->beat[DB2].allows_log = !is_older;
+    r->beat[DB3].allows_log = true;
+    rig_start(r);
+    run_obeying(r, 5000);
+
+    r->alive &= ~(1u << (DB2 - 1));
+    r->pg.standbys[0].flush_lsn = 0;
+    r->pg.standbys[0].streaming = false;
+    run_obeying(r, 2000);
+    offer_log(r);
+    run_obeying(r, 2000);
+
+    ck_assert_int_eq(r->core->standing_in.obstacle, is_older ? LOG_OLD_MEMBER : LOG_USABLE);
+    ck_assert_int_eq(r->core->standing_in.order.is_alone, !is_older);
+    ck_assert_int_eq(r->core->standing_in.base.member, DB2);
 }
 END_TEST
 
@@ -552,6 +584,7 @@ int main(void)
     TCase *tcase = suite_case(suite, "standing_in");
     tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, follows_the_rules_and_recovers, 0, ROWS(rows));
+    tcase_add_loop_test(tcase, is_turned_on_while_the_standby_is_away, 0, 2);
     tcase_add_loop_test(tcase, the_only_standby_is_patched_while_the_witness_can_stand_in, 0, 2);
     tcase_add_test(tcase, starts_for_a_lagging_standby_only_if_commits_wait);
     tcase_add_test(tcase, turns_to_the_backup_only_if_wal_is_gone);
