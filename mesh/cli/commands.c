@@ -287,7 +287,7 @@ const struct command_row commands[] = {
      "\n"
      "Example:\n"
      "    pgmesh reinit db3",
-     options_none, command_reinit},
+     options_reinit, command_reinit},
     {"readmit", "MEMBER", "restore the vote of a member that lost its vote file",
      "Each voter records its votes on disk, in its vote file. If that file is lost or restored from an old\n"
      "copy, the member stops voting, so that it cannot contradict an earlier vote. After repairing or\n"

@@ -114,6 +114,6 @@ extern const struct option_row options_hba[];
 extern const struct option_row options_recover[], options_upgrade[], options_member[], options_common[], options_none[],
     options_failover[], options_to[], options_reason[], options_init[], options_why[], options_why_not[],
     options_status[], options_history[], options_watch[], options_drill[], options_backup[], options_where[], options_root[], options_operator[],
-    options_join[], options_restart[], options_hosts[], options_start[], options_cutover[];
+    options_join[], options_restart[], options_reinit[], options_hosts[], options_start[], options_cutover[];
 
 #endif

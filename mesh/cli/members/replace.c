@@ -13,6 +13,7 @@
 #include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/voters.h"
+#include "mesh/core/state/log_view.h"
 #include "mesh/io/client/answer_code.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/system/status_text.h"
@@ -130,6 +131,11 @@ static int check_cluster(struct order *o, const struct cluster_member *old, cons
             out, EXIT_NO_PRIMARY, text("cannot replace %s: there is no working primary", name),
             "The cluster may still need that member's data or vote.",
             "\"pgmesh status\" shows why. If most voters are lost, see docs/runbooks/lost-majority.md.");
+
+    if (FIELD_IS(o->view.log.json, last_base, name))
+        return output_fail(out, EXIT_REFUSED, text("replacing %s would stop writes until it is cloned", name),
+                           "The witness stands in, and only that server's data could replay its log.",
+                           LOG_VIEW_BASE_HINT);
 
     if (old->member.role == ROLE_DATABASE && record->n_databases == DATABASES_MAX)
         return output_fail(

@@ -9,6 +9,7 @@
 #include "mesh/cli/operate/warm_wait.h"
 #include "mesh/cli/status/versions.h"
 #include "mesh/core/commands/switchover.h"
+#include "mesh/core/state/log_view.h"
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/io/system/json_fields.h"
 
@@ -298,6 +299,34 @@ int command_resume(struct inspect *x)
     return order_execute(&order, COMMAND_RESUME, "resume", MEMBER_NONE);
 }
 
+enum { REINIT_YES };
+const struct option_row options_reinit[] = {
+    [REINIT_YES] = {"yes", NULL, "do not ask before stopping writes in strict mode"},
+    {NULL, NULL, NULL},
+};
+
+static bool do_commits_need(const struct view *v, const struct view_member *standby)
+{
+    if (!v->serving || !standby->heard || view_commits_wait(v) != NULL)
+        return false;
+
+    uint32_t others = view_up(v) & ~(1U << (standby - v->members));
+    return FIELD_IS(v->log.json, last_base, standby->name) || view_would_wait(v, others, view_find(v, v->primary));
+}
+
+/* A clone ends by itself and may be an urgent repair, so this is no refusal, and scripts are not asked. */
+static bool confirm_reinit(struct inspect *x, const struct view_member *standby)
+{
+    if (standby == NULL || !do_commits_need(&order.view, standby))
+        return true;
+
+    output_notice(&x->out, text("re-cloning %s stops writes until the clone has finished", standby->name),
+                  FIELD_IS(order.view.log.json, last_base, standby->name)
+                      ? LOG_VIEW_BASE_HINT
+                      : "To keep them going with fewer copies, run \"pgmesh durability sync\".");
+    return x->given[REINIT_YES] || x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?");
+}
+
 /* readmit MEMBER, reinit MEMBER */
 static int command_on_member(struct inspect *x, enum command_kind kind)
 {
@@ -318,6 +347,8 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
                            "That member is the primary, and holds the cluster's current data.",
                            "Switch over to another database server first.");
     const struct view_member *seen = view_find(&order.view, name);
+    if (kind == COMMAND_REINIT && !confirm_reinit(x, seen))
+        return output_fail(&x->out, EXIT_REFUSED, "nothing was changed", NULL, NULL);
     if (seen != NULL && kind == COMMAND_READMIT && seen->state == MEMBER_SILENT && seen->votes)
         return output_fail(&x->out, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
                            text("Start the member first. %s", status_warnings_advise_loss(seen)));

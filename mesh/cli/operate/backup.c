@@ -163,17 +163,6 @@ static uint64_t choose_run_time(const struct order *o, const char *name)
     return last >= now && last < now + BACKUP_CLOCK_SKEW_S ? last + 1 : now;
 }
 
-/* Just after a takeover, the witness still names the new primary as its base, and is not yet known to stand in. */
-static bool has_standby_base(const struct view *v)
-{
-    const struct view_member *base = view_find(v, FIELD_TEXT(v->log.json, base));
-
-    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
-        if (!m->is_primary && (m == base || (m->heard && m->streaming && m->in_sync)))
-            return true;
-    return false;
-}
-
 static bool is_last_base(const struct view *v, const char *name)
 {
     const json_t *schedules = FIELD(FIELD(v->json, backup), schedules);
@@ -189,8 +178,7 @@ static bool is_last_base(const struct view *v, const char *name)
         is_base = true;
     }
 
-    return is_base && v->durability == DURABILITY_STRICT && FIELD_FLAG(v->log.json, listed) &&
-           !has_standby_base(v);
+    return is_base && FIELD_FLAG(v->log.json, backup_is_last_base);
 }
 
 /* Completes `s`, of which only what was typed is known, from the schedules in force. */

@@ -14,6 +14,7 @@
  *                           of the voters before granted, and quorums are sure to meet over one change only */
 #include "mesh/core/commands/amend.h"
 
+#include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/consensus/proposer.h"
@@ -225,6 +226,17 @@ static bool listed(const struct record *r, member_id id)
     return sync_set_find(&r->sync[0], id) || (r->joint && sync_set_find(&r->sync[1], id));
 }
 
+static bool last_base_barred(const struct core *c, member_id id, struct bar *b)
+{
+    member_id base;
+    if (!log_view_find_last_base(c, &base) || base != id)
+        return false;
+
+    snprintf(b->detail, sizeof b->detail,
+             "Writes would stop, because only that server's data could replay the witness log.");
+    return bars(b, ANSWER_TOO_FEW_STANDBYS_LEFT, LOG_VIEW_BASE_HINT);
+}
+
 static bool removal_barred(const struct core *c, const struct command *m, struct bar *b)
 {
     const struct record *r = decided(c);
@@ -245,8 +257,10 @@ static bool removal_barred(const struct core *c, const struct command *m, struct
         return bars(b, ANSWER_TOO_FEW_STANDBYS_LEFT,
                     "Add another database server first, or run \"pgmesh durability sync\".");
     }
-    if (m->kind == COMMAND_VOTE_TAKE || !listed(r, m->target) || r->durability == DURABILITY_ASYNC)
+    if (m->kind == COMMAND_VOTE_TAKE || r->durability == DURABILITY_ASYNC)
         return false;
+    if (!listed(r, m->target))
+        return last_base_barred(c, m->target, b);
 
     struct fitness rest = syncset_assess_streaming(c, m->target);
     if (r->durability == DURABILITY_STRICT && rest.sites < r->commit_sites)

@@ -290,6 +290,45 @@ bool log_view_describe(const struct core *c, struct log_status *status)
     return true;
 }
 
+static bool could_become_base(const struct core *c, int i)
+{
+    const struct pg_report g = member_report(c, i);
+    bool confirms = i == c->self_index ? c->set.confirms : !c->peers[i].beat.confirms_off;
+
+    return confirms && g.phase == PG_RECOVERY && g.streaming && is_reachable(c, c->members[i].id);
+}
+
+bool log_view_find_last_base(const struct core *c, member_id *base)
+{
+    const struct record *r = decided(c);
+    struct log_status log;
+    if (r->durability != DURABILITY_STRICT || !log_view_describe(c, &log))
+        return false;
+
+    /* Only this term's primary knows the bases.  Until it has named them, it may be relying on a backup. */
+    const struct log_news *primary = log_view_find_news(c, r->primary);
+    bool is_known = primary != NULL && is_reachable(c, r->primary) && primary->report.base.term == r->term;
+    bool may_have_backup = !is_known || is_older_server(c, r->primary) || primary->backup_reach.lsn != 0;
+
+    int n_standbys = 0;
+    *base = MEMBER_NONE;
+    for (int k = 0; k < r->n_databases; k++) {
+        member_id id = r->databases[k];
+        int i = member_index(c, id);
+
+        if (i >= 0 && id != r->primary && ((is_known && id == log.base.member) || could_become_base(c, i))) {
+            n_standbys++;
+            *base = id;
+        }
+    }
+
+    if (n_standbys == 0)
+        return may_have_backup && (log.is_listed || log.obstacle == LOG_USABLE);
+
+    /* If the log is of no use, commits wait already, and giving up the standby is part of the repair. */
+    return n_standbys == 1 && !may_have_backup && log.obstacle == LOG_USABLE;
+}
+
 bool log_view_is_copying(const struct core *c)
 {
     return c->goal.fetch_from != MEMBER_NONE && c->goal.fetch_from == log_view_find_witness(c) &&

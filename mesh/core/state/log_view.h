@@ -4,6 +4,9 @@
 
 #include "mesh/core/state/core_state.h"
 
+/* The way around a refusal to give up the standby that is the last base. */
+#define LOG_VIEW_BASE_HINT "First schedule a physical backup, or run \"pgmesh durability sync\"."
+
 struct log_status {
     member_id witness;
     bool is_listed;    /* A failover needs its seal. */
@@ -48,6 +51,9 @@ bool log_view_is_spare(const struct core *c, member_id witness);
 bool log_view_is_within_reach(const struct core *c, const struct pg_report *g);
 /* Returns false if no witness keeps WAL. */
 bool log_view_describe(const struct core *c, struct log_status *status);
+/* Tells whether commits would stop without one particular base of the log, and stores that standby, or MEMBER_NONE for the
+ * backups.  Every command that takes a base away asks this. */
+bool log_view_find_last_base(const struct core *c, member_id *base);
 const char *log_view_name_obstacle(enum log_obstacle obstacle);
 /* Returns a clause that can follow "the witness cannot stand in, because". */
 const char *log_view_explain_obstacle(enum log_obstacle obstacle);

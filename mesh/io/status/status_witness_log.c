@@ -64,6 +64,15 @@ static json_t *list_spares(const struct status_view *v)
     return names;
 }
 
+static void add_last_base(json_t *out, const struct status_view *v)
+{
+    member_id base = MEMBER_NONE;
+    bool is_last = log_view_find_last_base(v->core, &base);
+
+    FIELD_SET(out, last_base, name_json(v->cluster, is_last ? base : MEMBER_NONE));
+    FIELD_SET(out, backup_is_last_base, json_boolean(is_last && base == MEMBER_NONE));
+}
+
 void status_add_witness_log(json_t *status, const struct status_view *v)
 {
     struct log_status log;
@@ -95,6 +104,7 @@ void status_add_witness_log(json_t *status, const struct status_view *v)
     FIELD_SET(out, lacks_commits, json_boolean(log.lacks_commits));
     FIELD_SET(out, wal_expired, json_boolean(log.has_expired));
     FIELD_SET(out, allows_failover, json_boolean(log.allows_failover));
+    add_last_base(out, v);
     FIELD_SET(out, within_reach, list_within_reach(v));
     FIELD_SET(out, spares, list_spares(v));
     if (v->core->role == ROLE_DATABASE)

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A backup is a base for the witness log only if PostgreSQL saw a base backup, on a standby too. A clone is none. Backups that an
-# older version has recorded are examined at once. A standby is a base even if it left before keep_wal was turned on.
+# older version has recorded are examined at once. A standby is a base even if it left before keep_wal was turned on, and is not replaced
+# while it is the only one.
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../witness.sh"
@@ -20,8 +21,17 @@ kill -HUP "$(guard_of wit1)"
 must 'a log that is turned on without the standby acknowledges commits' await 30 witness_is_alone "$leader"
 must '... and writes go on' writes_go_on
 
+replace_standby() {
+    pgmesh_as "$leader" member replace "$standby" --root-key "$work/mesh/root.key" --like "$work/mesh/$leader" --out "$work/successor"
+}
+is_missed() { [ "$(field "$leader" ".members[] | select(.name == \"$standby\") | .heard_ms > 2500")" = true ]; }
+must 'the standby has been away for a while' await 10 is_missed
+must 'the last base is not replaced' refuses 'would stop writes' replace_standby
+
 start "$standby"
 must 'the witness is listed' await 60 is_protected
+expect 'a clone of the last base comes with a notice' says 'stops writes' pgmesh_as "$leader" reinit "$standby" </dev/null
+must '... and ends' await 60 eval 'copied_since "$standby" 1 && is_protected'
 
 natures() { field "$leader" '[.backup.schedules[] | select(.last_success) | "\(.name)=\(.physical)"] | join(" ")'; }
 has_nature() { [[ " $(natures) " == *" $1 "* ]]; }
@@ -52,4 +62,10 @@ start db1; start db2; start wit1
 must 'it starts with the older ledger' await 90 is_protected
 expect 'the backup of which PostgreSQL has a record is a base again' await 20 eval 'has_nature primary=true && has_base "$leader"'
 expect 'the others are not, with a warning' await 20 eval 'has_nature dump=null && grep -aq "backup_not_physical.*\"standby\"" "$work/log/$leader.log"'
+
+crash "$standby"
+must 'the standby is lost' await 20 eval 'witness_is_alone "$leader" && is_missed'
+expect 'with a backup, it can be replaced' says 'replacement of .* is not finished' replace_standby
+expect '... and the backup becomes the base' await 20 eval '[ "$(field "$leader" .witness_log.base_is_backup)" = true ]'
+expect '... so writes go on' writes_go_on
 exit "$failed"
