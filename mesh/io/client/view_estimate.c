@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "mesh/io/client/view.h"
+#include "mesh/io/client/witness_log_summary.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/wire/fitness.h"
 #include "policy/candidate.h"
@@ -550,9 +551,7 @@ void view_estimate(const struct view *v, struct view_estimate *e)
     e->commits_wait = view_would_wait(v, others.there, e->who);
     e->is_unreachable = !assess(v, e->who, others.there).is_reachable;
 
-    e->replay_bytes = view_backlog(e->who);
-    if (v->log.stands_in && e->who->lag_bytes > BACKLOG_BYTES)
-        e->replay_bytes += e->who->lag_bytes;
+    e->replay_bytes = view_backlog(e->who) + witness_log_summary_count_lag(v, e->who);
     e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
 
     e->bytes_at_risk = assess(v, e->who, others.there).loss_bytes;

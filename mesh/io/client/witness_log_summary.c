@@ -3,6 +3,21 @@
 
 #include "mesh/io/util/format.h"
 
+/* A standby measures its lag to about a second.  A size alone would not do, because a slow one takes long for little WAL. */
+enum { LAG_MS = 2000, LAG_BYTES = 32 << 20 };
+
+long long witness_log_summary_count_lag(const struct view *v, const struct view_member *standby)
+{
+    if (v->log.witness == NULL || standby == NULL || !standby->heard || standby->lag_bytes <= 0)
+        return 0;
+
+    /* The sender pauses whenever the log is full, but the standby still lacks what the log has. */
+    long long log_end = view_lsn(FIELD_TEXT(FIELD(v->log.json, to), lsn));
+    bool needs_log = v->log.stands_in || (v->log.witness->in_sync && log_end > standby->lsn);
+    bool is_behind = standby->lag_ms > LAG_MS || standby->lag_bytes > LAG_BYTES;
+    return needs_log && is_behind ? standby->lag_bytes : 0;
+}
+
 static const char *describe_space(const json_t *log)
 {
     long long left_s = FIELD_NUMBER(log, left_s, -1);
@@ -50,6 +65,24 @@ static void add_missing_log(json_t *list, const struct view *v)
                                            bytes >> 20));
 }
 
+/* Commits do not wait for a standby while the witness stands in, so nothing else keeps it from falling further behind. */
+static void add_lagging_base(json_t *list, const struct view *v)
+{
+    const struct view_member *base = view_find(v, FIELD_TEXT(v->log.json, base));
+    long long bytes = witness_log_summary_count_lag(v, base);
+    if (bytes == 0 || !view_may_stream(base))
+        return;
+
+    const char *witness = v->log.witness->name;
+    const char *loss =
+        v->durability == DURABILITY_STRICT ? text("%s or %s", v->primary, witness) : v->primary;
+    json_array_append_new(
+        list,
+        json_sprintf("%s is %s behind while %s stands in: if %s is lost, writes stop until it has caught up "
+                     "(docs/runbooks/high-lag.md)",
+                     base->name, text_bytes(bytes), witness, loss));
+}
+
 void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
 {
     const struct view_log *log = &v->log;
@@ -70,8 +103,10 @@ void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
                                "start or replace it, and keep the latest backup",
                                FIELD_TEXT(log->json, base)));
 
-    if (!notes)
+    if (!notes) {
+        add_lagging_base(list, v);
         return;
+    }
 
     /* The log is still in use for a while after the standby has returned, but nothing depends on it. */
     bool has_wal = log->witness->in_sync && FIELD_NUMBER(log->json, used_bytes, 0) > 0;

@@ -32,8 +32,8 @@ static const struct row {
      "to prove"},
     {"a successor with a lost log", "'db1','wit1'" BECOMES ALONE, "up", BACKUP ",'sealable':false",
      "was lost", "restored from"},
-    {"the log is being filled", "'db1','wit1'" BECOMES ALONE, "up", FILLING, "a restore from it would lose some",
-     "second copy"},
+    {"the log is being filled", "'db1','wit1'" BECOMES ALONE, "up", FILLING,
+     "a restore from it would lose some", "second copy"},
     {"commits had one copy", BECOMES ALONE, "up", BACKUP, "only db1 can resume", "restored from"},
     {"a lost log", BOTH, "up", "'sealable':false", "is unreachable or was lost", "takes over"},
     {"a full log", ALONE, "silent", "'obstacle':'full','reason':'its log is full'", "Writes are blocked",
@@ -164,6 +164,36 @@ START_TEST(warns_if_the_option_has_no_effect)
 }
 END_TEST
 
+static const struct lag_row {
+    const char *name, *log;
+    long long bytes, ms;
+    bool is_told;
+} lags[] = {
+    {"a slow standby", BUSY, 3 << 20, 4000, true},
+    {"the sender pauses", "'to':{'lsn':'0/03000000'}", 3 << 20, 4000, true},
+    {"a sudden load", BUSY, 40 << 20, 500, true},
+    {"a standby that has faltered", BUSY, 3 << 20, 500, false},
+    {"only its replay is late", BUSY, 0, 4000, false},
+    {"commits wait for the standby", "'stands_in':false", 3 << 20, 4000, false},
+};
+
+START_TEST(warns_of_a_standby_that_falls_behind)
+{
+    static struct view v;
+    const struct lag_row *row = &lags[_i];
+    json_auto_t *status = build_status(&(struct row){.set = BOTH, .standby = "up", .log = row->log});
+    json_t *standby = json_array_get(FIELD(status, members), 1);
+    struct view_estimate estimate;
+
+    FIELD_SET(standby, lag_bytes, json_integer(row->bytes));
+    FIELD_SET(standby, lag_ms, json_integer(row->ms));
+    view_read(&v, status);
+    view_estimate(&v, &estimate);
+    EXPECT_INT(has_warning(&v, "if db1 or wit1 is lost, writes stop"), row->is_told, row);
+    EXPECT_INT(estimate.replay_bytes, row->is_told ? row->bytes : 0, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("witness_log_summary");
@@ -172,5 +202,6 @@ int main(void)
     tcase_add_test(suite_case(suite, "failover"), says_what_a_failover_must_copy);
     tcase_add_test(suite_case(suite, "promotion"), suggests_a_restore_only_if_the_primary_is_gone);
     tcase_add_test(suite_case(suite, "warnings"), warns_if_the_option_has_no_effect);
+    tcase_add_loop_test(suite_case(suite, "lag"), warns_of_a_standby_that_falls_behind, 0, ROWS(lags));
     return suite_run(suite);
 }
