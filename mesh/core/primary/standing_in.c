@@ -141,6 +141,19 @@ static void judge_witness(struct core *c, member_id witness, const struct log_ne
 
 /* ---- the sync set ---- */
 
+/* Tells whether a slow standby is making room in the full log.  Commits then go on at its pace.  Without the witness, strict
+ * mode would have them wait until that standby has received as much WAL as the whole log holds. */
+static bool is_being_drained(const struct core *c)
+{
+    const struct standing_in *s = &c->standing_in;
+    const struct log_news *log = log_view_find_news(c, s->order.witness);
+    if (s->obstacle != LOG_FULL || decided(c)->durability != DURABILITY_STRICT || log == NULL)
+        return false;
+
+    return find_listed_row(c, s->base.member) != NULL &&
+           wal_position_cmp(s->base.at, log->report.state.end) < 0;
+}
+
 /* Tells whether a listed witness stays.  Troubles that often pass get as much time as a standby's. */
 static bool may_stay(const struct core *c)
 {
@@ -154,8 +167,8 @@ static bool may_stay(const struct core *c)
     case LOG_OLD_MEMBER:
     case LOG_SENDER_FAILS: return is_within(c, s->fit, 1) || MUTANT(ABSENT_WITNESS_KEPT);
     case LOG_NO_BASE: return is_within(c, c->started, 1); /* The first samples do not know of a backup. */
+    case LOG_FULL: return is_being_drained(c);
     case LOG_UNWANTED:
-    case LOG_FULL:
     case LOG_SLOW:
     case LOG_ABANDONED: break;
     }
@@ -372,7 +385,7 @@ static void tell_news(struct core *c, struct log_news *news)
     if (news->stands_in && !s->is_told) {
         s->is_told = true;
         event_emit(c, EV_WITNESS_STANDS_IN, .member = member_name(c, news->witness));
-    } else if (!news->sends && s->is_told) {
+    } else if (!news->sends && s->is_told && !is_being_drained(c)) {
         s->is_told = false;
         event_emit(c, EV_WITNESS_RELIEVED, .member = member_name(c, news->witness),
                    .reason = log_view_explain_obstacle(s->obstacle));

@@ -38,6 +38,7 @@ struct pg_sender {
     struct wal_access access;
     bool should_stream;
     bool is_unreadable; /* The log's last piece could not be read back. */
+    bool was_full;      /* The last failure was a full log. */
     struct wal_client *client;
     struct sender_stream *stream;
     struct wal_position trimmed;
@@ -69,11 +70,15 @@ static void report_success(struct pg_sender *s, enum sender_state state)
     s->is_unreadable = false;
     post_report(s->h, state, "");
 
-    /* Applications may be locked out until the probe has seen our position. */
-    if (state == SENDER_STREAMING) {
+    if (state != SENDER_STREAMING)
+        return;
+
+    /* A log that a slow standby drains is full again every second, which is not news each time. */
+    if (!s->was_full)
         hand_told_reached(&s->told);
-        eventfd_write(s->h->nudge[HAND_NUDGE_STATUS], 1);
-    }
+
+    /* Applications may be locked out until the probe has seen our position. */
+    eventfd_write(s->h->nudge[HAND_NUDGE_STATUS], 1);
 }
 
 static bool is_failure_brief(const struct pg_sender *s)
@@ -85,7 +90,8 @@ static void report_failure(struct pg_sender *s, const struct sender_failure *fai
 {
     enum wal_failure of_log = s->client ? wal_client_get_failure(s->client) : WAL_FAILURE_NONE;
     s->is_unreadable |= of_log == WAL_FAILURE_DAMAGED || of_log == WAL_FAILURE_KEY;
-    s->state = of_log == WAL_FAILURE_FULL ? SENDER_FULL : failure->state;
+    s->was_full = of_log == WAL_FAILURE_FULL;
+    s->state = s->was_full ? SENDER_FULL : failure->state;
     if (s->state == SENDER_DIFFERS)
         s->differing_run = s->order.run;
     if (instant_is_never(s->failing_since))

@@ -1,18 +1,28 @@
 #!/usr/bin/env bash
 # In strict mode, the only standby is restarted and put into maintenance mode while the witness stands in. It also stands in
-# for a standby that is slow, but the cluster is then not ready.
+# for a standby that is slow, but the cluster is then not ready. A full log only slows commits down to the pace of that standby.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../witness.sh"
 live_begin patching
-keeping_members 64MB
+keeping_members 8MB
 live_cluster --durability strict --set lease=2s
 must 'the witness is listed' await 60 is_protected
 writer_start app --every-ms 20
 
 must 'the link to the standby is narrowed' narrow_link_to "$standby" 2mbit
-sql "$leader" "SELECT pg_logical_emit_message(true, 'test', repeat('x', 8000000))" >/dev/null
+sql "$leader" "SELECT pg_logical_emit_message(true, 'test', repeat('x', 4000000))" >/dev/null
 expect 'writes go on for a slow standby' writes_go_on
 expect '... but the cluster is not ready' await 10 says "^degraded.*$standby is .* behind while wit1 stands in" pgmesh_as app ready
+fill_log() {
+    until [ -e "$work/enough" ]; do
+        sql "$leader" "SELECT pg_logical_emit_message(true, 'test', repeat('x', 100000))" &>/dev/null || :
+    done
+}
+fill_log &
+must 'the log fills' await 30 grep -aq 'log of witness "wit1" is full' "$work/log/$leader.log"
+expect 'the witness stays listed' never 4 not witness_is_listed "$leader"
+expect '... and writes go on' writes_go_on 5
+touch "$work/enough"
 must 'the link is widened' narrow_link_to "$standby" 10gbit
 must 'the cluster is ready once the standby has caught up' await 30 logged ready.txt pgmesh_as app ready
 

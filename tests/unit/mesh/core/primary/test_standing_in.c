@@ -208,6 +208,26 @@ START_TEST(starts_for_a_lagging_standby_only_if_commits_wait)
 }
 END_TEST
 
+START_TEST(a_full_log_stays_listed_only_while_a_standby_drains_it)
+{
+    const enum durability durability = _i == 0 ? DURABILITY_STRICT : DURABILITY_SYNC;
+    struct rig *r = start_whole(durability, NULL);
+    const struct record *record = decided(r->core);
+    struct log_report *log = &get_log(r)->report;
+
+    log->state.begin = (struct wal_position){RIG_TERM, RIG_TIMELINE, RIG_LSN};
+    log->state.end = log->state.complete = (struct wal_position){RIG_TERM, RIG_TIMELINE, RIG_LSN + 0x1000};
+    r->pg.lsn = log->state.end.lsn;
+    upset(r, FULL);
+    run_obeying(r, 1500);
+    ck_assert_int_eq(record->joint, durability == DURABILITY_SYNC);
+
+    r->pg.standbys[0].flush_lsn = r->pg.lsn;
+    run_obeying(r, 1500);
+    ck_assert(seal_needed(record, DB2) && !seal_needed(record, W1));
+}
+END_TEST
+
 START_TEST(turns_to_the_backup_only_if_wal_is_gone)
 {
     struct rig *r = start_whole(DURABILITY_STRICT, NULL);
@@ -649,6 +669,7 @@ int main(void)
     tcase_add_loop_test(tcase, is_turned_on_while_the_standby_is_away, 0, 2);
     tcase_add_loop_test(tcase, the_only_standby_is_patched_while_the_witness_can_stand_in, 0, 2);
     tcase_add_test(tcase, starts_for_a_lagging_standby_only_if_commits_wait);
+    tcase_add_loop_test(tcase, a_full_log_stays_listed_only_while_a_standby_drains_it, 0, 2);
     tcase_add_test(tcase, turns_to_the_backup_only_if_wal_is_gone);
     tcase_add_loop_test(tcase, relies_on_the_archive_only_if_it_must_and_can, 0, ROWS(trims));
     tcase_add_test(tcase, a_backup_stands_only_for_wal_that_was_fetched_back);
