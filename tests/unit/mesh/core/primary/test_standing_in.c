@@ -1,89 +1,7 @@
 /* When a witness is listed and receives WAL, and what older programs see of that.  The simulator has the failovers. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/state/log_view.h"
-#include "tests/unit/support/rig_rows.h"
-#include "tests/unit/support/suite.h"
-
-enum { LOG_ID = 7, ARCHIVED_LSN = 0x480 };
-
-static struct log_news *get_log(struct rig *r)
-{
-    return &r->beat[W1].log.of[0];
-}
-
-/* PostgreSQL and the sender do at once what they are told. */
-static void run_obeying(struct rig *r, int ms)
-{
-    for (int t = 0; t < ms; t += 50) {
-        const struct sender_order *order = &r->core->standing_in.order;
-        r->pg.standbys[1] = (struct pg_standby){order->witness, order->dir, order->run != 0, RIG_LSN, 0};
-        rig_run(r, 50);
-        if (r->core->upkeep.running)
-            rig_obey(r);
-        rig_sample(r);
-    }
-}
-
-static void offer_log(struct rig *r)
-{
-    r->beat[W1].log.n = 1;
-    *get_log(r) =
-        (struct log_news){.witness = W1, .dir = witness_log_derive_dir(LOG_ID, 0), .report.state.id = LOG_ID};
-}
-
-/* Only db2 streams, and w1 offers a log. */
-static struct rig *start_whole(enum durability durability, void (*edit)(struct durable *))
-{
-    struct rig *r = rig_new(DB1);
-    only_db2(&r->disk);
-    r->disk.decided.proposal.record.durability = durability;
-    if (edit != NULL)
-        edit(&r->disk);
-    r->accepted = r->disk.decided.proposal;
-
-    r->beat[DB2].log.n = r->beat[DB3].log.n = 1;
-    offer_log(r);
-    rig_start(r);
-    run_obeying(r, 5000);
-
-    ck_assert_int_eq(record_find_witness(decided(r->core)), W1);
-    ck_assert_int_eq(r->core->standing_in.runs, 0);
-    return r;
-}
-
-enum upset {
-    STANDBY_AWAY = 1 << 0,
-    STANDBY_CLONED = 1 << 1,
-    STANDBY_OLD = 1 << 2,
-    FLUSH_WAITS = 1 << 3,
-    APPLY_WAITS = 1 << 4,
-    FROZEN = 1 << 5,
-    RESTARTED = 1 << 6,
-    BACKUP = 1 << 7,
-    FULL = 1 << 8,
-    HUNG = 1 << 9,
-    TURNED_OFF = 1 << 10,
-    GIVEN_UP = 1 << 11,
-};
-
-static void upset(struct rig *r, unsigned what)
-{
-    struct log_report *log = &get_log(r)->report;
-
-    r->pg.standbys[0].streaming = !(what & (STANDBY_AWAY | STANDBY_CLONED));
-    r->pg.flush_wait_ms = what & FLUSH_WAITS ? 200 : 0;
-    r->pg.commit_wait_ms = what & APPLY_WAITS ? 5000 : 0;
-    r->pg.frozen = what & FROZEN;
-    r->pg.closed = what & RESTARTED;
-    r->pg.backup_reach = what & BACKUP ? ARCHIVED_LSN : 0;
-    r->beat[DB2].log.n = !(what & STANDBY_OLD);
-    r->beat[DB2].pg.dir = what & STANDBY_CLONED ? 0 : 102;
-    r->beat[W1].log.n = !(what & TURNED_OFF);
-    log->is_full = what & FULL;
-    log->disk_ms = what & HUNG ? 5000 : 0;
-    if (what & GIVEN_UP)
-        log->state.end = log->state.complete = (struct wal_position){RIG_TERM - 1, RIG_TIMELINE - 1, 0x450};
-}
+#include "tests/unit/support/rig_log.h"
 
 static const struct row {
     const char *name;
@@ -433,68 +351,6 @@ START_TEST(fills_the_log_for_a_standby_that_is_leaving)
 }
 END_TEST
 
-/* ---- commands that take a base away ---- */
-
-static const struct base_row {
-    const char *name;
-    enum durability durability;
-    unsigned upsets;
-    bool does_db3_stream, is_last;
-    member_id base;
-} last_bases[] = {
-    {"a standby that is away", DURABILITY_STRICT, STANDBY_AWAY, false, true, DB2},
-    {"commits may have one copy", DURABILITY_SYNC, STANDBY_AWAY, false, false, MEMBER_NONE},
-    {"a backup can take its place", DURABILITY_STRICT, STANDBY_AWAY | BACKUP, false, false, MEMBER_NONE},
-    {"so can a standby that catches up", DURABILITY_STRICT, STANDBY_AWAY, true, false, MEMBER_NONE},
-    {"a backup during a clone", DURABILITY_STRICT, STANDBY_CLONED | BACKUP, false, true, MEMBER_NONE},
-    {"commits wait already", DURABILITY_STRICT, STANDBY_AWAY | FULL, false, false, MEMBER_NONE},
-};
-
-START_TEST(the_last_base_is_not_removed)
-{
-    const struct base_row *row = &last_bases[_i];
-    struct rig *r = start_whole(row->durability, NULL);
-    member_id base = MEMBER_NONE;
-
-    r->beat[DB2].pg.streaming = false;
-    r->beat[DB3].pg.streaming = row->does_db3_stream;
-    upset(r, row->upsets & ~FULL);
-    run_obeying(r, 3000);
-    upset(r, row->upsets);
-    run_obeying(r, 200);
-    EXPECT_INT(log_view_find_last_base(r->core, &base), row->is_last, row);
-    EXPECT(!row->is_last || base == row->base, row);
-
-    struct command command = rig_command(r, COMMAND_MEMBER_REMOVE, DB2);
-    rig_submit(r, &command);
-    run_obeying(r, 3000);
-    EXPECT_INT(record_is_database(decided(r->core), DB2), row->base == DB2, row);
-}
-END_TEST
-
-/* The news of an earlier term name a standby that may have diverged since. */
-START_TEST(a_backup_is_the_last_base_until_a_new_primary_has_spoken)
-{
-    struct rig *r = rig_new(W1);
-    member_id base = DB1;
-
-    strict(&r->disk);
-    r->disk.decided.proposal.record.sync[0] =
-        (struct sync_set){.k = 1, .n = 1, .m = {{W1, witness_log_derive_dir(LOG_ID, 0)}}};
-    r->accepted = r->disk.decided.proposal;
-    r->beat[DB1].log = (struct log_news_list){1, {{.witness = W1, .report.base = {RIG_TERM - 1, DB2}}}};
-    r->beat[DB1].allows_log = true;
-    r->beat[DB2].pg.streaming = r->beat[DB3].pg.streaming = false;
-    rig_start(r);
-    rig_run(r, 200);
-    ck_assert(log_view_find_last_base(r->core, &base) && base == MEMBER_NONE);
-
-    r->beat[DB1].log.of[0].report.base.term = RIG_TERM;
-    rig_run(r, 200);
-    ck_assert(log_view_find_last_base(r->core, &base) && base == DB2);
-}
-END_TEST
-
 /* ---- several witnesses ---- */
 
 static void offer_second_log(struct rig *r)
@@ -678,8 +534,6 @@ int main(void)
     tcase_add_loop_test(tcase, continues_a_log_that_the_archive_has_reached, 0, ROWS(successors));
     tcase_add_loop_test(tcase, erases_a_large_log_only_if_the_archive_stays_behind, 0, 2);
     tcase_add_test(tcase, fills_the_log_for_a_standby_that_is_leaving);
-    tcase_add_loop_test(tcase, the_last_base_is_not_removed, 0, ROWS(last_bases));
-    tcase_add_test(tcase, a_backup_is_the_last_base_until_a_new_primary_has_spoken);
     tcase_add_loop_test(tcase, chooses_the_best_witness, 0, ROWS(choices));
     tcase_add_test(tcase, a_witness_in_the_primarys_site_is_listed_only_when_needed);
     tcase_add_test(tcase, the_size_is_remembered_until_the_option_is_turned_off);
