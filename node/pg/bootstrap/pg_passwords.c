@@ -10,6 +10,7 @@
 #include "node/connect/pg_scram.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 
 enum { ROLES = 4, DIGEST_DIGITS = 12, DIGESTS_MAX = 32, CHECK_MS = 500, ASK_MS = 5000 };
@@ -97,12 +98,33 @@ unsigned pg_passwords_compare(const char *old_text, const char *new_text)
 
 /* ---- the history --------------------------------------------------------------------------------------- */
 
-/* Every user of the database can read comments, but cannot test a guess without the cluster's ID.  The ID also keeps
- * the history in a restored backup from binding a new cluster. */
-static void compute_digest(char out[static DIGEST_DIGITS + 1], const struct hand *h, int role,
-                           const char *password)
+/* Every user of the database can read comments, so the digests depend on a secret.  The nonce in pg_control is the same
+ * on all servers, and only they can read it.  It changes only with the data directory, and so with the postmaster. */
+static const char *read_secret(struct hand *h, struct problem *err)
+{
+    static _Thread_local struct pg_control control;
+    static _Thread_local pid_t known_for;
+
+    if (known_for != 0 && known_for == h->postmaster)
+        return control.nonce;
+
+    known_for = 0;
+    if (!pg_process_control(h, &control, err))
+        return NULL;
+    if (control.nonce[0] == '\0') {
+        problem_fact(err, "pg_controldata did not show the authentication nonce");
+        return NULL;
+    }
+    known_for = h->postmaster;
+    return control.nonce;
+}
+
+/* The cluster's ID keeps the history in a restored backup from binding a new cluster. */
+static void compute_digest(char out[static DIGEST_DIGITS + 1], const struct hand *h, const char *secret,
+                           int role, const char *password)
 {
     struct {
+        char secret[PG_CONTROL_NONCE_SIZE];
         struct cluster_id cluster;
         uint8_t role;
         char password[PG_PASSWORD_SIZE];
@@ -110,6 +132,7 @@ static void compute_digest(char out[static DIGEST_DIGITS + 1], const struct hand
     uint8_t hash[HASH_SIZE];
     size_t length = strlen(password);
 
+    memcpy(input.secret, secret, strlen(secret));
     memcpy(input.password, password, length);
     sign_hash(hash, &input, sizeof input - sizeof input.password + length);
     explicit_bzero(&input, sizeof input);
@@ -158,12 +181,16 @@ bool pg_passwords_has_outdated(struct hand *h, PGconn *c)
     const char *outdated = NULL;
     struct problem why = {0};
 
+    const char *secret = read_secret(h, NULL);
+    if (secret == NULL)
+        return h->roles.has_outdated;
+
     PGresult *r = pg_conn_repeat(h, c, HISTORY_SQL("pg_roles"), CHECK_MS, true);
     bool is_known = PQntuples(r) == ROLES;
     for (int i = 0; is_known && outdated == NULL && i < ROLES; i++) {
         if (!pg_passwords_read(h, roles[i], password, NULL))
             continue;
-        compute_digest(digest, h, i, password);
+        compute_digest(digest, h, secret, i, password);
         if (is_outdated(pg_conn_text(r, i, "history"), digest))
             outdated = roles[i];
     }
@@ -208,6 +235,10 @@ bool pg_passwords_put_sql(struct hand *h, PGconn *c, struct text *sql, struct pr
 {
     char password[PG_PASSWORD_SIZE], digest[DIGEST_DIGITS + 1], why[200] = "timed out waiting for a response";
 
+    const char *secret = read_secret(h, err);
+    if (secret == NULL)
+        return false;
+
     PGresult *r = pg_conn_query(h, c, HISTORY_SQL("pg_authid"), ASK_MS, true);
     bool ok = pg_conn_result(h, r, why, sizeof why) == PG_CONN_OK ||
               problem_fact(err, "could not read the roles: %s", why);
@@ -218,7 +249,7 @@ bool pg_passwords_put_sql(struct hand *h, PGconn *c, struct text *sql, struct pr
         ok = pg_passwords_read(h, roles[i], password, err);
         if (!ok)
             break;
-        compute_digest(digest, h, i, password);
+        compute_digest(digest, h, secret, i, password);
 
         /* An earlier password may be in force again, because a primary of version 0.5 keeps no history. */
         bool is_edited = h->roles.edited & (1U << i);

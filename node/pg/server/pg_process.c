@@ -174,6 +174,7 @@ bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_contr
     out->rewindable = strcmp(value_of(t, "wal_log_hints setting"), "on") == 0 || out->checksums;
     out->checkpoint_s = seconds_of(t, "Time of latest checkpoint");
     out->segment_bytes = number_of(t, "Bytes per WAL segment");
+    snprintf(out->nonce, sizeof out->nonce, "%s", value_of(t, "Mock authentication nonce"));
     out->max_connections = number_of(t, "max_connections setting");
     out->max_worker_processes = number_of(t, "max_worker_processes setting");
     out->max_wal_senders = number_of(t, "max_wal_senders setting");

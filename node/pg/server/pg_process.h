@@ -10,6 +10,8 @@
 
 struct hand;
 
+enum { PG_CONTROL_NONCE_SIZE = 65 };
+
 /* What pg_controldata says. */
 struct pg_control {
     uint64_t system_id;
@@ -25,6 +27,7 @@ struct pg_control {
     bool rewindable;   /* wal_log_hints or checksums */
     int64_t checkpoint_s; /* when its last checkpoint began, since 1970; 0: unknown */
     uint32_t segment_bytes;
+    char nonce[PG_CONTROL_NONCE_SIZE]; /* A secret that initdb draws, in hexadecimal digits. */
     uint32_t max_connections, max_worker_processes, max_wal_senders, max_prepared,
         max_locks; /* the primary's */
 };
