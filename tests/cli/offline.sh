@@ -159,6 +159,7 @@ shows 'connections run out' 1 'db1: almost all of max_connections is in use' hea
 shows 'status says so, too' 0 '^db1: almost all of max_connections is in use' healthy "$(found db1 connections)" status
 shows 'a slot of another member keeps WAL' 1 'db2: a replication slot is retaining WAL .*doctor' healthy "$(found db2 slot_wal)" ready
 shows 'one of the member asked has a name' 1 'db1: replication slot "barman" is retaining 2.0 GB' healthy "$(found db1 slot_wal) | .server.slot = {name: \"barman\", wal_bytes: 2147483648}" ready
+shows 'a member with another roster degrades the cluster' 1 'db3: its keys or cluster-wide settings differ' healthy '(.members[] | select(.name == "db3")).roster_differs = true' ready
 shows 'a parameter that waits for a restart is a note, and degrades nothing' 0 'to apply the new value of work_mem' healthy "$(found db1 restart) | .server.restart_for = \"work_mem\"" ready
 shows 'one of another member has a name, too' 0 'db3: PostgreSQL must be restarted to apply the new value of work_mem' healthy "$(found db3 restart) | (.members[] | select(.name == \"db3\")).restart_for = \"work_mem\"" status
 shows 'members: the same' 0 'restart +pending, for the new value of work_mem' healthy "$(found db3 restart) | (.members[] | select(.name == \"db3\")).restart_for = \"work_mem\"" members

@@ -17,7 +17,10 @@
 
 #include <string.h>
 
-enum { TELL_AGAIN_MS = 1000 };
+enum {
+    TELL_AGAIN_MS = 1000,
+    SPLIT_ROUNDS = 15 /* One round normally ends a difference. */
+};
 
 /* Its keys as the roster says now. */
 static void rekey(struct core *c, struct member *of, const struct member *m)
@@ -75,6 +78,8 @@ void roster_set(struct core *c, const struct roster_news *news)
     if (news->secret)
         c->secret = *news->secret;
     c->roster.key_turning = news->turning;
+    for (int i = 0; c->roster.digest != news->digest && i < c->n_members; i++)
+        c->peers[i].roster_rounds = 0;
     c->roster.digest = news->digest;
     c->roster.len = news->len;
     if (news->len)
@@ -106,13 +111,23 @@ static size_t put_part(uint8_t *out, const struct roster_state *r, uint16_t *nex
 void roster_heard(struct core *c, int i, uint64_t digest)
 {
     struct peer *p = &c->peers[i];
-    if (digest == c->roster.digest || c->roster.len == 0)
+    if (digest == c->roster.digest) {
+        p->roster_rounds = 0;
         return;
+    }
     if (!instant_is_never(p->roster_told) &&
         instant_elapsed_least(c->now, p->roster_told).ns < span_ms(TELL_AGAIN_MS).ns)
         return;
     p->roster_told = c->now;
-    send_to(c, FRAME_ROSTER, c->members[i].id, put_part(body_find_room(c), &c->roster, &p->roster_next));
+    p->roster_rounds += p->roster_rounds < SPLIT_ROUNDS;
+    if (c->roster.len > 0)
+        send_to(c, FRAME_ROSTER, c->members[i].id, put_part(body_find_room(c), &c->roster, &p->roster_next));
+}
+
+bool roster_is_split(const struct core *c, member_id id)
+{
+    int i = member_index(c, id);
+    return i >= 0 && c->peers[i].roster_rounds == SPLIT_ROUNDS;
 }
 
 static bool knows_roster(const struct core *c, member_id id)

@@ -84,6 +84,7 @@ struct peer {
     struct ballot pushed_at; /* and which record it knew then */
     bool pushed_step;        /* and whether that was the next step */
     instant roster_told;     /* when we last sent it our roster */
+    uint8_t roster_rounds;   /* for how many seconds its roster has differed from our unchanged one */
     uint16_t roster_next;    /* where the next part begins, if the roster needs several frames */
     uint32_t rtt_us;         /* over our own link, smoothed; 0: not measured */
     struct replayed replayed; /* the most that it has reported as a standby */

@@ -48,8 +48,7 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
 
     const char *refused = json_string_value(json_array_get(FIELD(m->json, refused_parameters), 0));
     if (f->bit == PREFLIGHT_PARAMETER_REFUSED && refused != NULL)
-        return text("PostgreSQL rejects the cluster-wide value of %s, and runs without it: %s", refused,
-                    f->hint);
+        return text("PostgreSQL rejects the cluster-wide value of %s, or its removal: %s", refused, f->hint);
 
     const struct view_member *primary = view_find(v, v->primary);
     if (f->bit == PREFLIGHT_CHECKSUM ||
@@ -94,6 +93,15 @@ static void add_drift(json_t *list, const struct view_member *m)
             json_string(text("%s: %lld commit%s may not have reached any standby, because the wait for a "
                              "standby was cancelled",
                              m->name, cancelled, cancelled == 1 ? "" : "s")));
+}
+
+static void add_roster_difference(json_t *list, const struct view *v, const struct view_member *m)
+{
+    if (FIELD_FLAG(m->json, roster_differs))
+        json_array_append_new(
+            list, json_sprintf("%s: its keys or cluster-wide settings differ from those on %s: see "
+                               "\"roster-refused\" in the logs of both",
+                               m->name, FIELD_TEXT(v->json, self)));
 }
 
 static void add_connect_failures(json_t *list, const struct view_member *m)
@@ -214,6 +222,8 @@ json_t *status_warnings_list(const struct view *v, bool notes)
         const struct view_member *m = &v->members[i];
         if (m->heard && !notes)
             add_drift(list, m);
+        if (m->heard && !notes)
+            add_roster_difference(list, v, m);
         if (!m->heard && !notes)
             add_last_disk_report(list, m);
         if (!notes)

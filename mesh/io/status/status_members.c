@@ -3,6 +3,7 @@
 
 #include "mesh/core/commands/first_start.h"
 #include "mesh/core/consensus/heartbeat.h"
+#include "mesh/core/consensus/roster.h"
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
 #include "mesh/io/status/status_cause.h"
@@ -340,6 +341,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
     FIELD_SET(out, valid_until, m->until ? json_string(clock_print(until, m->until * 1000000)) : json_null());
     add_start_id(out, c, m->member.id);
     FIELD_SET(out, key_rotating, json_boolean(member_rotates(&m->member)));
+    FIELD_SET(out, roster_differs, json_boolean(roster_is_split(c, m->member.id)));
 
     FIELD_SET(out, protocol, s.beat.reads ? json_integer(s.beat.reads) : json_null());
     FIELD_SET(out, supports_restore,

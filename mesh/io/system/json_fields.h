@@ -52,7 +52,7 @@ struct json_keys {
         has_primary, healthy, heard, keeps_old_data, key_refused, key_rotating, knows_more, link, listening, logical, login,
         lsn_unknown, maintenance, near, nothing_lost_proven, observe_only, ok, overdue, overruled, own_rules_differ,
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
-        recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
+        recovery, restart_pending, revoked, roster_differs, runs, runs_program, sealable, set, store_lost, streaming,
         missed, none_good, physical, scrub_overdue, allows_failover, base_is_backup, damaged, has_backup, has_virtual_address, stands_in, wal_expired,
         backup_is_last_base, lacks_commits,
         acknowledged_kept, ailing, busy, frozen, listed, supports_parameter_list, supports_restore,

@@ -1,5 +1,6 @@
 /* The roster in the core: members that came later or were revoked, and keys that turn. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+#include "mesh/core/consensus/roster.h"
 #include "mesh/core/state/members.h"
 #include "tests/unit/support/rig.h"
 #include "tests/unit/support/suite.h"
@@ -76,6 +77,37 @@ START_TEST(who_has_another_roster_is_told_ours)
     rig_run(r, 60);
     const struct rig_frame *b = rig_sent(r, FRAME_HEARTBEAT);
     ck_assert(wire_get_heartbeat(&h, b->body, b->len) && h.roster == 77);
+}
+END_TEST
+
+static void hear_rosters(struct rig *r, int rounds)
+{
+    for (int i = 0; i < rounds; i++) {
+        rig_clear(r);
+        r->core->peers[DB2 - 1].roster_told = instant_never();
+        rig_beat(r, DB2);
+    }
+}
+
+START_TEST(only_a_lasting_difference_is_a_split)
+{
+    struct rig *r = rig_running(W1);
+    struct roster_news n = news_of(r);
+    r->beat[DB2].roster = 99;
+
+    /* The other member lags behind a series of changes. */
+    for (n.digest = 1; n.digest < 5; n.digest++) {
+        rig_roster(r, &n);
+        hear_rosters(r, 10);
+        ck_assert(!roster_is_split(r->core, DB2));
+    }
+
+    hear_rosters(r, 300);
+    ck_assert(roster_is_split(r->core, DB2) && !roster_is_split(r->core, DB3));
+
+    r->beat[DB2].roster = r->core->roster.digest;
+    rig_beat(r, DB2);
+    ck_assert(!roster_is_split(r->core, DB2));
 }
 END_TEST
 
@@ -257,6 +289,7 @@ int main(void)
     tcase_add_test(tcase, an_old_acceptance_of_a_revoked_member_holds);
     tcase_add_test(tcase, a_member_that_came_later_is_heard);
     tcase_add_test(tcase, who_has_another_roster_is_told_ours);
+    tcase_add_test(tcase, only_a_lasting_difference_is_a_split);
     tcase_add_test(tcase, a_long_roster_is_told_in_parts);
     tcase_add_test(tcase, anothers_roster_goes_to_the_edge);
     tcase = suite_case(suite, "rotation");
