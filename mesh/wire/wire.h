@@ -317,6 +317,7 @@ struct heartbeat {
     uint8_t allows_log;          /* databases: it could use a log; witnesses: its node.conf does not say "keep_wal = 0" */
     char idle_slot[PG_SLOT_SIZE]; /* the primary: as in struct pg_sample */
     uint8_t trial_cannot_keep; /* databases: as in struct version_trial */
+    uint32_t replica_lag_kb;   /* databases, as configured; 0: not known */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

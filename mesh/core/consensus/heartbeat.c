@@ -227,6 +227,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
 
     h->confirms_off = !c->set.confirms;
     h->readers_off = !c->set.readers;
+    h->replica_lag_kb = c->set.replica_lag_kb;
     h->delay_ms = c->set.delay_ms;
     h->observe_only = c->set.observe_only;
     h->max_loss = 1 + (uint64_t)c->set.max_loss_kb;

@@ -84,7 +84,7 @@ enum on_crash { ON_CRASH_AUTO, ON_CRASH_FAILOVER, ON_CRASH_RESTART };
 /* Into so many beats a lease is divided; how often a heartbeat goes out is a number of them (pace.c). */
 enum { BEATS_PER_LEASE = 12 };
 
-enum { MAX_LOSS_ANY = INT32_MAX };
+enum { MAX_LOSS_ANY = INT32_MAX, REPLICA_LAG_KB_DEFAULT = 16384 };
 
 /* Times in milliseconds; one line of help for each stands in the option table (mesh/io/config). */
 struct core_settings {

@@ -33,6 +33,22 @@ static bool report_of(const struct core *c, int i, struct pg_report *g)
     return i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms));
 }
 
+/* Each standby has its own limit.  An observer or a witness can set one for the clients that it routes, and if both
+ * have changed the default, both limits hold.  A standby of version 0.5 does not report its limit. */
+static uint32_t find_lag_limit_kb(const struct core *c, int i)
+{
+    uint32_t ours = c->set.replica_lag_kb;
+    uint32_t theirs = i == c->self_index ? ours : c->peers[i].beat.replica_lag_kb;
+
+    if (theirs == 0)
+        return ours;
+    if (c->role == ROLE_DATABASE || ours == REPLICA_LAG_KB_DEFAULT)
+        return theirs;
+    if (theirs == REPLICA_LAG_KB_DEFAULT)
+        return ours;
+    return theirs < ours ? theirs : ours;
+}
+
 static void replicas(const struct core *c, struct routing *to, bool ready)
 {
     const struct record *r = decided(c);
@@ -49,7 +65,7 @@ static void replicas(const struct core *c, struct routing *to, bool ready)
             continue;
         if (!database_takes_readers(c, i) || database_delay_ms(c, i)) /* old data, however little was written since */
             continue;
-        lsn_t limit = (lsn_t)c->set.replica_lag_kb * 1024 / (was ? 1 : 2);
+        lsn_t limit = (lsn_t)find_lag_limit_kb(c, i) * 1024 / (was ? 1 : 2);
         bool near = g.streaming && g.system_id == r->system_id && g.replay_lsn + limit >= primary.lsn;
         if (ready ? near : was)
             to->replicas[to->n_replicas++] = id;

@@ -101,7 +101,7 @@ const struct config_option config_options[] = {
     {"route_pgbouncer", CONFIG_TEXT, AT(route_pgbouncer), "", 0, 0, NULL, ROUTE, "the connection string of PgBouncer's admin console; the password comes from pg_pass_file"},
     {"route_pgbouncer_file", CONFIG_PATH, AT(route_pgbouncer_file), "state/pgbouncer.ini", 0, 0, NULL, ROUTE, "the file with a [databases] section that pgmesh writes for PgBouncer to %include; '' if PgBouncer connects to the local port"},
     {"route_pgbouncer_databases", CONFIG_TEXT, AT(route_pgbouncer_databases), "*", 0, 0, NULL, ROUTE, "the databases to route through PgBouncer, as NAME[,NAME...] or *; NAME connects to the primary and NAME_ro to the replicas (docs/guides/applications.md#pgbouncer)"},
-    {"replica_lag_kb", CONFIG_SIZE, AT(core.replica_lag_kb), "16384", 64, 1073741824, "kB", ROUTE, "the maximum replay lag, in kB, at which a standby still receives read-only connections"},
+    {"replica_lag_kb", CONFIG_SIZE, AT(core.replica_lag_kb), "16384", 64, 1073741824, "kB", ROUTE, "the maximum replay lag, in kB, at which a standby still receives read-only connections; set it on that standby (docs/reference/local-port.md)"},
     {"virtual_address", CONFIG_TEXT, AT(virtual_address), "", 0, 0, NULL, ROUTE,
      "a comma-separated list of IP addresses that move with the primary; use the same value on all "
      "database servers, or none on one that applications reach without it (docs/guides/applications.md)"},

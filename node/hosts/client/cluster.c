@@ -515,6 +515,10 @@ bool followed_start(struct followed *f, uint64_t seed, int bell, int epoll, inst
     if (!lock_state(f, err))
         return false;
 
+    if (c->core.replica_lag_kb != REPLICA_LAG_KB_DEFAULT)
+        log_event(LOG_LEVEL_WARNING, "option_ignored",
+                  "replica_lag_kb has no effect on an application host; set it on the standbys");
+
     load_state(f);
     f->state_files = state_files_open(&f->folder, err);
     if (!f->state_files)

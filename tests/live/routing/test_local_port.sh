@@ -12,7 +12,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=o
 chown postgres "$work/server.key"
 tls="pg.ssl=on,pg.ssl_cert_file=$work/server.crt,pg.ssl_key_file=$work/server.key,pg_hba='hostssl all guarded 10.77.0.0/16 scram-sha-256'"
 member db1 database fra "$tls"
-member db2 database ams "$tls"
+member db2 database ams "$tls,replica_lag_kb=2048"
 member wit1 witness lux
 member app observer - local_port=5432
 member web host lux
@@ -60,6 +60,11 @@ must 'localhost leads to the primary on an application host' await 30 reaches we
 expect 'and on an observer' await 30 reaches app db1
 expect 'and so does the Unix socket' reaches web db1 "host=$work/web"
 expect 'the port for replicas leads to the standby' await 30 reaches web db2 port=5433
+must 'the standby stops replaying' sql db2 'SELECT pg_wal_replay_pause()'
+must 'and falls 4 MB behind' logged lag.txt sql db1 "SELECT pg_logical_emit_message(true, 'lag', repeat('x', 4000000))"
+expect "its own limit sends the host's readers to the primary" await 20 reaches web db1 port=5433
+must 'it replays again' sql db2 'SELECT pg_wal_replay_resume()'
+expect 'and readers return' await 20 reaches web db2 port=5433
 expect 'other addresses are not listened on' not reaches app db1 "host=${ADDRESS[web]}"
 shows_versions() { [ "$(field "$1" '[.members[].pgmesh_version] | join(" ")')" = "$version $older $version $older" ]; } # member
 expect 'a member has the version of its oldest process' await 30 shows_versions wit1

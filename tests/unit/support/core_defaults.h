@@ -27,7 +27,7 @@ static inline void core_settings_default(struct core_settings *s)
         .max_loss_kb = MAX_LOSS_ANY,
         .observe_only = false,
         .on_crash = ON_CRASH_AUTO,
-        .replica_lag_kb = 16384,
+        .replica_lag_kb = REPLICA_LAG_KB_DEFAULT,
     };
 }
 

@@ -201,9 +201,9 @@ START_TEST(byte_strings)
 }
 END_TEST
 
-/* The accepted statements are the last field of a certificate; after the members heard of a heartbeat come AFTER_HEARD values
- * of one byte each, as they are 0 or empty here. So their counts can be bent without touching anything else. */
-enum { AFTER_HEARD = 77 };
+/* The accepted statements are the last field of a certificate; after the members heard of a heartbeat come AFTER_HEARD bytes,
+ * as its later values are 0 or empty here. So their counts can be bent without touching anything else. */
+enum { AFTER_HEARD = 80 };
 
 START_TEST(list_counts)
 {

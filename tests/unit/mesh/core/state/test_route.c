@@ -101,7 +101,7 @@ static const struct lag_row {
 
 static void lag(struct rig *r, uint64_t kb)
 {
-    lsn_t end = 1u << 20;
+    lsn_t end = 1u << 28;
     r->beat[DB1].pg.lsn = end;
     r->beat[DB3].pg.lsn = r->beat[DB3].pg.replay_lsn = end;
     r->beat[DB2].pg.lsn = end;
@@ -119,6 +119,35 @@ START_TEST(replicas_by_lag)
     lag(r, row->then_kb);
     EXPECT_INT(route(r)->n_replicas, row->replicas, row);
     EXPECT_INT(route(r)->replicas[row->replicas - 1], DB3, row);
+}
+END_TEST
+
+static const struct limit_row {
+    const char *name;
+    member_id judge;
+    uint32_t judge_kb, standby_kb, limit_kb;
+} limit_rows[] = {
+    {"the standby lowers the default", APP1, REPLICA_LAG_KB_DEFAULT, 64, 64},
+    {"the standby raises it", APP1, REPLICA_LAG_KB_DEFAULT, 65536, 65536},
+    {"the observer lowers it", APP1, 64, REPLICA_LAG_KB_DEFAULT, 64},
+    {"the observer raises it", APP1, 65536, REPLICA_LAG_KB_DEFAULT, 65536},
+    {"both set it, and the standby is stricter", APP1, 65536, 128, 128},
+    {"both set it, and the observer is stricter", APP1, 128, 65536, 128},
+    {"another standby's limit is only its own", DB3, 64, REPLICA_LAG_KB_DEFAULT, REPLICA_LAG_KB_DEFAULT},
+    {"a standby of 0.5 reports none", DB3, 64, 0, 64},
+};
+
+START_TEST(whose_lag_limit_applies)
+{
+    const struct limit_row *row = &limit_rows[_i];
+    struct rig *r = rig_running(row->judge);
+    r->core->set.replica_lag_kb = row->judge_kb;
+    r->beat[DB2].replica_lag_kb = row->standby_kb;
+    lag(r, 0);
+    lag(r, row->limit_kb);
+    EXPECT(route(r)->n_replicas > 0 && route(r)->replicas[0] == DB2, row);
+    lag(r, row->limit_kb + 1);
+    EXPECT(route(r)->n_replicas == 0 || route(r)->replicas[0] != DB2, row);
 }
 END_TEST
 
@@ -158,6 +187,7 @@ int main(void)
     tcase_add_test(tcase, a_pause_is_told);
     tcase = suite_case(suite, "replicas");
     tcase_add_loop_test(tcase, replicas_by_lag, 0, ROWS(lag_rows));
+    tcase_add_loop_test(tcase, whose_lag_limit_applies, 0, ROWS(limit_rows));
     tcase_add_test(tcase, a_delayed_standby_is_no_replica);
     tcase_add_test(tcase, replicas_stay_while_nobody_is_primary);
     return suite_run(suite);
