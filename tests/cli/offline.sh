@@ -98,6 +98,9 @@ off='(.members[] | select(.name == "db3")).confirms = false'
 shows 'ready: one that confirms nothing comes after those that do, though its WAL ends later' 0 'db2 takes over' healthy "$off" ready
 verdict 'ready: it is said why' grep -q 'db3 .* it is configured with confirms = off' <<<"$out"
 shows 'ready: under async the WAL counts alone' 1 'db3 takes over' healthy "$off | .durability = \"async\"" ready
+closed="$(with db3 '{preflight: ["unreachable"]}') | .durability = \"async\""
+shows 'ready: but not that of a standby with a closed port' 1 'db2 takes over' healthy "$closed" ready
+shows 'ready: unless the other is far behind' 1 'db3 takes over' healthy "$closed | $(with db2 '{lsn: "0/03000000"}')" ready
 shows 'ready' 0 '^ready · .*0 bytes at risk' healthy . ready
 shows 'ready: a silent link degrades' 1 '^degraded' cuts . ready
 shows 'ready: a silent witness degrades' 1 'voter wit1 is not reachable' healthy "$(lost wit1)" ready

@@ -215,10 +215,15 @@ static bool is_passed_over(const struct view_member *m, const struct view_member
 }
 
 /* Tells whether an election would give up the WAL that only an unreachable standby has. */
-static bool gives_way(const struct view_member *m, const struct view_member *other)
+static bool gives_way(const struct view *v, const struct view_member *m, const struct view_member *other)
 {
-    return !m->in_sync && (m->findings & FITNESS_UNREACHABLE) && other->in_sync &&
-           !(other->findings & FITNESS_UNREACHABLE);
+    if (!(m->findings & FITNESS_UNREACHABLE) || (other->findings & FITNESS_UNREACHABLE))
+        return false;
+    if (v->durability != DURABILITY_ASYNC)
+        return !m->in_sync && other->in_sync;
+
+    struct fitness fit = assess(v, other, view_up(v));
+    return fit.is_caught_up && !fit.exceeds_max_loss;
 }
 
 /* Who confirms commits asks first, and waits for no other: <0 a, >0 b. */
@@ -234,9 +239,9 @@ static int compare(const struct view *v, const struct view_member *a, const stru
         *step = "backlog";
         return is_passed_over(a, b) ? 1 : -1;
     }
-    if (gives_way(a, b) || gives_way(b, a)) {
+    if (gives_way(v, a, b) || gives_way(v, b, a)) {
         *step = "defects";
-        return gives_way(a, b) ? 1 : -1;
+        return gives_way(v, a, b) ? 1 : -1;
     }
     if (a->confirms == b->confirms || v->durability == DURABILITY_ASYNC)
         return candidate_cmp(&x, &y, step);
