@@ -98,10 +98,7 @@ verdict 'which is told' grep -q 'the directory of db10 does not include server.k
 cp -r etc/old etc/moved
 sed -i '/^pg_hba_file/d' etc/moved/node.conf
 run "${add[@]/etc\/db1/etc\/moved}" "db11,database,fra,$net.16:7400,data=/srv/db11" --out db11
-verdict 'rules that are only in the data directory are read there' has 'pg_hba_file = /srv/db11/pg_hba.conf' db11
-verdict 'and are not copied' [ ! -e db11/pg_hba.conf ]
-run "${add[@]/etc\/db1/db11}" "db12,database,fra,$net.17:7400,data=/srv/db12" --out db12
-verdict 'the next server does the same' has 'pg_hba_file = /srv/db12/pg_hba.conf' db12
+verdict 'rules that are only in the data directory are copied too' [ -s db11/pg_hba.conf ]
 verdict 'whatever runs there is not adopted' not grep -q '^bootstrap' db9/node.conf
 expect 'the same directory on the same host is refused' 1 'would use the same data directory' "${add[@]}" "db4,database,fra,$net.1:7401,pg_port=5433" --out db4
 expect 'an observer' 0 '' "${add[@]}" "app1,observer,fra,$net.9:7400" --out app1

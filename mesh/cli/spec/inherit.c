@@ -147,17 +147,6 @@ static bool take_lines(struct plan *p, const struct config *c, enum beside_kind 
     return put_setting(p, beside_rows[kind].option, beside_rows[kind].file, err);
 }
 
-/* A server whose rules are all in its data directory passes on that place and not a copy, so that an edit there has the same
- * effect on every server. */
-static bool take_rules(struct plan *p, const struct config *c, struct problem *err)
-{
-    const char *data = plan_value(p, &p->members[0], "data_dir"), *other = config_find_other_rules(c);
-
-    if (config_reads_data_rules(c) && other[0] == '\0' && data != NULL)
-        return put_setting(p, "pg_hba_file", text("%s/pg_hba.conf", data), err);
-    return take_lines(p, c, BESIDE_HBA, other, config_reads_data_rules(c), err);
-}
-
 /* Those that no option names. */
 static bool take_plain(struct plan *p, const struct config *c, struct problem *err)
 {
@@ -213,8 +202,9 @@ static bool take_settings(struct plan *p, const struct config *c, const struct c
         if (!take_parameter(p, c, &c->parameters[i], err))
             return false;
 
-    return take_rules(p, c, err) && take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, false, err) &&
-           take_plain(p, c, err);
+    /* The rules are copied, because the clone may come from a standby whose data directory has an old pg_hba.conf. */
+    return take_lines(p, c, BESIDE_HBA, config_find_other_rules(c), config_reads_data_rules(c), err) &&
+           take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, false, err) && take_plain(p, c, err);
 }
 
 static bool take_failover_settings(struct plan *p, const struct config *c, const struct config *defaults,
