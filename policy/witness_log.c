@@ -57,8 +57,5 @@ struct wal_position witness_log_find_fork(const struct record *r)
 
 bool witness_log_lacks_commits(const struct wal_log_state *log, struct wal_position fork)
 {
-    /* The end of a damaged log may be a write that was never acknowledged. */
-    bool was_reset = !log->is_damaged && wal_position_cmp(log->end, log->complete) < 0;
-
-    return was_reset || wal_position_cmp(log->end, fork) < 0;
+    return wal_position_cmp(log->end, fork) < 0;
 }

@@ -46,8 +46,8 @@ bool witness_log_is_continued_by(const struct wal_log_state *log, struct wal_pos
 struct wal_position witness_log_find_seal(const struct wal_log_state *log, const struct record *r);
 /* Returns where the record's timeline left the previous one, or zeros if there is none. */
 struct wal_position witness_log_find_fork(const struct record *r);
-/* Tells whether the log ends before commits that an earlier primary or the log itself has acknowledged.  That is so while
- * it is being filled from the end of the archive. */
+/* Tells whether the log ends before commits that the former primary has acknowledged.  That is so while its successor
+ * fills the log from the end of the archive. */
 bool witness_log_lacks_commits(const struct wal_log_state *log, struct wal_position fork);
 
 #endif

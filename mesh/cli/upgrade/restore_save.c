@@ -229,8 +229,7 @@ static int report_result(struct saving *s)
             out,
             text("the log of %s has not received all earlier commits, so a restore from it can lose some",
                  s->witness),
-            "If a database server has survived, fail over to it instead "
-            "(docs/runbooks/standby-not-promoted.md).");
+            "If a database server has survived, start it and see \"pgmesh status\" before you restore.");
 
     if (timeline < promised.timeline || (timeline == promised.timeline && s->saved.end < promised.lsn))
         return output_fail(

@@ -282,20 +282,26 @@ bool log_view_describe(const struct core *c, struct log_status *status)
                                    .lsn = status->base.at.lsn};
     struct sealed seal;
     status->has_expired = primary != NULL && primary->has_expired;
+
+    /* Once the archive has passed the fork, a restore has more than the former primary, whatever became of the log. */
+    const struct wal_position fork = witness_log_find_fork(r);
     status->lacks_commits = log != NULL && log_base_is_backup(&status->base) &&
-                            witness_log_lacks_commits(&log->report.state, witness_log_find_fork(r));
+                            status->base.at.lsn < fork.lsn &&
+                            witness_log_lacks_commits(&log->report.state, fork);
     status->allows_failover = status->base.member != MEMBER_NONE && status->base.term == r->term &&
                               !status->has_expired && log_view_predict_seal(c, &seal) &&
                               log_view_is_within_reach(c, &base);
     return true;
 }
 
-static bool could_become_base(const struct core *c, int i)
+/* A standby that has not reached the log would have it erased, and commits would wait until it is filled again. */
+static bool could_become_base(const struct core *c, int i, const struct wal_log_state *log)
 {
     const struct pg_report g = member_report(c, i);
     bool confirms = i == c->self_index ? c->set.confirms : !c->peers[i].beat.confirms_off;
 
-    return confirms && g.phase == PG_RECOVERY && g.streaming && is_reachable(c, c->members[i].id);
+    return confirms && g.phase == PG_RECOVERY && g.streaming && g.lsn >= log->begin.lsn &&
+           is_reachable(c, c->members[i].id);
 }
 
 bool log_view_find_last_base(const struct core *c, member_id *base)
@@ -316,7 +322,8 @@ bool log_view_find_last_base(const struct core *c, member_id *base)
         member_id id = r->databases[k];
         int i = member_index(c, id);
 
-        if (i >= 0 && id != r->primary && ((is_known && id == log.base.member) || could_become_base(c, i))) {
+        if (i >= 0 && id != r->primary &&
+            ((is_known && id == log.base.member) || could_become_base(c, i, &log.report.state))) {
             n_standbys++;
             *base = id;
         }

@@ -235,7 +235,8 @@ step_replace() {
     local name id
     name=$(hosts_of "$1")
     id=$(field "$P" ".members[] | select(.name == \"$name\") | .id")
-    [ -n "$id" ] && may_lose_host || return 1
+    # The command refuses to give up the last base of a witness log.
+    [[ -n $id && $(field "$P" .witness_log.last_base) != "$name" ]] && may_lose_host || return 1
     last_command=()
     unset "PROMISE[reinit $name]"
     replace_member "$name" || { at_whole refill_place "$name" replace; return 0; }

@@ -1,4 +1,4 @@
-/* Which base of the witness log no command may take away. */
+/* Which base of the witness log no command may take away, and when a backup as the base would lose commits. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/state/log_view.h"
 #include "tests/unit/support/rig_log.h"
@@ -63,6 +63,65 @@ START_TEST(a_backup_is_the_last_base_until_a_new_primary_has_spoken)
 }
 END_TEST
 
+START_TEST(a_standby_is_no_base_until_it_has_reached_the_log)
+{
+    struct rig *r = start_whole(DURABILITY_STRICT, NULL);
+    struct wal_log_state *log = &get_log(r)->report.state;
+    member_id base = DB1;
+
+    r->beat[DB2].pg.streaming = r->beat[DB3].pg.streaming = false;
+    upset(r, STANDBY_CLONED | BACKUP);
+    run_obeying(r, 3000);
+    log->begin = r->core->standing_in.order.base;
+
+    r->beat[DB3].pg.streaming = true;
+    r->beat[DB3].pg.lsn = ARCHIVED_LSN - 1;
+    run_obeying(r, 200);
+    ck_assert(log_view_find_last_base(r->core, &base) && base == MEMBER_NONE);
+
+    r->beat[DB3].pg.lsn = ARCHIVED_LSN;
+    run_obeying(r, 200);
+    ck_assert(!log_view_find_last_base(r->core, &base));
+}
+END_TEST
+
+static const struct lack_row {
+    const char *name;
+    long base, end, complete; /* in bytes after the fork */
+    bool lacks_commits;
+} lacks[] = {
+    {"the log is filled from before the fork", -32, -16, -16, true},
+    {"it has passed the fork", -32, 16, 16, false},
+    {"it is filled again after the archive has passed the fork", 16, 32, 64, false},
+    {"it is outdated by then", 16, -16, -16, false},
+};
+
+/* The former primary has nothing after the fork, so it must not be recommended once a restore would reach further. */
+START_TEST(a_restore_is_discouraged_only_if_it_ends_before_the_fork)
+{
+    const struct lack_row *row = &lacks[_i];
+    struct rig *r = rig_running(DB3);
+    struct log_status status;
+
+    rig_silence(r);
+    rig_decide(r, rig_takeover(r, 20, DB2));
+    const struct record *record = decided(r->core);
+    lsn_t fork = witness_log_find_fork(record).lsn;
+
+    offer_log(r);
+    struct log_report *log = &get_log(r)->report;
+    log->base =
+        (struct log_base){.term = record->term, .at = witness_log_locate(record, fork + (lsn_t)row->base)};
+    log->state.end = witness_log_locate(record, fork + (lsn_t)row->end);
+    log->state.complete = witness_log_locate(record, fork + (lsn_t)row->complete);
+    r->alive &= ~(1u << (DB2 - 1));
+    rig_run(r, 1000);
+
+    EXPECT(log_view_describe(r->core, &status), row);
+    EXPECT_INT(status.lacks_commits, row->lacks_commits, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("log_view");
@@ -71,5 +130,7 @@ int main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, the_last_base_is_not_removed, 0, ROWS(last_bases));
     tcase_add_test(tcase, a_backup_is_the_last_base_until_a_new_primary_has_spoken);
+    tcase_add_test(tcase, a_standby_is_no_base_until_it_has_reached_the_log);
+    tcase_add_loop_test(tcase, a_restore_is_discouraged_only_if_it_ends_before_the_fork, 0, ROWS(lacks));
     return suite_run(suite);
 }
