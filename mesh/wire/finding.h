@@ -188,8 +188,8 @@ enum finding_effect {
     X(DISK_UNTESTED, 46, "disk_untested", FINDING_SICK_DISK, \
       "one of its disks cannot be tested, so its health is unknown", "see \"disk_sick\" in its log", "") \
     X(PORT_CLOSED, 29, "port_closed", FINDING_UNHEALTHY | FINDING_WARNS_PRIMARY, \
-      "its standbys cannot open new connections to PostgreSQL's port", \
-      "check its firewall, or switch over while they still stream", "") \
+      "other members could not open new connections to PostgreSQL's port", \
+      "check its firewall, or switch over if a standby still streams", "") \
     X(NO_VIRTUAL_ADDRESS, 24, "no_virtual_address", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
       "its host cannot hold the virtual address, which applications need to reach it", \
       "check virtual_address in its node.conf (\"none\" if it needs none), and that the network interface is up", \

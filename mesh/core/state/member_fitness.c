@@ -48,18 +48,17 @@ static bool has_kept_up(const struct core *c, int i)
            span_to_ms(instant_elapsed_least(c->written.grew, level_at)) < KEEPS_UP_MS;
 }
 
-static bool is_reachable(const struct core *c, int i)
-{
-    return i >= 0 && !(member_report(c, i).preflight & FITNESS_UNREACHABLE);
-}
-
 bool member_fitness_is_fit(const struct core *c, int standby)
 {
     const struct record *r = decided(c);
 
     if (r->durability == DURABILITY_ASYNC && !has_kept_up(c, standby) && !MUTANT(STALE_SUCCESSOR))
         return false;
-    return is_reachable(c, standby) || !is_reachable(c, member_index(c, r->primary));
+
+    /* A virtual address that the primary lacks too is no reason to keep that primary. */
+    int primary = member_index(c, r->primary);
+    uint64_t excused = primary < 0 ? 0 : member_report(c, primary).preflight & PREFLIGHT_NO_VIRTUAL_ADDRESS;
+    return !(member_report(c, standby).preflight & FITNESS_UNREACHABLE & ~excused);
 }
 
 /* A standby goes on acknowledging commits while its agent is away. */

@@ -142,7 +142,7 @@ const struct config_option config_options[] = {
      "the delay between the elections started by successive candidates; the best standby tries first"},
     {"seal_wait", CONFIG_TIME, AT(core.seal_wait_ms), "40ms", 0, 10000, NULL, DECIDE, "how long a failover keeps waiting for a better standby after enough standbys have reported their final WAL position"},
     {"promote_timeout", CONFIG_TIME, AT(core.promote_timeout_ms), "60s", 1000, 3600000, NULL, DECIDE, "how long a promotion may take before another standby, if there is one, is tried"},
-    {"start_timeout", CONFIG_TIME, AT(core.start_timeout_ms), "5min", 1000, 86400000, NULL, DECIDE, "how long the primary may take to start, including crash recovery, before a standby replaces it; without one, it is restarted only if it has been idle for this long"},
+    {"start_timeout", CONFIG_TIME, AT(core.start_timeout_ms), "5min", 1000, 86400000, NULL, DECIDE, "how long the primary may take to start, including crash recovery, before a fit standby replaces it; without one, it is given up only if it has been idle for this long"},
     {"answer_timeout", CONFIG_TIME, AT(core.answer_timeout_ms), "3s", 100, 600000, NULL, DECIDE, "how long an idle primary may fail to complete a test write before a standby with a working disk replaces it; a primary that is working gets at least 60 s"},
     {"standby_timeout", CONFIG_TIME, AT(core.standby_timeout_ms), "1s", 100, 600000, NULL, DECIDE, "how long a standby stays synchronous after it has stopped streaming"},
     {"switchover_on_stop", CONFIG_BOOL, AT(switchover_on_stop), "off", 0, 0, NULL, DECIDE,

@@ -365,6 +365,16 @@ static void close_standbys(struct rig *r)
 {
     r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = PREFLIGHT_UNREACHABLE;
 }
+static void lack_address(struct rig *r)
+{
+    r->pg.virtual_address = VIRTUAL_ADDRESS_UNUSABLE;
+    r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = PREFLIGHT_NO_VIRTUAL_ADDRESS;
+}
+static void lack_address_and_close(struct rig *r)
+{
+    lack_address(r);
+    close_standbys(r);
+}
 
 static const struct recovery_row {
     const char *name;
@@ -378,6 +388,8 @@ static const struct recovery_row {
     {"nobody else is fit", served, alone, 8000, true},
     {"restarts are wanted", served, want_restart, 8000, true},
     {"every standby has a closed port", served, close_standbys, 8000, true},
+    {"nobody can hold the virtual address", served, lack_address, 4000, false},
+    {"that does not excuse a closed port", served, lack_address_and_close, 8000, true},
     {"async: no standby is known to have kept up", served_async, nothing, 8000, true},
     {"async: failovers are wanted", served_async, want_failover, 4000, false},
     {"async: it still works after start_timeout", served_async, exceed_limit_busily, 8000, true},
