@@ -34,8 +34,8 @@ disown
 must 'a writer goes through it' await 20 acks_in "$log"
 
 await 10 settled 2 || :
-open_proxied_session() { # statement
-    in_net app psql -XAtq 'host=127.0.0.1 port=5000 user=app dbname=app' -c "SELECT 'open'" -c "$1" >"$work/log/session.txt" 2>&1 &
+open_proxied_session() { # statement, port
+    in_net app psql -XAtq "host=127.0.0.1 port=${2:-5000} user=app dbname=app" -c "SELECT 'open'" -c "$1" >"$work/log/session.txt" 2>&1 &
     await 10 grep -qs '^open' "$work/log/session.txt"
 }
 was=$(primary)
@@ -92,5 +92,8 @@ expect 'readers come to a standby' await 10 reads
 
 for name in db1 db2 db3; do [ "$name" = "$(primary)" ] || deafen app "$name"; done
 expect 'without a standby, they come to the primary' await 20 eval '[ "$(through 5001 "SELECT pg_is_in_recovery()")" = f ]'
+rm "$work/log/session.txt"
+must 'one of them stays' open_proxied_session 'SELECT pg_sleep(602)' 5001
 heal app
 expect 'and then to a standby again' await 20 reads
+expect 'which the one that stayed must do too' await 10 grep -q 'closed\|lost' "$work/log/session.txt"
