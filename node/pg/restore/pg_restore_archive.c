@@ -340,6 +340,24 @@ static bool has_strayed(const char *restored)
            wal_number(file.place, archive.backup.segment_bytes) >= archive.last;
 }
 
+/* The same happens if the archive has a timeline's history but none of its segments.  Returns the timeline that the
+ * replay has missed, or NULL.  The last entry of `history` is the one that the replay itself has created. */
+static const struct wal_timeline *find_missed_timeline(const struct wal_timeline *history, int n,
+                                                       const char *restored, lsn_t end)
+{
+    uint32_t bytes = archive.backup.segment_bytes;
+    struct wal_file file;
+
+    if (!wal_file_parse(&file, restored) || file.history)
+        return NULL;
+
+    for (int i = 1; i < n - 1; i++)
+        if (history[i - 1].id == file.timeline && history[i].id > archive.last_timeline &&
+            wal_number(file.place, bytes) >= history[i].begin / bytes && end > history[i].begin)
+            return &history[i];
+    return NULL;
+}
+
 bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline, const char *restored)
 {
     struct wal_timeline history[WAL_TIMELINES_MAX];
@@ -349,9 +367,21 @@ bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline, c
     if (archive.end == 0)
         return true;
 
+    int n = read_history(timeline, history);
+    const struct wal_timeline *missed = find_missed_timeline(history, n, restored, r->end);
+    if (missed != NULL) {
+        problem_fact(
+            &why,
+            "the replay went past %X/%X into discarded WAL, because the archive lacks %s: restore to a "
+            "time before timeline %u began",
+            LSN_ARGS(missed->begin),
+            name_segment(name, missed->id, missed->begin / archive.backup.segment_bytes),
+            (unsigned)missed->id);
+        return fail(why.fact);
+    }
+
     /* The new timeline's parent is the one that the replay was to follow, even if it has ended before that began.  One
      * that the survey did not know of may have left the archive's earlier. */
-    int n = read_history(timeline, history);
     uint32_t parent = n > 1 ? history[n - 2].id : 0;
     bool is_unsurveyed = parent > archive.target && parent > archive.last_timeline;
     if (is_unsurveyed || (parent >= archive.last_timeline && r->end >= archive.end && !has_strayed(restored)))

@@ -117,6 +117,7 @@ static bool fetch_backup(struct pg_restore_job *r)
     bool folder = from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode);
     const char *const values[] = {target, r->to};
 
+    r->is_damaged = false;
     pg_restore_stage_open(r, target);
     if (!folder && !run_expand_command(command, sizeof command, from, "dt", values))
         return fail_restore(r, "%s is too long", name_source(r));

@@ -96,4 +96,11 @@ rebuild latest "--set=$sound"
 must 'the rebuild ends' await 60 grep -qaE 'goal_failed| restored ' "$work/log/db1.log"
 expect 'a segment that pgBackRest cannot read is not the end of the archive' \
     grep -qa "goal_failed.*the archive has ${last%%-*}" "$work/log/db1.log"
+
+rm "$work"/repository/archive/orders/*/*/"$last"
+crash db1
+rebuild latest "--set=$sound"
+must 'the next rebuild ends' await 60 grep -qaE 'goal_failed| restored ' "$work/log/db1.log"
+expect 'nor is discarded WAL replayed for a timeline without segments' \
+    grep -qa "goal_failed.*into discarded WAL, because the archive lacks ${last%%-*}" "$work/log/db1.log"
 exit "$failed"
