@@ -170,7 +170,8 @@ for pipe in "${stalled[@]}"; do
     expect "the port did not wait for ${pipe##*/}" logged pipes.txt timeout 20 cat "$pipe"
 done
 expect 'the connection file catches up' await 20 grep -qF "host=${ADDRESS[db1]} " "$work/hosts/web/state/primary.conninfo"
-expect 'the metrics count the resets' await 10 grep -q '^pgmesh_port_resets_total{cluster="live"} [1-9]' "$work/hosts/web/state/port.prom"
+# The pipe has been renamed to port.prom, and stays until the next report. Reading it would block.
+expect 'the metrics count the resets' await 10 grep -q -D skip '^pgmesh_port_resets_total{cluster="live"} [1-9]' "$work/hosts/web/state/port.prom"
 hosts_reported() { grep -q "before term $(term), as application hosts saw it" "$work/mesh/db1/state/journal"; }
 expect "the outage that the host saw reaches the primary's journal" await 20 hosts_reported
 reported_ms=$(sed -n "s/.*+outage \([0-9]*\) ms .*before term $(term), as application hosts saw it.*/\1/p" "$work/mesh/db1/state/journal" | tail -n 1)
@@ -178,7 +179,7 @@ reported_ms=$(sed -n "s/.*+outage \([0-9]*\) ms .*before term $(term), as applic
 shows_outage() { pgmesh_as db1 "$1" --output json | jq -e "$2.outage_ms >= $reported_ms" >/dev/null; } # command, path
 expect 'history shows at least that outage' await 20 shows_outage history '.history[-1]'
 expect 'and so does why' await 20 shows_outage why .measured
-has_metric() { grep -Eq "^pgmesh_port_$1\{cluster=\"live\"\} $2" "$work/hosts/web/state/port.prom"; } # name, value
+has_metric() { grep -Eq -D skip "^pgmesh_port_$1\{cluster=\"live\"\} $2" "$work/hosts/web/state/port.prom"; } # name, value
 expect 'the metrics show the outage' await 10 has_metric last_outage_seconds '[0-9.]*[1-9]'
 expect 'and the open connections, with none waiting' await 20 eval 'has_metric connections "[1-9]" && has_metric waiting 0'
 kill "${DRIVER_PID[psycopg]}"
