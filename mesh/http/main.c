@@ -383,6 +383,8 @@ int main(int argc, char **argv)
     if (!listen_all(&options, &why))
         return cannot(&a, &why);
     log_open(program, http.config->log_level, http.config->log_format);
+    if (!check_addresses(http.config, &why))
+        log_problem(LOG_LEVEL_WARNING, "http-address", &why);
     process_harden(false);
     return split(&options, argv, uid, gid);
 }

@@ -407,6 +407,8 @@ int server_listen(const struct address *a, struct problem *err)
     if (getaddrinfo(a->host, port, &hints, &found) == 0) {
         fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
         setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+        /* At boot, DHCP may not have assigned the address yet. */
+        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
         if (found->ai_family == AF_INET6)
             setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
         if (fd >= 0 && (bind(fd, found->ai_addr, found->ai_addrlen) != 0 || listen(fd, 1024) != 0)) {

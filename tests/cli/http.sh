@@ -355,6 +355,11 @@ sed "s,^http_tls_key.*,http_tls_key = $PWD/other.key," orders/wit2/node.conf >or
 complains 'a certificate with the key of another one' 'could not set up TLS' 78 --config orders/wit2/pair.conf --check
 sed 's,^http_listen.*,http_listen = 203.0.113.9:8443,' orders/wit2/node.conf >orders/wit2/away.conf
 complains 'an address of another host' '203.0.113.9 is not an address of this host' 78 --config orders/wit2/away.conf --check
+start early "$http" --config orders/wit2/away.conf
+verdict 'at a start, it is only reported' await grep -q 'http-address.*203.0.113.9 is not an address' early.log
+ip address add 203.0.113.9/32 dev lo
+is 'and is served when the host gets it' 200 -k --noproxy '*' https://203.0.113.9:8443/liveness
+ip address delete 203.0.113.9/32 dev lo
 start https "$http" --config orders/wit2/node.conf
 over_tls() { [ "$(status_of --cacert tls.crt "https://$net.3:8443/health")" = 200 ]; }
 verdict 'HTTPS' await over_tls
