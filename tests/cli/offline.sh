@@ -102,6 +102,8 @@ closed="$(with db3 '{preflight: ["unreachable"]}') | .durability = \"async\""
 shows 'ready: but not that of a standby with a closed port' 1 'db2 takes over' healthy "$closed" ready
 shows 'ready: unless the other is far behind' 1 'db3 takes over' healthy "$closed | $(with db2 '{lsn: "0/03000000"}')" ready
 shows 'ready' 0 '^ready · .*0 bytes at risk' healthy . ready
+shows 'ready: a failing archive degrades, but a member can be spared' 1 '"can_spare_member": ?true' healthy "$(with db1 '{preflight: ["archive_late"]}')" ready --output json
+shows 'ready: not while a witness is silent' 1 '"can_spare_member": ?false' healthy "$(lost wit1)" ready --output json
 shows 'ready: a silent link degrades' 1 '^degraded' cuts . ready
 shows 'ready: a silent witness degrades' 1 'voter wit1 is not reachable' healthy "$(lost wit1)" ready
 shows 'ready: a standby that does not stream degrades' 1 'db2 is not streaming' healthy '(.members[] | select(.name == "db2")).streaming = false' ready

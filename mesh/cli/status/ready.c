@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "mesh/io/client/spare.h"
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/io/client/witness_log_summary.h"
 #include "mesh/cli/status/links.h"
@@ -205,10 +206,11 @@ int command_ready(struct inspect *x)
     json_auto_t *notes = status_warnings_list(&v, true);
     add_untold(&v, e.who, true, notes);
     output_json(&x->out,
-                json_pack("{s:s,s:I,s:s?,s:s,s:i,s:o,s:O,s:O,s:o}", "cluster", v.cluster, "term",
+                json_pack("{s:s,s:I,s:s?,s:s,s:i,s:o,s:O,s:O,s:o,s:b}", "cluster", v.cluster, "term",
                           (json_int_t)v.term, "primary", *v.primary == '\0' ? NULL : v.primary, "state",
                           readiness_name(r), "exit", (int)r, "if_primary_died", view_estimate_json(&e),
-                          "findings", findings, "notes", notes, "candidates", candidates_json(&v, &e)));
+                          "findings", findings, "notes", notes, "candidates", candidates_json(&v, &e),
+                          "can_spare_member", (int)spare_is_possible(&v)));
     ready_text(x, &v, &e, r, findings, notes);
     return (int)r;
 }

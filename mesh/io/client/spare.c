@@ -53,6 +53,9 @@ static const char *explain_outage(const struct view *v)
         return text("no standby would take over from %s: %s", v->primary, failover.blocked);
     if (failover.is_unreachable)
         return text("applications may be unable to connect to %s, which would take over", failover.who->name);
+    if (view_backlog(failover.who) > 0)
+        return text("%s, which would take over, has %s of WAL to replay", failover.who->name,
+                    text_bytes(view_backlog(failover.who)));
 
     for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
         remove_member(v, m, &rest);
@@ -100,12 +103,22 @@ const char *spare_explain_cluster(const struct view *v)
     return outage != NULL ? outage : explain_waiting_commits(v);
 }
 
-bool spare_is_barred_by_strict(const struct view *v)
+static bool are_all_at_work(const struct view *v)
 {
     for (const struct view_member *m = v->members; m < v->members + v->n; m++)
         if ((m->is_database || m->voter) && spare_explain_member(v, m) != NULL)
             return false;
-    return explain_outage(v) == NULL && explain_waiting_commits(v) != NULL;
+    return true;
+}
+
+bool spare_is_possible(const struct view *v)
+{
+    return are_all_at_work(v) && spare_explain_cluster(v) == NULL;
+}
+
+bool spare_is_barred_by_strict(const struct view *v)
+{
+    return are_all_at_work(v) && explain_outage(v) == NULL && explain_waiting_commits(v) != NULL;
 }
 
 bool spare_is_needed_for_writes(const struct view *v, const struct view_member *m)

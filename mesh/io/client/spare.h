@@ -10,6 +10,8 @@
 const char *spare_explain_member(const struct view *v, const struct view_member *m);
 /* Returns why the loss of some member would stop writes. */
 const char *spare_explain_cluster(const struct view *v);
+/* Tells whether all members do their part, and writes would survive the loss of any one. */
+bool spare_is_possible(const struct view *v);
 /* Tells whether all members do their part and strict mode alone is in the way, so that waiting would not help. */
 bool spare_is_barred_by_strict(const struct view *v);
 /* Tells whether writes work, and the primary would lose its lease without this member. */

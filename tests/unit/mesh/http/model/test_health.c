@@ -162,6 +162,8 @@ static const struct reason_row {
     {"waiting may help while its standby is away", "db2", "{\"durability\":\"strict\"}", "{\"streaming\":false}",
      "db2 is not streaming", false},
     {"a pause comes first", "db1", "{\"durability\":\"strict\",\"paused\":true}", "{}", "failover is paused", false},
+    {"a standby with much to replay", "wit1", "{}", "{\"lsn\":\"0/9000000\",\"replay_lsn\":\"0/1000000\"}", "to replay", false},
+    {"a busy one always has a little", "wit1", "{}", "{\"lsn\":\"0/2000000\",\"replay_lsn\":\"0/1000000\"}", NULL, false},
     {"a log and a backup", "db1", STRICT_WITH_LOG(",\"has_backup\":true"), "{}", NULL, false},
     {"the witness does not know of backups", "wit1", STRICT_WITH_LOG(""), "{}", NULL, false},
     {"a log without a backup", "db2", STRICT_WITH_LOG(",\"has_backup\":false"), "{}", "no backup", true},
