@@ -89,6 +89,9 @@ PLANS = [
     ("a member keeps its role", dict(hosts=hosts("db1 db2 wit1", db2={"role": "witness"})), dict(problems="role database, not witness")),
     ("and the cluster its name", dict(status=status("db1 db2 wit1", cluster="shop")), dict(problems="named shop, not orders")),
     ("no upgrade beside a stopped standby", dict(status=status("db1 db2- wit1"), upgrade=True), dict(problems="db2 is not running")),
+    ("nor of a paused cluster", dict(status=status("db1 db2 wit1", paused=True), upgrade=True), dict(problems="pgmesh resume")),
+    ("which can still be edited", dict(status=status("db1 db2 wit1", paused=True), wanted_rules=["a"]), dict(steps="Remove the rule")),
+    ("an absent PgBouncer misses a password", dict(hosts=hosts("db1 db2 wit1 app1-"), users=["app"]), dict(notes="PgBouncer runs on app1")),
     ("a cluster in order needs nothing", {}, dict(steps=[], notes=[], needs_root=False, creates=False)),
     ("empty hosts get a cluster", NEW, dict(creates=True, is_new=True, needs_root=True, steps="Create the cluster.*drill")),
     ("but only all at once", NEW | dict(hosts=hosts("db1+ db2+ wit1-")), dict(problems="missing: wit1")),
@@ -312,12 +315,19 @@ def check_copies(known):
         check(name, {"problems": sorted(set(found) ^ set(wanted))}, {})
 
 
-def check_keep_wal():
+def check_settings():
     """The filters need only the name of Ansible's exception."""
     sys.modules["ansible.errors"] = types.SimpleNamespace(AnsibleFilterError=ValueError)
     filters = importlib.import_module("pgmesh")
     for value, expected in [(None, []), ("", []), (False, ["keep_wal=0"]), ("8GB", ["keep_wal=8GB"])]:
         check(f"settings: pgmesh_keep_wal {value!r}", {"lines": filters.format_keep_wal(value)}, {"lines": expected})
+
+    for address, expected in [
+        ("10.0.1.1:7401,pg=10.1.1.1", "10.0.1.1:8008,127.0.0.1:8008"),
+        ("fd00::1", "[fd00::1]:8008,127.0.0.1:8008"),
+        ("db1.example.org", "0.0.0.0:8008"),
+    ]:
+        check("settings: the dashboard of " + address, {"line": filters.format_http_listen(address)}, {"line": "http_listen=" + expected})
 
     with_log = filters.apply_settings("", ["keep_wal=8GB"], "")
     for name, conf, expected in [
@@ -351,7 +361,7 @@ def main():
     left = planner.drop_bootstrap(["--bootstrap", "follow", "--durability=strict", "--from=host=old"])
     check("rebuild: the first source of the data is forgotten", {"options": left}, dict(options=["--durability=strict"]))
     check_copies(known)
-    check_keep_wal()
+    check_settings()
     return 1 if failures else 0
 
 

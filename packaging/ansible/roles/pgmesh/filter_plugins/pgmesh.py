@@ -149,6 +149,14 @@ def format_alt_name(name: str) -> str:
         return "DNS:" + name
 
 
+def format_http_listen(addresses: str) -> str:
+    """The option takes no host name. As for the member's own port, a name stands for all addresses, because its meaning can change."""
+    host = list_addresses(addresses)[0]
+    if format_alt_name(host).startswith("DNS:"):
+        return "http_listen=0.0.0.0:8008"
+    return "http_listen=%s:8008,127.0.0.1:8008" % (f"[{host}]" if ":" in host else host)
+
+
 def format_value(value: object) -> str:
     """YAML reads on and off as booleans, also as the names of options."""
     if isinstance(value, bool):
@@ -243,6 +251,7 @@ class FilterModule:
             compare_parameters,
             describe_hosts,
             format_alt_name,
+            format_http_listen,
             format_keep_wal,
             format_options,
             format_record,

@@ -361,8 +361,9 @@ def plan_newcomers(survey: Survey, plan: Plan) -> None:
 
     if not any(host.exists for host in survey.servers):
         plan.problems.append(
-            f"{survey.directory} contains the keys of a cluster, but none of its database servers takes part in this play. If all are lost, "
-            "rebuild the cluster from its backups with -e pgmesh_restore=latest. To create another cluster, choose another directory."
+            f"{survey.directory} contains the keys of a cluster, but none of its database servers takes part in this play. Include one. "
+            "If all are lost, rebuild the cluster from its backups with -e pgmesh_restore=latest. "
+            "To create another cluster, choose another directory."
         )
         return
     if not survey.status:
@@ -425,6 +426,11 @@ def plan_absences(survey: Survey, plan: Plan) -> None:
         (host.name for host in survey.members if not host.takes_part and host.name in survey.replace),
     )
 
+    plan.notes += mention(
+        "If PgBouncer runs on %s, it refuses a new or changed password until a play includes that host.",
+        (host.host for host in survey.hosts if survey.users and host.role == "application" and not host.takes_part),
+    )
+
     # The cluster would refuse this, and the play would end before the other edits.
     standbys = [name for name, member in survey.roster.items() if member["role"] == "database" and name != survey.status.get("primary")]
     if plan.sets_durability and survey.durability == "strict" and standbys and set(standbys) <= set(plan.down):
@@ -434,6 +440,8 @@ def plan_absences(survey: Survey, plan: Plan) -> None:
     plan.notes += mention("The cluster cannot become ready while these members are down: %s.", plan.down)
     if survey.upgrade or survey.drill or (survey.restart and list_pending(survey)):
         plan.problems += mention("An upgrade, a restart or a drill needs a healthy cluster. First start, replace or remove %s.", plan.down)
+        if survey.status.get("paused"):
+            plan.problems.append("An upgrade, a restart or a drill needs a cluster that can fail over. First run pgmesh resume.")
 
     # The hosts are upgraded before any service is started.
     plan.problems += mention(

@@ -76,7 +76,7 @@ def read_view(module: Any, config: str) -> dict[str, object]:
 
     members = [pick(member, "name role site addresses vote state ready server_version_num pending_restart restart_for") for member in status["members"]]
     parameters = ask(module, "show", "--config=" + config).get("parameters", [])
-    fields = "cluster self term version primary durability commit_sites rule uptime_ms backup witness_log"
+    fields = "cluster self term version primary paused durability commit_sites rule uptime_ms backup witness_log"
     return {
         "status": {**pick(status, fields), "members": members},
         "parameters": [pick(one, "name value") for one in parameters],

@@ -51,6 +51,8 @@
         secret: "{{ pgmesh_token.json.line }}"
       register: pgmesh_host_joined
       changed_when: pgmesh_host_joined.json.changed | default(false)
+      # Status 3 means that no relay answers. It may be on the member that is down, for which the play fails at its end.
+      failed_when: pgmesh_host_joined.rc | default(1) not in [0] + [3] * (pgmesh_exists and pgmesh_plan.down | length > 0)
 
     - name: Remove the options that have left the inventory
       ansible.builtin.lineinfile:

@@ -25,17 +25,17 @@
   register: pgmesh_old_facts
   when: pgmesh_old_certificate.content is defined
 
-# A name is never dropped, because the cluster or an application may still use it.
+# A name is never dropped, because the cluster or an application may still use it. A new server therefore inherits such names.
 - name: Request a certificate
   community.crypto.openssl_csr_pipe:
     privatekey_path: "{{ pgmesh_tls_dir }}/{{ pgmesh_name }}.key"
     common_name: "{{ pgmesh_name }}"
-    subject_alt_name: "{{ (pgmesh_names | map('pgmesh_format_alt_name') | list + pgmesh_old_facts.subject_alt_name | default([], true)) | unique | sort }}"
+    subject_alt_name: "{{ (pgmesh_names + pgmesh_old_facts.subject_alt_name | default(pgmesh_inherited, true)) | unique | sort }}"
     basic_constraints: ["CA:FALSE"]
     key_usage: [digitalSignature]
     extended_key_usage: [serverAuth]
   vars:
-    pgmesh_names: "{{ (pgmesh_address ~ ',' ~ pgmesh_member_options) | pgmesh_list_addresses + pgmesh_tls_alt_names }}"
+    pgmesh_inherited: "{{ pgmesh_servers | map(attribute='former_names') | flatten }}"
   register: pgmesh_request
   changed_when: false
 

@@ -40,7 +40,6 @@
     pgmesh_conf: "{{ pgmesh_seen.conf if pgmesh_exists else '\n' }}"
     pgmesh_differing: "{{ pgmesh_conf | pgmesh_name_changes(pgmesh_conf | pgmesh_apply_settings(pgmesh_implied + pgmesh_settings, pgmesh_member_options))
       if pgmesh_is_member else pgmesh_conf | pgmesh_name_missing(['local_port=' ~ pgmesh_local_port] + pgmesh_host_settings) }}"
-    pgmesh_names: "{{ ((pgmesh_address ~ ',' ~ pgmesh_member_options) | pgmesh_list_addresses + pgmesh_tls_alt_names) | map('pgmesh_format_alt_name') | list }}"
     pgmesh_edits:
       - if: "{{ (pgmesh_has_tls or pgmesh_has_https) and (not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept
           or lookup('ansible.builtin.file', pgmesh_authority).split() != pgmesh_seen.certificate.authority.split()) }}"

@@ -1,6 +1,6 @@
 ---
 - name: Wait until the cluster can spare a server
-  ansible.builtin.import_tasks: ready.yml
+  ansible.builtin.import_tasks: spare.yml
 
 - name: Begin to measure outages
   ansible.builtin.include_tasks: measure.yml

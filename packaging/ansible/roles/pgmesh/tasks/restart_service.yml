@@ -1,6 +1,6 @@
 ---
 - name: Wait until the cluster can spare this server
-  ansible.builtin.import_tasks: ready.yml
+  ansible.builtin.import_tasks: spare.yml
 
 - name: Restart the member
   ansible.builtin.systemd:
@@ -9,4 +9,4 @@
     daemon_reload: true
 
 - name: Wait until it is back
-  ansible.builtin.import_tasks: ready.yml
+  ansible.builtin.import_tasks: spare.yml

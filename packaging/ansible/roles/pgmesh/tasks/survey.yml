@@ -78,6 +78,8 @@
       site: "{{ pgmesh_site }}"
       exists: "{{ pgmesh_seen.exists and not pgmesh_rebuilding }}"
       settings: "{{ pgmesh_settings }}"
+      former_names: "{{ [] if pgmesh_tls_cert
+        else pgmesh_seen.certificate.names | map('pgmesh_format_alt_name') | select('match', 'DNS:') | reject('in', pgmesh_names) | list }}"
 
 # The inventory may have given their names to other hosts.
 - name: Ask the former hosts whether the cluster is alive

@@ -2,5 +2,5 @@
 - name: Install what is newer
   ansible.builtin.include_tasks: install.yml
 
-- name: Wait until the cluster is healthy again
-  ansible.builtin.import_tasks: ready.yml
+- name: Wait until the cluster can spare the next host
+  ansible.builtin.import_tasks: spare.yml

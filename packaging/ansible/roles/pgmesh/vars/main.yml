@@ -52,11 +52,11 @@ pgmesh_has_https: "{{ pgmesh_dashboard | bool and pgmesh_dashboard_tls | bool an
 pgmesh_has_certificate: "{{ (pgmesh_tls | bool and pgmesh_role == 'database') or pgmesh_has_https }}"
 pgmesh_https_file: "{{ pgmesh_tls_dir }}/{{ pgmesh_name }}.http.pem"
 pgmesh_log_setting: "{{ pgmesh_keep_wal | pgmesh_format_keep_wal if pgmesh_role == 'witness' else [] }}"
-pgmesh_http_host: "{{ pgmesh_address | pgmesh_list_addresses | first | regex_replace('^(.*:.*)$', '[\\1]') }}"
+pgmesh_names: "{{ ((pgmesh_address ~ ',' ~ pgmesh_member_options) | pgmesh_list_addresses + pgmesh_tls_alt_names) | map('pgmesh_format_alt_name') | list }}"
 pgmesh_tls_files: [pg.ssl=on, "pg.ssl_cert_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.crt", "pg.ssl_key_file={{ pgmesh_tls_dir }}/{{ pgmesh_name }}.key"]
 pgmesh_implied: "{{ pgmesh_tls_files * (pgmesh_has_tls and pgmesh_role == 'database')
   + ['pg_tls=verify-full', 'pg_tls_ca=' ~ pgmesh_tls_dir ~ '/ca.crt'] * (pgmesh_has_tls and pgmesh_verifies | default(true))
   + pgmesh_log_setting
   + ['http_tls_cert=' ~ pgmesh_https_file, 'http_tls_key=' ~ pgmesh_https_file] * pgmesh_has_https
-  + ['http_listen=' ~ pgmesh_http_host ~ ':8008,127.0.0.1:8008'] * (pgmesh_dashboard | bool) }}"
+  + [pgmesh_address | pgmesh_format_http_listen] * (pgmesh_dashboard | bool) }}"
 pgmesh_begins_tls: "{{ pgmesh_has_tls and pgmesh_is_member and pgmesh_exists and pgmesh_seen.conf is not search('(?m)^ *pg_tls *= *.?verify-full') }}"
