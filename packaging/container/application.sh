@@ -3,7 +3,7 @@
 # database server, and acts only on the primary.
 #
 # A comment marks the role. A role without it is somebody else's, and is never changed. The database is created only together with
-# the role, so one that was dropped does not come back empty.
+# the role, so one that was dropped does not come back empty. Nor does a role that was dropped or renamed, perhaps after a leak.
 set -u
 # The application may be able to create functions in the schema public.
 export PGOPTIONS='-c search_path=pg_catalog -c log_statement=none -c log_min_duration_statement=-1 -c client_min_messages=warning'
@@ -17,9 +17,13 @@ run_psql() {
 
 create_objects() {
     run_psql <<'END'
+SELECT to_regclass('pgmesh_chart.passwords') IS NOT NULL AS has_table, false AS has_existed \gset
+\if :has_table
+    SELECT EXISTS (SELECT FROM pgmesh_chart.passwords WHERE owner = :'owner') AS has_existed \gset
+\endif
 SELECT format('CREATE ROLE %I LOGIN; COMMENT ON ROLE %1$I IS %L', :'owner', :'mark' || ', incomplete')
-    WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'owner') \gexec
-SELECT shobj_description(oid, 'pg_authid') IS NOT DISTINCT FROM :'mark' || ', incomplete' AS is_new FROM pg_roles WHERE rolname = :'owner' \gset
+    WHERE NOT :'has_existed' AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'owner') \gexec
+SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = :'owner' AND shobj_description(oid, 'pg_authid') = :'mark' || ', incomplete') AS is_new \gset
 \if :is_new
     SELECT format('CREATE DATABASE %I OWNER %I', :'database', :'owner') WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = :'database') \gexec
     COMMENT ON ROLE :"owner" IS :'mark';
@@ -64,7 +68,7 @@ while sleep 3; do
     [ "$wanted" != "$applied" ] || continue
     # The server's warnings come before the answer.
     if said=$(create_objects) && said=$(printf '%s\n' "$said" | sed '/^\(WARNING\|DETAIL\|HINT\): /d') && [ "$said" != "$mark" ]; then
-        say "role \"$owner\" was not created by the chart, so its password is not changed"
+        say "role \"$owner\" was dropped, or was not created by the chart, so its password is not changed"
         applied=$wanted
     elif [ "$said" = "$mark" ] && said=$(apply_password); then
         applied=$wanted

@@ -65,6 +65,11 @@ test_application() {
     quietly sql "$member" "COMMENT ON ROLE app IS NULL; ALTER ROLE app PASSWORD 'its own'"
     must 'the password is changed back' change_values --set application.password=app
     expect "a role without the chart's comment is not changed" eval 'await 60 has_logged "$(pod_of "$member")" "was not created by the chart" && ! connects_by_secret'
+    quietly sql "$member" 'ALTER ROLE app RENAME TO retired'
+    must 'the primary changes again' await 60 quietly pgmesh switchover --yes
+    member=$(primary)
+    expect 'a role that was renamed does not return' never 10 connects_by_secret
+    quietly sql "$member" 'ALTER ROLE retired RENAME TO app'
     quietly sql "$member" "COMMENT ON ROLE app IS 'Managed by the pgmesh Helm chart'; ALTER ROLE app PASSWORD 'app'"
     expect "PostgreSQL's log is in the pod's" has_logged "$(pod_of "$member")" 'database system is ready to accept'
     expect 'the commit library is loaded' eval 'sql "$member" "SHOW shared_preload_libraries" | grep pgmesh_commit >/dev/null'

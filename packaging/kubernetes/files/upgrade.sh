@@ -165,7 +165,9 @@ check_settings() { # POD=SHA256...
         waiting=$silent
         [ -z "$waiting" ] || { report "waiting until these pods have checked their settings:$(echo "$waiting" | sed 's/=[^ ]*//g')" && sleep 2; }
     done
-    [ -z "$waiting" ] || echo "WARNING:  these pods have not confirmed their settings:$(echo "$waiting" | sed 's/=[^ ]*//g')"
+    [ -n "$waiting" ] || return 0
+    echo "WARNING:  these pods have not confirmed their settings:$(echo "$waiting" | sed 's/=[^ ]*//g')"
+    outcome='some members are not running, or do not answer'
 }
 
 # A proxy pod that refuses its options only stalls its own rollout, which Helm does not wait for by default.
