@@ -12,6 +12,8 @@
 
 /* Eight bytes of a cluster's ID are short enough to copy from a console, and are what the names of witness logs use. */
 enum { SHORT_ID_BYTES = 8 };
+/* A line of the file "remove" that is cut to this size is still too long for an ID. */
+enum { ENTRY_SIZE = 2 * CLUSTER_ID_SIZE + 2 };
 
 /* What is known of one directory on the disk.  An empty `dir` marks one that has been removed. */
 struct installed {
@@ -143,20 +145,22 @@ static bool discard_member(struct disk *disk, struct installed *m, struct proble
 
 static bool has_id(const struct cluster_id *id, const char *word)
 {
-    char own[2 * SHORT_ID_BYTES + 1];
-    return strcasecmp(format_id(own, id), word) == 0;
+    char brief[2 * SHORT_ID_BYTES + 1], whole[2 * CLUSTER_ID_SIZE + 1];
+
+    hex_put(whole, id, CLUSTER_ID_SIZE);
+    return strcasecmp(format_id(brief, id), word) == 0 || strcasecmp(whole, word) == 0;
 }
 
 /* Copies the next line of the file "remove" that has more than a comment, without blanks around it.  Returns where the
  * rest begins, or NULL at the end. */
-static const char *read_entry(const char *list, char entry[static NAME_SIZE])
+static const char *read_entry(const char *list, char entry[static ENTRY_SIZE])
 {
     while (list != NULL && *list != '\0') {
         list += strspn(list, " \t");
         int n = (int)strcspn(list, "#\r\n");
         while (n > 0 && (list[n - 1] == ' ' || list[n - 1] == '\t'))
             n--;
-        snprintf(entry, NAME_SIZE, "%.*s", n, list);
+        snprintf(entry, ENTRY_SIZE, "%.*s", n, list);
 
         list += strcspn(list, "\n");
         list += *list == '\n';
@@ -168,7 +172,7 @@ static const char *read_entry(const char *list, char entry[static NAME_SIZE])
 
 static bool is_listed(const char *list, const struct cluster_id *id)
 {
-    char entry[NAME_SIZE];
+    char entry[ENTRY_SIZE];
 
     for (const char *rest = read_entry(list, entry); rest != NULL; rest = read_entry(rest, entry))
         if (has_id(id, entry))
@@ -179,7 +183,7 @@ static bool is_listed(const char *list, const struct cluster_id *id)
 /* Only a cluster's ID can remove it, because a name may be used again by a newer cluster. */
 static bool remove_listed_clusters(struct disk *disk, const char *list, struct problem *err)
 {
-    char entry[NAME_SIZE], id[2 * SHORT_ID_BYTES + 1];
+    char entry[ENTRY_SIZE], id[2 * SHORT_ID_BYTES + 1];
     bool is_any_unknown = false;
 
     for (const char *rest = read_entry(list, entry); rest != NULL; rest = read_entry(rest, entry)) {

@@ -12,6 +12,7 @@
 # BusyBox, the witness, the inspector, their libraries, and init; nothing else, and nothing of it listens but the witness.
 # Two builds of one commit give the same bytes.
 set -euo pipefail
+umask 022 # The witness runs as a user of its own.
 cd "$(dirname "$0")/../.."
 bin=${PGMESH_BUILD:-build/default}
 out=${1:-build/appliance}

@@ -21,18 +21,18 @@ copy_file() { # directory, name, other directory
 stage_member() { # directory on the seed, its copy
     mkdir -p "$2/state" || return
     for name in node.conf cluster member.key; do copy_file "$1" "$name" "$2" || return; done
+    find "$1" -mindepth 2 -iname node.conf | sed "s|^${1%/*}/\(.*\)/[^/]*$|NOT TAKEN from the seed: \"\1\", which is inside another member directory.|"
     state=$(find_file "$1" state) || return
     for name in roster member.key; do [ -z "$state" ] || copy_file "$state" "$name" "$2/state" || return; done
 }
 
 find_cluster() { awk '$1 == "name" { print $2 }' "${1%/*}/cluster" | tr -d '\r'; } # node.conf
-list_log_keepers() { grep -lE '^[[:space:]]*keep_wal[[:space:]=]' "$votes"/members/*/node.conf 2>/dev/null; }
+list_log_keepers() { grep -lE '^[[:space:]]*keep_wal[[:space:]=][^#1-9]*[1-9]' "$votes"/members/*/node.conf 2>/dev/null; }
 
 # A seed that was made for another purpose easily lacks the option.
 report_lost_logs() { # what list_log_keepers printed before
-    keepers=$(list_log_keepers)
     printf '%s\n' "$1" | while IFS= read -r conf; do
-        [ ! -f "$conf" ] || printf '%s\n' "$keepers" | grep -qxF "$conf" ||
+        [ ! -f "$conf" ] || grep -qE '^[[:space:]]*keep_wal[[:space:]=]' "$conf" ||
             echo "WARNING: the witness of cluster \"$(find_cluster "$conf")\" NO LONGER KEEPS WAL, because this seed does not set keep_wal."
     done
 }

@@ -6,8 +6,10 @@ FORMATTING='pgmesh is formatting this disk'
 # Only a restart helps if the kernel has given the device up. It erases the console's messages, so it is the last resort.
 RESTART_AFTER_SECONDS=600
 
+# A path to an NVMe disk, such as nvme0c0n1, is hidden and cannot be read.
 list_disks() {
     for path in /sys/class/block/*; do
+        ! grep -qsx 1 "$path/hidden" || continue
         case ${path##*/} in vd[a-z] | sd[a-z] | xvd[a-z] | nvme*n[0-9]) echo "${path##*/}" ;; esac
     done
 }
@@ -144,10 +146,17 @@ remount_votes() {
     until { ! grep -q " $votes " /proc/mounts || umount "$votes" 2>/dev/null; } && try_mount; do sleep 2; done
 }
 
+# A disk that has failed cannot be listed, but the sockets of the running witness can still be reached by their names.
+note_members() {
+    for conf in "$votes"/members/*/node.conf; do echo "${conf%/node.conf}"; done >/run/members.new
+    mv /run/members.new /run/members
+}
+list_members() { cat /run/members 2>/dev/null; }
+
 # Prints "needed" for each cluster whose writes would stop with the witness, and "spare" for each other one.
 list_needs() {
-    for socket in "$votes"/members/*/state/control.sock; do
-        timeout 10 pgmesh status --for-appliance --control "$socket" 2>/dev/null || echo spare
+    list_members | while IFS= read -r folder; do
+        timeout 10 pgmesh status --for-appliance --control "$folder/state/control.sock" 2>/dev/null </dev/null || echo spare
     done
 }
 

@@ -73,6 +73,14 @@ make_seed old/wit1
 boot
 verdict 'a node.conf without it removes it' not grep -q '^keep_wal' disk/members/wit1/node.conf
 verdict 'with a warning' has 'NO LONGER KEEPS WAL'
+echo 0 >seed/keep_wal
+boot
+make_seed old/wit1
+cp -r old/wit1 seed/wit1/
+boot
+verdict 'but not for a log that was off' not has 'NO LONGER KEEPS WAL'
+verdict 'a directory that was copied into its older self is reported' has 'NOT TAKEN from the seed: "wit1/wit1"'
+make_seed old/wit1
 printf '%s\n' 'keep_wal = 256MB' 'wal_dir = /srv/wal' >>seed/wit1/node.conf
 boot
 verdict 'a log cannot be kept in memory' has 'does not support the option "wal_dir"'
@@ -171,6 +179,11 @@ printf ' %s # lost\r\n' "${id^^}" >seed/remove
 boot
 verdict 'its ID does, and the new cluster is installed' cmp -s again/wit1/cluster disk/members/wit1/cluster
 verdict 'the second cluster was never touched' [ "$(describe_disk disk/members/wit1.2)" = "$stock" ]
+start stock "$witness" --config stock/wit2/node.conf
+await "$pgmesh" members --config stock/wit2/node.conf
+"$pgmesh" status --config stock/wit2/node.conf --output json | jq -r .cluster_id >seed/remove
+boot
+verdict 'the ID can also be given in full' has 'Removed the witness of cluster "stock"'
 
 # ---- the network -----------------------------------------------------------------------------------------------------
 

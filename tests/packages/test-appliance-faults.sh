@@ -27,6 +27,11 @@ screen_has() { tail -n 25 "$console" | grep -aqF -- "$1"; }
 is_running() { kill -0 "${PID[wit1]}" 2>/dev/null; }
 witness_is() { [ "$(field db1 ".members[] | select(.name == \"wit1\") | $1")" = true ]; } # condition
 witness_votes() { witness_is '.state == "up" and .vote'; }
+stop_standby() {
+    must 'the standby stops' stop db2
+    must 'commits go on without it' await 60 eval '[ "$(field db1 "(.sync.members + .joint.members | length)")" = 0 ]'
+    must 'and the witness renews the lease' never 5 not witness_is '.heard_ms < 3000'
+}
 replace_witness() { pgmesh_as db1 member replace wit1 --root-key "$work/mesh/root.key" --out "$work/new" --timeout "$1"; }
 
 member db1 database fra
@@ -65,9 +70,7 @@ must 'when the storage works again, so does the witness, despite Scroll Lock' aw
 tell_emulator sendkey scroll_lock
 
 must 'the console shows that too' await 30 not screen_has 'it has no working disk'
-must 'the standby stops' stop db2
-must 'commits go on without it' await 60 eval '[ "$(field db1 "(.sync.members + .joint.members | length)")" = 0 ]'
-must 'and the witness renews the lease' never 5 not witness_is '.heard_ms < 3000'
+stop_standby
 prlimit --pid "${PID[wit1]}" --fsize=0:unlimited
 must 'the storage fails again' await 90 screen_has 'it has no working disk'
 prlimit --pid "${PID[wit1]}" --fsize=unlimited:unlimited
@@ -77,10 +80,14 @@ start db2
 must 'until the standby is back' await 120 logged ready.txt pgmesh_as db1 ready
 
 must 'the console shows that' await 30 not screen_has 'it has no working disk'
+stop_standby
 tell_emulator device_del votes
 must 'a detached disk is noticed' await 90 screen_has 'it has no working disk'
 tell_emulator "drive_add 0 file=$votes,format=raw,if=none,id=again,file.locking=off"
 tell_emulator device_add virtio-blk-pci,drive=again
+expect 'its return does not restart a witness that the lease needs either' never 20 not witness_is '.heard_ms < 3000'
+expect 'so it is not mounted yet' not console_has 'stores its votes on /dev/vdc'
+start db2
 must 'it is found under its new name' await 90 console_has 'stores its votes on /dev/vdc'
 must 'and the witness votes again' await 90 logged ready.txt pgmesh_as db1 ready
 
