@@ -60,8 +60,9 @@ parse_settings() { # cards, separated by blanks
 }
 
 read_network_file() { # file, cards...
-    rm -rf "$settings"
+    # The name servers stay, because a card that is not plugged in again is not set up again.
     mkdir -p "$settings"
+    rm -f "$settings"/eth*
     file=$1
     shift
     [ -e "$file" ] || return 0
@@ -113,9 +114,9 @@ apply_network() { # card, address, routes, MTU, name servers, [domains to search
     [ -z "$mtu" ] || run_ip link set "$card" mtu "$mtu"
     run_ip addr replace "$address" dev "$card"
 
-    get_setting "$card" dns "$5" | awk '{ for (i = 1; i <= NF; i++) print "nameserver " $i }' >"$settings/$card.resolv"
-    [ -z "${6:-}" ] || echo "search $6" >>"$settings/$card.resolv"
-    cat "$settings"/*.resolv >"$resolv_conf"
+    get_setting "$card" dns "$5" | awk '{ for (i = 1; i <= NF; i++) print "nameserver " $i }' >"$settings/resolv.$card"
+    [ -z "${6:-}" ] || echo "search $6" >>"$settings/resolv.$card"
+    cat "$settings"/resolv.* >"$resolv_conf"
 
     # Of several cards with DHCP, the first one's routes are preferred.
     metric=$((${card##*[!0-9]} + 1))

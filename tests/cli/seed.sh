@@ -208,6 +208,8 @@ for saved_by in cat "sed s/$/\r/" "tr \n \r" "sed 1s/^/\xef\xbb\xbf/" 'iconv -t 
 done
 verdict 'the MTU is set' grep -q 'mtu 1460' <<<"$(ip link show eth0)"
 verdict 'and the name servers' [ "$(cat resolv.conf)" = $'nameserver 10.0.3.2\nnameserver 10.0.3.3' ]
+appliance "read_network_file network eth0 eth1; apply_network eth1 '' '' '' ''"
+verdict 'which outlast the return of another card' grep -q 10.0.3.2 resolv.conf
 
 printf '%s\n' 'address=10.0.3.5/24' 'netmask=255.255.255.0' 'eth7.mtu=1400' 'gateway 10.0.3.1' 'dns=ns1.example' \
     'address=10.0.3.6/24' 'eth1.address=10.1.3.500/24' >network
