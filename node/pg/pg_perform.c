@@ -281,8 +281,9 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
         return pg_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
 
     /* Delay the start until this host has checked newly set cluster-wide parameters, or the server might need another
-     * restart at once. */
-    if (!sealed && pg_parameters_undecided(h))
+     * restart at once.  An election may be waiting for a sealed server, so that waits only at a new member's first start,
+     * which would have none of the parameters. */
+    if ((!sealed || !h->parameters.has_proven) && pg_parameters_undecided(h))
         return OUTCOME_LATER;
     pg_parameters_start(h, &s);
     pg_standby_limits_of_standby(h, &s);
