@@ -539,12 +539,15 @@ void seal_shortage_tell(struct core *c, const struct record *base)
         return;
 
     p->told_short = true;
-    if (log_gap_find(c) == LOG_GAP_BEYOND_REACH)
-        event_emit(c, EV_LOG_OUT_OF_REACH, .member = member_name(c, record_find_witness(decided(c))),
-                   .primary = member_name(c, decided(c)->primary));
+    enum log_gap gap = log_gap_find(c);
+    const char *primary = member_name(c, decided(c)->primary),
+               *witness = member_name(c, record_find_witness(decided(c)));
+    if (gap == LOG_GAP_BEYOND_REACH)
+        event_emit(c, EV_LOG_OUT_OF_REACH, .member = witness, .primary = primary);
     else if (barred != MEMBER_NONE)
-        event_emit(c, EV_NEEDS_CANDIDATE, .barred = member_name(c, barred),
-                   .primary = member_name(c, decided(c)->primary));
+        event_emit(c, EV_NEEDS_CANDIDATE, .barred = member_name(c, barred), .primary = primary);
+    else if (gap == LOG_GAP_UNKNOWN)
+        event_emit(c, EV_LOG_UNKNOWN, .member = witness, .primary = primary);
     else
         event_emit(c, EV_NEEDS_SEALS, .sealed = (uint64_t)p->n_seals);
 }

@@ -227,6 +227,9 @@
     X(LOG_AWAITED, "+log-awaited", INFO, "member", \
       "A failover waits until a standby has copied the last commits from the witness.", \
       "witness {member} has the last commits; the failover continues when a standby has copied them") \
+    X(LOG_UNKNOWN, "+operator-needed", WARNING, "member primary", \
+      "The witness may have the last commits, but its log is unreachable, turned off or lost.", \
+      "the log of witness {member} may hold acknowledged commits, but is unreachable, turned off or lost; bring {primary} back, or {member} with keep_wal on") \
     X(LOG_OUT_OF_REACH, "+operator-needed", WARNING, "member primary", \
       "Only the witness has the last commits, and this server cannot replay its log.", \
       "witness {member} has commits that this server cannot replay; bring {primary} back, or restore from a backup and the witness log") \

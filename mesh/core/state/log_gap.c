@@ -55,8 +55,9 @@ bool log_gap_explain(const struct core *c, char detail[static TEXT_SIZE * 2], ch
         snprintf(detail, SIZE, "The log of %s may hold acknowledged commits, but is unreachable or was lost.",
                  witness);
         snprintf(hint, SIZE,
-                 "Bring %s or %s back. If both are lost, see docs/runbooks/standby-not-promoted.md.", witness,
-                 member_name(c, decided(c)->primary));
+                 "Bring %s back, or %s with keep_wal on. If both are lost, see "
+                 "docs/runbooks/standby-not-promoted.md.",
+                 member_name(c, decided(c)->primary), witness);
         break;
     case LOG_GAP_COPYABLE:
         snprintf(detail, SIZE, "The target is still copying acknowledged commits from the witness log.");

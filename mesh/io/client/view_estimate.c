@@ -159,8 +159,9 @@ static void explain_missing_seals(const struct view *v, struct view_side *s)
                  "no standby is known to have every commit, so only %s can resume as primary", v->primary);
     else if (!has_log_seal(v, s->there) && v->log.witness != NULL && v->log.witness->in_sync)
         snprintf(s->blocked, sizeof s->blocked,
-                 "the log of %s may hold acknowledged commits, but is unreachable or was lost",
-                 v->log.witness->name);
+                 "the log of %s may hold acknowledged commits, but is unreachable or was lost%s",
+                 v->log.witness->name,
+                 v->log.witness->heard ? " (if keep_wal was turned off there, turn it on again)" : "");
     else if (unfit)
         snprintf(
             s->blocked, sizeof s->blocked,
