@@ -164,7 +164,7 @@ replace() {
     expect 'so its key is still valid' prints silent state_of "$lost"
     boot_host wit2
     add_host 'wit2: {ansible_host: 10.0.5.1, pgmesh_site: ber, pgmesh_role: witness}'
-    add_variables "pgmesh_root_passphrase: $passphrase 1"
+    add_variables "pgmesh_root_passphrase: $passphrase 1" 'pgmesh_tls_alt_names: [db.example.org]'
     edit_inventory "/^    $lost:/a\\      pgmesh_member_options: leese=1s"
     expect 'a replacement with a wrong option fails' refuses wrong-option leese -e "pgmesh_replace=$lost"
     expect 'which stops the play for the host that was to be added' prints '' state_of wit2
@@ -174,6 +174,8 @@ replace() {
     expect 'the added one has a vote' has_vote wit2
     expect 'the new member has another key' not prints "$key" digest "$lost" "/etc/pgmesh/$lost/member.key"
     expect 'and the vote' has_vote "$lost"
+    expect 'and the name that has left the inventory, but that the application still verifies' \
+        grep -q DNS:localhost <<<"$(openssl x509 -noout -ext subjectAltName -in "$scratch/$lost/root/etc/ssl/pgmesh/orders/$lost.crt")"
     expect 'the cluster is ready' is_ready
 }
 

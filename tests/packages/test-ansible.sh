@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # `make ansible-test`: the role of packaging/ansible makes the cluster of the example's inventory, on four hosts that boot Debian 12's own
 # systemd, in namespaces, with backups on shared storage.
-# It is played with mistakes, and again under writes as a collection. PostgreSQL gets a minor upgrade. Then the role rebuilds the
-# cluster after the loss of both servers. test-ansible-story.sh edits a running cluster.
+# It is played with mistakes, again under writes as a collection, without its witness, and with too few connections. PostgreSQL gets
+# a minor upgrade. Then the role rebuilds the cluster after the loss of both servers.
+# test-ansible-story.sh edits a running cluster.
 #
 #     tests/packages/test-ansible.sh [CHAPTER...] PACKAGES_BUILT=1: with the packages of the last run
 #
@@ -119,6 +120,29 @@ repeated() {
     mv "$laptop/root.key" "$keys/"
 }
 
+# The witness has the only relay.
+witnessless() {
+    ip -n "$prefix-net" link set h-wit1 down
+    power_off wit1
+    edit_inventory 's/work_mem: .*MB/work_mem: 24MB/'
+    expect 'a play fails while the witness is down' refuses witnessless 'Start, replace or remove wit1'
+    expect 'but only after its edits' prints 24MB ask 'SHOW work_mem'
+    boot_host wit1
+    must 'the cluster is ready when it is back' await 120 is_ready
+}
+
+crowded() {
+    local limit
+    limit=$(ask 'SHOW max_connections')
+    as_application timeout 900 pgbench -n -c $((limit * 88 / 100)) -t 1 -f - 'host=localhost user=app' <<<'SELECT pg_sleep(900)' &>/dev/null &
+    must 'the sessions of an application degrade the cluster' await 90 eval '! is_ready && grep -q max_connections "$scratch/ready.txt"'
+    edit_inventory "s/max_connections: .*/max_connections: $((limit + 50))/"
+    must 'the restart that repairs this is not put off' played crowded -e pgmesh_restart=true
+    expect 'the new limit is in force' prints $((limit + 50)) ask 'SHOW max_connections'
+    serves db1 || must 'the primary returns' operate switchover --to db1 --yes
+    must 'the cluster is ready' await 120 is_ready
+}
+
 patched() { under_writes upgrade_postgresql; }
 
 stands_in() {
@@ -165,7 +189,7 @@ linted() {
 }
 
 set_up "${three_passphrases[@]}"
-[ $# -gt 0 ] || set -- linted described started previewed refused made installed repeated patched stands_in rebuilt
+[ $# -gt 0 ] || set -- linted described started previewed refused made installed repeated witnessless crowded patched stands_in rebuilt
 for chapter; do
     case $chapter in
         repeated | stands_in) under_writes "$chapter" ;;
