@@ -134,7 +134,7 @@ witnessless() {
 crowded() {
     local limit
     limit=$(ask 'SHOW max_connections')
-    as_application timeout 900 pgbench -n -c $((limit * 88 / 100)) -t 1 -f - 'host=localhost user=app' <<<'SELECT pg_sleep(900)' &>/dev/null &
+    as_application timeout 900 pgbench -n -c $((limit - 15)) -t 1 -f - 'host=localhost user=app' <<<'SELECT pg_sleep(900)' &>/dev/null &
     must 'the sessions of an application degrade the cluster' await 90 eval '! is_ready && grep -q max_connections "$scratch/ready.txt"'
     edit_inventory "s/max_connections: .*/max_connections: $((limit + 50))/"
     must 'the restart that repairs this is not put off' played crowded -e pgmesh_restart=true
