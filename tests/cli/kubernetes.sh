@@ -157,7 +157,7 @@ serve() { # name, term, member that is asked, primary, readers, [id of the clust
         setsid "$here/../../packaging/container/services.sh" --from "$1.json" --count 600 >"$1.log" 2>&1 &
     loop=$!
 }
-end_loop() { kill -- "-$loop"; wait "$loop" 2>/dev/null; }
+end_loop() { kill -- "-$loop" 2>/dev/null; wait "$loop" 2>/dev/null; }
 api_has() { jq -e "$1" api.json >/dev/null; }
 selects() { api_has ".service | .spec.selector == {\"pgmesh/cluster\": \"live\", \"pgmesh/member\": \"$1\", \"apps.kubernetes.io/pod-index\": \"0\"} and .metadata.annotations[\"pgmesh/term\"] == \"$2\""; }
 
@@ -223,3 +223,18 @@ verdict 'but not one of two' job_replaces '' old-ready old-running old-running
 verdict 'the log has the reason' grep -q 'live-db2-0: db2 is not voting' upgrade.log
 echo '{"/health": [200, {}], "/primary": [200, {}]}' >api.member
 verdict 'nor does the primary go first' job_replaces '' old-running old-ready old-ready
+
+# The Jobs above were ended before their pods had started.
+job_succeeds() { # the pods as for write_pods
+    local before
+    write_pods "$@"
+    before=$(jq .listings api.json)
+    KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=$(cat api.port) setsid sh upgrade.sh shop live >job.log 2>&1 &
+    loop=$!
+    await eval "grep -q 'up to date' job.log || api_has '.listings >= $before + 5'"
+    end_loop
+    grep -q 'up to date' job.log
+}
+verdict 'a repeated upgrade still waits for the pod that did not start' eval '! job_succeeds new-running new-running new-stopped'
+verdict 'and ends when it runs' job_succeeds new-running new-running new-running
+verdict 'a pod that stops later blocks no change' job_succeeds new-running new-running new-stopped

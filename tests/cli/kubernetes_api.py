@@ -20,6 +20,7 @@ PREFIX = "/api/v1/namespaces/shop/"
 state: dict[str, Any] = {
     "service": {"metadata": {"resourceVersion": "1"}, "spec": {}},
     "readers": {},
+    "annotations": {},
     "conflicts": 0,
     "listings": 0,
     "replaced": [],
@@ -54,6 +55,20 @@ def patch_service(patch: Any) -> int:
     return 200
 
 
+def patch_pod(name: str, metadata: Any) -> int:
+    if "labels" in metadata:
+        state["readers"][name] = metadata["labels"]["pgmesh/reader"]
+    state["annotations"].setdefault(name, {}).update(metadata.get("annotations", {}))
+    return 200
+
+
+def list_objects(kind: str) -> Any:
+    found = json.loads(Path("api." + kind).read_text())
+    for item in found["items"]:
+        item["metadata"]["annotations"] = state["annotations"].get(item["metadata"]["name"], {})
+    return found
+
+
 class JsonHandler(http.server.BaseHTTPRequestHandler):
     def send_reply(self, status: int, reply: Any) -> None:
         content = json.dumps(reply).encode()
@@ -72,12 +87,11 @@ class Handler(JsonHandler):
         if self.path == PREFIX + "services/live-rw":
             return (200, read_service()) if self.command == "GET" else (patch_service(json.loads(body)), {})
         if self.path.startswith(PREFIX + "pods/") and self.command == "PATCH":
-            state["readers"][self.path.split("/")[-1]] = json.loads(body)["metadata"]["labels"]["pgmesh/reader"]
-            return 200, {}
+            return patch_pod(self.path.split("/")[-1], json.loads(body)["metadata"]), {}
         if "?labelSelector=" in self.path:
             kind = self.path.split("?")[0].split("/")[-1]
             state["listings"] += kind == "pods"
-            return 200, json.loads(Path("api." + kind).read_text())
+            return 200, list_objects(kind)
         if self.path.startswith(PREFIX + "pods/") and self.command in ("DELETE", "POST"):
             state["replaced"].append(self.path.removeprefix(PREFIX + "pods/"))
             return 200, {}

@@ -113,12 +113,27 @@ choose_next() {
     fi
 }
 
+annotate_pod() { # pod, name, value as JSON
+    (format=merge-patch+json && call_api "$pods/$1" --output /dev/null --request PATCH --data '{"metadata": {"annotations": {"'"$2"'": '"$3"'}}}')
+}
+
+# A pod that does not run may be on a dead node, which must not block a change. But if an earlier Job has replaced it and failed,
+# a repetition must not succeed. So the pods are marked from the first replacement until the last one has started.
+mark_pods() { # value as JSON
+    printf '%s\n' "$members" | while read -r _ marked _; do annotate_pod "$marked" pgmesh/upgrade "$1"; done
+}
+has_no_failed_pod() {
+    [ -z "$(select_members 'absent|current-stopped')" ] ||
+        call_api "$pods?labelSelector=pgmesh/cluster%3D$cluster" | jq -es '.[0].items | all(.metadata.annotations["pgmesh/upgrade"] == null)' >/dev/null
+}
+
 # The API server refuses an eviction that the disruption budget does not allow.
 evict_pod() { # state, pod, uid
     call_api "$pods/$2/eviction" --output /dev/null --data '{"apiVersion": "policy/v1", "kind": "Eviction",
         "metadata": {"name": "'"$2"'"}, "deleteOptions": {"preconditions": {"uid": "'"$3"'"}}}' || { report "waiting until the disruption budget allows pod $2 to be replaced"; return; }
     report "replacing $2"
     replaced=yes
+    mark_pods '"unfinished"'
 }
 
 # The cluster already does without a pod that is not running. After a failed upgrade, nothing becomes ready until it is replaced.
@@ -128,12 +143,13 @@ delete_pod() { # state, pod, uid
     call_api "$pods/$2" --output /dev/null --request DELETE --data '{"preconditions": {"uid": "'"$3"'"}}' || return
     report "replacing $2, which is not running"
     replaced=yes
+    mark_pods '"unfinished"'
 }
 
 # The question is an annotation, which also makes kubelet update the pod's files at once. The answer is a line in the pod's log,
 # so neither depends on the pod network. See answer_request in packaging/container/pod.sh.
 ask_member() { # pod, sum
-    (format=merge-patch+json && call_api "$pods/$1" --output /dev/null --request PATCH --data '{"metadata": {"annotations": {"pgmesh/request": "'"$request"'"}}}') &&
+    annotate_pod "$1" pgmesh/request "\"$request\"" &&
         call_api "$pods/$1/log?container=member&sinceSeconds=180" | sed -n "s/.*pgmesh-container: answer to $request for settings $2: //p" | tail -n 1
 }
 
@@ -189,7 +205,7 @@ while :; do
         report 'waiting for the Kubernetes API server to report the current state of the members'
     elif [ -n "$(select_members outdated-stopped)" ] && [ -z "$(select_members 'off|absent|current-stopped')" ]; then
         delete_pod $(select_members outdated-stopped)
-    elif [ "$replaced" = no ] && [ -z "$(select_members 'outdated-.*')" ]; then
+    elif [ "$replaced" = no ] && [ -z "$(select_members 'outdated-.*')" ] && has_no_failed_pod; then
         break
     elif unready=$(select_members 'off|absent|.*-unready|.*-stopped'); then
         if is_only_obstacle $unready; then evict_pod $unready; else wait_for_pods; fi
@@ -201,6 +217,7 @@ while :; do
     fi
     sleep 1
 done
+mark_pods null
 # This Job runs the members' image, and that of version 0.2 does not answer.
 if grep -q answer_request /usr/share/pgmesh/pod.sh; then check_settings "$@"; fi
 [ -z "${PORT_SETTINGS:-}" ] || check_port_settings
