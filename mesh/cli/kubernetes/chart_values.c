@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/cli/kubernetes/chart_voters.h"
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/crypto/base64.h"
@@ -109,23 +110,14 @@ bool chart_values_include(const struct cluster *c, const struct cluster_member *
            (m->member.role == ROLE_DATABASE || m->member.role == ROLE_WITNESS);
 }
 
-static bool has_first_voters(const struct cluster *c)
+bool chart_values_votes(const char *folder, const struct cluster *c, const struct view *view,
+                        const struct cluster_member *m)
 {
-    for (int i = 0; i < c->first.voters.n; i++) {
-        const struct cluster_member *m = cluster_member(c, c->first.voters.v[i].id);
-        if (m == NULL || m->member.revoked)
-            return false;
-    }
-    return true;
-}
+    char *former = file_read(text("%s/public-values.yaml", folder), FILE_PUBLIC, FILE_TEXT_MAX, NULL, NULL);
+    bool votes = chart_voters_include(c, view, former, m);
 
-/* Other voters in the values would replace the proxy pods, so the first ones stay for as long as they are all members. */
-bool chart_values_votes(const struct cluster *c, const struct view *view, const struct cluster_member *m)
-{
-    if (view == NULL || has_first_voters(c))
-        return record_voter(&c->first, m->member.id) != NULL;
-    const struct view_member *seen = view_find(view, m->member.name);
-    return !m->member.revoked && seen != NULL && seen->voter;
+    free(former);
+    return votes;
 }
 
 static bool put_cluster(FILE *f, const struct source *s, bool with_keys, struct problem *err)
@@ -141,7 +133,7 @@ static bool put_cluster(FILE *f, const struct source *s, bool with_keys, struct 
         bool pod = pods_include(c, m, s->kube_namespace);
         if (!chart_values_include(c, m))
             continue;
-        bool votes = chart_values_votes(c, s->view, m);
+        bool votes = chart_values_votes(s->folder, c, s->view, m);
         fprintf(f, "  \"%s\":\n    role: \"%s\"\n    site: \"%s\"\n    votes: %s\n    external: %s\n",
                 m->member.name, cluster_role_name(m->member.role), m->member.site, votes ? "true" : "false",
                 pod ? "false" : "true");

@@ -20,7 +20,8 @@ bool chart_values_update(const char *folder, const struct cluster *c, const stru
                          const struct view *view, struct problem *err);
 /* Tells whether the values list this member. */
 bool chart_values_include(const struct cluster *c, const struct cluster_member *m);
-/* Tells whether they list it as a voter.  `view` is NULL for a new cluster. */
-bool chart_values_votes(const struct cluster *c, const struct view *view, const struct cluster_member *m);
+/* Tells whether the next values in `folder` list it as a voter (chart_voters.h). */
+bool chart_values_votes(const char *folder, const struct cluster *c, const struct view *view,
+                        const struct cluster_member *m);
 
 #endif

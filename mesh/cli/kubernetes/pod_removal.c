@@ -22,7 +22,7 @@ static bool check_chart(const struct order *o, const struct pod_removal *r, stru
     for (const struct cluster_member *m = after.members; m < after.members + after.n; m++)
         if (chart_values_include(&after, m))
             text_put(&t, ",members.%s.votes=%s", m->member.name,
-                     chart_values_votes(&after, &o->view, m) ? "true" : "false");
+                     chart_values_votes(r->folder, &after, &o->view, m) ? "true" : "false");
 
     if (!helm_check(&o->cluster, r->chart, err))
         return false;
