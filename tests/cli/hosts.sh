@@ -79,6 +79,8 @@ expect 'key: nothing to end there' 1 'no join token to revoke' hosts key --site 
 verdict 'neither takes room' [ "$(grep -c ' door ' orders/wit1/state/roster)" = 1 ]
 expect 'key: a site of hosts alone' 0 '' hosts key --site paris --new "${admin[@]}"
 for site in s{3..8}; do run hosts key --site "$site" --new "${admin[@]}"; done
+run hosts key --site s3 --new "${admin[@]}"
+expect 'key: a third one revokes the first, and says so' 0 'revokes the older' hosts key --site s3 --new "${admin[@]}"
 expect 'key: of a ninth site' 1 'cannot create join tokens for more than' hosts key --site s9 --new "${admin[@]}"
 expect 'key: takes an admin' 5 '' hosts key --site fra "${socket[@]}"
 

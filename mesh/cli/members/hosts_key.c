@@ -158,6 +158,9 @@ static int update_site_key(struct key_command *k, const struct hosts_asked *a, b
 {
     struct output *out = &k->o->x->out;
     *changed = a->new_key || k->site_key.n_keys == 0 || (a->revoke_former && k->site_key.n_keys > 1);
+    if (a->new_key && !a->revoke_former && k->site_key.n_keys > 1)
+        output_notice(out, text("this revokes the older of the two join tokens of site %s", a->site),
+                      "Hosts that still have it cannot follow a failover until they get the new one.");
     if (a->new_key || k->site_key.n_keys == 0) {
         make_key(k, !a->revoke_former);
         return EXIT_OK;
