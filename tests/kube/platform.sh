@@ -75,6 +75,17 @@ test_application() {
     expect 'the commit library is loaded' eval 'sql "$member" "SHOW shared_preload_libraries" | grep pgmesh_commit >/dev/null'
 }
 
+# Helm gives up at once, and the Job replaces the pods all the same.
+test_timed_out() {
+    local apply=(pgmesh member apply --kubernetes "$cluster" --chart packaging/kubernetes)
+    local change=(--set-string "witness.podAnnotations.restart=$EPOCHSECONDS")
+    must 'an upgrade times out' eval '! change_values --timeout 1s "${change[@]}" >/dev/null'
+    must 'its Job ends' quietly kubectl wait "job/$cluster-upgrade" --for condition=Complete --timeout 5m
+    expect 'pgmesh does not undo it' says 'last upgrade .* has failed' "${apply[@]}"
+    must 'it is repeated' change_values "${change[@]}"
+    expect 'then pgmesh can run Helm again' quietly "${apply[@]}"
+}
+
 warns_of_refusal() { { pgmesh status 2>&1 || :; } | tr -s ' \n' ' ' | grep 'configuration was refused' >/dev/null; }
 port_has_logged() { { kubectl logs -l "pgmesh/cluster=$cluster,pgmesh/role=port" 2>/dev/null || :; } | grep -F -- "$1" >/dev/null; } # text
 test_refused_settings() {

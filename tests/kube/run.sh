@@ -11,7 +11,7 @@
 . "$LIVE_ROOT/tests/kube/restricted.sh"
 . "$LIVE_ROOT/tests/kube/aging.sh"
 
-scenarios=(refusals rendering services application settings refused_settings namespace_copy monitoring zone_dead
+scenarios=(refusals rendering services application settings refused_settings timed_out namespace_copy monitoring zone_dead
     development gitops restricted released_chart pod_deleted pod_deleted_no_dns pod_forced pod_forced_no_dns pod_forced_no_switchover
     node_drained node_drained_no_dns node_drained_broken node_dead node_dead_no_api node_dead_lagging node_dead_one_relay
     node_cut node_cut_no_api witness_node_dead

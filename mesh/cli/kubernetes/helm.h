@@ -4,7 +4,7 @@
 
 #include "mesh/io/cluster/cluster.h"
 
-/* Can helm read the chart, and does it find the release? */
+/* Checks that helm can read the chart and finds the release, and that helm_upgrade() would not undo a failed upgrade. */
 bool helm_check(const struct cluster *c, const char *chart, struct problem *err);
 /* Applies FOLDER/values.yaml, and keeps the release's other values.  helm's output goes where ours goes. */
 bool helm_upgrade(const struct cluster *c, const char *chart, const char *folder);
