@@ -49,7 +49,10 @@ expect 'and loses power before it has finished' not console_has 'stores its vote
 
 cp "$work/seed/wit1/node.conf" "$work/node.conf"
 echo 'lisen = 0.0.0.0:7400' >>"$work/seed/wit1/node.conf"
-boot
+# A disk in an NVMe subsystem comes with a hidden device that cannot be read. This one is too small for the votes.
+truncate -s 1M "$work/small.img"
+boot -drive "file=$work/small.img,format=raw,if=none,id=small" -device nvme-subsys,id=subsystem,nqn=test \
+    -device nvme,serial=1,subsys=subsystem -device nvme-ns,drive=small
 must 'it formats the disk again' await 120 console_has 'stores its votes on'
 must 'the console keeps showing a mistake on the seed' await 60 eval 'screen_has "Seed and network" && screen_has lisen'
 type_word h e l p
