@@ -170,7 +170,9 @@ for pipe in "${stalled[@]}"; do
     expect "the port did not wait for ${pipe##*/}" logged pipes.txt timeout 20 cat "$pipe"
 done
 expect 'the connection file catches up' await 20 grep -qF "host=${ADDRESS[db1]} " "$work/hosts/web/state/primary.conninfo"
-# The pipe has been renamed to port.prom, and stays until the next report. Reading it would block.
+# The pipe has been renamed to port.prom, and stays until the figures change, as by a new connection. Reading it would block.
+has_new_metrics() { reaches web db1 && grep -q -D skip . "$work/hosts/web/state/port.prom"; }
+must 'the metrics are written again' await 20 has_new_metrics
 expect 'the metrics count the resets' await 10 grep -q -D skip '^pgmesh_port_resets_total{cluster="live"} [1-9]' "$work/hosts/web/state/port.prom"
 hosts_reported() { grep -q "before term $(term), as application hosts saw it" "$work/mesh/db1/state/journal"; }
 expect "the outage that the host saw reaches the primary's journal" await 20 hosts_reported
