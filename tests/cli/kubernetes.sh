@@ -229,9 +229,10 @@ job_succeeds() { # the pods as for write_pods
     local before
     write_pods "$@"
     before=$(jq .listings api.json)
+    rm -f job.log # The redirection below happens in the background, so it may come after the first look.
     KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=$(cat api.port) setsid sh upgrade.sh shop live >job.log 2>&1 &
     loop=$!
-    await eval "grep -q 'up to date' job.log || api_has '.listings >= $before + 5'"
+    await eval "grep -qs 'up to date' job.log || api_has '.listings >= $before + 5'"
     end_loop
     grep -q 'up to date' job.log
 }
