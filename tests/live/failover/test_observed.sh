@@ -34,12 +34,12 @@ waiting() { # name: how many processes of its server wait for a lock
 }
 has_finding() { status wit1 | jq -e ".members[] | select(.name == \"$1\") | .preflight | index(\"$2\")" >/dev/null; }
 hold_lock() { # database, statement: until release_lock
-    rm -f "$work/commands"
+    rm -f "$work/commands" "$work/log/lock.txt"
     mkfifo "$work/commands"
     as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1" -d "$1" <"$work/commands" >"$work/log/lock.txt" 2>&1 &
     exec {commands}>"$work/commands"
     echo "BEGIN; $2; SELECT 'held';" >&"$commands"
-    await 10 grep -q held "$work/log/lock.txt"
+    await 10 grep -qs held "$work/log/lock.txt"
 }
 release_lock() {
     echo 'COMMIT;' >&"$commands"
