@@ -47,7 +47,7 @@ argument_specs:
         description: Databases, with their owners.
       pgmesh_backup_schedules:
         type: dict
-        description: Options of C(pgmesh backup schedule) for each type, where C(null) removes that type. By default a tested C(full) on Sundays, and otherwise C(diff).
+        description: Options of C(pgmesh backup schedule) for each type; C(null) removes one. By default a tested C(full) on Sundays, and otherwise C(diff).
       pgmesh_dashboard:
         type: bool
         description: Whether each member serves the read-only dashboard on port 8008, without a login.
