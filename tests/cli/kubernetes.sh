@@ -100,6 +100,10 @@ await "$pgmesh" members --config edited/wit1/node.conf
 apply=(member apply --kubernetes edited --config edited/wit1/node.conf)
 cp edited/values.yaml values.before
 expect 'an unchanged directory is applied' 0 '' "${apply[@]}"
+mkdir failing
+printf '#!/bin/sh\ncase $* in *json) exit 1 ;; esac\n' >failing/helm
+chmod +x failing/helm
+PATH=$PWD/failing:$PATH expect 'but not by Helm if its last upgrade is unknown' 1 'could not list the revisions' "${apply[@]}" --chart chart
 sed -i 's/:pgmesh_rewind:.*/:pgmesh_rewind:changed/' edited/db1/pg.pass
 expect 'passwords must change for all servers' 1 'different files pg.pass' "${apply[@]}"
 verdict 'neither has changed the values' cmp edited/values.yaml values.before

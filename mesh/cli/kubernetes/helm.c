@@ -49,6 +49,12 @@ static bool check_last_upgrade(const char *release, const char *kube_namespace, 
     const char *status = "";
     int last = 0, deployed = 0;
 
+    if (!json_is_array(history)) {
+        problem_fact(err, "helm could not list the revisions of release %s", release);
+        return problem_hint(err, "Run \"helm history %s --namespace %s\" to see why.", release,
+                            kube_namespace);
+    }
+
     for (size_t i = 0; i < json_array_size(history); i++) {
         json_unpack(json_array_get(history, i), "{s:i,s:s}", "revision", &last, "status", &status);
         if (strcmp(status, "deployed") == 0)
