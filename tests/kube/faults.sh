@@ -147,7 +147,9 @@ test_node_dead_lagging() {
     local standby
     must 'the cluster is healthy at first' await 120 healthy
     standby=$(database_members | grep -vx "$(primary)")
-    kubectl get pod "$(pod_of "$standby")" -o json | jq 'del(.status, .metadata.uid, .metadata.resourceVersion)' >"$admin/pod.json"
+    # The API server has merged matchLabelKeys into the selector, and refuses a new pod that has both.
+    kubectl get pod "$(pod_of "$standby")" -o json |
+        jq 'del(.status, .metadata.uid, .metadata.resourceVersion, (.. | .matchLabelKeys? | arrays))' >"$admin/pod.json"
     begin_writing
     stop_parts controllers
     must 'datagrams to the standby are lost' lose_questions -I "$(node_of "$standby")"
