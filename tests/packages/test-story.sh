@@ -185,11 +185,14 @@ quick_start() {
     await_ready db1
 }
 
+knows_relay() { status "$1" | jq -e '.relays | length > 0' >/dev/null; } # name
+
 local_port() {
     local site_token session
     must 'app1 boots' boot app1
     open_page start/next-steps
     step port-relay /debs wit1
+    must 'db1 hears of the relay' await 10 knows_relay db1
     step port-key /root db1
     site_token=$(grep -o 'pgmh1-[A-Za-z0-9_-]*' "$scratch/port-key-db1.txt")
     step port-host /debs app1
