@@ -338,7 +338,7 @@ major_upgrade() {
 listens_locally() { [ -n "$(on app1 ss -Hltn 'sport = 5432')" ]; }
 leave() {
     local name
-    open_page deploy/packages
+    open_page guides/leave
     answer y
     step leave /root db1
     expect 'it names the backup schedules that end' has_said 'pgbackrest --stanza=orders --type=diff backup' leave-db1
