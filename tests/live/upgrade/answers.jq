@@ -6,11 +6,12 @@ def varies:
     test("_(ms|us|s|bytes|at|id)$|lsn$") or
     IN("at", "version", "pgmesh_version", "round", "nonce", "from_time", "until", "bytes", "room", "files", "connections", "xid_age",
        "grants", "text", "message", "detail", "hint", "fact", "sentence", "trouble", "kept", "replaced_data", "last_transaction",
-       "system_identifier", "data_dir", "roster", "certificate", "certificate_before");
+       "system_identifier", "data_dir", "roster", "certificate", "certificate_before", "archived_until");
 
-# The contents of these depend on which member happened to be first.
+# The contents of these depend on which member happened to be first, or on how far cache warming has come.
 def is_race:
-    IN("ballot", "hears", "counters", "host", "progress", "events", "promises", "accepted", "seals", "asked_ms", "judged_ms");
+    IN("ballot", "hears", "counters", "host", "progress", "events", "promises", "accepted", "seals", "asked_ms", "judged_ms",
+       "warm", "warm_percent");
 
 ($manual | [scan("[`\"]([a-z_]+)[`\"]")[0]] | INDEX(.)) as $documented
 | ($new | INDEX(.command)) as $answers
