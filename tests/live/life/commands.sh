@@ -54,6 +54,14 @@ judge_hint() { # words of the command that was just typed as a hint had printed 
 # Types each complete command that a text quotes. A lone word only names a command, and capitals stand for something else.
 follow_hints() { # text
     local hint words
+
+    # The remedy for a primary begins with a switchover, which it names in plain words.
+    if [[ $(tr -s ' \n' ' ' <<<"$1") =~ switch\ over\ to\ (db[0-9]+),\ and\ then\ run ]]; then
+        hint=${BASH_REMATCH[1]}
+        say "  following the hint: switch over to $hint"
+        operate switchover --to "$hint" && await 30 is_primary "$hint" >/dev/null
+    fi
+
     while read -r hint; do
         read -ra words <<<"$hint"
         [[ ${#words[@]} -gt 1 && $hint != *[A-Z]* && ${words[-1]} != --* && $hint == *@(db|wit)[0-9]* ]] || continue
