@@ -52,13 +52,24 @@ bool data_loss_forbids_release(const struct core *c)
     return decided(c)->durability == DURABILITY_ASYNC && c->set.max_loss_kb == 0;
 }
 
+/* A primary serves only from the data directory that it was elected with.  It gives that up for good when it loses its vote file,
+ * or finds that the directory was rolled back. */
+static bool has_primary_lost_directory(const struct core *c)
+{
+    const struct record *r = decided(c);
+    int i = member_index(c, r->primary);
+
+    return i >= 0 && c->peers[i].heard && c->peers[i].beat.decided_term == r->term &&
+           c->peers[i].beat.pg.dir != r->primary_dir;
+}
+
 bool data_loss_awaits_primary(const struct core *c, const struct sealed *s)
 {
     const struct record *r = decided(c);
     const struct release *release = &c->disk.release;
     bool lacks_commits = r->durability == DURABILITY_ASYNC && s->lsn < c->written.lsn;
 
-    if (s->id == r->primary || record_unserved(r) || reform_in_force(c))
+    if (s->id == r->primary || record_unserved(r) || reform_in_force(c) || has_primary_lost_directory(c))
         return false;
 
     /* A primary that has given up its term wants to be replaced, and one that has failed may not return at all. */

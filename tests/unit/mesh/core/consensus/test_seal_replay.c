@@ -267,6 +267,14 @@ static void starting_again(struct rig *r)
     rig_beat(r, DB1);
 }
 
+static void starting_without_votes(struct rig *r)
+{
+    starting_again(r);
+    r->beat[DB1].lost = true;
+    r->beat[DB1].pg.dir = 0;
+    rig_beat(r, DB1);
+}
+
 static void lost_after_restart(struct rig *r)
 {
     struct heartbeat serving = r->beat[DB1];
@@ -348,6 +356,7 @@ static const struct wait_row {
     {"it had more, and kept its term", async_empty, stopped_ahead, 30, DB2},
     {"it had more, and gave up its term", async_empty, released_ahead, 30, DB2},
     {"it is heard again, but does not serve", async_empty, starting_again, 30, DB2},
+    {"it is heard again, and can never serve", async_empty, starting_without_votes, 0, DB2},
     {"it has served again, and is lost", async_empty, lost_after_restart, 0, DB2},
     {"it had crashed before it was shut down", async_empty, crashed_ahead, 0, DB2},
     {"this standby did not see how it ended", async_empty, absent_meanwhile, 30, DB2},
