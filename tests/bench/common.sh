@@ -91,13 +91,14 @@ all_runs() { # fault...
 # ---- footprint ---------------------------------------------------------------------------------------------------------
 
 # PSS as on a host of its own: other members here share the libraries' pages, so each file's pages are counted once for
-# each host, in full, and private pages for each process.
+# each host, in full. A child shares anonymous pages with its parent, so each process counts its share of those.
 memory_kb() { # pids
     local pid
-    for pid in "$@"; do cat "/proc/$pid/smaps" 2>/dev/null; done | awk '
+    for pid in "$@"; do cat "/proc/$pid/smaps" 2>/dev/null; grep -s '^Pss_Anon:' "/proc/$pid/smaps_rollup"; done | awk '
         /^[0-9a-f]+-[0-9a-f]+ / { key = $3 " " $6 " " $5; rss = 0 }
         /^Rss:/ { rss = $2 }
-        /^Anonymous:/ { private += $2; if (rss - $2 > file[key]) file[key] = rss - $2 }
+        /^Anonymous:/ { if (rss - $2 > file[key]) file[key] = rss - $2 }
+        /^Pss_Anon:/ { private += $2 }
         END { for (k in file) private += file[k]; print private + 0 }'
 }
 rss_kb() { for pid in "$@"; do awk '$1 == "Rss:" { print $2 }' "/proc/$pid/smaps_rollup" 2>/dev/null; done | awk '{ n += $1 } END { print n + 0 }'; }
