@@ -267,11 +267,17 @@ static void starting_again(struct rig *r)
     rig_beat(r, DB1);
 }
 
-static void starting_without_votes(struct rig *r)
+static void starting_rolled_back(struct rig *r)
 {
     starting_again(r);
-    r->beat[DB1].lost = true;
     r->beat[DB1].pg.dir = 0;
+    rig_beat(r, DB1);
+}
+
+static void starting_without_votes(struct rig *r)
+{
+    starting_rolled_back(r);
+    r->beat[DB1].lost = true;
     rig_beat(r, DB1);
 }
 
@@ -321,6 +327,11 @@ static void closed_and_starting(struct rig *r)
     closed_here(r), starting_again(r);
 }
 
+static void closed_and_rolled_back(struct rig *r)
+{
+    closed_here(r), starting_rolled_back(r);
+}
+
 static void barred_ahead(struct rig *r)
 {
     r->beat[DB3].pg.priority = 0;
@@ -356,13 +367,15 @@ static const struct wait_row {
     {"it had more, and kept its term", async_empty, stopped_ahead, 30, DB2},
     {"it had more, and gave up its term", async_empty, released_ahead, 30, DB2},
     {"it is heard again, but does not serve", async_empty, starting_again, 30, DB2},
-    {"it is heard again, and can never serve", async_empty, starting_without_votes, 0, DB2},
+    {"it is heard again, without its vote file", async_empty, starting_without_votes, 0, DB2},
+    {"it is heard again, with a directory that was rolled back", async_empty, starting_rolled_back, 0, DB2},
     {"it has served again, and is lost", async_empty, lost_after_restart, 0, DB2},
     {"it had crashed before it was shut down", async_empty, crashed_ahead, 0, DB2},
     {"this standby did not see how it ended", async_empty, absent_meanwhile, 30, DB2},
     {"sync: the seals prove that nothing is lost", only_db2, stopped_ahead, 0, DB2},
     {"sync: our port is closed, and the primary is lost", only_db2, closed_here, 0, DB2},
     {"sync: our port is closed, and the primary restarts", only_db2, closed_and_starting, 30, DB2},
+    {"sync: our port is closed, and the primary was rolled back", only_db2, closed_and_rolled_back, 0, DB2},
     {"a standby that may not be promoted has more", async_empty, barred_ahead, 10, DB2},
     {"a delayed standby has more", async_empty, delayed_ahead, 0, DB2},
     {"a standby with a closed port has a little more", async_empty, closed_ahead, 0, DB2},
