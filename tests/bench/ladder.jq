@@ -5,7 +5,7 @@ def rungs: [.[] | select(.rung)];
 
 # The conditions in the order of the table. # stands for a rung's argument.
 def conditions: [
-    ["blackout", "all links dark for # s"],
+    ["blackout", "links between sites dark for # s"],
     ["loss", "#% of packets lost"],
     ["pause_others", "the other hosts paused for # s"],
     ["pause_all", "all hosts paused for # s"],
