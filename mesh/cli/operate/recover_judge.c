@@ -225,7 +225,7 @@ static void choose_old_data(struct recovery *r)
 
 static int choose_data(struct recovery *r)
 {
-    struct sealed seals[MEMBERS_MAX];
+    struct sealed seals[MEMBERS_MAX] = {0};
     size_t n = 0;
     long long told = -1;
     bool has_log = false, has_silent_server = false;
