@@ -26,7 +26,7 @@ repository=(apt-utils createrepo-c gnupg rpm)
 arm64=(mmdebstrap qemu-user)
 # What plays the Ansible role, and what also tests it.
 control=(ansible jq openssh-client openssl python3-cryptography)
-ansible=("${control[@]}" ansible-lint git)
+ansible=("${control[@]}" ansible-lint git pgbackrest)
 container=(podman crun netavark docker-compose python3-yaml)
 # What builds pgBackRest for the images of PostgreSQL 16 and later.
 pgbackrest=(debhelper dpkg-dev gcc libbz2-dev liblz4-dev libpq-dev libssh2-1-dev libssl-dev libxml-checker-perl libxml2-dev libyaml-dev
