@@ -41,17 +41,17 @@ registered() { # command...
     go=$(mktemp -u)
     mkfifo "$go"
     exec 3<>"$go"
+    rm "$go"
     # shellcheck disable=SC2016
     unshare --user --mount --propagation private bash -c '
-        read -r <"$1"
-        mount -t binfmt_misc binfmt_misc /proc/sys/fs/binfmt_misc && printf "%s" "$2" >/proc/sys/fs/binfmt_misc/register || exit 125
-        exec "${@:3}"' bash "$go" ":aarch64:M::$magic:$mask:/usr/bin/qemu-aarch64:OCF" "$@" 3>&- &
+        read -r <&3
+        mount -t binfmt_misc binfmt_misc /proc/sys/fs/binfmt_misc && printf "%s" "$1" >/proc/sys/fs/binfmt_misc/register || exit 125
+        exec "${@:2}" 3>&-' bash ":aarch64:M::$magic:$mask:/usr/bin/qemu-aarch64:OCF" "$@" &
     pid=$!
     until [ "$(readlink "/proc/$pid/ns/user")" != "$(readlink /proc/self/ns/user)" ]; do sleep 0.01; done
     { echo '0 0 4294967295' >"/proc/$pid/uid_map" && echo '0 0 4294967295' >"/proc/$pid/gid_map"; } 2>/dev/null || :
     echo >&3
     exec 3>&-
-    rm "$go"
     wait "$pid" || status=$?
     return "$status"
 }
