@@ -26,8 +26,6 @@ hosts_make() {
     local name
     live_network
     mkdir "$work/bin" "$work/ns" "$work/root"
-    mount --bind "$work/ns" "$work/ns"
-    mount --make-private "$work/ns"
     for name in pgmesh pgmesh-node pgmesh-guard pgmesh-witness; do cp "$LIVE_BIN/$name" "$work/bin/"; done
     cp "$LIVE_ROOT/packaging/pgmesh-member" "$LIVE_ROOT/packaging/leave.sh" "$work/bin/"
     systemctl_text >"$work/bin/systemctl"
@@ -36,16 +34,18 @@ hosts_make() {
     for name in "${MEMBERS[@]}"; do host_make "$name"; done
 }
 
+# A process keeps the host's namespaces until the test ends, and is in none of the hosts, so that it survives their crashes.
+# A file could not keep them: Linux binds only a mount namespace with a higher number than the caller's, and 6.18 hands out
+# these numbers separately on each processor.
 host_make() { # name
-    local root=$work/view/$1 ns=$work/ns/$1
+    local root=$work/view/$1 keeper
     mkdir -p "$work/$1" "$work/root/$1" "$work/log/$1-postgresql" "$root"/{etc,var,etc.work,var.work}
     chown postgres: "$work/$1"
     chmod 700 "$work/root/$1"
-    touch "$ns" "$ns.uts"
     # shellcheck disable=SC2016
-    unshare --mount="$ns" --uts="$ns.uts" --propagation private -- sh -euc '
+    keeper=$(unshare --mount --uts --propagation private -- sh -euc '
         hostname "$4"
-        root=$1 home=$2 sockets=$3 log=$5
+        root=$1 home=$2 sockets=$3 log=$5 test=$6
         for dir in etc var; do
             mount -t overlay -o "lowerdir=/$dir,upperdir=$root/$dir,workdir=$root/$dir.work" overlay "/$dir"
         done
@@ -57,8 +57,11 @@ host_make() { # name
         install -d -o postgres -g postgres /var/lib/postgresql /var/lib/postgresql/15 /var/log/postgresql
         chown postgres: "$log" && mount --bind "$log" /var/log/postgresql
         install -d /etc/patroni /etc/pgmesh /var/lib/pgmesh
-        getent passwd pgmesh >/dev/null || useradd --system --home-dir /var/lib/pgmesh pgmesh' \
-        sh "$root" "$work/root/$1" "$work/$1" "$1" "$work/log/$1-postgresql"
+        getent passwd pgmesh >/dev/null || useradd --system --home-dir /var/lib/pgmesh pgmesh >&2
+        tail --pid="$test" -f /dev/null >/dev/null 2>&1 &
+        echo $!' sh "$root" "$work/root/$1" "$work/$1" "$1" "$work/log/$1-postgresql" $$) || return 1
+    [ -z "$cgroup" ] || { mkdir -p "$cgroup/keepers" && echo "$keeper" >"$cgroup/keepers/cgroup.procs"; }
+    ln -s "/proc/$keeper/ns" "$work/ns/$1"
 }
 
 # Lets root of each host log in on the others, by address: ssh and scp.
@@ -78,7 +81,7 @@ at() { # name, command...
     shift
     # shellcheck disable=SC2016
     (exec setsid -w sh -c '[ -z "$1" ] || { mkdir -p "$1" && echo 0 >"$1/cgroup.procs"; }; net=$2 ns=$3; shift 3
-        exec nsenter --net="$net" --mount="$ns" --uts="$ns.uts" -- "$@"' sh "${cgroup:+$cgroup/$name}" "/run/netns/$prefix-$name" "$work/ns/$name" \
+        exec nsenter --net="$net" --mount="$ns/mnt" --uts="$ns/uts" -- "$@"' sh "${cgroup:+$cgroup/$name}" "/run/netns/$prefix-$name" "$work/ns/$name" \
         env -i "PATH=$work/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" HOME=/root LANG=C.UTF-8 \
         "HOST_CGROUP=${cgroup:+$cgroup/$name}" "HOST_LOG=$work/log/$name" "HOST_ROOTS=$work/root" \
         sh -c 'cd /root && exec "$@"' sh "$@")
