@@ -1,5 +1,5 @@
 /* major_upgrade.h: the cluster's data become those of another PostgreSQL system: a major upgrade by pg_upgrade, or the way back from one
- * (docs/internals/protocol.md, "A major upgrade").
+ * (docs/internals/membership.md, "A major upgrade").
  *
  * PostgreSQL tells clusters apart by their system identifier, and so does the record.  It may name another one only where the cluster's
  * root key has said so: a line of the roster, {from, to}.  Those lines tell as well which directories are the cluster's own of

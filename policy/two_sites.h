@@ -1,4 +1,4 @@
-/* two_sites.h: on how many sites a commit lies, and which standbys must confirm it so that it is on two (docs/internals/protocol.md, "The
+/* two_sites.h: on how many sites a commit lies, and which standbys must confirm it so that it is on two (docs/internals/takeover.md, "The
  * sync set").
  *
  * It chooses a set, and proves nothing: what a takeover needs is counted by the set that the record names (durability.h). */

@@ -1,4 +1,4 @@
-/* witness_log.h: the rules for a witness that keeps WAL (docs/internals/protocol.md, "The witness log"). */
+/* witness_log.h: the rules for a witness that keeps WAL (docs/internals/takeover.md, "The witness log"). */
 #ifndef PGMESH_POLICY_WITNESS_LOG_H
 #define PGMESH_POLICY_WITNESS_LOG_H
 

@@ -1,4 +1,4 @@
-/* follow.c: what a host believes of one cluster (docs/internals/protocol.md, "Application hosts"). */
+/* follow.c: what a host believes of one cluster (docs/internals/membership.md, "Application hosts"). */
 #include "mesh/hosts/follow.h"
 
 #include "mesh/core/state/quorum_proof.h"

@@ -1,5 +1,5 @@
 /* wire_hosts.h: the messages between an application host and a relay, in msgpack, to and from plain structs
- * (docs/internals/protocol.md, "Application hosts").
+ * (docs/internals/membership.md, "Application hosts").
  *
  * A message is one byte, its kind, and then one msgpack array.  The connection is encrypted and says who speaks (CURVE), so
  * nothing is signed here but what the members have signed themselves: the steps in a NEWS.  Reading is strict and never

@@ -1,4 +1,4 @@
-/* upgrade.c: pgmesh upgrade: another major version of PostgreSQL, and the way back (docs/internals/protocol.md, "A major upgrade").
+/* upgrade.c: pgmesh upgrade: another major version of PostgreSQL, and the way back (docs/internals/membership.md, "A major upgrade").
  *
  * On the primary's host, pgmesh-node makes an empty cluster of the new version beside the data and asks pg_upgrade;
  * the root key allows data of that system identifier; then one order is given, and the members do the rest by themselves: whoever ends

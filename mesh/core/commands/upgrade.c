@@ -1,5 +1,5 @@
 /* upgrade.c: executes a major upgrade of PostgreSQL, a restore, or the rollback of either
- * (docs/internals/protocol.md, "A major upgrade").
+ * (docs/internals/membership.md, "A major upgrade").
  *
  * Under GOAL_UPGRADE, the primary stops PostgreSQL cleanly and prepares the new data beside the old.  If that
  * fails or the agent dies, the primary starts again on the old data.  Otherwise it proposes a cluster state with

@@ -1,6 +1,6 @@
 /* seal_choice.h: chooses the server to promote in a failover (takeover), and the seals that justify the choice.  A
  * seal is a server's signed statement that it has stopped receiving WAL, and of where its WAL ends
- * (docs/internals/protocol.md, "Takeover and seals"). */
+ * (docs/internals/takeover.md, "Takeover and seals"). */
 #ifndef PGMESH_MESH_CORE_CONSENSUS_SEAL_CHOICE_H
 #define PGMESH_MESH_CORE_CONSENSUS_SEAL_CHOICE_H
 

@@ -1,4 +1,4 @@
-/* voter_history.c: keeps the changes of the voters, for members that are behind (docs/internals/protocol.md,
+/* voter_history.c: keeps the changes of the voters, for members that are behind (docs/internals/membership.md,
  * "Steps for those behind"). */
 #include "mesh/core/consensus/voter_history.h"
 

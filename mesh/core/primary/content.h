@@ -1,5 +1,5 @@
 /* content.h: decides which server gives way when a standby's WAL is not a prefix of the primary's WAL
- * (docs/internals/protocol.md, "The contents of the WAL").
+ * (docs/internals/takeover.md, "The contents of the WAL").
  *
  * The standby's PostgreSQL manager compares the two before the standby receives any WAL, and reports a difference.
  * A primary that has admitted no application since its start has acknowledged no commit that only it has, so it

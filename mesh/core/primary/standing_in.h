@@ -1,5 +1,5 @@
 /* standing_in.h: decides, on the primary, when a witness is listed in the sync set and when it receives WAL
- * (docs/internals/protocol.md, "The witness log"). */
+ * (docs/internals/takeover.md, "The witness log"). */
 #ifndef PGMESH_MESH_CORE_PRIMARY_STANDING_IN_H
 #define PGMESH_MESH_CORE_PRIMARY_STANDING_IN_H
 

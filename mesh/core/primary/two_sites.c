@@ -1,4 +1,4 @@
-/* two_sites.c: the rule that every commit must reach two sites (docs/internals/protocol.md, "The sync set").
+/* two_sites.c: the rule that every commit must reach two sites (docs/internals/takeover.md, "The sync set").
  *
  * The rule affects only which synchronous standbys the primary proposes next.  A failover ignores the rule, and
  * relies on the standbys that the cluster state lists, whatever their sites are. */
