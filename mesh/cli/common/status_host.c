@@ -47,8 +47,8 @@ static void print_members(struct output *o, const json_t *answering)
     const char *names = "";
     json_t *one;
     size_t i;
-    json_array_foreach((json_t *)answering, i, one) names =
-        text("%s%s%s", names, i ? ", " : "", json_string_value(one));
+    json_array_foreach((json_t *)answering, i, one)
+        names = text("%s%s%s", names, i ? ", " : "", json_string_value(one));
     if (answering != NULL)
         output_field(o, "members", "%s",
                      *names

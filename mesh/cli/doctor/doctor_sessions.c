@@ -9,8 +9,7 @@ static void check_roles(struct doctor *d, const json_t *lame)
 {
     size_t i;
     json_t *one;
-    json_array_foreach((json_t *)lame, i, one)
-    {
+    json_array_foreach((json_t *)lame, i, one) {
         const char *name = json_is_string(one) ? json_string_value(one) : "?";
         doctor_say(
             d, "sessions", FINDING_WARN,

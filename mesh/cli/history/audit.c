@@ -48,8 +48,7 @@ static void print_orders(struct inspect *x, const json_t *list)
     size_t i;
     json_t *one;
     struct table t = table_open(columns, 4);
-    json_array_foreach(list, i, one)
-    {
+    json_array_foreach(list, i, one) {
         table_cell(&t, TONE_PLAIN, "%.19sZ", FIELD_TEXT(one, at));
         table_cell(&t, TONE_PLAIN, "%lld", FIELD_NUMBER(one, term, 0));
         table_cell(&t, TONE_PLAIN, "%s", FIELD_TEXT(one, name));
@@ -138,8 +137,7 @@ static void prove_orders(struct proving *v, const json_t *orders)
     struct order_proof p;
     size_t i;
     json_t *one;
-    json_array_foreach(orders, i, one)
-    {
+    json_array_foreach(orders, i, one) {
         if (!is_order(one))
             continue;
         v->n++;
@@ -260,7 +258,8 @@ static int tell_proven(struct proving *v)
     if (v->n == 0)
         output_text(&v->x->out, 2,
                     "There is nothing to verify: no commands were run in the exported period.");
-    json_array_foreach(v->list, i, one) print_proof(&v->x->out, one);
+    json_array_foreach(v->list, i, one)
+        print_proof(&v->x->out, one);
     if (v->wrong == 0)
         return EXIT_OK;
     if (!v->x->out.json)

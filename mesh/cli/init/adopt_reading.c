@@ -63,8 +63,7 @@ void adopt_ask_server(struct reading *r)
                        "The server has not reloaded %s since the last edit. That edit also takes effect.",
                        json_string_value(files));
 
-    json_object_foreach(values, name, value)
-    {
+    json_object_foreach(values, name, value) {
         if (json_is_string(value))
             pgconf_set(&r->running, name, json_string_value(value), "the server", 0, NULL);
     }

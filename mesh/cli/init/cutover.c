@@ -127,8 +127,7 @@ static int judge_patroni(struct cutover *c, const json_t *cluster)
         return refuse_cutover(c, "Patroni is not paused",
                               "Patroni would restart the source, or promote one of its standbys.",
                               "Run \"patronictl pause --wait\".");
-    json_array_foreach(FIELD(cluster, members), i, member)
-    {
+    json_array_foreach(FIELD(cluster, members), i, member) {
         if (FIELD_NUMBER(member, timeline, 0) > c->first->timeline)
             return refuse_cutover(
                 c, text("Patroni's member %s is on a later timeline", FIELD_TEXT(member, name)),

@@ -54,8 +54,7 @@ static void print_table(struct output *o, const json_t *hosts)
     size_t i;
 
     struct table t = table_open(columns, sizeof columns / sizeof *columns);
-    json_array_foreach((json_t *)hosts, i, one)
-    {
+    json_array_foreach((json_t *)hosts, i, one) {
         const char *state = FIELD_TEXT(one, state), *pooler = FIELD_TEXT(one, pooler);
         bool bad =
             strcmp(state, WORD(contact, stalled)) == 0 || strcmp(state, WORD(contact, connecting)) == 0;

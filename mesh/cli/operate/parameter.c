@@ -321,8 +321,8 @@ static void report_change(struct order *o, json_t *answer, bool set)
         output_tone(&x->out, TONE_GOOD, 2, "%s = %s", FIELD_TEXT(one, name), FIELD_TEXT(one, value));
         parameter_tell_hosts(x, one);
         warn_if_overridden(x, one);
-        json_array_foreach(FIELD(one, hosts), k, host) restart =
-            restart || FIELD_IS(host, state, WORD(parameter, restart));
+        json_array_foreach(FIELD(one, hosts), k, host)
+            restart = restart || FIELD_IS(host, state, WORD(parameter, restart));
     }
 
     if (restart)

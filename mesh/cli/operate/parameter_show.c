@@ -21,8 +21,7 @@ int parameter_server_version(const json_t *status)
     json_t *one;
     size_t i;
     int major = 0;
-    json_array_foreach(FIELD(status, members), i, one)
-    {
+    json_array_foreach(FIELD(status, members), i, one) {
         int runs = (int)(FIELD_NUMBER(one, server_version_num, 0) / 10000);
         major = runs > 0 && (major == 0 || runs < major) ? runs : major;
     }
@@ -92,8 +91,7 @@ int parameter_ask(struct client *c, json_t **answer)
     json_array_foreach(FIELD(*answer, hosts), k, host)
         FIELD_SET(host, restart_for, json_text_or_null(restart_for(status, FIELD_TEXT(host, name))));
 
-    json_array_foreach(FIELD(*answer, parameters), i, one)
-    {
+    json_array_foreach(FIELD(*answer, parameters), i, one) {
         json_t *hosts = json_array();
         json_array_foreach(FIELD(*answer, hosts), k, host)
             json_array_append_new(hosts, host_state(status, host, one));
@@ -111,8 +109,7 @@ static const char *names_of(char out[static LIST_SIZE], const json_t *parameter,
     size_t i;
     json_t *host;
     out[0] = '\0';
-    json_array_foreach(FIELD(parameter, hosts), i, host)
-    {
+    json_array_foreach(FIELD(parameter, hosts), i, host) {
         if (strcmp(FIELD_TEXT(host, state), state) == 0)
             text_put(&t, "%s%s", t.used ? ", " : "", FIELD_TEXT(host, name));
     }
@@ -157,8 +154,7 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
     if (*restart != '\0')
         output_tone(out, TONE_WARN, 4, "    requires a restart of PostgreSQL on %s", restart);
 
-    json_array_foreach(FIELD(parameter, hosts), i, host)
-    {
+    json_array_foreach(FIELD(parameter, hosts), i, host) {
         const char *why = why_apart(host);
         if (why != NULL)
             output_tone(out, TONE_WARN, 4, "    %s", why);
@@ -195,8 +191,7 @@ bool parameter_tell_kept(struct inspect *x, const json_t *answer, const char *na
     json_t *host;
     size_t i;
 
-    json_array_foreach(FIELD(answer, hosts), i, host)
-    {
+    json_array_foreach(FIELD(answer, hosts), i, host) {
         const json_t *result = parameter_named(FIELD(host, apart), name);
         json_array_append_new(FIELD(parameter, hosts),
                               json_pack("{s:O, s:s, s:O*, s:O*}", "name", FIELD(host, name), "state",
@@ -222,10 +217,8 @@ static void print_kept(struct inspect *x, const json_t *answer, const char *name
     json_t *host, *result;
     size_t i, k;
 
-    json_array_foreach(FIELD(answer, hosts), i, host)
-    {
-        json_array_foreach(FIELD(host, apart), k, result)
-        {
+    json_array_foreach(FIELD(answer, hosts), i, host) {
+        json_array_foreach(FIELD(host, apart), k, result) {
             bool is_asked = name == NULL || strcasecmp(name, FIELD_TEXT(result, name)) == 0;
             if (is_asked && FIELD_FLAG(host, current) && is_kept(answer, result))
                 output_tone(&x->out, TONE_WARN, 2, "%s is unset, but %s keeps its previous value: %s",
@@ -242,8 +235,7 @@ static const char *apart_of(char out[static LIST_SIZE], const json_t *parameter)
     out[0] = '\0';
     size_t i;
     json_t *host;
-    json_array_foreach(FIELD(parameter, hosts), i, host)
-    {
+    json_array_foreach(FIELD(parameter, hosts), i, host) {
         const char *state = FIELD_TEXT(host, state);
         if (strcmp(state, WORD_IN_FORCE) == 0 || strcmp(state, WORD(parameter, restart)) == 0)
             continue;
@@ -271,8 +263,7 @@ static void print_all(struct inspect *x, const json_t *answer)
     bool restart = false;
 
     struct table t = table_open(columns, 4);
-    json_array_foreach(FIELD(answer, parameters), i, one)
-    {
+    json_array_foreach(FIELD(answer, parameters), i, one) {
         char room[2][LIST_SIZE];
         const char *apart = apart_of(room[0], one),
                    *pending = names_of(room[1], one, WORD(parameter, restart)),

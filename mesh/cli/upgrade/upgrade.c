@@ -392,8 +392,7 @@ void upgrade_report_notices(const struct upgrade *u, bool after)
     size_t i;
     json_t *notice;
     fflush(u->x->out.to);
-    json_array_foreach(FIELD(u->found, notices), i, notice)
-    {
+    json_array_foreach(FIELD(u->found, notices), i, notice) {
         if (!after || FIELD_FLAG(notice, after))
             output_notice(&u->x->out, FIELD_TEXT(notice, message), FIELD_TEXT(notice, hint));
     }

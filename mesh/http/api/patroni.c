@@ -81,8 +81,8 @@ bool patroni_has_tags(const struct view *v, const char *name, const json_t *want
     const char *key;
     json_t *value, *tags = m != NULL ? tags_of(m) : json_object();
     bool has = true;
-    json_object_foreach((json_t *)wanted, key, value) has =
-        has && is_value(json_object_get(tags, key), json_string_value(value));
+    json_object_foreach((json_t *)wanted, key, value)
+        has = has && is_value(json_object_get(tags, key), json_string_value(value));
     json_decref(tags);
     return has;
 }

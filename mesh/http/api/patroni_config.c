@@ -37,8 +37,7 @@ static json_t *settings_json(const struct view *v, const json_t *told, bool has_
 {
     json_t *parameters = json_object(), *out, *one;
     size_t i;
-    json_array_foreach(FIELD(told, parameters), i, one)
-    {
+    json_array_foreach(FIELD(told, parameters), i, one) {
         const char *name = FIELD_TEXT(one, name);
         if (!FIELD_FLAG(one, runs_program) && (has_token || !may_be_secret(name, FIELD_TEXT(one, value))))
             json_object_set(parameters, name, FIELD(one, value));
@@ -237,8 +236,7 @@ static bool read_parameters(struct change *c, const json_t *parameters, struct r
     const char *name;
     json_t *value;
 
-    json_object_foreach((json_t *)parameters, name, value)
-    {
+    json_object_foreach((json_t *)parameters, name, value) {
         const char *barred = parameter_barred(name);
         if (barred != NULL)
             return refuse_parameter(out, 400, name, "cannot be set for the whole cluster", barred, NULL);
@@ -287,8 +285,7 @@ static void list_other_keys(struct text *names, const json_t *object, const char
 {
     const char *key;
     json_t *value;
-    json_object_foreach((json_t *)object, key, value)
-    {
+    json_object_foreach((json_t *)object, key, value) {
         if (strcmp(key, supported) != 0 && (prefix[0] != '\0' || strcmp(key, KEY(reason)) != 0))
             text_put(names, "%s\"%s%s\"", names->used > 0 ? ", " : "", prefix, key);
     }

@@ -301,8 +301,7 @@ static void add_word(json_t *list, json_t *word)
 {
     size_t i;
     json_t *one;
-    json_array_foreach(list, i, one)
-    {
+    json_array_foreach(list, i, one) {
         if (*cluster_of(word) == '\0' || strcmp(cluster_of(one), cluster_of(word)) != 0)
             continue;
         if (is_better(word, one))
@@ -318,8 +317,9 @@ static void shorten_clusters(json_t *clusters)
     static const char *const rest[] = {"members", "changes", "events", "lines"};
     size_t i;
     json_t *one;
-    json_array_foreach(clusters, i, one) for (size_t k = 0; k < sizeof rest / sizeof *rest; k++)
-        json_object_del(FIELD(one, overview), rest[k]);
+    json_array_foreach(clusters, i, one)
+        for (size_t k = 0; k < sizeof rest / sizeof *rest; k++)
+            json_object_del(FIELD(one, overview), rest[k]);
 }
 
 static json_t *gather_replies(const struct others *others, const char *own_id, bool silent, json_t **own)

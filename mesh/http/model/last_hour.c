@@ -140,8 +140,7 @@ static void resume_databases(struct course *c, struct course_step *s, const json
 {
     size_t i;
     json_t *one;
-    json_array_foreach((json_t *)databases, i, one)
-    {
+    json_array_foreach((json_t *)databases, i, one) {
         int place = place_of(c, FIELD_TEXT(one, name), s->number);
         if (place < 0)
             continue;

@@ -52,8 +52,7 @@ const char *summary_names(const json_t *list, const char *empty)
     char joined[512] = "";
     size_t i, used = 0;
     json_t *one;
-    json_array_foreach((json_t *)list, i, one)
-    {
+    json_array_foreach((json_t *)list, i, one) {
         const char *s = json_is_string(one) ? json_string_value(one) : "?";
         int n = snprintf(joined + used, sizeof joined - used, "%s%s", used == 0 ? "" : ", ", s);
         used += n > 0 && used + (size_t)n < sizeof joined ? (size_t)n : 0;
@@ -67,8 +66,7 @@ static const char *name_standbys(const struct view *v, const json_t *set)
     json_auto_t *standbys = json_array();
     json_t *name;
     size_t i;
-    json_array_foreach((json_t *)FIELD(set, members), i, name)
-    {
+    json_array_foreach((json_t *)FIELD(set, members), i, name) {
         if (!v->primary || !json_is_string(name) || strcmp(json_string_value(name), v->primary) != 0)
             json_array_append(standbys, name);
     }

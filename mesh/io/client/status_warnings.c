@@ -109,8 +109,7 @@ static void add_connect_failures(json_t *list, const struct view_member *m)
     json_t *failure;
     size_t i;
 
-    json_array_foreach(FIELD(m->json, connect_failures), i, failure)
-    {
+    json_array_foreach(FIELD(m->json, connect_failures), i, failure) {
         json_array_append_new(list,
                               json_sprintf("%s cannot connect to PostgreSQL on %s: %s",
                                            FIELD_TEXT(failure, from), m->name, FIELD_TEXT(failure, reason)));
@@ -177,10 +176,10 @@ void status_relays_warn(json_t *list, const struct view *v, bool notes)
     json_t *relays = FIELD(v->json, relays), *relay;
     size_t i;
     bool any_up = false;
-    json_array_foreach(relays, i, relay) any_up = any_up || FIELD_FLAG(relay, up);
-
     json_array_foreach(relays, i, relay)
-    {
+        any_up = any_up || FIELD_FLAG(relay, up);
+
+    json_array_foreach(relays, i, relay) {
         const char *member = FIELD_TEXT(relay, member);
         const char *consequence = any_up ? "" : ", so application hosts must ask the members for the primary";
         const char *advice =

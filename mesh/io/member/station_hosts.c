@@ -162,8 +162,7 @@ json_t *station_hosts_answer(struct station *s, const json_t *request, instant n
 
     if (!json_is_array(sites) || json_array_size(sites) > HOST_SITES_MAX)
         return json_pack("{s:s}", "error", "\"sites\" must be a list of at most 8 sites");
-    json_array_foreach((json_t *)sites, i, one)
-    {
+    json_array_foreach((json_t *)sites, i, one) {
         if (!read_site(&hosts.of[hosts.n++], one))
             return json_pack("{s:s}", "error",
                              "each entry in \"sites\" must have a site name and host counts");

@@ -15,8 +15,7 @@ static struct takeover_counts count_terms(const struct status_view *v, const jso
     struct takeover_counts counts = takeover_counts_load(v->state_dir);
     size_t i;
     json_t *row;
-    json_array_foreach((json_t *)history, i, row)
-    {
+    json_array_foreach((json_t *)history, i, row) {
         if ((uint64_t)FIELD_NUMBER(row, term, 0) > leaving &&
             FIELD_NUMBER(row, at_us, 0) + SETTLED_US > clock_wall_us())
             break;

@@ -146,8 +146,7 @@ void event_fields_complete(json_t *events)
 {
     size_t i;
     json_t *event;
-    json_array_foreach(events, i, event)
-    {
+    json_array_foreach(events, i, event) {
         const char *text = json_text(event, "text");
         if (json_is_object(json_object_get(event, "fields")))
             continue;

@@ -52,8 +52,7 @@ START_TEST(released_programs_parse_the_frozen_sentences)
     json_t *parsed = event_fields(event_row(e.code)->name, text, strlen(text));
     json_t *emitted = event_json_fields(&e);
     ck_assert_msg(json_object_size(parsed) >= 3, "%s", text);
-    json_object_foreach(parsed, key, value)
-    {
+    json_object_foreach(parsed, key, value) {
         ck_assert_msg(json_equal(value, json_object_get(emitted, key)), "%s of %s", key, text);
     }
     json_decref(parsed);

@@ -30,8 +30,9 @@ static long long told(const json_t *hour, const char *database, const char *key,
 {
     const json_t *of = hour, *one;
     size_t i;
-    json_array_foreach(json_object_get(hour, "databases"), i,
-                       one) if (database != NULL && strcmp(json_text(one, "name"), database) == 0) of = one;
+    json_array_foreach(json_object_get(hour, "databases"), i, one)
+        if (database != NULL && strcmp(json_text(one, "name"), database) == 0)
+            of = one;
     const json_t *value = json_array_get(json_object_get(of, key), step);
     ck_assert_ptr_nonnull(value);
     return json_is_null(value) ? -1 : json_integer_value(value);

@@ -82,7 +82,8 @@ static struct takeover_counts counts_now(const struct status_view *v)
     while ((answer = status_past_go(p, v)) == NULL)
         ;
     struct takeover_counts c = takeover_counts_of(json_object_get(answer, "counted"));
-    json_array_foreach(json_object_get(answer, "history"), i, row) takeover_counts_add(&c, row);
+    json_array_foreach(json_object_get(answer, "history"), i, row)
+        takeover_counts_add(&c, row);
     status_past_end(&p);
     json_decref(answer);
     json_decref(request);
