@@ -167,6 +167,7 @@ struct pg_goal {
     uint32_t fetch_timeline; /* of fetch_to */
     member_id log_witness;   /* FOLLOW: the witness whose log may have WAL that the primary lacks */
     struct pg_lineage lineage; /* a standby's */
+    bool is_last_term;         /* Failover is paused permanently, because the cluster leaves pgmesh. */
     bool may_follow;           /* The cluster is new and has begun, so a foreign primary may be copied. */
     bool cutover_with_loss;    /* The order below holds without proof, too. */
     uint32_t cutover;          /* INIT: the number of an operator's order to end that following; 0: none is pending */

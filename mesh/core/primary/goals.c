@@ -395,7 +395,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
            a->may_follow == b->may_follow && a->cutover == b->cutover && a->reinit_order == b->reinit_order &&
            a->gently == b->gently && a->distrust == b->distrust && a->defer == b->defer && a->feeder == b->feeder && a->n_slots == b->n_slots &&
            a->version_trial == b->version_trial && a->fetch_timeline == b->fetch_timeline &&
-           a->log_witness == b->log_witness &&
+           a->log_witness == b->log_witness && a->is_last_term == b->is_last_term &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }
 
@@ -422,7 +422,7 @@ static bool is_newly_begun(const struct core *c, const struct record *r)
 void goals_drive(struct core *c)
 {
     const struct record *r = acting(c);
-    struct pg_goal g = {.dir = c->disk.dir, .system_id = r->system_id};
+    struct pg_goal g = {.dir = c->disk.dir, .system_id = r->system_id, .is_last_term = record_is_last_term(r)};
     restart_note(c);
     if (c->role != ROLE_DATABASE)
         return;
