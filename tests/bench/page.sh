@@ -8,7 +8,7 @@ compgen -G "$dir/*.jsonl" >/dev/null || { echo "page: there is no $dir/*.jsonl" 
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$to"
 
-query() { cat "$dir"/*.jsonl | jq -L "$here" -rs "include \"page\"; include \"ladder\"; include \"pooled\"; $1"; }
+query() { cat "$dir"/*.jsonl | jq -L "$here" -rs "include \"page\"; include \"ladder\"; include \"pooled\"; include \"lead\"; $1"; }
 columns() { # lines of tab-separated fields, aligned
     awk -F '\t' '{ for (i = 1; i <= NF; i++) { cell[NR, i] = $i; if (length($i) > width[i]) width[i] = length($i) } if (NF > n) n = NF }
                   END { for (r = 1; r <= NR; r++) { line = ""; for (i = 1; i <= n; i++) line = line sprintf("%-*s  ", width[i], cell[r, i]); sub(/ +$/, "", line); print line } }'
@@ -58,6 +58,7 @@ section() { # title, query, columns of words, caption: left out if nothing was m
 } >"$to/headline.md"
 
 {
+    section 'Five figures' lead 1 'Each question links to the table that has its runs and its spread. Patroni has its fastest timeouts, but its default ones in the third row.'
     printf '%s\n\n' "$(query machine)"
     section 'Write outage' outages 3 'Milliseconds without an acknowledged write.'
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
