@@ -35,7 +35,7 @@ missing_files() {
 # Anchors are made of headings as GitHub makes them.
 # shellcheck disable=SC2016
 broken_links() {
-    find README.md docs policy mesh node witness -name '*.md' | sort | xargs perl -CSD -Mutf8 -e '
+    find README.md docs policy mesh node witness tests -name '*.md' | sort | xargs perl -CSD -Mutf8 -e '
         use File::Basename;
         sub plain { my $path = shift; 1 while $path =~ s{(^|/)(?!\.\./)[^/]+/\.\./}{$1}; $path =~ s{(^|/)\./}{$1}g; $path }
         my (%anchor, @links);
@@ -127,7 +127,7 @@ self_test() {
             status=1
         fi
     done <<'ROWS'
-missing_files|mv policy/quorum.c policy/majority.c|docs/internals/model.md names policy/quorum.c, which does not exist
+missing_files|mv policy/verdict.c policy/judge.c|docs/internals/architecture.md names policy/verdict.c, which does not exist
 broken_links|mv docs/deploy/planning.md docs/size.md|docs/README.md links to deploy/planning.md, which does not exist
 broken_links|sed -i 's/^## Durability/## Commits/' docs/guides/replication.md|docs/runbooks/README.md links to ../guides/replication.md#durability, which does not exist
 stale_sections|sed -i 's/VOTERS_MAX = 9/VOTERS_MAX = 7/' policy/base.h|section "limits" of docs/reference/limits.md is stale

@@ -1,7 +1,7 @@
 /* lease.pml: record, ballots, grants, lease, restart, RELEASE, one voter more or less (I1, I3, I4, I6).
  * What its members are and remember: lease_state.pml.
  *
- * docs/internals/model.md tells the scope, what stands for what, and which line is which rule and which function.
+ * docs/internals/model.md tells the scope, and tests/model/README.md which line is which rule and which function.
  *
  * Each action is atomic, as one step of the core is.  Messages are what was ever said: whatever was sent may
  * arrive late, in any order, many times or never, so nothing needs a channel.  Time is a tick that lowers every

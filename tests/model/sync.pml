@@ -1,6 +1,6 @@
 /* sync.pml: commits, seals, the sync set and its changes, takeovers, copies (I2, I8), without any clock.
  *
- * docs/internals/model.md tells the scope, what stands for what, and which line is which rule and which function.
+ * docs/internals/model.md tells the scope, and tests/model/README.md which line is which rule and which function.
  *
  * A primary's PostgreSQL serves here until it is sealed, crashes, or its agent learns of a higher term: no lease,
  * no guard ever stops it.  What is decided is one chain of records (lease.pml is about that); everybody learns of
