@@ -1,17 +1,23 @@
 #!/usr/bin/env bash
 # Runs the last release's own command-line and core live tests against the programs of this tree. They stand for the
-# scripts that users have written. A check may fail only if tests/released-changes.txt lists it.
+# scripts that users have written. The command-line tests of 0.5 run too, because they use forms that later tests do not.
+# A check may fail only if tests/released-changes.txt lists it.
 #
-#   tests/released-tests.sh [cli|live]
+#   tests/released-tests.sh [cli|cli-0.5|live]
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 . tests/lib/jobs.sh
 
-tree=$(tests/released.sh) && own=$(realpath "${PGMESH_BUILD:-build/default}") || exit 1
+own=$(realpath "${PGMESH_BUILD:-build/default}") || exit 1
 
 # The clients and checkers stay those of the release, because its tests are written for them.
-export PGMESH_BUILD=${own%/*}/for-${tree##*/}
-mkdir -p "$PGMESH_BUILD" && cp -rpu "$own"/pgmesh* "$tree/build/default/live" "$PGMESH_BUILD" || exit 1
+run_released() { # commit or '' for the last release, script in its tree, arguments...
+    local tree
+    tree=$(tests/released.sh "$1") || return 2
+    export PGMESH_BUILD=${own%/*}/for-${tree##*/}
+    mkdir -p "$PGMESH_BUILD" && cp -rpu "$own"/pgmesh* "$tree/build/default/live" "$PGMESH_BUILD" || return 2
+    "$tree/$2" "${@:3}"
+}
 
 judge_output() { # part; its output on standard input
     awk -v again="tests/released-tests.sh $1" '
@@ -25,13 +31,14 @@ judge_output() { # part; its output on standard input
         END { exit failed || !passed }' tests/released-changes.txt -
 }
 
-run_part() { # cli or live
+run_part() { # part
     case $1 in
-        cli) "$tree/tests/cli/run.sh" || echo "runner exited with $?" ;;
-        live) LIVE_RETRY=1 "$tree/tests/live/run.sh" --core || echo "runner exited with $?" ;;
+        cli) run_released '' tests/cli/run.sh || echo "runner exited with $?" ;;
+        cli-0.5) run_released 4661e2d5 tests/cli/run.sh || echo "runner exited with $?" ;;
+        live) LIVE_RETRY=1 run_released '' tests/live/run.sh --core || echo "runner exited with $?" ;;
         *) echo "not ok released-tests: no part is called \"$1\"" ;;
     esac 2>&1 | judge_output "$1"
 }
 
-[ $# -gt 0 ] || set -- cli live
+[ $# -gt 0 ] || set -- cli cli-0.5 live
 run_jobs 1 run_part "$@"

@@ -6,7 +6,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-LAST_RELEASE=4661e2d5
+LAST_RELEASE=8eeaaf00
 cache=${PGMESH_TEST_CACHE:-/var/cache/pgmesh-tests}
 
 fail() { # fact, hint

@@ -10,7 +10,7 @@
 . "$(dirname "$0")/lib.sh"
 . tests/lib/blocks.sh
 
-releases=(42651bc a36c648 f3f98c50 830ca9e4 84e69377 4661e2d5)
+releases=(42651bc a36c648 f3f98c50 830ca9e4 84e69377 4661e2d5 8eeaaf00)
 pages=(docs/guides/upgrades.md docs/guides/leave.md)
 hosts=(db1 db2 wit1 app1)
 members=(db1 db2 wit1)
