@@ -41,7 +41,7 @@ byte in_pg, pk, since;  /* what PostgreSQL runs with, and the end of WAL when it
 byte wal[N], acked, went, losses;
 byte want, wk, near, far, d, best; /* scratch */
 
-/* spread_holds() in policy/two_sites.h */
+/* two_sites_holds() in policy/two_sites.h */
 #define LEAVES(m, n) ((n) > COUNT((m) & SITE(p)))
 #define TWO_SITES (LEAVES(set, k) && (!joint || LEAVES(next, nk)))
 #define CLAIM(words, x) \
@@ -50,7 +50,7 @@ byte want, wk, near, far, d, best; /* scratch */
     :: else -> printf(words); assert(false) \
     fi
 
-/* spread_choose() in policy/two_sites.c, with sync_standbys = 1; who is listed stays */
+/* two_sites_choose() in policy/two_sites.c, with sync_standbys = 1; who is listed stays */
 inline choose()
 {
     near = streams & SITE(p);

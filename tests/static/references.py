@@ -10,6 +10,9 @@ from pathlib import Path
 
 ROOTS = ("policy", "mesh", "node", "witness", "tests", "packaging")
 
+C_SUFFIXES = (".c", ".h", ".pml")
+SCRIPT_SUFFIXES = ("", ".sh", ".py", ".jq", ".mk", ".yml", ".yaml")
+
 # Functions of other programs that comments explain, and that no code here calls. Those in mixed case, as most of
 # PostgreSQL's are, need no entry.
 FOREIGN = {"get_rel_infos"}
@@ -30,7 +33,7 @@ def split_comments(path):
     if path.suffix == ".md":
         return list(enumerate(text.splitlines(), 1)), ""
 
-    token = C_TOKEN if path.suffix in (".c", ".h") else SCRIPT_TOKEN
+    token = C_TOKEN if path.suffix in C_SUFFIXES else SCRIPT_TOKEN
     comments, code, end, line = [], [], 0, 1
     for match in token.finditer(text):
         if match[1]:
@@ -77,7 +80,9 @@ def find_missing(comment, words):
 
 def main():
     exempt = set(Path("tests/lint-exempt.txt").read_text().split())
-    paths = [path for root in ROOTS for path in Path(root).rglob("*") if path.suffix in (".c", ".h", ".sh", ".py", ".md")]
+    suffixes = (*C_SUFFIXES, *SCRIPT_SUFFIXES, ".md")
+    paths = [path for root in ROOTS for path in Path(root).rglob("*") if path.suffix in suffixes and path.is_file()]
+    paths = [path for path in paths if "corpus" not in path.parts]
     paths += Path("docs/internals").glob("*.md")
 
     comments, words = {}, set()
