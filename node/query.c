@@ -6,8 +6,10 @@
 #include <sys/stat.h>
 
 #include "mesh/io/backup/backup_schedule.h"
+#include "mesh/io/config/interlock.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/storage/foreign_data.h"
+#include "mesh/io/system/pg_services.h"
 #include "mesh/io/system/postmaster_pid.h"
 #include "node/pg/restore/pg_restore_confine.h"
 #include "node/pg/state/pg_config.h"
@@ -262,6 +264,23 @@ static bool print_remaining_ident(struct pgconf *c, char *const *arguments, stru
     return good;
 }
 
+/* ---- who else could start the server -------------------------------------------------------------------- */
+
+static bool print_services(struct pgconf *c, char *const *arguments, struct problem *err)
+{
+    struct pg_service found[PG_SERVICES_MAX];
+    (void)c, (void)err;
+    for (int i = 0, n = pg_services_find(found, arguments[0]); i < n; i++)
+        printf("%s %s\n", found[i].is_script ? "script" : "server", found[i].unit);
+    return true;
+}
+
+static bool remove_interlock(struct pgconf *c, char *const *arguments, struct problem *err)
+{
+    (void)c;
+    return interlock_remove(arguments[0], err);
+}
+
 /* FILE REWRITES CHECKS.  An agent of version 0.5, which may outlive its package, omits the last. */
 static bool confine_segment(int n_arguments, char *const *arguments, struct problem *err)
 {
@@ -288,6 +307,8 @@ bool query_answer(const char *query, int n_arguments, char *const *arguments, st
         {"missing", 2, print_missing},                       /* FILE FILE */
         {"removed", 2, print_removed},                       /* FILE FILE */
         {"pid", 1, print_pid},                               /* DATA_DIR */
+        {"services", 1, print_services},                     /* DATA_DIR */
+        {"remove-interlock", 1, remove_interlock},           /* DATA_DIR */
         {"disable", 2, edit_files},                          /* FILE PARAMETER */
         {"enable", 1, edit_files},                           /* FILE */
         {"remaining-settings", 1, print_remaining_settings}, /* DATA_DIR */

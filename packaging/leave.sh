@@ -346,6 +346,7 @@ leave_as_primary() { # node.conf, options of "pgmesh pause"
         stop_member "$cluster"
     fi
     "give_to_$layout"
+    why=$(ask remove-interlock "$data" 2>&1) || fail "could not release \"$data\"" "$why"
     if [ -e "$data/pgmesh.conf" ]; then # The owner's corrections survive a repeated command, because it is gone by then.
         put_configuration
         sync -f "$conf"
@@ -369,6 +370,7 @@ leave_as_other() {
     confirm_leave "Member $member is stopped permanently."
     stop_member 'done'
     [ "$role" = database ] || return 0
+    release_data "$etc/$member/node.conf.left"
     printf 'PostgreSQL is stopped. Its data remains in %s.\n' "$(setting "$etc/$member/node.conf.left" data_dir)"
 }
 

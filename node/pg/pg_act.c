@@ -19,6 +19,7 @@
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/settings/pg_parameters.h"
+#include "node/pg/server/pg_interlock.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/clone/pg_clone_old.h"
 #include "node/pg/bootstrap/pg_roles_repair.h"
@@ -301,6 +302,7 @@ void *pg_act_thread(void *hand)
             continue;
         }
         turn(h);
+        pg_interlock_keep(h);
         bool nothing_runs = h->reached || hand_phase_now(h) == PG_BROKEN; /* of ours */
         if (h->goal.kind == GOAL_SHUTDOWN && nothing_runs) {
             pthread_mutex_lock(&h->lock);

@@ -20,6 +20,7 @@
 #include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/restore/pg_rebuild.h"
 #include "node/pg/settings/pg_standby_limits.h"
+#include "node/pg/server/pg_interlock.h"
 #include "node/pg/server/pg_log.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/server/pg_process.h"
@@ -206,6 +207,7 @@ static enum pg_outcome step_start_primary(struct hand *h)
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, false, &why))
         return hand_fail(h, "%s", why.fact);
     pg_commit_library_prepare(h);
+    pg_interlock_set(h);
 
     /* The guard must be armed before a primary exists.  The lease may have ended during the preparations, so it is
      * checked again. */

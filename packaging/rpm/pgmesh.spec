@@ -194,6 +194,13 @@ fi
 if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl stop 'pgmesh-node@*.service' 'pgmesh-observer@*.service' || :
 fi
+# Without pgmesh, pg_ctl must be able to start the data directories.
+if [ $1 -eq 0 ]; then
+    for conf in /etc/pgmesh/*/node.conf; do
+        data=$(pgmesh-node --config "$conf" --show data_dir 2>/dev/null) && [ -n "$data" ] || continue
+        runuser -u "$(pgmesh-node --config "$conf" --show user)" -- pgmesh-node --query remove-interlock "$data" || :
+    done
+fi
 
 %post witness
 if [ $1 -ge 2 ] && [ -d /run/systemd/system ]; then

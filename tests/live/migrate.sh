@@ -53,7 +53,7 @@ host_make() { # name
         mount -t tmpfs -o mode=755 tmpfs /run
         install -d -o postgres -g postgres -m 2775 /run/postgresql
         mount --bind "$sockets" /run/postgresql
-        rm -rf /var/lib/postgresql/* /etc/postgresql/* /etc/patroni /etc/pgmesh /var/lib/pgmesh
+        rm -rf /etc/systemd/system/*.wants /var/lib/postgresql/* /etc/postgresql/* /etc/patroni /etc/pgmesh /var/lib/pgmesh
         install -d -o postgres -g postgres /var/lib/postgresql /var/lib/postgresql/15 /var/log/postgresql
         chown postgres: "$log" && mount --bind "$log" /var/log/postgresql
         install -d /etc/patroni /etc/pgmesh /var/lib/pgmesh
@@ -62,6 +62,18 @@ host_make() { # name
         echo $!' sh "$root" "$work/root/$1" "$work/$1" "$1" "$work/log/$1-postgresql" $$) || return 1
     [ -z "$cgroup" ] || { mkdir -p "$cgroup/keepers" && echo "$keeper" >"$cgroup/keepers/cgroup.procs"; }
     ln -s "/proc/$keeper/ns" "$work/ns/$1"
+}
+
+# Gives the host the paths of PGDG's rpm packages, made of this machine's programs, and none of Debian's tools.
+lay_out_pgdg() { # name
+    local view=$work/view/$1 major
+    major=$(major_of "$PG_BIN")
+    mkdir "$view/usr" "$view/usr.work"
+    at "$1" sh -euc "mount -t overlay -o lowerdir=/usr,upperdir=$view/usr,workdir=$view/usr.work overlay /usr
+        [ \"\$(stat -f -c %T /usr /var /etc | sort -u)\" = overlayfs ]
+        rm -f /usr/bin/pg_createcluster /usr/bin/pg_ctlcluster /usr/bin/pg_conftool
+        [ -e /usr/pgsql-$major ] || ln -s ${PG_BIN%/*} /usr/pgsql-$major
+        install -d -o postgres -g postgres /var/lib/pgsql /var/lib/pgsql/$major"
 }
 
 # Lets root of each host log in on the others, by address: ssh and scp.
@@ -96,6 +108,11 @@ verb=$1 now=0
 shift
 units=()
 for word in "$@"; do case $word in --now) now=1 ;; -*) ;; *) units+=("${word%.service}") ;; esac; done
+wants=/etc/systemd/system/multi-user.target.wants
+for unit in "${units[@]}"; do
+    [ "$verb" != enable ] || install -D /dev/null "$wants/$unit.service"
+    [ "$verb" != disable ] || rm -f "$wants/$unit.service"
+done
 [ "$verb" != enable ] && [ "$verb" != disable ] || { [ "$now" = 1 ] || exit 0; }
 mkdir -p /run/units
 run() { # unit, user, command...
@@ -150,8 +167,13 @@ for unit in "${units[@]}"; do
                 pgmesh-node@*) pgmesh-guard --reload "$(cat "/run/units/$unit")" || exit ;;
                 *) kill -HUP "$(cat "/run/units/$unit")" ;;
             esac ;;
-        is-active | is-enabled) alive "$unit" || exit 3 ;;
-        show) pgdg_environment "$unit" ;;
+        is-active) alive "$unit" || exit 3 ;;
+        is-enabled) [ -e "$wants/$unit.service" ] || exit 1 ;;
+        show)
+            case $unit in
+                patroni) echo 'ExecStart={ path=/usr/bin/patroni ; argv[]=/usr/bin/patroni /etc/patroni/config.yml }' ;;
+                postgresql-[0-9]*) pgdg_environment "$unit" ;;
+            esac ;;
         daemon-reload | mask | unmask) ;;
         *) echo "systemctl: no $verb here" >&2; exit 1 ;;
     esac

@@ -498,6 +498,7 @@ int command_doctor(struct inspect *x)
         if (*d.config.data_dir != '\0') {
             doctor_kept(&d);
             doctor_debian(&d);
+            doctor_check_starters(&d);
             doctor_postgres(&d);
         }
     } else if (x->from == NULL && (d.status == NULL || !status_host_is(&d.view))) {

@@ -46,6 +46,7 @@ void doctor_disks(struct doctor *d);
 void doctor_kept(struct doctor *d);
 void doctor_list_kept_wal(struct doctor *d);
 void doctor_debian(struct doctor *d);
+void doctor_check_starters(struct doctor *d);
 void doctor_postgres(struct doctor *d);
 /* The judgement alone: `answer` is what PostgreSQL said, {"settings": {...}, "overrides": [...]}. */
 void doctor_settings(struct doctor *d, const json_t *answer);

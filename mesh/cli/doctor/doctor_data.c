@@ -5,8 +5,11 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "mesh/cli/init/adopt_find.h"
+#include "mesh/io/config/interlock.h"
+#include "mesh/io/system/pg_services.h"
 #include "mesh/io/util/listing.h"
 #include "mesh/cli/doctor/doctor.h"
 
@@ -95,6 +98,26 @@ void doctor_debian(struct doctor *d)
                         "delete this data",
                         cluster, d->config.data_dir),
                    text("Run as root: pgmesh-member protect %s", d->config.member));
+}
+
+void doctor_check_starters(struct doctor *d)
+{
+    const char *data = d->config.data_dir;
+    struct pg_service found[PG_SERVICES_MAX];
+
+    for (int i = 0, n = d->is_pod ? 0 : pg_services_find(found, data); i < n; i++)
+        doctor_say(d, "host", FINDING_BAD,
+                   text("the service %s is enabled, and would start %s at boot", found[i].unit, data),
+                   text("Run as root: systemctl disable %s", found[i].unit));
+
+    /* Before its first start by pgmesh and after a permanent pause, the directory is its owner's. */
+    bool is_members = access(text("%s/pgmesh.conf", data), R_OK) == 0 && d->status != NULL &&
+                      !FIELD_FLAG(d->status, paused_permanently);
+    if (is_members && !interlock_is_set(data))
+        doctor_say(
+            d, "host", FINDING_WARN,
+            text("pg_ctl or another service could start %s, and accept writes beside the primary", data),
+            "See \"interlock_failed\" in the member's log. After an upgrade of pgmesh, reload the member.");
 }
 
 /* A pod has only one volume, and its old data stays there until a clone is complete. */

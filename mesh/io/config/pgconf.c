@@ -223,11 +223,20 @@ static void list_file(const struct reading *r, const char *file)
         fprintf(r->files, "%s\n", realpath(file, whole) != NULL ? whole : file);
 }
 
+static bool is_skipped(const struct reading *r, const char *path)
+{
+    size_t n = strlen(path), ending = strlen(PGCONF_INTERLOCK);
+    bool is_interlock = n >= ending && strcmp(path + n - ending, PGCONF_INTERLOCK) == 0;
+    return is_interlock && (r->settings == NULL || !r->settings->reads_interlock);
+}
+
 static bool read_include(const struct reading *r, const char *name, const char *value, const char *file,
                          int depth)
 {
     char path[FILE_PATH_SIZE];
     bool optional = strcmp(name, "include_if_exists") == 0 || (!r->tolerant && r->settings->is_copy);
+    if (is_skipped(r, value))
+        return true;
     if (!pgconf_complete_path(path, file, value))
         return problem_fact(r->err, "\"%s\": the path is too long", value);
     if (optional && access(path, F_OK) != 0) {

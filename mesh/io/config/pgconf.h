@@ -8,6 +8,9 @@
 
 #include "mesh/io/util/file.h"
 
+/* Files whose names end like this hold none of the owner's settings (interlock.h), so they are skipped. */
+#define PGCONF_INTERLOCK "pgmesh.interlock"
+
 enum { PGCONF_NAME_SIZE = 64, PGCONF_VALUE_SIZE = 4096, PGCONF_MAX = 512 };
 
 struct pgconf_setting {
@@ -20,6 +23,7 @@ struct pgconf {
     int n;
     struct pgconf_setting *settings; /* each name once, in the order in which they first came */
     bool is_copy;                    /* it may lie here without what it includes */
+    bool reads_interlock;            /* PGCONF_INTERLOCK is not skipped. */
 };
 
 /* Adds what stands in `file`.  False: it cannot be read, or PostgreSQL would refuse it. */

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
@@ -231,6 +232,7 @@ static bool is_wal(const char *name)
                                          "pgmesh-archived-",
                                          "pgmesh-since-",
                                          "pgmesh-returning.tmp",
+                                         PGCONF_INTERLOCK,
                                          PG_STAMP_FILE};
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         if (strncmp(name, others[i], strlen(others[i])) == 0)

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/config/interlock.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
@@ -92,7 +93,18 @@ static bool move_entries(const char *from, const char *to)
     return listing_close(&entries) && ok;
 }
 
-static bool move_out(const struct pg_dir_copy *c, bool keep)
+/* The operator may start a directory that is kept, to read its data.  If this fails, PostgreSQL's message names the file. */
+static void release_kept(const struct hand *h, const char *old)
+{
+    char path[FILE_PATH_SIZE];
+
+    hand_files_as_postgres(h, true);
+    if (file_path(path, old, INTERLOCK_IN_DATA))
+        unlink(path);
+    hand_files_as_postgres(h, false);
+}
+
+static bool move_out(const struct hand *h, const struct pg_dir_copy *c, bool keep)
 {
     char old[PG_DIR_PATH];
     if (!c->fixed && (rmdir(c->root) == 0 || errno == ENOENT))
@@ -108,16 +120,18 @@ static bool move_out(const struct pg_dir_copy *c, bool keep)
     }
     if (rename(c->root, old) < 0)
         return false;
-    if (keep)
+    if (keep) {
+        release_kept(h, old);
         log_event(LOG_LEVEL_WARNING, "old_data_kept",
                   "the previous data directory contains data that the cluster lacks, and is kept as %s", old);
+    }
     return pg_dir_sync_parent(c->root);
 }
 
 bool pg_swap_move_out(const struct hand *h, const struct data_job *job)
 {
     const struct pg_dir_copy *c = recall_paths(h, job);
-    if (move_out(c, job->keeps_old))
+    if (move_out(h, c, job->keeps_old))
         return true;
     int error = errno;
     pg_dir_unmark_old(c);

@@ -90,7 +90,7 @@ expect 'a tablespace that would be written over' tried 'which is in use' --from 
 expect 'the backup is as it was' [ "$(backed_up)" = "$kept" ]
 expect 'a command that fails' tried 'restore_from exited with status 3: there is no such backup' --from 'echo there is no such backup; exit 3' --to latest
 expect 'nothing has changed for the data' unchanged
-running() { as_postgres "$PG_BIN/pg_ctl" -s -w -D "$work/db1/data" -l "$work/db1/other.log" -o "-c listen_addresses= -c unix_socket_directories=$work/db1" "$1"; }
+running() { as_postgres "$PG_BIN/pg_ctl" -s -w -D "$work/db1/data" -l "$work/db1/other.log" -o "-c hba_file=$work/db1/data/pg_hba.conf -c listen_addresses= -c unix_socket_directories=$work/db1" "$1"; }
 must 'another service runs PostgreSQL on the directory' running start
 expect 'it is left alone' tried 'is using the data directory' "${from[@]}" --to "$moment"
 must 'it still runs' running stop

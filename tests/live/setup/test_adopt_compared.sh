@@ -126,3 +126,7 @@ expect 'each server keeps its own value' eval 'shows db1 work_mem 5MB && shows d
 expect 'and its restore_command' eval 'shows db2 restore_command "false db2" && shows db3 restore_command "false db3"'
 expect 'a delayed standby stays delayed' shows db3 recovery_min_apply_delay 1s
 expect 'a typed option takes precedence' shows db3 cluster_name typed
+
+at db2 systemctl stop pgmesh-node@db2
+as_owner db2 "$PG_BIN/pg_ctl" -s -D "$outside" -l "$outside/by-hand.log" start 2>/dev/null || :
+expect 'the former configuration file starts no server' at db2 grep -q 'pgmesh manages this data directory' "$outside/by-hand.log"

@@ -18,16 +18,8 @@ usual=/var/lib/pgsql/$major/data other=/var/lib/pgsql/orders service=postgresql-
 on() { logged commands.txt at "$1" sh -euc "$2"; } # host, commands
 value() { [ "$(sql "$1" "$2" 2>/dev/null)" = "$3" ]; } # host, query, result
 refuses() { not on "$1" "pgmesh-member $2" && tail -n 5 "$work/log/commands.txt" | grep -qF -- "$3"; } # host, arguments, reason
-lay_out() { # host
-    mkdir "$work/view/$1/usr" "$work/view/$1/usr.work"
-    on "$1" "mount -t overlay -o lowerdir=/usr,upperdir=$work/view/$1/usr,workdir=$work/view/$1/usr.work overlay /usr
-        [ \"\$(stat -f -c %T /usr /var /etc | sort -u)\" = overlayfs ]
-        rm -f /usr/bin/pg_createcluster /usr/bin/pg_ctlcluster /usr/bin/pg_conftool
-        [ -e /usr/pgsql-$major ] || ln -s ${PG_BIN%/*} /usr/pgsql-$major
-        install -d -o postgres -g postgres /var/lib/pgsql /var/lib/pgsql/$major"
-}
 
-must "the hosts have PGDG's layout" eval 'lay_out db1 && lay_out db2'
+must "the hosts have PGDG's layout" eval 'lay_out_pgdg db1 && lay_out_pgdg db2'
 must 'the cluster is created' on db1 "
     pgmesh init --open-root-key --cluster orders --out orders --member db1,database,fra,10.0.1.1,data=$usual \
         --member db2,database,ams,10.0.2.1,data=$other --member wit1,witness,lux,10.0.3.1
