@@ -199,11 +199,13 @@ struct ladder_process {
     bool root;   /* a postgres whose parent is not one: the postmaster, or an orphan */
     bool stopped;
 };
-/* The guard is one thread; in the agent only the hand's worker fences. */
-static struct {
+struct ladder {
     int n;
     struct ladder_process p[LADDER_MAX];
-} ladder;
+};
+/* The guard is one thread; in the agent only the hand's worker fences, apart from fence_kill_foreign(). */
+static struct ladder own_ladder, foreign_ladder;
+static _Thread_local struct ladder *ladder = &own_ladder;
 
 static bool runs_postgres(pid_t pid, const struct stat *data_dir)
 {
@@ -226,9 +228,9 @@ static bool read_stat(pid_t pid, struct ladder_process *p)
 
 static struct ladder_process *ladder_find(pid_t pid)
 {
-    for (int i = 0; i < ladder.n; i++)
-        if (ladder.p[i].pid == pid)
-            return &ladder.p[i];
+    for (int i = 0; i < ladder->n; i++)
+        if (ladder->p[i].pid == pid)
+            return &ladder->p[i];
     return NULL;
 }
 
@@ -236,24 +238,24 @@ static struct ladder_process *ladder_find(pid_t pid)
 static int ladder_scan(const struct fence *f)
 {
     struct stat data_dir;
-    ladder.n = 0;
+    ladder->n = 0;
     DIR *proc = procfs_identify(f->data_dir, &data_dir) ? opendir("/proc") : NULL;
     if (!proc)
         return 0;
-    for (struct dirent *d; (d = readdir(proc)) && ladder.n < LADDER_MAX;) {
+    for (struct dirent *d; (d = readdir(proc)) && ladder->n < LADDER_MAX;) {
         pid_t pid = atoi(d->d_name);
-        if (pid <= 1 || !read_stat(pid, &ladder.p[ladder.n]))
+        if (pid <= 1 || !read_stat(pid, &ladder->p[ladder->n]))
             continue;
-        ladder.p[ladder.n].inside = runs_postgres(pid, &data_dir);
-        ladder.n++;
+        ladder->p[ladder->n].inside = runs_postgres(pid, &data_dir);
+        ladder->n++;
     }
     closedir(proc);
     int inside = 0;
     for (bool grew = true; grew;) { /* what they started (archive_command and the like) is theirs */
         grew = false;
         inside = 0;
-        for (int i = 0; i < ladder.n; i++) {
-            struct ladder_process *p = &ladder.p[i], *parent = ladder_find(p->parent);
+        for (int i = 0; i < ladder->n; i++) {
+            struct ladder_process *p = &ladder->p[i], *parent = ladder_find(p->parent);
             bool below = parent && parent->inside;
             if (!p->inside && below)
                 p->inside = grew = true;
@@ -266,15 +268,15 @@ static int ladder_scan(const struct fence *f)
 
 static void ladder_signal(int signal, bool roots, bool others)
 {
-    for (int i = 0; i < ladder.n; i++)
-        if (ladder.p[i].inside && (ladder.p[i].root ? roots : others))
-            kill(ladder.p[i].pid, signal);
+    for (int i = 0; i < ladder->n; i++)
+        if (ladder->p[i].inside && (ladder->p[i].root ? roots : others))
+            kill(ladder->p[i].pid, signal);
 }
 
 static bool ladder_all_stopped(void)
 {
-    for (int i = 0; i < ladder.n; i++)
-        if (ladder.p[i].inside && !ladder.p[i].stopped)
+    for (int i = 0; i < ladder->n; i++)
+        if (ladder->p[i].inside && !ladder->p[i].stopped)
             return false;
     return true;
 }
@@ -357,6 +359,16 @@ bool fence_kill_started(const struct fence *f, int postmaster, int wait_ms)
     return poll(&ended, 1, wait_ms) > 0 && fence_kill(f, wait_ms);
 }
 
+bool fence_kill_foreign(const char *data_dir, int wait_ms)
+{
+    struct fence f;
+    fence_attach(&f, "", data_dir);
+    ladder = &foreign_ladder;
+    bool is_empty = ladder_kill(&f, wait_ms);
+    ladder = &own_ladder;
+    return is_empty;
+}
+
 bool fence_is_empty(const struct fence *f)
 {
     if (f->cgroup[0])
@@ -386,9 +398,9 @@ int fence_list(const struct fence *f, pid_t *pids, int max)
     int n = 0;
     if (!f->cgroup[0]) {
         ladder_scan(f);
-        for (int i = 0; i < ladder.n && n < max; i++)
-            if (ladder.p[i].inside)
-                pids[n++] = ladder.p[i].pid;
+        for (int i = 0; i < ladder->n && n < max; i++)
+            if (ladder->p[i].inside)
+                pids[n++] = ladder->p[i].pid;
         return n;
     }
     FILE *procs = cgroup_procs(f);

@@ -45,6 +45,9 @@ bool fence_thaw(const struct fence *f);
 bool fence_kill(const struct fence *f, int wait_ms);
 /* The same, for a caller that has a pidfd of the postmaster, or -1.  One that has only just been forked is not inside yet. */
 bool fence_kill_started(const struct fence *f, int postmaster, int wait_ms);
+/* Kills every PostgreSQL process that works in the directory, in any cgroup.  One thread may call this while another uses a
+ * fence. */
+bool fence_kill_foreign(const char *data_dir, int wait_ms);
 
 /* Is any process inside? */
 bool fence_is_empty(const struct fence *f);

@@ -15,6 +15,7 @@
 #include "node/pg/follow/pg_follow.h"
 #include "node/pg/pg_datadir_watch.h"
 #include "node/pg/pg_perform.h"
+#include "node/pg/pg_server_watch.h"
 #include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/settings/pg_standby_limits.h"
@@ -171,9 +172,6 @@ static void idle(struct hand *h, enum pg_state state)
         pg_slots_named_keep(h);
         pg_retain_wal_of_leaf(h);
         pg_contents_check(h);
-        hand_set_finding(h, PREFLIGHT_OLD_DATA_KEPT,
-                         pg_old_data_has_unmarked(h, hand_has_finding(h, PREFLIGHT_OLD_DATA_KEPT)));
-        hand_set_finding(h, PREFLIGHT_RESTORED_COPY, !pg_restore_beside_check(h, NULL));
         pg_upgrade_bundle_expire(h);
         if (state == STATE_RECOVERY)
             pg_upgrade_bundle_offer_keeping(h);
@@ -232,12 +230,15 @@ static void review_directory(struct hand *h)
         pg_data_store_again(h);
     if (hand_phase_now(h) == PG_BROKEN && !pg_process_foreign(h) && !pg_record_get(h->config->state_dir).is_torn)
         pg_process_find(h);
+    hand_set_finding(h, PREFLIGHT_OLD_DATA_KEPT,
+                     pg_old_data_has_unmarked(h, hand_has_finding(h, PREFLIGHT_OLD_DATA_KEPT)));
+    hand_set_finding(h, PREFLIGHT_RESTORED_COPY, !pg_restore_beside_check(h, NULL));
 }
 
 static void turn(struct hand *h)
 {
     review_directory(h);
-    if (pg_follow_step(h) || !pg_datadir_check(h))
+    if (!pg_server_watch_check(h) || pg_follow_step(h) || !pg_datadir_check(h))
         return;
     enum pg_state state = state_now(h);
     if (state == STATE_DOWN) {

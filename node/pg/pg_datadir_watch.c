@@ -11,6 +11,7 @@
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/pg_data_goal.h"
+#include "node/pg/pg_server_watch.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/datadir/pg_stamp.h"
@@ -21,6 +22,8 @@
 enum { STAMP_REST_FACTOR = 5, STAMP_REST_MAX_MS = 5000 };
 enum {
     TICK_MS = 250,
+    /* A foreign standby may be promoted at any moment. */
+    FOREIGN_TICK_MS = 20,
     /* Each stamp costs flushes, but a copy that was made since the last one cannot be recognized. */
     STAMP_MS = 1000,
     LOOK_MS = 500,
@@ -130,6 +133,17 @@ void pg_datadir_stamp(struct hand *h)
     pthread_mutex_unlock(&stamping);
 }
 
+enum pg_datadir_use pg_datadir_find_use(struct hand *h)
+{
+    pthread_mutex_lock(&stamping);
+    struct pg_stamp_finding f = pg_stamp_check(h);
+    pthread_mutex_unlock(&stamping);
+
+    if (f.dir == 0)
+        return DATADIR_NEVER_USED;
+    return f.stale || f.unknown ? DATADIR_USED : DATADIR_STAMPED;
+}
+
 struct last_stamp {
     dir_id dir;
     lsn_t lsn;
@@ -186,9 +200,10 @@ static void *write_stamps(void *hand)
     struct wal_role role = {0};
     struct pollfd end = {.fd = h->end, .events = POLLIN};
     while (!atomic_load(&h->closing)) {
+        int tick_ms = pg_server_watch_foreign(h) ? FOREIGN_TICK_MS : TICK_MS;
         stamp_if_due(h, &last);
         pg_wal_trust_note_role(h, &role);
-        if (poll(&end, 1, TICK_MS) > 0)
+        if (poll(&end, 1, tick_ms) > 0)
             poll(NULL, 0, WAIT_MS); /* The agent is stopping; keep writing stamps until PostgreSQL exits. */
     }
     last.at = instant_never();

@@ -91,9 +91,14 @@ static void log_as_owner(struct hand *h)
  * because a failover needs no session. */
 static bool is_up_without_sessions(struct hand *h, enum pg_conn_trouble trouble)
 {
-    if (trouble == PG_CONN_STARTING)
-        return pg_consistency_is_reached(h);
-    return pg_process_is_ready(h); /* The server may be up although a catalog lock blocks every session. */
+    /* The server may be up although a catalog lock blocks every session. */
+    if (trouble != PG_CONN_STARTING)
+        return pg_process_is_ready(h);
+
+    enum pg_consistency found = pg_consistency_examine(h);
+    h->watch.is_backup = found == CONSISTENCY_LACKS_BACKUP_WAL;
+    h->watch.lacks_wal = h->watch.is_backup || found == CONSISTENCY_LACKS_WAL;
+    return found == CONSISTENCY_REACHED;
 }
 
 /* Polls a starting server, and records whether it is a primary or a standby once it answers. */
@@ -131,7 +136,6 @@ static enum pg_outcome step_wait(struct hand *h)
     /* A refused login also shows that the server is up.  Our role may not exist yet. */
     bool answers = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || trouble == PG_CONN_LOCKED;
     if (answers || (standby && is_up_without_sessions(h, trouble))) {
-        hand_set_finding(h, PREFLIGHT_ROLES, false);
         h->stillborn = 0;
         h->start_failed = false;
         log_as_owner(h);
@@ -274,13 +278,8 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
                                 .upstream = sealed ? NULL : hand_member(h, h->goal.upstream)};
 
     pid_t foreign = pg_process_foreign(h);
-    if (foreign && !pg_process_adopts(h)) {
-        problem_fact(&why, "process %d, which pgmesh did not start, is using the data directory",
-                     (int)foreign);
-        return hand_fail_on_host(h, why.fact);
-    }
-    if (foreign)
-        return pg_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
+    if (foreign) /* Outside an adoption, pg_server_watch_check() deals with it. */
+        return pg_process_adopts(h) && pg_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
 
     /* Delay the start until this host has checked newly set cluster-wide parameters, or the server might need another
      * restart at once.  An election may be waiting for a sealed server, so that waits only at a new member's first start,

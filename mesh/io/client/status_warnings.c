@@ -295,6 +295,9 @@ const char *status_warnings_explain_wait(const struct view *v, const struct view
     const struct view_member *recovering = find_recovering(v);
     if (recovering == NULL || e->who != NULL || !view_quorum(v))
         return NULL;
+    if (*recovering->trouble != '\0')
+        return text("%s is not accepting writes. %s has the data, but has not come up: %s.", v->primary,
+                    recovering->name, recovering->trouble);
     return text(
         "%s is not accepting writes. Wait for %s, which has the data and is starting or recovering.%s",
         v->primary, recovering->name, v->paused ? " Automatic failover is paused." : "");

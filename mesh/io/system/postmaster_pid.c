@@ -39,6 +39,7 @@ bool postmaster_pid_read_from(int fd, struct postmaster_pid *out)
         case LINE_PORT: out->port = (uint16_t)parse_number(line, 1, UINT16_MAX); break;
         case LINE_SOCKET: snprintf(out->socket_directory, sizeof out->socket_directory, "%s", line); break;
         case LINE_STATUS:
+            out->has_status = line[0] != '\0';
             out->ready = strncmp(line, "ready", strlen("ready")) == 0;
             out->stopping = strncmp(line, "stopping", strlen("stopping")) == 0;
             break;

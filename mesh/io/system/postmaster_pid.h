@@ -13,8 +13,9 @@ struct postmaster_pid {
     pid_t pid;
     uint16_t port;
     char socket_directory[PATH_MAX];
-    bool ready;    /* The server accepts connections. */
-    bool stopping; /* The postmaster was asked to shut down, in any mode. */
+    bool has_status; /* The postmaster has accepted its configuration, and may have touched the data. */
+    bool ready;      /* The server accepts connections. */
+    bool stopping;   /* The postmaster was asked to shut down, in any mode. */
 };
 
 /* Returns false unless the file names a postmaster.  It is safe for root to call on another user's directory: it follows

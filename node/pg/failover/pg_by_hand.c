@@ -8,6 +8,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_recall.h"
+#include "node/pg/wal/pg_wal_trust.h"
 
 enum { KILL_WAIT_MS = 2000 };
 
@@ -27,13 +28,28 @@ void pg_by_hand_observe(struct hand *h, pid_t postmaster)
 
 /* pgmesh removes the upstream from pgmesh.conf before it promotes a server or starts a primary.  A primary
  * whose file still has one was promoted by someone else. */
-void pg_by_hand_review(struct hand *h)
+static bool has_upstream(struct hand *h)
 {
     char *text = pg_config_read_file(h, "pgmesh.conf", NULL);
-    if (text && strstr(text, "\nprimary_conninfo = 'user=pgmesh_replication ") &&
-        strstr(text, "\nsynchronous_standby_names = 'ANY 1 (\"" PG_NOBODY))
-        h->seen_promoted = h->postmaster;
+    bool has = text && strstr(text, "\nprimary_conninfo = 'user=pgmesh_replication ") &&
+               strstr(text, "\nsynchronous_standby_names = 'ANY 1 (\"" PG_NOBODY);
     free(text);
+    return has;
+}
+
+void pg_by_hand_review(struct hand *h)
+{
+    if (has_upstream(h))
+        h->seen_promoted = h->postmaster;
+}
+
+/* A standby that ran alone has kept its timeline, and pg_wal_trust.h deals with it. */
+void pg_by_hand_review_stopped(struct hand *h)
+{
+    struct pg_control control;
+    if (has_upstream(h) && pg_process_control(h, &control, NULL) && !control.standby &&
+        !pg_process_has_file(h, "backup_label") && !pg_wal_trust_ran_alone(h, &control))
+        pg_recall_set_trust(h, hand_sample(h).distrusted, true);
 }
 
 static void fence_promoted(struct hand *h)

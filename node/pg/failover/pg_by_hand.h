@@ -18,6 +18,8 @@ void pg_by_hand_observe(struct hand *h, pid_t postmaster);
 /* Detects a promotion that happened while no agent ran.  The worker calls this when a server first answers as
  * a primary. */
 void pg_by_hand_review(struct hand *h);
+/* Detects that a server which pgmesh did not start was promoted.  The worker calls this when that server has ended. */
+void pg_by_hand_review_stopped(struct hand *h);
 /* Kills a server that was found promoted, and trusts its directory again once it is elected.  The worker
  * thread calls this before each step. */
 void pg_by_hand_fence(struct hand *h);

@@ -85,27 +85,26 @@ static lsn_t read_backup_label(struct hand *h)
     return redo;
 }
 
-/* Tells whether pg_wal has all the WAL that the standby needs to become consistent.  Idle replay does not prove that,
- * because replay also sleeps when such WAL is missing, as after a clone or a rewind. */
-static bool has_wal_for_consistency(struct hand *h)
+/* Idle replay does not prove consistency, because replay also sleeps when WAL is missing, as after a clone or a rewind. */
+enum pg_consistency pg_consistency_examine(struct hand *h)
 {
     struct pg_control control;
-    if (read_backup_label(h) || !pg_process_control(h, &control, NULL) || !control.standby ||
-        control.in_backup)
-        return false;
-    struct wal_reader *r = wal_reader_open(h->config->data_dir, control.timeline);
-    if (!r)
-        return false;
-    bool has = wal_reader_is_current(r, control.lsn - 1) &&
-               wal_reader_walk_from_redo(r, control.redo, control.lsn) >= control.lsn;
-    wal_reader_close(r);
-    return has;
-}
+    if (hand_ms_since(h->phase_since) < USUAL_START_MS || !replay_is_idle(h) ||
+        pg_consistency_find_command(h))
+        return CONSISTENCY_OPEN;
 
-bool pg_consistency_is_reached(struct hand *h)
-{
-    return hand_ms_since(h->phase_since) >= USUAL_START_MS && replay_is_idle(h) &&
-           !pg_consistency_find_command(h) && has_wal_for_consistency(h);
+    if (read_backup_label(h))
+        return CONSISTENCY_LACKS_BACKUP_WAL;
+    if (!pg_process_control(h, &control, NULL) || !control.standby)
+        return CONSISTENCY_OPEN;
+    if (control.in_backup)
+        return CONSISTENCY_LACKS_BACKUP_WAL;
+
+    struct wal_reader *r = wal_reader_open(h->config->data_dir, control.timeline);
+    bool has_wal = r != NULL && wal_reader_is_current(r, control.lsn - 1) &&
+                   wal_reader_walk_from_redo(r, control.redo, control.lsn) >= control.lsn;
+    wal_reader_close(r);
+    return has_wal ? CONSISTENCY_REACHED : CONSISTENCY_LACKS_WAL;
 }
 
 lsn_t pg_consistency_find_awaited(struct hand *h, const struct pg_control *control, lsn_t known)

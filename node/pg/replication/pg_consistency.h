@@ -14,9 +14,16 @@
 struct hand;
 struct pg_control;
 
-/* Tells whether the starting standby has replayed all its WAL, and whether that makes it consistent.  This
+enum pg_consistency {
+    CONSISTENCY_OPEN, /* Replay is still working. */
+    CONSISTENCY_REACHED,
+    CONSISTENCY_LACKS_WAL,
+    CONSISTENCY_LACKS_BACKUP_WAL
+};
+
+/* Finds out whether the starting standby has replayed all its WAL, and whether that makes it consistent.  This
  * blocks the worker for up to half a second. */
-bool pg_consistency_is_reached(struct hand *h);
+enum pg_consistency pg_consistency_examine(struct hand *h);
 /* Returns the restore_command for which replay is waiting, or 0. */
 pid_t pg_consistency_find_command(struct hand *h);
 /* Returns the position at which the starting standby waits for more WAL, or 0 if it is not known to wait.  `known` is an

@@ -26,14 +26,19 @@ static bool is_under_guard(const struct fence *fence, pid_t pid)
     return getppid() != 1 && procfs_read_stat(pid, &s) && s.parent == getppid();
 }
 
-/* The command line rules out the temporary servers of an upgrade or a restore, which run under the guard too. */
-bool pg_origin_is_agent(const struct fence *fence, pid_t pid)
+bool pg_origin_has_our_settings(const struct fence *fence, pid_t pid)
 {
     char wanted[FENCE_PATH + 32], line[4096];
     snprintf(wanted, sizeof wanted, "config_file=%s/pgmesh.conf", fence->data_dir);
     size_t n = procfs_read(pid, "cmdline", line, sizeof line);
     for (size_t i = 0; i < n; i += strlen(line + i) + 1)
         if (strcmp(line + i, wanted) == 0)
-            return is_under_guard(fence, pid);
+            return true;
     return false;
+}
+
+/* The command line rules out the temporary servers of an upgrade or a restore, which run under the guard too. */
+bool pg_origin_is_agent(const struct fence *fence, pid_t pid)
+{
+    return pg_origin_has_our_settings(fence, pid) && is_under_guard(fence, pid);
 }

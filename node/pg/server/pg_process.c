@@ -22,6 +22,7 @@
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
 #include "mesh/io/util/lsn.h"
+#include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_exit.h"
 #include "node/pg/server/pg_archive_mark.h"
@@ -202,6 +203,22 @@ bool pg_process_is_ready(struct hand *h)
            postmaster_pid_read(h->config->data_dir, &file) && file.ready;
 }
 
+void pg_process_observe(struct hand *h, pid_t postmaster, struct pg_sight *sight)
+{
+    struct postmaster_pid file;
+    if (!postmaster_pid_read(h->config->data_dir, &file) || file.pid != postmaster || !file.has_status)
+        sight->status = STATUS_NONE;
+    else if (file.stopping)
+        sight->status = STATUS_STOPPING;
+    else
+        sight->status = file.ready ? STATUS_READY : STATUS_STARTING;
+    sight->has_standby_signal = pg_process_has_signal_file(h);
+    sight->has_promote_file = sight->is_foreign && pg_process_has_file(h, "promote");
+}
+
+/* Held from the fork of a postmaster until h->postmaster names it, so that no other thread takes it for a foreign one. */
+static pthread_mutex_t forking = PTHREAD_MUTEX_INITIALIZER;
+
 static bool is_ours(struct hand *h, pid_t pid)
 {
     char noted[PG_ORIGIN_NOTE_SIZE], text[PG_ORIGIN_NOTE_SIZE];
@@ -211,8 +228,12 @@ static bool is_ours(struct hand *h, pid_t pid)
 
 pid_t pg_process_foreign(struct hand *h)
 {
-    pid_t pid = h->postmaster ? 0 : pg_process_server(h);
-    return pid && !is_ours(h, pid) ? pid : 0;
+    pid_t pid = pg_process_server(h);
+    pthread_mutex_lock(&forking);
+    bool is_known = pid == h->postmaster;
+    pthread_mutex_unlock(&forking);
+    /* Our own may have exited meanwhile, and would then not be recognized. */
+    return pid && !is_known && !is_ours(h, pid) && pg_process_server(h) == pid ? pid : 0;
 }
 
 bool pg_process_adopts(struct hand *h)
@@ -260,11 +281,14 @@ static void take_over(struct hand *h, pid_t pid)
 {
     h->postmaster = pid;
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
-    h->started_primary = !pg_process_has_signal_file(h);
     struct pg_control control;
+    bool is_known = pg_process_control(h, &control, NULL);
+    struct pg_sight sight = {.is_in_production = is_known && !control.standby};
+    pg_process_observe(h, pid, &sight);
+    h->started_primary = pg_sight_may_write(&sight);
     if (h->started_primary)
         pg_drain_resume_sessions(h);
-    else if (pg_process_control(h, &control, NULL))
+    if (is_known)
         h->segment_bytes = control.segment_bytes;
     struct pg_data_id id = h->data_id;
     pg_restores_read_id(h->config->data_dir, &id);
@@ -299,9 +323,31 @@ lsn_t pg_process_recall_wal_end(struct hand *h, const struct pg_control *c)
     return !c->clean && !c->standby && unchanged && e.end ? e.end : c->lsn;
 }
 
+#define FOREIGN_TEXT "which pgmesh did not start, is using the data directory"
+
+/* Call this with the lock held. */
+static void describe_foreign(struct hand *h, pid_t pid, bool is_spared)
+{
+    char *detail = h->sample.detail;
+    const char *text = atomic_load(&h->foreign.text);
+    struct text t = {detail, sizeof h->sample.detail, 0};
+
+    h->foreign.reported = pid;
+    if (pid == 0) {
+        if (strstr(detail, FOREIGN_TEXT))
+            detail[0] = '\0';
+        return;
+    }
+    text_put(&t, "process %d, " FOREIGN_TEXT, (int)pid);
+    if (text && text[0])
+        text_put(&t, ", and %s", text);
+    if (text && text[0] && is_spared)
+        text_put(&t, ": run \"pg_ctl stop -D %.110s\"", h->config->data_dir);
+}
+
 void pg_process_look(struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
+    char path[FILE_PATH_SIZE], stamp[128];
     struct problem why = {0};
     struct pg_control control;
     bool named = hand_path(path, h->config->data_dir, "global/pg_control");
@@ -335,7 +381,13 @@ void pg_process_look(struct hand *h)
     struct data_record record;
     bool is_damaged = pg_record_read(h->config->state_dir, &record) == RECORD_DAMAGED;
     bool torn = present && record.is_torn;
-    hand_phase(h, (foreign && !pg_process_adopts(h)) || torn ? PG_BROKEN : present ? PG_DOWN : PG_ABSENT);
+    /* A foreign server that is about to be ended (pg_server_watch.h) is no reason for a primary to give up its term. */
+    bool is_spared =
+        foreign && (foreign == atomic_load(&h->foreign.spared) || !pg_process_noted(h, "stamp", stamp, sizeof stamp));
+    if (foreign && !pg_process_adopts(h))
+        hand_phase(h, is_spared ? PG_BROKEN : PG_STOPPING);
+    else
+        hand_phase(h, torn ? PG_BROKEN : present ? PG_DOWN : PG_ABSENT);
     hand_edit(h);
     s->confirmed_dead = !foreign || pg_process_adopts(h); /* of ours */
     if (torn)
@@ -343,9 +395,7 @@ void pg_process_look(struct hand *h)
     else if (present && !known)
         snprintf(s->detail, sizeof s->detail, "could not start PostgreSQL: %s", why.fact);
     s->clean = known && control.clean;
-    if (foreign)
-        snprintf(s->detail, sizeof s->detail,
-                 "process %d, which pgmesh did not start, is using the data directory", (int)foreign);
+    describe_foreign(h, foreign, is_spared);
     hand_post(h);
 }
 
@@ -380,9 +430,10 @@ static void postmaster_child(struct hand *h, pid_t parent, int fence_fd, int log
     snprintf(program, sizeof program, "%s/postgres", bin);
     snprintf(conf, sizeof conf, "config_file=%s/pgmesh.conf", h->config->data_dir);
     pg_run_data_directory(data, h->config->data_dir);
-    char *argv[7 + 2 * LEAST_COUNT + 1] = {program, "-D", (char *)h->config->data_dir, data, "-c", conf,
-                                           h->preload[0] ? h->preload : NULL};
-    for (int i = 0, n = h->preload[0] ? 7 : 6; i < LEAST_COUNT; i++)
+    /* No file can override hot_standby here, not even one that postgresql.auto.conf includes. */
+    char *argv[8 + 2 * LEAST_COUNT + 1] = {program, "-D", (char *)h->config->data_dir, data, "-c", conf,
+                                           "--hot_standby=on", h->preload[0] ? h->preload : NULL};
+    for (int i = 0, n = h->preload[0] ? 8 : 7; i < LEAST_COUNT; i++)
         if (pg_config_least(least[i], sizeof least[i], &h->conf, (enum pg_least)i)) {
             argv[n++] = "-c";
             argv[n++] = least[i];
@@ -461,8 +512,12 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     if (!primary || !h->setup.page || !atomic_load(&h->setup.page->frozen)) /* Only a lease may undo the guard's freeze. */
         fence_thaw(&h->setup.fence);
     int log_fd = pg_log_open(h); /* what its parameters do not send elsewhere */
+    pthread_mutex_lock(&forking);
     pid_t pid = fork_postmaster(h, fence_fd, log_fd);
     int failure = errno;
+    if (pid > 0)
+        h->postmaster = pid;
+    pthread_mutex_unlock(&forking);
     h->preload[0] = '\0';
     /* The child enters the cgroup by itself, but a kill that came before it did would find the cgroup empty and miss it. */
     if (fence_fd >= 0 && pid > 0)
@@ -471,7 +526,6 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     file_close(log_fd);
     if (pid < 0)
         return problem_fact(err, "could not fork: %s", strerror(failure));
-    h->postmaster = pid;
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     h->started_primary = primary;
     if (!pg_process_note(h, "postmaster", pg_origin_format_note(text, pid)))

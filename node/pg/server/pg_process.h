@@ -7,6 +7,7 @@
 
 #include "mesh/io/util/problem.h"
 #include "mesh/wire/pg.h"
+#include "node/pg/plan/pg_sight.h"
 
 struct hand;
 
@@ -51,7 +52,9 @@ lsn_t pg_process_recall_wal_end(struct hand *h, const struct pg_control *c);
 pid_t pg_process_server(struct hand *h);
 /* Does our postmaster say in postmaster.pid that it accepts connections? */
 bool pg_process_is_ready(struct hand *h);
-/* The live postmaster, if we did not start it. */
+/* Sets the status of that postmaster in *sight, and which signal files the directory has. */
+void pg_process_observe(struct hand *h, pid_t postmaster, struct pg_sight *sight);
+/* The live postmaster, if we did not start it.  Any thread may ask. */
 pid_t pg_process_foreign(struct hand *h);
 /* May it be stopped?  Once in a member's life, when it is to adopt what it finds. */
 bool pg_process_adopts(struct hand *h);

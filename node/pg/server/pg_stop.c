@@ -171,6 +171,9 @@ static struct {
     bool is_complete;          /* The list has all senders. */
     bool cascades;             /* the successor gets its WAL through another standby */
     bool sent_away, cut_short; /* told */
+    bool is_taken_over;        /* Somebody else has requested it. */
+    uint64_t work;             /* the bytes that its processes had read and written at `worked_at` */
+    instant worked_at;
     instant done_at;           /* when pg_control was seen to say "shut down"; never: not yet */
     instant archived_at;       /* when the archiver was last seen after that */
 } stop;
@@ -189,13 +192,13 @@ static member_id receiver_of(const struct hand *h, const char *application)
 static void forget_stop(struct hand *h)
 {
     stop.n = 0;
-    stop.sent_away = stop.cut_short = false;
+    stop.sent_away = stop.cut_short = stop.is_taken_over = false;
     stop.done_at = stop.archived_at = h->stop_slow = instant_never();
 }
 
-/* A foreign server may not admit us, so its senders are found by their titles.  None is needed, because the same server
- * starts again with all its WAL. */
-static void note_foreign_senders(struct hand *h)
+/* Finds the senders of a server that may not admit us.  Their titles tell a member's from others, but not whose it is.  A server
+ * that is adopted has none that is needed, because it starts again with all its WAL. */
+static void note_senders_by_title(struct hand *h)
 {
     static pid_t pids[LEFT_MAX]; /* the worker's alone */
     struct left one;
@@ -205,7 +208,9 @@ static void note_foreign_senders(struct hand *h)
     stop.is_complete = true;
     for (int i = 0; i < n && stop.n < SENDERS_MAX; i++)
         if (look_at(pids[i], &one) && is_called(one.title, "walsender"))
-            stop.senders[stop.n++] = (struct sender){.pid = one.pid, .to = MEMBER_NONE};
+            stop.senders[stop.n++] = (struct sender){
+                .pid = one.pid,
+                .to = !foreign && is_called(one.title, "walsender pgmesh_replication ") ? h->setup.self : MEMBER_NONE};
 }
 
 static void note_senders(struct hand *h)
@@ -226,7 +231,7 @@ static void note_senders(struct hand *h)
 /* MEMBER_NONE: all standbys.  Any of them may be the feeder of a successor that has no walsender here. */
 static member_id find_awaited(const struct hand *h)
 {
-    return stop.cascades ? MEMBER_NONE : h->goal.upstream;
+    return stop.cascades || stop.is_taken_over ? MEMBER_NONE : h->goal.upstream;
 }
 
 static bool is_there(const struct hand *h, const struct sender *s)
@@ -348,7 +353,7 @@ static void cut_short(struct hand *h)
         log_event(
             LOG_LEVEL_WARNING, "stop_cut_short",
             "PostgreSQL has shut down%s: killing remaining process %d (%s)",
-            stop.is_complete && !foreign ? " and the next primary has all WAL" : "",
+            stop.is_complete && !foreign && !stop.is_taken_over ? " and the next primary has all WAL" : "",
             (int)l.pid, l.title);
     stop.cut_short = true;
     if (foreign)
@@ -372,8 +377,8 @@ static bool is_postmaster_alone(struct hand *h)
 static bool report_early(struct hand *h)
 {
     struct pollfd server = {.fd = h->postmaster_fd, .events = POLLIN};
-    if (h->goal.upstream == MEMBER_NONE || !is_postmaster_alone(h) || poll(&server, 1, EXIT_MS) != 0 ||
-        !is_shut_down(h))
+    if (h->goal.upstream == MEMBER_NONE || stop.is_taken_over || !is_postmaster_alone(h) ||
+        poll(&server, 1, EXIT_MS) != 0 || !is_shut_down(h))
         return false;
     fence_page_disarm(h->setup.page, h->setup.bell); /* The release of the term would make the guard freeze it. */
     pg_process_look(h);
@@ -382,10 +387,8 @@ static bool report_early(struct hand *h)
     return true;
 }
 
-static void begin(struct hand *h)
+static void request_stop(struct hand *h)
 {
-    forget_stop(h);
-    note_senders(h);
     hand_phase(h, PG_STOPPING);
     pg_conn_cache_forget(h);
     kill(h->postmaster, SIGINT);
@@ -429,13 +432,58 @@ enum pg_outcome pg_stop_cleanly(struct hand *h)
             pg_drain_transactions(h);
         if (atomic_load(&h->interrupt))
             return OUTCOME_AGAIN;
-        begin(h);
+        forget_stop(h);
+        note_senders(h);
+        request_stop(h);
     } else {
         go_on(h);
     }
     if (h->postmaster)
         hand_wait(h, h->postmaster_fd, POLLIN, TICK_MS);
     return OUTCOME_AGAIN;
+}
+
+/* ---- a stop that somebody else has requested ---- */
+
+void pg_stop_take_over(struct hand *h)
+{
+    forget_stop(h);
+    stop.is_taken_over = true;
+    stop.worked_at = fence_now();
+    note_senders_by_title(h);
+    request_stop(h);
+}
+
+static uint64_t count_bytes(pid_t pid)
+{
+    char text[256];
+    unsigned long long read, written;
+    bool is_known =
+        procfs_read(pid, "io", text, sizeof text) && sscanf(text, "rchar: %llu wchar: %llu", &read, &written) == 2;
+    return is_known ? read + written : 0;
+}
+
+int64_t pg_stop_measure_standstill(struct hand *h)
+{
+    static pid_t pids[LEFT_MAX]; /* the worker's alone */
+    struct left one;
+    uint64_t work = 0;
+    bool is_busy = false;
+    int n = fence_list(find_fence(h), pids, LEFT_MAX);
+
+    for (int i = 0; i < n; i++) {
+        if (!look_at(pids[i], &one))
+            continue;
+        bool writes_data = is_called(one.title, "checkpointer") || is_called(one.title, "startup");
+        if (writes_data || is_called(one.title, "walsender"))
+            work += count_bytes(one.pid);
+        is_busy = is_busy || (writes_data && (one.state == 'R' || one.state == 'D')); /* A flush moves no counter. */
+    }
+
+    if (is_busy || work != stop.work)
+        stop.worked_at = fence_now();
+    stop.work = work;
+    return hand_ms_since(stop.worked_at);
 }
 
 /* ---- a server that is adopted ---- */
@@ -460,7 +508,7 @@ static bool stop_foreign(struct hand *h, pid_t pid, int fd)
     kill(pid, SIGINT);
 
     while (hand_wait(h, fd, POLLIN, LOOK_MS) && poll(&server, 1, 0) <= 0) {
-        note_foreign_senders(h);
+        note_senders_by_title(h);
         hasten_stop(h, hand_ms_since(h->adopted_at), FOREIGN_GRACE_MS);
     }
     return poll(&server, 1, 0) > 0;

@@ -17,6 +17,7 @@
 #include "node/pg/state/pg_drift.h"
 #include "node/pg/state/pg_sigstop.h"
 #include "node/pg/state/pg_seal_state.h"
+#include "node/pg/plan/pg_sight.h"
 #include "node/pg/plan/pg_stall.h"
 #include "node/pg/plan/pg_step.h"
 #include "node/pg/plan/pg_clone_backoff.h"
@@ -107,6 +108,34 @@ struct pg_act_state {
     int failures;
     int reached_state; /* in which the goal was reached */
     enum pg_goal_kind failed_goal; /* whose failure the sample's detail still explains, or GOAL_NONE */
+};
+
+/* What others have done to our own server (pg_server_watch.h). */
+struct pg_own_watch {
+    pid_t stopping;            /* the postmaster whose shutdown we are completing, or 0 */
+    const char *text;          /* the last description, or NULL */
+    bool lacks_wal, is_backup; /* as in struct pg_sight */
+    bool is_unmarked;          /* standby.signal could not be created, and that was logged. */
+};
+
+/* A server on our data directory that pgmesh has not started (pg_server_watch.h). */
+struct pg_foreign_watch {
+    _Atomic pid_t spared;     /* its postmaster, if that is left running */
+    const char *_Atomic text; /* its description, or NULL */
+    _Atomic bool has_news;
+    _Atomic bool has_run; /* It may have changed the data. */
+
+    /* the worker's own */
+    pid_t reported; /* the postmaster that the sample describes, or 0 */
+
+    /* the watching thread's own */
+    pid_t pid;
+    enum pg_sight_step step;
+    enum pg_sight_status status;
+    enum pg_sight_owner owner;
+    bool is_in_production;
+    uint64_t goal_seq;
+    instant read_at;
 };
 
 /* The version of bin_dir/postgres, which holds while it is the same file (pg_version.h). */
@@ -247,6 +276,7 @@ struct hand {
     struct pg_slots_state slots;
     struct pg_stall stall;
     struct pg_upstream_state upstream;
+    struct pg_own_watch watch;
 
     /* ---- The worker writes these with the lock held, and may read them without it.  Other threads read them with it. */
     struct pg_goal goal;         /* being worked on */
@@ -260,6 +290,7 @@ struct hand {
     struct pg_parameters parameters;
     struct pg_drift_watch drift;
     struct pg_admission_state admission;
+    struct pg_foreign_watch foreign;
 
     /* ---- Every thread holds the lock to use these, apart from their atomic members. */
     pthread_mutex_t lock;
