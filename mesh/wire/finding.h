@@ -1,7 +1,10 @@
 /* finding.h: everything that a server's continuous checks can find, and what each finding means for the cluster.
  *
  * The status, "pgmesh ready", the metrics and the manual are all generated from this table.  A released bit or name
- * never changes.  Version 0.2 reads only bits 0 to 31, and ignores those that it does not know. */
+ * never changes.  Version 0.2 reads only bits 0 to 31, and ignores those that it does not know.
+ *
+ * A finding changes only with the result of its test, so a test that is impossible changes nothing.  The exception is a
+ * finding about a running PostgreSQL, which ends with that run. */
 #ifndef PGMESH_MESH_WIRE_FINDING_H
 #define PGMESH_MESH_WIRE_FINDING_H
 
@@ -19,6 +22,7 @@ enum finding_effect {
     FINDING_CAN_WAIT = 1 << 6, /* The warning is only a note, which does not make "ready" say "degraded". */
     FINDING_ANY_ROLE = 1 << 7, /* A witness or an observer can have it too. */
     FINDING_SICK = 1 << 8,     /* The cluster is not healthy while any voter or database server has it. */
+    FINDING_OF_RUN = 1 << 9,   /* It describes a running PostgreSQL, and the next one is tested anew. */
     FINDING_SICK_DISK = FINDING_SICK | FINDING_DEFECT | FINDING_WARNS | FINDING_ANY_ROLE
 };
 
@@ -28,24 +32,24 @@ enum finding_effect {
  * the last column is empty. */
 // clang-format off
 #define FINDING_LIST(X) \
-    X(PARAMETERS, 0, "parameters", FINDING_BARS, \
+    X(PARAMETERS, 0, "parameters", FINDING_BARS | FINDING_OF_RUN, \
       "max_connections or a related limit is lower than the primary's", "", \
       "`max_connections` or a [related limit](../guides/configuration.md#parameters-that-need-a-restart) is lower than on the primary") \
-    X(RECOVERY_TARGET, 1, "recovery_target", FINDING_BARS, "a recovery_target is set", "", "") \
+    X(RECOVERY_TARGET, 1, "recovery_target", FINDING_BARS | FINDING_OF_RUN, "a recovery_target is set", "", "") \
     X(RESTORE_SLOW, 2, "restore_slow", FINDING_CAN_WAIT, \
       "restore_command or recovery_end_command is set, and may slow down a promotion", "", "") \
-    X(REPLAY_PAUSED, 3, "replay_paused", 0, \
+    X(REPLAY_PAUSED, 3, "replay_paused", FINDING_OF_RUN, \
       "WAL replay is paused, so a promotion must first replay the backlog", "run pg_wal_replay_resume() on it", "") \
-    X(DELAYED, 4, "delayed", FINDING_BARS, "WAL is applied with a delay (recovery_min_apply_delay)", "", "") \
-    X(CONFLICT, 5, "conflict", 0, \
+    X(DELAYED, 4, "delayed", FINDING_BARS | FINDING_OF_RUN, "WAL is applied with a delay (recovery_min_apply_delay)", "", "") \
+    X(CONFLICT, 5, "conflict", FINDING_OF_RUN, \
       "WAL replay is waiting for a query on this standby", "end the query, or lower max_standby_streaming_delay", "") \
-    X(SLOW_DISK, 6, "slow_disk", 0, "the last test write was slow to reach the disk", "", "") \
+    X(SLOW_DISK, 6, "slow_disk", FINDING_OF_RUN, "the last test write was slow to reach the disk", "", "") \
     X(CHECKSUM, 7, "checksum", FINDING_BARS | FINDING_DEFECT | FINDING_UNHEALTHY | FINDING_WARNS, \
       "PostgreSQL's data files have damaged pages", "", \
       "PostgreSQL or a scrub has found [damaged pages](../guides/maintenance.md#damaged-pages). The server is promoted only if no other can be") \
     X(NO_REWIND, 8, "no_rewind", 0, \
       "wal_log_hints and data checksums are both off, so the server cannot be rewound after a failover", "", "") \
-    X(REPLAY_FAR, 9, "replay_far", 0, "a large amount of received WAL has not been replayed yet", "", "") \
+    X(REPLAY_FAR, 9, "replay_far", FINDING_OF_RUN, "a large amount of received WAL has not been replayed yet", "", "") \
     X(DISK_FULL, 10, "disk_full", FINDING_BARS | FINDING_WARNS_PRIMARY, \
       "the WAL disk is almost full", "writes are failing, or soon will", \
       "The [disk](../runbooks/disk-full.md) that holds the WAL is almost full") \
@@ -54,15 +58,16 @@ enum finding_effect {
     X(SLOTS, 12, "slots", FINDING_DEFECT, \
       "a logical replication slot would not survive a failover", "run \"pgmesh doctor\" on the primary to list the slots", \
       "A standby lacks a logical slot, or the primary has slots that a failover would lose") \
-    X(COMMITS_WAIT, 13, "commits_wait", FINDING_STOPS_WRITES, \
+    X(COMMITS_WAIT, 13, "commits_wait", FINDING_STOPS_WRITES | FINDING_OF_RUN, \
       "commits are blocked: the streaming standbys do not acknowledge them (with remote_apply, check that the standbys are replaying WAL)", "", \
       "A commit has waited for longer than `standby_timeout`") \
-    X(CONNECTIONS, 14, "connections", FINDING_WARNS_PRIMARY, \
+    X(CONNECTIONS, 14, "connections", FINDING_WARNS_PRIMARY | FINDING_OF_RUN, \
       "almost all of max_connections is in use", "check for oversized connection pools or leaked connections", \
       "90% of the primary's connections are in use") \
     X(SLOT_WAL, 15, "slot_wal", FINDING_WARNS, "a replication slot is retaining WAL", "", \
       "A slot retains more than `max_wal_size`, because its consumer is gone or far behind") \
-    X(RESTART, 16, "restart", FINDING_WARNS | FINDING_CAN_WAIT, "a changed parameter requires a restart of PostgreSQL", "", "") \
+    X(RESTART, 16, "restart", FINDING_WARNS | FINDING_CAN_WAIT | FINDING_OF_RUN, \
+      "a changed parameter requires a restart of PostgreSQL", "", "") \
     X(CONFIGURATION, 17, "configuration", FINDING_DEFECT | FINDING_WARNS, \
       "PostgreSQL would not start again with its current configuration", "", "") \
     X(ARCHIVE_FAR, 18, "archive_far", FINDING_WARNS_PRIMARY, \
@@ -75,9 +80,10 @@ enum finding_effect {
     X(CERTIFICATE, 21, "certificate", FINDING_WARNS, \
       "a TLS certificate of PostgreSQL, or of its authority, has expired or expires soon", "", \
       "A TLS certificate expires within three weeks") \
-    X(RELOAD, 22, "reload", FINDING_BARS | FINDING_WARNS, \
+    X(RELOAD, 22, "reload", FINDING_BARS | FINDING_WARNS | FINDING_OF_RUN, \
       "PostgreSQL is not applying the configuration changes that pgmesh makes", "", "") \
-    X(CATALOG_LOCK, 23, "catalog_lock", FINDING_WARNS, "new sessions are waiting for a lock on a system catalog", "", "") \
+    X(CATALOG_LOCK, 23, "catalog_lock", FINDING_WARNS | FINDING_OF_RUN, \
+      "new sessions are waiting for a lock on a system catalog", "", "") \
     X(SLOT_XMIN, 27, "slot_xmin", FINDING_WARNS_PRIMARY, \
       "the replication slot of a disconnected standby prevents VACUUM from removing dead rows (hot_standby_feedback)", \
       "start that standby, or remove it from the cluster", "") \
@@ -96,7 +102,7 @@ enum finding_effect {
       "a role that a failover needs cannot log in, or its pg.pass has a password that was replaced", \
       "see \"roles_failed\" in its log", \
       "The primary could not repair a role that a failover needs, or the server's `pg.pass` is [outdated](../runbooks/stolen-key.md#postgresql-passwords)") \
-    X(NO_SESSIONS, 48, "no_sessions", FINDING_DEFECT | FINDING_WARNS, \
+    X(NO_SESSIONS, 48, "no_sessions", FINDING_DEFECT | FINDING_WARNS | FINDING_OF_RUN, \
       "the standby admits no sessions yet, so promoting it takes several seconds longer", \
       "end the primary's long transaction with many savepoints", "") \
     X(PARAMETER_REFUSED, 49, "parameter_refused", FINDING_DEFECT | FINDING_WARNS, \
@@ -106,13 +112,13 @@ enum finding_effect {
       "run \"pgmesh doctor\" on its host", "") \
     X(EXTENSION, 51, "extension", FINDING_DEFECT | FINDING_WARNS, \
       "a database uses an extension that is not installed on this host", "see \"extension_missing\" in its log", "") \
-    X(LOGINS_REFUSED, 55, "logins_refused", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
+    X(LOGINS_REFUSED, 55, "logins_refused", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS | FINDING_OF_RUN, \
       "PostgreSQL refuses the agent's new sessions, so its health is unknown", "see \"postgres_refuses\" in its log", "") \
     X(SUBSCRIPTION, 42, "subscription", FINDING_WARNS_PRIMARY, \
       "a subscription confirms rows to its publisher before a standby has them, so a failover can lose them for good", \
       "run ALTER SUBSCRIPTION name SET (synchronous_commit = on)", \
       "An enabled [subscription](../guides/logical-replication.md#subscribe-to-another-server) does not wait for standbys") \
-    X(LOGICAL_AHEAD, 43, "logical_ahead", FINDING_WARNS_PRIMARY, \
+    X(LOGICAL_AHEAD, 43, "logical_ahead", FINDING_WARNS_PRIMARY | FINDING_OF_RUN, \
       "logical replication does not wait for a standby, so after a failover a subscriber can miss rows without an error", \
       "use \"pgmesh durability sync\", and keep a standby running", \
       "The primary has a failover slot or a subscription, and [no synchronous standby](../guides/logical-replication.md#without-a-synchronous-standby)") \
@@ -123,13 +129,14 @@ enum finding_effect {
     X(CANCELS_UNCOUNTED, 45, "cancels_uncounted", FINDING_WARNS_PRIMARY | FINDING_CAN_WAIT, \
       "canceled commits cannot be counted, so a failover could not be called proven", \
       "log to a file, in English, with log_min_messages at warning or lower", "") \
-    X(CANNOT_WRITE, 32, "cannot_write", FINDING_STOPS_WRITES | FINDING_WARNS_PRIMARY, "PostgreSQL refuses to write", "", \
+    X(CANNOT_WRITE, 32, "cannot_write", FINDING_STOPS_WRITES | FINDING_WARNS_PRIMARY | FINDING_OF_RUN, \
+      "PostgreSQL refuses to write", "", \
       "The primary [refuses the agent's test write](../runbooks/cannot-write.md); `write_error` has its message") \
     X(XID_AGE, 33, "xid_age", FINDING_WARNS_PRIMARY, \
       "PostgreSQL is approaching transaction ID wraparound, at which it stops accepting writes", \
       "see docs/runbooks/cannot-write.md", \
       "The oldest transaction or multixact ID is [more than 1.5 billion old](../runbooks/cannot-write.md#transaction-id-wraparound)") \
-    X(PROGRAM_REPLACED, 34, "program_replaced", FINDING_DEFECT | FINDING_WARNS, \
+    X(PROGRAM_REPLACED, 34, "program_replaced", FINDING_DEFECT | FINDING_WARNS | FINDING_OF_RUN, \
       "PostgreSQL's programs were replaced while it was running, so a standby may be unable to reconnect", \
       "run \"pgmesh restart\"", \
       "PostgreSQL's programs were [replaced](../guides/upgrades.md#upgrade-postgresql) after it started") \
@@ -213,7 +220,9 @@ enum preflight { FINDING_LIST(FINDING_BIT) };
 #define FINDING_IF_UNHEALTHY(c, bit, n, e, ...)  FINDING_IF(bit, e, FINDING_UNHEALTHY | FINDING_STOPS_WRITES)
 #define FINDING_IF_NO_WRITES(c, bit, n, e, ...)  FINDING_IF(bit, e, FINDING_STOPS_WRITES)
 #define FINDING_IF_SICK(c, bit, n, e, ...)       FINDING_IF(bit, e, FINDING_SICK)
+#define FINDING_IF_OF_RUN(c, bit, n, e, ...)     FINDING_IF(bit, e, FINDING_OF_RUN)
 /* The findings that have each effect. */
+static const uint64_t PREFLIGHT_OF_RUN = 0 FINDING_LIST(FINDING_IF_OF_RUN);
 static const uint64_t PREFLIGHT_SICK = 0 FINDING_LIST(FINDING_IF_SICK);
 /* The sicknesses that can keep a member from its work.  PostgreSQL runs without its log. */
 static const uint64_t PREFLIGHT_HINDERS = (0 FINDING_LIST(FINDING_IF_SICK)) & ~(uint64_t)PREFLIGHT_LOG_UNWRITABLE;

@@ -45,7 +45,11 @@ static uint64_t choose_finding(const struct disk_health *health, const struct di
         return facts->finding;
     if (is_full || disk_health_is_failure(facts->error))
         return facts->finding == PREFLIGHT_LOG_DISK ? PREFLIGHT_LOG_UNWRITABLE : facts->finding;
-    return facts->error != 0 ? PREFLIGHT_DISK_UNTESTED : 0;
+    if (facts->error != 0)
+        return PREFLIGHT_DISK_UNTESTED;
+
+    /* A stop or start of the server discards the results, but does not cure the disk. */
+    return facts->is_untested && !facts->is_cloning ? health->finding : 0;
 }
 
 uint64_t disk_health_judge(struct disk_health *health, const struct disk_facts *facts, instant now)
@@ -55,7 +59,7 @@ uint64_t disk_health_judge(struct disk_health *health, const struct disk_facts *
     bool is_new = finding != health->finding;
     health->finding = finding;
 
-    /* The finding lapses while the tests pause, and the first slow test afterward does not bring it back yet. */
+    /* The finding lapses during a clone, and the first slow test afterward does not bring it back yet. */
     bool is_prompt = facts->waited_ms == 0 && lateness_count(&health->lateness, RECOVERY_TICKS) == 0;
     if (finding == 0 && health->reported != NULL && !facts->is_untested && is_prompt) {
         log_event(LOG_LEVEL_INFO, "disk_cleared", "the %s disk has passed its test", health->reported);

@@ -15,6 +15,7 @@ struct disk_facts {
     uint64_t finding; /* that stands for this disk */
     int error;        /* of the last test; 0: it succeeded */
     bool is_untested; /* No recent test has ended, so the lack of an error means nothing. */
+    bool is_cloning;  /* A long clone is under way, whose own load must not count against the disk. */
     int64_t waited_ms, patience_ms;
 };
 

@@ -531,7 +531,7 @@ static void refresh_limit(struct archive *a)
 static void tell_far(struct hand *h, uint64_t waits, uint64_t kept)
 {
     bool far = kept > 0 && waits >= kept / 2;
-    if (far == atomic_exchange(&h->archive_far, far) || !far)
+    if (!hand_set_finding(h, PREFLIGHT_ARCHIVE_FAR, far) || !far)
         return;
     log_event(LOG_LEVEL_WARNING, "archive_far",
               "%llu MB of WAL is waiting to be archived, but standbys keep only %llu MB "
@@ -618,7 +618,7 @@ static void run_turn(struct archive *a)
         a->asked = a->watched = a->filled = instant_never();
         a->rest_ms = TURN_MS;
         a->timelines_at = instant_add(a->since, span_ms(TIMELINES_MS));
-        atomic_store(&a->h->archive_foreign, false);
+        hand_set_finding(a->h, PREFLIGHT_ARCHIVE_FOREIGN, false);
     }
 
     bool asked = (phase == PG_PRIMARY || phase == PG_RECOVERY) && (a->known || ask_own(a));

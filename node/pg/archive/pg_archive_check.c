@@ -154,7 +154,7 @@ void pg_archive_check_watch(struct hand *h, bool archives)
     struct problem why = {0};
 
     if (!archives)
-        atomic_store(&h->archive_unusable, false);
+        hand_set_finding(h, PREFLIGHT_ARCHIVE_SETUP, false);
     if (!archives || hand_ms_since(checked) < every_ms)
         return;
 
@@ -163,7 +163,7 @@ void pg_archive_check_watch(struct hand *h, bool archives)
     every_ms = WATCH_FAILED_MS;
     if (PQresultStatus(r) == PGRES_TUPLES_OK) {
         bool good = check_command(h, pg_conn_text(r, 0, "archive_command"), WATCH_LIST_MS, &why);
-        atomic_store(&h->archive_unusable, !good);
+        hand_set_finding(h, PREFLIGHT_ARCHIVE_SETUP, !good);
         if (!good && strcmp(why.fact, told.fact) != 0)
             log_problem(LOG_LEVEL_ERROR, "archive_unusable", &why);
         told = why;

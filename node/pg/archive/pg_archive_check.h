@@ -14,7 +14,7 @@ struct hand;
 /* Checks the archive_command of an existing server that pgmesh is about to take over ("adopt"), while that can still be
  * refused without an outage. */
 bool pg_archive_check_adoption(struct hand *h, struct problem *err);
-/* Checks archive_command periodically while PostgreSQL runs, sets h->archive_unusable, and logs each new problem
+/* Checks archive_command periodically while PostgreSQL runs, sets PREFLIGHT_ARCHIVE_SETUP, and logs each new problem
  * once.  Only the archive thread calls this. */
 void pg_archive_check_watch(struct hand *h, bool archives);
 

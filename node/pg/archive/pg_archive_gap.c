@@ -145,7 +145,7 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
     bool is_new = h->sample.gap_cause != search.cause;
     h->sample.gap_cause = (uint8_t)(g ? search.cause : GAP_UNEXPLAINED);
     pthread_mutex_unlock(&h->lock);
-    atomic_store(&h->archive_gap, g != NULL);
+    hand_set_finding(h, PREFLIGHT_ARCHIVE_GAP, g != NULL);
     if (!g || !is_new)
         return;
 

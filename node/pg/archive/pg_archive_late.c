@@ -72,6 +72,6 @@ void pg_archive_late_watch(struct hand *h, struct archive_backlog backlog)
     snprintf(h->sample.idle_slot, sizeof h->sample.idle_slot, "%s", is_late ? idle.name : "");
     pthread_mutex_unlock(&h->lock);
 
-    if (backlog.is_listed && is_late != atomic_exchange(&h->archive_late, is_late))
+    if (backlog.is_listed && hand_set_finding(h, PREFLIGHT_ARCHIVE_LATE, is_late))
         log_change(backlog, is_late);
 }

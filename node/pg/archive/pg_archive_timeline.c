@@ -47,7 +47,7 @@ void pg_archive_timeline_look(struct hand *h, bool primary)
     /* A later timeline in the archive is foreign (not this cluster's) only if we are the primary.  A standby may merely
      * be behind. */
     bool foreign = primary && newest > own;
-    if (!atomic_exchange(&h->archive_foreign, foreign) && foreign)
+    if (hand_set_finding(h, PREFLIGHT_ARCHIVE_FOREIGN, foreign) && foreign)
         log_event(
             LOG_LEVEL_WARNING, "archive_foreign_timeline",
             "the archive contains timeline %u, which does not belong to this cluster: another server is "

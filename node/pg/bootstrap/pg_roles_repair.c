@@ -98,14 +98,16 @@ static bool repair_and_log(struct hand *h, struct problem *err)
 static bool is_locked_out(struct hand *h)
 {
     PGresult *r = pg_conn_repeat(h, pg_conn_cache_control(h), LOCKED_OUT_SQL, CHECK_MS, true);
-    bool locked_out = pg_conn_bool(r, 0, "locked_out");
+    if (PQresultStatus(r) == PGRES_TUPLES_OK)
+        h->roles.is_locked_out = pg_conn_bool(r, 0, "locked_out");
     PQclear(r);
-    return locked_out;
+    return h->roles.is_locked_out;
 }
 
 static void report_roles(struct hand *h, bool locked_out)
 {
     bool has_outdated = pg_passwords_has_outdated(h, pg_conn_cache_control(h));
+    h->roles.is_locked_out = locked_out;
     hand_set_finding(h, PREFLIGHT_ROLES, locked_out || has_outdated);
 }
 

@@ -98,8 +98,7 @@ void pg_source_settings_watch(struct hand *h, PGconn *local)
 
         hand_edit(h);
         h->sample.started_us = (int64_t)pg_conn_number(r, 0, "started");
-        h->sample.preflight &= ~(uint64_t)PREFLIGHT_RESTART;
-        h->sample.preflight |= pending[0] != '\0' ? PREFLIGHT_RESTART : 0;
+        hand_note_findings(h, PREFLIGHT_RESTART, pending[0] != '\0' ? PREFLIGHT_RESTART : 0);
         pg_parameters_note_pending(h, pending);
         pg_parameters_tell(h, (int64_t)pg_conn_number(r, 0, "loaded"));
         hand_post(h);

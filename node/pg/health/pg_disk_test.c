@@ -19,12 +19,15 @@ enum { SLOW_MS = 50, REST_FACTOR = 5 };
 /* Base backups, pg_rewind and pg_checksums skip files whose names begin like this. */
 static const char FILE_NAME[] = "pgsql_tmp.pgmesh_disk_test";
 
-bool pg_disk_test_is_full(const char *data_dir)
+bool pg_disk_test_check_space(const char *data_dir, bool *is_full)
 {
     char path[PATH_MAX];
     struct statvfs space;
     snprintf(path, sizeof path, "%s/pg_wal", data_dir);
-    return statvfs(path, &space) == 0 && (uint64_t)space.f_bavail * space.f_frsize < FREE_BYTES;
+
+    bool exists = statvfs(path, &space) == 0;
+    *is_full = exists && (uint64_t)space.f_bavail * space.f_frsize < FREE_BYTES;
+    return exists || errno == ENOENT;
 }
 
 /* ---- in a child ------------------------------------------------------------------------------------------ */

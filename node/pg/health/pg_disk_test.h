@@ -33,8 +33,9 @@ struct pg_disk_test {
     } disks[PG_WORK_DISKS];
 };
 
-/* Tells whether the WAL's file system is nearly full.  This may wait for the disk. */
-bool pg_disk_test_is_full(const char *data_dir);
+/* Finds out whether the WAL's file system is nearly full, which it is not for a server without data.  Returns false if
+ * that is unknown.  This may wait for the disk. */
+bool pg_disk_test_check_space(const char *data_dir, bool *is_full);
 
 void pg_disk_test_init(struct pg_disk_test *t, const char *data_dir);
 /* Lets the children exit. */

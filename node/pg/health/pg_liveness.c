@@ -314,7 +314,7 @@ static enum pg_conn_trouble come_in(struct hand *h, int *knocks, char *why, size
  * the same lock. */
 static void tell_locked(struct hand *h, bool locked)
 {
-    if (atomic_exchange(&h->catalog_locked, locked) == locked)
+    if (!hand_set_finding(h, PREFLIGHT_CATALOG_LOCK, locked))
         return;
     if (locked)
         log_event(LOG_LEVEL_WARNING, "catalog_locked",
@@ -336,6 +336,28 @@ static bool is_refusal_lasting(struct hand *h, enum pg_conn_trouble trouble, int
     return *refusals == LASTING_REFUSALS;
 }
 
+static enum pg_conn_trouble test_connection(struct hand *h, enum pg_phase phase, int *knocks, int *refusals)
+{
+    char why[PG_DETAIL_SIZE] = "";
+    uint32_t epoch = hand_read_epoch(h);
+    enum pg_conn_trouble trouble = come_in(h, knocks, why, sizeof why);
+
+    /* Silence does not show whether a login would be refused, or would wait for a lock. */
+    if (trouble != PG_CONN_FAILED) {
+        bool refuses = is_refusal_lasting(h, trouble, refusals);
+        hand_set_finding(h, PREFLIGHT_LOGINS_REFUSED, refuses);
+        tell_locked(h, trouble == PG_CONN_LOCKED);
+        hand_set_finding(h, PREFLIGHT_NO_SESSIONS, phase == PG_RECOVERY && trouble == PG_CONN_STARTING);
+
+        /* This counts as silence, so policy/give_up.c decides whether another server can do better. */
+        if (refuses && pg_conn_admits_nobody(h, pg_liveness_within_ms(h)))
+            trouble = PG_CONN_FAILED;
+    }
+
+    pg_liveness_note(h, &h->fresh_ok, trouble, epoch, phase, "connection test", why);
+    return trouble;
+}
+
 void *pg_probe_fresh(void *hand)
 {
     struct hand *h = hand;
@@ -343,22 +365,10 @@ void *pg_probe_fresh(void *hand)
     while (!atomic_load(&h->closing)) {
         enum pg_phase phase = hand_phase_now(h);
         enum pg_conn_trouble trouble = PG_CONN_OK;
-        bool refuses = false;
-
-        if (pg_liveness_check(phase)) {
-            char why[PG_DETAIL_SIZE] = "";
-            uint32_t epoch = hand_read_epoch(h);
-            trouble = come_in(h, &knocks, why, sizeof why);
-            refuses = is_refusal_lasting(h, trouble, &refusals);
-            /* This counts as silence, so policy/give_up.c decides whether another server can do better. */
-            if (refuses && pg_conn_admits_nobody(h, pg_liveness_within_ms(h)))
-                trouble = PG_CONN_FAILED;
-            pg_liveness_note(h, &h->fresh_ok, trouble, epoch, phase, "connection test", why);
-        }
-
-        hand_set_finding(h, PREFLIGHT_LOGINS_REFUSED, refuses);
-        tell_locked(h, trouble == PG_CONN_LOCKED);
-        hand_set_finding(h, PREFLIGHT_NO_SESSIONS, phase == PG_RECOVERY && trouble == PG_CONN_STARTING);
+        if (pg_liveness_check(phase))
+            trouble = test_connection(h, phase, &knocks, &refusals);
+        else
+            refusals = 0;
 
         if (trouble == PG_CONN_FAILED)
             pg_liveness_await_disk(h, -1);

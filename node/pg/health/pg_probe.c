@@ -12,6 +12,7 @@
 #include "node/pg/failover/pg_by_hand.h"
 #include "node/pg/server/pg_lock_wait.h"
 #include "node/pg/settings/pg_admission.h"
+#include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/health/pg_liveness.h"
 #include "node/pg/plan/pg_commit_wait.h"
@@ -27,9 +28,6 @@
 #include "node/pg/health/pg_probe_sql.h"
 #include "node/pg/settings/pg_tls_watch.h"
 #include "node/pg/state/pg_network.h"
-
-/* These findings are about the settings of one run.  A stopped server that they barred would never be started for an election. */
-#define ENDS_WITH_SERVER (PREFLIGHT_RESTART | PREFLIGHT_DELAYED | PREFLIGHT_RECOVERY_TARGET)
 
 enum {
     COMMITS_EVERY_MS = 500,
@@ -49,17 +47,22 @@ enum {
     PREFLIGHT_EVERY_MS = 5000,
     PARAMETERS_MS = 300, /* while somebody may wait for what became of new ones */
     TRIM_EVERY_MS = 5000,
+    SPACE_EVERY_MS = 1000,
+    CERTIFICATES_EVERY_MS = 10000, /* and after each preflight */
     SLOW_TURNS = 4,
     REPLAY_FAR_BYTES = 256 * 1024 * 1024,
     XID_AGE_OLD = 1500000000, /* PostgreSQL stops accepting writes at about 2.1 billion. */
     SLOW_FLUSH_US = 100000
 };
 
+static const uint64_t OF_REPLAY = PREFLIGHT_REPLAY_PAUSED | PREFLIGHT_CONFLICT | PREFLIGHT_REPLAY_FAR;
+static const uint64_t OF_CERTIFICATES =
+    PREFLIGHT_CERTIFICATE | PREFLIGHT_CERTIFICATE_EXPIRED | PREFLIGHT_CERTIFICATE_REFUSED;
+
 struct status {
     struct hand *h;
     PGconn *sql, *walsender;
-    instant preflight_at, looked, posted;
-    uint64_t preflight;
+    instant looked, posted, space_tested, certificates_tested;
     struct pg_senders senders;
     instant transactions_read, notable_found;
     struct pg_commits commits;
@@ -92,8 +95,8 @@ static void status_close(struct status *s)
     s->flush_wait = (struct pg_flush_wait){0};
     s->lists_witness = false;
     pg_standbys_forget(&s->senders);
-    s->preflight_at = s->defaults_at = instant_never();
-    s->preflight &= ~(uint64_t)ENDS_WITH_SERVER; /* the next server has begun with the new values */
+    s->commits_wait = false;
+    s->defaults_at = instant_never();
 }
 
 static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const char *sql)
@@ -170,13 +173,6 @@ static void post_if_new(struct status *s, bool changed)
     }
     s->posted = fence_now();
     hand_post(h);
-}
-
-/* With the hand's lock held: the findings that other threads make. */
-static uint64_t find_blocked(struct hand *h)
-{
-    return h->findings | (h->sample.drift & DRIFT_RELOAD ? PREFLIGHT_RELOAD : 0) |
-           (atomic_load(&h->catalog_locked) ? PREFLIGHT_CATALOG_LOCK : 0);
 }
 
 static void put_identity(struct pg_sample *s, const PGresult *id)
@@ -283,7 +279,7 @@ static void status_primary(struct status *s, uint32_t top)
         h->sample.timeline_max = top > h->sample.timeline ? top : h->sample.timeline;
         h->sample.commit_wait_ms = s->commits.waited_ms;
         h->sample.commit_wait_lsn = s->commits.lsn;
-        h->sample.preflight = s->preflight | find_blocked(h) | (s->commits_wait ? PREFLIGHT_COMMITS_WAIT : 0);
+        hand_note_findings(h, OF_REPLAY | PREFLIGHT_COMMITS_WAIT, s->commits_wait ? PREFLIGHT_COMMITS_WAIT : 0);
     }
     bool begins_to_wait = h->sample.flush_wait_ms > 0 && h->sample.flush_wait_ms < FLUSH_WAIT_NEWS_MS;
     post_if_new(s, begins_to_wait || !pg_standbys_same(&old, &h->sample) || old.preflight != h->sample.preflight ||
@@ -345,7 +341,6 @@ static void status_standby(struct status *s, uint32_t top)
         if (r)
             pg_position_put(now, &place, id != NULL);
         now->timeline_max = top > now->timeline ? top : now->timeline;
-        now->preflight = s->preflight | find_blocked(h);
     }
     if (r && now->phase == PG_RECOVERY) {
         now->upstream = upstream_of(h, r);
@@ -361,10 +356,11 @@ static void status_standby(struct status *s, uint32_t top)
         snprintf(s->heard, sizeof s->heard, "%s", heard);
         int64_t idle_ms = heard[0] && h->receiver_known ? hand_ms_since(h->receiver_heard) : 0;
         now->receiver_idle_ms = idle_ms < UINT32_MAX ? (uint32_t)idle_ms : UINT32_MAX;
-        now->preflight &= ~(uint64_t)(PREFLIGHT_REPLAY_PAUSED | PREFLIGHT_CONFLICT | PREFLIGHT_REPLAY_FAR);
-        now->preflight |= pg_conn_bool(r, 0, "paused") ? PREFLIGHT_REPLAY_PAUSED : 0;
-        now->preflight |= pg_conn_bool(r, 0, "held_up") ? PREFLIGHT_CONFLICT : 0;
-        now->preflight |= now->lsn > now->replay_lsn + REPLAY_FAR_BYTES ? PREFLIGHT_REPLAY_FAR : 0;
+
+        uint64_t found = pg_conn_bool(r, 0, "paused") ? PREFLIGHT_REPLAY_PAUSED : 0;
+        found |= pg_conn_bool(r, 0, "held_up") ? PREFLIGHT_CONFLICT : 0;
+        found |= now->lsn > now->replay_lsn + REPLAY_FAR_BYTES ? PREFLIGHT_REPLAY_FAR : 0;
+        hand_note_findings(h, OF_REPLAY, found);
     }
     post_if_new(s, old.upstream != now->upstream || old.preflight != now->preflight ||
                        old.timeline != now->timeline);
@@ -387,58 +383,79 @@ static void look_at_versions(struct status *s)
     PQclear(r);
 }
 
+/* On a standby, pg_control has the primary's limits.  PostgreSQL pauses replay if they are higher than its own
+ * (xlogrecovery.c, RecoveryRequiresIntParameter), so only then is it worth starting a program to read them. */
+static bool has_low_limits(struct hand *h, const PGresult *r)
+{
+    struct pg_control control;
+    if (!pg_conn_bool(r, 0, "paused"))
+        return false;
+    if (!pg_process_control(h, &control, NULL))
+        return hand_has_finding(h, PREFLIGHT_PARAMETERS);
+
+    return pg_conn_number(r, 0, "c") < control.max_connections ||
+           pg_conn_number(r, 0, "w") < control.max_worker_processes ||
+           pg_conn_number(r, 0, "s") < control.max_wal_senders ||
+           pg_conn_number(r, 0, "p") < control.max_prepared || pg_conn_number(r, 0, "l") < control.max_locks;
+}
+
+static bool note_finding(struct hand *h, uint64_t finding, bool found)
+{
+    return hand_note_findings(h, finding, found ? finding : 0);
+}
+
+/* Stores the findings that the answer to "preflight" decides, and returns whether any has changed. */
+static bool judge_preflight(struct hand *h, const PGresult *r, bool is_primary)
+{
+    HAND_ASSERT_LOCKED(h);
+
+    bool is_crowded = pg_conn_number(r, 0, "clients") * 10 >= pg_conn_number(r, 0, "c") * 9;
+    bool is_news = note_finding(h, PREFLIGHT_RECOVERY_TARGET, pg_conn_bool(r, 0, "target"));
+    is_news |= note_finding(h, PREFLIGHT_DELAYED, pg_conn_bool(r, 0, "delayed"));
+    is_news |= note_finding(h, PREFLIGHT_RESTORE_SLOW, pg_conn_bool(r, 0, "slow"));
+    is_news |= note_finding(h, PREFLIGHT_NO_REWIND, pg_conn_bool(r, 0, "no_rewind"));
+    is_news |= note_finding(h, PREFLIGHT_SLOT_WAL, pg_conn_text(r, 0, "slot")[0] != '\0');
+    is_news |= note_finding(h, PREFLIGHT_RESTART, pg_conn_text(r, 0, "restart_for")[0] != '\0');
+
+    is_news |= note_finding(h, PREFLIGHT_SLOW_DISK, is_primary && h->sample.flush_us > SLOW_FLUSH_US);
+    is_news |= note_finding(h, PREFLIGHT_SLOT_XMIN, is_primary && atomic_load(&h->slots_hold_vacuum) != 0);
+    is_news |= note_finding(h, PREFLIGHT_CONNECTIONS, is_primary && is_crowded);
+    is_news |= note_finding(h, PREFLIGHT_XID_AGE, is_primary && pg_conn_number(r, 0, "xid_age") > XID_AGE_OLD);
+    return is_news;
+}
+
+/* The findings of a run have ended with the previous one, so each new phase is examined at once. */
+static bool is_preflight_due(const struct status *s)
+{
+    hand_edit(s->h);
+    bool is_new = hand_ms_since(s->h->phase_since) <= hand_ms_since(s->looked);
+    pthread_mutex_unlock(&s->h->lock);
+
+    int every_ms = atomic_load(&s->h->parameters.late) ? PARAMETERS_MS : PREFLIGHT_EVERY_MS;
+    return is_new || hand_ms_since(s->looked) >= every_ms;
+}
+
 static void preflight(struct status *s, enum pg_phase phase)
 {
     struct hand *h = s->h;
-    struct pg_control control;
     s->looked = fence_now();
-    s->preflight_at = instant_add(s->looked, span_ms(PREFLIGHT_EVERY_MS));
     if (s->sql && strcmp(PQuser(s->sql), "pgmesh") != 0) { /* the superuser's: perhaps ours is let in by now */
         PQfinish(s->sql);
         s->sql = NULL;
     }
     look_at_versions(s);
     PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE preflight");
-    uint64_t bits = pg_disk_test_is_full(h->config->data_dir) ? PREFLIGHT_DISK_FULL : 0;
-    if (!r) { /* A full disk may be the reason. */
-        s->preflight = (s->preflight & ~(uint64_t)PREFLIGHT_DISK_FULL) | bits;
+    if (!r)
         return;
-    }
-    /* On a standby pg_control carries the primary's settings as WAL told them.  Where they are higher than ours, PostgreSQL pauses its
-     * replay (xlogrecovery.c, RecoveryRequiresIntParameter): only then is it worth starting a program to read them. */
-    if (phase == PG_RECOVERY && pg_conn_bool(r, 0, "paused") && pg_process_control(h, &control, NULL) &&
-        (pg_conn_number(r, 0, "c") < control.max_connections ||
-         pg_conn_number(r, 0, "w") < control.max_worker_processes ||
-         pg_conn_number(r, 0, "s") < control.max_wal_senders ||
-         pg_conn_number(r, 0, "p") < control.max_prepared || pg_conn_number(r, 0, "l") < control.max_locks))
-        bits |= PREFLIGHT_PARAMETERS;
-    bits |= pg_conn_bool(r, 0, "target") ? PREFLIGHT_RECOVERY_TARGET : 0;
-    bits |= pg_conn_bool(r, 0, "delayed") ? PREFLIGHT_DELAYED : 0;
-    bits |= pg_conn_bool(r, 0, "slow") ? PREFLIGHT_RESTORE_SLOW : 0;
-    bits |= pg_conn_bool(r, 0, "no_rewind") ? PREFLIGHT_NO_REWIND : 0;
-    pthread_mutex_lock(&h->lock);
-    uint32_t flush_us = h->sample.flush_us;
-    pthread_mutex_unlock(&h->lock);
-    bits |= phase == PG_PRIMARY && flush_us > SLOW_FLUSH_US ? PREFLIGHT_SLOW_DISK : 0;
-    bits |= atomic_load(&h->archive_late) ? PREFLIGHT_ARCHIVE_LATE : 0;
-    bits |= atomic_load(&h->archive_far) ? PREFLIGHT_ARCHIVE_FAR : 0;
-    bits |= atomic_load(&h->archive_unusable) ? PREFLIGHT_ARCHIVE_SETUP : 0;
-    bits |= atomic_load(&h->archive_foreign) ? PREFLIGHT_ARCHIVE_FOREIGN : 0;
-    bits |= atomic_load(&h->archive_gap) ? PREFLIGHT_ARCHIVE_GAP : 0;
-    bits |= atomic_load(&h->conf_refused) ? PREFLIGHT_CONFIGURATION : 0;
-    bits |= phase == PG_PRIMARY && atomic_load(&h->slots_hold_vacuum) ? PREFLIGHT_SLOT_XMIN : 0;
-    bits |= atomic_load(&h->slots_lack) ? PREFLIGHT_SLOTS : 0;
-    bool few = pg_conn_number(r, 0, "clients") * 10 >= pg_conn_number(r, 0, "c") * 9;
-    bits |= phase == PG_PRIMARY && few ? PREFLIGHT_CONNECTIONS : 0;
-    bits |= pg_conn_text(r, 0, "slot")[0] ? PREFLIGHT_SLOT_WAL : 0;
-    bits |= pg_conn_text(r, 0, "restart_for")[0] ? PREFLIGHT_RESTART : 0;
-    bits |= phase == PG_PRIMARY && pg_conn_number(r, 0, "xid_age") > XID_AGE_OLD ? PREFLIGHT_XID_AGE : 0;
-    int64_t until = pg_tls_watch(h, &s->tls, pg_conn_text(r, 0, "cert"), pg_conn_text(r, 0, "key"),
-                                 pg_conn_text(r, 0, "ca"));
-    bits |= pg_tls_judge_expiry(h, until);
-    bits |= until != 0 && s->tls.refused != 0 ? PREFLIGHT_CERTIFICATE_REFUSED : 0;
-    s->preflight = bits;
+
+    pg_tls_watch_name_files(h, &s->tls, pg_conn_text(r, 0, "cert"), pg_conn_text(r, 0, "key"),
+                            pg_conn_text(r, 0, "ca"));
+    s->certificates_tested = instant_never();
+    bool are_limits_low = phase == PG_RECOVERY && has_low_limits(h, r);
+
     hand_edit(h);
+    bool is_news = note_finding(h, PREFLIGHT_PARAMETERS, are_limits_low);
+    is_news |= judge_preflight(h, r, phase == PG_PRIMARY);
     h->sample.ssl = !pg_conn_text(r, 0, "cert")[0]     ? PG_SSL_OFF
                     : pg_conn_bool(r, 0, "unencrypted") ? PG_SSL_UNUSED
                                                         : PG_SSL_ON;
@@ -447,8 +464,6 @@ static void preflight(struct status *s, enum pg_phase phase)
     h->sample.buffer_allocations = pg_conn_number(r, 0, "allocations");
     h->scrub = (struct pg_scrub_view){true, pg_conn_bool(r, 0, "lacks_checksums"), pg_conn_bool(r, 0, "copied"),
                                       (int64_t)pg_conn_number(r, 0, "failed")};
-    h->sample.certificate_until = until;
-    h->sample.certificate_lacks_app = s->tls.lacks_app;
     snprintf(h->sample.slot, sizeof h->sample.slot, "%s", pg_conn_text(r, 0, "slot"));
     pg_parameters_note_pending(h, pg_conn_text(r, 0, "restart_for"));
     h->sample.slot_bytes = pg_conn_number(r, 0, "kept");
@@ -457,8 +472,37 @@ static void preflight(struct status *s, enum pg_phase phase)
     h->sample.started_us = (int64_t)pg_conn_number(r, 0, "started");
     pg_parameters_tell(h, (int64_t)pg_conn_number(r, 0, "loaded"));
     h->sample.replayed_us = phase == PG_RECOVERY ? (int64_t)pg_conn_number(r, 0, "replayed") : 0;
-    pthread_mutex_unlock(&h->lock);
+    hand_post_if(h, is_news);
     PQclear(r);
+}
+
+/* This test and the next need no session, so they notice a cure while PostgreSQL is stopped or does not answer. */
+static void test_space(struct status *s)
+{
+    bool is_full;
+    if (hand_ms_since(s->space_tested) < SPACE_EVERY_MS)
+        return;
+
+    s->space_tested = fence_now();
+    if (pg_disk_test_check_space(s->h->config->data_dir, &is_full))
+        hand_set_finding(s->h, PREFLIGHT_DISK_FULL, is_full);
+}
+
+static void test_certificates(struct status *s, enum pg_phase phase)
+{
+    struct hand *h = s->h;
+
+    /* The files may lie in the data directory, which is incomplete while it is being built. */
+    if (!s->tls.is_known || phase == PG_BUSY || phase == PG_ABSENT ||
+        hand_ms_since(s->certificates_tested) < CERTIFICATES_EVERY_MS)
+        return;
+    s->certificates_tested = fence_now();
+    uint64_t found = pg_tls_watch(h, &s->tls);
+
+    hand_edit(h);
+    h->sample.certificate_until = s->tls.until;
+    h->sample.certificate_lacks_app = s->tls.lacks_app;
+    hand_post_if(h, hand_note_findings(h, OF_CERTIFICATES, found));
 }
 
 /* ---- what the promise about commits rests on ----------------------------------------------------------------------------- */
@@ -564,19 +608,16 @@ void *pg_probe_status(void *hand)
             pg_process_timeline_max(s.h, &top);
         if (!pg_liveness_check(phase))
             status_close(&s);
-        else if (instant_due_any(fence_now(), s.preflight_at) ||
-                 (atomic_load(&s.h->parameters.late) && hand_ms_since(s.looked) >= PARAMETERS_MS))
+        else if (is_preflight_due(&s))
             preflight(&s, phase);
+        test_space(&s);
+        test_certificates(&s, phase);
         if (phase == PG_PRIMARY) {
             status_primary(&s, top);
         } else if (phase == PG_RECOVERY) {
             status_standby(&s, top);
         } else {
             hand_edit(s.h);
-            if (!pg_applies_settings(phase, s.h->sample.following.state)) {
-                s.h->sample.preflight &= ~(uint64_t)ENDS_WITH_SERVER;
-                s.h->sample.restart_for[0] = '\0';
-            }
             s.h->scrub.is_known = false;
             post_if_new(&s, false);
         }

@@ -86,11 +86,14 @@ static void test_all(const struct disk_order *order, struct disk_answer *answer)
         disk_tester_begin_step(answer);
         answer->error = test_tablespace(links.fd, name, &tested);
     }
-    if (!listing_close(&links))
+
+    /* A stopped server's directory may be missing. */
+    if (!listing_close(&links) && errno != ENOENT)
         answer->error = errno;
 }
 
-void pg_tablespace_test_request(struct pg_tablespace_test *t, const char *data_dir, bool is_up, instant now)
+void pg_tablespace_test_request(struct pg_tablespace_test *t, const char *data_dir, enum pg_phase phase,
+                                instant now)
 {
     static const struct disk_test test = {DISK_TABLESPACES, test_all, NULL};
     bool is_suspect =
@@ -99,8 +102,12 @@ void pg_tablespace_test_request(struct pg_tablespace_test *t, const char *data_d
     if (t->tester.pending > 0 || since_ms < (is_suspect ? ALERT_EVERY_MS : CALM_EVERY_MS))
         return;
 
+    /* A test would delay a promotion by a flush. */
+    if (phase == PG_PROMOTING)
+        return;
+
     t->requested = now;
-    if (!is_up) {
+    if (phase == PG_NONE || phase == PG_ABSENT || phase == PG_BUSY) {
         t->error = 0;
         t->has_run = false;
         return;
@@ -124,12 +131,14 @@ void pg_tablespace_test_collect(struct pg_tablespace_test *t)
     }
 }
 
-uint64_t pg_tablespace_test_judge(struct pg_tablespace_test *t, int64_t patience_ms, instant now)
+uint64_t pg_tablespace_test_judge(struct pg_tablespace_test *t, int64_t patience_ms, bool is_cloning,
+                                  instant now)
 {
     struct disk_facts facts = {.name = "tablespace",
                                .finding = PREFLIGHT_DATA_DISK,
                                .error = t->error,
                                .is_untested = !t->has_run,
+                               .is_cloning = is_cloning,
                                .waited_ms =
                                    t->tester.has_step ? disk_tester_measure_wait(&t->tester, now) : 0,
                                .patience_ms = patience_ms};

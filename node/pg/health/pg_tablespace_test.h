@@ -7,6 +7,7 @@
 
 #include "mesh/io/system/disk_health.h"
 #include "mesh/io/system/disk_tester.h"
+#include "mesh/wire/pg.h"
 
 struct pg_tablespace_test {
     struct disk_tester tester; /* It tests one file system after the other. */
@@ -16,11 +17,13 @@ struct pg_tablespace_test {
     struct disk_health health;
 };
 
-/* Requests a test if one is due and PostgreSQL is up. */
-void pg_tablespace_test_request(struct pg_tablespace_test *t, const char *data_dir, bool is_up, instant now);
+/* Requests a test if one is due, and the data directory is complete in that phase. */
+void pg_tablespace_test_request(struct pg_tablespace_test *t, const char *data_dir, enum pg_phase phase,
+                                instant now);
 /* Takes in the results that have arrived. */
 void pg_tablespace_test_collect(struct pg_tablespace_test *t);
 /* Returns the finding, or 0. */
-uint64_t pg_tablespace_test_judge(struct pg_tablespace_test *t, int64_t patience_ms, instant now);
+uint64_t pg_tablespace_test_judge(struct pg_tablespace_test *t, int64_t patience_ms, bool is_cloning,
+                                  instant now);
 
 #endif

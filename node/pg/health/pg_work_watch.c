@@ -195,10 +195,10 @@ static void observe_server(struct pg_work_watch *w, enum pg_late late, pid_t ser
     }
 }
 
-static void observe_tablespaces(struct pg_work_watch *w, bool is_up)
+static void observe_tablespaces(struct pg_work_watch *w, enum pg_phase phase)
 {
     hand_files_as_postgres(w->h, true);
-    pg_tablespace_test_request(&w->tablespaces, w->h->config->data_dir, is_up, fence_now());
+    pg_tablespace_test_request(&w->tablespaces, w->h->config->data_dir, phase, fence_now());
     hand_files_as_postgres(w->h, false);
 }
 
@@ -212,19 +212,16 @@ static uint64_t judge_disks(struct pg_work_watch *w, instant now)
     uint64_t findings = 0;
     for (int i = 0; i < PG_WORK_DISKS; i++) {
         bool is_wal = i == 0 && are_apart;
+        bool is_covered = i == 1 && !are_apart;
         bool is_outdated = hand_ms_since(w->requested) > 2 * (int64_t)ROUTINE_EVERY_MS;
         struct disk_facts facts = {.name = is_wal ? "WAL" : "data",
                                    .finding = is_wal ? PREFLIGHT_WAL_DISK : PREFLIGHT_DATA_DISK,
                                    .error = is_outdated ? 0 : disks[i].error,
-                                   .is_untested = is_outdated || !disks[i].has_written,
+                                   .is_untested = !is_covered && (is_outdated || !disks[i].has_written),
+                                   .is_cloning = is_long_busy(w->h),
                                    .waited_ms = disks[i].waited_ms,
                                    .patience_ms = w->h->config->core.answer_timeout_ms};
-
-        /* A stop or start of the server discards the results, but does not cure the disk. */
-        if (disks[i].tests == 0 && !is_outdated && w->health[i].finding != 0 && disks[i].waited_ms == 0)
-            findings |= w->health[i].finding;
-        else
-            findings |= disk_health_judge(&w->health[i], &facts, now);
+        findings |= disk_health_judge(&w->health[i], &facts, now);
     }
     return findings;
 }
@@ -269,8 +266,9 @@ static bool report(struct pg_work_watch *w, enum pg_late late)
                    h->sample.disk_test_ms >= SLOW_TEST_MS || h->sample.frozen ||
                    atomic_load(&h->setup.page->frozen);
 
-    uint64_t findings = judge_disks(w, now) |
-                        pg_tablespace_test_judge(&w->tablespaces, h->config->core.answer_timeout_ms, now);
+    uint64_t findings = judge_disks(w, now);
+    findings |=
+        pg_tablespace_test_judge(&w->tablespaces, h->config->core.answer_timeout_ms, is_long_busy(h), now);
     is_news |= findings != h->sample.disk_findings;
     h->sample.disk_findings = findings;
     h->sample.frozen_ms = measure_freeze(w);
@@ -289,8 +287,8 @@ static void *watch_work(void *watch)
         pthread_mutex_lock(&h->lock);
         hand_note_awake(h);
         enum pg_late late = find_lateness(h);
-        bool is_up = pg_liveness_check(h->sample.phase);
-        bool is_tested = late != PG_LATE_NOTHING || is_up || h->sample.phase == PG_PROMOTING;
+        enum pg_phase phase = h->sample.phase;
+        bool is_tested = late != PG_LATE_NOTHING || pg_liveness_check(phase) || phase == PG_PROMOTING;
         int pause_ms = choose_pause_ms(w);
         bool has_stale_time = is_long_busy(h) && h->sample.disk_test_ms != 0;
         pthread_mutex_unlock(&h->lock);
@@ -301,7 +299,7 @@ static void *watch_work(void *watch)
             pg_liveness_check_overdue(h);
 
         observe_server(w, late, is_tested ? atomic_load(&h->postmaster) : 0, pause_ms);
-        observe_tablespaces(w, is_up);
+        observe_tablespaces(w, phase);
         pg_liveness_rest(h, HAND_NUDGE_WORK, report(w, late) ? ALERT_TICK_MS : CALM_TICK_MS);
     }
     return NULL;

@@ -39,12 +39,10 @@ static void report(struct hand *h, enum source source, const char *error)
         log_event(LOG_LEVEL_INFO, "writes_accepted", "PostgreSQL accepts writes again");
 }
 
-/* Tells whether an error says nothing about other sessions: a missing privilege (class 42), a lock (55) or a canceled
- * statement (57). */
-static bool concerns_only_us(const char *sqlstate)
+/* Tells whether the test was prevented by a lock (class 55) or was canceled (57), which says nothing about writes. */
+static bool was_prevented(const char *sqlstate)
 {
-    return strncmp(sqlstate, "42", 2) == 0 || strncmp(sqlstate, "55", 2) == 0 ||
-           strncmp(sqlstate, "57", 2) == 0;
+    return strncmp(sqlstate, "55", 2) == 0 || strncmp(sqlstate, "57", 2) == 0;
 }
 
 const char *pg_write_test_compose(struct pg_write_test *t)
@@ -90,9 +88,13 @@ void pg_write_test_judge(struct hand *h, struct pg_write_test *t, const PGresult
     const char *message = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
     if (PQresultStatus(r) == PGRES_TUPLES_OK)
         report(h, BY_TEST, "");
-    else if (sqlstate != NULL && message != NULL && concerns_only_us(sqlstate))
+    if (sqlstate == NULL || message == NULL || was_prevented(sqlstate))
+        return;
+
+    /* A missing privilege (class 42) concerns only our role, which is not repaired while this finding stands. */
+    if (strncmp(sqlstate, "42", 2) == 0)
         set_error(h, BY_TEST, "");
-    else if (sqlstate != NULL && message != NULL)
+    else
         report(h, BY_TEST, message);
 }
 

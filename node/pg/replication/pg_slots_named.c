@@ -171,7 +171,7 @@ static void note_lacking(struct hand *h, const PGresult *theirs)
     char names[NAMES_BYTES];
     PGresult *copies = pg_conn_query(h, pg_conn_cache_control(h), COPIES_SQL, ASK_MS, true);
     if (PQresultStatus(copies) == PGRES_TUPLES_OK)
-        atomic_store(&h->slots_lack, list_lacking(theirs, copies, names, sizeof names) > 0);
+        hand_set_finding(h, PREFLIGHT_SLOTS, list_lacking(theirs, copies, names, sizeof names) > 0);
     PQclear(copies);
 }
 
@@ -265,7 +265,7 @@ void pg_slots_named_keep(struct hand *h)
         hand_set_finding(h, PREFLIGHT_SLOT_UNPROTECTED, !standby && count_own(ours) > 0);
         if (!standby) {
             set_left(h, count_own(ours));
-            atomic_store(&h->slots_lack, count_own(ours) > 0);
+            hand_set_finding(h, PREFLIGHT_SLOTS, count_own(ours) > 0);
         }
         if (theirs && failover)
             drop_own(h, ours, theirs);
@@ -273,7 +273,7 @@ void pg_slots_named_keep(struct hand *h)
     if (theirs && failover)
         note_lacking(h, theirs);
     else if (standby && !failover && PQresultStatus(ours) == PGRES_TUPLES_OK)
-        atomic_store(&h->slots_lack, false);
+        hand_set_finding(h, PREFLIGHT_SLOTS, false);
 
     PQclear(theirs);
     PQclear(ours);

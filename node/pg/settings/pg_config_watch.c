@@ -20,7 +20,9 @@ enum {
     /* A file is judged once it has been unchanged for a turn, because it may still be being written. */
     TURN_MS = 2000,
     /* The reason for a refusal can lie outside the files, and end without a change to them. */
-    REFUSED_AGAIN_MS = 30000
+    REFUSED_AGAIN_MS = 10000,
+    /* A dry run that hangs must take only a small share of this thread's time. */
+    REST_FACTOR = 4
 };
 
 static uint64_t sum_of_file(int folder, const char *name)
@@ -76,30 +78,31 @@ static uint64_t sum_of_settings(const struct hand *h)
     return hand_path(below, h->config->data_dir, "conf.d") ? sum * 3 + sum_of_files(below) : sum;
 }
 
-static void judge_config(struct hand *h)
+/* Judges the configuration.  Returns when to do so again although no file has changed, or never if it is valid. */
+static instant judge_config(struct hand *h)
 {
+    char warnings[PG_TRIAL_WARNINGS_SIZE];
     struct problem why = {0};
+    instant began = fence_now();
+
     hand_edit(h);
     struct pg_config_state s = h->conf;
     pthread_mutex_unlock(&h->lock);
     s.upstream = NULL;
     s.nobody = true;
-    bool good = pg_dry_run(h, &s, TRIAL_RUNNING, &why);
-    if (hand_ends(h) || good != atomic_exchange(&h->conf_refused, !good))
-        return; /* The check was interrupted, or its result is unchanged. */
-    if (good)
-        log_event(LOG_LEVEL_INFO, "configuration_good", "PostgreSQL's configuration is valid again");
-    else
-        log_problem(LOG_LEVEL_ERROR, "configuration_refused", &why);
-}
+    enum pg_trial_result result = pg_dry_run_with_warnings(h, &s, TRIAL_RUNNING, warnings, &why);
+    instant again_at =
+        instant_add(fence_now(), span_ms(REFUSED_AGAIN_MS + REST_FACTOR * hand_ms_since(began)));
+    if (hand_ends(h) || result == TRIAL_IMPOSSIBLE)
+        return again_at;
 
-/* Judges the configuration, and returns when to do so again if it was refused, because the reason can lie outside the
- * files, as a full disk does.  A dry run that hangs must take only a small share of this thread's time. */
-static instant judge_and_reschedule(struct hand *h)
-{
-    instant began = fence_now();
-    judge_config(h);
-    return instant_add(fence_now(), span_ms(REFUSED_AGAIN_MS + 10 * hand_ms_since(began)));
+    bool is_refused = result == TRIAL_REFUSED;
+    bool was_refused = atomic_exchange(&h->conf_refused, is_refused);
+    if (was_refused && !is_refused)
+        log_event(LOG_LEVEL_INFO, "configuration_good", "PostgreSQL's configuration is valid again");
+    if (is_refused && !was_refused)
+        log_problem(LOG_LEVEL_ERROR, "configuration_refused", &why);
+    return is_refused ? again_at : instant_never();
 }
 
 /* A promote_program that cannot run vetoes every promotion, and the forecast must know that beforehand. */
@@ -143,7 +146,7 @@ void *pg_config_watch_thread(void *hand)
     bool found = atomic_load(&h->postmaster) != 0;
     uint64_t judged = 0, before = 0, settings = 0, judged_settings = 0;
     int64_t reloaded_us = 0;
-    instant again_at = fence_now();
+    instant again_at = instant_never();
     struct pg_hazards hazards = {0};
     struct pg_in_force in_force = {0};
 
@@ -153,31 +156,34 @@ void *pg_config_watch_thread(void *hand)
         pg_drift_flush(h);
 
         enum pg_phase phase = hand_phase_now(h);
-        if (phase == PG_RECOVERY)
+        if (phase == PG_RECOVERY || (phase != PG_PRIMARY && hand_has_finding(h, PREFLIGHT_FORBIDDEN)))
             watch_promote_program(h);
 
+        /* A stopped server's start is a test in itself, so only an earlier refusal is followed up. */
+        bool was_refused = atomic_load(&h->conf_refused);
         bool runs = pg_applies_settings(phase, hand_sample(h).following.state);
-        settings = runs ? sum_of_settings(h) : settings;
-        uint64_t now = runs ? settings + sum_of_rules(h->config) : before;
+        bool is_watched = runs || (was_refused && (phase == PG_DOWN || phase == PG_STARTING));
+        settings = is_watched ? sum_of_settings(h) : settings;
+        uint64_t now = is_watched ? settings + sum_of_rules(h->config) : before;
         if (judged == 0 && !found) { /* The server has just started with these files. */
             judged = now;
             judged_settings = settings;
         }
 
-        bool was_refused = atomic_load(&h->conf_refused);
+        bool is_open = was_refused || !instant_is_never(again_at);
         if (now != judged && now == before) { /* The files have changed, but not in the last TURN_MS. */
-            again_at = judge_and_reschedule(h);
+            again_at = judge_config(h);
             /* The change may override a cluster-wide parameter on this host.  Trying them ends in a reload, which must
              * not apply rules that are still being edited. */
             if (settings != judged_settings || was_refused)
                 pg_parameters_try(h);
             judged = now;
             judged_settings = settings;
-        } else if (runs && now == judged && was_refused && instant_due_any(fence_now(), again_at)) {
-            again_at = judge_and_reschedule(h);
+        } else if (is_watched && now == judged && is_open && instant_due_any(fence_now(), again_at)) {
+            again_at = judge_config(h);
         }
 
-        if (runs && now == judged && !atomic_load(&h->conf_refused))
+        if (runs && now == judged && instant_is_never(again_at) && !atomic_load(&h->conf_refused))
             pg_hba_reload_follow_edits(h, &reloaded_us);
 
         before = now;

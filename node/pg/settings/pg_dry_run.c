@@ -442,8 +442,10 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
     return problem_detail(err, "The library is listed in %s, so all logins would fail.", parameter);
 }
 
-bool pg_dry_run_with_warnings(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
-                              char warnings[static PG_TRIAL_WARNINGS_SIZE], struct problem *err)
+enum pg_trial_result pg_dry_run_with_warnings(struct hand *h, const struct pg_config_state *s,
+                                              enum pg_trial_place where,
+                                              char warnings[static PG_TRIAL_WARNINGS_SIZE],
+                                              struct problem *err)
 {
     char room[PG_TRIAL_WARNINGS_SIZE] = "";
     struct text seen = {room, sizeof room, 0};
@@ -452,35 +454,41 @@ bool pg_dry_run_with_warnings(struct hand *h, const struct pg_config_state *s, e
     struct pg_run *run = calloc(1, sizeof *run);
     if (!run || !pg_dry_run_dir_make(h, &own)) {
         free(run);
-        return problem_fact(err, "could not create a directory in /tmp: %s", strerror(errno));
+        problem_fact(err, "could not create a directory in /tmp: %s", strerror(errno));
+        return TRIAL_IMPOSSIBLE;
     }
 
-    bool ok = make_skeleton(h, folder);
-    if (!ok)
+    bool is_prepared = make_skeleton(h, folder);
+    if (!is_prepared)
         problem_fact(err, "could not write to \"%s\": %s", folder, strerror(errno));
-    ok = ok && make_control(h, folder, run, err) && write_configuration(h, folder, s, err) &&
-         (pg_requirements_ask(h, folder, "port", run) ||
-          pg_dry_run_judge(h->config, folder, run->output, err)) &&
-         start_server(h, folder, where, run, &seen, err) &&
-         (where == TRIAL_ELSEWHERE ||
-          (pg_requirements_check(h, folder, run, err) &&
-           (where == TRIAL_HERE || pg_requirements_check_data(h, folder, run, err)) &&
-           (where == TRIAL_RUNNING || pg_tls_check(h, folder, run, err)) &&
-           try_session_libraries(h, folder, "session_preload_libraries", "", run, &seen, err) &&
-           try_session_libraries(h, folder, "local_preload_libraries", "$libdir/plugins/", run, &seen, err)));
+    is_prepared = is_prepared && make_control(h, folder, run, err);
+
+    bool ok =
+        is_prepared && write_configuration(h, folder, s, err) &&
+        (pg_requirements_ask(h, folder, "port", run) ||
+         pg_dry_run_judge(h->config, folder, run->output, err)) &&
+        start_server(h, folder, where, run, &seen, err) &&
+        (where == TRIAL_ELSEWHERE ||
+         (pg_requirements_check(h, folder, run, err) &&
+          (where == TRIAL_HERE || pg_requirements_check_data(h, folder, run, err)) &&
+          (where == TRIAL_RUNNING || pg_tls_check(h, folder, run, err)) &&
+          try_session_libraries(h, folder, "session_preload_libraries", "", run, &seen, err) &&
+          try_session_libraries(h, folder, "local_preload_libraries", "$libdir/plugins/", run, &seen, err)));
     if (ok)
         memcpy(warnings, room, sizeof room);
 
     pg_dry_run_dir_remove(&own);
     free(run);
-    return ok;
+    if (!is_prepared)
+        return TRIAL_IMPOSSIBLE;
+    return ok ? TRIAL_PASSED : TRIAL_REFUSED;
 }
 
 bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
                 struct problem *err)
 {
     char unused[PG_TRIAL_WARNINGS_SIZE];
-    return pg_dry_run_with_warnings(h, s, where, unused, err);
+    return pg_dry_run_with_warnings(h, s, where, unused, err) == TRIAL_PASSED;
 }
 
 bool pg_dry_run_start(struct hand *h, const struct pg_config_state *s, struct problem *err)

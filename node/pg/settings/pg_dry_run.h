@@ -23,10 +23,14 @@ enum pg_trial_place {
 bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
                 struct problem *err);
 
-/* Like pg_dry_run().  If that passes, `warnings` is replaced with PostgreSQL's warnings, one on each line. */
+/* Like pg_dry_run(), but tells a refusal from a dry run that could not be prepared, as when /tmp is full.  If it passes,
+ * `warnings` is replaced with PostgreSQL's warnings, one on each line. */
+enum pg_trial_result { TRIAL_PASSED, TRIAL_REFUSED, TRIAL_IMPOSSIBLE };
 enum { PG_TRIAL_WARNINGS_SIZE = 8192 };
-bool pg_dry_run_with_warnings(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
-                              char warnings[static PG_TRIAL_WARNINGS_SIZE], struct problem *err);
+enum pg_trial_result pg_dry_run_with_warnings(struct hand *h, const struct pg_config_state *s,
+                                              enum pg_trial_place where,
+                                              char warnings[static PG_TRIAL_WARNINGS_SIZE],
+                                              struct problem *err);
 /* Copies the first of those warnings that rejects the parameter.  Returns false if there is none. */
 bool pg_dry_run_find_warning(char *out, size_t size, const char *warnings, const char *name);
 

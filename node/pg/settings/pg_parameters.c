@@ -19,7 +19,7 @@
 
 enum {
     /* A refused value is tried again, because what it lacked may have been installed since. */
-    AGAIN_MS = 60000,
+    AGAIN_MS = 20000,
     /* A standby's start waits for the dry run to spare a restart, but must not wait for one that hangs. */
     UNDECIDED_MS = 30000,
     /* A long list arrives after its hash, and an early refusal would make the operator's command undo the
@@ -135,8 +135,8 @@ static bool take_parameters(struct trial *t, const struct parameters *p, struct 
     bool other_tls = has_other_tls(p, &t->taken) || has_other_tls(&t->taken, p);
     t->state.cluster = p;
     if (parameters_digest(p) != parameters_digest(&t->taken) &&
-        !pg_dry_run_with_warnings(t->h, &t->state, other_tls ? TRIAL_RUNNING_TLS : TRIAL_RUNNING, t->warnings,
-                                  why))
+        pg_dry_run_with_warnings(t->h, &t->state, other_tls ? TRIAL_RUNNING_TLS : TRIAL_RUNNING, t->warnings,
+                                 why) != TRIAL_PASSED)
         return false;
     parameters_copy(&t->taken, p);
     return true;

@@ -31,7 +31,7 @@ static bool ends_soon(int64_t until)
     return until != 0 && until - (int64_t)time(NULL) < SOON;
 }
 
-uint64_t pg_tls_judge_expiry(const struct hand *h, int64_t until)
+static uint64_t judge_expiry(const struct hand *h, int64_t until)
 {
     if (!ends_soon(until))
         return 0;
@@ -39,10 +39,6 @@ uint64_t pg_tls_judge_expiry(const struct hand *h, int64_t until)
     bool fails = h->config->pg_tls == CONFIG_TLS_VERIFY && until < (int64_t)time(NULL);
     return PREFLIGHT_CERTIFICATE | (fails ? PREFLIGHT_CERTIFICATE_EXPIRED : 0);
 }
-
-struct server_files {
-    char cert[FILE_PATH_SIZE], key[FILE_PATH_SIZE], client_ca[FILE_PATH_SIZE];
-};
 
 /* The worker rewrites pgmesh.conf, so that nobody's reload loads a refused certificate. */
 static void set_refused(struct hand *h, struct pg_tls_watch *w, uint64_t files)
@@ -64,7 +60,7 @@ void pg_tls_watch_resume(struct hand *h)
  * other, so this waits until PostgreSQL can load them; if that lasts, the dry run of pg_config_watch.h reports why.
  * A certificate that the other servers would reject is reported, and checked again each time, because it may merely
  * not be valid yet.  Returns true if the files are new and PostgreSQL uses them. */
-static bool take_renewed(struct hand *h, struct pg_tls_watch *w, const struct server_files *f)
+static bool take_renewed(struct hand *h, struct pg_tls_watch *w, const struct pg_tls_files *f)
 {
     struct problem why = {0};
     const struct config *c = h->config;
@@ -106,7 +102,7 @@ static void keep_earlier(struct pg_tls_watch *w, int64_t until, const char *file
     snprintf(w->file, sizeof w->file, "%s", file);
 }
 
-static void find_first_expiry(const struct config *c, struct pg_tls_watch *w, const struct server_files *f)
+static void find_first_expiry(const struct config *c, struct pg_tls_watch *w, const struct pg_tls_files *f)
 {
     w->until = 0;
     keep_earlier(w, pg_tls_cert_find_end(f->cert, ""), f->cert);
@@ -119,26 +115,37 @@ static void find_first_expiry(const struct config *c, struct pg_tls_watch *w, co
     }
 }
 
-int64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w, const char *cert, const char *key,
-                     const char *client_ca)
+void pg_tls_watch_name_files(const struct hand *h, struct pg_tls_watch *w, const char *cert, const char *key,
+                             const char *client_ca)
 {
-    char when[CLOCK_TEXT_SIZE];
-    struct server_files f = {.client_ca = ""};
-    const struct config *c = h->config;
+    struct pg_tls_files *f = &w->files;
+    const char *data_dir = h->config->data_dir;
+    w->is_known = true;
+    f->client_ca[0] = '\0';
+
     /* pgmesh's self-signed certificate needs no watching: it is new at each start, and is never verified. */
     bool owners = cert[0] && strcmp(cert, PG_CONFIG_PEM) != 0;
+    if (!owners || !file_path(f->cert, data_dir, cert) || !file_path(f->key, data_dir, key) ||
+        (client_ca[0] && !file_path(f->client_ca, data_dir, client_ca)))
+        f->cert[0] = '\0';
+}
+
+uint64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w)
+{
+    char when[CLOCK_TEXT_SIZE];
+    const struct config *c = h->config;
     w->lacks_app = false;
-    if (!owners || !file_path(f.cert, c->data_dir, cert) || !file_path(f.key, c->data_dir, key) ||
-        (client_ca[0] && !file_path(f.client_ca, c->data_dir, client_ca))) {
+    if (w->files.cert[0] == '\0') {
         set_refused(h, w, 0);
+        w->until = 0;
         return 0;
     }
 
     hand_files_as_postgres(h, true);
-    if (take_renewed(h, w, &f) || w->until == 0)
-        find_first_expiry(c, w, &f);
+    if (take_renewed(h, w, &w->files) || w->until == 0)
+        find_first_expiry(c, w, &w->files);
     if (c->pg_tls == CONFIG_TLS_VERIFY && w->until != 0)
-        w->lacks_app = !pg_tls_check_applications(h, f.cert, NULL);
+        w->lacks_app = !pg_tls_check_applications(h, w->files.cert, NULL);
     hand_files_as_postgres(h, false);
 
     if (ends_soon(w->until) && w->told_until != w->until) {
@@ -147,5 +154,5 @@ int64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w, const char *cert, c
                   clock_print(when, w->until * 1000000));
         w->told_until = w->until;
     }
-    return w->until;
+    return judge_expiry(h, w->until) | (w->until != 0 && w->refused != 0 ? PREFLIGHT_CERTIFICATE_REFUSED : 0);
 }

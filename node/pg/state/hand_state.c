@@ -138,11 +138,29 @@ static void judge_guard(struct hand *h)
     h->sample.guard_late_ms = late;
 }
 
-static void judge_forbidden(struct hand *h)
+bool hand_note_findings(struct hand *h, uint64_t tested, uint64_t found)
 {
-    bool over = instant_due_any(fence_now(), h->forbidden);
-    h->sample.preflight &= ~(uint64_t)PREFLIGHT_FORBIDDEN;
-    h->sample.preflight |= over ? 0 : PREFLIGHT_FORBIDDEN;
+    HAND_ASSERT_LOCKED(h);
+
+    struct pg_sample *s = &h->sample;
+    uint64_t before = s->preflight;
+    s->preflight = (before & ~tested) | (found & tested);
+
+    /* This also discards an answer that arrives after its server has stopped. */
+    if (!pg_applies_settings(s->phase, s->following.state) && s->phase != PG_PROMOTING) {
+        s->preflight &= ~PREFLIGHT_OF_RUN;
+        s->restart_for[0] = '\0';
+    }
+    return s->preflight != before;
+}
+
+/* These findings follow from facts that the hand keeps for other purposes. */
+static void derive_findings(struct hand *h)
+{
+    uint64_t found = instant_due_any(fence_now(), h->forbidden) ? 0 : PREFLIGHT_FORBIDDEN;
+    found |= h->sample.drift & DRIFT_RELOAD ? PREFLIGHT_RELOAD : 0;
+    found |= atomic_load(&h->conf_refused) ? PREFLIGHT_CONFIGURATION : 0;
+    hand_note_findings(h, PREFLIGHT_FORBIDDEN | PREFLIGHT_RELOAD | PREFLIGHT_CONFIGURATION, found);
 }
 
 void hand_post(struct hand *h)
@@ -151,7 +169,7 @@ void hand_post(struct hand *h)
 
     discount_pause(h);
     judge_answering(h);
-    judge_forbidden(h);
+    derive_findings(h);
     judge_guard(h);
     if (h->sample.timeline_max < atomic_load(&h->archive_timeline))
         h->sample.timeline_max = atomic_load(&h->archive_timeline);
@@ -164,13 +182,12 @@ void hand_post(struct hand *h)
     pthread_mutex_unlock(&h->lock);
 }
 
-void hand_set_finding(struct hand *h, uint64_t finding, bool found)
+bool hand_set_finding(struct hand *h, uint64_t finding, bool found)
 {
     hand_edit(h);
-    uint64_t before = h->findings;
-    h->findings = found ? before | finding : before & ~finding;
-    h->sample.preflight = (h->sample.preflight & ~before) | h->findings;
-    hand_post_if(h, h->findings != before);
+    bool has_changed = hand_note_findings(h, finding, found ? finding : 0);
+    hand_post_if(h, has_changed);
+    return has_changed;
 }
 
 bool hand_has_finding(struct hand *h, uint64_t finding)
@@ -178,7 +195,7 @@ bool hand_has_finding(struct hand *h, uint64_t finding)
     HAND_ASSERT_UNLOCKED(h);
 
     pthread_mutex_lock(&h->lock);
-    bool found = (h->findings & finding) != 0;
+    bool found = (h->sample.preflight & finding) != 0;
     pthread_mutex_unlock(&h->lock);
     return found;
 }

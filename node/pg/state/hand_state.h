@@ -153,6 +153,7 @@ struct pg_roles_state {
     bool told;         /* A failed repair has been logged. */
     unsigned standbys; /* how many streamed at the last check */
     unsigned edited;   /* the roles whose password in pg.pass has changed, and is yet to be set (pg_passwords.h) */
+    bool is_locked_out; /* A role could not log in at the last check that was answered. */
     bool has_outdated; /* pg.pass has a password that was replaced earlier. */
 };
 
@@ -227,17 +228,11 @@ struct hand {
     _Atomic bool members_news; /* pg_hba lacks the newest members */
     _Atomic bool reload;       /* PostgreSQL is to be told to look around (SIGHUP) */
     _Atomic bool conf_news;    /* pgmesh.conf is to be written anew before that */
-    _Atomic bool archive_late; /* its archive is behind, */
-    _Atomic bool archive_far;  /* nearly as much as standbys keep; */
-    _Atomic bool archive_gap;  /* and lacks WAL that nobody has */
-    _Atomic bool archive_unusable;     /* archive_command could not work on this host (pg_archive_check.h) */
-    _Atomic bool archive_foreign;      /* a primary's archive has a timeline above its own */
-    _Atomic uint32_t archive_timeline; /* the highest that was ever found there; no promotion may take its number */
-    _Atomic bool conf_refused; /* PostgreSQL runs, and would not start again with its configuration */
+    _Atomic uint32_t archive_timeline; /* the highest that was ever found in the archive; no promotion may take its number */
+    _Atomic bool conf_refused; /* PostgreSQL would not start with its configuration */
     _Atomic bool certificate_refused; /* The other servers would reject the certificate that is in the files now. */
     _Atomic uint64_t tls_files;       /* 0 at first, and changes whenever PostgreSQL's TLS files do */
     _Atomic uint32_t cancels_taken; /* the sample's cancelled_waits that the core has last dealt with */
-    _Atomic bool slots_lack;   /* a standby without the copy of a logical slot; a primary with one that stays behind */
     _Atomic uint32_t slots_hold_vacuum; /* bit i: the slot of setup.members[i] has held VACUUM back for a while, in its absence */
     _Atomic bool refused_news; /* PostgreSQL refused what our roles may do: they want to be put right */
     _Atomic bool socket_gone;  /* PostgreSQL's socket is not to be had: we ask over TCP */
@@ -246,7 +241,6 @@ struct hand {
     _Atomic int64_t log_from;  /* where that server's part of our log begins */
     _Atomic bool closed;       /* pg_hba admits no application (pg_admission.h) */
     _Atomic bool has_scrub_turn;
-    _Atomic bool catalog_locked; /* the last new session was seen to wait for a lock */
 
     /* ---- Only the worker uses these, apart from their atomic members. */
     int postmaster_fd;           /* pidfd */
@@ -302,7 +296,6 @@ struct hand {
     bool shut_down; /* the order of hand_stop() is done */
     struct pg_sample sample;
     instant forbidden; /* until then a refused promotion bars this database, so that another one gets its turn */
-    uint64_t findings; /* those that hand_set_finding() has raised */
     instant receiver_heard; /* when its last message was seen to change */
     bool receiver_known;
     bool writer_ok, fresh_ok;
@@ -326,8 +319,11 @@ void hand_note_awake(struct hand *h);
 /* Returns a number that changes whenever the guard freezes or thaws PostgreSQL, and after a pause of this process.  A
  * measurement during which it changed says nothing about PostgreSQL.  The caller does not hold the lock. */
 uint32_t hand_read_epoch(struct hand *h);
-/* Raises or clears a finding (mesh/wire/finding.h), which then stays so.  Any thread may call this, without the lock. */
-void hand_set_finding(struct hand *h, uint64_t finding, bool found);
+/* Stores the result of a test: of the findings in `tested` (mesh/wire/finding.h), exactly those in `found` are present.
+ * A test that was impossible must not call this.  Returns whether anything has changed.  The caller holds the lock. */
+bool hand_note_findings(struct hand *h, uint64_t tested, uint64_t found);
+/* Likewise for one finding, and posts a change.  Any thread may call this, without the lock. */
+bool hand_set_finding(struct hand *h, uint64_t finding, bool found);
 /* Phase, and all that goes with leaving the old one. */
 void hand_phase(struct hand *h, enum pg_phase phase);
 /* Progress with a text for people ("" keeps the last). */

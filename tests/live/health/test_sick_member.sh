@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# A member whose state disk hangs is named, and does not hold up the cluster. test_sick_table.sh has all other cases.
+# A member whose state disk hangs is named, and does not hold up the cluster. The only server left recovers from a full disk.
+# test_sick_table.sh has all other cases.
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
 . "$(dirname "$0")/../lib/sickness.sh"
 live_begin sick_member
 SLACK=3
-run_cells '(standby|witness)/state/hung'
+run_cells '(standby|witness)/state/hung|alone/wal/full'
 
 # Usually the log is on the state disk, so the primary can neither serve a standby that returns nor go on without it.
 must 'db1 becomes the primary' await 30 switch_over db1

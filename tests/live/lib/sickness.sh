@@ -1,21 +1,32 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # The variables belong to lib.sh.
-# sickness.sh: runs the manual's table "One sick member" on one cluster. To be sourced after lib.sh and disks.sh.
+# sickness.sh: runs the manual's tables "One sick member" and "After a repair" on one cluster.
+# To be sourced after lib.sh and disks.sh.
 #
 #     run_cells PATTERN      runs the cells whose names, such as primary/state/hung, match the regular expression
 #
 # The sick member is always db1 or wit1, which have a disk for each resource. A cell makes one resource sick, and checks what
 # the table says. While the sickness lasts, it restarts the standbys, switches over, and crashes the primary.
+# In the cells named alone/..., db1 is the only server left, and its PostgreSQL has to start while it is sick.
+# Every cell ends with the cure, after which writes must resume and the findings must end without a command.
 # MODE is sync, async or sites2. Under "sites 2", db1 is the only server in its site.
 
 LIVE_POLL=0.3
 MODE=${MODE:-sync}
 FOLLOW_UP_S=10 # Writes resume within this time after each of those steps.
+CURE_S=30 # Likewise after the cure, and the findings have ended by then.
+SICK_S=${SICK_S:-8} # The only server left stays sick for so long.
 SLACK=${SLACK:-1} # Every bound is multiplied by this, for a machine that runs other tests too.
 in_time() { within $(($1 * SLACK)) "${@:2}"; } # seconds, command...
 
 # Prints "NAME OUTCOME SECONDS STATUS" for each cell.
 list_cells() {
-    awk -F ' *[|] *' '/^## / { is_table = $0 == "## One sick member" }
+    awk -F ' *[|] *' '/^## / { is_table = $0 == "## One sick member"; is_alone = $0 == "## After a repair" }
+        is_alone && $4 ~ /^`.*`$/ {
+            split(tolower($2), resource, " ")
+            gsub(/`/, "", $4)
+            n = split(tolower($3), sicknesses, ", ")
+            for (i = 1; i <= n; i++) print "alone/" resource[1] "/" substr(sicknesses[i], match(sicknesses[i], /[^ ]*$/)), "waits", 0, $4
+        }
         is_table && $2 ~ /^(Primary|Standby|Witness)$/ {
             split(tolower($3), resource, " ")
             split(tolower($5), outcome, /[ ,.;]/)
@@ -43,7 +54,7 @@ make_cluster() {
     member app client -
     live_network
     unset 'MEMBERS[5]' # The application's host runs no member.
-    must 'each resource gets a disk' make_disks db1 db1-wal db1-state db1-log wit1-state
+    must 'each resource gets a disk' make_disks db1 db1-wal db1-state db1-log db1-tablespace wit1-state
 
     cat >"$work/archive" <<SCRIPT
 #!/bin/sh
@@ -77,6 +88,13 @@ has_stopped_voting() { [ $((EPOCHSECONDS - $(stat -c %Y "$work/mesh/$1/state/sto
 count_repairs() { grep -ac disk_cleared "$work/log/$1.log" || :; } # host
 count_silences() { grep -ac 'postgres_silent.*timed out' "$work/log/db1.log" || :; }
 writes_resume() { in_time "$1" acks_after "${WRITER_LOGS[0]}" "$(clock)"; } # seconds
+is_cloning() { [ "$(grep -a 'PostgreSQL: ' "$work/log/$1.log" | tail -n 1 | awk '{ print $NF }')" = busy ]; } # host
+# The findings that are left out come from absent standbys, from earlier clones, or from the load of this machine.
+is_cured() { # host
+    [ "$(field wit2 ".members[] | select(.name == \"$1\") | (.heard_ms // 1e9) < 3000 and
+        (.preflight // []) - [\"slot_wal\", \"slot_xmin\", \"old_data_kept\", \"slow_disk\"] == []")" = true ] || is_cloning "$1"
+}
+has_recovered() { acks_after "${WRITER_LOGS[0]}" "$2" && is_cured "$1"; } # host, time of the cure
 
 # ---- sickness and cure ----
 
@@ -88,6 +106,34 @@ is_named_while_sick() { # sickness, disk, host, words
     [ "$1" != full ] || [ ! -d "$work/$2" ] || fill_disk "$2"
     is_named "$3" "$4"
 }
+use_inodes() { # disk
+    mkdir -p "$work/$1/ballast" || :
+    seq -f "$work/$1/ballast/$RANDOM.%.0f" "$(($(stat -f -c %d "$work/$1") + 1))" | xargs touch || :
+} 2>/dev/null
+# Neither a file system that is in use can become read-only, nor a port be taken, so the host starts in that state.
+restart_after() { stop db1 && "$@" && start db1; } # command...
+take_port() {
+    (on_host db1 python3 -c 'import os, socket, sys, time
+listener = socket.create_server(("", 5432))
+open(sys.argv[1], "w").close()
+for _ in range(3000):
+    time.sleep(0.1)
+    if not os.path.exists(sys.argv[1]): break' "$work/port-taken" </dev/null &>/dev/null &)
+    await 20 test -e "$work/port-taken"
+}
+lose_library() {
+    cp "$("$PG_BIN/pg_config" --pkglibdir)/auth_delay.so" "$work/library.away"
+    echo "shared_preload_libraries = '$work/library.so'" >>"$work/db1/data/postgresql.conf"
+}
+# The hosts share their paths, so the tablespace is created in place, and then moved.
+make_tablespace() {
+    local link
+    [ ! -d "$work/db1-tablespace/cold" ] || return 0
+    as_postgres "$PG_BIN/psql" -Xq -h "$work/db1" -U postgres \
+        -c 'SET allow_in_place_tablespaces = on' -c "CREATE TABLESPACE cold LOCATION ''" || return 1
+    link=$work/db1/data/pg_tblspc/$(sql db1 "SELECT oid FROM pg_tablespace WHERE spcname = 'cold'")
+    mv "$link" "$work/db1-tablespace/cold" && ln -s "$work/db1-tablespace/cold" "$link"
+}
 take_connections() {
     for _ in $(seq 30); do
         in_net app "$PG_BIN/psql" -X "host=${ADDRESS[db1]} user=app application_name=crowd" -c 'SELECT pg_sleep(100)' &>/dev/null &
@@ -97,7 +143,13 @@ take_connections() {
 make_sick() { # resource, sickness, disk
     local leader
     leader=$(find_leader)
+    [ "$1" != tablespace ] || make_tablespace
     case $1/$2 in
+    configuration/invalid) echo 'work_mem = plenty' >>"$work/db1/data/postgresql.conf" ;;
+    library/missing) lose_library ;;
+    port/taken) restart_after take_port ;;
+    */read-only) restart_after await 20 mount -o remount,ro "$work/$3" ;;
+    */inodes) use_inodes "$3" ;;
     archive/*) touch "$work/archive-$2" ;;
     port/hung) in_net db1 iptables -A INPUT -i eth0 -p tcp --dport 5432 --syn -j DROP ;;
     port/failing) in_net db1 iptables -A INPUT -i eth0 -p tcp --dport 5432 --syn -j REJECT ;;
@@ -126,6 +178,11 @@ reboot_host() { # host, disk
 }
 cure() { # resource, sickness, disk, host
     case $1/$2 in
+    configuration/invalid) sed -i '/plenty/d' "$work/db1/data/postgresql.conf" ;;
+    library/missing) mv "$work/library.away" "$work/library.so" ;;
+    port/taken) rm "$work/port-taken" ;;
+    */read-only) mount -o remount,rw "$work/$3" ;;
+    */inodes) rm -r "$work/$3/ballast" ;;
     archive/*) rm "$work/archive-$2" ;;
     port/*) heal db1 ;;
     # Without the flush, a later failure of the disk could bring the ballast back.
@@ -220,9 +277,55 @@ run_cell() { # name, outcome, seconds, words of the status
     [[ $4 != *disk* || $sickness = full ]] || expect "$1: no repair is reported" [ "$(count_repairs "$host")" = "$repairs" ]
 
     must "$1: the resource is repaired" cure "$resource" "$sickness" "$disk" "$host"
+    check_step "$1: writes go on, and the findings end" in_time "$CURE_S" has_recovered "$host" "$(clock)"
     # A server remembers that it has given up, and would be more patient in the next cell.
     [[ $role != primary || $sickness = failing ]] || { crash db1 && start db1; }
     must "$1: the cluster heals" in_time 90 whole 2
+}
+
+# ---- the only server left ----
+
+count_stops() { grep -acE 'PostgreSQL: down|goal_failed' "$work/log/db1.log" || :; }
+has_stopped_since() { [ "$(count_stops)" -gt "$1" ]; } # earlier count of stops
+crash_postgres() {
+    local stops
+    stops=$(count_stops)
+    kill -KILL "$1" 2>/dev/null || return 0
+    within 5 has_stopped_since "$stops" >/dev/null || : # A process that waits for a hung disk cannot be killed.
+}
+leave_db1_alone() {
+    [ -n "${PID[db2]:-}" ] || return 0
+    await 30 switch_over db1 && await 60 settled 2 && crash db2 db3 && await 30 acks_after "${WRITER_LOGS[0]}" "$(clock)"
+}
+
+run_lone_cell() { # name, words of the status
+    local resource sickness disk postmaster
+    IFS=/ read -r _ resource sickness <<<"$1"
+    disk=db1-$resource
+    [ "$resource" != data ] || disk=db1
+
+    must "$1: db1 is the only server left" leave_db1_alone
+    postmaster=$(head -n 1 "$work/db1/data/postmaster.pid")
+    must "$1: the resource gets sick" make_sick "$resource" "$sickness" "$disk"
+    [ "$sickness" = inodes ] || check_step "$1: status names the cause" in_time 30 is_named_while_sick "$sickness" "$disk" db1 "$2"
+
+    # The server may have stopped by itself, and its process ID may then be another's.
+    ! grep -qx "$postmaster" <<<"$(pids_of db1)" || crash_postgres "$postmaster"
+    [ "$sickness" != inodes ] || use_inodes "$disk"
+    expect "$1: the sickness is not reported as cured" never "$SICK_S" is_called_cured "$sickness" "$disk" "$2"
+
+    must "$1: the resource is repaired" cure "$resource" "$sickness" "$disk" db1
+    check_step "$1: writes resume, and the findings end" in_time "$CURE_S" has_recovered db1 "$(clock)"
+    must "$1: db1 is the primary" in_time 30 is_led_by db1
+}
+# PostgreSQL can free some space for a moment, and the next routine test is up to 10 s away.
+is_called_cured() { # sickness, disk, words of the status
+    [ "$1" != inodes ] && ! in_time 15 is_reported "$@"
+}
+# While PostgreSQL does not start, the status quotes its error in the place of the finding "configuration".
+is_reported() { # sickness, disk, words of the status
+    is_named_while_sick "$1" "$2" db1 "$3" ||
+        [ "$(field wit2 ".members[] | select(.name == \"db1\") | any(.preflight[]; . == \"$3\")")" = true ]
 }
 
 run_cells() { # pattern
@@ -234,6 +337,11 @@ run_cells() { # pattern
     make_cluster
     for cell in "${cells[@]}"; do
         read -r name outcome seconds words <<<"$cell"
-        run_cell "$name" "$outcome" "$seconds" "$words"
+        if [[ $name = alone/* ]]; then run_lone_cell "$name" "$words"; else run_cell "$name" "$outcome" "$seconds" "$words"; fi
     done
+
+    [ -z "${PID[db2]:-}" ] || return 0
+    [ ! -d "$work/db1-tablespace/cold" ] || sql db1 'DROP TABLESPACE cold'
+    start db2 db3
+    must 'the other servers return' await 120 whole 2
 }

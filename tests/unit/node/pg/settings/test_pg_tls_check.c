@@ -49,7 +49,8 @@ START_TEST(for_all_addresses)
     EXPECT_INT(pg_tls_check_applications(&hand, config.pg_tls_ca, &problem),
                strstr(row->names, "10.1.0.1") != NULL, row);
     struct pg_tls_watch watch = {0}; /* "pgmesh doctor" tells the same */
-    ck_assert(pg_tls_watch(&hand, &watch, config.pg_tls_ca, scratch_path("a.key"), "") > 0);
+    pg_tls_watch_name_files(&hand, &watch, config.pg_tls_ca, scratch_path("a.key"), "");
+    ck_assert(pg_tls_watch(&hand, &watch) & PREFLIGHT_CERTIFICATE);
     EXPECT_INT(watch.lacks_app, strstr(row->names, "10.1.0.1") == NULL, row);
     scratch_close();
 }
@@ -89,8 +90,9 @@ START_TEST(the_first_end_counts)
     snprintf(config.pg_tls_ca, sizeof config.pg_tls_ca, "%s", scratch_path("ca.crt"));
     hand = (struct hand){.config = &config};
     struct pg_tls_watch watch = {0};
-    int64_t until = pg_tls_watch(&hand, &watch, "a.crt", "a.key", row->client_ca);
-    EXPECT_INT((until - time(NULL) + 3600) / 86400, row->days, row);
+    pg_tls_watch_name_files(&hand, &watch, "a.crt", "a.key", row->client_ca);
+    pg_tls_watch(&hand, &watch);
+    EXPECT_INT((watch.until - time(NULL) + 3600) / 86400, row->days, row);
     scratch_close();
 }
 END_TEST
