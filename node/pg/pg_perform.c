@@ -22,6 +22,7 @@
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/server/pg_interlock.h"
 #include "node/pg/server/pg_log.h"
+#include "node/pg/settings/pg_host_check.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/clone/pg_rewind.h"
@@ -266,6 +267,9 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
                          "timeline %u",
                          control.timeline);
     }
+
+    if (!pg_host_check_unflushed_wal(h, &why))
+        return hand_fail_on_host(h, why.fact);
 
     const struct wal_folder wal = pg_archive_wal_folder(h);
     pg_host_only_return_wal(&wal, hand_sample(h).system_id);

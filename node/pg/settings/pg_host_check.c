@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/config/config_line.h"
+#include "mesh/io/system/disk_health.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/cluster/listen_check.h"
@@ -240,4 +241,24 @@ bool pg_host_check(struct hand *h, struct problem *err)
 {
     return check_data_directory(h, err) && check_wal_folder(h, err) && check_socket_folder(h, err) &&
            check_addresses(h->config->pg_listen, err) && check_port(h, err) && check_reach(h, err);
+}
+
+bool pg_host_check_unflushed_wal(struct hand *h, struct problem *err)
+{
+    char path[FILE_PATH_SIZE];
+    struct pg_control control;
+    if (!hand_path(path, h->config->data_dir, "pg_wal"))
+        return true;
+
+    hand_files_as_postgres(h, true);
+    int fd = open(path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    int error = fd < 0 ? errno : 0;
+    hand_files_as_postgres(h, false);
+    file_close(fd);
+
+    if (!disk_health_is_failure(error) || !pg_process_control(h, &control, NULL) || control.standby ||
+        control.clean)
+        return true;
+    return problem_fact(err, "cannot recover from the crash while the WAL disk is failing: %s",
+                        strerror(error));
 }

@@ -13,4 +13,8 @@ bool pg_host_check(struct hand *h, struct problem *err);
 /* Tells whether PostgreSQL's user may create files in the directory.  Returns false with errno if not. */
 bool pg_host_check_may_write(struct hand *h, const char *folder);
 
+/* Fails if a crashed primary's WAL is on a file system that has failed.  Its last records may then be only in the cache.
+ * A standby that replayed them would require them from then on, and could never start once they were gone. */
+bool pg_host_check_unflushed_wal(struct hand *h, struct problem *err);
+
 #endif
