@@ -24,8 +24,7 @@ static bool set_error(struct hand *h, unsigned sources, const char *message)
         snprintf(h->sample.write_error, sizeof h->sample.write_error, "%s", message);
     bool fails = h->sample.write_error[0] != '\0';
     pthread_mutex_unlock(&h->lock);
-    if (fails != failed)
-        hand_set_finding(h, PREFLIGHT_CANNOT_WRITE, fails);
+    hand_set_finding(h, PREFLIGHT_CANNOT_WRITE, fails);
     return fails != failed;
 }
 
