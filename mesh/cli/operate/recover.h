@@ -17,6 +17,7 @@ struct remnant {
     const struct cluster_member *m;
     bool voter, heard, whole, knows_more, database;
     bool votes;                          /* afterwards */
+    bool has_met_quorum;                 /* It has heard a quorum since it started. */
     bool emptied;                        /* a running voter without its vote file, which is to vote again */
     bool readmitted;                     /* it does */
     bool counted;                        /* in a sync set, with the directory that it has now */

@@ -52,6 +52,7 @@ static void read_member(struct recovery *r, const json_t *json)
                           .heard = FIELD_FLAG(json, heard),
                           .whole = !FIELD_FLAG(json, store_lost),
                           .knows_more = FIELD_FLAG(json, knows_more),
+                          .has_met_quorum = FIELD_FLAG(json, vote),
                           .database = record_is_database(base(r), known->member.id),
                           .heard_ms = (long long)FIELD_NUMBER(json, heard_ms, -1),
                           .promised = (unsigned long long)FIELD_NUMBER(json, promised_round, 0),
@@ -223,12 +224,26 @@ static void choose_old_data(struct recovery *r)
         r->left = base(r)->voters;
 }
 
+/* The cluster state in a vote file is as old as its owner's last stop, whatever role that member had.  It is known to have been
+ * current since then only if a survivor has heard a quorum, or if the voters that were not heard cannot decide alone. */
+static bool may_be_superseded(const struct recovery *r)
+{
+    uint32_t unheard = (1u << base(r)->voters.n) - 1;
+    for (const struct remnant *m = r->all; m < r->all + r->n; m++) {
+        if (m->heard && m->has_met_quorum)
+            return false;
+        if (m->voter && m->heard_ms >= 0 && m->whole)
+            unheard &= ~(1u << record_voter_index(base(r), m->m->member.id));
+    }
+    return quorum_reached(&base(r)->voters, unheard);
+}
+
 static int choose_data(struct recovery *r)
 {
     struct sealed seals[MEMBERS_MAX] = {0};
     size_t n = 0;
     long long told = -1;
-    bool has_log = false, has_silent_server = false;
+    bool lacks_server = false, has_silent_server = false;
     for (int i = 0; i < r->n; i++) {
         const struct remnant *m = &r->all[i];
         if (m->m->member.id == base(r)->primary && m->wal.lsn)
@@ -236,10 +251,9 @@ static int choose_data(struct recovery *r)
         if (m->database && m->heard && m->end_unknown && (m->wal.dir != 0 || !m->whole))
             r->unread = m;
         has_silent_server |= m->database && !m->heard;
-        if (m->votes && dir_is_log(m->wal.dir)) { /* The election copies what only its log has. */
+        lacks_server |= m->database && !usable(r, m);
+        if (m->votes && dir_is_log(m->wal.dir)) /* The election copies what only its log has. */
             seals[n++] = m->wal;
-            has_log = true;
-        }
         if (!usable(r, m))
             continue;
         seals[n++] = m->wal;
@@ -247,8 +261,8 @@ static int choose_data(struct recovery *r)
             r->most = m;
     }
     r->complete = r->most && !r->unread && r->most->wal.wal_term <= base(r)->term && seals_suffice(base(r), seals, n);
-    r->may_be_stale = told < 0 && !r->majority && !has_log;
-    r->may_discard = r->may_be_stale && has_silent_server && base(r)->durability != DURABILITY_ASYNC;
+    r->may_be_stale = lacks_server && may_be_superseded(r);
+    r->may_discard = r->may_be_stale && has_silent_server;
     r->behind = r->most && told >= 0 ? told - (long long)r->most->wal.lsn : -1;
     if (r->behind < 0 && r->most && told >= 0)
         r->behind = 0;
@@ -304,10 +318,10 @@ static int choose_primary(struct recovery *r)
                            "which cannot be undone, run the command again with --allow-data-loss.");
     if (r->complete && r->may_discard && !r->loss && !r->dry)
         return output_fail(&r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
-                           text("%s has not heard the primary since it started, so the cluster may have gone on "
-                                "without it.", r->self),
-                           "Nothing was changed. Run the command on a survivor that was not restarted, or accept "
-                           "the possible loss with --allow-data-loss.");
+                           "No survivor has heard a quorum since it started, so the cluster may have gone on while "
+                           "the survivors were down.",
+                           "Nothing was changed. Start one of the lost members if you can, or accept the possible "
+                           "loss with --allow-data-loss.");
     if (!r->complete && !r->loss && !r->dry)
         return output_fail(&r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
                            r->unread ? text("The end of the WAL of %s is unknown.", r->unread->m->member.name)

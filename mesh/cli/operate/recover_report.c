@@ -114,22 +114,22 @@ static void tell_loss(const struct recovery *r)
                     r->unread->m->member.name);
         return;
     }
+    if (r->complete && r->may_be_stale) {
+        output_tone(o, TONE_BAD, 2,
+                    "Loss: unknown, because no survivor has heard a quorum since it started. If the cluster went on "
+                    "while the survivors were down, the commits of that time are missing.");
+        return;
+    }
     if (r->complete && base(r)->durability == DURABILITY_ASYNC)
         output_tone(o, TONE_WARN, 2,
                     "Loss: durability is async, so the last commits that %s acknowledged may be missing.",
                     primary);
-    else if (r->complete && r->may_be_stale)
-        output_tone(o, TONE_WARN, 2,
-                    "Loss: unknown, because %s has not heard %s since it started. If the cluster went on while the "
-                    "survivors were down, the commits of that time are missing.",
-                    r->self, primary);
     else if (r->complete)
         output_tone(
             o, TONE_WARN, 2,
-            "Loss: none of the synchronous commits up to the last contact with %s. If the lost members ran on "
+            "Loss: none of the synchronous commits up to the last contact with the lost members. If they ran on "
             "after that, all later commits are missing, so compare the times above with the time at which they "
-            "failed. Commits with synchronous_commit = local or off may be missing in any case.",
-            primary);
+            "failed. Commits with synchronous_commit = local or off may be missing in any case.");
     else
         output_tone(o, TONE_BAD, 2,
                     "Loss: acknowledged commits may be missing, because they may have reached only the lost "

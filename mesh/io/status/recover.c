@@ -99,6 +99,7 @@ static json_t *member_json(const struct status_view *v, int i)
               json_integer((json_int_t)(self ? c->disk.promised : h->promised).round));
     FIELD_SET(out, sealed_round,
               json_integer((json_int_t)(self ? c->disk.sealed_for : h->sealed_for).round));
+    FIELD_SET(out, vote, json_boolean(self ? may_vote(c) : h->votes));
     /* Somebody who has accepted more than we is the one to be asked. */
     FIELD_SET(out, knows_more,
               json_boolean(!self && ballot_cmp(h->accepted, c->disk.accepted.ballot) > 0));

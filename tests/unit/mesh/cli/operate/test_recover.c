@@ -392,12 +392,50 @@ START_TEST(a_delay_matters_only_on_the_chosen_server)
 }
 END_TEST
 
-START_TEST(a_survivor_that_never_heard_the_primary_may_be_stale)
+static void two_voters(void)
 {
+    r.cluster.first.voters.n = 2;
+}
+
+enum { SERVERS = BIT(DB1) | TWO, FIRST = BIT(DB1) };
+
+/* The member that is asked has heard the survivors and those in `earlier`, and no others since it started. */
+static const struct restart_row {
+    const char *name;
+    unsigned survivors, earlier, voting, emptied;
+    void (*edit)(void);
+    bool is_unknown, is_refused;
+} restart_rows[] = {
+    {"the standbys were restarted", TWO, 0, 0, 0, as_it_is, true, true},
+    {"the primary was restarted", FIRST, 0, 0, 0, as_it_is, true, true},
+    {"the primary and a standby were", FIRST | LAST, 0, 0, 0, as_it_is, true, true},
+    {"the primary and a witness were", NEAR, 0, 0, 0, as_it_is, true, true},
+    {"the standbys have heard only a restarted primary", TWO, FIRST, 0, FIRST, as_it_is, true, true},
+    {"async: a standby was restarted", LAST, 0, 0, 0, async, true, true},
+    {"async: the primary was restarted", FIRST, 0, 0, 0, async, true, true},
+    {"the loss is accepted", FIRST, 0, 0, 0, loss, true, false},
+    {"the primary has heard a quorum", FIRST, BIT(WIT1) | BIT(WIT2), 0, 0, as_it_is, false, false},
+    {"another survivor has heard one", NEAR, 0, BIT(WIT1), 0, as_it_is, false, false},
+    {"the lost voter could not decide alone", FIRST, 0, 0, 0, two_voters, false, false},
+    {"every server has survived", SERVERS, 0, 0, TWO, as_it_is, false, false},
+};
+
+START_TEST(a_restarted_survivor_may_have_missed_a_failover)
+{
+    const struct restart_row *row = &restart_rows[_i];
     make();
-    survey(&(struct seen){TWO, 0, 0, {0, _i ? 70 : 0, 60, 70}});
-    ck_assert_int_eq(recover_judge(&r), _i ? EXIT_OK : EXIT_REFUSED);
-    ck_assert_int_eq(r.may_be_stale, !_i);
+    row->edit();
+    survey(&(struct seen){row->survivors, row->emptied, 0, {0, 70, 70, 70}});
+    for (int i = 0; i < MEMBERS; i++) {
+        json_t *m = json_array_get(json_object_get(r.survey, "members"), (size_t)i);
+        json_object_set_new(m, "vote", json_boolean(row->voting >> i & 1));
+        if (!((row->survivors | row->earlier) >> i & 1))
+            json_object_set_new(m, "heard_ms", json_null());
+    }
+
+    EXPECT_INT(recover_judge(&r), row->is_refused ? EXIT_REFUSED : EXIT_OK, row);
+    EXPECT_INT(r.complete, true, row);
+    EXPECT_INT(r.may_be_stale, row->is_unknown, row);
     fclose(x.out.errors);
     free(complained);
     json_decref(r.survey);
@@ -413,6 +451,6 @@ int main(void)
     tcase_add_test(tcase, no_loss_is_suggested_while_a_standby_starts);
     tcase_add_loop_test(tcase, an_unread_wal_or_an_unknown_timeline_leaves_the_loss_open, 0, 2);
     tcase_add_loop_test(tcase, a_delay_matters_only_on_the_chosen_server, DB2, DB3 + 1);
-    tcase_add_loop_test(tcase, a_survivor_that_never_heard_the_primary_may_be_stale, 0, 2);
+    tcase_add_loop_test(tcase, a_restarted_survivor_may_have_missed_a_failover, 0, ROWS(restart_rows));
     return suite_run(suite);
 }
