@@ -29,6 +29,7 @@
 #include "mesh/core/consensus/takeover.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/version.h"
+#include "mesh/core/state/vote_file.h"
 #include "mesh/core/commands/first_start.h"
 #include "mesh/core/commands/schedule_run.h"
 #include "mesh/core/consensus/log_keeping.h"
@@ -126,14 +127,17 @@ static bool setup_right(const struct core_setup *s, int *self, const char **why)
 }
 
 /* A member whose store is lost knows the first record and nothing else; it says so, and does not vote. */
-static void start_without_store(struct core *c, const struct record *first)
+static void start_without_store(struct core *c, const struct record *first, bool may_be_new)
 {
     memset(&c->disk, 0, sizeof c->disk);
     c->disk.lost = true;
     c->disk.decided.proposal.record = *first;
     c->disk.lease_ms_max = first->lease_ms_max;
     c->disk.epoch = EPOCH_UNKNOWN;
-    event_emit(c, EV_STORE_LOST, .reason = "the vote file is missing or damaged");
+    if (may_be_new)
+        event_emit(c, EV_STORE_AWAITED);
+    else
+        event_emit(c, EV_STORE_LOST, .reason = "the vote file is missing or damaged");
 }
 
 bool core_start(struct core *c, const struct core_setup *s, struct effects *out, const char **why)
@@ -163,7 +167,7 @@ bool core_start(struct core *c, const struct core_setup *s, struct effects *out,
     c->now = c->started = c->stepped = c->judged.watch = c->judged.voters_changed = s->now;
     c->speech.beat_at = c->speech.beat_all_at = instant_sub(s->now, beat_interval(c));
     if (!s->stored)
-        start_without_store(c, &s->first);
+        start_without_store(c, &s->first, s->may_be_new);
     else if (!wire_get_durable(&c->disk, s->stored, s->stored_len)) {
         *why = "the vote file was written by an incompatible version of pgmesh and is left unchanged";
         return false;
@@ -176,6 +180,7 @@ bool core_start(struct core *c, const struct core_setup *s, struct effects *out,
         c->disk.accepted = c->disk.decided.proposal;
         c->disk.has_accepted = true;
     }
+    c->vouching.may_be_new = s->stored ? c->disk.lost && !generation_has_voted(c->disk.counter) : s->may_be_new;
     c->votes_from = instant_add(s->now, span_ms(c->disk.lease_ms_max));
     members_recall(c);
     risks_restore(c, &s->risks);

@@ -173,7 +173,7 @@ composed() {
     for name in "${members[@]}"; do
         up "$name"
     done
-    must 'the members wait for the first start' await 30 grep -q store-lost "$scratch/db1.txt"
+    must 'the members wait for the first start' await 30 grep -q store-awaited "$scratch/db1.txt"
     must 'which is one more command' contain_start
     must 'that starts the cluster' await 90 whole
     expect 'PostgreSQL lives in the cgroup of the fence' on db1 sh -c 'grep -q "/pgmesh-orders-db1$" "/proc/$(head -n 1 /var/lib/postgresql/15/orders/postmaster.pid)/cgroup"'

@@ -129,6 +129,7 @@ struct vouching {
     uint64_t start_counter; /* generation of this start: what frames say until `done` */
     bool done;              /* a quorum was heard in this start: none knew a newer generation of our store */
     bool twin;
+    bool may_be_new; /* We have no vote file, and no sign yet that we ever had one. */
     int losses;   /* how often others have known a newer generation of our store */
     bool renewable; /* our store is lost, and the only voter has confirmed the record ever since `renewable_since` */
     instant renewable_since;

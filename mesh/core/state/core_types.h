@@ -124,6 +124,7 @@ struct core_setup {
     struct record first;   /* the cluster's first record (root signature verified by the edge) */
     const uint8_t *stored; /* bytes of the last STORE; NULL: lost, or failed its checksum */
     size_t stored_len;
+    bool may_be_new; /* Nothing in the state directory shows that this member has ever run. */
     struct stored_risks risks; /* of the last STORE_RISKS; all 0: there was none */
     uint64_t nonce; /* random, of this start */
     instant now;

@@ -75,6 +75,9 @@
     X(STORE_LOST, "+store-lost", WARNING, "reason", \
       "The vote file is missing, damaged or out of date, so the member stops voting.", \
       "{reason}: this member does not vote until it is readmitted") \
+    X(STORE_AWAITED, "+store-awaited", INFO, "", \
+      "The member starts on an empty state directory. `+store-lost` follows if another member knows that it has voted before.", \
+      "this member has no vote file yet, and does not vote until a new cluster is started or the primary admits it") \
     X(STORE_RENEWED, "+store-renewed", INFO, "member", \
       "The member has begun a new vote file, which is safe while the cluster has only one voter.", \
       "this member has a new vote file and can be given a vote, because {member} is the only voter") \

@@ -25,7 +25,10 @@ void lost_store(struct core *c, uint64_t at_least, const char *why)
         c->disk.lost = true;
         if (c->role == ROLE_DATABASE)
             c->disk.dir = 0;
+    } else if (c->vouching.may_be_new && generation_has_voted(at_least)) {
+        event_emit(c, EV_STORE_LOST, .reason = "the vote file that other members have seen is missing");
     }
+    c->vouching.may_be_new &= !generation_has_voted(at_least);
     c->disk.epoch = EPOCH_UNKNOWN; /* even if it was lost before: it may have been admitted since */
     if (++c->vouching.losses == TWIN_LOSSES) {
         c->vouching.twin = true;

@@ -2,6 +2,7 @@
 
 #include "mesh/io/client/backup_summary.h"
 #include "mesh/io/client/fault_tolerance.h"
+#include "mesh/io/client/first_start_summary.h"
 #include "mesh/io/client/follow_summary.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/io/util/clock.h"
@@ -142,18 +143,10 @@ static void tell_planned(const struct view *v, summary_line *line, void *arg)
 static void tell_quorum(const struct view *v, summary_line *line, void *arg)
 {
     struct view_side up;
-    const struct view_member *primary = view_find(v, v->primary), *self = view_find(v, v->self);
+    const struct view_member *self = view_find(v, v->self);
     view_side(v, view_up(v), &up);
 
-    if ((primary != NULL && *FIELD_TEXT(primary->json, start_id) != '\0') ||
-        (self != NULL && !up.quorum && *FIELD_TEXT(self->json, start_id) != '\0')) {
-        line(arg, TONE_BAD,
-             "no primary can be elected, because vote files are missing: for a new cluster, run \"pgmesh "
-             "start\"; otherwise start the members that still have their volumes");
-        return;
-    }
-
-    if (v->serving || v->paused || up.quorum || up.voters == 0)
+    if (v->serving || v->paused || up.quorum || up.voters == 0 || first_start_summary_explain(v) != NULL)
         return;
     line(arg, TONE_BAD,
          text("no quorum: only %d of %d voters are reachable and voting; writes resume automatically when "
@@ -351,6 +344,8 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
 {
     if (!e->known)
         return "The cluster has no primary.";
+    if (first_start_summary_explain(v) != NULL)
+        return first_start_summary_explain(v);
     if (follow_summary_applies(v))
         return text("The cluster accepts no writes until \"pgmesh cutover\" makes %s its primary.",
                     v->primary);

@@ -77,6 +77,7 @@ struct station {
     enum loop_end end;
 
     struct store store; /* After the start, only `write` uses this and `steps`. */
+    struct problem store_problem; /* Why the vote file could not be loaded.  It is logged once that is known to be a loss. */
     struct steps steps;
     struct step_cache step_cache;
     uint64_t worst_save_us;

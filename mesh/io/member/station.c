@@ -128,8 +128,8 @@ static bool start_core(struct station *s, struct problem *err)
         station_news(s, &setup->roster, roster);
         enum store_found found = store_load(&s->store, stored, DURABLE_MAX, &setup->stored_len, &reading);
         setup->stored = found == STORE_GOOD ? stored : NULL;
-        if (found == STORE_MISSING || found == STORE_DAMAGED)
-            log_problem(LOG_LEVEL_ERROR, "store-lost", &reading);
+        setup->may_be_new = found == STORE_MISSING && s->journal.size == 0;
+        s->store_problem = found == STORE_GOOD ? (struct problem){0} : reading;
         newer = found == STORE_NEWER;
         if (!newer && !risk_file_load(s->store.dir, &setup->risks, &reading))
             log_problem(LOG_LEVEL_WARNING, "risks-failed", &reading);

@@ -41,6 +41,14 @@ static void decided_effect(struct station *s, const struct effect *e)
     free(cert);
 }
 
+static void log_lost_store(const struct station *s)
+{
+    if (s->store_problem.fact[0] != '\0')
+        log_problem(LOG_LEVEL_ERROR, "store-lost", &s->store_problem);
+    else
+        log_event(LOG_LEVEL_ERROR, "store-lost", "this member has lost its vote file");
+}
+
 static void event_effect(struct station *s, const struct effect *e)
 {
     static const enum log_level levels[] = {[EVENT_LEVEL_INFO] = LOG_LEVEL_INFO,
@@ -55,6 +63,11 @@ static void event_effect(struct station *s, const struct effect *e)
     journal_event_with_fields(&s->journal, e->term, e->name, stored, message, fields);
     log_event_with_fields(levels[event_row(e->event.code)->level], e->name, message, fields);
     json_decref(fields);
+
+    if (e->event.code == EV_STORE_LOST)
+        log_lost_store(s);
+    if (!s->core->disk.lost)
+        s->store_problem.fact[0] = '\0';
 }
 
 static void answer_effect(struct station *s, const struct effect *e, instant now)

@@ -197,8 +197,7 @@ enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t 
     if (faccessat(s->dir_fd, file_name, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT) {
         problem_fact(err, "vote file \"%s/%s\" is missing", s->dir, file_name);
         problem_detail(err, "This member does not vote until it is readmitted.");
-        problem_hint(
-            err, "Run \"pgmesh readmit MEMBER\", or \"pgmesh start\" if the cluster is new. Never copy a vote file from elsewhere.");
+        problem_hint(err, "Run \"pgmesh readmit MEMBER\". Never copy a vote file from elsewhere.");
         return STORE_MISSING;
     }
     uint8_t *file = read_file(s, &size, &reading);

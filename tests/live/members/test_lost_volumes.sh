@@ -59,12 +59,16 @@ for name in db1 db2 wit1; do at "$name" umount -R "$work/mounted/$name"; done
 rm -r "$work/mounted"
 
 must 'new directories are created' create_directories
-up db1 db2 wit1
+for name in db1 db2 wit1; do mv "$work/log/$name.log" "$work/log/$name-before.log"; done
+up db1 db2
+must 'the status names the member that is missing' await 30 says 'The cluster waits for wit1, because' at db1 pgmesh status
+up wit1
 must 'three members wait for the first start' await 30 waiting 3
 expect 'and the status says so' eval 'grep -q "pgmesh start" <(at db1 pgmesh status)'
 expect 'without data' not has_data
 must '"pgmesh start" is accepted' logged start.txt at db1 pgmesh start "${key[@]}"
 must 'the cluster comes up in its first term' await 90 eval 'mesh_whole db1 1 && shows db1 ".term == 1"'
+expect 'no member has logged an error' not grep -a ' error: ' "$work"/log/{db1,db2,wit1}.log
 expect 'it is not started twice' refuses 'has already been started' at db1 pgmesh start "${key[@]}"
 must 'the application makes its table' make_ledger db1
 must 'and writes' writer_start app --every-ms 20
@@ -80,6 +84,7 @@ expect 'they create no database' never 5 has_data
 expect 'nor does "pgmesh start"' refuses 'db2 is not reachable' at db1 pgmesh start "${key[@]}" --timeout 1s
 up db2
 must 'the third tells them that the cluster has run' await 30 shows db1 '.system_id != null'
+expect 'which makes their loss an error' await 10 grep -aq 'error: store-lost' "$work/log/db1.log"
 expect '"pgmesh start" is still refused' refuses 'has already been started' at db1 pgmesh start "${key[@]}"
 expect 'and there is still no new database' not has_data
 

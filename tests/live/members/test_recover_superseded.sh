@@ -12,7 +12,7 @@ begin_with_db1 1
 
 recover() { pgmesh_as "$1" recover --root-key "$work/mesh/root.key" "${@:2}" </dev/null; } # member, options
 judges() { # member, jq condition
-    recover "$1" --dry-run --output json 2>/dev/null | jq -en "input | (.majority | not) and $2" >/dev/null
+    recover "$1" --dry-run --output json 2>/dev/null | jq -en "input | .majority == false and $2" >/dev/null
 }
 
 crash db1

@@ -1,4 +1,5 @@
 /* What "pgmesh status", "pgmesh history" and the page say of a member's answers. */
+#include "mesh/io/client/first_start_summary.h"
 #include "mesh/io/client/status_summary.h"
 #include "tests/unit/support/suite.h"
 
@@ -112,6 +113,39 @@ START_TEST(headlines)
 }
 END_TEST
 
+#define ABSENT  "{\"state\":\"silent\",\"heard_ms\":null,\"vote\":false,\"ready\":false}"
+#define NO_FILE "{\"start_id\":\"07\",\"vote\":false,\"ready\":false}"
+#define WAITING "{\"ready\":false}"
+static const struct first_start_row {
+    const char *name, *db1, *db2, *wit1, *says;
+} first_start_rows[] = {
+    {"the first primary is absent", ABSENT, WAITING, WAITING, "waits for db1, because only that server"},
+    {"it is alone", WAITING, ABSENT, ABSENT, "waits for db2, wit1, because it needs a quorum of the voters."},
+    {"its witness is an appliance", WAITING, ABSENT, NO_FILE,
+     "waits for db2, because it needs a quorum of the voters, and wit1 cannot vote"},
+    {"the appliance is alone", ABSENT, ABSENT, NO_FILE, "waits for db1, because only"},
+    {"no member has a vote file", NO_FILE, NO_FILE, NO_FILE, "For a new cluster, run \"pgmesh start\""},
+    {"only the first primary has one", WAITING, NO_FILE, NO_FILE, "For a new cluster, run \"pgmesh start\""},
+    {"the command needs every member", NO_FILE, NO_FILE, ABSENT, "waits for wit1, because vote files"},
+    {"a quorum waits for nobody", WAITING, WAITING, ABSENT, NULL},
+    {"not even for the appliance's vote", WAITING, WAITING, NO_FILE, NULL},
+};
+
+START_TEST(a_first_start_says_for_whom_it_waits)
+{
+    static struct view v;
+    const struct first_start_row *row = &first_start_rows[_i];
+    json_t *answer = answer_of("{\"term\":1,\"system_id\":null,\"self\":\"app1\"}", row->db1, row->db2);
+    json_object_update_new(json_array_get(json_object_get(answer, "members"), 2),
+                           json_loads(row->wit1, 0, NULL));
+    view_read(&v, answer);
+
+    const char *said = first_start_summary_explain(&v);
+    EXPECT(row->says == NULL ? said == NULL : said != NULL && strstr(said, row->says) != NULL, row);
+    json_decref(answer);
+}
+END_TEST
+
 static void add_line(void *list, enum tone tone, const char *line)
 {
     json_array_append_new(list, json_pack("[i, s]", (int)tone, line));
@@ -204,6 +238,8 @@ int main(void)
     Suite *suite = suite_create("telling");
     tcase_add_loop_test(suite_case(suite, "states"), states, 0, ROWS(rows));
     tcase_add_loop_test(suite_case(suite, "headlines"), headlines, 0, ROWS(headline_rows));
+    tcase_add_loop_test(suite_case(suite, "first start"), a_first_start_says_for_whom_it_waits, 0,
+                        ROWS(first_start_rows));
     tcase_add_test(suite_case(suite, "lines"), lines_worst_first);
     tcase_add_test(suite_case(suite, "quorum"), what_to_do_without_a_quorum);
     tcase_add_loop_test(suite_case(suite, "past"), the_past, 0, ROWS(past_rows));
