@@ -235,6 +235,9 @@
     X(COMMITS_WOULD_WAIT, "too_few_standbys", \
       "commits would wait for the member", \
       "commits would be blocked without this member") \
+    X(STOP_UNSAFE, "stop_unsafe", \
+      "a server would not come back properly", \
+      "a server would not come back properly") \
     X(ORDER_NOT_KNOWN, "not_known", \
       "not every member knows this order", \
       "not every member supports this command") \

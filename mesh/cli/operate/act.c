@@ -6,6 +6,7 @@
 #include "mesh/cli/common/order.h"
 #include "mesh/cli/operate/region.h"
 #include "mesh/cli/operate/restart.h"
+#include "mesh/cli/operate/stop_guard.h"
 #include "mesh/cli/operate/warm_wait.h"
 #include "mesh/cli/status/versions.h"
 #include "mesh/core/commands/switchover.h"
@@ -21,7 +22,7 @@ const struct option_row options_to[] = {
     [TO_CANCEL] = {"cancel", NULL, "cancel the scheduled switchover"},
     [TO_YES] = {"yes", NULL, "do not ask for confirmation"},
     [TO_WARM] = {"warm", "SECONDS", WARM_WAIT_HELP},
-    [TO_FORCE] = {"force", NULL, "ignore failed disk and connection tests; kill a slow primary"},
+    [TO_FORCE] = {"force", NULL, "ignore failed tests of disks, connections and files; kill a slow primary"},
     {NULL, NULL, NULL},
 };
 enum { FAILOVER_TO, FAILOVER_REGION, FAILOVER_LOSS, FAILOVER_CLUSTER, FAILOVER_TERM };
@@ -137,10 +138,18 @@ static const char *propose_target(struct order *o, bool yes, int *code)
     return NULL;
 }
 
+static int check_old_primary(struct order *o, bool only_warns)
+{
+    char primary[NAME_SIZE];
+    snprintf(primary, sizeof primary, "%s", o->view.primary);
+    return stop_guard_check(o, &(struct stop_plan){.deed = "switch over", .purpose = STOP_TO_REPLACE, .name = primary,
+                                                   .only_warns = only_warns});
+}
+
 static int switchover_at(struct inspect *x, const char *to, const char *at)
 {
     int code = order_look(&order, x);
-    if (code != EXIT_OK)
+    if (code != EXIT_OK || (code = check_old_primary(&order, true)) != EXIT_OK)
         return code;
     const struct cluster_member *m = to == NULL ? NULL : order_target(&order, to, true, &code);
     snprintf(order.deed, sizeof order.deed, "schedule a switchover");
@@ -175,7 +184,7 @@ int command_switchover(struct inspect *x)
         return restart_cancel(&order, x);
     if (at != NULL)
         return switchover_at(x, to, at);
-    if ((code = order_look(&order, x)) != EXIT_OK)
+    if ((code = order_look(&order, x)) != EXIT_OK || (code = check_old_primary(&order, force)) != EXIT_OK)
         return code;
     notice_long_transactions(&order);
     notice_relays(&order);
@@ -299,9 +308,10 @@ int command_resume(struct inspect *x)
     return order_execute(&order, COMMAND_RESUME, "resume", MEMBER_NONE);
 }
 
-enum { REINIT_YES };
+enum { REINIT_YES, REINIT_FORCE };
 const struct option_row options_reinit[] = {
     [REINIT_YES] = {"yes", NULL, "do not ask before stopping writes in strict mode"},
+    [REINIT_FORCE] = {"force", NULL, STOP_GUARD_FORCE_HELP},
     {NULL, NULL, NULL},
 };
 
@@ -327,6 +337,15 @@ static bool confirm_reinit(struct inspect *x, const struct view_member *standby)
     return x->given[REINIT_YES] || x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?");
 }
 
+static int check_standby(struct inspect *x, const char *name)
+{
+    bool force = x->given[REINIT_FORCE];
+    if (force)
+        snprintf(order.command.why, sizeof order.command.why, STOP_RISK_ACCEPTED_WHY);
+    return stop_guard_check(&order, &(struct stop_plan){.deed = "re-clone", .purpose = STOP_TO_REPLACE, .name = name,
+                                                        .only_warns = force});
+}
+
 /* readmit MEMBER, reinit MEMBER */
 static int command_on_member(struct inspect *x, enum command_kind kind)
 {
@@ -346,6 +365,9 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
         return output_fail(&x->out, EXIT_REFUSED, text("cannot re-clone %s", name),
                            "That member is the primary, and holds the cluster's current data.",
                            "Switch over to another database server first.");
+    member_id id = m->member.id;
+    if (kind == COMMAND_REINIT && (code = check_standby(x, name)) != EXIT_OK)
+        return code;
     const struct view_member *seen = view_find(&order.view, name);
     if (kind == COMMAND_REINIT && !confirm_reinit(x, seen))
         return output_fail(&x->out, EXIT_REFUSED, "nothing was changed", NULL, NULL);
@@ -357,7 +379,7 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
                            "The member's vote file was intact when last reported. There is no need to "
                            "readmit it, and doing so would keep it from voting for several seconds.",
                            NULL);
-    return order_execute(&order, kind, kind == COMMAND_REINIT ? "re-clone" : "readmit", m->member.id);
+    return order_execute(&order, kind, kind == COMMAND_REINIT ? "re-clone" : "readmit", id);
 }
 
 int command_readmit(struct inspect *x)

@@ -11,6 +11,7 @@
 
 #include "mesh/cli/common/order.h"
 #include "mesh/cli/operate/restart.h"
+#include "mesh/cli/operate/stop_guard.h"
 #include "mesh/cli/operate/warm_wait.h"
 #include "mesh/cli/status/ready.h"
 #include "mesh/io/client/answer_code.h"
@@ -65,6 +66,21 @@ static const char *first_finding(const struct drill *d)
     return s == NULL ? "no member answers" : s;
 }
 
+/* The way back stops the other server.  A refusal must come before the primary has moved. */
+static int check_servers(struct drill *d)
+{
+    struct stop_plan plan = {.deed = "start the drill", .purpose = STOP_TO_REPLACE, .name = d->home,
+                             .override = "pgmesh switchover --force"};
+    int code = order_look(&order, d->x);
+    if (code == EXIT_OK)
+        code = stop_guard_check(&order, &plan);
+    plan.name = d->away;
+    if (code == EXIT_OK && !d->one_way)
+        code = stop_guard_check(&order, &plan);
+    order_close(&order);
+    return code;
+}
+
 static int begin(struct drill *d)
 {
     static struct view v;
@@ -96,7 +112,7 @@ static int begin(struct drill *d)
                                ? "Run \"pgmesh ready\" for details."
                                : "Run \"pgmesh ready\" for details, or use --even-degraded to start anyway.");
     restart_notice_losses(d->x, &v, view_find(&v, away));
-    return EXIT_OK;
+    return r == READY ? EXIT_OK : check_servers(d);
 }
 
 /* ---- one leg ---------------------------------------------------------------------------------------------------------- */

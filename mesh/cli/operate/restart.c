@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/show.h"
+#include "mesh/cli/operate/stop_guard.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/local_time.h"
 #include "mesh/io/client/follow_summary.h"
@@ -13,12 +14,13 @@
 #include "mesh/io/crypto/tty_secret.h"
 #include "mesh/io/system/json_fields.h"
 
-enum { RESTART_PENDING, RESTART_AT, RESTART_CANCEL, RESTART_YES };
+enum { RESTART_PENDING, RESTART_AT, RESTART_CANCEL, RESTART_YES, RESTART_FORCE };
 const struct option_row options_restart[] = {
     [RESTART_PENDING] = {"pending", NULL, "restart only the servers on which a parameter change is pending"},
     [RESTART_AT] = {"at", "TIME", "schedule for this local time, such as 02:00 or '2026-12-24 02:00'"},
     [RESTART_CANCEL] = {"cancel", NULL, "cancel a scheduled or running restart"},
     [RESTART_YES] = {"yes", NULL, "do not ask for confirmation"},
+    [RESTART_FORCE] = {"force", NULL, "with a member name: " STOP_GUARD_FORCE_HELP},
     {NULL, NULL, NULL},
 };
 
@@ -297,6 +299,18 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
                            "\"pgmesh status\" names the servers that need a restart.",
                            "Restart the service on each: systemctl restart pgmesh-node@MEMBER");
 
+    bool force = x->given[RESTART_FORCE];
+    struct stop_plan plan = {.deed = "restart",
+                             .purpose = STOP_TO_RESUME,
+                             .name = name,
+                             .only_pending = pending,
+                             .only_warns = force || at != NULL,
+                             .override = name == NULL ? "pgmesh restart MEMBER --force" : NULL};
+    if ((code = stop_guard_check(&order, &plan)) != EXIT_OK)
+        return code;
+    if (force)
+        snprintf(order.command.why, sizeof order.command.why, STOP_RISK_ACCEPTED_WHY);
+
     /* A rolling restart includes a switchover, so its losses are shown before the question. */
     const struct view_member *primary = view_find(&order.view, order.view.primary);
     bool spares_primary = pending && at == NULL && primary != NULL && !primary->pending_restart;
@@ -339,6 +353,8 @@ int command_restart(struct inspect *x)
                      cancel ? "--cancel cannot be used with other arguments"
                             : "--pending cannot be used with a member name",
                      "pgmesh restart [MEMBER | --pending] [--at TIME], or pgmesh restart --cancel");
+    if (x->given[RESTART_FORCE] && (name == NULL || at != NULL))
+        return usage(x, "--force requires a member name, and cannot be used with --at", NULL);
     if (cancel)
         return restart_cancel(&order, x);
 

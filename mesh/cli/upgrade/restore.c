@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "mesh/cli/operate/stop_guard.h"
 #include "mesh/cli/upgrade/restore_save.h"
 #include "mesh/cli/upgrade/upgrade.h"
 #include "mesh/core/state/restore.h"
@@ -24,6 +25,7 @@ enum {
     RESTORE_BESIDE,
     RESTORE_REMOVE,
     RESTORE_DRY,
+    RESTORE_FORCE,
     RESTORE_SAVE,
     RESTORE_NODE,
     RESTORE_ROOT_KEY,
@@ -44,6 +46,7 @@ const struct option_row options_restore[] = {
                                         "no key"},
     [RESTORE_REMOVE] = {"remove", NULL, "with --beside: stop that server and delete its data"},
     [RESTORE_DRY] = {"dry-run", NULL, "restore into a separate directory, and remove it again; requires no key"},
+    [RESTORE_FORCE] = {"force", NULL, STOP_GUARD_FORCE_HELP},
     [RESTORE_SAVE] = {"save-wal", "FILE", "only save the WAL that a witness keeps, for a restore into a new cluster; "
                                           "requires the root key or a database server's node.conf"},
     [RESTORE_NODE] = {"node", "FILE", "the primary's node.conf, if it is not found automatically; with --save-wal, "
@@ -115,6 +118,7 @@ static bool read_options(struct upgrade *u, int *code)
     source.beside = given[RESTORE_BESIDE];
     source.remove = given[RESTORE_REMOVE];
     u->dry = given[RESTORE_DRY];
+    u->force = given[RESTORE_FORCE];
     u->node = given[RESTORE_NODE];
     u->root = (struct rootkey){given[RESTORE_ROOT_KEY], given[RESTORE_PASSPHRASE]};
     u->confirm = given[RESTORE_CONFIRM];
@@ -174,7 +178,8 @@ static int check_cluster(struct upgrade *u)
                                NULL, "Upgrade pgmesh on every member first.");
     }
 
-    return upgrade_locate_primary(u);
+    int code = source.beside ? EXIT_OK : upgrade_check_servers(u, NULL);
+    return code == EXIT_OK ? upgrade_locate_primary(u) : code;
 }
 
 static int fetch_backup(struct upgrade *u)

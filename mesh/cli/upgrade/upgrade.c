@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/init/adopt_find.h"
+#include "mesh/cli/operate/stop_guard.h"
 #include "mesh/cli/upgrade/upgrade_standbys.h"
 #include "mesh/io/client/answer_code.h"
 #include "mesh/io/cluster/folder.h"
@@ -31,6 +32,7 @@ enum {
     UPGRADE_UNTESTED,
     UPGRADE_BACK,
     UPGRADE_DRY,
+    UPGRADE_FORCE,
     UPGRADE_NODE,
     UPGRADE_ROOT_KEY,
     UPGRADE_PASSPHRASE,
@@ -48,6 +50,7 @@ const struct option_row options_upgrade[] = {
     [UPGRADE_BACK] = {"back", NULL, "return to the data from before the last upgrade; everything written "
                                     "since is lost"},
     [UPGRADE_DRY] = {"dry-run", NULL, "only check whether the upgrade is possible; requires no key"},
+    [UPGRADE_FORCE] = {"force", NULL, STOP_GUARD_FORCE_HELP},
     [UPGRADE_NODE] = {"node", "FILE", "the primary's node.conf, if it is not found automatically"},
     [UPGRADE_ROOT_KEY] = {"root-key", "FILE", "root key file, needed to authorize the upgrade"},
     [UPGRADE_PASSPHRASE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's passphrase "
@@ -112,6 +115,7 @@ static bool read_options(struct upgrade *u, int *code)
     u->no_rollback = given[UPGRADE_NO_ROLLBACK];
     u->back = given[UPGRADE_BACK];
     u->dry = given[UPGRADE_DRY];
+    u->force = given[UPGRADE_FORCE];
     u->node = given[UPGRADE_NODE];
     u->root = (struct rootkey){given[UPGRADE_ROOT_KEY], given[UPGRADE_PASSPHRASE]};
     u->confirm = given[UPGRADE_CONFIRM];
@@ -161,6 +165,16 @@ int upgrade_locate_primary(struct upgrade *u)
         text("The current primary is %s.", *o->view.primary ? o->view.primary : "unknown"),
         "Run the command as root on the primary's host. If you already did, specify the primary's node.conf"
         " with --node FILE.");
+}
+
+int upgrade_check_servers(struct upgrade *u, const char *name)
+{
+    /* The dry run of a restore also serves as a test of the backup. */
+    struct stop_plan plan = {.deed = u->restore ? "restore" : "upgrade",
+                             .purpose = STOP_TO_RESUME,
+                             .name = name,
+                             .only_warns = u->force || (u->restore && u->dry)};
+    return stop_guard_check(&u->order, &plan);
 }
 
 static bool has_version(const struct view_member *m, const char *list, int major)
@@ -269,6 +283,8 @@ static int inspect_data(struct upgrade *u)
             " to return to the data that the standbys had before the upgrade.");
 
     int code = u->back ? EXIT_OK : check_newer(u);
+    if (code == EXIT_OK)
+        code = upgrade_check_servers(u, NULL);
     if (code == EXIT_OK)
         code = upgrade_locate_primary(u);
     if (code == EXIT_OK)
@@ -464,7 +480,8 @@ static int authorize_upgrade(struct upgrade *u)
 static int submit_upgrade(struct upgrade *u)
 {
     struct order *o = &u->order;
-    const struct cluster_member *primary = cluster_find(&o->cluster, o->view.primary);
+    const struct cluster_member *primary =
+        cluster_find(&o->cluster, u->step.member); /* It has the prepared data. */
     int code = EXIT_REFUSED;
     if (primary == NULL)
         return output_fail(&u->x->out, EXIT_NO_PRIMARY, "the cluster has no primary", NULL, NULL);
@@ -606,9 +623,21 @@ static int finish_upgrade(struct upgrade *u)
     return EXIT_OK;
 }
 
+/* The preparation can take hours.  It is not given up for a standby, but the primary has to come back. */
+static int recheck_primary(struct upgrade *u)
+{
+    if (u->force)
+        return EXIT_OK;
+
+    int code = order_refresh(&u->order);
+    return code == EXIT_OK ? upgrade_check_servers(u, u->step.member) : code;
+}
+
 int upgrade_replace(struct upgrade *u)
 {
-    int code = authorize_upgrade(u);
+    int code = recheck_primary(u);
+    if (code == EXIT_OK)
+        code = authorize_upgrade(u);
     if (code == EXIT_OK)
         code = submit_upgrade(u);
     if (code == EXIT_OK)

@@ -10,7 +10,7 @@ struct upgrade {
     struct inspect *x;
     const char *to_text; /* as typed */
     int to;
-    bool link, no_rollback, back, dry, restore;
+    bool link, no_rollback, back, dry, restore, force;
     const char *node, *confirm;
     struct rootkey root;
     struct key root_key;
@@ -23,6 +23,8 @@ struct upgrade {
 /* Checks that --root-key was given where it is needed, and can be read. */
 int upgrade_check_root_key(const struct upgrade *u);
 int upgrade_locate_primary(struct upgrade *u);
+/* Refuses if a server would not come back.  `name` is NULL for all servers. */
+int upgrade_check_servers(struct upgrade *u, const char *name);
 /* Runs pgmesh-node --upgrade, whose answer becomes u->found. */
 int upgrade_ask_agent(struct upgrade *u, const char *what);
 /* With `after`, only those that need the operator once the data is replaced. */

@@ -1,6 +1,7 @@
 /* reinit.c: see reinit.h. */
 #include "mesh/core/commands/reinit.h"
 
+#include "mesh/core/commands/stop_check.h"
 #include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
@@ -38,7 +39,14 @@ void reinit_begin(struct core *c, const struct command *m, member_id from)
 {
     if (c->role != ROLE_DATABASE || is_primary(c)) {
         operation_refuse(c, from, m, ANSWER_NOT_STANDBY, "", "");
-    } else if (awaits_log(c)) {
+        return;
+    }
+
+    /* A clone keeps the standby's configuration and certificate. */
+    if (stop_check_refuse(c, m, from))
+        return;
+
+    if (awaits_log(c)) {
         operation_begin(c, OPERATION_REINIT, m, from);
         c->speech.beat_now = true;
     } else {

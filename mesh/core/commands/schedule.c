@@ -96,6 +96,46 @@ bool schedule_can_spare(const struct core *c, member_id id)
     return do_enough_run && rest.listed >= assess_at_best(c, others & ~find_reserves(c)).copies;
 }
 
+/* ---- the servers of a restart ------------------------------------------------------------------------------------ */
+
+static bool waits_for_restart(const struct core *c, member_id id)
+{
+    if (id == c->self)
+        return (c->sample.preflight & PREFLIGHT_RESTART) != 0;
+
+    int i = member_index(c, id);
+    return i >= 0 && (c->peers[i].beat.pg.preflight & PREFLIGHT_RESTART) != 0;
+}
+
+static bool should_restart(const struct core *c, const struct work *k, member_id id)
+{
+    if (k->target != MEMBER_NONE)
+        return id == k->target;
+    if (record_rests(decided(c), id))
+        return false;
+    return k->kind != WORK_RESTART_PENDING || waits_for_restart(c, id);
+}
+
+void schedule_list_servers(const struct core *c, struct work *k)
+{
+    const struct record *r = decided(c);
+    k->n_left = 0;
+    for (int last = 0; last <= 1; last++)
+        for (int i = 0; i < r->n_databases; i++) {
+            member_id id = r->databases[i];
+            if (should_restart(c, k, id) && (id == r->primary) == (last == 1))
+                k->left[k->n_left++] = id;
+        }
+}
+
+bool schedule_check_servers(const struct core *c, const struct work *k, struct stop_objection *objection)
+{
+    for (unsigned i = 0; i < k->n_left; i++)
+        if (!stop_check_server(c, k->left[i], STOP_TO_RESUME, objection))
+            return false;
+    return true;
+}
+
 /* ---- how a command changes the cluster state ------------------------------------------------------------------- */
 
 static bool is_scheduled(enum command_kind kind)
@@ -218,6 +258,15 @@ static enum answer_code plan_barred(const struct core *c, const struct command *
         snprintf(detail, size, "Currently, %s.", why);
         *hint = "\"pgmesh ready\" shows what is missing. To restart a single server, specify its name.";
         return ANSWER_NOT_WHOLE;
+    }
+
+    struct stop_objection objection;
+    struct work k = {.kind = choose_work_kind(m->kind), .target = m->target};
+    schedule_list_servers(c, &k);
+    if (k.kind != WORK_SWITCHOVER && !stop_check_is_waived(m) && !schedule_check_servers(c, &k, &objection)) {
+        snprintf(detail, size, "%s.", objection.why);
+        *hint = objection.hint;
+        return ANSWER_STOP_UNSAFE;
     }
 
     if (m->target != MEMBER_NONE && m->target != r->primary && !schedule_can_spare(c, m->target)) {

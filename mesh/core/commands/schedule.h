@@ -6,6 +6,7 @@
 #ifndef PGMESH_MESH_CORE_COMMANDS_SCHEDULE_H
 #define PGMESH_MESH_CORE_COMMANDS_SCHEDULE_H
 
+#include "mesh/core/commands/stop_check.h"
 #include "mesh/core/state/core_state.h"
 
 /* An operation that cannot start within this many seconds of its scheduled time is skipped, because a later time
@@ -35,6 +36,11 @@ const char *schedule_lacks(const struct core *c, char *out, size_t size);
 bool schedule_can_spare(const struct core *c, member_id id);
 /* Tells whether the cluster has enough other standbys for schedule_can_spare() ever to become true. */
 bool schedule_could_spare(const struct core *c, member_id id);
+/* Lists the servers to restart in k->left.  The primary comes last, so that the standby which takes over already has
+ * the new parameters. */
+void schedule_list_servers(const struct core *c, struct work *k);
+/* Returns false, and fills *objection, if a server in k->left must not be restarted. */
+bool schedule_check_servers(const struct core *c, const struct work *k, struct stop_objection *objection);
 /* Removes `id` from a list of *n members, and clears the place that becomes free. */
 void schedule_drop_id(member_id *ids, uint8_t *n, member_id id);
 

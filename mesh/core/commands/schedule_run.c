@@ -66,38 +66,6 @@ static bool has_left(const struct work *k, member_id id)
     return false;
 }
 
-static bool waits_for_restart(const struct core *c, member_id id)
-{
-    if (id == c->self)
-        return (c->sample.preflight & PREFLIGHT_RESTART) != 0;
-
-    int i = member_index(c, id);
-    return i >= 0 && (c->peers[i].beat.pg.preflight & PREFLIGHT_RESTART) != 0;
-}
-
-static bool should_restart(const struct core *c, const struct work *k, member_id id)
-{
-    if (k->target != MEMBER_NONE)
-        return id == k->target;
-    if (record_rests(decided(c), id))
-        return false;
-    return k->kind != WORK_RESTART_PENDING || waits_for_restart(c, id);
-}
-
-/* Lists the servers to restart.  The primary comes last, so that the standby which takes over already has the
- * new parameters. */
-static void list_members(const struct core *c, struct work *k)
-{
-    const struct record *r = decided(c);
-    k->n_left = 0;
-    for (int last = 0; last <= 1; last++)
-        for (int i = 0; i < r->n_databases; i++) {
-            member_id id = r->databases[i];
-            if (should_restart(c, k, id) && (id == r->primary) == (last == 1))
-                k->left[k->n_left++] = id;
-        }
-}
-
 /* Returns any database server other than this one, or MEMBER_NONE.  Poolers must hold their clients back during an
  * in-place restart as they do for a switchover, and the cluster state can request that only by naming a
  * successor. */
@@ -139,6 +107,12 @@ static void begin_switchover(struct core *c, const struct work *k)
         return;
     }
 
+    struct stop_objection objection;
+    if (!stop_check_server(c, c->self, STOP_TO_REPLACE, &objection)) {
+        snprintf(c->tending.why, sizeof c->tending.why, "%s", objection.why);
+        return;
+    }
+
     struct command m = as_command(c, k, COMMAND_SWITCHOVER, to);
     c->tending.tries++;
     switchover_begin(c, &m, c->self);
@@ -146,9 +120,18 @@ static void begin_switchover(struct core *c, const struct work *k)
 
 static void begin_restart(struct core *c, const struct work *waiting)
 {
+    struct stop_objection objection;
     struct work k = *waiting;
     k.state = WORK_GOES;
-    list_members(c, &k);
+    schedule_list_servers(c, &k);
+
+    /* A restart of one server that was requested for now has just been checked, unless it was forced. */
+    bool is_checked = k.target != MEMBER_NONE && !c->tending.ahead;
+    if (!is_checked && !schedule_check_servers(c, &k, &objection)) {
+        snprintf(c->tending.why, sizeof c->tending.why, "%s", objection.why);
+        return;
+    }
+
     event_emit(c, EV_SCHEDULE_STARTED, .databases = k.n_left);
     propose_work(c, &k);
 }
@@ -228,6 +211,17 @@ static bool is_overdue(const struct core *c, const struct work *k)
 {
     uint64_t turns_s = 2 * (uint64_t)decided(c)->n_databases * c->set.start_timeout_ms / 1000;
     return c->wall_s > k->at + WORK_LATE_S + turns_s;
+}
+
+/* A rolling restart takes long enough for a file to be replaced meanwhile.  Returns true if that has stopped it. */
+static bool stop_if_unsafe(struct core *c, const struct work *k)
+{
+    struct stop_objection objection;
+    if (k->target != MEMBER_NONE || schedule_check_servers(c, k, &objection))
+        return false;
+
+    stop_work(c, objection.why);
+    return true;
 }
 
 static void take_turn(struct core *c, const struct work *k)
@@ -320,7 +314,7 @@ static void restart_on(struct core *c, const struct work *k)
             finish_work(c);
         else if (is_overdue(c, k))
             stop_work(c, "the operation was interrupted, and its time window has passed");
-        else
+        else if (!stop_if_unsafe(c, k))
             take_turn(c, k);
         return;
     }
@@ -330,7 +324,7 @@ static void restart_on(struct core *c, const struct work *k)
     } else if (k->turn == c->self && c->directory.restarted != k->id) {
         if (is_overdue(c, k))
             stop_work(c, "the operation was interrupted, and its time window has passed");
-        else
+        else if (!stop_if_unsafe(c, k))
             restart_primary(c, k);
     } else if (find_failure(c, k, why, sizeof why)) {
         stop_work(c, why);

@@ -7,6 +7,7 @@
  *   a deadline missed, or the target silent, before the RELEASE: UNDO (start again, clear the record) -> NONE */
 #include "mesh/core/commands/switchover.h"
 
+#include "mesh/core/commands/stop_check.h"
 #include "mesh/core/commands/switchover_target.h"
 #include "mesh/core/commands/switchover_wait.h"
 #include "mesh/core/state/member_fitness.h"
@@ -135,6 +136,8 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
                          "Repair that, choose another standby, or use --force.");
         return;
     }
+    if (m->who != c->self && stop_check_refuse(c, m, from)) /* A primary that leaves by itself stops anyway. */
+        return;
     why = busy(c, &moment);
     if (why && !switchover_is_forced(m)) { /* A sick primary may never finish what it is busy with. */
         operation_refuse(c, from, m, why, moment, "Try again in a moment.");

@@ -4,10 +4,11 @@
 
 #include "mesh/core/state/core_state.h"
 #include "mesh/wire/planned_loss.h"
+#include "mesh/wire/stop_risk.h"
 
 /* The `why` of a switchover that accepts a target which fails its tests, and that becomes a failover if the primary is
  * too slow.  Version 0.4 ignores it. */
-#define SWITCHOVER_FORCED_WHY "with --force"
+#define SWITCHOVER_FORCED_WHY STOP_RISK_ACCEPTED_WHY
 bool switchover_is_forced(const struct command *m);
 /* The `why` of one that the primary begins because it ails. */
 #define SWITCHOVER_AILING_WHY "the primary ails"

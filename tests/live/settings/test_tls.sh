@@ -136,6 +136,7 @@ expect 'a key that PostgreSQL refuses is reported' await 30 says 'db3: PostgreSQ
 expect 'with the reason' grep -q 'configuration_refused.*has group or world access' "$work/log/db3.log"
 expect 'and does not count as renewed' [ "$(count_renewals)" = "$renewals" ]
 chmod 600 "$tls/db3.key"
+expect 'a restart right after the correction is not refused' logged restart.txt pgmesh_as app restart db3 --yes
 expect 'it is loaded once its mode is corrected' await 30 shows_its_new_one db3
 issue_early_certificate() { # member; the authority's clock is ahead
     : >"$tls/index"
@@ -156,6 +157,19 @@ expect 'also by the status' await 20 says 'would reject its new TLS' pgmesh_as w
 must 'PostgreSQL is told to keep its certificate' await 20 says refused-by-pgmesh sql db1 'SHOW ssl_ciphers'
 sql db1 'SELECT pg_reload_conf()' >/dev/null
 expect 'and not taken, even by a reload' never 2 shows_its_new_one db1
+root_key=(--root-key "$work/mesh/root.key" --confirm live)
+commands=('restart' 'restart db1' 'switchover --to db2' 'drill --even-degraded' "restore --undo ${root_key[*]}" "upgrade --back ${root_key[*]}")
+running=()
+for i in "${!commands[@]}"; do # Each waits for a correction first.
+    read -ra words <<<"${commands[i]}"
+    logged "stop-$i.txt" pgmesh_as app "${words[@]}" </dev/null &
+    running+=($!)
+done
+for i in "${!commands[@]}"; do
+    expect "${commands[i]%% --*} is refused" not wait "${running[i]}"
+    expect '... because it would load that certificate' log_matches "stop-$i.txt" 'db1 would load a TLS'
+done
+expect 'a standby can still be restarted' logged restart.txt pgmesh_as app restart db2 --yes
 must 'failover is paused' logged pause.txt pgmesh_as db1 pause
 kill_agent db1
 expect 'a new agent refuses it too' await 30 eval '[ "$(grep -ac "certificate_refused.*failed verification" "$work/log/db1.log")" -ge 2 ]'

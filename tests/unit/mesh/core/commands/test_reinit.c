@@ -95,12 +95,25 @@ START_TEST(keeps_the_data_if_the_primary_is_lost_meanwhile)
 }
 END_TEST
 
+/* The clone is refused only while it would cost a standby that works. */
+START_TEST(spares_a_standby_that_would_not_start_again)
+{
+    struct rig *r = rig_running(DB2);
+
+    r->pg.preflight = PREFLIGHT_CONFIGURATION | (_i == 1 ? PREFLIGHT_CHECKSUM : 0);
+    r->pg.upstream = _i == 2 ? MEMBER_NONE : DB1;
+    order_reinit(r);
+    ck_assert(r->answer.final && has_begun(r) == (_i != 0));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("reinit");
     TCase *tcase = suite_case(suite, "reinit");
 
     tcase_set_timeout(tcase, 60);
+    tcase_add_loop_test(tcase, spares_a_standby_that_would_not_start_again, 0, 3);
     tcase_add_test(tcase, waits_until_the_witness_stands_in);
     tcase_add_loop_test(tcase, does_not_wait_for_a_log_that_cannot_help, 0, 3);
     tcase_add_test(tcase, gives_up_waiting_for_a_slow_witness);
