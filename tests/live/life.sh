@@ -69,7 +69,7 @@ done
 
 build=${PGMESH_BUILD:-build/default}
 case $build in /*) ;; *) build=$(cd "$LIFE/../../.." && pwd)/$build ;; esac
-export LIFE_LOGS=${PGMESH_LIVE_LOGS:-$build/live-logs}
+export LIFE_BUILD=$build LIFE_LOGS=${PGMESH_LIVE_LOGS:-$build/live-logs}
 mkdir -p "$LIFE_LOGS"
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT

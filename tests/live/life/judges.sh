@@ -205,9 +205,12 @@ is_whole() {
     all_vote && [ "$(field "$P" .healthy)" = true ]
 }
 judge_whole() {
+    local name said
     await 30 is_whole >/dev/null && decided whole && return
     # Where pgmesh asks for an operator, the command that it names must help.
-    follow_hints "$(for name in "$P" "$S"; do ask "$name" status; done)"
+    said=$(for name in "$P" "$S"; do ask "$name" status; done)
+    follow_hints "$said"
+    follow_server_hints "$said"
     demand whole "$((whole_seconds - 30))" is_whole
 }
 
@@ -449,7 +452,7 @@ judge_ledger() {
 judge_repair() {
     local changes unproven stated
     if ! judge_whole; then
-        ! is_primary "$P" || judge_payments
+        ! is_primary "$P" || { judge_payments; judge_ledger; }
         exit 1
     fi
     judge_harm

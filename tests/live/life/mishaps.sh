@@ -172,17 +172,6 @@ step_typo() {
     sed -i /^work_memm/d "$work/$name/data/postgresql.conf"
     boot "$name"
 }
-step_ran_alone() {
-    local name=${!1}
-    [ $((damaged++)) = 0 ] && is_true "$name" 'SELECT pg_is_in_recovery()' || return 1
-    stop_service "$name"
-    rm -f "$work/$name/data/standby.signal"
-    pg_ctl_by_hand "$name" start -w -t 20 -l "$work/$name/by-hand.log" \
-        -o "-c listen_addresses='' -c synchronous_standby_names='' -c archive_mode=off -c max_logical_replication_workers=0" >/dev/null
-    sql "$name" 'CREATE TABLE alone AS SELECT generate_series(1, 50000)'
-    pg_ctl_by_hand "$name" stop -m fast -t 20 >/dev/null || pg_ctl_by_hand "$name" stop -m immediate >/dev/null
-    boot "$name"
-}
 step_archive_outage() {
     local place=$work/repository
     [[ $archive == @(pgbackrest|cp) ]] || return 1

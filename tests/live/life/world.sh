@@ -164,6 +164,23 @@ start_application() {
     must 'a client pays through the local port' await 60 test -s "$work/log/told"
 }
 
+# A server that pgmesh did not start may not listen on the network, but a job on its host still reaches it. Only the user
+# postgres is admitted by every pg_hba.conf. The writer is this tree's, because that of --programs may know no sockets.
+start_local_writer() {
+    local log=$work/log/local.acks name sockets=()
+    for name in $(databases); do sockets+=("$name=$work/$name:5432"); done
+    install -m 755 "$LIFE_BUILD/live/writer" "$work/bin/writer"
+    install -m 644 -o postgres /dev/null "$log"
+
+    # A commit that is given up keeps its session, and these would use up the connections that are reserved for superusers.
+    on_host other-server setpriv --reuid=postgres --regid=postgres --init-groups "$work/bin/writer" --log "$log" --user postgres \
+        --first-id 200000001 --every-ms 100 --probe-ms 100 --connect-ms 2000 --answer-ms 600000 "${sockets[@]}" \
+        </dev/null >"$work/log/local.txt" 2>&1 &
+    WRITER_PIDS+=($!) WRITER_LOGS+=("$log")
+    disown
+    await 20 acks_in "$log"
+}
+
 start_other_server() {
     install -d -o postgres "$work/other-server"
     as_postgres "$PG_BIN/initdb" -N -A trust -D "$work/other-server/data" >"$work/log/initdb.txt"
@@ -240,7 +257,7 @@ make_world() { # name
     [ "$library" = off ] || { use_commit_library; history=1 history_options=(--held); }
     disks=0
     while read -r step fault; do [ "$step" != fault ] || ! needs_disk "$fault" || disks=1; done <"$plan"
-    ! grep -qE '^(power-loss|disks-|standby-away|successor-lost)' "$plan" || disks=1
+    ! grep -qE '^(power-loss|started-at-boot|disks-|standby-away|successor-lost)' "$plan" || disks=1
     segment_mb=$segments
     [ "$segments" != 64 ] || filled=0
     [ "$filled" = 0 ] || disks=1
@@ -270,7 +287,9 @@ make_world() { # name
     [ "$backrest" = 0 ] || configure_backups
     start_other_server
     arena_start
+    must 'the ledger is written through the local sockets too' start_local_writer
     find_roles
+    ! grep -qE '^(started-|restored-by-hand|ran-alone)' "$plan" || must 'postgresql.conf suffices for a start' complete_postgresql_conf
     [ "$backrest" = 0 ] || must 'the stanza is created' logged backrest.txt backrest_on "$P" stanza-create
     if [ "$regions" = on ]; then
         must 'two sites form a region' logged regions.txt pgmesh_as "$P" region set west fra ams

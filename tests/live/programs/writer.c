@@ -3,6 +3,8 @@
  *     writer --log FILE [--every-ms 5] [--read-every N] [--probe-ms 10] [--answer-ms 2000] [--seconds N] [--first-id N]
  *            [--connect-ms 250] [--user app] [--dbname app] [--behind NAME=ADDRESS]... NAME=ADDRESS:PORT...
  *
+ * An ADDRESS that begins with a slash is the directory of a Unix-domain socket.
+ *
  * One connection to each server, none of them waited for: whoever answers that it is no standby gets the rows, and two
  * that say so both get theirs, so that a second primary cannot hide. After every N rows it asks for its highest one, of
  * whoever says to be the primary. --behind names the servers that a pooler may lead to: each answer is then put down with the
@@ -31,7 +33,7 @@ enum { PROBE_ANSWER_MS = 1000, LAST_ANSWERS_MS = 500 };
 enum state { CLOSED, CONNECTING, IDLE, PROBING, WRITING, READING };
 
 struct server {
-    char name[ACK_SERVER_SIZE], address[64], port[8];
+    char name[ACK_SERVER_SIZE], address[108], port[8];
     PGconn *conn;
     enum state state;
     PostgresPollingStatusType wants; /* while CONNECTING */
@@ -114,8 +116,9 @@ static void open_connection(struct server *s, int64_t now)
 {
     const char *sslmode = getenv("PGSSLMODE") != NULL ? getenv("PGSSLMODE") : "disable";
     const char *settings = n_behind > 0 ? NULL : "-c statement_timeout=0"; /* A pooler refuses them. */
-    const char *const keys[] = {"hostaddr", "port",       "user",    "dbname", "application_name",
-                                "sslmode",  "gssencmode", "options", NULL};
+    const char *where = s->address[0] == '/' ? "host" : "hostaddr";
+    const char *const keys[] = {where,     "port",       "user",    "dbname", "application_name",
+                                "sslmode", "gssencmode", "options", NULL};
     const char *const values[] = {s->address, s->port,   options.user, options.dbname,
                                   "writer",   sslmode,   "disable",    settings,
                                   NULL};
@@ -390,7 +393,7 @@ static bool add_server(const char *text)
     struct server *s = &servers[n_servers];
     if (n_servers == ACK_SERVERS_MAX)
         return false;
-    if (sscanf(text, "%31[^= ]=%63[^:]:%7[0-9]", s->name, s->address, s->port) != 3)
+    if (sscanf(text, "%31[^= ]=%107[^:]:%7[0-9]", s->name, s->address, s->port) != 3)
         return false;
     n_servers++;
     return true;
