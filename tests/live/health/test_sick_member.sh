@@ -13,8 +13,10 @@ run_cells '(standby|witness)/state/hung|alone/wal/full'
 must 'db1 becomes the primary' await 30 switch_over db1
 must 'all have settled' await 60 settled 2
 await 30 has_stopped_voting db1
+count_failures() { grep -ac primary-failing "$work/log/db1.log" || :; }
+failures=$(count_failures)
 stall_disks db1-state db1-log
-expect 'a stall that blocks no commit costs no session' never 8 grep -q 'primary-failing' "$work/log/db1.log"
+expect 'a stall that blocks no commit costs no session' never 8 eval '[ "$(count_failures)" != "$failures" ]'
 for name in db2 db3; do in_net db1 iptables -A INPUT -s "${ADDRESS[$name]}" -p tcp --dport 5432 -j DROP; done
 check_step 'once commits wait, another server accepts them' writes_resume 10
 explains_failover() { pgmesh_as wit2 why >"$work/log/why.txt" 2>&1 && grep -q 'disk does not answer' "$work/log/why.txt"; }
