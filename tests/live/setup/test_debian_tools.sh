@@ -73,13 +73,13 @@ expect 'so does upgrade' reports db1 upgrade --to 30 --allow-untested --dry-run 
 expect 'an upgrade of the package repairs it' eval 'upgrade_package db1 && doctor_is_content db1 && survives db1'
 
 must 'db2 is stopped, and includes the files of its Debian cluster' on db2 "
-    systemctl stop pgmesh-node@db2
+    systemctl disable --now pgmesh-node@db2
     pgmesh-member release db2
     echo 'work_mem = 11MB' >>$conf/postgresql.conf
     echo \"include_if_exists '$conf/postgresql.conf'\" | install -o postgres -m 600 /dev/stdin $data/postgresql.conf"
 expect 'an upgrade of the package leaves a member alone that is switched off' \
     eval 'upgrade_package db2 && at db2 pg_lsclusters -h | grep -q " $data "'
-on db2 'systemctl start pgmesh-node@db2'
+on db2 'systemctl enable --now pgmesh-node@db2'
 expect 'its start repairs it' survives db2
 expect 'and the file that it includes is still there' at db2 grep -q '^work_mem = 11MB' "$conf/postgresql.conf"
 must 'it follows' await 60 mesh_whole db1 1

@@ -57,6 +57,7 @@ step patroni-pause db1
 step patroni-init db1
 step copy db1
 step install db1 db2 db3 wit1 wit2
+expect 'the installation names the service that would start the server' log_matches install.txt 'systemctl disable patroni.service'
 step patroni-stop db1 db2 db3
 expect 'PostgreSQL goes on without Patroni' writes_flow
 say "without writes for at most $(silence "$began") ms until here"
