@@ -5,6 +5,7 @@
 # shellcheck disable=SC2016 # What is in single quotes is expanded later, or on another host.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../migrate.sh"
+released=$("$LIVE_ROOT/tests/released.sh" 8eeaaf00)/build/default || exit 1
 live_begin interlock
 host db1 database fra 10.0.1.1
 host db2 database ams 10.0.2.1
@@ -16,13 +17,15 @@ home=/var/lib/pgsql/$major service=postgresql-$major.service
 data=$home/data
 
 on() { logged commands.txt at "$1" sh -euc "$2"; } # host, commands
-as_owner() { logged owner.txt at "$1" runuser -u postgres -- env -C / "PATH=$PG_BIN:$PATH" sh -euc "$2"; } # host, commands
+as_owner() { # host, commands
+    at "$1" runuser -u postgres -- env -C / "PATH=$PG_BIN:$PATH" sh -euxc "$2" >>"$work/log/owner.txt" 2>&1
+}
 is_refused() { # host, command that starts a server and waits for it
     as_owner "$1" ": >$home/start.log" && not as_owner "$1" "$2 -l $home/start.log" &&
         at "$1" grep -q 'pgmesh manages this data directory' "$home/start.log"
 }
 serves_rows() { # host, directory
-    as_owner "$1" "pg_ctl start -D $2 -l $home/copy.log -o '-p 5999 -k /run/postgresql -c hot_standby=off'
+    as_owner "$1" "pg_ctl start -D $2 -l /var/log/postgresql/copy.log -o '-p 5999 -k /run/postgresql'
         psql -p 5999 -h /run/postgresql -d app -c 'INSERT INTO ledger VALUES (0)' && pg_ctl stop -D $2 -m immediate"
 }
 doctor_says() { { at db1 pgmesh doctor || :; } | tr -s ' \n' ' ' | grep -F -- "$1" >/dev/null; } # words
@@ -67,7 +70,10 @@ on db1 'systemctl start pgmesh-node@db1'
 must 'under pgmesh it rejoins' await 60 streaming 1
 
 on db1 'systemctl stop pgmesh-node@db1'
-expect 'a rewound standby refuses to start' is_refused db1 "pg_ctl start -D $data"
+on db1 "PATH=$released:\$PATH systemctl start pgmesh-node@db1"
+expect 'version 0.6 starts it too' await 30 eval '[ "$(in_recovery db1)" = t ]'
+on db1 'systemctl stop pgmesh-node@db1'
+expect 'a standby refuses to start' is_refused db1 "pg_ctl start -D $data"
 as_owner db1 "mv $data $home/aside && cp -a $home/backup $data"
 expect 'and so does a backup that is restored in its place' is_refused db1 "pg_ctl start -D $data"
 on db1 'pgmesh-member release db1'
