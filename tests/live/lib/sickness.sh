@@ -293,25 +293,33 @@ crash_postgres() {
     kill -KILL "$1" 2>/dev/null || return 0
     within 5 has_stopped_since "$stops" >/dev/null || : # A process that waits for a hung disk cannot be killed.
 }
+count_complaints() { grep -ac 'No space left' "$work/log/db1.log" || :; }
+# A stopped server frees some inodes, and an idle one needs none.
+lacks_inodes() { # disk, earlier count of complaints
+    use_inodes "$1"
+    [ "$1" != db1-wal ] || sql db1 'SELECT pg_current_xact_id(), pg_switch_wal()' &>/dev/null || :
+    [ "$(count_complaints)" -gt "$2" ]
+}
 leave_db1_alone() {
     [ -n "${PID[db2]:-}" ] || return 0
     await 30 switch_over db1 && await 60 settled 2 && crash db2 db3 && await 30 acks_after "${WRITER_LOGS[0]}" "$(clock)"
 }
 
 run_lone_cell() { # name, words of the status
-    local resource sickness disk postmaster
+    local resource sickness disk postmaster complaints
     IFS=/ read -r _ resource sickness <<<"$1"
     disk=db1-$resource
     [ "$resource" != data ] || disk=db1
 
     must "$1: db1 is the only server left" leave_db1_alone
     postmaster=$(head -n 1 "$work/db1/data/postmaster.pid")
+    complaints=$(count_complaints)
     must "$1: the resource gets sick" make_sick "$resource" "$sickness" "$disk"
     [ "$sickness" = inodes ] || check_step "$1: status names the cause" in_time 30 is_named_while_sick "$sickness" "$disk" db1 "$2"
 
     # The server may have stopped by itself, and its process ID may then be another's.
     ! grep -qx "$postmaster" <<<"$(pids_of db1)" || crash_postgres "$postmaster"
-    [ "$sickness" != inodes ] || use_inodes "$disk"
+    [ "$sickness" != inodes ] || must "$1: a file cannot be created" await 30 lacks_inodes "$disk" "$complaints"
     expect "$1: the sickness is not reported as cured" never "$SICK_S" is_called_cured "$sickness" "$disk" "$2"
 
     must "$1: the resource is repaired" cure "$resource" "$sickness" "$disk" db1
