@@ -68,6 +68,12 @@ same() { # name: what its application and its DBA rest on
 }
 votes() { status db1 | jq -e --arg n "$1" '[.members[] | select(.name == $n and .vote)] != []' >/dev/null; } # name
 
+enable_own_service() { # unit, directory
+    printf '[Service]\nUser=postgres\nEnvironment=PGDATA=%s\nExecStart=%s\n[Install]\nWantedBy=multi-user.target\n' \
+        "$2" '/usr/lib/postgresql/15/bin/postgres' >"$scratch/db1/root/etc/systemd/system/$1.service"
+    quietly on db1 systemctl enable "$1"
+}
+
 adopted() {
     local first name postmaster
     for name in db1 db2 db3 wit1; do
@@ -85,6 +91,7 @@ adopted() {
     postmaster=$(on db1 head -n 1 /var/lib/postgresql/15/main/postmaster.pid)
     step look /root db1
     expect 'the server has noticed nothing' [ "$(on db1 head -n 1 /var/lib/postgresql/15/main/postmaster.pid)" = "$postmaster" ]
+    must 'two more services are enabled' eval 'enable_own_service same /etc/postgresql/15/main && enable_own_service other /srv/other'
     step join /root db1 &
     first=$!
     must 'it prints a command for the other hosts' await 60 quietly token_of join db1
@@ -98,6 +105,9 @@ adopted() {
     same db1
     expect "with Debian's environment" on db1 sh -c 'tr "\0" "\n" <"/proc/$(head -n 1 /var/lib/postgresql/15/main/postmaster.pid)/environ" | grep -qx "FLAVOUR=a b"'
     expect "Debian's service is off" not quietly on db1 systemctl is-active postgresql@15-main
+    expect 'and so is another that would start the server' not quietly on db1 systemctl is-enabled same
+    expect "but not another server's" quietly on db1 systemctl is-enabled other
+    on db1 rm /etc/systemd/system/other.service
     expect 'db1 has not been restarted again' [ "$(shows db1 NRestarts)" = 0 ]
 }
 
