@@ -158,5 +158,6 @@ expect 'and people read it' await 10 says status
 doctor_says() { { "$LIVE_BIN/pgmesh" doctor --config "$work/mesh/$now/node.conf" || :; } | grep 'archive_command fails for' >/dev/null; }
 expect 'doctor names the file' await 20 doctor_says
 rm "$archive/down"
+segment "$now" >/dev/null # This wakes PostgreSQL's archiver, which pauses for a minute after three failures.
 expect 'it ends by itself' await 90 not late
 exit "$failed"

@@ -1,6 +1,6 @@
 #!/usr/bin/perl
 # careless.pl DIRECTORY...: a restore tool gone wrong, for a test's own servers. It tries to overwrite, truncate, rename and
-# delete every file in the directories, and to add files. Fails at the first attempt that is not denied.
+# delete the files in the directories, and to add files. Fails at the first attempt that is not denied.
 # With MAY_CREATE_BESIDE, it adds nothing next to the server's directory in a tablespace's location.
 use strict;
 use warnings;
@@ -25,7 +25,9 @@ sub visit {
             expect_denial('create a file in', $path, scalar open($file, '>', "$path/careless"));
             expect_denial('create a directory in', $path, mkdir("$path/careless"));
         }
-        visit($_) for glob("'$path'/*");
+        # A database has hundreds of relation files, which are all protected alike, so ten stand for them.
+        my $relations = 0;
+        visit($_) for grep { !(m{/\d+(_fsm|_vm)?$} && -f) || ++$relations <= 10 } glob("'$path'/*");
         expect_denial('remove', $path, rmdir($path));
     } elsif (-f $path && !-l $path) {    # The packaged server's log is a link to /var/log, which tools may write to.
         expect_denial('overwrite', $path, scalar open($file, '+<', $path));

@@ -42,7 +42,8 @@ await 60 settled 2
 must 'a switchover is planned' pgmesh_as app switchover --to "$to" --at "$(date -u -d '+1 day' '+%Y-%m-%d %H:%MZ')"
 expect 'status tells it, with its time zone' await 10 told wit1 'scheduled for .* UTC: switchover to'
 must 'it is called off' pgmesh_as app switchover --cancel
-must 'one is planned for the next minute' pgmesh_as app switchover --to "$to" --at "$(date -u -d '+61 sec' '+%Y-%m-%d %H:%MZ')"
+# The cluster must be healthy again by that time, or the switchover is skipped.
+must 'one is planned for soon' pgmesh_as app switchover --to "$to" --at "$(date -u -d '+15 sec' '+%Y-%m-%d %H:%M:%SZ')"
 kill_agent "$was"
 since=$(clock)
 must 'it is carried out, though the agent was started anew' await 120 primary_is "$to"
