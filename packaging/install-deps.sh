@@ -62,7 +62,7 @@ case $group in
     page)   wanted=("${build[@]}" "${demo[@]}" chromium-headless-shell fonts-dejavu-core) ;;
     build)  wanted=("${build[@]}") ;;
     demo)   wanted=("${build[@]}" "${demo[@]}" pgbouncer python3-psycopg) ;;
-    live)   wanted=("${build[@]}" "${demo[@]}" "${server[@]}" "${routes[@]}") ;;
+    live)   wanted=("${build[@]}" "${demo[@]}" "${server[@]}" "${routes[@]}" pgbackrest) ;;
     test)   wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${lint[@]}") ;;
     package) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}") ;;
     repo)   wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}" "${repository[@]}") ;;

@@ -2,6 +2,7 @@
 # The live tests beside another PostgreSQL than this system's.
 #
 #   tests/suite.sh RELEASE [COMMAND...]   a release of Debian (trixie, forky) with its own compiler, libraries and PostgreSQL
+#   tests/suite.sh RELEASE --short        there, only the build, the demo, and one backup with a rebuild
 #   tests/suite.sh VERSION [COMMAND...]   a PostgreSQL of that major version (16) on this system (tests/postgresql.sh)
 #
 # Without a command: builds where there is something to build, then runs the demo and the core live tests. With one, only
@@ -19,7 +20,8 @@ builddir=${BUILDDIR:-build}
 suite=${1:-}
 case $suite in '' | -* | *[!a-z0-9]*) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
 shift
-failed=0
+failed=0 short=0
+[ "$*" != --short ] || { short=1; shift; }
 export LIVE_REPEAT="tests/suite.sh $suite"
 
 skip() { # why
@@ -58,12 +60,14 @@ release_suite() { # [command...]
     inside() { in_root "$root" LIVE_REPEAT="$LIVE_REPEAT" BUILDDIR="build/$suite" PGMESH_BUILD="build/$suite/default" "$@"; }
     [ $# -eq 0 ] || { inside "$@"; exit; }
 
+    local tests=(--core)
+    [ "$short" = 0 ] || tests=(test_restore_pgbackrest.sh)
     step 'what it needs is installed' packaging/install-deps.sh live &&
         step 'it builds without a warning' make -j"$(getconf _NPROCESSORS_ONLN)" all live-build &&
         step 'make demo' make demo &&
-        { inside tests/live/run.sh --core || failed=1; }
+        { inside LIVE_RETRY="${LIVE_RETRY:-0}" tests/live/run.sh "${tests[@]}" || failed=1; }
 
-    [ "$suite" = trixie ] || return 0
+    [ "$suite" = trixie ] && [ "$short" = 0 ] || return 0
     step "Debian 12's PostgreSQL 15 is upgraded to 17" tests/live/upgrade/from_debian_12.sh || :
     mapfile -t packages < <(find "$builddir/packages/deb" -name 'pgmesh*.deb' ! -name '*-dbgsym_*' -printf './%p\n' 2>/dev/null)
     if [ "${#packages[@]}" -eq 0 ] || [ -n "$(find policy mesh node witness -name '*.[ch]' -newer "${packages[0]}" -print -quit)" ]; then
@@ -90,7 +94,7 @@ if [ "$(id -u)" -ne 0 ]; then
 elif [[ $suite = [0-9]* ]]; then
     version_suite "$suite" "$@"
 elif ! release_suite "$@"; then
-    [ $# -eq 0 ] && [ -n "${POSTGRESQL[$suite]:-}" ] || exit "$failed"
+    [ $# -eq 0 ] && [ "$short" = 0 ] && [ -n "${POSTGRESQL[$suite]:-}" ] || exit "$failed"
     version_suite "${POSTGRESQL[$suite]}"
 fi
 exit "$failed"

@@ -3,7 +3,7 @@
 #
 #   tests/run/check.sh area AREA    make check-area: lint of the changed files, and the tests of one area
 #   tests/run/check.sh              make check: the quick tests of everything
-#   tests/run/check.sh more         make check-more: lint, Debian packages, all other live tests, sanitizers, PostgreSQL 18
+#   tests/run/check.sh more         make check-more: lint, Debian packages, all other live tests, sanitizers, PostgreSQL 18, Debian 13
 #   tests/run/check.sh deep         make check-deep: long searches, portable packages, and the last release as a test
 #   tests/run/check.sh long         make check-long: those searches, and the longest live tests
 #   tests/run/check.sh platforms    make check-platforms: other systems, booted hosts, and other people's tools
@@ -43,10 +43,10 @@ build_stage() { # name, limit in seconds, arguments of make...
     PGMESH_PASSED='' stage "$1" "$2" "$make" "${parallel[@]}" "${@:3}"
 }
 skip() { tests/tally.sh skip "$@"; } # name, why
-# True if there is time for a stage that may be skipped; otherwise it is counted as skipped. None needs nine minutes.
-# Once it is false it stays so, and therefore a stage never runs without an earlier one that it needs.
-has_time() { # stage
-    [ -z "${CHECK_DEADLINE:-}" ] || [ $((EPOCHSECONDS + 9 * 60)) -le "$CHECK_DEADLINE" ] || { skip "$1" 'no time was left'; return 1; }
+# True if there is time for a stage that may be skipped; otherwise it is counted as skipped.
+# Only the last stage needs more than nine minutes, so a stage never runs without an earlier one that it needs.
+has_time() { # stage, [minutes]
+    [ -z "${CHECK_DEADLINE:-}" ] || [ $((EPOCHSECONDS + ${2:-9} * 60)) -le "$CHECK_DEADLINE" ] || { skip "$1" 'no time was left'; return 1; }
 }
 skippable_stage() { ! has_time "$1" || stage "$@"; } # as stage
 await_stage() { # stage of the other lane
@@ -165,6 +165,15 @@ check_sources() {
     stage publish-test 300 tests/bench/publish-test.sh
 }
 
+# A download would take processor time and the disk from the tests that run beside the one that asks for it.
+# If it fails here, that test tries again and reports the reason.
+fetch_postgresql() {
+    local version
+    for version in 16 17 18; do
+        run_interruptibly tests/lib/patience.sh 120 tests/postgresql.sh "$version" >/dev/null </dev/null || :
+    done
+}
+
 check_more() {
     local ahead san_build=("${sanitized[@]}" unit-build fuzz-build "$san"/pgmesh{,-witness,-http,-hosts})
 
@@ -176,6 +185,7 @@ check_more() {
     in_idle_time check_sources
     stage runners-self-test 120 tests/runners-test.sh
     root_stage packages 1200 "$make" packages-check
+    fetch_postgresql
     wait
 
     # The live tests may leave no idle time, so this build counts for nothing. The stage after them completes it.
@@ -192,6 +202,7 @@ check_more() {
     has_time races-build && build_stage races-build 900 "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
     LIVE_RETRY=1 skippable_stage races 700 tests/live/run.sh test_races.sh
     LIVE_RETRY=1 skippable_stage postgresql-18 900 tests/suite.sh 18
+    has_time debian-13-short 12 && LIVE_RETRY=1 stage debian-13-short 1200 tests/suite.sh trixie --short
 }
 
 # ---- make check-deep and make check-long ---------------------------------------------------------------------------
