@@ -19,6 +19,7 @@ enum {
     KILL_WAIT_MS = 2000,
     /* Reading the control file starts a program, so it is not done at every look. */
     CONTROL_EVERY_MS = 1000,
+    WORK_EVERY_MS = 200,
     WAIT_MS = 10
 };
 
@@ -146,7 +147,7 @@ static bool report_foreign(struct hand *h)
 /* Shows the text in the status, unless another step has something to say there. */
 static void describe_server(struct hand *h, const char *text)
 {
-    const char *before = h->watch.text != NULL ? h->watch.text : "";
+    char *before = h->watch.text;
     if (text[0] == '\0' && before[0] == '\0')
         return;
 
@@ -157,7 +158,34 @@ static void describe_server(struct hand *h, const char *text)
     if (has_changed)
         snprintf(detail, sizeof h->sample.detail, "%s", text);
     hand_post_if(h, has_changed);
-    h->watch.text = text;
+    snprintf(before, sizeof h->watch.text, "%s", text);
+}
+
+static void describe_standstill(struct hand *h, const char *text)
+{
+    char whole[PG_DETAIL_SIZE];
+
+    snprintf(whole, sizeof whole,
+             "%s: see its log, or run \"kill -KILL %d\" on its host to have it started again", text,
+             (int)h->postmaster);
+    describe_server(h, whole);
+}
+
+/* Returns how long the server has been starting or stopping without doing any work.  A quick one is spared the search. */
+static int64_t measure_standstill(struct hand *h, enum pg_phase phase)
+{
+    struct pg_own_watch *w = &h->watch;
+
+    if ((phase != PG_STARTING && phase != PG_STOPPING) || hand_ms_since(h->phase_since) < WORK_EVERY_MS)
+        return 0;
+
+    if (hand_ms_since(w->looked) >= WORK_EVERY_MS) {
+        bool is_first = hand_ms_since(w->looked) > hand_ms_since(h->phase_since);
+        w->looked = fence_now();
+        if (pg_stop_sees_work(h, &w->bytes) || is_first)
+            w->worked = w->looked;
+    }
+    return span_to_ms(instant_elapsed_least(w->looked, w->worked));
 }
 
 static void forget_server(struct hand *h)
@@ -220,7 +248,7 @@ bool pg_server_watch_check(struct hand *h)
                              .phase = phase,
                              .is_goal_reached = h->reached,
                              .is_promotion_requested = atomic_load(&h->setup.page->armed_term) != 0,
-                             .standstill_ms = is_finishing ? pg_stop_measure_standstill(h) : 0,
+                             .standstill_ms = measure_standstill(h, phase),
                              .lacks_wal = h->watch.lacks_wal,
                              .has_wal_source = !h->conf.sealed,
                              .is_backup = h->watch.is_backup};
@@ -238,6 +266,7 @@ bool pg_server_watch_check(struct hand *h)
         finish_shutdown(h, verdict.text);
         return false;
     case SIGHT_KILL: kill_server(h, verdict.text); return false;
+    case SIGHT_REPORT_STANDSTILL: describe_standstill(h, verdict.text); return true;
     case SIGHT_MARK_STANDBY: mark_standby(h); break;
     case SIGHT_PURSUE_GOAL:
     case SIGHT_AWAIT_FOREIGN:

@@ -45,7 +45,7 @@ static struct pg_sight_verdict judge_shutdown(const struct pg_sight *s)
 
     if (is_awaited)
         return decide(SIGHT_KILL, "PostgreSQL was told to shut down outside pgmesh, and a failover needs it");
-    if (s->standstill_ms >= PG_SIGHT_STANDSTILL_MS)
+    if (s->phase == PG_STOPPING && s->standstill_ms >= PG_SIGHT_STANDSTILL_MS)
         return decide(SIGHT_KILL, "a shutdown that was requested outside pgmesh does not advance");
     return decide(SIGHT_FINISH_SHUTDOWN, "PostgreSQL was told to shut down outside pgmesh");
 }
@@ -79,5 +79,9 @@ struct pg_sight_verdict pg_sight_judge(const struct pg_sight *s)
 
     if (s->phase == PG_STARTING && s->lacks_wal)
         return decide(SIGHT_PURSUE_GOAL, describe_missing_wal(s));
+
+    /* Before it has a status, a postmaster may be busy with its shared memory. */
+    if (s->phase == PG_STARTING && s->status != STATUS_NONE && s->standstill_ms >= PG_SIGHT_STANDSTILL_MS)
+        return decide(SIGHT_REPORT_STANDSTILL, "PostgreSQL is starting, but its recovery does not advance");
     return decide(SIGHT_PURSUE_GOAL, "");
 }

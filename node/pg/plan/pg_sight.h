@@ -7,7 +7,7 @@
 
 #include "mesh/wire/pg.h"
 
-/* A shutdown in which nothing has happened for this long is waiting for something that may never come. */
+/* A start or shutdown in which nothing has happened for this long is waiting for something that may never come. */
 enum { PG_SIGHT_STANDSTILL_MS = 5000 };
 
 /* The status line of postmaster.pid.  A postmaster writes it after it has read its configuration, and before it touches the
@@ -33,7 +33,7 @@ struct pg_sight {
     enum pg_phase phase;
     bool is_goal_reached;
     bool is_promotion_requested; /* perhaps by an earlier agent */
-    int64_t standstill_ms;       /* how long a shutdown has not advanced */
+    int64_t standstill_ms;       /* how long a start or shutdown has not advanced */
     bool lacks_wal;              /* Replay has run out of WAL before the data are consistent. */
     bool has_wal_source;
     bool is_backup; /* backup_label or the control file says that the data are an unfinished backup. */
@@ -47,7 +47,8 @@ enum pg_sight_step {
     SIGHT_FENCE_FOREIGN,
     SIGHT_FINISH_SHUTDOWN,
     SIGHT_KILL,
-    SIGHT_MARK_STANDBY
+    SIGHT_MARK_STANDBY,
+    SIGHT_REPORT_STANDSTILL /* The table applies, and the status says how to end the start. */
 };
 
 struct pg_sight_verdict {

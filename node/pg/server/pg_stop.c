@@ -172,8 +172,6 @@ static struct {
     bool cascades;             /* the successor gets its WAL through another standby */
     bool sent_away, cut_short; /* told */
     bool is_taken_over;        /* Somebody else has requested it. */
-    uint64_t work;             /* the bytes that its processes had read and written at `worked_at` */
-    instant worked_at;
     instant done_at;           /* when pg_control was seen to say "shut down"; never: not yet */
     instant archived_at;       /* when the archiver was last seen after that */
 } stop;
@@ -449,7 +447,6 @@ void pg_stop_take_over(struct hand *h)
 {
     forget_stop(h);
     stop.is_taken_over = true;
-    stop.worked_at = fence_now();
     note_senders_by_title(h);
     request_stop(h);
 }
@@ -463,7 +460,7 @@ static uint64_t count_bytes(pid_t pid)
     return is_known ? read + written : 0;
 }
 
-int64_t pg_stop_measure_standstill(struct hand *h)
+bool pg_stop_sees_work(struct hand *h, uint64_t *bytes)
 {
     static pid_t pids[LEFT_MAX]; /* the worker's alone */
     struct left one;
@@ -480,10 +477,9 @@ int64_t pg_stop_measure_standstill(struct hand *h)
         is_busy = is_busy || (writes_data && (one.state == 'R' || one.state == 'D')); /* A flush moves no counter. */
     }
 
-    if (is_busy || work != stop.work)
-        stop.worked_at = fence_now();
-    stop.work = work;
-    return hand_ms_since(stop.worked_at);
+    bool has_advanced = is_busy || work != *bytes;
+    *bytes = work;
+    return has_advanced;
 }
 
 /* ---- a server that is adopted ---- */

@@ -24,8 +24,8 @@ struct hand;
 enum pg_outcome pg_stop_cleanly(struct hand *h);
 /* Makes a fast shutdown of one that somebody else has requested.  pg_stop_cleanly() then goes on with it. */
 void pg_stop_take_over(struct hand *h);
-/* Returns how long that shutdown has neither written a checkpoint nor replayed or sent WAL.  Call this repeatedly. */
-int64_t pg_stop_measure_standstill(struct hand *h);
+/* Tells whether the server has worked on a checkpoint, or replayed or sent WAL, since the call that set *bytes. */
+bool pg_stop_sees_work(struct hand *h, uint64_t *bytes);
 /* Stops the server `pid`, which pgmesh has not started, in the same way.  Returns true when it is gone. */
 bool pg_stop_foreign(struct hand *h, pid_t pid);
 /* Before a stop that is planned, while everybody still writes: until the running archive_command ends, or has taken so long that the stop

@@ -113,7 +113,9 @@ struct pg_act_state {
 /* What others have done to our own server (pg_server_watch.h). */
 struct pg_own_watch {
     pid_t stopping;            /* the postmaster whose shutdown we are completing, or 0 */
-    const char *text;          /* the last description, or NULL */
+    char text[PG_DETAIL_SIZE]; /* the last description */
+    uint64_t bytes;            /* for pg_stop_sees_work() */
+    instant looked, worked;    /* when that was last asked, and when it last saw work */
     bool lacks_wal, is_backup; /* as in struct pg_sight */
     bool is_unmarked;          /* standby.signal could not be created, and that was logged. */
 };

@@ -50,6 +50,12 @@ expect 'the status says that the backup cannot become consistent' await 40 tells
 expect '... and does not advise waiting' answers_without wit1 'Wait for' status
 expect '... nor is the backup promoted' never 3 primary_is db2
 { pgmesh_as wit1 status || :; } | grep . | sed 's/^/# /'
+startup=$(pgrep -P "$(postmaster_of db2)" -f startup)
+kill -STOP "$startup"
+expect 'a recovery that is suspended is reported, with the command that ends it' await 30 tells \
+    "does not advance: see its log, or run \"kill -KILL $(postmaster_of db2)\""
+kill_postmaster db2
+expect 'that command works' await 30 tells 'cannot become consistent'
 start db1
 must 'the remedy works' await 120 is_healthy
 must 'all have settled again' await 30 settled 1

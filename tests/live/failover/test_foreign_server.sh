@@ -56,11 +56,31 @@ must 'the member rejoins again' await 60 whole 1
 # ---- a standby that could acknowledge commits in the member's name
 
 must 'db1 stops again' stop db1
+backup=$work/backup
+printf "copy_command = '%s'\n" "until [ -e $backup/ready ]; do sleep 0.1; done; cp -a $backup/data/. \"\$PGMESH_COPY_DATA\"" \
+    >>"$work/mesh/db1/node.conf"
 must 'it is started by hand with pgmesh.conf' start_foreign db1 "-c config_file=$work/db1/data/pgmesh.conf"
 start db1
 expect 'the agent replaces that server' await 20 has_other_postmaster db1 "$foreign"
 must 'the cluster is healthy' await 60 whole 1
 must 'failover is resumed' logged resume.txt pgmesh_as db2 resume
+
+# ---- a server that appears while the agent is busy with a clone
+
+must 'db1 is to be re-cloned' logged reinit.txt pgmesh_as db2 reinit db1
+is_cloning() { [ "$(field db1 '.members[] | select(.name == "db1") | .postgres')" = busy ]; }
+must 'a clone is under way' await 30 is_cloning
+count_fenced() { grep -c foreign_fenced "$work/log/db1.log"; }
+has_fenced_more() { [ "$(count_fenced)" -gt "$fenced" ] && ! postmaster_of db1 >/dev/null; }
+fenced=$(count_fenced)
+rm "$work/db1/data/standby.signal"
+start_foreign db1 2>/dev/null || : # It may be killed before pg_ctl has seen it.
+expect 'a server that is started on the old data is killed' within 10 has_fenced_more
+install -d -o postgres "$backup"
+must 'a backup is made' in_net db1 setpriv --reuid=postgres --regid=postgres --init-groups env -C / "$PG_BIN/pg_basebackup" \
+    -D "$backup/data" -c fast -d "user=pgmesh_replication host=${ADDRESS[db2]} passfile=$work/db2/data/pgmesh.pass"
+touch "$backup/ready"
+must 'the clone is completed' await 90 whole 1
 
 # ---- the primary of the present term, after a power cut
 

@@ -22,6 +22,15 @@ static const struct {
      NULL},
     {"a long recovery", {GOAL_SEAL, STATUS_STARTING, STANDBY, .phase = PG_STARTING}, SIGHT_PURSUE_GOAL, NULL},
 
+    {"a recovery stands still",
+     {GOAL_SEAL, STATUS_STARTING, STANDBY, .phase = PG_STARTING, .standstill_ms = PG_SIGHT_STANDSTILL_MS},
+     SIGHT_REPORT_STANDSTILL,
+     "does not advance"},
+    {"its shutdown gets time of its own",
+     {GOAL_FOLLOW, STATUS_STOPPING, STANDBY, .phase = PG_STARTING, .standstill_ms = PG_SIGHT_STANDSTILL_MS},
+     SIGHT_FINISH_SHUTDOWN,
+     "outside pgmesh"},
+
     {"a standby is told to stop",
      {GOAL_FOLLOW, STATUS_STOPPING, STANDBY, .phase = PG_RECOVERY},
      SIGHT_FINISH_SHUTDOWN,
