@@ -133,17 +133,6 @@ void pg_datadir_stamp(struct hand *h)
     pthread_mutex_unlock(&stamping);
 }
 
-enum pg_datadir_use pg_datadir_find_use(struct hand *h)
-{
-    pthread_mutex_lock(&stamping);
-    struct pg_stamp_finding f = pg_stamp_check(h);
-    pthread_mutex_unlock(&stamping);
-
-    if (f.dir == 0)
-        return DATADIR_NEVER_USED;
-    return f.stale || f.unknown ? DATADIR_USED : DATADIR_STAMPED;
-}
-
 struct last_stamp {
     dir_id dir;
     lsn_t lsn;

@@ -19,9 +19,6 @@ pthread_t pg_datadir_begin(struct hand *h);
 bool pg_datadir_check(struct hand *h);
 /* Increments the data directory's counter (the stamp).  The worker calls this just before it starts PostgreSQL. */
 void pg_datadir_stamp(struct hand *h);
-/* DATADIR_STAMPED means that the directory is the one on which this member last ran a server.  Any thread may ask. */
-enum pg_datadir_use { DATADIR_NEVER_USED, DATADIR_USED, DATADIR_STAMPED };
-enum pg_datadir_use pg_datadir_find_use(struct hand *h);
 /* Checks whether the data directory's volume is merely unmounted.  Call this before reporting the directory as
  * absent, because the core would otherwise discard its id and order a clone. */
 void pg_datadir_check_volume(struct hand *h);

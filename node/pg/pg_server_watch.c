@@ -7,8 +7,8 @@
 #include <sys/eventfd.h>
 
 #include "mesh/io/system/log.h"
+#include "node/pg/datadir/pg_stamp.h"
 #include "node/pg/failover/pg_by_hand.h"
-#include "node/pg/pg_datadir_watch.h"
 #include "node/pg/server/pg_origin.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_stop.h"
@@ -27,9 +27,10 @@ enum {
 
 static enum pg_sight_owner find_owner(struct hand *h, const struct pg_goal *goal, uint64_t data_id)
 {
-    enum pg_datadir_use use = pg_datadir_find_use(h);
+    const struct pg_stamp_finding stamp = pg_stamp_check(h);
 
-    if (use == DATADIR_NEVER_USED || pg_process_adopts(h))
+    /* Without a stamp, this member has never run a server. */
+    if (stamp.dir == 0 || pg_process_adopts(h))
         return OWNER_OTHER;
     if (goal->seq == 0)
         return OWNER_UNKNOWN;
@@ -37,7 +38,7 @@ static enum pg_sight_owner find_owner(struct hand *h, const struct pg_goal *goal
         return OWNER_OTHER;
 
     /* The stamp also vouches for our data of before a major upgrade, which have another identifier. */
-    return data_id == goal->system_id || use == DATADIR_STAMPED ? OWNER_CLUSTER : OWNER_OTHER;
+    return data_id == goal->system_id || (!stamp.stale && !stamp.unknown) ? OWNER_CLUSTER : OWNER_OTHER;
 }
 
 static struct pg_sight observe_foreign(struct hand *h, pid_t pid, const struct pg_goal *goal)
