@@ -96,9 +96,18 @@ static bool rather_another(const struct core *c)
     return c->set.on_crash == ON_CRASH_FAILOVER ? takeover_expected(c) : trouble_has_fit_successor(c);
 }
 
+/* Tells whether somebody else is shutting the primary down, and a standby will take over afterward anyway.  Applications
+ * then need not wait for the last checkpoint. */
+static bool is_stop_awaited_in_vain(const struct core *c)
+{
+    bool should_serve = c->goal.kind == GOAL_PRIMARY || c->goal.kind == GOAL_PROMOTE;
+    return c->sample.phase == PG_STOPPING && should_serve && c->hold.seen_up &&
+           c->set.on_crash != ON_CRASH_RESTART && trouble_has_fit_successor(c);
+}
+
 static uint32_t patience_ms(const struct core *c)
 {
-    if (c->sample.phase == PG_STARTING && rather_another(c))
+    if ((c->sample.phase == PG_STARTING && rather_another(c)) || is_stop_awaited_in_vain(c))
         return c->set.answer_timeout_ms;
     switch (c->sample.phase) {
     case PG_NONE:

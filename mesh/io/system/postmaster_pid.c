@@ -35,7 +35,10 @@ bool postmaster_pid_read_from(int fd, struct postmaster_pid *out)
         const char *line = strsep(&rest, "\n");
         switch (number) {
         /* A server in single-user mode writes a negative number, which kill() would take for a process group. */
-        case LINE_PID: out->pid = (pid_t)parse_number(line, 1, INT_MAX); break;
+        case LINE_PID:
+            out->pid = (pid_t)parse_number(line, 1, INT_MAX);
+            out->single_user = (pid_t)-parse_number(line, -INT_MAX, -1);
+            break;
         case LINE_PORT: out->port = (uint16_t)parse_number(line, 1, UINT16_MAX); break;
         case LINE_SOCKET: snprintf(out->socket_directory, sizeof out->socket_directory, "%s", line); break;
         case LINE_STATUS:

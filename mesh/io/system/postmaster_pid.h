@@ -11,6 +11,7 @@
 struct postmaster_pid {
     /* The process may have ended, and its number may be another's by now.  In a container it can be 1. */
     pid_t pid;
+    pid_t single_user; /* In place of `pid`, the process of a server in single-user mode. */
     uint16_t port;
     char socket_directory[PATH_MAX];
     bool has_status; /* The postmaster has accepted its configuration, and may have touched the data. */

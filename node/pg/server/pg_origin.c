@@ -42,3 +42,15 @@ bool pg_origin_is_agent(const struct fence *fence, pid_t pid)
 {
     return pg_origin_has_our_settings(fence, pid) && is_under_guard(fence, pid);
 }
+
+bool pg_origin_is_descendant(pid_t pid)
+{
+    enum { GENERATIONS_MAX = 16 };
+    struct procfs_stat s = {.parent = pid};
+
+    for (int i = 0; i < GENERATIONS_MAX && s.parent > 1 && procfs_read_stat(s.parent, &s); i++) {
+        if (s.parent == getpid())
+            return true;
+    }
+    return false;
+}

@@ -13,5 +13,7 @@ const char *pg_origin_format_note(char text[static PG_ORIGIN_NOTE_SIZE], pid_t p
 bool pg_origin_has_our_settings(const struct fence *fence, pid_t pid);
 /* Tells whether it also runs under our guard. */
 bool pg_origin_is_agent(const struct fence *fence, pid_t pid);
+/* Tells whether this agent has started the process, directly or through other programs. */
+bool pg_origin_is_descendant(pid_t pid);
 
 #endif

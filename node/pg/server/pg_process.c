@@ -186,14 +186,16 @@ bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_contr
 
 /* ---- who runs --------------------------------------------------------------------------------------------------- */
 
+static bool works_here(struct hand *h, pid_t pid)
+{
+    struct stat data;
+    return pid > 1 && kill(pid, 0) == 0 && stat(h->config->data_dir, &data) == 0 && procfs_works_in(pid, &data);
+}
+
 pid_t pg_process_server(struct hand *h)
 {
     struct postmaster_pid file;
-    struct stat data;
-    pid_t pid = postmaster_pid_read(h->config->data_dir, &file) ? file.pid : 0;
-    if (pid < 2 || kill(pid, 0) < 0)
-        return 0;
-    return stat(h->config->data_dir, &data) == 0 && procfs_works_in(pid, &data) ? pid : 0;
+    return postmaster_pid_read(h->config->data_dir, &file) && works_here(h, file.pid) ? file.pid : 0;
 }
 
 bool pg_process_is_ready(struct hand *h)
@@ -206,7 +208,10 @@ bool pg_process_is_ready(struct hand *h)
 void pg_process_observe(struct hand *h, pid_t postmaster, struct pg_sight *sight)
 {
     struct postmaster_pid file;
-    if (!postmaster_pid_read(h->config->data_dir, &file) || file.pid != postmaster || !file.has_status)
+    postmaster_pid_read(h->config->data_dir, &file);
+    if (file.single_user == postmaster) /* It writes no status. */
+        sight->status = STATUS_READY;
+    else if (file.pid != postmaster || !file.has_status)
         sight->status = STATUS_NONE;
     else if (file.stopping)
         sight->status = STATUS_STOPPING;
@@ -228,7 +233,13 @@ static bool is_ours(struct hand *h, pid_t pid)
 
 pid_t pg_process_foreign(struct hand *h)
 {
-    pid_t pid = pg_process_server(h);
+    struct postmaster_pid file;
+    if (!postmaster_pid_read(h->config->data_dir, &file)) {
+        pid_t single = file.single_user; /* pg_rewind starts one for us. */
+        return single && !pg_origin_is_descendant(single) && works_here(h, single) ? single : 0;
+    }
+
+    pid_t pid = works_here(h, file.pid) ? file.pid : 0;
     pthread_mutex_lock(&forking);
     bool is_known = pid == h->postmaster;
     pthread_mutex_unlock(&forking);

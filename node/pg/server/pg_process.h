@@ -54,7 +54,7 @@ pid_t pg_process_server(struct hand *h);
 bool pg_process_is_ready(struct hand *h);
 /* Sets the status of that postmaster in *sight, and which signal files the directory has. */
 void pg_process_observe(struct hand *h, pid_t postmaster, struct pg_sight *sight);
-/* The live postmaster, if we did not start it.  Any thread may ask. */
+/* The live postmaster or single-user server, if we did not start it.  Any thread may ask. */
 pid_t pg_process_foreign(struct hand *h);
 /* May it be stopped?  Once in a member's life, when it is to adopt what it finds. */
 bool pg_process_adopts(struct hand *h);

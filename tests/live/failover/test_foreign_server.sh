@@ -53,6 +53,22 @@ as_postgres "$PG_BIN/pg_ctl" -s -W -D "$work/db1/data" promote
 expect 'it is killed when it is promoted' within 5 is_gone "$foreign"
 must 'the member rejoins again' await 60 whole 1
 
+# ---- single-user mode
+
+crash db1
+rm "$work/db1/data/standby.signal" "$work/db1/data/postmaster.pid"
+mkfifo "$work/statements"
+exec {statements}<>"$work/statements"
+(on_host db1 setpriv --reuid=postgres --regid=postgres --init-groups env -C / "$PG_BIN/postgres" --single -D "$work/db1/data" \
+    -c wal_log_hints=on -c synchronous_commit=local app) <&"$statements" >"$work/log/single.txt" 2>&1 &
+must 'a standby is run in single-user mode' await 20 grep -qs 'backend>' "$work/log/single.txt"
+single=$(sed -n '1s/^-//p' "$work/db1/data/postmaster.pid")
+start db1
+expect 'that server is killed' await 10 grep -q "foreign_fenced.*(process $single)" "$work/log/db1.log"
+expect '... and gone' within 5 is_gone "$single"
+exec {statements}>&-
+must 'the member rejoins after that' await 60 whole 1
+
 # ---- a standby that could acknowledge commits in the member's name
 
 must 'db1 stops again' stop db1

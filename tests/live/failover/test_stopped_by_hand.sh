@@ -57,16 +57,25 @@ expect '... and the log says why' has_logged "$standby" 'does not advance'
 slow_down() { # process, seconds
     timeout "$2" strace -qq -o /dev/null -e trace=pwrite64 -e inject=pwrite64:delay_exit=50000 -p "$1" || :
 }
-if [ -n "${is_thorough:-}" ] && command -v strace >/dev/null; then
+stop_slowly() { # seconds: sets `was`, `postmaster` and `checkpointer`
     was=$(primary)
     postmaster=$(postmaster_of "$was")
     checkpointer=$(sql "$was" "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
-    sql "$was" 'CREATE TABLE dirty (n int); INSERT INTO dirty SELECT generate_series(1, 200000)' app
-    slow_down "$checkpointer" 10 &
-    must 'the checkpointer is slowed down' await 10 grep -q '^TracerPid:.[1-9]' "/proc/$checkpointer/status"
-    signal "$was" INT
-    expect 'a long shutdown checkpoint is not killed' never 7 not test -e "/proc/$checkpointer"
+    sql "$was" "CREATE TABLE dirty_$1 (n int); INSERT INTO dirty_$1 SELECT generate_series(1, 200000)" app
+    slow_down "$checkpointer" "$1" &
+    await 10 grep -q '^TracerPid:.[1-9]' "/proc/$checkpointer/status" && signal "$was" INT
+}
+if [ -n "${is_thorough:-}" ] && command -v strace >/dev/null; then
+    must 'failover is paused' logged pause.txt pgmesh_as wit1 pause
+    must 'the primary begins a long shutdown checkpoint' stop_slowly 10
+    expect 'it is not killed, because no standby may take over' never 7 not test -e "/proc/$checkpointer"
     must 'the cluster is healthy after it' await 60 is_healthy "$was" "$postmaster"
+
+    must 'failover is resumed' logged resume.txt pgmesh_as wit1 resume
+    must 'all have settled' await 30 settled 1
+    must 'the primary begins another' stop_slowly 30
+    expect 'a fit standby does not wait for it' within 12 primary_is_not "$was"
+    must 'the former primary rejoins' await 60 is_healthy "$was" "$postmaster"
 fi
 
 # ---- standby.signal is removed, and replay is paused, before a failover

@@ -416,6 +416,26 @@ START_TEST(a_long_recovery)
 }
 END_TEST
 
+static const struct recovery_row shutdown_rows[] = {
+    {"a shutdown that is quick", NULL, nothing, 2500, true},
+    {"one that takes longer than answer_timeout, and another is fit", NULL, nothing, 4000, false},
+    {"nobody else is fit", NULL, alone, 8000, true},
+    {"restarts are wanted", NULL, want_restart, 8000, true},
+    {"nobody may take over", NULL, observe_everywhere, 8000, true},
+};
+
+START_TEST(a_long_shutdown_by_hand)
+{
+    const struct recovery_row *row = &shutdown_rows[_i];
+    struct rig *r = rig_running(DB1);
+    row->before(r);
+    r->pg.phase = PG_STOPPING;
+    r->pg.answering = false;
+    rig_wait(r, row->ms);
+    EXPECT_INT(r->core->goal.kind == GOAL_DOWN, !row->goes_on, row);
+}
+END_TEST
+
 /* Its disk hangs, so its processes cannot die: the others take over, and it must not raise the record above their ballot. */
 START_TEST(a_failing_primary_lets_them_take_over)
 {
@@ -529,6 +549,7 @@ int main(void)
     tcase_add_loop_test(tcase, outcomes, 0, ROWS(outcome_rows));
     tcase_add_test(tcase, a_stop_is_no_crash);
     tcase_add_loop_test(tcase, a_long_recovery, 0, ROWS(recovery_rows));
+    tcase_add_loop_test(tcase, a_long_shutdown_by_hand, 0, ROWS(shutdown_rows));
     tcase_add_test(tcase, a_failing_primary_lets_them_take_over);
     tcase_add_test(tcase, a_release_is_whole);
     tcase_add_loop_test(tcase, a_crash_that_follows_the_client_is_not_failed_over, 0, ROWS(series_rows));

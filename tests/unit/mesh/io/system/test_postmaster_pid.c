@@ -32,6 +32,7 @@ START_TEST(reads)
     scratch_text("postmaster.pid", row->text);
     EXPECT_INT(postmaster_pid_read(scratch_path("."), &found), row->pid != 0, row);
     EXPECT_INT(found.pid, row->pid, row);
+    EXPECT_INT(found.single_user, row->text[0] == '-' ? 812 : 0, row);
     EXPECT_INT(found.port, row->port, row);
     EXPECT_TEXT(found.socket_directory, row->socket_directory, row);
     EXPECT_INT(found.ready, row->ready, row);
