@@ -154,7 +154,8 @@ static void describe_server(struct hand *h, const char *text)
 
     hand_edit(h);
     char *detail = h->sample.detail;
-    bool is_ours = detail[0] == '\0' || strcmp(detail, before) == 0;
+    bool is_of_earlier_start = h->start_failed && !h->stall.told && text[0] != '\0';
+    bool is_ours = detail[0] == '\0' || strcmp(detail, before) == 0 || is_of_earlier_start;
     bool has_changed = is_ours && strcmp(detail, text) != 0;
     if (has_changed)
         snprintf(detail, sizeof h->sample.detail, "%s", text);

@@ -49,7 +49,6 @@ start db2
 expect 'the status says that the backup cannot become consistent' await 40 tells 'cannot become consistent'
 expect '... and does not advise waiting' answers_without wit1 'Wait for' status
 expect '... nor is the backup promoted' never 3 primary_is db2
-{ pgmesh_as wit1 status || :; } | grep . | sed 's/^/# /'
 startup=$(pgrep -P "$(postmaster_of db2)" -f startup)
 kill -STOP "$startup"
 expect 'a recovery that is suspended is reported, with the command that ends it' await 30 tells \
