@@ -259,7 +259,8 @@ bool pg_sync_work(struct hand *h)
     }
     if (c.superseded)
         return true;
-    if (hand_told_failed(&told, GOAL_PRIMARY, c.why.fact, fence_now(), &times))
+    /* An attempt that a new goal has interrupted says nothing about PostgreSQL. */
+    if (!atomic_load(&h->interrupt) && hand_told_failed(&told, GOAL_PRIMARY, c.why.fact, fence_now(), &times))
         log_event(LOG_LEVEL_WARNING, "sync_failed",
                   "could not yet confirm that synchronous_standby_names is in effect: %.250s", c.why.fact);
     atomic_store(&h->refused_news, true); /* perhaps a right of our roles is missing */
