@@ -290,6 +290,8 @@ enum data_result pg_clone_examine(struct hand *h, struct data_run *run)
         return pg_data_fail(run, "no member is available to clone from");
     if (pg_process_foreign(h))
         return pg_data_fail(run, "a PostgreSQL server not started by pgmesh is using the data directory");
+    if (pg_clone_old_is_being_restored(h, run))
+        return pg_data_fail(run, PG_CLONE_OLD_RESTORING);
     pg_clone_backoff_order(&h->patience, h->goal.copy_orders);
     if (pg_clone_waits(h))
         return RESULT_LATER;
@@ -422,6 +424,15 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
 static enum data_result offer_copy(struct hand *h, struct data_run *run)
 {
     bool is_finished = pg_copy_finish(h, &run->copy);
+
+    /* The old directory was examined before the copy, which may have taken hours. */
+    bool has_new_data = run->facts.evidence.holding == HOLDING_NOTHING && !pg_dir_is_empty(h);
+    if (is_finished && (has_new_data || pg_clone_old_is_being_restored(h, run))) {
+        attempt.failure = PG_FAILED_LOOK;
+        pg_dir_discard(&run->copy);
+        return pg_data_fail(run, PG_CLONE_OLD_RESTORING);
+    }
+
     /* The rewind has already saved the files of a torn directory. */
     if (is_finished && !pg_evidence_find_objection(&run->facts.evidence) && !run->record.is_torn) {
         bool has_logs = pg_clone_old_save(h, pg_clone_source(h), run);

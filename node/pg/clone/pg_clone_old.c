@@ -1,8 +1,10 @@
 #include "node/pg/clone/pg_clone_old.h"
 
 #include <errno.h>
+#include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "mesh/io/system/log.h"
 #include "node/pg/archive/pg_archive_keep.h"
@@ -10,12 +12,17 @@
 #include "node/pg/datadir/pg_host_only.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir.h"
+#include "node/pg/datadir/pg_remove.h"
 #include "node/pg/wal/pg_diverged.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/wal/pg_wal_compare.h"
 #include "node/pg/wal/pg_wal_trust.h"
 
-enum { COMPARE_MS = 5000 };
+enum {
+    COMPARE_MS = 5000,
+    /* A restore that has written nothing for this long counts as abandoned. */
+    QUIET_S = 10
+};
 static const char REINIT_NOTE[] = "reinit";
 /* Only the worker uses this. */
 static struct {
@@ -98,6 +105,28 @@ bool pg_clone_old_examine(struct hand *h, const struct hand_member *from, struct
     if (e->holding == HOLDING_OURS)
         examine_wal(h, from, &control, &fork, run);
     return known && fork.same_cluster;
+}
+
+/* A clone into a mount point is made inside the directory, so pgmesh's own entries do not count. */
+static int stop_at_recent_file(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+    const char *name = path + at->base;
+
+    if (at->level == 1 && (strncmp(name, "pgmesh", strlen("pgmesh")) == 0 ||
+                           strncmp(name, PG_REMOVE_INSIDE, strlen(PG_REMOVE_INSIDE)) == 0))
+        return FTW_SKIP_SUBTREE;
+    return kind == FTW_F && llabs(time(NULL) - st->st_ctime) < QUIET_S ? FTW_STOP : FTW_CONTINUE;
+}
+
+bool pg_clone_old_is_being_restored(struct hand *h, const struct data_run *run)
+{
+    char root[FILE_PATH_SIZE];
+
+    /* Backup tools write the control file last, and an interrupted rewind of our own may have none. */
+    if (run->record.is_torn || pg_process_has_file(h, "global/pg_control"))
+        return false;
+    return hand_path(root, h->config->data_dir, ".") &&
+           nftw(root, stop_at_recent_file, 8, FTW_PHYS | FTW_ACTIONRETVAL) == FTW_STOP;
 }
 
 struct wal_facts {

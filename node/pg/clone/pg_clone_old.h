@@ -7,6 +7,11 @@
 struct hand_member;
 struct pg_control;
 
+#define PG_CLONE_OLD_RESTORING "another program is writing to the data directory"
+
+/* Tells whether a backup tool is filling the data directory.  It would go on writing old files into a clone that took
+ * the directory's place. */
+bool pg_clone_old_is_being_restored(struct hand *h, const struct data_run *run);
 /* Sets the run's evidence, and returns whether the directory is known to belong to this cluster. */
 bool pg_clone_old_examine(struct hand *h, const struct hand_member *from, struct data_run *run);
 /* Compares our last WAL records up to `limit` with the primary's. */
