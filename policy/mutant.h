@@ -147,12 +147,16 @@
     X(LOG_APPLIES_EARLY, "L33", "the sender reports WAL as applied while a standby is listed") \
     X(FORMER_DATA_SERVED, "L22", "a directory from before an upgrade keeps its id and stays in use")
 
-enum mutant {
-#define X(name, invariant, sentence) MUTANT_##name,
-    MUTANT_LIST(X)
-#undef X
-        MUTANT_COUNT
-};
+/* The rules of succession harm no invariant, so a row of their table test must notice each of these instead. */
+#define SUCCESSION_MUTANT_LIST(X) \
+    X(NAME_IGNORED) X(DEFECTS_IGNORED) X(REGION_IGNORED) X(BACKLOG_IGNORED) X(SITE_IGNORED) X(PRIORITY_IGNORED) \
+    X(SYNCHRONOUS_IGNORED) X(SWITCHOVER_BY_WAL) X(UNREACHABLE_WINS) X(UNFIT_REPLACES) X(UNPROVEN_REPLACES) \
+    X(RECOVERY_PASSES_WAL) X(PRIMARY_UNAWAITED) X(WAL_UNAWAITED) X(FAVORITE_UNAWAITED) X(SEALS_UNAWAITED) \
+    X(ALL_AWAITED) X(FORCED_WAITS) X(ALL_ASK_FIRST) X(REPLAY_UNFORESEEN) X(LEAD_HIDES_DEFECT) X(UNAWAITED_FORESEEN) \
+    X(RIVALS_UNFORESEEN)
+
+#define MUTANT_NAME(name, ...) MUTANT_##name,
+enum mutant { MUTANT_LIST(MUTANT_NAME) MUTANT_COUNT, SUCCESSION_MUTANT_LIST(MUTANT_NAME) MUTANT_END };
 
 #ifdef PGMESH_MUTANTS
 extern enum mutant mutant_active; /* set by the simulator's main, once, before a run */

@@ -504,10 +504,8 @@ static void takeover_accept(struct core *c)
     }
     if (instant_is_never(p->enough))
         p->enough = c->now;
-    if (!seals_are_complete(c)) {
-        seal_wait_tell(c);
+    if (!seals_are_complete(c))
         return;
-    }
     takeover_build(c, use, n, best);
     accept_begin(c);
 }

@@ -1,18 +1,12 @@
 #include "mesh/core/consensus/seal_choice.h"
 
+#include "mesh/core/consensus/candidates.h"
 #include "mesh/core/consensus/data_loss.h"
-#include "mesh/core/trouble/trouble_news.h"
-#include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/log_gap.h"
 #include "mesh/core/state/log_view.h"
 
 #include <string.h>
-
-/* How long an election waits for the server that it prefers, in units of seal_wait. */
-enum { SUCCESSOR_WAITS = 25 };
-/* How long it waits in async mode for commits that another standby has, and in any mode for a primary that restarts. */
-enum { STANDBY_WAL_MS = 10000, PRIMARY_RETURN_MS = 30000 };
 
 const struct sealed_statement *seal_find(const struct proposer *p, member_id id)
 {
@@ -68,13 +62,6 @@ struct sealed seal_find_fork(const struct core *c, const struct sealed_statement
     return fork;
 }
 
-/* Tells whether the server has stated its final WAL position, and has replayed that far or found that it cannot. */
-static bool has_finished(const struct core *c, member_id id)
-{
-    const struct sealed_statement *s = seal_find(&c->proposer, id);
-    return s != NULL && (!seal_is_unfinished(c, s) || seal_is_stuck(c, id));
-}
-
 static bool seal_eligible(const struct core *c, const struct sealed_statement *s)
 {
     if (seal_is_unfinished(c, s) && !gives_up_rest(c, s) && !MUTANT(UNREPLAYED_CHOSEN))
@@ -83,65 +70,9 @@ static bool seal_eligible(const struct core *c, const struct sealed_statement *s
     return (i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))) && database_is_willing(c, i);
 }
 
-static struct candidate as_candidate(const struct core *c, const struct record *base,
-                                     const struct sealed_statement *s)
-{
-    struct candidate k = {
-        .sealed = seal_find_fork(c, s), .eligible = true, .backlog_bytes = s->backlog_bytes};
-    int i = member_index(c, s->sealed.id), primary = member_index(c, base->primary);
-    k.named = c->proposer.has_command ? c->proposer.command.target == s->sealed.id
-                                      : trouble_news_find_heir(c, base->term) == s->sealed.id;
-    struct pg_report report = member_report(c, i);
-    k.priority = report.priority;
-    k.defects = member_count_defects(c, i);
-    k.remote = member_is_remote(c, s->sealed.id, base->primary);
-    k.same_site = primary >= 0 && strcmp(c->members[i].site, c->members[primary].site) == 0;
-    return k;
-}
-
-/* Tells whether the server that signed x is a better choice for promotion than the one that signed y.  If their WAL
- * ends at the same position, a server that may be promoted is better. */
-static bool seal_is_better(const struct core *c, const struct record *base, const struct sealed_statement *x,
-                           const struct sealed_statement *y)
-{
-    struct candidate a = as_candidate(c, base, x), b = as_candidate(c, base, y);
-    if (sealed_cmp(&a.sealed, &b.sealed) == 0 && seal_eligible(c, x) != seal_eligible(c, y))
-        return seal_eligible(c, x);
-    return candidate_cmp(&a, &b, NULL) < 0;
-}
-
 static bool seal_is_usable(const struct record *base, const struct sealed_statement *s)
 {
     return seal_has_place(base, &s->sealed) && seal_counts(base, &s->sealed);
-}
-
-/* Tells whether a reachable server other than `exempt` has more WAL than `chosen`, and is asked to seal it. */
-static bool is_outrun(const struct core *c, const struct record *base, const struct sealed *chosen,
-                      member_id exempt)
-{
-    const struct proposer *p = &c->proposer;
-
-    for (int i = 0; i < c->n_members; i++) {
-        struct sealed end;
-        const struct pg_report g = member_report(c, i);
-        member_find_wal_end(c, i, &end);
-        for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
-            end = s->sealed.id == end.id ? s->sealed : end;
-        if ((i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))) &&
-            record_is_database(base, end.id) && g.system_id == base->system_id && report_can_seal(&g) &&
-            end.id != exempt && !seal_is_spared(c, base, end.id) && sealed_cmp(&end, chosen) > 0)
-            return true;
-    }
-    return false;
-}
-
-/* After "pgmesh recover", the record may be older than the last commits, so seals that satisfy it prove too little.  The
- * record's primary is exempt, because the operator may have named it. */
-static bool passes_over_wal(const struct core *c, const struct record *base, const struct sealed *chosen)
-{
-    bool is_former = chosen->id == base->primary && chosen->dir == base->primary_dir;
-
-    return reform_in_force(c) && !is_former && is_outrun(c, base, chosen, MEMBER_NONE);
 }
 
 /* An operator's acceptance of a loss gives up only what cannot be had.  Tells whether we are copying commits from the
@@ -187,62 +118,67 @@ static int justify_choice(const struct core *c, const struct record *base,
     return 0;
 }
 
-static const struct sealed_statement *find_best_seal(const struct core *c, const struct record *base)
+static void describe_seal(const struct core *c, const struct record *base, const struct sealed_statement *s,
+                          struct candidate *k)
 {
-    const struct proposer *p = &c->proposer;
-    const struct sealed_statement *chosen = NULL;
-
-    for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
-        if (seal_is_usable(base, s) && seal_eligible(c, s) && (!chosen || seal_is_better(c, base, s, chosen)))
-            chosen = s;
-    return chosen;
-}
-
-static bool is_unreachable(const struct core *c, const struct sealed_statement *s)
-{
-    return member_report(c, member_index(c, s->sealed.id)).preflight & FITNESS_UNREACHABLE;
-}
-
-/* If applications could not connect to `ahead`, returns a server that they can reach, and that is proven to have every
- * acknowledged commit, or in async mode has kept up with the primary.  It may still be replaying.  Returns NULL otherwise.
- *
- * No lesser advantage justifies this, because the server that is passed over loses WAL, and cannot take over until it
- * has been rewound. */
-static const struct sealed_statement *find_reachable(const struct core *c, const struct record *base,
-                                                     const struct sealed_statement *ahead)
-{
-    const struct proposer *p = &c->proposer;
-    const struct sealed_statement *found = NULL;
-
-    if (!ahead || !is_unreachable(c, ahead) || as_candidate(c, base, ahead).named)
-        return NULL;
-
-    /* After a quorum recovery, sufficient seals do not show that the rest was never acknowledged. */
-    if (reform_in_force(c) || base->durability != decided(c)->durability)
-        return NULL;
-
-    for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++) {
-        /* A server that has just failed, or vetoed its promotion, would otherwise be tried for ever. */
-        int i = member_index(c, s->sealed.id);
-        bool may_win =
-            s->sealed.id != base->primary && database_is_willing(c, i) && !seal_is_stuck(c, s->sealed.id);
-        bool is_fit =
-            !is_unreachable(c, s) && member_fitness_is_fit(c, i) && !data_loss_is_too_large(c, &s->sealed);
-
-        if (may_win && is_fit && seal_is_usable(base, s) && (!found || seal_is_better(c, base, s, found)))
-            found = s;
-    }
-
     struct sealed_statement use[DATABASES_MAX];
     int best;
-    return found && justify_choice(c, base, found, false, use, &best) > 0 ? found : NULL;
+
+    k->sealed = seal_find_fork(c, s);
+    k->end = s->sealed;
+    k->backlog_bytes = s->backlog_bytes;
+    k->has_sealed = true;
+    k->counts = seal_is_usable(base, s);
+    k->is_stuck = seal_is_stuck(c, s->sealed.id);
+    k->is_replaying = seal_is_unfinished(c, s) && !k->is_stuck;
+    k->is_ready = seal_eligible(c, s);
+    k->is_proven = justify_choice(c, base, s, false, use, &best) > 0;
+    k->loses_too_much = data_loss_is_too_large(c, &s->sealed);
+    k->awaits_primary = data_loss_awaits_primary(c, &s->sealed);
 }
 
-static const struct sealed_statement *find_successor(const struct core *c, const struct record *base)
+static void describe_participant(const struct core *c, const struct record *base, int i, struct candidate *k)
 {
-    const struct sealed_statement *best = find_best_seal(c, base), *reachable = find_reachable(c, base, best);
+    const struct proposer *p = &c->proposer;
+    const struct pg_report g = member_report(c, i);
+    member_id id = c->members[i].id;
+    bool is_self = i == c->self_index;
 
-    return reachable && seal_eligible(c, reachable) ? reachable : best;
+    member_find_wal_end(c, i, &k->end);
+    k->is_asked = (is_self || peer_fresh(c, i, span_ms(c->set.lease_ms))) && record_is_database(base, id) &&
+                  g.system_id == base->system_id && report_can_seal(&g) && !seal_is_spared(c, base, id);
+    k->is_willing = database_is_willing(c, i);
+    k->is_target = c->disk.has_release && c->disk.release.term == decided(c)->term &&
+                   c->disk.release.successor == id && (is_self ? k->is_willing : k->eligible);
+    if (p->has_command)
+        k->named = p->command.target == id;
+
+    /* Even if the other seals suffice, this member may be the better one to promote. */
+    if (is_self)
+        k->is_awaited = may_be_promoted(c);
+    if (seal_find(p, id) != NULL)
+        describe_seal(c, base, seal_find(p, id), k);
+}
+
+static void describe_election(const struct core *c, const struct record *base, struct succession *s)
+{
+    const struct proposer *p = &c->proposer;
+
+    candidates_describe(c, OCCASION_ELECTION, base, s);
+    s->is_ordered = p->has_command;
+    s->accepts_loss = p->has_command && p->command.allow_data_loss;
+    s->gone_ms = instant_is_never(c->quorum_since) ? -1 : (int64_t)count_ms_since(c, c->quorum_since);
+    s->sufficed_ms = instant_is_never(p->enough) ? 0 : span_to_ms(instant_elapsed_most(c->now, p->enough));
+    for (int i = 0; i < s->n; i++)
+        describe_participant(c, base, i, &s->of[i]);
+}
+
+static struct choice hold_election(const struct core *c, const struct record *base)
+{
+    struct succession s;
+
+    describe_election(c, base, &s);
+    return succession_choose(&s);
 }
 
 /* Chooses the server to promote, and returns the result of justify_choice() for it. */
@@ -254,9 +190,12 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
     if (MUTANT(RELEASE_SKIPS_SEALING))
         loss |= c->judged.verdict == VERDICT_RELEASED;
 
-    const struct sealed_statement *chosen = find_successor(c, base);
-    if (!chosen || (loss && is_copying_log(c, &chosen->sealed)) ||
-        (!loss && (data_loss_is_too_large(c, &chosen->sealed) || passes_over_wal(c, base, &chosen->sealed))))
+    struct choice choice = hold_election(c, base);
+    if (choice.who < 0)
+        return 0;
+
+    const struct sealed_statement *chosen = seal_find(p, c->members[choice.who].id);
+    if (loss ? is_copying_log(c, &chosen->sealed) : choice.needs_loss)
         return 0;
     return justify_choice(c, base, chosen, loss, use, best);
 }
@@ -265,20 +204,17 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
  * most WAL, but may not be promoted.  Returns MEMBER_NONE if there is none. */
 static member_id seals_barred(const struct core *c, const struct record *base)
 {
-    const struct proposer *p = &c->proposer;
-    struct sealed s[DATABASES_MAX];
+    struct succession s;
+    struct sealed shown[MEMBERS_MAX];
     size_t n = 0;
-    const struct sealed_statement *best = NULL;
-    for (int i = 0; i < p->n_seals; i++) {
-        const struct sealed_statement *one = &p->seals[i];
-        if (!seal_is_usable(base, one))
-            continue;
-        s[n++] = one->sealed;
-        if (best == NULL || seal_is_better(c, base, one, best))
-            best = one;
-    }
-    return best != NULL && seals_prove(c, base, s, n) && !seal_eligible(c, best) ? best->sealed.id
-                                                                                 : MEMBER_NONE;
+
+    describe_election(c, base, &s);
+    for (const struct candidate *k = s.of; k < s.of + s.n; k++)
+        if (k->counts)
+            shown[n++] = k->end;
+
+    int best = succession_find_furthest(&s);
+    return best >= 0 && seals_prove(c, base, shown, n) && !s.of[best].is_ready ? s.of[best].end.id : MEMBER_NONE;
 }
 
 /* Tells whether a failover can be proven to lose no commit once all reachable servers have stated their final WAL
@@ -350,98 +286,17 @@ int seals_choose(const struct core *c, const struct record *base, struct sealed_
     return add_unsealed(c, use, best, n);
 }
 
-/* Tells whether a switchover's target, which may be this member, has yet to state its final WAL position. */
-static bool successor_awaited(const struct core *c)
+bool seals_are_complete(struct core *c)
 {
-    const struct release *r = &c->disk.release;
-    if (!c->disk.has_release || r->term != decided(c)->term || r->successor == MEMBER_NONE)
-        return false;
-    int i = member_index(c, r->successor);
-    bool there = i == c->self_index ? database_is_willing(c, i) : i >= 0 && database_eligible(c, i);
-    return there && !has_finished(c, r->successor);
-}
+    struct proposer *p = &c->proposer;
+    struct choice choice = hold_election(c, decided(c));
 
-/* Tells whether a server that was named, or that is in the primary's region, loses only because it is still replaying. */
-static bool is_better_placed_replaying(const struct core *c, const struct sealed_statement *best)
-{
-    const struct proposer *p = &c->proposer;
-    const struct record *r = decided(c);
-
-    for (const struct sealed_statement *s = p->seals; best && s < p->seals + p->n_seals; s++) {
-        const struct candidate k = as_candidate(c, r, s);
-
-        if ((k.named || (!k.remote && as_candidate(c, r, best).remote)) && !has_finished(c, s->sealed.id) &&
-            database_is_willing(c, member_index(c, s->sealed.id)) &&
-            sealed_cmp(&s->sealed, &best->sealed) >= 0)
-            return true;
+    if (choice.wait == WAIT_PRIMARY && !p->told_replay && count_ms_since(c, c->quorum_since) >= c->set.lease_ms) {
+        p->told_replay = true;
+        event_emit(c, EV_PRIMARY_AWAITED, .primary = member_name(c, choice.awaited),
+                   .member = c->members[choice.who].name);
     }
-    return false;
-}
-
-/* A switchover's target, or a server that is better placed for applications, is worth a longer wait than any other. */
-static bool is_favorite_awaited(const struct core *c)
-{
-    const struct sealed_statement *best = find_best_seal(c, decided(c)),
-                                  *reachable = find_reachable(c, decided(c), best);
-    instant limit = instant_add(c->proposer.enough, span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms));
-
-    return (successor_awaited(c) || (reachable && seal_is_unfinished(c, reachable)) ||
-            is_better_placed_replaying(c, best)) &&
-           !instant_due_any(c->now, limit);
-}
-
-/* Tells whether a wait of that length for a better choice may go on.  An operator who accepts a loss ends it. */
-static bool may_wait(const struct core *c, uint32_t limit_ms)
-{
-    bool accepts_loss = c->proposer.has_command && c->proposer.command.allow_data_loss;
-
-    return !accepts_loss && !instant_is_never(c->quorum_since) &&
-           count_ms_since(c, c->quorum_since) < limit_ms;
-}
-
-static bool is_primary_awaited(const struct core *c)
-{
-    const struct sealed_statement *chosen = find_successor(c, decided(c));
-
-    /* An operator who names the successor accepts a closed port, but not a loss. */
-    if (c->proposer.has_command && decided(c)->durability != DURABILITY_ASYNC)
-        return false;
-    return chosen && may_wait(c, PRIMARY_RETURN_MS) && data_loss_awaits_primary(c, &chosen->sealed);
-}
-
-/* In async mode any seal suffices, but all WAL may hold acknowledged commits. */
-static bool is_async_wal_awaited(const struct core *c)
-{
-    const struct record *r = decided(c);
-    const struct sealed_statement *best = find_best_seal(c, r);
-
-    return r->durability == DURABILITY_ASYNC && best && may_wait(c, STANDBY_WAL_MS) &&
-           is_outrun(c, r, &best->sealed, r->primary);
-}
-
-/* Tells whether a failover should wait for member i's final WAL position.  Under durability async, any standby may have
- * the most WAL.  Otherwise the synchronous standbys have every acknowledged commit, and a hanging server that
- * acknowledges none must not delay the failover. */
-static bool is_awaited(const struct core *c, int i)
-{
-    const struct record *r = decided(c);
-    member_id id = c->members[i].id;
-    bool left_out = c->roster.regions.near && member_is_remote(c, id, r->primary);
-    return r->durability == DURABILITY_ASYNC || (database_confirms(c, i) && !left_out) || seal_needed(r, id);
-}
-
-bool seals_are_complete(const struct core *c)
-{
-    const struct proposer *p = &c->proposer;
-    if (is_favorite_awaited(c) || is_primary_awaited(c) || is_async_wal_awaited(c))
-        return false;
-    /* Wait for our own final WAL position and replay even if those of the other servers suffice, because this member
-     * may be the better one to promote. */
-    bool all = has_finished(c, c->self) || !may_be_promoted(c);
-    for (int i = 0; i < c->n_members; i++)
-        all = all && (i == c->self_index || !database_eligible(c, i) || !is_awaited(c, i) ||
-                      has_finished(c, c->members[i].id));
-    return all || instant_due_any(c->now, instant_add(p->enough, span_ms(c->set.seal_wait_ms)));
+    return choice.wait == WAIT_NONE;
 }
 
 /* ---- why nobody can be promoted ------------------------------------------------------------------------ */
@@ -501,18 +356,6 @@ static void tell_log(struct core *c, member_id witness)
         p->told_replay = true;
         event_emit(c, EV_LOG_AWAITED, .member = member_name(c, witness));
     }
-}
-
-void seal_wait_tell(struct core *c)
-{
-    struct proposer *p = &c->proposer;
-    const struct record *r = decided(c);
-    if (p->told_replay || !is_primary_awaited(c) || count_ms_since(c, c->quorum_since) < c->set.lease_ms)
-        return;
-
-    p->told_replay = true;
-    event_emit(c, EV_PRIMARY_AWAITED, .primary = member_name(c, r->primary),
-               .member = member_name(c, find_successor(c, r)->sealed.id));
 }
 
 void seal_shortage_tell(struct core *c, const struct record *base)

@@ -20,11 +20,9 @@ bool seal_is_unfinished(const struct core *c, const struct sealed_statement *s);
  * where replay stopped if an operator gives up WAL that cannot be read. */
 struct sealed seal_find_fork(const struct core *c, const struct sealed_statement *s);
 /* Tells whether to choose the new primary now, because all servers worth waiting for have stated their final WAL
- * positions or the time is up. */
-bool seals_are_complete(const struct core *c);
+ * positions or the time is up.  Says so if the election waits for the primary to return. */
+bool seals_are_complete(struct core *c);
 
-/* Says that an election waits for the primary to return, if it does. */
-void seal_wait_tell(struct core *c);
 /* Says why an election that has its votes cannot promote anybody, and whether an operator is needed.  Never
  * suggests a loss of data while a server that would prevent it is recovering. */
 void seal_shortage_tell(struct core *c, const struct record *base);

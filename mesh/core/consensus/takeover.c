@@ -4,6 +4,7 @@
  * a pre-vote for free.  Rank r among the fit databases waits r times the stagger, so that the best asks first. */
 #include "mesh/core/consensus/takeover.h"
 
+#include "mesh/core/consensus/candidates.h"
 #include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/trouble/deafness.h"
 #include "mesh/core/state/members.h"
@@ -11,11 +12,8 @@
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/sealing.h"
 #include "mesh/core/state/vote_file.h"
-#include "mesh/core/trouble/trouble_news.h"
 #include "policy/give_up.h"
 #include "mesh/core/state/member_fitness.h"
-
-#include <string.h>
 
 static bool agrees(const struct core *c, int i)
 {
@@ -46,59 +44,6 @@ static bool self_eligible(const struct core *c)
     return s->phase == PG_RECOVERY && lineage_join(r, s->timeline, s->lsn) == JOIN_FOLLOW;
 }
 
-static struct candidate candidate_of(const struct core *c, int i)
-{
-    struct pg_report g = member_report(c, i);
-    struct candidate k = {
-        .sealed = {.id = c->members[i].id, .dir = g.dir, .timeline = g.timeline, .lsn = g.lsn, .wal_term = g.wal_term},
-        .eligible = g.phase == PG_RECOVERY,
-        .defects = member_count_defects(c, i),
-        .priority = g.priority};
-    int primary = member_index(c, decided(c)->primary);
-    k.named = trouble_news_find_heir(c, decided(c)->term) == c->members[i].id;
-    k.remote = member_is_remote(c, c->members[i].id, decided(c)->primary);
-    k.same_site = primary >= 0 && strcmp(c->members[i].site, c->members[primary].site) == 0;
-    return k;
-}
-
-/* Who asks first is a courtesy: what others say of their WAL is a heartbeat old, so a small lead does not count here.
- * Who is proposed is decided by the seals. */
-enum { LEAD_SHIFT = 20 };
-
-/* One that confirms nothing comes after those that do, which never wait for it: <0 self, >0 the other, 0: it makes no difference. */
-static int confirms_cmp(const struct core *c, int other)
-{
-    return decided(c)->durability == DURABILITY_ASYNC ? 0 : database_confirms(c, other) - c->set.confirms;
-}
-
-/* The choice among seals would pass over a standby with much to replay. */
-static uint64_t coarse_backlog(lsn_t lsn, lsn_t replay_lsn)
-{
-    enum { BACKLOG_SHIFT = 24 };
-    return lsn > replay_lsn ? (lsn - replay_lsn) >> BACKLOG_SHIFT : 0;
-}
-
-static int rank_of_self(const struct core *c)
-{
-    struct candidate self = candidate_of(c, c->self_index);
-    self.sealed.lsn >>= LEAD_SHIFT;
-    self.backlog_bytes = coarse_backlog(c->sample.lsn, c->sample.replay_lsn);
-    int rank = self.eligible ? 0 : 1;
-    for (int i = 0; i < c->n_members; i++) {
-        if (i == c->self_index || !database_eligible(c, i))
-            continue;
-        struct candidate other = candidate_of(c, i);
-        other.sealed.lsn >>= LEAD_SHIFT;
-        other.backlog_bytes = coarse_backlog(c->peers[i].beat.pg.lsn, c->peers[i].beat.pg.replay_lsn);
-        if (other.named && !self.named)
-            rank += 4;
-        else if (!self.named && confirms_cmp(c, i) >= 0 &&
-                 (confirms_cmp(c, i) > 0 || candidate_cmp(&other, &self, NULL) < 0))
-            rank++;
-    }
-    return rank;
-}
-
 /* What made the first start fail may take a person to mend, so each try comes later than the one before: after 2 s, 4 s, up to
  * 64 s.  A new start of the agent, as after a reload, tries at once. */
 static int64_t repeat_pause_ms(const struct core *c)
@@ -125,7 +70,11 @@ static int64_t distance_pause_ms(const struct core *c)
 
 static instant start_at(const struct core *c)
 {
-    int64_t rank = rank_of_self(c), turn_ms = rank > 0 ? rank * c->set.stagger_ms + distance_pause_ms(c) : 0;
+    struct succession s;
+    candidates_describe(c, OCCASION_ELECTION, decided(c), &s);
+
+    int64_t rank = succession_rank(&s, c->self_index);
+    int64_t turn_ms = rank > 0 ? rank * c->set.stagger_ms + distance_pause_ms(c) : 0;
     return instant_add(c->quorum_since, span_ms(turn_ms + repeat_pause_ms(c)));
 }
 
