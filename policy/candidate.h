@@ -20,6 +20,7 @@ struct candidate {
     bool is_awaited;     /* An election gives it time to seal. */
     bool is_unreachable; /* Applications could not connect to it. */
     bool is_fit;         /* See member_fitness_is_fit(). */
+    bool is_fit_guessed; /* The status reply does not tell. */
     bool loses_too_much; /* Its promotion would exceed max_loss. */
     bool is_streaming;   /* It may have received more WAL than it has reported. */
 

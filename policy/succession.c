@@ -89,8 +89,9 @@ static bool needs_loss(const struct succession *s, const struct candidate *k)
 {
     bool is_former = k->end.id == s->record->primary && k->end.dir == s->record->primary_dir;
 
-    return k->loses_too_much || (s->is_recovery && !is_former && find_ahead(s, k, MEMBER_NONE) != MEMBER_NONE &&
-                                 !MUTANT(RECOVERY_PASSES_WAL));
+    return k->loses_too_much ||
+           (s->is_recovery && !is_former && find_ahead(s, k, MEMBER_NONE) != MEMBER_NONE &&
+            !MUTANT(RECOVERY_PASSES_WAL));
 }
 
 /* ---- what is waited for ------------------------------------------------------------------------------------------ */
@@ -101,8 +102,8 @@ bool succession_awaits(const struct record *r, bool is_near, const struct candid
 {
     bool may_acknowledge = k->confirms && !(is_near && k->remote);
 
-    return k->eligible && (r->durability == DURABILITY_ASYNC || may_acknowledge || seal_needed(r, k->sealed.id) ||
-                           MUTANT(ALL_AWAITED));
+    return k->eligible && (r->durability == DURABILITY_ASYNC || may_acknowledge ||
+                           seal_needed(r, k->sealed.id) || MUTANT(ALL_AWAITED));
 }
 
 static bool has_finished(const struct candidate *k)
@@ -115,7 +116,8 @@ static member_id find_favorite(const struct succession *s, const struct candidat
 {
     for (const struct candidate *k = s->of; k < s->of + s->n; k++) {
         bool is_better_placed = best != NULL && k->has_sealed && k->is_willing &&
-                                (k->named || (!k->remote && best->remote)) && sealed_cmp(&k->end, &best->end) >= 0;
+                                (k->named || (!k->remote && best->remote)) &&
+                                sealed_cmp(&k->end, &best->end) >= 0;
 
         if ((k->is_target || k - s->of == reachable || is_better_placed) && !has_finished(k))
             return k->sealed.id;
@@ -209,34 +211,49 @@ static bool replays_too_long(const struct succession *s, const struct candidate 
 static lsn_t expect_position(const struct succession *s, const struct candidate *k)
 {
     lsn_t lsn = k->sealed.lsn;
-    for (const struct candidate *other = s->of; other < s->of + s->n; other++)
+    for (const struct candidate *other = s->of; other < s->of + s->n && k->is_streaming; other++)
         if (other->eligible && other->defects > k->defects && other->sealed.lsn > lsn &&
             (other->sealed.lsn - k->sealed.lsn) >> LEAD_SHIFT == 0 && !MUTANT(LEAD_HIDES_DEFECT))
             lsn = other->sealed.lsn;
     return lsn;
 }
 
-/* Returns who would win if any one of the streaming standbys received the last WAL alone, or if all of them did. */
+/* Returns the bit of the winner if the members in `level` receive the WAL up to `end`, and `lucky` a little more. */
+static uint32_t suppose_wal(const struct succession *s, lsn_t end, int lucky, uint32_t level)
+{
+    struct succession trial = *s;
+    for (int i = 0; i < s->n; i++) {
+        struct candidate *k = &trial.of[i];
+        if (k->is_streaming && k->sealed.lsn + SUCCESSION_BACKLOG_BYTES >= end &&
+            (i == lucky || level >> i & 1))
+            k->sealed.lsn = end + (i == lucky);
+    }
+
+    int who = suppose_seals(&trial, UINT32_MAX).who;
+    return who < 0 ? 0 : 1U << who;
+}
+
 static uint32_t find_rivals(const struct succession *s)
 {
     lsn_t furthest = 0;
-    for (const struct candidate *k = s->of; k < s->of + s->n; k++)
-        if (k->eligible && k->sealed.lsn > furthest)
-            furthest = k->sealed.lsn;
-
-    uint32_t rivals = 0;
-    for (int lucky = -1; lucky < s->n; lucky++) {
-        if (lucky >= 0 && !s->of[lucky].eligible)
-            continue;
-
-        struct succession trial = *s;
-        for (struct candidate *k = trial.of; k < trial.of + s->n; k++)
-            if (k->is_streaming && k->sealed.lsn + SUCCESSION_BACKLOG_BYTES >= furthest)
-                k->sealed.lsn = furthest + (k - trial.of == lucky);
-
-        int who = suppose_seals(&trial, UINT32_MAX).who;
-        rivals |= who >= 0 ? 1U << who : 0;
+    uint32_t eligible = 0, rivals = 0;
+    for (int i = 0; i < s->n; i++) {
+        eligible |= s->of[i].eligible ? 1U << i : 0;
+        if (s->of[i].eligible && s->of[i].sealed.lsn > furthest)
+            furthest = s->of[i].sealed.lsn;
     }
+
+    for (const struct candidate *k = s->of; k < s->of + s->n; k++) {
+        /* If a member that cannot be promoted has the last commits, the standby that copies them first wins. */
+        bool is_source = k->is_asked && !k->eligible && (k->is_streaming || k->sealed.lsn > furthest) &&
+                         (s->record->durability == DURABILITY_ASYNC || seal_needed(s->record, k->sealed.id));
+        if (is_source || (k->eligible && k->is_unreachable && k->is_fit_guessed))
+            return eligible;
+    }
+
+    for (int lucky = -1; lucky < s->n; lucky++)
+        if (lucky < 0 || s->of[lucky].eligible)
+            rivals |= suppose_wal(s, furthest, lucky, UINT32_MAX) | suppose_wal(s, furthest, lucky, 0);
     return rivals;
 }
 

@@ -15,8 +15,8 @@ enum { SUCCESSION_BACKLOG_BYTES = 32 << 20 };
 struct succession {
     enum occasion occasion;
     const struct record *record; /* Only its primary, durability and sync sets are read. */
-    bool is_recovery;            /* The record comes from a quorum recovery, and may be older than the last commits. */
-    bool is_mode_changing;       /* A change of the durability is undecided. */
+    bool is_recovery; /* The record comes from a quorum recovery, and may be older than the last commits. */
+    bool is_mode_changing;         /* A change of the durability is undecided. */
     bool is_ordered, accepts_loss; /* by an operator */
     uint32_t seal_wait_ms;
     int64_t gone_ms;     /* since a quorum has agreed that the primary is gone; -1: it does not */
@@ -31,7 +31,8 @@ enum succession_wait { WAIT_NONE, WAIT_PRIMARY, WAIT_FAVORITE, WAIT_WAL, WAIT_SE
 struct choice {
     int who;         /* -1: nobody */
     bool needs_loss; /* It may take over only if an operator accepts a loss. */
-    uint32_t rivals; /* In a forecast, these win instead if WAL in flight or the order of the seals favors them. */
+    uint32_t
+        rivals; /* In a forecast, these win instead if WAL in flight or the order of the seals favors them. */
     enum succession_wait wait;
     member_id awaited;
     int64_t wait_ms;              /* how much longer at most */

@@ -10,6 +10,8 @@
 
 /* A failover waits for several writes in a row, so a disk that takes longer for one is of no use to it. */
 enum { FITNESS_STALLED_MS = 3000 };
+/* A switchover to a standby that lacks more is refused, because a clean stop would wait for it, and so would every client. */
+enum { FITNESS_FAR_BYTES = 16 << 20 };
 
 struct fitness_member {
     member_id id;

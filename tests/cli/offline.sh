@@ -95,12 +95,21 @@ verdict 'links: an older member tells none' grep -q '?' <<<"$out"
 
 # ---- ready
 off='(.members[] | select(.name == "db3")).confirms = false'
+shows 'ready: one that confirms nothing wins by its WAL while it is still synchronous' 0 'db3 takes over' healthy "$off" ready
+off+=' | .sync.members = ["db2"]'
 shows 'ready: one that confirms nothing comes after those that do, though its WAL ends later' 0 'db2 takes over' healthy "$off" ready
 verdict 'ready: it is said why' grep -q 'db3 .* it is configured with confirms = off' <<<"$out"
 shows 'ready: under async the WAL counts alone' 1 'db3 takes over' healthy "$off | .durability = \"async\"" ready
 closed="$(with db3 '{preflight: ["unreachable"]}') | .durability = \"async\""
 shows 'ready: but not that of a standby with a closed port' 1 'db2 takes over' healthy "$closed" ready
 shows 'ready: unless the other is far behind' 1 'db3 takes over' healthy "$closed | $(with db2 '{lsn: "0/03000000"}')" ready
+shows 'ready: which the members measure in time' 1 'db3 takes over' healthy "$closed | $(with db2 '{streaming: false, kept_up: false}')" ready
+shows 'ready: and not in bytes' 1 'db2 takes over' healthy "$closed | $(with db2 '{lsn: "0/03000000", kept_up: true}')" ready
+shows 'ready: who else may win' 0 'db3 takes over.* WAL in flight could make it db2 instead' healthy . ready
+from healthy . ready --output json
+holds 'ready: who else may win, as JSON' '.if_primary_died.or_else == ["db2"]'
+stopped="$(with db3 '{preflight: ["slots"]}') | $(with db2 '{streaming: false}')"
+shows 'ready: a defect does not help a standby that lacks WAL and receives none' 1 'db3 takes over' healthy "$stopped" ready
 shows 'ready' 0 '^ready · .*0 bytes at risk' healthy . ready
 shows 'ready: a failing archive degrades, but a member can be spared' 1 '"can_spare_member": ?true' healthy "$(with db1 '{preflight: ["archive_late"]}')" ready --output json
 shows 'ready: not while a witness is silent' 1 '"can_spare_member": ?false' healthy "$(lost wit1)" ready --output json

@@ -214,7 +214,7 @@ const char *region_choose_target(struct order *o, const char *region, int *code)
         there |= strcmp(known[i], region) == 0 ? 1u << i : 0;
     }
 
-    const struct view_member *best = view_best(v, there & view_up(v));
+    const struct view_member *best = view_choose_target(v, there & view_up(v));
     if (there == 0)
         *code = output_fail(
             &o->x->out, EXIT_UNKNOWN, text("cluster %s has no member in region \"%s\"", v->cluster, region),

@@ -208,7 +208,7 @@ int command_ready(struct inspect *x)
     output_json(&x->out,
                 json_pack("{s:s,s:I,s:s?,s:s,s:i,s:o,s:O,s:O,s:o,s:b}", "cluster", v.cluster, "term",
                           (json_int_t)v.term, "primary", *v.primary == '\0' ? NULL : v.primary, "state",
-                          readiness_name(r), "exit", (int)r, "if_primary_died", view_estimate_json(&e),
+                          readiness_name(r), "exit", (int)r, "if_primary_died", view_estimate_json(&v, &e),
                           "findings", findings, "notes", notes, "candidates", candidates_json(&v, &e),
                           "can_spare_member", (int)spare_is_possible(&v)));
     ready_text(x, &v, &e, r, findings, notes);

@@ -169,7 +169,7 @@ int command_status(struct inspect *x)
         status_host_print(&x->out, &v);
     } else {
         status_print(&x->out, &v);
-        json_object_set_new(answer, "if_primary_died", view_estimate_json(&e));
+        json_object_set_new(answer, "if_primary_died", view_estimate_json(&v, &e));
     }
     output_json(&x->out, json_incref(answer));
     return v.serving ? EXIT_OK : EXIT_NO_PRIMARY;

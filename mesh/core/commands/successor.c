@@ -12,7 +12,7 @@ member_id successor_choose_among(const struct core *c, uint32_t among)
     for (int i = 0; i < s.n; i++) {
         s.of[i].eligible = (among >> i & 1) && c->members[i].role == ROLE_DATABASE &&
                            switchover_barred(c, c->members[i].id, detail, sizeof detail) == ANSWER_NONE;
-        s.of[i].same_site = false;
+        s.of[i].same_site = false; /* A switchover that nobody confirms follows the priority. */
     }
 
     int who = succession_choose(&s).who;

@@ -8,9 +8,6 @@
 
 #include <stdio.h>
 
-/* A target that lacks more does not qualify, because a clean stop would wait for it, and so would every client. */
-enum { FAR_BYTES = 16 << 20 };
-
 enum answer_code switchover_target_check(const struct core *c, member_id target, char *detail, size_t size)
 {
     int i = member_index(c, target);
@@ -37,9 +34,9 @@ enum answer_code switchover_target_check(const struct core *c, member_id target,
         return ANSWER_FAILOVER_OFF;
     }
 
-    if (g->lsn + FAR_BYTES < c->sample.lsn) {
+    if (g->lsn + FITNESS_FAR_BYTES < c->sample.lsn) {
         snprintf(detail, size, "The target is %llu MB of WAL behind, and the limit is %d MB.",
-                 (unsigned long long)((c->sample.lsn - g->lsn) >> 20), FAR_BYTES >> 20);
+                 (unsigned long long)((c->sample.lsn - g->lsn) >> 20), FITNESS_FAR_BYTES >> 20);
         return ANSWER_TARGET_BEHIND;
     }
 

@@ -214,7 +214,8 @@ static member_id seals_barred(const struct core *c, const struct record *base)
             shown[n++] = k->end;
 
     int best = succession_find_furthest(&s);
-    return best >= 0 && seals_prove(c, base, shown, n) && !s.of[best].is_ready ? s.of[best].end.id : MEMBER_NONE;
+    return best >= 0 && seals_prove(c, base, shown, n) && !s.of[best].is_ready ? s.of[best].end.id
+                                                                               : MEMBER_NONE;
 }
 
 /* Tells whether a failover can be proven to lose no commit once all reachable servers have stated their final WAL
@@ -291,7 +292,8 @@ bool seals_are_complete(struct core *c)
     struct proposer *p = &c->proposer;
     struct choice choice = hold_election(c, decided(c));
 
-    if (choice.wait == WAIT_PRIMARY && !p->told_replay && count_ms_since(c, c->quorum_since) >= c->set.lease_ms) {
+    if (choice.wait == WAIT_PRIMARY && !p->told_replay &&
+        count_ms_since(c, c->quorum_since) >= c->set.lease_ms) {
         p->told_replay = true;
         event_emit(c, EV_PRIMARY_AWAITED, .primary = member_name(c, choice.awaited),
                    .member = c->members[choice.who].name);

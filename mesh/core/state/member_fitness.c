@@ -40,7 +40,7 @@ void member_fitness_follow_wal(struct core *c)
 }
 
 /* The time is counted up to the primary's last write, because a standby falls no further behind after that. */
-static bool has_kept_up(const struct core *c, int i)
+bool member_fitness_has_kept_up(const struct core *c, int i)
 {
     instant level_at = c->peers[i].level_at;
 
@@ -52,7 +52,8 @@ bool member_fitness_is_fit(const struct core *c, int standby)
 {
     const struct record *r = decided(c);
 
-    if (r->durability == DURABILITY_ASYNC && !has_kept_up(c, standby) && !MUTANT(STALE_SUCCESSOR))
+    if (r->durability == DURABILITY_ASYNC && !member_fitness_has_kept_up(c, standby) &&
+        !MUTANT(STALE_SUCCESSOR))
         return false;
 
     /* A virtual address that the primary lacks too is no reason to keep that primary. */

@@ -17,6 +17,7 @@ struct successors {
 void member_fitness_observe(struct core *c);
 /* Notes how far each standby is behind c->written, in time.  Every member calls it in every step. */
 void member_fitness_follow_wal(struct core *c);
+bool member_fitness_has_kept_up(const struct core *c, int i);
 /* Tells whether that standby is a fit successor: applications could reach it, unless they cannot reach the primary either, and in
  * async mode it has kept up with the primary's last writes.  A primary that may serve again soon makes way for no other. */
 bool member_fitness_is_fit(const struct core *c, int standby);

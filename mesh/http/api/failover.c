@@ -177,7 +177,7 @@ void failover_member(struct http *h, const struct request *r, struct reply *out)
         json_object_set_new(out->json, "lease_left_ms", json_integer(left));
     struct view_estimate e;
     view_estimate(&h->snapshot.view, &e);
-    json_object_set_new(out->json, "if_primary_died", view_estimate_json(&e));
+    json_object_set_new(out->json, "if_primary_died", view_estimate_json(&h->snapshot.view, &e));
     json_object_set_new(out->json, "age_ms", json_integer(snapshot_age_ms(&h->snapshot, r->now)));
     json_object_set_new(out->json, "state",
                         json_string(health_state_name(failover_state(h, clock_wall_us()))));

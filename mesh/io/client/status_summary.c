@@ -187,23 +187,29 @@ void summary_lines(const struct view *v, summary_line *line, void *arg)
              text("no automatic failover: paused%s%s", *v->paused_why == '\0' ? "" : ", ", v->paused_why));
 }
 
-json_t *view_estimate_json(const struct view_estimate *e)
+json_t *view_estimate_json(const struct view *v, const struct view_estimate *e)
 {
     if (!e->known)
         return json_null();
-    return json_pack("{s:s?,s:o,s:o,s:b,s:s?,s:s?}", "takes_over", e->who == NULL ? NULL : e->who->name,
+
+    json_t *rivals = json_array();
+    for (int i = 0; i < v->n; i++)
+        if (e->rivals >> i & 1)
+            json_array_append_new(rivals, json_string(v->members[i].name));
+    return json_pack("{s:s?,s:o,s:o,s:b,s:s?,s:s?,s:o}", "takes_over", e->who == NULL ? NULL : e->who->name,
                      "estimated_ms", e->who == NULL ? json_null() : json_integer(e->ms), "bytes_at_risk",
                      e->who == NULL || e->bytes_at_risk < 0 ? json_null() : json_integer(e->bytes_at_risk),
                      "commits_wait", e->commits_wait, "blocked", e->blocked[0] == '\0' ? NULL : e->blocked,
-                     "stalled_disk", e->stalled == NULL ? NULL : e->stalled->name);
+                     "stalled_disk", e->stalled == NULL ? NULL : e->stalled->name, "or_else", rivals);
 }
 
 const char *view_second(const struct view *v, const struct view_member *m, const struct view_member *best)
 {
-    long long bytes;
-    const char *step = view_behind(v, m, best, &bytes);
+    const char *step = view_behind(v, m, best);
+    if (strcmp(step, "late") == 0)
+        return "its disk is stalled, or its agent has only just started";
     if (strcmp(step, "wal") == 0)
-        return text("it is %s behind %s", text_bytes(bytes), best->name);
+        return text("it is %s behind %s", text_bytes(best->lsn - (m->lsn < 0 ? 0 : m->lsn)), best->name);
     if (strcmp(step, "backlog") == 0)
         return text("it has %s of WAL to replay", text_bytes(view_backlog(m)));
 
@@ -340,6 +346,21 @@ static const char *describe_risk(long long bytes)
     return bytes == 0 ? "0 bytes" : text_bytes(bytes);
 }
 
+/* An idle cluster has no WAL in flight, so its forecast needs no reservation. */
+static const char *describe_rivals(const struct view *v, const struct view_estimate *e)
+{
+    const char *names = "";
+    bool is_in_flight = e->who->lag_bytes != 0;
+
+    for (int i = 0; i < v->n; i++) {
+        if (!(e->rivals >> i & 1))
+            continue;
+        names = text("%s%s%s", names, *names == '\0' ? "" : " or ", v->members[i].name);
+        is_in_flight |= v->members[i].lag_bytes != 0;
+    }
+    return is_in_flight && *names != '\0' ? text(" WAL in flight could make it %s instead.", names) : "";
+}
+
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e)
 {
     if (!e->known)
@@ -376,11 +397,11 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
             text_duration(FIELD_NUMBER(e->stalled->json, disk_ms, 0)));
 
     long long warm = FIELD_NUMBER(e->who->json, warm_percent, -1);
-    return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.%s%s", v->primary, e->who->name,
-                (double)e->ms / 1000,
+    return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.%s%s%s", v->primary,
+                e->who->name, (double)e->ms / 1000,
                 e->replay_bytes ? text(" or more, after replaying %s", text_bytes(e->replay_bytes)) : "",
                 describe_risk(e->bytes_at_risk), warm >= 0 ? text(" Its cache is %lld%% warm.", warm) : "",
-                describe_commits(v, e));
+                describe_commits(v, e), describe_rivals(v, e));
 }
 
 /* ---- one member ------------------------------------------------------------------------------------------------------ */

@@ -10,6 +10,7 @@
 #include "mesh/io/system/json_fields.h"
 #include "mesh/wire/planned_loss.h"
 #include "mesh/wire/promotion_bar.h"
+#include "policy/succession.h"
 
 #define PG_OTHER ((enum pg_phase)(PG_BROKEN + 1)) /* an observer's word, or one that only another version knows */
 #define VIEW_DAY_US (86400 * 1000000LL)
@@ -98,6 +99,7 @@ struct view_side {
     bool seals;             /* without it: enough databases to prove that no acknowledged commit is missing */
     int confirming, wanted; /* with it: standbys of the sync set that are there, how many must confirm */
     const struct view_member *who; /* would take over if the primary is not there; NULL: nobody by itself */
+    uint32_t rivals;               /* might take over instead */
     char blocked[200];             /* why nobody */
 };
 void view_side(const struct view *v, uint32_t there, struct view_side *s);
@@ -110,12 +112,15 @@ bool view_would_wait(const struct view *v, uint32_t there, const struct view_mem
 
 /* Whether this database could be promoted at all; else why not, as a clause ("it is silent").  NULL: it could. */
 const char *view_unfit(const struct view *v, const struct view_member *m, uint32_t there);
-/* Why `best` and not `m`, both fit: the policy's deciding step (policy/candidate.h), and by how much `m` is behind. */
-const char *view_behind(const struct view *v, const struct view_member *m, const struct view_member *best,
-                        long long *bytes);
+/* Why `best` and not `m`, both fit: as in struct choice, or "late" if `m` would not answer in time. */
+const char *view_behind(const struct view *v, const struct view_member *m, const struct view_member *best);
 
-/* The standby among these members that would be promoted first; NULL: none can be. */
+/* Describes the members in `there` to the policy.  The description points to `base`. */
+void view_describe(const struct view *v, enum occasion occasion, uint32_t there, struct record *base,
+                   struct succession *s);
+/* The standby among these members that a failover, or a switchover, would promote; NULL: none can be. */
 const struct view_member *view_best(const struct view *v, uint32_t there);
+const struct view_member *view_choose_target(const struct view *v, uint32_t there);
 /* How long the members of that side still refuse a failover because they were started recently.  Sets `who` to the
  * standby that takes over then. */
 long long view_quarantine_ms(const struct view *v, uint32_t there, const struct view_member **who);
@@ -128,6 +133,7 @@ enum { VIEW_DECIDE_AND_PROMOTE_MS = 120 };
 struct view_estimate {
     bool known;                    /* the record names a primary */
     const struct view_member *who; /* takes over, NULL: nobody by itself */
+    uint32_t rivals;               /* might take over instead, as in struct choice */
     const struct view_member *stalled; /* The failover would wait for this member's disk, so `ms` is a lower bound. */
     long long ms, bytes_at_risk;
     long long replay_bytes; /* that it has to replay first, if that takes noticeably long; else 0 */

@@ -6,8 +6,6 @@
 #include "mesh/io/client/witness_log_summary.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/wire/fitness.h"
-#include "policy/candidate.h"
-#include "policy/durability.h"
 
 /* Promises, seals, the decision and the first lease take a round trip each.  Short ones are part of every estimate. */
 enum { ROUND_TRIPS = 4, NEGLIGIBLE_MS = 10 };
@@ -173,18 +171,6 @@ static void explain_missing_seals(const struct view *v, struct view_side *s)
                  "too few synchronous standbys are reachable to prove that no commit would be lost");
 }
 
-static struct candidate candidate_of(const struct view *v, const struct view_member *m)
-{
-    const struct view_member *primary = view_find(v, v->primary);
-    return (struct candidate){
-        .sealed = {.id = m->id, .wal_term = v->term, .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn},
-        .eligible = *view_barred(m) == '\0',
-        .defects = finding_count_defects(m->findings) + !FIELD_FLAG(m->json, has_virtual_address),
-        .remote = v->has_regions && primary != NULL && strcmp(primary->region, m->region) != 0,
-        .same_site = primary != NULL && strcmp(primary->site, m->site) == 0,
-        .priority = (uint16_t)FIELD_NUMBER(m->json, priority, 0)};
-}
-
 const char *view_unfit(const struct view *v, const struct view_member *m, uint32_t there)
 {
     const struct finding_row *finding = finding_first(m->findings & PREFLIGHT_BARS);
@@ -199,83 +185,97 @@ const char *view_unfit(const struct view *v, const struct view_member *m, uint32
     return m->bar == BAR_NONE ? NULL : promotion_bar_rows[m->bar].clause;
 }
 
-/* At REPLAY_BYTES_PER_MS, a smaller backlog is replayed in well under a second, so the forecast ignores
- * it. */
-enum { BACKLOG_BYTES = 32 << 20 };
-
 long long view_backlog(const struct view_member *m)
 {
     long long replayed = view_lsn(FIELD_TEXT(m->json, replay_lsn));
-    return m->delay_ms <= 0 && replayed > 0 && m->lsn - replayed > BACKLOG_BYTES ? m->lsn - replayed : 0;
+    return m->delay_ms <= 0 && replayed > 0 && m->lsn - replayed > SUCCESSION_BACKLOG_BYTES
+               ? m->lsn - replayed
+               : 0;
 }
 
-/* One without a backlog is promoted first, and copies the little WAL that it may lack from the other. */
-static bool is_passed_over(const struct view_member *m, const struct view_member *other)
+static struct candidate describe_candidate(const struct view *v, const struct view_member *m, uint32_t there)
 {
-    return view_backlog(m) > 0 && view_backlog(other) == 0 && other->lsn + BACKLOG_BYTES >= m->lsn;
+    const struct view_member *primary = view_find(v, v->primary);
+    const struct fitness fit = assess(v, m, there);
+
+    /* Members before version 0.7 do not say whether a standby has kept up. */
+    bool is_async = v->durability == DURABILITY_ASYNC, is_told = FIELD(m->json, kept_up) != NULL;
+    bool has_kept_up = is_told ? FIELD_FLAG(m->json, kept_up) : fit.is_caught_up;
+
+    return (struct candidate){
+        .sealed = {.id = m->id, .dir = 1, .wal_term = v->term, .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn},
+        .eligible = !m->is_primary && view_unfit(v, m, there) == NULL,
+        .defects = finding_count_defects(m->findings) + !FIELD_FLAG(m->json, has_virtual_address),
+        .backlog_bytes = (uint64_t)view_backlog(m),
+        .remote = v->has_regions && primary != NULL && strcmp(primary->region, m->region) != 0,
+        .same_site = primary != NULL && strcmp(primary->site, m->site) == 0,
+        .priority = (uint16_t)FIELD_NUMBER(m->json, priority, 0),
+        .synchronous = view_is_listed(FIELD(FIELD(v->json, sync), members), m->name),
+        .confirms = m->confirms,
+        .is_unreachable = !fit.is_reachable,
+        .is_fit = fit.is_reachable && (!is_async || has_kept_up),
+        .is_fit_guessed = is_async && !is_told,
+        .loses_too_much = fit.exceeds_max_loss,
+        .is_streaming = view_may_stream(m)};
 }
 
-/* Tells whether an election would give up the WAL that only an unreachable standby has. */
-static bool gives_way(const struct view *v, const struct view_member *m, const struct view_member *other)
+void view_describe(const struct view *v, enum occasion occasion, uint32_t there, struct record *base,
+                   struct succession *s)
 {
-    if (!(m->findings & FITNESS_UNREACHABLE) || (other->findings & FITNESS_UNREACHABLE))
-        return false;
-    if (v->durability != DURABILITY_ASYNC)
-        return !m->in_sync && other->in_sync;
+    base_read(v, base);
+    *s = (struct succession){.occasion = occasion, .record = base, .n = v->n};
 
-    struct fitness fit = assess(v, other, view_up(v));
-    return fit.is_caught_up && !fit.exceeds_max_loss;
-}
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        struct candidate *k = &s->of[i];
 
-/* Who confirms commits asks first, and waits for no other: <0 a, >0 b. */
-static int compare(const struct view *v, const struct view_member *a, const struct view_member *b,
-                   const char **step)
-{
-    enum { SAME_WAL_BYTES = 1 << 20 };
-    struct candidate x = candidate_of(v, a), y = candidate_of(v, b);
-    /* The two positions were read at different moments, so a small lead must not hide a defect. */
-    if (x.defects != y.defects && a->lsn - b->lsn < SAME_WAL_BYTES && b->lsn - a->lsn < SAME_WAL_BYTES)
-        x.sealed.lsn = y.sealed.lsn;
-    if (is_passed_over(a, b) || is_passed_over(b, a)) {
-        *step = "backlog";
-        return is_passed_over(a, b) ? 1 : -1;
+        *k = m->is_database ? describe_candidate(v, m, there) : (struct candidate){.sealed = {m->id, 1}};
+        if (m == v->log.witness && v->log.stands_in) {
+            k->sealed.wal_term = v->term;
+            k->sealed.lsn = (lsn_t)view_lsn(FIELD_TEXT(FIELD(v->log.json, to), lsn));
+        }
+        k->is_awaited = succession_awaits(base, v->near, k);
+        k->is_asked =
+            (there >> i & 1) && (m->in_sync || m->delay_ms <= 0) && describe_member(v, m).sealed_dir != 0;
     }
-    if (gives_way(v, a, b) || gives_way(v, b, a)) {
-        *step = "defects";
-        return gives_way(v, a, b) ? 1 : -1;
-    }
-    if (a->confirms == b->confirms || v->durability == DURABILITY_ASYNC)
-        return candidate_cmp(&x, &y, step);
-    *step = "confirms";
-    return a->confirms ? -1 : 1;
 }
 
-const char *view_behind(const struct view *v, const struct view_member *m, const struct view_member *best,
-                        long long *bytes)
+static struct choice ask_policy(const struct view *v, enum occasion occasion, uint32_t there)
 {
-    const char *step = "";
-    compare(v, best, m, &step);
-    *bytes = (long long)(candidate_of(v, best).sealed.lsn - candidate_of(v, m).sealed.lsn);
-    return step;
+    struct record base;
+    struct succession s;
+
+    view_describe(v, occasion, there, &base, &s);
+    return succession_choose(&s);
+}
+
+const char *view_behind(const struct view *v, const struct view_member *m, const struct view_member *best)
+{
+    struct choice choice = ask_policy(v, OCCASION_FORECAST, view_up(v));
+
+    /* The estimate has left out the members that would not answer in time. */
+    if (choice.who != best - v->members)
+        choice = ask_policy(v, OCCASION_FORECAST, 1U << (m - v->members) | 1U << (best - v->members));
+    return choice.who == best - v->members ? choice.why[m - v->members] : "late";
+}
+
+static const struct view_member *find_chosen(const struct view *v, enum occasion occasion, uint32_t there)
+{
+    int who = ask_policy(v, occasion, there).who;
+    return who < 0 ? NULL : &v->members[who];
 }
 
 const struct view_member *view_best(const struct view *v, uint32_t there)
 {
-    const struct view_member *best = NULL;
-    for (int i = 0; i < v->n; i++) {
-        const struct view_member *m = &v->members[i];
-        if (!m->is_database || m->is_primary || view_unfit(v, m, there) != NULL)
-            continue;
-        const char *step;
-        if (best == NULL || compare(v, m, best, &step) < 0)
-            best = m;
-    }
-    return best;
+    return find_chosen(v, OCCASION_FORECAST, there);
 }
 
 static void choose(const struct view *v, struct view_side *s)
 {
-    s->who = view_best(v, s->there);
+    struct choice choice = ask_policy(v, OCCASION_FORECAST, s->there);
+    s->who = choice.who < 0 ? NULL : &v->members[choice.who];
+    s->rivals = choice.rivals;
+
     const struct view_member *rests = NULL;
     for (int i = 0; i < v->n; i++)
         if (s->there >> i & 1 && v->members[i].maintenance && v->members[i].postgres == PG_RECOVERY)
@@ -326,6 +326,18 @@ static bool may_need_archive(const struct view *v, const struct view_member *bas
     return dropped > FIELD_NUMBER(v->log.json, size_bytes, 0) / 8;
 }
 
+/* A successor that is too far behind for the log first copies from a standby that is not. */
+static bool can_reach_log(const struct view *v, const struct view_side *s)
+{
+    for (const struct view_member *m = v->members; m < v->members + v->n && s->who != NULL; m++) {
+        bool is_source = s->there >> (m - v->members) & 1 && !m->is_primary && m->sealable &&
+                         m->delay_ms <= 0 && !(m->findings & PREFLIGHT_NO_SESSIONS);
+        if ((m == s->who || is_source) && view_is_listed(FIELD(v->log.json, within_reach), m->name))
+            return true;
+    }
+    return false;
+}
+
 /* The successor must first copy what only the witness has. */
 static void require_log_reach(const struct view *v, struct view_side *s)
 {
@@ -333,7 +345,7 @@ static void require_log_reach(const struct view *v, struct view_side *s)
     if (witness == NULL || !witness->in_sync || v->durability == DURABILITY_ASYNC)
         return;
 
-    bool is_within_reach = s->who != NULL && view_is_listed(FIELD(v->log.json, within_reach), s->who->name);
+    bool is_within_reach = can_reach_log(v, s);
     if (is_within_reach && !is_cut_off_from_log(v, s->who))
         return;
 
@@ -550,6 +562,7 @@ void view_estimate(const struct view *v, struct view_estimate *e)
     /* The lease and the quarantine run at the same time, so only the longer one counts. */
     long long lease_ms = v->lease_ms > 0 ? v->lease_ms : 600;
     long long quarantine_ms = view_quarantine_ms(v, others.there, &e->who);
+    e->rivals = (others.rivals | 1U << (others.who - v->members)) & ~(1U << (e->who - v->members));
     e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
     e->ms += view_distance_ms(v, e->who, others.there);
     e->ms += e->stalled != NULL ? FIELD_NUMBER(e->stalled->json, disk_ms, 0) : 0;
@@ -567,25 +580,36 @@ void view_estimate(const struct view *v, struct view_estimate *e)
             e->bytes_at_risk = -1;
 }
 
+/* The primary would refuse a standby that applications could not reach, or wait for one that has not caught up.  Where no
+ * other is left, the order of a failover decides. */
+const struct view_member *view_choose_target(const struct view *v, uint32_t there)
+{
+    uint32_t open = 0, level = 0;
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        struct fitness fit = assess(v, m, there);
+        bool is_level = m->streaming && fit.lag_bytes <= FITNESS_FAR_BYTES && view_backlog(m) == 0 &&
+                        (m->confirms || v->durability == DURABILITY_ASYNC);
+
+        open |= fit.is_reachable ? there & 1U << i : 0;
+        level |= is_level && m->quarantine_ms == 0 && fit.disks == FITNESS_SOUND ? 1U << i : 0;
+    }
+
+    const struct view_member *who = find_chosen(v, OCCASION_SWITCHOVER, open & level);
+    if (who == NULL)
+        who = view_best(v, open);
+    return who != NULL ? who : view_best(v, there);
+}
+
 void view_choose_successor(const struct view *v, struct view_estimate *e)
 {
     view_estimate(v, e);
     if (!v->serving || v->paused)
         return;
 
-    /* A standby that applications could not reach is refused, however much WAL it has. */
-    uint32_t open = view_up(v);
-    for (int i = 0; i < v->n; i++)
-        if (!assess(v, &v->members[i], open).is_reachable)
-            open &= ~(1U << i);
-    if (open != view_up(v) && view_best(v, open) != NULL)
-        e->who = view_best(v, open);
-    if (e->who != NULL)
-        return;
-
     /* The primary votes, and sends its successor all the WAL.  So a switchover can work where a failover could not. */
     struct view_side side = {.there = view_up(v)};
     choose(v, &side);
-    e->who = side.who;
+    e->who = view_choose_target(v, side.there);
     snprintf(e->blocked, sizeof e->blocked, "%s", side.blocked);
 }

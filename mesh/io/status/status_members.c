@@ -5,6 +5,7 @@
 #include "mesh/core/consensus/heartbeat.h"
 #include "mesh/core/consensus/roster.h"
 #include "mesh/core/state/core_state.h"
+#include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/io/status/status_cause.h"
 #include "mesh/io/system/json_fields.h"
@@ -73,7 +74,7 @@ struct sight {
     enum verdict verdict;
     struct heartbeat beat;
     int64_t quarantine_ms; /* -1: not known */
-    bool confirms, readers, sealable;
+    bool confirms, readers, sealable, kept_up;
     enum promotion_bar bar;
 };
 
@@ -118,6 +119,7 @@ static struct sight see(const struct core *c, member_id id, instant now)
     s.confirms = database_confirms(c, index);
     s.readers = database_takes_readers(c, index);
     s.bar = database_bar(c, index);
+    s.kept_up = member_fitness_has_kept_up(c, index);
 
     if (id == c->self) {
         heartbeat_describe_self(c, &s.beat);
@@ -219,6 +221,8 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     FIELD_SET(out, priority, json_integer(h->pg.priority));
     FIELD_SET(out, promotion_bar, json_string(promotion_bar_rows[s->bar].name));
     FIELD_SET(out, sealable, json_boolean(s->sealable));
+    if (decided(c)->durability == DURABILITY_ASYNC && !primary)
+        FIELD_SET(out, kept_up, json_boolean(s->kept_up));
     FIELD_SET(out, observe_only, json_boolean(h->observe_only));
     if (h->max_loss != 0)
         FIELD_SET(out, max_loss_kb,
