@@ -243,7 +243,7 @@ SIM_OBJ := $(patsubst %.c,$(B)/sim-objs/%.o,$(SIM_SRC) $(SIM_CORE))
 $(B)/sim-objs/%.o: %.c $(B)/flags
 	$(call say,CC,$< (sim))
 	$(Q)mkdir -p $(@D)
-	$(Q)$(COMPILE) -O2 -DPGMESH_MUTANTS $(MESH_CFLAGS) -c -o $@ $<
+	$(Q)$(COMPILE) -O2 -DPGMESH_MUTANTS $(MESH_CFLAGS) $(IO_CFLAGS) -c -o $@ $<
 
 # And once again as the version of the protocol to come, its names prefixed: a simulated cluster may run both.
 $(B)/sim-next/%.o: %.c $(B)/flags
@@ -257,9 +257,16 @@ $(B)/sim-next/core.o: $(SIM_CORE:%.c=$(B)/sim-next/%.o) $(B)/sources
 	$(Q)nm -g --defined-only $@.parts | awk 'NF == 3 && ($$3 !~ /^__/ || $$3 ~ /^__odr_asan/) {print $$3, "next_" $$3}' >$@.names
 	$(Q)objcopy --redefine-syms=$@.names $@.parts $@
 
-$(SIM): $(SIM_OBJ) $(B)/sim-next/core.o $(B)/sources
+# The archives add the status reply and the forecast.  The reply reads the core, whose structs are larger here.
+SIM_STATUS := $(patsubst %.c,$(B)/sim-objs/%.o,$(filter-out %_versions.c,$(wildcard mesh/io/status/status*.c)))
+
+$(B)/sim-objs/libstatus.a: $(SIM_STATUS) $(B)/sources
+	$(call say,AR,$@)
+	$(Q)rm -f $@ && $(AR) rcs $@ $(filter %.o,$^)
+
+$(SIM): $(SIM_OBJ) $(B)/sim-next/core.o $(B)/sim-objs/libstatus.a $(LIBIO) $(LIBCORE) $(B)/sources
 	$(call say,LINK,$@)
-	$(Q)$(LINK) -o $@ $(filter %.o,$^) $(MSGPACK_LIBS) -lm
+	$(Q)$(LINK) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(IO_LIBS) -pthread -lm
 
 ##@ Tests without servers
 .PHONY: sim-build sim sim-scenarios sim-replay sim-seeds mutants
@@ -452,4 +459,4 @@ help: ## this list
 include tests/run/tasks.mk packaging/tasks.mk
 
 -include $(patsubst %.o,%.d,$(call object,$(CORE_SRC) $(IO_SRC) $(NODE_SRC) $(GUARD_SRC) $(WITNESS_SRC) \
-    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(PORT_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/programs/acklog.c tests/live/programs/test_hand.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))
+    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(PORT_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/programs/acklog.c tests/live/programs/test_hand.c $(BENCH_SRC)) $(SIM_OBJ) $(SIM_STATUS) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))

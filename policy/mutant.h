@@ -129,6 +129,8 @@
     X(COMMITTING_KILLED, "I15", "a primary with a stalled disk is killed after a minute, although it commits") \
     X(FINDING_DROPS, "I16", "a standby with any finding about a disk leaves the sync set if the others are as many") \
     X(FULL_VOTER_COUNTS, "I17", "the forecast counts on a member that cannot store its vote") \
+    X(RIVALS_UNFORESEEN, "I17", "the forecast ignores the WAL that is in flight") \
+    X(SEALS_UNAWAITED, "I17", "an election takes the first seals that suffice") \
     X(LEASE_WAITS_FOR_DISK, "L31", "a member sends no heartbeat while it writes its vote file") \
     X(GRANT_UNSETTLED, "L28", "a voter states a grant that only its stored or only its pending vote allows") \
     X(RESTARTS_CATCH_UP, "I7", "a start raises the generation of a vote file as much as a vote does") \
@@ -151,9 +153,8 @@
 #define SUCCESSION_MUTANT_LIST(X) \
     X(NAME_IGNORED) X(DEFECTS_IGNORED) X(REGION_IGNORED) X(BACKLOG_IGNORED) X(SITE_IGNORED) X(PRIORITY_IGNORED) \
     X(SYNCHRONOUS_IGNORED) X(SWITCHOVER_BY_WAL) X(UNREACHABLE_WINS) X(UNFIT_REPLACES) X(UNPROVEN_REPLACES) \
-    X(RECOVERY_PASSES_WAL) X(PRIMARY_UNAWAITED) X(WAL_UNAWAITED) X(FAVORITE_UNAWAITED) X(SEALS_UNAWAITED) \
-    X(ALL_AWAITED) X(FORCED_WAITS) X(ALL_ASK_FIRST) X(REPLAY_UNFORESEEN) X(LEAD_HIDES_DEFECT) X(UNAWAITED_FORESEEN) \
-    X(RIVALS_UNFORESEEN)
+    X(RECOVERY_PASSES_WAL) X(PRIMARY_UNAWAITED) X(WAL_UNAWAITED) X(FAVORITE_UNAWAITED) \
+    X(ALL_AWAITED) X(FORCED_WAITS) X(ALL_ASK_FIRST) X(REPLAY_UNFORESEEN) X(LEAD_HIDES_DEFECT) X(UNAWAITED_FORESEEN)
 
 #define MUTANT_NAME(name, ...) MUTANT_##name,
 enum mutant { MUTANT_LIST(MUTANT_NAME) MUTANT_COUNT, SUCCESSION_MUTANT_LIST(MUTANT_NAME) MUTANT_END };

@@ -17,7 +17,7 @@ void net_reset(struct world *w)
     static uint8_t small[PACKETS][SMALL], big[BIG][FRAME_MAX];
     w->free_small = w->free_big = -1;
     for (int32_t p = PACKETS - 1; p >= 0; p--) {
-        struct packet *k = &w->packet[p];
+        struct sim_packet *k = &w->packet[p];
         bool is_big = p < BIG;
         k->refs = 0;
         k->bytes = is_big ? big[p] : small[p];
@@ -50,7 +50,7 @@ uint32_t packet_make(struct world *w, const uint8_t *bytes, size_t n)
 
 void packet_drop(struct world *w, uint32_t p)
 {
-    struct packet *k = &w->packet[p];
+    struct sim_packet *k = &w->packet[p];
     if (--k->refs > 0)
         return;
     int32_t *list = p < 200 ? &w->free_big : &w->free_small;
@@ -165,7 +165,7 @@ void enemy_act(struct world *w)
     uint32_t kept = w->replay_ring[rng_below(&w->rng, SIM_REPLAY_RING)];
     if (!kept)
         return;
-    const struct packet *k = &w->packet[kept - 1];
+    const struct sim_packet *k = &w->packet[kept - 1];
     int to = (int)rng_below(&w->rng, (uint32_t)w->n), from = (int)rng_below(&w->rng, (uint32_t)w->n);
     member_id origin = (member_id)(k->bytes[6] << 8 | k->bytes[7]);
     bool bent = rng_chance(&w->rng, 600);

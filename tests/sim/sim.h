@@ -118,7 +118,7 @@ struct link {
     uint32_t held[SIM_HELD];
 };
 enum { PACKETS = 6000, SMALL = 2048 };
-struct packet {
+struct sim_packet {
     uint16_t refs;
     uint16_t len;
     int32_t next; /* free list */
@@ -182,7 +182,7 @@ struct world {
     } keys;
     /* network */
     struct link mesh[SIM_MEMBERS][SIM_MEMBERS], repl[SIM_MEMBERS][SIM_MEMBERS];
-    struct packet packet[PACKETS];
+    struct sim_packet packet[PACKETS];
     int32_t free_small, free_big;
     uint32_t packets_out;
     /* WAL */

@@ -183,7 +183,7 @@ void wal_client(struct world *w, int i, int client, uint32_t start)
     struct pg *p = &w->m[i].pg;
     if (p->start != start || p->phase != PG_PRIMARY)
         return;
-    if (p->frozen || p->hung || p->closed || p->wait[client]) {
+    if (p->frozen || p->hung || p->closed || p->wait[client] || plan_lasting_is_idle(w)) {
         world_push(w, w->now + MS(20), EV_CLIENT, i, client, start, 0);
         return;
     }

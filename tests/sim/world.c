@@ -252,7 +252,7 @@ static bool waits(struct world *w, const struct ev *e)
 static void on_packet(struct world *w, const struct ev *e)
 {
     struct sim_member *m = &w->m[e->who];
-    const struct packet *k = &w->packet[e->a];
+    const struct sim_packet *k = &w->packet[e->a];
     struct link *l = &w->mesh[e->from][e->who];
     l->flying--;
     if (m->up && !l->cut && rotate_link(w, e->who, e->from) && (e->b || w->m[e->from].host_up)) {

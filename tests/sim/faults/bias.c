@@ -138,6 +138,8 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_COMMITTING_KILLED, .directed = plan_lasting},
     {.mutant = MUTANT_FINDING_DROPS, .directed = plan_lasting},
     {.mutant = MUTANT_FULL_VOTER_COUNTS, .directed = plan_lasting},
+    {.mutant = MUTANT_RIVALS_UNFORESEEN, .directed = plan_succession},
+    {.mutant = MUTANT_SEALS_UNAWAITED, .directed = plan_succession},
     {.mutant = MUTANT_LEASE_WAITS_FOR_DISK, SYNC, .directed = plan_other_disks_stall},
     {.mutant = MUTANT_GRANT_UNSETTLED, ONLY, .weight = {CUTS, CRASHES, STALLS}, .when = 1},
     {.mutant = MUTANT_PENDING_ANNOUNCED, ONLY, .weight = {CUTS, CRASHES, STALLS, CHANGES}, .when = 1},

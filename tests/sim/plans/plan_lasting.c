@@ -15,6 +15,19 @@ enum {
     WAIT_STEP_MS = 250
 };
 
+static void vary_standbys(struct world *w, struct layout *l)
+{
+    if (rng_chance(&w->rng, 400)) {
+        regions_parse(&l->regions, "a=eu b=us");
+        l->regions.near = l->commit_sites == 0 && rng_chance(&w->rng, 600);
+        l->distant = rng_chance(&w->rng, 500);
+    }
+    if (l->k == 1 && rng_chance(&w->rng, 250))
+        l->confirms_off = 2U << rng_below(&w->rng, 2);
+    l->bounded = rng_chance(&w->rng, 200);
+    l->max_loss_kb = 1024;
+}
+
 bool plan_lasting_draw_layout(struct world *w, struct layout *l)
 {
     static const struct {
@@ -25,10 +38,13 @@ bool plan_lasting_draw_layout(struct world *w, struct layout *l)
                 {3, 2, {0, 1, 1, 2, 0}},
                 {4, 1, {0, 0, 1, 1, 2}}};
 
-    if (w->bias ? w->bias->directed != plan_lasting : w->seed % 128 != 100)
+    bool is_brief = w->bias ? w->bias->directed == plan_succession : w->seed % 64 == 4;
+    if (!is_brief && (w->bias ? w->bias->directed != plan_lasting : w->seed % 128 != 100))
         return false;
 
-    uint32_t row = rng_below(&w->rng, sizeof rows / sizeof *rows);
+    /* The first two rows leave no choice. */
+    uint32_t first = is_brief ? 2 : 0, row = first + rng_below(&w->rng, sizeof rows / sizeof *rows - first);
+    w->lasting.is_brief = is_brief;
     *l = (struct layout){
         .databases = rows[row].databases, .witnesses = rows[row].witnesses, .sites = 3, .quiet = true};
     memcpy(l->site_of, rows[row].site_of, sizeof rows[row].site_of);
@@ -41,6 +57,8 @@ bool plan_lasting_draw_layout(struct world *w, struct layout *l)
     l->has_second_log = rng_chance(&w->rng, 500);
     if (l->databases > 2 && rng_chance(&w->rng, 250))
         l->barred = 2U << rng_below(&w->rng, 2);
+    if (is_brief)
+        vary_standbys(w, l);
     return true;
 }
 
@@ -69,9 +87,46 @@ static enum sickness draw_sickness(struct world *w, int i)
     return of_others[rng_below(&w->rng, w->m[i].role == ROLE_DATABASE ? 6 : 5)];
 }
 
+void plan_succession(struct world *w)
+{
+    enum {
+        SHORT_MS = 3000,
+        LONG_MS = 8000,
+        IDLE_MS = 1500
+    }; /* either side of the 5 s for which a standby keeps up */
+    struct lasting *l = &w->lasting;
+
+    for (int i = DB1 + 1; i < w->n_databases; i++) {
+        w->m[i].setup.settings.priority = rng_chance(&w->rng, 300) ? 50 : 100;
+        l->cut_off |= rng_chance(&w->rng, 150) ? 1U << i : 0;
+        if (rng_chance(&w->rng, 500)) {
+            l->sickness[i] = SICK_REPORTED;
+            l->finding[i] = rng_chance(&w->rng, 500) ? PREFLIGHT_UNREACHABLE : draw_finding(w, i);
+        }
+    }
+    if (w->n_databases > 3 && rng_chance(&w->rng, 200))
+        w->m[1 + rng_below(&w->rng, 3)].setup.settings.delay_ms = 2000;
+
+    l->lost_at = SECONDS(BEGIN_S) + MS(l->cut_off != 0 && rng_chance(&w->rng, 500) ? LONG_MS : SHORT_MS);
+    if (rng_chance(&w->rng, 600)) {
+        l->idle_from = l->lost_at;
+        l->lost_at += MS(IDLE_MS);
+    }
+    w->healed_at = SECONDS(BEGIN_S);
+}
+
+bool plan_lasting_is_idle(const struct world *w)
+{
+    return w->lasting.idle_from != 0 && w->now >= w->lasting.idle_from && !w->lasting.is_primary_lost;
+}
+
 void plan_lasting(struct world *w)
 {
     struct lasting *l = &w->lasting;
+    if (l->is_brief) {
+        plan_succession(w);
+        return;
+    }
 
     for (int n = 1 + rng_chance(&w->rng, 400); n > 0; n--) {
         int i = (int)rng_below(&w->rng, (uint32_t)w->n);
@@ -132,6 +187,11 @@ static void begin_sickness(struct world *w, int i)
     if (sickness != SICK_NOT)
         TELL(w, "%s gets sickness %d, with findings %llx", world_name(w, i), (int)sickness,
              (unsigned long long)w->lasting.finding[i]);
+    if (w->lasting.cut_off >> i & 1) {
+        TELL(w, "%s receives no more WAL", world_name(w, i));
+        net_cut(w, DB1, i, 1, true);
+        net_cut(w, i, DB1, 1, true);
+    }
     if (sickness == SICK_STATE_SLOW)
         d->write_ns = MS(SLOW_MS);
     if (sickness == SICK_STATE_HUNG || sickness == SICK_STATE_FULL) {
@@ -158,8 +218,10 @@ void plan_lasting_advance(struct world *w)
         inv_i17_check(w);
         return;
     }
-    inv_i15_check(w);
-    inv_i16_check(w);
+    if (!l->is_brief) {
+        inv_i15_check(w);
+        inv_i16_check(w);
+    }
 
     if (w->now >= l->lost_at) {
         inv_i17_forecast(w);
