@@ -12,7 +12,7 @@
 
 #include "mesh/wire/commit_library.h"
 #include "mesh/wire/connect_test.h"
-#include "mesh/wire/finding.h"
+#include "policy/finding.h"
 #include "mesh/wire/log_news.h"
 #include "mesh/wire/parameter_result.h"
 #include "policy/instant.h"

@@ -1,6 +1,6 @@
 #include "mesh/wire/planned_loss.h"
 
-#include "mesh/wire/finding.h"
+#include "policy/finding.h"
 
 const struct planned_loss_row planned_loss_rows[] = {
     {PLANNED_LOSS_UNLOGGED, "has unlogged tables, which a change of primary empties",

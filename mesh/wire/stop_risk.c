@@ -2,7 +2,7 @@
 
 #include <stddef.h>
 
-#include "mesh/wire/finding.h"
+#include "policy/finding.h"
 
 static const struct stop_risk risks[] = {
     {PREFLIGHT_CONFIGURATION, "would not start again with its current configuration",

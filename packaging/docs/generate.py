@@ -316,7 +316,7 @@ FINDING_EFFECTS = {
 def write_findings(_: str) -> str:
     pattern = rf'X\(\w+,\s*\d+,\s*"(\w+)",([^,]*),\s*({STRINGS}),\s*{STRINGS},\s*({STRINGS})\)'
     rows = []
-    for row in find_all(pattern, read_macro("mesh/wire/finding.h", "FINDING_LIST"), "findings"):
+    for row in find_all(pattern, read_macro("policy/finding.h", "FINDING_LIST"), "findings"):
         meaning = join_literals(row[4]) or format_sentence(join_literals(row[3])).rstrip(".")
         effects = "; ".join(text for effect, text in FINDING_EFFECTS.items() if f"FINDING_{effect}" in row[2])
         rows.append([f"`{row[1]}`", meaning, effects.capitalize()])

@@ -3,7 +3,7 @@
 #define PGMESH_MESH_CORE_PRIMARY_SYNCSET_H
 
 #include "mesh/core/state/core_state.h"
-#include "mesh/wire/fitness.h"
+#include "policy/fitness.h"
 
 void syncset_drive(struct core *c);
 /* Called when the list of database servers in the cluster state has changed in content or order. */

@@ -1,11 +1,11 @@
-/* member_fitness.h: puts what this member has heard to the function of mesh/wire/fitness.h.
+/* member_fitness.h: puts what this member has heard to the function of policy/fitness.h.
  *
  * Positions and masks are those of c->members.  The primary votes, but is not counted on as a standby or for a seal. */
 #ifndef PGMESH_MESH_CORE_STATE_MEMBER_FITNESS_H
 #define PGMESH_MESH_CORE_STATE_MEMBER_FITNESS_H
 
 #include "mesh/core/state/core_state.h"
-#include "mesh/wire/fitness.h"
+#include "policy/fitness.h"
 
 /* The standbys that could replace this primary, as masks. */
 struct successors {

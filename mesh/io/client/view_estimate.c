@@ -5,7 +5,7 @@
 #include "mesh/io/client/view.h"
 #include "mesh/io/client/witness_log_summary.h"
 #include "mesh/io/system/json_fields.h"
-#include "mesh/wire/fitness.h"
+#include "policy/fitness.h"
 
 /* Promises, seals, the decision and the first lease take a round trip each.  Short ones are part of every estimate. */
 enum { ROUND_TRIPS = 4, NEGLIGIBLE_MS = 10 };

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
-#include "mesh/wire/finding.h"
+#include "policy/finding.h"
 
 /* A sick disk must have been prompt for RECOVERY_TICKS, so that one quick test does not clear its finding. */
 enum { BLOCK_BYTES = 4096, FULL_BYTES = 256 * 1024, RECOVERY_TICKS = 6 };

@@ -9,7 +9,7 @@
 
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
-#include "mesh/wire/finding.h"
+#include "policy/finding.h"
 
 enum {
     CALM_EVERY_MS = 10000,

@@ -321,7 +321,7 @@ void hand_note_awake(struct hand *h);
 /* Returns a number that changes whenever the guard freezes or thaws PostgreSQL, and after a pause of this process.  A
  * measurement during which it changed says nothing about PostgreSQL.  The caller does not hold the lock. */
 uint32_t hand_read_epoch(struct hand *h);
-/* Stores the result of a test: of the findings in `tested` (mesh/wire/finding.h), exactly those in `found` are present.
+/* Stores the result of a test: of the findings in `tested` (policy/finding.h), exactly those in `found` are present.
  * A test that was impossible must not call this.  Returns whether anything has changed.  The caller holds the lock. */
 bool hand_note_findings(struct hand *h, uint64_t tested, uint64_t found);
 /* Likewise for one finding, and posts a change.  Any thread may call this, without the lock. */

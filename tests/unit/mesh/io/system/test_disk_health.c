@@ -1,6 +1,6 @@
 /* What ends the finding of a disk that was full. */
 #include "mesh/io/system/disk_health.h"
-#include "mesh/wire/finding.h"
+#include "policy/finding.h"
 #include "tests/unit/support/suite.h"
 
 #include <errno.h>

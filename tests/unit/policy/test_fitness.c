@@ -1,6 +1,6 @@
 /* What a server could do, under each option and with each finding. */
-#include "mesh/wire/finding.h"
-#include "mesh/wire/fitness.h"
+#include "policy/finding.h"
+#include "policy/fitness.h"
 #include "tests/unit/support/suite.h"
 
 #include <stdio.h>

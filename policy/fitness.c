@@ -1,9 +1,9 @@
 /* fitness.c: see fitness.h. */
-#include "mesh/wire/fitness.h"
+#include "policy/fitness.h"
 
 #include <string.h>
 
-#include "mesh/wire/finding.h"
+#include "policy/finding.h"
 #include "policy/durability.h"
 #include "policy/mutant.h"
 #include "policy/quorum.h"

@@ -5,8 +5,8 @@
  *
  * A finding changes only with the result of its test, so a test that is impossible changes nothing.  The exception is a
  * finding about a running PostgreSQL, which ends with that run. */
-#ifndef PGMESH_MESH_WIRE_FINDING_H
-#define PGMESH_MESH_WIRE_FINDING_H
+#ifndef PGMESH_POLICY_FINDING_H
+#define PGMESH_POLICY_FINDING_H
 
 #include <stdint.h>
 

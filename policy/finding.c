@@ -1,5 +1,5 @@
 /* finding.c: see finding.h. */
-#include "mesh/wire/finding.h"
+#include "policy/finding.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -3,8 +3,8 @@
  * The primary asks it before it gives up, drops a synchronous standby or switches over, and the status asks it for its
  * forecast.  Each answer stands alone, so that a finding disqualifies a server only for what it prevents.  The answers are
  * predictions from heartbeats.  No proof of safety depends on them. */
-#ifndef PGMESH_MESH_WIRE_FITNESS_H
-#define PGMESH_MESH_WIRE_FITNESS_H
+#ifndef PGMESH_POLICY_FITNESS_H
+#define PGMESH_POLICY_FITNESS_H
 
 #include "policy/record.h"
 
