@@ -177,6 +177,15 @@ static enum pg_outcome step_follow(struct hand *h)
     return hand_fail(h, "%s", hopeless);
 }
 
+/* A failure costs the term, but "pg_ctl restart" holds the port for a moment before the interlock ends its server.  That one
+ * may be gone by now, so the first failure is never believed. */
+static enum pg_outcome fail_primary_start(struct hand *h, const char *why)
+{
+    if (pg_process_foreign(h) || h->act.failures++ == 0)
+        return OUTCOME_LATER;
+    return hand_fail(h, "%s", why);
+}
+
 static enum pg_outcome step_start_primary(struct hand *h)
 {
     struct problem why = {0};
@@ -220,7 +229,7 @@ static enum pg_outcome step_start_primary(struct hand *h)
         return hand_fail(h, "the guard process, which a primary requires for fencing, does not answer");
     enum pg_outcome outcome = hand_in_time(h);
     if (outcome == OUTCOME_AGAIN && !pg_process_start(h, true, &why))
-        outcome = hand_fail(h, "%s", why.fact);
+        outcome = fail_primary_start(h, why.fact);
     if (outcome != OUTCOME_AGAIN)
         fence_page_disarm(h->setup.page, h->setup.bell);
     return outcome;

@@ -40,6 +40,15 @@ for role in standby primary; do
     try "$role" pg_ctl restart -m fast
     try "$role" pg_ctl restart -m immediate
 done
+
+# The start that pg_ctl attempts competes with the agent's, and during a pause no election could make up for a lost term.
+if [ -n "${is_thorough:-}" ]; then
+    must 'failover is paused for some restarts' logged pause.txt pgmesh_as wit1 pause
+    term=$(term)
+    for _ in 1 2 3 4 5 6 7 8; do try primary pg_ctl restart -m fast; done
+    expect 'the primary has kept its term' [ "$(term)" = "$term" ]
+    must 'that pause is ended' logged resume.txt pgmesh_as wit1 resume
+fi
 expect 'no shutdown had to be cut off' not grep -q 'stopped_by_hand.*killing' "$work"/log/db?.log
 
 # ---- a shutdown that waits for a session which ignores it
