@@ -46,6 +46,8 @@ drivers=(default-jdk-headless libpostgresql-jdbc-java libhikaricp-java golang-go
 check+=(tmux pgbackrest barman openssh-server)
 # The tests of restores apply the packaged unit's system call filter.
 check+=(systemd libseccomp2)
+# A test slows down a shutdown checkpoint with it.
+check+=(strace)
 
 # Packages whose installation would start a service of the distribution's own: we want the program, not the service.
 services=(patroni serf etcd-server pgbouncer haproxy prometheus podman openssh-server)

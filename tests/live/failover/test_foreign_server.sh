@@ -23,9 +23,10 @@ has_table() { [ "$(sql "$1" "SELECT to_regclass('$2') IS NOT NULL" app 2>/dev/nu
 has_saved_wal() { [ -n "$(find "$work/$1/data.diverged" -type f -name '0*' 2>/dev/null)" ]; } # name
 tells() { [[ $(pgmesh_as wit1 status 2>&1) == *"$1"* ]]; }
 
-# ---- a former primary, while failover is paused
+# ---- a former primary, while failover is paused. From now on, db1 also has observe_only.
 
 crash db1
+echo 'observe_only = on' >>"$work/mesh/db1/node.conf"
 must 'db2 takes over' await 30 primary_is db2
 must 'failover is paused' logged pause.txt pgmesh_as db2 pause
 must 'the former primary is started by hand' start_foreign db1
