@@ -15,12 +15,16 @@ live_cluster "${with_pgbackrest[@]}"
 must 'db1 is the primary' await 30 eval 'primary_is db1 || pgmesh_as db1 switchover --to db1 >/dev/null'
 must 'the stanza is made' backrest stanza-create
 must 'a backup is made' backrest backup
+backed_up=$EPOCHSECONDS
 insert() { sql "$(primary)" "INSERT INTO ledger SELECT g, 'before', '' FROM generate_series($1, $2) g" app; }
 insert 1 1000
 await 15 settled 1 || :
 moved() { primary_is "$1" || pgmesh_as db1 switchover --to "$1" >/dev/null; }
 must 'the primary moves after the backup' await 30 moved db2
 insert 1001 2000
+# pgBackRest compares whole seconds, and uses only a backup that ended before the target.
+is_later() { [ "$EPOCHSECONDS" -gt $((backed_up + 1)) ]; }
+await 5 is_later
 moment=$(sql db2 'SELECT clock_timestamp()')
 sql db2 'DROP TABLE ledger' app
 last=$(sql db2 'SELECT pg_walfile_name(pg_switch_wal())')
