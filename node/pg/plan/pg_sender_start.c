@@ -1,6 +1,6 @@
 #include "node/pg/plan/pg_sender_start.h"
 
-#include "node/pg/plan/pg_segment_file.h"
+#include "policy/wal_name.h"
 
 enum { PAGES_PER_MESSAGE = 16 }; /* MAX_SEND_SIZE in PostgreSQL's walsender.c */
 
@@ -13,8 +13,9 @@ struct sender_request sender_start_make_request(const struct sender_wal *wal, ls
     /* PostgreSQL reads the segment in which a timeline ends from the next timeline's file, and fails if a further
      * promotion has renamed that.  No message may reach into that segment, or the end of the previous one is lost too. */
     lsn_t message_bytes = (lsn_t)PAGES_PER_MESSAGE * wal->page_bytes;
-    return (struct sender_request){segment_file_choose(history, wal->n_timelines, lsn, wal->segment_bytes),
-                                   lsn - lsn % message_bytes};
+    return (struct sender_request){
+        wal_history_choose_file(history, wal->n_timelines, lsn, wal->segment_bytes),
+        lsn - lsn % message_bytes};
 }
 
 struct wal_position sender_start_locate(const struct sender_wal *wal, lsn_t lsn)

@@ -108,7 +108,7 @@ static bool fetch_piece(struct catchup *c, PGconn *source, const struct wal_time
     char name[WAL_SEGMENT_NAME_SIZE];
     size_t n = wal.to - wal.from;
 
-    uint32_t timeline = segment_file_choose(history, n_timelines, wal.from, segment_bytes);
+    uint32_t timeline = wal_history_choose_file(history, n_timelines, wal.from, segment_bytes);
     wal_reader_name_segment(c->wal.reader, name, timeline, wal.from);
 
     uint8_t *bytes = fetch_file(c, source, name, (uint32_t)(wal.from % segment_bytes), &n);

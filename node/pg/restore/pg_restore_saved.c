@@ -109,7 +109,7 @@ static bool write_segments(const struct pg_restore_job *r, const struct pg_contr
     for (lsn_t from = (saved.begins[0] + size - 1) / size * size; is_written && from < saved.end;
          from += size) {
         lsn_t to = from + size < saved.end ? from + size : saved.end;
-        uint32_t timeline = segment_file_choose(history, (int)saved.n, from, backup->segment_bytes);
+        uint32_t timeline = wal_history_choose_file(history, (int)saved.n, from, backup->segment_bytes);
         const struct wal_bytes wal = {timeline, from, to, bytes};
 
         if (hand_ends(r->h))

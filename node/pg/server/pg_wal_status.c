@@ -12,42 +12,6 @@
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/listing.h"
 
-static const char HEX[] = "0123456789ABCDEF";
-
-bool wal_file_parse(struct wal_file *out, const char *name)
-{
-    size_t digits = strspn(name, HEX);
-    char timeline[9] = "";
-    out->history = digits == 8 && strcmp(name + 8, ".history") == 0;
-    if (!out->history && (digits != 24 || name[24] != '\0'))
-        return false;
-    memcpy(timeline, name, 8);
-    snprintf(out->name, sizeof out->name, "%s", name);
-    out->timeline = (uint32_t)strtoul(timeline, NULL, 16);
-    out->place = out->history ? 0 : strtoull(name + 8, NULL, 16);
-    return true;
-}
-
-uint64_t wal_place(uint64_t lsn, uint32_t segment_bytes)
-{
-    return (lsn >> 32) << 32 | (uint32_t)lsn / segment_bytes;
-}
-
-static uint64_t segments_per_id(uint32_t segment_bytes)
-{
-    return (UINT64_C(1) << 32) / segment_bytes;
-}
-
-uint64_t wal_number(uint64_t place, uint32_t segment_bytes)
-{
-    return (place >> 32) * segments_per_id(segment_bytes) + (uint32_t)place;
-}
-
-uint64_t wal_place_of(uint64_t number, uint32_t segment_bytes)
-{
-    return number / segments_per_id(segment_bytes) << 32 | number % segments_per_id(segment_bytes);
-}
-
 bool wal_is_filler(const char *data_dir, uint32_t timeline)
 {
     char path[FILE_PATH_SIZE], text[sizeof WAL_FILLER_TEXT + 1] = "";

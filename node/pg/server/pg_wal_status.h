@@ -10,25 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-enum { WAL_NAME_SIZE = 25 };
-
-/* A complete segment, or a timeline history file.  Other files (.partial, .backup) exist on one server only,
- * which archives them itself. */
-struct wal_file {
-    char name[WAL_NAME_SIZE];
-    bool history;
-    uint32_t timeline;
-    /* A segment's position: the last 16 digits of its name, which do not depend on the timeline. */
-    uint64_t place;
-};
-/* Parses a file name.  Returns false unless it is that of a segment or a history file. */
-bool wal_file_parse(struct wal_file *out, const char *name);
-/* Returns the position, as in struct wal_file, of the segment that contains `lsn`. */
-uint64_t wal_place(uint64_t lsn, uint32_t segment_bytes);
-/* Convert between a segment's position (the last 16 hex digits of its name) and its sequential number.  Positions skip
- * values, so only numbers are fit for arithmetic. */
-uint64_t wal_number(uint64_t place, uint32_t segment_bytes);
-uint64_t wal_place_of(uint64_t number, uint32_t segment_bytes);
+#include "policy/wal_name.h"
 
 /* The contents of a placeholder ("filler") history file, which stands for a timeline that a promotion skipped. */
 #define WAL_FILLER_TEXT "1\t0/1\tmade by pgmesh: this timeline was never used\n"

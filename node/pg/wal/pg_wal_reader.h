@@ -11,11 +11,10 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "node/pg/plan/pg_segment_file.h"
+#include "policy/wal_name.h"
 
 enum {
     WAL_PAGE_MAX = 65536,
-    WAL_TIMELINES_MAX = 32,
     WAL_RECORD_HEADER = 24,
     WAL_SEGMENT_NAME_SIZE = 32,
     WAL_RM_XACT = 1 /* the resource manager of commit and prepare records */

@@ -173,18 +173,6 @@ START_TEST(what_would_prevent_the_proof_is_refused_while_the_source_runs)
 }
 END_TEST
 
-START_TEST(a_history_ends_each_timeline_at_the_earliest_later_fork)
-{
-    char text[] = "1\t0/900\tno recovery target specified\n\n2\t0/500\tbefore 2027-01-02\n";
-    struct wal_timeline history[WAL_TIMELINES_MAX];
-    FILE *file = fmemopen(text, sizeof text - 1, "r");
-
-    ck_assert_int_eq(wal_reader_parse_history(file, 3, history), 3);
-    ck_assert_uint_eq(history[1].begin, 0x500);
-    fclose(file);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("pg_cutover");
@@ -200,7 +188,5 @@ int main(void)
     tcase_add_test(proof, wal_that_is_not_replayed_or_is_elsewhere_is_a_doubt);
     tcase_add_test(proof, a_running_source_is_refused_even_if_loss_is_allowed);
     tcase_add_test(proof, what_would_prevent_the_proof_is_refused_while_the_source_runs);
-    tcase_add_test(suite_case(suite, "a_history_ends_each_"),
-                   a_history_ends_each_timeline_at_the_earliest_later_fork);
     return suite_run(suite);
 }

@@ -1,6 +1,6 @@
 /* The sender leaves no gap in a witness log, and never builds on WAL that the primary lacks. */
 // LINK: node/pg/plan/pg_sender_start.c
-#include "node/pg/plan/pg_segment_file.h"
+#include "policy/wal_name.h"
 #include "node/pg/plan/pg_sender_start.h"
 #include "tests/unit/support/draw.h"
 #include "tests/unit/support/suite.h"
@@ -132,7 +132,7 @@ START_TEST(every_segment_has_a_file)
             history[i] = (struct wal_timeline){w.timelines[i].timeline, w.timelines[i].switch_lsn};
 
         for (lsn_t at = w.segment_bytes; at < w.flushed; at += w.segment_bytes / 2) {
-            uint32_t timeline = segment_file_choose(history, w.n_timelines, at, w.segment_bytes);
+            uint32_t timeline = wal_history_choose_file(history, w.n_timelines, at, w.segment_bytes);
             if (!has_file(&w, find_row(&w, timeline), at))
                 ck_abort_msg("seed %d: timeline %u lacks %#llx", seed, timeline, (unsigned long long)at);
         }

@@ -17,46 +17,6 @@ static void setup(void)
     folder = (struct wal_folder){.data_dir = scratch, .uid = (uid_t)-1};
 }
 
-static const struct name_row {
-    const char *name;
-    bool wanted, history;
-    uint32_t timeline;
-    uint64_t place;
-} name_rows[] = {
-    {"000000020000000A000000FF", true, false, 2, 0xA000000FF},
-    {"0000000B.history", true, true, 11, 0},
-    {"000000020000000A000000FF.partial", false, false, 0, 0},
-    {"000000020000000A000000FF.00000028.backup", false, false, 0, 0},
-    {"000000020000000a000000ff", false, false, 0, 0},
-    {"0000002.history", false, false, 0, 0},
-    {"archive_status", false, false, 0, 0},
-    {"", false, false, 0, 0},
-};
-
-START_TEST(names)
-{
-    const struct name_row *row = &name_rows[_i];
-    struct wal_file file = {0};
-    EXPECT_INT(wal_file_parse(&file, row->name), row->wanted, row);
-    if (!row->wanted)
-        return;
-    EXPECT_TEXT(file.name, row->name, row);
-    EXPECT_INT(file.history, row->history, row);
-    EXPECT_INT(file.timeline, row->timeline, row);
-    EXPECT_INT(file.place, row->place, row);
-}
-END_TEST
-
-START_TEST(numbers_of_segments_have_no_gaps)
-{
-    ck_assert_uint_eq(wal_number(wal_place(0x1FF000000, 16 << 20), 16 << 20) + 1,
-                      wal_number(wal_place(0x200000000, 16 << 20), 16 << 20));
-    for (uint32_t bytes = 1 << 20; bytes <= 1 << 30; bytes *= 2)
-        for (uint64_t number = 0; number < 10000; number += 97)
-            ck_assert_uint_eq(wal_number(wal_place_of(number, bytes), bytes), number);
-}
-END_TEST
-
 START_TEST(the_newest_backup_is_found)
 {
     static const char *const paths[] = {"pg_wal/000000010000000000000007",
@@ -67,14 +27,6 @@ START_TEST(the_newest_backup_is_found)
     for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
         scratch_text(paths[i], "");
     ck_assert_uint_eq(wal_last_backup(&folder), 5);
-}
-END_TEST
-
-START_TEST(a_position_has_the_place_of_its_segment)
-{
-    ck_assert_uint_eq(wal_place(0xA00000000, 16 << 20), 0xA00000000);
-    ck_assert_uint_eq(wal_place(0xAFFFFFFFF, 16 << 20), 0xA000000FF);
-    ck_assert_uint_eq(wal_place(0xAFFFFFFFF, 1 << 30), 0xA00000003);
 }
 END_TEST
 
@@ -169,9 +121,6 @@ int main(void)
 {
     Suite *suite = suite_create("wal_status");
     TCase *tcase = suite_case(suite, "names");
-    tcase_add_loop_test(tcase, names, 0, ROWS(name_rows));
-    tcase_add_test(tcase, a_position_has_the_place_of_its_segment);
-    tcase_add_test(tcase, numbers_of_segments_have_no_gaps);
     tcase_add_loop_test(tcase, what_another_server_has_archived, 0, ROWS(entries_rows));
     tcase = suite_case(suite, "files");
     tcase_add_checked_fixture(tcase, setup, scratch_close);
