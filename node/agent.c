@@ -49,9 +49,9 @@ struct agent {
     _Atomic(struct loop *) loop; /* samples before it exists are lost; the next comes in 200 ms */
     struct fence fence;
     struct fence_page *page;
-    int guard;                        /* pidfd; -1: none */
-    int address;                      /* pipe to the guard's keeper of the virtual address; -1: none */
-    int signals;                      /* signalfd */
+    int guard;   /* pidfd; -1: none */
+    int address; /* pipe to the guard's keeper of the virtual address; -1: none */
+    int signals; /* signalfd */
     struct hand_member_tally tracked; /* the loop's own */
     struct agent_reload reload;
     struct pg_backup_runner backup[BACKUP_KINDS];
@@ -204,8 +204,7 @@ static void on_taken(void *arg, const struct pg_sample *sample, bool may_scrub, 
 {
     struct agent *a = arg;
     hand_sample_taken(a->hand, sample, may_scrub, warm_list);
-    pg_witness_update(a->hand, MEMBER_NONE,
-                      a->folder); /* Our own key changes without a call of on_roster(). */
+    pg_witness_update(a->hand, MEMBER_NONE, a->folder); /* Our own key changes without a call of on_roster(). */
 }
 
 static void on_sender(void *arg, const struct sender_order *order)
@@ -376,9 +375,8 @@ static void reload(struct agent *a)
     }
     a->leaves = answer == AGENT_RELOAD_GOOD;
     if (a->leaves && route_hook_busy(a->hook))
-        log_event(LOG_LEVEL_INFO, "reload_waits",
-                  "the agent will restart to apply the changed "
-                  "configuration when the running hook has finished");
+        log_event(LOG_LEVEL_INFO, "reload_waits", "the agent will restart to apply the changed "
+            "configuration when the running hook has finished");
 }
 
 /* Nobody watches the deadline any more: fence, then begin again as the guard, in this very process. */
@@ -440,9 +438,8 @@ static void on_roster(void *arg)
     route_hook_members(a->hook);
     promote_program_members(a->permit);
     if (!hand_member_count(&a->tracked, members, n)) {
-        log_event(LOG_LEVEL_INFO, "reload",
-                  "reloading the configuration because database servers were "
-                  "removed from the cluster");
+        log_event(LOG_LEVEL_INFO, "reload", "reloading the configuration because database servers were "
+                                            "removed from the cluster");
         kill(getpid(), SIGHUP);
     }
     if (a->hand) {
@@ -513,11 +510,8 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
 
 static bool open_observer(struct agent *a, struct loop_hand *calls, struct problem *err)
 {
-    struct observer_setup setup = {.config = &a->folder->config,
-                                   .folder = a->folder,
-                                   .post = on_post,
-                                   .confirmed = on_confirmed,
-                                   .post_arg = a};
+    struct observer_setup setup = {
+        .config = &a->folder->config, .folder = a->folder, .post = on_post, .confirmed = on_confirmed, .post_arg = a};
     setup.n_members = (uint8_t)hand_member_resolved(a->folder, setup.members);
     hand_member_count(&a->tracked, setup.members, setup.n_members);
     a->observer = observer_open(&setup, err);
@@ -531,8 +525,7 @@ int agent_run(struct folder *f, const char *config_path)
     struct problem why = {0};
     struct loop_options options = {.n = 1, .folders = {f}};
     a = (struct agent){.folder = f, .config_path = config_path, .guard = -1, .address = -1};
-    a.backup[BACKUP_TEST] =
-        (struct pg_backup_runner){.kind = BACKUP_TEST, .config = realpath(config_path, NULL)};
+    a.backup[BACKUP_TEST] = (struct pg_backup_runner){.kind = BACKUP_TEST, .config = realpath(config_path, NULL)};
     sigset_t signals = process_block_signals();
     a.signals = signalfd(-1, &signals, SFD_CLOEXEC);
     bool heard = a.signals >= 0 && agent_reload_open(&a.reload, &f->config, config_path);

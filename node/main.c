@@ -155,8 +155,7 @@ static int check_settings(const struct arguments *a)
 {
     static struct config c;
     struct problem why = {0};
-    enum agent_opinion is =
-        config_load(a->config, &c, &why) ? agent_check_settings(&c, a->hba, &why) : AGENT_BAD;
+    enum agent_opinion is = config_load(a->config, &c, &why) ? agent_check_settings(&c, a->hba, &why) : AGENT_BAD;
     return tell(a,
                 is == AGENT_GOOD      ? 0
                 : is == AGENT_UNKNOWN ? 1

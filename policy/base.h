@@ -12,8 +12,8 @@
 enum {
     MEMBERS_MAX = 32, /* members in the roster that this process links to: databases, witnesses, observers */
     OPERATORS_MAX = 32, /* operators, who have places of their own */
-    VOTERS_MAX = 9,     /* voters in one record */
-    SYNC_MAX = 8,       /* standbys in one sync set */
+    VOTERS_MAX = 9,   /* voters in one record */
+    SYNC_MAX = 8,     /* standbys in one sync set */
     DATABASES_MAX = 12, /* databases in one record */
     RESTING_MAX = 8,    /* members in maintenance */
     HISTORY_MAX = 24,   /* (timeline, switch LSN, term) rows that a record keeps, newest last */

@@ -6,10 +6,10 @@
 
 /* A fact that is not known, or means nothing on the occasion, is zero. */
 struct candidate {
-    struct sealed sealed; /* where its timeline would begin; before it has sealed, what its heartbeat says */
-    bool named;           /* An operator or the former primary named it. */
-    bool eligible;        /* It is a running standby, and nothing bars its promotion. */
-    unsigned defects;     /* known findings that would harm it as a primary */
+    struct sealed sealed;   /* where its timeline would begin; before it has sealed, what its heartbeat says */
+    bool named;             /* An operator or the former primary named it. */
+    bool eligible;          /* It is a running standby, and nothing bars its promotion. */
+    unsigned defects;       /* known findings that would harm it as a primary */
     uint64_t backlog_bytes; /* WAL received but not replayed */
     bool remote;            /* in another region than the former primary */
     bool same_site;         /* as the former primary */

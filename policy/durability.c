@@ -35,8 +35,7 @@ unsigned seals_missing(const struct sync_set *set, const struct sealed *seals, s
         wanted--;
     unsigned have = 0;
     for (unsigned i = 0; i < set->n; i++)
-        have += has_seal(seals, n, set->m[i].id, set->m[i].dir) ||
-                (MUTANT(LOG_UNSEALED) && dir_is_log(set->m[i].dir));
+        have += has_seal(seals, n, set->m[i].id, set->m[i].dir) || (MUTANT(LOG_UNSEALED) && dir_is_log(set->m[i].dir));
     return have >= wanted ? 0 : wanted - have;
 }
 

@@ -21,7 +21,8 @@
     X(IGNORE_ACCEPTED, "I3", "a proposer ignores the accepted records in its promises") \
     X(VOTERS_ONE_STEP, "I1", "the voters change by more than one at a time") \
     X(CERTIFICATE_ANY_VOTERS, "I3", "a certificate is believed whatever voters it names") \
-    X(FORMER_LIFE_COUNTS, "I3", "a promise from before a voter's readmission still counts") \
+    X(FORMER_LIFE_COUNTS, "I3", \
+      "a promise from before a voter's readmission still counts") \
     X(FORMER_GRANT_COUNTS, "L18", \
       "a grant from before a voter lost its store counts under the record that readmits it") \
     X(ADMITTED_UNLOST, "I3", "a voter that has not lost its store is readmitted") \
@@ -50,7 +51,8 @@
     X(LSN_BEFORE_CUT, "I2", "the LSN is read before the receiver is cut") \
     X(SERVE_OTHER_DIR, "I2", "the primary serves from another data directory than the record names") \
     X(NO_SELF_EXEMPTION, "L16", "primary and voters restarted together cannot re-propose") \
-    X(READ_STALE, "L14", "a restarted primary trusts its record without asking a quorum") \
+    X(READ_STALE, "L14", \
+      "a restarted primary trusts its record without asking a quorum") \
     X(RETURN_FOREVER, "L15", "a restarted primary can delay a takeover indefinitely") \
     X(FROZEN_IS_HALTED, "I5", "a server that the guard froze is mistaken for one suspended by a signal") \
     X(BUSY_IS_HALTED, "I5", "a briefly unresponsive server is mistaken for one suspended by a signal") \
@@ -70,20 +72,17 @@
     X(DELAYED_SEALED, "L19", "a delayed standby is asked for seals that no proof needs") \
     X(DELAYED_PROMOTED, "L19", "a delayed standby may be promoted") \
     X(LOSS_UNBOUNDED, "L20", "a takeover under async loses more than max_loss") \
-    X(STALE_SUCCESSOR, "L20", \
-      "under async a primary that could restart makes way for a standby that is far behind") \
+    X(STALE_SUCCESSOR, "L20", "under async a primary that could restart makes way for a standby that is far behind") \
     X(UNREPLAYED_CHOSEN, "L7", "a standby is proposed whose replay has not reached the end of its seal") \
     X(UNREADABLE_LOWERS, "I2", "a standby with unreadable WAL seals at the position that it can read") \
-    X(PROMOTE_SHORT, "I2", \
-      "a standby is promoted although its replay has not reached the certified position") \
+    X(PROMOTE_SHORT, "I2", "a standby is promoted although its replay has not reached the certified position") \
     X(SEAL_AFTER_REPLAY, "I6", "a standby gives no seal until it has replayed all its WAL") \
     X(NO_WAL_COPY, "I6", "no standby copies the last WAL from one that cannot be promoted") \
     X(GUARD_SLEEPS, "I9", "the guard ignores the deadline") \
     X(ONE_PERSON_SUFFICES, "L17", "a destructive command needs no second admin") \
     X(ROLES_IGNORED, "L17", "every operator may run every command") \
     X(ONE_SITE_SUFFICES, "I6", "the sync set is formed as if there were no rule on sites") \
-    X(BARRED_CONFIRMS, "I6", \
-      "a standby that may not be promoted confirms commits although enough others could") \
+    X(BARRED_CONFIRMS, "I6", "a standby that may not be promoted confirms commits although enough others could") \
     X(RESTART_IN_SET, "L23", "a standby is restarted in turn while commits wait for it") \
     X(RESTART_TOGETHER, "L23", "a standby restarts before the previous one acknowledges commits again") \
     X(STRICT_STAYS_HOME, "I11", "under strict a new primary's commits need not leave its site") \
@@ -92,13 +91,10 @@
     X(BY_HAND_COUNTS, "I2", "the seal of a standby that was promoted by hand still counts") \
     X(ADMIT_AT_ONCE, "I2", "a new primary admits applications before its standbys have its WAL") \
     X(FOLLOW_UNCOMPARED, "I3", "a standby streams before its WAL is compared with the primary's") \
-    X(DIGEST_IGNORED, "I3", \
-      "a sealed standby streams although its last records are not those of the winner") \
-    X(SHORT_PRIMARY_STAYS, "I2", \
-      "a restarted primary keeps its term although a standby has WAL that it lacks") \
+    X(DIGEST_IGNORED, "I3", "a sealed standby streams although its last records are not those of the winner") \
+    X(SHORT_PRIMARY_STAYS, "I2", "a restarted primary keeps its term although a standby has WAL that it lacks") \
     X(FOREIGN_WAL_WINS, "I2", "a server whose WAL is not the cluster's seals and may be promoted") \
-    X(DRIFT_IGNORED, "I2", \
-      "the sync set still counts after synchronous_standby_names was changed from outside") \
+    X(DRIFT_IGNORED, "I2", "the sync set still counts after synchronous_standby_names was changed from outside") \
     X(CAVEAT_DROPPED, "I12", "a failover is called proven although commits were made under unsafe settings") \
     X(RISK_FORGOTTEN, "I12", "a restarted agent forgets that commits were at risk") \
     X(CUTOVER_UNSEEN, "I1", "a cutover goes ahead although another server still streams from the source") \
@@ -115,15 +111,13 @@
     X(LEAF_NAMED, "I6", "the primary names a leaf in the sync set, and the leaf keeps its feeder") \
     X(FEEDER_VOUCHES, "I2", "a feeder acknowledges commits on behalf of its leaf") \
     X(ANY_FEEDER, "L25", "after a takeover a leaf follows a feeder that has not reached the new term") \
-    X(LEAF_TRUSTS_STREAM, "L26", \
-      "a leaf keeps a feeder that is cut off from the primary for as long as it streams") \
+    X(LEAF_TRUSTS_STREAM, "L26", "a leaf keeps a feeder that is cut off from the primary for as long as it streams") \
     X(FEEDER_KEEPALIVES, "L26", "a feeder's keepalives are taken for the primary's") \
     X(LEAF_REWOUND, "L27", "a leaf is rewound because its timeline is not in the record yet") \
     X(FROZEN_KILLED, "I13", "a primary without a lease is killed although nobody has taken over") \
     X(DEAF_ACCUSES, "I5", "a standby that heard nobody starts a takeover as soon as it hears a quorum") \
     X(ONLY_COPY_KILLED, "I13", "a silent primary is killed although it has no successor") \
-    X(SLOW_SUCCESSOR, "I13", \
-      "a silent primary gives up although the disks that an election needs are stalled too") \
+    X(SLOW_SUCCESSOR, "I13", "a silent primary gives up although the disks that an election needs are stalled too") \
     X(STALLED_CANDIDATE, "I13", "a standby whose disk is stalled starts a takeover") \
     X(WORK_IGNORED, "I13", "a silent primary gives up although it makes progress") \
     X(UNDAMPED, "I13", "the next primary gives up for silence as quickly as the last one") \
@@ -131,12 +125,9 @@
     X(STALLED_KEPT, "I14", "a primary that cannot store its votes is kept while commits wait") \
     X(SICK_STANDBY_KEPT, "I14", "a standby that could not store a seal stays in the sync set") \
     X(LOAD_IS_LATENESS, "I13", "a primary that is late because of a load gives up") \
-    X(SICK_SUCCESSOR, "I13", \
-      "a primary with a stalled disk gives up although the others' disks are no better") \
-    X(COMMITTING_KILLED, "I15", \
-      "a primary with a stalled disk is killed after a minute, although it commits") \
-    X(FINDING_DROPS, "I16", \
-      "a standby with any finding about a disk leaves the sync set if the others are as many") \
+    X(SICK_SUCCESSOR, "I13", "a primary with a stalled disk gives up although the others' disks are no better") \
+    X(COMMITTING_KILLED, "I15", "a primary with a stalled disk is killed after a minute, although it commits") \
+    X(FINDING_DROPS, "I16", "a standby with any finding about a disk leaves the sync set if the others are as many") \
     X(FULL_VOTER_COUNTS, "I17", "the forecast counts on a member that cannot store its vote") \
     X(RIVALS_UNFORESEEN, "I17", "the forecast ignores the WAL that is in flight") \
     X(SEALS_UNAWAITED, "I17", "an election takes the first seals that suffice") \
@@ -160,12 +151,10 @@
 
 /* The rules of succession harm no invariant, so a row of their table test must notice each of these instead. */
 #define SUCCESSION_MUTANT_LIST(X) \
-    X(NAME_IGNORED) \
-    X(DEFECTS_IGNORED) X(REGION_IGNORED) X(BACKLOG_IGNORED) X(SITE_IGNORED) X(PRIORITY_IGNORED) \
-        X(SYNCHRONOUS_IGNORED) X(SWITCHOVER_BY_WAL) X(UNREACHABLE_WINS) X(UNFIT_REPLACES) \
-            X(UNPROVEN_REPLACES) X(RECOVERY_PASSES_WAL) X(PRIMARY_UNAWAITED) X(WAL_UNAWAITED) \
-                X(FAVORITE_UNAWAITED) X(ALL_AWAITED) X(FORCED_WAITS) X(ALL_ASK_FIRST) X(REPLAY_UNFORESEEN) \
-                    X(LEAD_HIDES_DEFECT) X(UNAWAITED_FORESEEN)
+    X(NAME_IGNORED) X(DEFECTS_IGNORED) X(REGION_IGNORED) X(BACKLOG_IGNORED) X(SITE_IGNORED) X(PRIORITY_IGNORED) \
+    X(SYNCHRONOUS_IGNORED) X(SWITCHOVER_BY_WAL) X(UNREACHABLE_WINS) X(UNFIT_REPLACES) X(UNPROVEN_REPLACES) \
+    X(RECOVERY_PASSES_WAL) X(PRIMARY_UNAWAITED) X(WAL_UNAWAITED) X(FAVORITE_UNAWAITED) \
+    X(ALL_AWAITED) X(FORCED_WAITS) X(ALL_ASK_FIRST) X(REPLAY_UNFORESEEN) X(LEAD_HIDES_DEFECT) X(UNAWAITED_FORESEEN)
 
 #define MUTANT_NAME(name, ...) MUTANT_##name,
 enum mutant { MUTANT_LIST(MUTANT_NAME) MUTANT_COUNT, SUCCESSION_MUTANT_LIST(MUTANT_NAME) MUTANT_END };

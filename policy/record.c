@@ -174,8 +174,7 @@ static const char *wrong_set(const struct record *r, const struct sync_set *s)
             return "the list of synchronous standbys is not sorted by member ID";
         if (s->m[i].dir == 0)
             return "the cluster state records no data directory for a synchronous standby";
-        bool is_witness =
-            dir_is_log(s->m[i].dir) && s->m[i].id == record_find_witness(r) && s->m[i].id != MEMBER_NONE;
+        bool is_witness = dir_is_log(s->m[i].dir) && s->m[i].id == record_find_witness(r) && s->m[i].id != MEMBER_NONE;
         if (is_witness && !record_is_database(r, s->m[i].id) && r->n_databases == DATABASES_MAX)
             return "there are too many database servers for a witness to keep WAL";
         if (!is_witness && !record_is_database(r, s->m[i].id))
@@ -193,8 +192,7 @@ static const char *wrong_sync(const struct record *r)
     if (!why)
         why = wrong_set(r, &r->sync[1]);
     if (!why && !r->joint && r->sync[1].n != 0)
-        why =
-            "the cluster state has two lists of synchronous standbys, although the list is not being changed";
+        why = "the cluster state has two lists of synchronous standbys, although the list is not being changed";
     return why;
 }
 
@@ -229,8 +227,7 @@ static const char *wrong_care(const struct record *r)
                 return "a member is listed twice as being in maintenance mode";
     if (!care->planned)
         return NULL;
-    if (k->kind < WORK_SWITCHOVER || k->kind > WORK_RESTART_PENDING || k->state < WORK_WAITS ||
-        k->state > WORK_STOPPED)
+    if (k->kind < WORK_SWITCHOVER || k->kind > WORK_RESTART_PENDING || k->state < WORK_WAITS || k->state > WORK_STOPPED)
         return "the scheduled operation has an unrecognized type or state";
     if (k->n_left > DATABASES_MAX || !terminated(k->why, TEXT_SIZE))
         return "the scheduled operation lists too many servers, or its text is too long";
@@ -359,8 +356,8 @@ static bool ids_equal(const member_id *a, unsigned n, const member_id *b, unsign
 static bool work_equal(const struct work *a, const struct work *b)
 {
     return a->kind == b->kind && a->state == b->state && a->id == b->id && a->by == b->by && a->at == b->at &&
-           a->target == b->target && a->turn == b->turn &&
-           ids_equal(a->left, a->n_left, b->left, b->n_left) && strncmp(a->why, b->why, TEXT_SIZE) == 0;
+           a->target == b->target && a->turn == b->turn && ids_equal(a->left, a->n_left, b->left, b->n_left) &&
+           strncmp(a->why, b->why, TEXT_SIZE) == 0;
 }
 
 static bool care_equal(const struct care *a, const struct care *b)
@@ -568,8 +565,7 @@ enum record_change record_classify(const struct record *from, const struct recor
     if (!wrong && to->term == from->term) {
         change = CHANGE_KEEP;
         wrong = wrong_keep(from, to);
-    } else if (!wrong && to->term == from->term + 1 && from->system_id != 0 &&
-               to->system_id != from->system_id) {
+    } else if (!wrong && to->term == from->term + 1 && from->system_id != 0 && to->system_id != from->system_id) {
         change = CHANGE_UPGRADE;
         wrong = wrong_upgrade(from, to);
     } else if (!wrong && to->term == from->term + 1) {

@@ -53,21 +53,18 @@ enum work_state { WORK_WAITS = 1, WORK_GOES, WORK_STOPPED };
 struct work {
     enum work_kind kind;
     enum work_state state;
-    uint32_t id;  /* tells it from others: the low half of its order's */
-    member_id by; /* who ordered it */
-    uint64_t at;  /* when: seconds since 1970 */
-    member_id
-        target; /* the only one to be restarted; who is to be primary; MEMBER_NONE: all, or who is best */
-    member_id
-        turn; /* GOES: whose PostgreSQL is being restarted, or who was primary before the switchover; MEMBER_NONE: nobody's */
+    uint32_t id;      /* tells it from others: the low half of its order's */
+    member_id by;     /* who ordered it */
+    uint64_t at;      /* when: seconds since 1970 */
+    member_id target; /* the only one to be restarted; who is to be primary; MEMBER_NONE: all, or who is best */
+    member_id turn;   /* GOES: whose PostgreSQL is being restarted, or who was primary before the switchover; MEMBER_NONE: nobody's */
     uint8_t n_left;
     member_id left[DATABASES_MAX]; /* restarts that are yet to be done, that of `turn` included */
     char why[TEXT_SIZE];
 };
 struct care {
     uint8_t n_resting;
-    member_id
-        resting[RESTING_MAX]; /* in maintenance: neither promoted nor read from, and no commit waits for it */
+    member_id resting[RESTING_MAX]; /* in maintenance: neither promoted nor read from, and no commit waits for it */
     bool planned;
     struct work work;
 };
@@ -93,8 +90,7 @@ struct record {
     uint64_t system_id; /* 0 until the bootstrap primary has reported it */
     uint8_t n_history;
     struct history_row history[HISTORY_MAX]; /* oldest first; the last row is the record's own timeline */
-    uint8_t
-        commit_sites; /* 2: each commit is to be in another site than the primary's, too; 0: there is no such rule */
+    uint8_t commit_sites; /* 2: each commit is to be in another site than the primary's, too; 0: there is no such rule */
     bool has_care; /* there is work, or somebody rests */
     struct care care;
 };
@@ -143,7 +139,7 @@ enum record_change {
     CHANGE_NONE, /* the same value */
     CHANGE_KEEP, /* same term, primary and timeline: a change by the primary */
     CHANGE_TAKEOVER, /* term + 1: another primary, or the same one after a RELEASE; sync, voters, databases as they were */
-    CHANGE_UPGRADE, /* term + 1: the same primary, with data of another system id; needs the root's word (policy/major_upgrade.h) */
+    CHANGE_UPGRADE,  /* term + 1: the same primary, with data of another system id; needs the root's word (policy/major_upgrade.h) */
     CHANGE_ILLEGAL
 };
 /* `why` (may be NULL) gets a sentence when the answer is CHANGE_ILLEGAL.  Checks: voters differ by at most one entry;

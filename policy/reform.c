@@ -35,8 +35,7 @@ bool reform_record(struct record *r, const struct voters *voters, const struct s
     r->switchover_deadline_ms = 0;
     r->paused = false;
     memset(r->paused_why, 0, sizeof r->paused_why);
-    memset(&r->care, 0,
-           sizeof r->care); /* who is left may be in maintenance, and must be able to take over */
+    memset(&r->care, 0, sizeof r->care); /* who is left may be in maintenance, and must be able to take over */
     r->has_care = false;
     /* After reform_return_to() the history ends below the record's timeline, whose id stays used. */
     lineage_append(r, r->n_history ? r->history[r->n_history - 1].timeline : r->timeline,

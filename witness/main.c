@@ -107,8 +107,7 @@ static int open_all(struct loop_options *o, const char *const *files, int n, boo
     char good[FILE_PATH_SIZE + 2 * NAME_SIZE + 64];
     int bad = 0;
     for (int i = 0; i < n; i++) {
-        struct folder *f =
-            (check ? service_user_open_folder : folder_open)(files[i], 1u << ROLE_WITNESS, &problem);
+        struct folder *f = (check ? service_user_open_folder : folder_open)(files[i], 1u << ROLE_WITNESS, &problem);
         if (f == NULL || (check && listen_check_has_member(f) && !listen_check_mesh(f, &problem))) {
             folder_close(&f);
             log_refusal(program, files[i], check, &problem);

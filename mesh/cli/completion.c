@@ -101,12 +101,13 @@ static void zsh_options(FILE *to, const struct option_row *rows)
 
 static void zsh(FILE *to, const struct command_row *commands, int commands_n)
 {
-    fputs("#compdef pgmesh\n"
-          "# zsh completion for pgmesh; save it as _pgmesh in a directory of $fpath\n"
-          "_pgmesh() {\n"
-          "    local -a commands\n"
-          "    commands=(\n",
-          to);
+    fputs(
+        "#compdef pgmesh\n"
+        "# zsh completion for pgmesh; save it as _pgmesh in a directory of $fpath\n"
+        "_pgmesh() {\n"
+        "    local -a commands\n"
+        "    commands=(\n",
+        to);
     for (int i = 0; i < commands_n; i++) {
         fprintf(to, "        '%s:", commands[i].name);
         quoted(to, commands[i].summary);

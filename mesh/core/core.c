@@ -180,8 +180,7 @@ bool core_start(struct core *c, const struct core_setup *s, struct effects *out,
         c->disk.accepted = c->disk.decided.proposal;
         c->disk.has_accepted = true;
     }
-    c->vouching.may_be_new =
-        s->stored ? c->disk.lost && !generation_has_voted(c->disk.counter) : s->may_be_new;
+    c->vouching.may_be_new = s->stored ? c->disk.lost && !generation_has_voted(c->disk.counter) : s->may_be_new;
     c->votes_from = instant_add(s->now, span_ms(c->disk.lease_ms_max));
     members_recall(c);
     risks_restore(c, &s->risks);

@@ -107,16 +107,14 @@ static bool may(struct exchange *x, const char *why)
                            "Use a token, or a client other than a browser.");
     if (role >= least[access])
         return true;
-    log_event(LOG_LEVEL_WARNING, "http-refused",
-              "%s from %s: permission denied for user \"%s\" with role "
-              "%s",
-              x->route->path, x->peer, x->request.user->name, token_role_name(role));
+    log_event(LOG_LEVEL_WARNING, "http-refused", "%s from %s: permission denied for user \"%s\" with role "
+                                                 "%s", x->route->path,
+              x->peer, x->request.user->name, token_role_name(role));
     return refuse_role(x,
                        x->request.user->certificate ? "this certificate's role does not permit the request"
                                                     : "this token's role does not permit the request",
-                       token_role_name(role),
-                       "The role is set in the http_tokens file, and \"detail\" shows "
-                       "yours. Ask for a role with more privileges.");
+                       token_role_name(role), "The role is set in the http_tokens file, and \"detail\" shows "
+                                              "yours. Ask for a role with more privileges.");
 }
 
 /* ---- what is asked ----------------------------------------------------------------------------------------------------- */
@@ -162,7 +160,8 @@ static enum MHD_Result take_argument(void *arg, enum MHD_ValueKind kind, const c
         if (json_object_get(x->request.tags, key + 4) == NULL)
             json_object_set_new(x->request.tags, key + 4, json_text_or_null(value));
     } else if (strcasestr(key, "token") != NULL || strcasecmp(key, "authorization") == 0) {
-        bad_request(x, "a token must not be sent in the URL", "URLs are often logged, so replace this token.",
+        bad_request(x, "a token must not be sent in the URL",
+                    "URLs are often logged, so replace this token.",
                     "Send the header \"Authorization: Bearer TOKEN\".");
     }
     return x->reply.status == 0 ? MHD_YES : MHD_NO;

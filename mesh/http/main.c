@@ -140,9 +140,9 @@ static bool nobody_to_ask(void *arg, struct passphrase *p, struct problem *err)
     (void)p;
     problem_fact(err, "key file \"%s\" is encrypted with a passphrase", (const char *)arg);
     problem_detail(err, "A service cannot prompt for a passphrase.");
-    return problem_hint(err,
-                        "Create a separate key for the service: pgmesh operator add http --role operator "
-                        "--no-passphrase.");
+    return problem_hint(
+        err, "Create a separate key for the service: pgmesh operator add http --role operator "
+             "--no-passphrase.");
 }
 
 static bool is_key_of_member(const struct cluster *c, const struct key *key)
@@ -165,10 +165,8 @@ static bool read_operator(const struct config *c, struct http *h, bool is_check,
         return true;
     problem_fact(err, "key file \"%s\" does not belong to an operator of cluster \"%s\"",
                  c->http_operator_key, h->cluster->name);
-    problem_detail(err,
-                   "The key is not listed in cluster file \"%s\", and was not added with \"pgmesh "
-                   "operator add\".",
-                   c->cluster_file);
+    problem_detail(err, "The key is not listed in cluster file \"%s\", and was not added with \"pgmesh "
+                        "operator add\".", c->cluster_file);
     problem_hint(err, "\"pgmesh operator list\" shows who may run commands.");
     if (is_check || is_key_of_member(h->cluster, &h->key))
         return false;
@@ -194,8 +192,7 @@ static bool read_all(const char *file, bool is_check, struct server_options *o, 
         return false;
     if (cluster_find(&cluster, config.member) == NULL)
         return config_check_cluster(&config, &cluster, err);
-    return read_operator(&config, o->http, is_check, err) &&
-           token_read(config.http_tokens, &o->http->tokens, err) &&
+    return read_operator(&config, o->http, is_check, err) && token_read(config.http_tokens, &o->http->tokens, err) &&
            hook_read(config.webhooks, &o->http->hooks, err) &&
            peers_read(config.http_clusters, &o->http->others, err) && read_tls(&config, o, err);
 }

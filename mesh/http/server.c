@@ -253,8 +253,8 @@ static enum MHD_Result proceed(struct exchange *x)
     enum snapshot_state state = snapshot_state(snapshot, x->came);
     if (ask_first(x, state, now))
         return MHD_YES;
-    x->request.fresh = state == SNAPSHOT_FRESH &&
-                       (x->route->fresh != FRESH_PARAMETERS || snapshot_asked_parameters(snapshot, x->came));
+    x->request.fresh = state == SNAPSHOT_FRESH && (x->route->fresh != FRESH_PARAMETERS ||
+                                                   snapshot_asked_parameters(snapshot, x->came));
     if ((x->route->fresh == FRESH_NEEDED || x->route->fresh == FRESH_PARAMETERS) && !x->request.fresh) {
         answer_stale(x->server->http, &x->reply);
         return send_reply(x, now);

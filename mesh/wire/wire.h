@@ -43,7 +43,7 @@ struct sealed_statement {
     struct ballot ballot;
     struct sealed sealed;
     uint64_t backlog_bytes; /* not replayed; older programs count a last record that is incomplete, too */
-    uint32_t timeline_max;  /* highest timeline id of which it sees a .history file */
+    uint32_t timeline_max; /* highest timeline id of which it sees a .history file */
     uint8_t signature[SIGNATURE_SIZE];
 };
 struct release {
@@ -71,7 +71,7 @@ enum command_kind {
     COMMAND_MEMBER_REMOVE, /* it is neither a voter nor a database any more */
     COMMAND_SITES_TWO,     /* each commit is to be in another site than the primary's, too */
     COMMAND_SITES_ONE,     /* it need not be */
-    COMMAND_UPGRADE, /* the target, the primary, puts the data that it has made ready in the place of its own; with allow_data_loss:
+    COMMAND_UPGRADE,       /* the target, the primary, puts the data that it has made ready in the place of its own; with allow_data_loss:
                               those of before, which lack what was written since */
     COMMAND_SWITCHOVER_AT,   /* when its time has come; to the target, or to whoever is best then */
     COMMAND_RESTART,         /* the target's PostgreSQL, or that of all databases in turn */
@@ -97,8 +97,7 @@ struct command {
     bool allow_data_loss; /* FAILOVER: without the seals that would prove that nothing is missing */
     char why[TEXT_SIZE];
     uint8_t signature[SIGNATURE_SIZE];
-    bool
-        approved; /* by a second person, over the very same bytes (mesh/core/state/right.h says when it takes one) */
+    bool approved; /* by a second person, over the very same bytes (mesh/core/state/right.h says when it takes one) */
     struct approval approval;
     uint64_t when; /* signed, too: not before, in seconds since 1970; 0: now */
 };
@@ -177,10 +176,10 @@ enum {
     ROSTER_READS_HOSTS,
     ROSTER_READS_HOST_NAMES,
     ROSTER_READS_REPLACEMENT, /* a member with the name of a revoked one */
-    ROSTER_READS_SNAPSHOT,    /* mesh/io/cluster/roster_snapshot.h */
-    ROSTER_READS_RESTORE,     /* restored data with an id of pgmesh's own (node/pg/state/pg_restores.h) */
-    ROSTER_READS_RULES, /* pg_hba rules that the roster names by their hash (mesh/io/cluster/roster_hba.h) */
-    ROSTER_READS_LIST,  /* parameters that it names in the same way */
+    ROSTER_READS_SNAPSHOT, /* mesh/io/cluster/roster_snapshot.h */
+    ROSTER_READS_RESTORE,  /* restored data with an id of pgmesh's own (node/pg/state/pg_restores.h) */
+    ROSTER_READS_RULES,    /* pg_hba rules that the roster names by their hash (mesh/io/cluster/roster_hba.h) */
+    ROSTER_READS_LIST,     /* parameters that it names in the same way */
     ROSTER_READS = ROSTER_READS_LIST
 };
 /* Application hosts of one site that a relay beside the member serves (mesh/hosts/), for people: only whether poolers hold counts in a
@@ -249,47 +248,37 @@ struct heartbeat {
     uint8_t reads;            /* the newest version of the protocol that its program reads */
     uint8_t n_heard;
     struct heard heard[MEMBERS_MAX];
-    char trouble
-        [PG_DETAIL_SIZE]; /* databases: why its PostgreSQL does not serve or stream, or what goes on; for people */
-    uint32_t pg_version; /* databases: as in struct pg_sample; for people */
+    char trouble[PG_DETAIL_SIZE]; /* databases: why its PostgreSQL does not serve or stream, or what goes on; for people */
+    uint32_t pg_version;          /* databases: as in struct pg_sample; for people */
     char collation[PG_COLLATION_SIZE];
-    uint8_t confirms_off,
-        readers_off; /* databases, as configured; 0: on, as in members of the versions before */
+    uint8_t confirms_off, readers_off; /* databases, as configured; 0: on, as in members of the versions before */
     uint32_t delay_ms;
-    uint32_t
-        copy_ms; /* databases: how long ago its last copy of the primary began or failed, while copies fail; 0: none does */
-    uint8_t
-        roster_reads; /* the newest format of the roster's lines that its program reads; 0: that of the released version */
-    char restart_for[PG_RESTART_SIZE];     /* databases: as in struct pg_sample; for people */
+    uint32_t copy_ms; /* databases: how long ago its last copy of the primary began or failed, while copies fail; 0: none does */
+    uint8_t roster_reads; /* the newest format of the roster's lines that its program reads; 0: that of the released version */
+    char restart_for[PG_RESTART_SIZE]; /* databases: as in struct pg_sample; for people */
     uint32_t connections, connections_max; /* databases: as in struct pg_sample; for people */
-    uint32_t
-        archive_late; /* the primary: for how many seconds the first file has waited for the archive, and 1; 0: there is no archive */
+    uint32_t archive_late; /* the primary: for how many seconds the first file has waited for the archive, and 1; 0: there is no archive */
     uint32_t parameters; /* databases: as in struct pg_sample, as is */
     char parameters_apart[PG_DETAIL_SIZE];
-    uint32_t
-        pg_installed; /* databases: major versions of PostgreSQL that its host has, bit i: the 15 + i th; 0: not known */
-    uint32_t
-        restarted; /* databases: the planned work (by its id) for which PostgreSQL was stopped and started again */
+    uint32_t pg_installed; /* databases: major versions of PostgreSQL that its host has, bit i: the 15 + i th; 0: not known */
+    uint32_t restarted; /* databases: the planned work (by its id) for which PostgreSQL was stopped and started again */
     struct host_sites hosts; /* members with a relay */
-    uint8_t
-        seal_replay; /* databases: 1 + enum pg_replay, DONE unless sealed; 0: its program seals only after replay */
-    uint8_t rewinding;  /* databases: its goal is a rewind that has not finished */
-    uint32_t drift;     /* databases: enum drift, until no commit is at risk by it any more */
-    uint32_t cancelled; /* the primary: cancelled waits whose commits no standby is known to have */
+    uint8_t seal_replay; /* databases: 1 + enum pg_replay, DONE unless sealed; 0: its program seals only after replay */
+    uint8_t rewinding;   /* databases: its goal is a rewind that has not finished */
+    uint32_t drift;          /* databases: enum drift, until no commit is at risk by it any more */
+    uint32_t cancelled;      /* the primary: cancelled waits whose commits no standby is known to have */
     struct caveats caveats;
     char long_transactions[TEXT_SIZE]; /* the primary: as in struct pg_sample; for people */
-    struct replayed_list behind;       /* of the directories that now report less than that */
-    char addresses
-        [OWN_ADDRESSES_SIZE]; /* the IP addresses behind its own host names; the core does not read them */
+    struct replayed_list behind; /* of the directories that now report less than that */
+    char addresses[OWN_ADDRESSES_SIZE]; /* the IP addresses behind its own host names; the core does not read them */
     uint32_t hba_own, hba_own_count; /* databases: as in struct pg_sample; for people */
     uint8_t pg_ssl;                  /* likewise */
-    uint8_t runs_backups;            /* databases: how many kinds of enum backup_kind its program runs */
-    struct backup_runs backups;      /* databases */
+    uint8_t runs_backups;       /* databases: how many kinds of enum backup_kind its program runs */
+    struct backup_runs backups; /* databases */
     char program_version[PROGRAM_VERSION_SIZE]; /* for people; "": 0.1, which did not send it */
     uint8_t old_relay;                          /* members with a relay: as in struct host_sites */
     char old_host[TEXT_SIZE];
-    uint8_t follow_state,
-        follow_flags; /* databases: as in struct pg_following; for people and "pgmesh cutover" */
+    uint8_t follow_state, follow_flags; /* databases: as in struct pg_following; for people and "pgmesh cutover" */
     uint64_t follow_lag;
     char follow_source[TEXT_SIZE];
     uint8_t observe_only; /* databases: it starts no automatic failover */
@@ -297,25 +286,23 @@ struct heartbeat {
     struct relay_reports relay;
     uint8_t library_state; /* databases: as in struct commit_library_report */
     uint32_t library_installed, held_commits;
-    uint64_t
-        unheld_term; /* the latest term whose primary is known to have run without that library; 0: none is */
+    uint64_t unheld_term; /* the latest term whose primary is known to have run without that library; 0: none is */
     char write_error[PG_DETAIL_SIZE]; /* databases: as in struct pg_sample; for people */
     uint32_t xid_age;                 /* likewise */
     uint64_t sealed_digest;           /* databases: as in struct pg_sample; 0: not sealed, or not known */
     uint32_t disk_ms;                 /* how long its disks need for a write; 0: quick, or not known */
-    uint8_t ailing;          /* the primary: PostgreSQL is late, so the voters should test their disks */
-    char failing[TEXT_SIZE]; /* the primary: why it gives up its term */
-    uint64_t paused_term;    /* a former primary: the term that it lost while it was paused; 0: none */
+    uint8_t ailing;                   /* the primary: PostgreSQL is late, so the voters should test their disks */
+    char failing[TEXT_SIZE];          /* the primary: why it gives up its term */
+    uint64_t paused_term;             /* a former primary: the term that it lost while it was paused; 0: none */
     uint32_t paused_ms;
-    uint8_t farewell; /* its process is being shut down */
-    uint8_t forcing;  /* databases: an operator has told it to take over, and accepts a loss of data */
-    uint32_t
-        blocked_ms; /* the primary: 1 + how long it was ready before a commit could return; 0: not known yet */
-    uint8_t restored;                 /* the primary: its term began with a restore */
+    uint8_t farewell;                 /* its process is being shut down */
+    uint8_t forcing;                  /* databases: an operator has told it to take over, and accepts a loss of data */
+    uint32_t blocked_ms; /* the primary: 1 + how long it was ready before a commit could return; 0: not known yet */
+    uint8_t restored;    /* the primary: its term began with a restore */
     struct backup_runs restore_tests; /* databases */
     lsn_t wal_end;                    /* databases that neither serve nor stream: as in struct pg_sample */
     uint32_t wal_end_timeline;
-    uint8_t scrub;          /* databases: enum scrub_state */
+    uint8_t scrub; /* databases: enum scrub_state */
     uint32_t states_digest; /* databases: as in struct pg_sample; 0: not known */
     struct parameter_states parameter_states;
     struct connect_failures connect_failures; /* databases and observers */
@@ -324,14 +311,13 @@ struct heartbeat {
     uint64_t archived_s; /* the primary: these three as in struct pg_sample */
     uint32_t archive_age_s;
     uint8_t gap_cause;
-    uint32_t warm;               /* databases: a packed struct warm_report */
-    struct log_news_list log;    /* empty unless a witness keeps WAL */
+    uint32_t warm; /* databases: a packed struct warm_report */
+    struct log_news_list log; /* empty unless a witness keeps WAL */
     uint8_t has_virtual_address; /* databases: its node.conf names one */
-    uint8_t
-        allows_log; /* databases: it could use a log; witnesses: its node.conf does not say "keep_wal = 0" */
+    uint8_t allows_log;          /* databases: it could use a log; witnesses: its node.conf does not say "keep_wal = 0" */
     char idle_slot[PG_SLOT_SIZE]; /* the primary: as in struct pg_sample */
-    uint8_t trial_cannot_keep;    /* databases: as in struct version_trial */
-    uint32_t replica_lag_kb;      /* databases, as configured; 0: not known */
+    uint8_t trial_cannot_keep; /* databases: as in struct version_trial */
+    uint32_t replica_lag_kb;   /* databases, as configured; 0: not known */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */
@@ -448,8 +434,8 @@ struct durable {
         n_known; /* what was heard of the others' stores: a restart of everybody must not help a rolled-back one */
     struct generation known[MEMBERS_MAX];
     uint8_t n_chain;
-    struct step chain
-        [CHAIN_MAX]; /* the last changes of who votes, oldest first: for members that are behind; older ones are kept elsewhere
+    struct step
+        chain[CHAIN_MAX]; /* the last changes of who votes, oldest first: for members that are behind; older ones are kept elsewhere
                              (EFFECT_STEP_KEEP) */
 };
 enum { DURABLE_MAX = 112 * 1024 };

@@ -339,7 +339,7 @@ SCHEMA_LIST(READER)
 #define FILL_INNER(op, ...)            FILL_##op(__VA_ARGS__)
 #define FILL_LOW(field)                1,
 #define FILL_HIGH(field)
-#define FILL_ABSENT(field) 1,
+#define FILL_ABSENT(field)             1,
 #define FILL_REST(nothing)
 #define FILL_SOME(field)              1,
 #define FILL_TAIL(schema, field, has) false, {},

@@ -54,8 +54,8 @@ static uint8_t *lay_head(uint8_t *at, enum statement_kind kind, const struct clu
 #define LAY_SOME(field) \
     if (x->field != 0) \
         at = big_endian_put(at, x->field, sizeof x->field);
-#define LAY_PART(schema, field) at = lay_##schema(at, &x->field);
-#define LAY(op, ...)            LAY_##op(__VA_ARGS__)
+#define LAY_PART(schema, field)      at = lay_##schema(at, &x->field);
+#define LAY(op, ...)                 LAY_##op(__VA_ARGS__)
 
 static uint8_t *lay_ballot(uint8_t *at, const struct ballot *x)
 {

@@ -91,8 +91,8 @@ static void put_servers(struct writer *w, const struct record *r)
 #define PUT_BLOB(field, n) \
     assert(x->n <= HOSTS_TEXT_MAX); \
     put_bytes(w, x->n > 0 ? x->field : (const uint8_t *)"", x->n);
-#define PUT_PART(schema, field) put_##schema(w, &x->field);
-#define PUT_PAIR(schema, field) put_##schema(w, &x->field[0]), put_##schema(w, &x->field[1]);
+#define PUT_PART(schema, field)      put_##schema(w, &x->field);
+#define PUT_PAIR(schema, field)      put_##schema(w, &x->field[0]), put_##schema(w, &x->field[1]);
 #define PUT_LIST(schema, field, n) \
     assert(x->n <= ROOM(x->field)); \
     put_array(w, x->n); \
@@ -109,17 +109,17 @@ static void put_servers(struct writer *w, const struct record *r)
         put_##schema(w, &x->field); \
     else \
         put_nil(w);
-#define PUT_LATER(field)         PUT_NUM(field)
-#define PUT_WORDS(field)         PUT_TEXT(field)
-#define PUT_ROWS(schema, field)  PUT_LIST(schema, field.of, field.n)
+#define PUT_LATER(field) PUT_NUM(field)
+#define PUT_WORDS(field) PUT_TEXT(field)
+#define PUT_ROWS(schema, field) PUT_LIST(schema, field.of, field.n)
 #define PUT_NEST(schema, FIELDS) put_##schema(w, x);
-#define PUT_LOW(field)           put_unsigned(w, x->field &UINT32_MAX);
-#define PUT_HIGH(field)          put_unsigned(w, x->field >> 32);
+#define PUT_LOW(field)  put_unsigned(w, x->field & UINT32_MAX);
+#define PUT_HIGH(field) put_unsigned(w, x->field >> 32);
 #define PUT_ABSENT(field)
 #define PUT_REST(nothing)
 #define PUT_SOME(field) \
     if (x->field != 0) \
-    PUT_NUM(field)
+        PUT_NUM(field)
 #define PUT_TAIL(schema, field, has) \
     if (x->has) \
         put_##schema(w, &x->field);

@@ -38,14 +38,12 @@ struct fence_page {
     _Atomic uint32_t frozen;    /* it holds PostgreSQL frozen */
     _Atomic uint32_t freezes, thaws, kills;
     _Atomic int64_t thawed_boot_ns; /* when it thawed last */
-    _Atomic int64_t
-        late_ns; /* the latest that its timer was in the last hour or two; 0 from an older guard */
+    _Atomic int64_t late_ns;        /* the latest that its timer was in the last hour or two; 0 from an older guard */
     /* By the agent: until when a frozen server of that term should not be killed.  A frozen server is safe for any length
      * of time, so a torn read does no harm and these need no lock. */
     _Atomic uint64_t stay_term;
     _Atomic int64_t stay_boot_ns, stay_raw_ns;
-    _Atomic uint64_t
-        shutdown_term; /* by the agent: a frozen server of that term is to be shut down cleanly */
+    _Atomic uint64_t shutdown_term; /* by the agent: a frozen server of that term is to be shut down cleanly */
 };
 
 _Static_assert(offsetof(struct fence_page, layout) == 4 && offsetof(struct fence_page, late_ns) == 80,

@@ -45,13 +45,13 @@ struct guard {
     struct guard_watch watch;
     int page_fd, bell, self, signals, timer, watchdog, life[2], told[2];
     timer_t resume_timer;
-    int postmaster;               /* from fence_shutdown_request(), or -1 */
+    int postmaster; /* from fence_shutdown_request(), or -1 */
     pid_t agent, anchor, address; /* address: who keeps the virtual addresses; 0: nobody */
     instant anchor_started, agent_started, agent_due; /* agent_due: when to start the next one */
     instant address_due;                              /* the same of who keeps the virtual addresses */
     int quick_deaths;
-    bool has_run;         /* an agent did, for a while: the configuration was good then */
-    bool unconfigured;    /* and is not any more */
+    bool has_run;      /* an agent did, for a while: the configuration was good then */
+    bool unconfigured; /* and is not any more */
     bool stopping, unfed; /* unfed: the watchdog, and it has been told */
     instant stop_by;
     int64_t late_ns[2]; /* of the timer, at most: this hour, and the one before */
@@ -155,11 +155,9 @@ static instant watch_lease(struct guard *g)
         uint64_t armed = atomic_load(&g->page->armed_term);
         g->watch.stay = fence_page_read_stay(g->page);
         g->watch.wants_shutdown = g->stopping || atomic_load(&g->page->shutdown_term) == armed;
-        uint32_t wait_ms =
-            g->stopping && !g->agent ? 0 : g->o->lease_ms; /* Only an agent can renew the lease. */
+        uint32_t wait_ms = g->stopping && !g->agent ? 0 : g->o->lease_ms; /* Only an agent can renew the lease. */
         instant next;
-        enum guard_order order =
-            guard_judge(&g->watch, armed, whole ? &lease : NULL, wait_ms, fence_now(), &next);
+        enum guard_order order = guard_judge(&g->watch, armed, whole ? &lease : NULL, wait_ms, fence_now(), &next);
         perform(g, order);
         set_resume_timer(g, next);
         atomic_store(&g->page->seen_term, armed);
@@ -212,7 +210,7 @@ static void wait_for_configuration(struct guard *g)
 {
     if (!g->unconfigured)
         guard_log("the agent cannot start with the current configuration; retrying every %d s until the "
-                  "configuration is corrected",
+            "configuration is corrected",
                   PAUSE_MAX_MS / 1000);
     g->unconfigured = true;
     g->agent_due = instant_add(fence_now(), span_ms(PAUSE_MAX_MS));
@@ -279,7 +277,7 @@ static void anchor_died(struct guard *g)
         start_anchor(g);
     else
         guard_log("the guard's fallback process is not running: nothing will stop PostgreSQL if the guard "
-                  "and the agent both die; restart the member's service");
+            "and the agent both die; restart the member's service");
 }
 
 static void start_address(struct guard *g)
@@ -501,13 +499,7 @@ static void end_child(pid_t pid)
 
 int guard_run(const struct guard_options *o)
 {
-    struct guard g = {.o = o,
-                      .watchdog = -1,
-                      .life = {-1, -1},
-                      .told = {-1, -1},
-                      .postmaster = -1,
-                      .late_since = fence_now(),
-                      .status = -1};
+    struct guard g = {.o = o, .watchdog = -1, .life = {-1, -1}, .told = {-1, -1}, .postmaster = -1, .late_since = fence_now(), .status = -1};
     if (!lock(o->lock))
         return 1;
     tell_manager();

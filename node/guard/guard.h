@@ -41,18 +41,11 @@ struct guard_watch {
     uint64_t term;           /* armed */
     struct fence_lease last; /* the last whole deadline read */
     struct fence_lease stay; /* the agent's request not to kill yet, which the caller copies from the page */
-    bool
-        wants_shutdown; /* set by the caller: the member is stopping, or the agent asks for a clean shutdown */
+    bool wants_shutdown;     /* set by the caller: the member is stopping, or the agent asks for a clean shutdown */
     instant frozen_at;
     instant thawed_at; /* for the shutdown */
 };
-enum guard_order {
-    GUARD_ORDER_NONE,
-    GUARD_ORDER_FREEZE,
-    GUARD_ORDER_THAW,
-    GUARD_ORDER_SHUT_DOWN,
-    GUARD_ORDER_KILL
-};
+enum guard_order { GUARD_ORDER_NONE, GUARD_ORDER_FREEZE, GUARD_ORDER_THAW, GUARD_ORDER_SHUT_DOWN, GUARD_ORDER_KILL };
 
 /* Pure: what to do now.  `next` is when to look again if nothing changes (instant_never(): on a bell only). */
 enum guard_order guard_judge(struct guard_watch *w, uint64_t armed_term, const struct fence_lease *lease,

@@ -72,8 +72,7 @@ void hand_parameters(struct hand *h, const struct parameters *parameters)
 
 void hand_goal(struct hand *h, const struct pg_goal *goal)
 {
-    fence_page_shut_down(h->setup.page, h->setup.bell,
-                         goal->kind == GOAL_DOWN && goal->gently ? goal->term : 0);
+    fence_page_shut_down(h->setup.page, h->setup.bell, goal->kind == GOAL_DOWN && goal->gently ? goal->term : 0);
     pthread_mutex_lock(&h->lock);
     const struct pg_goal *last = h->has_wanted ? &h->wanted : &h->goal;
     bool same = pg_step_same(last, goal);
@@ -224,10 +223,8 @@ static bool find_user(struct hand *h, struct problem *err)
     memcpy(h->groups, u.groups, sizeof h->groups);
     h->drop = geteuid() == 0;
     if (h->uid == 0)
-        return problem_fact(err,
-                            "PostgreSQL cannot run as user \"%s\", which has root privileges: set "
-                            "\"user\" to an unprivileged system user",
-                            h->config->user);
+        return problem_fact(err, "PostgreSQL cannot run as user \"%s\", which has root privileges: set "
+                                 "\"user\" to an unprivileged system user", h->config->user);
     if (!h->drop && geteuid() != h->uid) {
         problem_fact(err, "pgmesh-node is not running as user \"%s\"", h->config->user);
         return problem_hint(err, "Run it as root, or as \"%s\".", h->config->user);
@@ -277,24 +274,20 @@ static int catch_interrupts(void)
 static struct pg_upgrade_wish read_wish(const char *what, json_t *restore)
 {
     if (restore)
-        return (struct pg_upgrade_wish){
-            .how = PG_UPGRADE_RESTORE,
-            .forget = json_flag(restore, "check"),
-            .restore = {.to = json_text(restore, "to"),
-                        .from = json_text(restore, "from"),
-                        .beside = json_flag(restore, "beside"),
-                        .timeline = (uint32_t)json_number(restore, "timeline", 0)}};
+        return (struct pg_upgrade_wish){.how = PG_UPGRADE_RESTORE,
+                                        .forget = json_flag(restore, "check"),
+                                        .restore = {.to = json_text(restore, "to"),
+                                                    .from = json_text(restore, "from"),
+                                                    .beside = json_flag(restore, "beside"),
+                                                    .timeline = (uint32_t)json_number(restore, "timeline", 0)}};
     struct pg_upgrade_wish w = {
         .major = atoi(what), .forget = strstr(what, "-check") != NULL, .undo = strncmp(what, "undo", 4) == 0};
-    w.how = w.undo || strncmp(what, "back", 4) == 0 ? PG_UPGRADE_BACK
-            : strstr(what, "-link")                 ? PG_UPGRADE_LINK
-                                                    : PG_UPGRADE_COPY;
+    w.how = w.undo || strncmp(what, "back", 4) == 0 ? PG_UPGRADE_BACK : strstr(what, "-link") ? PG_UPGRADE_LINK : PG_UPGRADE_COPY;
     w.no_rollback = strstr(what, "-norollback") != NULL;
     return w;
 }
 
-bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_t **found,
-                  struct problem *err)
+bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_t **found, struct problem *err)
 {
     char kept[PG_DIR_PATH];
     uint64_t unused;
@@ -383,8 +376,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
         ok = (start_thread(h, pg_act_thread) && start_thread(h, pg_probe_writer) &&
               start_thread(h, pg_probe_fresh) && start_thread(h, pg_probe_status) &&
               start_thread(h, pg_archive_thread) && start_thread(h, pg_config_watch_thread) &&
-              start_thread(h, pg_warm_thread) && start_thread(h, pg_scrub_thread) &&
-              start_thread(h, pg_candidate_thread)) ||
+              start_thread(h, pg_warm_thread) && start_thread(h, pg_scrub_thread) && start_thread(h, pg_candidate_thread)) ||
              problem_fact(err, "could not start a thread: %s", strerror(errno));
     }
     if (!ok)

@@ -25,8 +25,7 @@ bool hand_check(const struct hand_setup *setup, int cut, struct problem *err);
 /* `pgmesh-node --upgrade` (node/pg/pg_upgrade.h): "17", "17-link", "back", "undo", with "-check" only looked at; "forget";
  * "analyze"; "kept"; or a restore, as a JSON object with "to", "from", "timeline" and "check". */
 struct json_t;
-bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_t **found,
-                  struct problem *err);
+bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_t **found, struct problem *err);
 
 /* Only what PostgreSQL thinks of the parameters and pg_hba lines, for a member of another host. */
 bool hand_check_settings(const struct config *c, struct problem *err);

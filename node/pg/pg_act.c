@@ -37,7 +37,11 @@
 #include "node/pg/pg_data_goal.h"
 #include "node/pg/state/pg_record.h"
 
-enum { RETRY_MS = 500, RETRY_MAX_MS = 5000, UPKEEP_MS = 5000 };
+enum {
+    RETRY_MS = 500,
+    RETRY_MAX_MS = 5000,
+    UPKEEP_MS = 5000
+};
 
 static struct pg_standing find_standing(struct hand *h)
 {
@@ -98,7 +102,8 @@ static void take_goal(struct hand *h)
         pg_clone_track_reinit(h, h->goal.kind == GOAL_FOLLOW || h->goal.kind == GOAL_PRIMARY);
     if (fresh && !again)
         log_event(LOG_LEVEL_INFO, "goal", "working toward target state: %s, term %llu",
-                  pg_goal_name(h->goal.kind), (unsigned long long)h->goal.term);
+                  pg_goal_name(h->goal.kind),
+                  (unsigned long long)h->goal.term);
 }
 
 static bool has_news(struct hand *h)
@@ -138,7 +143,7 @@ static void idle(struct hand *h, enum pg_state state)
         pg_admission_open(h);          /* an order may take a second */
         bool worked = pg_sync_work(h); /* first: commits may wait for it */
         pg_admission_open(h);
-        pg_roles_repair(h); /* after a change that failed, too, which may rest on it */
+        pg_roles_repair(h);            /* after a change that failed, too, which may rest on it */
         if (worked)
             return;
         pg_checkpoint_request_first(h);
@@ -175,8 +180,7 @@ static void idle(struct hand *h, enum pg_state state)
     }
     if (state == STATE_RECOVERY) /* a seal must not wait for a handshake */
         pg_conn_cache_control(h);
-    if (h->goal.kind !=
-        GOAL_SEAL) { /* PostgreSQL would wake it with every flush (walsender.c, WalSndWakeup) */
+    if (h->goal.kind != GOAL_SEAL) { /* PostgreSQL would wake it with every flush (walsender.c, WalSndWakeup) */
         PQfinish(h->walsender);
         h->walsender = NULL;
     }
@@ -188,8 +192,7 @@ static void failed(struct hand *h)
     int pause = pg_backoff_double(RETRY_MS, h->act.failures++, RETRY_MAX_MS);
     h->act.failed_goal = h->goal.kind;
     /* A primary's goal is given up: the core decides what comes next. */
-    h->act.retry_at =
-        commands_primary(h->goal.kind) ? instant_never() : instant_add(fence_now(), span_ms(pause));
+    h->act.retry_at = commands_primary(h->goal.kind) ? instant_never() : instant_add(fence_now(), span_ms(pause));
 }
 
 /* A server of ours that ended and is not to be a primary now: whoever starts it by hand, or by the distribution's unit,
@@ -225,8 +228,7 @@ static void review_directory(struct hand *h)
     h->act.review_at = instant_add(fence_now(), span_ms(UPKEEP_MS));
     if (h->is_record_unsaved)
         pg_data_store_again(h);
-    if (hand_phase_now(h) == PG_BROKEN && !pg_process_foreign(h) &&
-        !pg_record_get(h->config->state_dir).is_torn)
+    if (hand_phase_now(h) == PG_BROKEN && !pg_process_foreign(h) && !pg_record_get(h->config->state_dir).is_torn)
         pg_process_find(h);
     hand_set_finding(h, PREFLIGHT_OLD_DATA_KEPT,
                      pg_old_data_has_unmarked(h, hand_has_finding(h, PREFLIGHT_OLD_DATA_KEPT)));

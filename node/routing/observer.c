@@ -42,8 +42,8 @@ struct observer {
     instant answered;
     bool unwritten; /* no write has been committed in answered_term */
     enum pooler_state pooler_state;
-    bool doubted;                             /* under lock: the primary did not answer our last question */
-    long long vouched_until;                  /* under lock; as in struct local_port_route */
+    bool doubted; /* under lock: the primary did not answer our last question */
+    long long vouched_until; /* under lock; as in struct local_port_route */
     struct connect_failures connect_failures; /* under lock */
     /* the thread's own */
     struct port_test tests[MEMBERS_MAX];
@@ -71,10 +71,7 @@ static void post(struct observer *o)
     s.connect_failures = o->connect_failures;
     s.pooler = local_port_pooler_state(o->port, o->pooler_state);
     struct port_report r = local_port_report(o->port);
-    snprintf(s.old_version, sizeof s.old_version, "%.15s",
-             r.version[0] != '\0' ? r.version
-             : r.confirms         ? "0.3"
-                                  : "0.2");
+    snprintf(s.old_version, sizeof s.old_version, "%.15s", r.version[0] != '\0' ? r.version : r.confirms ? "0.3" : "0.2");
     if (r.kind == 0 || strverscmp(s.old_version, PGMESH_VERSION) >= 0)
         s.old_version[0] = '\0';
     o->setup.post(o->setup.post_arg, &s);
@@ -130,9 +127,7 @@ static void set_doubted(struct observer *o, bool doubted)
  * answered last began it. */
 static void confirm(struct observer *o, const struct hand_member *m, uint64_t term)
 {
-    int64_t ms = o->confirmed && o->confirmed < term
-                     ? span_to_ms(instant_elapsed_least(clock_now(), o->writable))
-                     : -1;
+    int64_t ms = o->confirmed && o->confirmed < term ? span_to_ms(instant_elapsed_least(clock_now(), o->writable)) : -1;
     o->confirmed = term;
     if (ms < 0)
         log_event(LOG_LEVEL_INFO, "write_confirmed", "%s accepts writes in term %llu", m->name,
@@ -190,9 +185,8 @@ static void ask(struct observer *o, int i, const struct routing *route)
         set_doubted(o, a == PG_OBSERVER_SILENT);
     if (!primary) { /* the session is kept: a login costs both ends far more than a question */
         if (a == PG_OBSERVER_PRIMARY && route->primary != MEMBER_NONE)
-            log_event(LOG_LEVEL_WARNING, "second_primary",
-                      "%s reports that it is a primary, although "
-                      "another server is the cluster's primary",
+            log_event(LOG_LEVEL_WARNING, "second_primary", "%s reports that it is a primary, although "
+                                                           "another server is the cluster's primary",
                       m->name);
     } else if (counts(o, m, a, route->term, timeline)) {
         pthread_mutex_lock(&o->lock);

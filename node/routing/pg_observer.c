@@ -13,9 +13,8 @@ static PGconn *dial(const struct pg_observer_question *q, const char *database)
 {
     char port[8], why[300] = "", code[PG_SQLSTATE_SIZE];
     struct pg_link_wait wait = {.end = q->end, .wake = q->wake};
-    const char *keys[8 + PG_TLS_WORDS + 1] = {
-        "port",    "user",       "dbname",           "passfile",
-        "options", "gssencmode", "application_name", "tcp_user_timeout"};
+    const char *keys[8 + PG_TLS_WORDS + 1] = {"port",    "user",       "dbname",           "passfile",
+                                              "options", "gssencmode", "application_name", "tcp_user_timeout"};
     const char *values[8 + PG_TLS_WORDS + 1] = {
         port,      "pgmesh_observer", database, q->config->pg_pass_file, PG_LINK_OPTIONS,
         "disable", "pgmesh_observer", "2000"};
@@ -44,11 +43,10 @@ static enum pg_observer_answer ask(PGconn *c, const struct pg_observer_question 
     char sql[500], write[300] = "NULL";
     int64_t nonce = (int64_t)(q->nonce >> 1);
     if (q->write)
-        snprintf(
-            write, sizeof write,
-            "CASE WHEN pg_is_in_recovery() OR current_setting('transaction_read_only') = 'on' THEN NULL"
-            " WHEN pg_try_advisory_xact_lock(%d, %u) THEN pg_logical_emit_message(true, 'pgmesh', 'observer') END",
-            WRITE_LOCK_CLASS, (unsigned)q->self);
+        snprintf(write, sizeof write,
+                 "CASE WHEN pg_is_in_recovery() OR current_setting('transaction_read_only') = 'on' THEN NULL"
+                 " WHEN pg_try_advisory_xact_lock(%d, %u) THEN pg_logical_emit_message(true, 'pgmesh', 'observer') END",
+                 WRITE_LOCK_CLASS, (unsigned)q->self);
     snprintf(sql, sizeof sql,
              "SELECT %" PRId64 "::bigint, pg_is_in_recovery(), %s,"
              " CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END",

@@ -19,8 +19,7 @@ struct pg_observer_question {
     int wake; /* an eventfd that ends the wait early; -1: none */
 };
 /* Asks over *conn (opened when NULL, closed and NULL after a failure).  Sets *timeline to 0 unless a primary answers. */
-enum pg_observer_answer pg_observer_ask(void **conn, const struct pg_observer_question *q,
-                                        uint32_t *timeline);
+enum pg_observer_answer pg_observer_ask(void **conn, const struct pg_observer_question *q, uint32_t *timeline);
 void pg_observer_hang_up(void **conn);
 
 #endif

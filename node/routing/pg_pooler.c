@@ -66,8 +66,9 @@ static PGconn *dial(const struct pg_pooler *p, struct problem *err)
         return c;
     problem_fact(err, "could not connect to PgBouncer's admin console");
     problem_detail(err, "%s", why);
-    problem_hint(err, "route_pgbouncer requires dbname=pgbouncer and a user listed in admin_users, with a "
-                      "password in pg_pass_file.");
+    problem_hint(err,
+                 "route_pgbouncer requires dbname=pgbouncer and a user listed in admin_users, with a "
+                 "password in pg_pass_file.");
     return NULL;
 }
 
@@ -325,20 +326,17 @@ static bool leads_to(const PGresult *r, int row, const struct address *to)
         return false;
     if (to->host[0] != '\0')
         return strcmp(host, to->host) == 0;
-    return host[0] == '\0' || host[0] == '/' || strcmp(host, "localhost") == 0 ||
-           listen_check_address(host, "host", NULL);
+    return host[0] == '\0' || host[0] == '/' || strcmp(host, "localhost") == 0 || listen_check_address(host, "host", NULL);
 }
 
-bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, uint16_t read_port,
-                          struct problem *err)
+bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, uint16_t read_port, struct problem *err)
 {
     PGresult *r = show(p, "SHOW DATABASES", err);
     bool has_database = false, has_port = false;
 
     /* The databases of * are listed only while they are in use. */
     for (int row = 0; row < PQntuples(r) && !has_port; row++) {
-        if (strcmp(field(r, row, "name"), "pgbouncer") == 0 ||
-            leads_to(r, row, &(struct address){.port = read_port}))
+        if (strcmp(field(r, row, "name"), "pgbouncer") == 0 || leads_to(r, row, &(struct address){.port = read_port}))
             continue;
         has_database = true;
         has_port = leads_to(r, row, port);
@@ -348,11 +346,8 @@ bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, uint1
         return r != NULL;
 
     problem_fact(err, "no database of PgBouncer leads to the local port %u", port->port);
-    problem_detail(err,
-                   "Without route_pgbouncer_file, PgBouncer follows the primary only through that port.");
-    return problem_hint(
-        err,
-        "Correct the section [databases] of pgbouncer.ini, and remove any %%include of pgmesh's routes.");
+    problem_detail(err, "Without route_pgbouncer_file, PgBouncer follows the primary only through that port.");
+    return problem_hint(err, "Correct the section [databases] of pgbouncer.ini, and remove any %%include of pgmesh's routes.");
 }
 
 /* Is this row a database that we lead to the primary?  Those of * are known by where they lead. */
@@ -380,8 +375,7 @@ static const char *find_setting(const PGresult *config, const char *name)
 }
 
 bool pg_pooler_visit_settings(struct pg_pooler *p, const struct address *port,
-                              void (*visit)(const struct pooler_setting *, void *), void *arg,
-                              struct problem *err)
+                              void (*visit)(const struct pooler_setting *, void *), void *arg, struct problem *err)
 {
     static const char *const overrides[] = {"pool_mode", "min_pool_size", NULL};
     PGresult *config = show(p, "SHOW CONFIG", err);
@@ -421,8 +415,7 @@ static bool resolve_host(char ip[static NI_MAXHOST], const char *host)
 static bool check_certificate(const PGresult *config, const char *host, const struct address *server,
                               struct problem *untested, struct problem *err)
 {
-    const char *mode = find_setting(config, "server_tls_sslmode"),
-               *ca = find_setting(config, "server_tls_ca_file");
+    const char *mode = find_setting(config, "server_tls_sslmode"), *ca = find_setting(config, "server_tls_ca_file");
     char ip[NI_MAXHOST], port[8];
     bool verifies = strncmp(mode, "verify", strlen("verify")) == 0;
     const char *keys[] = {"host", "hostaddr", "port", "sslmode", "sslrootcert", "gssencmode", "user", NULL};
@@ -438,19 +431,16 @@ static bool check_certificate(const PGresult *config, const char *host, const st
     else
         snprintf(why, sizeof why, "The host name could not be resolved");
 
-    if (!strstr(why, "certificate verify failed") && !strstr(why, "does not match host name") &&
-        !strstr(why, "does not support SSL")) {
+    if (!strstr(why, "certificate verify failed") && !strstr(why, "does not match host name") && !strstr(why, "does not support SSL")) {
         /* Only a login, a request for a password or a server's error ("FATAL:  ", in any language) follows the handshake. */
         if (why[0] == '\0' || strstr(why, "fe_sendauth") || strstr(why, ":  "))
             return true;
-        problem_fact(untested, "could not test whether PgBouncer accepts the certificate of %s",
-                     server->host);
+        problem_fact(untested, "could not test whether PgBouncer accepts the certificate of %s", server->host);
         problem_detail(untested, "%s.", why);
         return true;
     }
 
-    problem_fact(err, "PgBouncer cannot open new connections to %s with server_tls_sslmode = %s",
-                 server->host, mode);
+    problem_fact(err, "PgBouncer cannot open new connections to %s with server_tls_sslmode = %s", server->host, mode);
     problem_detail(err, "%s.", why);
     return problem_hint(err, "Correct the servers' certificates, or PgBouncer's TLS settings.");
 }
@@ -555,9 +545,8 @@ int pg_pooler_find_readers(struct pg_pooler *p, const struct address *server, st
     for (int row = 0; row < PQntuples(r); row++) {
         const char *name = field(r, row, "database");
         size_t length = strlen(name);
-        if (length > 3 && strcmp(name + length - 3, "_ro") == 0 &&
-            strcmp(field(r, row, "state"), "active") == 0 && atoi(field(r, row, "port")) == server->port &&
-            pg_pooler_same_host(field(r, row, "addr"), server->host)) {
+        if (length > 3 && strcmp(name + length - 3, "_ro") == 0 && strcmp(field(r, row, "state"), "active") == 0 &&
+            atoi(field(r, row, "port")) == server->port && pg_pooler_same_host(field(r, row, "addr"), server->host)) {
             pooler_names_add(to, name);
             n++;
         }

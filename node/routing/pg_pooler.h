@@ -44,12 +44,10 @@ bool pg_pooler_find_open(struct pg_pooler *p, const struct address *primary, str
                          struct problem *err);
 /* Fails if the console does not answer, or if PgBouncer has databases and none leads to that port of this machine.
  * Those that lead to the read port do not count. */
-bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, uint16_t read_port,
-                          struct problem *err);
+bool pg_pooler_check_port(struct pg_pooler *p, const struct address *port, uint16_t read_port, struct problem *err);
 /* Calls `visit` for each global setting in effect, and for the overrides of the databases that are named or lead to `port`. */
 bool pg_pooler_visit_settings(struct pg_pooler *p, const struct address *port,
-                              void (*visit)(const struct pooler_setting *, void *), void *arg,
-                              struct problem *err);
+                              void (*visit)(const struct pooler_setting *, void *), void *arg, struct problem *err);
 /* Fails if PgBouncer would reject that server's certificate.  Its open connections hide that until a failover.
  * If the server does not answer, this succeeds and fills in `untested`. */
 bool pg_pooler_check_tls(struct pg_pooler *p, const struct address *port, const struct address *server,

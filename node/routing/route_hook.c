@@ -82,13 +82,11 @@ static void run_one(struct route_hook *h, const struct queued *q)
     if (hook_program_run(&r, &h->user))
         log_event(LOG_LEVEL_INFO, "hook", "%s: done after %lld ms", name, (long long)r.took_ms);
     else if (r.timed_out)
-        log_event(LOG_LEVEL_WARNING, "hook_failed",
-                  "%s: killed after %lld ms, because the hook exceeded "
-                  "hook_timeout",
-                  name, (long long)r.took_ms);
+        log_event(LOG_LEVEL_WARNING, "hook_failed", "%s: killed after %lld ms, because the hook exceeded "
+                                                    "hook_timeout", name, (long long)r.took_ms);
     else
-        log_event(LOG_LEVEL_WARNING, "hook_failed", "%s: the hook failed with exit status %d after %lld ms",
-                  name, r.status, (long long)r.took_ms);
+        log_event(LOG_LEVEL_WARNING, "hook_failed", "%s: the hook failed with exit status %d after %lld ms", name, r.status,
+                  (long long)r.took_ms);
     hook_program_tell(&r.output);
 }
 

@@ -43,11 +43,11 @@ struct route_pgbouncer {
     bool running;
     int wake;
     pthread_mutex_t lock;
-    struct routing latest;         /* under lock */
-    bool closing;                  /* under lock */
+    struct routing latest; /* under lock */
+    bool closing;          /* under lock */
     uint64_t pause_term, pause_ms; /* under lock: the last pause that ended with a new term */
-    struct address local_port;     /* without a host; the port is 0 if PgBouncer has routes of its own */
-    _Atomic bool is_unpaused; /* It is in front of the local port, and a switchover has yet to pause it. */
+    struct address local_port;  /* without a host; the port is 0 if PgBouncer has routes of its own */
+    _Atomic bool is_unpaused;   /* It is in front of the local port, and a switchover has yet to pause it. */
     /* the thread's own */
     uint64_t term;          /* that the file says */
     bool loaded;            /* PgBouncer was told in this start */
@@ -57,12 +57,12 @@ struct route_pgbouncer {
     bool given_up;            /* on the switchover under way: it took too long */
     instant paused_at;        /* by us */
     uint32_t hold_ms;
-    instant changed; /* since when the replicas are others than written; never: they are the same */
-    int n_dropped;   /* servers that readers were sent to before, and may still be on */
+    instant changed;     /* since when the replicas are others than written; never: they are the same */
+    int n_dropped;       /* servers that readers were sent to before, and may still be on */
     member_id dropped[MEMBERS_MAX];
-    unsigned failures;                /* in a row */
-    struct problem said;              /* of the last one */
-    bool warned;                      /* that pgbouncer.ini is not whole */
+    unsigned failures;   /* in a row */
+    struct problem said; /* of the last one */
+    bool warned;         /* that pgbouncer.ini is not whole */
     char text[POOLER_DATABASES_SIZE]; /* of the file */
 };
 
@@ -186,8 +186,8 @@ static bool hold(struct route_pgbouncer *p, const struct routing *r)
     if (p->pause == HELD)
         return true;
     p->pause = HELD;
-    log_event(LOG_LEVEL_INFO, "pooler_paused", "paused PgBouncer %lld ms after the switchover was announced",
-              (long long)held_ms(p));
+    log_event(LOG_LEVEL_INFO, "pooler_paused",
+              "paused PgBouncer %lld ms after the switchover was announced", (long long)held_ms(p));
     tell(p, POOLER_HELD);
     return true;
 }
@@ -267,9 +267,7 @@ static void free_readers(struct route_pgbouncer *p, const struct routing *r)
 {
     for (int i = p->n_dropped - 1; i >= 0 && p->pause == FREE; i--) {
         member_id id = p->dropped[i];
-        int left = id == r->primary || lists(r, id)
-                       ? 0
-                       : pg_pooler_find_readers(&p->pooler, address_of(p, id), &p->held);
+        int left = id == r->primary || lists(r, id) ? 0 : pg_pooler_find_readers(&p->pooler, address_of(p, id), &p->held);
         if (left == 0)
             p->dropped[i] = p->dropped[--p->n_dropped];
         if (left > 0 && tcp_probe_is_unreachable(address_of(p, id), p->wake)) {
@@ -473,15 +471,13 @@ static void *run(void *arg)
 
 static void recall(struct route_pgbouncer *p)
 {
-    char *text =
-        file_read(p->setup.config->route_pgbouncer_file, FILE_TEXT, POOLER_DATABASES_SIZE, NULL, NULL);
+    char *text = file_read(p->setup.config->route_pgbouncer_file, FILE_TEXT, POOLER_DATABASES_SIZE, NULL, NULL);
     p->term = text ? pooler_databases_term(text) : 0;
     free(text);
     if (!read_marker(p))
         return;
-    log_event(LOG_LEVEL_WARNING, "pooler_paused",
-              "PgBouncer was left paused by a previous agent process, "
-              "and will be resumed automatically");
+    log_event(LOG_LEVEL_WARNING, "pooler_paused", "PgBouncer was left paused by a previous agent process, "
+                                                  "and will be resumed automatically");
     p->pause = PAUSING;
     p->paused_at = clock_now();
     p->hold_ms = HOLD_MS;
@@ -502,8 +498,7 @@ bool route_pgbouncer_check(const struct config *c, struct problem *err)
         return problem_hint(err, "Set local_port as well.");
     }
     if (!c->route_pgbouncer_file[0] && strchr(c->route_pgbouncer_databases, '=') != NULL) {
-        problem_fact(err,
-                     "settings in route_pgbouncer_databases have no effect without route_pgbouncer_file");
+        problem_fact(err, "settings in route_pgbouncer_databases have no effect without route_pgbouncer_file");
         return problem_hint(err, "Move them to the section [databases] of pgbouncer.ini.");
     }
     return pooler_databases_read(&databases, c->route_pgbouncer_databases, err);

@@ -193,8 +193,7 @@ static void look_at(struct host *h, const uint8_t *bytes, size_t n)
         beat.grant_seq <= h->granted_seq)
         return;
     h->granted_seq = beat.grant_seq;
-    note(&waits,
-         span_to_us(instant_elapsed_most(clock_now(), h->core->speech.sent_at[beat.grant_seq % SENT_RING])));
+    note(&waits, span_to_us(instant_elapsed_most(clock_now(), h->core->speech.sent_at[beat.grant_seq % SENT_RING])));
 }
 
 static void sample(struct host *h, instant now)

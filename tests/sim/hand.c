@@ -230,8 +230,7 @@ void hand_work(struct world *w, int i)
         (p->goal.kind == GOAL_INIT && operator_keeps_following(w, i)))
         return;
     /* The core decides what follows a failure, and the death of a primary (mesh/wire/pg.h). */
-    bool commands_primary =
-        p->goal.kind == GOAL_PRIMARY || p->goal.kind == GOAL_PROMOTE || p->goal.kind == GOAL_INIT;
+    bool commands_primary = p->goal.kind == GOAL_PRIMARY || p->goal.kind == GOAL_PROMOTE || p->goal.kind == GOAL_INIT;
     bool has_failed = p->progress == PG_GOAL_FAILED;
     if (commands_primary && (has_failed || (p->phase == PG_DOWN && p->progress == PG_GOAL_REACHED)))
         return;

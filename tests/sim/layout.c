@@ -92,8 +92,7 @@ static void store_make(struct world *w, int i, dir_id dir)
     d.lease_ms_max = w->first.lease_ms_max;
     d.decided.proposal.record = w->first;
     d.dir = dir;
-    d.counter =
-        w->first.timeline ? GENERATION_STEP : 0; /* A cluster that begins with data has voted before. */
+    d.counter = w->first.timeline ? GENERATION_STEP : 0; /* A cluster that begins with data has voted before. */
     if (i == 0 && w->first.timeline)
         d.served_term = 1;
     w->m[i].disk.len = wire_put_durable(w->m[i].disk.bytes, &d);
@@ -181,8 +180,7 @@ void layout_make(struct world *w, const struct layout *l)
     w->system_id = rng_u64(&w->rng) | 1;
     w->renewals.n = 0;
     for (int k = 0; k < SIM_UPGRADES; k++)
-        renewals_add(&w->renewals,
-                     (struct renewal){w->system_id + (uint64_t)k, w->system_id + (uint64_t)k + 1});
+        renewals_add(&w->renewals, (struct renewal){w->system_id + (uint64_t)k, w->system_id + (uint64_t)k + 1});
     bool needs_standby = l->keeps_wal && w->bias && w->bias->directed; /* A first clone can fail. */
     bool adopted = !l->fresh && (l->quiet || needs_standby || rng_chance(&w->rng, 850));
     first_record(w, l, &roster, dirs, adopted);
@@ -213,8 +211,7 @@ void layout_make(struct world *w, const struct layout *l)
             (uint16_t)(l->quiet ? 100 : 100 - (rng_chance(&w->rng, 200) ? rng_below(&w->rng, 50) : 0));
         bool has_data = i < l->databases - l->newcomers && (i == 0 || adopted);
         store_make(w, i, has_data ? dirs[i] : 0);
-        has_data &=
-            !(w->bias && w->bias->directed == plan_cutover); /* A follower has no server of its own yet. */
+        has_data &= !(w->bias && w->bias->directed == plan_cutover); /* A follower has no server of its own yet. */
         m->disk.write_ns = l->quiet ? US(800) : US(300 + rng_below(&w->rng, 2500));
         pg_reset(w, i);
         if (m->role == ROLE_DATABASE) {
@@ -345,8 +342,7 @@ void layout_draw(struct world *w)
     w->site_lost = b ? b->directed == plan_site_lost : w->seed % 64 == 47;
     if (!b && l.durability != DURABILITY_ASYNC && !l.fresh)
         l.commit_sites = rng_chance(&w->rng, 350) ? 2 : 0;
-    if (w->site_lost || (b && b->two_sites) ||
-        (!b && l.commit_sites && !w->votes_change && rng_chance(&w->rng, 500)))
+    if (w->site_lost || (b && b->two_sites) || (!b && l.commit_sites && !w->votes_change && rng_chance(&w->rng, 500)))
         sites_layout(w, &l);
     if (b && b->quiet) {
         l.quiet = true;

@@ -86,7 +86,7 @@ struct sim_member {
     uint8_t roster_text[SIM_ROSTER];
     dir_id stale_dir;         /* the id under which its data went back in time */
     bool dir_lost, ever_lost; /* its data: at this moment; at any time in this seed */
-    bool renewable;           /* another member has been the only voter at some time since the loss */
+    bool renewable; /* another member has been the only voter at some time since the loss */
     uint32_t lost_epoch;
     struct ballot sealed_for; /* highest SEALED that left this member */
     bool ready;
@@ -220,7 +220,7 @@ struct world {
     ns_t harmless_from;           /* I13: from then on, no kill cures anything in this plan */
     bool bad_day;                 /* the plan is one of those */
     ns_t serves_from;             /* I14: commits return by then, although a fault lasts */
-    struct lasting lasting;       /* I15 to I17 */
+    struct lasting lasting;          /* I15 to I17 */
     bool link_dirty;
     uint64_t released_term;
     int ready_now; /* index of the newest ready primary, -1 none yet */
@@ -304,10 +304,10 @@ struct layout {
     uint8_t k;
     enum voter_rule rule;
     uint8_t commit_sites;
-    int newcomers;         /* that many of the databases are not in the first record */
-    uint32_t voteless;     /* by index: no voter of the first record */
-    bool quiet;            /* no draw: perfect clocks and a plain LAN */
-    bool fresh;            /* no primary was ever ready */
+    int newcomers;     /* that many of the databases are not in the first record */
+    uint32_t voteless; /* by index: no voter of the first record */
+    bool quiet;        /* no draw: perfect clocks and a plain LAN */
+    bool fresh;        /* no primary was ever ready */
     uint32_t confirms_off; /* by index: configured to confirm no commits */
     uint32_t barred;       /* by index: configured never to be the primary */
     bool bounded;          /* async may lose so much */

@@ -6,12 +6,12 @@
 #include <stdint.h>
 
 typedef int64_t ns_t;
-#define US(x)         ((ns_t)(x)*1000)
+#define US(x)      ((ns_t)(x)*1000)
 /* The clock on the wall of every host; no rule rests on it. */
 #define SIM_WALL(now) (1800000000u + (uint64_t)((now) / 1000000000))
-#define MS(x)         ((ns_t)(x)*1000000)
-#define SECONDS(x)    ((ns_t)(x)*1000000000)
-#define NEVER         INT64_MAX
+#define MS(x)      ((ns_t)(x)*1000000)
+#define SECONDS(x) ((ns_t)(x)*1000000000)
+#define NEVER      INT64_MAX
 
 enum {
     SIM_MEMBERS = 10, /* members with a process; persons come on top */
@@ -25,7 +25,7 @@ enum {
     SIM_DECIDED = 400,
     SIM_ROSTER = 64,
     SIM_UPGRADES = 8, /* of PostgreSQL, one after the other, that the root has allowed */
-    SIM_CLIENTS = 2,  /* per primary */
+    SIM_CLIENTS = 2, /* per primary */
     SIM_REPLAY_RING = 32,
 };
 
@@ -76,7 +76,7 @@ enum ev_kind {
     EV_WRITTEN, /* who: a write in the background ends; a: life */
     EV_STOP,    /* end of the seed */
     EV_LOG_REPORT, /* who: the witness; a: life, b: whether another report follows */
-    EV_LOG_PIECE, /* who: the witness, from: primary, a: connection, b: its first and last LSN, 32 bits each */
+    EV_LOG_PIECE,  /* who: the witness, from: primary, a: connection, b: its first and last LSN, 32 bits each */
 };
 struct ev {
     ns_t at;

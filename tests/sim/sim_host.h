@@ -50,9 +50,8 @@ struct branch { /* one history of WAL: made by initdb or a promotion, written by
     member_id maker;
     lsn_t acked; /* highest commit that a client was told about */
     ns_t acked_at;
-    lsn_t unsynced,
-        unflushed;   /* the same under an altered synchronous_standby_names, and synchronous_commit */
-    lsn_t announced; /* of the latter, the highest that a heartbeat has warned of; and that heartbeat */
+    lsn_t unsynced, unflushed; /* the same under an altered synchronous_standby_names, and synchronous_commit */
+    lsn_t announced;           /* of the latter, the highest that a heartbeat has warned of; and that heartbeat */
     uint64_t announced_nonce, announced_seq;
     lsn_t heard[MEMBERS_MAX]; /* the highest of which each member had been warned when it last spoke */
 };
@@ -110,22 +109,22 @@ struct pg {
     struct content at;  /* of a primary: inserted; of a standby: flushed */
     lsn_t flushed;      /* of a primary */
     lsn_t replay;
-    ns_t delay_ns;        /* a standby replays so much later; 0: at once */
-    lsn_t replay_next;    /* how far it will be when that has passed once more */
+    ns_t delay_ns;     /* a standby replays so much later; 0: at once */
+    lsn_t replay_next; /* how far it will be when that has passed once more */
     lsn_t consistent;     /* no promotion below this LSN */
     uint32_t history_max; /* highest .history file seen */
     uint64_t system_id;
     uint64_t renewed;          /* of data that are upgraded beside these, 0: none are */
     uint32_t renewed_timeline; /* on which they begin */
-    uint32_t start;            /* raised by every start and death of a server */
+    uint32_t start; /* raised by every start and death of a server */
     /* hand */
     struct pg_goal goal;
     enum pg_progress progress;
     enum op op;
     struct data_record record; /* of the data directory, as the agent stores it */
     enum data_want want;
-    struct data_facts facts; /* of the planner's current run */
-    bool has_fresh;          /* A complete new directory waits beside the data. */
+    struct data_facts facts;   /* of the planner's current run */
+    bool has_fresh;            /* A complete new directory waits beside the data. */
     lsn_t copy_from;
     ns_t sampled_at, beat_at;
     uint32_t tick_life;
@@ -147,7 +146,7 @@ struct pg {
     dir_id name_dir;
     uint64_t follows_term; /* of the goal for which that upstream was set */
     ns_t chain_whole_at;   /* when it was last seen not to stream from a feeder without WAL */
-    uint32_t conn;         /* 0: not connected */
+    uint32_t conn; /* 0: not connected */
     ns_t last_msg, retry_at;
     ns_t flush_ns; /* how late it confirms what it receives */
     /* primary */

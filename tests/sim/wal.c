@@ -220,8 +220,7 @@ static bool can_send(const struct world *w, int i)
 {
     const struct pg *p = &w->m[i].pg;
     return w->m[i].host_up && !w->m[i].vm_until && !p->frozen && !p->hung && pg_runs(w, i) &&
-           (p->phase == PG_PRIMARY || p->phase == PG_PROMOTING || p->phase == PG_STOPPING ||
-            p->phase == PG_RECOVERY);
+           (p->phase == PG_PRIMARY || p->phase == PG_PROMOTING || p->phase == PG_STOPPING || p->phase == PG_RECOVERY);
 }
 
 static lsn_t end_to_send(const struct pg *p)

@@ -192,8 +192,7 @@ static bool is_option(const char *arg)
 static void put_dashes(struct inspect *x)
 {
     const char *arg = x->argv[x->at], *name = arg;
-    while (strncmp(name, "\u2010", 2) == 0 && (unsigned char)name[2] >= 0x90 &&
-           (unsigned char)name[2] <= 0x95)
+    while (strncmp(name, "\u2010", 2) == 0 && (unsigned char)name[2] >= 0x90 && (unsigned char)name[2] <= 0x95)
         name += 3; /* U+2010 to U+2015 */
     if (name > arg && option_find(x, name, strcspn(name, "=")) != NULL)
         x->argv[x->at] = strdup(text("--%s", name));
@@ -289,8 +288,9 @@ bool args_since(struct inspect *x, const char *since, int64_t *from_us, int *cod
     *from_us = clock_wall_us() - ms * 1000;
     if (ms > 0 ? *from_us > 0 : timestamp_parse_typed(from_us, since, NULL))
         return true;
-    *code = usage(x, text("invalid time interval \"%s\"", since),
-                  "Specify an interval, such as 30min, 12h or 7d, or a timestamp with a time zone, such as "
-                  "'2026-11-21 18:04+00'.");
+    *code =
+        usage(x, text("invalid time interval \"%s\"", since),
+              "Specify an interval, such as 30min, 12h or 7d, or a timestamp with a time zone, such as "
+              "'2026-11-21 18:04+00'.");
     return false;
 }

@@ -94,8 +94,7 @@ static void config_take(struct config_reading *r, const struct text_lines *at)
     struct config_line l;
     enum config_line_kind kind = config_line_read(&l, at->line, at->line_end, r->rule);
     bool good =
-        kind == CONFIG_LINE_EMPTY ||
-        (kind == CONFIG_LINE_SET && setting(r->c, r->file, r->rule == CONFIG_LINE_NODE, l.name, l.value));
+        kind == CONFIG_LINE_EMPTY || (kind == CONFIG_LINE_SET && setting(r->c, r->file, r->rule == CONFIG_LINE_NODE, l.name, l.value));
     if (good || r->unknown_at != 0)
         return;
     r->unknown_at = at->number;
@@ -132,9 +131,8 @@ static int config_unknown(const struct config_reading *r)
     }
     const char *near = text_nearest(name, known, 5);
     return output_fail(out, EXIT_USAGE, text("%s:%d: unknown option \"%s\"", r->file, r->unknown_at, name),
-                       near == NULL
-                           ? "The options are control, control_command, key, cluster_file and operator."
-                           : text("Perhaps \"%s\" was meant.", near),
+                       near == NULL ? "The options are control, control_command, key, cluster_file and operator."
+                                    : text("Perhaps \"%s\" was meant.", near),
                        NULL);
 }
 
@@ -147,11 +145,10 @@ static int check_commands(struct client *c, const char *file, const char *bytes)
     bool same = trusted != NULL && strcmp(trusted, bytes) == 0;
     free(trusted);
     return same ? EXIT_OK
-                : output_fail(
-                      &c->x->out, EXIT_PERMISSION, text("control_command is not allowed in \"%s\"", file),
-                      "The file must be a regular file that belongs to you or to root, and that no other "
-                      "user can write.",
-                      "Correct the file's owner with chown, and run chmod go-w on it.");
+                : output_fail(&c->x->out, EXIT_PERMISSION, text("control_command is not allowed in \"%s\"", file),
+                              "The file must be a regular file that belongs to you or to root, and that no other "
+                              "user can write.",
+                              "Correct the file's owner with chown, and run chmod go-w on it.");
 }
 
 static int config_read(struct client *c, const char *file)
@@ -217,14 +214,13 @@ static int recorded_open(struct client *c)
     struct recorded_input in = {.stream = strcmp(file, "-") == 0 ? stdin : fopen(file, "re"),
                                 .left = (size_t)RECORDED_MAX_MB << 20};
     if (in.stream == NULL)
-        return output_fail(&c->x->out, EXIT_REFUSED, text("could not open \"%s\": %s", file, strerror(errno)),
-                           NULL, NULL);
+        return output_fail(&c->x->out, EXIT_REFUSED, text("could not open \"%s\": %s", file, strerror(errno)), NULL,
+                           NULL);
     c->recorded = json_load_callback(read_recorded, &in, 0, &error);
     if (in.stream != stdin)
         fclose(in.stream);
     if (in.too_large)
-        return output_fail(&c->x->out, EXIT_REFUSED,
-                           text("\"%s\" is larger than %d MB", file, RECORDED_MAX_MB), NULL,
+        return output_fail(&c->x->out, EXIT_REFUSED, text("\"%s\" is larger than %d MB", file, RECORDED_MAX_MB), NULL,
                            "Create a file for --from with \"pgmesh status --output json > FILE\".");
     if (json_is_object(c->recorded))
         return EXIT_OK;
@@ -306,8 +302,7 @@ static int dial(const char *path)
     int folder = -1, fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -1;
-    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &(struct timeval){.tv_sec = DIAL_SECONDS},
-               sizeof(struct timeval));
+    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &(struct timeval){.tv_sec = DIAL_SECONDS}, sizeof(struct timeval));
     if (strlen(path) < sizeof address.sun_path) {
         strcpy(address.sun_path, path);
     } else if (slash != NULL && strlen(slash) < 64) {
@@ -353,7 +348,7 @@ static int no_contact(struct client *c)
             : text("no member answers at any of %d sockets, the last of which is \"%s\"", last + 1, path),
         text("%s (the socket path comes from %s).", why, c->source),
         unit != NULL      ? text("Start the service with \"systemctl start %s\". \"journalctl -u %s\" "
-                                      "shows why it "
+                                 "shows why it "
                                       "stopped.",
                                  unit, unit)
         : error == ENOENT ? "Check that the member is running on this host. The socket is in its state "
@@ -560,8 +555,7 @@ static int check_context(const struct client *c, const json_t *answer)
         return EXIT_OK;
 
     keys_begin();
-    if (!cluster_load(c->cluster_file, &ours, &unread) ||
-        strcmp(id, text_hex(ours.id.b, sizeof ours.id.b)) == 0)
+    if (!cluster_load(c->cluster_file, &ours, &unread) || strcmp(id, text_hex(ours.id.b, sizeof ours.id.b)) == 0)
         return EXIT_OK;
     return output_fail(&c->x->out, EXIT_OTHER_CLUSTER, "kubectl has reached another cluster",
                        text("Its ID is %s, which is not the one in \"%s\".", id, c->cluster_file),

@@ -111,10 +111,9 @@ int command_show(struct inspect *x);
 int command_hba(struct inspect *x);
 extern const struct option_row options_hba[];
 
-extern const struct option_row options_recover[], options_upgrade[], options_member[], options_common[],
-    options_none[], options_failover[], options_to[], options_reason[], options_init[], options_why[],
-    options_why_not[], options_status[], options_history[], options_watch[], options_drill[],
-    options_backup[], options_where[], options_root[], options_operator[], options_join[], options_restart[],
-    options_reinit[], options_hosts[], options_start[], options_cutover[];
+extern const struct option_row options_recover[], options_upgrade[], options_member[], options_common[], options_none[],
+    options_failover[], options_to[], options_reason[], options_init[], options_why[], options_why_not[],
+    options_status[], options_history[], options_watch[], options_drill[], options_backup[], options_where[], options_root[], options_operator[],
+    options_join[], options_restart[], options_reinit[], options_hosts[], options_start[], options_cutover[];
 
 #endif

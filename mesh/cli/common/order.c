@@ -32,9 +32,8 @@ static int load_cluster(struct order *o)
     if (cluster_load(o->client.cluster_file, &o->cluster, &problem))
         return EXIT_OK;
     if (problem.hint[0] == '\0')
-        problem_hint(&problem,
-                     "Run this command on a member, or pass an operator's configuration with --config. "
-                     "It is not available on an application host.");
+        problem_hint(&problem, "Run this command on a member, or pass an operator's configuration with --config. "
+                               "It is not available on an application host.");
     return output_problem(&o->x->out, EXIT_REFUSED, &problem);
 }
 
@@ -48,8 +47,7 @@ static int load_key(struct order *o)
     keys_begin();
     bool typed = o->x->key_passphrase == NULL && secret_has_terminal(), sealed = true;
     /* Two commands that store the key at once can leave halves that do not belong together. */
-    bool cached =
-        typed && key_cache_find(path, &o->key) && command_sign_operator(&o->cluster, &o->key) != NULL;
+    bool cached = typed && key_cache_find(path, &o->key) && command_sign_operator(&o->cluster, &o->key) != NULL;
     if (!cached && !secret_key(path, o->x->key_passphrase, &o->key, &sealed, &problem)) {
         if (access(path, F_OK) < 0 && errno == ENOENT)
             problem_hint(&problem, "If the key is lost, see docs/runbooks/lost-key.md.");
@@ -72,8 +70,7 @@ static int load_key(struct order *o)
         &o->x->out, EXIT_PERMISSION,
         text("key file \"%s\" does not belong to an operator of cluster \"%s\"", path, o->cluster.name),
         text("The key is not listed in the cluster file \"%s\", and has not been added with \"pgmesh "
-             "operator add\".",
-             o->client.cluster_file),
+             "operator add\".", o->client.cluster_file),
         "\"pgmesh operator list\" shows who may run commands.");
 }
 

@@ -17,15 +17,15 @@ struct order {
     struct cluster cluster; /* with the members that the asked member's roster adds */
     struct roster roster;
     struct key key;
-    const struct cluster_member *who;      /* the operator */
-    struct cluster_member person;          /* what `who` points to, because entries of `cluster` can move */
+    const struct cluster_member *who; /* the operator */
+    struct cluster_member person;     /* what `who` points to, because entries of `cluster` can move */
     const struct cluster_member *approver; /* signs each command as the second admin at once; normally NULL */
     const struct key *approver_key;
-    char deed[96];          /* "switch over to db2": for complaints; filled by the caller */
-    struct command command; /* kind, target, allow_data_loss, why: filled by the caller */
-    bool approves;          /* the command stands, and is signed by a second person */
-    bool quiet;             /* success is not told: a part of something larger */
-    json_t *status;         /* the member's last answer; `view` points into it */
+    char deed[96];                    /* "switch over to db2": for complaints; filled by the caller */
+    struct command command;           /* kind, target, allow_data_loss, why: filled by the caller */
+    bool approves;                    /* the command stands, and is signed by a second person */
+    bool quiet;                       /* success is not told: a part of something larger */
+    json_t *status;                   /* the member's last answer; `view` points into it */
     struct view view;
     /* of the last conversation */
     json_t *progress; /* the sentences that came before the final answer */

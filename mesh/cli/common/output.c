@@ -11,7 +11,14 @@
 #include "mesh/io/crypto/keys.h"
 #include "mesh/io/util/text.h"
 
-enum { WIDTH_DEFAULT = 100, WIDTH_MIN = 20, WIDTH_MAX = 400, COLUMNS_MAX = 40, GAP = 2, INDENT = 2 };
+enum {
+    WIDTH_DEFAULT = 100,
+    WIDTH_MIN = 20,
+    WIDTH_MAX = 400,
+    COLUMNS_MAX = 40,
+    GAP = 2,
+    INDENT = 2
+};
 
 /* ---- the terminal ------------------------------------------------------------------------------------------- */
 

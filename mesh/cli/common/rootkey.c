@@ -54,9 +54,7 @@ static int refresh_roster(struct order *o)
 
     /* The caller may have chosen that id already. */
     if (code == EXIT_OK && cluster_next_id(&o->cluster) != next)
-        return output_fail(&o->x->out, EXIT_STALE,
-                           "a member or an operator was added while this command waited",
-                           "Nothing was changed.", "Run the command again.");
+        return output_fail(&o->x->out, EXIT_STALE, "a member or an operator was added while this command waited", "Nothing was changed.", "Run the command again.");
     return code;
 }
 
@@ -74,8 +72,7 @@ bool rootkey_would_be_taken(struct order *o, const char *lines, struct problem *
     static char whole[ROSTER_MAX];
     int news;
     snprintf(whole, sizeof whole, ROSTER_HEADING "\n%s\n", lines);
-    struct roster_change change = {
-        .text = whole, .len = strlen(whole), .source = "the line", .command = true};
+    struct roster_change change = {.text = whole, .len = strlen(whole), .source = "the line", .command = true};
     return roster_change_apply(&o->roster, &o->cluster, &change, &news, err);
 }
 
@@ -87,8 +84,7 @@ static int tell_endorsed(struct order *o, const char *line, const struct key *ro
     size_t n = strlen(line) + (endorsed ? strlen(endorsed) : 0) + 1;
     if (endorsed && (lines = malloc(n)) != NULL)
         snprintf(lines, n, "%s%s", line, endorsed);
-    int code = lines ? client_roster_add(&o->client,
-                                         urgent && !rootkey_would_be_taken(o, lines, &err) ? line : lines)
+    int code = lines ? client_roster_add(&o->client, urgent && !rootkey_would_be_taken(o, lines, &err) ? line : lines)
                      : output_fail(&o->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
     free(endorsed);
     free(lines);

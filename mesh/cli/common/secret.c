@@ -96,8 +96,7 @@ static bool ask(void *arg, struct passphrase *p, struct problem *err)
                    : passphrase_read_terminal(text("Passphrase of %s: ", a->path), false, p, err);
 }
 
-bool secret_key(const char *path, const char *passphrase_file, struct key *k, bool *sealed,
-                struct problem *err)
+bool secret_key(const char *path, const char *passphrase_file, struct key *k, bool *sealed, struct problem *err)
 {
     struct asking a = {.path = path, .file = passphrase_file};
     return secret_open(path, k, sealed, ask, &a, err);

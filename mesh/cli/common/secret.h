@@ -9,8 +9,7 @@
 #include "mesh/io/crypto/keys_sealed.h"
 
 /* A key file, sealed or plain; its passphrase is in `passphrase_file`, NULL: asked for on the terminal. */
-bool secret_key(const char *path, const char *passphrase_file, struct key *k, bool *sealed,
-                struct problem *err);
+bool secret_key(const char *path, const char *passphrase_file, struct key *k, bool *sealed, struct problem *err);
 /* Opens a key with a passphrase that was given before to this process, if it is the one; else by `ask`.  *sealed as in
  * keys_sealed_read(). */
 bool secret_open(const char *path, struct key *k, bool *sealed, passphrase_ask *ask, void *arg,

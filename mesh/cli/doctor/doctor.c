@@ -85,10 +85,9 @@ static void target_tell(struct doctor *d, const struct target *t)
     if (t->fd >= 0)
         close(t->fd);
     if (t->unresolved)
-        doctor_say(
-            d, "network", FINDING_BAD,
-            text("%s: could not resolve the host name in %s: %s", t->member, t->address, t->unresolved),
-            "Members keep using the last address that worked. Check the name server.");
+        doctor_say(d, "network", FINDING_BAD,
+                   text("%s: could not resolve the host name in %s: %s", t->member, t->address, t->unresolved),
+                   "Members keep using the last address that worked. Check the name server.");
     else if (t->error == 0)
         doctor_say(d, "network", FINDING_GOOD,
                    text("%s: %s at %s accepts connections", t->member, t->what, t->address), NULL);
@@ -110,10 +109,9 @@ static void check_network(struct doctor *d)
         const struct view_member *m = &d->view.members[i];
         size_t k;
         json_t *one;
-        json_array_foreach((json_t *)m->addresses, k, one)
-            if (n < TARGETS_MAX && json_is_string(one))
-                targets[n++] =
-                    (struct target){.member = m->name, .what = "pgmesh", .address = json_string_value(one)};
+        json_array_foreach((json_t *)m->addresses, k, one) if (n < TARGETS_MAX && json_is_string(one))
+            targets[n++] =
+                (struct target){.member = m->name, .what = "pgmesh", .address = json_string_value(one)};
         if (n < TARGETS_MAX && *FIELD_TEXT(m->json, pg_address) != '\0')
             targets[n++] = (struct target){
                 .member = m->name, .what = "PostgreSQL", .address = FIELD_TEXT(m->json, pg_address)};
@@ -134,8 +132,7 @@ static void check_clock(struct doctor *d)
     int state = adjtimex(&t);
     double ppm = (double)t.freq / 65536;
     if (state < 0) {
-        doctor_say(d, "clock", FINDING_NOTE, "the kernel does not report whether its clock is synchronized",
-                   NULL);
+        doctor_say(d, "clock", FINDING_NOTE, "the kernel does not report whether its clock is synchronized", NULL);
         return;
     }
     if (state == TIME_ERROR || (t.status & STA_UNSYNC))
@@ -145,10 +142,10 @@ static void check_clock(struct doctor *d)
                  "different hosts will not match. Run chrony or another NTP client%s.",
                  d->is_pod && d->host ? " on this pod's node" : ""));
     else
-        doctor_say(d, "clock", FINDING_GOOD,
-                   text("the clock is synchronized to within %.1f ms, according to the kernel",
-                        (double)t.maxerror / 1000),
-                   NULL);
+        doctor_say(
+            d, "clock", FINDING_GOOD,
+            text("the clock is synchronized to within %.1f ms, according to the kernel", (double)t.maxerror / 1000),
+            NULL);
     if (ppm > RATE_PPM || ppm < -RATE_PPM)
         doctor_say(d, "clock", FINDING_WARN, text("the kernel is correcting a clock drift of %.0f ppm", ppm),
                    "Leases tolerate a drift of 1 % (10000 ppm) between two hosts. A correction this large "
@@ -185,12 +182,11 @@ static void check_restarts(struct doctor *d)
         const struct view_member *m = &d->view.members[i];
         const char *version = FIELD_TEXT(m->json, pgmesh_version);
         if (*version != '\0' && strverscmp(version, PGMESH_VERSION) < 0)
-            doctor_say(
-                d, "member", FINDING_NOTE, text("%s still runs a process of pgmesh %s", m->name, version),
-                pod_advice_applies(m)
-                    ? "Roll out the new image (docs/deploy/kubernetes.md#upgrade)."
-                    : "An upgrade replaces neither a database server's guard nor a local port's forwarder. Upgrade "
-                      "that host, and restart them at a quiet time (docs/guides/upgrades.md).");
+            doctor_say(d, "member", FINDING_NOTE, text("%s still runs a process of pgmesh %s", m->name, version),
+                       pod_advice_applies(m)
+                           ? "Roll out the new image (docs/deploy/kubernetes.md#upgrade)."
+                           : "An upgrade replaces neither a database server's guard nor a local port's forwarder. Upgrade "
+                             "that host, and restart them at a quiet time (docs/guides/upgrades.md).");
         if (m->pending_restart && !(m->is_self && d->host))
             doctor_say(d, "postgres", FINDING_NOTE,
                        text("PostgreSQL on %s must be restarted to apply the new value of %s", m->name,
@@ -203,7 +199,8 @@ static void check_restarts(struct doctor *d)
 static void check_member(struct doctor *d)
 {
     const struct view *v = &d->view;
-    const json_t *counters = FIELD(v->json, counters), *rejected = FIELD(counters, rejected);
+    const json_t *counters = FIELD(v->json, counters),
+                 *rejected = FIELD(counters, rejected);
     long long lease = v->lease_ms > 0 ? v->lease_ms : 600, limit_us = lease * 1000 / 4;
     struct view_estimate e;
     json_t *findings, *one;
@@ -227,19 +224,18 @@ static void check_member(struct doctor *d)
         doctor_say(d, "member", FINDING_WARN,
                    text("writing a vote to disk on %s took %lld ms", v->self,
                         FIELD_NUMBER(counters, store_us, 0) / 1000),
-                   d->is_pod
-                       ? "Slow writes of the vote file delay a failover. Use a faster storage class."
-                       : "Slow writes of the vote file delay a failover. Move the member's state directory "
-                         "(state_dir in node.conf) to a faster disk.");
-    json_object_foreach((json_t *)rejected, key, one)
-        if (strcmp(key, "replayed") != 0 &&
-            strcmp(key, "stale") != 0) /* those are copies that came by another way */
-            doctor_say(d, "member", FINDING_NOTE,
-                       text("%s has rejected %lld messages from the network (reason: %s)", v->self,
-                            (long long)json_integer_value(one), key),
-                       "A few rejected messages are normal after a restart. A large number indicates a "
-                       "duplicate member, a wrong key or a "
-                       "faulty network.");
+                   d->is_pod ? "Slow writes of the vote file delay a failover. Use a faster storage class."
+                             : "Slow writes of the vote file delay a failover. Move the member's state directory "
+                               "(state_dir in node.conf) to a faster disk.");
+    json_object_foreach((json_t *)rejected, key,
+                        one) if (strcmp(key, "replayed") != 0 &&
+                                 strcmp(key, "stale") != 0) /* those are copies that came by another way */
+        doctor_say(d, "member", FINDING_NOTE,
+                   text("%s has rejected %lld messages from the network (reason: %s)", v->self,
+                        (long long)json_integer_value(one), key),
+                   "A few rejected messages are normal after a restart. A large number indicates a "
+                   "duplicate member, a wrong key or a "
+                   "faulty network.");
     if (FIELD_NUMBER(counters, refused_key, 0) > 0)
         doctor_say(d, "member", FINDING_WARN,
                    text("%lld connections were refused because their key does not belong to a member",
@@ -256,11 +252,10 @@ static void check_member(struct doctor *d)
     check_restarts(d);
     const struct view_member *primary = view_find(v, v->primary);
     if (primary != NULL && FIELD_IS(primary->json, warm, WORD(warm, unavailable)))
-        doctor_say(
-            d, "member", FINDING_WARN,
-            text("the standbys cannot warm their caches, because %s cannot list its buffers", primary->name),
-            "See \"warm_failed\" in its log. The usual causes are a logical replication slot without a "
-            "consumer, and a missing contrib package. To do without warming, set warm = off.");
+        doctor_say(d, "member", FINDING_WARN,
+                   text("the standbys cannot warm their caches, because %s cannot list its buffers", primary->name),
+                   "See \"warm_failed\" in its log. The usual causes are a logical replication slot without a "
+                   "consumer, and a missing contrib package. To do without warming, set warm = off.");
     for (int k = 0; k < v->n; k++)
         if (FIELD_NUMBER(v->members[k].json, flush_us, 0) > 50000)
             doctor_say(d, "disk", FINDING_WARN,
@@ -364,34 +359,29 @@ static void check_relays(struct doctor *d)
     size_t i;
     int up = 0;
     bool has_members = json_array_size(FIELD(host, members_answering)) > 0;
-    json_array_foreach(FIELD(host, relays), i, one)
-        up += FIELD_IS(one, state, WORD(relay, up));
+    json_array_foreach(FIELD(host, relays), i, one) up += FIELD_IS(one, state, WORD(relay, up));
     if (FIELD_FLAG(host, key_refused))
         doctor_say(d, "relays", FINDING_BAD, "the relays no longer accept the join token that this host used",
                    status_host_line(&d->view));
     else if (up == 0)
-        doctor_say(
-            d, "relays", has_members ? FINDING_WARN : FINDING_BAD,
-            has_members ? "this host is not connected to any relay, and asks the members instead"
-                        : "this host is not connected to any relay, so it will not notice a failover",
-            d->is_pod
-                ? "Check that the members' pods are running, and that no network policy blocks port 7410."
-                : "Check that the relays (pgmesh-relay@MEMBER) are running, and that no firewall blocks "
-                  "their port.");
+        doctor_say(d, "relays", has_members ? FINDING_WARN : FINDING_BAD,
+                   has_members ? "this host is not connected to any relay, and asks the members instead"
+                               : "this host is not connected to any relay, so it will not notice a failover",
+                   d->is_pod ? "Check that the members' pods are running, and that no network policy blocks port 7410."
+                             : "Check that the relays (pgmesh-relay@MEMBER) are running, and that no firewall blocks "
+                               "their port.");
     else
         doctor_say(d, "relays", up == 1 && !has_members ? FINDING_WARN : FINDING_GOOD,
                    text("%d relay%s connected", up, up == 1 ? " is" : "s are"),
-                   up == 1 && !has_members
-                       ? "No member answers this host, so it depends on this relay. Allow UDP "
-                         "port 7400 to the members, or run a second relay."
-                       : NULL);
+                   up == 1 && !has_members ? "No member answers this host, so it depends on this relay. Allow UDP "
+                                             "port 7400 to the members, or run a second relay."
+                                           : NULL);
 }
 
 static void check_local_port(struct doctor *d, const json_t *port)
 {
     if (!FIELD_FLAG(port, listening) && *FIELD_TEXT(port, error) != '\0')
-        doctor_say(d, "network", FINDING_BAD,
-                   text("the local port is not listening: %s", FIELD_TEXT(port, error)),
+        doctor_say(d, "network", FINDING_BAD, text("the local port is not listening: %s", FIELD_TEXT(port, error)),
                    "Applications reach whatever else uses that port. Stop it, or choose another local_port.");
 }
 
@@ -430,14 +420,14 @@ static void areas_print(struct doctor *d)
     const char *area = "";
     size_t i;
     json_t *one;
-    json_array_foreach(d->checks, i, one) {
+    json_array_foreach(d->checks, i, one)
+    {
         int level = 0;
         while (strcmp(doctor_levels[level].name, FIELD_TEXT(one, level)) != 0)
             level++;
         if (strcmp(area, FIELD_TEXT(one, area)) != 0)
             output_tone(&d->x->out, TONE_STRONG, 2, "%s", area = FIELD_TEXT(one, area));
-        output_tone(&d->x->out, doctor_levels[level].tone, 4, "  %s %s", doctor_levels[level].mark,
-                    FIELD_TEXT(one, fact));
+        output_tone(&d->x->out, doctor_levels[level].tone, 4, "  %s %s", doctor_levels[level].mark, FIELD_TEXT(one, fact));
         if (*FIELD_TEXT(one, hint) != '\0')
             output_text(&d->x->out, 4, "    %s", FIELD_TEXT(one, hint));
     }
@@ -458,8 +448,8 @@ static void check_persons(struct doctor *d)
     int admins = 0;
     if (client_ask_any(&d->client, json_pack("{s:s}", "command", "persons"), &answer) != EXIT_OK)
         return;
-    json_array_foreach(FIELD(answer, persons), i, one)
-        admins += FIELD_FLAG(one, valid) && FIELD_IS(one, role, cluster_role_name(ROLE_ADMIN));
+    json_array_foreach(FIELD(answer, persons), i, one) admins +=
+        FIELD_FLAG(one, valid) && FIELD_IS(one, role, cluster_role_name(ROLE_ADMIN));
     if (FIELD_FLAG(answer, two_persons))
         doctor_say(d, "people", admins < 2 ? FINDING_WARN : FINDING_GOOD,
                    text("destructive commands require approval by two admins (the cluster has %d)", admins),
@@ -500,8 +490,7 @@ int command_doctor(struct inspect *x)
     }
     if (x->from == NULL)
         check_clock(&d);
-    if (d.host ||
-        (x->from == NULL && d.client.n_sockets > 0 && config_beside(&d, d.client.sockets[0], "host.conf")))
+    if (d.host || (x->from == NULL && d.client.n_sockets > 0 && config_beside(&d, d.client.sockets[0], "host.conf")))
         doctor_check_pgbouncer(&d);
     if (d.host) {
         doctor_files(&d);
@@ -515,11 +504,11 @@ int command_doctor(struct inspect *x)
     } else if (x->from == NULL && (d.status == NULL || !status_host_is(&d.view))) {
         doctor_say(&d, "host", FINDING_NOTE,
                    "disks, files and PostgreSQL were not checked: that requires running on the member's host",
-                   d.is_pod
-                       ? "Run this command in that member's pod: kubectl exec POD -- pgmesh doctor."
-                       : "Run this command on that host, as root: pgmesh doctor --config DIR/node.conf.");
+                   d.is_pod ? "Run this command in that member's pod: kubectl exec POD -- pgmesh doctor."
+                            : "Run this command on that host, as root: pgmesh doctor --config DIR/node.conf.");
     }
-    const json_t *recorded = d.client.recorded == NULL ? NULL : FIELD(d.client.recorded, postgres);
+    const json_t *recorded =
+        d.client.recorded == NULL ? NULL : FIELD(d.client.recorded, postgres);
     if (recorded != NULL) {
         doctor_settings(&d, recorded);
         doctor_sessions(&d, recorded);

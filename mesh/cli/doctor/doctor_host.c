@@ -63,8 +63,7 @@ static void odd_paths(struct doctor *d)
             continue;
         config_show(&d->config, o, value);
         bool inside = strncmp(value, d->config.folder, folder) == 0 && value[folder] == '/';
-        const char *own = inside ? value + folder + 1 : value,
-                   *odd = inside ? config_path_beginning(own) : NULL,
+        const char *own = inside ? value + folder + 1 : value, *odd = inside ? config_path_beginning(own) : NULL,
                    *unseen = text_unseen_in(own, strlen(own));
         if (odd || unseen)
             doctor_say(
@@ -97,18 +96,16 @@ static void space(struct doctor *d, const char *what, const char *path)
 {
     struct statvfs s;
     if (statvfs(path, &s) != 0 || s.f_blocks == 0) {
-        doctor_say(d, "disk", FINDING_NOTE, text("%s: could not find out how much space is free", what),
-                   NULL);
+        doctor_say(d, "disk", FINDING_NOTE, text("%s: could not find out how much space is free", what), NULL);
         return;
     }
     unsigned long long left = (unsigned long long)s.f_bavail * s.f_frsize;
     double share = 100.0 * (double)s.f_bavail / (double)s.f_blocks;
     enum finding level = share < 5 ? FINDING_BAD : share < 15 ? FINDING_WARN : FINDING_GOOD;
     doctor_say(d, "disk", level, text("%s: %s free (%.0f %%)", what, text_bytes(left), share),
-               level == FINDING_GOOD
-                   ? NULL
-                   : text("PostgreSQL stops when pg_wal is full. Free some disk space, or enlarge the %s.",
-                          d->is_pod ? "PersistentVolumeClaim" : "file system"));
+               level == FINDING_GOOD ? NULL
+                                     : text("PostgreSQL stops when pg_wal is full. Free some disk space, or enlarge the %s.",
+                                            d->is_pod ? "PersistentVolumeClaim" : "file system"));
 }
 
 static double now(void)
@@ -164,9 +161,10 @@ static void flushes(struct doctor *d, const char *what, const char *folder)
     doctor_say(d, "disk", slow ? FINDING_WARN : FINDING_GOOD,
                text("%s: writing and flushing 8 kB takes %.1f ms, at worst %.1f ms (%d samples)", what,
                     ms[PROBES / 2], ms[PROBES - 1], PROBES),
-               slow ? "A failover must wait for this disk, so a flush should take less than a quarter of "
-                      "the lease. Use a faster disk."
-                    : NULL);
+               slow
+                   ? "A failover must wait for this disk, so a flush should take less than a quarter of "
+                     "the lease. Use a faster disk."
+                   : NULL);
 }
 
 void doctor_disks(struct doctor *d)
@@ -326,8 +324,7 @@ static void settings_failover(struct doctor *d, const json_t *a)
             "for a missing file.");
     const struct view_member *self = view_find(&d->view, d->view.self);
     bool on_purpose = self != NULL && self->delay_ms > 0;
-    if (*setting(a, "recovery_min_apply_delay") != '\0' && !is(a, "recovery_min_apply_delay", "0") &&
-        !on_purpose)
+    if (*setting(a, "recovery_min_apply_delay") != '\0' && !is(a, "recovery_min_apply_delay", "0") && !on_purpose)
         say(d, FINDING_WARN, "recovery_min_apply_delay is set",
             "A delayed standby is never promoted. Reset the parameter if this server should be able to "
             "become the primary.");
@@ -335,7 +332,8 @@ static void settings_failover(struct doctor *d, const json_t *a)
 
 static void archive(struct doctor *d, const json_t *a)
 {
-    const json_t *archiver = FIELD(a, archiver), *waits = FIELD(FIELD(d->view.json, server), archive);
+    const json_t *archiver = FIELD(a, archiver),
+                 *waits = FIELD(FIELD(d->view.json, server), archive);
     bool told = FIELD(FIELD(a, settings), archive_command) != NULL;
     /* A former primary keeps the statistics of its archiver, which no longer runs. */
     bool archives = !FIELD_FLAG(a, recovery) || is(a, "archive_mode", "always");
@@ -372,8 +370,7 @@ static void archive(struct doctor *d, const json_t *a)
                  json_string_value(json_array_get(missing, 1))),
             "The old primary had not archived this WAL; \"pgmesh status\" tells whether a server may have it. A "
             "restore of an older backup stops there, so take a base backup now.");
-    if (told && !is(a, "archive_mode", "off") && d->config.archive_within_ms == 0 &&
-        is(a, "archive_timeout", "0"))
+    if (told && !is(a, "archive_mode", "off") && d->config.archive_within_ms == 0 && is(a, "archive_timeout", "0"))
         say(d, FINDING_NOTE, "a commit is not archived until its WAL segment is full, which can take hours",
             "Set archive_within = 60s in node.conf on every database server, and reload.");
 }
@@ -395,7 +392,8 @@ static void settings_data(struct doctor *d, const json_t *a)
         say(d, FINDING_WARN, text("synchronous_commit is %s", setting(a, "synchronous_commit")),
             "Commits do not wait for a standby, so a failover can lose the most recent ones. Set this "
             "parameter to on.");
-    json_array_foreach((json_t *)overrides, i, one) {
+    json_array_foreach((json_t *)overrides, i, one)
+    {
         const char *role = FIELD_TEXT(one, role), *database = FIELD_TEXT(one, database);
         const char *value = FIELD_TEXT(one, setting);
         value += strcspn(value, "=");
@@ -462,7 +460,8 @@ static void settings_slots(struct doctor *d, const json_t *a)
                  FIELD_TEXT(a, xmin_slots)),
             "Start those standbys. If a standby is permanently lost, \"pgmesh member remove\" drops its "
             "slot.");
-    json_array_foreach(FIELD(a, slots), i, one) {
+    json_array_foreach(FIELD(a, slots), i, one)
+    {
         const char *name = FIELD_TEXT(one, name), *kept = text_bytes(FIELD_NUMBER(one, bytes, 0));
         bool logical = FIELD_FLAG(one, logical);
         if (logical && !standby)
@@ -491,17 +490,16 @@ static void collations(struct doctor *d, const json_t *a)
 {
     size_t i;
     json_t *one;
-    json_array_foreach(FIELD(a, collations), i, one)
-        say(d, FINDING_BAD,
-            text("database \"%s\" was created with collation version %s, but this host provides version %s",
-                 FIELD_TEXT(one, database), FIELD_TEXT(one, built), FIELD_TEXT(one, here)),
-            FIELD_FLAG(a, recovery)
-                ? "Queries on this standby may miss rows. Run REINDEX on the database if this standby is "
-                  "promoted."
-                : text(
-                      "Queries may miss rows. Run REINDEX DATABASE \"%s\", then ALTER DATABASE \"%s\" REFRESH "
-                      "COLLATION VERSION.",
-                      FIELD_TEXT(one, database), FIELD_TEXT(one, database)));
+    json_array_foreach(FIELD(a, collations), i, one) say(
+        d, FINDING_BAD,
+        text("database \"%s\" was created with collation version %s, but this host provides version %s",
+             FIELD_TEXT(one, database), FIELD_TEXT(one, built), FIELD_TEXT(one, here)),
+        FIELD_FLAG(a, recovery)
+            ? "Queries on this standby may miss rows. Run REINDEX on the database if this standby is "
+              "promoted."
+            : text("Queries may miss rows. Run REINDEX DATABASE \"%s\", then ALTER DATABASE \"%s\" REFRESH "
+                   "COLLATION VERSION.",
+                   FIELD_TEXT(one, database), FIELD_TEXT(one, database)));
     say_more(d, FIELD(a, collations), "databases",
              "To list all affected databases, run SELECT datname, datcollversion, "
              "pg_database_collation_actual_version(oid) FROM pg_database.");

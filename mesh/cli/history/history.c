@@ -94,8 +94,7 @@ int command_history(struct inspect *x)
     if (since != NULL && !orders)
         return usage(x, "--since works only with --orders", NULL);
     if (files.orders != NULL && (!orders || since != NULL))
-        return orders ? usage(x, "--since cannot be used with --verify",
-                              "All commands in the file are verified.")
+        return orders ? usage(x, "--since cannot be used with --verify", "All commands in the file are verified.")
                       : usage(x, "--verify works only with --orders", NULL);
     if (files.orders == NULL && (files.cluster != NULL || files.roster != NULL))
         return usage(x, "--cluster-file and --roster work only with --verify", NULL);
@@ -113,16 +112,16 @@ int command_history(struct inspect *x)
         return EXIT_OK;
     list = FIELD(answer, history);
     struct table t = table_open(columns, 9);
-    json_array_foreach(list, i, one)
-        row(&t, one);
+    json_array_foreach(list, i, one) row(&t, one);
     table_print(&x->out, &t);
-    json_array_foreach(list, i, one) {
+    json_array_foreach(list, i, one)
+    {
         const json_t *next = json_array_get(list, i + 1);
         if (FIELD_FLAG(one, missed) || (FIELD_IS(one, kind, WORD(takeover, change)) && term_of(one) > 1))
-            output_notice(
-                &x->out, text("%s did not see how term %llu began", FIELD_TEXT(answer, self), term_of(one)),
-                "The member was down or cut off, and shows when it learned of the term. Run the command on "
-                "another member.");
+            output_notice(&x->out,
+                          text("%s did not see how term %llu began", FIELD_TEXT(answer, self), term_of(one)),
+                          "The member was down or cut off, and shows when it learned of the term. Run the command on "
+                          "another member.");
         notice_missing(x, FIELD_TEXT(answer, self), term_of(one) + 1,
                        next == NULL ? term_of(answer) : term_of(next) - 1);
     }

@@ -91,7 +91,8 @@ void why_measure(struct why *w)
     m->decided_us = FIELD_NUMBER(w->answer, at_us, -1);
     m->proven = dossier_takes_over(&w->dossier) && w->dossier.valid && w->dossier.seals_enough &&
                 seals_prove_no_loss(&w->dossier.certificate.proposal) && !loss_report_has_caveat(w->answer);
-    json_array_foreach((json_t *)events, i, one) {
+    json_array_foreach((json_t *)events, i, one)
+    {
         const char *name = FIELD_TEXT(one, name);
         bool ends_outage = strcmp(name, "+outage") == 0 || strcmp(name, "+unblocked") == 0;
         if (!why_story(w, one) && !ends_outage) /* Commits can be blocked for any length of time. */
@@ -201,8 +202,6 @@ const char *why_skipped(const struct why *w, int i)
         return text("it is not in the previous primary's site%s",
                     dossier_former_proven(d) ? "" : " (not proven)");
     if (strcmp(step, "named") == 0)
-        return text("%s had as much WAL, and was requested, had fewer known defects or has a higher priority",
-                    chosen);
-    return text("it had as much WAL, but %s had fewer known defects, a higher priority or a lower member ID",
-                chosen);
+        return text("%s had as much WAL, and was requested, had fewer known defects or has a higher priority", chosen);
+    return text("it had as much WAL, but %s had fewer known defects, a higher priority or a lower member ID", chosen);
 }

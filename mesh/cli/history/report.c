@@ -106,7 +106,8 @@ static void timeline(const struct why *w, const struct why_measured *m)
             "\n## Timeline\n\nThe events are from the journal of %s. Times are in seconds, relative to the "
             "election.\n\n| s | event | |\n|---:|---|---|\n",
             *FIELD_TEXT(w->answer, self) == '\0' ? "the member queried" : FIELD_TEXT(w->answer, self));
-    json_array_foreach((json_t *)events, i, one) {
+    json_array_foreach((json_t *)events, i, one)
+    {
         if (!why_story(w, one))
             continue;
         fprintf(to, "| %+.3f | `%s` | ", (double)(FIELD_NUMBER(one, at_us, -1) - m->decided_us) / 1e6,

@@ -25,9 +25,10 @@ const struct option_row options_why[] = {
     [WHY_CLUSTER_FILE] = {"cluster-file", "FILE",
                           "cluster file with the trusted keys (default: the file \"cluster\" next to the "
                           "configuration file)"},
-    [WHY_ROSTER] = {"roster", "FILE",
-                    "a member's state/roster file, for members and keys added after the cluster was created "
-                    "(default: ask the member)"},
+    [WHY_ROSTER] =
+        {"roster", "FILE",
+         "a member's state/roster file, for members and keys added after the cluster was created "
+         "(default: ask the member)"},
     [WHY_REPORT] = {"report", NULL, "print an incident report in Markdown, with measurements"},
     {NULL, NULL, NULL},
 };
@@ -111,8 +112,7 @@ static void print_who(const struct why *w)
             line_add(&l, "%s%s agreed because the lease was given up", gap, name);
         else
             line_add(&l, "%s%s agreed %s%s after the lease expired%s", gap, name,
-                     p->silent_ms >= 1000 ? "at least "
-                                          : "", /* A voter that was down counts from its start. */
+                     p->silent_ms >= 1000 ? "at least " : "", /* A voter that was down counts from its start. */
                      text_duration(p->silent_ms),
                      p->verdict == VERDICT_UNFENCED ? " (the old primary still showed activity)" : "");
     }
@@ -131,9 +131,8 @@ static void print_data(const struct why *w)
     for (int i = 0; i < p->why.n_seals; i++)
         line_add(&l, "%s%s sealed its %s at %s on timeline %u%s", i == 0 ? "" : ", ",
                  why_name(w, p->why.seals[i].sealed.id),
-                 dir_is_log(p->why.seals[i].sealed.dir) ? "witness log" : "WAL",
-                 text_lsn(p->why.seals[i].sealed.lsn), p->why.seals[i].sealed.timeline,
-                 d->seal_holds[i] ? "" : " (SIGNATURE NOT VALID)");
+                 dir_is_log(p->why.seals[i].sealed.dir) ? "witness log" : "WAL", text_lsn(p->why.seals[i].sealed.lsn),
+                 p->why.seals[i].sealed.timeline, d->seal_holds[i] ? "" : " (SIGNATURE NOT VALID)");
     if (p->record.durability == DURABILITY_ASYNC)
         line_add(&l, " · in async mode, commits that had not been replicated are lost");
     else if (d->doubt[DOUBT_SEALS][0] != '\0')
@@ -223,9 +222,8 @@ static void print_times(const struct why *w)
     else
         output_field(&w->x->out, "cost", "the outage was not measured · %s", why_lost(w, m));
     if (FIELD_FLAG(w->answer, commits_held))
-        output_field(&w->x->out, "commits",
-                     "the previous primary had the commit library, so canceling a "
-                     "commit did not make it succeed or become visible");
+        output_field(&w->x->out, "commits", "the previous primary had the commit library, so canceling a "
+                                            "commit did not make it succeed or become visible");
     why_phases(m, &l);
     if (l.n > 0)
         output_field(&w->x->out, "seconds", "%s", l.s);
@@ -243,7 +241,8 @@ static void print_events(const struct why *w)
     size_t i;
     json_t *one;
     struct table t = table_open(columns, 3);
-    json_array_foreach((json_t *)events, i, one) {
+    json_array_foreach((json_t *)events, i, one)
+    {
         if (!why_story(w, one))
             continue;
         table_cell(&t, TONE_PLAIN, "%+.3f", (double)(FIELD_NUMBER(one, at_us, -1) - decided) / 1e6);
@@ -448,12 +447,11 @@ static int from_member(struct why *w)
                   "command on another member.");
     long long newest = FIELD_NUMBER(w->answer, through, 0);
     if (newest > FIELD_NUMBER(w->answer, term, 0))
-        output_notice(
-            &w->x->out,
-            text("this is the last election that %s saw, but the cluster is now in term %lld",
-                 FIELD_TEXT(w->answer, self), newest),
-            text("Run \"pgmesh why %lld\". If this member missed that change, run it on another member.",
-                 newest));
+        output_notice(&w->x->out,
+                      text("this is the last election that %s saw, but the cluster is now in term %lld",
+                           FIELD_TEXT(w->answer, self), newest),
+                      text("Run \"pgmesh why %lld\". If this member missed that change, run it on another member.",
+                           newest));
     return read_hex(w, FIELD_TEXT(w->answer, certificate), FIELD_TEXT(w->answer, certificate_before));
 }
 

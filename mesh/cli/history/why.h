@@ -10,7 +10,7 @@
 /* What was measured; microseconds of wall clock, -1 where the journal does not tell. */
 struct why_measured {
     long long decided_us, verdict_us, asked_us, sealed_us, ready_us, follower_us, outage_end_us;
-    long long outage_ms;  /* as an observer saw it */
+    long long outage_ms; /* as an observer saw it */
     long long blocked_ms; /* the part of it in which the new primary was ready, but no commit could return */
     char observer[NAME_SIZE], follower[NAME_SIZE];
     long long gap_bytes; /* of the former primary's WAL, last heard of beyond */

@@ -72,9 +72,10 @@ static json_t *measured_json(const struct why *w)
         span_json(m->asked_us, m->sealed_us), "decide_ms",
         span_json(m->sealed_us >= m->asked_us ? m->sealed_us : m->asked_us, m->decided_us), "promote_ms",
         span_json(m->decided_us, m->ready_us), "first_follower_ms", span_json(m->decided_us, m->follower_us));
-    json_t *out = json_pack("{s:o,s:s?,s:b,s:o,s:o}", "outage_ms", json_number_or_null(m->outage_ms),
-                            "observer", m->outage_ms < 0 ? NULL : m->observer, "nothing_lost_proven",
-                            m->proven, "gap_bytes", json_number_or_null(m->gap_bytes), "phases", phases);
+    json_t *out = json_pack(
+        "{s:o,s:s?,s:b,s:o,s:o}", "outage_ms", json_number_or_null(m->outage_ms),
+        "observer", m->outage_ms < 0 ? NULL : m->observer, "nothing_lost_proven", m->proven, "gap_bytes",
+        json_number_or_null(m->gap_bytes), "phases", phases);
     loss_report_copy(out, w->answer);
     return out;
 }

@@ -89,8 +89,7 @@ static json_t *stories(const json_t *events)
     struct story s = {.items = json_array()};
     size_t i;
     json_t *one;
-    json_array_foreach((json_t *)events, i, one)
-        tell(&s, one);
+    json_array_foreach((json_t *)events, i, one) tell(&s, one);
     end(&s, "considered", NULL);
     return s.items;
 }
@@ -114,7 +113,8 @@ static void print(struct inspect *x, const char *self, const char *since, const 
     output_tone(&x->out, TONE_STRONG, 2,
                 "%zu failover%s considered but not carried out %s, according to the journal of %s", n,
                 n == 1 ? " was" : "s were", since, self);
-    json_array_foreach((json_t *)items, i, one) {
+    json_array_foreach((json_t *)items, i, one)
+    {
         output_blank(&x->out);
         output_tone(&x->out, TONE_STRONG, 2, "  %s · term %lld · %s", FIELD_TEXT(one, at),
                     FIELD_NUMBER(one, term, 0), outcome_text(FIELD_TEXT(one, outcome)));
@@ -174,8 +174,8 @@ int command_why_not(struct inspect *x)
     json_auto_t *now = reason != NULL ? json_string(reason) : json_null();
     json_auto_t *items = stories(FIELD(answer, events));
     const char *self = *FIELD_TEXT(answer, self) == '\0' ? "the member queried" : FIELD_TEXT(answer, self);
-    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:O,s:O}", "cluster", FIELD_TEXT(answer, cluster), "self",
-                                   self, "since", since, "considered", items, "now", now));
+    output_json(&x->out, json_pack("{s:s,s:s,s:s,s:O,s:O}", "cluster", FIELD_TEXT(answer, cluster), "self", self,
+                                   "since", since, "considered", items, "now", now));
     print(x, self, text(units_ms(since, 0) > 0 ? "in the last %s" : "since %s", since), items);
     if (json_is_string(now)) {
         output_blank(&x->out);

@@ -135,7 +135,9 @@ static bool take_choice(struct plan *p, int option, const char *value, const cha
     case INIT_DURABILITY: p->durability = (enum durability)choice; break;
     case INIT_SITES: p->commit_sites = choice == 1 ? 2 : 0; break;
     case INIT_BOOTSTRAP: p->bootstrap = (enum config_bootstrap)choice; break;
-    case INIT_RULE: p->rule_given = choice > 0; p->rule = choice == 2 ? RULE_SITES : RULE_MAJORITY;
+    case INIT_RULE:
+        p->rule_given = choice > 0;
+        p->rule = choice == 2 ? RULE_SITES : RULE_MAJORITY;
     }
     return true;
 }
@@ -232,20 +234,20 @@ static void print_json(struct inspect *x, const struct init *in, const struct ma
         json_t *replication = json_array();
         for (int a = 0; a < m->n_pg; a++)
             json_array_append_new(replication, json_string(address_text(&m->pg[a])));
-        json_array_append_new(
-            members, json_pack("{s:i,s:s,s:s,s:s,s:s,s:b,s:o,s:s?,s:o}", "id", m->member.id, "name",
-                               m->member.name, "role", cluster_role_name(m->member.role), "site",
-                               m->member.site, "folder", text("%s/%s", p->out, m->member.name), "votes",
-                               p->members[i].votes, "addresses", addresses, "postgres",
-                               m->n_pg ? address_text(&m->app) : NULL, "replication_addresses", replication));
+        json_array_append_new(members,
+                              json_pack("{s:i,s:s,s:s,s:s,s:s,s:b,s:o,s:s?,s:o}", "id", m->member.id, "name",
+                                        m->member.name, "role", cluster_role_name(m->member.role), "site",
+                                        m->member.site, "folder", text("%s/%s", p->out, m->member.name),
+                                        "votes", p->members[i].votes, "addresses", addresses, "postgres",
+                                        m->n_pg ? address_text(&m->app) : NULL, "replication_addresses", replication));
     }
     for (int i = 0; i < p->n_notices; i++)
         json_array_append_new(
             notices, json_pack("{s:s,s:s}", "message", p->notices[i].fact, "hint", p->notices[i].hint));
     output_json(&x->out,
-                json_pack("{s:s,s:s,s:s,s:s,s:s,s:i,s:s,s:i,s:s,s:i,s:b,s:b,s:o,s:o,s:b,s:s*,s:o*}",
-                          "cluster", c->name, "cluster_id", text_hex(c->id.b, sizeof c->id.b), "folder",
-                          p->out, "operator", p->operator_name, "durability", durability_words[p->durability],
+                json_pack("{s:s,s:s,s:s,s:s,s:s,s:i,s:s,s:i,s:s,s:i,s:b,s:b,s:o,s:o,s:b,s:s*,s:o*}", "cluster",
+                          c->name, "cluster_id", text_hex(c->id.b, sizeof c->id.b), "folder", p->out,
+                          "operator", p->operator_name, "durability", durability_words[p->durability],
                           "commit_sites", p->commit_sites == 2 ? 2 : 1, "rule",
                           c->first.voters.rule == RULE_SITES ? "sites" : "majority", "voters",
                           c->first.voters.n, "primary", p->primary, "lease_ms_max", (int)p->lease_ms_max,
@@ -260,8 +262,7 @@ static void tell_next(struct output *out, const struct plan *p)
 {
     static char paths[MEMBERS_MAX][FILE_PATH_SIZE];
     struct next_folder folders[MEMBERS_MAX];
-    int n = 0,
-        last = p->bootstrap == CONFIG_BOOTSTRAP_ADOPT ? (int)(plan_find(p, p->primary) - p->members) : -1;
+    int n = 0, last = p->bootstrap == CONFIG_BOOTSTRAP_ADOPT ? (int)(plan_find(p, p->primary) - p->members) : -1;
     for (int i = 0; i <= p->n_members; i++) {
         int member = i < p->n_members ? i : last;
         if (member < 0 || (i < p->n_members && i == last))
@@ -286,17 +287,14 @@ static void print_settings(struct output *out, const char *text, const char *nam
 
 static void tell_settings(struct output *out, const struct init *in)
 {
-    output_text(out, 2,
-                "When the cluster is running, admit applications with \"pgmesh hba add RULE\", and change "
-                "PostgreSQL parameters with \"pgmesh set NAME=VALUE\". Both apply to all servers.");
+    output_text(out, 2, "When the cluster is running, admit applications with \"pgmesh hba add RULE\", and change "
+                        "PostgreSQL parameters with \"pgmesh set NAME=VALUE\". Both apply to all servers.");
     if (in->sets_parameter)
-        output_text(out, 2,
-                    "The parameters from --set pg.NAME are in each server's node.conf, where they override "
-                    "\"pgmesh set\".");
+        output_text(out, 2, "The parameters from --set pg.NAME are in each server's node.conf, where they override "
+                            "\"pgmesh set\".");
     if (in->sets_rule)
-        output_text(out, 2,
-                    "The rules from --set pg_hba are in each server's node.conf, where \"pgmesh hba\" cannot "
-                    "change them.");
+        output_text(out, 2, "The rules from --set pg_hba are in each server's node.conf, where \"pgmesh hba\" cannot "
+                            "change them.");
 }
 
 static void print_text(struct inspect *x, const struct init *in, const struct made *made)
@@ -344,8 +342,8 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
                 p->out, made->passphrase ? " and its passphrase" : "");
     output_text(&x->out, 2,
                 "Commands are signed with the key in \"%s/operator\"%s. The file pgmesh.conf in that "
-                "directory configures the pgmesh command.",
-                p->out, made->operator_passphrase ? ", encrypted with the same passphrase" : "");
+                "directory configures the pgmesh command.", p->out,
+                made->operator_passphrase ? ", encrypted with the same passphrase" : "");
 }
 
 /* ---- the passphrase ---------------------------------------------------------------------------------- */
@@ -356,7 +354,8 @@ static int ask_passphrase(struct inspect *x, const struct init *in, struct passp
     struct problem problem = {0};
     if (in->passphrase_file == NULL && !secret_has_terminal())
         return output_fail(
-            &x->out, EXIT_USAGE, "a passphrase for the root key is required, but no terminal is available",
+            &x->out, EXIT_USAGE,
+            "a passphrase for the root key is required, but no terminal is available",
             "Anyone who has the root key can act as any member of the cluster.",
             "Put the passphrase in a file with mode 0600, and use --passphrase-file FILE. If file "
             "permissions are protection enough, use --open-root-key.");
@@ -381,8 +380,7 @@ static int make(struct inspect *x, struct init *in)
     made.complete = p->has_pods ? chart_values_create : NULL;
     if (code == EXIT_OK && init_settings_are_given()) {
         made.complete = init_settings_write;
-        code =
-            init_settings_sign(&made, &problem) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &problem);
+        code = init_settings_sign(&made, &problem) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &problem);
     }
     if (code == EXIT_OK && starts_pods && !init_kubernetes_check(&problem))
         code = output_problem(&x->out, EXIT_REFUSED, &problem);
@@ -429,8 +427,7 @@ static int start_again(struct inspect *x, struct init *in, const struct cluster 
             &x->out, EXIT_REFUSED,
             text("directory \"%s\" already contains cluster %s, with different members", p->out, c->name),
             NULL,
-            text("To start that cluster, run pgmesh init --start --out %s. To discard it, see " START_OVER
-                 ".",
+            text("To start that cluster, run pgmesh init --start --out %s. To discard it, see " START_OVER ".",
                  next_steps_quote(p->out)));
     return init_start_again(x, c, p->out, &in->door);
 }
@@ -439,9 +436,8 @@ static bool take_server(struct init *in, struct problem *err)
 {
     if (!in->has_durability && adopt_patroni_is_strict(in->adoption.from.data)) {
         in->plan.durability = DURABILITY_STRICT;
-        adopt_add_note(&in->adoption,
-                       "Patroni has synchronous_mode_strict, so the durability is strict, and commits "
-                       "wait until a standby has joined. Use --durability to choose another.");
+        adopt_add_note(&in->adoption, "Patroni has synchronous_mode_strict, so the durability is strict, and commits "
+                                      "wait until a standby has joined. Use --durability to choose another.");
     }
     return adopt_take(&in->adoption, &in->plan, err);
 }
@@ -515,8 +511,7 @@ int command_init(struct inspect *x)
     if (in.start && plan->no_vote_file)
         return usage(x, "--start cannot be used with --no-vote-file", NULL);
     if (in.start && x->out.json)
-        return usage(x, "--start cannot be used with --output json",
-                     "Omit --start to create the directories and get the result as JSON.");
+        return usage(x, "--start cannot be used with --output json", "Omit --start to create the directories and get the result as JSON.");
     snprintf(out, sizeof out, "%s", plan->out);
     for (size_t n = strlen(out); n > 1 && out[n - 1] == '/'; n--)
         out[n - 1] = '\0';

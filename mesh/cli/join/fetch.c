@@ -26,9 +26,10 @@ static int judge(const struct run *r, const char *url, struct problem *err)
         problem_fact(err, "could not connect to %s", url);
         if (r->errors.n > 0)
             problem_detail(err, "%.*s", (int)strcspn(r->errors.at, "\n"), r->errors.at);
-        problem_hint(err,
-                     "pgmesh-http must be running on the host of the member that stores the invitation, and "
-                     "must listen on an address that this host can reach (http_listen).");
+        problem_hint(
+            err,
+            "pgmesh-http must be running on the host of the member that stores the invitation, and "
+            "must listen on an address that this host can reach (http_listen).");
         return 0;
     }
     *last = '\0';

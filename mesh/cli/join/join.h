@@ -6,9 +6,9 @@
 
 struct join {
     const char *from, *token_file, *ca_file;
-    const char *out;    /* NULL: the member's name, here */
+    const char *out; /* NULL: the member's name, here */
     const char *member; /* NULL: the one at an address of this host */
-    bool start;         /* install the member on this host, start it, and keep no copy of its folder */
+    bool start;      /* install the member on this host, start it, and keep no copy of its folder */
 };
 int join_by_token(struct inspect *x, const struct join *j);
 /* TOKEN@ADDRESS, as "pgmesh init --start" has printed it (join_server.h); the token in it is made unreadable. */

@@ -97,8 +97,8 @@ static int refused(struct joining *g, int status, const json_t *answer)
                            text("unexpected response from %s: HTTP status %d", g->j->from, status), NULL,
                            "Check that this is the address of pgmesh-http, and that it runs the same "
                            "version as this command.");
-    return output_fail(&g->x->out, status == 503 ? EXIT_NO_CONTACT : EXIT_REFUSED, FIELD_TEXT(error, message),
-                       *detail ? detail : NULL, *hint ? hint : NULL);
+    return output_fail(&g->x->out, status == 503 ? EXIT_NO_CONTACT : EXIT_REFUSED,
+                       FIELD_TEXT(error, message), *detail ? detail : NULL, *hint ? hint : NULL);
 }
 
 /* The closed folder, opened. */
@@ -207,9 +207,10 @@ int join_by_token(struct inspect *x, const struct join *j)
     g = (struct joining){.x = x, .j = j};
     if ((strncmp(j->from, "http://", 7) != 0 && strncmp(j->from, "https://", 8) != 0) ||
         strlen(j->from) > URL_MAX || strcspn(j->from, " \t\r\n") != strlen(j->from))
-        return usage(x, text("invalid URL \"%.100s\"", j->from),
-                     "Specify the URL of pgmesh-http on the member that holds the invitation, such as --from "
-                     "http://10.0.1.1:8008");
+        return usage(
+            x, text("invalid URL \"%.100s\"", j->from),
+            "Specify the URL of pgmesh-http on the member that holds the invitation, such as --from "
+            "http://10.0.1.1:8008");
     if (j->out != NULL && !make_target_free(j->out, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
     keys_begin();
@@ -238,10 +239,12 @@ static int choose_member(struct joining *g, const json_t *answer)
     struct text list = {names, sizeof names, 0};
     size_t i, a;
     json_t *one, *address;
-    json_array_foreach(FIELD(answer, waiting), i, one) {
+    json_array_foreach(FIELD(answer, waiting), i, one)
+    {
         const char *name = FIELD_TEXT(one, name);
         text_put(&list, "%s%s", list.used ? ", " : "", name);
-        json_array_foreach(FIELD(one, addresses), a, address) {
+        json_array_foreach(FIELD(one, addresses), a, address)
+        {
             if (g->j->member == NULL && json_is_string(address) && g->member[0] == '\0' &&
                 listen_check_is_assigned(json_string_value(address)))
                 snprintf(g->member, sizeof g->member, "%.31s", name);
@@ -314,15 +317,14 @@ static int join_at_door(struct joining *g, const struct address *at)
         output_notice(
             &g->x->out,
             text("could not confirm receipt of \"%s\" to the host that printed the token", g->out),
-            text(
-                "If that host shows that %s has received its directory, run pgmesh-member add %s --start. Otherwise "
-                "remove the directory and join again.",
-                g->member, g->out));
+            text("If that host shows that %s has received its directory, run pgmesh-member add %s --start. Otherwise "
+                 "remove the directory and join again.",
+                 g->member, g->out));
     if (code != EXIT_OK)
         return code;
     print_json(g);
-    output_tone(&g->x->out, TONE_GOOD, 2, "This host is %s, %s of cluster %s (root key %.16s)", g->member,
-                g->role, g->cluster, g->root);
+    output_tone(&g->x->out, TONE_GOOD, 2, "This host is %s, %s of cluster %s (root key %.16s)", g->member, g->role,
+                g->cluster, g->root);
     return start(g);
 }
 

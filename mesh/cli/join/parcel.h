@@ -13,8 +13,7 @@
 /* The folder, heap, *n bytes; NULL and a problem: a file is missing, or all of them together are too large. */
 uint8_t *parcel_pack(const char *folder, size_t *n, struct problem *err);
 /* The same, closed by the token, in base64, to be freed.  `hash` is set to that of the closed bytes. */
-char *parcel_seal(const char *folder, const struct invite_token *token, uint8_t hash[static HASH_SIZE],
-                  struct problem *err);
+char *parcel_seal(const char *folder, const struct invite_token *token, uint8_t hash[static HASH_SIZE], struct problem *err);
 /* Into an empty folder, each file synced. */
 bool parcel_unpack(const char *folder, const uint8_t *bytes, size_t n, struct problem *err);
 

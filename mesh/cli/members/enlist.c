@@ -41,14 +41,12 @@ static int check_new(struct order *o, const struct plan_member *m, member_id rep
         return output_fail(
             &o->x->out, EXIT_REFUSED, text("a member named \"%s\" already exists", m->name),
             k->member.revoked ? "The name belongs to a revoked key, and cannot be reused until \"pgmesh root "
-                                "compact\" is run."
-                              : NULL,
+                                "compact\" is run." : NULL,
             pods_find_namespace(&o->cluster, (char[PODS_NAMESPACE_SIZE]){0}) ? "Choose another name."
             : !role_is_person(k->member.role)
-                ? text(
-                      "To give its name to a new host, run \"pgmesh member replace %s\". Otherwise choose another "
-                      "name.",
-                      m->name)
+                ? text("To give its name to a new host, run \"pgmesh member replace %s\". Otherwise choose another "
+                       "name.",
+                       m->name)
             : k->member.revoked ? "Choose another name, or run \"pgmesh root compact\"."
                                 : "Choose another name.");
     snprintf(at.member.name, sizeof at.member.name, "%s", m->name);
@@ -155,8 +153,7 @@ static char *read_pass(const struct enlist *e, enum role role, size_t *n, struct
 {
     if (e->like.folder != NULL)
         return inherit_read_pass(&e->like, role, n, err);
-    problem_fact(err, "a member with role %s needs the passwords of pgmesh's roles in PostgreSQL",
-                 cluster_role_name(role));
+    problem_fact(err, "a member with role %s needs the passwords of pgmesh's roles in PostgreSQL", cluster_role_name(role));
     problem_hint(err, "Specify the member directory of an existing database server with --like DIR. The "
                       "passwords are copied from its file pg.pass.");
     return NULL;
@@ -201,8 +198,8 @@ static void tell_secrets(struct output *out, const struct enlist *e)
 }
 
 /* The member's line, after the revocation of the one that it replaces.  The members take both or neither. */
-static void sign_lines(char lines[static 2 * ROSTER_LINE_SIZE], const struct order *o,
-                       const struct cluster_member *m, member_id replaces, const struct key *root)
+static void sign_lines(char lines[static 2 * ROSTER_LINE_SIZE], const struct order *o, const struct cluster_member *m,
+                       member_id replaces, const struct key *root)
 {
     const struct cluster_member *old = cluster_member(&o->cluster, replaces);
     size_t n = 0;
@@ -268,8 +265,7 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
         m->role == ROLE_DATABASE)
         code = give_place(o, e, newcomer->member.id, m->name);
     if (rootkey_was_refused(o, code) && cluster_member(&o->cluster, newcomer->member.id) == NULL)
-        make_remove(
-            e->plan.out); /* Its key belongs to nobody, and would be in the way of the next attempt. */
+        make_remove(e->plan.out); /* Its key belongs to nobody, and would be in the way of the next attempt. */
     if (code == EXIT_OK && e->replaces != MEMBER_NONE)
         revocation_name_secrets(o, text("the old %s", m->name), m->role);
     if (code != EXIT_OK)
@@ -313,8 +309,9 @@ static int hand_over(struct order *o, struct enlist *e)
         return EXIT_OK;
     }
     bool open = is_here ? join_server_open(&door, &at, &err)
-                        : problem_fact(&err, "cannot offer a join token, because no member of the "
-                                             "cluster is on this host");
+                                             : problem_fact(&err,
+                                                     "cannot offer a join token, because no member of the "
+                                                     "cluster is on this host");
     if (!open)
         output_problem(out, EXIT_REFUSED, &err);
     if (open) {
@@ -328,9 +325,8 @@ static int hand_over(struct order *o, struct enlist *e)
         join_server_close(&door);
     }
     if (!open) { /* by hand, then */
-        output_text(out, 2,
-                    "To continue with a new token, run the same command again. Alternatively, "
-                    "install the member by hand:");
+        output_text(out, 2, "To continue with a new token, run the same command again. Alternatively, "
+                            "install the member by hand:");
         tell_next(o, e, false);
         return EXIT_REFUSED;
     }
@@ -347,8 +343,7 @@ static const struct cluster_member *find_begun(const struct order *o, const stru
         !address_equal(&known->mesh[0], &m->mesh[0]))
         return NULL;
     /* The directory of a member from "init" has a vote file that says the cluster is new. */
-    bool waits = known - o->cluster.members >= o->cluster.n_first &&
-                 access(text("%s/member.key", e->plan.out), F_OK) == 0;
+    bool waits = known - o->cluster.members >= o->cluster.n_first && access(text("%s/member.key", e->plan.out), F_OK) == 0;
     return waits || (seen != NULL && seen->heard) ? known : NULL;
 }
 
@@ -387,15 +382,13 @@ static int bring_in(struct order *o, struct enlist *e, const struct cluster_memb
 static bool plan_witness_log(const struct order *o, struct plan *p, struct problem *err)
 {
     struct plan_member *m = &p->members[0];
-    long long bytes =
-        FIELD_NUMBER(o->view.json, keep_wal_bytes, FIELD_NUMBER(o->view.log.json, size_bytes, 0));
+    long long bytes = FIELD_NUMBER(o->view.json, keep_wal_bytes, FIELD_NUMBER(o->view.log.json, size_bytes, 0));
 
     if (m->role != ROLE_WITNESS || bytes <= 0 || plan_value(p, m, "keep_wal") != NULL)
         return true;
 
-    output_text(&o->x->out, 2,
-                "%s will keep up to %s of WAL, and needs TCP port %u open to the database servers.", m->name,
-                text_bytes(bytes), wal_log_port(m->mesh[0].port));
+    output_text(&o->x->out, 2, "%s will keep up to %s of WAL, and needs TCP port %u open to the database servers.",
+                m->name, text_bytes(bytes), wal_log_port(m->mesh[0].port));
     return plan_put_value(m, "keep_wal", text("%lldMB", bytes >> 20), err);
 }
 
@@ -432,9 +425,8 @@ int enlist_member(struct order *o, struct enlist *e)
     struct problem err = {0};
     struct inspect *x = o->x;
     if (e->plan.out == NULL)
-        return usage(x, "no output directory was specified",
-                     "Specify where to create the new member's directory with "
-                     "--out DIR.");
+        return usage(x, "no output directory was specified", "Specify where to create the new member's directory with "
+                                              "--out DIR.");
     e->plan.cluster = "";
     if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&x->out, EXIT_USAGE, &err);

@@ -111,9 +111,8 @@ void invitation_tell(struct order *o, struct invitation *v)
                                    until, "id", text_hex(v->ticket.id, HASH_SIZE), "token",
                                    v->token_file ? NULL : token));
     } else {
-        output_text(out, 2,
-                    "%s is a member of cluster %s; its host can download the member directory from "
-                    "%s once, until %s",
+        output_text(out, 2, "%s is a member of cluster %s; its host can download the member directory from "
+                            "%s once, until %s",
                     v->ticket.name, o->cluster.name, v->keeper, until);
         output_blank(out);
         if (v->token_file != NULL)
@@ -145,7 +144,8 @@ static void print_list(struct inspect *x, const json_t *answer)
     size_t i;
     json_t *one;
     struct table t = table_open(columns, 6);
-    json_array_foreach(FIELD(answer, invitations), i, one) {
+    json_array_foreach(FIELD(answer, invitations), i, one)
+    {
         long long reused = FIELD_NUMBER(one, reused, 0);
         table_cell(&t, TONE_STRONG, "%s", FIELD_TEXT(one, name));
         table_cell(&t, TONE_PLAIN, "%s", FIELD_TEXT(one, state));

@@ -7,17 +7,7 @@
 #include "mesh/cli/members/rekey.h"
 #include "mesh/io/util/file.h"
 
-enum {
-    JOIN_KEY,
-    JOIN_REQUEST,
-    JOIN_FOLDER,
-    JOIN_FROM,
-    JOIN_TOKEN_FILE,
-    JOIN_CA_FILE,
-    JOIN_OUT,
-    JOIN_START,
-    JOIN_MEMBER
-};
+enum { JOIN_KEY, JOIN_REQUEST, JOIN_FOLDER, JOIN_FROM, JOIN_TOKEN_FILE, JOIN_CA_FILE, JOIN_OUT, JOIN_START, JOIN_MEMBER };
 const struct option_row options_join[] = {
     [JOIN_KEY] = {"key", "FILE",
                   "key file of the new member; --request creates it, and --folder installs it"},

@@ -103,9 +103,8 @@ int command_durability(struct inspect *x)
     if (level >= 0)
         return change_durability(x, levels[level], deeds[level]);
     if (n > 0 && strcmp(word[0], "sites") == 0)
-        return usage(x, "the number of sites must be 1 or 2",
-                     "Use \"pgmesh durability sites 1\" or "
-                     "\"pgmesh durability sites 2\".");
+        return usage(x, "the number of sites must be 1 or 2", "Use \"pgmesh durability sites 1\" or "
+                                                              "\"pgmesh durability sites 2\".");
     return usage(
         x, n == 1 ? text("invalid durability \"%s\"", word[0]) : "exactly one durability mode is required",
         "Specify async, sync, strict, near, any or \"sites 1|2\".");
@@ -272,8 +271,7 @@ static int deploy_pod(struct order *o, struct enlist *e)
     if (!chart_values_update(e->kubernetes, &o->cluster, &o->roster, &o->view, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     output_text(&o->x->out, 2, "%s is a member of cluster %s; %s", name, o->cluster.name,
-                e->chart != NULL ? "running helm upgrade"
-                                 : text("now deploy the new values in \"%s\"", e->kubernetes));
+                e->chart != NULL ? "running helm upgrade" : text("now deploy the new values in \"%s\"", e->kubernetes));
     fflush(o->x->out.to);
     if (e->chart == NULL || helm_upgrade(&o->cluster, e->chart, e->kubernetes))
         return EXIT_OK;
@@ -364,9 +362,8 @@ static int take_out(struct inspect *x, const char *name)
     if (m != NULL && in_record(&order, m->member.id))
         return order_execute(&order, COMMAND_MEMBER_REMOVE, "remove", m->member.id);
     if (m != NULL)
-        output_tone(&x->out, TONE_FAINT, 2,
-                    "%s is neither a voter nor a database server in the cluster "
-                    "state, so the cluster state needs no change",
+        output_tone(&x->out, TONE_FAINT, 2, "%s is neither a voter nor a database server in the cluster "
+                                            "state, so the cluster state needs no change",
                     name);
     return code;
 }
@@ -385,9 +382,8 @@ static int removal(struct inspect *x, const char *name, const struct rootkey *ro
         return code;
     if (root_key->file != NULL)
         return enlist_revoke(&order, x, name, root_key);
-    output_notice(&x->out,
-                  "the member's certificate is still valid: the member can connect, but cannot vote, "
-                  "and keeps any access to PostgreSQL",
+    output_notice(&x->out, "the member's certificate is still valid: the member can connect, but cannot vote, "
+                           "and keeps any access to PostgreSQL",
                   "To lock the member out, run the command again with --root-key FILE, which revokes the "
                   "certificate.");
     return EXIT_OK;
@@ -423,8 +419,8 @@ static bool take_days(int64_t *valid_s, const char *value, struct problem *err)
     if (*valid_s > 0 && *valid_s <= REKEY_VALID_MAX_S)
         return true;
     problem_fact(err, "--days: invalid value \"%s\"", value);
-    return problem_detail(err,
-                          "Specify a number of days from 1 to 36500, or a time with a unit, such as 12h.");
+    return problem_detail(
+        err, "Specify a number of days from 1 to 36500, or a time with a unit, such as 12h.");
 }
 
 static bool take(struct enlist *e, struct rekey *r, int option, const char *value, struct problem *err)
@@ -497,10 +493,8 @@ int command_member(struct inspect *x)
     if (args_match(x, "apply", 1))
         return apply_directory(x, &e);
     if (e.kubernetes != NULL || e.chart != NULL)
-        return usage(x,
-                     "--kubernetes works only with \"member add\", \"remove\" and \"apply\", "
-                     "and --chart only with --kubernetes",
-                     NULL);
+        return usage(x, "--kubernetes works only with \"member add\", \"remove\" and \"apply\", "
+                        "and --chart only with --kubernetes", NULL);
     if ((n == 1 || n == 2) && strcmp(word[0], "invite") == 0)
         return invite(x, &e, rekey.name);
     if (x->given[MEMBER_LIST] || x->given[MEMBER_WITHDRAW] || e.invitation.valid_s || e.invitation.token_file)

@@ -48,9 +48,8 @@ const struct option_row options_operator[] = {
     [PERSON_NEW_PASSPHRASE] = {"new-passphrase-file", "FILE",
                                "passphrase: file (mode 0600) or fd:N with the new passphrase (default: "
                                "prompt)"},
-    [PERSON_NO_TWO_PERSONS] =
-        {"no-two-persons", NULL,
-         "add: turn two-person approval off, which a second admin would otherwise turn on"},
+    [PERSON_NO_TWO_PERSONS] = {"no-two-persons", NULL,
+                               "add: turn two-person approval off, which a second admin would otherwise turn on"},
     {NULL, NULL, NULL},
 };
 
@@ -114,7 +113,8 @@ static void print_persons(struct inspect *x, const json_t *answer)
     size_t i;
     json_t *one;
     struct table t = table_open(columns, 4);
-    json_array_foreach(FIELD(answer, persons), i, one) {
+    json_array_foreach(FIELD(answer, persons), i, one)
+    {
         char when[CLOCK_TEXT_SIZE];
         long long until = FIELD_NUMBER(one, until, 0);
         table_cell(&t, TONE_STRONG, "%s", FIELD_TEXT(one, name));
@@ -170,11 +170,10 @@ static int check_person(struct order *o, const struct person *p, struct member *
                            "compact\" is run.",
                            "Choose another name, or run \"pgmesh root compact\".");
     if (known != NULL)
-        return output_fail(
-            &x->out, EXIT_REFUSED, text("the name \"%s\" is already in use", p->name), NULL,
-            role_is_person(known->member.role)
-                ? text("To extend or replace the key, run \"pgmesh operator renew %s\".", p->name)
-                : "Choose another name.");
+        return output_fail(&x->out, EXIT_REFUSED, text("the name \"%s\" is already in use", p->name), NULL,
+                           role_is_person(known->member.role)
+                               ? text("To extend or replace the key, run \"pgmesh operator renew %s\".", p->name)
+                               : "Choose another name.");
     return compaction_check_place(o, COMPACTION_FOR_OPERATOR);
 }
 
@@ -203,17 +202,16 @@ static void warn_of_two_persons(struct order *o, const struct person *p, const s
     if (after.n < CLUSTER_ENTRIES_MAX)
         after.members[after.n++] = *m;
     if (!p->no_two_persons && !parameters_take_two(&o->cluster) && parameters_take_two(&after))
-        output_notice(
-            &o->x->out,
-            "a second admin turns on two-person approval: removing a member, changing pg_hba rules and "
-            "other dangerous commands will then need both admins",
-            "To decline this, use --no-two-persons. To undo it later, run \"pgmesh operator two-persons "
-            "off --root-key FILE\".");
+        output_notice(&o->x->out,
+                      "a second admin turns on two-person approval: removing a member, changing pg_hba rules and "
+                      "other dangerous commands will then need both admins",
+                      "To decline this, use --no-two-persons. To undo it later, run \"pgmesh operator two-persons "
+                      "off --root-key FILE\".");
 }
 
 /* The setting comes first, so that approval is not required even for a moment. */
-static void sign_person(char lines[static 2 * ROSTER_LINE_SIZE], const struct order *o,
-                        const struct person *p, const struct cluster_member *m, const struct key *root)
+static void sign_person(char lines[static 2 * ROSTER_LINE_SIZE], const struct order *o, const struct person *p,
+                        const struct cluster_member *m, const struct key *root)
 {
     size_t n = 0;
     if (p->no_two_persons) {
@@ -232,8 +230,7 @@ static int add(struct inspect *x, const struct person *p)
     int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
-    if ((code = check_person(&order, p, &m.member)) == EXIT_OK &&
-        (code = person_read_options(&order, p, &m)) == EXIT_OK) {
+    if ((code = check_person(&order, p, &m.member)) == EXIT_OK && (code = person_read_options(&order, p, &m)) == EXIT_OK) {
         warn_of_two_persons(&order, p, &m);
         code = rootkey_of(&order, &p->root, &root);
     }
@@ -244,8 +241,7 @@ static int add(struct inspect *x, const struct person *p)
         sign_person(line, &order, p, &m, &root);
         if ((code = rootkey_tell_of_person(&order, line, &root)) == EXIT_OK)
             tell_added(&order, p, &m);
-        else if (p->out != NULL && rootkey_was_refused(&order, code) &&
-                 !cluster_find(&order.cluster, p->name))
+        else if (p->out != NULL && rootkey_was_refused(&order, code) && !cluster_find(&order.cluster, p->name))
             unlink(p->out);
     }
     keys_wipe(&root, sizeof root);
@@ -276,9 +272,8 @@ static void tell_parameters_of(struct order *o, const struct member *m)
             &o->x->out, text("the cluster-wide parameters that %s set remain in effect: %s", m->name, names),
             text("\"pgmesh show\" lists the values. If that key was stolen, run pgmesh unset %s", names));
     if (m->role == ROLE_ADMIN && parameters_version(&o->roster) > 1)
-        output_notice(
-            &o->x->out, text("%s may have made settings whose author is no longer recorded", m->name),
-            "If that key was stolen, check all of \"pgmesh show\", \"pgmesh hba\" and \"pgmesh backup\".");
+        output_notice(&o->x->out, text("%s may have made settings whose author is no longer recorded", m->name),
+                      "If that key was stolen, check all of \"pgmesh show\", \"pgmesh hba\" and \"pgmesh backup\".");
 }
 
 static int remove_person(struct inspect *x, const struct person *p)
@@ -401,7 +396,8 @@ int command_pending(struct inspect *x)
     if (json_array_size(FIELD(answer, pending)) + json_array_size(parameters) == 0)
         output_text(&x->out, 0, "No command is waiting for approval.");
     struct table t = table_open(columns, 5);
-    json_array_foreach(FIELD(answer, pending), i, one) {
+    json_array_foreach(FIELD(answer, pending), i, one)
+    {
         table_cell(&t, TONE_STRONG, "%s", FIELD_TEXT(one, number));
         table_cell(&t, TONE_PLAIN, "%s", FIELD_TEXT(one, by));
         table_cell(&t, TONE_PLAIN, "%s %s%s", FIELD_TEXT(one, command), FIELD_TEXT(one, target),
@@ -409,7 +405,8 @@ int command_pending(struct inspect *x)
         table_cell(&t, TONE_PLAIN, "%lld s", FIELD_NUMBER(one, left_s, 0));
         table_cell(&t, TONE_FAINT, "%s", FIELD_TEXT(one, why));
     }
-    json_array_foreach(parameters, i, one) {
+    json_array_foreach(parameters, i, one)
+    {
         table_cell(&t, TONE_STRONG, "%s", FIELD_TEXT(one, number));
         table_cell(&t, TONE_PLAIN, "%s", FIELD_TEXT(one, by));
         table_cell(&t, TONE_PLAIN, "%s",
@@ -431,7 +428,8 @@ static bool find_order(const json_t *answer, const char *number, struct command 
     const char *hex = NULL;
     size_t i;
     json_t *one;
-    json_array_foreach(FIELD(answer, pending), i, one) {
+    json_array_foreach(FIELD(answer, pending), i, one)
+    {
         if (strncmp(FIELD_TEXT(one, number), number, strlen(number)) != 0)
             continue;
         if (hex != NULL)
@@ -450,14 +448,13 @@ static int check_order(struct order *o, const struct command *m)
     if (who == NULL || !right_reaches(who->member.role, right_role(m)) ||
         !sign_holds(m->signature, who->member.key, bytes, command_bytes(bytes, &o->cluster.id, m)))
         return output_fail(
-            &o->x->out, EXIT_REFUSED,
-            "cannot approve the command: the signature of the operator who "
-            "submitted it is invalid",
+            &o->x->out, EXIT_REFUSED, "cannot approve the command: the signature of the operator who "
+                                      "submitted it is invalid",
             "The command was not signed by an operator who may run this command in this cluster.", NULL);
     if (m->who == o->who->member.id)
-        return output_fail(
-            &o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
-            "A different admin must approve it.", "\"pgmesh operator list\" shows each operator's role.");
+        return output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
+                           "A different admin must approve it.",
+                           "\"pgmesh operator list\" shows each operator's role.");
     if (!right_reaches(o->who->member.role, right_role(m)))
         return output_fail(
             &o->x->out, EXIT_PERMISSION,

@@ -42,8 +42,8 @@ static int ask_member(struct client *c, const char *name, struct request *q)
             text("On that host, run pgmesh member rotate %s --request FILE, selecting the member with "
                  "--config or --control. Then copy the file here, and repeat this command with --sign FILE.",
                  name));
-    if (code == EXIT_OK && (!json_hex(answer, KEY(key), q->key, KEY_SIZE) ||
-                            !json_hex(answer, KEY(proof), q->proof, SIGNATURE_SIZE)))
+    if (code == EXIT_OK &&
+        (!json_hex(answer, KEY(key), q->key, KEY_SIZE) || !json_hex(answer, KEY(proof), q->proof, SIGNATURE_SIZE)))
         code = output_fail(&c->x->out, EXIT_REFUSED, "the member's reply is invalid", NULL,
                            "Check that the member runs the same pgmesh version as this command.");
     snprintf(q->name, sizeof q->name, "%s", name);
@@ -137,10 +137,9 @@ static int write_request(struct inspect *x, const struct rekey *r)
                                    text_hex(q.key, KEY_SIZE), "request", r->request));
     output_text(&x->out, 2, "%s has created its new key; the signing request is in \"%s\" and is not secret",
                 r->name, r->request);
-    output_text(&x->out, 2,
-                "Copy the request to the host with the root key, and run there: pgmesh member "
-                "rotate %s --sign %s --root-key "
-                "FILE",
+    output_text(&x->out, 2, "Copy the request to the host with the root key, and run there: pgmesh member "
+                            "rotate %s --sign %s --root-key "
+                            "FILE",
                 r->name, r->request);
     return EXIT_OK;
 }

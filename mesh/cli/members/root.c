@@ -120,8 +120,7 @@ static void tell(struct root *r, const struct order *o)
                                r->new, "version", (json_int_t)o->roster.version, "members", members));
     output_tone(out, TONE_GOOD, 2,
                 "cluster %s has a new root key, in \"%s\"; these entries were signed again with the new "
-                "key:",
-                o->cluster.name, r->new);
+                "key:", o->cluster.name, r->new);
     for (int i = 0; i < o->cluster.n; i++) {
         const struct member *m = &o->cluster.members[i].member;
         output_text(out, 6, "    %s, %s in %s%s", m->name, cluster_role_name(m->role), m->site,
@@ -171,10 +170,7 @@ static int rotate(struct root *r)
         return usage(r->x, "no file was specified for the new key", "Specify one with --new FILE.");
     int code = order_open(&order, r->x);
     if (code == EXIT_OK && *FIELD_TEXT(order.status, system_id) != '\0' && !view_quorum(&order.view))
-        return output_fail(&r->x->out, EXIT_NO_PRIMARY,
-                           "cannot rotate the root key: this member cannot reach a quorum of the voters",
-                           "The new key would undo any revocation that this member has missed.",
-                           "Run the command on another member, or start the missing voters.");
+        return output_fail(&r->x->out, EXIT_NO_PRIMARY, "cannot rotate the root key: this member cannot reach a quorum of the voters", "The new key would undo any revocation that this member has missed.", "Run the command on another member, or start the missing voters.");
     if (code != EXIT_OK || (code = rootkey_of(&order, &r->present, &present)) != EXIT_OK)
         return code;
     if ((code = compaction_make_room(&order, &present, COMPACTION_FOR_ROOT)) == EXIT_OK)

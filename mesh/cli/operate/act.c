@@ -29,8 +29,7 @@ enum { FAILOVER_TO, FAILOVER_REGION, FAILOVER_LOSS, FAILOVER_CLUSTER, FAILOVER_T
 const struct option_row options_failover[] = {
     [FAILOVER_TO] = {"to", "MEMBER", "database server to promote"},
     [FAILOVER_REGION] = {"region", "NAME", "promote the standby in this region that has the most WAL"},
-    [FAILOVER_LOSS] = {"allow-data-loss", NULL,
-                       "promote the server even if it may lack acknowledged commits"},
+    [FAILOVER_LOSS] = {"allow-data-loss", NULL, "promote the server even if it may lack acknowledged commits"},
     [FAILOVER_CLUSTER] = {"cluster", "NAME", "with --allow-data-loss: the cluster name, as confirmation"},
     [FAILOVER_TERM] = {"term", "N", "with --allow-data-loss: the current term, as confirmation"},
     {NULL, NULL, NULL},
@@ -71,11 +70,10 @@ static int check_state_disk(struct order *o)
     const struct view_member *m = view_find(&o->view, o->view.primary);
     if (m == NULL || !(m->findings & PREFLIGHT_STATE_DISK) || FIELD_NUMBER(m->json, disk_ms, 0) < STALLED_MS)
         return EXIT_OK;
-    return output_fail(
-        &o->x->out, EXIT_REFUSED, text("cannot switch over from %s", m->name),
-        "Its state disk is stalled, or too slow to store the change.",
-        "With --force, a switchover that takes too long becomes a failover. In async mode, stop the "
-        "primary's service instead.");
+    return output_fail(&o->x->out, EXIT_REFUSED, text("cannot switch over from %s", m->name),
+                       "Its state disk is stalled, or too slow to store the change.",
+                       "With --force, a switchover that takes too long becomes a failover. In async mode, stop the "
+                       "primary's service instead.");
 }
 
 /* A script is told of the successor's defects, and a person is asked too. */
@@ -85,10 +83,9 @@ static bool accept_defects(struct order *o, const struct view_member *target, bo
     bool has_defects = restart_notice_defects(o->x, &o->view, target, noticed);
     bool blocks = target != NULL && view_would_wait(&o->view, view_up(&o->view), target);
     if (blocks)
-        output_notice(
-            &o->x->out, text("commits will be blocked once %s is the primary", target->name),
-            "Too few of the other servers can be synchronous standbys for strict mode. Start them, and "
-            "check their sites and their \"confirms\" option.");
+        output_notice(&o->x->out, text("commits will be blocked once %s is the primary", target->name),
+                      "Too few of the other servers can be synchronous standbys for strict mode. Start them, and "
+                      "check their sites and their \"confirms\" option.");
     bool asks = (has_defects || blocks) && !yes && isatty(STDIN_FILENO) && !o->x->out.json;
     return !asks || restart_agreed(o->x, text("Switch over to %s anyway?", target->name));
 }
@@ -98,9 +95,8 @@ static void notice_long_transactions(struct order *o)
     const struct view_member *primary = view_find(&o->view, o->view.primary);
     const char *which = primary == NULL ? "" : FIELD_TEXT(primary->json, long_transactions);
     if (*which != '\0')
-        output_notice(
-            &o->x->out, text("long transactions are running on %s: %s", primary->name, which),
-            "The switchover waits at most two seconds for running transactions, and then aborts them.");
+        output_notice(&o->x->out, text("long transactions are running on %s: %s", primary->name, which),
+                      "The switchover waits at most two seconds for running transactions, and then aborts them.");
 }
 
 static void notice_relays(struct order *o)
@@ -121,11 +117,10 @@ static const char *propose_target(struct order *o, bool yes, int *code)
     struct view_estimate e;
     view_choose_successor(&o->view, &e);
     if (e.who == NULL) {
-        *code = output_fail(
-            &o->x->out, *o->view.primary == '\0' ? EXIT_NO_PRIMARY : EXIT_REFUSED,
-            o->view.paused ? "cannot switch over now" : "there is no standby to switch over to",
-            e.blocked[0] ? text("%s.", e.blocked) : NULL,
-            o->view.paused ? "Run \"pgmesh resume\" first." : "Run \"pgmesh ready\" for details.");
+        *code = output_fail(&o->x->out, *o->view.primary == '\0' ? EXIT_NO_PRIMARY : EXIT_REFUSED,
+                            o->view.paused ? "cannot switch over now" : "there is no standby to switch over to",
+                            e.blocked[0] ? text("%s.", e.blocked) : NULL,
+                            o->view.paused ? "Run \"pgmesh resume\" first." : "Run \"pgmesh ready\" for details.");
         return NULL;
     }
     snprintf(to, sizeof to, "%s", e.who->name);
@@ -133,10 +128,9 @@ static const char *propose_target(struct order *o, bool yes, int *code)
     if (yes || restart_agreed(o->x, text("Switch over from %s to %s?", o->view.primary, to)))
         return to;
     *code = isatty(STDIN_FILENO) && !o->x->out.json
-                ? output_fail(&o->x->out, EXIT_REFUSED,
-                              "the switchover was not confirmed, so nothing was "
-                              "changed",
-                              NULL, "To switch over to a different standby, specify it with --to MEMBER.")
+                ? output_fail(&o->x->out, EXIT_REFUSED, "the switchover was not confirmed, so nothing was "
+                                                        "changed", NULL,
+                              "To switch over to a different standby, specify it with --to MEMBER.")
                 : usage(o->x, "no target was specified",
                         text("Specify the standby with --to MEMBER, or use --yes to switch over to the "
                              "best candidate, %s.",
@@ -148,9 +142,8 @@ static int check_old_primary(struct order *o, bool only_warns)
 {
     char primary[NAME_SIZE];
     snprintf(primary, sizeof primary, "%s", o->view.primary);
-    return stop_guard_check(
-        o, &(struct stop_plan){
-               .deed = "switch over", .purpose = STOP_TO_REPLACE, .name = primary, .only_warns = only_warns});
+    return stop_guard_check(o, &(struct stop_plan){.deed = "switch over", .purpose = STOP_TO_REPLACE, .name = primary,
+                                                   .only_warns = only_warns});
 }
 
 static int switchover_at(struct inspect *x, const char *to, const char *at)
@@ -177,8 +170,8 @@ int command_switchover(struct inspect *x)
         return usage(x, "--region cannot be used with --to, --at or --cancel", NULL);
     if (cancel && (to != NULL || at != NULL))
         return usage(x, "--cancel cannot be used with other arguments",
-                     "To cancel the scheduled switchover, run \"pgmesh switchover --cancel\" without --to or "
-                     "--at.");
+                "To cancel the scheduled switchover, run \"pgmesh switchover --cancel\" without --to or "
+                "--at.");
     if (x->given[TO_WARM] != NULL && (at != NULL || cancel))
         return usage(x, "--warm cannot be used with --at or --cancel", NULL);
     bool force = x->given[TO_FORCE];
@@ -198,8 +191,7 @@ int command_switchover(struct inspect *x)
     bool is_proposed = to == NULL && region == NULL;
     bool accepts_damage = yes && to != NULL;
     if (to == NULL)
-        to =
-            region != NULL ? region_choose_target(&order, region, &code) : propose_target(&order, yes, &code);
+        to = region != NULL ? region_choose_target(&order, region, &code) : propose_target(&order, yes, &code);
     const struct cluster_member *m = to == NULL ? NULL : order_target(&order, to, true, &code);
     if (m == NULL)
         return code;
@@ -297,7 +289,8 @@ int command_pause(struct inspect *x)
     if (permanent && *reason != '\0')
         return usage(x, "--permanent and --reason cannot be used together", NULL);
     if (strcmp(reason, PAUSE_PERMANENT) == 0)
-        return usage(x, "this --reason text is reserved for --permanent", "Specify a different reason.");
+        return usage(x, "this --reason text is reserved for --permanent",
+                     "Specify a different reason.");
     if (strlen(reason) >= TEXT_SIZE)
         return usage(x, "the reason is too long",
                      text("The text has %zu bytes, and the maximum is %d.", strlen(reason), TEXT_SIZE - 1));
@@ -328,8 +321,7 @@ static bool do_commits_need(const struct view *v, const struct view_member *stan
         return false;
 
     uint32_t others = view_up(v) & ~(1U << (standby - v->members));
-    return FIELD_IS(v->log.json, last_base, standby->name) ||
-           view_would_wait(v, others, view_find(v, v->primary));
+    return FIELD_IS(v->log.json, last_base, standby->name) || view_would_wait(v, others, view_find(v, v->primary));
 }
 
 /* A clone ends by itself and may be an urgent repair, so this is no refusal, and scripts are not asked. */
@@ -350,9 +342,8 @@ static int check_standby(struct inspect *x, const char *name)
     bool force = x->given[REINIT_FORCE];
     if (force)
         snprintf(order.command.why, sizeof order.command.why, STOP_RISK_ACCEPTED_WHY);
-    return stop_guard_check(
-        &order, &(struct stop_plan){
-                    .deed = "re-clone", .purpose = STOP_TO_REPLACE, .name = name, .only_warns = force});
+    return stop_guard_check(&order, &(struct stop_plan){.deed = "re-clone", .purpose = STOP_TO_REPLACE, .name = name,
+                                                        .only_warns = force});
 }
 
 /* readmit MEMBER, reinit MEMBER */

@@ -23,9 +23,8 @@ enum { DRILL_TO, DRILL_ONE_WAY, DRILL_DEGRADED, DRILL_SETTLE, DRILL_WARM };
 const struct option_row options_drill[] = {
     [DRILL_TO] = {"to", "MEMBER", "standby to switch to (default: the best one)"},
     [DRILL_ONE_WAY] = {"one-way", NULL, "do not switch back to the original primary"},
-    [DRILL_DEGRADED] = {"even-degraded", NULL,
-                        "run the drill even if \"pgmesh ready\" reports that the "
-                        "cluster is degraded"},
+    [DRILL_DEGRADED] = {"even-degraded", NULL, "run the drill even if \"pgmesh ready\" reports that the "
+                                               "cluster is degraded"},
     [DRILL_SETTLE] = {"settle", "SECONDS",
                       "how long to wait for the cluster to be ready again (default: 60)"},
     [DRILL_WARM] = {"warm", "SECONDS", WARM_WAIT_HELP},
@@ -70,9 +69,7 @@ static const char *first_finding(const struct drill *d)
 /* The way back stops the other server.  A refusal must come before the primary has moved. */
 static int check_servers(struct drill *d)
 {
-    struct stop_plan plan = {.deed = "start the drill",
-                             .purpose = STOP_TO_REPLACE,
-                             .name = d->home,
+    struct stop_plan plan = {.deed = "start the drill", .purpose = STOP_TO_REPLACE, .name = d->home,
                              .override = "pgmesh switchover --force"};
     int code = order_look(&order, d->x);
     if (code == EXIT_OK)
@@ -138,9 +135,8 @@ static json_t *outages(struct drill *d, const char *primary)
             bool observes = m->role == ROLE_OBSERVER;
             all = all && (ms >= 0 || !observes || m->state != MEMBER_UP);
             if (ms >= 0 && m->state == MEMBER_UP)
-                json_array_append_new(list, json_pack("{s:s,s:I}", "observer",
-                                                      observes ? m->name : "application hosts", "outage_ms",
-                                                      (json_int_t)ms));
+                json_array_append_new(list, json_pack("{s:s,s:I}", "observer", observes ? m->name : "application hosts",
+                                                      "outage_ms", (json_int_t)ms));
         }
         json_decref(answer);
         all = all || clock_ms() > until;
@@ -236,10 +232,8 @@ static int switch_over(struct drill *d, const char *to, unsigned long long *term
         snprintf(detail, sizeof detail, "%s", FIELD_TEXT(order.final, detail));
         snprintf(hint, sizeof hint, "%s", FIELD_TEXT(order.final, hint));
         if (given && order.final == NULL)
-            snprintf(fact, sizeof fact,
-                     "cannot switch over to %s: no answer to the switchover command was "
-                     "received",
-                     to);
+            snprintf(fact, sizeof fact, "cannot switch over to %s: no answer to the switchover command was "
+                                        "received", to);
         order_close(&order);
         if (code == EXIT_OK)
             return code;
@@ -284,8 +278,7 @@ static void print_leg(struct inspect *x, const json_t *one)
         output_text(&x->out, 6, "      no primary for %s, measured by %s",
                     text_duration(FIELD_NUMBER(o, outage_ms, 0)), FIELD_TEXT(o, observer));
     if (json_array_size(seen) == 0)
-        output_text(&x->out, 6,
-                    "      the outage was not measured: that takes an observer, or a local port in use");
+        output_text(&x->out, 6, "      the outage was not measured: that takes an observer, or a local port in use");
 }
 
 static int not_ready(struct drill *d, const char *primary)
@@ -293,8 +286,7 @@ static int not_ready(struct drill *d, const char *primary)
     return output_fail(
         &d->x->out, EXIT_REFUSED,
         text("the drill has ended and %s is the primary, but the cluster is not ready for another "
-             "failover",
-             primary),
+             "failover", primary),
         text("%s.", first_finding(d)), "Run \"pgmesh ready\" for details.");
 }
 
@@ -339,8 +331,7 @@ int command_drill(struct inspect *x)
     int code = EXIT_OK, option;
     d = (struct drill){.x = x, .settle_ms = SETTLE_S * 1000LL, .legs = json_array()};
     while ((option = args_next(x, &value, &code)) >= 0)
-        if (option == DRILL_SETTLE &&
-            ((d.settle_ms = units_ms(value, QUANTITY_S)) < QUANTITY_S || d.settle_ms > QUANTITY_D))
+        if (option == DRILL_SETTLE && ((d.settle_ms = units_ms(value, QUANTITY_S)) < QUANTITY_S || d.settle_ms > QUANTITY_D))
             return usage(x, text("invalid timeout \"%s\"", value),
                          "Specify seconds, or a time with a unit, such as 2min. The maximum is one day.");
     if (option == ARGS_STOP || !args_read(x, 0, "Specify the standby with --to MEMBER.", &code))

@@ -73,10 +73,10 @@ static bool read_options(struct recovery *r, int *code)
                       "For an unattended run, name the cluster and every member that you have confirmed is "
                       "down.");
     else if (r->root.file == NULL && !r->dry)
-        *code =
-            usage(r->x, "the root key is required",
-                  "Recovery must be signed with the root key that \"pgmesh init\" created. Specify it with "
-                  "--root-key FILE, or use --dry-run.");
+        *code = usage(
+            r->x, "the root key is required",
+            "Recovery must be signed with the root key that \"pgmesh init\" created. Specify it with "
+            "--root-key FILE, or use --dry-run.");
     return *code == EXIT_OK;
 }
 
@@ -119,10 +119,11 @@ static int check_fenced(const struct recovery *r)
                 "--fenced.");
     for (const char *at = r->fenced; *at; at += strcspn(at, ","), at += *at == ',')
         if (!listed(silent, at, strcspn(at, ",")))
-            return output_fail(&r->x->out, EXIT_REFUSED,
-                               text("%.*s is listed in --fenced, but is not one of the unreachable members",
-                                    (int)strcspn(at, ","), at),
-                               text("Unreachable members: %s.", *silent ? silent : "none"), NULL);
+            return output_fail(
+                &r->x->out, EXIT_REFUSED,
+                text("%.*s is listed in --fenced, but is not one of the unreachable members",
+                     (int)strcspn(at, ","), at),
+                text("Unreachable members: %s.", *silent ? silent : "none"), NULL);
     return EXIT_OK;
 }
 
@@ -206,11 +207,11 @@ static int await_primary(struct recovery *r, uint64_t term, json_t **status, str
         }
         poll(NULL, 0, SERVES_MS);
     }
-    return output_fail(
-        &r->x->out, EXIT_NO_PRIMARY, "the quorum has been restored, but no primary accepts writes yet",
-        text("pgmesh waited %d seconds.", SERVES_TRIES * SERVES_MS / 1000),
-        "\"pgmesh status\" and \"pgmesh why-not\" show what the cluster is waiting for. "
-        "If node.conf keeps the survivors from being promoted, edit it and reload the member.");
+    return output_fail(&r->x->out, EXIT_NO_PRIMARY,
+                       "the quorum has been restored, but no primary accepts writes yet",
+                       text("pgmesh waited %d seconds.", SERVES_TRIES * SERVES_MS / 1000),
+                       "\"pgmesh status\" and \"pgmesh why-not\" show what the cluster is waiting for. "
+                       "If node.conf keeps the survivors from being promoted, edit it and reload the member.");
 }
 
 static int reform_voters(struct recovery *r, const struct key *root)

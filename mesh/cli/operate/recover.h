@@ -16,12 +16,12 @@
 struct remnant {
     const struct cluster_member *m;
     bool voter, heard, whole, knows_more, database;
-    bool votes;          /* afterwards */
-    bool has_met_quorum; /* It has heard a quorum since it started. */
-    bool emptied;        /* a running voter without its vote file, which is to vote again */
-    bool readmitted;     /* it does */
-    bool counted;        /* in a sync set, with the directory that it has now */
-    bool end_unknown;    /* Its WAL may reach beyond wal.lsn. */
+    bool votes;                          /* afterwards */
+    bool has_met_quorum;                 /* It has heard a quorum since it started. */
+    bool emptied;                        /* a running voter without its vote file, which is to vote again */
+    bool readmitted;                     /* it does */
+    bool counted;                        /* in a sync set, with the directory that it has now */
+    bool end_unknown;                    /* Its WAL may reach beyond wal.lsn. */
     bool is_delayed;
     long long heard_ms;                  /* -1: never */
     unsigned long long promised, sealed; /* rounds of ballots */
@@ -51,7 +51,7 @@ struct recovery {
     /* as judged */
     bool majority; /* enough voters are heard to decide without us: the member would refuse */
     struct voters left;
-    struct reform_old_data old;    /* system_id is not 0 if only data from before a major upgrade are left */
+    struct reform_old_data old; /* system_id is not 0 if only data from before a major upgrade are left */
     const struct remnant *most;    /* the database with the most WAL of those left, NULL: there is none */
     const struct remnant *primary; /* whose directory counts from now on, loss accepted; NULL: the record's */
     const struct remnant *unread;  /* a reachable server whose end of WAL is unknown, or NULL */

@@ -81,16 +81,14 @@ static int read_survey(struct recovery *r)
     json_t *member;
     const char *id = text_hex(r->cluster.id.b, sizeof r->cluster.id.b);
     if (strcmp(id, FIELD_TEXT(r->survey, cluster_id)) != 0)
-        return output_fail(&r->x->out, EXIT_OTHER_CLUSTER,
-                           "the member that this command connected to "
-                           "belongs to another cluster",
-                           text("The member belongs to \"%s\", but \"%s\" describes \"%s\".",
-                                FIELD_TEXT(r->survey, cluster), r->client.cluster_file, r->cluster.name),
+        return output_fail(&r->x->out, EXIT_OTHER_CLUSTER, "the member that this command connected to "
+                                                           "belongs to another cluster",
+                           text("The member belongs to \"%s\", but \"%s\" describes \"%s\".", FIELD_TEXT(r->survey, cluster),
+                                r->client.cluster_file, r->cluster.name),
                            NULL);
     if (!read_record(r))
-        return output_fail(&r->x->out, EXIT_REFUSED,
-                           "the member that this command connected to did not "
-                           "report its cluster state",
+        return output_fail(&r->x->out, EXIT_REFUSED, "the member that this command connected to did not "
+                                                     "report its cluster state",
                            "Recovery needs the cluster state, because it replaces the voters listed there.",
                            "Check that the member runs the same pgmesh version as this command.");
     if (record_is_last_term(base(r)))
@@ -104,8 +102,7 @@ static int read_survey(struct recovery *r)
     r->undecided = FIELD_FLAG(r->survey, undecided);
     r->epoch = (uint32_t)FIELD_NUMBER(r->survey, epoch, 0);
     r->self = FIELD_TEXT(r->survey, self);
-    json_array_foreach(FIELD(r->survey, members), i, member)
-        read_member(r, member);
+    json_array_foreach(FIELD(r->survey, members), i, member) read_member(r, member);
     for (int k = 0; k < r->n; k++)
         if (r->all[k].heard && r->all[k].knows_more)
             return output_fail(
@@ -263,8 +260,7 @@ static int choose_data(struct recovery *r)
         if (r->most == NULL || sealed_cmp(&m->wal, &r->most->wal) > 0)
             r->most = m;
     }
-    r->complete =
-        r->most && !r->unread && r->most->wal.wal_term <= base(r)->term && seals_suffice(base(r), seals, n);
+    r->complete = r->most && !r->unread && r->most->wal.wal_term <= base(r)->term && seals_suffice(base(r), seals, n);
     r->may_be_stale = lacks_server && may_be_superseded(r);
     r->may_discard = r->may_be_stale && has_silent_server;
     r->behind = r->most && told >= 0 ? told - (long long)r->most->wal.lsn : -1;
@@ -321,12 +317,11 @@ static int choose_primary(struct recovery *r)
                            "Nothing was changed. Use --dry-run to see what is left. To accept the loss, "
                            "which cannot be undone, run the command again with --allow-data-loss.");
     if (r->complete && r->may_discard && !r->loss && !r->dry)
-        return output_fail(
-            &r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
-            "No survivor has heard a quorum since it started, so the cluster may have gone on while "
-            "the survivors were down.",
-            "Nothing was changed. Start one of the lost members if you can, or accept the possible "
-            "loss with --allow-data-loss.");
+        return output_fail(&r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
+                           "No survivor has heard a quorum since it started, so the cluster may have gone on while "
+                           "the survivors were down.",
+                           "Nothing was changed. Start one of the lost members if you can, or accept the possible "
+                           "loss with --allow-data-loss.");
     if (!r->complete && !r->loss && !r->dry)
         return output_fail(&r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
                            r->unread ? text("The end of the WAL of %s is unknown.", r->unread->m->member.name)
@@ -346,8 +341,7 @@ int recover_judge(struct recovery *r)
     int code = read_survey(r);
     if (code == EXIT_OK && base(r)->system_id == 0)
         code = output_fail(&r->x->out, EXIT_REFUSED, "cannot recover: the cluster has no data yet",
-                           "Its first primary has never accepted writes.",
-                           "Create it again with \"pgmesh init\".");
+                           "Its first primary has never accepted writes.", "Create it again with \"pgmesh init\".");
     if (code == EXIT_OK)
         code = choose_voters(r);
     if (code == EXIT_OK)

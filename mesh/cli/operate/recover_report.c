@@ -64,16 +64,15 @@ static void wal_cells(struct table *t, const struct recovery *r, const struct re
     }
     table_cell(t, TONE_PLAIN, "%s", *m->postgres ? m->postgres : "\u2013");
     table_cell(t, TONE_PLAIN, "%u", m->timeline);
-    table_cell(t, m == r->most ? TONE_GOOD : TONE_PLAIN, "%s",
-               m->end_unknown ? "unknown" : text_lsn(m->wal.lsn));
+    table_cell(t, m == r->most ? TONE_GOOD : TONE_PLAIN, "%s", m->end_unknown ? "unknown" : text_lsn(m->wal.lsn));
     table_cell(t, TONE_PLAIN, "%s", m->counted ? "yes" : "\u2013");
 }
 
 static void members_table(struct recovery const *r)
 {
     static const struct column columns[] = {
-        {"MEMBER", 0, false},  {"HEARD", 0, false}, {"VOTER", 1, false},    {"VOTE FILE", 1, false},
-        {"PROMISED", 4, true}, {"SEALED", 4, true}, {"POSTGRES", 2, false}, {"TL", 2, true},
+        {"MEMBER", 0, false},  {"HEARD", 0, false},  {"VOTER", 1, false},    {"VOTE FILE", 1, false},
+        {"PROMISED", 4, true}, {"SEALED", 4, true},  {"POSTGRES", 2, false}, {"TL", 2, true},
         {"LSN", 0, false},     {"SYNC", 3, false}};
     struct table t = table_open(columns, (int)(sizeof columns / sizeof *columns));
     for (int i = 0; i < r->n; i++) {
@@ -116,10 +115,9 @@ static void tell_loss(const struct recovery *r)
         return;
     }
     if (r->complete && r->may_be_stale) {
-        output_tone(
-            o, TONE_BAD, 2,
-            "Loss: unknown, because no survivor has heard a quorum since it started. If the cluster went on "
-            "while the survivors were down, the commits of that time are missing.");
+        output_tone(o, TONE_BAD, 2,
+                    "Loss: unknown, because no survivor has heard a quorum since it started. If the cluster went on "
+                    "while the survivors were down, the commits of that time are missing.");
         return;
     }
     if (r->complete && base(r)->durability == DURABILITY_ASYNC)
@@ -168,9 +166,10 @@ void recover_report(const struct recovery *r)
     members_table(r);
     output_blank(o);
     if (r->majority && r->old.system_id == 0)
-        output_tone(o, TONE_BAD, 2,
-                    "A majority of the voters was reachable in the last few seconds, so recovery is not "
-                    "needed and would be refused.");
+        output_tone(
+            o, TONE_BAD, 2,
+            "A majority of the voters was reachable in the last few seconds, so recovery is not "
+            "needed and would be refused.");
     output_text(o, 2,
                 "Last known cluster state: version %llu, term %llu, primary %s, commits acknowledged by "
                 "%s%s.",
@@ -183,11 +182,10 @@ void recover_report(const struct recovery *r)
     if (r->old.system_id != 0 && voters_equal(&r->left, &b->voters))
         output_text(o, 2, "The voters remain unchanged.");
     else if (*list_emptied(r))
-        output_text(
-            o, 2,
-            "After the recovery, the voters are: %s. These members have lost their vote files, and are "
-            "then readmitted: %s.",
-            voters_text(r), list_emptied(r));
+        output_text(o, 2,
+                    "After the recovery, the voters are: %s. These members have lost their vote files, and are "
+                    "then readmitted: %s.",
+                    voters_text(r), list_emptied(r));
     else
         output_text(o, 2,
                     "After the recovery, the voters are: %s%s%s. Add more voters as soon as they are "

@@ -63,9 +63,8 @@ static void notice_passwords(json_t *list, const struct config *c)
 {
     struct problem p = {0};
     if (passfile_is_misread(c->pg_pass_file, &p))
-        json_array_append_new(list,
-                              json_pack("{s:o,s:s,s:o,s:s,s:b}", "line", json_null(), "name", "pg_pass_file",
-                                        "message", output_string(p.fact), "hint", p.hint, "fatal", 0));
+        json_array_append_new(list, json_pack("{s:o,s:s,s:o,s:s,s:b}", "line", json_null(), "name", "pg_pass_file",
+                                              "message", output_string(p.fact), "hint", p.hint, "fatal", 0));
 }
 
 static bool any_has(const json_t *notices, const char *flag, bool value)
@@ -91,7 +90,8 @@ static void tell_notices(struct inspect *x, const char *file, const json_t *noti
 {
     size_t i;
     json_t *one;
-    json_array_foreach((json_t *)notices, i, one) {
+    json_array_foreach((json_t *)notices, i, one)
+    {
         long long line = FIELD_NUMBER(one, line, 0);
         const char *included = FIELD_TEXT(one, file), *in = included[0] != '\0' ? included : file;
         const char *place = line > 0 ? text("%s:%lld", in, line) : in;
@@ -214,8 +214,8 @@ static bool check_one(struct inspect *x, const char *file, json_t *results)
     struct problem problem = {0};
     if (lint_foreign(file) || parse_check_is_hba(file))
         return check_foreign(x, file, results);
-    struct folder *f = service_user_open_folder(
-        file, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER | 1u << ROLE_WITNESS, &problem);
+    struct folder *f =
+        service_user_open_folder(file, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER | 1u << ROLE_WITNESS, &problem);
     json_t *notices = f == NULL ? NULL : parameter_notices(&f->config);
     if (f != NULL)
         notice_cuts(notices, file);
@@ -306,7 +306,8 @@ static void options_print(struct inspect *x, const json_t *options)
     size_t i;
     json_t *one;
     struct table t = table_open(columns, 4);
-    json_array_foreach((json_t *)options, i, one) {
+    json_array_foreach((json_t *)options, i, one)
+    {
         bool set = FIELD_FLAG(one, set);
         table_cell(&t, set ? TONE_STRONG : TONE_PLAIN, "%s", FIELD_TEXT(one, name));
         table_cell(&t, TONE_PLAIN, "%s", *FIELD_TEXT(one, value) == '\0' ? "–" : FIELD_TEXT(one, value));

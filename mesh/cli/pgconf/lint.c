@@ -129,8 +129,7 @@ static const struct lint *find_lint_for_false(const struct lint *l)
 {
     static const struct lint asynchronous = {
         "synchronous_mode", "Patroni",
-        "pgmesh replicates synchronously by default. To stay asynchronous, use pgmesh init --durability async.",
-        false};
+        "pgmesh replicates synchronously by default. To stay asynchronous, use pgmesh init --durability async.", false};
     if (strcmp(l->name, asynchronous.name) == 0)
         return &asynchronous;
     return text_choice("nofailover|noloadbalance|nosync|synchronous_mode_strict", l->name) >= 0 ? NULL : l;
@@ -159,9 +158,9 @@ static void look_at(json_t *list, int number, const char *line, const char *end)
 static void add_value(json_t *list, const struct pgconf_setting *s, const char *message, const char *hint,
                       bool fatal)
 {
-    json_array_append_new(list,
-                          json_pack("{s:i,s:s,s:s,s:s,s:b,s:b}", "line", s->line, "name", s->name, "message",
-                                    message, "hint", hint, "fatal", fatal, "overruled", !fatal));
+    json_array_append_new(list, json_pack("{s:i,s:s,s:s,s:s,s:b,s:b}", "line", s->line, "name", s->name,
+                                          "message", message, "hint", hint, "fatal", fatal, "overruled",
+                                          !fatal));
 }
 
 const char *lint_value(const char *name, const char *value, const char *slots, unsigned databases,

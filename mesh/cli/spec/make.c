@@ -30,8 +30,7 @@ bool make_target_free(const char *out, struct problem *err)
     problem_fact(err, "\"%s\" exists and is not empty", out);
     problem_detail(err, "Existing files are never overwritten, because a lost key cannot be re-created.");
     return problem_hint(
-        err,
-        "Choose another directory with --out, or remove this one if no member was ever started from it.");
+        err, "Choose another directory with --out, or remove this one if no member was ever started from it.");
 }
 
 /* The register's first value: all that is agreed before anybody has voted. */
@@ -114,10 +113,8 @@ static bool concerns(const struct plan_member *m, const char *name)
 static const struct {
     const char *name, *value;
     bool if_adopted; /* on an adopted server, TLS would change which of its pg_hba rules match */
-} on_when_new[] = {{"pg_tls_self_signed", "on", false},
-                   {"hold_commits", "on", false},
-                   {"switchover_on_stop", "on", true},
-                   {"scrub_every", "7d", true},
+} on_when_new[] = {{"pg_tls_self_signed", "on", false}, {"hold_commits", "on", false},
+                   {"switchover_on_stop", "on", true}, {"scrub_every", "7d", true},
                    {"archive_within", "60s", true}};
 enum { ON_WHEN_NEW = sizeof on_when_new / sizeof *on_when_new };
 

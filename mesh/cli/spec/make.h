@@ -16,7 +16,7 @@ struct made {
     const struct passphrase *passphrase;          /* that closes the root key's file; NULL: it stays open */
     const struct passphrase *operator_passphrase; /* the operator's, likewise */
     uint8_t seeds[CLUSTER_ENTRIES_MAX][32]; /* by position in cluster.members; the operator's is the last */
-    char *node_conf[MEMBERS_MAX];           /* by position; NULL for the operator */
+    char *node_conf[MEMBERS_MAX];   /* by position; NULL for the operator */
     size_t node_conf_len[MEMBERS_MAX];
     /* Adds more files before the directory gets its name; may be NULL. */
     bool (*complete)(const char *folder, const struct made *made, struct problem *err);

@@ -110,12 +110,13 @@ static bool write_operator(const char *out, const struct made *made, struct prob
     if (f == NULL)
         return problem_fact(err, "out of memory");
     fprintf(
-        f, "# For pgmesh: copy this directory to the hosts that you operate the cluster from (/etc/pgmesh is "
-           "the\n"
-           "# default location). Keep operator.key private: anyone who has it can run commands on the "
-           "cluster.\n\n"
-           "# Control sockets of members on the same host; the first that answers is used.\n"
-           "control = ");
+        f,
+        "# For pgmesh: copy this directory to the hosts that you operate the cluster from (/etc/pgmesh is "
+        "the\n"
+        "# default location). Keep operator.key private: anyone who has it can run commands on the "
+        "cluster.\n\n"
+        "# Control sockets of members on the same host; the first that answers is used.\n"
+        "control = ");
     for (int i = 0; i + 1 < c->n; i++)
         fprintf(f, "%s../%s/state/control.sock", i == 0 ? "" : ", ", c->members[i].member.name);
     for (int i = 0; i + 1 < c->n; i++) /* where pgmesh-member puts them */

@@ -179,9 +179,8 @@ static bool value_add(struct plan_value *values, int *n, const char *assignment,
         problem_fact(err, "%s: unknown option \"%s\"", where, v->name);
         if (near != NULL && strcmp(near, "member") != 0 && !config_is_common(v->name))
             problem_detail(err, "Perhaps \"%s\" was meant.", near);
-        return problem_hint(err,
-                            "\"pgmesh config sample\" lists the options of node.conf. For a "
-                            "PostgreSQL parameter, write pg.%s.",
+        return problem_hint(err, "\"pgmesh config sample\" lists the options of node.conf. For a "
+                                 "PostgreSQL parameter, write pg.%s.",
                             v->name);
     }
     bool repeats = strcmp(v->name, "pg_hba") == 0;
@@ -267,13 +266,10 @@ static bool address_add(struct plan_member *m, const char *field, struct problem
         return problem_fact(err, "%s: a member cannot have more than %d addresses", m->where, ADDRESSES_MAX);
     if (!mesh_address_read(m, field)) {
         problem_fact(err, "%s: invalid address \"%s\"", m->where, field);
-        problem_detail(err,
-                       "Specify HOST or HOST:PORT. Put an IPv6 address with a port in brackets. A host name "
-                       "has at most %d bytes.",
-                       ADDRESS_HOST_SIZE - 1);
-        return problem_hint(err,
-                            "For example db1.example.org, 10.0.1.1 or [fd00::1]:7401. The default port "
-                            "is %d.",
+        problem_detail(err, "Specify HOST or HOST:PORT. Put an IPv6 address with a port in brackets. A host name "
+                            "has at most %d bytes.", ADDRESS_HOST_SIZE - 1);
+        return problem_hint(err, "For example db1.example.org, 10.0.1.1 or [fd00::1]:7401. The default port "
+                                 "is %d.",
                             PLAN_PORT);
     }
     if (address_is_any(&m->mesh[m->n_mesh])) {
@@ -407,8 +403,7 @@ static bool member_add(struct plan *p, const char *spec, bool comments, const ch
     int number = 0;
     if (p->n_members == MEMBERS_MAX - 1) { /* one is the operator */
         problem_fact(err, "%s: too many members", where);
-        return problem_detail(err, "A cluster has at most %d members, not counting the operator.",
-                              MEMBERS_MAX - 1);
+        return problem_detail(err, "A cluster has at most %d members, not counting the operator.", MEMBERS_MAX - 1);
     }
     struct plan_member *m = &p->members[p->n_members];
     memset(m, 0, sizeof *m);

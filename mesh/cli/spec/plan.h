@@ -53,8 +53,7 @@ struct plan {
     enum voter_rule rule;
     enum config_bootstrap bootstrap;
     uint64_t adopted_id; /* the adopted server's system identifier, or 0 if it is not known */
-    char adopted_options
-        [512]; /* marks of the options that come from that server, for a comment in node.conf */
+    char adopted_options[512]; /* marks of the options that come from that server, for a comment in node.conf */
     const char *restore_from, *restore_to; /* as typed; NULL: not given */
     uint32_t lease_ms_max;
     int n_no_vote;

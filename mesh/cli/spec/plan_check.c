@@ -66,7 +66,9 @@ static bool refuse_address(const struct plan_member *m, const struct plan_member
 static const struct address *address_at(const struct plan_member *m, int i)
 {
     int pg = i - m->n_mesh;
-    return pg < 0 ? &m->mesh[i] : pg < m->n_pg ? &m->pg[pg] : (pg == m->n_pg && m->has_app ? &m->app : NULL);
+    return pg < 0         ? &m->mesh[i]
+           : pg < m->n_pg ? &m->pg[pg]
+                          : (pg == m->n_pg && m->has_app ? &m->app : NULL);
 }
 
 /* Applications may share a network with replication. */
@@ -172,8 +174,7 @@ static bool names_server(const struct plan *p)
 static bool put_bootstrap(const struct plan *p, struct plan_member *m, struct problem *err)
 {
     static const char *const names[] = {"initdb", "adopt", "restore", "follow"};
-    const char *const options[] = {"bootstrap", names_server(p) ? "follow_from" : "restore_from",
-                                   "restore_to"};
+    const char *const options[] = {"bootstrap", names_server(p) ? "follow_from" : "restore_from", "restore_to"};
     const char *values[] = {p->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : names[p->bootstrap],
                             p->restore_from, p->restore_to};
     for (int i = 0; i < 3; i++)
@@ -230,11 +231,7 @@ static bool complete(struct plan *p, struct plan_member *m, struct problem *err)
     int typed = m->pg[0].port;
     if (port == NULL && typed != 0 && typed != 5432 && !plan_put_value(m, "pg_port", text("%d", typed), err))
         return false;
-    return complete_addresses(m,
-                              port != NULL ? atoi(port)
-                              : typed != 0 ? typed
-                                           : 5432,
-                              err) &&
+    return complete_addresses(m, port != NULL ? atoi(port) : typed != 0 ? typed : 5432, err) &&
            put_bootstrap(p, m, err);
 }
 
@@ -375,8 +372,7 @@ static bool check_follow(const struct plan *p, struct problem *err)
     if (streams || plan_value(p, m, "pg.restore_command") != NULL)
         return true;
     problem_fact(err, "--from specifies a backup, but no restore_command is set to fetch its WAL");
-    return problem_hint(
-        err, "Add --set pg.restore_command=COMMAND. To follow a server, use --from 'host=HOST user=ROLE'.");
+    return problem_hint(err, "Add --set pg.restore_command=COMMAND. To follow a server, use --from 'host=HOST user=ROLE'.");
 }
 
 static bool check_restore(struct plan *p, struct problem *err)

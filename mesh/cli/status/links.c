@@ -46,8 +46,8 @@ static struct link one_side(const struct view *v, const struct view_member *a, c
     l.age_ms = FIELD_NUMBER(j, age_ms, -1);
     l.rtt_us = FIELD_NUMBER(j, rtt_us, -1);
     l.state = l.age_ms < 0 || l.age_ms > limit ? LINK_SILENT
-              : FIELD_FLAG(j, direct)          ? LINK_DIRECT
-                                               : LINK_RELAYED;
+              : FIELD_FLAG(j, direct)         ? LINK_DIRECT
+                                              : LINK_RELAYED;
     return l;
 }
 
@@ -94,8 +94,7 @@ static bool lost(const struct view *v, const struct view_member *m)
 /* Neither decides nor has data, and was not started yet: nothing of a failover rests on it. */
 static bool missed(const struct view_member *m)
 {
-    return !FIELD_FLAG(m->json, maintenance) &&
-           (m->voter || m->heard_ms >= 0 || m->is_self || m->role == ROLE_DATABASE);
+    return !FIELD_FLAG(m->json, maintenance) && (m->voter || m->heard_ms >= 0 || m->is_self || m->role == ROLE_DATABASE);
 }
 
 json_t *links_troubles(const struct view *v, bool all)
@@ -182,10 +181,11 @@ static json_t *links_json(const struct view *v)
             if (i == k || !link_counts(a) || !link_counts(b))
                 continue;
             struct link l = link_between(v, a, b);
-            json_array_append_new(list, json_pack("{s:s,s:s,s:s,s:b,s:o,s:o}", "member", a->name, "hears",
-                                                  b->name, "state", link_state_name(l.state), "one_way",
-                                                  l.one_way, "age_ms", json_number_or_null(l.age_ms),
-                                                  "rtt_us", json_number_or_null(l.rtt_us)));
+            json_array_append_new(list,
+                                  json_pack("{s:s,s:s,s:s,s:b,s:o,s:o}", "member", a->name, "hears", b->name,
+                                            "state", link_state_name(l.state), "one_way", l.one_way, "age_ms",
+                                            json_number_or_null(l.age_ms), "rtt_us",
+                                            json_number_or_null(l.rtt_us)));
         }
     return json_pack("{s:s,s:s,s:o,s:o}", "cluster", v->cluster, "self", v->self, "links", list, "troubles",
                      links_troubles(v, true));

@@ -40,8 +40,7 @@ static void judge_voter(const struct view_member *m, json_t *list)
 
 static void judge_database(const struct view *v, const struct view_member *m, json_t *list)
 {
-    if (!m->is_database || m->is_primary || m->maintenance ||
-        (m->delay_ms > 0 && view_follows(m))) /* it is meant to be so */
+    if (!m->is_database || m->is_primary || m->maintenance || (m->delay_ms > 0 && view_follows(m))) /* it is meant to be so */
         return;
     const char *unfit = view_unfit(v, m, view_up(v));
     /* A standby with candidate = off is meant not to take over.  If no other can, the estimate says so. */

@@ -32,7 +32,8 @@ static const char *joined(const json_t *list)
     char all[600] = "";
     size_t i, used = 0;
     json_t *one;
-    json_array_foreach((json_t *)list, i, one) {
+    json_array_foreach((json_t *)list, i, one)
+    {
         int n =
             snprintf(all + used, sizeof all - used, "%s%s", used == 0 ? "" : ", ", json_string_value(one));
         used += n > 0 && used + (size_t)n < sizeof all ? (size_t)n : 0;
@@ -57,22 +58,20 @@ static long long lease_of(const struct view *v)
 }
 
 /* The rule "a commit on two sites", with that member as the primary, once who is not there has left the sync set. */
-static bool in_one_site(const struct simulation *m, const struct view_side *s,
-                        const struct view_member *primary)
+static bool in_one_site(const struct simulation *m, const struct view_side *s, const struct view_member *primary)
 {
     return m->view.sites_wanted == 2 && m->view.durability != DURABILITY_ASYNC && primary != NULL &&
            !view_elsewhere(&m->view, s->there, primary);
 }
 
-static void tell_sites(const struct simulation *m, const struct view_side *s,
-                       const struct view_member *primary, json_t *steps)
+static void tell_sites(const struct simulation *m, const struct view_side *s, const struct view_member *primary,
+                       json_t *steps)
 {
     if (!in_one_site(m, s, primary))
         return;
     if (m->view.durability == DURABILITY_STRICT)
-        step(steps,
-             "Commits are blocked: they must reach two sites, but this side has no database server "
-             "outside site %s.",
+        step(steps, "Commits are blocked: they must reach two sites, but this side has no database server "
+                    "outside site %s.",
              primary->site);
     else
         step(steps, "Commits are stored in site %s only, until a standby in another site is back.",
@@ -90,10 +89,8 @@ static void stays(const struct simulation *m, const struct view_side *s, json_t 
     if (wanted == 0)
         step(steps, "Commits do not wait for a standby (%s).",
              v->durability == DURABILITY_ASYNC ? "async" : "there is no synchronous standby");
-    else if (view_could_stand_in(v, s->there, view_find(v, v->primary)) &&
-             s->confirming == v->log.witness->in_sync)
-        step(steps,
-             "Commits continue after a short wait: %s stands in, until a standby returns or its log is full.",
+    else if (view_could_stand_in(v, s->there, view_find(v, v->primary)) && s->confirming == v->log.witness->in_sync)
+        step(steps, "Commits continue after a short wait: %s stands in, until a standby returns or its log is full.",
              v->log.witness->name);
     else if (s->confirming >= wanted)
         step(steps,
@@ -138,8 +135,7 @@ static void takes_over(struct simulation *m, const struct view_side *s, json_t *
     const struct view_member *who = s->who;
     long long wait_ms = view_quarantine_ms(v, s->there, &who);
     if (wait_ms > lease_of(v))
-        step(steps, "Members that were started recently take part only after %.1f s.",
-             (double)wait_ms / 1000);
+        step(steps, "Members that were started recently take part only after %.1f s.", (double)wait_ms / 1000);
     else
         wait_ms = lease_of(v);
     long long ms = wait_ms + VIEW_DECIDE_AND_PROMOTE_MS + view_distance_ms(v, who, s->there);
@@ -229,9 +225,11 @@ static void print(struct simulation *m)
     output_tone(o, TONE_STRONG, 2, "if %s %s · cluster %s · term %llu · as %s sees it now",
                 joined(m->targets), m->cut ? "were cut off" : "were lost", m->view.cluster, m->view.term,
                 m->view.self);
-    json_array_foreach(m->sides, i, one) {
+    json_array_foreach(m->sides, i, one)
+    {
         output_blank(o);
-        output_tone(o, TONE_STRONG, 2, "  %s · %s", FIELD_TEXT(one, side), joined(FIELD(one, members)));
+        output_tone(o, TONE_STRONG, 2, "  %s · %s", FIELD_TEXT(one, side),
+                    joined(FIELD(one, members)));
         json_array_foreach(FIELD(one, steps), k, sentence)
             output_text(o, 7, "    %zu. %s", k + 1, json_string_value(sentence));
     }
@@ -250,7 +248,8 @@ static void print_json(struct simulation *m)
                           (json_int_t)m->view.term, "primary",
                           *m->view.primary == '\0' ? NULL : m->view.primary, "self", m->view.self, "event",
                           m->cut ? "cut" : "lose", "targets", m->targets, "sides", m->sides, "writes",
-                          m->writes, "interruption_ms", json_number_or_null(m->interruption_ms)));
+                          m->writes, "interruption_ms",
+                          json_number_or_null(m->interruption_ms)));
 }
 
 /* ---- what is meant -------------------------------------------------------------------------------------------------- */

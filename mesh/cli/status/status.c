@@ -47,8 +47,7 @@ static void headline(struct output *o, const struct view *v, const struct view_e
         output_tone(o, TONE_WARN, 2, "cluster %s · first %s · FOLLOWING", v->cluster, who);
     else
         output_tone(o, summary_state_tone(state), 2, "cluster %s · term %llu · %s%s · %s%s · %s", v->cluster,
-                    v->term, who, lease_text(v), summary_sync(v), v->paused ? " · PAUSED" : "",
-                    summary_state_text(v, state));
+                    v->term, who, lease_text(v), summary_sync(v), v->paused ? " · PAUSED" : "", summary_state_text(v, state));
     const char *writes = status_fault_describe_writes(v);
     if (*writes != '\0')
         print_line(o, summary_state_tone(state), writes);
@@ -198,12 +197,10 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
     const char *heard = m->is_self        ? "the member queried"
                         : m->heard_ms < 0 ? "never seen"
                                           : text("seen %s ago", text_duration(m->heard_ms));
-    output_tone(&x->out, TONE_STRONG, 2, "%s · %s · site %s · member %u%s", m->name, m->role_text, m->site,
-                m->id, m->is_primary ? " · primary" : "");
+    output_tone(&x->out, TONE_STRONG, 2, "%s · %s · site %s · member %u%s", m->name, m->role_text, m->site, m->id,
+                m->is_primary ? " · primary" : "");
     output_field(&x->out, "state", "%s · %s%s", *m->state_text == '\0' ? "?" : m->state_text, heard,
-                 m->heard_ms < 0 || *m->verdict_text == '\0'
-                     ? ""
-                     : text(" · sees the primary as %s", m->verdict_text));
+                 m->heard_ms < 0 || *m->verdict_text == '\0' ? "" : text(" · sees the primary as %s", m->verdict_text));
     output_field(
         &x->out, "votes", "%s",
         m->voter && !m->heard && m->heard_ms >= 0 ? "not now: this voter is not reachable"
@@ -221,8 +218,7 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
         output_field(&x->out, "key", "%s%s",
                      m->expires_us >= 0 ? expiry_text(m) : "certificate does not expire",
                      m->rotating ? " · being rotated: both keys are valid until every voter knows the new "
-                                   "one"
-                                 : "");
+                                   "one" : "");
     if (m->is_database && (m->is_self || m->heard_ms >= 0)) {
         output_field(&x->out, "postgres", "%s · timeline %lld · %s%s", summary_postgres(v, m),
                      m->timeline < 0 ? 0 : m->timeline, m->lsn > 0 ? m->lsn_text : "no WAL known",
@@ -236,8 +232,8 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
                                             : found,
                      *view_barred(m) == '\0' ? "" : text(" · %s prevents a promotion", view_barred(m)));
         if (m->pending_restart)
-            output_field(&x->out, "restart", "pending%s%s",
-                         *m->restart_for == '\0' ? "" : ", for the new value of ", m->restart_for);
+            output_field(&x->out, "restart", "pending%s%s", *m->restart_for == '\0' ? "" : ", for the new value of ",
+                         m->restart_for);
     }
     output_blank(&x->out);
 }

@@ -158,9 +158,8 @@ static bool voters_barred(const struct core *c, const struct voters *want, struc
         }
     if (want->n && quorum_reached(want, have))
         return false;
-    snprintf(b->detail, sizeof b->detail,
-             "After this change the number of voters would be %d, with %d "
-             "reachable and able to vote. That is too few for a quorum.",
+    snprintf(b->detail, sizeof b->detail, "After this change the number of voters would be %d, with %d "
+                                          "reachable and able to vote. That is too few for a quorum.",
              want->n, n);
     return bars(b, want->n ? ANSWER_TOO_FEW_VOTERS : ANSWER_LAST_VOTER,
                 "Start the unreachable voters first, or give a vote to other running members.");
@@ -173,9 +172,8 @@ static bool vote_barred(const struct core *c, const struct command *m, struct ba
         return bars(b, ANSWER_NEVER_VOTES, "");
     if (decided(c)->voters.n == VOTERS_MAX) {
         snprintf(b->detail, sizeof b->detail, "The maximum is %d.", VOTERS_MAX);
-        return bars(b, ANSWER_TOO_MANY_VOTERS,
-                    "Remove the vote of another member first, with \"pgmesh "
-                    "member vote MEMBER off\".");
+        return bars(b, ANSWER_TOO_MANY_VOTERS, "Remove the vote of another member first, with \"pgmesh "
+                                               "member vote MEMBER off\".");
     }
     int i = member_index(c, m->target);
     if (level(c, i))
@@ -202,9 +200,8 @@ static bool durability_barred(const struct core *c, const struct command *m, str
                     "another site first, or run \"pgmesh durability sites 1\".");
     if (streaming >= needed || (c->log_news.n > 0 && c->log_news.of[0].stands_in))
         return false;
-    snprintf(b->detail, sizeof b->detail,
-             "Only %d standby%s streaming from the primary, but %d %s "
-             "required to acknowledge each commit.",
+    snprintf(b->detail, sizeof b->detail, "Only %d standby%s streaming from the primary, but %d %s "
+                                          "required to acknowledge each commit.",
              streaming, streaming == 1 ? " is" : "s are", needed, needed == 1 ? "is" : "are");
     return bars(b, ANSWER_TOO_FEW_STANDBYS, "\"pgmesh status\" shows the state of each standby.");
 }
@@ -246,7 +243,9 @@ static bool removal_barred(const struct core *c, const struct command *m, struct
     struct record want = amended(c, m);
     bool votes = record_voter(r, m->target) != NULL;
     if (m->target == r->primary)
-        return bars(b, m->kind == COMMAND_VOTE_TAKE ? ANSWER_IS_PRIMARY_VOTE : ANSWER_IS_PRIMARY,
+        return bars(b,
+                    m->kind == COMMAND_VOTE_TAKE ? ANSWER_IS_PRIMARY_VOTE
+                                                 : ANSWER_IS_PRIMARY,
                     "Switch over to another database server first.");
     if (votes && voters_barred(c, &want.voters, b))
         return true;

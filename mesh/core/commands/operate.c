@@ -62,8 +62,7 @@ static bool propose_pause(struct core *c, const struct command *m)
 
 static bool keeps_pause(const struct core *c, int i)
 {
-    return i == c->self_index ||
-           (c->peers[i].heard && c->peers[i].beat.roster_reads >= ROSTER_READS_SNAPSHOT);
+    return i == c->self_index || (c->peers[i].heard && c->peers[i].beat.roster_reads >= ROSTER_READS_SNAPSHOT);
 }
 
 bool operate_quorum_keeps_pause(const struct core *c)
@@ -114,8 +113,7 @@ static void drive_readmit(struct core *c)
         return;
     if (!lost) {
         operation_finish(c, true, ANSWER_ADMITTED,
-                         o->version ? "" : "No change was needed: the member had not lost its vote file.",
-                         "");
+                         o->version ? "" : "No change was needed: the member had not lost its vote file.", "");
         return;
     }
     if (o->version && decided(c)->version >= o->version &&
@@ -168,8 +166,7 @@ void operate_decided(struct core *c)
     if (o->phase == OPERATION_RECORD && decided(c)->switchover_to == o->command.target)
         o->phase = OPERATION_POOLERS;
     else if (o->phase == OPERATION_WAIT_RECORD && o->command.kind != COMMAND_READMIT) {
-        if (decided(c)->paused == pause &&
-            record_is_last_term(decided(c)) == right_is_permanent_pause(&o->command))
+        if (decided(c)->paused == pause && record_is_last_term(decided(c)) == right_is_permanent_pause(&o->command))
             operation_finish(c, true, pause ? ANSWER_PAUSED : ANSWER_RESUMED, "", "");
         else
             o->version = decided(c)->version + 1; /* that was another change */
@@ -183,8 +180,7 @@ static void advise_waiting(const struct core *c, char *hint, size_t size)
 {
     member_id id = members_find_recovering(c);
     if (id != MEMBER_NONE)
-        snprintf(hint, size, "Wait for %s, which may have the last commits and is recovering.",
-                 member_name(c, id));
+        snprintf(hint, size, "Wait for %s, which may have the last commits and is recovering.", member_name(c, id));
 }
 
 /* The operator must hear of a way that keeps the data before accepting its loss. */
@@ -199,8 +195,7 @@ static void refuse_loss(struct core *c, const struct command *m, member_id from)
         snprintf(hint, sizeof hint, "Another standby is within the limit. Run \"pgmesh failover --to %s\".",
                  member_name(c, standby));
     else if (c->disk.has_release && c->disk.release.term == decided(c)->term)
-        snprintf(hint, sizeof hint,
-                 "To lose nothing, repair the former primary and run \"pgmesh failover --to %s\". %s",
+        snprintf(hint, sizeof hint, "To lose nothing, repair the former primary and run \"pgmesh failover --to %s\". %s",
                  member_name(c, decided(c)->primary), accept);
     else
         snprintf(hint, sizeof hint, "To lose nothing, bring the primary back. %s", accept);
@@ -220,13 +215,13 @@ static void failover(struct core *c, const struct command *m, member_id from)
             operation_refuse(c, from, m, ANSWER_PRIMARY_NOT_GONE, detail, hint);
             return;
         }
-        operation_refuse(
-            c, from, m, ANSWER_PRIMARY_NOT_GONE,
-            c->judged.verdict == VERDICT_ALIVE ? "The primary still holds a valid lease from this member."
-                                               : "This member does not know the state of the primary.",
-            is_ailing ? "It does not answer in time, and is replaced as soon as that is known to help. "
-                        "If it will not recover, --allow-data-loss replaces it regardless."
-                      : "Use \"pgmesh switchover\" to replace a running primary.");
+        operation_refuse(c, from, m, ANSWER_PRIMARY_NOT_GONE,
+                         c->judged.verdict == VERDICT_ALIVE
+                             ? "The primary still holds a valid lease from this member."
+                             : "This member does not know the state of the primary.",
+                         is_ailing ? "It does not answer in time, and is replaced as soon as that is known to help. "
+                                     "If it will not recover, --allow-data-loss replaces it regardless."
+                                   : "Use \"pgmesh switchover\" to replace a running primary.");
         return;
     }
     const struct sealed self = {.id = c->self, .dir = c->disk.dir, .lsn = c->sample.lsn};
@@ -265,8 +260,8 @@ static void drive_taken_over(struct core *c, bool late)
         snprintf(detail, sizeof detail, "%s was elected, and its PostgreSQL is in state \"%s\"%s.",
                  member_name(c, primary), pg_phase_name(phase),
                  phase == PG_PRIMARY ? ", waiting for its lease or for a standby" : "");
-        operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_READY_IN_TIME, detail,
-                         "\"pgmesh status\" shows when it is ready. Do not repeat the command.");
+        operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_READY_IN_TIME,
+                         detail, "\"pgmesh status\" shows when it is ready. Do not repeat the command.");
     } else {
         return;
     }
@@ -289,8 +284,7 @@ static void answer_forced_failover(struct core *c, const struct command *m)
         hint = "Mount its volume, choose another server with --to, or restore from a backup.";
     } else if (!c->set.candidate || c->set.priority == 0 || c->set.delay_ms != 0) {
         detail = "The target is configured never to be promoted.";
-        hint =
-            "Remove \"candidate = off\", \"priority = 0\" and \"delay\" from its node.conf, and reload it.";
+        hint = "Remove \"candidate = off\", \"priority = 0\" and \"delay\" from its node.conf, and reload it.";
     }
     operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME, detail, hint);
 }
@@ -318,8 +312,7 @@ static void drive_failover(struct core *c)
         answer_forced_failover(c, m);
         return;
     }
-    char hint[TEXT_SIZE * 2] =
-        "Start the other standbys, or accept possible data loss with --allow-data-loss.";
+    char hint[TEXT_SIZE * 2] = "Start the other standbys, or accept possible data loss with --allow-data-loss.";
     advise_waiting(c, hint, sizeof hint);
     operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME,
                      alone ? "No quorum of voters agrees that the primary is down."
@@ -412,15 +405,14 @@ static void execute(struct core *c, const struct command *m, member_id from)
         return;
     bool instead = c->failover.armed && m->kind == COMMAND_FAILOVER && m->allow_data_loss;
     if (instead)
-        operation_answer(c, c->failover.reply_to, &c->failover.command, false, ANSWER_ORDER_REPLACED, "", "");
+        operation_answer(c, c->failover.reply_to, &c->failover.command, false, ANSWER_ORDER_REPLACED,
+                         "", "");
     bool cancels = m->kind == COMMAND_CANCEL && strncmp(m->why, RESTORE_CANCEL_WHY, sizeof m->why) == 0;
-    if (!cancels &&
-        (c->operation.phase != OPERATION_NONE || c->failover.decided || (c->failover.armed && !instead))) {
-        operation_refuse(
-            c, from, m, ANSWER_OTHER_OPERATION, "",
-            command_is_restore(&c->operation.command)
-                ? "Wait for the restore to finish, or cancel it with \"pgmesh restore --cancel\"."
-                : "Wait for that operation to finish, and try again.");
+    if (!cancels && (c->operation.phase != OPERATION_NONE || c->failover.decided || (c->failover.armed && !instead))) {
+        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "",
+                         command_is_restore(&c->operation.command)
+                             ? "Wait for the restore to finish, or cancel it with \"pgmesh restore --cancel\"."
+                             : "Wait for that operation to finish, and try again.");
         return;
     }
     if (seen(c, m->id)) {
@@ -479,9 +471,8 @@ static void not_allowed(struct core *c, const struct command *m, member_id from,
                                     : "\"%s\" requires %s.",
              right == RIGHT_EXPIRED ? member_name(c, c->self) : right_deed_of(m),
              right_role_name(right_role(m)));
-    operation_deny(c, from, m, text, detail,
-                   "Use the key of an operator who may run this command. "
-                   "\"pgmesh operator list\" shows each operator's role.");
+    operation_deny(c, from, m, text, detail, "Use the key of an operator who may run this command. "
+                                             "\"pgmesh operator list\" shows each operator's role.");
 }
 
 static void await_second(struct core *c, const struct command *m, member_id from)
@@ -503,8 +494,7 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
     const char *self = member_name(c, c->self);
     char detail[TEXT_SIZE * 2];
     if (reaches(c, to) && hears_us(c, to))
-        snprintf(detail, sizeof detail, "%s reaches %s only through other members.", self,
-                 member_name(c, to));
+        snprintf(detail, sizeof detail, "%s reaches %s only through other members.", self, member_name(c, to));
     else if (reaches(c, to))
         snprintf(detail, sizeof detail, "%s has received no messages from %s since %s started.",
                  member_name(c, to), self, self);
@@ -521,9 +511,8 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
 static void refuse_after_leave(struct core *c, const struct command *m, member_id from)
 {
     char detail[TEXT_SIZE * 2];
-    snprintf(detail, sizeof detail,
-             "%s is leaving or has left pgmesh's control, and may be accepting writes "
-             "as a standalone server.",
+    snprintf(detail, sizeof detail, "%s is leaving or has left pgmesh's control, and may be accepting writes "
+                                    "as a standalone server.",
              member_name(c, decided(c)->primary));
     operation_refuse(c, from, m, ANSWER_PAUSED_PERMANENTLY, detail,
                      "To finish removing pgmesh, run \"pgmesh-member leave MEMBER\" on every host, "
@@ -559,7 +548,8 @@ enum reject on_command(struct core *c, const struct command *m, const uint8_t *b
     else if (to == c->self)
         execute(c, m, from);
     else if (to == MEMBER_NONE || from != c->self)
-        operation_refuse(c, from, m, ANSWER_NO_EXECUTOR, "This member cannot reach a primary.",
+        operation_refuse(c, from, m, ANSWER_NO_EXECUTOR,
+                         "This member cannot reach a primary.",
                          "\"pgmesh status\" shows which members are up.");
     else if (!reaches(c, to) || !hears_us(c, to) || !has_link_to(c, to))
         not_heard(c, m, to);

@@ -34,8 +34,7 @@ bool switchover_is_forced(const struct command *m)
 
 static bool is_for_ailment(const struct core *c)
 {
-    return c->operation.command.who == c->self &&
-           strcmp(c->operation.command.why, SWITCHOVER_AILING_WHY) == 0;
+    return c->operation.command.who == c->self && strcmp(c->operation.command.why, SWITCHOVER_AILING_WHY) == 0;
 }
 
 /* In async mode, the target is known to have every commit only after PostgreSQL has stopped accepting them. */
@@ -46,9 +45,8 @@ static bool could_fail_over(const struct core *c)
 
     if (decided(c)->durability == DURABILITY_ASYNC && !is_for_ailment(c))
         return false;
-    return m->kind == COMMAND_SWITCHOVER && m->term == decided(c)->term && lease_held(c) &&
-           !c->hold.failing && i >= 0 && database_eligible(c, i) && !takeover_waits(c, m->target) &&
-           trouble_is_replaceable_by(c, i);
+    return m->kind == COMMAND_SWITCHOVER && m->term == decided(c)->term && lease_held(c) && !c->hold.failing &&
+           i >= 0 && database_eligible(c, i) && !takeover_waits(c, m->target) && trouble_is_replaceable_by(c, i);
 }
 
 /* Turns a switchover whose time is over into a failover.  An operator must ask for that, because it loses the transactions
@@ -123,9 +121,8 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
     enum answer_code why = switchover_target_check(c, m->target, detail, sizeof detail);
     if (why == ANSWER_FAILOVER_OFF) {
         operation_refuse(c, from, m, why, detail,
-                         decided(c)->paused
-                             ? "Run \"pgmesh resume\" first, and pause again after the switchover."
-                             : "Set observe_only = off on the target, and reload it.");
+                         decided(c)->paused ? "Run \"pgmesh resume\" first, and pause again after the switchover."
+                                            : "Set observe_only = off on the target, and reload it.");
         return;
     }
     if (why) {
@@ -139,8 +136,7 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
                          "Repair that, choose another standby, or use --force.");
         return;
     }
-    if (m->who != c->self &&
-        stop_check_refuse(c, m, from)) /* A primary that leaves by itself stops anyway. */
+    if (m->who != c->self && stop_check_refuse(c, m, from)) /* A primary that leaves by itself stops anyway. */
         return;
     why = busy(c, &moment);
     if (why && !switchover_is_forced(m)) { /* A sick primary may never finish what it is busy with. */
@@ -184,8 +180,7 @@ static bool propose_switchover(struct core *c)
     want.switchover_to = o->command.target;
     want.switchover_deadline_ms = c->set.switchover_timeout_ms;
     struct work *k = &want.care.work;
-    if (want.care.planned && k->state == WORK_WAITS && k->kind == WORK_SWITCHOVER &&
-        (uint32_t)o->command.id == k->id) {
+    if (want.care.planned && k->state == WORK_WAITS && k->kind == WORK_SWITCHOVER && (uint32_t)o->command.id == k->id) {
         k->state = WORK_GOES; /* in one record with it, so that it is begun once */
         k->turn = c->self;
     }
@@ -216,9 +211,8 @@ static void give_up_waiting(struct core *c, enum switchover_wait wait)
         give_up(c, ANSWER_TARGET_BEHIND, detail,
                 "Try again when the target has caught up, or choose another standby.");
     else
-        give_up(c, ANSWER_OTHER_OPERATION, detail,
-                "Try again when \"pgmesh status\" shows the standbys as "
-                "streaming.");
+        give_up(c, ANSWER_OTHER_OPERATION, detail, "Try again when \"pgmesh status\" shows the standbys as "
+                                                   "streaming.");
 }
 
 /* The checkpoint is written: nobody has noticed anything yet, and the target may have become unfit meanwhile. */
@@ -240,8 +234,7 @@ static void announce(struct core *c)
     bool is_forced = switchover_is_forced(&o->command);
     if (!why && !is_forced && switchover_target_is_sick(c, o->command.target, detail, sizeof detail))
         why = ANSWER_TARGET_UNFIT;
-    if (!why && is_for_ailment(c) &&
-        !member_fitness_assess(c, member_index(c, o->command.target), 0).is_caught_up)
+    if (!why && is_for_ailment(c) && !member_fitness_assess(c, member_index(c, o->command.target), 0).is_caught_up)
         why = ANSWER_TARGET_BEHIND;
     /* The slots were counted with the checkpoint.  If one is new, a rolling restart falls back to restarting in place. */
     const struct care *care = &decided(c)->care;
@@ -252,11 +245,9 @@ static void announce(struct core *c)
         give_up(c, why, detail, "Nothing was changed.");
         return;
     }
-    if (!is_forced && switchover_target_is_closed(c, o->command.target, detail,
-                                                  sizeof detail)) { /* It was tested with the checkpoint. */
-        give_up(
-            c, ANSWER_TARGET_CLOSED, detail,
-            "Check the target's firewall, pg_listen and TLS certificate. To switch over anyway, use --force.");
+    if (!is_forced && switchover_target_is_closed(c, o->command.target, detail, sizeof detail)) { /* It was tested with the checkpoint. */
+        give_up(c, ANSWER_TARGET_CLOSED, detail,
+                "Check the target's firewall, pg_listen and TLS certificate. To switch over anyway, use --force.");
         return;
     }
     if (is_delayed(c) || takeover_waits(c, o->command.target))
@@ -274,11 +265,9 @@ static void drive_checkpoint(struct core *c)
         instant_elapsed_most(c->now, c->operation.started).ns > span_ms(c->set.switchover_timeout_ms).ns;
     bool written = g->kind == GOAL_PRIMARY && g->checkpoint && c->sample.goal_seq == g->seq &&
                    c->sample.progress == PG_GOAL_REACHED;
-    enum answer_code waits =
-        operation_restarts(c) ? ANSWER_NONE : takeover_waits(c, c->operation.command.target);
+    enum answer_code waits = operation_restarts(c) ? ANSWER_NONE : takeover_waits(c, c->operation.command.target);
     if (!is_primary(c) || !lease_held(c) || late || decided(c)->term != c->operation.command.term) {
-        enum switchover_wait wait =
-            written && late && !operation_restarts(c) ? switchover_wait_check(c) : SWITCHOVER_GOES;
+        enum switchover_wait wait = written && late && !operation_restarts(c) ? switchover_wait_check(c) : SWITCHOVER_GOES;
         if (wait != SWITCHOVER_GOES)
             give_up_waiting(c, wait);
         else if (written && waits)
@@ -301,9 +290,8 @@ static void undo(struct core *c, enum answer_code code, const char *detail)
     struct operation o = c->operation;
     event_emit(c, EV_SWITCHOVER_UNDONE, .code = code);
     operation_answer(c, o.reply_to, &o.command, false, code, detail,
-                     choose_hint(c,
-                                 "This operation did not change the primary. Check \"pgmesh status\" and the "
-                                 "primary's log before you try again."));
+                     choose_hint(c, "This operation did not change the primary. Check \"pgmesh status\" and the "
+                                    "primary's log before you try again."));
     c->operation.phase = OPERATION_UNDO;
     c->hold.restarted = true;
     c->hold.fine = c->now;
@@ -316,7 +304,8 @@ static void handover(struct core *c)
         takeover_waits(c, c->operation.command.target) || takeover_needs_order(c))
         return;
     char reason[TEXT_SIZE];
-    snprintf(reason, sizeof reason, RELEASE_PLANNED "%s", member_name(c, c->operation.command.who));
+    snprintf(reason, sizeof reason, RELEASE_PLANNED "%s",
+             member_name(c, c->operation.command.who));
     c->operation.phase = OPERATION_RELEASED;
     release_term(c, c->operation.command.target, reason);
 }
@@ -373,12 +362,11 @@ static void add_awaited(char names[static TEXT_SIZE], const char *name)
 }
 
 /* A released relay does not name its hosts. */
-static void add_awaited_at(const struct core *c, int i, const struct relay_reports *relay,
-                           char names[static TEXT_SIZE])
+static void add_awaited_at(const struct core *c, int i, const struct relay_reports *relay, char names[static TEXT_SIZE])
 {
     char hosts[TEXT_SIZE];
-    snprintf(hosts, sizeof hosts, "%s%s",
-             relay->n > 0 || c->members[i].role != ROLE_OBSERVER ? "the hosts of " : "", c->members[i].name);
+    snprintf(hosts, sizeof hosts, "%s%s", relay->n > 0 || c->members[i].role != ROLE_OBSERVER ? "the hosts of " : "",
+             c->members[i].name);
     add_awaited(names, relay->n > 0 && relay->of[0].open_names[0] ? relay->of[0].open_names : hosts);
 }
 
@@ -438,15 +426,13 @@ static void finish_well(struct core *c)
                  used ? " " : "", c->operation.awaited);
     operation_finish(
         c, true, ANSWER_SWITCHED_OVER, detail,
-        n > 0
-            ? "Set up the subscribers of those slots again on the new primary (docs/guides/logical-replication.md)."
-            : "");
+        n > 0 ? "Set up the subscribers of those slots again on the new primary (docs/guides/logical-replication.md)."
+              : "");
 }
 
 static bool is_stopped(const struct core *c)
 {
-    return c->sample.phase == PG_DOWN &&
-           c->sample.confirmed_dead && /* known together with `clean`, later than DOWN */
+    return c->sample.phase == PG_DOWN && c->sample.confirmed_dead && /* known together with `clean`, later than DOWN */
            c->sample.goal_seq == c->goal.seq;
 }
 
@@ -457,7 +443,8 @@ static void drive_restart(struct core *c)
     struct operation *o = &c->operation;
     bool late = instant_elapsed_most(c->now, o->started).ns > span_ms(c->set.switchover_timeout_ms).ns;
     if (!is_primary(c) || !lease_held(c) || late) {
-        undo(c, late ? ANSWER_STOP_LATE_RESTART : ANSWER_LEASE_LOST_RESTART, "");
+        undo(c, late ? ANSWER_STOP_LATE_RESTART : ANSWER_LEASE_LOST_RESTART,
+             "");
         return;
     }
     if (o->phase == OPERATION_RECORD)
@@ -495,7 +482,8 @@ static void drive_announced(struct core *c)
     }
     int target = member_index(c, o->command.target);
     if (target < 0 || !peer_fresh(c, target, span_ms(c->set.lease_ms))) {
-        undo(c, ANSWER_TARGET_LOST, "The switchover was rolled back; the primary is unchanged.");
+        undo(c, ANSWER_TARGET_LOST,
+             "The switchover was rolled back; the primary is unchanged.");
         return;
     }
     if (late) {

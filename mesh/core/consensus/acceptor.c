@@ -126,8 +126,7 @@ static bool recent(const struct core *c, const struct frame *f, const struct hea
     if (!e || e->nonce != (uint32_t)c->nonce || e->seq == 0 || e->seq > c->speech.seq ||
         c->speech.seq - e->seq >= SENT_RING)
         return false;
-    return instant_elapsed_most(c->now, c->speech.sent_at[e->seq % SENT_RING]).ns <=
-           span_ms(h->request_ms).ns;
+    return instant_elapsed_most(c->now, c->speech.sent_at[e->seq % SENT_RING]).ns <= span_ms(h->request_ms).ns;
 }
 
 static bool grantable(const struct core *c, member_id holder, uint64_t term)
@@ -331,8 +330,7 @@ static struct accepted sign_acceptance(const struct core *c)
 /* Our own vote counts only when it is on disk.  A crash could otherwise take back a decision that we have shown. */
 static bool acceptance_is_stored(const struct core *c)
 {
-    return !vote_file_is_pending(c) ||
-           ballot_cmp(c->vote_file.stored.accepted, c->disk.accepted.ballot) == 0 ||
+    return !vote_file_is_pending(c) || ballot_cmp(c->vote_file.stored.accepted, c->disk.accepted.ballot) == 0 ||
            MUTANT(UNSTORED_VOTE_COUNTS);
 }
 

@@ -109,8 +109,9 @@ bool takeover_justified(const struct core *c, const struct proposal *p, const ch
         "the proposed failover is based on an outdated cluster state"; /* its seals are of a time before that one */
     if (ballot_cmp(p->why.built, decided_ballot(c)) <= 0)
         return false;
-    *why = "the failover was proposed with a list of voters that is more than one change away from the "
-           "current list"; /* the steps between come from who knows them */
+    *why =
+        "the failover was proposed with a list of voters that is more than one change away from the "
+        "current list"; /* the steps between come from who knows them */
     if (!voters_one_step(&now->voters, &p->record.voters))
         return false;
     *why = "the operator's command is not valid";

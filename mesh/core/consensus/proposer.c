@@ -287,8 +287,7 @@ enum reject on_nack(struct core *c, const struct nack *n, member_id origin)
 static bool seal_replaces(const struct sealed_statement *s, const struct sealed_statement *held)
 {
     int order = sealed_cmp(&s->sealed, &held->sealed);
-    return s->sealed.dir == held->sealed.dir &&
-           (order > 0 || (order == 0 && s->backlog_bytes < held->backlog_bytes));
+    return s->sealed.dir == held->sealed.dir && (order > 0 || (order == 0 && s->backlog_bytes < held->backlog_bytes));
 }
 
 enum reject on_sealed(struct core *c, const struct sealed_statement *s)
@@ -353,8 +352,7 @@ static void change_accept(struct core *c)
     struct proposer *p = &c->proposer;
     bool found = found_above(c);
     bool upgrade = found && upgrades(decided(c), &p->highest.record);
-    if (found &&
-        ((p->highest.record.term != decided(c)->term && !upgrade) || p->highest.record.primary != c->self)) {
+    if (found && ((p->highest.record.term != decided(c)->term && !upgrade) || p->highest.record.primary != c->self)) {
         proposer_stop(c, true); /* a takeover is under way: let it be decided */
         return;
     }
@@ -427,9 +425,8 @@ static void takeover_build(struct core *c, const struct sealed_statement *use, i
     if (!repeats) { /* a first start that is repeated finds its timeline in the directory */
         struct sealed fork = seal_find_fork(c, &use[best]);
         uint32_t timeline = timeline_next(c, fork.timeline);
-        lineage_append(
-            &r, fork.timeline,
-            (struct history_row){.timeline = timeline, .switch_lsn = fork.lsn, .term = r.term + 1});
+        lineage_append(&r, fork.timeline,
+                       (struct history_row){.timeline = timeline, .switch_lsn = fork.lsn, .term = r.term + 1});
     }
     r.version++;
     r.term++;
@@ -533,8 +530,8 @@ void proposer_drive(struct core *c)
         return;
     int64_t limit = p->phase == PROPOSER_ACCEPT || !p->takeover ? 4 * (int64_t)c->set.lease_ms : 10000;
     limit += allow_for_disks(c);
-    bool turned = p->takeover && p->phase == PROPOSER_PREPARE &&
-                  !verdict_promises(c->judged.verdict, decided(c)->durability);
+    bool turned =
+        p->takeover && p->phase == PROPOSER_PREPARE && !verdict_promises(c->judged.verdict, decided(c)->durability);
     if (turned)
         event_emit(c, EV_TAKEOVER_ABANDONED, .primary = member_name(c, decided(c)->primary),
                    .verdict = verdict_name(c->judged.verdict));
@@ -551,7 +548,6 @@ void proposer_drive(struct core *c)
             change_accept(c);
     }
     bool has_left = !vote_file_is_pending(c); /* Otherwise the last frames may still wait for our own disk. */
-    if (p->phase != PROPOSER_IDLE && has_left &&
-        instant_elapsed_most(c->now, p->sent).ns >= beat_interval(c).ns)
+    if (p->phase != PROPOSER_IDLE && has_left && instant_elapsed_most(c->now, p->sent).ns >= beat_interval(c).ns)
         send_phase(c);
 }

@@ -32,10 +32,7 @@ static void tell(struct core *c, const struct record *before)
     const struct record *r = decided(c);
     uint64_t known = r->n_history > 1 ? r->history[r->n_history - 2].term : 0;
     bool votes = record_voter(r, c->self) != NULL, voted = record_voter(before, c->self) != NULL;
-    event_emit(c,
-               votes   ? EV_REFORMED
-               : voted ? EV_REFORMED_VOTE_LOST
-                       : EV_REFORMED_NO_VOTE,
+    event_emit(c, votes ? EV_REFORMED : voted ? EV_REFORMED_VOTE_LOST : EV_REFORMED_NO_VOTE,
                .reform = ballot_epoch(decided_ballot(c)), .voters = r->voters.n);
     if (c->reform_served || before->term > known)
         event_emit(c, c->reform_served ? EV_SPLIT_FOUND_HERE : EV_SPLIT_FOUND,

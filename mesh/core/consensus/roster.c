@@ -96,8 +96,7 @@ static size_t put_part(uint8_t *out, const struct roster_state *r, uint16_t *nex
         memcpy(out, r->text, r->len);
         return r->len;
     }
-    while (head < ROSTER_FRAME_MAX && r->text[head++] != '\n') {
-    }
+    while (head < ROSTER_FRAME_MAX && r->text[head++] != '\n') {}
     if (from < head || from >= r->len || r->text[from - 1] != '\n')
         from = head;
     while (to > from && (head + to - from > ROSTER_FRAME_MAX || r->text[to - 1] != '\n'))
@@ -144,9 +143,8 @@ void roster_drive(struct core *c)
 {
     const struct record *r = decided(c);
     bool open = member_rotates(&c->members[c->self_index]), known = true, told = !open || !mask_core(c);
-    if (!c->roster.key_turning ||
-        (!instant_is_never(c->roster.key_told) &&
-         instant_elapsed_least(c->now, c->roster.key_told).ns < span_ms(TELL_AGAIN_MS).ns))
+    if (!c->roster.key_turning || (!instant_is_never(c->roster.key_told) &&
+                            instant_elapsed_least(c->now, c->roster.key_told).ns < span_ms(TELL_AGAIN_MS).ns))
         return;
     for (int v = 0; open && v < r->voters.n; v++)
         known = known && knows_roster(c, r->voters.v[v].id);

@@ -186,8 +186,7 @@ bool sealing_drive(struct core *c, struct sealed_statement *own)
     s->answered = !sealed_at_zero(c);
     s->answered_lsn = c->sample.lsn;
     s->answered_replay = c->sample.replay;
-    c->speech.beat_now |=
-        c->sample.replay != PG_REPLAY_DONE; /* Another standby may have to copy our last WAL. */
+    c->speech.beat_now |= c->sample.replay != PG_REPLAY_DONE; /* Another standby may have to copy our last WAL. */
     *own = seal_sign(c);
     if (s->asked_by == c->self)
         return true;
@@ -236,8 +235,7 @@ static void choose_standby(const struct core *c, struct pg_goal *g)
     for (int i = 0; i < c->n_members; i++) {
         const struct pg_report *source = &c->peers[i].beat.pg;
         lsn_t end = source->lsn;
-        if (end > s->lsn + FETCH_BYTES_MAX &&
-            is_sealed_in_vain(c, i)) /* The rest follows in further copies. */
+        if (end > s->lsn + FETCH_BYTES_MAX && is_sealed_in_vain(c, i)) /* The rest follows in further copies. */
             end = (s->lsn + FETCH_BYTES_MAX) / FETCH_UNIT * FETCH_UNIT;
         bool wanted = end > s->lsn ? end - s->lsn <= FETCH_BYTES_MAX : end == c->goal.fetch_to;
         if (!is_source(c, i) || !wanted)

@@ -20,8 +20,8 @@ static bool agrees(const struct core *c, int i)
     const struct heartbeat *h = &c->peers[i].beat;
     if (i == c->self_index)
         return may_vote(c) && !in_quarantine(c);
-    return peer_fresh(c, i, span_ms(c->set.lease_ms / 2)) && h->votes &&
-           h->decided_term == decided(c)->term && verdict_promises(h->verdict, decided(c)->durability);
+    return peer_fresh(c, i, span_ms(c->set.lease_ms / 2)) && h->votes && h->decided_term == decided(c)->term &&
+           verdict_promises(h->verdict, decided(c)->durability);
 }
 
 /* Fit to be promoted: a standby on the record's history; or a stopped one, which the seal will start.  This is wider than
@@ -61,8 +61,7 @@ static int64_t distance_pause_ms(const struct core *c)
 {
     int64_t longest_ms = 0;
     for (int i = 0; i < c->n_members; i++) {
-        int64_t ms =
-            i == c->self_index || c->members[i].role == ROLE_OBSERVER ? 0 : notice_rtt_us(c, i) / 1000;
+        int64_t ms = i == c->self_index || c->members[i].role == ROLE_OBSERVER ? 0 : notice_rtt_us(c, i) / 1000;
         longest_ms = ms > longest_ms ? ms : longest_ms;
     }
     longest_ms = longest_ms < c->set.lease_ms / 2 ? longest_ms : c->set.lease_ms / 2;
@@ -121,8 +120,7 @@ static bool may_promise(const struct core *c, int i)
 {
     if (i == c->self_index)
         return may_vote(c) && !in_quarantine(c);
-    return peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.votes &&
-           !c->peers[i].beat.quarantine_ms;
+    return peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.votes && !c->peers[i].beat.quarantine_ms;
 }
 
 enum answer_code takeover_waits(const struct core *c, member_id target)
@@ -199,8 +197,7 @@ void takeover_consider(struct core *c)
     if ((r->paused || observes) && !c->failover.armed) {
         if (first)
             event_emit(c, EV_WOULD_TAKE_OVER, .term = r->term,
-                       .reason =
-                           r->paused ? "automatic failover is paused" : "observe_only is set on this member");
+                       .reason = r->paused ? "automatic failover is paused" : "observe_only is set on this member");
         return;
     }
     if ((deafness_excuses_primary(c) || own_disk_is_stalled(c)) && !c->failover.armed)

@@ -102,8 +102,7 @@ void on_sample(struct core *c, const struct pg_sample *s)
     enum pooler_state pooler = c->sample.pooler;
     bool promoted = s->promoted_by_hand && !c->sample.promoted_by_hand && !MUTANT(BY_HAND_COUNTS);
     c->speech.beat_now |= c->sample.following.state != s->following.state;
-    c->speech.beat_now |=
-        c->sample.distrusted != s->distrusted || c->sample.diverged_term != s->diverged_term;
+    c->speech.beat_now |= c->sample.distrusted != s->distrusted || c->sample.diverged_term != s->diverged_term;
     c->speech.beat_now |= s->sealed && (!c->sample.sealed || c->sample.sealed_digest != s->sealed_digest);
     c->sample = *s;
     c->sampled = c->now;
@@ -159,8 +158,7 @@ static bool is_replaceable(const struct core *c, const struct record *r)
         return r->sync[0].n != 0;
 
     struct sealed log;
-    return r->durability == DURABILITY_STRICT &&
-           !(log_view_predict_seal(c, &log) && log.lsn <= c->hold.standbys);
+    return r->durability == DURABILITY_STRICT && !(log_view_predict_seal(c, &log) && log.lsn <= c->hold.standbys);
 }
 
 static void goal_primary(struct core *c, const struct record *r, struct pg_goal *g)
@@ -189,8 +187,7 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
     for (int i = 0; i < r->n_databases; i++)
         if (r->databases[i] != c->self)
             g->slots[g->n_slots++] = r->databases[i];
-    bool renewed = c->sample.renewed != 0 &&
-                   c->sample.renewed == r->system_id; /* they begin with this term: nothing is promoted */
+    bool renewed = c->sample.renewed != 0 && c->sample.renewed == r->system_id; /* they begin with this term: nothing is promoted */
     if (c->disk.released_term >= r->term)
         g->kind = sealed_above(c) && !record_unserved(r) ? GOAL_SEAL : GOAL_DOWN;
     else if (c->hold.failing || !own)
@@ -237,8 +234,7 @@ static bool is_needed_for_failover(const struct core *c, const struct record *r)
 /* Under a new id, drawn and stored before the old contents are touched. */
 static void rebuild(struct core *c, struct pg_goal *g, enum pg_goal_kind kind)
 {
-    if (c->disk.dir_next == 0 ||
-        c->disk.dir != 0) { /* both: one was drawn for an upgrade that did not come about */
+    if (c->disk.dir_next == 0 || c->disk.dir != 0) { /* both: one was drawn for an upgrade that did not come about */
         c->disk.dir_next = draw(c, 2);
         if (MUTANT(RECLONED_COUNTS) && c->disk.dir)
             c->disk.dir_next = c->disk.dir;
@@ -262,14 +258,12 @@ static lsn_t bound_to(const struct pg_sample *s, const struct pg_goal *g)
 static bool end_known(const struct core *c, const struct record *r, const struct pg_goal *g)
 {
     const struct pg_sample *s = &c->sample;
-    if ((s->timeline == r->timeline && s->timeline != 0) ||
-        (g->delayed && s->phase == PG_RECOVERY && s->replay_lsn))
+    if ((s->timeline == r->timeline && s->timeline != 0) || (g->delayed && s->phase == PG_RECOVERY && s->replay_lsn))
         return true;
     if (s->phase == PG_RECOVERY)
-        return c->goal.kind != GOAL_SEAL ||
-               (s->goal_seq == c->goal.seq && s->sealed &&
-                (s->replay != PG_REPLAY_RUNS || s->sealed_timeline <= s->timeline) &&
-                c->goal.fetch_from == MEMBER_NONE); /* A copy may be adding WAL. */
+        return c->goal.kind != GOAL_SEAL || (s->goal_seq == c->goal.seq && s->sealed &&
+                                             (s->replay != PG_REPLAY_RUNS || s->sealed_timeline <= s->timeline) &&
+                                             c->goal.fetch_from == MEMBER_NONE); /* A copy may be adding WAL. */
     if (s->phase != PG_DOWN || s->lsn == 0)
         return false;
     /* The WAL of one that crashed goes at least so far.  Past the fork by that, PostgreSQL may not start on it at all: what it must
@@ -283,8 +277,7 @@ static bool streams_already(const struct core *c, const struct record *r)
 {
     return c->goal.kind == GOAL_FOLLOW && c->goal.term == r->term && c->goal.upstream == r->primary &&
            c->sample.goal_seq == c->goal.seq && c->sample.phase == PG_RECOVERY &&
-           (c->sample.upstream == r->primary ||
-            (c->goal.feeder != MEMBER_NONE && c->sample.upstream == c->goal.feeder));
+           (c->sample.upstream == r->primary || (c->goal.feeder != MEMBER_NONE && c->sample.upstream == c->goal.feeder));
 }
 
 /* Our data are the cluster's of before an upgrade: nobody reads them any more, and a copy takes their place. */
@@ -305,8 +298,7 @@ static bool restart_is_due(const struct core *c, const struct record *r)
 static void restart_note(struct core *c)
 {
     const struct care *care = &decided(c)->care;
-    if (care->planned && care->work.state == WORK_GOES && c->sample.phase == PG_DOWN &&
-        c->sample.confirmed_dead)
+    if (care->planned && care->work.state == WORK_GOES && c->sample.phase == PG_DOWN && c->sample.confirmed_dead)
         c->directory.restarted = care->work.id;
 }
 
@@ -397,15 +389,14 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
 static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
 {
     return a->kind == b->kind && a->term == b->term && a->timeline == b->timeline && a->dir == b->dir &&
-           a->system_id == b->system_id && a->back == b->back && a->replaced == b->replaced &&
-           a->upstream == b->upstream && a->checkpoint == b->checkpoint && a->successor == b->successor &&
+           a->system_id == b->system_id && a->back == b->back && a->replaced == b->replaced && a->upstream == b->upstream && a->checkpoint == b->checkpoint && a->successor == b->successor &&
            a->delayed == b->delayed && a->fetch_from == b->fetch_from && a->fetch_to == b->fetch_to &&
            a->copy_orders == b->copy_orders && clone_turn_same(a->copy_turn, b->copy_turn) &&
            a->may_follow == b->may_follow && a->cutover == b->cutover && a->reinit_order == b->reinit_order &&
-           a->gently == b->gently && a->distrust == b->distrust && a->defer == b->defer &&
-           a->feeder == b->feeder && a->n_slots == b->n_slots && a->version_trial == b->version_trial &&
-           a->fetch_timeline == b->fetch_timeline && a->log_witness == b->log_witness &&
-           a->is_last_term == b->is_last_term && memcmp(a->slots, b->slots, sizeof a->slots) == 0;
+           a->gently == b->gently && a->distrust == b->distrust && a->defer == b->defer && a->feeder == b->feeder && a->n_slots == b->n_slots &&
+           a->version_trial == b->version_trial && a->fetch_timeline == b->fetch_timeline &&
+           a->log_witness == b->log_witness && a->is_last_term == b->is_last_term &&
+           memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }
 
 /* The order to start or promote was given under a lease that has been renewed since, and the hand has not begun: by
@@ -431,8 +422,7 @@ static bool is_newly_begun(const struct core *c, const struct record *r)
 void goals_drive(struct core *c)
 {
     const struct record *r = acting(c);
-    struct pg_goal g = {
-        .dir = c->disk.dir, .system_id = r->system_id, .is_last_term = record_is_last_term(r)};
+    struct pg_goal g = {.dir = c->disk.dir, .system_id = r->system_id, .is_last_term = record_is_last_term(r)};
     restart_note(c);
     if (c->role != ROLE_DATABASE)
         return;
@@ -476,6 +466,5 @@ void goals_drive(struct core *c)
     c->goal_set = c->now;
     struct effect *e = effect_add(c, EFFECT_GOAL);
     e->goal = g;
-    e->at_once = g.kind == GOAL_DOWN &&
-                 !upgrade_undecided(c); /* Clients must not hang on a server whose disk has stalled. */
+    e->at_once = g.kind == GOAL_DOWN && !upgrade_undecided(c); /* Clients must not hang on a server whose disk has stalled. */
 }

@@ -150,8 +150,8 @@ static bool crash_follows_client(const struct core *c)
     instant last = instant_is_never(c->hold.crashed) ? c->hold.began : c->hold.crashed;
     bool same_reason = strncmp(r->reason, CHILD_CRASHED, sizeof r->reason) == 0 ||
                        strncmp(r->reason, CHILD_CRASHED_RELEASED, sizeof r->reason) == 0;
-    return why_down(c) == CHILD_CRASHED && c->disk.has_release && r->term + 1 == decided(c)->term &&
-           same_reason && instant_elapsed_least(c->now, last).ns < span_ms(CRASH_QUIET_MS).ns &&
+    return why_down(c) == CHILD_CRASHED && c->disk.has_release && r->term + 1 == decided(c)->term && same_reason &&
+           instant_elapsed_least(c->now, last).ns < span_ms(CRASH_QUIET_MS).ns &&
            instant_elapsed_least(c->now, c->hold.began).ns < span_ms(CRASH_SERIES_MS).ns;
 }
 
@@ -241,14 +241,12 @@ static void health(struct core *c)
         (c->goal.kind == GOAL_PRIMARY || c->goal.kind == GOAL_PROMOTE || c->goal.kind == GOAL_INIT);
     bool restores =
         c->goal.kind == GOAL_INIT && s->phase == PG_BUSY; /* for hours, and nobody else has data */
-    if (c->goal.kind == GOAL_UPGRADE ||
-        upgrade_undecided(c)) { /* it is down because we want it, for as long as that takes */
+    if (c->goal.kind == GOAL_UPGRADE || upgrade_undecided(c)) { /* it is down because we want it, for as long as that takes */
         h->fine = c->now;
         h->seen_up = false;
         return;
     }
-    if (s->frozen || restores || s->following.state != FOLLOW_NONE ||
-        (s->phase == PG_PRIMARY && s->answering))
+    if (s->frozen || restores || s->following.state != FOLLOW_NONE || (s->phase == PG_PRIMARY && s->answering))
         h->fine = c->now;
     if (s->phase == PG_PRIMARY && s->answering)
         h->seen_up = true;
@@ -260,8 +258,7 @@ static void health(struct core *c)
         snprintf(h->reason, sizeof h->reason, "%s", s->detail);
     if (goal_failed)
         consider_giving_up(c, TROUBLE_UNFIT,
-                           forbidden ? h->reason
-                                     : "PostgreSQL did not reach the state that the cluster requires");
+                           forbidden ? h->reason : "PostgreSQL did not reach the state that the cluster requires");
     if (s->phase == PG_BROKEN)
         consider_giving_up(c, TROUBLE_UNFIT, "PostgreSQL could not be started");
     if (s->system_id != 0 && decided(c)->system_id != 0 && s->system_id != decided(c)->system_id &&
@@ -270,8 +267,7 @@ static void health(struct core *c)
     if (halted(c))
         consider_giving_up(c, TROUBLE_HALTED, "all PostgreSQL processes were suspended by a signal");
     if (silent_ms(c) > patience_ms(c))
-        consider_giving_up(c,
-                           s->phase == PG_PRIMARY || s->phase == PG_NONE ? TROUBLE_SILENT : TROUBLE_STARTING,
+        consider_giving_up(c, s->phase == PG_PRIMARY || s->phase == PG_NONE ? TROUBLE_SILENT : TROUBLE_STARTING,
                            TROUBLE_NO_ANSWER);
     if (h->watch.is_ailing)
         consider_sickness(c);
@@ -343,8 +339,7 @@ static bool is_level(const struct core *c, int i)
     if (i == c->self_index)
         return may_vote(c) && ballot_cmp(c->disk.accepted.ballot, decided_ballot(c)) == 0;
     return c->peers[i].heard && h->votes && h->grant_term == decided(c)->term && h->grant_holder == c->self &&
-           h->grant_nonce == c->nonce &&
-           (ballot_cmp(h->accepted, decided_ballot(c)) == 0 || MUTANT(READ_STALE));
+           h->grant_nonce == c->nonce && (ballot_cmp(h->accepted, decided_ballot(c)) == 0 || MUTANT(READ_STALE));
 }
 
 /* Read through a quorum: in answer to this start a quorum states a grant for this term, our own vote included, and that it
@@ -457,9 +452,8 @@ void primary_drive(struct core *c)
         c->hold.asking = c->hold.ready = false;
         if (!may_be_new && (c->sample.confirmed_dead || c->sample.phase == PG_RECOVERY))
             release_term(c, MEMBER_NONE,
-                         c->sample.distrusted
-                             ? "this primary has lost some of its WAL"
-                             : "the data directory is not the one that this primary was elected with");
+                         c->sample.distrusted ? "this primary has lost some of its WAL"
+                                              : "the data directory is not the one that this primary was elected with");
         return;
     }
     health(c);

@@ -57,8 +57,7 @@ static const struct pg_standby *standby_row(const struct core *c, member_id id)
 #ifdef PGMESH_MUTANTS
     static struct pg_standby leaf;
     if ((MUTANT(LEAF_NAMED) || MUTANT(FEEDER_VOUCHES)) && i >= 0 && c->peers[i].beat.pg.streaming) {
-        leaf = (struct pg_standby){
-            .id = id, .dir = dir, .streaming = true, .flush_lsn = c->peers[i].beat.pg.lsn};
+        leaf = (struct pg_standby){.id = id, .dir = dir, .streaming = true, .flush_lsn = c->peers[i].beat.pg.lsn};
         return &leaf;
     }
 #endif
@@ -93,8 +92,8 @@ static bool may_go_alone(const struct core *c)
 static bool commit_is_overdue(const struct core *c)
 {
     int64_t limit_ms = COMMIT_WAITS * (int64_t)c->set.standby_timeout_ms;
-    return may_go_alone(c) && c->sample.commit_wait_ms > limit_ms &&
-           ms_since(c, c->upkeep.began) > limit_ms && !MUTANT(SLOW_STANDBY_KEPT);
+    return may_go_alone(c) && c->sample.commit_wait_ms > limit_ms && ms_since(c, c->upkeep.began) > limit_ms &&
+           !MUTANT(SLOW_STANDBY_KEPT);
 }
 
 /* A standby that holds up such a commit is slow until it has kept up for a while.  Otherwise it would join again at once. */
@@ -108,8 +107,7 @@ static void note_slowness(struct core *c, int i)
     bool holds_up = row && listed_dir(c, id) == row->dir && row->flush_lsn < c->sample.commit_wait_lsn;
     if (holds_up && commit_is_overdue(c)) {
         if (!u->slow[i])
-            event_emit(c, EV_STANDBY_SLOW, .member = member_name(c, id),
-                       .waited_ms = c->sample.commit_wait_ms);
+            event_emit(c, EV_STANDBY_SLOW, .member = member_name(c, id), .waited_ms = c->sample.commit_wait_ms);
         u->slow[i] = true;
         u->keeps_up[i] = c->now;
     } else if (!row || ms_since(c, u->marked[i]) > mark_ms) {
@@ -161,8 +159,7 @@ void syncset_sampled(struct core *c)
         marks_note(c, i);
         bool up = standby_row(c, decided(c)->databases[i]) != NULL;
         u->came[i] |= up;
-        bool could = c->sample.phase ==
-                     PG_PRIMARY; /* while our own server is down nobody is to blame for not streaming */
+        bool could = c->sample.phase == PG_PRIMARY; /* while our own server is down nobody is to blame for not streaming */
         if (up == u->up[i] && !instant_is_never(u->since[i]) && (up || (could && !is_kept_waiting(c, i))))
             continue;
         u->up[i] = up;
@@ -224,8 +221,8 @@ static bool enough_are_heard(const struct core *c)
 {
     uint32_t among = 0;
     for (int i = 0; i < decided(c)->n_databases; i++)
-        if (standby_row(c, decided(c)->databases[i]) && could_be_sealed(c, i) && !stalled(c, i) &&
-            !lags(c, i) && !is_slow(c, i))
+        if (standby_row(c, decided(c)->databases[i]) && could_be_sealed(c, i) && !stalled(c, i) && !lags(c, i) &&
+            !is_slow(c, i))
             among |= mask_of(c, decided(c)->databases[i]);
     return member_fitness_assess(c, c->self_index, among).has_standbys;
 }
@@ -260,8 +257,7 @@ static bool wanted(const struct core *c, int i, const struct sync_set *now)
     if (id == c->self || id == operation_leaving_member(c) || off || stalled(c, i) || is_slow(c, i))
         return false;
     if (!row)
-        return listed && (ms < c->set.standby_timeout_ms || content_is_awaited(c, listed)) &&
-               !went_with_former(c, i);
+        return listed && (ms < c->set.standby_timeout_ms || content_is_awaited(c, listed)) && !went_with_former(c, i);
     if ((!could_be_sealed(c, i) || lags(c, i)) && enough_are_heard(c))
         return false;
     if (listed && listed->dir == row->dir)
@@ -307,16 +303,14 @@ static bool is_barred(const struct core *c, member_id id)
 
 /* Those that may be promoted alone, if they are enough.  A commit that only a standby without that right has confirmed delays a
  * takeover, because the successor must copy it first. */
-static bool form_of_heirs(const struct core *c, const struct sync_member *could, unsigned n,
-                          struct sync_set *want)
+static bool form_of_heirs(const struct core *c, const struct sync_member *could, unsigned n, struct sync_set *want)
 {
     struct sync_member heirs[DATABASES_MAX];
     unsigned n_heirs = 0;
     for (unsigned i = 0; i < n; i++)
         if (!is_barred(c, could[i].id))
             heirs[n_heirs++] = could[i];
-    return n_heirs < n && two_sites_form(c, heirs, near_keep(c, heirs, n_heirs), want) &&
-           !MUTANT(BARRED_CONFIRMS);
+    return n_heirs < n && two_sites_form(c, heirs, near_keep(c, heirs, n_heirs), want) && !MUTANT(BARRED_CONFIRMS);
 }
 
 enum supply { SUPPLY_UNSETTLED, SUPPLY_SHORT, SUPPLY_ENOUGH };
@@ -475,8 +469,7 @@ static bool drop_stray_witness(struct core *c)
         struct record want = *r;
         want.version++;
         want.n_databases--;
-        memmove(&want.databases[i], &want.databases[i + 1],
-                (size_t)(want.n_databases - i) * sizeof(member_id));
+        memmove(&want.databases[i], &want.databases[i + 1], (size_t)(want.n_databases - i) * sizeof(member_id));
         return propose_change(c, &want);
     }
     return false;
@@ -511,12 +504,10 @@ bool syncset_precedes_promotion(const struct core *c)
     int n_standbys = r->sync[0].n - (record_find_witness(r) != MEMBER_NONE);
     if (c->sample.phase != PG_RECOVERY || c->goal.kind == GOAL_PROMOTE || c->disk.served_term == r->term ||
         c->hold.failing || !may_go_alone(c) || r->joint || n_standbys != 1 || !directory_is_listed(c, r) ||
-        standing_in_is_expected(c) || is_handover ||
-        ms_since(c, c->hold.began) > c->set.promote_timeout_ms / 4)
+        standing_in_is_expected(c) || is_handover || ms_since(c, c->hold.began) > c->set.promote_timeout_ms / 4)
         return false;
     for (int i = 0; i < c->n_members; i++)
-        if (i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) &&
-            c->peers[i].beat.pg.phase == PG_RECOVERY)
+        if (i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.pg.phase == PG_RECOVERY)
             return false;
     return true;
 }

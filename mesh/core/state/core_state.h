@@ -76,23 +76,22 @@ enum { PENDING_MAX = 8, PENDING_MS = 10 * 60 * 1000 };
 struct peer {
     bool heard; /* a heartbeat, ever */
     uint64_t counter, nonce, seq;
-    instant at;               /* of its newest heartbeat, by any path */
-    instant direct;           /* over our own link */
-    instant reached;          /* when it last reported that our frames reach it directly */
-    struct heartbeat beat;    /* that heartbeat */
-    instant pushed;           /* when we last sent it a certificate that it lacked */
-    struct ballot pushed_at;  /* and which record it knew then */
-    bool pushed_step;         /* and whether that was the next step */
-    instant roster_told;      /* when we last sent it our roster */
-    uint8_t roster_rounds;    /* for how many seconds its roster has differed from our unchanged one */
-    uint16_t roster_next;     /* where the next part begins, if the roster needs several frames */
-    uint32_t rtt_us;          /* over our own link, smoothed; 0: not measured */
+    instant at;              /* of its newest heartbeat, by any path */
+    instant direct;          /* over our own link */
+    instant reached;         /* when it last reported that our frames reach it directly */
+    struct heartbeat beat;   /* that heartbeat */
+    instant pushed;          /* when we last sent it a certificate that it lacked */
+    struct ballot pushed_at; /* and which record it knew then */
+    bool pushed_step;        /* and whether that was the next step */
+    instant roster_told;     /* when we last sent it our roster */
+    uint8_t roster_rounds;   /* for how many seconds its roster has differed from our unchanged one */
+    uint16_t roster_next;    /* where the next part begins, if the roster needs several frames */
+    uint32_t rtt_us;         /* over our own link, smoothed; 0: not measured */
     struct replayed replayed; /* the most that it has reported as a standby */
-    uint64_t outage_term;     /* of the newest outage that it told of */
-    uint32_t outage_ms;       /* the longest outage that it reported in that term */
-    uint64_t
-        sealed_digest; /* the newest nonzero one in its heartbeats, which omit it once a promotion begins */
-    instant sealed_at; /* when that digest arrived */
+    uint64_t outage_term;    /* of the newest outage that it told of */
+    uint32_t outage_ms;      /* the longest outage that it reported in that term */
+    uint64_t sealed_digest;  /* the newest nonzero one in its heartbeats, which omit it once a promotion begins */
+    instant sealed_at;       /* when that digest arrived */
     instant streaming_since; /* when it last began to stream; never: not since it started as a standby */
     instant stalled;         /* when it last reported a stalled disk */
     lsn_t mark;              /* In async mode, a WAL position of the primary that it has yet to reach. */
@@ -131,9 +130,8 @@ struct vouching {
     bool done;              /* a quorum was heard in this start: none knew a newer generation of our store */
     bool twin;
     bool may_be_new; /* We have no vote file, and no sign yet that we ever had one. */
-    int losses;      /* how often others have known a newer generation of our store */
-    bool
-        renewable; /* our store is lost, and the only voter has confirmed the record ever since `renewable_since` */
+    int losses;   /* how often others have known a newer generation of our store */
+    bool renewable; /* our store is lost, and the only voter has confirmed the record ever since `renewable_since` */
     instant renewable_since;
 };
 
@@ -150,16 +148,15 @@ struct judgement {
 
 /* What is to become of our data directory. */
 struct directory {
-    bool reclone;     /* an operator asked for a fresh copy, or a rewind failed */
-    uint32_t orders;  /* of operators, for a fresh copy */
+    bool reclone; /* an operator asked for a fresh copy, or a rewind failed */
+    uint32_t orders; /* of operators, for a fresh copy */
     bool rewinding;   /* the rebuild under way began as a rewind */
     instant orphaned; /* since when the primary is gone; never: it is not */
     int follow_failures;
     instant deferred; /* since when we leave a restarted primary to another standby; never: we do not */
-    instant fed,
-        starved;        /* when WAL last came, or no feeder owed any; when a feeder last failed to deliver */
+    instant fed, starved; /* when WAL last came, or no feeder owed any; when a feeder last failed to deliver */
     uint32_t restarted; /* the planned work, by its id, since whose beginning our PostgreSQL has been down */
-    uint64_t foreign;   /* the system id of a foreign data directory that was told of, 0: none */
+    uint64_t foreign; /* the system id of a foreign data directory that was told of, 0: none */
 };
 
 /* A record was decided in this step, and the parts that it concerns are not told yet. */
@@ -193,8 +190,8 @@ struct proposer {
     struct proposal highest;
     uint8_t n_seals;
     struct sealed_statement seals[DATABASES_MAX];
-    instant enough;   /* since when the seals suffice */
-    bool told_short;  /* the operator was told that they do not */
+    instant enough;  /* since when the seals suffice */
+    bool told_short; /* the operator was told that they do not */
     bool told_replay; /* ... or that a standby's replay is waited for */
     bool has_command;
     struct command command;
@@ -240,18 +237,16 @@ struct trouble_watch {
     instant worked, own_disk_slow, successor_slow;
     instant lapsed, guard_told; /* since when there is no lease; the last EFFECT_STAY_FROZEN */
     instant loaded, unsound;    /* a load; the lack of a sound successor */
-    instant stalled,
-        blocked;           /* since when a disk has not answered; since when commits have waited meanwhile */
-    lsn_t acknowledged[2]; /* how far enough standbys of each sync set have received the WAL */
-    lsn_t sent;            /* the furthest that an eligible standby has received it */
+    instant stalled, blocked;   /* since when a disk has not answered; since when commits have waited meanwhile */
+    lsn_t acknowledged[2];      /* how far enough standbys of each sync set have received the WAL */
+    lsn_t sent;                 /* the furthest that an eligible standby has received it */
     instant sent_at;
-    lsn_t used_sent,
-        used_own; /* `sent` and our own position, when one last grew by more than the test writes explain */
+    lsn_t used_sent, used_own;  /* `sent` and our own position, when one last grew by more than the test writes explain */
     instant used_at;
-    uint32_t commits_seen;    /* as in the last sample */
-    instant committed;        /* when that last grew */
-    instant limped;           /* when a late test write last completed */
-    struct lateness lateness; /* of the test writes, unless it was excused */
+    uint32_t commits_seen;      /* as in the last sample */
+    instant committed;          /* when that last grew */
+    instant limped;             /* when a late test write last completed */
+    struct lateness lateness;   /* of the test writes, unless it was excused */
     bool is_late, is_ailing, shuts_down;
 };
 
@@ -269,8 +264,7 @@ struct hold {
     instant fine;    /* PostgreSQL last answered, or was last given a new task */
     instant reproposed;
     instant release_sent;
-    instant began,
-        crashed; /* the term, in this start; the last crash that was not failed over because it repeats */
+    instant began, crashed; /* the term, in this start; the last crash that was not failed over because it repeats */
     bool ready, ever_ready; /* in this term and start */
     bool seen_up;           /* PostgreSQL was writable in this term and start */
     bool restarted;         /* this term was served before this start: readiness waits for the sync set */
@@ -306,10 +300,10 @@ struct operation {
     lsn_t replay_mark; /* a switchover: what the target had received at replay_marked */
     instant replay_marked;
     bool replay_is_near, told_wait;
-    bool has_killed;         /* A forced switchover has become a failover. */
+    bool has_killed; /* A forced switchover has become a failover. */
     char awaited[TEXT_SIZE]; /* a switchover: the hosts whose applications delayed it noticeably */
-    uint64_t system_id;      /* an upgrade: of the data that are to come, */
-    uint32_t timeline;       /* and on which they begin */
+    uint64_t system_id; /* an upgrade: of the data that are to come, */
+    uint32_t timeline;  /* and on which they begin */
 };
 
 /* An operator's order to end the following of a foreign primary (mesh/core/commands/cutover.h). */
@@ -357,8 +351,8 @@ struct tending {
     member_id turn;
     uint8_t n_left;
     instant since;
-    uint8_t tries; /* operations that were begun for it */
-    bool ahead; /* its time had not come when this primary first saw it, or was over: nobody may be there */
+    uint8_t tries;       /* operations that were begun for it */
+    bool ahead;          /* its time had not come when this primary first saw it, or was over: nobody may be there */
     char why[TEXT_SIZE]; /* what kept it from beginning */
 };
 
@@ -374,12 +368,12 @@ struct upkeep {
     instant marked[DATABASES_MAX];
     lsn_t flushed[DATABASES_MAX];    /* the furthest that it has confirmed */
     instant advanced[DATABASES_MAX]; /* when that last rose, or it lacked nothing */
-    bool slow[DATABASES_MAX]; /* it has held up a commit for too long, and has yet to show that it keeps up */
+    bool slow[DATABASES_MAX];        /* it has held up a commit for too long, and has yet to show that it keeps up */
     instant keeps_up[DATABASES_MAX]; /* since when it has passed every mark in time */
     instant began;                   /* when this agent first looked after the set in this term */
-    bool backwards;                  /* leaving the joint towards the old set */
-    instant turned;                  /* when the direction in which the joint is left was last chosen */
-    bool one_site;                   /* it was told that commits are in one site only, against the rule */
+    bool backwards; /* leaving the joint towards the old set */
+    instant turned; /* when the direction in which the joint is left was last chosen */
+    bool one_site;  /* it was told that commits are in one site only, against the rule */
 };
 
 /* The furthest that the primary of that term is known to have written; 0: not known. */
@@ -388,7 +382,7 @@ struct written {
     lsn_t lsn;
     instant grew;
     bool is_away; /* It was shut down, or has not been seen to serve since our start. */
-    bool told;    /* people know that too much is missing here */
+    bool told; /* people know that too much is missing here */
 };
 
 /* Why commits that clients were told of may be on no standby's disk. */
@@ -399,8 +393,7 @@ struct commit_risk {
 
 struct drift_state {
     uint32_t sync_drifts, cancelled_waits; /* the sample's counters, as far as they were taken in */
-    bool
-        withdraw; /* the sync set is void, and the record does not say so yet or the setting is still wrong */
+    bool withdraw;      /* the sync set is void, and the record does not say so yet or the setting is still wrong */
     bool unproven_wait; /* no commit has been seen to wait since then */
     struct commit_risk fresh, batch;
     instant batched;
@@ -439,7 +432,7 @@ struct log_keeping {
 
 struct log_bases {
     struct log_base standby; /* the directory that is known to have the most of our WAL */
-    bool is_recalled; /* Nothing more is to be learned from the witness about the time before our start. */
+    bool is_recalled;        /* Nothing more is to be learned from the witness about the time before our start. */
 };
 
 struct witness_choice {
@@ -510,12 +503,12 @@ struct core {
     struct vote_file vote_file;
 
     /* memory */
-    instant now;     /* of the running step */
+    instant now; /* of the running step */
     uint64_t wall_s; /* the same by the clock on the wall */
     uint64_t entropy;
     struct speech speech;
-    instant stepped; /* the last step */
-    instant tilt;    /* after an unexplained gap: start nothing before */
+    instant stepped;        /* the last step */
+    instant tilt;           /* after an unexplained gap: start nothing before */
     struct own_pause pause;
     struct deafness deafness;
     struct trouble_news news;
@@ -554,9 +547,9 @@ struct core {
     instant sampled;
     struct replay_lag lag;
     struct disk_report disks;
-    bool reload_refused;     /* This process runs with an older configuration than the one in its files. */
+    bool reload_refused; /* This process runs with an older configuration than the one in its files. */
     struct host_sites hosts; /* for our heartbeats */
-    char addresses[OWN_ADDRESSES_SIZE];       /* likewise */
+    char addresses[OWN_ADDRESSES_SIZE]; /* likewise */
     struct backup_runs backups[BACKUP_KINDS]; /* likewise */
     struct pg_goal goal;
     instant goal_set;

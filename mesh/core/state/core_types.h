@@ -57,8 +57,7 @@ static inline bool member_rotates(const struct member *m)
 
 /* The members and the text that proves them, as the edge has verified it (mesh/io/cluster/roster.h); the text in the sender's memory. */
 enum {
-    ROSTER_FRAME_MAX =
-        23 * 1024, /* in one frame; revocations can make the whole longer (mesh/io/cluster/roster_space.h) */
+    ROSTER_FRAME_MAX = 23 * 1024, /* in one frame; revocations can make the whole longer (mesh/io/cluster/roster_space.h) */
     ROSTER_MAX = 48 * 1024
 };
 struct roster_news {
@@ -103,12 +102,12 @@ struct core_settings {
     uint32_t switchover_timeout_ms;
     uint8_t sync_standbys; /* k wanted */
     uint16_t priority;
-    bool candidate;       /* may become primary (no: "nofailover") */
-    bool confirms;        /* may be in the sync set; no: commits and takeovers never wait for it */
-    bool readers;         /* may be a replica for readers */
-    uint32_t delay_ms;    /* a standby replays WAL so much later; not 0: no candidate, and confirms nothing */
+    bool candidate;    /* may become primary (no: "nofailover") */
+    bool confirms;     /* may be in the sync set; no: commits and takeovers never wait for it */
+    bool readers;      /* may be a replica for readers */
+    uint32_t delay_ms; /* a standby replays WAL so much later; not 0: no candidate, and confirms nothing */
     uint32_t max_loss_kb; /* async: a standby that lacks more of the primary's WAL does not take over */
-    bool observe_only;    /* say what it would do; never start a takeover */
+    bool observe_only; /* say what it would do; never start a takeover */
     enum on_crash on_crash;
     uint32_t replica_lag_kb; /* a standby whose replay is further behind is no replica for readers */
     bool allows_log;         /* node.conf does not say "keep_wal = 0" */
@@ -125,12 +124,11 @@ struct core_setup {
     struct record first;   /* the cluster's first record (root signature verified by the edge) */
     const uint8_t *stored; /* bytes of the last STORE; NULL: lost, or failed its checksum */
     size_t stored_len;
-    bool may_be_new;           /* Nothing in the state directory shows that this member has ever run. */
+    bool may_be_new; /* Nothing in the state directory shows that this member has ever run. */
     struct stored_risks risks; /* of the last STORE_RISKS; all 0: there was none */
-    uint64_t nonce;            /* random, of this start */
+    uint64_t nonce; /* random, of this start */
     instant now;
-    bool
-        stores_later; /* After the start, the caller writes in the background, and reports each STORE with EVENT_STORED. */
+    bool stores_later; /* After the start, the caller writes in the background, and reports each STORE with EVENT_STORED. */
 };
 
 /* What a STORE contains, as far as heartbeats and grants depend on it (mesh/core/state/vote_file.h). */
@@ -157,68 +155,52 @@ struct disk_report {
     uint32_t state_ms, log_ms; /* how long the current test has waited; 0: not long */
 };
 
-enum event_kind {
-    EVENT_TICK,
-    EVENT_PACKET,
-    EVENT_SAMPLE,
-    EVENT_ROSTER,
-    EVENT_HOSTS,
-    EVENT_ADDRESSES,
-    EVENT_BACKUPS,
-    EVENT_STEP,
-    EVENT_DEPARTURE,
-    EVENT_RELOAD_REFUSED,
-    EVENT_STORED,
-    EVENT_DISKS,
-    EVENT_LOG,
-    EVENT_FAREWELL /* the last step before the process ends */
-};
+enum event_kind { EVENT_TICK, EVENT_PACKET, EVENT_SAMPLE, EVENT_ROSTER, EVENT_HOSTS, EVENT_ADDRESSES, EVENT_BACKUPS, EVENT_STEP, EVENT_DEPARTURE,
+                  EVENT_RELOAD_REFUSED, EVENT_STORED, EVENT_DISKS, EVENT_LOG, EVENT_FAREWELL /* the last step before the process ends */ };
 struct event {
     enum event_kind kind;
     instant now;
-    uint64_t
-        wall_s; /* seconds since 1970, for what is ordered for a given time and nothing else; 0: not known */
+    uint64_t wall_s; /* seconds since 1970, for what is ordered for a given time and nothing else; 0: not known */
     uint64_t entropy;
     /* PACKET: the link's peer as the transport authenticated it (self for the local control socket) */
     member_id from;
     const uint8_t *bytes;
     size_t len;
-    const struct pg_sample *sample;    /* SAMPLE */
-    const struct roster_news *roster;  /* ROSTER: members were added or revoked */
-    const struct host_sites *hosts;    /* HOSTS: what the relay beside us sums up by now */
-    const char *addresses;             /* ADDRESSES: what our heartbeats state from now on */
+    const struct pg_sample *sample;   /* SAMPLE */
+    const struct roster_news *roster; /* ROSTER: members were added or revoked */
+    const struct host_sites *hosts;   /* HOSTS: what the relay beside us sums up by now */
+    const char *addresses;            /* ADDRESSES: what our heartbeats state from now on */
     const struct backup_runs *backups; /* BACKUPS: the ledger of each enum backup_kind */
     const struct vote_summary *stored; /* STORED: of the STORE that is on disk now */
     const struct disk_report *disks;   /* DISKS */
     const struct log_report *log;      /* LOG: only on a witness that keeps WAL */
-    struct step_search
-        search; /* STEP: what EFFECT_STEP_FIND asked for; `bytes` is what was found, NULL: nothing */
+    struct step_search search;        /* STEP: what EFFECT_STEP_FIND asked for; `bytes` is what was found, NULL: nothing */
 };
 
 /* Effects are performed in order, and each waits until the STOREs before it are on disk.  A caller that writes in the
  * background performs those marked `at_once` without waiting.  Such a GOAL replaces any GOAL that still waits.  A STORE
  * that waits may be skipped in favor of a later one, and a SEND that waits may be dropped. */
 enum effect_kind {
-    EFFECT_STORE,       /* `bytes`: write, sync, rename, sync the directory; `vote` is for EVENT_STORED */
+    EFFECT_STORE, /* `bytes`: write, sync, rename, sync the directory; `vote` is for EVENT_STORED */
     EFFECT_STORE_RISKS, /* `risks`: likewise, in a file of their own */
     EFFECT_STEP_KEEP, /* `bytes`: a change of who votes (wire "step").  Append it to those that were kept before, unless it is there; one of
                          a re-formation takes the place of all */
     EFFECT_STEP_FIND, /* `search` among them, and come back with EVENT_STEP */
-    EFFECT_SEND,      /* `bytes` to every member of `to` (bit i: members[i] of the core); loss is expected */
+    EFFECT_SEND,  /* `bytes` to every member of `to` (bit i: members[i] of the core); loss is expected */
     EFFECT_LEASE, /* the guard's deadline is now `until` (instant_never(): none is held); may only rise within a term */
     EFFECT_STAY_FROZEN, /* the guard is not to kill the frozen primary of `term` before `until` */
-    EFFECT_GOAL,        /* `goal` for the hand on PostgreSQL */
-    EFFECT_SYNC,        /* `sync` for the hand */
-    EFFECT_SENDER,      /* `sender` for the hand */
-    EFFECT_PERMIT,      /* `permit` for the witness log */
-    EFFECT_ROUTE,       /* `route`: where applications should go */
-    EFFECT_DECIDED,     /* `bytes`: a certificate (wire "decided") for the journal; `term` its term */
-    EFFECT_EVENT,       /* `event`, and its stable `name`; for logs and the history.  Of an order
+    EFFECT_GOAL,    /* `goal` for the hand on PostgreSQL */
+    EFFECT_SYNC,    /* `sync` for the hand */
+    EFFECT_SENDER,  /* `sender` for the hand */
+    EFFECT_PERMIT,  /* `permit` for the witness log */
+    EFFECT_ROUTE,   /* `route`: where applications should go */
+    EFFECT_DECIDED, /* `bytes`: a certificate (wire "decided") for the journal; `term` its term */
+    EFFECT_EVENT,   /* `event`, and its stable `name`; for logs and the history.  Of an order
                        `bytes` are the order as it was signed (wire "command"), else there are none */
-    EFFECT_ANSWER,      /* `answer` and its `code` to the local caller of a command */
-    EFFECT_ROSTER,      /* `bytes`: another's roster, unverified, in the event's own packet */
-    EFFECT_KEY,         /* the rotation of our own key may go one step further; `round` for the retirement */
-    EFFECT_FATAL,       /* the member must not go on (a twin); `text` says why */
+    EFFECT_ANSWER,  /* `answer` and its `code` to the local caller of a command */
+    EFFECT_ROSTER,  /* `bytes`: another's roster, unverified, in the event's own packet */
+    EFFECT_KEY,     /* the rotation of our own key may go one step further; `round` for the retirement */
+    EFFECT_FATAL,   /* the member must not go on (a twin); `text` says why */
 };
 
 /* Where applications should go, as far as this member knows; made by mesh/core/state/route.c, told whole whenever it changes.
@@ -229,9 +211,9 @@ struct routing {
     member_id
         successor; /* of a planned switchover away from `primary` that is under way: poolers hold their clients
                             back; MEMBER_NONE: none is */
-    uint32_t hold_ms; /* how long that may take at most */
-    bool paused;      /* no automatic failover */
-    bool upgrading; /* the primary has stopped for a major upgrade or a restore, and is not ready again yet */
+    uint32_t hold_ms;   /* how long that may take at most */
+    bool paused;        /* no automatic failover */
+    bool upgrading;     /* the primary has stopped for a major upgrade or a restore, and is not ready again yet */
     uint8_t n_replicas; /* standbys for readers: they stream, and replay within replica_lag_kb */
     member_id replicas[DATABASES_MAX]; /* in the order of the roster */
 };

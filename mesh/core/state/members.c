@@ -32,7 +32,8 @@ void lost_store(struct core *c, uint64_t at_least, const char *why)
     c->disk.epoch = EPOCH_UNKNOWN; /* even if it was lost before: it may have been admitted since */
     if (++c->vouching.losses == TWIN_LOSSES) {
         c->vouching.twin = true;
-        snprintf(effect_add(c, EFFECT_FATAL)->text, TEXT_SIZE, "another process is running as this member");
+        snprintf(effect_add(c, EFFECT_FATAL)->text, TEXT_SIZE,
+                 "another process is running as this member");
     }
     if (c->disk.counter <= at_least)
         c->disk.counter = at_least + 1;
@@ -43,12 +44,10 @@ void lost_store(struct core *c, uint64_t at_least, const char *why)
 /* What a peer's `heard` says about us (docs/protocol.md, "Restart"). */
 void members_heard_of_self(struct core *c, const struct heard *h)
 {
-    if (h->nonce == (uint32_t)c->nonce || h->counter < c->vouching.start_counter ||
-        MUTANT(NO_INCARNATION_CHECK))
+    if (h->nonce == (uint32_t)c->nonce || h->counter < c->vouching.start_counter || MUTANT(NO_INCARNATION_CHECK))
         return;
-    lost_store(c, h->counter,
-               "this member's vote file is older than the version that other members have "
-               "seen");
+    lost_store(c, h->counter, "this member's vote file is older than the version that other members have "
+                              "seen");
 }
 
 /* A voter's store was heard to have moved on: kept on our disk too, soon, so that a restart of everybody does not help
@@ -179,8 +178,7 @@ static bool store_is_renewable(const struct core *c)
     const struct record *r = decided(c);
     bool started = decided_ballot(c).round != 0; /* Until then, only "pgmesh start" creates a store. */
     return c->disk.lost && !c->vouching.twin && started && !reform_awaited(c) && r->voters.n == 1 &&
-           !record_voter(r, c->self) &&
-           (members_form_quorum(c, confirms_record) || MUTANT(RENEWED_ON_OLD_RECORD));
+           !record_voter(r, c->self) && (members_form_quorum(c, confirms_record) || MUTANT(RENEWED_ON_OLD_RECORD));
 }
 
 void members_renew_store(struct core *c)
@@ -237,8 +235,7 @@ bool directory_is_listed(const struct core *c, const struct record *r)
 bool wal_is_suspect(const struct core *c)
 {
     const struct record *r = decided(c);
-    bool accepted =
-        c->failover.armed && c->failover.command.target == c->self && c->failover.command.allow_data_loss;
+    bool accepted = c->failover.armed && c->failover.command.target == c->self && c->failover.command.allow_data_loss;
     bool differs = c->sample.diverged_term && c->sample.diverged_term == r->term &&
                    r->durability != DURABILITY_ASYNC && !directory_is_listed(c, r);
     return (c->sample.distrusted || differs) && !accepted && !MUTANT(FOREIGN_WAL_WINS);
@@ -369,8 +366,7 @@ bool database_may_scrub(const struct core *c)
     bool may = c->goal.kind != GOAL_SEAL && c->goal.kind != GOAL_SHUTDOWN;
     for (int kind = 0; kind < BACKUP_KINDS; kind++)
         for (int k = 0; k < c->backups[kind].n; k++)
-            may = may && !(c->backups[kind].of[k].member == c->self &&
-                           c->backups[kind].of[k].state == BACKUP_RUNNING);
+            may = may && !(c->backups[kind].of[k].member == c->self && c->backups[kind].of[k].state == BACKUP_RUNNING);
     for (int i = 0; i < c->n_members; i++)
         if (i != c->self_index && peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
             may = may && c->peers[i].beat.pg.phase != PG_BUSY &&
@@ -389,8 +385,7 @@ static uint64_t find_bars(const struct core *c, int i) // NOLINT(misc-no-recursi
     for (int k = 0; k < c->n_members; k++) {
         struct pg_report other = member_report(c, k);
         if (!(other.preflight & PREFLIGHT_CHECKSUM) && other.lsn + (16 << 20) >= g.lsn &&
-            (k == c->self_index || peer_fresh(c, k, span_ms(c->set.lease_ms))) &&
-            database_bar(c, k) == BAR_NONE)
+            (k == c->self_index || peer_fresh(c, k, span_ms(c->set.lease_ms))) && database_bar(c, k) == BAR_NONE)
             return bars;
     }
     return 0;

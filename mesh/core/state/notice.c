@@ -22,8 +22,8 @@ void notice_link(struct core *c, int i, const struct heard *self)
     if (!self || self->nonce != (uint32_t)c->nonce || self->seq == 0 || self->seq > c->speech.seq ||
         c->speech.seq - self->seq >= SENT_RING)
         return;
-    int64_t us = span_to_us(instant_elapsed_most(c->now, c->speech.sent_at[self->seq % SENT_RING])) -
-                 (int64_t)self->dwell_us;
+    int64_t us =
+        span_to_us(instant_elapsed_most(c->now, c->speech.sent_at[self->seq % SENT_RING])) - (int64_t)self->dwell_us;
     if (us < 1)
         us = 1;
     if (us > UINT32_MAX)
@@ -51,8 +51,7 @@ uint32_t notice_rtt_us(const struct core *c, int i)
 static void say_outage(struct core *c, member_id observer, uint32_t ms)
 {
     bool relayed = c->members[member_index(c, observer)].role == ROLE_WITNESS;
-    event_emit(c, EV_OUTAGE, .outage_ms = ms, .term = decided(c)->term,
-               .observer = relayed ? "application hosts" : member_name(c, observer));
+    event_emit(c, EV_OUTAGE, .outage_ms = ms, .term = decided(c)->term, .observer = relayed ? "application hosts" : member_name(c, observer));
 }
 
 /* An observer: the first commit on a new term's primary ends an outage that began with the last answer of the old one. */
@@ -85,8 +84,7 @@ static bool can_commit(const struct core *c)
     for (int i = 0; i < s->n_standbys; i++)
         streaming += s->standbys[i].streaming && sync_set_find(set, s->standbys[i].id) != NULL;
     bool has_enough = set->k > 0 ? streaming >= set->k : c->upkeep.known;
-    return (has_enough || decided(c)->durability == DURABILITY_ASYNC) &&
-           !(s->preflight & PREFLIGHT_STOPS_WRITES);
+    return (has_enough || decided(c)->durability == DURABILITY_ASYNC) && !(s->preflight & PREFLIGHT_STOPS_WRITES);
 }
 
 static void note_unblocked(struct core *c, uint32_t ms)
@@ -160,8 +158,8 @@ void notice_outage(struct core *c, int i)
         note_unblocked(c, p->beat.blocked_ms - 1);
     notice_hosts_outage(c);
     bool measures = c->members[i].role != ROLE_DATABASE || (primary_tells && p->beat.blocked_ms != 0);
-    if (!measures || p->beat.outage_ms == EVIDENCE_NEVER || p->beat.decided_term != term ||
-        (p->outage_term == term && p->beat.outage_ms <= p->outage_ms))
+    if (!measures || p->beat.outage_ms == EVIDENCE_NEVER ||
+        p->beat.decided_term != term || (p->outage_term == term && p->beat.outage_ms <= p->outage_ms))
         return;
     p->outage_term = term;
     p->outage_ms = p->beat.outage_ms;

@@ -58,8 +58,7 @@ static bool all_answered(const struct core *c)
     const struct voters *v = &decided(c)->voters;
     for (int k = 0; k < v->n; k++) {
         int i = member_index(c, v->v[k].id);
-        if (i < 0 ||
-            (i != c->self_index && heard_seq(&c->peers[i].beat, c->self, c->nonce) < c->speech.beat_seq))
+        if (i < 0 || (i != c->self_index && heard_seq(&c->peers[i].beat, c->self, c->nonce) < c->speech.beat_seq))
             return false;
     }
     return true;

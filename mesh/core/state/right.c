@@ -168,6 +168,6 @@ void right_emit(struct core *c, const struct command *m, enum event_code code)
     struct right_names names = names_of(c, m);
     char order[TEXT_SIZE * 2];
     put_order(order, sizeof order, m, &names);
-    struct event_values values = {.operator= names.who, .role = right_role_name(names.role), .order = order};
+    struct event_values values = {.operator = names.who, .role = right_role_name(names.role), .order = order};
     event_add(c, code, &values, m);
 }

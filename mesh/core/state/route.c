@@ -63,8 +63,7 @@ static void replicas(const struct core *c, struct routing *to, bool ready)
         bool was = was_replica(&c->route, id);
         if (id == r->primary || !record_is_database(r, id) || !report_of(c, i, &g) || g.phase != PG_RECOVERY)
             continue;
-        if (!database_takes_readers(c, i) ||
-            database_delay_ms(c, i)) /* old data, however little was written since */
+        if (!database_takes_readers(c, i) || database_delay_ms(c, i)) /* old data, however little was written since */
             continue;
         lsn_t limit = (lsn_t)find_lag_limit_kb(c, i) * 1024 / (was ? 1 : 2);
         bool near = g.streaming && g.system_id == r->system_id && g.replay_lsn + limit >= primary.lsn;

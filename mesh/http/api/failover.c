@@ -20,10 +20,9 @@ static const json_t *failover_last(const struct http *h)
     const json_t *last = NULL;
     size_t i;
     json_t *row;
-    json_array_foreach(h->snapshot.history, i, row)
-        if (FIELD_IS(row, kind, WORD(takeover, failover)) ||
-            FIELD_IS(row, kind, WORD(takeover, switchover)) || FIELD_IS(row, kind, WORD(takeover, handover)))
-            last = row;
+    json_array_foreach(h->snapshot.history, i, row) if (FIELD_IS(row, kind, WORD(takeover, failover)) ||
+                                                        FIELD_IS(row, kind, WORD(takeover, switchover)) ||
+                                                        FIELD_IS(row, kind, WORD(takeover, handover))) last = row;
     return last;
 }
 
@@ -51,7 +50,8 @@ static long long response_ms(const struct http *h, const struct view_member *m)
     json_t *one;
     if (m->is_self)
         return (h->snapshot.answer_us + 999) / 1000;
-    json_array_foreach(self != NULL ? FIELD(self->json, hears) : NULL, i, one) {
+    json_array_foreach(self != NULL ? FIELD(self->json, hears) : NULL, i, one)
+    {
         long long us = FIELD_NUMBER(one, rtt_us, -1);
         if (strcmp(FIELD_TEXT(one, name), m->name) == 0 && us >= 0)
             return (us + 999) / 1000;
@@ -104,9 +104,10 @@ static json_t *last_json(const json_t *row)
 {
     if (row == NULL)
         return json_null();
-    return json_pack("{s:O?, s:O?, s:O?, s:O?, s:O?, s:o}", "term", FIELD(row, term), "at", FIELD(row, at),
-                     "from", FIELD(row, from), "to", FIELD(row, primary), "kind", FIELD(row, kind),
-                     "durationMs", json_number_or_null(takeover_took_ms(row)));
+    return json_pack("{s:O?, s:O?, s:O?, s:O?, s:O?, s:o}", "term", FIELD(row, term), "at",
+                     FIELD(row, at), "from", FIELD(row, from), "to",
+                     FIELD(row, primary), "kind", FIELD(row, kind), "durationMs",
+                     json_number_or_null(takeover_took_ms(row)));
 }
 
 void failover_status(struct http *h, const struct request *r, struct reply *out)

@@ -4,8 +4,7 @@
 
 #include "mesh/http/api/route.h"
 
-route_answer failover_status, failover_metrics, failover_health, failover_history, failover_events,
-    failover_member;
+route_answer failover_status, failover_metrics, failover_health, failover_history, failover_events, failover_member;
 
 enum health_state failover_state(const struct http *h, int64_t wall_us);
 

@@ -43,14 +43,14 @@ struct http_counters {
 struct keep { /* counter_handoff.h */
     bool known, asking;
     bool short_of_room; /* an older member keeps the counts, and not the last hour */
-    int looks;          /* since the member was last given the counts */
-    uint64_t counted;   /* what they were then, in sum */
+    int looks;        /* since the member was last given the counts */
+    uint64_t counted; /* what they were then, in sum */
 };
 
 struct http {
     const struct config *config;
     const struct cluster *cluster;
-    const struct cluster *founded;       /* as the cluster file has it, where the chain of root keys begins */
+    const struct cluster *founded; /* as the cluster file has it, where the chain of root keys begins */
     const struct cluster_member *signer; /* NULL: no operator's key, so nothing can be ordered */
     struct key key;                      /* the operator's */
     struct tokens tokens;
@@ -66,8 +66,7 @@ struct http {
     struct hooks hooks;
     struct others others;
     struct note_watch notes;
-    struct note
-        changed; /* another primary: told of at the next look, when the events say whether it was planned */
+    struct note changed;   /* another primary: told of at the next look, when the events say whether it was planned */
     bool changed_waits;
     uint64_t events_noted; /* of snapshot.events_seen */
     struct http_counters counters;

@@ -44,10 +44,8 @@ static const struct refusal {
 } refusals[] = {
     {"unknown", "not_found", "there is no invitation for this token",
      "A token is valid only on the member that created the invitation, and only until it expires.", 404},
-    {"ended", "ended", "the invitation has expired",
-     "Ask your administrator to invite this host again, "
-     "under another member name.",
-     410},
+    {"ended", "ended", "the invitation has expired", "Ask your administrator to invite this host again, "
+                                                     "under another member name.", 410},
     {"used", "used", "the token has already been used",
      "If you did not use it, it may have been stolen. Ask your administrator to revoke that member at once.",
      410},
@@ -91,10 +89,8 @@ static bool take(void *arg, json_t *answer, const char *why)
             log_event(LOG_LEVEL_WARNING, "http-join", "%s: refused: %s", j->peer, FIELD_TEXT(answer, error));
     } else {
         h->counters.joins++;
-        log_event(LOG_LEVEL_INFO, "http-join",
-                  "%s: sent the encrypted member directory of \"%s\" to the "
-                  "joining host",
-                  j->peer, name);
+        log_event(LOG_LEVEL_INFO, "http-join", "%s: sent the encrypted member directory of \"%s\" to the "
+                                               "joining host", j->peer, name);
         reply.json = json_pack("{s:s, s:s, s:s}", "cluster", FIELD_TEXT(answer, cluster), "member", name,
                                "closed", closed);
     }

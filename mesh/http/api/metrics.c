@@ -92,12 +92,14 @@ static void put_takeovers(struct text *t, const struct takeover_counts *c)
             "member.",
             (double)c->failovers);
     counter(t, "pgmesh_handovers_total",
-            "Switchovers and PostgreSQL crashes in which the primary gave up its lease.", (double)c->planned);
+            "Switchovers and PostgreSQL crashes in which the primary gave up its lease.",
+            (double)c->planned);
     counter(t, "pgmesh_unplanned_changes_total",
             "Changes of primary that nobody ordered, including those after a crash of PostgreSQL.",
             (double)(c->failovers + c->handovers));
-    family(t, "pg_failover_time", "histogram",
-           "Seconds from detecting the loss of the primary until the new one was ready.");
+    family(
+        t, "pg_failover_time", "histogram",
+        "Seconds from detecting the loss of the primary until the new one was ready.");
     histogram(t, &c->of[TAKEOVER_TOOK], "");
     family(t, "pgmesh_outage_seconds", "histogram",
            "Longest outage that an observer or a local port measured at each change of primary.");
@@ -141,34 +143,34 @@ static void put_server(struct text *t, const struct view *v)
 {
     const json_t *server = FIELD(v->json, server);
     const struct view_member *self = view_find(v, v->self);
-    bool runs = self != NULL && (self->postgres == PG_PRIMARY || self->postgres == PG_RECOVERY);
-    long long used = FIELD_NUMBER(server, connections, -1), most = FIELD_NUMBER(server, connections_max, -1);
+    bool runs =
+        self != NULL && (self->postgres == PG_PRIMARY || self->postgres == PG_RECOVERY);
+    long long used = FIELD_NUMBER(server, connections, -1),
+              most = FIELD_NUMBER(server, connections_max, -1);
     if (server == NULL)
         return;
     gauge(t, "pg_up", "Whether the local PostgreSQL server responds.", runs && FIELD_FLAG(server, answering));
-    gauge(t, "pg_connection_pool_status", "Whether the local server can accept another connection.",
+    gauge(t, "pg_connection_pool_status",
+          "Whether the local server can accept another connection.",
           runs && FIELD_FLAG(server, answering) && used >= 0 && used < most);
     if (used >= 0) {
-        gauge(t, "pg_connections", "Client connections to the local server, counted every 5 seconds.",
-              (double)used);
+        gauge(t, "pg_connections", "Client connections to the local server, counted every 5 seconds.", (double)used);
         gauge(t, "pg_connections_max", "The local server's max_connections.", (double)most);
     }
     const json_t *archive = FIELD(server, archive);
     if (json_is_object(archive)) {
         gauge(t, "pgmesh_archive_waiting_files", "WAL segments waiting to be archived.",
               (double)FIELD_NUMBER(archive, files, 0));
-        gauge(t, "pgmesh_archive_waiting_seconds",
-              "How long the oldest unarchived segment has waited on this primary.",
+        gauge(t, "pgmesh_archive_waiting_seconds", "How long the oldest unarchived segment has waited on this primary.",
               (double)FIELD_NUMBER(archive, wait_s, 0));
         gauge(t, "pgmesh_archive_waiting_bytes", "Size of the unarchived WAL.",
               (double)FIELD_NUMBER(archive, bytes, 0));
-        gauge(t, "pgmesh_archive_missing",
-              "Whether the archive has a gap that the primary has not been able to fill.",
+        gauge(t, "pgmesh_archive_missing", "Whether the archive has a gap that the primary has not been able to fill.",
               json_is_array(FIELD(archive, missing)));
         int64_t archived_s = self ? clock_parse(FIELD_TEXT(self->json, archived_until)) / 1000000 : 0;
         if (archived_s > 0)
-            gauge(t, "pgmesh_archived_until_seconds",
-                  "Unix time up to which commits are archived; absent if unknown.", (double)archived_s);
+            gauge(t, "pgmesh_archived_until_seconds", "Unix time up to which commits are archived; absent if unknown.",
+                  (double)archived_s);
         if (FIELD_NUMBER(archive, kept_bytes, 0) > 0)
             gauge(t, "pgmesh_archive_kept_bytes", "Maximum amount of unarchived WAL that standbys retain.",
                   (double)FIELD_NUMBER(archive, kept_bytes, 0));
@@ -184,16 +186,13 @@ static void put_server(struct text *t, const struct view *v)
               (double)(until / 1000000));
     const struct view_member *own = view_find(v, v->self);
     if (own != NULL && FIELD_NUMBER(own->json, warm_percent, -1) >= 0)
-        gauge(t, "pgmesh_cache_warm_ratio",
-              "Share of the primary's buffered pages that this standby has cached; absent if unknown.",
+        gauge(t, "pgmesh_cache_warm_ratio", "Share of the primary's buffered pages that this standby has cached; absent if unknown.",
               (double)FIELD_NUMBER(own->json, warm_percent, 0) / 100);
     if (json_is_boolean(FIELD(server, scrub_overdue))) {
         int64_t scrubbed_s = clock_parse(FIELD_TEXT(server, scrubbed_at)) / 1000000;
-        gauge(t, "pgmesh_scrub_completed_seconds",
-              "Unix time of the last complete scrub, or 0; absent if scrubs are off or impossible.",
+        gauge(t, "pgmesh_scrub_completed_seconds", "Unix time of the last complete scrub, or 0; absent if scrubs are off or impossible.",
               (double)scrubbed_s);
-        gauge(t, "pgmesh_scrub_overdue", "Whether a scrub has been due for a week.",
-              FIELD_FLAG(server, scrub_overdue));
+        gauge(t, "pgmesh_scrub_overdue", "Whether a scrub has been due for a week.", FIELD_FLAG(server, scrub_overdue));
     }
     const json_t *slot = FIELD(server, slot);
     gauge(t, "pgmesh_slot_wal_bytes",
@@ -230,13 +229,12 @@ static void put_databases(struct text *t, const struct view *v)
     standbys(t, v, "pg_replication_lag", "Lag of a standby in seconds; 0 when it has caught up.",
              LAG_SECONDS);
     standbys(t, v, "pgmesh_replication_lag_bytes", "Lag of a standby in bytes of WAL.", LAG_BYTES);
-    standbys(t, v, "pgmesh_standby_delay_seconds", "Configured replay delay of a standby.", DELAY_SECONDS);
-    standbys(t, v, "pgmesh_standby_confirms", "Whether a standby is allowed to be a synchronous standby.",
-             CONFIRMS);
+    standbys(t, v, "pgmesh_standby_delay_seconds", "Configured replay delay of a standby.",
+             DELAY_SECONDS);
+    standbys(t, v, "pgmesh_standby_confirms", "Whether a standby is allowed to be a synchronous standby.", CONFIRMS);
     standbys(t, v, "pgmesh_standby_readers", "Whether read-only connections may be routed to a standby.",
              TAKES_READERS);
-    gauge(t, "failover_primary_healthy",
-          "Whether a primary is in service, even if PostgreSQL refuses writes.", v->serving);
+    gauge(t, "failover_primary_healthy", "Whether a primary is in service, even if PostgreSQL refuses writes.", v->serving);
     standbys(t, v, "failover_standby_healthy", "Whether a standby is streaming.", IS_HEALTHY);
 }
 
@@ -252,36 +250,25 @@ static void put_backups(struct text *t, const struct view *v)
     json_t *one;
     family(t, "pgmesh_backup_age_seconds", "gauge",
            "Time since a schedule's last successful backup finished; absent until there is one.");
-    json_array_foreach(schedules, i, one)
-        if (json_is_object(FIELD(one, last_success)))
-            value(t, (double)FIELD_NUMBER(FIELD(one, last_success), age_s, 0), "", "schedule=\"%s\"",
-                  FIELD_TEXT(one, name));
+    json_array_foreach(schedules, i, one) if (json_is_object(FIELD(one, last_success)))
+        value(t, (double)FIELD_NUMBER(FIELD(one, last_success), age_s, 0), "", "schedule=\"%s\"",
+              FIELD_TEXT(one, name));
     family(t, "pgmesh_backup_failed", "gauge", "Whether a schedule's last run failed or was interrupted.");
     json_array_foreach(schedules, i, one)
         value(t, backup_summary_has_failed(one), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
     family(t, "pgmesh_backup_overdue", "gauge", "Whether a scheduled backup is overdue.");
     json_array_foreach(schedules, i, one)
         value(t, FIELD_FLAG(one, overdue), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
-    family(t, "pgmesh_restore_test_age_seconds", "gauge",
-           "Time since a schedule's last successful test restore; absent until there is one.");
-    json_array_foreach(schedules, i, one)
-        if (json_is_object(find_proven(one)))
-            value(t, (double)FIELD_NUMBER(find_proven(one), age_s, 0), "", "schedule=\"%s\"",
-                  FIELD_TEXT(one, name));
-    family(t, "pgmesh_restore_test_duration_seconds", "gauge",
-           "How long a schedule's last successful test restore took, at its limited rate.");
-    json_array_foreach(schedules, i, one)
-        if (json_is_object(find_proven(one)))
-            value(t, (double)FIELD_NUMBER(find_proven(one), duration_s, 0), "", "schedule=\"%s\"",
-                  FIELD_TEXT(one, name));
-    family(t, "pgmesh_restore_test_failing", "gauge",
-           "Whether a schedule's last test restore failed, or none has succeeded for two intervals.");
-    json_array_foreach(schedules, i, one)
-        if (json_is_object(FIELD(one, restore_test)))
-            value(t,
-                  FIELD_FLAG(FIELD(one, restore_test), overdue) ||
-                      FIELD_IS(FIELD(FIELD(one, restore_test), last_run), state, WORD(backup, failed)),
-                  "", "schedule=\"%s\"", FIELD_TEXT(one, name));
+    family(t, "pgmesh_restore_test_age_seconds", "gauge", "Time since a schedule's last successful test restore; absent until there is one.");
+    json_array_foreach(schedules, i, one) if (json_is_object(find_proven(one)))
+        value(t, (double)FIELD_NUMBER(find_proven(one), age_s, 0), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
+    family(t, "pgmesh_restore_test_duration_seconds", "gauge", "How long a schedule's last successful test restore took, at its limited rate.");
+    json_array_foreach(schedules, i, one) if (json_is_object(find_proven(one)))
+        value(t, (double)FIELD_NUMBER(find_proven(one), duration_s, 0), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
+    family(t, "pgmesh_restore_test_failing", "gauge", "Whether a schedule's last test restore failed, or none has succeeded for two intervals.");
+    json_array_foreach(schedules, i, one) if (json_is_object(FIELD(one, restore_test)))
+        value(t, FIELD_FLAG(FIELD(one, restore_test), overdue) ||
+                     FIELD_IS(FIELD(FIELD(one, restore_test), last_run), state, WORD(backup, failed)), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
     gauge(t, "pgmesh_backup_none_good", "Whether backups are scheduled, but none leads to the present data.",
           FIELD_FLAG(FIELD(v->json, backup), none_good));
 }
@@ -315,34 +302,29 @@ static double count_sync_standbys(const struct view *v)
 {
     const json_t *names = FIELD(FIELD(v->json, sync), members);
 
-    return (double)json_array_size(names) -
-           (v->log.witness != NULL && view_is_listed(names, v->log.witness->name));
+    return (double)json_array_size(names) - (v->log.witness != NULL && view_is_listed(names, v->log.witness->name));
 }
 
 static void put_witness_log(struct text *t, const struct view *v)
 {
     const json_t *log = v->log.json;
 
-    if ((log == NULL && FIELD(v->json, keep_wal_bytes) == NULL) ||
-        FIELD_IS(log, obstacle, WORD(obstacle, unwanted)))
+    if ((log == NULL && FIELD(v->json, keep_wal_bytes) == NULL) || FIELD_IS(log, obstacle, WORD(obstacle, unwanted)))
         return;
 
-    gauge(t, "pgmesh_witness_log_usable",
-          "Whether the witness can stand in for a standby; absent without keep_wal.",
+    gauge(t, "pgmesh_witness_log_usable", "Whether the witness can stand in for a standby; absent without keep_wal.",
           v->log.is_usable && !FIELD_FLAG(log, damaged));
     gauge(t, "pgmesh_witness_stands_in", "Whether the witness acknowledges commits.", v->log.stands_in);
-    gauge(t, "pgmesh_witness_log_allows_failover",
-          "Whether a standby could replay the witness log in a failover.", FIELD_FLAG(log, allows_failover));
+    gauge(t, "pgmesh_witness_log_allows_failover", "Whether a standby could replay the witness log in a failover.",
+          FIELD_FLAG(log, allows_failover));
     if (FIELD(log, size_bytes) == NULL)
         return;
 
-    gauge(t, "pgmesh_witness_log_size_bytes", "Size of the witness log.",
-          (double)FIELD_NUMBER(log, size_bytes, 0));
+    gauge(t, "pgmesh_witness_log_size_bytes", "Size of the witness log.", (double)FIELD_NUMBER(log, size_bytes, 0));
     gauge(t, "pgmesh_witness_log_used_bytes", "Space in use in the witness log.",
           (double)FIELD_NUMBER(log, used_bytes, 0));
     if (FIELD(log, left_s) != NULL)
-        gauge(t, "pgmesh_witness_log_left_seconds",
-              "Time until the witness log is full; absent if it does not grow.",
+        gauge(t, "pgmesh_witness_log_left_seconds", "Time until the witness log is full; absent if it does not grow.",
               (double)FIELD_NUMBER(log, left_s, 0));
 }
 
@@ -369,10 +351,11 @@ static void put_cluster(struct text *t, const struct view *v)
     gauge(t, "pgmesh_voters", "Number of voters, not counting those in maintenance mode.", voters);
     gauge(t, "pgmesh_votes", "Voters that are reachable and voting.", votes);
     gauge(t, "pgmesh_quorum", "Whether enough voters are reachable to form a quorum.", view_quorum(v));
-    gauge(t, "pgmesh_healthy", "Whether the primary accepts writes, all voters vote and all standbys stream.",
-          v->healthy);
+    gauge(t, "pgmesh_healthy",
+          "Whether the primary accepts writes, all voters vote and all standbys stream.", v->healthy);
     gauge(t, "pgmesh_paused", "Whether automatic failover is paused.", v->paused);
-    gauge(t, "pgmesh_sync_standbys", "Number of synchronous standbys.", count_sync_standbys(v));
+    gauge(t, "pgmesh_sync_standbys", "Number of synchronous standbys.",
+          count_sync_standbys(v));
     gauge(t, "pgmesh_sync_needed", "Standbys that must acknowledge each commit.", (double)v->sync_k);
     if (v->sites_now > 0) {
         gauge(t, "pgmesh_commit_sites",
@@ -382,10 +365,11 @@ static void put_cluster(struct text *t, const struct view *v)
         gauge(t, "pgmesh_commit_sites_wanted", "Number of sites configured to have each commit.",
               (double)v->sites_wanted);
     }
-    gauge(t, "pgmesh_commits_wait", "Whether commits are blocked, waiting for standbys.",
+    gauge(t, "pgmesh_commits_wait",
+          "Whether commits are blocked, waiting for standbys.",
           view_commits_wait(v) != NULL);
-    gauge(t, "pgmesh_takeover_possible", "Whether a standby would be promoted if the primary failed now.",
-          e.who != NULL);
+    gauge(t, "pgmesh_takeover_possible",
+          "Whether a standby would be promoted if the primary failed now.", e.who != NULL);
     if (e.who != NULL && e.bytes_at_risk >= 0)
         gauge(t, "pgmesh_bytes_at_risk", "WAL that a failover would lose now.", (double)e.bytes_at_risk);
     put_set(t, "pgmesh_durability", "Durability of the cluster; 1 for the current mode, otherwise 0.", "mode",
@@ -405,17 +389,15 @@ static void put_hosts(struct text *t, const struct view *v)
         value(t, (double)h->connected, "", "site=\"%s\",state=\"connected\"", h->site);
         value(t, (double)h->stalled, "", "site=\"%s\",state=\"stalled\"", h->site);
         value(t, (double)h->connecting, "", "site=\"%s\",state=\"connecting\"", h->site);
-        value(t, (double)(h->up - h->connected - h->stalled - h->connecting), "",
-              "site=\"%s\",state=\"none\"", h->site);
+        value(t, (double)(h->up - h->connected - h->stalled - h->connecting), "", "site=\"%s\",state=\"none\"", h->site);
     }
     json_t *relays = FIELD(v->json, relays), *relay;
     size_t at;
     family(t, "pgmesh_relay_up", "gauge", "Whether the relay of a member works.");
     json_array_foreach(relays, at, relay)
         value(t, FIELD_FLAG(relay, up), "", "peer=\"%s\"", FIELD_TEXT(relay, member));
-    family(
-        t, "pgmesh_relay_lost_hosts", "gauge",
-        "Application hosts that vanished from the relay of a member in the last 15 minutes, and have not returned.");
+    family(t, "pgmesh_relay_lost_hosts", "gauge",
+           "Application hosts that vanished from the relay of a member in the last 15 minutes, and have not returned.");
     json_array_foreach(relays, at, relay)
         value(t, (double)FIELD_NUMBER(relay, lost_hosts, 0), "", "peer=\"%s\"", FIELD_TEXT(relay, member));
 }
@@ -446,17 +428,17 @@ static void put_round_trips(struct text *t, const struct view *v)
     const struct view_member *self = view_find(v, v->self);
     size_t i;
     json_t *one;
-    family(t, "pgmesh_round_trip_seconds", "gauge", "Round-trip time of the direct link to a member.");
-    json_array_foreach(self != NULL ? FIELD(self->json, hears) : NULL, i, one)
-        if (FIELD_NUMBER(one, rtt_us, -1) >= 0)
-            value(t, (double)FIELD_NUMBER(one, rtt_us, 0) / 1e6, "", "peer=\"%s\"", FIELD_TEXT(one, name));
+    family(t, "pgmesh_round_trip_seconds", "gauge",
+           "Round-trip time of the direct link to a member.");
+    json_array_foreach(self != NULL ? FIELD(self->json, hears) : NULL, i,
+                       one) if (FIELD_NUMBER(one, rtt_us, -1) >= 0)
+        value(t, (double)FIELD_NUMBER(one, rtt_us, 0) / 1e6, "", "peer=\"%s\"", FIELD_TEXT(one, name));
 }
 
 static void put_frames(struct text *t, const struct view *v)
 {
     const json_t *c = FIELD(v->json, counters), *rejected = FIELD(c, rejected);
-    static const char *const refused[] = {KEY(refused_key), KEY(refused_rate), KEY(refused_size),
-                                          KEY(refused_sender)};
+    static const char *const refused[] = {KEY(refused_key), KEY(refused_rate), KEY(refused_size), KEY(refused_sender)};
     const char *reason;
     json_t *number;
     counter(t, "pgmesh_frames_received_total", "Messages received from other members.",
@@ -465,10 +447,10 @@ static void put_frames(struct text *t, const struct view *v)
             (double)FIELD_NUMBER(c, sent, 0));
     counter(t, "pgmesh_frames_unsent_total", "Messages to other members that could not be sent.",
             (double)FIELD_NUMBER(c, send_failed, 0));
-    counter(t, "pgmesh_links_rebuilt_total",
-            "Connections to other members that were reopened after a timeout.",
+    counter(t, "pgmesh_links_rebuilt_total", "Connections to other members that were reopened after a timeout.",
             (double)FIELD_NUMBER(c, links_rebuilt, 0));
-    family(t, "pgmesh_frames_refused_total", "counter", "Messages and connections that were refused.");
+    family(t, "pgmesh_frames_refused_total", "counter",
+           "Messages and connections that were refused.");
     json_object_foreach((json_t *)rejected, reason, number)
         value(t, (double)json_integer_value(number), "", "reason=\"%s\"", reason);
     for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
@@ -507,9 +489,10 @@ static void put_http(struct text *t, const struct http *h)
     counter(t, "pgmesh_http_orders_total", "Commands received over HTTP.", (double)c->orders);
     counter(t, "pgmesh_http_orders_failed_total", "HTTP commands that were refused or failed.",
             (double)c->orders_failed);
-    family(t, "pgmesh_http_joins_total", "counter",
-           "Join requests, by result: given (succeeded), used (token already used), ended (token no longer "
-           "valid), unknown (token not found) or limited (rate limit reached).");
+    family(
+        t, "pgmesh_http_joins_total", "counter",
+        "Join requests, by result: given (succeeded), used (token already used), ended (token no longer "
+        "valid), unknown (token not found) or limited (rate limit reached).");
     value(t, (double)c->joins, "", "result=\"given\"");
     value(t, (double)c->joins_used, "", "result=\"used\"");
     value(t, (double)c->joins_ended, "", "result=\"ended\"");
@@ -536,9 +519,8 @@ void metrics_answer(struct http *h, const struct request *r, struct reply *out)
     if (t.out == NULL)
         return;
     snprintf(t.labels, sizeof t.labels, "cluster=\"%s\",member=\"%s\"", h->cluster->name, h->config->member);
-    gauge(&t, "pgmesh_up",
-          "Whether the member responds to pgmesh-http; if not, the member's other metrics "
-          "are absent.",
+    gauge(&t, "pgmesh_up", "Whether the member responds to pgmesh-http; if not, the member's other metrics "
+                           "are absent.",
           h->snapshot.status != NULL);
     family(&t, "pgmesh_build_info", "gauge", "Version of pgmesh-http.");
     value(&t, 1, "", "version=\"%s\"", PGMESH_VERSION);

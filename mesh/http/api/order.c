@@ -22,7 +22,7 @@ struct order {
     void *arg;
     enum order_state state;
     struct command command;
-    bool shortened;  /* the reason */
+    bool shortened; /* the reason */
     unsigned losses; /* enum planned_loss */
     int tries;
     instant again;
@@ -31,8 +31,8 @@ struct order {
     instant late;      /* likewise: when it is no longer waited for */
     json_t *progress;
     void (*resume)(void); /* RESTING */
-    char who[160];        /* "alice (operator) from 10.0.0.5" */
-    char deed[96];        /* "switch over to db2" */
+    char who[160]; /* "alice (operator) from 10.0.0.5" */
+    char deed[96]; /* "switch over to db2" */
 };
 
 bool order_open(struct http *h, order_told *told, void *arg)
@@ -246,10 +246,10 @@ static bool refuse(struct reply *out, unsigned status, const char *fact, const c
 {
     answer_error(out, status,
                  status == 400 || status == 422 ? "usage"
-                 : status == 403                ? "permission"
-                 : status == 404                ? "not_found"
-                 : status == 503                ? "no_primary"
-                                                : "refused",
+                 : status == 403 ? "permission"
+                 : status == 404 ? "not_found"
+                 : status == 503 ? "no_primary"
+                                 : "refused",
                  fact, detail, hint);
     return false;
 }
@@ -261,7 +261,8 @@ static bool check_fields(const struct request *r, struct reply *out, const char 
     const char *key;
     json_t *value;
     char fact[160];
-    json_object_foreach(r->body, key, value) {
+    json_object_foreach(r->body, key, value)
+    {
         size_t i = 0;
         while (types[i] != '\0' && strcmp(names[i], key) != 0)
             i++;
@@ -298,13 +299,11 @@ static bool claim(struct http *h, const struct request *r, struct reply *out, co
 {
     struct order *o = h->order;
     if (h->signer == NULL)
-        return refuse(out, 403, "commands are disabled on this server",
-                      "pgmesh-http has no valid operator key.",
+        return refuse(out, 403, "commands are disabled on this server", "pgmesh-http has no valid operator key.",
                       "Set http_operator_key in node.conf, or use the pgmesh command instead of HTTP.");
     if (o->state != IDLE)
-        return refuse(out, 409, "another command is in progress", o->deed,
-                      "Wait for that command to finish, "
-                      "and try again.");
+        return refuse(out, 409, "another command is in progress", o->deed, "Wait for that command to finish, "
+                                                                           "and try again.");
     o->command = *c;
     o->tries = 0;
     o->progress = json_array();
@@ -413,8 +412,7 @@ static bool check_planned(const struct http *h, struct reply *out)
     if (older == NULL)
         return true;
     snprintf(detail, sizeof detail, "%s runs an older pgmesh version.", older);
-    return refuse(out, 409, "not every member supports this command", detail,
-                  "Upgrade pgmesh on that member first.");
+    return refuse(out, 409, "not every member supports this command", detail, "Upgrade pgmesh on that member first.");
 }
 
 /* When it is to be done, with a time zone, as Patroni wants it, too; without the field at once. */
@@ -459,9 +457,8 @@ bool order_switchover(struct http *h, const struct request *r, struct reply *out
                       "/failover/status shows the current state.");
     if (*leader != '\0' && strcmp(leader, h->snapshot.view.primary) != 0)
         return refuse(out, 409, "the member named in the request is not the current primary",
-                      h->snapshot.view.primary,
-                      "Set \"leader\" to the current primary, which \"detail\" names, "
-                      "or check /cluster before you try again.");
+                      h->snapshot.view.primary, "Set \"leader\" to the current primary, which \"detail\" names, "
+                                                "or check /cluster before you try again.");
     if (c.when != 0) {
         c.kind = COMMAND_SWITCHOVER_AT;
         if (!check_planned(h, out))
@@ -482,12 +479,10 @@ static bool check_loss(struct http *h, const struct request *r, struct reply *ou
     if (strcmp(FIELD_TEXT(r->body, cluster), v->cluster) == 0 &&
         FIELD_NUMBER(r->body, term, -1) == (long long)v->term)
         return true;
-    return refuse(out, 400,
-                  "to allow data loss, \"cluster\" and \"term\" must be set to their current "
-                  "values",
-                  "Nothing was done.",
-                  "Copy both values from /failover/status into the request, and send it "
-                  "again.");
+    return refuse(out, 400, "to allow data loss, \"cluster\" and \"term\" must be set to their current "
+                            "values",
+                  "Nothing was done.", "Copy both values from /failover/status into the request, and send it "
+                                       "again.");
 }
 
 bool order_failover(struct http *h, const struct request *r, struct reply *out)
@@ -532,8 +527,7 @@ bool order_reinitialize(struct http *h, const struct request *r, struct reply *o
         return refuse(out, 409, "this member is not a database server", NULL,
                       "Send the request to pgmesh-http on the standby's host.");
     if (self->is_primary)
-        return refuse(out, 409, "the primary cannot be re-cloned",
-                      "The primary holds the cluster's current data.",
+        return refuse(out, 409, "the primary cannot be re-cloned", "The primary holds the cluster's current data.",
                       "Switch over to another database server first.");
     return begin(h, r, out, &c, "re-clone");
 }
@@ -541,8 +535,7 @@ bool order_reinitialize(struct http *h, const struct request *r, struct reply *o
 static bool check_conditions(const struct request *r, struct reply *out)
 {
     const char *role = FIELD_TEXT(r->body, role), *below = FIELD_TEXT(r->body, postgres_version);
-    if (*role != '\0' && strcmp(role, "primary") != 0 && strcmp(role, "master") != 0 &&
-        strcmp(role, "replica") != 0)
+    if (*role != '\0' && strcmp(role, "primary") != 0 && strcmp(role, "master") != 0 && strcmp(role, "replica") != 0)
         return refuse(out, 400, "\"role\" must be primary or replica", NULL, NULL);
     if (below[strspn(below, "0123456789.")] != '\0')
         return refuse(out, 400, "\"postgres_version\" is not a valid version", NULL,
@@ -559,8 +552,8 @@ static bool restart_is_meant(const struct http *h, const struct request *r, cons
     sscanf(below, "%u.%u", &major, &minor);
     return (*role == '\0' || (self->is_primary ? primary : strcmp(role, "replica") == 0)) &&
            (!FIELD_FLAG(r->body, restart_pending) || self->pending_restart) &&
-           (*below == '\0' ||
-            FIELD_NUMBER(FIELD(h->snapshot.status, server), version, 0) < (long long)major * 10000 + minor);
+           (*below == '\0' || FIELD_NUMBER(FIELD(h->snapshot.status, server), version, 0) <
+                                  (long long)major * 10000 + minor);
 }
 
 /* This very member's PostgreSQL.  How long the others wait for it is the cluster's affair: `timeout` changes nothing. */
@@ -573,17 +566,14 @@ bool order_restart(struct http *h, const struct request *r, struct reply *out)
     struct command c = {.kind = COMMAND_RESTART, .target = self != NULL ? self->id : MEMBER_NONE};
     if (r->method == METHOD_DELETE)
         return call_off(h, r, WORD(work, restart), out);
-    if (!check_fields(r, out, names, "bssass") || !check_conditions(r, out) ||
-        !read_when(r, "schedule", &c, out))
+    if (!check_fields(r, out, names, "bssass") || !check_conditions(r, out) || !read_when(r, "schedule", &c, out))
         return false;
     if (self == NULL || !self->is_database)
         return refuse(out, 409, "this member is not a database server", NULL,
                       "Send the request to pgmesh-http on the database server's host.");
     if (!restart_is_meant(h, r, self)) {
-        answer_error(out, 503, "refused",
-                     "the server was not restarted, because it does not meet the "
-                     "conditions in the request",
-                     NULL,
+        answer_error(out, 503, "refused", "the server was not restarted, because it does not meet the "
+                                          "conditions in the request", NULL,
                      "To restart unconditionally, omit \"restart_pending\", \"role\" and "
                      "\"postgres_version\".");
         return false;

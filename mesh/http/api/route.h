@@ -13,7 +13,7 @@ enum method {
     METHOD_DELETE = 16,
     METHOD_PATCH = 32
 };
-#define METHOD_LOOK   (METHOD_GET | METHOD_HEAD | METHOD_OPTIONS)
+#define METHOD_LOOK (METHOD_GET | METHOD_HEAD | METHOD_OPTIONS)
 #define METHOD_CHANGE (METHOD_POST | METHOD_DELETE | METHOD_PATCH)
 
 enum access {
@@ -25,14 +25,14 @@ enum access {
 };
 
 enum freshness {
-    FRESH_ANY,       /* says nothing of the cluster */
-    FRESH_NEEDED,    /* the member's word of this moment, or 503 */
-    FRESH_TRIED,     /* of this moment if it can be had; what is said then tells that it cannot */
+    FRESH_ANY,    /* says nothing of the cluster */
+    FRESH_NEEDED, /* the member's word of this moment, or 503 */
+    FRESH_TRIED,  /* of this moment if it can be had; what is said then tells that it cannot */
     FRESH_PARAMETERS /* needed, and with it the parameters of the whole cluster */
 };
 
 struct request {
-    unsigned method;         /* one of enum method */
+    unsigned method; /* one of enum method */
     enum health_check check; /* the route's */
     struct health_limits limits;
     struct json_t *tags; /* that a health check asks for, by name; NULL: none */

@@ -166,8 +166,7 @@ static bool recovers(const struct view *v, const struct view_member *m)
 enum health_state health_state(const struct view *v, long long since_takeover_ms)
 {
     const struct view_member *primary = view_find(v, v->primary);
-    bool lost =
-        v->verdict == VERDICT_GONE || v->verdict == VERDICT_RELEASED || v->verdict == VERDICT_UNFENCED;
+    bool lost = v->verdict == VERDICT_GONE || v->verdict == VERDICT_RELEASED || v->verdict == VERDICT_UNFENCED;
     bool coming = primary != NULL && (primary->is_self || primary->state == MEMBER_UP) &&
                   (primary->postgres == PG_PROMOTING || primary->postgres == PG_STARTING ||
                    primary->postgres == PG_RECOVERY || primary->postgres == PG_PRIMARY);

@@ -86,12 +86,12 @@ bool hook_parse(const char *text, const char *path, struct hooks *hooks, struct 
             continue;
         problem_fact(err, "%s:%d: invalid webhook entry", path, number);
         problem_detail(
-            err,
-            "Each line must be FORMAT URL [KEY], where FORMAT is json, slack or pagerduty. At most %d "
-            "lines are allowed.",
+            err, "Each line must be FORMAT URL [KEY], where FORMAT is json, slack or pagerduty. At most %d "
+                 "lines are allowed.",
             HOOKS_MAX);
-        return problem_hint(err, "The pagerduty format requires a routing key: pagerduty "
-                                 "https://events.pagerduty.com/v2/enqueue KEY");
+        return problem_hint(
+            err, "The pagerduty format requires a routing key: pagerduty "
+                 "https://events.pagerduty.com/v2/enqueue KEY");
     }
     return true;
 }
@@ -389,8 +389,8 @@ static void settle(struct hooks *hooks, struct post *p, const struct outcome *o)
         clear(p);
     } else if (again && now_s() - p->since < HOOK_KEEP_S) {
         if (p->tries == 1)
-            log_event(LOG_LEVEL_INFO, "webhook-late", "webhook %d (%s): retrying: %s", p->hook + 1, format,
-                      o->reason);
+            log_event(LOG_LEVEL_INFO, "webhook-late", "webhook %d (%s): retrying: %s", p->hook + 1,
+                      format, o->reason);
         put_off(q, p, o);
     } else {
         atomic_fetch_add(&hooks->failed, 1);

@@ -141,8 +141,7 @@ static void take_connections(struct member_line *line)
 
 static void write_out(struct member_line *line, struct talk *t)
 {
-    ssize_t done =
-        send(t->link.fd, t->out + t->out_done, t->out_len - t->out_done, MSG_NOSIGNAL | MSG_DONTWAIT);
+    ssize_t done = send(t->link.fd, t->out + t->out_done, t->out_len - t->out_done, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (done < 0 && errno != EAGAIN && errno != EINTR) {
         break_off(line, t, "the member closed the connection");
         return;

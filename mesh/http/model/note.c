@@ -76,8 +76,8 @@ static void lasting(struct looking *l, enum note_kind kind, bool so, int looks, 
 /* Which lasting conditions hold. */
 struct conditions {
     bool down, no_quorum, no_takeover, paused;
-    bool switching;  /* a planned switchover is under way */
-    bool takes_over; /* While paused or without a primary, neither this nor no_takeover holds. */
+    bool switching;      /* a planned switchover is under way */
+    bool takes_over;     /* While paused or without a primary, neither this nor no_takeover holds. */
     struct view_estimate failover;
 };
 
@@ -85,9 +85,8 @@ static struct conditions conditions_of(const struct view *v)
 {
     struct view_estimate e;
     view_estimate(v, &e);
-    return (struct conditions){.down = !v->serving ||
-                                       (view_find(v, v->primary)->findings & PREFLIGHT_STOPS_WRITES),
-                               .no_quorum = !view_quorum(v),
+    return (struct conditions){.down = !v->serving || (view_find(v, v->primary)->findings & PREFLIGHT_STOPS_WRITES),
+.no_quorum = !view_quorum(v),
                                .no_takeover = v->serving && e.who == NULL && !v->paused,
                                .paused = v->paused,
                                .switching = *FIELD_TEXT(v->json, switchover_to) != '\0',
@@ -112,8 +111,8 @@ int note_look(struct note_watch *w, const struct view *v, int64_t wall_us, struc
         w->told[NOTE_PAUSED] = v->paused; /* began before us: only its end is news */
     } else if (v->term > w->term && v->serving) {
         w->recent = RECENT_LOOKS;
-        add(&l, NOTE_PRIMARY_CHANGED, false, "%s is the new primary in term %llu (previous primary: %s)",
-            v->primary, v->term, *w->primary != '\0' ? w->primary : "none");
+        add(&l, NOTE_PRIMARY_CHANGED, false, "%s is the new primary in term %llu (previous primary: %s)", v->primary, v->term,
+            *w->primary != '\0' ? w->primary : "none");
     }
     w->recent -= w->recent > 0;
     lasting(&l, NOTE_PRIMARY_DOWN, c.down, c.switching ? PATIENT_LOOKS : NOTE_LOOKS,
@@ -189,8 +188,8 @@ bool note_is_due(struct note_watch *w, const struct note *event)
 
 bool note_lasts(struct note_watch *w, const struct view *v, int64_t wall_us, struct note *out)
 {
-    bool empty =
-        json_array_size(FIELD(FIELD(v->json, sync), members)) == 0 && v->durability != DURABILITY_ASYNC;
+    bool empty = json_array_size(FIELD(FIELD(v->json, sync), members)) == 0 &&
+                 v->durability != DURABILITY_ASYNC;
     enum { NOTHING, BEGINS, ENDS } news = NOTHING;
     if (w->empty_is == EMPTY_WAITS && empty && ++w->empty_looks >= NOTE_LOOKS)
         news = BEGINS;
@@ -209,22 +208,15 @@ bool note_lasts(struct note_watch *w, const struct view *v, int64_t wall_us, str
     return news != NOTHING;
 }
 
-bool note_silence(struct note_watch *w, bool is_silent, const char *cluster, const char *member,
-                  int64_t wall_us, struct note *out)
+bool note_silence(struct note_watch *w, bool is_silent, const char *cluster, const char *member, int64_t wall_us, struct note *out)
 {
     bool was_told = w->silent_looks == NOTE_SILENT_LOOKS;
 
     w->silent_looks = is_silent ? w->silent_looks + !was_told : 0;
 
-    *out = (struct note){.kind = NOTE_EVENT,
-                         .over = !is_silent,
-                         .settles = !is_silent && !was_told,
-                         .severity = kinds[NOTE_EVENT].severity,
-                         .at_us = wall_us,
-                         .term = w->term};
+    *out = (struct note){.kind = NOTE_EVENT, .over = !is_silent, .settles = !is_silent && !was_told, .severity = kinds[NOTE_EVENT].severity, .at_us = wall_us, .term = w->term};
     snprintf(out->key, sizeof out->key, "pgmesh/%s/%s/silent", cluster, member);
-    snprintf(out->text, sizeof out->text, "silent: %s %s", member,
-             is_silent ? "does not answer, so this host cannot report on the cluster" : "answers again");
+    snprintf(out->text, sizeof out->text, "silent: %s %s", member, is_silent ? "does not answer, so this host cannot report on the cluster" : "answers again");
 
     if (is_silent)
         return !was_told && w->silent_looks == NOTE_SILENT_LOOKS;
@@ -236,7 +228,8 @@ bool note_is_planned(const json_t *events, uint64_t term)
     bool planned = false;
     size_t i;
     json_t *one;
-    json_array_foreach((json_t *)events, i, one) {
+    json_array_foreach((json_t *)events, i, one)
+    {
         const char *text = FIELD_TEXT(one, text);
         if (strcmp(FIELD_TEXT(one, name), "+released") != 0 ||
             (uint64_t)FIELD_NUMBER(one, term, 0) + 1 != term)

@@ -23,11 +23,11 @@ const char *note_kind_name(enum note_kind kind);
 
 struct note {
     enum note_kind kind;
-    bool over;               /* what was told of before is so no longer */
-    bool settles;            /* for receivers that keep incidents only */
-    bool planned;            /* somebody ordered it: nobody needs to be called */
-    const char *severity;    /* "info", "warning", "critical" */
-    char key[NOTE_KEY_SIZE]; /* the same for the beginning and the end of one thing, on every member */
+    bool over;            /* what was told of before is so no longer */
+    bool settles;         /* for receivers that keep incidents only */
+    bool planned;         /* somebody ordered it: nobody needs to be called */
+    const char *severity; /* "info", "warning", "critical" */
+    char key[NOTE_KEY_SIZE];        /* the same for the beginning and the end of one thing, on every member */
     char text[NOTE_TEXT_SIZE];
     int64_t at_us; /* wall clock */
     uint64_t term;
@@ -40,8 +40,8 @@ struct note_watch {
     int looks[NOTE_KINDS]; /* for how many in a row it has been so */
     bool told[NOTE_KINDS];
     bool inherited[NOTE_KINDS]; /* It held at our start, so the program before us may have reported it. */
-    int recent;                 /* looks for which the last change of the primary is still recent */
-    struct note empty;          /* "+sync-empty": it is over within the second of a planned switchover */
+    int recent; /* looks for which the last change of the primary is still recent */
+    struct note empty; /* "+sync-empty": it is over within the second of a planned switchover */
     enum { EMPTY_NOT, EMPTY_WAITS, EMPTY_TOLD } empty_is;
     int empty_looks, silent_looks;
 };
@@ -59,8 +59,7 @@ bool note_is_due(struct note_watch *w, const struct note *event);
 bool note_lasts(struct note_watch *w, const struct view *v, int64_t wall_us, struct note *out);
 /* To be called first at each look.  Reports that our own member has stopped answering, or answers again.  Nothing else
  * is reported while all members are down. */
-bool note_silence(struct note_watch *w, bool is_silent, const char *cluster, const char *member,
-                  int64_t wall_us, struct note *out);
+bool note_silence(struct note_watch *w, bool is_silent, const char *cluster, const char *member, int64_t wall_us, struct note *out);
 /* Was that term's change of the primary ordered?  By the events of the member's journal. */
 bool note_is_planned(const struct json_t *events, uint64_t term);
 

@@ -164,8 +164,7 @@ static bool take_history(void *arg, json_t *answer, const char *why)
     s->counts = takeover_counts_of(FIELD(answer, counted));
     size_t i;
     json_t *row;
-    json_array_foreach(rows, i, row)
-        takeover_counts_add(&s->counts, row);
+    json_array_foreach(rows, i, row) takeover_counts_add(&s->counts, row);
     return true;
 }
 
@@ -183,7 +182,8 @@ static bool take_events(void *arg, json_t *answer, const char *why)
     size_t i;
     (void)why;
     s->asking_events = false;
-    json_array_foreach(rows, i, one) {
+    json_array_foreach(rows, i, one)
+    {
         int64_t at = FIELD_NUMBER(one, at_us, 0);
         if (at <= s->events_since_us)
             continue;

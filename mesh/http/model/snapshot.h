@@ -37,9 +37,9 @@ struct snapshot {
     instant outdated;      /* what was asked before is not fresh */
     int64_t answer_us;     /* how long the member took */
 
-    struct json_t *parameters; /* of the whole cluster, as the member last told them; NULL: it did not */
-    instant parameters_asked;  /* of the last answer, and of the last failure to get one */
-    instant parameters_asking; /* never: they are not being asked for */
+    struct json_t *parameters;  /* of the whole cluster, as the member last told them; NULL: it did not */
+    instant parameters_asked;   /* of the last answer, and of the last failure to get one */
+    instant parameters_asking;  /* never: they are not being asked for */
 
     struct json_t *history, *events; /* arrays, never NULL; oldest first */
     int64_t events_since_us;

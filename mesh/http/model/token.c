@@ -144,8 +144,9 @@ bool token_make(const char *who, struct problem *err)
     hex_put(text, random, sizeof random);
     keys_sha256(t.hash, text, strlen(text));
     hex_put(hash, t.hash, sizeof t.hash);
-    printf("token for %s (give it to that user; do not store it on this server):\n    %s\n"
-           "line for the http_tokens file:\n    %s:%s:%s\n",
-           t.name, text, t.name, token_role_name(t.role), hash);
+    printf(
+        "token for %s (give it to that user; do not store it on this server):\n    %s\n"
+        "line for the http_tokens file:\n    %s:%s:%s\n",
+        t.name, text, t.name, token_role_name(t.role), hash);
     return true;
 }

@@ -82,7 +82,8 @@ void watch_resume(struct watch *w, const json_t *kept)
     size_t i;
     json_t *one;
     w->recoveries += count_of(kept, KEY(recoveries));
-    json_array_foreach(FIELD(kept, databases), i, one) {
+    json_array_foreach(FIELD(kept, databases), i, one)
+    {
         struct watch_database *d = entry(w, FIELD_TEXT(one, name));
         uint64_t failures = count_of(one, KEY(failures));
         if (d == NULL)

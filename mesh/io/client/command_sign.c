@@ -73,8 +73,7 @@ json_t *command_sign_approval(struct command *m, const struct cluster *c, const 
 enum command_again command_sign_again(const json_t *final)
 {
     enum answer_code code = FIELD_FLAG(final, done) ? ANSWER_OTHER : answer_code_read(final);
-    bool unfit =
-        code == ANSWER_TARGET_NOT_HEARD || code == ANSWER_TARGET_UNFIT || code == ANSWER_TOO_FEW_SYNC;
+    bool unfit = code == ANSWER_TARGET_NOT_HEARD || code == ANSWER_TARGET_UNFIT || code == ANSWER_TOO_FEW_SYNC;
     return code == ANSWER_RECORD_CHANGED   ? COMMAND_AGAIN
            : code == ANSWER_ANOTHER_CHANGE ? COMMAND_AGAIN_SOON
            : unfit                         ? COMMAND_AGAIN_UNFIT

@@ -143,15 +143,16 @@ static void member_read(struct view_member *m, const json_t *j, const struct vie
 /* Its certificate is revoked, or it is a database that the record does not name; and nothing rests on it. */
 static bool taken_out(const struct view_member *m)
 {
-    return (m->state == MEMBER_REVOKED || m->state == MEMBER_OUTSIDE) && !m->voter && !m->in_sync &&
-           !m->is_primary;
+    return (m->state == MEMBER_REVOKED || m->state == MEMBER_OUTSIDE) && !m->voter &&
+           !m->in_sync && !m->is_primary;
 }
 
 static void members_read(struct view *v, const json_t *members, bool out)
 {
     size_t i;
     json_t *one;
-    json_array_foreach((json_t *)members, i, one) {
+    json_array_foreach((json_t *)members, i, one)
+    {
         struct view_member *m = &v->members[v->n_all];
         if (v->n_all == MEMBERS_MAX)
             return;
@@ -164,7 +165,8 @@ static void hosts_read(struct view *v, const json_t *hosts)
 {
     size_t i;
     json_t *one;
-    json_array_foreach((json_t *)hosts, i, one) {
+    json_array_foreach((json_t *)hosts, i, one)
+    {
         if (v->n_hosts == HOST_SITES_MAX)
             return;
         v->hosts[v->n_hosts++] = (struct view_hosts){.site = FIELD_TEXT(one, site),
@@ -241,12 +243,8 @@ void view_purpose(char out[static VIEW_PURPOSE_SIZE], const struct view_member *
     char late[24], delayed[40] = "";
     if (m->delay_ms > 0)
         snprintf(delayed, sizeof delayed, "delayed %s", config_print_time(late, m->delay_ms));
-    snprintf(out, VIEW_PURPOSE_SIZE, "%s%s%s",
-             m->delay_ms > 0 ? delayed
-             : m->confirms   ? ""
-                             : "confirms=off",
-             !m->takes_readers && (m->delay_ms > 0 || !m->confirms) ? " · " : "",
-             m->takes_readers ? "" : "no readers");
+    snprintf(out, VIEW_PURPOSE_SIZE, "%s%s%s", m->delay_ms > 0 ? delayed : m->confirms ? "" : "confirms=off",
+             !m->takes_readers && (m->delay_ms > 0 || !m->confirms) ? " · " : "", m->takes_readers ? "" : "no readers");
 }
 
 bool view_may_stream(const struct view_member *m)
@@ -279,7 +277,8 @@ const char *view_older(const struct view *v)
     const struct view_member *primary = view_find(v, v->primary);
     if (FIELD(v->json, planned) == NULL)
         return "The queried member";
-    return primary != NULL && FIELD_NUMBER(primary->json, protocol, FRAME_VERSION_SITES) < FRAME_VERSION_SITES
+    return primary != NULL &&
+                   FIELD_NUMBER(primary->json, protocol, FRAME_VERSION_SITES) < FRAME_VERSION_SITES
                ? primary->name
                : NULL;
 }
@@ -296,8 +295,8 @@ static bool set_waits(const struct view *v, const char *key)
 
 const char *view_commits_wait(const struct view *v)
 {
-    bool wait = v->serving && v->durability != DURABILITY_ASYNC &&
-                (set_waits(v, KEY(sync)) || set_waits(v, KEY(joint)));
+    bool wait =
+        v->serving && v->durability != DURABILITY_ASYNC && (set_waits(v, KEY(sync)) || set_waits(v, KEY(joint)));
     if (wait)
         return "commits are blocked: too few synchronous standbys are streaming";
     if (v->serving && (view_find(v, v->primary)->findings & PREFLIGHT_COMMITS_WAIT))
@@ -355,10 +354,9 @@ bool view_could_spread(const struct view *v)
             continue;
         if (strcmp(m->name, v->primary) == 0)
             primary = n;
-        places[n++] =
-            (struct spread_place){.site = m->site,
-                                  .confirms = m->confirms && m->delay_ms == 0,
-                                  .leads = m->delay_ms == 0 && FIELD_NUMBER(m->json, priority, 1) > 0};
+        places[n++] = (struct spread_place){.site = m->site,
+                                            .confirms = m->confirms && m->delay_ms == 0,
+                                            .leads = m->delay_ms == 0 && FIELD_NUMBER(m->json, priority, 1) > 0};
     }
     return n > 0 && two_sites_would_help(places, n, primary);
 }

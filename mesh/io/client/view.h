@@ -12,16 +12,14 @@
 #include "mesh/wire/promotion_bar.h"
 #include "policy/succession.h"
 
-#define PG_OTHER \
-    ((enum pg_phase)(PG_BROKEN + 1)) /* an observer's word, or one that only another version knows */
+#define PG_OTHER ((enum pg_phase)(PG_BROKEN + 1)) /* an observer's word, or one that only another version knows */
 #define VIEW_DAY_US (86400 * 1000000LL)
 enum { VIEW_EXPIRY_DAYS = 30 }; /* a certificate that ends sooner is warned of */
 struct view_member {
     member_id id;
     const char *name, *site, *region, *lsn_text;
-    const char *role_text, *state_text, *postgres_text,
-        *verdict_text; /* for display: they may be unknown words */
-    enum role role;    /* 0: unknown */
+    const char *role_text, *state_text, *postgres_text, *verdict_text; /* for display: they may be unknown words */
+    enum role role;                                                    /* 0: unknown */
     enum member_state state;
     enum pg_phase postgres;
     bool votes, voter, streaming, ready, in_sync, is_primary, is_self, is_database;
@@ -32,18 +30,15 @@ struct view_member {
     long long expires_us;    /* wall-clock time of its certificate's end; -1: without an end, or not known */
     uint64_t findings;       /* enum preflight: those in `preflight` that this version knows */
     const json_t *preflight, *addresses, *json;
-    bool confirms,
-        takes_readers;    /* as it is configured (docs/operating.md#roles-of-standbys); older members: true */
-    long long delay_ms;   /* a standby applies WAL so much later; 0: at once */
-    long long pg_version; /* as server_version_num; 0: not known */
-    const char *collation;   /* by what its databases sort text, "libc 2.36"; "": by bytes, or not known */
+    bool confirms, takes_readers; /* as it is configured (docs/operating.md#roles-of-standbys); older members: true */
+    long long delay_ms;           /* a standby applies WAL so much later; 0: at once */
+    long long pg_version;  /* as server_version_num; 0: not known */
+    const char *collation; /* by what its databases sort text, "libc 2.36"; "": by bytes, or not known */
     bool pending_restart;    /* a changed parameter of its PostgreSQL waits for a restart */
     const char *restart_for; /* which ones, separated by commas; "": none, or not known */
     long long connections, connections_max; /* of clients; -1: not known */
-    long long
-        archive_wait_s; /* a primary: for so long the first file has waited for the archive; -1: there is none, or not known */
-    enum promotion_bar
-        bar; /* why it cannot be promoted, as the core of the member that was asked has decided */
+    long long archive_wait_s; /* a primary: for so long the first file has waited for the archive; -1: there is none, or not known */
+    enum promotion_bar bar;   /* why it cannot be promoted, as the core of the member that was asked has decided */
     bool maintenance, observe_only;
     bool sealable;         /* its WAL can count toward the proof of a failover */
     long long max_loss_kb; /* the most that a failover which it starts may lose; -1: any amount */
@@ -67,12 +62,12 @@ struct view {
     enum verdict verdict;
     unsigned long long term;
     bool paused, joint, healthy, serving; /* serving: the primary is heard, and ready */
-    bool near, has_regions;               /* "durability near"; that, or some site belongs to a region */
+    bool near, has_regions; /* "durability near"; that, or some site belongs to a region */
     const char *paused_why;
     long long lease_ms, lease_left_ms, sync_k;
     long long sites_wanted, sites_now; /* on how many sites commits are to be, and are; -1: not known */
-    int n;                             /* members that have to do with the cluster: all but those below */
-    int n_all;                         /* then come those taken out of it: shown, and missed by nobody */
+    int n;     /* members that have to do with the cluster: all but those below */
+    int n_all; /* then come those taken out of it: shown, and missed by nobody */
     struct view_member members[MEMBERS_MAX];
     int n_hosts; /* sites that have any */
     struct view_hosts hosts[HOST_SITES_MAX];
@@ -139,13 +134,12 @@ struct view_estimate {
     bool known;                    /* the record names a primary */
     const struct view_member *who; /* takes over, NULL: nobody by itself */
     uint32_t rivals;               /* might take over instead, as in struct choice */
-    const struct view_member
-        *stalled; /* The failover would wait for this member's disk, so `ms` is a lower bound. */
+    const struct view_member *stalled; /* The failover would wait for this member's disk, so `ms` is a lower bound. */
     long long ms, bytes_at_risk;
     long long replay_bytes; /* that it has to replay first, if that takes noticeably long; else 0 */
     bool commits_wait;      /* see view_would_wait() */
     bool is_unreachable;    /* Applications might be unable to reach the successor. */
-    char blocked[200];      /* why nobody */
+    char blocked[200]; /* why nobody */
 };
 /* The WAL that a standby has received and not replayed, if that would delay its promotion noticeably; else 0. */
 long long view_backlog(const struct view_member *m);

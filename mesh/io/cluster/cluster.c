@@ -210,8 +210,7 @@ static bool read_record(struct reading *r)
     const char *why = NULL;
     size_t digits = r->n == 3 ? strlen(r->word[1]) : 0;
     if (r->record || !r->root || r->n != 3)
-        return bad(r, "the \"record\" line must appear once, after the \"root\" line, and have two values",
-                   NULL);
+        return bad(r, "the \"record\" line must appear once, after the \"root\" line, and have two values", NULL);
     if (digits / 2 > sizeof packed || !hex_get(packed, digits / 2, r->word[1], digits) ||
         !hex_get(r->c->record_signature, SIGNATURE_SIZE, r->word[2], strlen(r->word[2])))
         return bad(r, "the initial cluster state is not hexadecimal", NULL);
@@ -380,9 +379,8 @@ static bool read_member(struct reading *r)
     if (!m->has_app)
         m->app = m->pg[0];
     if (!cluster_certificate_holds(r->c, m))
-        return bad(
-            r, "the member's certificate is invalid",
-            "The line was changed after it was signed with the root key, or belongs to another cluster.");
+        return bad(r, "the member's certificate is invalid",
+                   "The line was changed after it was signed with the root key, or belongs to another cluster.");
     return add_member(r, m);
 }
 

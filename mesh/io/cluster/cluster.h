@@ -45,10 +45,9 @@ struct cluster {
     struct record first;
     uint8_t record_signature[SIGNATURE_SIZE];
     uint8_t n, n_first; /* n_first: of the file; the others came by the roster */
-    struct cluster_member
-        members[CLUSTER_ENTRIES_MAX]; /* a snapshot (roster_snapshot.h) removes some and moves the rest */
-    member_id self;                   /* a running member: a snapshot only marks it as revoked */
-    member_id last_forgotten;         /* the highest number that a snapshot has removed */
+    struct cluster_member members[CLUSTER_ENTRIES_MAX]; /* a snapshot (roster_snapshot.h) removes some and moves the rest */
+    member_id self;           /* a running member: a snapshot only marks it as revoked */
+    member_id last_forgotten; /* the highest number that a snapshot has removed */
     struct attestation attested;
     size_t n_past; /* earlier lines of members, if key_history.h has loaded them; the newest last */
     struct cluster_member *past;
@@ -114,8 +113,7 @@ static inline int cluster_count(const struct cluster *c, bool operators, bool wi
 {
     int n = 0;
     for (int i = 0; i < c->n; i++)
-        n += role_is_person(c->members[i].member.role) == operators &&
-             (with_revoked || !c->members[i].member.revoked);
+        n += role_is_person(c->members[i].member.role) == operators && (with_revoked || !c->members[i].member.revoked);
     return n;
 }
 /* Its name, or "?" (never NULL), for messages. */

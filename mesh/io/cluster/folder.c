@@ -60,9 +60,7 @@ static bool check_certificate(const struct folder *f, struct problem *err)
         problem_fact(err, "\"%s\" is no longer a member of cluster \"%s\"", f->config.member,
                      f->cluster.name);
         problem_detail(err, "The member was revoked, so the other members refuse its key.");
-        return problem_hint(
-            err,
-            "To add a host again as a new member, use \"pgmesh member replace\". For a pod, deploy the current Helm values.");
+        return problem_hint(err, "To add a host again as a new member, use \"pgmesh member replace\". For a pod, deploy the current Helm values.");
     }
     for (int i = 0; i < m->member.n_former; i++)
         if (m->member.former[i].round != KEY_OPEN &&
@@ -190,16 +188,14 @@ bool config_check_cluster(const struct config *c, const struct cluster *cluster,
                                  "line.");
     }
     if (m->member.role != ROLE_WITNESS && c->keep_wal_mb > 0) {
-        problem_fact_at(err, c->file, 0, "\"keep_wal\" is set, but member \"%s\" is not a witness",
-                        c->member);
+        problem_fact_at(err, c->file, 0, "\"keep_wal\" is set, but member \"%s\" is not a witness", c->member);
         return problem_hint(err, "Set \"keep_wal\" only in the node.conf of a witness.");
     }
     if (c->core.lease_ms > cluster->first.lease_ms_max) {
         problem_fact_at(err, c->file, 0, "\"lease\" is longer than the cluster allows");
-        return problem_detail(err,
-                              "The lease is %u ms, and the cluster's maximum is %u ms. Lower \"lease\" to "
-                              "that value or less.",
-                              c->core.lease_ms, cluster->first.lease_ms_max);
+        return problem_detail(err, "The lease is %u ms, and the cluster's maximum is %u ms. Lower \"lease\" to "
+                                   "that value or less.", c->core.lease_ms,
+                              cluster->first.lease_ms_max);
     }
     if (c->n_listen == 0 && m->n_mesh == 0) {
         problem_fact_at(err, c->file, 0, "\"listen\" is not set and \"%s\" has no mesh= address", c->member);

@@ -11,7 +11,7 @@ struct folder {
     struct cluster cluster; /* with the members of the roster */
     struct roster roster;
     struct key key;
-    struct address_book *addresses;    /* of the cluster's host names */
+    struct address_book *addresses; /* of the cluster's host names */
     const struct cluster_member *self; /* within cluster */
 };
 

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 static const char heading[] = ROSTER_HEADING;
-static const char *const kinds[] = {"root",        "snapshot",  "member",  "retire", "revoke", "reform",
-                                    "two-persons", "parameter", "waiting", "data",   "relay",  "door"};
+static const char *const kinds[] = {"root", "snapshot", "member",  "retire", "revoke", "reform", "two-persons",
+                                    "parameter", "waiting", "data",   "relay",  "door"};
 /* What is about no member, and of which the newest line alone counts, goes by a number of no member. */
 enum { TWO_PERSONS_ID = UINT16_MAX };
 /* So far ahead of all that are known: else an admin could use up the numbers. */
@@ -355,9 +355,8 @@ static bool read_admins_line(struct reading *in, const struct roster_line *line,
     bool door = line->kind == ROSTER_DOOR;
     if (in->r->judges &&
         line->version > (door ? site_keys_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
-        return bad(in,
-                   "the version number of a roster entry signed by an admin is too far ahead of the current "
-                   "version",
+        return bad(in, "the version number of a roster entry signed by an admin is too far ahead of the current "
+                       "version",
                    "The entry was rejected, because its version number would prevent later changes from "
                    "replacing it.");
     if (!admins_line_holds(in->c, line, in->r->judges, &why, &detail))
@@ -393,9 +392,10 @@ static bool read_line(struct reading *in, const char *text, int *news)
     if (strlen(text) >= ROSTER_LINE_SIZE)
         return bad(in, "the line is too long", NULL);
     if ((words = split(text, &line.version, signature)) == NULL)
-        return bad(in, "malformed line",
-                   "The format is: VERSION SIGNATURE "
-                   "root|member|retire|revoke|reform|two-persons|parameter|data|relay|door ARGUMENTS.");
+        return bad(
+            in, "malformed line",
+            "The format is: VERSION SIGNATURE "
+            "root|member|retire|revoke|reform|two-persons|parameter|data|relay|door ARGUMENTS.");
     snprintf(line.text, sizeof line.text, "%s", text);
     if (!subject(&line, words, &rest))
         return bad(in, "malformed line", "The roster entry does not refer to a member.");

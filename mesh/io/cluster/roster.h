@@ -37,12 +37,11 @@
 enum {
     ROSTER_LINE_SIZE = 1024,
     ROSTER_ROOTS_MAX = 32,
-    ROSTER_ROOTS_RELEASED = 8,         /* all that the versions without snapshots can store */
-    ROSTER_SNAPSHOTS_MAX = 3,          /* more than one only if they were signed at the same time */
+    ROSTER_ROOTS_RELEASED = 8, /* all that the versions without snapshots can store */
+    ROSTER_SNAPSHOTS_MAX = 3,  /* more than one only if they were signed at the same time */
     ROSTER_PARAMETERS_MAX = 64,        /* lines about parameters, */
     ROSTER_PARAMETERS_TEXT = 9 * 1024, /* and bytes in them: members need the rest */
-    ROSTER_LINES_MAX =
-        4 * MEMBERS_MAX + 2 * OPERATORS_MAX + ROSTER_ROOTS_MAX + ROSTER_PARAMETERS_MAX + HOST_SITES_MAX,
+    ROSTER_LINES_MAX = 4 * MEMBERS_MAX + 2 * OPERATORS_MAX + ROSTER_ROOTS_MAX + ROSTER_PARAMETERS_MAX + HOST_SITES_MAX,
     ROSTER_SIGNED_MAX = 64 + ROSTER_LINE_SIZE
 };
 

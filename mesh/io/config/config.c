@@ -24,9 +24,8 @@ static const char *option_hint(const struct config_option *o, char *text, size_t
 {
     switch (o->type) {
     case CONFIG_NAME:
-        snprintf(text, size,
-                 "Use a name that starts with a lower-case letter, followed by letters, digits, "
-                 "- and _.");
+        snprintf(text, size, "Use a name that starts with a lower-case letter, followed by letters, digits, "
+                             "- and _.");
         break;
     case CONFIG_TEXT: snprintf(text, size, "Use fewer than %zu characters.", o->size); break;
     case CONFIG_PATH: snprintf(text, size, "Use a path of fewer than %d characters.", FILE_PATH_SIZE); break;
@@ -46,12 +45,14 @@ static const char *option_hint(const struct config_option *o, char *text, size_t
     case CONFIG_BOOL: snprintf(text, size, "Use on or off."); break;
     case CONFIG_CHOICE: snprintf(text, size, "Use one of: %s.", o->choices); break;
     case CONFIG_ADDRESSES:
-        snprintf(text, size, "Use up to %d numeric ADDRESS:PORT values, separated by commas.", ADDRESSES_MAX);
+        snprintf(text, size, "Use up to %d numeric ADDRESS:PORT values, separated by commas.",
+                 ADDRESSES_MAX);
         break;
     case CONFIG_HBA:
-        snprintf(text, size,
-                 "At most %d lines are allowed, each shorter than %d characters. For more, use pg_hba_file.",
-                 CONFIG_HBA_MAX, CONFIG_HBA_SIZE);
+        snprintf(
+            text, size,
+            "At most %d lines are allowed, each shorter than %d characters. For more, use pg_hba_file.",
+            CONFIG_HBA_MAX, CONFIG_HBA_SIZE);
         break;
     case CONFIG_PARAMETERS:
         snprintf(text, size,
@@ -260,7 +261,8 @@ static bool read_line(struct config *c, struct place *at, const char *p, const c
     case CONFIG_LINE_WRONG: return problem_fact_at(at->err, at->path, at->line, "\"%s\": %s", l.name, l.why);
     case CONFIG_LINE_OTHER:
         problem_fact_at(at->err, at->path, at->line, "syntax error");
-        problem_detail(at->err, "The line is not shown, because it could contain a key or a password.");
+        problem_detail(at->err,
+                       "The line is not shown, because it could contain a key or a password.");
         return problem_hint(at->err, "Each line must be \"key = value\" or start with #.");
     }
     const struct config_option *o = config_find_option(l.name);
@@ -329,15 +331,13 @@ static bool check_follow(const struct config *c, struct problem *err)
         has_password = has_password || at[strlen("password") + strspn(at + strlen("password"), " ")] == '=';
     if (has_password) {
         problem_fact_at(err, c->file, 0, "\"follow_from\" must not contain a password");
-        return problem_hint(
-            err, "Put the password in the .pgpass file of PostgreSQL's user, or add passfile=FILE.");
+        return problem_hint(err, "Put the password in the .pgpass file of PostgreSQL's user, or add passfile=FILE.");
     }
     if (from[0] || c->restore_from[0])
         return true;
     problem_fact_at(err, c->file, 0, "\"bootstrap = follow\" requires \"follow_from\" or \"restore_from\"");
-    return problem_hint(err,
-                        "Set follow_from to a connection string for the server to replicate from, or set "
-                        "restore_from to a base backup and also set pg.restore_command.");
+    return problem_hint(err, "Set follow_from to a connection string for the server to replicate from, or set "
+                             "restore_from to a base backup and also set pg.restore_command.");
 }
 
 static bool check_restore(const struct config *c, struct problem *err)
@@ -426,9 +426,8 @@ bool config_parse(const char *text, size_t n, const char *path, struct config *c
             continue;
         const char *unseen = text_unseen_in(lines.line, (size_t)(lines.line_end - lines.line));
         if (unseen)
-            problem_hint(err,
-                         "The line contains %s, probably pasted from a web page or word processor. "
-                         "Retype the line.",
+            problem_hint(err, "The line contains %s, probably pasted from a web page or word processor. "
+                              "Retype the line.",
                          unseen);
         return false;
     }

@@ -34,12 +34,7 @@ enum config_profile {
 };
 enum config_copy_from { CONFIG_COPY_STANDBY, CONFIG_COPY_PRIMARY };
 enum config_warm { CONFIG_WARM_AUTO, CONFIG_WARM_ON, CONFIG_WARM_OFF };
-enum config_bootstrap {
-    CONFIG_BOOTSTRAP_INITDB,
-    CONFIG_BOOTSTRAP_ADOPT,
-    CONFIG_BOOTSTRAP_RESTORE,
-    CONFIG_BOOTSTRAP_FOLLOW
-};
+enum config_bootstrap { CONFIG_BOOTSTRAP_INITDB, CONFIG_BOOTSTRAP_ADOPT, CONFIG_BOOTSTRAP_RESTORE, CONFIG_BOOTSTRAP_FOLLOW };
 
 enum config_tls { CONFIG_TLS_PREFER, CONFIG_TLS_VERIFY };
 
@@ -75,14 +70,14 @@ struct config {
     uint16_t pg_port;
     char user[NAME_SIZE];
     char pg_pass_file[FILE_PATH_SIZE];
-    enum config_tls pg_tls;         /* of pgmesh's own sessions between databases */
-    bool switchover_on_stop;        /* SIGTERM to the primary begins with a planned switchover */
-    bool pg_tls_self_signed;        /* ssl is on by default */
-    bool pg_allow_untested;         /* A new cluster may have a major version above INSTALLED_TESTED. */
-    bool hold_commits;              /* PostgreSQL starts with the commit library, if it can load it */
-    char pg_tls_ca[FILE_PATH_SIZE]; /* "": none */
+    enum config_tls pg_tls;           /* of pgmesh's own sessions between databases */
+    bool switchover_on_stop;          /* SIGTERM to the primary begins with a planned switchover */
+    bool pg_tls_self_signed;          /* ssl is on by default */
+    bool pg_allow_untested;           /* A new cluster may have a major version above INSTALLED_TESTED. */
+    bool hold_commits;                /* PostgreSQL starts with the commit library, if it can load it */
+    char pg_tls_ca[FILE_PATH_SIZE];   /* "": none */
     char pg_tls_cert[FILE_PATH_SIZE], pg_tls_key[FILE_PATH_SIZE]; /* "": our roles log in by password */
-    char pg_tls_names[CONFIG_PARAMETER_SIZE];                     /* PATTERN or MEMBER:PATTERN[,...] */
+    char pg_tls_names[CONFIG_PARAMETER_SIZE]; /* PATTERN or MEMBER:PATTERN[,...] */
     enum config_bootstrap bootstrap;
     char restore_from[CONFIG_PARAMETER_SIZE]; /* a shell command, or a folder */
     char follow_from[CONFIG_PARAMETER_SIZE];  /* a connection string; "": the archive alone is followed */
@@ -97,7 +92,7 @@ struct config {
     uint32_t scrub_every_ms;                  /* 0: never */
     uint16_t scrub_rate;                      /* MB/s */
     enum config_warm warm;
-    uint16_t warm_rate; /* MB/s */
+    uint16_t warm_rate;                       /* MB/s */
     enum config_copy_from copy_from;
     uint8_t n_hba;
     char hba[CONFIG_HBA_MAX][CONFIG_HBA_SIZE]; /* pg_hba.conf lines, in order */
@@ -166,8 +161,8 @@ struct config_option {
     size_t offset, size;
     const char *fallback; /* as one would write it; "" is unset, NULL is required */
     int64_t min, max;     /* INTEGER, SIZE, TIME (in ms) */
-    const char *
-        choices; /* CHOICE: "auto|failover|restart", in the order of the enum; SIZE: its unit, kB or MB, "kB|any" */
+    const char
+        *choices; /* CHOICE: "auto|failover|restart", in the order of the enum; SIZE: its unit, kB or MB, "kB|any" */
     const char *group; /* heading in --help and in the sample */
     const char *help;  /* one line */
 };

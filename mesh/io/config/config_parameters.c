@@ -101,47 +101,16 @@ const char *config_instead(const char *parameter)
 
 bool config_is_common(const char *parameter)
 {
-    static const char *const names[] = {"archive_command",
-                                        "archive_mode",
-                                        "archive_timeout",
-                                        "autovacuum",
-                                        "checkpoint_completion_target",
-                                        "checkpoint_timeout",
-                                        "default_statistics_target",
-                                        "effective_cache_size",
-                                        "effective_io_concurrency",
-                                        "hot_standby_feedback",
-                                        "huge_pages",
-                                        "log_min_duration_statement",
-                                        "logging_collector",
-                                        "maintenance_work_mem",
-                                        "max_connections",
-                                        "max_parallel_workers",
-                                        "max_prepared_transactions",
-                                        "max_replication_slots",
-                                        "max_slot_wal_keep_size",
-                                        "max_wal_senders",
-                                        "max_wal_size",
-                                        "max_worker_processes",
-                                        "min_wal_size",
-                                        "password_encryption",
-                                        "random_page_cost",
-                                        "restore_command",
-                                        "shared_buffers",
-                                        "shared_preload_libraries",
-                                        "ssl",
-                                        "ssl_ca_file",
-                                        "ssl_cert_file",
-                                        "ssl_key_file",
-                                        "statement_timeout",
-                                        "synchronous_commit",
-                                        "temp_buffers",
-                                        "timezone",
-                                        "wal_buffers",
-                                        "wal_compression",
-                                        "wal_keep_size",
-                                        "wal_level",
-                                        "work_mem"};
+    static const char *const names[] = {
+        "archive_command", "archive_mode", "archive_timeout", "autovacuum", "checkpoint_completion_target",
+        "checkpoint_timeout", "default_statistics_target", "effective_cache_size", "effective_io_concurrency",
+        "hot_standby_feedback", "huge_pages", "log_min_duration_statement", "logging_collector",
+        "maintenance_work_mem", "max_connections", "max_parallel_workers", "max_prepared_transactions",
+        "max_replication_slots", "max_slot_wal_keep_size", "max_wal_senders", "max_wal_size",
+        "max_worker_processes", "min_wal_size", "password_encryption", "random_page_cost", "restore_command",
+        "shared_buffers", "shared_preload_libraries", "ssl", "ssl_ca_file", "ssl_cert_file", "ssl_key_file",
+        "statement_timeout", "synchronous_commit", "temp_buffers", "timezone", "wal_buffers", "wal_compression",
+        "wal_keep_size", "wal_level", "work_mem"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcasecmp(names[i], parameter) == 0)
             return true;
@@ -166,17 +135,14 @@ bool config_check_parameters(const struct config *c, struct problem *err)
         }
         if (strcasecmp(name, "wal_level") == 0 && strcasecmp(c->parameters[i].value, "minimal") == 0) {
             problem_fact(err, "parameter \"pg.wal_level\" cannot be \"minimal\"");
-            problem_detail(err, "%s: standbys need at least \"replica\". Use \"replica\" or \"logical\".",
-                           c->file);
+            problem_detail(err, "%s: standbys need at least \"replica\". Use \"replica\" or \"logical\".", c->file);
             return false;
         }
         bool on = false;
         if (strcasecmp(name, "db_user_namespace") == 0 && text_on_off(&on, c->parameters[i].value) && on) {
             problem_fact(err, "parameter \"pg.db_user_namespace\" cannot be on");
-            problem_detail(err,
-                           "%s: with this setting, PostgreSQL would look up pgmesh's roles under "
-                           "names such as \"pgmesh@postgres\".",
-                           c->file);
+            problem_detail(err, "%s: with this setting, PostgreSQL would look up pgmesh's roles under "
+                                "names such as \"pgmesh@postgres\".", c->file);
             return false;
         }
         if (strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.") != strlen(name))
@@ -188,23 +154,12 @@ bool config_check_parameters(const struct config *c, struct problem *err)
 }
 
 /* Words that end with "=" want a value. */
-static const char *const INITDB[] = {"--encoding=",
-                                     "--locale=",
-                                     "--lc-collate=",
-                                     "--lc-ctype=",
-                                     "--lc-messages=",
-                                     "--lc-monetary=",
-                                     "--lc-numeric=",
-                                     "--lc-time=",
-                                     "--locale-provider=",
-                                     "--icu-locale=",
-                                     "--icu-rules=",
-                                     "--builtin-locale=",
-                                     "--text-search-config=",
-                                     "--wal-segsize=",
-                                     "--data-checksums",
-                                     "--no-data-checksums",
-                                     NULL};
+static const char *const INITDB[] = {"--encoding=",           "--locale=",           "--lc-collate=",
+                                     "--lc-ctype=",           "--lc-messages=",      "--lc-monetary=",
+                                     "--lc-numeric=",         "--lc-time=",          "--locale-provider=",
+                                     "--icu-locale=",         "--icu-rules=",        "--builtin-locale=",
+                                     "--text-search-config=", "--wal-segsize=",      "--data-checksums",
+                                     "--no-data-checksums",   NULL};
 
 static bool initdb_takes(const char *word, size_t n)
 {

@@ -217,9 +217,10 @@ void config_print_help(FILE *out)
 {
     const char *group = "";
     char type[64];
-    fprintf(out,
-            "Options of node.conf (key = value; time units are ms, s, min, h, d; paths are relative to its "
-            "directory):\n");
+    fprintf(
+        out,
+        "Options of node.conf (key = value; time units are ms, s, min, h, d; paths are relative to its "
+        "directory):\n");
     for (const struct config_option *o = config_options; o < config_options + config_options_n; o++) {
         if (strcmp(group, o->group) != 0)
             fprintf(out, "\n%s\n", group = o->group);

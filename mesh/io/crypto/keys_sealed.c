@@ -34,8 +34,7 @@ static bool parse(struct sealed *s, char *line)
 {
     char *rest = NULL, *word[5], *end = NULL;
     int n = 0;
-    for (char *w = strtok_r(line + strlen(heading), " \t\r\n", &rest); w;
-         w = strtok_r(NULL, " \t\r\n", &rest)) {
+    for (char *w = strtok_r(line + strlen(heading), " \t\r\n", &rest); w; w = strtok_r(NULL, " \t\r\n", &rest)) {
         if (n == 5)
             return false;
         word[n++] = w;
@@ -153,7 +152,8 @@ bool keys_sealed_write(const char *path, const struct key *k, const struct passp
     char line[FILE_MAX];
     if (!replace && (access(path, F_OK) == 0 || errno != ENOENT)) {
         problem_fact(err, "file \"%s\" already exists", path);
-        return problem_hint(err, "Keys are never overwritten. Remove the file if it is no longer needed.");
+        return problem_hint(err,
+                            "Keys are never overwritten. Remove the file if it is no longer needed.");
     }
     bool good = seal(line, k, p, err);
     if (good) {

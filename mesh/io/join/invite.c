@@ -82,13 +82,10 @@ bool invite_token_read(struct invite_token *t, const char *text, struct problem 
     } else {
         problem_fact(err, "the token is incomplete or mistyped");
         if (n == DIGITS)
-            problem_detail(err,
-                           "Its length is right, but at least one digit is wrong. Copy the token again.");
+            problem_detail(err, "Its length is right, but at least one digit is wrong. Copy the token again.");
         else
-            problem_detail(err,
-                           "It has %zu digits, and %d are required, all exactly as printed. Copy the whole "
-                           "token again.",
-                           n, DIGITS);
+            problem_detail(err, "It has %zu digits, and %d are required, all exactly as printed. Copy the whole "
+                                "token again.", n, DIGITS);
     }
     keys_wipe(bytes, sizeof bytes);
     keys_wipe(digits, sizeof digits);

@@ -156,9 +156,8 @@ bool invites_keep(struct invites *v, const struct invite_ticket *t, const char *
     if (t->until <= now || t->until > now + INVITE_VALID_MAX_S) {
         problem_fact(err, t->until <= now ? "the invitation has already expired"
                                           : "the invitation's validity period is too long");
-        return problem_hint(err,
-                            "An invitation must expire within one week from now, by this member's clock. "
-                            "Check that the clocks of this host and the member agree.");
+        return problem_hint(err, "An invitation must expire within one week from now, by this member's clock. "
+                                 "Check that the clocks of this host and the member agree.");
     }
     if (find(v, t->id) != NULL || (path_of(path, v, &new) && access(path, F_OK) == 0))
         return problem_fact(err, "an invitation with this ID already exists");

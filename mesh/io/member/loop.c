@@ -264,8 +264,7 @@ static void await(struct loop *l, span wait)
         } else if (key == KEY_WAKE) {
             bool posted = read(l->wake_fd, &count, sizeof count) > 0;
             for (station = 0; posted && station < l->n; station++)
-                if (l->stations[station]
-                        .running) /* the agenda says when one that has failed is tried again */
+                if (l->stations[station].running) /* the agenda says when one that has failed is tried again */
                     call(l, station);
         } else {
             l->stations[station].asked = l->stations[station].asked || key % 2 != KEY_STATIONS % 2;

@@ -24,7 +24,7 @@
  * post samples when loop_open() has returned. */
 struct loop_hand {
     void *arg;
-    void (*lease)(void *arg, instant until, uint64_t term);       /* instant_never(): no lease is held */
+    void (*lease)(void *arg, instant until, uint64_t term); /* instant_never(): no lease is held */
     void (*stay_frozen)(void *arg, instant until, uint64_t term); /* see EFFECT_STAY_FROZEN */
     void (*goal)(void *arg, const struct pg_goal *goal);
     void (*roster)(void *arg); /* the folder's cluster has more members, or revoked ones */
@@ -33,12 +33,11 @@ struct loop_hand {
     void (*permit)(void *arg, const struct log_permit *permit);
     bool (*take_log_report)(void *arg, struct log_report *report); /* in each turn; false: nothing is new */
     void (*route)(void *arg, const struct routing *route);
-    void (*taken)(void *arg, const struct pg_sample *sample, bool may_scrub,
-                  uint16_t warm_list); /* after all effects of that sample */
+    void (*taken)(void *arg, const struct pg_sample *sample, bool may_scrub, uint16_t warm_list); /* after all effects of that sample */
     /* The following may block.  A worker calls them, one at a time, and a call can outlast loop_run(). */
     backup_drive *backup;
     uint32_t (*checkpoint_timeline)(void *arg); /* with `backup`: the timeline in pg_control; 0: not known */
-    void (*read_origin)(void *arg, struct backup_origin *origin);            /* likewise */
+    void (*read_origin)(void *arg, struct backup_origin *origin);             /* likewise */
     bool (*is_physical)(void *arg, const struct backup_success *unexamined); /* likewise */
 };
 

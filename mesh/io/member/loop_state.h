@@ -77,8 +77,7 @@ struct station {
     enum loop_end end;
 
     struct store store; /* After the start, only `write` uses this and `steps`. */
-    struct problem
-        store_problem; /* Why the vote file could not be loaded.  It is logged once that is known to be a loss. */
+    struct problem store_problem; /* Why the vote file could not be loaded.  It is logged once that is known to be a loss. */
     struct steps steps;
     struct step_cache step_cache;
     uint64_t worst_save_us;
@@ -87,7 +86,7 @@ struct station {
     struct transport *transport;
     struct control *control;
     struct core *core;
-    bool writes_later; /* the start is over */
+    bool writes_later;             /* the start is over */
     struct job write;
     struct queued_effect *writing; /* what `write` writes; NULL: nothing, and then no effect waits */
     bool is_written;               /* its result */
@@ -107,11 +106,12 @@ struct station {
     control_client recoverer; /* gets the survey when the recovered state is on disk; 0: nobody */
     struct follower followers[FOLLOWERS_MAX];
     struct query_server *queries;
-    struct json_t *kept; /* what pgmesh-http counted, for the next one; NULL: nothing */
+    struct json_t *kept;   /* what pgmesh-http counted, for the next one; NULL: nothing */
     uint64_t refused_logged;
     instant refused_at;
 
-    uint8_t *told; /* a roster that another member sent, kept until a worker can store it; NULL: none */
+    uint8_t *
+        told; /* a roster that another member sent, kept until a worker can store it; NULL: none */
     size_t told_len;
     struct roster_parts parts;
     struct roster_agreed agreed;
@@ -135,13 +135,12 @@ struct station {
     instant names_at;      /* when the host names were last looked after */
     uint64_t names_roster; /* digest of the roster whose names the address book has */
 
-    instant hosts_until; /* the relay's sums count until then; never: there are none */
-    struct step_search
-        search; /* EFFECT_STEP_FIND, until the step that asked is over; `to` MEMBER_NONE: none did */
+    instant hosts_until;    /* the relay's sums count until then; never: there are none */
+    struct step_search search; /* EFFECT_STEP_FIND, until the step that asked is over; `to` MEMBER_NONE: none did */
 
-    bool key_due;        /* the rotation of our key may go a step further, see mesh/core/consensus/roster.c */
-    uint64_t key_round;  /* highest ballot round seen */
-    uint64_t key_roster; /* the digest of the roster that every voter knew then */
+    bool key_due;           /* the rotation of our key may go a step further, see mesh/core/consensus/roster.c */
+    uint64_t key_round;     /* highest ballot round seen */
+    uint64_t key_roster;    /* the digest of the roster that every voter knew then */
     instant key_refused_at; /* when it was last told that it cannot */
 
     bool posted; /* under loop->lock, as is: */
@@ -160,7 +159,7 @@ struct loop {
     int n_entropy;           /* randomness for so many steps is left */
     uint64_t entropy[ENTROPY_KEPT];
     struct station *stations;
-    struct agenda agenda;  /* when something is due: what station_wake() returned last; or a new start */
+    struct agenda agenda; /* when something is due: what station_wake() returned last; or a new start */
     int n_called, *called; /* those that this turn is for: what it costs does not grow with the others */
     int left;              /* so many run, or will be tried again */
     enum loop_end end;     /* why the last one stopped that will not */
@@ -202,8 +201,8 @@ bool station_read_relay(const struct station *s, struct relay_line *out);
 /* True once in so many milliseconds, and then *last is `now`. */
 bool station_is_due(instant *last, int every_ms, instant now);
 /* Writes an event to the log and to the journal. */
-void station_report(struct station *s, enum log_level level, uint64_t term, const char *name,
-                    const char *format, ...) __attribute__((format(printf, 5, 6)));
+void station_report(struct station *s, enum log_level level, uint64_t term, const char *name, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
 /* For the log, of what others can make happen as often as they like: true once a minute, and then *told is `now`. */
 bool station_may_tell(instant *told, instant now);
 

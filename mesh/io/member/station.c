@@ -151,8 +151,8 @@ static bool start_core(struct station *s, struct problem *err)
     }
     s->running = true;
     station_perform(s);
-    return s->running || problem_fact(err, "could not write the vote file in directory \"%s\"",
-                                      s->folder->config.state_dir);
+    return s->running ||
+           problem_fact(err, "could not write the vote file in directory \"%s\"", s->folder->config.state_dir);
 }
 
 static bool steps_start(struct station *s, const char *state_dir)
@@ -182,16 +182,14 @@ bool station_start(struct station *s, struct problem *err)
     s->store = (struct store){.dir_fd = -1, .lock_fd = -1};
     s->journal = (struct journal){.fd = -1};
     memset(s->awaited, 0, sizeof s->awaited);
-    s->tend = s->control_wake = s->persons_at = s->invites_at = s->invite_told_at = s->hosts_until =
-        instant_never();
+    s->tend = s->control_wake = s->persons_at = s->invites_at = s->invite_told_at = s->hosts_until = instant_never();
     memset(s->followers, 0, sizeof s->followers);
     s->more = true;
     s->search.to = MEMBER_NONE;
     station_start_backups(s);
     station_start_keep_wal(s, number);
     bool good = store_open(&s->store, c->state_dir, err) && journal_open(&s->journal, c->state_dir, err) &&
-                steps_start(s, c->state_dir) &&
-                (s->control = control_open(c->control_socket, on_request, s, err)) != NULL &&
+                steps_start(s, c->state_dir) && (s->control = control_open(c->control_socket, on_request, s, err)) != NULL &&
                 start_transport(s, err) && start_core(s, err);
     if (good) {
         station_invites_start(s);
@@ -235,7 +233,8 @@ void station_stop(struct station *s)
 bool station_is_busy(const struct station *s)
 {
     return s->write.is_busy || s->errands.first != NULL || station_backups_are_busy(s) ||
-           station_past_is_busy(s) || s->keep_wal.write.is_busy;
+           station_past_is_busy(s) ||
+           s->keep_wal.write.is_busy;
 }
 
 /* The lock is kept while a write runs, so that no later start can be overtaken by it. */
@@ -367,9 +366,8 @@ void station_drain(struct station *s)
         else if (list_exchange_is_packet(&p))
             hear_rules(s, &p, now);
         else
-            station_step(
-                s, &(struct event){
-                       .kind = EVENT_PACKET, .now = now, .from = p.from, .bytes = p.bytes, .len = p.len});
+            station_step(s, &(struct event){
+                                .kind = EVENT_PACKET, .now = now, .from = p.from, .bytes = p.bytes, .len = p.len});
         now = clock_now();
     }
     s->more = s->running && got != TRANSPORT_NOTHING;
@@ -469,8 +467,7 @@ static void submit(struct station *s, control_client client, const char *hex, in
     }
     enum reject r = frame_open(&f, bytes, n, &s->folder->cluster.id);
     if (r != REJECT_NONE || f.kind != FRAME_COMMAND || !wire_get_command(&command, f.body, f.body_len)) {
-        refuse(s, client, "the submitted message is not a command for this cluster",
-               r ? reject_name(r) : NULL, now);
+        refuse(s, client, "the submitted message is not a command for this cluster", r ? reject_name(r) : NULL, now);
         return;
     }
     int64_t age_s = clock_wall_us() / 1000000 - (int64_t)(command.id >> 32); /* command_sign.h */
@@ -481,10 +478,8 @@ static void submit(struct station *s, control_client client, const char *hex, in
     }
     struct awaited *a = await(s, command.id, client);
     if (a == NULL) {
-        refuse(s, client, "too many commands are in progress",
-               "The command was not run. Try again in a "
-               "moment.",
-               now);
+        refuse(s, client, "too many commands are in progress", "The command was not run. Try again in a "
+                                                               "moment.", now);
         return;
     }
     memcpy(before, s->core->rejected, sizeof before);
@@ -537,8 +532,8 @@ static void on_request(void *arg, control_client client, struct json_t *request,
                            command ? "the member has stopped" : "the request does not contain a command");
     else if (strcmp(command, "status") == 0)
         answer = answer_status(s, &view);
-    else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 ||
-             strcmp(command, "events") == 0 || strcmp(command, "parameters") == 0)
+    else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0 ||
+             strcmp(command, "parameters") == 0)
         station_past_ask(s, client, request, now);
     else if (strcmp(command, "inquire") == 0)
         station_history_inquire(s, client, request, now);

@@ -172,10 +172,8 @@ static bool begin_recall(struct errand *e)
     if (json_hex(what, "id", id, HASH_SIZE) && json_hex(what, "word", word, SIGNATURE_SIZE) &&
         invite_recall_holds(word, &c->id, id, c->root))
         return true;
-    problem_fact(&e->problem,
-                 "the request to withdraw the invitation is not signed by the root key of "
-                 "cluster %s",
-                 c->name);
+    problem_fact(&e->problem, "the request to withdraw the invitation is not signed by the root key of "
+                              "cluster %s", c->name);
     e->answer = refusal("refused", &e->problem);
     return false;
 }
@@ -194,10 +192,8 @@ static void end_recall(struct errand *e)
     const struct invite *i = ((struct invite_task *)e->data)->invite;
     if (i != NULL)
         station_report(s, LOG_LEVEL_INFO, decided(s->core)->term, "invite-recalled",
-                       "the invitation of %s was withdrawn, and its join token is no longer valid",
-                       i->ticket.name);
-    e->answer =
-        i ? json_pack("{s:b, s:s}", "done", 1, "name", i->ticket.name) : refusal("refused", &e->problem);
+                       "the invitation of %s was withdrawn, and its join token is no longer valid", i->ticket.name);
+    e->answer = i ? json_pack("{s:b, s:s}", "done", 1, "name", i->ticket.name) : refusal("refused", &e->problem);
 }
 
 /* ---- out -------------------------------------------------------------------------------------------------------------- */
@@ -213,8 +209,7 @@ static bool is_revoked(const struct station *s, const struct invite *i)
 static json_t *given(struct station *s, const struct invite *i, const char *base64)
 {
     station_report(s, LOG_LEVEL_INFO, decided(s->core)->term, "invite-taken",
-                   "the join token of %s was used from %s to fetch the member's files", i->ticket.name,
-                   i->from);
+                   "the join token of %s was used from %s to fetch the member's files", i->ticket.name, i->from);
     return json_pack("{s:s, s:s, s:s}", "cluster", s->folder->cluster.name, "name", i->ticket.name, "closed",
                      base64);
 }
@@ -232,8 +227,7 @@ static void get_from(char from[static INVITE_FROM_SIZE], const json_t *request)
 static bool begin_claim(struct errand *e)
 {
     uint8_t shown[HASH_SIZE], number[HASH_SIZE];
-    if (!json_hex(e->request, "claim", shown, HASH_SIZE) ||
-        !json_hex(e->request, "taker", number, HASH_SIZE)) {
+    if (!json_hex(e->request, "claim", shown, HASH_SIZE) || !json_hex(e->request, "taker", number, HASH_SIZE)) {
         problem_fact(&e->problem, "\"claim\" and \"taker\" must each be 64 hex digits");
         e->answer = refusal("malformed", &e->problem);
     }
@@ -249,8 +243,7 @@ static bool begin_claim(struct errand *e)
 static void store_claim(struct errand *e)
 {
     struct invite_task *t = e->data;
-    t->got = invites_take(&t->invites, t->ticket.id, t->taker, t->from, wall_s(), &t->base64, &t->invite,
-                          &e->problem);
+    t->got = invites_take(&t->invites, t->ticket.id, t->taker, t->from, wall_s(), &t->base64, &t->invite, &e->problem);
 }
 
 static json_t *answer_claim(struct station *s, const struct invite_task *t, struct problem problem)
@@ -269,11 +262,10 @@ static json_t *answer_claim(struct station *s, const struct invite_task *t, stru
         return refusal("ended", &problem);
     case INVITE_USED:
         if (station_may_tell(&s->invite_told_at, clock_now()))
-            station_report(
-                s, LOG_LEVEL_WARNING, decided(s->core)->term, "invite-reused",
-                "host %s tried to use the join token of %s, which host %s had already used: the token may "
-                "have been stolen",
-                t->from, i->ticket.name, i->from);
+            station_report(s, LOG_LEVEL_WARNING, decided(s->core)->term, "invite-reused",
+                           "host %s tried to use the join token of %s, which host %s had already used: the token may "
+                           "have been stolen",
+                           t->from, i->ticket.name, i->from);
         problem_fact(&problem, "the token has already been used");
         return refusal("used", &problem);
     case INVITE_GONE: break;

@@ -17,8 +17,7 @@ enum {
     FLUSH_AFTER_MS = 250,   /* One flush covers a burst of events, and comes after the votes of that burst. */
     FLUSH_LATEST_MS = 1000, /* It waits no longer for the vote file to be idle. */
     FLUSH_FAILOVER_MS = 3000, /* It waits no longer for the end of a failover, which it would delay. */
-    QUESTION_WAITS_MS =
-        2000 /* After that, a question is answered without the lines that the disk has not taken. */
+    QUESTION_WAITS_MS = 2000 /* After that, a question is answered without the lines that the disk has not taken. */
 };
 
 struct reader {
@@ -164,15 +163,13 @@ static json_t *read_past(const struct status_view *view, const json_t *request)
 static void read_answer(void *arg)
 {
     struct reader *r = arg;
-    r->answer = r->roster
-                    ? status_hba_with_file(status_parameters(&r->view, r->roster, r->state_dir), r->data_dir)
-                    : read_past(&r->view, r->request);
+    r->answer = r->roster ? status_hba_with_file(status_parameters(&r->view, r->roster, r->state_dir), r->data_dir)
+                          : read_past(&r->view, r->request);
 }
 
 static void send_answer(struct station *s, control_client client, json_t *answer, instant now)
 {
-    control_answer(s->control, client, answer ? answer : json_pack("{s:s}", "error", "out of memory"), true,
-                   now);
+    control_answer(s->control, client, answer ? answer : json_pack("{s:s}", "error", "out of memory"), true, now);
 }
 
 static bool asks_for(const json_t *request, const char *command)

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PERSONS_MS = 5000 };   /* how late the end of a person's validity may be noticed */
+enum { PERSONS_MS = 5000 }; /* how late the end of a person's validity may be noticed */
 enum { REACHABLE_MS = 2000 }; /* a member that stalls for a moment is still waited for */
 
 /* ---- the roster ---------------------------------------------------------------------------------------------------------- */
@@ -92,7 +92,7 @@ static void tell_transport(struct station *s)
             transport_drop(s->transport, m->member.id);
         else if (!role_is_person(m->member.role) && m != s->folder->self &&
                  !(member_index(s->core, m->member.id) < 0 ? transport_add(s->transport, &peer, &problem)
-                                                           : transport_renew(s->transport, &peer, &problem)))
+                                       : transport_renew(s->transport, &peer, &problem)))
             log_problem(LOG_LEVEL_ERROR, "member-unreachable", &problem);
     }
 }
@@ -109,8 +109,7 @@ static void tell_lines(struct station *s, const struct roster *before)
             known = strcmp(before->line[k].text, l->text) == 0;
         if (!known)
             station_tell_hosts(s, l);
-        if (known || !roster_is_parameter(l->kind) || parameter_line_is_claim(l) ||
-            !parameter_line_read(&p, l->text))
+        if (known || !roster_is_parameter(l->kind) || parameter_line_is_claim(l) || !parameter_line_read(&p, l->text))
             continue;
         const char *who = p.who == MEMBER_NONE ? "the root key" : cluster_member_name(&f->cluster, p.who);
         station_report(s, LOG_LEVEL_INFO, decided(s->core)->term, "+parameter",
@@ -152,8 +151,7 @@ static bool is_told(const struct folder *f, uint8_t format)
     for (int i = 0; i < r->n; i++)
         told = told || (format == ROSTER_READS_DATA && r->line[i].kind == ROSTER_DATA) ||
                (format == ROSTER_READS_PARAMETERS && roster_is_parameter(r->line[i].kind)) ||
-               (format == ROSTER_READS_HOSTS &&
-                (r->line[i].kind == ROSTER_RELAY || r->line[i].kind == ROSTER_DOOR));
+               (format == ROSTER_READS_HOSTS && (r->line[i].kind == ROSTER_RELAY || r->line[i].kind == ROSTER_DOOR));
     return told;
 }
 
@@ -206,25 +204,22 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
     for (int i = 0; reads > 0 && !is_told(s->folder, reads) && i < c->n_members; i++) {
         const struct member *m = &c->members[i];
         const struct peer *p = &c->peers[i];
-        if (i == c->self_index || role_is_person(m->role) || m->revoked ||
-            (p->heard && p->beat.roster_reads >= reads))
+        if (i == c->self_index || role_is_person(m->role) || m->revoked || (p->heard && p->beat.roster_reads >= reads))
             continue;
         if (is_revoked_by(lines, m->id))
             continue;
         bool unset = reads == ROSTER_READS_REPLACEMENT && strstr(lines, " waiting ") != NULL;
-        problem_fact(
-            err, p->heard ? "%s must be upgraded before this change" : "%s must be reachable for this change",
-            m->name);
+        problem_fact(err, p->heard ? "%s must be upgraded before this change" : "%s must be reachable for this change",
+                     m->name);
         problem_detail(err, "%s may not support %s. %s", m->name,
                        unset ? "two-person approval for unsetting a parameter" : formats[reads].what,
                        p->heard ? formats[unset ? ROSTER_READS_PARAMETERS : reads].why
                                 : "Its pgmesh version is unknown, because it has been unreachable since the "
                                   "local member started.");
         if (!p->heard && reads == ROSTER_READS_ADDRESSES)
-            return problem_hint(err,
-                                "Start that member, or revoke it, and run the command again. If the members "
-                                "cannot reach each other at their old addresses, stop them and use \"pgmesh "
-                                "member address --offline\" (docs/guides/members.md).");
+            return problem_hint(err, "Start that member, or revoke it, and run the command again. If the members "
+                                     "cannot reach each other at their old addresses, stop them and use \"pgmesh "
+                                     "member address --offline\" (docs/guides/members.md).");
         return problem_hint(err, "%s, and run the command again.",
                             p->heard ? "Upgrade pgmesh on that member" : "Start that member, or revoke it");
     }
@@ -252,14 +247,12 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
         if (takes_effect && !p.has_value && parameter_lacks_approval(&s->folder->cluster, &p)) {
             problem_fact(err, "unsetting %s requires approval by a second admin", p.is.name);
             return problem_hint(err, "This pgmesh command did not request that approval. Repeat the "
-                                     "command with the pgmesh version that the member runs.");
+                "command with the pgmesh version that the member runs.");
         }
         /* HTTP and older commands know nothing of the list, in which the parameter would stay. */
         if (takes_effect && !p.has_value && p.who != MEMBER_NONE && parameter_is_listable(p.is.name) &&
-            parameter_line_find(&s->folder->roster, PARAMETER_LIST) &&
-            !parameter_line_find(&s->folder->roster, p.is.name)) {
-            problem_fact(err, "cannot unset %s in this way, because the cluster has so many parameters",
-                         p.is.name);
+            parameter_line_find(&s->folder->roster, PARAMETER_LIST) && !parameter_line_find(&s->folder->roster, p.is.name)) {
+            problem_fact(err, "cannot unset %s in this way, because the cluster has so many parameters", p.is.name);
             return problem_hint(err, "Run \"pgmesh unset\" with the pgmesh version that the member runs.");
         }
         const struct cluster_member *who = cluster_member(&s->folder->cluster, p.who),
@@ -268,10 +261,8 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
                                                : second && second->member.expired ? second
                                                                                   : NULL;
         if (expired)
-            return problem_fact(err,
-                                "the change was rejected, because the key of %s has expired or is not "
-                                "valid yet",
-                                expired->member.name);
+            return problem_fact(err, "the change was rejected, because the key of %s has expired or is not "
+                "valid yet", expired->member.name);
     }
     return true;
 }
@@ -306,15 +297,13 @@ static void add_space(json_t *out, const struct station *s)
     json_t *limits = json_array();
     roster_space_measure(gauges, &s->folder->roster, &s->folder->cluster);
     for (int i = 0; i < ROSTER_GAUGES; i++)
-        json_array_append_new(limits,
-                              json_pack("{s:s, s:I, s:I, s:I}", "name", gauges[i].name, "used",
-                                        (json_int_t)gauges[i].used, "limit", (json_int_t)gauges[i].limit,
-                                        "removed", (json_int_t)gauges[i].removed));
+        json_array_append_new(limits, json_pack("{s:s, s:I, s:I, s:I}", "name", gauges[i].name, "used",
+                                                (json_int_t)gauges[i].used, "limit", (json_int_t)gauges[i].limit,
+                                                "removed", (json_int_t)gauges[i].removed));
     json_object_set_new(out, "limits", limits);
     json_object_set_new(out, "compacted", json_boolean(snapshot_exists(&s->folder->roster)));
     json_object_set_new(out, "compaction_barred",
-                        everybody_reads(s, "0 0 snapshot ", &problem) ? json_null()
-                                                                      : status_refusal(&problem));
+                        everybody_reads(s, "0 0 snapshot ", &problem) ? json_null() : status_refusal(&problem));
 }
 
 /* The roster as it is; and, where asked for, the decided record with its proof, from which a new member begins. */
@@ -326,9 +315,8 @@ json_t *station_roster_answer(struct station *s, const json_t *request)
     if (text == NULL)
         problem_fact(&problem, "out of memory");
     else
-        out = json_pack("{s:o, s:I, s:I, s:o}", "roster",
-                        json_stringn(text, roster_text(&s->folder->roster, text)), "version",
-                        (json_int_t)s->folder->roster.version, "free_bytes",
+        out = json_pack("{s:o, s:I, s:I, s:o}", "roster", json_stringn(text, roster_text(&s->folder->roster, text)),
+                        "version", (json_int_t)s->folder->roster.version, "free_bytes",
                         (json_int_t)roster_space_free(&s->folder->roster, &s->folder->cluster), "behind",
                         members_behind(s->core));
     if (out != NULL) {

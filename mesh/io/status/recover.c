@@ -75,8 +75,7 @@ static void add_log(const struct status_view *v, json_t *out)
     for (int i = 0; i < c->n_members; i++) {
         struct sealed end;
         member_find_wal_end(c, i, &end);
-        const struct pg_report g = {
-            .dir = end.dir, .timeline = end.timeline, .wal_term = end.wal_term, .lsn = end.lsn};
+        const struct pg_report g = {.dir = end.dir, .timeline = end.timeline, .wal_term = end.wal_term, .lsn = end.lsn};
         if (heard(v, i) && end.dir != 0 && log_view_is_within_reach(c, &g))
             add_hex(out, "dir", seal.dir);
     }
@@ -91,16 +90,19 @@ static json_t *member_json(const struct status_view *v, int i)
     int64_t ms = heard_ms(v, i);
     json_t *out = json_pack("{s:i,s:s,s:s,s:s,s:b,s:b,s:b,s:o}", KEY(id), (int)c->members[i].id, KEY(name),
                             c->members[i].name, KEY(role), cluster_role_name(c->members[i].role), KEY(site),
-                            c->members[i].site, KEY(voter), record_voter(r, c->members[i].id) != NULL,
-                            KEY(heard), (int)heard(v, i), KEY(store_lost), (int)!whole(v, i), KEY(heard_ms),
+                            c->members[i].site, KEY(voter), record_voter(r, c->members[i].id) != NULL, KEY(heard),
+                            (int)heard(v, i), KEY(store_lost), (int)!whole(v, i), KEY(heard_ms),
                             ms < 0 ? json_null() : json_integer(ms));
     if (ms < 0)
         return out;
-    FIELD_SET(out, promised_round, json_integer((json_int_t)(self ? c->disk.promised : h->promised).round));
-    FIELD_SET(out, sealed_round, json_integer((json_int_t)(self ? c->disk.sealed_for : h->sealed_for).round));
+    FIELD_SET(out, promised_round,
+              json_integer((json_int_t)(self ? c->disk.promised : h->promised).round));
+    FIELD_SET(out, sealed_round,
+              json_integer((json_int_t)(self ? c->disk.sealed_for : h->sealed_for).round));
     FIELD_SET(out, vote, json_boolean(self ? may_vote(c) : h->votes));
     /* Somebody who has accepted more than we is the one to be asked. */
-    FIELD_SET(out, knows_more, json_boolean(!self && ballot_cmp(h->accepted, c->disk.accepted.ballot) > 0));
+    FIELD_SET(out, knows_more,
+              json_boolean(!self && ballot_cmp(h->accepted, c->disk.accepted.ballot) > 0));
     if (c->members[i].role == ROLE_DATABASE)
         add_data(v, i, out);
     else if (c->members[i].id == record_find_witness(decided(c)))
@@ -146,8 +148,8 @@ json_t *recover_survey(const struct status_view *v)
     for (int i = 0; i < c->n_members; i++)
         if (!role_is_person(c->members[i].role) && !c->members[i].revoked)
             json_array_append_new(members, member_json(v, i));
-    return json_pack("{s:s,s:s,s:s,s:o,s:b,s:I,s:o}", KEY(cluster), v->cluster->name, KEY(cluster_id), id,
-                     KEY(self), name_of(v, c->self), KEY(record), record_json(last), KEY(undecided),
+    return json_pack("{s:s,s:s,s:s,s:o,s:b,s:I,s:o}", KEY(cluster), v->cluster->name, KEY(cluster_id), id, KEY(self),
+                     name_of(v, c->self), KEY(record), record_json(last), KEY(undecided),
                      (int)(ballot_cmp(last->ballot, decided_ballot(c)) > 0), KEY(epoch),
                      (json_int_t)(c->reform.epoch > ballot_epoch(decided_ballot(c))
                                       ? c->reform.epoch
@@ -180,11 +182,9 @@ static bool return_is_barred(const struct status_view *v, const struct record *r
         if (!heard(v, i) || (found != decided(c)->system_id && !leads))
             continue;
         problem_fact(why, "%s still has the cluster's current data", c->members[i].name);
-        problem_detail(why, "%s has been in contact with that member within the last %d s.",
-                       name_of(v, c->self), RECOVER_HEARD_MS / 1000);
-        problem_hint(
-            why,
-            "The data from before the upgrade cannot be restored while that member is "
+        problem_detail(why, "%s has been in contact with that member within the last %d s.", name_of(v, c->self),
+                       RECOVER_HEARD_MS / 1000);
+        problem_hint(why, "The data from before the upgrade cannot be restored while that member is "
             "running. If \"pgmesh status\" shows no primary that accepts writes, use \"pgmesh failover\".");
         return true;
     }
@@ -207,10 +207,9 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         return false;
     if (!returns && quorum_reached(now, have)) {
         problem_fact(why, "a majority of the voters is reachable");
-        problem_detail(why,
-                       "%s has been in contact with a quorum of voters within the "
-                       "last %d s.",
-                       name_of(v, v->core->self), RECOVER_HEARD_MS / 1000);
+        problem_detail(why, "%s has been in contact with a quorum of voters within the "
+                            "last %d s.", name_of(v, v->core->self),
+                       RECOVER_HEARD_MS / 1000);
         problem_hint(
             why, "No recovery is needed. \"pgmesh status\" and \"pgmesh why-not\" show what the cluster is "
                  "waiting for.");
@@ -220,8 +219,8 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         if (!(have >> k & 1) || record_voter(r, now->v[k].id))
             continue;
         problem_fact(why, "%s is still reachable", name_of(v, now->v[k].id));
-        problem_detail(why, "%s has been in contact with that member within the last %d s.",
-                       name_of(v, v->core->self), RECOVER_HEARD_MS / 1000);
+        problem_detail(why, "%s has been in contact with that member within the last %d s.", name_of(v, v->core->self),
+                       RECOVER_HEARD_MS / 1000);
         problem_hint(why, "Add that member to --voters, or stop it, and run the command again.");
         return true;
     }
@@ -230,12 +229,9 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         if (heard(v, i) && whole(v, i))
             continue;
         problem_fact(why, "%s cannot vote", name_of(v, r->voters.v[k].id));
-        problem_detail(why, "%s",
-                       heard(v, i) ? "The member has lost its vote file." : "The member is not reachable.");
-        problem_hint(why,
-                     "Remove %s from --voters and run the command again. After the recovery, \"pgmesh "
-                     "member vote\" can make it a voter.",
-                     name_of(v, r->voters.v[k].id));
+        problem_detail(why, "%s", heard(v, i) ? "The member has lost its vote file." : "The member is not reachable.");
+        problem_hint(why, "Remove %s from --voters and run the command again. After the recovery, \"pgmesh "
+            "member vote\" can make it a voter.", name_of(v, r->voters.v[k].id));
         return true;
     }
     return false;

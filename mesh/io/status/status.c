@@ -66,14 +66,16 @@ static void add_lease(json_t *out, const struct status_view *v)
     int primary = member_index(c, r->primary);
     if (r->primary == c->self) {
         bool held = lease_held(c) && !instant_due_any(v->now, c->hold.until);
-        FIELD_SET(out, lease_left_ms,
-                  json_integer(held ? -span_to_ms(instant_elapsed_most(v->now, c->hold.until)) : 0));
+        FIELD_SET(
+            out, lease_left_ms,
+            json_integer(held ? -span_to_ms(instant_elapsed_most(v->now, c->hold.until)) : 0));
         FIELD_SET(out, lease_ms, json_integer(c->hold.ask_ms));
         return;
     }
     bool known = primary >= 0 && c->peers[primary].heard && c->peers[primary].beat.request_ms;
     FIELD_SET(out, lease_left_ms, json_null());
-    FIELD_SET(out, lease_ms, known ? json_integer(c->peers[primary].beat.request_ms) : json_null());
+    FIELD_SET(out, lease_ms,
+              known ? json_integer(c->peers[primary].beat.request_ms) : json_null());
 }
 
 /* What an estimate of a takeover rests on, as this member is configured. */
@@ -83,15 +85,16 @@ static void add_settings(json_t *out, const struct status_view *v)
     bool granted = grant_runs(&c->grant, v->now);
     FIELD_SET(out, settings,
               json_pack("{s:i, s:i, s:i, s:i, s:b, s:b}", KEY(lease_ms), (int)c->set.lease_ms,
-                        KEY(stagger_ms), (int)c->set.stagger_ms, KEY(seal_wait_ms), (int)c->set.seal_wait_ms,
-                        KEY(sync_standbys), (int)c->set.sync_standbys, KEY(observe_only), c->set.observe_only,
-                        KEY(candidate), c->set.candidate));
+                        KEY(stagger_ms), (int)c->set.stagger_ms, KEY(seal_wait_ms),
+                        (int)c->set.seal_wait_ms, KEY(sync_standbys), (int)c->set.sync_standbys,
+                        KEY(observe_only), c->set.observe_only, KEY(candidate), c->set.candidate));
     FIELD_SET(FIELD(out, settings), max_loss_kb,
               c->set.max_loss_kb == MAX_LOSS_ANY ? json_null() : json_integer(c->set.max_loss_kb));
     FIELD_SET(out, grant_left_ms,
               granted ? json_integer(-span_to_ms(instant_elapsed_most(v->now, c->grant.until)))
                       : json_null());
-    FIELD_SET(out, uptime_ms, json_integer(span_to_ms(instant_elapsed_least(v->now, c->started))));
+    FIELD_SET(out, uptime_ms,
+              json_integer(span_to_ms(instant_elapsed_least(v->now, c->started))));
 }
 
 static void add_record(json_t *out, const struct status_view *v)
@@ -137,9 +140,7 @@ static json_t *names_json(const struct cluster *cluster, const member_id *ids, u
 /* What operators have ordered for later, or for one member after the other. */
 static void add_care(json_t *out, const struct status_view *v)
 {
-    static const char *const states[] = {[WORK_WAITS] = WORD(planned, waits),
-                                         [WORK_GOES] = WORD(planned, goes),
-                                         [WORK_STOPPED] = WORD(planned, stopped)};
+    static const char *const states[] = {[WORK_WAITS] = WORD(planned, waits), [WORK_GOES] = WORD(planned, goes), [WORK_STOPPED] = WORD(planned, stopped)};
     const struct care *care = &decided(v->core)->care;
     const struct work *k = &care->work;
     char at[CLOCK_TEXT_SIZE];
@@ -148,14 +149,13 @@ static void add_care(json_t *out, const struct status_view *v)
         FIELD_SET(out, planned, json_null());
         return;
     }
-    FIELD_SET(out, planned,
-              json_pack("{s:I, s:s, s:b, s:s, s:s, s:o, s:o, s:o, s:o, s:o}", KEY(id), (json_int_t)k->id,
-                        KEY(what), k->kind == WORK_SWITCHOVER ? WORD(work, switchover) : WORD(work, restart),
-                        KEY(pending), k->kind == WORK_RESTART_PENDING, KEY(state), states[k->state], KEY(at),
-                        clock_print(at, (int64_t)k->at * 1000000), KEY(by), name_json(v->cluster, k->by),
-                        KEY(target), name_json(v->cluster, k->target), KEY(turn),
-                        name_json(v->cluster, k->turn), KEY(left), names_json(v->cluster, k->left, k->n_left),
-                        KEY(why), k->why[0] ? status_text(k->why) : json_null()));
+    FIELD_SET(
+        out, planned,
+        json_pack("{s:I, s:s, s:b, s:s, s:s, s:o, s:o, s:o, s:o, s:o}", KEY(id), (json_int_t)k->id, KEY(what),
+                  k->kind == WORK_SWITCHOVER ? WORD(work, switchover) : WORD(work, restart), KEY(pending), k->kind == WORK_RESTART_PENDING, KEY(state),
+                  states[k->state], KEY(at), clock_print(at, (int64_t)k->at * 1000000), KEY(by), name_json(v->cluster, k->by), KEY(target),
+                  name_json(v->cluster, k->target), KEY(turn), name_json(v->cluster, k->turn), KEY(left),
+                  names_json(v->cluster, k->left, k->n_left), KEY(why), k->why[0] ? status_text(k->why) : json_null()));
 }
 
 static void add_route(json_t *out, const struct status_view *v)
@@ -187,8 +187,7 @@ static json_t *time_or_null(int64_t at_us)
 static void add_identity(json_t *out, const struct pg_sample *p, bool runs)
 {
     FIELD_SET(out, version, runs && p->version ? json_integer(p->version) : json_null());
-    FIELD_SET(out, pending_restart,
-              json_boolean(p->restart_for[0] && pg_applies_settings(p->phase, p->following.state)));
+    FIELD_SET(out, pending_restart, json_boolean(p->restart_for[0] && pg_applies_settings(p->phase, p->following.state)));
     FIELD_SET(out, started_at, time_or_null(runs ? p->started_us : 0));
     FIELD_SET(out, replayed_at, time_or_null(runs ? p->replayed_us : 0));
     FIELD_SET(out, certificate_until, time_or_null(runs ? p->certificate_until * 1000000 : 0));
@@ -211,17 +210,18 @@ static json_t *server_json(const struct core *c)
 {
     const struct pg_sample *p = &c->sample;
     bool counted = p->connections_max > 0 && (p->phase == PG_PRIMARY || p->phase == PG_RECOVERY);
-    json_t *archive =
-        p->phase == PG_PRIMARY && p->archive_wait_s != EVIDENCE_NEVER ? archive_json(p) : json_null();
-    json_t *slot = counted && p->slot[0] ? json_pack("{s:s, s:I}", KEY(name), p->slot, KEY(wal_bytes),
-                                                     (json_int_t)p->slot_bytes)
-                                         : json_null();
-    json_t *out = json_pack(
-        "{s:b, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", KEY(answering), (int)p->answering, KEY(flush_us),
-        (json_int_t)p->flush_us, KEY(goal_failures), (json_int_t)p->goal_failures, KEY(connections),
-        counted ? json_integer(p->connections) : json_null(), KEY(connections_max),
-        counted ? json_integer(p->connections_max) : json_null(), KEY(archive), archive, KEY(slot), slot,
-        KEY(restart_for), json_text_or_null(counted ? p->restart_for : ""));
+    json_t *archive = p->phase == PG_PRIMARY && p->archive_wait_s != EVIDENCE_NEVER
+                          ? archive_json(p)
+                          : json_null();
+    json_t *slot = counted && p->slot[0]
+                       ? json_pack("{s:s, s:I}", KEY(name), p->slot, KEY(wal_bytes), (json_int_t)p->slot_bytes)
+                       : json_null();
+    json_t *out =
+        json_pack("{s:b, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", KEY(answering), (int)p->answering, KEY(flush_us),
+                  (json_int_t)p->flush_us, KEY(goal_failures), (json_int_t)p->goal_failures, KEY(connections),
+                  counted ? json_integer(p->connections) : json_null(), KEY(connections_max),
+                  counted ? json_integer(p->connections_max) : json_null(), KEY(archive), archive, KEY(slot), slot,
+                  KEY(restart_for), json_text_or_null(counted ? p->restart_for : ""));
     static const char *const scrubs[] = {"", "off", "no_checksums", "idle", "paused", "waiting", "running"};
     FIELD_SET(out, scrub, json_text_or_null(scrubs[p->scrub]));
     FIELD_SET(out, scrubbed_at, time_or_null(p->scrubbed_s * 1000000));
@@ -246,22 +246,23 @@ json_t *status_json(const struct status_view *v)
     FIELD_SET(out, self, name_json(v->cluster, c->self));
     add_record(out, v);
     snprintf(epoch, sizeof epoch, "%016llx", (unsigned long long)b.nonce);
-    FIELD_SET(out, ballot,
-              json_pack("{s:I, s:s, s:i}", KEY(round), (json_int_t)b.round, KEY(nonce), epoch, KEY(member),
-                        (int)b.member));
+    FIELD_SET(
+        out, ballot,
+        json_pack("{s:I, s:s, s:i}", KEY(round), (json_int_t)b.round, KEY(nonce), epoch, KEY(member), (int)b.member));
     add_lease(out, v);
     add_settings(out, v);
     FIELD_SET(out, protocol, json_integer(version_spoken(c)));
     FIELD_SET(out, grants,
-              decided(c)->primary == c->self ? json_integer(grants_running(c, v->now)) : json_null());
+              decided(c)->primary == c->self ? json_integer(grants_running(c, v->now))
+                                             : json_null());
     if (self != NULL && self->member.role == ROLE_DATABASE)
         FIELD_SET(out, server, server_json(c));
     bool alone = own_verdict(c) != c->judged.verdict;
     FIELD_SET(out, verdict, json_string(verdict_name(own_verdict(c))));
     FIELD_SET(out, verdict_rule,
-              alone            ? json_string("lease-not-held")
+              alone     ? json_string("lease-not-held")
               : c->judged.rule ? json_string(c->judged.rule)
-                               : json_null());
+                        : json_null());
     FIELD_SET(out, goal, json_string(pg_goal_name(c->goal.kind)));
     FIELD_SET(out, detail, status_text(c->sample.detail));
     FIELD_SET(out, members, status_members(v));

@@ -18,7 +18,7 @@ struct status_view {
     uint64_t loop_late_us, store_us;
 };
 
-struct json_t *status_json(const struct status_view *v);                      /* {"command":"status"} */
+struct json_t *status_json(const struct status_view *v); /* {"command":"status"} */
 void status_add_versions(struct json_t *status, const struct status_view *v); /* to its members */
 /* Adds nothing unless a witness keeps WAL. */
 void status_add_witness_log(struct json_t *status, const struct status_view *v);

@@ -10,8 +10,8 @@
 static json_t *heard_json(const struct status_view *v, member_id who, int64_t age_us, uint32_t rtt_us)
 {
     return json_pack("{s:s, s:o, s:b, s:o}", KEY(name), cluster_member_name(v->cluster, who), KEY(age_ms),
-                     age_us < 0 ? json_null() : json_integer(age_us / 1000), KEY(direct), rtt_us != 0,
-                     KEY(rtt_us), rtt_us > 1 ? json_integer(rtt_us) : json_null());
+                     age_us < 0 ? json_null() : json_integer(age_us / 1000), KEY(direct), rtt_us != 0, KEY(rtt_us),
+                     rtt_us > 1 ? json_integer(rtt_us) : json_null());
 }
 
 /* Its name now stands for its successor. */

@@ -28,8 +28,8 @@ static json_t *when_json(int64_t at_us)
 static json_t *event_json(const struct journal_line *line)
 {
     json_t *event = json_pack("{s:o, s:I, s:I, s:s, s:o}", KEY(at), when_json(line->at_us), KEY(at_us),
-                              (json_int_t)line->at_us, KEY(term), (json_int_t)line->term, KEY(name),
-                              line->name, KEY(text), status_text_of(line->text, line->text_len));
+                              (json_int_t)line->at_us, KEY(term), (json_int_t)line->term, KEY(name), line->name,
+                              KEY(text), status_text_of(line->text, line->text_len));
     json_auto_t *notes = journal_line_notes(line);
     json_object_update_missing(event, notes);
     return event;
@@ -39,9 +39,9 @@ static json_t *event_json(const struct journal_line *line)
 
 struct gathering {
     int64_t since_us;
-    uint64_t term;                     /* 0: any */
-    const json_t *names;               /* NULL: any */
-    bool orders;                       /* with what people signed */
+    uint64_t term;       /* 0: any */
+    const json_t *names; /* NULL: any */
+    bool orders;         /* with what people signed */
     char order[2 * STATEMENT_MAX + 1]; /* of the line before: the next event tells of it; "": none */
     json_t *list;
 };
@@ -102,21 +102,16 @@ static const char *kind_of(const struct proposal *p, bool planned)
     if (ballot_reforms(p->ballot))
         return WORD_REFORMED;
     if (!p->why.takeover) /* what begins a term without a takeover */
-        return p->record.term > 1 && p->record.n_history == 1 && p->record.history[0].term == p->record.term
-                   ? WORD(takeover, upgrade)
-                   : WORD(takeover, change);
+        return p->record.term > 1 && p->record.n_history == 1 && p->record.history[0].term == p->record.term ? WORD(takeover, upgrade) : WORD(takeover, change);
     if (p->why.former == p->record.primary)
         return WORD_RETURN;
     if (justification_reformed(&p->why))
         return WORD(takeover, failover);
-    return !saw_release(p) ? WORD(takeover, failover)
-           : planned       ? WORD(takeover, switchover)
-                           : WORD(takeover, handover);
+    return !saw_release(p) ? WORD(takeover, failover) : planned ? WORD(takeover, switchover) : WORD(takeover, handover);
 }
 
 /* Marks an election that this member missed.  Its journal then has only the time at which it learned the result. */
-static void mark_missed(json_t *entry, const struct status_view *v, const struct certificate *cert,
-                        int64_t uptime_us)
+static void mark_missed(json_t *entry, const struct status_view *v, const struct certificate *cert, int64_t uptime_us)
 {
     enum { JUST_STARTED_US = 10000000 };
     const struct justification *why = &cert->proposal.why;
@@ -141,8 +136,7 @@ struct released {
 
 static void see_released(struct released *r, const struct journal_line *line)
 {
-    if (line->kind == JOURNAL_EVENT &&
-        (strcmp(line->name, "+start") == 0 || strcmp(line->name, "+verdict") == 0))
+    if (line->kind == JOURNAL_EVENT && (strcmp(line->name, "+start") == 0 || strcmp(line->name, "+verdict") == 0))
         r->started_us = strcmp(line->name, "+start") == 0 ? line->at_us : 0;
     if (line->kind != JOURNAL_EVENT || strcmp(line->name, "+released") != 0)
         return;
@@ -162,7 +156,7 @@ static void see_cause(json_t *causes, const struct journal_line *line)
 struct telling {
     const struct status_view *v;
     struct status_phases phases;
-    json_t *list, *last;        /* last: the newest row */
+    json_t *list, *last; /* last: the newest row */
     json_t *causes, *unordered; /* unordered: the rows of elections that no operator requested */
     uint64_t term;
     int64_t decided_us;
@@ -199,12 +193,12 @@ static void tell_certificate(struct telling *t, const struct journal_line *line)
     bool released = t->released.term + 1 == r->term;
     t->term = line->term;
     t->decided_us = line->at_us;
-    t->last = json_pack(
-        "{s:I, s:o, s:i, s:o, s:o, s:I, s:s, s:i}", KEY(term), (json_int_t)r->term, KEY(primary),
-        status_text(cluster_member_name(t->v->cluster, r->primary)), KEY(timeline), (int)r->timeline,
-        KEY(from), former ? status_text(cluster_member_name(t->v->cluster, former)) : json_null(), KEY(at),
-        when_json(line->at_us), KEY(at_us), (json_int_t)line->at_us, KEY(kind),
-        kind_of(p, released && t->released.planned), KEY(voters_agreed), (int)t->cert.n_accepted);
+    t->last =
+        json_pack("{s:I, s:o, s:i, s:o, s:o, s:I, s:s, s:i}", KEY(term), (json_int_t)r->term, KEY(primary),
+                  status_text(cluster_member_name(t->v->cluster, r->primary)), KEY(timeline), (int)r->timeline,
+                  KEY(from), former ? status_text(cluster_member_name(t->v->cluster, former)) : json_null(),
+                  KEY(at), when_json(line->at_us), KEY(at_us), (json_int_t)line->at_us, KEY(kind),
+                  kind_of(p, released && t->released.planned), KEY(voters_agreed), (int)t->cert.n_accepted);
     if (p->why.takeover) {
         FIELD_SET(t->last, nothing_lost_proven, json_boolean(seals_prove_no_loss(p)));
         FIELD_SET(t->last, lsn, begins_at(p));
@@ -375,10 +369,9 @@ static json_t *seals_json(const struct cluster *c, const struct justification *w
     for (int i = 0; i < why->n_seals; i++) {
         const struct sealed_statement *s = &why->seals[i];
         json_array_append_new(
-            list,
-            json_pack("{s:s, s:s, s:i, s:I, s:I}", KEY(who), cluster_member_name(c, s->sealed.id), KEY(lsn),
-                      status_lsn(lsn, s->sealed.lsn), KEY(timeline), (int)s->sealed.timeline, KEY(wal_term),
-                      (json_int_t)s->sealed.wal_term, KEY(backlog_bytes), (json_int_t)s->backlog_bytes));
+            list, json_pack("{s:s, s:s, s:i, s:I, s:I}", KEY(who), cluster_member_name(c, s->sealed.id), KEY(lsn),
+                            status_lsn(lsn, s->sealed.lsn), KEY(timeline), (int)s->sealed.timeline, KEY(wal_term),
+                            (json_int_t)s->sealed.wal_term, KEY(backlog_bytes), (json_int_t)s->backlog_bytes));
     }
     return list;
 }
@@ -395,12 +388,12 @@ static json_t *found_json(const struct status_view *v, const struct search *s)
 {
     const struct proposal *p = &s->cert.proposal;
     member_id former = p->why.takeover ? p->why.former : MEMBER_NONE;
-    json_t *out = json_pack("{s:I, s:s, s:i, s:o, s:o, s:I, s:s, s:s}", KEY(term), (json_int_t)p->record.term,
-                            KEY(primary), cluster_member_name(v->cluster, p->record.primary), KEY(timeline),
-                            (int)p->record.timeline, KEY(from),
-                            former ? status_text(cluster_member_name(v->cluster, former)) : json_null(),
-                            KEY(at), when_json(s->at_us), KEY(at_us), (json_int_t)s->at_us, KEY(kind),
-                            kind_of(p, s->planned), KEY(certificate), s->hex);
+    json_t *out =
+        json_pack("{s:I, s:s, s:i, s:o, s:o, s:I, s:s, s:s}", KEY(term), (json_int_t)p->record.term, KEY(primary),
+                  cluster_member_name(v->cluster, p->record.primary), KEY(timeline), (int)p->record.timeline,
+                  KEY(from), former ? status_text(cluster_member_name(v->cluster, former)) : json_null(), KEY(at),
+                  when_json(s->at_us), KEY(at_us), (json_int_t)s->at_us, KEY(kind), kind_of(p, s->planned),
+                  KEY(certificate), s->hex);
     if (s->previous[0] != '\0')
         FIELD_SET(out, certificate_before, before_json(s));
     FIELD_SET(out, cluster, json_string(v->cluster->name));
@@ -450,9 +443,8 @@ static void begin_history(struct past *p, const struct status_view *v)
     p->telling.term = first->term;
     json_array_append_new(p->telling.list,
                           json_pack("{s:I, s:s, s:i, s:n, s:n, s:s}", KEY(term), (json_int_t)first->term,
-                                    KEY(primary), cluster_member_name(v->cluster, first->primary),
-                                    KEY(timeline), (int)first->timeline, KEY(from), KEY(at), KEY(kind),
-                                    WORD(takeover, first)));
+                                    KEY(primary), cluster_member_name(v->cluster, first->primary), KEY(timeline),
+                                    (int)first->timeline, KEY(from), KEY(at), KEY(kind), WORD(takeover, first)));
 }
 
 static void begin_events(struct past *p, const struct status_view *v, const json_t *request)
@@ -545,12 +537,11 @@ static json_t *begin_story(struct past *p, const struct status_view *v)
 {
     const struct search *s = &p->search;
     if (!s->found)
-        return s->term ? json_pack("{s:s, s:I}", KEY(error),
-                                   "this member's event journal has no record of that "
-                                   "term",
-                                   KEY(term), (json_int_t)s->term)
-                       : json_pack("{s:s}", KEY(error),
-                                   "this member's event journal has no record of a failover");
+        return s->term
+                   ? json_pack("{s:s, s:I}", KEY(error), "this member's event journal has no record of that "
+                                                         "term",
+                               KEY(term), (json_int_t)s->term)
+                   : json_pack("{s:s}", KEY(error), "this member's event journal has no record of a failover");
     p->phase = PAST_STORY;
     p->found = found_json(v, s);
     p->events.term = s->cert.proposal.record.term;

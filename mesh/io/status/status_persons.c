@@ -14,8 +14,8 @@ static json_t *person_json(const struct cluster_member *m)
 {
     return json_pack("{s:s, s:s, s:b, s:b, s:I, s:I}", KEY(name), m->member.name, KEY(role),
                      cluster_role_name(m->member.role), KEY(revoked), (int)m->member.revoked, KEY(valid),
-                     (int)(!m->member.revoked && !m->member.expired), KEY(from), (json_int_t)m->from,
-                     KEY(until), (json_int_t)m->until);
+                     (int)(!m->member.revoked && !m->member.expired), KEY(from), (json_int_t)m->from, KEY(until),
+                     (json_int_t)m->until);
 }
 
 /* `order` is what the second person signs and hands in (wire.h, struct command). */
@@ -30,11 +30,10 @@ static json_t *pending_json(const struct status_view *v, const struct pending *p
         return NULL;
     hex_put(hex, bytes, n);
     snprintf(number, sizeof number, "%08x", (unsigned)m->id);
-    out =
-        json_pack("{s:s, s:s, s:s, s:b, s:I, s:I, s:s}", KEY(number), number, KEY(by),
-                  cluster_member_name(v->cluster, m->who), KEY(command), right_deed_of(m),
-                  KEY(allow_data_loss), (int)m->allow_data_loss, KEY(term), (json_int_t)m->term, KEY(left_s),
-                  (json_int_t)(instant_elapsed_least(p->until, v->now).ns / 1000000000), KEY(order), hex);
+    out = json_pack("{s:s, s:s, s:s, s:b, s:I, s:I, s:s}", KEY(number), number, KEY(by),
+                    cluster_member_name(v->cluster, m->who), KEY(command), right_deed_of(m),
+                    KEY(allow_data_loss), (int)m->allow_data_loss, KEY(term), (json_int_t)m->term, KEY(left_s),
+                    (json_int_t)(instant_elapsed_least(p->until, v->now).ns / 1000000000), KEY(order), hex);
     FIELD_SET(out, target,
               m->target == MEMBER_NONE ? json_null()
                                        : json_string(cluster_member_name(v->cluster, m->target)));

@@ -344,8 +344,8 @@ static bool read_lines(const char *text, size_t n, int kinds, journal_visit *vis
 {
     struct journal_line line;
     const char *end = text + n;
-    for (const char *p = text, *before = text, *newline;
-         p < end && (newline = memchr(p, '\n', (size_t)(end - p))); before = p, p = newline + 1) {
+    for (const char *p = text, *before = text, *newline; p < end && (newline = memchr(p, '\n', (size_t)(end - p)));
+         before = p, p = newline + 1) {
         size_t length = (size_t)(newline - p);
         if (!wanted(p, length, kinds) || !journal_parse(&line, p, length))
             continue;

@@ -116,9 +116,8 @@ bool store_open(struct store *s, const char *dir, struct problem *err)
         problem_detail(
             err, errno == EWOULDBLOCK ? "Another process holds \"%s/lock\"." : "Locking \"%s/lock\" failed.",
             dir);
-        problem_hint(err,
-                     "Only one process can run as this member. Stop the other process first; \"fuser "
-                     "%s/lock\" shows its PID.",
+        problem_hint(err, "Only one process can run as this member. Stop the other process first; \"fuser "
+                          "%s/lock\" shows its PID.",
                      dir);
     } else
         return true;
@@ -140,8 +139,7 @@ void store_close(struct store *s)
 static enum store_found damaged(const struct store *s, const char *why, struct problem *err)
 {
     problem_fact(err, "vote file \"%s/%s\" is damaged", s->dir, file_name);
-    problem_detail(err, "The file cannot be used: %s. This member does not vote until it is readmitted.",
-                   why);
+    problem_detail(err, "The file cannot be used: %s. This member does not vote until it is readmitted.", why);
     problem_hint(err, "Run \"pgmesh readmit MEMBER\". Do not restore an older copy of the file, because the "
                       "member could then vote twice.");
     return STORE_DAMAGED;
@@ -306,7 +304,8 @@ static bool replace_file(struct store *s, const struct stored_vote *vote, struct
             unlinkat(s->dir_fd, temporary_name, 0);
         problem_fact(err, "could not write vote file \"%s/%s\": %s", s->dir, file_name, strerror(why));
         problem_detail(err, "The member cannot vote unless it can write its votes to disk.");
-        return problem_hint(err, "Check the disk (df, df -i, dmesg), then start the member again.");
+        return problem_hint(
+            err, "Check the disk (df, df -i, dmesg), then start the member again.");
     }
     store_reserve_refill(s->dir_fd);
     return true;
@@ -360,8 +359,7 @@ bool store_create(const char *dir, const uint8_t *bytes, size_t n, struct proble
     bool good = faccessat(s.dir_fd, file_name, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
     if (!good) {
         problem_fact(err, "vote file \"%s/%s\" already exists", dir, file_name);
-        problem_hint(err,
-                     "An existing vote file is never overwritten. Use a new directory for a new member.");
+        problem_hint(err, "An existing vote file is never overwritten. Use a new directory for a new member.");
     }
     good = good && store_save(&s, bytes, n, err);
     store_close(&s);

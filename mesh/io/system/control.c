@@ -78,7 +78,8 @@ bool control_path_check(const char *path, struct problem *err)
     if (strlen(path) < room)
         return true;
     problem_fact(err, "the control socket's path is too long");
-    problem_detail(err, "\"%s\" has %zu characters, and the maximum is %zu.", path, strlen(path), room - 1);
+    problem_detail(err, "\"%s\" has %zu characters, and the maximum is %zu.", path, strlen(path),
+                   room - 1);
     return problem_hint(err, "Set \"control_socket\" to a shorter path.");
 }
 
@@ -125,8 +126,7 @@ struct control *control_open(const char *path, control_handler *handler, void *a
     for (int i = 0; i < CONTROL_CLIENTS_MAX; i++)
         c->clients[i].fd = -1;
     if (!listen_on(c, path, err) ||
-        (!watch(c) &&
-         !problem_fact(err, "could not poll control socket \"%s\": %s", path, strerror(errno)))) {
+        (!watch(c) && !problem_fact(err, "could not poll control socket \"%s\": %s", path, strerror(errno)))) {
         c->path[0] = '\0';
         control_close(&c);
     }

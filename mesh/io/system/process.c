@@ -138,10 +138,8 @@ bool process_harden(bool realtime)
     struct sched_param priority = {.sched_priority = 1};
     bool granted = sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority) == 0;
     if (!granted)
-        log_event(LOG_LEVEL_INFO, "realtime",
-                  "could not set real-time priority: %s; continuing at normal "
-                  "priority",
-                  strerror(errno));
+        log_event(LOG_LEVEL_INFO, "realtime", "could not set real-time priority: %s; continuing at normal "
+            "priority", strerror(errno));
     lock_memory();
     write_oom_score("-900", 4);
     return granted;

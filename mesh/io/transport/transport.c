@@ -226,7 +226,7 @@ static bool router_bind(struct transport *t, const struct transport_options *o, 
             problem_fact(err, "could not listen on %s: %s", text, zmq_strerror(errno));
             return problem_hint(
                 err, "If another program uses the port, stop that program. If the address does not belong "
-                     "to this host, as with NAT, set \"listen\" in node.conf to a local address.");
+                    "to this host, as with NAT, set \"listen\" in node.conf to a local address.");
         }
         size_t n = ENDPOINT_SIZE;
         zmq_getsockopt(t->router, ZMQ_LAST_ENDPOINT, t->bound[i], &n);
@@ -431,8 +431,8 @@ static bool receive_parts(struct transport *t, const zmq_msg_t *route, uint8_t *
     bool good = zmq_msg_more(route) && zmq_msg_recv(&t->packet, t->router, ZMQ_DONTWAIT) >= 0;
     *mark = MARK_NONE;
     zmq_msg_init(&part);
-    for (bool more = good && zmq_msg_more(&t->packet);
-         more && zmq_msg_recv(&part, t->router, ZMQ_DONTWAIT) >= 0; more = zmq_msg_more(&part)) {
+    for (bool more = good && zmq_msg_more(&t->packet); more && zmq_msg_recv(&part, t->router, ZMQ_DONTWAIT) >= 0;
+         more = zmq_msg_more(&part)) {
         good = ++parts == 1 && zmq_msg_size(&part) == 1;
         if (good)
             *mark = *(const uint8_t *)zmq_msg_data(&part);

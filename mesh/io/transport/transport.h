@@ -88,14 +88,9 @@ bool transport_listens_anew(const struct transport *t);
 void transport_listen_anew(struct transport *t);
 
 /* A peer's address may be a host name, which the transport never resolves (transport_names.c). */
-enum name_link {
-    NAME_LINK_NONE,
-    NAME_LINK_DOWN,
-    NAME_LINK_UP
-}; /* NONE: no such address, or nothing was sent yet */
+enum name_link { NAME_LINK_NONE, NAME_LINK_DOWN, NAME_LINK_UP }; /* NONE: no such address, or nothing was sent yet */
 /* The state of the link, and the IP address that it leads to, or "". */
-enum name_link transport_name_link(struct transport *t, member_id id, const char *name,
-                                   char ip[static ADDRESS_IP_SIZE]);
+enum name_link transport_name_link(struct transport *t, member_id id, const char *name, char ip[static ADDRESS_IP_SIZE]);
 /* Before anything is sent: the address at which the peer answered last. */
 void transport_name_preset(struct transport *t, member_id id, const char *name, const char *ip);
 /* Tries that address beside the present one until another is named, or NULL.  It takes over once the peer's key answers there. */

@@ -32,7 +32,7 @@ enum {
     RTO_REST_MS = 250, /* between two sweeps of the descriptors, */
     SWEEP_PART = 1024, /* so many at a time, */
     SWEEP_GAP = 64,    /* until so many in a row are not open: a new one always gets the lowest free number */
-    CURVE_OVERHEAD = 64, /* 33 bytes (RFC 26), which ZMQ_MAXMSGSIZE counts */
+    CURVE_OVERHEAD = 64,     /* 33 bytes (RFC 26), which ZMQ_MAXMSGSIZE counts */
 };
 
 /* Each value was measured or read in libzmq's source. */

@@ -92,7 +92,6 @@ bool link_is_stale(struct link *l, const struct link_identity *id, instant now);
  * each descriptor there may be, and a process may serve hundreds of clusters: whoever makes a connection wants it, and one
  * sweep in 250 ms does it for all of them. */
 void link_want_rto(void);
-void link_lower_rto(
-    instant now); /* does what is wanted, unless the last sweep was just now: the next call makes up for it */
+void link_lower_rto(instant now); /* does what is wanted, unless the last sweep was just now: the next call makes up for it */
 
 #endif

@@ -2,9 +2,9 @@
 #include "mesh/io/transport/transport_state.h"
 
 enum {
-    BACK_SILENCES = 2,  /* a connection by which nothing came for so long is no way back */
+    BACK_SILENCES = 2, /* a connection by which nothing came for so long is no way back */
     PLAIN_SILENCES = 5, /* after a new connection of the peer, frames go without marks for so long */
-    BIND_AGAIN_MS = 5,  /* when a port that was given back is asked for again */
+    BIND_AGAIN_MS = 5, /* when a port that was given back is asked for again */
     YOUNG_MS = 700,
 };
 
@@ -37,8 +37,7 @@ static bool send_back(struct transport *t, const struct peer *p, const uint8_t *
  * it hears us stands for an echo only where we have a single way to it. */
 static uint8_t take_mark(const struct transport *t, struct peer *p, instant now)
 {
-    bool heard =
-        p->came && instant_elapsed_least(now, p->connected).ns > PLAIN_SILENCES * t->identity.silence.ns;
+    bool heard = p->came && instant_elapsed_least(now, p->connected).ns > PLAIN_SILENCES * t->identity.silence.ns;
     bool quiet = p->hears_us && p->known.n == 1 && !p->links[0].old && !t->renewal.active;
     p->came = p->hears_us = false;
     return !heard ? MARK_NONE : quiet ? MARK_HEARD | MARK_QUIET : MARK_HEARD;

@@ -41,7 +41,7 @@ struct peer {
     struct link links[ADDRESSES_MAX];
     struct named_link *named[ADDRESSES_MAX]; /* NULL: numeric, or not asked for yet */
     struct route routes[ROUTES];
-    instant connected;   /* when a frame last came over a connection that was new */
+    instant connected;    /* when a frame last came over a connection that was new */
     bool came, hears_us; /* since our last frame to it: one of its own came; one with MARK_HEARD did */
 };
 

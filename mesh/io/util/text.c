@@ -61,12 +61,13 @@ static unsigned code_point(const char *s, int *bytes)
 static const struct {
     unsigned first, last;
     const char *name;
-} unseen[] = {{0x00a0, 0x00a0, "a no-break space"},        {0x00ad, 0x00ad, "a soft hyphen"},
-              {0x2000, 0x200a, "a typographic space"},     {0x200b, 0x200b, "a zero-width space"},
-              {0x200e, 0x200f, "an invisible character"},  {0x2028, 0x202e, "an invisible character"},
-              {0x202f, 0x202f, "a narrow no-break space"}, {0x205f, 0x205f, "a typographic space"},
-              {0x2060, 0x2064, "an invisible character"},  {0x3000, 0x3000, "an ideographic space"},
-              {0xfeff, 0xfeff, "a byte-order mark"}};
+} unseen[] = {
+    {0x00a0, 0x00a0, "a no-break space"},        {0x00ad, 0x00ad, "a soft hyphen"},
+    {0x2000, 0x200a, "a typographic space"},    {0x200b, 0x200b, "a zero-width space"},
+    {0x200e, 0x200f, "an invisible character"},  {0x2028, 0x202e, "an invisible character"},
+    {0x202f, 0x202f, "a narrow no-break space"}, {0x205f, 0x205f, "a typographic space"},
+    {0x2060, 0x2064, "an invisible character"},  {0x3000, 0x3000, "an ideographic space"},
+    {0xfeff, 0xfeff, "a byte-order mark"}};
 
 const char *text_unseen(const char *s, int *bytes)
 {
@@ -134,8 +135,7 @@ int text_choice(const char *choices, const char *word)
 {
     size_t n = strcspn(word, "|");
     int at = 0;
-    for (const char *p = choices; n > 0 && word[n] == '\0' && p != NULL;
-         p = strchr(p, '|') ? strchr(p, '|') + 1 : NULL, at++)
+    for (const char *p = choices; n > 0 && word[n] == '\0' && p != NULL; p = strchr(p, '|') ? strchr(p, '|') + 1 : NULL, at++)
         if (strncasecmp(p, word, n) == 0 && (p[n] == '|' || p[n] == '\0'))
             return at;
     return -1;

@@ -110,12 +110,11 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
 
 static void put_role(struct text *sql, const char *role, const char *attributes)
 {
-    text_put(
-        sql,
-        "DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '%s') THEN CREATE ROLE %s; END IF;"
-        " END $$;\nALTER ROLE %s LOGIN INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE NOBYPASSRLS"
-        " CONNECTION LIMIT -1 VALID UNTIL 'infinity' %s;\n",
-        role, role, role, attributes);
+    text_put(sql,
+             "DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '%s') THEN CREATE ROLE %s; END IF;"
+             " END $$;\nALTER ROLE %s LOGIN INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE NOBYPASSRLS"
+             " CONNECTION LIMIT -1 VALID UNTIL 'infinity' %s;\n",
+             role, role, role, attributes);
 }
 
 /* What somebody has set for our roles goes; what only a superuser may set for a session stands with the role: our questions
@@ -158,8 +157,7 @@ static const char GRANTS[] =
     "FOR g IN SELECT rolname AS role FROM pg_roles WHERE rolname IN ('pgmesh', 'pgmesh_rewind', 'pgmesh_observer')"
     " AND NOT has_schema_privilege(oid, 'pg_catalog', 'USAGE') LOOP\n"
     " EXECUTE format('GRANT USAGE ON SCHEMA pg_catalog TO %I', g.role); END LOOP;\n"
-    "FOR g IN SELECT c.oid::regclass AS view, v.role FROM (SELECT unnest(ARRAY[" PG_CONN_VIEWS
-    ", 'pg_shdescription']), 'pgmesh'"
+    "FOR g IN SELECT c.oid::regclass AS view, v.role FROM (SELECT unnest(ARRAY[" PG_CONN_VIEWS ", 'pg_shdescription']), 'pgmesh'"
     " UNION ALL SELECT unnest(ARRAY[" REWIND_VIEWS "]), 'pgmesh_rewind')"
     " v(name, role) JOIN pg_class c ON c.relname = v.name AND c.relnamespace = 'pg_catalog'::regnamespace"
     " WHERE NOT has_table_privilege(v.role, c.oid, 'SELECT') LOOP\n"
@@ -189,8 +187,7 @@ static bool write_sql(struct hand *h, PGconn *c, const char *end, struct text *s
                  {"pgmesh_rewind", "NOREPLICATION"},
                  {"pgmesh_observer", "NOREPLICATION"}};
     /* What we run is written in PL/pgSQL, which some drop from their databases: then it is there for our transaction only. */
-    bool lacks = pg_conn_is_true(
-        h, c, "SELECT NOT EXISTS (SELECT FROM pg_language WHERE lanname = 'plpgsql')", LOGIN_MS);
+    bool lacks = pg_conn_is_true(h, c, "SELECT NOT EXISTS (SELECT FROM pg_language WHERE lanname = 'plpgsql')", LOGIN_MS);
     /* somebody's open transaction may hold one of our roles: the worker has other things to do than to wait for it.  And what
      * people have an event trigger do about GRANT is not for us: 15 and 16 have no event_triggers = off. */
     text_put(sql, "BEGIN;\nSET LOCAL lock_timeout = '1s';\nSET LOCAL session_replication_role = replica;\n%s",

@@ -27,8 +27,7 @@
 enum { WAIT_MS = 500, SOURCE_SIZE = 4 * FILE_PATH_SIZE };
 
 static struct pg_run tool; /* the worker's alone */
-static bool
-    backup_outdated; /* The worker's alone.  What copy_command restores cannot be used, and no clone has succeeded since. */
+static bool backup_outdated; /* The worker's alone.  What copy_command restores cannot be used, and no clone has succeeded since. */
 static struct pg_copy_runner runner; /* The worker's alone. */
 static struct problem not_relinked; /* The worker's alone.  Why this clone is needed after a major upgrade. */
 
@@ -42,8 +41,8 @@ static struct {
 static struct {
     const struct hand_member *from;
     struct pg_source source;
-    bool is_ours;            /* The old directory belongs to this cluster. */
-    bool backs_off;          /* A failure delays the next attempt, */
+    bool is_ours;   /* The old directory belongs to this cluster. */
+    bool backs_off; /* A failure delays the next attempt, */
     enum pg_failure failure; /* by a time that depends on this. */
 } attempt;
 
@@ -57,7 +56,8 @@ bool pg_clone_lend_passwords(struct hand *h)
     snprintf(path, sizeof path, "%s.pass", h->config->data_dir);
     unlink(path);
     int fd = text ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
-    bool ok = fd >= 0 && write(fd, text, n) == (ssize_t)n && (!h->drop || fchown(fd, h->uid, h->gid) == 0);
+    bool ok = fd >= 0 && write(fd, text, n) == (ssize_t)n &&
+              (!h->drop || fchown(fd, h->uid, h->gid) == 0);
     if (fd >= 0)
         close(fd);
     if (text)
@@ -124,15 +124,14 @@ void pg_clone_report_postponed(struct hand *h, const struct data_run *run)
         return;
 
     if (!run->is_source_unreadable) {
-        log_event(LOG_LEVEL_WARNING, "rewind_resumed",
-                  "could not clone the primary, so rewinding after all: %s", run->why);
+        log_event(LOG_LEVEL_WARNING, "rewind_resumed", "could not clone the primary, so rewinding after all: %s",
+                  run->why);
         return;
     }
 
     /* The goal does not fail, because the consensus core would then give up the rewind for good. */
     pg_clone_back_off(h, run);
-    log_event(LOG_LEVEL_WARNING, "rewind_blocked", "can neither rewind nor clone the data directory: %s",
-              run->why);
+    log_event(LOG_LEVEL_WARNING, "rewind_blocked", "can neither rewind nor clone the data directory: %s", run->why);
 }
 
 void pg_clone_report_done(struct hand *h, const struct data_run *run)
@@ -146,8 +145,7 @@ void pg_clone_report_done(struct hand *h, const struct data_run *run)
     hand_set_finding(h, PREFLIGHT_CLONE_ABANDONED, false);
     if (results[DATA_RELINK] == RESULT_DONE)
         log_event(LOG_LEVEL_INFO, "relinked",
-                  "kept this standby's table files, and fetched only the upgraded catalogs from %s",
-                  attempt.from->name);
+                  "kept this standby's table files, and fetched only the upgraded catalogs from %s", attempt.from->name);
     else if (results[DATA_COPY] == RESULT_DONE)
         log_event(LOG_LEVEL_INFO, "cloned", "cloned the data directory from %s", attempt.from->name);
     else if (results[DATA_MOVE_IN] == RESULT_DONE)
@@ -264,8 +262,7 @@ static bool is_of_cluster(struct hand *h, const struct pg_dir_copy *c, uint64_t 
 static bool predates_restore(struct hand *h, const struct pg_dir_copy *c, uint64_t system_id)
 {
     struct pg_data_id id;
-    return system_id && pg_restores_read_id(c->fresh, &id) &&
-           pg_restores_map_id(id, system_id) != h->goal.system_id;
+    return system_id && pg_restores_read_id(c->fresh, &id) && pg_restores_map_id(id, system_id) != h->goal.system_id;
 }
 
 static int run_basebackup(struct hand *h, const struct hand_member *from, const struct pg_source *s,
@@ -283,11 +280,9 @@ enum data_result pg_clone_examine(struct hand *h, struct data_run *run)
     char why[PG_SOURCE_WHY];
     if (run->facts.results[DATA_EXAMINE_FORK] != RESULT_NOT_TRIED) {
         if (run->facts.results[DATA_REWIND] == RESULT_NOT_TRIED)
-            log_event(LOG_LEVEL_INFO, "rewind_skipped", "taking a base backup instead of a rewind: %s",
-                      run->why);
+            log_event(LOG_LEVEL_INFO, "rewind_skipped", "taking a base backup instead of a rewind: %s", run->why);
         instead.dir = h->goal.dir;
-        snprintf(instead.why, sizeof instead.why, ", instead of a rewind: %.*s", (int)sizeof instead.why - 32,
-                 run->why);
+        snprintf(instead.why, sizeof instead.why, ", instead of a rewind: %.*s", (int)sizeof instead.why - 32, run->why);
     }
     attempt.backs_off = false;
     attempt.from = pg_clone_source(h);
@@ -306,8 +301,7 @@ enum data_result pg_clone_examine(struct hand *h, struct data_run *run)
     if (!answers)
         return pg_data_fail(run, "%s: %s", attempt.from->name, why);
     attempt.is_ours = pg_clone_old_examine(h, attempt.from, run);
-    run->facts.may_relink =
-        h->goal.replaced && attempt.source.major > pg_install_version_of(h->config->data_dir);
+    run->facts.may_relink = h->goal.replaced && attempt.source.major > pg_install_version_of(h->config->data_dir);
     not_relinked = (struct problem){0};
     return RESULT_DONE;
 }
@@ -336,8 +330,7 @@ static const struct hand_member *choose_source(struct hand *h, const struct hand
 {
     static struct pg_source other; /* the worker's alone */
     char why[PG_SOURCE_WHY];
-    bool other_way = h->patience.term == h->goal.term &&
-                     h->patience.asides > h->patience.copies; /* the last standby's came to nothing */
+    bool other_way = h->patience.term == h->goal.term && h->patience.asides > h->patience.copies; /* the last standby's came to nothing */
     if (!s->system_id || h->config->copy_from == CONFIG_COPY_PRIMARY || uses_command(h) || other_way)
         return primary;
     unsigned n = h->setup.n_members;
@@ -384,8 +377,7 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
     bool own = uses_command(h);
     hand_phase(h, PG_BUSY);
     hand_progress(h, PG_GOAL_RUNNING, "%s %s%s",
-                  own ? "running copy_command to clone" : "taking a base backup from", from->name,
-                  why_instead(h));
+                  own ? "running copy_command to clone" : "taking a base backup from", from->name, why_instead(h));
     *what = PG_FAILED_LOOK;
     if (!own && !s->standby) {
         pg_clone_backoff_begin(&h->patience, h->goal.term, fence_now(), find_turn(h));
@@ -425,8 +417,7 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
     }
     backup_outdated = own && predates_restore(h, c, s->system_id);
     if (backup_outdated)
-        snprintf(why, size,
-                 "copy_command: the backup predates a restore, so the next attempt uses pg_basebackup");
+        snprintf(why, size, "copy_command: the backup predates a restore, so the next attempt uses pg_basebackup");
     return !backup_outdated;
 }
 
@@ -495,9 +486,8 @@ enum data_result pg_clone_make_copy(struct hand *h, struct data_run *run)
     }
     attempt.failure = PG_FAILED_COPY;
     pg_host_only_drop_copied_logs(run->copy.fresh);
-    if (h->goal.replaced && pg_evidence_find_objection(&run->facts.evidence) &&
-        !pg_old_data_mark(h, h->goal.system_id))
-        log_event(LOG_LEVEL_WARNING, "old_data_kept",
-                  "could not mark the previous data, so a rollback cannot use them: %s", strerror(errno));
+    if (h->goal.replaced && pg_evidence_find_objection(&run->facts.evidence) && !pg_old_data_mark(h, h->goal.system_id))
+        log_event(LOG_LEVEL_WARNING, "old_data_kept", "could not mark the previous data, so a rollback cannot use them: %s",
+                  strerror(errno));
     return offer_copy(h, run);
 }

@@ -45,8 +45,7 @@ enum pg_outcome pg_switch_follow(struct hand *h)
         return OUTCOME_AGAIN;
     s.way = s.sealed ? 0 : pg_upstream_way(h, s.upstream);
     bool same = h->conf_known && h->conf.sealed == s.sealed && h->conf.nobody && h->conf.dir == s.dir &&
-                h->conf.upstream == s.upstream && h->conf.feeder == s.feeder &&
-                h->conf.delay_ms == s.delay_ms;
+                h->conf.upstream == s.upstream && h->conf.feeder == s.feeder && h->conf.delay_ms == s.delay_ms;
     if (!pg_seal_leave(h))
         return OUTCOME_AGAIN;
     if (same) {
@@ -121,7 +120,7 @@ enum pg_outcome pg_switch_primary(struct hand *h)
         return OUTCOME_LATER;
     if (h->goal.timeline && timeline != h->goal.timeline)
         return hand_fail(h, "PostgreSQL is on timeline %u, but the cluster is on timeline %u", timeline,
-                         h->goal.timeline);
+                           h->goal.timeline);
     if (!pg_fork_check_primary(h, timeline)) /* An earlier agent may have ended before it could check. */
         return OUTCOME_FAILED;
     if (!h->conf_known) { /* taken over from an earlier agent: the record's names are in the goal */

@@ -75,12 +75,12 @@ struct status {
     uint32_t cancels_untold;
     instant cancels_told;
     int file_events;
-    char heard[64];     /* last_msg_receipt_time as last seen */
-    lsn_t replayed;     /* as last seen */
+    char heard[64]; /* last_msg_receipt_time as last seen */
+    lsn_t replayed; /* as last seen */
     bool replay_stands; /* it did not move then, though there was more */
-    unsigned turn;      /* since something changed */
+    unsigned turn;  /* since something changed */
     struct pg_tls_watch tls;
-    bool settled;                 /* the timeline is known, and does not change before something else does */
+    bool settled;   /* the timeline is known, and does not change before something else does */
     enum pg_conn_trouble trouble; /* of the last question; STARTING: it tells nothing */
     char why[PG_DETAIL_SIZE];
 };
@@ -105,10 +105,8 @@ static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const
         pg_liveness_await_disk(s->h, -1);
     s->trouble = PG_CONN_OK;
     if (!*c) {
-        *c = pg_conn_open(s->h, kind, NULL, pg_liveness_within_ms(s->h), false, &s->trouble, s->why,
-                          sizeof s->why);
-        if (*c && kind == PG_CONN_PROBE &&
-            !pg_conn_command(s->h, *c, PREPARE_SQL, pg_liveness_within_ms(s->h), false)) {
+        *c = pg_conn_open(s->h, kind, NULL, pg_liveness_within_ms(s->h), false, &s->trouble, s->why, sizeof s->why);
+        if (*c && kind == PG_CONN_PROBE && !pg_conn_command(s->h, *c, PREPARE_SQL, pg_liveness_within_ms(s->h), false)) {
             bool late = PQtransactionStatus(*c) == PQTRANS_ACTIVE;
             s->trouble = late ? PG_CONN_FAILED : PG_CONN_STARTING;
             snprintf(s->why, sizeof s->why, "timed out waiting for a response");
@@ -190,8 +188,7 @@ static void put_identity(struct pg_sample *s, const PGresult *id)
 static void judge_commits(struct status *s, const PGresult *r)
 {
     uint32_t most_ms = s->h->config->core.standby_timeout_ms;
-    pg_commit_wait_excuse(&s->commits, hand_read_epoch(s->h), hand_sample(s->h).unanswered_ms > 0,
-                          fence_now());
+    pg_commit_wait_excuse(&s->commits, hand_read_epoch(s->h), hand_sample(s->h).unanswered_ms > 0, fence_now());
     pg_commit_wait_note(&s->commits, pg_conn_text(r, 0, "oldest"), pg_conn_lsn(r, 0, "flushed"), fence_now());
     bool wait = s->commits.waited_ms > most_ms;
     if (wait && !s->commits_wait)
@@ -282,12 +279,10 @@ static void status_primary(struct status *s, uint32_t top)
         h->sample.timeline_max = top > h->sample.timeline ? top : h->sample.timeline;
         h->sample.commit_wait_ms = s->commits.waited_ms;
         h->sample.commit_wait_lsn = s->commits.lsn;
-        hand_note_findings(h, OF_REPLAY | PREFLIGHT_COMMITS_WAIT,
-                           s->commits_wait ? PREFLIGHT_COMMITS_WAIT : 0);
+        hand_note_findings(h, OF_REPLAY | PREFLIGHT_COMMITS_WAIT, s->commits_wait ? PREFLIGHT_COMMITS_WAIT : 0);
     }
     bool begins_to_wait = h->sample.flush_wait_ms > 0 && h->sample.flush_wait_ms < FLUSH_WAIT_NEWS_MS;
-    post_if_new(s, begins_to_wait || !pg_standbys_same(&old, &h->sample) ||
-                       old.preflight != h->sample.preflight ||
+    post_if_new(s, begins_to_wait || !pg_standbys_same(&old, &h->sample) || old.preflight != h->sample.preflight ||
                        pg_commit_wait_nears_limit(&s->commits, h->config->core.standby_timeout_ms) ||
                        old.timeline != h->sample.timeline);
     settle(s, settled);
@@ -319,8 +314,7 @@ static void status_standby(struct status *s, uint32_t top)
     uint32_t epoch = hand_read_epoch(h);
     instant asked = fence_now();
     pid_t postmaster = h->postmaster;
-    PGresult *r =
-        ask_with_settings(s, s->replay_stands ? "EXECUTE as_standby_and_conflict" : "EXECUTE as_standby");
+    PGresult *r = ask_with_settings(s, s->replay_stands ? "EXECUTE as_standby_and_conflict" : "EXECUTE as_standby");
     uint32_t took_us = (uint32_t)span_to_us(instant_elapsed_most(fence_now(), asked));
     if (r && !pg_conn_bool(r, 0, "recovery")) {
         pg_by_hand_observe(h, postmaster);
@@ -331,8 +325,7 @@ static void status_standby(struct status *s, uint32_t top)
         pg_liveness_note(h, &h->writer_ok, s->trouble, epoch, PG_RECOVERY, "question", s->why);
     const struct pg_place place = {.received = pg_conn_lsn(r, 0, "received"),
                                    .replayed = pg_conn_lsn(r, 0, "replayed"),
-                                   .received_on =
-                                       streams(r) ? (uint32_t)pg_conn_number(r, 0, "received_tli") : 0};
+                                   .received_on = streams(r) ? (uint32_t)pg_conn_number(r, 0, "received_tli") : 0};
     s->replay_stands = place.replayed == s->replayed && place.received != place.replayed;
     s->replayed = place.replayed;
     const struct pg_sample seen = hand_sample(h);
@@ -352,7 +345,8 @@ static void status_standby(struct status *s, uint32_t top)
     if (r && now->phase == PG_RECOVERY) {
         now->upstream = upstream_of(h, r);
         now->replay_age_ms = (uint32_t)pg_conn_number(r, 0, "replay_age");
-        settled = (s->settled || id) && now->upstream != MEMBER_NONE && place.received_on == now->timeline;
+        settled = (s->settled || id) && now->upstream != MEMBER_NONE &&
+                  place.received_on == now->timeline;
         const char *heard = pg_conn_text(r, 0, "heard");
         if (heard[0] &&
             strcmp(heard, s->heard) != 0) { /* PostgreSQL's clock may jump; that it moved is what counts */
@@ -426,8 +420,7 @@ static bool judge_preflight(struct hand *h, const PGresult *r, bool is_primary)
     is_news |= note_finding(h, PREFLIGHT_SLOW_DISK, is_primary && h->sample.flush_us > SLOW_FLUSH_US);
     is_news |= note_finding(h, PREFLIGHT_SLOT_XMIN, is_primary && atomic_load(&h->slots_hold_vacuum) != 0);
     is_news |= note_finding(h, PREFLIGHT_CONNECTIONS, is_primary && is_crowded);
-    is_news |=
-        note_finding(h, PREFLIGHT_XID_AGE, is_primary && pg_conn_number(r, 0, "xid_age") > XID_AGE_OLD);
+    is_news |= note_finding(h, PREFLIGHT_XID_AGE, is_primary && pg_conn_number(r, 0, "xid_age") > XID_AGE_OLD);
     return is_news;
 }
 
@@ -446,8 +439,7 @@ static void preflight(struct status *s, enum pg_phase phase)
 {
     struct hand *h = s->h;
     s->looked = fence_now();
-    if (s->sql &&
-        strcmp(PQuser(s->sql), "pgmesh") != 0) { /* the superuser's: perhaps ours is let in by now */
+    if (s->sql && strcmp(PQuser(s->sql), "pgmesh") != 0) { /* the superuser's: perhaps ours is let in by now */
         PQfinish(s->sql);
         s->sql = NULL;
     }
@@ -464,14 +456,14 @@ static void preflight(struct status *s, enum pg_phase phase)
     hand_edit(h);
     bool is_news = note_finding(h, PREFLIGHT_PARAMETERS, are_limits_low);
     is_news |= judge_preflight(h, r, phase == PG_PRIMARY);
-    h->sample.ssl = !pg_conn_text(r, 0, "cert")[0]      ? PG_SSL_OFF
+    h->sample.ssl = !pg_conn_text(r, 0, "cert")[0]     ? PG_SSL_OFF
                     : pg_conn_bool(r, 0, "unencrypted") ? PG_SSL_UNUSED
                                                         : PG_SSL_ON;
     h->sample.xid_age = (uint32_t)pg_conn_number(r, 0, "xid_age");
     h->sample.shared_bytes = pg_conn_number(r, 0, "shared_bytes");
     h->sample.buffer_allocations = pg_conn_number(r, 0, "allocations");
-    h->scrub = (struct pg_scrub_view){true, pg_conn_bool(r, 0, "lacks_checksums"),
-                                      pg_conn_bool(r, 0, "copied"), (int64_t)pg_conn_number(r, 0, "failed")};
+    h->scrub = (struct pg_scrub_view){true, pg_conn_bool(r, 0, "lacks_checksums"), pg_conn_bool(r, 0, "copied"),
+                                      (int64_t)pg_conn_number(r, 0, "failed")};
     snprintf(h->sample.slot, sizeof h->sample.slot, "%s", pg_conn_text(r, 0, "slot"));
     pg_parameters_note_pending(h, pg_conn_text(r, 0, "restart_for"));
     h->sample.slot_bytes = pg_conn_number(r, 0, "kept");
@@ -522,8 +514,8 @@ static void look_at_defaults(struct status *s)
     char command[PG_DEFAULTS_COMMAND_SIZE];
     pg_defaults_write_command(s->h, &s->defaults, command);
     PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, command);
-    s->defaults_at = instant_add(
-        fence_now(), span_ms(s->trouble == PG_CONN_REFUSED ? DEFAULTS_REFUSED_MS : DEFAULTS_EVERY_MS));
+    s->defaults_at =
+        instant_add(fence_now(), span_ms(s->trouble == PG_CONN_REFUSED ? DEFAULTS_REFUSED_MS : DEFAULTS_EVERY_MS));
     if (!r)
         return;
     bool were_logged = s->defaults.cancels_logged;
@@ -631,9 +623,7 @@ void *pg_probe_status(void *hand)
         }
         if (pg_liveness_check(phase))
             look_at_defaults(&s);
-        int ms = !pg_liveness_check(phase) ? POST_EVERY_MS
-                 : s.turn < EAGER_TURNS    ? STATUS_EVERY_MS
-                                           : calm_pace_ms(s.h);
+        int ms = !pg_liveness_check(phase) ? POST_EVERY_MS : s.turn < EAGER_TURNS ? STATUS_EVERY_MS : calm_pace_ms(s.h);
         if (s.lists_witness && ms > STATUS_WITNESS_MS)
             ms = STATUS_WITNESS_MS;
         if (phase == PG_PRIMARY && s.h->closed && s.turn < EAGER_TURNS) /* Applications are waiting. */

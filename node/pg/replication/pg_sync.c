@@ -10,14 +10,7 @@
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
 
-enum {
-    ORDER_MS = 4000,
-    CONFIRM_MS = 1000,
-    CONFIRM_NEEDED_MS = 3000,
-    ASK_MS = 1000,
-    POLL_MS = 2,
-    SENDERS_MAX = 64
-};
+enum { ORDER_MS = 4000, CONFIRM_MS = 1000, CONFIRM_NEEDED_MS = 3000, ASK_MS = 1000, POLL_MS = 2, SENDERS_MAX = 64 };
 
 struct change {
     struct hand *h;
@@ -65,8 +58,7 @@ static bool is_in_force_already(struct change *c)
 {
     char names[PG_NAMES_SIZE];
     const struct pg_config_state wanted = {.sync = c->order.set};
-    return c->order.unchanged &&
-           pg_config_names(names, &wanted, c->h->setup.members, c->h->setup.n_members) &&
+    return c->order.unchanged && pg_config_names(names, &wanted, c->h->setup.members, c->h->setup.n_members) &&
            fresh_session_shows(c, names);
 }
 
@@ -148,8 +140,7 @@ static enum part find_part(const struct change *c, const char *application)
     for (unsigned k = 0; dir_is_log(dir) && k < c->order.set.n; k++)
         if (c->order.set.m[k].dir == dir)
             return PART_STAYS;
-    for (unsigned k = 0; k < c->order.n_before;
-         k++) /* An agent does not know those revoked before its start. */
+    for (unsigned k = 0; k < c->order.n_before; k++) /* An agent does not know those revoked before its start. */
         if (c->order.before[k].dir == dir)
             return PART_LEAVES;
     return PART_NONE;
@@ -230,8 +221,7 @@ static bool bring_into_force(struct change *c, lsn_t *lsn)
     bool proven = is_in_force_already(c);
     if (!set_names(c, false, &c->order.set) || !(proven || fresh_session_sees(c)))
         return false;
-    if (!proven && (at = ask_position(h, "SELECT pg_logical_emit_message(true, 'pgmesh', 'in force') AS at",
-                                      ORDER_MS)) == 0)
+    if (!proven && (at = ask_position(h, "SELECT pg_logical_emit_message(true, 'pgmesh', 'in force') AS at", ORDER_MS)) == 0)
         return problem_fact(&c->why, "could not write a WAL record");
     if (!proven && !everyone_confirmed(c, at))
         return false;

@@ -53,8 +53,7 @@ static bool read_own(struct hand *h, const char *name, char **text, struct probl
     if (!hand_path(path, h->config->data_dir, "%s", name))
         return problem_fact(err, "the path of the data directory is too long");
     *text = read_whole(path, O_NOFOLLOW | O_NONBLOCK);
-    if (!*text &&
-        errno == ELOOP) { /* PostgreSQL's user can make the link, and can read what is written from it. */
+    if (!*text && errno == ELOOP) { /* PostgreSQL's user can make the link, and can read what is written from it. */
         hand_files_as_postgres(h, true);
         *text = read_whole(path, O_NONBLOCK);
         int error = errno;
@@ -104,12 +103,10 @@ static bool has_file(const char *folder, const char *name)
 }
 
 /* Each start gets a new key, so that none stays in use after it was copied to a standby or into a backup. */
-static bool provide_certificate(struct hand *h, const char *folder, struct pg_config_state *s,
-                                struct problem *err)
+static bool provide_certificate(struct hand *h, const char *folder, struct pg_config_state *s, struct problem *err)
 {
     char pem[PG_TLS_PEM_SIZE];
-    s->keeps_certificate =
-        folder == h->config->data_dir && h->postmaster && atomic_load(&h->certificate_refused);
+    s->keeps_certificate = folder == h->config->data_dir && h->postmaster && atomic_load(&h->certificate_refused);
     s->self_signed = pg_config_lacks_certificate(h->config, s, has_file(h->config->data_dir, "server.crt"));
     if (!s->self_signed || (h->postmaster && has_file(folder, PG_CONFIG_PEM)))
         return true;
@@ -167,9 +164,10 @@ static bool write_conf(struct hand *h, const char *folder, const struct pg_confi
     pg_config_forget_own(&with_own);
     if (!room)
         return false;
-    bool ok = n > 0 ? pg_config_file_write(h, folder, "pgmesh.conf", room, n, err)
-                    : problem_fact(err, "could not generate pgmesh.conf: the configuration is too long, or "
-                                        "refers to an unknown member");
+    bool ok =
+        n > 0 ? pg_config_file_write(h, folder, "pgmesh.conf", room, n, err)
+              : problem_fact(err, "could not generate pgmesh.conf: the configuration is too long, or "
+                                  "refers to an unknown member");
     free(room);
     return ok;
 }
@@ -209,8 +207,7 @@ bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struc
  * are none.  To be freed. */
 static bool read_lines(struct hand *h, const char *path, const char *own, char **lines, struct problem *err)
 {
-    char *adopted = NULL,
-         *more = path[0] ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, NULL, err) : NULL;
+    char *adopted = NULL, *more = path[0] ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, NULL, err) : NULL;
     *lines = NULL;
     if (path[0] && !more)
         return false;
@@ -269,9 +266,7 @@ static bool write_ident(struct hand *h, const char *folder, const char *map, str
     struct pg_tls_cert cert = {.until = 0};
     if (pg_tls_by_certificate(h->config)) /* without one others' certificates are still theirs */
         pg_tls_cert_read(&cert, h->config->pg_tls_cert, NULL);
-    size_t n =
-        room ? pg_config_ident(room, size, h->config, h->setup.members, h->setup.n_members, cert.name, own)
-             : 0;
+    size_t n = room ? pg_config_ident(room, size, h->config, h->setup.members, h->setup.n_members, cert.name, own) : 0;
     free(own);
     bool ok = room && (n > 0 ? pg_config_file_write(h, folder, "pgmesh_ident.conf", room, n, err)
                              : problem_fact(err, "could not generate pgmesh_ident.conf: the user name maps "
@@ -312,8 +307,7 @@ static bool read_own_rules(struct hand *h, const char *folder, char **lines, str
 }
 
 /* Writes the user name maps first, because the rules refer to them. */
-static bool write_rules(struct hand *h, const char *folder, const char *rules, bool decodes,
-                        struct problem *err)
+static bool write_rules(struct hand *h, const char *folder, const char *rules, bool decodes, struct problem *err)
 {
     char *adopted, map[HBA_MAP_SIZE];
     size_t size;
@@ -355,8 +349,7 @@ static bool awaits_first_list(struct hand *h, const struct parameters *cluster)
 }
 
 /* `cluster` is as in struct pg_config_state.  Without its rules nothing is written, because some of them may reject. */
-static bool write_hba(struct hand *h, const char *folder, const struct parameters *cluster,
-                      struct problem *err)
+static bool write_hba(struct hand *h, const char *folder, const struct parameters *cluster, struct problem *err)
 {
     struct pg_config_state s = {.nobody = true, .cluster = cluster};
     pg_config_read_own(h, &s);
@@ -395,8 +388,7 @@ static bool awaits_first_parameters(struct hand *h)
     const struct pg_parameters *p = &h->parameters;
 
     pthread_mutex_lock(&h->lock);
-    bool has_tried = !instant_is_never(p->tried_at) &&
-                     !parameter_results_find(&p->apart, PARAMETER_REFUSED, PARAMETER_LIST);
+    bool has_tried = !instant_is_never(p->tried_at) && !parameter_results_find(&p->apart, PARAMETER_REFUSED, PARAMETER_LIST);
     bool awaits = !p->has_proven && !has_tried && parameters_find(&p->asked, PARAMETER_LIST) != NULL;
     pthread_mutex_unlock(&h->lock);
     return awaits;

@@ -84,8 +84,7 @@ static void add_options(const struct hand *h, struct conninfo *i, enum pg_conn_k
     add(i, "options", i->options);
 }
 
-static void add_identity(const struct hand *h, struct conninfo *i, enum pg_conn_kind kind,
-                         const char *database)
+static void add_identity(const struct hand *h, struct conninfo *i, enum pg_conn_kind kind, const char *database)
 {
     switch (kind) {
     case PG_CONN_LOCAL:
@@ -261,8 +260,7 @@ static enum pg_conn_trouble judge(struct hand *h, const char *message, char sqls
     pg_sqlstate_read(message, sqlstate, why, why_size);
     if (strcmp(sqlstate, LOCK_NOT_AVAILABLE) == 0)
         return PG_CONN_LOCKED;
-    bool data_there =
-        hand_path(control, h->config->data_dir, "global/pg_control") && access(control, F_OK) == 0;
+    bool data_there = hand_path(control, h->config->data_dir, "global/pg_control") && access(control, F_OK) == 0;
     switch (pg_sqlstate_judge(sqlstate, data_there)) {
     case PG_REFUSAL_ANSWER: return PG_CONN_REFUSED;
     case PG_REFUSAL_STARTING: return PG_CONN_STARTING;
@@ -328,14 +326,12 @@ static bool is_of_our_cluster(struct hand *h, PGconn *c, enum pg_conn_kind kind,
 {
     uint64_t ours = hand_sample(h).system_id;
     PGresult *r = pg_conn_query(h, c,
-                                kind == PG_CONN_UPSTREAM
-                                    ? "IDENTIFY_SYSTEM"
-                                    : "SELECT system_identifier AS systemid FROM pg_control_system()",
+                                kind == PG_CONN_UPSTREAM ? "IDENTIFY_SYSTEM"
+                                                         : "SELECT system_identifier AS systemid FROM pg_control_system()",
                                 timeout_ms, worker);
     uint64_t theirs = pg_conn_number(r, 0, "systemid");
     PQclear(r);
-    bool copies =
-        worker && h->goal.kind == GOAL_CLONE; /* our own data may be another cluster's, and are replaced */
+    bool copies = worker && h->goal.kind == GOAL_CLONE; /* our own data may be another cluster's, and are replaced */
     if (!ours || theirs == ours || (copies && theirs))
         return true;
     *a = (struct attempt){.trouble = PG_CONN_FAILED};
@@ -348,8 +344,7 @@ bool pg_conn_may(struct hand *h, PGconn *c, int timeout_ms, bool worker)
 {
     static const char sql[] =
         "SELECT pg_has_role('pg_monitor', 'USAGE') AND pg_has_role('pg_signal_backend', 'USAGE')"
-        " AND pg_has_role('pg_checkpoint', 'USAGE') AND NOT EXISTS (SELECT FROM pg_proc WHERE proname IN (" PG_CONN_FUNCTIONS
-        ")"
+        " AND pg_has_role('pg_checkpoint', 'USAGE') AND NOT EXISTS (SELECT FROM pg_proc WHERE proname IN (" PG_CONN_FUNCTIONS ")"
         "  AND pronamespace = 'pg_catalog'::regnamespace AND NOT has_function_privilege(oid, 'EXECUTE'))"
         " AND NOT EXISTS (SELECT FROM pg_class WHERE relname IN (" PG_CONN_VIEWS ")"
         "  AND relnamespace = 'pg_catalog'::regnamespace AND NOT has_table_privilege(oid, 'SELECT')) AS may";
@@ -369,8 +364,7 @@ static PGconn *log_in(struct hand *h, enum pg_conn_kind kind, const struct hand_
 }
 
 /* The same at our own server, unless an earlier session still waits there for a lock. */
-static PGconn *log_in_here(struct hand *h, enum pg_conn_kind kind, int timeout_ms, bool worker,
-                           struct attempt *a)
+static PGconn *log_in_here(struct hand *h, enum pg_conn_kind kind, int timeout_ms, bool worker, struct attempt *a)
 {
     bool replicates = kind == PG_CONN_WALSENDER || kind == PG_CONN_SENDER;
     enum pg_session_kind session = replicates ? PG_SESSION_REPLICATION : PG_SESSION_SQL;
@@ -398,8 +392,7 @@ PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_m
 {
     struct attempt a;
     bool duty = kind == PG_CONN_DUTY || kind == PG_CONN_PROBE;
-    PGconn *c =
-        to ? log_in(h, kind, to, timeout_ms, worker, &a) : log_in_here(h, kind, timeout_ms, worker, &a);
+    PGconn *c = to ? log_in(h, kind, to, timeout_ms, worker, &a) : log_in_here(h, kind, timeout_ms, worker, &a);
     if (c && duty && !pg_conn_may(h, c, timeout_ms, worker)) {
         bool answered = PQstatus(c) == CONNECTION_OK && PQtransactionStatus(c) != PQTRANS_ACTIVE;
         a.trouble = answered ? PG_CONN_REFUSED : PG_CONN_FAILED;
@@ -410,10 +403,8 @@ PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_m
         PQfinish(c);
         c = NULL;
     }
-    if (!c && a.trouble == PG_CONN_REFUSED &&
-        (duty || kind == PG_CONN_SUPERUSER || kind == PG_CONN_WALSENDER))
-        c = pg_conn_open(h, duty ? PG_CONN_SUPERUSER : PG_CONN_SPARE, NULL, timeout_ms, worker, NULL, NULL,
-                         0);
+    if (!c && a.trouble == PG_CONN_REFUSED && (duty || kind == PG_CONN_SUPERUSER || kind == PG_CONN_WALSENDER))
+        c = pg_conn_open(h, duty ? PG_CONN_SUPERUSER : PG_CONN_SPARE, NULL, timeout_ms, worker, NULL, NULL, 0);
     if (c && to && !is_of_our_cluster(h, c, kind, timeout_ms, worker, &a)) {
         PQfinish(c);
         c = NULL;
@@ -447,8 +438,7 @@ PGconn *pg_conn_open_former(struct hand *h, pid_t server, int timeout_ms, struct
     char text[1024], sqlstate[PG_SQLSTATE_SIZE], why[200];
     struct postmaster_pid file;
     bool has_socket = postmaster_pid_read(h->config->data_dir, &file) && file.socket_directory[0] == '/';
-    PGconn *c =
-        has_socket ? dial(h, PG_CONN_SUPERUSER, NULL, file.socket_directory, file.port, "postgres") : NULL;
+    PGconn *c = has_socket ? dial(h, PG_CONN_SUPERUSER, NULL, file.socket_directory, file.port, "postgres") : NULL;
     if (!c || PQstatus(c) == CONNECTION_BAD || port_owner_behind(PQsocket(c)) != server) {
         PQfinish(c);
         return NULL;

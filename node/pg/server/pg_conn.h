@@ -26,11 +26,11 @@ struct hand_member;
     " 'pg_stat_database', 'pg_stat_archiver', 'pg_database'"
 
 enum pg_conn_kind {
-    PG_CONN_LOCAL, /* role pgmesh, over the socket */
-    PG_CONN_DUTY, /* the same, and the superuser where that is refused or lacks a right: what the mesh must do */
-    PG_CONN_PROBE, /* like DUTY, but it commits nothing, and as role pgmesh shows the default of synchronous_commit */
+    PG_CONN_LOCAL,     /* role pgmesh, over the socket */
+    PG_CONN_DUTY,      /* the same, and the superuser where that is refused or lacks a right: what the mesh must do */
+    PG_CONN_PROBE,     /* like DUTY, but it commits nothing, and as role pgmesh shows the default of synchronous_commit */
     PG_CONN_SUPERUSER, /* role `user` over the socket: what the mesh's own roles may not, or cannot */
-    PG_CONN_SPARE, /* the same on a place of max_wal_senders, where SQL works too: clients cannot take those */
+    PG_CONN_SPARE,     /* the same on a place of max_wal_senders, where SQL works too: clients cannot take those */
     PG_CONN_WALSENDER, /* role pgmesh_replication over the socket, and SPARE where that is refused */
     PG_CONN_SENDER,    /* role pgmesh_replication over the socket, named as a witness log (pg_sender.h) */
     PG_CONN_REWIND,    /* role pgmesh_rewind at another member */
@@ -54,8 +54,8 @@ bool pg_conn_is_disk_stalled(struct hand *h);
 PGconn *pg_conn_begin(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to);
 /* NULL, with *trouble and a text, when there is none within the time; the one that was begun is gone then.  `worker`: a new
  * goal interrupts it.  `trouble` and `why` may be NULL. */
-PGconn *pg_conn_finish(struct hand *h, PGconn *begun, int timeout_ms, bool worker,
-                       enum pg_conn_trouble *trouble, char *why, size_t why_size);
+PGconn *pg_conn_finish(struct hand *h, PGconn *begun, int timeout_ms, bool worker, enum pg_conn_trouble *trouble,
+                       char *why, size_t why_size);
 /* Both at once; and in database template1 where there is no "postgres", or it takes no connections. */
 PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to, int timeout_ms,
                      bool worker, enum pg_conn_trouble *trouble, char *why, size_t why_size);

@@ -189,8 +189,7 @@ bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_contr
 static bool works_here(struct hand *h, pid_t pid)
 {
     struct stat data;
-    return pid > 1 && kill(pid, 0) == 0 && stat(h->config->data_dir, &data) == 0 &&
-           procfs_works_in(pid, &data);
+    return pid > 1 && kill(pid, 0) == 0 && stat(h->config->data_dir, &data) == 0 && procfs_works_in(pid, &data);
 }
 
 pid_t pg_process_server(struct hand *h)
@@ -228,9 +227,8 @@ static pthread_mutex_t forking = PTHREAD_MUTEX_INITIALIZER;
 static bool is_ours(struct hand *h, pid_t pid)
 {
     char noted[PG_ORIGIN_NOTE_SIZE], text[PG_ORIGIN_NOTE_SIZE];
-    return pg_origin_is_agent(&h->setup.fence, pid) ||
-           (pg_process_noted(h, "postmaster", noted, sizeof noted) &&
-            strcmp(noted, pg_origin_format_note(text, pid)) == 0);
+    return pg_origin_is_agent(&h->setup.fence, pid) || (pg_process_noted(h, "postmaster", noted, sizeof noted) &&
+                                                        strcmp(noted, pg_origin_format_note(text, pid)) == 0);
 }
 
 pid_t pg_process_foreign(struct hand *h)
@@ -308,9 +306,8 @@ static void take_over(struct hand *h, pid_t pid)
     pthread_mutex_lock(&h->lock);
     h->data_id = id;
     pthread_mutex_unlock(&h->lock);
-    log_event(LOG_LEVEL_INFO, "postgres",
-              "PostgreSQL (process %d) is still running from an earlier start of "
-              "the agent",
+    log_event(LOG_LEVEL_INFO, "postgres", "PostgreSQL (process %d) is still running from an earlier start of "
+                                          "the agent",
               (int)pid);
     hand_phase(h, PG_STARTING);
 }
@@ -372,8 +369,7 @@ void pg_process_look(struct hand *h)
     uint32_t top = hand_sample(h).timeline_max;
     pg_process_timeline_max(h, &top);
     lsn_t end = known ? pg_process_recall_wal_end(h, &control) : 0;
-    if (known && control.clean && !control.standby && !foreign &&
-        !pg_process_adopts(h)) /* those are not ours yet */
+    if (known && control.clean && !control.standby && !foreign && !pg_process_adopts(h)) /* those are not ours yet */
         pg_archive_mark_write(h, control.timeline);
 
     hand_edit(h);
@@ -397,8 +393,8 @@ void pg_process_look(struct hand *h)
     bool is_damaged = pg_record_read(h->config->state_dir, &record) == RECORD_DAMAGED;
     bool torn = present && record.is_torn;
     /* A foreign server that is about to be ended (pg_server_watch.h) is no reason for a primary to give up its term. */
-    bool is_spared = foreign && (foreign == atomic_load(&h->foreign.spared) ||
-                                 !pg_process_noted(h, "stamp", stamp, sizeof stamp));
+    bool is_spared =
+        foreign && (foreign == atomic_load(&h->foreign.spared) || !pg_process_noted(h, "stamp", stamp, sizeof stamp));
     if (foreign && !pg_process_adopts(h))
         hand_phase(h, is_spared ? PG_BROKEN : PG_STOPPING);
     else
@@ -446,9 +442,8 @@ static void postmaster_child(struct hand *h, pid_t parent, int fence_fd, int log
     snprintf(conf, sizeof conf, "config_file=%s/pgmesh.conf", h->config->data_dir);
     pg_run_data_directory(data, h->config->data_dir);
     /* No file can override hot_standby here, not even one that postgresql.auto.conf includes. */
-    char *argv[8 + 2 * LEAST_COUNT + 1] = {
-        program, "-D", (char *)h->config->data_dir, data,
-        "-c",    conf, "--hot_standby=on",          h->preload[0] ? h->preload : NULL};
+    char *argv[8 + 2 * LEAST_COUNT + 1] = {program, "-D", (char *)h->config->data_dir, data, "-c", conf,
+                                           "--hot_standby=on", h->preload[0] ? h->preload : NULL};
     for (int i = 0, n = h->preload[0] ? 8 : 7; i < LEAST_COUNT; i++)
         if (pg_config_least(least[i], sizeof least[i], &h->conf, (enum pg_least)i)) {
             argv[n++] = "-c";
@@ -494,8 +489,7 @@ static pid_t fork_postmaster(struct hand *h, int fence_fd, int log_fd)
 static void stale_socket(struct hand *h)
 {
     char path[FILE_PATH_SIZE], text[FILE_PATH_SIZE + 64];
-    if (pg_process_server(h) ||
-        !hand_path(path, h->config->socket_dir, ".s.PGSQL.%u.lock", (unsigned)h->config->pg_port) ||
+    if (pg_process_server(h) || !hand_path(path, h->config->socket_dir, ".s.PGSQL.%u.lock", (unsigned)h->config->pg_port) ||
         file_tree_read_start_at(AT_FDCWD, path, text, sizeof text) <= 0)
         return;
     char *dir = text + strcspn(text, "\n");
@@ -526,8 +520,7 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
         if (!pg_record_write(h->config->state_dir, &record))
             return problem_fact(err, "could not write to \"%s\"", h->config->state_dir);
     }
-    if (!primary || !h->setup.page ||
-        !atomic_load(&h->setup.page->frozen)) /* Only a lease may undo the guard's freeze. */
+    if (!primary || !h->setup.page || !atomic_load(&h->setup.page->frozen)) /* Only a lease may undo the guard's freeze. */
         fence_thaw(&h->setup.fence);
     int log_fd = pg_log_open(h); /* what its parameters do not send elsewhere */
     pthread_mutex_lock(&forking);
@@ -547,8 +540,7 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     h->started_primary = primary;
     if (!pg_process_note(h, "postmaster", pg_origin_format_note(text, pid)))
-        log_event(LOG_LEVEL_WARNING, "postgres", "could not write \"%s/hand.postmaster\"",
-                  h->config->state_dir);
+        log_event(LOG_LEVEL_WARNING, "postgres", "could not write \"%s/hand.postmaster\"", h->config->state_dir);
     hand_phase(h, PG_STARTING);
     return true;
 }
@@ -574,10 +566,8 @@ static void buried(struct hand *h)
     h->promote_asked = 0;
     pg_conn_cache_forget(h);
     fence_page_disarm(h->setup.page, h->setup.bell);
-    if (!pg_process_note(h, "postmaster",
-                         NULL)) /* It names the process by its start time too, so it misleads nobody. */
-        log_event(LOG_LEVEL_WARNING, "postgres", "could not remove \"%s/hand.postmaster\"",
-                  h->config->state_dir);
+    if (!pg_process_note(h, "postmaster", NULL)) /* It names the process by its start time too, so it misleads nobody. */
+        log_event(LOG_LEVEL_WARNING, "postgres", "could not remove \"%s/hand.postmaster\"", h->config->state_dir);
     pg_process_look(h);
 }
 

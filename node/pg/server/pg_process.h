@@ -16,16 +16,16 @@ enum { PG_CONTROL_NONCE_SIZE = 65 };
 /* What pg_controldata says. */
 struct pg_control {
     uint64_t system_id;
-    uint64_t data_id;     /* what the cluster has in its place (node/pg/state/pg_restores.h) */
-    uint32_t timeline;    /* of the last WAL that this directory is known to hold */
-    lsn_t lsn;            /* a lower bound of its end */
-    lsn_t checkpoint;     /* where the latest checkpoint record begins */
-    lsn_t redo;           /* where recovery begins */
-    bool clean;           /* "shut down" or "shut down in recovery" */
-    bool standby;         /* "in archive recovery" or "shut down in recovery": a promotion has not finished */
-    bool in_backup;       /* A clone or rewind has not yet replayed enough to be consistent. */
-    bool checksums;       /* Data checksums are enabled. */
-    bool rewindable;      /* wal_log_hints or checksums */
+    uint64_t data_id;  /* what the cluster has in its place (node/pg/state/pg_restores.h) */
+    uint32_t timeline; /* of the last WAL that this directory is known to hold */
+    lsn_t lsn;         /* a lower bound of its end */
+    lsn_t checkpoint;  /* where the latest checkpoint record begins */
+    lsn_t redo;        /* where recovery begins */
+    bool clean;        /* "shut down" or "shut down in recovery" */
+    bool standby;      /* "in archive recovery" or "shut down in recovery": a promotion has not finished */
+    bool in_backup;    /* A clone or rewind has not yet replayed enough to be consistent. */
+    bool checksums;    /* Data checksums are enabled. */
+    bool rewindable;   /* wal_log_hints or checksums */
     int64_t checkpoint_s; /* when its last checkpoint began, since 1970; 0: unknown */
     uint32_t segment_bytes;
     char nonce[PG_CONTROL_NONCE_SIZE]; /* A secret that initdb draws, in hexadecimal digits. */

@@ -140,8 +140,8 @@ static void slow(struct hand *h, int64_t ms)
                   state_words(l.state));
     if (instant_is_never(h->stop_slow))
         log_event(LOG_LEVEL_WARNING, "stop_slow",
-                  "PostgreSQL has not stopped within %d ms and is waiting for process %d (%s)%s", (int)ms,
-                  (int)l.pid, l.title, state_words(l.state));
+                  "PostgreSQL has not stopped within %d ms and is waiting for process %d (%s)%s",
+                  (int)ms, (int)l.pid, l.title, state_words(l.state));
     h->stop_slow = fence_now();
 }
 
@@ -208,8 +208,7 @@ static void note_senders_by_title(struct hand *h)
         if (look_at(pids[i], &one) && is_called(one.title, "walsender"))
             stop.senders[stop.n++] = (struct sender){
                 .pid = one.pid,
-                .to = !foreign && is_called(one.title, "walsender pgmesh_replication ") ? h->setup.self
-                                                                                        : MEMBER_NONE};
+                .to = !foreign && is_called(one.title, "walsender pgmesh_replication ") ? h->setup.self : MEMBER_NONE};
 }
 
 static void note_senders(struct hand *h)
@@ -349,11 +348,11 @@ static void cut_short(struct hand *h)
 {
     struct left l = press(h);
     if (!stop.cut_short)
-        log_event(LOG_LEVEL_WARNING, "stop_cut_short",
-                  "PostgreSQL has shut down%s: killing remaining process %d (%s)",
-                  stop.is_complete && !foreign && !stop.is_taken_over ? " and the next primary has all WAL"
-                                                                      : "",
-                  (int)l.pid, l.title);
+        log_event(
+            LOG_LEVEL_WARNING, "stop_cut_short",
+            "PostgreSQL has shut down%s: killing remaining process %d (%s)",
+            stop.is_complete && !foreign && !stop.is_taken_over ? " and the next primary has all WAL" : "",
+            (int)l.pid, l.title);
     stop.cut_short = true;
     if (foreign)
         fence_kill(foreign, KILL_WAIT_MS);
@@ -379,8 +378,7 @@ static bool report_early(struct hand *h)
     if (h->goal.upstream == MEMBER_NONE || stop.is_taken_over || !is_postmaster_alone(h) ||
         poll(&server, 1, EXIT_MS) != 0 || !is_shut_down(h))
         return false;
-    fence_page_disarm(h->setup.page,
-                      h->setup.bell); /* The release of the term would make the guard freeze it. */
+    fence_page_disarm(h->setup.page, h->setup.bell); /* The release of the term would make the guard freeze it. */
     pg_process_look(h);
     poll(&server, 1, KILL_WAIT_MS);
     pg_process_kill(h, KILL_WAIT_MS);
@@ -457,8 +455,8 @@ static uint64_t count_bytes(pid_t pid)
 {
     char text[256];
     unsigned long long read, written;
-    bool is_known = procfs_read(pid, "io", text, sizeof text) &&
-                    sscanf(text, "rchar: %llu wchar: %llu", &read, &written) == 2;
+    bool is_known =
+        procfs_read(pid, "io", text, sizeof text) && sscanf(text, "rchar: %llu wchar: %llu", &read, &written) == 2;
     return is_known ? read + written : 0;
 }
 
@@ -476,8 +474,7 @@ bool pg_stop_sees_work(struct hand *h, uint64_t *bytes)
         bool writes_data = is_called(one.title, "checkpointer") || is_called(one.title, "startup");
         if (writes_data || is_called(one.title, "walsender"))
             work += count_bytes(one.pid);
-        is_busy = is_busy ||
-                  (writes_data && (one.state == 'R' || one.state == 'D')); /* A flush moves no counter. */
+        is_busy = is_busy || (writes_data && (one.state == 'R' || one.state == 'D')); /* A flush moves no counter. */
     }
 
     bool has_advanced = is_busy || work != *bytes;
@@ -501,8 +498,7 @@ static bool stop_foreign(struct hand *h, pid_t pid, int fd)
         return poll(&server, 1, 0) > 0;
 
     log_event(LOG_LEVEL_WARNING, "adopt",
-              "stopping the PostgreSQL server (process %d) to restart it under the control of pgmesh",
-              (int)pid);
+              "stopping the PostgreSQL server (process %d) to restart it under the control of pgmesh", (int)pid);
     forget_stop(h);
     h->adopted_at = fence_now();
     kill(pid, SIGINT);

@@ -21,8 +21,7 @@ int pg_version_of_programs(struct hand *h)
 {
     char path[FILE_PATH_SIZE], bin[FILE_PATH_SIZE];
     struct stat st;
-    if (!pg_install_programs(bin, h->config->bin_dir, hand_version_dir(h)) ||
-        !hand_path(path, bin, "postgres") || stat(path, &st) < 0)
+    if (!pg_install_programs(bin, h->config->bin_dir, hand_version_dir(h)) || !hand_path(path, bin, "postgres") || stat(path, &st) < 0)
         return 0;
     pthread_mutex_lock(&h->lock);
     struct pg_version_cache known = h->version;

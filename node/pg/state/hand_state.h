@@ -44,9 +44,9 @@ struct pg_drift_watch {
     unsigned pending;      /* those that still had an earlier value */
     instant wrong_since;   /* since when there have been any of either; never: there are none */
     unsigned wrong_probes; /* how many probes in a row have seen some */
-    unsigned unflushed; /* fsync or full_page_writes may have been off, and that has not been made good yet */
-    instant unflushed_at;    /* when that was last found */
-    bool weak_commits;       /* a default of synchronous_commit does not wait for a standby's flush */
+    unsigned unflushed;    /* fsync or full_page_writes may have been off, and that has not been made good yet */
+    instant unflushed_at;  /* when that was last found */
+    bool weak_commits;     /* a default of synchronous_commit does not wait for a standby's flush */
     bool early_subscription; /* a subscription may confirm rows that no standby has, which is the same risk */
 
     _Atomic bool repair; /* the probe asks the worker to write the settings again */
@@ -90,10 +90,10 @@ struct pg_parameters {
     _Atomic bool late;         /* the sample does not say yet what came of it */
     /* under the hand's lock */
     struct parameters asked, taken;
-    uint32_t tried;   /* digest of the set of which `taken` came */
-    int64_t told_us;  /* wall clock: when PostgreSQL was last told to read them */
-    instant tried_at; /* never: in this start not yet */
-    bool refused;     /* some of them; tried again, for what was missing may be there by then */
+    uint32_t tried;             /* digest of the set of which `taken` came */
+    int64_t told_us;            /* wall clock: when PostgreSQL was last told to read them */
+    instant tried_at;           /* never: in this start not yet */
+    bool refused;               /* some of them; tried again, for what was missing may be there by then */
     struct parameter_results apart;
     /* the worker's alone */
     struct parameters proven, started; /* `started`: those of the last start, */
@@ -106,7 +106,7 @@ struct pg_parameters {
 struct pg_act_state {
     instant retry_at, crashed_at, review_at;
     int failures;
-    int reached_state;             /* in which the goal was reached */
+    int reached_state; /* in which the goal was reached */
     enum pg_goal_kind failed_goal; /* whose failure the sample's detail still explains, or GOAL_NONE */
 };
 
@@ -154,10 +154,9 @@ struct pg_roles_state {
     instant check_at;  /* when their attributes are read next */
     bool told;         /* A failed repair has been logged. */
     unsigned standbys; /* how many streamed at the last check */
-    unsigned
-        edited; /* the roles whose password in pg.pass has changed, and is yet to be set (pg_passwords.h) */
+    unsigned edited;   /* the roles whose password in pg.pass has changed, and is yet to be set (pg_passwords.h) */
     bool is_locked_out; /* A role could not log in at the last check that was answered. */
-    bool has_outdated;  /* pg.pass has a password that was replaced earlier. */
+    bool has_outdated; /* pg.pass has a password that was replaced earlier. */
 };
 
 /* A standby's connection to its upstream (pg_upstream.h). */
@@ -195,9 +194,8 @@ struct pg_lock_wait_state {
 
 /* What the probe has seen for the scrub (pg_scrub.h). */
 struct pg_scrub_view {
-    bool is_known, lacks_checksums,
-        is_copied;  /* `is_known` is false until the running server has answered. */
-    int64_t failed; /* the time of PostgreSQL's last checksum failure, or 0 */
+    bool is_known, lacks_checksums, is_copied; /* `is_known` is false until the running server has answered. */
+    int64_t failed;                            /* the time of PostgreSQL's last checksum failure, or 0 */
 };
 
 struct hand {
@@ -208,11 +206,10 @@ struct hand {
     int n_groups;
     unsigned groups[HAND_GROUPS];
     char home[HAND_HOME_SIZE]; /* of `user` */
-    bool drop;                 /* we are root: children become `user` */
-    const char *
-        version_dir; /* a mere check asks the programs of this directory's version; NULL: of our data directory's */
-    int wake;        /* eventfd for the worker; -1: a mere check, which has no goals */
-    int end;         /* eventfd, never read: readable once the agent ends, or nobody waits for the check */
+    bool drop; /* we are root: children become `user` */
+    const char *version_dir; /* a mere check asks the programs of this directory's version; NULL: of our data directory's */
+    int wake;               /* eventfd for the worker; -1: a mere check, which has no goals */
+    int end;                /* eventfd, never read: readable once the agent ends, or nobody waits for the check */
     int nudge[HAND_NUDGES]; /* eventfds: look again now */
 
     /* ---- Only the thread that opens and closes the hand uses these. */
@@ -233,34 +230,29 @@ struct hand {
     _Atomic bool members_news; /* pg_hba lacks the newest members */
     _Atomic bool reload;       /* PostgreSQL is to be told to look around (SIGHUP) */
     _Atomic bool conf_news;    /* pgmesh.conf is to be written anew before that */
-    _Atomic uint32_t
-        archive_timeline; /* the highest that was ever found in the archive; no promotion may take its number */
+    _Atomic uint32_t archive_timeline; /* the highest that was ever found in the archive; no promotion may take its number */
     _Atomic bool conf_refused; /* PostgreSQL would not start with its configuration */
-    _Atomic bool
-        certificate_refused;    /* The other servers would reject the certificate that is in the files now. */
-    _Atomic uint64_t tls_files; /* 0 at first, and changes whenever PostgreSQL's TLS files do */
+    _Atomic bool certificate_refused; /* The other servers would reject the certificate that is in the files now. */
+    _Atomic uint64_t tls_files;       /* 0 at first, and changes whenever PostgreSQL's TLS files do */
     _Atomic uint32_t cancels_taken; /* the sample's cancelled_waits that the core has last dealt with */
-    _Atomic uint32_t
-        slots_hold_vacuum; /* bit i: the slot of setup.members[i] has held VACUUM back for a while, in its absence */
+    _Atomic uint32_t slots_hold_vacuum; /* bit i: the slot of setup.members[i] has held VACUUM back for a while, in its absence */
     _Atomic bool refused_news; /* PostgreSQL refused what our roles may do: they want to be put right */
     _Atomic bool socket_gone;  /* PostgreSQL's socket is not to be had: we ask over TCP */
-    _Atomic pid_t
-        postmaster; /* 0: none; the worker sets it, others read it to know our server from a stranger's */
-    _Atomic pid_t
-        seen_promoted; /* The postmaster that was found promoted outside pgmesh, or 0 (pg_by_hand.h). */
-    _Atomic int64_t log_from; /* where that server's part of our log begins */
-    _Atomic bool closed;      /* pg_hba admits no application (pg_admission.h) */
+    _Atomic pid_t postmaster;  /* 0: none; the worker sets it, others read it to know our server from a stranger's */
+    _Atomic pid_t seen_promoted; /* The postmaster that was found promoted outside pgmesh, or 0 (pg_by_hand.h). */
+    _Atomic int64_t log_from;  /* where that server's part of our log begins */
+    _Atomic bool closed;       /* pg_hba admits no application (pg_admission.h) */
     _Atomic bool has_scrub_turn;
 
     /* ---- Only the worker uses these, apart from their atomic members. */
-    int postmaster_fd;         /* pidfd */
-    uint32_t segment_bytes;    /* of the data directory's WAL; 0: not known */
-    int pid_file;              /* A primary's postmaster.pid, or -1 (pg_exit.h). */
-    bool started_primary;      /* without standby.signal */
+    int postmaster_fd;           /* pidfd */
+    uint32_t segment_bytes;      /* of the data directory's WAL; 0: not known */
+    int pid_file;                /* A primary's postmaster.pid, or -1 (pg_exit.h). */
+    bool started_primary;        /* without standby.signal */
     char preload[640];         /* an option for the next start alone (pg_commit_library.h); "": none */
     void *control, *walsender; /* kept connections (PGconn): SQL, and the replication protocol */
     instant upkeep_at, checkpointed, sealed_at;
-    instant stop_slow;      /* when a stop that takes long was last looked at; never: not yet */
+    instant stop_slow; /* when a stop that takes long was last looked at; never: not yet */
     bool ended;             /* a server that we ran has ended */
     bool barred;            /* ... and its directory was marked as a standby's since then */
     int stillborn;          /* how many servers in a row ended before they answered */
@@ -269,7 +261,7 @@ struct hand {
     bool is_record_unsaved; /* hand.record could not be written, so it is tried again */
     bool reached;           /* the goal was reached */
     uint64_t promote_asked; /* goal term for which pg_promote was called */
-    instant adopted_at;     /* when the server that we take over was told to stop; never: none was */
+    instant adopted_at;  /* when the server that we take over was told to stop; never: none was */
     struct pg_act_state act;
     struct pg_content content;
     struct pg_delayed_state delayed;
@@ -305,17 +297,15 @@ struct hand {
     bool stop;
     bool shut_down; /* the order of hand_stop() is done */
     struct pg_sample sample;
-    instant
-        forbidden; /* until then a refused promotion bars this database, so that another one gets its turn */
+    instant forbidden; /* until then a refused promotion bars this database, so that another one gets its turn */
     instant receiver_heard; /* when its last message was seen to change */
     bool receiver_known;
     bool writer_ok, fresh_ok;
-    instant answered;  /* the writer, last; or since when it could */
+    instant answered; /* the writer, last; or since when it could */
     instant awake;     /* when this process was last seen to run; never: no thread keeps track of that */
     int64_t paused_ms; /* for how long it has stood still in all, as on a paused host */
     struct pg_halt halt;
-    unsigned
-        refused; /* bits of those probes whose questions PostgreSQL refuses: it lives, and more is not known */
+    unsigned refused; /* bits of those probes whose questions PostgreSQL refuses: it lives, and more is not known */
     struct hand_told told;
     struct pg_version_cache version;
     struct pg_lock_wait_state lock_wait;

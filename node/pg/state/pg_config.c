@@ -158,8 +158,7 @@ bool pg_config_archives(const struct config *c, const struct pg_config_state *s)
 {
     char value[CONFIG_PARAMETER_SIZE];
     find_setting(value, c, s, "archive_mode");
-    return !strcasecmp(value, "on") || !strcasecmp(value, "true") || !strcasecmp(value, "yes") ||
-           !strcmp(value, "1");
+    return !strcasecmp(value, "on") || !strcasecmp(value, "true") || !strcasecmp(value, "yes") || !strcmp(value, "1");
 }
 
 bool pg_config_lacks_certificate(const struct config *c, const struct pg_config_state *s, bool has_server_crt)
@@ -248,9 +247,8 @@ static const char ONE_NETWORK_OPTIONS[] = SENDER_OPTION " -c tcp_user_timeout=60
 
 /* One connection at a time can use a standby's slot.  So the one that a network has swallowed must end soon on the primary's side,
  * too, or none is let in over the other network. */
-static const char WALSENDER_OPTIONS[] =
-    SENDER_OPTION " -c tcp_user_timeout=1500 -c tcp_keepalives_idle=1"
-                  " -c tcp_keepalives_interval=1 -c tcp_keepalives_count=2";
+static const char WALSENDER_OPTIONS[] = SENDER_OPTION " -c tcp_user_timeout=1500 -c tcp_keepalives_idle=1"
+                                        " -c tcp_keepalives_interval=1 -c tcp_keepalives_count=2";
 
 void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_config_state *s)
 {
@@ -259,8 +257,7 @@ void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_
     bool cascades = s->feeder && !pg_config_copies_slots(c, s);
     pg_config_application(application, c->member, cascades ? 0 : s->dir);
     snprintf(pass, sizeof pass, "%s/pgmesh.pass", c->data_dir);
-    text_put(t, "user=pgmesh_replication dbname=%s",
-             pg_config_copies_slots(c, s) ? "postgres" : "replication");
+    text_put(t, "user=pgmesh_replication dbname=%s", pg_config_copies_slots(c, s) ? "postgres" : "replication");
     put_upstream(t, c, cascades ? s->feeder : s->upstream, s->way);
     pg_tls_put_word(t, "application_name", application);
     pg_tls_put_word(t, "passfile", pass);
@@ -268,8 +265,7 @@ void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_
              " connect_timeout=2 keepalives=1 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
              " tcp_user_timeout=%d",
              pg_network_is_choice(s->upstream) ? 1500 : 3000);
-    pg_tls_put_word(t, "options",
-                    pg_network_is_choice(s->upstream) ? WALSENDER_OPTIONS : ONE_NETWORK_OPTIONS);
+    pg_tls_put_word(t, "options", pg_network_is_choice(s->upstream) ? WALSENDER_OPTIONS : ONE_NETWORK_OPTIONS);
 }
 
 static void put_conninfo_setting(struct text *t, const struct config *c, const struct pg_config_state *s)
@@ -362,8 +358,8 @@ static void keep_wal(struct text *t, const struct config *c, const struct pg_con
 }
 
 /* A value that would keep the cluster from forming.  What is no number is left to PostgreSQL, which refuses it. */
-static void raise_setting(struct text *t, const struct config *c, const struct pg_config_state *s,
-                          const char *name, unsigned least)
+static void raise_setting(struct text *t, const struct config *c, const struct pg_config_state *s, const char *name,
+                          unsigned least)
 {
     const struct config_parameter *set = find_parameter(c, s, name);
     const char *value = set ? set->value : "";
@@ -418,23 +414,17 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
         put_setting(&t, "ssl_cert_file", PG_CONFIG_PEM);
         put_setting(&t, "ssl_key_file", PG_CONFIG_PEM);
     }
-    if (c->pg_tls_self_signed ||
-        c->pg_tls ==
-            CONFIG_TLS_VERIFY) /* the server's own certificate is the user's, but may be the same one */
+    if (c->pg_tls_self_signed || c->pg_tls == CONFIG_TLS_VERIFY) /* the server's own certificate is the user's, but may be the same one */
         put_setting(&t, "ssl", "on");
     if (pg_tls_by_certificate(c)) {
         put_setting(&t, "ssl_cert_file", c->pg_tls_cert);
         put_setting(&t, "ssl_key_file", c->pg_tls_key);
         put_setting(&t, "ssl_ca_file", c->pg_tls_ca);
     }
-    if (s->major >= FIRST_WITH_RESERVED &&
-        !has_few_connections(c, s)) /* for pgmesh's roles, when an application takes all others */
+    if (s->major >= FIRST_WITH_RESERVED && !has_few_connections(c, s)) /* for pgmesh's roles, when an application takes all others */
         put_setting(&t, "reserved_connections", "5");
     if (s->inlined)
-        text_put(&t,
-                 "\n" PG_CONFIG_INLINED_HEADING
-                 " the current postgresql.conf, so its last valid version follows.\n%s\n",
-                 s->included);
+        text_put(&t, "\n" PG_CONFIG_INLINED_HEADING " the current postgresql.conf, so its last valid version follows.\n%s\n", s->included);
     else
         pg_config_includes(&t, c);
     for (unsigned i = 0; s->cluster && i < s->cluster->n; i++) {

@@ -35,14 +35,14 @@ enum { PG_CONNINFO_SIZE = 5 * FILE_PATH_SIZE };
 #define PG_CONFIG_INLINED_HEADING "# PostgreSQL refuses"
 #define PG_CONFIG_OWN_HEADING     "# pgmesh's own\n"
 
-#define PG_NOBODY                 "pgmesh_nobody"
-#define PG_CONFIG_PEM             "pgmesh_tls.pem" /* in the data directory: a self-signed certificate and its key */
+#define PG_NOBODY     "pgmesh_nobody"
+#define PG_CONFIG_PEM "pgmesh_tls.pem" /* in the data directory: a self-signed certificate and its key */
 /* This invalid value of TLS settings keeps a reload from loading a refused certificate. */
-#define PG_CONFIG_TLS_BLOCKED     "certificate-refused-by-pgmesh"
-#define PG_CONFIG_MAP             "pgmesh_tls" /* which certificates are our roles' */
+#define PG_CONFIG_TLS_BLOCKED "certificate-refused-by-pgmesh"
+#define PG_CONFIG_MAP "pgmesh_tls" /* which certificates are our roles' */
 
 /* Parameters that a standby must not have below its primary's: it would not start, or stop replaying. */
-#define LEAST_ZERO                UINT32_MAX /* stands for a limit of 0 in pg_config_state.least */
+#define LEAST_ZERO UINT32_MAX /* stands for a limit of 0 in pg_config_state.least */
 enum pg_least {
     LEAST_CONNECTIONS,
     LEAST_WORKER_PROCESSES,
@@ -54,18 +54,18 @@ enum pg_least {
 
 /* What of it is not in node.conf. */
 struct pg_config_state {
-    int major;          /* version of the data directory, whose parameters alone are written; 0: unknown */
-    bool sealed;        /* no upstream, no restore_command, quick retries */
-    bool reads_archive; /* A standby's restore_command is let through (replication/pg_wal_sources.h). */
-    bool slow;          /* sealed for long: slow retries, each of which PostgreSQL logs */
-    uint32_t delay_ms;  /* a standby replays so late */
-    bool nobody;        /* synchronous_standby_names = a name that nobody bears */
-    bool plain;         /* the last start failed: what this one says is for us, in words that we know */
-    bool self_signed;   /* while the text is made: the server uses PG_CONFIG_PEM */
+    int major;            /* version of the data directory, whose parameters alone are written; 0: unknown */
+    bool sealed;          /* no upstream, no restore_command, quick retries */
+    bool reads_archive;   /* A standby's restore_command is let through (replication/pg_wal_sources.h). */
+    bool slow;            /* sealed for long: slow retries, each of which PostgreSQL logs */
+    uint32_t delay_ms;    /* a standby replays so late */
+    bool nobody;          /* synchronous_standby_names = a name that nobody bears */
+    bool plain;           /* the last start failed: what this one says is for us, in words that we know */
+    bool self_signed;     /* while the text is made: the server uses PG_CONFIG_PEM */
     bool keeps_certificate; /* while the text is made: a reload must not load the TLS files */
-    bool keeps_wal;         /* a standby that has WAL which no archive has: it removes none */
-    bool limits_wal; /* The primary has that WAL too, so the standby keeps only as much as a slot would. */
-    struct sync_set sync;               /* unless nobody */
+    bool keeps_wal;       /* a standby that has WAL which no archive has: it removes none */
+    bool limits_wal;      /* The primary has that WAL too, so the standby keeps only as much as a slot would. */
+    struct sync_set sync; /* unless nobody */
     const struct hand_member *upstream; /* NULL: none */
     const struct hand_member *feeder;   /* the standby through which its WAL comes; NULL: it comes directly */
     unsigned way;                       /* the first of its addresses to be tried */
@@ -121,8 +121,7 @@ bool pg_config_decodes(const struct config *c, const struct pg_config_state *s);
 bool pg_config_copies_slots(const struct config *c, const struct pg_config_state *s);
 /* Will it have ssl = on, although no certificate is configured?  PostgreSQL's default, server.crt in the data directory,
  * counts as one only where the owner has set ssl. */
-bool pg_config_lacks_certificate(const struct config *c, const struct pg_config_state *s,
-                                 bool has_server_crt);
+bool pg_config_lacks_certificate(const struct config *c, const struct pg_config_state *s, bool has_server_crt);
 /* Its archive_command, up to the first quote in it; false: archiving is off. */
 bool pg_config_find_archive_command(char out[static CONFIG_PARAMETER_SIZE], const struct config *c,
                                     const struct pg_config_state *s);

@@ -119,8 +119,9 @@ static void open_connection(struct server *s, int64_t now)
     const char *where = s->address[0] == '/' ? "host" : "hostaddr";
     const char *const keys[] = {where,     "port",       "user",    "dbname", "application_name",
                                 "sslmode", "gssencmode", "options", NULL};
-    const char *const values[] = {s->address, s->port,  options.user, options.dbname, "writer", sslmode,
-                                  "disable",  settings, NULL};
+    const char *const values[] = {s->address, s->port,   options.user, options.dbname,
+                                  "writer",   sslmode,   "disable",    settings,
+                                  NULL};
     s->conn = PQconnectStartParams(keys, values, 0);
     s->state = CONNECTING;
     s->wants = PGRES_POLLING_WRITING;
@@ -406,11 +407,12 @@ static bool add_behind(const char *text)
 
 int main(int argc, char **argv)
 {
-    static const struct option long_options[] = {
-        {"log", 1, NULL, 'l'},       {"every-ms", 1, NULL, 'e'},   {"probe-ms", 1, NULL, 'p'},
-        {"seconds", 1, NULL, 's'},   {"user", 1, NULL, 'u'},       {"dbname", 1, NULL, 'd'},
-        {"first-id", 1, NULL, 'i'},  {"read-every", 1, NULL, 'r'}, {"behind", 1, NULL, 'b'},
-        {"answer-ms", 1, NULL, 'a'}, {"connect-ms", 1, NULL, 'c'}, {NULL, 0, NULL, 0}};
+    static const struct option long_options[] = {{"log", 1, NULL, 'l'},      {"every-ms", 1, NULL, 'e'},
+                                                 {"probe-ms", 1, NULL, 'p'}, {"seconds", 1, NULL, 's'},
+                                                 {"user", 1, NULL, 'u'},     {"dbname", 1, NULL, 'd'},
+                                                 {"first-id", 1, NULL, 'i'}, {"read-every", 1, NULL, 'r'},
+                                                 {"behind", 1, NULL, 'b'},   {"answer-ms", 1, NULL, 'a'},
+                                                 {"connect-ms", 1, NULL, 'c'}, {NULL, 0, NULL, 0}};
     for (int c; (c = getopt_long(argc, argv, "", long_options, NULL)) != -1;) {
         if (c == 'l')
             options.log = optarg;

@@ -164,11 +164,9 @@ static void give_order(struct world *w, int via, struct command c, const char *w
 
 void operator_command(struct world *w, int via, enum command_kind kind, member_id target, bool loss)
 {
-    if (kind == COMMAND_SWITCHOVER || kind == COMMAND_FAILOVER || kind == COMMAND_UPGRADE ||
-        kind == COMMAND_RESTART)
+    if (kind == COMMAND_SWITCHOVER || kind == COMMAND_FAILOVER || kind == COMMAND_UPGRADE || kind == COMMAND_RESTART)
         w->commanded = true;
-    give_order(w, via, (struct command){.kind = kind, .target = target, .allow_data_loss = loss},
-               "simulated");
+    give_order(w, via, (struct command){.kind = kind, .target = target, .allow_data_loss = loss}, "simulated");
 }
 
 /* ---- primaries outside the cluster ---------------------------------------------------------------------------- */
@@ -177,8 +175,7 @@ enum { SOURCE_STOPS_MS = 4000 };
 
 static void plan_fault(struct world *w, enum fault_kind kind, int who, int at_ms, int lasts_ms)
 {
-    plan_add(w,
-             &(struct fault){.kind = kind, .who = who, .other = -1, .at = MS(at_ms), .lasts = MS(lasts_ms)});
+    plan_add(w, &(struct fault){.kind = kind, .who = who, .other = -1, .at = MS(at_ms), .lasts = MS(lasts_ms)});
 }
 
 /* A new cluster follows a source that only the first primary cannot reach.  An admin accepts a loss of data, again and again. */
@@ -212,8 +209,7 @@ bool operator_keeps_following(struct world *w, int i)
 
 void operator_cut_over(struct world *w, int via)
 {
-    give_order(w, via,
-               (struct command){.kind = COMMAND_CUTOVER, .target = MEMBER_NONE, .allow_data_loss = true},
+    give_order(w, via, (struct command){.kind = COMMAND_CUTOVER, .target = MEMBER_NONE, .allow_data_loss = true},
                "0000000000000000");
 }
 

@@ -559,8 +559,8 @@ void plan_site_lost(struct world *w)
 {
     int ms = 2500 + (int)rng_below(&w->rng, 500);
     if (rng_chance(&w->rng, 400)) {
-        struct fault f = at(w, FAULT_CUT_REPLICATION,
-                            1 + (int)rng_below(&w->rng, (uint32_t)w->n_databases - 1), 500, 300, 1400);
+        struct fault f = at(w, FAULT_CUT_REPLICATION, 1 + (int)rng_below(&w->rng, (uint32_t)w->n_databases - 1), 500, 300,
+                            1400);
         add(w, f);
     }
     for (int i = 0; i < w->n; i++)

@@ -51,8 +51,7 @@ static void compare(struct world *w, const struct decided *a, const struct decid
 static void unused_timeline(struct world *w, const struct decided *d)
 {
     const struct justification *j = d->why;
-    for (int s = 0; j->takeover && d->record.timeline && s < j->n_seals;
-         s++) /* 0: a first start is repeated */
+    for (int s = 0; j->takeover && d->record.timeline && s < j->n_seals; s++) /* 0: a first start is repeated */
         if (j->seals[s].timeline_max >= d->record.timeline ||
             j->seals[s].sealed.timeline >= d->record.timeline)
             violate(w, "I3", "term %llu gets timeline %u, but %s already has a history file of %u",

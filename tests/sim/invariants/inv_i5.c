@@ -83,8 +83,8 @@ void inv_i5_takeover(struct world *w, const struct decided *d)
 void inv_i5_release(struct world *w, int i)
 {
     if (w->bearable && !w->commanded && i == world_primary(w))
-        violate(w, "I5", "%s gives up term %llu, and nothing but a bearable trouble has come to it",
-                world_name(w, i), (unsigned long long)world_record(w)->term);
+        violate(w, "I5", "%s gives up term %llu, and nothing but a bearable trouble has come to it", world_name(w, i),
+                (unsigned long long)world_record(w)->term);
 }
 
 void lemma_waits(struct world *w, int i)

@@ -247,8 +247,7 @@ void inv_i6_alive(struct world *w)
         violate(w, "I6", "%d s after the last fault was healed %s does not know what is decided", BOUND_S,
                 world_name(w, behind(w)));
     if (plan_region_has_wrong_set(w))
-        violate(w, "I6", "%s has not chosen the synchronous standbys that its regions call for",
-                world_name(w, world_primary(w)));
+        violate(w, "I6", "%s has not chosen the synchronous standbys that its regions call for", world_name(w, world_primary(w)));
     if (alive(w) && writes && inv_i11_stays_home(w) && inv_i6_recoverable(w))
         violate(w, "I11", "%d s after the last fault was healed commits are in the site of %s only", BOUND_S,
                 world_name(w, world_primary(w)));

@@ -219,8 +219,7 @@ static void joint_left(struct world *w, int i, const struct decided *d)
     int have = 0;
     for (int k = 0; k < set->n; k++) {
         int s = world_index(w, set->m[k].id);
-        have += w->m[s].dir_lost ||
-                (w->log[s].exists ? w->log[s].ever_flushed : w->m[s].pg.at.lsn) >= b->in_force_at;
+        have += w->m[s].dir_lost || (w->log[s].exists ? w->log[s].ever_flushed : w->m[s].pg.at.lsn) >= b->in_force_at;
     }
     bool all_wait = b->in_force.n == 0 && b->in_force.k > 0; /* strict: stronger than any set */
     if (!b->in_force_at || !(all_wait || same_set(&b->in_force, set)))
@@ -311,19 +310,17 @@ static void turn_given(struct world *w, const struct record *was, const struct r
 {
     member_id turn = now->care.work.turn;
     int others = 0, confirm = 0;
-    if (now->durability == DURABILITY_ASYNC || turn == now->primary || !record_in_turn(now, turn) ||
-        record_in_turn(was, turn) || turn == MEMBER_NONE || has_roles(w))
+    if (now->durability == DURABILITY_ASYNC || turn == now->primary || !record_in_turn(now, turn) || record_in_turn(was, turn) ||
+        turn == MEMBER_NONE || has_roles(w))
         return;
     for (int i = 0; i < now->n_databases; i++)
-        if (now->databases[i] != now->primary && now->databases[i] != turn &&
-            !record_rests(now, now->databases[i])) {
+        if (now->databases[i] != now->primary && now->databases[i] != turn && !record_rests(now, now->databases[i])) {
             others += !is_reserve(w, now, now->databases[i]);
             confirm += sync_set_find(&now->sync[0], now->databases[i]) != NULL;
         }
     bool has_stand_in = now->durability == DURABILITY_STRICT && record_find_witness(now) != MEMBER_NONE;
     if (others > 0 && confirm == 0 && !has_stand_in)
-        violate(w, "L23", "it is %s's turn, and none of %d others confirms commits",
-                world_name(w, world_index(w, turn)), others);
+        violate(w, "L23", "it is %s's turn, and none of %d others confirms commits", world_name(w, world_index(w, turn)), others);
 }
 
 void lemma_decided(struct world *w, const struct decided *d)
@@ -439,8 +436,7 @@ static void seals_present_data(struct world *w, int i, const struct sealed *s)
         return;
     const struct record *r = &d->decided.proposal.record;
     if (r->n_history && r->history[0].switch_lsn == 0 && s->timeline && s->timeline < r->history[0].timeline)
-        violate(w, "L22", "%s seals timeline %u, of before an upgrade that it knows", world_name(w, i),
-                s->timeline);
+        violate(w, "L22", "%s seals timeline %u, of before an upgrade that it knows", world_name(w, i), s->timeline);
 }
 
 void lemma_frame(struct world *w, int i, const struct frame *f)
@@ -546,8 +542,7 @@ static void open_upgrade(struct world *w, int i, const struct pg_goal *goal)
     uint64_t now = d->decided.proposal.record.system_id;
     bool serves = goal->kind == GOAL_PRIMARY || goal->kind == GOAL_PROMOTE || goal->kind == GOAL_INIT;
     if (serves && d->has_own && now != 0 && d->own.record.system_id != now)
-        violate(w, "L21", "%s is to serve while an upgrade that it has proposed is undecided",
-                world_name(w, i));
+        violate(w, "L21", "%s is to serve while an upgrade that it has proposed is undecided", world_name(w, i));
 }
 
 void lemma_goal(struct world *w, int i, const struct pg_goal *goal)
@@ -559,8 +554,7 @@ void lemma_goal(struct world *w, int i, const struct pg_goal *goal)
     const struct record *r = decided(w->m[i].core);
     const struct sync_member *confirms = sync_set_find(&r->sync[0], w->m[i].id);
     const struct durable *d = disk_read(w, i);
-    bool counts =
-        confirms && (d == NULL || d->dir == confirms->dir); /* what a copy streams counts under its own id */
+    bool counts = confirms && (d == NULL || d->dir == confirms->dir); /* what a copy streams counts under its own id */
     if (goal->kind == GOAL_SHUTDOWN && record_in_turn(r, w->m[i].id) && r->primary != w->m[i].id &&
         r->durability != DURABILITY_ASYNC && counts)
         violate(w, "L23", "%s is restarted while commits may wait for it", world_name(w, i));

@@ -77,9 +77,9 @@ static const uint8_t draw_blob[HOSTS_TEXT_MAX];
 #define DRAW_NUM(field) x->field = (__typeof__(x->field))draw_number(d, (__typeof__(x->field))-1);
 #define DRAW_ENUM(field, first, last) \
     x->field = (__typeof__(x->field))(d->largest ? (last) : (first) + draw_below(d, (last) - (first) + 1));
-#define DRAW_FLAG(field)  x->field = d->largest || draw_below(d, 2);
-#define DRAW_BYTES(field) draw_octets(d, x->field, sizeof x->field);
-#define DRAW_TEXT(field)  draw_text(d, x->field, sizeof x->field);
+#define DRAW_FLAG(field)         x->field = d->largest || draw_below(d, 2);
+#define DRAW_BYTES(field)        draw_octets(d, x->field, sizeof x->field);
+#define DRAW_TEXT(field)         draw_text(d, x->field, sizeof x->field);
 #define DRAW_BLOB(field, n) \
     x->field = draw_blob; \
     x->n = d->largest ? sizeof draw_blob : draw_below(d, sizeof draw_blob + 1);
@@ -100,16 +100,16 @@ static const uint8_t draw_blob[HOSTS_TEXT_MAX];
     DRAW_FLAG(has) \
     if (x->has) \
         draw_##schema(d, &x->field);
-#define DRAW_LATER(field)         DRAW_NUM(field)
-#define DRAW_WORDS(field)         DRAW_TEXT(field)
+#define DRAW_LATER(field) DRAW_NUM(field)
+#define DRAW_WORDS(field) DRAW_TEXT(field)
 #define DRAW_NEST(schema, FIELDS) FIELDS(DRAW_INNER)
 #define DRAW_INNER(op, ...)       DRAW_##op(__VA_ARGS__)
-#define DRAW_ROWS(schema, field)  DRAW_LIST(schema, field.of, field.n)
-#define DRAW_LOW(field)           DRAW_NUM(field)
+#define DRAW_ROWS(schema, field) DRAW_LIST(schema, field.of, field.n)
+#define DRAW_LOW(field) DRAW_NUM(field)
 #define DRAW_HIGH(field)
 #define DRAW_ABSENT(field)
 #define DRAW_REST(nothing)
-#define DRAW_SOME(field)              x->field = 2;
+#define DRAW_SOME(field)  x->field = 2;
 #define DRAW_TAIL(schema, field, has) DRAW_MAYBE(schema, field, has)
 #define DRAW(op, ...)                 DRAW_##op(__VA_ARGS__)
 

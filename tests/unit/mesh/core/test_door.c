@@ -237,10 +237,8 @@ END_TEST
 static void lacks_the_primary(struct rig *r, struct heartbeat *h)
 {
     h->heard[0] = (struct heard){.who = DB1, .counter = 1, .nonce = 1, .seq = 1, .dwell_us = 400000};
-    h->heard[1] = (struct heard){.who = W1,
-                                 .counter = r->core->disk.counter,
-                                 .nonce = (uint32_t)r->core->nonce,
-                                 .seq = r->core->speech.seq};
+    h->heard[1] = (struct heard){
+        .who = W1, .counter = r->core->disk.counter, .nonce = (uint32_t)r->core->nonce, .seq = r->core->speech.seq};
     h->n_heard = 2;
 }
 
@@ -434,8 +432,7 @@ START_TEST(a_copy_of_a_lost_store_is_not_admitted_by_an_old_record)
     rig_start(r);
     h = r->beat[W2];
     h.n_heard = 1;
-    h.heard[0] =
-        (struct heard){.who = W1, .counter = r->core->vouching.start_counter + 5, .nonce = 4, .seq = 1};
+    h.heard[0] = (struct heard){.who = W1, .counter = r->core->vouching.start_counter + 5, .nonce = 4, .seq = 1};
     rig_say(r, heartbeat, FRAME_HEARTBEAT, W2, &h);
     rig_decide(r, rig_change(r, 20, readmitted));
     ck_assert(r->core->disk.lost && !may_vote(r->core));

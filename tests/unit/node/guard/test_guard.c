@@ -163,9 +163,7 @@ static void start_with(const char *cgroup, bool watched, const char *server)
     t->fed = watched ? open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
     t->guard = fork();
     if (t->guard == 0) {
-        signal(
-            SIGTERM,
-            SIG_DFL); /* libcheck's handler ends the whole test, and an agent has it until it is executed */
+        signal(SIGTERM, SIG_DFL); /* libcheck's handler ends the whole test, and an agent has it until it is executed */
         char *const agent[] = {self, (char[]){"--agent"}, t->folder, NULL};
         struct guard_options o = {.cgroup = cgroup,
                                   .name = name,

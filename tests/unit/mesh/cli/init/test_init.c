@@ -428,8 +428,7 @@ START_TEST(members_from_a_file)
     ck_assert(!plan_members_file(&plan, path, &problem));
     ck_assert_int_eq(plan.n_members, 1);
     ck_assert_str_eq(plan.members[0].name, "db1");
-    ck_assert_msg(strstr(problem.fact, "members:4: invalid member role \"witnes\"") != NULL, "%s",
-                  problem.fact);
+    ck_assert_msg(strstr(problem.fact, "members:4: invalid member role \"witnes\"") != NULL, "%s", problem.fact);
 }
 END_TEST
 

@@ -384,8 +384,7 @@ START_TEST(a_delay_matters_only_on_the_chosen_server)
     make();
     survey(&(struct seen){TWO, 0, 0, {0, 90, 60, 70}});
     loss_to_db2();
-    json_object_set_new(json_array_get(json_object_get(r.survey, "members"), _i - 1), "delay_ms",
-                        json_integer(1000));
+    json_object_set_new(json_array_get(json_object_get(r.survey, "members"), _i - 1), "delay_ms", json_integer(1000));
     ck_assert_int_eq(recover_judge(&r), _i == DB2 ? EXIT_REFUSED : EXIT_OK);
     fclose(x.out.errors);
     free(complained);

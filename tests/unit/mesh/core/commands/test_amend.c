@@ -153,8 +153,8 @@ static const struct refused_row {
      "no standby in another site streams", false, true},
     {"strict on two sites and no standby in another", two_sites, db3_gone, COMMAND_STRICT, MEMBER_NONE,
      "no standby in another site streams", false, true},
-    {"the last standby of another site, strictly on two", strict_two_sites, nothing, COMMAND_MEMBER_REMOVE,
-     DB3, "no standby in another site would be left to confirm commits", false, true},
+    {"the last standby of another site, strictly on two", strict_two_sites, nothing, COMMAND_MEMBER_REMOVE, DB3,
+     "no standby in another site would be left to confirm commits", false, true},
 };
 
 START_TEST(refused)

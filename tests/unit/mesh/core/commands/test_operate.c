@@ -286,8 +286,7 @@ END_TEST
 
 START_TEST(no_command_ends_a_permanent_pause)
 {
-    static const enum command_kind kinds[] = {COMMAND_RESUME, COMMAND_PAUSE, COMMAND_FAILOVER,
-                                              COMMAND_SWITCHOVER};
+    static const enum command_kind kinds[] = {COMMAND_RESUME, COMMAND_PAUSE, COMMAND_FAILOVER, COMMAND_SWITCHOVER};
     struct rig *r = rig_running_with(_i ? DB2 : DB1, paused_permanently);
     if (_i)
         long_silence(r);

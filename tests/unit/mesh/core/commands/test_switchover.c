@@ -92,9 +92,9 @@ static const struct barred_row {
     void (*event)(struct rig *);
     const char *detail;
 } barred_rows[] = {
-    {"it was the primary a moment ago", just_stopped,
-     "PostgreSQL on the target is not running as a standby yet."},
-    {"it has just become a standby", not_streaming, "The target is not streaming from the primary yet."},
+    {"it was the primary a moment ago", just_stopped, "PostgreSQL on the target is not running as a standby yet."},
+    {"it has just become a standby", not_streaming,
+     "The target is not streaming from the primary yet."},
     {"its agent was started a moment ago", agent_started,
      "The target's agent has not checked the state of PostgreSQL yet."},
     {"it is to be rewound", past_a_fork, "The target is not on the primary's timeline yet."},

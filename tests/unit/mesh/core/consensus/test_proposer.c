@@ -126,8 +126,7 @@ static void say_seals(struct rig *r, unsigned seals)
 {
     if (seals & RELEASED)
         rig_release(r, DB1, RIG_TERM, DB1);
-    r->pg.scrub = r->beat[DB3].scrub =
-        seals & SCRUBS ? SCRUB_IDLE : 0; /* Without scrubs, damage always bars. */
+    r->pg.scrub = r->beat[DB3].scrub = seals & SCRUBS ? SCRUB_IDLE : 0; /* Without scrubs, damage always bars. */
     r->pg.preflight = seals & OWN_UNFIT ? PREFLIGHT_CHECKSUM : 0;
     if (seals & OWN)
         own_seal(r);

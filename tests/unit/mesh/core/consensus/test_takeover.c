@@ -210,9 +210,7 @@ START_TEST(ranks)
     while (r->core->proposer.phase == PROPOSER_IDLE && r->us < 100000000)
         run_at_distance(r, row->round_trip_ms);
     int64_t waited = (r->us - since) / 1000, distance = row->staggers > 0 ? row->round_trip_ms : 0;
-    EXPECT(waited >= row->staggers * 40 + distance * 5 / 2 &&
-               waited <= row->staggers * 40 + distance * 3 + 30,
-           row);
+    EXPECT(waited >= row->staggers * 40 + distance * 5 / 2 && waited <= row->staggers * 40 + distance * 3 + 30, row);
 }
 END_TEST
 

@@ -254,8 +254,7 @@ static const struct delayed_row {
     {"streams", not_counted, running, GOAL_FOLLOW, true},
     {"the sync set names it: commits count on it", NULL, running, GOAL_FOLLOW, false},
     {"past the fork by what it has not replayed", not_counted, unreplayed_past_fork, GOAL_FOLLOW, true},
-    {"the same, and the sync set names it: its directory counts on it no more", NULL, unreplayed_past_fork,
-     GOAL_REWIND, true},
+    {"the same, and the sync set names it: its directory counts on it no more", NULL, unreplayed_past_fork, GOAL_REWIND, true},
     {"past the fork by what it has replayed", not_counted, replayed_past_fork, GOAL_REWIND, true},
     {"crashed: how far it has replayed is to be learnt", not_counted, down_old, GOAL_SEAL, true},
 };
@@ -566,8 +565,7 @@ int main(void)
     tcase_add_test(tcase, data_without_an_id_get_a_new_one);
     tcase = suite_case(suite, "decided");
     tcase_add_test(tcase, an_accepted_takeover_changes_nothing_until_it_is_decided);
-    tcase_add_loop_test(tcase, an_elected_standby_is_promoted_with_the_set_that_it_can_serve, 0,
-                        ROWS(elected_rows));
+    tcase_add_loop_test(tcase, an_elected_standby_is_promoted_with_the_set_that_it_can_serve, 0, ROWS(elected_rows));
     tcase_add_test(tcase, the_route_waits_for_ready);
     return suite_run(suite);
 }

@@ -69,7 +69,8 @@ START_TEST(an_observer_measures_an_outage)
     rig_run(r, 100);
     r->pg.sql_unwritten = false;
     rig_sample(r);
-    ck_assert_msg(rig_said(r, "+outage: outage_ms=810 term=4 observer=app1"), "%s", r->events);
+    ck_assert_msg(rig_said(r, "+outage: outage_ms=810 term=4 observer=app1"), "%s",
+                  r->events);
     ck_assert_uint_eq(notice_outage_ms(r->core), 810);
 }
 END_TEST
@@ -81,7 +82,8 @@ START_TEST(what_an_observer_measured_is_noted_once)
     ck_assert(!rig_said(r, "+outage"));
     r->beat[APP1].outage_ms = 640;
     rig_run(r, 100);
-    ck_assert_msg(rig_said(r, "+outage: outage_ms=640 term=3 observer=app1"), "%s", r->events);
+    ck_assert_msg(rig_said(r, "+outage: outage_ms=640 term=3 observer=app1"), "%s",
+                  r->events);
     rig_clear(r);
     rig_run(r, 300);
     ck_assert(!rig_said(r, "+outage"));
@@ -113,8 +115,7 @@ START_TEST(the_outage_of_hosts_ends_with_a_commit)
     r->beat[DB1].restored = true;
     rig_run(r, 300);
     ck_assert_uint_eq(notice_outage_ms(r->core), 20500);
-    ck_assert_msg(rig_said(r, "+unblocked: blocked_ms=20000") && rig_said(r, "+restore-term"), "%s",
-                  r->events);
+    ck_assert_msg(rig_said(r, "+unblocked: blocked_ms=20000") && rig_said(r, "+restore-term"), "%s", r->events);
 }
 END_TEST
 
@@ -139,8 +140,9 @@ START_TEST(a_refused_takeover_tells_who_answered_what)
     ck_assert(!rig_said(r, "considered"));
     r->alive |= 1u << (DB1 - 1);
     rig_run(r, 100);
-    ck_assert_msg(rig_said(r, " opinions=db1 did not answer, db2 says gone, db3 says alive, "
-                              "w1 says alive, w2 did not answer"),
+    ck_assert_msg(rig_said(r,
+                           " opinions=db1 did not answer, db2 says gone, db3 says alive, "
+                           "w1 says alive, w2 did not answer"),
                   "%s", r->events);
     rig_clear(r);
     rig_run(r, 2000);

@@ -78,15 +78,9 @@ END_TEST
 
 START_TEST(application_hosts_are_told_by_site)
 {
-    char *page = page_with(
-        "hosts", "[{\"site\": \"fra\", \"up\": 20, \"connected\": 12, \"stalled\": 3, \"connecting\": 1}]");
-    ck_assert(
-        strstr(page,
-               "\npgmesh_hosts{cluster=\"orders\",member=\"db2\",site=\"fra\",state=\"stalled\"} 3\n") !=
-        NULL);
-    ck_assert(
-        strstr(page, "\npgmesh_hosts{cluster=\"orders\",member=\"db2\",site=\"fra\",state=\"none\"} 4\n") !=
-        NULL);
+    char *page = page_with("hosts", "[{\"site\": \"fra\", \"up\": 20, \"connected\": 12, \"stalled\": 3, \"connecting\": 1}]");
+    ck_assert(strstr(page, "\npgmesh_hosts{cluster=\"orders\",member=\"db2\",site=\"fra\",state=\"stalled\"} 3\n") != NULL);
+    ck_assert(strstr(page, "\npgmesh_hosts{cluster=\"orders\",member=\"db2\",site=\"fra\",state=\"none\"} 4\n") != NULL);
     free(page);
 }
 END_TEST
@@ -108,13 +102,11 @@ START_TEST(what_waits_for_the_archive_is_told_where_there_is_one)
     ck_assert(strstr(page, "\npgmesh_archive_missing{cluster=\"orders\",member=\"db2\"} 0\n") != NULL);
     ck_assert(strstr(page, "pgmesh_archive_kept_bytes") == NULL);
     free(page);
-    page = page_with("server",
-                     "{\"archive\": {\"files\": 3, \"wait_s\": 75, \"bytes\": 50331648, \"kept_bytes\": 64,"
-                     " \"missing\": [\"000000010000000000000003\", \"000000010000000000000004\"]}}");
+    page = page_with("server", "{\"archive\": {\"files\": 3, \"wait_s\": 75, \"bytes\": 50331648, \"kept_bytes\": 64,"
+                               " \"missing\": [\"000000010000000000000003\", \"000000010000000000000004\"]}}");
     ck_assert(strstr(page, "\npgmesh_archive_missing{cluster=\"orders\",member=\"db2\"} 1\n") != NULL);
     ck_assert(strstr(page, "\npgmesh_archive_kept_bytes{cluster=\"orders\",member=\"db2\"} 64\n") != NULL);
-    ck_assert(strstr(page, "\npgmesh_archive_waiting_bytes{cluster=\"orders\",member=\"db2\"} 50331648\n") !=
-              NULL);
+    ck_assert(strstr(page, "\npgmesh_archive_waiting_bytes{cluster=\"orders\",member=\"db2\"} 50331648\n") != NULL);
     free(page);
     page = page_with("server", "{\"archive\": null}");
     ck_assert(strstr(page, "pgmesh_archive") == NULL);
@@ -151,10 +143,9 @@ END_TEST
 
 START_TEST(backups_are_reported_by_schedule)
 {
-    char *page =
-        page_with("backup", "{\"schedules\": [{\"name\": \"diff\", \"last_success\": {\"age_s\": 90}},"
-                            " {\"name\": \"full\", \"overdue\": true, \"last_success\": null,"
-                            " \"last_run\": {\"state\": \"failed\"}}]}");
+    char *page = page_with("backup", "{\"schedules\": [{\"name\": \"diff\", \"last_success\": {\"age_s\": 90}},"
+                                     " {\"name\": \"full\", \"overdue\": true, \"last_success\": null,"
+                                     " \"last_run\": {\"state\": \"failed\"}}]}");
 #define OF_SCHEDULE(name, schedule) "\n" name "{cluster=\"orders\",member=\"db2\",schedule=\"" schedule "\"} "
     ck_assert_ptr_nonnull(strstr(page, OF_SCHEDULE("pgmesh_backup_age_seconds", "diff") "90\n"));
     ck_assert_ptr_null(strstr(page, OF_SCHEDULE("pgmesh_backup_age_seconds", "full")));

@@ -281,12 +281,9 @@ static const struct said_row {
     const char *name, *said, *logged;
 } said_rows[] = {
     {"a reason", "action_prohibited", "status 400: action_prohibited\n"},
-    {"the key", "no service has the key " ROUTING_KEY,
-     "(response not shown, because it contains the URL or key)\n"},
-    {"a piece of it", "no service has the key 89abcdef...",
-     "(response not shown, because it contains the URL or key)\n"},
-    {"a piece of the address", "no such page: v2/enqueue",
-     "(response not shown, because it contains the URL or key)\n"},
+    {"the key", "no service has the key " ROUTING_KEY, "(response not shown, because it contains the URL or key)\n"},
+    {"a piece of it", "no service has the key 89abcdef...", "(response not shown, because it contains the URL or key)\n"},
+    {"a piece of the address", "no such page: v2/enqueue", "(response not shown, because it contains the URL or key)\n"},
     {"the key where the text is cut",
      "----------------------------------------------------------------------------------------------------"
      "-------------- " ROUTING_KEY,

@@ -412,8 +412,7 @@ int main(void)
     TCase *post = suite_case(suite, "post");
     tcase_set_timeout(post, 60);
     tcase_add_test(post, posted);
-    tcase_add_test(suite_case(suite, "a_silent_member_is_r"),
-                   a_silent_member_is_reported_once_but_a_restart_is_not);
+    tcase_add_test(suite_case(suite, "a_silent_member_is_r"), a_silent_member_is_reported_once_but_a_restart_is_not);
     tcase_add_test(suite_case(suite, "a_primary_that_refus"), a_primary_that_refuses_writes_is_down);
     return suite_run(suite);
 }

@@ -218,8 +218,7 @@ START_TEST(what_the_released_version_reads)
     char first[ROSTER_LINE_SIZE];
     roster_sign_two_persons(first, &base.cluster, TWO_PERSONS_ON, 1, &base.root);
     snprintf(lines, sizeof lines, "%s\n%s", first, line);
-    EXPECT((roster_reads_of(&cluster, lines) == 0) == row->plain && (roster_reads_of(&cluster, first) == 0),
-           row);
+    EXPECT((roster_reads_of(&cluster, lines) == 0) == row->plain && (roster_reads_of(&cluster, first) == 0), row);
 }
 END_TEST
 

@@ -225,9 +225,8 @@ START_TEST(a_passphrase_that_can_hardly_be_typed)
 {
     static const struct {
         const char *text, *why;
-    } rows[] = {{"gr\xfcne Wiese", "not valid UTF-8"},
-                {"gru\u0308ne Wiese", "contains a combining accent"},
-                {"green\tmeadow", "control"}};
+    } rows[] = {
+        {"gr\xfcne Wiese", "not valid UTF-8"}, {"gru\u0308ne Wiese", "contains a combining accent"}, {"green\tmeadow", "control"}};
     for (int i = 0; i < ROWS(rows); i++) {
         struct passphrase p = {.text = ""};
         strcpy(p.text, rows[i].text);

@@ -77,16 +77,15 @@ START_TEST(hosts_are_summed_by_site)
     static struct cluster cluster = {.name = "orders"};
     struct rig *r = rig_running(W1);
     const struct host_sites own = {.n = 2, .of = {{"fra", 30, 20, 3, 2, 0, 0}, {"ams", 7, 7, 0, 0, 0, 0}}};
-    r->beat[W2].hosts =
-        (struct host_sites){.n = 2, .of = {{"fra", 10, 9, 1, 0, 4, 1}, {"f\"ra", 7, 7, 0, 0, 0, 0}}};
+    r->beat[W2].hosts = (struct host_sites){.n = 2, .of = {{"fra", 10, 9, 1, 0, 4, 1}, {"f\"ra", 7, 7, 0, 0, 0, 0}}};
     hosts_now(r, &own);
     rig_beat(r, W2);
     struct status_view v = {.cluster = &cluster, .core = r->core, .now = r->core->now};
     json_t *told = status_hosts(&v),
-           *sums = json_pack("[{s:s,s:i,s:i,s:i,s:i,s:i,s:i},{s:s,s:i,s:i,s:i,s:i,s:i,s:i}]", "site", "fra",
-                             "up", 40, "connected", 29, "stalled", 4, "connecting", 2, "poolers", 4,
-                             "holding", 1, "site", "ams", "up", 7, "connected", 7, "stalled", 0, "connecting",
-                             0, "poolers", 0, "holding", 0);
+           *sums = json_pack("[{s:s,s:i,s:i,s:i,s:i,s:i,s:i},{s:s,s:i,s:i,s:i,s:i,s:i,s:i}]", "site", "fra", "up",
+                             40, "connected", 29, "stalled", 4, "connecting", 2, "poolers", 4, "holding", 1, "site",
+                             "ams", "up", 7, "connected", 7, "stalled", 0, "connecting", 0, "poolers", 0,
+                             "holding", 0);
     ck_assert_msg(json_equal(told, sums), "%s", json_dumps(told, 0));
     json_decref(told);
     json_decref(sums);
@@ -106,11 +105,7 @@ static const struct holding_row {
     {"no pooler at all", POOLER_NONE, {"fra", 5, 5, 0, 0, 0, 0}, {"ams", 5, 5, 0, 0, 0, 0}, POOLER_NONE},
     {"all of the hosts hold", POOLER_NONE, {"fra", 5, 5, 0, 0, 2, 2}, {"ams", 5, 5, 0, 0, 0, 0}, POOLER_HELD},
     {"one host does not", POOLER_NONE, {"fra", 5, 5, 0, 0, 2, 2}, {"ams", 5, 5, 0, 0, 3, 2}, POOLER_OPEN},
-    {"the hosts hold, our own does not",
-     POOLER_OPEN,
-     {"fra", 5, 5, 0, 0, 2, 2},
-     {.site = "ams"},
-     POOLER_OPEN},
+    {"the hosts hold, our own does not", POOLER_OPEN, {"fra", 5, 5, 0, 0, 2, 2}, {.site = "ams"}, POOLER_OPEN},
     {"our own holds, a host does not", POOLER_HELD, {"fra", 5, 5, 0, 0, 2, 0}, {.site = "ams"}, POOLER_OPEN},
     {"all hold", POOLER_HELD, {"fra", 5, 5, 0, 0, 2, 2}, {.site = "ams"}, POOLER_HELD},
     {"our own alone", POOLER_HELD, {.site = "fra"}, {.site = "ams"}, POOLER_HELD},

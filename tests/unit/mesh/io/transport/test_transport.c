@@ -35,12 +35,10 @@ END_TEST
 /* Opens end i with one peer, A, at a host name and at A's port. */
 static void open_named_end(int i, const char *listen, uint16_t port)
 {
-    struct transport_options o = {
-        .key = &ends[i].key, .n_listen = 1, .n_peers = 1, .silence = span_ms(silence_ms)};
+    struct transport_options o = {.key = &ends[i].key, .n_listen = 1, .n_peers = 1, .silence = span_ms(silence_ms)};
     o.listen[0].port = port;
     strcpy(o.listen[0].host, listen);
-    o.peers[0] = (struct transport_peer){
-        .id = id_of(A), .n = 1, .addresses = {{"localhost", transport_port(ends[A].transport, 0)}}};
+    o.peers[0] = (struct transport_peer){.id = id_of(A), .n = 1, .addresses = {{"localhost", transport_port(ends[A].transport, 0)}}};
     memcpy(o.peers[0].key, ends[A].key.public, KEY_SIZE);
     ends[i].transport = transport_open(ends[i].hub, &o, &problem);
     ck_assert_msg(ends[i].transport != NULL, "%s", problem.fact);

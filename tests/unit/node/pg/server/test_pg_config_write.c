@@ -222,14 +222,12 @@ static const struct decode_row {
 } decode_rows[] = {
     {"nobody says so", "port = 5433\n", "", "", "replica", false},
     {"the own file", "wal_level = logical\n", "", "", NULL, true},
-    {"what it includes, in the order of names", "include_dir 'conf.d'\nport = 1", "WAL_Level 'Logical'\n", "",
-     NULL, true},
+    {"what it includes, in the order of names", "include_dir 'conf.d'\nport = 1", "WAL_Level 'Logical'\n", "", NULL, true},
     {"node.conf counts more", "include_dir = 'conf.d'\n", "wal_level = logical\n", "", "replica", false},
     {"ALTER SYSTEM counts most", "", "", "wal_level = 'logical'\n", "replica", true},
     {"and the other way round", "", "", "wal_level = 'replica'\n", "logical", false},
     {"a file that includes itself", "wal_level = logical\ninclude 'postgresql.conf'\n", "", "", NULL, true},
-    {"one that is not there", "include_if_exists 'none'\ninclude other\nwal_level = logical\n", "", "", NULL,
-     true},
+    {"one that is not there", "include_if_exists 'none'\ninclude other\nwal_level = logical\n", "", "", NULL, true},
 };
 
 /* Members copy logical slots by a session in a database, which pg_hba must let in. */
@@ -265,8 +263,7 @@ START_TEST(refused_files_are_not_included)
 {
     scratch_text("postgresql.conf", "work_memm = 9MB\n");
     accepted = "work_mem = 7MB\n";
-    ck_assert_msg(pg_config_write(&hand, &(struct pg_config_state){.nobody = true}, &problem), "%s",
-                  problem.fact);
+    ck_assert_msg(pg_config_write(&hand, &(struct pg_config_state){.nobody = true}, &problem), "%s", problem.fact);
     ck_assert(holds("pgmesh.conf", "\nwork_mem = 7MB\n") && !holds("pgmesh.conf", "\ninclude"));
 }
 END_TEST

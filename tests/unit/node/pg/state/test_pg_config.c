@@ -8,18 +8,15 @@
 
 static struct config config;
 static char text[PG_CONFIG_TEXT];
-static const struct hand_member members[] = {{.id = 1, .name = "db-1", .pg = {"10.0.0.1", 5432}},
-                                             {.id = 2,
-                                              .name = "db-2",
-                                              .pg = {"10.0.0.2", 5433},
-                                              .n_mesh = 2,
-                                              .mesh = {{"10.0.0.2", 7400}, {"fd00::2", 7400}}},
-                                             {.id = 3,
-                                              .name = "db-3",
-                                              .pg = {"db3.example", 5432},
-                                              .n_mesh = 1,
-                                              .mesh = {{"10.9.0.3", 7400}},
-                                              .ips = {[ADDRESSES_MAX] = {"10.8.0.3"}}}};
+static const struct hand_member members[] = {
+    {.id = 1, .name = "db-1", .pg = {"10.0.0.1", 5432}},
+    {.id = 2,
+     .name = "db-2",
+     .pg = {"10.0.0.2", 5433},
+     .n_mesh = 2,
+     .mesh = {{"10.0.0.2", 7400}, {"fd00::2", 7400}}},
+    {.id = 3, .name = "db-3", .pg = {"db3.example", 5432}, .n_mesh = 1, .mesh = {{"10.9.0.3", 7400}},
+     .ips = {[ADDRESSES_MAX] = {"10.8.0.3"}}}};
 
 static void set_up(void)
 {
@@ -142,8 +139,7 @@ END_TEST
 START_TEST(a_witness_log_is_named_by_its_member_id)
 {
     char out[PG_NAMES_SIZE];
-    struct pg_config_state s = {
-        .sync = {.k = 1, .n = 2, .m = {{2, 0xb}, {7, (dir_id)DIR_LOG_TAG << 32 | 5}}}};
+    struct pg_config_state s = {.sync = {.k = 1, .n = 2, .m = {{2, 0xb}, {7, (dir_id)DIR_LOG_TAG << 32 | 5}}}};
     ck_assert(pg_config_names(out, &s, members, 3));
     ck_assert_ptr_nonnull(strstr(out, "_000000000000000b\", \"pgmesh_witness.7_77616c2100000005\")"));
     ck_assert_uint_eq(pg_config_find_witness(&s), 7);
@@ -279,8 +275,8 @@ START_TEST(own_file_is_heeded)
     strcpy(config.parameters[0].name, row->parameter);
     strcpy(config.parameters[0].value, row->value);
     config.n_parameters = 1;
-    write_text(&(struct pg_config_state){
-        .major = 17, .nobody = true, .keeps_wal = true, .limits_wal = true, .included = row->included});
+    write_text(
+        &(struct pg_config_state){.major = 17, .nobody = true, .keeps_wal = true, .limits_wal = true, .included = row->included});
     const char *written = setting(row->setting);
     EXPECT(row->written[0] ? strncmp(written, row->written, strlen(row->written)) == 0 : !written[0], row);
 }
