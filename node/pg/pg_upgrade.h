@@ -34,6 +34,13 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *wish, stru
                         struct problem *err);
 /* Removes what pg_upgrade_prepare() created, unless the upgrade has begun or a command is still fetching a backup. */
 void pg_upgrade_forget(struct hand *h);
+/* The same, even during a fetch.  With an `id`, only that job is forgotten.
+ * What fails is repeated by the next command, or the next start. */
+void pg_upgrade_forget_ready(struct hand *h, dir_id id);
+
+/* Tells whether this host keeps its old data directory for a rollback.  It cannot after --link, which makes the old
+ * data unusable, or if the directory cannot be renamed, as with a mount point. */
+bool pg_upgrade_keeps_old_data(const struct pg_upgrade_note *n, const struct pg_dir_copy *c);
 
 /* Tells whether this host has prepared the data whose system identifier is in h->goal.  If not, GOAL_UPGRADE cannot
  * succeed, so the server need not be stopped. */
