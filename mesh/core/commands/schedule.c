@@ -128,10 +128,10 @@ void schedule_list_servers(const struct core *c, struct work *k)
         }
 }
 
-bool schedule_check_servers(const struct core *c, const struct work *k, struct stop_objection *objection)
+bool schedule_check_servers(const struct core *c, const struct work *k, struct stop_problem *problem)
 {
     for (unsigned i = 0; i < k->n_left; i++)
-        if (!stop_check_server(c, k->left[i], STOP_TO_RESUME, objection))
+        if (!stop_check_server(c, k->left[i], STOP_TO_RESUME, problem))
             return false;
     return true;
 }
@@ -260,12 +260,12 @@ static enum answer_code plan_barred(const struct core *c, const struct command *
         return ANSWER_NOT_WHOLE;
     }
 
-    struct stop_objection objection;
+    struct stop_problem problem;
     struct work k = {.kind = choose_work_kind(m->kind), .target = m->target};
     schedule_list_servers(c, &k);
-    if (k.kind != WORK_SWITCHOVER && !stop_check_is_waived(m) && !schedule_check_servers(c, &k, &objection)) {
-        snprintf(detail, size, "%s.", objection.why);
-        *hint = objection.hint;
+    if (k.kind != WORK_SWITCHOVER && !stop_check_is_waived(m) && !schedule_check_servers(c, &k, &problem)) {
+        snprintf(detail, size, "%s.", problem.why);
+        *hint = problem.hint;
         return ANSWER_STOP_UNSAFE;
     }
 

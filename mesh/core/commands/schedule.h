@@ -39,8 +39,8 @@ bool schedule_could_spare(const struct core *c, member_id id);
 /* Lists the servers to restart in k->left.  The primary comes last, so that the standby which takes over already has
  * the new parameters. */
 void schedule_list_servers(const struct core *c, struct work *k);
-/* Returns false, and fills *objection, if a server in k->left must not be restarted. */
-bool schedule_check_servers(const struct core *c, const struct work *k, struct stop_objection *objection);
+/* Returns false, and fills *problem, if a server in k->left must not be restarted. */
+bool schedule_check_servers(const struct core *c, const struct work *k, struct stop_problem *problem);
 /* Removes `id` from a list of *n members, and clears the place that becomes free. */
 void schedule_drop_id(member_id *ids, uint8_t *n, member_id id);
 

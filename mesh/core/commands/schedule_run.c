@@ -107,9 +107,9 @@ static void begin_switchover(struct core *c, const struct work *k)
         return;
     }
 
-    struct stop_objection objection;
-    if (!stop_check_server(c, c->self, STOP_TO_REPLACE, &objection)) {
-        snprintf(c->tending.why, sizeof c->tending.why, "%s", objection.why);
+    struct stop_problem problem;
+    if (!stop_check_server(c, c->self, STOP_TO_REPLACE, &problem)) {
+        snprintf(c->tending.why, sizeof c->tending.why, "%s", problem.why);
         return;
     }
 
@@ -120,15 +120,15 @@ static void begin_switchover(struct core *c, const struct work *k)
 
 static void begin_restart(struct core *c, const struct work *waiting)
 {
-    struct stop_objection objection;
+    struct stop_problem problem;
     struct work k = *waiting;
     k.state = WORK_GOES;
     schedule_list_servers(c, &k);
 
     /* A restart of one server that was requested for now has just been checked, unless it was forced. */
     bool is_checked = k.target != MEMBER_NONE && !c->tending.ahead;
-    if (!is_checked && !schedule_check_servers(c, &k, &objection)) {
-        snprintf(c->tending.why, sizeof c->tending.why, "%s", objection.why);
+    if (!is_checked && !schedule_check_servers(c, &k, &problem)) {
+        snprintf(c->tending.why, sizeof c->tending.why, "%s", problem.why);
         return;
     }
 
@@ -216,11 +216,11 @@ static bool is_overdue(const struct core *c, const struct work *k)
 /* A rolling restart takes long enough for a file to be replaced meanwhile.  Returns true if that has stopped it. */
 static bool stop_if_unsafe(struct core *c, const struct work *k)
 {
-    struct stop_objection objection;
-    if (k->target != MEMBER_NONE || schedule_check_servers(c, k, &objection))
+    struct stop_problem problem;
+    if (k->target != MEMBER_NONE || schedule_check_servers(c, k, &problem))
         return false;
 
-    stop_work(c, objection.why);
+    stop_work(c, problem.why);
     return true;
 }
 

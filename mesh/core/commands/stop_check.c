@@ -8,7 +8,7 @@
 #include <string.h>
 
 bool stop_check_server(const struct core *c, member_id id, enum stop_purpose purpose,
-                       struct stop_objection *objection)
+                       struct stop_problem *problem)
 {
     int i = member_index(c, id), primary = member_index(c, decided(c)->primary);
     if (i < 0)
@@ -23,8 +23,8 @@ bool stop_check_server(const struct core *c, member_id id, enum stop_purpose pur
     if (risk == NULL)
         return true;
 
-    snprintf(objection->why, sizeof objection->why, "%s %s", member_name(c, id), risk->text);
-    objection->hint = risk->hint;
+    snprintf(problem->why, sizeof problem->why, "%s %s", member_name(c, id), risk->text);
+    problem->hint = risk->hint;
     return false;
 }
 
@@ -35,13 +35,13 @@ bool stop_check_is_waived(const struct command *m)
 
 bool stop_check_refuse(struct core *c, const struct command *m, member_id from)
 {
-    struct stop_objection objection;
+    struct stop_problem problem;
     char detail[TEXT_SIZE * 2];
 
-    if (stop_check_is_waived(m) || stop_check_server(c, c->self, STOP_TO_REPLACE, &objection))
+    if (stop_check_is_waived(m) || stop_check_server(c, c->self, STOP_TO_REPLACE, &problem))
         return false;
 
-    snprintf(detail, sizeof detail, "%s.", objection.why);
-    operation_refuse(c, from, m, ANSWER_STOP_UNSAFE, detail, objection.hint);
+    snprintf(detail, sizeof detail, "%s.", problem.why);
+    operation_refuse(c, from, m, ANSWER_STOP_UNSAFE, detail, problem.hint);
     return true;
 }

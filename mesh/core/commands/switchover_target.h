@@ -5,7 +5,7 @@
 
 #include "mesh/core/state/core_state.h"
 
-/* Returns an objection that not even --force overrides, or ANSWER_NONE.  The other functions need a target that has passed. */
+/* Returns a refusal that not even --force overrides, or ANSWER_NONE.  The other functions need a target that has passed. */
 enum answer_code switchover_target_check(const struct core *c, member_id target, char *detail, size_t size);
 
 /* Tells whether failed connection tests rule out the target. */
