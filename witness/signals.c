@@ -46,9 +46,9 @@ static bool check_files(void)
                         .timeout_ms = CHECK_MS,
                         .output = {.at = good, .size = sizeof good}, /* a line for each file that is right */
                         .errors = {.at = errors, .size = sizeof errors, .newest = true}};
-    struct problem objection = {0};
-    if (!objection_check_none(watched.state_dir, &objection))
-        snprintf(errors, sizeof errors, "%s", objection.fact);
+    struct problem problem = {0};
+    if (!objection_check_none(watched.state_dir, &problem))
+        snprintf(errors, sizeof errors, "%s", problem.fact);
     else if (reexec_find_program(program) && run_program(&check))
         return true;
 

@@ -141,19 +141,19 @@ static int submit_snapshot(struct order *o)
     return code == EXIT_OK ? client_roster(&o->client, &o->roster, &o->cluster) : code;
 }
 
-/* Asks the member whether all members can read a snapshot.  If not, *obstacle says why. */
-static int check_versions(struct order *o, struct problem *obstacle)
+/* Asks the member whether all members can read a snapshot.  If not, *problem says why. */
+static int check_versions(struct order *o, struct problem *problem)
 {
     json_auto_t *answer = NULL;
     int code = client_ask(&o->client, json_pack("{s:s}", "command", "roster"), &answer);
     const json_t *barred = FIELD(answer, compaction_barred);
     if (code == EXIT_OK && barred == NULL) {
-        problem_fact(obstacle, "this member runs a version of pgmesh that cannot compact the roster");
-        problem_hint(obstacle, "Upgrade all members and application hosts, and repeat the command.");
+        problem_fact(problem, "this member runs a version of pgmesh that cannot compact the roster");
+        problem_hint(problem, "Upgrade all members and application hosts, and repeat the command.");
     } else if (json_is_object(barred)) {
-        problem_fact(obstacle, "%s", FIELD_TEXT(barred, error));
-        problem_detail(obstacle, "%s", FIELD_TEXT(barred, detail));
-        problem_hint(obstacle, "%s", FIELD_TEXT(barred, hint));
+        problem_fact(problem, "%s", FIELD_TEXT(barred, error));
+        problem_detail(problem, "%s", FIELD_TEXT(barred, detail));
+        problem_hint(problem, "%s", FIELD_TEXT(barred, hint));
     }
     return code;
 }
@@ -173,11 +173,11 @@ void compaction_warn_of_hosts(struct order *o, const char *feature)
 
 static int require_versions(struct order *o)
 {
-    struct problem obstacle = {0};
-    int code = check_versions(o, &obstacle);
-    if (code == EXIT_OK && !obstacle.fact[0])
+    struct problem problem = {0};
+    int code = check_versions(o, &problem);
+    if (code == EXIT_OK && !problem.fact[0])
         compaction_warn_of_hosts(o, "a compacted roster");
-    return code == EXIT_OK && obstacle.fact[0] ? output_problem(&o->x->out, EXIT_REFUSED, &obstacle) : code;
+    return code == EXIT_OK && problem.fact[0] ? output_problem(&o->x->out, EXIT_REFUSED, &problem) : code;
 }
 
 static void report_compaction(struct order *o)
@@ -272,17 +272,17 @@ static bool is_short_of_space(const struct order *o, enum compaction_need need)
 int compaction_make_room(struct order *o, const struct key *root, enum compaction_need need)
 {
     static struct proof proof;
-    struct problem obstacle = {0};
+    struct problem problem = {0};
     bool required = requires_snapshot(o, need), attests = need == COMPACTION_FOR_KEY;
     if (!required && !attests &&
         !(is_short_of_space(o, need) && roster_space_can_shrink(&o->roster, &o->cluster)))
         return EXIT_OK;
 
-    int code = check_versions(o, &obstacle);
+    int code = check_versions(o, &problem);
     if (code != EXIT_OK)
         return code;
-    if (obstacle.fact[0] != '\0') /* The member refuses the change itself if it does not fit. */
-        return required ? output_problem(&o->x->out, EXIT_REFUSED, &obstacle) : EXIT_OK;
+    if (problem.fact[0] != '\0') /* The member refuses the change itself if it does not fit. */
+        return required ? output_problem(&o->x->out, EXIT_REFUSED, &problem) : EXIT_OK;
     if (!required)
         compaction_warn_of_hosts(o, "a compacted roster");
 
@@ -304,18 +304,18 @@ int compaction_make_room(struct order *o, const struct key *root, enum compactio
 
 int compaction_check_new_key(struct order *o, const char *name)
 {
-    struct problem obstacle = {0};
-    int code = check_versions(o, &obstacle);
+    struct problem problem = {0};
+    int code = check_versions(o, &problem);
     if (code != EXIT_OK)
         return code;
-    if (obstacle.fact[0] == '\0') {
+    if (problem.fact[0] == '\0') {
         compaction_warn_of_hosts(o, "a compacted roster");
         return EXIT_OK;
     }
     return output_fail(
         &o->x->out, EXIT_REFUSED, text("cannot give %s a new key under the same name", name),
-        text("That needs pgmesh 0.2 or later everywhere, and %s. %s", obstacle.fact, obstacle.detail),
-        text("%s Or add a key under another name (docs/runbooks/lost-key.md).", obstacle.hint));
+        text("That needs pgmesh 0.2 or later everywhere, and %s. %s", problem.fact, problem.detail),
+        text("%s Or add a key under another name (docs/runbooks/lost-key.md).", problem.hint));
 }
 
 int compaction_replace_operator(struct order *o, const struct key *root, member_id replaced,

@@ -13,7 +13,7 @@ static long long read_answered(const struct view_member *m)
 }
 
 /* Returns why a standby will not answer the request, or NULL if it should. */
-static const char *find_obstacle(const struct view *v, const struct view_member *m, long long request)
+static const char *find_problem(const struct view *v, const struct view_member *m, long long request)
 {
     if (!m->heard)
         return "it is not reachable";
@@ -30,7 +30,7 @@ static bool is_unanswered(const struct view_member *m, long long request)
 static const struct view_member *find_awaited(const struct view *v, long long request)
 {
     for (const struct view_member *m = v->members; m < v->members + v->n; m++)
-        if (is_unanswered(m, request) && find_obstacle(v, m, request) == NULL)
+        if (is_unanswered(m, request) && find_problem(v, m, request) == NULL)
             return m;
     return NULL;
 }
@@ -43,7 +43,7 @@ static int judge_answers(struct output *out, const struct view *v, long long req
         if (is_unanswered(m, request))
             output_notice(out,
                           text("could not check that %s starts with PostgreSQL %lld, because %s", m->name,
-                               major, find_obstacle(v, m, request)),
+                               major, find_problem(v, m, request)),
                           "Make sure that its host has the same libraries as the primary's.");
         else if (!m->is_primary && *error != '\0')
             return output_fail(out, EXIT_REFUSED,

@@ -102,7 +102,7 @@ enum tone summary_hosts_tone(const struct view_hosts *h)
                                                     : TONE_PLAIN; /* as the alert PgmeshHostsCutOff */
 }
 
-static void tell_concerns(const struct view *v, bool notes, summary_line *line, void *arg)
+static void report_warnings(const struct view *v, bool notes, summary_line *line, void *arg)
 {
     json_auto_t *list = status_warnings_list(v, notes);
     for (size_t i = 0; i < json_array_size(list); i++)
@@ -177,9 +177,9 @@ void summary_lines(const struct view *v, summary_line *line, void *arg)
             line(arg, *v->members[i].trouble != '\0' ? TONE_BAD : TONE_WARN,
                  text("%s: %s", v->members[i].name, status_warnings_find_cause(&v->members[i])));
 
-    tell_concerns(v, false, line, arg);
+    report_warnings(v, false, line, arg);
     backup_summary_list_warnings(v, line, arg);
-    tell_concerns(v, true, line, arg);
+    report_warnings(v, true, line, arg);
 
     tell_planned(v, line, arg);
     if (v->paused)

@@ -24,7 +24,7 @@ enum { LATE_MIN_MS = 250, SEEN_MS = 5000 };
 
 /* ---- small values --------------------------------------------------------------------------------------------------- */
 
-static json_t *preflight_json(uint64_t findings)
+static json_t *describe_findings(uint64_t findings)
 {
     json_t *list = json_array();
     for (const struct finding_row *f = finding_rows; f->name != NULL; f++)
@@ -363,7 +363,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
     if (v->transport && m->member.id != c->self)
         FIELD_SET(out, link, json_boolean(transport_link_up(v->transport, m->member.id) >= 0));
 
-    FIELD_SET(out, preflight, preflight_json(s.beat.pg.preflight));
+    FIELD_SET(out, preflight, describe_findings(s.beat.pg.preflight));
     add_following(out, &s.beat);
     if (m->member.role == ROLE_DATABASE)
         add_database(out, c, &s, record_is_database(decided(c), m->member.id) ? primary_lsn : 0);

@@ -218,11 +218,11 @@ static void explain(struct hand *h, const struct pg_stall_facts *f, const char *
     lsn_t at = h->stall.replayed;
 
     /* Missing WAL is repaired by a clone, so what the operator must act on is why the last one failed. */
-    const char *obstacle = f->source != WAL_SOURCE_PRIMARY ? h->patience.cause : "";
+    const char *failure = f->source != WAL_SOURCE_PRIMARY ? h->patience.cause : "";
     struct text t = {detail, sizeof detail, 0};
     text_put(&t, STANDS "%X/%X: %s", LSN_ARGS(at), describe_stall(f, cause));
-    if (*obstacle != '\0')
-        text_put(&t, "; its last clone failed: %.120s", obstacle);
+    if (*failure != '\0')
+        text_put(&t, "; its last clone failed: %.120s", failure);
 
     if (!h->stall.told)
         log_event(LOG_LEVEL_WARNING, "replay_stalled", "%s", detail);
