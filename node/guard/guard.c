@@ -50,7 +50,7 @@ struct guard {
     instant anchor_started, agent_started, agent_due; /* agent_due: when to start the next one */
     instant address_due;                              /* the same of who keeps the virtual addresses */
     int quick_deaths;
-    bool has_run;      /* an agent did, for a while: the configuration was good then */
+    bool has_run;      /* an agent did: the configuration was good then */
     bool unconfigured; /* and is not any more */
     bool stopping, unfed; /* unfed: the watchdog, and it has been told */
     instant stop_by;
@@ -237,7 +237,7 @@ static void agent_died(struct guard *g, int wait_status)
     int code = WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : 128 + WTERMSIG(wait_status);
     instant now = fence_now();
     bool quick = span_to_ms(instant_elapsed_least(now, g->agent_started)) < QUICK_DEATH_MS;
-    g->has_run = g->has_run || !quick;
+    g->has_run = g->has_run || !quick || code != GUARD_EXIT_CONFIG;
     if (g->stopping) {
         stop_postgres(g);
         return;

@@ -60,6 +60,10 @@ static int be_agent(const char *folder)
     int broken = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
     if (broken >= 0)
         return write(broken, ".", 1) == 1;
+    snprintf(path, sizeof path, "%s/misconfigured", folder);
+    int misconfigured = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    if (misconfigured >= 0)
+        return write(misconfigured, ".", 1) == 1 ? GUARD_EXIT_CONFIG : 1;
     snprintf(data, sizeof data, "%s/data", folder);
     fence_attach(&fence, getenv("PGMESH_CGROUP"), data);
     if (fence_is_empty(&fence)) {
@@ -407,6 +411,24 @@ START_TEST(stops_postgres_in_order_without_an_agent)
 }
 END_TEST
 
+/* The first agent has run for only a moment.  A reload makes the guard try again without its pause. */
+START_TEST(postgres_outlives_a_configuration_that_was_broken_after_the_start)
+{
+    char path[128];
+
+    start_with(kinds[_i], false, "orderly");
+    AWAIT(size_of("data/postmaster.pid") > 0);
+    snprintf(path, sizeof path, "%s/misconfigured", trial.folder);
+    close(open(path, O_WRONLY | O_CREAT, 0600));
+    kill(trial.agent, SIGKILL);
+
+    AWAIT(size_of("misconfigured") >= 1);
+    AWAIT(kill(trial.guard, SIGHUP) == 0 && size_of("misconfigured") >= 2);
+    ck_assert(!fence_is_empty(&trial.fence));
+    stop();
+}
+END_TEST
+
 START_TEST(a_stop_without_an_agent_has_its_time)
 {
     start_with(kinds[_i], false, "never");
@@ -508,6 +530,7 @@ int main(int argc, char **argv)
     tcase_add_loop_test(real, guard_killed_and_the_agent_takes_over, 0, 2);
     if (!skip_if_emulated("stops without an agent", "an emulated postmaster looks like QEMU to the fence")) {
         tcase_add_loop_test(real, stops_postgres_in_order_without_an_agent, 0, 2);
+        tcase_add_loop_test(real, postgres_outlives_a_configuration_that_was_broken_after_the_start, 0, 2);
         tcase_add_loop_test(real, a_stop_without_an_agent_has_its_time, 0, 2);
         tcase_add_loop_test(real, a_stop_without_an_agent_ends_with_the_lease, 0, 2);
     }
