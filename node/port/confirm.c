@@ -30,6 +30,7 @@ void confirm_set(struct port *p, const struct port_confirmation *wanted, bool ne
     if (new_primary) {
         f->answered = f->asked; /* late answers are about another server */
         f->denied_until = 0;
+        f->asked_at = 0;
         f->has_answered = false;
         f->silent_rounds = 0;
     }

@@ -90,8 +90,8 @@ session=$!
 await 20 is_connected open
 block_members -A
 must 'the host has no news' await 20 has_news_from null
-expect 'a server that nobody confirms gets no new writer' is_refused 'neither a relay nor a member confirms that server "db1"'
 expect 'the metrics say so' await 10 has_metric 0
+expect 'a server that nobody confirms gets no new writer' is_refused 'neither a relay nor a member confirms that server "db1"'
 expect 'an open session goes on' kill -0 "$session"
 kill "$session"
 
