@@ -45,6 +45,8 @@ expect 'a cancelled wait is counted' await 5 has_logged 'commit_wait_cancelled.*
 
 client 'INSERT INTO payment VALUES (2)' >/dev/null 2>&1 &
 must 'another commit waits' await 10 waits
+# A primary that still counts on its standby gives up its term when it crashes.
+must 'db1 has lost sight of db2' await 10 eval '[ "$(field db1 ".members[] | select(.name == \"db2\") | .heard_ms > 2000")" = true ]'
 kill_postmaster db1
 must 'PostgreSQL is started again' await 30 eval 'has_logged +restart && sql db1 "SELECT 1" >/dev/null 2>&1'
 expect 'it has the unconfirmed row' [ "$(sql db1 'SELECT count(*) FROM payment WHERE id = 2' app)" = 1 ]

@@ -91,6 +91,9 @@ expect 'it leads to the new primary' leads_to "$(primary)"
 expect 'readers come to a standby' await 10 reads
 
 for name in db1 db2 db3; do [ "$name" = "$(primary)" ] || deafen app "$name"; done
+# For two failed checks, HAProxy still counts the new primary and the lost servers as standbys.
+has_no_standby() { grep 'Server replicas/' "$work/log/haproxy.txt" | tail -n 1 | grep -q ' 0 active and 1 backup'; }
+must 'HAProxy has no standby left' await 20 has_no_standby
 expect 'without a standby, they come to the primary' await 20 eval '[ "$(through 5001 "SELECT pg_is_in_recovery()")" = f ]'
 rm "$work/log/session.txt"
 must 'one of them stays' open_proxied_session 'SELECT pg_sleep(602)' 5001

@@ -28,6 +28,7 @@ must 'so many parameters are set that they need a list' run db1 set app.p{1..39}
 root=(--root-key "$work/mesh/root.key")
 must 'a second admin is added' run db1 operator add anna --role admin --no-two-persons --no-passphrase --out "$work/anna.key" "${root[@]}"
 must 'db2 has the rule' await 30 has_rule db2 1
+must 'and knows the admin' await 30 says anna pgmesh_as db2 operator list
 
 unplug db2
 must 'the majority removes the rule' logged last.txt "$LIVE_BIN/pgmesh" hba remove "$rule" --key "$work/anna.key" \
