@@ -101,16 +101,16 @@ json_t *status_backup_describe(const struct core *c, const struct backup_schedul
         const struct backup_schedule *s = &schedules->of[i];
         struct backup_run *run = &runs.of[i];
         enum backup_verdict verdict = backup_ledger_judge(run, &tests->of[i], decided(c), 0);
-        const char *flaw = explain_archive(c, verdict);
-        if (flaw == NULL) {
-            flaw = backup_ledger_explain(verdict);
-            if (flaw != NULL)
+        const char *problem = explain_archive(c, verdict);
+        if (problem == NULL) {
+            problem = backup_ledger_explain(verdict);
+            if (problem != NULL)
                 run->success = (struct backup_success){0};
         }
 
-        has_good = has_good || (flaw == NULL && verdict == BACKUP_GOOD);
+        has_good = has_good || (problem == NULL && verdict == BACKUP_GOOD);
         bool is_overdue = backup_ledger_is_overdue(&runs, schedules, i, now);
-        is_expected = is_expected || flaw != NULL || is_overdue;
+        is_expected = is_expected || problem != NULL || is_overdue;
 
         /* The schedule has run on time, but what counts now is the backup that the last restore used. */
         if (run->success.serial != 0 && run->substitute_at != 0)
@@ -126,8 +126,8 @@ json_t *status_backup_describe(const struct core *c, const struct backup_schedul
                             s->on_standby ? "standby" : "primary", KEY(next_at),
                             describe_time(backup_ledger_find_next(s, run, now)), KEY(overdue),
                             (int)is_overdue, KEY(last_run), describe_run(c, run), KEY(last_success),
-                            describe_success(c, s, &run->success, now), KEY(withdrawn), flaw, KEY(physical),
-                            describe_nature(run), KEY(restore_test),
+                            describe_success(c, s, &run->success, now), KEY(withdrawn), problem,
+                            KEY(physical), describe_nature(run), KEY(restore_test),
                             describe_test(c, s, &tests->of[i], run->substitute_at != 0, now)));
     }
     const struct backup_success *last = &runs.of[newest].success;

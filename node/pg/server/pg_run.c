@@ -97,8 +97,11 @@ static bool ends(void *arg)
 static void heard(void *arg, const char *text, size_t n)
 {
     struct running *x = arg;
-    (void)text, (void)n;
-    x->r->progress(x->h, pg_run_last_line(x->r));
+
+    if (x->r->copy)
+        (void)fwrite(text, 1, n, x->r->copy);
+    if (x->r->progress)
+        x->r->progress(x->h, pg_run_last_line(x->r));
 }
 
 static void append(struct pg_environment *env, const char *entry)
@@ -153,7 +156,7 @@ int pg_run(struct hand *h, struct pg_run *r)
                                 .stop = r->steady ? NULL
                                         : lasting ? ends
                                                   : stop,
-                                .heard = r->progress ? heard : NULL,
+                                .heard = heard,
                                 .arg = &x,
                                 .output = {.at = r->output, .size = sizeof r->output, .newest = true}}};
     r->interrupted = false;

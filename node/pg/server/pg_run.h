@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #include "mesh/io/util/file.h"
 
@@ -35,6 +36,7 @@ struct pg_run {
     void *must_stop_arg;
     int (*progress)(struct hand *h,
                     const char *text); /* called with the last line of its output; may be NULL */
+    FILE *copy;                        /* receives all of its output; may be NULL */
     char output[PG_RUN_KEEP];          /* the end of standard output and error */
     size_t n_output;
     char line[512];   /* the line that was asked for last */
