@@ -93,6 +93,8 @@ def format_help(text: str) -> str:
             lines.append(f"- `{option[1]}`: {format_text(option[2])}")
         elif line.startswith("    "):
             lines.append(line)
+        elif line == "Options:":
+            lines.append("")
         elif re.fullmatch(r"[A-Z][a-z ]*:", line):
             lines += ["", line, ""]
         else:
@@ -110,7 +112,8 @@ def write_commands(pgmesh: str) -> str:
     parts = [format_table(["Command", "Purpose"], ([f"[`{name}`](#{name})", format_sentence(text)] for name, text in commands))]
     for name, _ in commands:
         usage, _, rest = run_program(pgmesh, name, "--help").partition("\n")
-        body = format_help(rest.split("Common options:")[0])
+        # The guides say what to type, so the examples stay in the help and the man pages.
+        body = format_help(re.sub(r"^Example:\n(?: {4}.*\n)+", "", rest.split("Common options:")[0], flags=re.MULTILINE))
         parts.append(f"### {name}\n\n    {usage.removeprefix('usage: ')}\n\n{body}")
     return "\n".join(parts)
 
@@ -168,10 +171,11 @@ def write_options(pgmesh: str) -> str:
             parts.append(f"## {row[1].split(' (')[0]}\n")
             continue
         name = "pg.NAME" if row[4].startswith("pg.") else row[4]
+        # The description of a path, a text or a Boolean already says what the value is.
+        has_values = re.search(r"\||\.\.", row[3]) and row[3] != "on|off"
         facts = [
             format_sentence(re.sub(r" \((docs/\S+)\)$", r". See \1", row[2])),
-            # The description of a path or a text already says what the value is.
-            f"{'Values' if '|' in row[3] else 'Range'}: {format_values(row[3])}." if re.search(r"\||\.\.", row[3]) else "",
+            f"{'Values' if '|' in row[3] else 'Range'}: {format_values(row[3])}." if has_values else "",
             "" if row[5] == "''" else f"Default: `{row[5]}`.",
             APPLIED_BY.get(name, "**Requires a restart.**" if name in restart else ""),
         ]
@@ -287,12 +291,26 @@ def write_limits(_: str) -> str:
 EVENT_TABLE = "mesh/core/state/event_table.h"
 
 
+def merge_variants(rows: Iterable[Sequence[str]]) -> list[list[str]]:
+    """Makes one row of the rows that have the same event and level."""
+    variants: dict[tuple[str, str], list[tuple[str, str]]] = {}
+    for name, level, meaning, fields in rows:
+        variants.setdefault((name, level), []).append((meaning, fields))
+
+    merged = []
+    for (name, level), each in variants.items():
+        meanings = join_alternatives(meaning for meaning, _ in each)
+        names = dict.fromkeys(field for _, fields in each for field in fields.split())
+        merged.append([f"`{name}`", level, meanings, format_names(names)])
+    return merged
+
+
 def write_events(_: str) -> str:
     parts = []
     groups = re.split(r"/\* (.*?) \*/", read_macro(EVENT_TABLE, "EVENT_LIST"))[1:]
     for title, group in zip(groups[::2], groups[1::2]):
         found = find_all(rf'X\(\w+,\s*"(\S+)",\s*(\w+),\s*"([^"]*)",\s*({STRINGS}),', group, f"events under {title}")
-        rows = ([f"`{row[1]}`", row[2].lower(), format_text(join_literals(row[4])), format_names(row[3].split())] for row in found)
+        rows = merge_variants([row[1], row[2].lower(), format_text(join_literals(row[4])), row[3]] for row in found)
         parts.append(f"### {title}\n\n" + format_table(["Event", "Level", "Meaning", "Fields"], rows))
     return "\n".join(parts)
 
@@ -307,8 +325,8 @@ def write_event_fields(_: str) -> str:
 
 FINDING_EFFECTS = {
     "BARS": "prevents a promotion",
-    "DEFECT": "makes a standby a worse successor",
-    "UNHEALTHY": "on the primary, makes the cluster not healthy",
+    "DEFECT": "makes a worse successor",
+    "UNHEALTHY": "makes a primary unhealthy",
     "STOPS_WRITES": "on the primary, means that writes fail or wait",
 }
 
@@ -319,8 +337,8 @@ def write_findings(_: str) -> str:
     for row in find_all(pattern, read_macro("policy/finding.h", "FINDING_LIST"), "findings"):
         meaning = join_literals(row[4]) or format_sentence(join_literals(row[3])).rstrip(".")
         effects = "; ".join(text for effect, text in FINDING_EFFECTS.items() if f"FINDING_{effect}" in row[2])
-        rows.append([f"`{row[1]}`", meaning, effects.capitalize()])
-    return format_table(["Finding", "Meaning", "Effect"], sorted(rows))
+        rows.append([f"`{row[1]}`", f"{meaning}. *{effects.capitalize()}*" if effects else meaning])
+    return format_table(["Finding", "Meaning and *effect*"], sorted(rows))
 
 
 # ---- Metrics and alerts ----
@@ -339,8 +357,15 @@ def write_metrics(_: str) -> str:
         series = source[row.end() : end].split("\n}\n")[0]
         labels = {"family": re.findall(r'(\w+)=\\"', series), "standbys": ["standby"], "put_set": [row[5]]}.get(row[1], [])
         kind = row[3] or ("counter" if row[1] == "counter" else "gauge")
-        rows.append([f"`{row[2]}`", kind, format_names(dict.fromkeys(labels)), format_text(join_literals(row[4]))])
-    return format_table(["Metric", "Type", "Labels", "Meaning"], sorted(rows))
+
+        # The page says which type follows from a name, so only the exceptions are marked.
+        meaning = format_text(join_literals(row[4]))
+        if kind != ("counter" if row[2].endswith("_total") else "gauge"):
+            meaning += f" A {kind}."
+        if labels:
+            meaning += f" Labels: {format_names(dict.fromkeys(labels))}."
+        rows.append([f"`{row[2]}`", meaning])
+    return format_table(["Metric", "Meaning"], sorted(rows))
 
 
 def write_patroni_metrics(_: str) -> str:
@@ -372,13 +397,16 @@ def write_alerts(_: str) -> str:
         severity = find_all(r"severity: (\w+)", rule[2], f"severity of {rule[1]}")[0][1]
         expression = find_all(r"expr: [>|]?(.*?)\n {8}\w", rule[2], f"expression of {rule[1]}")[0][1]
         text = format_annotation(f"{fields['summary']}. {fields['description']}").replace(" of _CLUSTER_", "")
-        facts = f"Severity: {severity}."
-        if "for" in fields:
-            facts += f" Delay: {format_duration(fields['for'])}."
+        text = re.sub(r"^the ", "The ", text)
+        facts = f"{severity.capitalize()} after {format_duration(fields['for'])}." if "for" in fields else f"{severity.capitalize()}."
         if "runbook" in fields:
             facts += f" See {format_text(fields['runbook'])}."
-        code = "".join(f"    {line.strip()}\n" for line in expression.strip().split("\n"))
-        parts.append(f"## {rule[1]}\n\n{text}\n\n{facts}\n\n{code}")
+
+        # An expression adds to the text only if it has a threshold. The long ones are easier to read in the rule file.
+        expression = expression.strip()
+        has_threshold = "\n" not in expression and re.search(r" [<>] (?!0(?: |$))", expression)
+        code = f"\n    {expression}\n" if has_threshold else ""
+        parts.append(f"## {rule[1]}\n\n{text}\n\n{facts}\n{code}")
     return "\n".join(parts)
 
 
@@ -454,8 +482,9 @@ def format_role_variable(name: str, specification: str, default: str) -> list[st
         text += f" One of {format_names(choices[1].split(', '))}."
 
     # A default that is computed, or that takes several lines, is explained in the description.
-    is_shown = default not in ("", '""', "[]", "{}", ">-") and "{{" not in default
-    return [f"`{name}`", f"`{default}`" if is_shown else "", text]
+    if default not in ("", '""', "[]", "{}", ">-") and "{{" not in default:
+        text += f" Default: `{default}`."
+    return [f"`{name}`", text]
 
 
 def write_role_variables(_: str) -> str:
@@ -468,7 +497,7 @@ def write_role_variables(_: str) -> str:
     for title, group in zip(groups[::2], groups[1::2]):
         found = find_all(r"^ {6}(pgmesh_\w+):\n((?: {8}[^\n]*\n)+)", group, f"variables under {title}")
         rows = [format_role_variable(row[1], row[2], defaults.pop(row[1], "")) for row in found]
-        parts.append(f"## {title}\n\n" + format_table(["Variable", "Default", "Meaning"], rows))
+        parts.append(f"## {title}\n\n" + format_table(["Variable", "Meaning"], rows))
 
     if defaults:
         raise SourceError(f"found no specification of {', '.join(defaults)}")

@@ -40,7 +40,7 @@ def column_name: {none: "no tool", patroni: "Patroni", pgmesh: "pgmesh"}[.tool]
 # A rung that was measured more than once shows its worst run.
 def cell: if . == [] then "–" else
     [(max_by(.gap_ms) | (if .resumed then "" else "over " end) + (.gap_ms / 100 | round | "\(. / 10 | floor).\(. % 10)")),
-     (select(any(.sessions_kept | not)) | if any(.failovers > 0) then "failover, sessions lost" else "sessions lost" end),
+     (select(any(.sessions_kept | not)) | if any(.failovers > 0) then "failover" else "sessions lost" end),
      (select(any(.job_done == false)) | "job unfinished"),
      (select(all(.job_done)) | "job \(map(.job_s) | max) s")] | join(", ") end;
 def tabulate: unique_by(column_order) as $columns
@@ -58,4 +58,4 @@ def ladder_excerpt: rungs | map(select(.rung | is_published)) | tabulate;
 def ladder_series: [rungs[].measured];
 def ladder_origin: (rungs | group_by([condition_order, column_order]) | map(length) | max) as $runs
     | (if $runs == 1 then "Each figure is one run. " else "Each figure is the worst of up to \($runs) runs. " end)
-      + (ladder_series | machine | sub("^Measured"; "Measured separately from the other figures,"));
+      + origin_of(ladder_series);

@@ -30,6 +30,10 @@ def machine: measured_commits as $commits | hardware as $hardware | [.[] | selec
       + ": " + ($hardware | join("; "))
       + ([said("postgres"), (said("patroni") | select(. != [])), (said("etcd", "pgbouncer") | select(. != []))] | map(", " + join(", ")) | add) + "." end;
 
+# A part that was measured apart names its machine and commit only if they are not those of the other figures.
+def origin_of(series): if (series | [measured_commits, hardware]) == [measured_commits, hardware] then "Measured separately."
+    else series | machine end;
+
 # One row for a fault, one column for each system under sync.
 def glance: [groups[] | select(.[0].durability == "sync")] as $g | [systems[] as $s | select(any($g[]; .[0].system == $s)) | $s] as $have
     | (["Failure", ($have[] | system_name)] | @tsv),
@@ -98,7 +102,7 @@ def kubernetes: (["API server and DNS", "n", "min", "median", "max", "our own cl
      | [.[0].control_plane, length, (map(.node_outage_ms) | (min, rank(50), max) | round), (map(.own_ms) | rank(50) | round)] | @tsv);
 
 def kubernetes_series: [.[] | select(.node_outage_ms).origin | del(.machine.patroni, .machine.etcd)];
-def kubernetes_origin: kubernetes_series | machine;
+def kubernetes_origin: origin_of(kubernetes_series);
 
 def cutover: (["n", "median", "max", "acknowledged rows", "runs that lost one"] | @tsv),
     ([.[] | select(.cutover_outage_ms)] | select(length > 0)
@@ -117,6 +121,8 @@ def flushes: (["delay of each flush", "pgmesh", "last release"] | @tsv),
     (map(select(.flush_ms)) | select(. != [])
      | (group_by(.flush_ms)[] | beside_release("\(.[0].flush_ms) ms"; map(.gap_ms) | "\(rank(50) | human) (\(max | human)); n = \(length)")),
        beside_release("flushes in a row, by the slope"; flushes_in_a_row));
+# The manual describes the present release only.
+def without_release: split("\t")[:2] | @tsv;
 def good_day: (["measurement", "pgmesh", "last release"] | @tsv),
     (map(select(.good_day)) | (.[] | select(.system == "pgmesh").good_day) as $what
      | map(select(.good_day == $what)) | beside_release($what; .[0].value));
@@ -128,6 +134,13 @@ def driver_groups: [.[] | select(.driver)]
 def drivers: (["fault", "system", "driver", "n", "median", "max", "our own client", "most errors"] | @tsv),
     (driver_groups[] | [(.[0].driver_fault | fault_name), (.[0].system | system_name), (.[0].driver | driver_name), length,
                         (map(.slowest_ms) | rank(50), max), (map(.own_ms) | rank(50) | round), (map(.errors) | max)] | @tsv);
+# The same for the manual, with a column for each driver.
+def drivers_side_by_side: driver_groups as $g | ([$g[][0].driver] | unique) as $drivers
+    | (["fault", "system", "n", ($drivers[] | driver_name), "most errors"] | @tsv),
+      (faults[] as $f | systems[] as $s | [$g[] | select(.[0].driver_fault == $f and .[0].system == $s)] | select(. != [])
+       | [($f | fault_name), ($s | system_name), (map(length) | min),
+          ($drivers[] as $d | [.[][] | select(.driver == $d).slowest_ms] | if . == [] then "–" else "\(rank(50)) (\(max))" end),
+          ([.[][].errors] | max)] | @tsv);
 # For each fault and system: the median of its slowest driver, and the worst run of any.
 def drivers_glance: driver_groups as $g | [systems[] as $s | select(any($g[]; .[0].system == $s)) | $s] as $have
     | (["Failure, with ordinary drivers", ($have[] | system_name + (if startswith("pgmesh") then ", local port" else ", HAProxy" end))] | @tsv),

@@ -64,16 +64,16 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
     section 'Phases of a failover' phases 2 'Median milliseconds, as the new primary saw them.'
     printf '![Median phases of a failover](../images/phases.svg)\n\n'
-    section 'Failover on slow disks' flushes 1 "Time without writes after the primary's cable is pulled, as median (maximum), with two servers and a witness."
-    section 'A bad day' ladder_excerpt 1 "The longest time without a commit, in seconds. Open sessions survive unless noted. $(query ladder_origin)"
+    section 'Failover on slow disks' 'flushes | without_release' 1 "Time without writes after the primary's cable is pulled, as median (maximum), with two servers and a witness."
+    section 'A bad day' ladder_excerpt 1 "The longest time without a commit, in seconds. Open sessions survive unless a cell says otherwise, or there is a failover. $(query ladder_origin)"
     section 'Rejoining at real size' rejoins 3 'Seconds until the server is a synchronous standby again, and milliseconds without writes, under pgbench.'
-    section 'Ordinary drivers' drivers 3 'Milliseconds that the slowest insert took, with its retries, and the errors of a pool of four connections.'
+    section 'Ordinary drivers' drivers_side_by_side 2 'Milliseconds that the slowest insert took, with its retries, as median (maximum), and the most errors of any pool of four connections.'
     section 'Pooled connections' pooled 2 "Three drivers send 30 requests a second over 150 connections to PgBouncer, and never retry. Counts are for one fault, as mean (maximum). A *later* request began over 50 ms after the fault. $(query pooled_origin)"
     section "Cost of PgBouncer's test" pooled_price 1 'Medians for one client, through PgBouncer and the local port, in the same run. On a real network, the test costs one round trip to the primary.'
     section 'Cost of the local port' hops 1 'Medians for one client without TLS. The CPU time is that of the proxy alone.'
     section 'Idle connections' idle_port 0 'The forwarder of a local port.'
     section 'Resources at rest' footprints 2 'The most demanding member of each role, without PostgreSQL.'
-    section 'Idle servers, short requests and the cache' good_day 1 'One run of each, with two servers and a witness. Processor time includes PostgreSQL.'
+    section 'Idle servers, short requests and the cache' 'good_day | without_release' 1 'One run of each, with two servers and a witness. Processor time includes PostgreSQL.'
     section 'Throughput' price 1 'pgbench with pgmesh running and with it suspended, and the CPU time that pgmesh uses under that load.'
     section 'Commit latency across sites' commits 1 'Milliseconds for one commit of a single client, by the one-way delay between the sites.'
     section 'Switchover to another region' regions 1 'Milliseconds, with the synchronous standby near the primary.'
