@@ -112,7 +112,10 @@ def write_commands(pgmesh: str) -> str:
     parts = [format_table(["Command", "Purpose"], ([f"[`{name}`](#{name})", format_sentence(text)] for name, text in commands))]
     for name, _ in commands:
         usage, _, rest = run_program(pgmesh, name, "--help").partition("\n")
-        # The guides say what to type, so the examples stay in the help and the man pages.
+        usage = usage.removesuffix(" [OPTIONS]")
+        rest = re.sub(r"^  --passphrase-file FILE +file \(mode 0600\) with the root key's.*\n", "", rest, flags=re.MULTILINE)
+
+        # The page's introduction covers those two. The guides say what to type, so the examples stay in the help.
         body = format_help(re.sub(r"^Example:\n(?: {4}.*\n)+", "", rest.split("Common options:")[0], flags=re.MULTILINE))
         parts.append(f"### {name}\n\n    {usage.removeprefix('usage: ')}\n\n{body}")
     return "\n".join(parts)
@@ -292,16 +295,15 @@ EVENT_TABLE = "mesh/core/state/event_table.h"
 
 
 def merge_variants(rows: Iterable[Sequence[str]]) -> list[list[str]]:
-    """Makes one row of the rows that have the same event and level."""
-    variants: dict[tuple[str, str], list[tuple[str, str]]] = {}
+    """Makes one row of the rows that differ only in their meaning. A level is shown unless it is "info"."""
+    variants: dict[tuple[str, str, str], list[str]] = {}
     for name, level, meaning, fields in rows:
-        variants.setdefault((name, level), []).append((meaning, fields))
+        variants.setdefault((name, level, fields), []).append(meaning)
 
     merged = []
-    for (name, level), each in variants.items():
-        meanings = join_alternatives(meaning for meaning, _ in each)
-        names = dict.fromkeys(field for _, fields in each for field in fields.split())
-        merged.append([f"`{name}`", level, meanings, format_names(names)])
+    for (name, level, fields), meanings in variants.items():
+        title = f"`{name}`" if level == "info" else f"`{name}` ({level})"
+        merged.append([title, join_alternatives(meanings), format_names(fields.split())])
     return merged
 
 
@@ -311,7 +313,7 @@ def write_events(_: str) -> str:
     for title, group in zip(groups[::2], groups[1::2]):
         found = find_all(rf'X\(\w+,\s*"(\S+)",\s*(\w+),\s*"([^"]*)",\s*({STRINGS}),', group, f"events under {title}")
         rows = merge_variants([row[1], row[2].lower(), format_text(join_literals(row[4])), row[3]] for row in found)
-        parts.append(f"### {title}\n\n" + format_table(["Event", "Level", "Meaning", "Fields"], rows))
+        parts.append(f"### {title}\n\n" + format_table(["Event", "Meaning", "Fields"], rows))
     return "\n".join(parts)
 
 

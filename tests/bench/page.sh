@@ -60,7 +60,7 @@ section() { # title, query, columns of words, caption: left out if nothing was m
 {
     section 'Five figures' lead 1 'Each question links to the table that has its runs and its spread. Patroni has its fastest timeouts, but its default ones in the third row.'
     printf '%s\n\n' "$(query machine)"
-    section 'Write outage' outages 3 'Milliseconds without an acknowledged write.'
+    section 'Write outage' outages 3 'Milliseconds without an acknowledged write, for a client that tries all servers at once.'
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
     section 'Phases of a failover' phases 2 'Median milliseconds, as the new primary saw them.'
     printf '![Median phases of a failover](../images/phases.svg)\n\n'
