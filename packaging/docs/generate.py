@@ -398,16 +398,19 @@ def write_alerts(_: str) -> str:
         fields = dict(re.findall(r'^ +(for|summary|description|runbook): "?(.*?)"?$', rule[2], re.MULTILINE))
         severity = find_all(r"severity: (\w+)", rule[2], f"severity of {rule[1]}")[0][1]
         expression = find_all(r"expr: [>|]?(.*?)\n {8}\w", rule[2], f"expression of {rule[1]}")[0][1]
-        text = format_annotation(f"{fields['summary']}. {fields['description']}").replace(" of _CLUSTER_", "")
+
+        # The description says what to do, and comes with the alert. Where a page says that, a link is enough.
+        description = "" if "runbook" in fields else f" {fields['description']}"
+        text = format_annotation(f"{fields['summary']}.{description}").replace(" of _CLUSTER_", "")
         text = re.sub(r"^the ", "The ", text)
         facts = f"{severity.capitalize()} after {format_duration(fields['for'])}." if "for" in fields else f"{severity.capitalize()}."
         if "runbook" in fields:
             facts += f" See {format_text(fields['runbook'])}."
 
-        # An expression adds to the text only if it has a threshold. The long ones are easier to read in the rule file.
-        expression = expression.strip()
-        has_threshold = "\n" not in expression and re.search(r" [<>] (?!0(?: |$))", expression)
-        code = f"\n    {expression}\n" if has_threshold else ""
+        # An expression adds to the text only if it has a threshold.
+        code = ""
+        if re.search(r" [<>] (?!0(?:\s|$))", expression):
+            code = "\n" + "".join(f"    {line.strip()}\n" for line in expression.strip().split("\n"))
         parts.append(f"## {rule[1]}\n\n{text}\n\n{facts}\n{code}")
     return "\n".join(parts)
 

@@ -44,16 +44,20 @@ def glance: [groups[] | select(.[0].durability == "sync")] as $g | [systems[] as
 # Takes an array of rows, of which the first has the headings.
 def without_empty_columns: transpose | map(select(length == 1 or any(.[1:][]; . != "–"))) | transpose;
 
+# A column that says "sync" in every row adds nothing, because that is the default.
+def without_default_columns: transpose | map(select(length == 1 or any(.[1:][]; . != "sync"))) | transpose;
+
 def outages: [["fault", "system", "durability", "n", "min", "median", "p95", "p99", "max", "failovers"],
     (groups[] | . as $g | [.[] | .outage_ms] as $ms
      | [($g[0].fault | fault_name), ($g[0].system | system_name), $g[0].durability, ($g | length), ($ms | min | round), ($ms | rank(50) | round),
         ($ms | percentile(95)), ($ms | percentile(99)), ($ms | max | round), ([$g[] | select(.failover)] | length)])]
-    | without_empty_columns[] | @tsv;
+    | without_empty_columns | without_default_columns[] | @tsv;
 
 def median_of($k): [.[] | .phases[$k]? | select(. != null)] | if length == 0 then null else rank(50) | round + 0 end;
 def with_phases: [groups[] | [.[] | select(.phases != null)] | select(. != [])];
-def phases: (["fault", "durability", "n", "detect", "seal", "decide", "promote", "route"] | @tsv),
-    (with_phases[] | . as $g | [($g[0].fault | fault_name), $g[0].durability, ($g | length)] + [steps[] as $k | $g | median_of($k) // "–"] | @tsv);
+def phases: [["fault", "durability", "n", "detect", "seal", "decide", "promote", "route"],
+    (with_phases[] | . as $g | [($g[0].fault | fault_name), $g[0].durability, ($g | length)] + [steps[] as $k | $g | median_of($k) // "–"])]
+    | without_default_columns[] | @tsv;
 
 # The member of each role that needs most, in the median of what was taken.
 def footprints: (["role", "system", "n", "PSS MiB", "RSS MiB", "CPU %", "kB/s"] | @tsv),

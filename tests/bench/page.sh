@@ -60,9 +60,9 @@ section() { # title, query, columns of words, caption: left out if nothing was m
 {
     section 'Five figures' lead 1 'Each question links to the table that has its runs and its spread. Patroni has its fastest timeouts, but its default ones in the third row.'
     printf '%s\n\n' "$(query machine)"
-    section 'Write outage' outages 3 'Milliseconds without an acknowledged write, for a client that tries all servers at once.'
+    section 'Write outage' outages 2 'Milliseconds without an acknowledged write, for a client that tries all servers at once.'
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
-    section 'Phases of a failover' phases 2 'Median milliseconds, as the new primary saw them.'
+    section 'Phases of a failover' phases 1 'Median milliseconds, as the new primary saw them.'
     printf '![Median phases of a failover](../images/phases.svg)\n\n'
     section 'Failover on slow disks' 'flushes | without_release' 1 "Time without writes after the primary's cable is pulled, as median (maximum), with two servers and a witness."
     section 'A bad day' ladder_excerpt 1 "The longest time without a commit, in seconds. Open sessions survive unless a cell says otherwise, or there is a failover. $(query ladder_origin)"
