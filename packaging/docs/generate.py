@@ -319,28 +319,37 @@ def write_events(_: str) -> str:
 
 def write_event_fields(_: str) -> str:
     found = find_all(rf"X\((\w+),\s*(\w+),\s*({STRINGS})\)", read_macro(EVENT_TABLE, "EVENT_FIELD_LIST"), "event fields")
-    rows = ([f"`{row[1]}`", "integer" if row[2] == "NUMBER" else "text", format_sentence(join_literals(row[3]))] for row in found)
-    return format_table(["Field", "Type", "Meaning"], rows)
+    parts = []
+    for title, is_number in (("Integer field", True), ("Text field", False)):
+        rows = ([f"`{row[1]}`", format_sentence(join_literals(row[3]))] for row in found if (row[2] == "NUMBER") == is_number)
+        parts.append(format_table([title, "Meaning"], sorted(rows)))
+    return "\n".join(parts)
 
 
 # ---- Findings ----
 
 FINDING_EFFECTS = {
     "BARS": "prevents a promotion",
-    "DEFECT": "makes a worse successor",
-    "UNHEALTHY": "makes a primary unhealthy",
-    "STOPS_WRITES": "on the primary, means that writes fail or wait",
+    "DEFECT": "makes a standby a worse successor",
+    "UNHEALTHY": "makes the cluster unhealthy if the primary has it",
+    "STOPS_WRITES": "means that writes fail or wait if the primary has it",
 }
 
 
 def write_findings(_: str) -> str:
     pattern = rf'X\(\w+,\s*\d+,\s*"(\w+)",([^,]*),\s*({STRINGS}),\s*{STRINGS},\s*({STRINGS})\)'
-    rows = []
+    groups: dict[str, list[list[str]]] = {}
     for row in find_all(pattern, read_macro("policy/finding.h", "FINDING_LIST"), "findings"):
         meaning = join_literals(row[4]) or format_sentence(join_literals(row[3])).rstrip(".")
-        effects = "; ".join(text for effect, text in FINDING_EFFECTS.items() if f"FINDING_{effect}" in row[2])
-        rows.append([f"`{row[1]}`", f"{meaning}. *{effects.capitalize()}*" if effects else meaning])
-    return format_table(["Finding", "Meaning and *effect*"], sorted(rows))
+        effects = ", and ".join(text for effect, text in FINDING_EFFECTS.items() if f"FINDING_{effect}" in row[2])
+        groups.setdefault(effects, []).append([f"`{row[1]}`", meaning])
+
+    # Findings with the same effects share a table, and those without any come last.
+    parts = []
+    for effects in sorted(groups, key=lambda text: (not text, text)):
+        lead = f"A finding in this table {effects}:" if effects else "The other findings are:"
+        parts.append(f"{lead}\n\n" + format_table(["Finding", "Meaning"], sorted(groups[effects])))
+    return "\n".join(parts)
 
 
 # ---- Metrics and alerts ----

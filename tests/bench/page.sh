@@ -51,16 +51,12 @@ section() { # title, query, columns of words, caption: left out if nothing was m
         query glance | markdown 1
     fi
     printf '\n%s\n' "$(query machine)"
-    if [ "$(query pooled_glance | wc -l)" -gt 1 ]; then
-        printf '\n%s\n\n' "$(query pooled_glance | markdown 1)"
-        echo 'Three drivers send 30 requests a second, and never retry. This is a [separate measurement](docs/reference/benchmarks.md#pooled-connections).'
-    fi
 } >"$to/headline.md"
 
 {
     section 'Five figures' lead 1 'Each question links to the table that has its runs and its spread. Patroni has its fastest timeouts, but its default ones in the third row.'
     printf '%s\n\n' "$(query machine)"
-    section 'Write outage' outages 2 'Milliseconds without an acknowledged write, for a client that tries all servers at once.'
+    printf '## Write outage\n\n%s\n\n' 'The client tries all servers at once.'
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
     section 'Phases of a failover' phases 1 'Median milliseconds, as the new primary saw them.'
     printf '![Median phases of a failover](../images/phases.svg)\n\n'

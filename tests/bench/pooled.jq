@@ -16,11 +16,6 @@ def pooled: (["fault", "behind PgBouncer", "n", "failed requests", "of those, la
      | [($event | event_name), ($setup | setup_name), length, mean_and_most(.failed), mean_and_most(.later), mean_and_most(.broken),
         (map(.wait_ms) | (rank(50), max) | human)] | @tsv);
 
-def pooled_glance: (["Failed requests, 150 connections through PgBouncer", ("port", "patroni" | setup_name)] | @tsv),
-    (events[:3][] as $event | select(runs_of("port"; $event) != [])
-     | [($event | event_name), (runs_of("port", "patroni"; $event) | map(.failed)
-                                | if . == [] then "–" else "\(rank(50)) (\(max)); n = \(length)" end)] | @tsv);
-
 def pooled_price: (["server connections", "n", "SELECT 1, µs", "INSERT, µs"] | @tsv),
     (map(select(.pooled and .read_us)) | group_by(-.check_delay)[]
      | [(if .[0].check_delay == 0 then "tested" else "not tested" end), length, (map(.read_us), map(.write_us) | rank(50))] | @tsv);
