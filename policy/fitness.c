@@ -37,9 +37,9 @@ static bool can_acknowledge(const struct fitness_member *m)
 
 static void assess_findings(const struct fitness_member *m, struct fitness *out)
 {
-    uint64_t hindrances = m->findings & PREFLIGHT_HINDERS;
-    if (hindrances != 0)
-        out->disks = hindrances == PREFLIGHT_DISK_UNTESTED ? FITNESS_UNTESTED : FITNESS_SICK;
+    uint64_t findings = m->findings & PREFLIGHT_HINDERS;
+    if (findings != 0)
+        out->disks = findings == PREFLIGHT_DISK_UNTESTED ? FITNESS_UNTESTED : FITNESS_SICK;
 
     out->can_acknowledge = can_acknowledge(m);
     out->is_reachable = !(m->findings & FITNESS_UNREACHABLE);

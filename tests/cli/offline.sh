@@ -227,6 +227,8 @@ shows 'ready: with a second standby they do not' 0 '"commits_wait": false' healt
 shows 'simulate: who confirms nothing does not bring commits to another site' 0 'Commits are stored in site fra only' healthy \
     '.commit_sites = {wanted: 2, now: 2} | (.members[] | select(.site == "ams")).confirms = false' simulate lose wit1
 shows 'simulate: the primary is lost' 0 'becomes the primary of term 2' healthy . simulate lose db1
+shows '... and the estimate counts the replay, as in the status' 0 'Writes stop for about 2[0-9].[0-9] s' healthy \
+    '(.members[] | select(.name == "db2" or .name == "db3")) |= (.lsn = "0/50000000" | .replay_lsn = "0/10000000")' simulate lose db1
 shows 'simulate: primary and standby are lost' 0 'There is no automatic failover: too few synchronous standbys' healthy . simulate lose db1 db2
 ahead='(.members[] | select(.name == "db2")) += {priority: 0, lsn: "0/0443FFFF"}'
 shows 'simulate: a standby that may not be promoted alone has the last commits' 0 'db3 is the best candidate' healthy "$ahead" simulate lose db1

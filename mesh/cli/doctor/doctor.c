@@ -201,7 +201,7 @@ static void check_member(struct doctor *d)
     const struct view *v = &d->view;
     const json_t *counters = FIELD(v->json, counters),
                  *rejected = FIELD(counters, rejected);
-    long long lease = v->lease_ms > 0 ? v->lease_ms : 600, limit_us = lease * 1000 / 4;
+    long long lease = view_lease_ms(v), limit_us = lease * 1000 / 4;
     struct view_estimate e;
     json_t *findings, *one;
     size_t i;

@@ -38,7 +38,7 @@ static const char *link_state_name(enum link_state state)
 static struct link one_side(const struct view *v, const struct view_member *a, const struct view_member *b)
 {
     const json_t *j = view_find_named(FIELD(a->json, hears), b->name);
-    long long limit = v->lease_ms > 0 ? v->lease_ms : 600;
+    long long limit = view_lease_ms(v);
     struct link l = {.state = LINK_UNKNOWN, .rtt_us = -1, .age_ms = -1};
     bool heard = a->is_self || (a->heard_ms >= 0 && a->heard_ms <= limit);
     if (!heard || FIELD(a->json, hears) == NULL)
@@ -88,7 +88,7 @@ static const char *trouble(const struct view_member *a, const struct view_member
 /* A member that nobody hears is one trouble, not one with each. */
 static bool lost(const struct view *v, const struct view_member *m)
 {
-    return !m->is_self && (m->heard_ms < 0 || m->heard_ms > (v->lease_ms > 0 ? v->lease_ms : 600));
+    return !m->is_self && (m->heard_ms < 0 || m->heard_ms > view_lease_ms(v));
 }
 
 /* Neither decides nor has data, and was not started yet: nothing of a failover rests on it. */

@@ -52,11 +52,6 @@ static void step(json_t *steps, const char *format, ...)
 
 /* ---- one side ------------------------------------------------------------------------------------------------------- */
 
-static long long lease_of(const struct view *v)
-{
-    return v->lease_ms > 0 ? v->lease_ms : 600;
-}
-
 /* The rule "a commit on two sites", with that member as the primary, once who is not there has left the sync set. */
 static bool in_one_site(const struct simulation *m, const struct view_side *s, const struct view_member *primary)
 {
@@ -118,42 +113,40 @@ static void is_fenced(const struct simulation *m, json_t *steps)
     step(steps,
          "%s cannot renew its lease: its guard stops PostgreSQL within %lld ms. No commit is "
          "acknowledged after that.",
-         v->primary, v->lease_left_ms > 0 ? v->lease_left_ms : lease_of(v));
+         v->primary, v->lease_left_ms > 0 ? v->lease_left_ms : view_lease_ms(v));
     step(steps, "When the old primary reaches the other members again, it becomes a standby, or resumes as "
                 "primary if there was no failover.");
 }
 
-static void takes_over(struct simulation *m, const struct view_side *s, json_t *steps)
+static void takes_over(struct simulation *m, struct view_side *s, json_t *steps)
 {
     const struct view *v = &m->view;
+    struct view_estimate e;
+    view_estimate_among(v, s->there, &e);
+    const struct view_member *who = s->who = e.who;
     step(steps, "The lease of %s expires within %lld ms; %d of %d voters then agree to a failover.",
-         v->primary, lease_of(v), s->votes, s->voters);
+         v->primary, view_lease_ms(v), s->votes, s->voters);
     if (s->who == NULL) {
         step(steps, "There is no automatic failover: %s.", s->blocked);
         return;
     }
-    const struct view_member *who = s->who;
-    long long wait_ms = view_quarantine_ms(v, s->there, &who);
-    if (wait_ms > lease_of(v))
-        step(steps, "Members that were started recently take part only after %.1f s.", (double)wait_ms / 1000);
-    else
-        wait_ms = lease_of(v);
-    long long ms = wait_ms + VIEW_DECIDE_AND_PROMOTE_MS + view_distance_ms(v, who, s->there);
+    if (e.quarantine_ms > view_lease_ms(v))
+        step(steps, "Members that were started recently take part only after %.1f s.", (double)e.quarantine_ms / 1000);
     step(steps,
          "The standbys on this side report where their WAL ends%s. %s is the best candidate, and becomes "
-         "the primary of term %llu.",
+         "the primary of term %llu.%s",
          v->durability == DURABILITY_ASYNC ? "" : ", which proves that no acknowledged commit is missing",
-         who->name, v->term + 1);
+         who->name, v->term + 1, view_rivals_text(v, &e));
     tell_sites(m, s, who, steps);
     if (in_one_site(m, s, who) && v->durability == DURABILITY_STRICT)
         return;
-    if (view_would_wait(v, s->there, who)) {
+    if (e.commits_wait) {
         step(steps, "Commits are blocked: this side has too few synchronous standbys for strict durability.");
         return;
     }
-    step(steps, "Writes resume after about %.1f s.", (double)ms / 1000);
+    step(steps, "Writes resume after about %.1f s.", (double)e.ms / 1000);
     m->writes = "interrupted";
-    m->interruption_ms = ms;
+    m->interruption_ms = e.ms;
 }
 
 static void applications(const struct view *v, const struct view_side *s, bool writable, json_t *steps)

@@ -347,7 +347,7 @@ static const char *describe_risk(long long bytes)
 }
 
 /* An idle cluster has no WAL in flight, so its forecast needs no reservation. */
-static const char *describe_rivals(const struct view *v, const struct view_estimate *e)
+const char *view_rivals_text(const struct view *v, const struct view_estimate *e)
 {
     const char *names = "";
     bool is_in_flight = e->who->lag_bytes != 0;
@@ -401,7 +401,7 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
                 e->who->name, (double)e->ms / 1000,
                 e->replay_bytes ? text(" or more, after replaying %s", text_bytes(e->replay_bytes)) : "",
                 describe_risk(e->bytes_at_risk), warm >= 0 ? text(" Its cache is %lld%% warm.", warm) : "",
-                describe_commits(v, e), describe_rivals(v, e));
+                describe_commits(v, e), view_rivals_text(v, e));
 }
 
 /* ---- one member ------------------------------------------------------------------------------------------------------ */

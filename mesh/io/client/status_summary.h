@@ -26,6 +26,8 @@ void summary_lines(const struct view *v, summary_line *line, void *arg);
 
 /* If the primary died now, or while nobody serves: who takes over, or why nobody does. */
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e);
+/* Returns a sentence, with a space before it, about those that might take over instead, or "". */
+const char *view_rivals_text(const struct view *v, const struct view_estimate *e);
 /* As every answer has it. */
 json_t *view_estimate_json(const struct view *v, const struct view_estimate *e);
 /* Why `best` and not `m`, both fit: the policy's deciding step as a clause ("it is 40 B behind db2"). */

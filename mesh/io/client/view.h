@@ -121,14 +121,12 @@ void view_describe(const struct view *v, enum occasion occasion, uint32_t there,
 /* The standby among these members that a failover, or a switchover, would promote; NULL: none can be. */
 const struct view_member *view_best(const struct view *v, uint32_t there);
 const struct view_member *view_choose_target(const struct view *v, uint32_t there);
-/* How long the members of that side still refuse a failover because they were started recently.  Sets `who` to the
- * standby that takes over then. */
-long long view_quarantine_ms(const struct view *v, uint32_t there, const struct view_member **who);
-/* What the round trips to distant voters and synchronous standbys add to a failover to that standby. */
-long long view_distance_ms(const struct view *v, const struct view_member *who, uint32_t there);
 
-/* What a failover takes besides the rest of the lease: verdict, votes, seals, promotion (docs/timings.md). */
-enum { VIEW_DECIDE_AND_PROMOTE_MS = 120 };
+static inline long long view_lease_ms(const struct view *v)
+{
+    return v->lease_ms > 0 ? v->lease_ms : 600;
+}
+
 /* What would happen if the primary died now. */
 struct view_estimate {
     bool known;                    /* the record names a primary */
@@ -136,6 +134,7 @@ struct view_estimate {
     uint32_t rivals;               /* might take over instead, as in struct choice */
     const struct view_member *stalled; /* The failover would wait for this member's disk, so `ms` is a lower bound. */
     long long ms, bytes_at_risk;
+    long long quarantine_ms; /* for which members that were started recently still refuse a failover */
     long long replay_bytes; /* that it has to replay first, if that takes noticeably long; else 0 */
     bool commits_wait;      /* see view_would_wait() */
     bool is_unreachable;    /* Applications might be unable to reach the successor. */
@@ -144,6 +143,8 @@ struct view_estimate {
 /* The WAL that a standby has received and not replayed, if that would delay its promotion noticeably; else 0. */
 long long view_backlog(const struct view_member *m);
 void view_estimate(const struct view *v, struct view_estimate *e);
+/* The same if only the members in `there` were left. */
+void view_estimate_among(const struct view *v, uint32_t there, struct view_estimate *e);
 /* Chooses the target of a switchover, in which the primary takes part.  Sets only `who` and `blocked`. */
 void view_choose_successor(const struct view *v, struct view_estimate *e);
 /* Who has no answer to an order that the members keep (a restart, or one for a given time): "The member that was asked", or the

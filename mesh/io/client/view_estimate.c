@@ -2,112 +2,22 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/io/client/view.h"
+#include "mesh/io/client/view_policy.h"
 #include "mesh/io/client/witness_log_summary.h"
 #include "mesh/io/system/json_fields.h"
-#include "policy/fitness.h"
 
 /* Promises, seals, the decision and the first lease take a round trip each.  Short ones are part of every estimate. */
 enum { ROUND_TRIPS = 4, NEGLIGIBLE_MS = 10 };
+/* The verdict, the votes, the seals and the promotion follow the end of the lease. */
+enum { DECIDE_AND_PROMOTE_MS = 120 };
 /* How fast a standby replays is not known here; the estimate assumes a modest rate. */
 enum { REPLAY_BYTES_PER_MS = 50000 };
-
-/* A sync set as the answer names it.  All directories are 1: a member's answer tells none. */
-static void set_read(const struct view *v, const char *key, struct sync_set *set)
-{
-    const json_t *j = json_object_get(v->json, key);
-    memset(set, 0, sizeof *set);
-    for (int i = 0; i < v->n; i++)
-        if (view_is_listed(FIELD(j, members), v->members[i].name))
-            sync_set_add(set, v->members[i].id, 1);
-    set->k = (uint8_t)FIELD_NUMBER(j, k, 0);
-}
-
-static void base_read(const struct view *v, struct record *base)
-{
-    const struct view_member *primary = view_find(v, v->primary);
-    memset(base, 0, sizeof *base);
-    base->joint = v->joint;
-    base->durability = v->durability;
-    base->primary = primary == NULL ? MEMBER_NONE : primary->id;
-    base->primary_dir = 1;
-    set_read(v, KEY(sync), &base->sync[0]);
-    set_read(v, KEY(joint), &base->sync[1]);
-
-    base->voters.rule = v->rule;
-    for (int i = 0; i < v->n && base->voters.n < VOTERS_MAX; i++) {
-        if (!v->members[i].voter)
-            continue;
-        struct voter *voter = &base->voters.v[base->voters.n++];
-        voter->id = v->members[i].id;
-        snprintf(voter->site, sizeof voter->site, "%s", v->members[i].site);
-    }
-}
 
 /* Tells whether a listed witness is on that side, and would give its seal. */
 static bool has_log_seal(const struct view *v, uint32_t there)
 {
     return v->log.witness != NULL && there >> (v->log.witness - v->members) & 1 &&
            FIELD_FLAG(v->log.json, sealable);
-}
-
-static struct fitness_member describe_member(const struct view *v, const struct view_member *m)
-{
-    bool is_witness = m == v->log.witness;
-    bool seals =
-        is_witness ? FIELD_FLAG(v->log.json, sealable) : m->is_database && !m->is_primary && m->sealable;
-
-    /* A former primary that is still there becomes a standby. */
-    return (struct fitness_member){.id = m->id,
-                                   .site = m->site,
-                                   .votes = m->votes,
-                                   .confirms = (m->postgres == PG_RECOVERY || m->is_primary) &&
-                                               view_may_acknowledge(v, m),
-                                   .is_eligible = m->is_database && m->bar == BAR_NONE,
-                                   .keeps_log = is_witness && v->log.is_usable,
-                                   .is_spare = view_is_listed(FIELD(v->log.json, spares), m->name),
-                                   .sealed_dir = seals ? 1 : 0,
-                                   .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn,
-                                   .findings = m->findings,
-                                   .disk_ms = (uint32_t)FIELD_NUMBER(m->json, disk_ms, 0)};
-}
-
-/* Any fit standby may start a failover, by its own settings, and then proposes the best one.  Returns the one that
- * tolerates the largest loss, or NULL if none would start. */
-static const struct view_member *find_starter(const struct view *v, uint32_t there)
-{
-    const struct view_member *starter = NULL;
-    for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
-        if (!m->is_database || m->is_primary || m->observe_only || view_unfit(v, m, there) != NULL)
-            continue;
-        /* As an unsigned number, "any amount" is the largest. */
-        if (starter == NULL || (uint64_t)m->max_loss_kb > (uint64_t)starter->max_loss_kb)
-            starter = m;
-    }
-    return starter;
-}
-
-/* The two-site rule can raise sync_k above sync_standbys for the present primary alone, so we use the setting then.  The
- * witness's seal counts like a standby's here, because require_log_reach() explains what lies beyond reach. */
-static struct fitness assess(const struct view *v, const struct view_member *m, uint32_t there)
-{
-    const struct view_member *primary = view_find(v, v->primary), *starter = find_starter(v, there);
-    long long setting = FIELD_NUMBER(FIELD(v->json, settings), sync_standbys, v->sync_k);
-    long long needed = v->sites_wanted == 2 ? setting : v->sync_k;
-    struct record base;
-    struct fitness_facts facts = {
-        .record = &base,
-        .sync_standbys = needed > 1 ? (unsigned)needed : 1,
-        .needs_two_sites = v->sites_wanted == 2,
-        .has_backup = FIELD_FLAG(v->log.json, has_backup),
-        .max_loss_bytes = starter == NULL || starter->max_loss_kb < 0 ? -1 : starter->max_loss_kb * 1024,
-        .written = primary == NULL || primary->lsn < 0 ? 0 : (lsn_t)primary->lsn,
-        .n = v->n};
-
-    base_read(v, &base);
-    for (int i = 0; i < v->n; i++)
-        facts.members[i] = describe_member(v, &v->members[i]);
-    return fitness_assess(&facts, (int)(m - v->members), there);
 }
 
 /* Returns a member of that side which is heard, but would stop as soon as it had to store something. */
@@ -132,7 +42,7 @@ static void assess_side(const struct view *v, struct view_side *s)
         s->votes += v->members[i].voter && v->members[i].votes && s->there >> i & 1;
     }
 
-    struct fitness fit = assess(v, primary != NULL ? primary : v->members, s->there);
+    struct fitness fit = view_assess(v, primary != NULL ? primary : v->members, s->there);
     s->quorum = fit.has_quorum;
     s->seals = fit.has_commits;
     s->wanted = v->durability == DURABILITY_ASYNC ? 0 : (int)v->sync_k;
@@ -143,7 +53,7 @@ static void assess_side(const struct view *v, struct view_side *s)
 static void explain_missing_seals(const struct view *v, struct view_side *s)
 {
     struct record base;
-    base_read(v, &base);
+    view_read_record(v, &base);
 
     const char *unfit = NULL;
     for (int i = 0; i < v->n; i++) {
@@ -171,108 +81,9 @@ static void explain_missing_seals(const struct view *v, struct view_side *s)
                  "too few synchronous standbys are reachable to prove that no commit would be lost");
 }
 
-const char *view_unfit(const struct view *v, const struct view_member *m, uint32_t there)
-{
-    const struct finding_row *finding = finding_first(m->findings & PREFLIGHT_BARS);
-    if (!m->maintenance && (there >> (m - v->members) & 1) == 0)
-        return m->heard_ms < 0 ? "it has never been seen" : "it is not reachable";
-    if (m->bar == BAR_NOT_STANDBY && m->is_primary)
-        return "it is the primary";
-    if (m->bar == BAR_NONE && (m->findings & PREFLIGHT_STATE_UNWRITABLE))
-        return finding_first(PREFLIGHT_STATE_UNWRITABLE)->text;
-    if (m->bar == BAR_FINDING && finding != NULL)
-        return finding->text;
-    return m->bar == BAR_NONE ? NULL : promotion_bar_rows[m->bar].clause;
-}
-
-long long view_backlog(const struct view_member *m)
-{
-    long long replayed = view_lsn(FIELD_TEXT(m->json, replay_lsn));
-    return m->delay_ms <= 0 && replayed > 0 && m->lsn - replayed > SUCCESSION_BACKLOG_BYTES
-               ? m->lsn - replayed
-               : 0;
-}
-
-static struct candidate describe_candidate(const struct view *v, const struct view_member *m, uint32_t there)
-{
-    const struct view_member *primary = view_find(v, v->primary);
-    const struct fitness fit = assess(v, m, there);
-
-    /* Members before version 0.7 do not say whether a standby has kept up. */
-    bool is_async = v->durability == DURABILITY_ASYNC, is_told = FIELD(m->json, kept_up) != NULL;
-    bool has_kept_up = is_told ? FIELD_FLAG(m->json, kept_up) : fit.is_caught_up;
-
-    return (struct candidate){
-        .sealed = {.id = m->id, .dir = 1, .wal_term = v->term, .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn},
-        .eligible = !m->is_primary && view_unfit(v, m, there) == NULL,
-        .defects = finding_count_defects(m->findings) + !FIELD_FLAG(m->json, has_virtual_address),
-        .backlog_bytes = (uint64_t)view_backlog(m),
-        .remote = v->has_regions && primary != NULL && strcmp(primary->region, m->region) != 0,
-        .same_site = primary != NULL && strcmp(primary->site, m->site) == 0,
-        .priority = (uint16_t)FIELD_NUMBER(m->json, priority, 0),
-        .synchronous = view_is_listed(FIELD(FIELD(v->json, sync), members), m->name),
-        .confirms = m->confirms,
-        .is_unreachable = !fit.is_reachable,
-        .is_fit = fit.is_reachable && (!is_async || has_kept_up),
-        .is_fit_guessed = is_async && !is_told,
-        .loses_too_much = fit.exceeds_max_loss,
-        .is_streaming = view_may_stream(m)};
-}
-
-void view_describe(const struct view *v, enum occasion occasion, uint32_t there, struct record *base,
-                   struct succession *s)
-{
-    base_read(v, base);
-    *s = (struct succession){.occasion = occasion, .record = base, .n = v->n};
-
-    for (int i = 0; i < v->n; i++) {
-        const struct view_member *m = &v->members[i];
-        struct candidate *k = &s->of[i];
-
-        *k = m->is_database ? describe_candidate(v, m, there) : (struct candidate){.sealed = {m->id, 1}};
-        if (m == v->log.witness && v->log.stands_in) {
-            k->sealed.wal_term = v->term;
-            k->sealed.lsn = (lsn_t)view_lsn(FIELD_TEXT(FIELD(v->log.json, to), lsn));
-        }
-        k->is_awaited = succession_awaits(base, v->near, k);
-        k->is_asked =
-            (there >> i & 1) && (m->in_sync || m->delay_ms <= 0) && describe_member(v, m).sealed_dir != 0;
-    }
-}
-
-static struct choice ask_policy(const struct view *v, enum occasion occasion, uint32_t there)
-{
-    struct record base;
-    struct succession s;
-
-    view_describe(v, occasion, there, &base, &s);
-    return succession_choose(&s);
-}
-
-const char *view_behind(const struct view *v, const struct view_member *m, const struct view_member *best)
-{
-    struct choice choice = ask_policy(v, OCCASION_FORECAST, view_up(v));
-
-    /* The estimate has left out the members that would not answer in time. */
-    if (choice.who != best - v->members)
-        choice = ask_policy(v, OCCASION_FORECAST, 1U << (m - v->members) | 1U << (best - v->members));
-    return choice.who == best - v->members ? choice.why[m - v->members] : "late";
-}
-
-static const struct view_member *find_chosen(const struct view *v, enum occasion occasion, uint32_t there)
-{
-    int who = ask_policy(v, occasion, there).who;
-    return who < 0 ? NULL : &v->members[who];
-}
-
-const struct view_member *view_best(const struct view *v, uint32_t there)
-{
-    return find_chosen(v, OCCASION_FORECAST, there);
-}
-
 static void choose(const struct view *v, struct view_side *s)
 {
-    struct choice choice = ask_policy(v, OCCASION_FORECAST, s->there);
+    struct choice choice = view_ask_policy(v, OCCASION_FORECAST, s->there);
     s->who = choice.who < 0 ? NULL : &v->members[choice.who];
     s->rivals = choice.rivals;
 
@@ -290,7 +101,7 @@ static void choose(const struct view *v, struct view_side *s)
 /* The standbys that are there would suffice, but one of them cannot store its seal, or has WAL that nobody can copy. */
 static void require_seals(const struct view *v, struct view_side *s)
 {
-    if (s->who == NULL || assess(v, s->who, s->there).has_seals)
+    if (s->who == NULL || view_assess(v, s->who, s->there).has_seals)
         return;
 
     const struct view_member *unwritable = find_unwritable(v, s->there), *ahead = NULL;
@@ -390,7 +201,7 @@ static bool is_log_sufficient(const struct view *v, const struct view_side *s)
     struct record record;
     struct sealed seals[2];
     size_t n = 0;
-    base_read(v, &record);
+    view_read_record(v, &record);
     seals[n++] = (struct sealed){.id = record.primary, .dir = 1};
     if (has_log_seal(v, s->there))
         seals[n++] = (struct sealed){.id = v->log.witness->id, .dir = 1};
@@ -404,7 +215,7 @@ static void bound_loss(const struct view *v, struct view_side *s, long long most
     if (s->who == NULL)
         return;
 
-    struct fitness fit = assess(v, s->who, s->there);
+    struct fitness fit = view_assess(v, s->who, s->there);
     if (!fit.exceeds_max_loss)
         return;
     if (fit.loss_bytes >= 0)
@@ -446,7 +257,7 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
         require_seals(v, s);
         require_log_reach(v, s);
 
-        const struct view_member *starter = find_starter(v, there);
+        const struct view_member *starter = view_find_starter(v, there);
         if (starter != NULL) {
             bound_loss(v, s, starter->max_loss_kb);
         } else if (s->who != NULL) {
@@ -460,12 +271,12 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
 
 bool view_could_stand_in(const struct view *v, uint32_t there, const struct view_member *primary)
 {
-    return primary != NULL && assess(v, primary, there).has_log;
+    return primary != NULL && view_assess(v, primary, there).has_log;
 }
 
 bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *primary)
 {
-    return primary != NULL && !assess(v, primary, there).can_commit;
+    return primary != NULL && !view_assess(v, primary, there).can_commit;
 }
 
 bool view_quorum(const struct view *v)
@@ -481,7 +292,7 @@ static long long find_round_trip_ms(const struct view_member *from, const struct
 }
 
 /* The members within the result are a quorum, and enough to be sealed. */
-long long view_distance_ms(const struct view *v, const struct view_member *who, uint32_t there)
+static long long measure_distance_ms(const struct view *v, const struct view_member *who, uint32_t there)
 {
     long long nearest = -1;
     for (int i = 0; i < v->n; i++) {
@@ -498,7 +309,7 @@ long long view_distance_ms(const struct view *v, const struct view_member *who, 
 }
 
 /* A quorum of voters and enough standbys for the proof must all have left their quarantine. */
-long long view_quarantine_ms(const struct view *v, uint32_t there, const struct view_member **who)
+static long long measure_quarantine_ms(const struct view *v, uint32_t there, const struct view_member **who)
 {
     long long shortest = -1;
     for (int i = 0; i < v->n; i++) {
@@ -541,7 +352,7 @@ static const struct view_member *avoid_stalled_disks(const struct view *v, struc
     return NULL;
 }
 
-void view_estimate(const struct view *v, struct view_estimate *e)
+void view_estimate_among(const struct view *v, uint32_t there, struct view_estimate *e)
 {
     const struct view_member *primary = view_find(v, v->primary);
     struct view_side others;
@@ -550,7 +361,7 @@ void view_estimate(const struct view *v, struct view_estimate *e)
         return;
 
     e->known = true;
-    view_side(v, view_up(v) & ~(1u << (primary - v->members)), &others);
+    view_side(v, there & ~(1U << (primary - v->members)), &others);
     e->who = others.who;
     snprintf(e->blocked, sizeof e->blocked, "%s", others.blocked);
     if (e->who == NULL)
@@ -560,45 +371,29 @@ void view_estimate(const struct view *v, struct view_estimate *e)
     e->who = others.who;
 
     /* The lease and the quarantine run at the same time, so only the longer one counts. */
-    long long lease_ms = v->lease_ms > 0 ? v->lease_ms : 600;
-    long long quarantine_ms = view_quarantine_ms(v, others.there, &e->who);
+    e->quarantine_ms = measure_quarantine_ms(v, others.there, &e->who);
     e->rivals = (others.rivals | 1U << (others.who - v->members)) & ~(1U << (e->who - v->members));
-    e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
-    e->ms += view_distance_ms(v, e->who, others.there);
+    e->ms =
+        (e->quarantine_ms > view_lease_ms(v) ? e->quarantine_ms : view_lease_ms(v)) + DECIDE_AND_PROMOTE_MS;
+    e->ms += measure_distance_ms(v, e->who, others.there);
     e->ms += e->stalled != NULL ? FIELD_NUMBER(e->stalled->json, disk_ms, 0) : 0;
 
     e->commits_wait = view_would_wait(v, others.there, e->who);
-    e->is_unreachable = !assess(v, e->who, others.there).is_reachable;
+    e->is_unreachable = !view_assess(v, e->who, others.there).is_reachable;
 
     e->replay_bytes = view_backlog(e->who) + witness_log_summary_count_lag(v, e->who);
     e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
 
-    e->bytes_at_risk = assess(v, e->who, others.there).loss_bytes;
+    e->bytes_at_risk = view_assess(v, e->who, others.there).loss_bytes;
     for (int i = 0; i < v->n; i++)
         if ((&v->members[i] == primary || v->members[i].in_sync) &&
             FIELD_FLAG(v->members[i].json, commits_at_risk))
             e->bytes_at_risk = -1;
 }
 
-/* The primary would refuse a standby that applications could not reach, or wait for one that has not caught up.  Where no
- * other is left, the order of a failover decides. */
-const struct view_member *view_choose_target(const struct view *v, uint32_t there)
+void view_estimate(const struct view *v, struct view_estimate *e)
 {
-    uint32_t open = 0, level = 0;
-    for (int i = 0; i < v->n; i++) {
-        const struct view_member *m = &v->members[i];
-        struct fitness fit = assess(v, m, there);
-        bool is_level = m->streaming && fit.lag_bytes <= FITNESS_FAR_BYTES && view_backlog(m) == 0 &&
-                        (m->confirms || v->durability == DURABILITY_ASYNC);
-
-        open |= fit.is_reachable ? there & 1U << i : 0;
-        level |= is_level && m->quarantine_ms == 0 && fit.disks == FITNESS_SOUND ? 1U << i : 0;
-    }
-
-    const struct view_member *who = find_chosen(v, OCCASION_SWITCHOVER, open & level);
-    if (who == NULL)
-        who = view_best(v, open);
-    return who != NULL ? who : view_best(v, there);
+    view_estimate_among(v, view_up(v), e);
 }
 
 void view_choose_successor(const struct view *v, struct view_estimate *e)
