@@ -173,7 +173,7 @@ static struct choice elect(const struct succession *s)
     out.needs_loss = needs_loss(s, &s->of[out.who]);
     for (int i = 0; i < s->n; i++)
         if (i != out.who && compare(s, out.who, i, &out.why[i]) > 0)
-            out.why[i] = "defects";
+            out.why[i] = s->of[i].is_ready ? "defects" : "eligible";
     return out;
 }
 

@@ -179,11 +179,33 @@ const char *why_kind(const struct why *w)
     return texts[why_classify(w)];
 }
 
+/* Returns the criterion that the proposer has recorded, or NULL if the journal is another member's, or from 0.6. */
+static const char *find_recorded_criterion(const struct why *w, int i)
+{
+    const struct proposal *p = &w->dossier.certificate.proposal;
+    const json_t *events = FIELD(w->answer, events);
+
+    for (size_t k = json_array_size(events); k-- > 0;) {
+        const json_t *event = json_array_get(events, k), *fields = FIELD(event, fields);
+        if (FIELD_IS(event, name, "+passed-over") && FIELD_NUMBER(fields, term, 0) == (long long)p->record.term &&
+            FIELD_IS(fields, primary, why_name(w, p->record.primary)) &&
+            FIELD_IS(fields, member, why_name(w, p->why.seals[i].sealed.id)))
+            return FIELD_TEXT(fields, reason);
+    }
+    return NULL;
+}
+
+const char *why_because(const struct why *w, int i)
+{
+    const char *recorded = find_recorded_criterion(w, i);
+    return recorded != NULL ? recorded : dossier_because(&w->dossier, i, &w->cluster);
+}
+
 const char *why_skipped(const struct why *w, int i)
 {
     const struct dossier *d = &w->dossier;
     const struct sealed_statement *seals = d->certificate.proposal.why.seals;
-    const char *step = dossier_because(d, i, &w->cluster);
+    const char *step = why_because(w, i);
     const char *chosen = why_name(w, d->certificate.proposal.record.primary);
     lsn_t ahead = seals[d->chosen].sealed.lsn, behind = seals[i].sealed.lsn;
     if (dir_is_log(seals[i].sealed.dir))
@@ -201,6 +223,15 @@ const char *why_skipped(const struct why *w, int i)
     if (strcmp(step, "site") == 0)
         return text("it is not in the previous primary's site%s",
                     dossier_former_proven(d) ? "" : " (not proven)");
+    if (strcmp(step, "defects") == 0)
+        return text("it had more known defects than %s", chosen);
+    if (strcmp(step, "priority") == 0)
+        return "its priority was lower";
+    if (strcmp(step, "eligible") == 0)
+        return "it could not be promoted at that moment";
+    if (find_recorded_criterion(w, i) != NULL)
+        return strcmp(step, "named") == 0 ? text("%s was requested", chosen)
+                                          : "it was as good, but the lower member ID wins a tie";
     if (strcmp(step, "named") == 0)
         return text("%s had as much WAL, and was requested, had fewer known defects or has a higher priority", chosen);
     return text("it had as much WAL, but %s had fewer known defects, a higher priority or a lower member ID", chosen);

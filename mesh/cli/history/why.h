@@ -46,6 +46,8 @@ enum why_class {
 enum why_class why_classify(const struct why *w);
 /* "failover", "handover", ... for people. */
 const char *why_kind(const struct why *w);
+/* The criterion by which the server of seal i was not chosen; "" for the chosen one. */
+const char *why_because(const struct why *w, int i);
 /* Why the server of seal i was not chosen, for people. Another server must have been chosen. */
 const char *why_skipped(const struct why *w, int i);
 

@@ -23,7 +23,7 @@ static json_t *seals_json(const struct why *w)
     json_t *list = json_array();
     for (int i = 0; i < j->n_seals; i++) {
         const struct sealed_statement *s = &j->seals[i];
-        const char *because = dossier_because(d, i, &w->cluster);
+        const char *because = why_because(w, i);
         json_array_append_new(
             list, json_pack("{s:s,s:s,s:i,s:I,s:I,s:b,s:b,s:s?}", "member", why_name(w, s->sealed.id), "lsn",
                             text_lsn(s->sealed.lsn), "timeline", (int)s->sealed.timeline, "wal_term",

@@ -298,6 +298,12 @@ bool seals_are_complete(struct core *c)
         event_emit(c, EV_PRIMARY_AWAITED, .primary = member_name(c, choice.awaited),
                    .member = c->members[choice.who].name);
     }
+
+    /* The certificate holds neither defects nor priorities, so only this record can explain the choice. */
+    for (int i = 0; i < c->n_members && choice.wait == WAIT_NONE && choice.who >= 0; i++)
+        if (i != choice.who && c->members[i].role == ROLE_DATABASE && seal_find(p, c->members[i].id) != NULL)
+            event_emit(c, EV_PASSED_OVER, .member = c->members[i].name, .reason = choice.why[i],
+                       .primary = c->members[choice.who].name, .term = decided(c)->term + 1);
     return choice.wait == WAIT_NONE;
 }
 

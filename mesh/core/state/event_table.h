@@ -124,6 +124,9 @@
     X(SEALED, "+sealed", INFO, "lsn timeline member", \
       "This standby has stopped receiving WAL and signed its final WAL position (a seal) for an election.", \
       "stopped receiving WAL at {lsn} on timeline {timeline}, and sealed that position for candidate {member}") \
+    X(PASSED_OVER, "+passed-over", INFO, "member primary term reason", \
+      "This member proposes one standby rather than another. `pgmesh why` explains the criterion.", \
+      "proposing {primary} rather than {member} for term {term}, by the criterion \"{reason}\"") \
     X(NEEDS_SEALS, "+operator-needed", WARNING, "sealed", \
       "Too few standbys have confirmed their final WAL position to prove that a failover loses no commit.", \
       "cannot fail over: only {sealed} server{sealed:s} confirmed a final WAL position, too few to prove that no acknowledged commit is missing; start the other servers, or run \"pgmesh failover --allow-data-loss\"") \
