@@ -26,7 +26,9 @@ hosts_make() {
     local name
     live_network
     mkdir "$work/bin" "$work/ns" "$work/root"
-    for name in pgmesh pgmesh-node pgmesh-guard pgmesh-witness; do cp "$LIVE_BIN/$name" "$work/bin/"; done
+    for name in pgmesh pgmesh-node pgmesh-guard pgmesh-witness pgmesh-http; do cp "$LIVE_BIN/$name" "$work/bin/"; done
+    # The hosts have a PATH of their own, but run the Patroni that comes first in the caller's.
+    for name in patroni patronictl; do ! command -v "$name" >/dev/null || ln -s "$(command -v "$name")" "$work/bin/"; done
     cp "$LIVE_ROOT/packaging/pgmesh-member" "$LIVE_ROOT/packaging/leave.sh" "$work/bin/"
     systemctl_text >"$work/bin/systemctl"
     scp_text >"$work/bin/scp"
@@ -152,6 +154,7 @@ for unit in "${units[@]}"; do
                     pgmesh-member link-log "$name" >>"$HOST_LOG-$unit.log" 2>&1
                     run "$unit" postgres pgmesh-node --config "/etc/pgmesh/$name/node.conf" ;;
                 pgmesh-witness@*) run "$unit" pgmesh pgmesh-witness --config "/etc/pgmesh/$name/node.conf" ;;
+                pgmesh-http@*) run "$unit" root pgmesh-http --config "/etc/pgmesh/$name/node.conf" ;;
                 *) echo "systemctl: no unit $unit here" >&2; exit 5 ;;
             esac ;;
         stop | disable)
@@ -272,13 +275,14 @@ skip_without() { # programs of a peer
         command -v "$tool" >/dev/null || { echo "ok $live_name # SKIP there is no $tool (packaging/install-deps.sh peers)"; exit 0; }
     done
 }
-start_patroni() { # name [more of "authentication"]; the sections etcd3 and bootstrap come on standard input
+# The sections etcd3 and bootstrap come on standard input.
+start_patroni() { # name, [more of "authentication"], ["restapi" without its connect_address]
     local sections
     sections=$(cat)
     at "$1" sh -c 'install -o postgres -m 600 /dev/stdin /etc/patroni/config.yml && systemctl enable --now patroni' <<YML
 scope: orders
 name: $1
-restapi: {listen: "${ADDRESS[$1]}:8008", connect_address: "${ADDRESS[$1]}:8008"}
+restapi: {${3:-listen: ${ADDRESS[$1]}:8008}, connect_address: "${ADDRESS[$1]}:8008"}
 $sections
 postgresql:
   listen: "${ADDRESS[$1]}:5432"
@@ -306,14 +310,16 @@ some_settings() { sql "$1" "SELECT string_agg(name || setting, ' ' ORDER BY name
 foreign_slots() { sql "$1" "SELECT count(*) FROM pg_replication_slots WHERE slot_name !~ '^pgmesh'"; }
 primary_changed() { [ -n "$(sql "$1" 'SELECT 1 WHERE NOT pg_is_in_recovery()')" ] || [ -n "$(sql "$2" 'SELECT 1 WHERE NOT pg_is_in_recovery()')" ]; }
 one_was_primary() { [ "$(grep -c 'shut down$' "$1")" = 1 ] && [ "$(grep -c 'shut down in recovery$' "$1")" = 2 ]; }
-migrate_adopt() { # PostgreSQL runs and nobody manages it
+migrate_adopt() { # PostgreSQL runs, and its manager is paused or stopped
     local began
     began=$(clock)
     step start-witness wit1 wit2
     # shellcheck disable=SC2046
+    [ "$live_name" = migrate_repmgr ] || step patroni-stop $(others)
+    # shellcheck disable=SC2046
     step start $(others)
     expect 'the standbys wait for their primary' await 5 streaming 2
-    step start-primary "$was"
+    if [ "$live_name" = migrate_repmgr ]; then step repmgr-start "$was"; else step start-primary "$was"; fi
     step_within 60 settled db1
     must 'the mesh stands, both standbys confirm' await 30 mesh_whole db1 2
     say "adopted: without writes for $(silence "$began") ms"

@@ -42,6 +42,9 @@ void adopt_tell(struct output *out, const struct adoption *a);
 void adopt_tell_changes(struct output *out, const struct adoption *a);
 json_t *adopt_json(const struct adoption *a);
 
+/* If Patroni runs the server, adds a note for each thing that stops working together with Patroni. */
+void adopt_note_patroni(struct adoption *a);
+
 /* Adds a note for each rule in that pg_hba.conf which pgmesh's own rule for the superuser `user` (NULL: postgres) hides. */
 void adopt_note_logins(struct adoption *a, const char *hba_path, const char *user);
 

@@ -16,9 +16,15 @@
 #include "mesh/io/config/interlock.h"
 #include "mesh/io/storage/foreign_data.h"
 
+#define HTTP_CERT "http.crt"
+#define HTTP_KEY  "http.key"
+
 struct host {
     struct folder folder;
     char *node_conf;
+    char *patroni, *http_cert,
+        *http_key; /* Patroni's configuration, and the files of its REST API; or NULL */
+    bool has_own_settings;
     struct plan given, plan; /* the member directory as it came, and as it will be */
     int n_unchanged;         /* So many options at the beginning of `plan` keep their lines in node.conf. */
     bool has_own_rules[BESIDE_COUNT];
@@ -89,7 +95,7 @@ static bool gives_way(const struct host *h, const char *option)
     const struct pgconf *before = &h->reading.before;
     enum beside_kind kind = extra_files_find(option);
 
-    if (!is_copied(h, option) || kind == BESIDE_CONF)
+    if (!h->has_own_settings || !is_copied(h, option) || kind == BESIDE_CONF)
         return false;
     if (kind == BESIDE_HBA || kind == BESIDE_IDENT)
         return h->has_own_rules[kind];
@@ -100,8 +106,8 @@ static bool gives_way(const struct host *h, const char *option)
 static void drop_copied_options(struct host *h)
 {
     for (enum beside_kind kind = BESIDE_HBA; kind <= BESIDE_IDENT; kind++)
-        h->has_own_rules[kind] =
-            is_copied(h, beside_rows[kind].option) && adopt_has_own_rules(&h->reading, kind);
+        h->has_own_rules[kind] = h->has_own_settings && is_copied(h, beside_rows[kind].option) &&
+                                 adopt_has_own_rules(&h->reading, kind);
 
     for (int i = 0; i < h->given.n_common; i++) {
         const struct plan_value *v = &h->given.common[i];
@@ -128,34 +134,96 @@ static bool keep_recovery_settings(struct host *h, struct problem *err)
     return add_value(&h->plan, "delay", units_ms(delay, 0) > 0 ? delay : text("%sms", delay), err);
 }
 
+/* An option that the member directory already has takes precedence. */
+static bool keep_option(struct host *h, const char *name, const char *value, struct problem *err)
+{
+    return find_value(&h->plan, name) != NULL || add_value(&h->plan, name, value, err);
+}
+
 static bool keep_patroni_tags(struct host *h, struct problem *err)
 {
-    if (access(text("%s/patroni.dynamic.json", h->adoption.from.data), F_OK) != 0)
+    const char *yaml = h->patroni;
+    if (yaml == NULL)
         return true;
 
-    char *yaml = adopt_patroni_read_config(h->adoption.from.data);
-    if (yaml == NULL) {
-        adopt_add_note(&h->adoption,
-                       "Patroni's configuration was not found, so its tags are not kept. If this server has "
-                       "any, set its role in node.conf (docs/guides/replication.md#standby-roles).");
-        return true;
-    }
-
-    const char *priority = adopt_patroni_find_value(yaml, "failover_priority");
-    bool is_barred = strcmp(priority, "0") == 0 || priority[0] == '-';
     const struct {
         const char *option;
         bool is_off;
-    } roles[] = {{"candidate", is_barred || adopt_patroni_is_on(yaml, "nofailover")},
-                 {"confirms", adopt_patroni_is_on(yaml, "nosync")},
+    } roles[] = {{"candidate", adopt_patroni_bars(yaml, "nofailover", "failover_priority")},
+                 {"confirms", adopt_patroni_bars(yaml, "nosync", "sync_priority")},
                  {"readers", adopt_patroni_is_on(yaml, "noloadbalance")}};
-    free(yaml);
 
     for (size_t i = 0; i < sizeof roles / sizeof *roles; i++)
-        if (roles[i].is_off && find_value(&h->plan, roles[i].option) == NULL &&
-            !add_value(&h->plan, roles[i].option, "off", err))
+        if (roles[i].is_off && !keep_option(h, roles[i].option, "off", err))
             return false;
     return true;
+}
+
+static char *read_patroni_file(const struct host *h, const char *key, struct problem *err)
+{
+    return file_read(adopt_patroni_find_in(h->patroni, "restapi", key), FILE_TEXT | FILE_ANYBODYS,
+                     FILE_TEXT_MAX, NULL, err);
+}
+
+/* pgmesh-http accepts only a key that belongs to root, so it gets copies of Patroni's files. */
+static bool keep_patroni_tls(struct host *h, struct problem *err)
+{
+    struct problem why = {0};
+    if (*adopt_patroni_find_in(h->patroni, "restapi", "certfile") == '\0' ||
+        find_value(&h->plan, "http_tls_cert") != NULL)
+        return true;
+
+    bool has_keyfile = *adopt_patroni_find_in(h->patroni, "restapi", "keyfile") != '\0';
+    h->http_cert = read_patroni_file(h, "certfile", &why);
+    if (h->http_cert != NULL)
+        h->http_key = read_patroni_file(h, has_keyfile ? "keyfile" : "certfile", &why);
+    if (h->http_key == NULL)
+        adopt_add_note(&h->adoption,
+                       "Copy the certificate and key of Patroni's REST API to " HTTP_CERT " and " HTTP_KEY
+                       " in the member directory (%s).",
+                       why.fact);
+    else
+        adopt_add_note(&h->adoption, "The certificate and key of Patroni's REST API are copied to " HTTP_CERT
+                                     " and " HTTP_KEY " in the member directory. Renew them there.");
+
+    /* Patroni showed nothing to a client without a certificate, so pgmesh-http shows it only the health checks. */
+    bool is_closed = strcmp(adopt_patroni_find_in(h->patroni, "restapi", "verify_client"), "required") == 0;
+    return keep_option(h, "http_tls_cert", HTTP_CERT, err) && keep_option(h, "http_tls_key", HTTP_KEY, err) &&
+           (!is_closed || keep_option(h, "http_read", "token", err));
+}
+
+/* Load balancers go on checking the address of Patroni's REST API. */
+static bool keep_patroni_address(struct host *h, struct problem *err)
+{
+    char address[ADOPT_PATRONI_ADDRESS_SIZE];
+    if (h->patroni == NULL)
+        return true;
+
+    if (!adopt_patroni_find_address(h->patroni, address))
+        adopt_add_note(
+            &h->adoption,
+            "The address of Patroni's REST API was not found. Set http_listen in node.conf to it.");
+    else if (keep_option(h, "http_listen", address, err))
+        adopt_add_note(&h->adoption,
+                       "Patroni's REST API listens on %s. pgmesh-http will listen on %s (http_listen).",
+                       address, find_value(&h->plan, "http_listen")->value);
+    else
+        return false;
+    return keep_patroni_tls(h, err);
+}
+
+static void read_patroni(struct host *h)
+{
+    if (access(text("%s/patroni.dynamic.json", h->adoption.from.data), F_OK) != 0)
+        return;
+
+    adopt_note_patroni(&h->adoption);
+    h->patroni = adopt_patroni_read_config(h->adoption.from.data);
+    if (h->patroni == NULL)
+        adopt_add_note(&h->adoption,
+                       "Patroni's configuration was not found, so its tags are not kept. If this server has "
+                       "any, set its role in node.conf (docs/guides/replication.md#standby-roles). Set "
+                       "http_listen there to the address of Patroni's REST API.");
 }
 
 /* The mode is in the signed cluster file, so it cannot be kept here. */
@@ -253,7 +321,6 @@ static bool keep_own_settings(struct host *h, struct problem *err)
                                               BESIDE_WRITABLE};
     bool is_standby = access(text("%s/standby.signal", h->adoption.from.data), F_OK) == 0;
 
-    drop_copied_options(h);
     if ((is_standby && (!keep_recovery_settings(h, err) || !keep_patroni_tags(h, err))) ||
         !adopt_take_settings(&h->reading, err))
         return false;
@@ -328,12 +395,24 @@ static bool write_node_conf(const struct host *h, struct problem *err)
     return is_written;
 }
 
+/* Patroni allows the key in the certificate's file, so both copies are secret. */
+static bool write_secret(const struct host *h, const char *name, const char *pem, struct problem *err)
+{
+    return file_replace(text("%s/%s", h->folder.config.folder, name), pem, strlen(pem), 0600, err);
+}
+
 static bool write_directory(const struct host *h, struct problem *err)
 {
-    for (enum beside_kind kind = 0; kind < BESIDE_COUNT; kind++)
+    for (enum beside_kind kind = 0; h->has_own_settings && kind < BESIDE_COUNT; kind++)
         if (!write_file(h, kind, err))
             return false;
-    return write_node_conf(h, err);
+
+    if (h->http_key != NULL &&
+        (!write_secret(h, HTTP_CERT, h->http_cert, err) || !write_secret(h, HTTP_KEY, h->http_key, err)))
+        return false;
+
+    bool is_unchanged = !h->has_own_settings && h->plan.n_common == h->n_unchanged;
+    return is_unchanged || write_node_conf(h, err);
 }
 
 /* ---- the command ---- */
@@ -368,8 +447,15 @@ static bool run_as_owner(bool (*step)(struct host *, struct problem *), struct h
 static bool read_server(struct host *h, struct problem *err)
 {
     note_patroni_mode(h);
-    return adopt_read_files(&h->reading, err) &&
-           (!has_own_settings(h) || (check_port(h, err) && keep_own_settings(h, err)));
+    read_patroni(h);
+    if (!adopt_read_files(&h->reading, err))
+        return false;
+
+    h->has_own_settings = has_own_settings(h);
+    drop_copied_options(h);
+    if (h->has_own_settings && (!check_port(h, err) || !keep_own_settings(h, err)))
+        return false;
+    return keep_patroni_address(h, err);
 }
 
 static bool compare_server(struct host *h, struct problem *err)
@@ -404,7 +490,7 @@ static bool fit_directory(struct host *h, struct problem *err)
         return false;
 
     adopt_ask_server(&h->reading);
-    return run_as_owner(read_server, h, err) && (!has_own_settings(h) || write_directory(h, err)) &&
+    return run_as_owner(read_server, h, err) && write_directory(h, err) &&
            run_as_owner(compare_server, h, err) && run_as_owner(prepare_interlock, h, err);
 }
 
@@ -439,5 +525,8 @@ int adopt_host(struct inspect *x)
     extra_files_close(&h.given.beside);
     extra_files_close(&h.plan.beside);
     free(h.node_conf);
+    free(h.patroni);
+    free(h.http_cert);
+    free(h.http_key);
     return code;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "mesh/cli/pgconf/hba.h"
+#include "mesh/cli/init/adopt_patroni.h"
 #include "mesh/io/config/hba_rule.h"
 
 void adopt_add_note(struct adoption *a, const char *format, ...)
@@ -15,6 +16,21 @@ void adopt_add_note(struct adoption *a, const char *format, ...)
     va_start(args, format);
     vsnprintf(a->notes[a->n_notes++], sizeof a->notes[0], format, args);
     va_end(args);
+}
+
+void adopt_note_patroni(struct adoption *a)
+{
+    const char *notes[ADOPT_PATRONI_NOTES_MAX];
+    char *settings = adopt_patroni_read_settings(a->from.data);
+    if (settings == NULL)
+        return;
+
+    char *yaml = adopt_patroni_read_config(a->from.data);
+    int n = adopt_patroni_list_dependents(yaml != NULL ? yaml : "", settings, notes);
+    for (int i = 0; i < n; i++)
+        adopt_add_note(a, "%s", notes[i]);
+    free(yaml);
+    free(settings);
 }
 
 void adopt_note_logins(struct adoption *a, const char *hba_path, const char *user)

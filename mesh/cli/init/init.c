@@ -439,6 +439,7 @@ static bool take_server(struct init *in, struct problem *err)
         adopt_add_note(&in->adoption, "Patroni has synchronous_mode_strict, so the durability is strict, and commits "
                                       "wait until a standby has joined. Use --durability to choose another.");
     }
+    adopt_note_patroni(&in->adoption);
     return adopt_take(&in->adoption, &in->plan, err);
 }
 

@@ -10,9 +10,9 @@ expect 'a test runs every block of the document' blocks_run "$GUIDE" "$0" "$LIVE
 writer_start app
 move_follow
 
-ctl switchover --master old1 --candidate old2 --force >"$work/log/switchover.txt" 2>&1
+ctl switchover --leader old1 --candidate old2 --force >"$work/log/switchover.txt" 2>&1
 must "they follow Patroni's switchover" await 90 eval 'both_follow 10.0.0.2 && is_led_by old2'
-ctl switchover --master old2 --candidate old1 --force >>"$work/log/switchover.txt" 2>&1
+ctl switchover --leader old2 --candidate old1 --force >>"$work/log/switchover.txt" 2>&1
 must 'and the one back' await 90 eval 'both_follow 10.0.0.1 && is_led_by old1'
 
 is_refused() { # words, options...

@@ -1,6 +1,6 @@
 /* What is read of a PostgreSQL that is adopted: its postgresql.conf, its pg_hba.conf, and the folders to which its commands write. */
 // LINK: mesh/cli/pgconf/hba.c mesh/cli/init/adopt_dirs.c mesh/cli/pgconf/extra_files.c mesh/cli/common/output.c mesh/cli/spec/plan.c
-// LINK: mesh/cli/init/adopt_report.c
+// LINK: mesh/cli/init/adopt_report.c mesh/cli/init/adopt_patroni.c
 #define _GNU_SOURCE
 #include "mesh/cli/init/adopt.h"
 #include "mesh/cli/pgconf/hba.h"
