@@ -9,11 +9,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* A remote client counts as gone after VANISHED_MS: half of it idle, and half spent on keepalives. */
-enum { VANISHED_MS = 60000, SWEEP_MS = 10000, KEEPALIVES = 3 };
-/* A reader can go to another server, so it gives up a silent one after this time. */
-enum { READER_SILENCE_MS = 20000, KEEPALIVE_S = 5 };
-
 static const uint32_t ENDPOINT_EVENTS = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
 
 bool watch_add(struct port *p, struct watch *w, uint32_t events)
@@ -38,20 +33,11 @@ void endpoint_rearm(struct port *p, struct endpoint *e)
     epoll_ctl(p->epoll, EPOLL_CTL_MOD, e->watch.fd, &event);
 }
 
-static void set_option(int fd, int level, int name, int value)
-{
-    setsockopt(fd, level, name, &value, sizeof value);
-}
-
-/* Keepalives keep firewalls open, and draw a reset from a host that has rebooted.  They give up only after
- * ten minutes of silence, because a network fault alone is no reason to end a connection. */
 static void configure_tcp(int fd)
 {
-    set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_S);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_S);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, 127);
-    set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+    int on = 1;
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    silence_configure(fd);
 }
 
 struct connection *connection_create(struct port *p, int fd, bool is_unix)
@@ -73,14 +59,6 @@ struct connection *connection_create(struct port *p, int fd, bool is_unix)
     return c;
 }
 
-static void schedule_sweep(struct port *p)
-{
-    if (p->sweep_at == 0)
-        p->sweep_at = p->now + SWEEP_MS;
-    port_schedule(p, p->sweep_at);
-}
-
-/* The server's own keepalives end at this host, so they cannot free the locks of a client that has vanished. */
 void connection_watch_remote(struct port *p, struct connection *c, const union port_address *peer)
 {
     c->is_remote = true;
@@ -88,38 +66,7 @@ void connection_watch_remote(struct port *p, struct connection *c, const union p
         c->origin = peer->v6.sin6_addr;
     else
         memcpy(&c->origin, &peer->v4.sin_addr, sizeof peer->v4.sin_addr);
-    set_option(c->client.watch.fd, IPPROTO_TCP, TCP_KEEPIDLE, VANISHED_MS / 2000);
-    set_option(c->client.watch.fd, IPPROTO_TCP, TCP_KEEPINTVL, VANISHED_MS / 2000 / KEEPALIVES);
-    set_option(c->client.watch.fd, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVES);
-    schedule_sweep(p);
-}
-
-/* The kernel sends no keepalives while it has data for the peer, and repeats those for a quarter of an hour.
- * TCP_USER_TIMEOUT would shorten that, but would also end a peer that merely reads slowly. */
-static bool has_vanished(const struct endpoint *peer, uint32_t silence_ms)
-{
-    struct tcp_info info;
-    socklen_t size = sizeof info;
-    return getsockopt(peer->watch.fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-           info.tcpi_last_ack_recv >= silence_ms &&
-           (info.tcpi_retransmits >= KEEPALIVES || info.tcpi_probes >= KEEPALIVES);
-}
-
-void connections_run_timers(struct port *p)
-{
-    if (p->sweep_at != 0 && p->now >= p->sweep_at) {
-        p->sweep_at = TAILQ_EMPTY(&p->starting) ? 0 : p->now + SWEEP_MS;
-        for (struct connection *c = TAILQ_FIRST(&p->open), *next; c; c = next) {
-            next = TAILQ_NEXT(c, link);
-            if ((c->is_remote && has_vanished(&c->client, VANISHED_MS)) ||
-                (c->for_replicas && has_vanished(&c->upstream, READER_SILENCE_MS)))
-                connection_reset(p, c);
-            else if (c->is_remote || c->for_replicas)
-                p->sweep_at = p->now + SWEEP_MS;
-        }
-    }
-    if (p->sweep_at != 0)
-        port_schedule(p, p->sweep_at);
+    silence_watch_client(p, c);
 }
 
 bool server_can_try(const struct port *p, const struct server *s, const struct connection *c)
@@ -157,8 +104,6 @@ bool connection_dial(struct port *p, struct connection *c, struct server *s)
         return false;
     }
     configure_tcp(c->upstream.watch.fd);
-    if (c->for_replicas)
-        schedule_sweep(p);
     c->server = s;
     s->connections++;
     c->phase = PHASE_DIALING;

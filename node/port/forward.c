@@ -39,6 +39,11 @@ static bool expects_answer(const struct connection *c, size_t n)
     return !c->replication && (n != sizeof terminate || memcmp(buffer, terminate, n) != 0);
 }
 
+static bool ends_answer(const struct connection *c, size_t n)
+{
+    return c->replication || ends_with_status(n, 'I') || ends_with_status(n, 'T') || ends_with_status(n, 'E');
+}
+
 static void note_request(struct port *p, const struct connection *c)
 {
     if (!c->for_replicas && p->outage.asked_at == 0)
@@ -61,7 +66,9 @@ static void pause_after_answer(struct port *p, struct connection *c)
 static void note_bytes(struct port *p, struct connection *c, const struct endpoint *from, size_t n)
 {
     c->active_at = p->now;
+    silence_watch_server(p, c);
     if (from == &c->client) {
+        c->awaits_answer = true;
         c->since = c->idle ? p->now : c->since;
         c->idle = false;
         if (expects_answer(c, n))
@@ -69,6 +76,10 @@ static void note_bytes(struct port *p, struct connection *c, const struct endpoi
         return;
     }
     c->answered_at = p->now;
+    if (c->encrypted)
+        c->awaits_answer = packet_expects_more(&c->records);
+    else if (ends_answer(c, n))
+        c->awaits_answer = false;
     pause_after_answer(p, c);
     if (c->encrypted || c->replication || ends_with_status(n, 'I')) {
         c->idle = true;
@@ -129,6 +140,8 @@ static bool move_once(struct port *p, struct connection *c, struct endpoint *fro
     }
 
     size_t n = (size_t)got, sent = send_bytes(to, buffer, n);
+    if (c->encrypted && from == &c->upstream)
+        packet_follow_records(&c->records, buffer, peek ? sent : n);
     if (!peek || sent == n)
         note_bytes(p, c, from, n);
 

@@ -54,7 +54,7 @@ void port_run_turn(struct port *p, bool wait)
         route_run_timers(p);
         standby_run_timers(p);
         startup_run_timers(p);
-        connections_run_timers(p);
+        silence_run_timers(p);
         outage_run_timers(p);
         control_run_timers(p);
     }
@@ -67,21 +67,24 @@ void port_run_turn(struct port *p, bool wait)
 
 bool port_init(struct port *p, int control, uint32_t fd_limit, port_time (*read_clock)(void))
 {
-    *p = (struct port){
-        .epoll = epoll_create1(EPOLL_CLOEXEC),
-        .read_clock = read_clock,
-        .fd_limit = fd_limit,
-        .control = {WATCH_CONTROL, control},
-        .control_file = {WATCH_CONTROL, -1},
-        .agent = {WATCH_AGENT, -1},
-        .confirm = {.watch = {WATCH_CONFIRM, -1}},
-        .report = {.kind = PORT_REPORT, .pid = (uint32_t)getpid(), .confirms = 1, .version = PGMESH_VERSION}};
+    *p = (struct port){.epoll = epoll_create1(EPOLL_CLOEXEC),
+                       .read_clock = read_clock,
+                       .fd_limit = fd_limit,
+                       .control = {WATCH_CONTROL, control},
+                       .control_file = {WATCH_CONTROL, -1},
+                       .agent = {WATCH_AGENT, -1},
+                       .confirm = {.watch = {WATCH_CONFIRM, -1}},
+                       .report = {.kind = PORT_REPORT,
+                                  .pid = (uint32_t)getpid(),
+                                  .confirms = 1,
+                                  .knows_staleness = 1,
+                                  .version = PGMESH_VERSION}};
     for (int i = 0; i < SERVER_SLOTS; i++)
         p->servers[i].probe = (struct watch){WATCH_PROBE, -1};
     TAILQ_INIT(&p->starting);
     TAILQ_INIT(&p->open);
     TAILQ_INIT(&p->closed);
-    p->now = p->due = p->agent_left_at = read_clock();
+    p->now = p->due = p->agent_left_at = p->report.stale_since = read_clock();
     batch_init(p);
     return p->epoll >= 0 && watch_add(p, &p->control, EPOLLIN);
 }

@@ -76,3 +76,43 @@ bool packet_asks_for_replication(const uint8_t *bytes, size_t n)
     }
     return false;
 }
+
+/* ---- what can be seen of an encrypted answer ---- */
+
+enum {
+    RECORD_TYPE_MIN = 20,
+    RECORD_TYPE_MAX = 23,
+    FULL_RECORD_BYTES = 8192 + 16 /* PostgreSQL's send buffer, and the least that a cipher adds to it */
+};
+
+static void read_header_byte(struct packet_records *r, uint8_t byte)
+{
+    if (r->header_bytes == 0 && (byte < RECORD_TYPE_MIN || byte > RECORD_TYPE_MAX)) {
+        r->is_opaque = byte != 'S'; /* the answer to a request for TLS */
+        return;
+    }
+
+    /* The header ends with the size, which pushes the bytes before it out. */
+    r->size = (uint16_t)(r->size << 8 | byte);
+    r->header_bytes = (uint8_t)((r->header_bytes + 1) % RECORD_HEADER_BYTES);
+    if (r->header_bytes == 0)
+        r->left = r->size;
+}
+
+void packet_follow_records(struct packet_records *r, const uint8_t *bytes, size_t n)
+{
+    for (size_t at = 0; at < n && !r->is_opaque;) {
+        size_t skipped = r->left < n - at ? r->left : n - at;
+
+        r->left = (uint16_t)(r->left - skipped);
+        at += skipped;
+        if (at < n)
+            read_header_byte(r, bytes[at++]);
+    }
+}
+
+/* PostgreSQL sends its buffer when it is full or the answer ends, so a full record is almost never the last. */
+bool packet_expects_more(const struct packet_records *r)
+{
+    return !r->is_opaque && (r->header_bytes != 0 || r->left != 0 || r->size >= FULL_RECORD_BYTES);
+}

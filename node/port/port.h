@@ -82,12 +82,16 @@ struct connection {
     bool encrypted;        /* transaction boundaries cannot be seen */
     bool replication;      /* never idle, so a drain does not wait for it */
     bool idle;             /* between transactions; if encrypted, the server spoke last */
+    bool awaits_answer;    /* the client spoke last, or the server has not finished */
+    bool is_watched;       /* it has moved bytes since silence.c last found that it waits for nothing */
+    bool is_probed;        /* its server gets a keepalive every second */
     bool is_detour;        /* a reader that passed over a nearer standby, in case it is a cancel request */
     bool draining;         /* a switchover waits for its transaction */
     uint8_t rejections;    /* how often in a row a server has closed the connection instead of answering */
     enum packet_kind kind; /* of the last complete packet */
     uint16_t packet_size;
     uint8_t *packet;
+    struct packet_records records; /* from the server, if encrypted */
     port_time since; /* the start of its wait for a server; once open, of its last transaction */
     port_time dialed_at;
     unsigned address;                 /* which of the server's addresses was dialed */
@@ -139,6 +143,7 @@ struct port {
     struct connection_list starting, open, closed;
     uint32_t n_connections, n_draining;
     port_time sweep_at; /* when to look for remote clients that have vanished */
+    port_time check_at; /* when to look at the sessions that wait for a server */
 
     struct watch batch_timer;
     struct endpoint *batched[BATCHED_MAX];
@@ -151,6 +156,7 @@ struct port {
     bool switching;       /* the agent says that a switchover is under way */
     port_time hold_until; /* 0: no drain is in progress */
     port_time delay_until;
+    port_time fresh_until; /* until then, the standbys of the route are known to keep up */
     bool upgrading;
     port_time upgraded_at; /* when `upgrading` was last cleared */
     struct outage outage;
@@ -187,8 +193,17 @@ void connection_reset(struct port *p, struct connection *c);
 void connections_evict(struct port *p, const struct server *s, bool for_replicas);
 /* Records the address of a client on another host, and ends the connection if that host vanishes. */
 void connection_watch_remote(struct port *p, struct connection *c, const union port_address *peer);
-void connections_run_timers(struct port *p);
 void connections_free_closed(struct port *p);
+
+/* silence.c */
+struct tcp_info;
+void silence_configure(int fd);
+void silence_watch_client(struct port *p, const struct connection *c);
+/* Call this whenever the session has moved bytes. */
+void silence_watch_server(struct port *p, struct connection *c);
+/* Decides for a session that waits for its server, and moved its last bytes `waited_ms` ago. */
+bool silence_proves_outage(const struct tcp_info *info, port_time waited_ms);
+void silence_run_timers(struct port *p);
 
 /* confirm.c */
 void confirm_set(struct port *p, const struct port_confirmation *wanted, bool new_primary);
@@ -228,6 +243,8 @@ void route_note_failure(struct port *p, struct server *s, unsigned address, int 
 void route_run_timers(struct port *p);
 
 /* standby.c */
+/* Returns true while local_port_max_staleness keeps new readers out. */
+bool standby_refuses_readers(const struct port *p);
 struct server *standby_choose(struct port *p, struct connection *c);
 void standby_advance_probe(struct port *p, struct server *s, uint32_t events);
 void standby_run_timers(struct port *p);

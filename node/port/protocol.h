@@ -37,6 +37,7 @@ struct port_setup {
     uint8_t for_replicas[PORT_LISTENERS_MAX]; /* one flag for each attached listener */
     uint8_t cluster_id[PORT_CLUSTER_ID_SIZE];
     char cluster[PORT_NAME_SIZE];
+    uint32_t max_staleness_ms; /* 0: no limit */
 };
 
 union port_address {
@@ -73,7 +74,8 @@ struct port_route {
     uint8_t n_servers;     /* the primary, and the standbys that are fit to read from */
     struct port_server servers[PORT_SERVERS_MAX];
     struct port_confirmation confirmation;
-    uint64_t upgrading; /* 1: the primary has stopped for a major upgrade or a restore */
+    uint64_t upgrading;  /* 1: the primary has stopped for a major upgrade or a restore */
+    int64_t fresh_until; /* milliseconds of CLOCK_MONOTONIC; until then the standbys are known to keep up */
 };
 
 struct port_report {
@@ -85,8 +87,11 @@ struct port_report {
     uint64_t accepted, resets, refused_unavailable, refused_full; /* since the forwarder started */
     uint64_t outage_term; /* the last term whose outage was measured; 0: none */
     uint64_t outage_ms;
-    uint64_t confirms; /* 1: this forwarder knows struct port_confirmation */
-    char version[16];  /* "": 0.3, or 0.2 without `confirms` */
+    uint64_t confirms;        /* 1: this forwarder knows struct port_confirmation */
+    char version[16];         /* "": 0.3, or 0.2 without `confirms` */
+    uint64_t knows_staleness; /* 1: this forwarder fills in the next field, and obeys max_staleness_ms */
+    int64_t
+        stale_since; /* when fresh_until passed, or the forwarder started without news; 0: it has not passed */
 };
 
 union port_message {

@@ -14,7 +14,11 @@ static void explain_unavailable(const struct port *p, const struct connection *c
     const struct server *s = p->primary;
 
     /* Several reasons can apply at once. The state of the cluster explains more than a failed attempt. */
-    if (!s)
+    if (c->for_replicas && standby_refuses_readers(p))
+        snprintf(out, TEXT_SIZE,
+                 "this host has not known for %lld s whether the standbys keep up (local_port_max_staleness)",
+                 (long long)(p->now - p->report.stale_since) / 1000);
+    else if (!s)
         snprintf(out, TEXT_SIZE, "this host has not learned yet which server is the primary");
     else if (c->refusal == REFUSAL_UNCONFIRMED && p->now < p->confirm.denied_until)
         snprintf(out, TEXT_SIZE,

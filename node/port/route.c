@@ -127,6 +127,8 @@ void route_apply(struct port *p, const struct port_route *route)
     confirm_set(p, &route->confirmation, changed || !same_term);
     p->report.term = route->term;
     p->doubted = route->doubted;
+    if (route->fresh_until > p->fresh_until)
+        p->fresh_until = route->fresh_until;
     route_set_upgrading(p, route->upgrading != 0);
 
     if (route->hold_ms == 0 || !same_term)
@@ -149,6 +151,8 @@ void route_forget(struct port *p)
     end_drain(p);
     p->primary = NULL;
     p->promoting = p->switching = p->upgrading = false;
+    p->fresh_until = 0;
+    p->report.stale_since = p->now;
     p->outage = (struct outage){0};
     p->report.term = p->report.outage_term = 0;
 }
@@ -168,6 +172,10 @@ static struct server *choose_primary(struct port *p, const struct connection *c)
 
 struct server *route_choose(struct port *p, struct connection *c)
 {
+    /* The last known primary is no substitute, because it may have been replaced. */
+    if (c->for_replicas && standby_refuses_readers(p))
+        return NULL;
+
     struct server *s = c->for_replicas ? standby_choose(p, c) : NULL;
     if (!s)
         s = choose_primary(p, c);

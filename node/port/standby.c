@@ -149,8 +149,28 @@ static void check_unlisted(struct port *p, struct server *s)
         start_probe(p, s);
 }
 
+/* The forwarder keeps this time itself, so that the limit also holds while the agent is down or has forgotten it.
+ * Before the first news, the data can be of any age. */
+bool standby_refuses_readers(const struct port *p)
+{
+    uint32_t limit_ms = p->setup.max_staleness_ms;
+
+    return limit_ms != 0 && (p->fresh_until == 0 || p->now - p->fresh_until >= limit_ms);
+}
+
+static void report_staleness(struct port *p)
+{
+    if (p->now < p->fresh_until) {
+        p->report.stale_since = 0;
+        port_schedule(p, p->fresh_until);
+    } else if (p->fresh_until != 0) {
+        p->report.stale_since = p->fresh_until;
+    }
+}
+
 void standby_run_timers(struct port *p)
 {
+    report_staleness(p);
     for (struct server *s = p->servers; s < p->servers + SERVER_SLOTS; s++) {
         if (s->listed || s->connections == 0)
             continue;

@@ -5,10 +5,10 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/workers.h"
 #include "mesh/io/util/clock.h"
-#include "mesh/io/cluster/address_book.h"
 #include "mesh/io/join/host_query.h"
 #include "mesh/io/util/file_tree.h"
 #include "node/routing/local_port_report.h"
+#include "node/routing/local_port_servers.h"
 #include "node/routing/local_port_sockets.h"
 
 #include <errno.h>
@@ -24,22 +24,9 @@ enum {
     HOLD_EXTRA_MS = 2000, /* beyond the switchover's own limit, since undoing it takes a moment */
     FIRST_RETRY_MS = 25,  /* doubled after each failure */
     RETRY_MS = 1000,
-    RESOLVE_MS =
-        10000, /* between two lookups of a name that resolves; a failed one is repeated after RETRY_MS */
-    LOOKUP_POLL_MS = 20,
+    JITTER_MS = 20,    /* The end of the agent's word is computed from two clocks, and varies this much. */
     METRICS_MS = 1000, /* Changes within this time share one write of the metrics file. */
     STACK_BYTES = 512 * 1024
-};
-
-struct known_server {
-    struct address app;
-    bool numeric;
-    char stated[ADDRESS_IP_SIZE]; /* what the member itself announces for that name */
-    struct ip_list found;
-    union port_address member; /* as in struct port_confirmation */
-    struct lookup *lookup;     /* NULL: none is running */
-    long long lookup_at;
-    struct port_server server;
 };
 
 struct local_port {
@@ -55,8 +42,7 @@ struct local_port {
     bool route_unsent, must_resolve, listening;
     bool vouching; /* the route's vouched_until had not passed when it was last looked at */
     struct local_port_route route;
-    int n_servers;
-    struct known_server servers[MEMBERS_MAX];
+    struct port_servers servers;
     struct port_report report;
     struct problem problem; /* why the port does not work */
 
@@ -83,14 +69,6 @@ bool local_port_check(const struct config *c, struct problem *err)
 
 /* ---- routes; the caller holds the lock ---------------------------------------------------------------- */
 
-static struct known_server *find_server(struct local_port *p, member_id id)
-{
-    for (int i = 0; i < p->n_servers; i++)
-        if (p->servers[i].server.id == id)
-            return &p->servers[i];
-    return NULL;
-}
-
 /* A primary that the roster does not list yet is sent without an address, so that the old one is left. */
 static void send_route(struct local_port *p)
 {
@@ -106,9 +84,10 @@ static void send_route(struct local_port *p)
                              .doubted = p->route.doubted,
                              .keep_replicas = p->route.keep_replicas,
                              .upgrading = r->upgrading,
+                             .fresh_until = p->route.fresh_until,
                              .n_servers = 1};
 
-    const struct known_server *known = find_server(p, r->primary);
+    const struct known_server *known = port_servers_find(&p->servers, r->primary);
     out.servers[0] = known ? known->server : (struct port_server){.id = r->primary, .name = "?"};
     out.servers[0].is_primary = true;
     out.confirmation = (struct port_confirmation){.vouched_until = p->route.vouched_until, .required = 1};
@@ -123,7 +102,7 @@ static void send_route(struct local_port *p)
     }
 
     for (int i = 0; i < r->n_replicas; i++) {
-        known = find_server(p, r->replicas[i]);
+        known = port_servers_find(&p->servers, r->replicas[i]);
         if (known && r->replicas[i] != r->primary)
             out.servers[out.n_servers++] = known->server;
     }
@@ -147,7 +126,7 @@ void local_port_set_route(struct local_port *p, const struct local_port_route *r
         return;
     pthread_mutex_lock(&p->lock);
     if (route->routing.term >= p->route.routing.term) {
-        bool sooner = route->vouched_until < p->route.vouched_until - LOOKUP_POLL_MS;
+        bool sooner = route->vouched_until < p->route.vouched_until - JITTER_MS;
         p->route = *route;
         if (update_vouching(p) || sooner)
             eventfd_write(p->wake, 1);
@@ -158,126 +137,25 @@ void local_port_set_route(struct local_port *p, const struct local_port_route *r
 
 /* ---- addresses ---------------------------------------------------------------------------------------- */
 
-static bool make_address(union port_address *out, const char *ip, uint16_t port)
-{
-    struct sockaddr_storage address;
-    bool good = host_query_address(&address, ip, port) != 0;
-    memcpy(out, &address, sizeof *out);
-    return good;
-}
-
-/* The announced address comes first, because a name may still lead to where the server was.  Debian resolves a host's
- * own name to 127.0.1.1, and pg_hba.conf may trust loopback more than the network, so such an answer is used only if
- * it was asked for. */
-static void set_addresses(struct known_server *known)
-{
-    struct port_server *out = &known->server;
-    bool allow_loopback = strcmp(known->app.host, "localhost") == 0;
-    out->n_addresses =
-        make_address(&out->addresses[0], known->numeric ? known->app.host : known->stated, known->app.port);
-    for (int i = 0; i < known->found.n && out->n_addresses < PORT_ADDRESSES_MAX; i++) {
-        union port_address one;
-        if (strcmp(known->found.of[i], known->stated) != 0 &&
-            make_address(&one, known->found.of[i], known->app.port) &&
-            (allow_loopback || !port_address_is_loopback(&one)))
-            out->addresses[out->n_addresses++] = one;
-    }
-}
-
-/* The member is asked over the network that applications use, if it listens there. */
-static union port_address find_member_address(const struct folder *f, const struct cluster_member *m)
-{
-    union port_address out = {.v4.sin_port = htons(m->mesh[0].port)}, other;
-    for (int i = 0; i < m->n_mesh; i++)
-        if (strcmp(m->mesh[i].host, m->app.host) == 0)
-            return (union port_address){.v4.sin_port = htons(m->mesh[i].port)};
-    const struct address_entry *named = address_book_find(f->addresses, m->member.id, m->mesh[0].host);
-    const char *ip = named ? address_entry_choose(named, "") : m->mesh[0].host;
-    return ip && make_address(&other, ip, m->mesh[0].port) ? other : out;
-}
-
-/* A new place, or that of a server which the roster has forgotten. */
-static struct known_server *take_place(struct local_port *p)
-{
-    if (p->n_servers < MEMBERS_MAX)
-        return &p->servers[p->n_servers++];
-    for (struct known_server *s = p->servers; s < p->servers + p->n_servers; s++)
-        if (cluster_member(&p->setup.folder->cluster, s->server.id) == NULL)
-            return s;
-    return NULL;
-}
-
 void local_port_update_members(struct local_port *p)
 {
     if (!p)
         return;
 
-    const struct folder *f = p->setup.folder;
     pthread_mutex_lock(&p->lock);
-    for (int i = 0; i < f->cluster.n; i++) {
-        const struct cluster_member *m = &f->cluster.members[i];
-        struct known_server *known = find_server(p, m->member.id);
-        const struct address_entry *named = address_book_find(f->addresses, m->member.id, m->app.host);
-        bool is_new = !known || !address_equal(&known->app, &m->app);
-        if (m->member.role != ROLE_DATABASE || m->member.revoked)
-            continue;
-        if (!known)
-            known = take_place(p);
-        if (!known)
-            continue;
-
-        if (is_new) {
-            lookup_end(&known->lookup);
-            *known = (struct known_server){.app = m->app, .numeric = !address_is_name(m->app.host)};
-            known->server.id = m->member.id;
-            snprintf(known->server.name, sizeof known->server.name, "%s", m->member.name);
-            if (named) /* so that the port starts without a name server */
-                known->found = named->found;
-            p->must_resolve = p->must_resolve || !known->numeric;
-        }
-
-        const char *site = m->member.site, *own = f->self->member.site;
-        known->server.is_local = strcmp(site, own) == 0 ? 2 : regions_join(&f->cluster.regions, site, own);
-        known->member = find_member_address(f, m);
-        snprintf(known->stated, sizeof known->stated, "%s", named ? named->stated : "");
-        set_addresses(known);
-    }
-
+    if (port_servers_update(&p->servers, p->setup.folder))
+        p->must_resolve = true;
     send_route(p);
     pthread_mutex_unlock(&p->lock);
     eventfd_write(p->wake, 1);
 }
 
-/* Names are resolved ahead of time, so that a failover never waits for a name server.  A failed lookup
- * leaves the previous addresses in place. */
 static void resolve_names(struct local_port *p)
 {
-    long long now = clock_ms();
     pthread_mutex_lock(&p->lock);
     p->must_resolve = false;
-    p->resolve_at = 0;
-
-    for (struct known_server *s = p->servers; s < p->servers + p->n_servers; s++) {
-        struct ip_list ips;
-        const char *error;
-        if (s->numeric)
-            continue;
-
-        if (s->lookup && lookup_poll(s->lookup, &ips, &error)) {
-            lookup_end(&s->lookup);
-            s->lookup_at = now + (error ? RETRY_MS : RESOLVE_MS);
-            if (!error) {
-                s->found = ips;
-                set_addresses(s);
-                send_route(p);
-            }
-        }
-
-        if (!s->lookup && s->lookup_at <= now)
-            s->lookup = lookup_begin(s->app.host);
-        long long next = s->lookup_at > now ? s->lookup_at : now + LOOKUP_POLL_MS;
-        p->resolve_at = p->resolve_at == 0 || next < p->resolve_at ? next : p->resolve_at;
-    }
+    if (port_servers_resolve(&p->servers, &p->resolve_at))
+        send_route(p);
     pthread_mutex_unlock(&p->lock);
 }
 
@@ -303,6 +181,7 @@ static void send_setup(struct local_port *p)
     struct port_fds fds = {0};
     struct port_setup setup = {.kind = PORT_SETUP,
                                .wait_ms = c->local_port_wait_ms,
+                               .max_staleness_ms = c->local_port_max_staleness_ms,
                                .max_connections = c->local_port_max_connections};
 
     /* The listeners that could be bound are handed over even if others have to be tried again. */
@@ -389,7 +268,7 @@ static void take_report(struct local_port *p, const struct port_report *r)
         p->setup.changed(p->setup.arg);
     if (p->metrics_at == 0)
         p->metrics_at = clock_ms() + METRICS_MS;
-    port_report_log(&was, r, config_of(p)->local_port_max_connections);
+    port_report_log(&was, r, config_of(p));
 }
 
 static void read_forwarder(struct local_port *p)
@@ -455,6 +334,11 @@ json_t *local_port_status(struct local_port *p)
         (json_int_t)r->refused_full, "drained", (int)r->drained, "outage_term",
         number_or_null(r->outage_term, r->outage_term), "outage_ms",
         number_or_null(r->outage_term, r->outage_ms));
+    json_object_set_new(out, "freshness_unknown_ms",
+                        number_or_null(r->knows_staleness, port_report_count_staleness(r)));
+    json_object_set_new(
+        out, "max_staleness_ms",
+        number_or_null(r->knows_staleness && c->local_port_max_staleness_ms, c->local_port_max_staleness_ms));
     pthread_mutex_unlock(&p->lock);
     return out;
 }
@@ -517,7 +401,8 @@ static void *run_thread(void *arg)
         if (resolve || is_due(p->resolve_at))
             resolve_names(p);
         if (is_due(p->metrics_at)) {
-            p->metrics_at = 0;
+            /* The staleness grows without a report. */
+            p->metrics_at = p->report.stale_since != 0 ? clock_ms() + METRICS_MS : 0;
             port_report_write_metrics(p->metrics, p->cluster, &p->report, has_news);
         }
     }
@@ -539,8 +424,7 @@ static void stop_leftover_forwarder(const struct config *c)
 
 static void free_port(struct local_port *p)
 {
-    for (int i = 0; i < p->n_servers; i++)
-        lookup_end(&p->servers[i].lookup);
+    port_servers_close(&p->servers);
     port_listeners_close(&p->listeners);
     file_writer_close(&p->metrics);
     file_close(p->link);

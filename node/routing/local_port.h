@@ -39,6 +39,8 @@ struct local_port_route {
     uint32_t delay_ms;
     long long
         vouched_until; /* by clock_ms(); after that, only the server's own member can confirm the primary */
+    long long
+        fresh_until; /* by clock_ms(); until then, the replicas are known to keep up with a working primary */
 };
 void local_port_set_route(struct local_port *port, const struct local_port_route *route);
 

@@ -2,15 +2,20 @@
 #include "node/routing/local_port_report.h"
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/clock.h"
 #include "mesh/io/util/file.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-void port_report_log(const struct port_report *was, const struct port_report *r, uint32_t max_connections)
+void port_report_log(const struct port_report *was, const struct port_report *r, const struct config *c)
 {
-    if (was->kind == 0 && r->max_connections < max_connections)
+    if (was->kind == 0 && c->local_port_max_staleness_ms != 0 && !r->knows_staleness)
+        log_event(LOG_LEVEL_WARNING, "option_ignored",
+                  "local_port_max_staleness has no effect until you replace the old forwarder with "
+                  "\"systemctl stop 'pgmesh-port@*'\", which closes its connections");
+    if (was->kind == 0 && r->max_connections < c->local_port_max_connections)
         log_event(LOG_LEVEL_WARNING, "port_limited",
                   "the limit on open files allows only %u connections to the local port", r->max_connections);
 
@@ -20,8 +25,9 @@ void port_report_log(const struct port_report *was, const struct port_report *r,
 
     if (r->resets > was->resets)
         log_event(LOG_LEVEL_INFO, "port_reset",
-                  "reset %" PRIu64 " connections to servers that are no longer the primary or a usable "
-                  "standby",
+                  "reset %" PRIu64
+                  " connections to servers that are unreachable, or no longer the primary or "
+                  "a usable standby",
                   r->resets - was->resets);
     if (r->refused_unavailable > was->refused_unavailable)
         log_event(LOG_LEVEL_WARNING, "port_refused",
@@ -39,6 +45,11 @@ void port_report_log(const struct port_report *was, const struct port_report *r,
         log_event(LOG_LEVEL_INFO, "port_outage",
                   "applications on this host had no primary for %" PRIu64 " ms before term %" PRIu64,
                   r->outage_ms, r->outage_term);
+}
+
+uint64_t port_report_count_staleness(const struct port_report *r)
+{
+    return r->stale_since != 0 ? (uint64_t)(clock_ms() - r->stale_since) : 0;
 }
 
 static void put_metric(FILE *out, const char *cluster, const char *name, const char *type, const char *help,
@@ -82,15 +93,20 @@ void port_report_write_metrics(struct file_writer *writer, const char *cluster, 
                r->waiting);
     put_metric(out, cluster, "pgmesh_port_accepted_total", "counter",
                "Client connections received, including refused ones.", (double)r->accepted);
-    put_metric(out, cluster, "pgmesh_port_resets_total", "counter",
-               "Connections closed because their server was no longer the primary or a usable standby.",
-               (double)r->resets);
+    put_metric(
+        out, cluster, "pgmesh_port_resets_total", "counter",
+        "Connections closed because their server was unreachable, or no longer the primary or a usable standby.",
+        (double)r->resets);
     put_metric(out, cluster, "pgmesh_port_refused_unavailable_total", "counter",
                "Connections refused because no server was available.", (double)r->refused_unavailable);
     put_metric(out, cluster, "pgmesh_port_refused_full_total", "counter",
                "Connections refused because of local_port_max_connections.", (double)r->refused_full);
     put_metric(out, cluster, "pgmesh_port_has_news", "gauge",
                "Whether a relay or a member tells this host which server is the primary.", has_news);
+    if (r->knows_staleness)
+        put_metric(out, cluster, "pgmesh_port_freshness_unknown_seconds", "gauge",
+                   "For how long this host has not known whether the standbys keep up.",
+                   (double)port_report_count_staleness(r) / 1000);
     if (r->outage_term != 0)
         put_metric(out, cluster, "pgmesh_port_last_outage_seconds", "gauge",
                    "Duration of the last outage that applications on this host saw.",

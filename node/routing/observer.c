@@ -87,7 +87,7 @@ static void on_port_changed(void *arg)
 static void update_port(const struct observer *o)
 {
     struct local_port_route route = {
-        .routing = o->route, .doubted = o->doubted, .vouched_until = o->vouched_until};
+        .routing = o->route, .doubted = o->doubted, .vouched_until = o->vouched_until, .fresh_until = o->vouched_until};
     route_pgbouncer_delay_drain(o->pooler, &route.routing);
     local_port_set_route(o->port, &route);
 }

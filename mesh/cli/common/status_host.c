@@ -56,6 +56,21 @@ static void print_members(struct output *o, const json_t *answering)
                          : "none answers this host, so new sessions depend on a relay; check UDP port 7400");
 }
 
+static void print_freshness(struct output *o, const json_t *port)
+{
+    long long unknown_ms = FIELD_NUMBER(port, freshness_unknown_ms, 0);
+    long long limit_ms = FIELD_NUMBER(port, max_staleness_ms, 0);
+    if (unknown_ms == 0)
+        return;
+
+    if (limit_ms == 0)
+        output_field(o, "reads", "freshness unknown for %s; new readers are still accepted",
+                     text_duration(unknown_ms));
+    else
+        output_field(o, "reads", "freshness unknown for %s; new readers are refused after %s",
+                     text_duration(unknown_ms), text_duration(limit_ms));
+}
+
 static void print_local_port(struct output *o, const json_t *port)
 {
     long long primary = FIELD_NUMBER(port, port, 0), replicas = FIELD_NUMBER(port, replicas_port, 0);
@@ -72,6 +87,8 @@ static void print_local_port(struct output *o, const json_t *port)
                  FIELD_NUMBER(port, waiting, 0), FIELD_NUMBER(port, resets, 0));
     if (strchr(FIELD_TEXT(port, listen), '/') != NULL)
         output_field(o, "", "%s", CONFIG_PORT_SOCKET_WARNING);
+    if (replicas)
+        print_freshness(o, port);
     if (FIELD_NUMBER(port, outage_term, 0) > 0)
         output_field(o, "outage", "%s before term %lld", text_duration(FIELD_NUMBER(port, outage_ms, 0)),
                      FIELD_NUMBER(port, outage_term, 0));

@@ -118,7 +118,7 @@ struct config {
     /* routes and hooks */
     uint16_t local_port, local_port_replicas; /* 0: off */
     char local_port_listen[CONFIG_PARAMETER_SIZE];
-    uint32_t local_port_wait_ms;
+    uint32_t local_port_wait_ms, local_port_max_staleness_ms;
     uint16_t local_port_max_connections;
     char route_file[FILE_PATH_SIZE];
     char route_pgbouncer[CONFIG_TEXT_SIZE];           /* conninfo of the admin console; "": no pooler */

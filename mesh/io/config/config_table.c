@@ -96,6 +96,7 @@ const struct config_option config_options[] = {
     {"local_port_replicas", CONFIG_INTEGER, AT(local_port_replicas), "0", 0, 65535, NULL, ROUTE, "a port that forwards connections to up-to-date standbys, preferably in this host's site; 0 disables it"},
     {"local_port_listen", CONFIG_TEXT, AT(local_port_listen), "localhost", 0, 0, NULL, ROUTE, "where the local ports listen: a list that can contain IP addresses, localhost, * and directories for Unix sockets"},
     {"local_port_wait", CONFIG_TIME, AT(local_port_wait_ms), "10s", 100, 600000, NULL, ROUTE, "how long a new connection to a local port waits for a server before it gets error 57P03"},
+    {"local_port_max_staleness", CONFIG_TIME, AT(local_port_max_staleness_ms), "0s", 0, 86400000, NULL, ROUTE, "how long the read port still opens sessions while this host does not know whether the standbys keep up; 0 means no limit"},
     {"local_port_max_connections", CONFIG_INTEGER, AT(local_port_max_connections), "10000", 1, 60000, NULL, ROUTE, "the maximum number of connections to both local ports together; further clients get error 53300"},
     {"route_file", CONFIG_PATH, AT(route_file), "state/primary.conninfo", 0, 0, NULL, ROUTE, "the file in which an observer keeps a connection string for the primary; FILE.all lists all servers"},
     {"route_pgbouncer", CONFIG_TEXT, AT(route_pgbouncer), "", 0, 0, NULL, ROUTE, "the connection string of PgBouncer's admin console; the password comes from pg_pass_file"},

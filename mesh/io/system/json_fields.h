@@ -39,7 +39,7 @@ struct json_keys {
         from_s, gap_bytes, goal_failures, grant_left_ms, grants, guard_late_ms, heard_ms, held_commits,
         holding, judged_ms, k, kept_bytes, lag_bytes, lag_ms, lease_left_ms, lease_ms, left_s, limit, line,
         links_rebuilt, location, loop_late_us, lost_bytes, lost_commits, lost_hosts, max_loss_kb, most, n,
-        keep_wal_bytes, memory_bytes, shared_bytes,
+        freshness_unknown_ms, max_staleness_ms, keep_wal_bytes, memory_bytes, shared_bytes,
         next, now, ordered_ms, outage_ms, outage_term, own_hba_rules, own_rules, poolers, port, priority,
         promised_round, protocol, quarantine_ms, ready_again_ms, ready_ms, received, received_location,
         recoveries, refused_key, refused_rate, refused_sender, refused_size, removed, replayed_location,

@@ -144,6 +144,9 @@ static void update_port(const struct followed *f, instant now)
         int64_t left_ms = followed_confirmed_ms(f, i, now);
         if (left_ms > 0 && clock_ms() + left_ms > to.vouched_until)
             to.vouched_until = clock_ms() + left_ms;
+        /* During a pause, a source also vouches for a primary that it cannot compare the standbys with. */
+        if (left_ms > 0 && s->ready && clock_ms() + left_ms > to.fresh_until)
+            to.fresh_until = clock_ms() + left_ms;
         heard = heard || s->counter != 0;
         ready = ready || (s->counter != 0 && s->ready && s->term == known->record.term);
         upgrading = upgrading || (s->upgrading && !s->stale && s->term == known->record.term);

@@ -45,6 +45,7 @@ down     | pgmesh_http_unanswered_total                | rate wit1 | 0.4   | ech
 down     | pgmesh_heartbeat_age_seconds db1            | db2       | 1     | between ${at[cut]} "$(now)"; between $((${at[cutting]%.*} - lease)) "$(now)"
 down     | pgmesh_voters                               | db2       | 0     | echo ${#voters[@]}
 down     | pgmesh_votes                                | db2       | 0     | running_voters
+down     | pgmesh_port_freshness_unknown_seconds       | port      | 3     | between $((${at[cut]%.*} + 3)) "$(now)"; between ${at[cutting]} "$(now)"
 down     | pgmesh_port_waiting                         | port      | 0     | echo 1
 
 replaced | failover_total                              | db2       | 0     | echo $(($(timeline db2) - 1))
@@ -251,6 +252,7 @@ run_in_background app client.txt bash -c 'for _ in {1..200}; do "$@" && break; d
 must 'a client waits at the port' await 30 reaches 1 port pgmesh_port_waiting
 mark dialed
 must 'and is refused' await 30 grep -qs FATAL "$work/log/client.txt"
+must 'the port has lost its news' await 30 reaches 1 port pgmesh_port_freshness_unknown_seconds
 compare down
 mark returning
 start wit1

@@ -32,6 +32,7 @@ enum { DB1 = 1, DB2, DB3, WAIT_MS = 10000, TURNS_MAX = 5000 };
 
 static struct port port;
 static port_time fake_now;
+static uint32_t max_staleness_ms; /* Set it before start_port(). */
 static int agent, servers[DB3 + 1];
 static union port_address server_at[DB3 + 1], port_at[2];
 
@@ -89,7 +90,7 @@ static inline void start_port(uint32_t max_connections)
     ck_assert(connect(agent, (struct sockaddr *)&at, size) == 0);
     fake_now = 1000;
     ck_assert(port_init(&port, control, 1024, read_fake_clock));
-    struct port_setup setup = {PORT_SETUP, WAIT_MS, max_connections, {0, 1}, {1}, "orders"};
+    struct port_setup setup = {PORT_SETUP, WAIT_MS, max_connections, {0, 1}, {1}, "orders", max_staleness_ms};
     struct port_fds fds = {2, {bind_loopback(&port_at[0]), bind_loopback(&port_at[1])}};
     ck_assert(listen(fds.fd[0], 16) == 0 && listen(fds.fd[1], 16) == 0);
     ck_assert(port_send(agent, &setup, sizeof setup, &fds));

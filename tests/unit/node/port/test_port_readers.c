@@ -114,6 +114,47 @@ START_TEST(busy_encrypted_pool_returns_to_the_near_standby)
     open_tls_session(true, DB3);
 }
 
+static void expect_stale_refusal(void)
+{
+    int client = connect_client(true, BYTES(STARTUP));
+    advance_clock(WAIT_MS);
+    expect_error(client, "57P03", "local_port_max_staleness");
+    ck_assert(stays_silent(servers[DB1]) && stays_silent(servers[DB2]));
+}
+
+START_TEST(stale_readers_are_refused_only_beyond_a_limit)
+{
+    max_staleness_ms = _i ? 30000 : 0;
+    struct port_route r = start_with_standbys(1);
+    if (max_staleness_ms != 0) /* The host has had no news yet. */
+        expect_stale_refusal();
+
+    r.fresh_until = fake_now + 2000;
+    send_route(r);
+    ck_assert_int_eq(port.report.stale_since, 0);
+    advance_clock(31900);
+    ck_assert_int_eq(port.report.stale_since, r.fresh_until);
+    struct session old = open_session(true, DB2);
+
+    /* An agent that has restarted has forgotten its news. */
+    port_time stale_since = r.fresh_until;
+    r.fresh_until = 0;
+    send_route(r);
+    advance_clock(100);
+    ck_assert_int_eq(port.report.stale_since, stale_since);
+    if (max_staleness_ms != 0)
+        expect_stale_refusal();
+    else
+        open_session(true, DB2);
+    run_query(old, BYTES(IDLE));
+    open_session(false, DB1);
+
+    connect_client(true, BYTES(STARTUP));
+    r.fresh_until = fake_now + 2000;
+    send_route(r);
+    accept_packet(DB2, BYTES(STARTUP));
+}
+
 int main(void)
 {
     Suite *suite = suite_create("port_readers");
@@ -124,5 +165,6 @@ int main(void)
     tcase_add_test(t, readers_leave_a_frozen_standby);
     tcase_add_test(t, encrypted_readers_share_a_standby_and_plain_ones_spread);
     tcase_add_loop_test(t, busy_encrypted_pool_returns_to_the_near_standby, 0, 2);
+    tcase_add_loop_test(t, stale_readers_are_refused_only_beyond_a_limit, 0, 2);
     return suite_run(suite);
 }
