@@ -4,7 +4,7 @@
 #
 # pgmesh needs a moment to notice a fault, so a statement is false only if it stays false, and is not withdrawn, for NOTICE_S.
 
-NOTICE_S=15
+NOTICE_S=15 LISTING_S=90
 TIMELINE_SQL="('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int"
 episode='' any_loss_stated=0 is_loss_excused=0 rows_missing=0 evidence=''
 declare -A OBJECTED=()
@@ -362,15 +362,22 @@ backup_has_ended() {
     esac
 }
 good_backup_ended() { field "$P" .backup.last_success.finished_at; }
-# Prints the label of the newest backup that had ended by the time that pgmesh names. A clock may have jumped since.
+# Prints the label of the backup that had just ended at the time that pgmesh names. After a clock has jumped, and for a backup that
+# pgmesh did not take itself, the nearest one must do.
 find_good_backup() { # time
+    local by took
+    by=$(date -d "$1" +%s)
     if [ "$backrest" = 0 ]; then
         find "$work/repository/backup/orders" -maxdepth 1 -name '[0-9]*' -printf '%f\n' | sort -n |
-            awk -v by="$(date -d "$1" +%s)" '$1 <= by + 1 { good = $1 } { last = $1 } END { print good ? good : last }'
+            awk -v by="$by" '$1 <= by + 1 { good = $1 } { last = $1 } END { print good ? good : last }'
         return
     fi
-    backrest_on "$P" info --output=json | jq -r --argjson by "$(date -d "$1" +%s)" '.[0].backup |
-        (map(select(.timestamp.stop <= $by + 1)) | last) // last | .label // empty'
+
+    took=$(field "$P" ".backup.last_success | select(.member and .finished_at == \"$1\") | .duration_s")
+    ! grep -q '^fault \(clock\|leap\)' "$plan" || took=''
+    backrest_on "$P" info --output=json | jq -r --argjson by "$by" --argjson took "${took:-null}" '.[0].backup |
+        (map(select(.timestamp.stop <= $by + 1)) | last) // last |
+        select($took == null or (. != null and .timestamp.start >= $by - $took - 2 and .timestamp.stop <= $by + 1)) | .label // empty'
 }
 newest_backup() { readlink "$work/repository/backup/orders/latest"; }
 archive_present_wal() {
@@ -384,40 +391,60 @@ fetch_backup() { # label, directory
     cp -aL "$work/repository/backup/orders/$1" "$2" && touch "$2/recovery.signal" &&
         printf '%s\n' 'archive_mode = off' 'allow_in_place_tablespaces = on' >>"$2/postgresql.auto.conf"
 }
-restored_is_open() {
-    evidence="the backup $restored_label does not recover: $(grep 'FATAL\|PANIC' "$work/log/restored.txt" 2>/dev/null | grep -v 'system is' | tail -n 1)"
-    is_primary restored
-}
-restored_label='' restored_for=''
-judge_backup() {
-    local place=$work/restored told extra ended timeline
-    demand backup 90 backup_has_ended && ended=$(good_backup_ended) && [ -n "$ended" ] || return
-    restored_label=$(find_good_backup "$ended")
-    [ -n "$restored_label" ] || { object backup 'a backup is said to have succeeded, and the repository has none'; return; }
-    # The archive must carry the backup up to the present, so it is restored again for each timeline, whatever began that.
-    timeline="$major $(sql "$P" 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')"
-    [ "$restored_label $timeline" != "$restored_for" ] || return 0
-    restored_for="$restored_label $timeline"
+restore_has_ended() { is_primary restored || grep -qs 'database system is shut down' "$work/log/restored.txt"; }
+# True if the backup and the archive restore exactly the present payments.
+restores_payments() { # label
+    local place=$work/restored told extra
     sql "$P" 'SELECT id FROM payments' app >"$work/expected"
-    archive_present_wal || { object backup "the archive takes no WAL: $(grep -m 1 ERROR "$work/log/backrest.txt")"; return; }
-    install -d -o postgres "$place"
-    fetch_backup "$restored_label" "$place/data" ||
-        { object backup "$restored_label cannot be restored: $(grep -m 1 ERROR "$work/log/backrest.txt")"; return; }
+    archive_present_wal || { evidence="the archive takes no WAL: $(grep -m 1 ERROR "$work/log/backrest.txt")"; return 1; }
+    rm -rf "$place" && install -d -o postgres "$place"
+    fetch_backup "$1" "$place/data" || { evidence="$1 cannot be restored: $(grep -m 1 ERROR "$work/log/backrest.txt")"; return 1; }
+
     echo 'local all all trust' >"$place/pg_hba.conf"
     rm -f "$place/data/standby.signal" "$work/log/restored.txt"
     printf '%s\n' "hba_file = '$place/pg_hba.conf'" "unix_socket_directories = '$place'" "listen_addresses = ''" 'hot_standby = off' \
         'fsync = off' 'max_logical_replication_workers = 0' 'min_wal_size = 128MB' >"$place/postgresql.conf"
     in_background restored run_restored
-    if demand backup 60 restored_is_open; then
+    if await 60 restore_has_ended >/dev/null && is_primary restored; then
         told=$(list_missing restored payments app <"$work/expected" | wc -l)
         extra=$(sql restored 'SELECT id FROM payments' app | list_missing "$P" payments app | wc -l)
-        [ "$told $extra" = '0 0' ] || [ "$(good_backup_ended)" != "$ended" ] ||
-            object backup "$restored_label is called good, but lacks $told of the present payments, and has $extra others"
-        say "  the backup $restored_label was restored"
+        evidence="$1 lacks $told of the present payments, and has $extra others"
+    else
+        evidence="$1 does not recover: $(grep -s 'FATAL\|PANIC' "$work/log/restored.txt" | grep -v 'system is' | tail -n 1)"
     fi
+
     as_postgres "$PG_BIN/pg_ctl" -D "$place/data" -m immediate stop >/dev/null
     until_over restored
     rm -rf "$place"
+    [ "$told $extra" = '0 0' ]
+}
+# The archive must carry the backup up to the present, so it is restored again for each timeline, whatever began that.
+restored_for='' repository_changed=0
+good_backup_restores() { # the time at which it ended
+    local label subject
+    label=$(find_good_backup "$1")
+    evidence='the repository has no such backup'
+    [ -n "$label" ] || return 1
+
+    subject="$label $major $(sql "$P" 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')"
+    [ "$subject" != "$restored_for" ] || return 0
+    restores_payments "$label" || return 1
+    say "  the backup $label was restored"
+    restored_for=$subject
+    decided backup
+}
+is_withdrawn() { [ "$(field "$P" ".backup | .last_success.finished_at != \"$1\"")" = true ]; } # the time at which it ended
+# pgmesh has LISTING_S to notice what others did to the repository. A backup that it calls good instead is judged in turn.
+judge_backup() {
+    local ended until=$((SECONDS + repository_changed * LISTING_S))
+    repository_changed=0
+    for _ in 1 2 3; do
+        demand backup 90 backup_has_ended && ended=$(good_backup_ended) && [ -n "$ended" ] || return
+        ! good_backup_restores "$ended" || return 0
+        within $((until - SECONDS)) is_withdrawn "$ended" >/dev/null || break
+        say "  a backup is no longer called good, and rightly: $evidence"
+    done
+    object backup "the backup that ended at $ended is called good, but $evidence"
 }
 # Timelines are left out, because a lost primary may have stored its last, discarded segment in only one repository.
 list_positions() { find "$1/archive/orders" -name '????????????????????????-*' -printf '%f\n' | cut -c 9-24 | sort -u; } # repository
@@ -461,6 +488,7 @@ judge_repair() {
     judge_logs
     mark_logs
     judge_outage
+    judge_declared
     judge_physical
     judge_payments
     judge_held

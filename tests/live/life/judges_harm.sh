@@ -6,7 +6,7 @@
 # No number of these steps is a reason to end a session on the primary.
 HARMLESS='@(wait*|repair|again|hba*|backup*|region*|?(un)set work_mem*|set search_path*|durability*|reload*|pause|switchover-later|site-key'
 HARMLESS+='|second-admin|root-key*|member-address*|add-witness*|relay-stopped|clients-cancel|long-transaction|bulk-load|subscription-weak'
-HARMLESS+='|programs-replaced*|by-hand*|pg-ctl ? reload|kill ? HUP)'
+HARMLESS+='|repository-*|files-edited*|files-reverted running|programs-replaced*|by-hand*|pg-ctl ? reload|kill ? HUP)'
 # Nor is one of these, or a fault after which faults.txt expects the same primary. Two of them can cost the quorum.
 WEAKENING='@(@(reinit|restart|maintenance|vote-off|power-loss|service-restart|typo|ran-alone|replay-paused|replace|remove-standby) @(S|T|wit?)*'
 WEAKENING+='|member-key*|join-witness|option*|disks-stall*|disks-slow*|blackout|@(pg-ctl|kill|started-*|restored-by-hand) S *)'

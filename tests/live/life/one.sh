@@ -14,7 +14,7 @@ fi
 export PGMESH_LIVE_LOGS=$LIFE_LOGS WRITER_EVERY_MS=100
 
 . "$LIFE/../lib.sh"
-for part in lib/{faults,arena,commit_library} drivers witness life/{world,production,barman,judges,judges_harm,commands,mishaps,by_hand,bad_days,rebuilds,restore_log}; do
+for part in lib/{faults,arena,commit_library,repository} drivers witness life/{world,production,barman,judges,judges_harm,commands,mishaps,by_hand,bad_days,rebuilds,restore_log,repository,declared}; do
     # shellcheck source=/dev/null
     . "$LIVE_ROOT/tests/live/$part.sh"
 done

@@ -285,6 +285,7 @@ make_world() { # name
     ! grep -q '^programs-replaced' "$plan" || install_programs
     ! grep -q '^upgrade' "$plan" || install_next_version
     [ "$backrest" = 0 ] || configure_backups
+    note_declared_files
     start_other_server
     arena_start
     must 'the ledger is written through the local sockets too' start_local_writer
