@@ -21,8 +21,8 @@
 #include "node/agent_reload.h"
 #include "node/guard/guard.h"
 #include "node/pg/restore/pg_backup_runner.h"
-#include "node/pg/restore/pg_restore_origin.h"
 #include "node/pg/archive/pg_checkpoint.h"
+#include "node/pg/archive/pg_listing_exam.h"
 #include "node/pg/hand.h"
 #include "node/pg/replication/pg_sender.h"
 #include "node/routing/observer.h"
@@ -241,13 +241,11 @@ static uint32_t on_checkpoint_timeline(void *arg)
     return timeline;
 }
 
-static void on_read_origin(void *arg, struct backup_origin *origin)
+static void on_examine_backups(void *arg, struct backup_examination *exam)
 {
     const struct agent *a = arg;
 
-    pthread_mutex_lock(&backup_lock);
-    pg_restore_origin_read(a->hand, origin);
-    pthread_mutex_unlock(&backup_lock);
+    pg_listing_examine(a->hand, exam);
 }
 
 static bool on_is_physical(void *arg, const struct backup_success *unexamined)
@@ -499,7 +497,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
                                 .taken = on_taken,
                                 .backup = on_backup,
                                 .checkpoint_timeline = on_checkpoint_timeline,
-                                .read_origin = on_read_origin,
+                                .examine_backups = on_examine_backups,
                                 .is_physical = on_is_physical,
                                 .roster = on_roster,
                                 .route = on_route};
@@ -568,6 +566,7 @@ int agent_run(struct folder *f, const char *config_path)
     /* The observer before the hooks, which it feeds; and a PgBouncer that it holds paused must wait for none of them. */
     observer_close(&a.observer);
     route_hook_close(&a.hook);
+    pg_listing_exam_close();
     hand_close(&a.hand);
     promote_program_close(&a.permit);
     if (a.again && !database)

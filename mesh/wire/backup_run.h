@@ -44,6 +44,33 @@ struct backup_success {
     member_id member;
 };
 
+/* Which good backup the listing of a repository has shown. */
+enum backup_standing {
+    BACKUP_NOT_LISTED,
+    BACKUP_SPARE,    /* One that does not save the schedule a repetition. */
+    BACKUP_STAND_IN, /* One that counts in place of the schedule's own. */
+    BACKUP_OWN
+};
+
+/* What a primary knows of a schedule's repository (mesh/io/backup/backup_listed.h).  Older versions send all zeros. */
+struct backup_listed {
+    uint64_t term, serial; /* of the last change, which order the copies */
+    uint64_t at;           /* when the last complete listing began; 0: the repository was not examined */
+    uint64_t success;      /* the serial number of the schedule's success at that time */
+    uint8_t standing;      /* enum backup_standing */
+    uint64_t backup_at;    /* These three tell where that backup ended. */
+    uint32_t timeline;
+    lsn_t lsn;
+    uint64_t newest_at;     /* when the newest good backup ended, whoever took it; 0: there is none */
+    uint8_t is_missing;     /* The schedule's backup is not there, or not all that it builds on. */
+    uint8_t was_never_good; /* The first listing after that backup has spoken against it already. */
+    uint8_t has_failed;     /* A later listing has failed. */
+
+    /* The listing vouches for no backup whose full one began before this time, or that ends before this position. */
+    uint64_t distrusted_until;
+    lsn_t lost_end;
+};
+
 /* The latest run of one schedule, and its latest success. */
 struct backup_run {
     uint32_t schedule; /* a hash of its name */
@@ -64,9 +91,25 @@ struct backup_run {
         tested; /* the serial number of the backup that a test restores, or that a backup replaces after its test failed */
     uint8_t nature;    /* enum backup_nature, of the success */
     uint8_t is_repeat; /* pgmesh has started this run of its own accord, so it must expire nothing. */
-    /* A restore has discarded the success, and the backup of this time, which that restore used, counts in its place. */
+    /* Only version 0.6 sets this.  A restore has discarded the success, and the backup of this time counts in its place. */
     uint64_t substitute_at;
+    struct backup_listed listed;
 };
+
+/* Tells whether the last listing has found the success to be good, or a stand-in for it. */
+static inline bool backup_run_is_covered(const struct backup_run *run)
+{
+    return run->listed.standing >= BACKUP_STAND_IN && run->listed.success == run->success.serial &&
+           run->verdict != BACKUP_UNRESTORABLE;
+}
+
+/* Returns the time of the backup that counts in place of the success, or 0. */
+static inline uint64_t backup_run_find_stand_in(const struct backup_run *run)
+{
+    if (!backup_run_is_covered(run))
+        return run->substitute_at;
+    return run->listed.standing == BACKUP_STAND_IN ? run->listed.backup_at : 0;
+}
 
 struct backup_runs {
     uint8_t n;

@@ -333,6 +333,8 @@ struct pg_sample {
     uint32_t archive_age_s; /* the age of the oldest commit that it lacks; 0: there is none */
     uint8_t gap_cause;      /* enum gap_cause */
     lsn_t archive_gap_end;  /* The archive lacks WAL that ends here, whether or not that is still a warning; 0: it does not. */
+    lsn_t archive_lost_end; /* It cannot deliver WAL that ends here, although archive_command has succeeded for it. */
+    uint32_t history_filled; /* The primary has offered it a history file for each timeline up to this one, or cannot. */
     char idle_slot[PG_SLOT_SIZE]; /* the slot of a streamed archive that is late because nobody reads it, or "" */
     lsn_t archived_lsn;      /* The archive has the WAL before this position; 0: not known. */
     bool archive_unverified; /* It may lack WAL of an earlier primary. */

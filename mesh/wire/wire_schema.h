@@ -133,7 +133,11 @@
     X(NUM, schedule) X(NUM, term) X(NUM, serial) X(NUM, assigned_at) X(NUM, member) X(FLAG, on_primary) X(NUM, state) \
     X(NUM, attempt) X(NUM, exit_status) X(PART, backup_success, success) \
     X(LATER, success_timeline) X(LATER, success_lsn) X(LATER, success_term) X(LATER, success_system_id) \
-    X(LATER, verdict) X(LATER, tested) X(LATER, nature) X(LATER, is_repeat) X(LATER, substitute_at) X(REST, )
+    X(LATER, verdict) X(LATER, tested) X(LATER, nature) X(LATER, is_repeat) X(LATER, substitute_at) \
+    X(LATER, listed.term) X(LATER, listed.serial) X(LATER, listed.at) X(LATER, listed.success) X(LATER, listed.standing) \
+    X(LATER, listed.backup_at) X(LATER, listed.timeline) X(LATER, listed.lsn) X(LATER, listed.newest_at) \
+    X(LATER, listed.is_missing) X(LATER, listed.was_never_good) X(LATER, listed.has_failed) \
+    X(LATER, listed.distrusted_until) X(LATER, listed.lost_end) X(REST, )
 /* This list is flat, because older versions skip values only down to REST_DEPTH. */
 #define LOG_NEWS(X) \
     X(NUM, witness) X(NUM, dir) X(NUM, report.state.id) \
@@ -279,7 +283,7 @@
     X(replayed, struct replayed, REPLAYED) \
     X(connect_failure, struct connect_failure, CONNECT_FAILURE) \
     X(backup_success, struct backup_success, BACKUP_SUCCESS) \
-    X(backup_run, struct backup_run, BACKUP_RUN) \
+    NESTED(backup_run, struct backup_run, BACKUP_RUN) \
     NESTED(log_news, struct log_news, LOG_NEWS) \
     NESTED(heartbeat_6, struct heartbeat, HEARTBEAT_6) \
     X(heartbeat, struct heartbeat, HEARTBEAT) \

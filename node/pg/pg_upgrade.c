@@ -9,12 +9,10 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
-#include "node/pg/archive/pg_archive_audit.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_host_only.h"
-#include "node/pg/restore/pg_restore_origin.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
@@ -255,10 +253,8 @@ static bool renew_kept(struct hand *h, const struct pg_upgrade_note *n, const st
            wake_kept(h, n, c, run, err);
 }
 
-/* `knows_backups` means that we have been the primary since the restore, and so have seen every backup since. */
 static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
-                    const struct pg_control *stopped, bool knows_backups, struct pg_run *run,
-                    struct problem *err)
+                    const struct pg_control *stopped, struct pg_run *run, struct problem *err)
 {
     struct pg_control kept;
     struct pg_upgrade_end end;
@@ -287,9 +283,6 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
                        : renew_kept(h, n, c, stopped, run, err));
     if (!ok)
         return false;
-    if (replays && knows_backups &&
-        !pg_archive_audit_has_backup(h, stopped->timeline, stopped->segment_bytes))
-        pg_restore_origin_note(h, c->fresh, false);
 
     /* Only the data go back.  The present rules and settings replace the host's files in the old directory. */
     if (!pg_host_only_save_replaced(h->config->data_dir, c->fresh))
@@ -348,21 +341,14 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
 static bool make_data(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
                       const struct pg_control *stopped, struct pg_run *run, struct problem *err)
 {
-    struct backup_origin origin;
+    if (n->how == PG_UPGRADE_RESTORE)
+        return pg_restore_make(h, c, n->to, n->timeline, stopped, err) &&
+               pg_restore_record(h, c, stopped, err);
 
-    pg_restore_origin_read(h, &origin);
-    if (!pg_restore_origin_forget(h))
-        return problem_fact(err, "could not write to state_dir: %s", strerror(errno));
-    if (n->how == PG_UPGRADE_RESTORE) {
-        if (!pg_restore_make(h, c, n->to, n->timeline, stopped, err))
-            return false;
-        pg_restore_origin_note(h, c->fresh, true);
-        return pg_restore_record(h, c, stopped, err);
-    }
     bool back = n->how == PG_UPGRADE_BACK;
     hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "preparing the previous data" : "running pg_upgrade");
     if (back)
-        return go_back(h, n, c, stopped, origin.timeline == stopped->timeline, run, err);
+        return go_back(h, n, c, stopped, run, err);
     return upgrade_data(h, n, c, stopped, run, err);
 }
 

@@ -27,6 +27,11 @@ END
         HOST_ENV["$name"]="PGBACKREST_CONFIG=$work/$name/pgbackrest.conf" # archive_command finds it by the environment of the service
     done
 }
+# The listings of that server fail, so only a test restore notices what is missing.
+pgbackrest_blind() { # server, repository
+    install -d -m 0 "$work/unreadable"
+    printf '[global:info]\nrepo%s-path=%s\n' "$2" "$work/unreadable" >>"$work/$1/pgbackrest.conf"
+}
 backrest() {
     logged backrest.txt as_postgres env "PGBACKREST_CONFIG=$work/db1/pgbackrest.conf" pgbackrest --stanza=orders "$@" ||
         { sed 's/^/# /' "$work/log/backrest.txt"; return 1; }

@@ -8,7 +8,14 @@
 
 /* A backup is overdue START_GRACE_S after it was due, or RUN_GRACE_S if a run is in progress, which can take
  * hours.  find_retry() explains why the pauses grow. */
-enum { START_GRACE_S = 600, RUN_GRACE_S = 86400, RETRY_FIRST_S = 60, RETRY_FACTOR = 5, COLUMNS = 13 };
+enum {
+    START_GRACE_S = 600,
+    RUN_GRACE_S = 86400,
+    RETRY_FIRST_S = 60,
+    RETRY_FACTOR = 5,
+    COLUMNS = 13,
+    LISTED_COLUMNS = 14
+};
 
 void backup_ledger_align(struct backup_runs *runs, const struct backup_schedules *schedules)
 {
@@ -36,7 +43,7 @@ static bool has_newer_success(const struct backup_run *a, const struct backup_ru
     if (a->success.finished_at != b->success.finished_at)
         return a->success.finished_at > b->success.finished_at;
 
-    /* A later term means that the success was judged anew after a restore. */
+    /* A later term means that version 0.6 has judged the success anew after a restore. */
     if (a->success_term != b->success_term)
         return a->success_term > b->success_term;
     if (a->verdict != b->verdict)
@@ -73,7 +80,25 @@ static bool is_plausible(const struct backup_run *run)
 {
     return run->state <= BACKUP_SUCCEEDED && run->assigned_at <= UINT32_MAX &&
            run->success.finished_at <= UINT32_MAX && run->verdict <= BACKUP_UNRESTORABLE &&
-           run->nature <= BACKUP_PHYSICAL && run->substitute_at <= UINT32_MAX;
+           run->nature <= BACKUP_PHYSICAL && run->substitute_at <= UINT32_MAX &&
+           run->listed.standing <= BACKUP_OWN && run->listed.at <= UINT32_MAX &&
+           run->listed.backup_at <= UINT32_MAX && run->listed.newest_at <= UINT32_MAX;
+}
+
+/* An older primary would not end the verdict of a listing when it finds a gap, so under it there is none. */
+static struct backup_listed merge_listed(struct backup_listed own, const struct backup_listed *other,
+                                         bool from_primary, uint64_t term)
+{
+    bool is_newer = other->term != own.term ? other->term > own.term : other->serial > own.serial;
+
+    if (is_newer && other->term <= term)
+        return *other;
+    if (!from_primary || other->term != 0 || (own.at == 0 && !own.has_failed))
+        return own;
+    return (struct backup_listed){.term = own.term,
+                                  .serial = own.serial + 1,
+                                  .distrusted_until = own.distrusted_until,
+                                  .lost_end = own.lost_end};
 }
 
 void backup_ledger_merge(struct backup_runs *runs, const struct backup_runs *heard, bool from_primary,
@@ -86,10 +111,12 @@ void backup_ledger_merge(struct backup_runs *runs, const struct backup_runs *hea
             if (other->schedule != own->schedule || other->term > term || !is_plausible(other))
                 continue;
             struct backup_run latest = merge_success(other, own);
+            struct backup_listed listed = merge_listed(own->listed, &other->listed, from_primary, term);
             bool starts = other->state == BACKUP_ASSIGNED && other->term == term;
             if (is_newer_run(other, own) && (from_primary || !starts))
                 *own = *other;
             copy_success(own, &latest);
+            own->listed = listed;
         }
 }
 
@@ -162,11 +189,12 @@ void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *ru
         .state = BACKUP_ASSIGNED,
         .attempt = repeats ? (uint8_t)(run->attempt + 1) : 1,
         .is_repeat = is_repeat,
-        .tested = before.verdict == BACKUP_UNRESTORABLE ? before.success.serial : 0};
+        .tested = before.verdict == BACKUP_UNRESTORABLE ? before.success.serial : 0,
+        .listed = before.listed};
     copy_success(run, &before);
 }
 
-static bool has_disproved(const struct backup_run *test)
+bool backup_ledger_has_disproved(const struct backup_run *test)
 {
     return test->state == BACKUP_FAILED && test->exit_status == BACKUP_EXIT_UNRESTORABLE;
 }
@@ -174,7 +202,7 @@ static bool has_disproved(const struct backup_run *test)
 /* Only a success ends this.  A test that is running, or has failed for another reason, proves nothing. */
 static bool has_open_damage(const struct backup_run *test)
 {
-    return has_disproved(test) || test->verdict == BACKUP_UNRESTORABLE;
+    return backup_ledger_has_disproved(test) || test->verdict == BACKUP_UNRESTORABLE;
 }
 
 void backup_ledger_assign_test(const struct backup_schedule *s, struct backup_run *test,
@@ -226,7 +254,7 @@ uint32_t backup_ledger_find_gap(const struct record *record, struct backup_archi
     return gap > skip ? gap : skip;
 }
 
-/* Tells whether backup_ledger_inherit() has found that the success leads to the first timeline of the history. */
+/* Tells whether a primary of version 0.6 has found that the success leads to the first timeline of the history. */
 static bool is_inherited(const struct backup_run *run, const struct record *record)
 {
     return record->n_history > 0 && run->success_term == record->history[0].term &&
@@ -260,112 +288,20 @@ enum backup_verdict backup_ledger_judge(const struct backup_run *run, const stru
     if (term < record_term_of_timeline(record, gap) || (gap != 0 && is_inherited(run, record)))
         return BACKUP_GAP;
 
-    return has_disproved(test) && test->tested == run->success.serial ? BACKUP_UNRESTORABLE : BACKUP_GOOD;
-}
-
-/* ---- after a restore ---- */
-
-/* A gap or damage stays, whichever timeline the cluster is on. */
-static bool is_inheritable(const struct backup_run *run, const struct record *record)
-{
-    return run->success.serial != 0 && run->success_timeline != 0 &&
-           run->success_timeline < record->timeline && run->verdict != BACKUP_GAP &&
-           run->verdict != BACKUP_UNRESTORABLE;
-}
-
-static bool is_ancestor(const struct backup_run *run, const struct backup_origin *origin)
-{
-    for (int i = 0; i < origin->n_ancestors; i++)
-        if (origin->ancestors[i].timeline == run->success_timeline)
-            return run->success_lsn <= origin->ancestors[i].end;
-    return false;
-}
-
-/* The success keeps its own timeline and position, by which the next restore or undo judges it anew. */
-static void carry_over(struct backup_run *run, const struct record *record, uint64_t substitute_at)
-{
-    run->success_term = record->history[0].term;
-    run->success_system_id = record->system_id;
-    run->verdict = BACKUP_GOOD;
-    run->substitute_at = substitute_at;
-}
-
-static bool may_share_repository(const struct backup_schedules *schedules, int a, int b)
-{
-    return backup_command_may_share(schedules->of[a].tool.repository, schedules->of[b].tool.repository);
-}
-
-/* Returns the lowest number among the repositories with physical backups, or 0. */
-static int find_first_repository(const struct backup_runs *runs, const struct backup_schedules *schedules)
-{
-    int first = 0;
-
-    for (int i = 0; i < runs->n; i++) {
-        int repository = schedules->of[i].tool.repository;
-
-        if (runs->of[i].success.serial != 0 && runs->of[i].nature != BACKUP_UNSEEN && repository != 0 &&
-            (first == 0 || repository < first))
-            first = repository;
-    }
-    return first;
-}
-
-/* Tells whether a backup of the discarded data was taken later, and may have expired this one.  Only a restore shows that
- * the repository still has a backup of the new data; an undo reads none. */
-static bool may_have_expired(const struct backup_runs *runs, const struct backup_schedules *schedules,
-                             int index, const struct backup_origin *origin)
-{
-    for (int i = 0; origin->backup_at == 0 && i < runs->n; i++) {
-        const struct backup_run *later = &runs->of[i];
-
-        if (later->success_timeline > runs->of[index].success_timeline && later->nature != BACKUP_UNSEEN &&
-            !is_ancestor(later, origin) && may_share_repository(schedules, i, index))
-            return true;
-    }
-    return false;
-}
-
-void backup_ledger_inherit(struct backup_runs *runs, const struct backup_schedules *schedules,
-                           const struct record *record, const struct backup_origin *origin)
-{
-    int repository = origin->repository != 0 ? origin->repository : find_first_repository(runs, schedules);
-    struct backup_run *dump = NULL;
-    bool has_good = false;
-
-    /* This is done once, before a failover can have left a gap that nobody has held against the older backups. */
-    if (record->n_history != 1 || origin->timeline != record->timeline ||
-        origin->system_id != record->system_id)
-        return;
-    for (int i = 0; i < runs->n; i++)
-        if (runs->of[i].success_term >= record->history[0].term)
-            return;
-
-    /* The ledger has only the last backup of each schedule, and the restore may have used an earlier one.  That stands in
-     * for every discarded one of its repository, because a repeat of any would count towards its retention. */
-    for (int i = 0; i < runs->n; i++) {
-        struct backup_run *run = &runs->of[i];
-
-        if (!is_inheritable(run, record) || may_have_expired(runs, schedules, i, origin))
-            continue;
-        if (is_ancestor(run, origin))
-            carry_over(run, record, 0);
-        else if (run->nature == BACKUP_UNSEEN)
-            dump = run;
-        else if (origin->backup_at != 0 &&
-                 backup_command_may_share(schedules->of[i].tool.repository, repository))
-            carry_over(run, record, origin->backup_at);
-        has_good = has_good || run->success_term == record->history[0].term;
-    }
-
-    if (!has_good && dump != NULL && origin->backup_at != 0)
-        carry_over(dump, record, origin->backup_at);
+    return backup_ledger_has_disproved(test) && test->tested == run->success.serial ? BACKUP_UNRESTORABLE
+                                                                                    : BACKUP_GOOD;
 }
 
 /* ---- after a withdrawal ---- */
 
 static bool is_good(const struct backup_run *run)
 {
-    return run->success.serial != 0 && run->verdict == BACKUP_GOOD;
+    return run->success.serial != 0 && (run->verdict == BACKUP_GOOD || backup_run_is_covered(run));
+}
+
+static bool may_share_repository(const struct backup_schedules *schedules, int a, int b)
+{
+    return backup_command_may_share(schedules->of[a].tool.repository, schedules->of[b].tool.repository);
 }
 
 bool backup_ledger_is_affected(const struct backup_schedule *s, const struct backup_run *run,
@@ -374,18 +310,21 @@ bool backup_ledger_is_affected(const struct backup_schedule *s, const struct bac
     uint64_t ended = run->substitute_at != 0 ? run->substitute_at : run->success.finished_at;
     lsn_t end = run->substitute_at != 0 ? 0 : run->success_lsn;
 
-    if (!is_good(run) || run->nature == BACKUP_UNSEEN ||
+    if (run->success.serial == 0 || run->verdict != BACKUP_GOOD || run->nature == BACKUP_UNSEEN ||
         !backup_command_may_share(s->tool.repository, damage->repository))
         return false;
     return end < damage->wal_end || (ended > damage->after_s && ended <= damage->until_s);
 }
 
 /* There is one attempt in each term, with its usual retries, and none if the replacement for an unrestorable backup has
- * never passed a test either. */
+ * never passed a test either.  Nor is there one if a repetition has never been good by the repository's listing. */
 static bool needs_repeat(const struct backup_run *run, const struct backup_run *test, uint64_t term)
 {
     bool is_repeated = run->tested != 0 && test->success.finished_at < run->success.finished_at;
-    bool is_curable = run->verdict == BACKUP_GAP || (run->verdict == BACKUP_UNRESTORABLE && !is_repeated);
+    bool is_futile =
+        run->is_repeat && run->listed.success == run->success.serial && run->listed.was_never_good;
+    bool is_curable =
+        (run->verdict == BACKUP_GAP && !is_futile) || (run->verdict == BACKUP_UNRESTORABLE && !is_repeated);
 
     return (is_curable && run->serial == run->success.serial) ||
            (run->verdict != BACKUP_GOOD && run->term < term);
@@ -413,8 +352,8 @@ int backup_ledger_find_owed(const struct backup_runs *runs, const struct backup_
     for (int i = 0; i < runs->n; i++) {
         const struct backup_run *run = &runs->of[i];
 
-        if (!schedules->of[i].valid || !needs_repeat(run, &tests->of[i], term) ||
-            (run->verdict == BACKUP_GAP && !has_archive))
+        if (!schedules->of[i].valid || backup_run_is_covered(run) ||
+            !needs_repeat(run, &tests->of[i], term) || (run->verdict == BACKUP_GAP && !has_archive))
             continue;
 
         /* An unknown tool may expire an older backup, which only the lack of any good one justifies. */
@@ -465,7 +404,7 @@ bool backup_ledger_must_keep_older(const struct backup_runs *runs, const struct 
     return false;
 }
 
-const char *backup_ledger_explain(enum backup_verdict verdict)
+const char *backup_ledger_explain(const struct backup_run *run, enum backup_verdict verdict)
 {
     static const char *const reasons[BACKUP_UNRESTORABLE + 1] = {
         [BACKUP_REPLACED] =
@@ -474,6 +413,10 @@ const char *backup_ledger_explain(enum backup_verdict verdict)
         [BACKUP_GAP] = "the archive may have a gap after it",
         [BACKUP_UNRESTORABLE] =
             "it failed a test restore, or needs what another backup's test found damaged"};
+
+    /* Older versions would refuse a further verdict, so this one is stored as a gap. */
+    if (verdict == BACKUP_GAP && run->listed.is_missing && run->listed.success == run->success.serial)
+        return "it is not in the repository, or builds on a backup that is not";
     return reasons[verdict];
 }
 
@@ -483,6 +426,12 @@ bool backup_ledger_is_overdue(const struct backup_runs *runs, const struct backu
 {
     uint64_t due = find_next_regular(&schedules->of[index], runs->of[index].success.finished_at, now);
     return due == 0 || now > due + (backup_ledger_find_active(runs) >= 0 ? RUN_GRACE_S : START_GRACE_S);
+}
+
+static void print_row(struct text *t, const uint64_t *row, int columns)
+{
+    for (int k = 0; k < columns; k++)
+        text_put(t, "%" PRIu64 "%c", row[k], k + 1 < columns ? ' ' : '\n');
 }
 
 void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backup_runs *runs)
@@ -495,8 +444,7 @@ void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backu
         const uint64_t row[COLUMNS] = {r->schedule,    r->term,       r->serial,  r->assigned_at, r->member,
                                        r->on_primary,  r->state,      r->attempt, r->exit_status, s->serial,
                                        s->finished_at, s->duration_s, s->member};
-        for (int k = 0; k < COLUMNS; k++)
-            text_put(&t, "%llu%c", (unsigned long long)row[k], k + 1 < COLUMNS ? ' ' : '\n');
+        print_row(&t, row, COLUMNS);
     }
 
     /* Further fields follow in blocks of their own, because a reader stops at a row of unexpected length. */
@@ -508,6 +456,24 @@ void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backu
                  r->verdict, r->tested);
     for (const struct backup_run *r = runs->of; r < runs->of + runs->n; r++)
         text_put(&t, "%d %d %" PRIu64 "\n", r->nature, r->is_repeat, r->substitute_at);
+    for (int i = 0; i < runs->n; i++) {
+        const struct backup_listed *l = &runs->of[i].listed;
+        const uint64_t row[LISTED_COLUMNS] = {l->term,
+                                              l->serial,
+                                              l->at,
+                                              l->success,
+                                              l->standing,
+                                              l->backup_at,
+                                              l->timeline,
+                                              l->lsn,
+                                              l->newest_at,
+                                              l->is_missing,
+                                              l->was_never_good,
+                                              l->has_failed,
+                                              l->distrusted_until,
+                                              l->lost_end};
+        print_row(&t, row, LISTED_COLUMNS);
+    }
 }
 
 /* Advances `*text` only if its first line has exactly so many numbers. */
@@ -527,7 +493,7 @@ static bool read_row(const char **text, uint64_t *row, int columns)
 
 void backup_ledger_parse(struct backup_runs *runs, const char *text)
 {
-    uint64_t row[COLUMNS];
+    uint64_t row[LISTED_COLUMNS];
     for (runs->n = 0; runs->n < BACKUP_SCHEDULES_MAX && read_row(&text, row, COLUMNS); runs->n++) {
         runs->of[runs->n] =
             (struct backup_run){.schedule = (uint32_t)row[0],
@@ -562,5 +528,13 @@ void backup_ledger_parse(struct backup_runs *runs, const char *text)
         runs->of[i].nature = (uint8_t)row[0];
         runs->of[i].is_repeat = row[1] != 0;
         runs->of[i].substitute_at = row[2];
+    }
+
+    for (int i = 0; i < runs->n && read_row(&text, row, LISTED_COLUMNS); i++) {
+        runs->of[i].listed = (struct backup_listed){
+            row[0], row[1], row[2],      row[3],       (uint8_t)row[4], row[5],  (uint32_t)row[6],
+            row[7], row[8], row[9] != 0, row[10] != 0, row[11] != 0,    row[12], row[13]};
+        if (!is_plausible(&runs->of[i]))
+            runs->of[i].listed = (struct backup_listed){0};
     }
 }

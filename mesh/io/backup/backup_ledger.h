@@ -49,15 +49,13 @@ struct backup_archive {
 };
 /* Returns the newest timeline to which the archive may not lead, or 0. */
 uint32_t backup_ledger_find_gap(const struct record *record, struct backup_archive archive);
-/* Decides whether a schedule's last successful backup and the archive lead to the present data.  `test` is the schedule's last
+/* Decides from what we have observed whether a schedule's last backup leads to the present data.  `test` is the schedule's last
  * test restore, and `gap` is the primary's result of the function above.  What cannot be shown is not good.
  * The primary stores the result in run->verdict, because a gap or a failed test is reported only for a while. */
 enum backup_verdict backup_ledger_judge(const struct backup_run *run, const struct backup_run *test,
                                         const struct record *record, uint32_t gap);
-/* Carries the backups that lead to the restored data over into the record's new history.  The backup that the restore
- * has used takes the place of the others.  The primary calls this before it judges them. */
-void backup_ledger_inherit(struct backup_runs *runs, const struct backup_schedules *schedules,
-                           const struct record *record, const struct backup_origin *origin);
+/* Tells whether the last run of a test restore has found damage. */
+bool backup_ledger_has_disproved(const struct backup_run *test);
 /* Tells whether a schedule's good backup is affected by the damage that the test of another one has found. */
 bool backup_ledger_is_affected(const struct backup_schedule *s, const struct backup_run *run,
                                const struct backup_damage *damage);
@@ -73,7 +71,7 @@ bool backup_ledger_must_be_full(const struct backup_runs *runs, const struct bac
 bool backup_ledger_must_keep_older(const struct backup_runs *runs, const struct backup_runs *tests,
                                    const struct backup_schedules *schedules, int index, bool is_rebuilt);
 /* Returns why a backup no longer counts, or NULL if it is good or there is none. */
-const char *backup_ledger_explain(enum backup_verdict verdict);
+const char *backup_ledger_explain(const struct backup_run *run, enum backup_verdict verdict);
 /* Should there be a newer successful backup by now? */
 bool backup_ledger_is_overdue(const struct backup_runs *runs, const struct backup_schedules *schedules,
                               int index, uint64_t now);

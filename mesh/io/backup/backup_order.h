@@ -3,6 +3,7 @@
 #define PGMESH_MESH_IO_BACKUP_BACKUP_ORDER_H
 
 #include "mesh/io/backup/backup_schedule.h"
+#include "policy/wal_name.h"
 
 /* The exit statuses of a test restore.  Any other failure says nothing about the backup. */
 enum { BACKUP_EXIT_UNRESTORABLE = 3, BACKUP_EXIT_NO_ROOM = 4 };
@@ -32,18 +33,42 @@ struct backup_damage {
     lsn_t wal_end;             /* and those that end before this position */
 };
 
-/* The timelines from which a restore or an undo has made the present data. */
-enum { BACKUP_ANCESTORS_MAX = 32 };
-struct backup_origin {
-    uint64_t system_id; /* These two are of the data that it made; 0: there was no restore. */
+/* A backup in a listing. */
+struct backup_found {
+    uint64_t ended_s;      /* 0: there is no such backup */
+    uint64_t full_began_s; /* of the full backup on which it builds, or of itself */
+    uint32_t timeline;     /* It ends on this timeline, at this position. */
+    lsn_t lsn;
+    bool has_files;
+    bool is_good;                /* It leads to the present data. */
+    char missing[WAL_NAME_SIZE]; /* the WAL file for lack of which it does not, or "" */
+};
+
+/* The part of an examination that concerns one schedule.  The first three fields are the question. */
+struct backup_inquiry {
+    bool is_asked, runs_pgbackrest;
+    struct backup_run run;
+    struct backup_found own;
+    bool lacks_later_wal; /* Another tool took the backup, and the repository lacks WAL that it needs. */
+};
+
+enum backup_exam_outcome {
+    BACKUP_EXAM_POSTPONED,  /* It is not known yet what the repository ought to have. */
+    BACKUP_EXAM_IMPOSSIBLE, /* The server archives with nothing that we can list. */
+    BACKUP_EXAM_FAILED,
+    BACKUP_EXAM_ANSWERED
+};
+
+/* The primary's examination of one repository.  The first two fields are the question. */
+struct backup_examination {
+    int repository; /* as in struct backup_tool */
     uint32_t timeline;
-    uint64_t backup_at; /* the time of the backup that it used; 0: it used none */
-    int n_ancestors;
-    struct backup_ancestor {
-        uint32_t timeline;
-        lsn_t end;
-    } ancestors[BACKUP_ANCESTORS_MAX];
-    int repository; /* of the backup that it used; 0: not known */
+    struct backup_inquiry of[BACKUP_SCHEDULES_MAX];
+    enum backup_exam_outcome outcome;
+    struct problem why; /* of a failure */
+    uint64_t at;
+    struct backup_found newest; /* among the good ones */
+    int pause_ms;               /* until the next examination */
 };
 
 struct backup_result {

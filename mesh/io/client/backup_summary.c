@@ -18,6 +18,26 @@ static const char *find_time_of_day(const char *timestamp)
     return separator != NULL ? separator + 1 : timestamp;
 }
 
+static const json_t *find_schedule(const json_t *backup, const char *name)
+{
+    const json_t *schedules = FIELD(backup, schedules);
+
+    for (size_t i = 0; i < json_array_size(schedules); i++)
+        if (FIELD_IS(json_array_get(schedules, i), name, name))
+            return json_array_get(schedules, i);
+    return NULL;
+}
+
+/* Members of 0.6 do not have the field. */
+static const char *describe_listing(const json_t *repository)
+{
+    long long age_s = FIELD_NUMBER(repository, age_s, -1);
+
+    if (repository == NULL)
+        return "";
+    return age_s < 0 ? ", repository not examined" : text(", listed %s ago", describe_seconds(age_s));
+}
+
 const char *backup_summary_describe_last(const struct view *v)
 {
     const json_t *backup = FIELD(v->json, backup), *last = FIELD(backup, last_success);
@@ -25,10 +45,12 @@ const char *backup_summary_describe_last(const struct view *v)
         return "none";
     if (!json_is_object(last))
         return json_is_object(backup) ? "none yet" : "";
+
+    const char *age = describe_seconds(FIELD_NUMBER(last, age_s, 0)), *name = FIELD_TEXT(last, schedule);
+    const char *listing = describe_listing(FIELD(find_schedule(backup, name), repository));
     if (*FIELD_TEXT(last, member) == '\0')
-        return text("%s ago (used by the last restore)", describe_seconds(FIELD_NUMBER(last, age_s, 0)));
-    return text("%s ago (%s, on %s)", describe_seconds(FIELD_NUMBER(last, age_s, 0)),
-                FIELD_TEXT(last, schedule), FIELD_TEXT(last, member));
+        return text("%s ago (found in the repository)%s", age, listing);
+    return text("%s ago (%s, on %s)%s", age, name, FIELD_TEXT(last, member), listing);
 }
 
 const char *backup_summary_describe_test(const struct view *v)
@@ -83,7 +105,11 @@ static const char *describe_problem(const json_t *schedule)
         return text("backup \"%s\" was interrupted on %s", name, member);
     if (*FIELD_TEXT(schedule, withdrawn) != '\0')
         return text("backup \"%s\" no longer counts: %s", name, FIELD_TEXT(schedule, withdrawn));
-    return FIELD_FLAG(schedule, overdue) ? text("backup \"%s\" is overdue", name) : NULL;
+    if (FIELD_FLAG(schedule, overdue))
+        return text("backup \"%s\" is overdue", name);
+    if (FIELD_FLAG(FIELD(schedule, repository), fails))
+        return text("the repository of backup \"%s\" cannot be listed: see the primary's log", name);
+    return NULL;
 }
 
 static const char *describe_test_problem(const json_t *schedule)

@@ -268,8 +268,15 @@ static void collect_dirs(const struct options *o, struct pgbackrest *out)
     for (int i = 1; i <= PGBACKREST_REPOSITORIES_MAX; i++) {
         const char *type = get_repository_option(o, i, "type");
         const char *host = get_repository_option(o, i, "host"), *path = get_repository_option(o, i, "path");
-        out->has_repository[i] = type || host || path;
-        if (!host && (!type || text_choice("posix|cifs", type) >= 0))
+
+        if (type && text_choice("s3|azure|gcs", type) >= 0)
+            out->storage[i] = PGBACKREST_STORE;
+        else if (host || (type && text_choice("posix|cifs", type) < 0))
+            out->storage[i] = PGBACKREST_HOST;
+        else if (type || path)
+            out->storage[i] = PGBACKREST_LOCAL;
+
+        if (out->storage[i] == PGBACKREST_LOCAL)
             add_dir(out, path);
     }
     out->n_repositories = out->n_dirs;

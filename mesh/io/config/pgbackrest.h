@@ -12,6 +12,9 @@
 enum { PGBACKREST_DIRS_MAX = 8, PGBACKREST_ARGUMENTS_MAX = 16, PGBACKREST_STANZA_SIZE = 128 };
 enum { PGBACKREST_REPOSITORIES_MAX = 256 };
 
+/* Where a repository is, from the nearest to the farthest. */
+enum pgbackrest_storage { PGBACKREST_UNSET, PGBACKREST_LOCAL, PGBACKREST_HOST, PGBACKREST_STORE };
+
 struct pgbackrest {
     char program[FILE_PATH_SIZE];
     bool in_script;  /* the command runs a script, which runs pgBackRest */
@@ -19,11 +22,11 @@ struct pgbackrest {
     int n_arguments; /* its options that select the configuration and the repository */
     char arguments[PGBACKREST_ARGUMENTS_MAX][FILE_PATH_SIZE];
     char stanza[PGBACKREST_STANZA_SIZE];
-    char config[FILE_PATH_SIZE];  /* the main configuration file */
-    bool configured;              /* some configuration file was read */
-    char pg_path[FILE_PATH_SIZE]; /* pg1-path; "": it is not set, or is on another host */
-    bool has_repository[PGBACKREST_REPOSITORIES_MAX + 1]; /* by number, local or not */
-    int n_repositories;                                   /* the first of `dirs` are local repositories, */
+    char config[FILE_PATH_SIZE];                      /* the main configuration file */
+    bool configured;                                  /* some configuration file was read */
+    char pg_path[FILE_PATH_SIZE];                     /* pg1-path; "": it is not set, or is on another host */
+    uint8_t storage[PGBACKREST_REPOSITORIES_MAX + 1]; /* enum pgbackrest_storage, by number */
+    int n_repositories;                               /* the first of `dirs` are local repositories, */
     int n_dirs; /* and the others its spool, log and lock directories, where they are set */
     char dirs[PGBACKREST_DIRS_MAX][FILE_PATH_SIZE];
     /* It drops a longer queue of WAL.  UINT64_MAX: it drops none; 0: also if only the shell knows the limit. */

@@ -37,8 +37,8 @@ struct loop_hand {
     /* The following may block.  A worker calls them, one at a time, and a call can outlast loop_run(). */
     backup_drive *backup;
     uint32_t (*checkpoint_timeline)(void *arg); /* with `backup`: the timeline in pg_control; 0: not known */
-    void (*read_origin)(void *arg, struct backup_origin *origin);             /* likewise */
     bool (*is_physical)(void *arg, const struct backup_success *unexamined); /* likewise */
+    void (*examine_backups)(void *arg, struct backup_examination *exam);     /* likewise, but several at a time */
 };
 
 enum { LOOP_CLUSTERS_MAX = HUB_CLUSTERS_MAX };

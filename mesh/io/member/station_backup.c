@@ -7,6 +7,7 @@
 #include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
 #include "mesh/io/member/loop_state.h"
+#include "mesh/io/member/station_listing.h"
 #include "mesh/io/member/station_verdict.h"
 #include "mesh/io/status/status_backup.h"
 #include "mesh/io/system/log.h"
@@ -117,6 +118,8 @@ static void update_ledgers(struct station *s)
 
     merge_ledger(s, b);
     merge_ledger(s, tests);
+    if (s->hand.examine_backups != NULL)
+        station_tend_listings(s, c->sampled);
     station_judge_backups(s, has_lasted(b->archive_since, c->sampled, ARCHIVE_KNOWN_MS));
 }
 
@@ -389,8 +392,6 @@ static void call_agent(void *arg)
     s->hand.backup(s->hand.arg, b->kind, call->has_order ? &call->order : NULL, &call->result);
     if (call->reads_timeline)
         call->timeline = s->hand.checkpoint_timeline(s->hand.arg);
-    if (call->origin_term != 0)
-        s->hand.read_origin(s->hand.arg, &call->origin);
     if (call->examined.success.serial != 0)
         call->is_physical = s->hand.is_physical(s->hand.arg, &call->examined.success);
 }
@@ -399,12 +400,11 @@ static void submit_call(struct station *s, struct station_backups *b, bool has_o
 {
     struct backup_call *call = &b->call;
     int unexamined = station_find_unexamined(s->core, b);
-    bool has_question = b->needs_timeline || station_needs_origin(s->core, b) || unexamined >= 0;
+    bool has_question = b->needs_timeline || unexamined >= 0;
 
     if (call->job.is_busy || (call->result.is_idle && !has_own_run && !has_question))
         return;
 
-    call->origin_term = station_needs_origin(s->core, b) ? decided(s->core)->term : 0;
     call->examined = unexamined >= 0 ? b->runs.of[unexamined] : (struct backup_run){0};
     call->has_order = has_own_run;
     call->reads_timeline = b->needs_timeline;
@@ -450,7 +450,7 @@ static void tend_ledger(struct station *s, struct station_backups *b, instant no
     if (!has_result)
         b->tended = now;
     else
-        station_take_findings(c, b);
+        station_take_findings(b);
     update_ledgers(s);
     if (s->hand.backup == NULL)
         return;

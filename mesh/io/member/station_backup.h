@@ -17,15 +17,32 @@ struct pg_sample;
 struct backup_call {
     struct job job;
     bool has_order, reads_timeline;
-    uint64_t origin_term; /* It reads the origin of the data for this term; 0: it does not. */
     struct backup_order order;
     struct backup_schedule schedule;
     struct backup_run run, backup;
     struct backup_result result;
     uint32_t timeline;
-    struct backup_origin origin;
     struct backup_run examined; /* It examines this success, unless there is none. */
     bool is_physical;
+};
+
+/* Whenever one of these changes, a repository is listed at once. */
+struct listing_occasion {
+    uint64_t term;
+    int repository;
+    uint32_t schedules[BACKUP_SCHEDULES_MAX];
+    uint64_t successes[BACKUP_SCHEDULES_MAX];
+};
+
+/* The listings of one repository (station_listing.h). */
+struct station_listing {
+    const struct station *station;
+    struct job job;
+    struct backup_examination exam;
+    struct listing_occasion occasion;
+    bool is_outdated; /* The occasion has changed since the last listing began. */
+    bool has_failed;
+    instant due, awaited_since;
 };
 
 /* The state of one enum backup_kind. */
@@ -44,8 +61,9 @@ struct station_backups {
     bool must_flush, has_failed;                           /* likewise */
     bool is_unread; /* The file could not be read, and we know of no success that is worth more. */
     struct backup_call call;
-    bool needs_timeline;  /* a run is due, so the next call reads the timeline of the last checkpoint */
-    uint64_t origin_term; /* the last term in which this primary has carried backups over a restore */
+    bool needs_timeline; /* a run is due, so the next call reads the timeline of the last checkpoint */
+    struct station_listing listings[BACKUP_SCHEDULES_MAX];
+    bool awaits_listing[BACKUP_SCHEDULES_MAX]; /* by schedule; a listing may yet spare it a repetition */
     /* For each schedule, the end of the last backup that we have examined, and of the last that we called no base. */
     uint64_t examined_at[BACKUP_SCHEDULES_MAX], doubted_at[BACKUP_SCHEDULES_MAX];
     instant tended, failed_since;

@@ -1,7 +1,10 @@
 #include "mesh/io/member/station_verdict.h"
 
+#include <sys/param.h>
+
 #include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
+#include "mesh/io/backup/backup_listed.h"
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/system/log.h"
 
@@ -41,27 +44,67 @@ void station_find_backup_reach(const struct station *s, struct pg_sample *sample
     sample->backup_reach = sample->backup_end = 0;
     for (int i = 0; i < runs->n; i++) {
         const struct backup_run *run = &runs->of[i];
-        if (run->nature != BACKUP_PHYSICAL ||
-            backup_ledger_judge(run, &tests->of[i], decided(s->core), gap) != BACKUP_GOOD)
-            continue;
+        bool is_good = run->nature == BACKUP_PHYSICAL &&
+                       backup_ledger_judge(run, &tests->of[i], decided(s->core), gap) == BACKUP_GOOD;
 
-        sample->backup_reach = sample->archived_lsn;
-        if (run->substitute_at == 0 && run->success_lsn > sample->backup_end)
+        /* A listing decides only whether there is a backup, and never how far the archive can be read. */
+        if (is_good || backup_listed_has_good(run, &tests->of[i], decided(s->core), gap))
+            sample->backup_reach = sample->archived_lsn;
+        if (is_good && run->substitute_at == 0 && run->success_lsn > sample->backup_end)
             sample->backup_end = run->success_lsn;
     }
+}
+
+static void report_withdrawal(const struct station_backups *b, int index)
+{
+    const struct backup_run *run = &b->runs.of[index];
+
+    log_event(LOG_LEVEL_WARNING, "backup_interrupted", "backup \"%s\" no longer counts: %s",
+              b->schedules.of[index].name, backup_ledger_explain(run, run->verdict));
 }
 
 static void withdraw_backup(struct station_backups *b, int index, enum backup_verdict verdict)
 {
     b->runs.of[index].verdict = (uint8_t)verdict;
-    log_event(LOG_LEVEL_WARNING, "backup_interrupted", "backup \"%s\" no longer counts: %s",
-              b->schedules.of[index].name, backup_ledger_explain(verdict));
+    if (!backup_run_is_covered(&b->runs.of[index]))
+        report_withdrawal(b, index);
 }
 
-bool station_needs_origin(const struct core *c, const struct station_backups *b)
+/* Stores what speaks against a schedule's listed backups. */
+static void review_listed(struct station *s, int index)
 {
-    return b->kind == BACKUP_TAKE && b->runs.n > 0 && station_is_leading(c) && decided(c)->n_history == 1 &&
-           b->origin_term != decided(c)->term;
+    struct station_backups *b = &s->backups[BACKUP_TAKE];
+    const struct pg_sample *sample = &s->core->sample;
+    const struct backup_knowledge known = {decided(s->core), find_gap(s, sample), sample->lsn,
+                                           MAX(sample->archive_gap_end, sample->archive_lost_end),
+                                           b->lacks_archive};
+
+    backup_listed_review(&b->runs, &s->backups[BACKUP_TEST].runs, &b->schedules, index, &known);
+}
+
+void station_take_examination(struct station *s, const struct backup_examination *exam, int index)
+{
+    struct station_backups *b = &s->backups[BACKUP_TAKE];
+    struct backup_run *run = &b->runs.of[index];
+    const struct core *c = s->core;
+    const char *missing = exam->of[index].own.missing;
+    bool was_covered = run->verdict != BACKUP_GOOD && backup_run_is_covered(run);
+    enum backup_verdict observed = backup_ledger_judge(run, &s->backups[BACKUP_TEST].runs.of[index],
+                                                       decided(c), find_gap(s, &c->sample));
+
+    /* What we have learned while the listing ran counts against it too. */
+    review_listed(s, index);
+    bool is_refuted = backup_listed_take(run, observed, decided(c), exam, index);
+    review_listed(s, index);
+
+    if (is_refuted && observed == BACKUP_GOOD && missing[0] != '\0' && !backup_run_is_covered(run))
+        log_event(LOG_LEVEL_WARNING, "archive_gap",
+                  "%s is missing in the repository, so backup \"%s\" cannot be restored past it", missing,
+                  b->schedules.of[index].name);
+    if (is_refuted && observed == BACKUP_GOOD)
+        withdraw_backup(b, index, BACKUP_GAP);
+    else if (was_covered && !backup_run_is_covered(run))
+        report_withdrawal(b, index);
 }
 
 /* A witness log needs a physical backup.  If a good one is not known to be that, a test restore can still prove it. */
@@ -90,31 +133,44 @@ static void judge_nature(struct station *s, int index)
     b->doubted_at[index] = run->success.finished_at;
 }
 
+/* Only a primary that holds the lease stores verdicts, because any other member's record may be out of date. */
+static void store_verdict(struct station *s, int index, bool is_archive_known)
+{
+    struct station_backups *b = &s->backups[BACKUP_TAKE];
+    const struct backup_run *run = &b->runs.of[index];
+    const struct core *c = s->core;
+
+    review_listed(s, index);
+    enum backup_verdict verdict = backup_ledger_judge(run, &s->backups[BACKUP_TEST].runs.of[index],
+                                                      decided(c), find_gap(s, &c->sample));
+
+    const struct backup_damage lost = {.wal_end = run->listed.lost_end};
+    if (verdict == BACKUP_GOOD && ((is_archive_known && b->lacks_archive) ||
+                                   backup_ledger_is_affected(&b->schedules.of[index], run, &lost)))
+        verdict = BACKUP_GAP;
+
+    /* After a restore, the listing usually finds a good backup, and then there is nothing to warn of. */
+    if (verdict != BACKUP_NONE && verdict != run->verdict &&
+        !(verdict == BACKUP_REPLACED && b->awaits_listing[index]))
+        withdraw_backup(b, index, verdict);
+}
+
 void station_judge_backups(struct station *s, bool is_archive_known)
 {
     struct station_backups *b = &s->backups[BACKUP_TAKE], *tests = &s->backups[BACKUP_TEST];
     const struct core *c = s->core;
     uint32_t gap = station_is_leading(c) ? find_gap(s, &c->sample) : 0;
 
-    /* A gap beyond our WAL was one in the data that a restore has replaced. */
-    struct backup_damage lost = {0};
-    if (c->sample.archive_gap_end <= c->sample.lsn)
-        lost.wal_end = c->sample.archive_gap_end;
-
-    /* Only a primary that holds the lease stores these verdicts, because any other member's record may be out of date. */
-    bool stores = station_is_leading(c) && !station_needs_origin(c, b);
     for (int i = 0; i < b->runs.n; i++) {
         const struct backup_run *run = &b->runs.of[i];
-        enum backup_verdict verdict = backup_ledger_judge(run, &tests->runs.of[i], decided(c), gap);
 
-        if (verdict == BACKUP_GOOD && is_archive_known &&
-            (b->lacks_archive || backup_ledger_is_affected(&b->schedules.of[i], run, &lost)))
-            verdict = BACKUP_GAP;
-        if (stores && verdict != BACKUP_NONE && verdict != run->verdict)
-            withdraw_backup(b, i, verdict);
+        if (station_is_leading(c))
+            store_verdict(s, i, is_archive_known);
 
-        /* A test could not tell the tool which backup a substitute is, and its restore has just proven it. */
-        tests->schedules.of[i].is_held = verdict != BACKUP_GOOD || run->substitute_at != 0;
+        /* A test could not tell the tool which backup a stand-in is. */
+        tests->schedules.of[i].is_held =
+            backup_listed_judge(run, &tests->runs.of[i], decided(c), gap) != BACKUP_GOOD ||
+            backup_run_find_stand_in(run) != 0;
         tests->schedules.of[i].is_owed = false;
         if (!tests->schedules.of[i].is_held)
             judge_nature(s, i);
@@ -123,7 +179,7 @@ void station_judge_backups(struct station *s, bool is_archive_known)
     int owed = backup_ledger_find_owed(&b->runs, &tests->runs, &b->schedules, decided(c)->term,
                                        is_archive_known && !b->lacks_archive);
     for (int i = 0; i < b->runs.n; i++)
-        b->schedules.of[i].is_owed = i == owed && !station_needs_origin(c, b);
+        b->schedules.of[i].is_owed = i == owed && !b->awaits_listing[i];
 }
 
 void station_withdraw_affected(struct station *s, int tested, struct backup_damage damage)
@@ -154,14 +210,9 @@ int station_find_unexamined(const struct core *c, const struct station_backups *
     return -1;
 }
 
-void station_take_findings(const struct core *c, struct station_backups *b)
+void station_take_findings(struct station_backups *b)
 {
     const struct backup_call *call = &b->call;
-
-    if (station_needs_origin(c, b) && call->origin_term == decided(c)->term) {
-        backup_ledger_inherit(&b->runs, &b->schedules, decided(c), &call->origin);
-        b->origin_term = call->origin_term;
-    }
 
     for (int i = 0; call->examined.success.serial != 0 && i < b->runs.n; i++) {
         struct backup_run *run = &b->runs.of[i];

@@ -11,14 +11,14 @@ struct core;
 void station_judge_backups(struct station *s, bool is_archive_known);
 
 bool station_is_leading(const struct core *c);
-/* The history may have begun anew with a restore, and then no backup is judged until we know where that came from. */
-bool station_needs_origin(const struct core *c, const struct station_backups *b);
+/* Stores what a listing has shown of one schedule. */
+void station_take_examination(struct station *s, const struct backup_examination *exam, int index);
 /* Damage does not depend on the record, so the member that has found it stores the verdicts.  That of the tested backup
  * follows from the test's own run. */
 void station_withdraw_affected(struct station *s, int tested, struct backup_damage damage);
 /* Returns the index of a good backup that nobody has watched, and that we have not examined yet, or -1. */
 int station_find_unexamined(const struct core *c, const struct station_backups *b);
 /* Takes what the call that has just ended has found out about earlier backups. */
-void station_take_findings(const struct core *c, struct station_backups *b);
+void station_take_findings(struct station_backups *b);
 
 #endif

@@ -30,6 +30,7 @@ struct json_keys {
         replay_lsn, replayed_at, restart_for, role, roster, rule, schedule, self, setting, side,
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,
+        listed_at, newest_backup_at,
         failing, not_serving, released, withdrawn, scrub, scrubbed_at, archived_until, archive_gap_cause, warm,
         base, last_base, obstacle, idle_slot,
         upstream, valid_until, value, verdict, verdict_rule, what, who, why, write_error, wrong, xmin_slots;
@@ -67,7 +68,7 @@ struct json_keys {
         refused_parameters, rejected, relays, replicas, replication_addresses, route, rules, schedules, seals,
         server, sessions, since, sites, slot, slots, steps, sync, unserved_s, unsupported, voters,
         restore_test, cause, connect_failures, version_trial, unconfirmed, votes_refused, within,
-        within_reach, witness_log, spares;
+        within_reach, witness_log, spares, repository;
     field_mixed candidate, command, from, id, lsn, member, pending_restart, postgres, settings, to, until, up,
         waiting;
 };

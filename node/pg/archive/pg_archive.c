@@ -460,6 +460,10 @@ static void settle_doubts(struct archive *a, uint32_t timeline, lsn_t lsn)
 
 static void report_unfilled(struct archive *a, bool unfilled)
 {
+    hand_edit(a->h);
+    a->h->sample.history_filled = unfilled ? UINT32_MAX : a->unfilled - 1;
+    pthread_mutex_unlock(&a->h->lock);
+
     if (unfilled == a->told_unfilled)
         return;
     a->told_unfilled = unfilled;

@@ -19,7 +19,6 @@
 enum {
     ANSWER_MS = 10000, /* The archive thread does nothing else meanwhile. */
     RETRY_MS = 30000,
-    LIST_MS = 60000,
     DOUBTS_MS = 2000 /* A call asks for no further segment after this time. */
 };
 
@@ -128,39 +127,6 @@ static void raise_doubts(struct archive_audit *a, lsn_t archived)
         examine_refused(a);
 }
 
-/* Returns the start of the oldest segment in the repositories, or 0 if one of them has a backup. */
-static lsn_t find_start_without_backup(void)
-{
-    static const char list_starts[] =
-        "--output=json info | grep -F '\"backup\":[]' | grep -o '\"min\":\"[0-9A-F]*' | cut -c 8- | sort";
-    struct wal_file oldest;
-
-    if (run_tool(list_starts) != 0)
-        return 0;
-
-    q.run.output[strcspn(q.run.output, "\n")] = '\0';
-    return wal_file_parse(&oldest, q.run.output) ? wal_number(oldest.place, q.bytes) * q.bytes : 0;
-}
-
-/* pgBackRest expires no WAL of a repository without a backup, so whatever precedes its first segment was never there. */
-static void examine_repository(struct archive_audit *a)
-{
-    lsn_t start = find_start_without_backup();
-
-    /* The list is empty also if the repository with the backups cannot be read. */
-    enum archive_found found = start > q.bytes ? ask_for_segment(start - q.bytes) : ARCHIVE_HAS_IT;
-
-    /* WAL from before our tenure counts against earlier backups too, but it may never have been archived. */
-    if (found == ARCHIVE_LACKS_IT && a->anchor != 0 && a->anchor < start)
-        report_loss(start, "the repository is new, and has no backup");
-    else if (found == ARCHIVE_LACKS_IT)
-        pg_archive_gap_set_lost(q.h, start);
-
-    if (found != ARCHIVE_NO_ANSWER)
-        a->anchor = a->archived - q.bytes;
-    a->listed = fence_now();
-}
-
 /* Returns true if our server archives with a pgBackRest that we can run too. */
 static bool ask_server(struct archive_audit *a)
 {
@@ -185,23 +151,6 @@ static bool ask_server(struct archive_audit *a)
            pgbackrest_put_command(&(struct text){q.command, sizeof q.command, 0}, &q.tool);
 }
 
-/* PostgreSQL keeps only the last backup history file, so the next clone would remove all trace of a backup. */
-bool pg_archive_audit_has_backup(struct hand *h, uint32_t timeline, uint32_t segment_bytes)
-{
-    const struct wal_folder wal = {.data_dir = h->config->data_dir};
-    char noted[16], text[16];
-
-    snprintf(text, sizeof text, "%" PRIu32 "\n", timeline);
-    if (pg_process_noted(h, "backed_up", noted, sizeof noted) && strtoul(noted, NULL, 10) == timeline)
-        return true;
-    if (wal_last_backup(&wal) <= wal_place(wal_reader_find_fork(wal.data_dir, timeline), segment_bytes))
-        return false;
-
-    if (!pg_process_note(h, "backed_up", text))
-        pg_archive_mark_fail("hand.backed_up");
-    return true;
-}
-
 void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archived, uint32_t segment_bytes,
                             bool is_behind)
 {
@@ -216,10 +165,8 @@ void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archi
 
     /* An idle server is not asked anything. */
     bool has_advanced = a->archived != 0 && archived > a->archived;
-    bool must_list =
-        a->anchor == 0 ? has_advanced : a->anchor + q.bytes < archived && hand_ms_since(a->listed) >= LIST_MS;
     bool has_discarded = a->discards;
-    bool can_ask = (has_advanced || must_list || a->discards || a->doubt < a->doubt_end) && ask_server(a);
+    bool can_ask = (has_advanced || a->discards || a->doubt < a->doubt_end) && ask_server(a);
 
     /* Such a command may have been set for only a moment, to get rid of a backlog. */
     if (has_discarded && !a->discards)
@@ -231,13 +178,10 @@ void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archi
     /* A server that is too busy to answer is the most likely to have a long queue, so the next call covers this WAL. */
     if (has_advanced && q.is_answered)
         a->archived = archived;
-    a->has_backup = a->has_backup || pg_archive_audit_has_backup(h, q.timeline, q.bytes);
     a->has_waited = is_behind;
 
     const instant began = fence_now();
     while (can_ask && a->doubt < a->doubt_end && hand_ms_since(a->failed) >= RETRY_MS &&
            hand_ms_since(began) < DOUBTS_MS)
         examine_doubt(a);
-    if (can_ask && must_list)
-        examine_repository(a);
 }

@@ -130,7 +130,7 @@ static bool check_command(struct hand *h, const char *command, int list_ms, stru
     /* The default is the first repository.  Older versions of pgBackRest have no other, and no --repo. */
     good = good && (!lists || check_stanza(c, 0, list_ms, err));
     for (int repo = 2; good && lists && repo <= PGBACKREST_REPOSITORIES_MAX; repo++)
-        good = !c->tool.has_repository[repo] || check_stanza(c, repo, list_ms, err);
+        good = c->tool.storage[repo] == PGBACKREST_UNSET || check_stanza(c, repo, list_ms, err);
 
     free(c);
     return good;

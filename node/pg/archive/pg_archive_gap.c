@@ -110,15 +110,19 @@ struct search {
     const struct hand_member *source;
 };
 
-/* The ends of the WAL that the former primary has left out, and that the archive has lost during our own tenure.  Only the
- * archive thread uses these. */
-static lsn_t gap_end, lost_end;
+/* The end of the WAL that the former primary has left out.  Only the archive thread uses this. */
+static lsn_t gap_end;
 
 void pg_archive_gap_set_lost(struct hand *h, lsn_t end)
 {
-    lost_end = end == 0 ? 0 : MAX(end, lost_end);
+    static uint64_t lost_in; /* the data in whose WAL that position is */
+
     hand_edit(h);
-    h->sample.archive_gap_end = MAX(gap_end, lost_end);
+    if (lost_in != h->goal.system_id && h->goal.system_id != 0) {
+        lost_in = h->goal.system_id;
+        h->sample.archive_lost_end = 0;
+    }
+    h->sample.archive_lost_end = MAX(end, h->sample.archive_lost_end);
     pthread_mutex_unlock(&h->lock);
 }
 
@@ -141,7 +145,7 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
     hand_edit(h);
     snprintf(h->sample.archive_lacks[0], sizeof h->sample.archive_lacks[0], "%s", first);
     snprintf(h->sample.archive_lacks[1], sizeof h->sample.archive_lacks[1], "%s", last);
-    h->sample.archive_gap_end = MAX(gap_end, lost_end);
+    h->sample.archive_gap_end = gap_end;
     bool is_new = h->sample.gap_cause != search.cause;
     h->sample.gap_cause = (uint8_t)(g ? search.cause : GAP_UNEXPLAINED);
     pthread_mutex_unlock(&h->lock);

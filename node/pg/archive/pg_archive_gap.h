@@ -28,8 +28,8 @@ bool pg_archive_gap_is_open(struct hand *h);
 void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t segment_bytes,
                           const struct hand_member *former);
 
-/* Reports that the archive has lost WAL that ends at `end`, which counts against every earlier backup.  0 forgets that.
- * Only the archive thread calls this. */
+/* Reports that the archive has lost WAL that ends at `end`, which counts against every earlier backup.  That stays known until
+ * the data are replaced, and a call with 0 only looks whether they have been.  Only the archive thread calls this. */
 void pg_archive_gap_set_lost(struct hand *h, uint64_t end);
 
 #endif

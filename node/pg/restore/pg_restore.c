@@ -14,7 +14,6 @@
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/restore/pg_restore_files.h"
-#include "node/pg/restore/pg_restore_origin.h"
 #include "node/pg/restore/pg_restore_unlogged.h"
 #include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
@@ -294,8 +293,6 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
         report_flawed(found);
 
     if (!rehearse) {
-        if (!pg_restore_origin_note_repository(h, job.set.repository))
-            return problem_fact(err, "could not write to state_dir: %s", strerror(errno));
         if (job.to[0] && job.commit[0])
             json_object_set_new(found, "last_transaction", json_string(job.commit));
         return true;

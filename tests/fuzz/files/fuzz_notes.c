@@ -6,7 +6,6 @@
 #include "mesh/io/system/postmaster_pid.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/archive/pg_archive_gap.h"
-#include "node/pg/restore/pg_restore_origin.h"
 #include "node/pg/datadir/pg_dir_parts.h"
 #include "node/pg/datadir/pg_stamp.h"
 #include "node/pg/wal/pg_wal_trust.h"
@@ -78,7 +77,6 @@ static void read_other_notes(struct hand *h)
     pg_stamp_check(h);
     pg_archive_doubt(h);
     pg_archive_gap_forget(h);
-    pg_restore_origin_read(h, &(struct backup_origin){0});
 }
 
 /* These files name a log that is then opened.  Without a slash, the input cannot name a device. */
@@ -114,12 +112,11 @@ static void read_warm_list(const char *path)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char *const names[] = {"hand.archived",    "hand.archive_gap", "hand.cutover",
-                                        "hand.distrusted",  "hand.promotion",   "hand.stamp",
-                                        "hand.swap",        "hand.upgrade",     "hand.wal",
-                                        "hand.wal_end",     "hand.wal_saved",   "risks",
-                                        "hand.record",      "postmaster.pid",   PG_RESTORES_FILE,
-                                        LIST_ACCEPTED_FILE, "hand.origin"};
+    static const char *const names[] = {
+        "hand.archived",  "hand.archive_gap", "hand.cutover",   "hand.distrusted",
+        "hand.promotion", "hand.stamp",       "hand.swap",      "hand.upgrade",
+        "hand.wal",       "hand.wal_end",     "hand.wal_saved", "risks",
+        "hand.record",    "postmaster.pid",   PG_RESTORES_FILE, LIST_ACCEPTED_FILE};
     const char *directory = temporary_open();
     char path[FILE_PATH_SIZE];
     uint8_t hash[HASH_SIZE];

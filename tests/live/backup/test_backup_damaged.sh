@@ -10,6 +10,7 @@ member db2 database ams
 member wit1 witness lux
 pgbackrest_configure db1 db2
 sed -i 's/^start-fast=y$/&\ncompress-type=lz4\nrepo1-bundle=y/' "$work"/db[12]/pgbackrest.conf
+pgbackrest_blind db1 1
 live_cluster --set lease=2s --set initdb_options=--wal-segsize=1 "${with_pgbackrest[@]}"
 begin_with_db1 1
 

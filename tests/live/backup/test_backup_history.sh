@@ -34,7 +34,7 @@ must 'the next backup has the mistake' back_up 2
 second=$(good_since)
 
 must 'the cluster is restored to before it' restore --to "${times[4]}"
-expect 'the backup that was used is good' await 20 says 'Last good backup: .* (used by the last restore)' pgmesh_as db1 status
+expect 'the backup that was used is good' await 20 says 'Last good backup: .* (found in the repository), listed' pgmesh_as db1 status
 must 'that is undone' restore --undo
 expect 'the later backup is good again' await 20 is_good "$second"
 
@@ -44,11 +44,14 @@ for id in 4 1 3 5 2; do
 done
 expect 'none of that has called for a backup' never 8 not has_taken 2
 
-# An undo uses no backup, so none is known to lead to these data.
 must 'the last restore is undone' restore --undo
-expect 'pgmesh takes a backup' await 60 has_taken 3
-expect '... which expires nothing' [ "$(count_kept)" = 3 ]
-expect '... so the first time can still be restored' restore --to "${times[0]}" --dry-run
+expect 'the repository has a backup of these data too' await 30 says 'Last good backup: .* (found in the repository)' pgmesh_as db1 status
+expect '... so none is taken' never 5 not has_taken 2
+
+# The second backup is of discarded data, so pgBackRest's own choice for a restore does not count.
+rm -r "$(find "$work/repository/backup/orders" -maxdepth 1 -name '*F' | sort | head -n 1)"
+expect 'without that one, pgmesh takes a backup' await 100 has_taken 3
+expect '... which expires nothing' await 20 eval '[ "$(field db1 ".backup.schedules[0].last_run.state")" = succeeded ] && grep -qa "with --no-expire-auto" "$work/log/db1.log"'
 must 'the operator orders one' back_up 4
 expect '... which expires as configured' [ "$(count_kept)" = 2 ]
 exit "$failed"

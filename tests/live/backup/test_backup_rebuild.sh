@@ -88,8 +88,6 @@ switch_wal
 expect 'until it archives again' await 60 has_logged backup_succeeded 4
 
 must 'an unscheduled backup expires the others' eval 'restore --to latest && backrest --type=full --repo1-retention-full=1 backup'
-must 'and is noticed' await 20 grep -qx "$(sql db1 'SELECT timeline_id FROM pg_control_checkpoint()')" "$work/mesh/db1/state/hand.backed_up"
-rm "$work"/db1/data/pg_wal/*.backup # as a clone would
 must 'the restore is undone' restore --undo
 expect 'pgmesh takes a new one' await 60 has_logged backup_succeeded 5
 

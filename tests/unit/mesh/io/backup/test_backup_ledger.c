@@ -294,118 +294,25 @@ static void take(int index, uint64_t at, lsn_t lsn)
     run->nature = BACKUP_PHYSICAL;
 }
 
-/* The cluster is restored to this position of timeline 1.  Its new term, timeline and data all get the number `n`. */
-static struct record restore(uint32_t n, lsn_t fork, uint64_t backup_at)
-{
-    const struct record made = {
-        .term = n, .system_id = n, .timeline = n, .n_history = 1, .history = {{n, 0, n}}};
-    const struct backup_origin origin = {n, n, backup_at, 1, {{1, fork}}, 0};
-
-    backup_ledger_inherit(&db1, &schedules, &made, &origin);
-    for (struct backup_run *run = db1.of; run < db1.of + db1.n; run++)
-        if (run->success.serial != 0)
-            run->verdict = (uint8_t)backup_ledger_judge(run, &no_tests.of[0], &made, 0);
-    return made;
-}
-
 static int find_owed(uint64_t term)
 {
     return backup_ledger_find_owed(&db1, &no_tests, &schedules, term, true);
 }
 
-START_TEST(five_restores_call_for_no_backup)
+/* Version 0.6 has carried this backup of timeline 1 over the restore that began term and timeline 2. */
+START_TEST(reads_the_file_of_version_0_6)
 {
-    static const lsn_t forks[] = {900, 500, 700, 499, 600};
+    struct record made = {.term = 2, .system_id = 2, .timeline = 2, .n_history = 1, .history = {{2, 0, 2}}};
 
-    take(0, FIRST, 500);
-    for (uint32_t i = 0; i < 5; i++) {
-        restore(2 + i, forks[i], SINCE);
-        ck_assert_int_eq(db1.of[0].verdict, BACKUP_GOOD);
-        ck_assert_uint_eq(db1.of[0].substitute_at, forks[i] < 500 ? SINCE : 0);
-        ck_assert_int_eq(find_owed(2 + i), -1);
-    }
-}
-END_TEST
+    backup_ledger_parse(&db1, "1 1 2 1003600 1 1 5 1 0 2 1003609 9 1\n1 500\n2 2 0 0\n2 0 1000000\n");
+    ck_assert_uint_eq(backup_run_find_stand_in(&db1.of[0]), SINCE);
+    ck_assert_uint_eq(db1.of[0].listed.at, 0);
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &no_tests.of[0], &made, 0), BACKUP_GOOD);
 
-/* The first schedule is in repository 1. */
-static const struct {
-    lsn_t fork;
-    int second_repository;
-    bool is_first_substituted, is_second_substituted;
-    int owed;
-} substitutes[] = {{400, 1, true, true, -1}, {600, 1, false, true, -1}, {400, 2, true, false, 1}};
-
-START_TEST(the_used_backup_stands_in_for_its_whole_repository)
-{
-    schedules.of[0].tool = (struct backup_tool){true, 1};
-    schedules.of[1].tool = (struct backup_tool){true, substitutes[_i].second_repository};
-    take(0, FIRST, 500);
-    take(1, FIRST + 1, 800);
-    restore(2, substitutes[_i].fork, SINCE);
-
-    ck_assert((db1.of[0].substitute_at != 0) == substitutes[_i].is_first_substituted);
-    ck_assert((db1.of[1].substitute_at != 0) == substitutes[_i].is_second_substituted);
-    ck_assert_int_eq(find_owed(2), substitutes[_i].owed);
-}
-END_TEST
-
-START_TEST(an_undo_brings_a_discarded_backup_back)
-{
-    char text[BACKUP_LEDGER_TEXT];
-
-    take(0, FIRST, 500);
-    take(1, FIRST + 1, 800);
-    restore(2, 600, 0);
-    ck_assert(db1.of[0].verdict == BACKUP_GOOD && db1.of[1].verdict == BACKUP_REPLACED);
-
-    /* The new verdict outlasts a restart, and what another member remembers. */
-    db2 = db1;
-    struct record undone = restore(3, 900, 0);
-    backup_ledger_print(text, &db1);
-    backup_ledger_parse(&db1, text);
-    backup_ledger_merge(&db1, &db2, false, 3);
-    backup_ledger_merge(&db2, &db1, true, 3);
-    ck_assert_int_eq(backup_ledger_judge(&db1.of[1], &no_tests.of[1], &undone, 0), BACKUP_GOOD);
-    ck_assert_int_eq(backup_ledger_judge(&db2.of[1], &no_tests.of[1], &undone, 0), BACKUP_GOOD);
-
-    /* So it does a failover, unless that leaves a gap. */
-    undone.history[undone.n_history++] = (struct history_row){4, 950, 4};
-    undone.timeline = undone.term = 4;
-    ck_assert_int_eq(backup_ledger_judge(&db2.of[1], &no_tests.of[1], &undone, 0), BACKUP_GOOD);
-    ck_assert_int_eq(backup_ledger_judge(&db2.of[1], &no_tests.of[1], &undone, 4), BACKUP_GAP);
-}
-END_TEST
-
-START_TEST(an_undo_revives_no_backup_that_may_have_expired)
-{
-    schedules.of[0].tool = (struct backup_tool){true, 1};
-    schedules.of[1].tool = (struct backup_tool){true, _i};
-    take(0, FIRST, 500);
-    take(1, FIRST + 1, 800);
-    db1.of[1].success_timeline = 2;
-
-    restore(3, 900, 0);
-    ck_assert_int_eq(db1.of[0].verdict, _i == 1 ? BACKUP_REPLACED : BACKUP_GOOD);
-}
-END_TEST
-
-START_TEST(a_restore_vouches_for_no_other_backup)
-{
-    const struct record upgraded = {
-        .term = 3, .system_id = 3, .timeline = 3, .n_history = 1, .history = {{3, 0, 3}}};
-    const struct backup_origin earlier = {2, 2, SINCE, 1, {{1, 900}}, 0};
-
-    take(0, FIRST, 500);
-    backup_ledger_inherit(&db1, &schedules, &upgraded, &earlier);
-    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &no_tests.of[0], &upgraded, 0), BACKUP_REPLACED);
-
-    restore(4, 400, 0); /* An undo uses no backup. */
-    ck_assert_int_eq(db1.of[0].verdict, BACKUP_REPLACED);
-    ck_assert_int_eq(find_owed(4), 0);
-
-    db1.of[0].verdict = BACKUP_UNRESTORABLE;
-    restore(5, 900, SINCE);
-    ck_assert_int_eq(db1.of[0].verdict, BACKUP_UNRESTORABLE);
+    made.history[made.n_history++] = (struct history_row){3, 950, 3};
+    made.timeline = made.term = 3;
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &no_tests.of[0], &made, 0), BACKUP_GOOD);
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &no_tests.of[0], &made, 3), BACKUP_GAP);
 }
 END_TEST
 
@@ -600,23 +507,6 @@ START_TEST(reads_the_file_of_version_0_2)
 }
 END_TEST
 
-START_TEST(a_backup_of_the_second_repository_does_not_stand_in_for_the_first)
-{
-    const struct record made = {
-        .term = 2, .system_id = 2, .timeline = 2, .n_history = 1, .history = {{2, 0, 2}}};
-
-    set_up();
-    schedules.of[0].tool = (struct backup_tool){true, 1};
-    schedules.of[1].tool = (struct backup_tool){true, 2};
-    take(0, FIRST, 500);
-    take(1, FIRST + 1, 800);
-    backup_ledger_inherit(&db1, &schedules, &made, &(struct backup_origin){2, 2, SINCE, 1, {{1, 400}}, 2});
-
-    ck_assert_uint_eq(db1.of[0].substitute_at, 0);
-    ck_assert_uint_eq(db1.of[1].substitute_at, SINCE);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("backup_ledger");
@@ -636,12 +526,7 @@ int main(void)
                         sizeof backups / sizeof *backups);
     tcase_add_test(all, a_missing_history_file_concerns_only_earlier_backups);
     tcase_add_test(all, an_old_gap_concerns_only_earlier_backups);
-    tcase_add_test(all, five_restores_call_for_no_backup);
-    tcase_add_loop_test(all, the_used_backup_stands_in_for_its_whole_repository, 0,
-                        sizeof substitutes / sizeof *substitutes);
-    tcase_add_test(all, an_undo_brings_a_discarded_backup_back);
-    tcase_add_loop_test(all, an_undo_revives_no_backup_that_may_have_expired, 1, 3);
-    tcase_add_test(all, a_restore_vouches_for_no_other_backup);
+    tcase_add_test(all, reads_the_file_of_version_0_6);
     tcase_add_loop_test(all, a_repeat_costs_no_older_backup, 0, sizeof repeats / sizeof *repeats);
     tcase_add_test(all, a_retry_expires_only_if_its_run_would_have);
     tcase_add_loop_test(all, nothing_expires_between_damage_and_the_next_proof, 1, 3);
@@ -652,7 +537,5 @@ int main(void)
     tcase_add_test(all, failing_tests_do_not_use_up_the_retention);
     tcase_add_test(all, reads_the_file_of_version_0_3);
     tcase_add_test(all, reads_the_file_of_version_0_2);
-    tcase_add_test(suite_case(suite, "a_backup_of_the_seco"),
-                   a_backup_of_the_second_repository_does_not_stand_in_for_the_first);
     return suite_run(suite);
 }

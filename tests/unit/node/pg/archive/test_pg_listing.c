@@ -175,7 +175,7 @@ static int run_pgbackrest(void *arg, struct pg_run *run)
     }
 
     if (call == cut_call)
-        fseek(run->copy, ftell(run->copy) / 2, SEEK_SET);
+        (void)fseek(run->copy, ftell(run->copy) / 2, SEEK_SET);
     return call == failing_call;
 }
 
