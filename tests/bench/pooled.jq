@@ -2,7 +2,8 @@
 include "page";
 
 def pooled_series: [.[] | select(.pooled).origin];
-def pooled_origin: pooled_series | machine;
+def pooled_origin: (pooled_series[0].machine.pgbouncer // "PgBouncer") as $version
+    | origin_of(pooled_series) | sub("separately"; "separately, with \($version)");
 
 def setups: ["port", "routes", "patroni"];
 def setup_name: {port: "pgmesh, local port", routes: "pgmesh, file of routes", patroni: "Patroni, fastest, HAProxy"}[.];
