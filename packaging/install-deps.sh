@@ -43,7 +43,7 @@ peers=(patroni serf python3-psycopg2 etcd-server etcd-client 'postgresql-15-repm
 drivers=(default-jdk-headless libpostgresql-jdbc-java libhikaricp-java golang-go golang-github-jackc-pgx-v4-dev 'node-pg|nodejs')
 
 # A terminal in which pgmesh watch is looked at; what many keep their backups with, and how pgBackRest reaches other hosts.
-check+=(tmux pgbackrest barman openssh-server)
+check+=(tmux pgbackrest barman barman-cli openssh-server)
 # The tests of restores apply the packaged unit's system call filter.
 check+=(systemd libseccomp2)
 # A test slows down a shutdown checkpoint with it.

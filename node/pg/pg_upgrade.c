@@ -26,6 +26,7 @@
 #include "node/pg/state/pg_record.h"
 #include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/datadir/pg_local_files.h"
+#include "policy/wal_name.h"
 
 enum { KILL_WAIT_MS = 5000 };
 
@@ -149,29 +150,25 @@ bool pg_upgrade_is_ready(struct hand *h)
 static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, const struct pg_control *stopped,
                            struct pg_run *run, struct problem *err)
 {
-    char segment[32], path[PG_DIR_PATH + 32], end[PG_UPGRADE_END_SIZE];
+    char path[PG_DIR_PATH + 32], end[PG_UPGRADE_END_SIZE];
     struct pg_control old, fresh;
 
     if (!pg_process_control(h, &old, err) || !pg_process_control_of(h, c->fresh, &fresh, err) ||
         !old.segment_bytes)
         return false;
 
-    /* The name of a segment has its number in two parts: the 4 GB of WAL that it is in, and its place within
-     * those. */
-    uint64_t last = (old.lsn > fresh.lsn ? old.lsn : fresh.lsn) / old.segment_bytes + 2;
-    uint64_t of_id = UINT64_C(0x100000000) / old.segment_bytes;
+    lsn_t first = (old.lsn > fresh.lsn ? old.lsn : fresh.lsn) + 2 * (lsn_t)old.segment_bytes;
     unsigned timeline = fresh.timeline > h->goal.timeline ? fresh.timeline : h->goal.timeline;
-    snprintf(segment, sizeof segment, "%08X%08X%08X", timeline, (unsigned)(last / of_id),
-             (unsigned)(last % of_id));
+    const struct wal_file segment = wal_file_at(timeline, first, old.segment_bytes);
 
     *run = (struct pg_run){.program = "pg_resetwal",
                            .data_dir = c->fresh,
                            .in_fence = true,
-                           .args = {"-l", segment, "-D", c->fresh, NULL}};
+                           .args = {"-l", segment.name, "-D", c->fresh, NULL}};
     if (pg_run(h, run) != 0)
         return problem_fact(err, "pg_resetwal: %s", pg_run_first_error(run));
 
-    snprintf(path, sizeof path, "%s/pg_wal/%08X.history", c->fresh, timeline);
+    snprintf(path, sizeof path, "%s/pg_wal/%s", c->fresh, wal_file_history(timeline).name);
     hand_files_as_postgres(h, true);
     FILE *f = fopen(path, "we");
     bool ok = f && fputs(PG_RESTORE_UPGRADE_MARK "\n", f) >= 0 &&

@@ -140,7 +140,7 @@ static bool begin_tenure(struct archive *a, uint32_t timeline, lsn_t lsn)
         return true;
 
     uint64_t first = wal_find_first(&a->wal, wal_place(lsn, a->segment_bytes), a->segment_bytes);
-    snprintf(text, sizeof text, PG_ARCHIVE_SINCE "%08X%016" PRIX64, (unsigned)timeline, first);
+    snprintf(text, sizeof text, PG_ARCHIVE_SINCE "%s", wal_file_segment(timeline, first).name);
     pg_archive_mark_replace(a->h, PG_ARCHIVE_SINCE, text);
 
     snprintf(text, sizeof text, "1 %u\n", (unsigned)timeline);
@@ -469,11 +469,10 @@ static void report_unfilled(struct archive *a, bool unfilled)
     a->told_unfilled = unfilled;
     hand_set_finding(a->h, PREFLIGHT_ARCHIVE_HISTORY, unfilled);
     if (unfilled)
-        log_event(
-            LOG_LEVEL_WARNING, "archive_history",
-            "could not find out whether the archive has %08X.history, without which a restore of an older "
-            "backup ends too early: set a restore_command that reads the archive",
-            (unsigned)a->unfilled);
+        log_event(LOG_LEVEL_WARNING, "archive_history",
+                  "could not find out whether the archive has %s, without which a restore of an older "
+                  "backup ends too early: set a restore_command that reads the archive",
+                  wal_file_history(a->unfilled).name);
 }
 
 static void lead_archiver(struct archive *a)

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/system/log.h"
@@ -12,7 +11,6 @@
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
-#include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/wal/pg_wal_reader.h"
 
@@ -22,48 +20,28 @@ enum {
     DOUBTS_MS = 2000 /* A call asks for no further segment after this time. */
 };
 
-#define FETCHED "pg_wal/pgmesh-from-archive"
-
 /* The state of one call. */
 static struct inquiry {
     struct hand *h;
     uint32_t timeline, bytes;
     struct pgbackrest tool;
-    char command[4096];       /* pgBackRest with the options that select its repositories */
+    char command[4096];       /* a restore_command for its repositories */
     char name[WAL_NAME_SIZE]; /* the segment for which we have asked last */
     lsn_t written;            /* the end of the server's WAL */
+    bool has_hung;            /* pgBackRest did not answer that in time. */
     bool is_answered;         /* The server has answered. */
     bool has_failed; /* archive_command has failed for a segment that was unarchived at the last call. */
-    struct pg_run run;
 } q;
-
-static int run_tool(const char *arguments)
-{
-    static const char *const inherited[] = {NULL};
-
-    q.run = (struct pg_run){.program = "/bin/sh",
-                            .folder = q.h->config->data_dir,
-                            .args = {"-c", "eval \"$1 $2\"", "sh", q.command, arguments, q.name},
-                            .environment = inherited,
-                            .limit_ms = ANSWER_MS,
-                            .lasting = true};
-    return pg_run(q.h, &q.run);
-}
 
 static enum archive_found ask_for_segment(lsn_t segment)
 {
-    char path[FILE_PATH_SIZE];
+    struct archive_source source = {.h = q.h, .command = q.command, .limit_ms = ANSWER_MS};
 
-    snprintf(q.name, sizeof q.name, "%08X%016" PRIX64, q.timeline, wal_place(segment, q.bytes));
-    int status =
-        run_tool("--pg1-path=\"$PWD\" --no-archive-async --log-level-console=warn archive-get $3 " FETCHED);
-    if (hand_path(path, q.h->config->data_dir, FETCHED))
-        unlink(path);
+    strcpy(q.name, wal_file_at(q.timeline, segment, q.bytes).name);
+    enum archive_found found = pg_archive_get_check(&source, q.name, NULL);
 
-    /* pgBackRest only warns of a repository that it cannot read, as long as it can read another. */
-    if (status == 1 && !q.run.interrupted && !strstr(q.run.output, "repo"))
-        return ARCHIVE_LACKS_IT;
-    return status == 0 ? ARCHIVE_HAS_IT : ARCHIVE_NO_ANSWER;
+    q.has_hung = source.has_hung;
+    return found;
 }
 
 static void report_loss(lsn_t end, const char *cause)
@@ -80,14 +58,14 @@ static void examine_doubt(struct archive_audit *a)
     const struct wal_folder wal = {.data_dir = q.h->config->data_dir};
     enum archive_found found = ask_for_segment(a->doubt);
 
-    if (found == ARCHIVE_NO_ANSWER) {
+    if (found == ARCHIVE_ERROR) {
         a->failed = fence_now();
         return;
     }
 
     bool precedes_backup = wal_last_backup(&wal) > wal_place(a->doubt, q.bytes);
     a->doubt += q.bytes;
-    if (found == ARCHIVE_HAS_IT)
+    if (found == ARCHIVE_PRESENT)
         return;
 
     /* A later backup may have expired the segment, which is no news.  But no earlier backup gets past it either way. */
@@ -105,7 +83,7 @@ static void examine_doubt(struct archive_audit *a)
  * dropped.  Waiting for an answer would leave the backups good meanwhile, and a restart would forget the doubt. */
 static void examine_refused(const struct archive_audit *a)
 {
-    if (ask_for_segment(a->archived) == ARCHIVE_NO_ANSWER && !q.run.interrupted)
+    if (ask_for_segment(a->archived) == ARCHIVE_ERROR && !q.has_hung)
         report_loss(a->archived + q.bytes,
                     "the repository cannot be read, and archive-push-queue-max is set");
 }
@@ -148,7 +126,7 @@ static bool ask_server(struct archive_audit *a)
         pgbackrest_inspect(&q.tool, pg_conn_text(r, 0, "command"), (const char *const *)environ);
     PQclear(r);
     return is_pgbackrest && !q.tool.in_script &&
-           pgbackrest_put_command(&(struct text){q.command, sizeof q.command, 0}, &q.tool);
+           pg_archive_duplicate_put_get(&(struct text){q.command, sizeof q.command, 0}, &q.tool);
 }
 
 void pg_archive_audit_watch(struct hand *h, struct archive_audit *a, lsn_t archived, uint32_t segment_bytes,

@@ -8,12 +8,10 @@
 
 #include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/system/log.h"
-#include "mesh/io/system/run.h"
 #include "node/pg/archive/pg_archive_places.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
-#include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/pg_restore_filter.h"
 
@@ -21,13 +19,10 @@ enum {
     ASK_MS = 1000,
     AGAIN_MS = 60000,  /* the pause between two attempts to fetch the same file */
     FETCH_MS = 120000, /* the time limit for fetching one file from the archive */
-    COMMAND_SIZE = 4096,
     /* The most WAL files whose "done" archive status we remember across a rewind.  Even with 4 MB segments this covers
      * 16 GB, which is more than a standby retains. */
     NOTES_MAX = 4096
 };
-
-#define FETCHED "pg_wal/pgmesh-from-archive"
 
 PGresult *pg_archive_ask(struct hand *h, const struct hand_member *m, const char *sql)
 {
@@ -85,61 +80,14 @@ void pg_archive_duplicate_restore(struct hand *h)
 
 /* ---- what the archive has ------------------------------------------------------------------------------ */
 
-/* Fetches a file as FETCHED, and sets `fetched` to that path.  The caller removes the file if this succeeds. */
-static bool fetch_file(struct hand *h, const char *restore_command, const char *name, int limit_ms,
-                       char fetched[static FILE_PATH_SIZE])
+bool pg_archive_duplicate_put_get(struct text *t, const struct pgbackrest *tool)
 {
-    /* An asynchronous archive-get of pgBackRest would compete with our own archive-push for their lock. */
-    static const char *const synchronous[] = {"PGBACKREST_ARCHIVE_ASYNC=n", NULL};
-    static struct pg_run run; /* used only by the archive thread */
-    char command[COMMAND_SIZE];
-
-    /* Expands restore_command as PostgreSQL does: %f and %r become the file's name, and %p the destination. */
-    const char *const values[] = {name, name, FETCHED};
-    if (!run_expand_command(command, sizeof command, restore_command, "frp", values) ||
-        !hand_path(fetched, h->config->data_dir, FETCHED))
-        return false;
-    run =
-        (struct pg_run){.program = "/bin/sh",
-                        .args = {"-c", "cd \"$1\" && eval \"$2\"", "sh", h->config->data_dir, command, NULL},
-                        .environment = synchronous,
-                        .lasting = true,
-                        .limit_ms = limit_ms};
-
-    /* A file that an earlier attempt has left must not pass for the answer. */
-    unlink(fetched);
-    if (pg_run(h, &run) == 0 && access(fetched, F_OK) == 0)
-        return true;
-    unlink(fetched);
-    return false;
-}
-
-enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *restore_command, const char *name,
-                                              int limit_ms)
-{
-    char fetched[FILE_PATH_SIZE], here[FILE_PATH_SIZE];
-
-    if (!hand_path(here, h->config->data_dir, "pg_wal/%s", name) ||
-        !fetch_file(h, restore_command, name, limit_ms, fetched))
-        return ARCHIVE_NO_ANSWER;
-
-    bool is_same = pg_archive_places_compare(fetched, here);
-    unlink(fetched);
-    return is_same ? ARCHIVE_HAS_IT : ARCHIVE_HAS_ANOTHER;
-}
-
-bool pg_archive_duplicate_has_whole(struct hand *h, const char *command, const char *name, uint32_t bytes,
-                                    int limit_ms)
-{
-    char fetched[FILE_PATH_SIZE];
-    struct stat st;
-
-    if (!fetch_file(h, command, name, limit_ms, fetched))
+    if (!pgbackrest_put_command(t, tool))
         return false;
 
-    bool is_whole = stat(fetched, &st) == 0 && st.st_size == bytes;
-    unlink(fetched);
-    return is_whole;
+    /* Whatever its configuration says, it must report its errors. */
+    text_put(t, "--pg1-path=\"$PWD\" --no-archive-async --log-level-console=warn archive-get %%f %%p");
+    return true;
 }
 
 bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out)
@@ -160,9 +108,7 @@ bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out
     snprintf(out->push, sizeof out->push, "%s", push);
 
     /* Without a restore_command, pgBackRest can still read the archive to which it pushes. */
-    if (!get[0] && is_pgbackrest && pgbackrest_put_command(&t, &tool))
-        text_put(&t, "--pg1-path=\"$PWD\" --no-archive-async archive-get %%f %%p");
-    else
+    if (get[0] || !is_pgbackrest || !pg_archive_duplicate_put_get(&t, &tool))
         snprintf(out->command, sizeof out->command, "%s", get);
 
     snprintf(out->last, sizeof out->last, "%s", pg_conn_text(r, 0, "last"));
@@ -241,13 +187,14 @@ static enum archive_found ask_archive(struct hand *h, const char *command, const
     bool is_new = strcmp(asked, file->name) != 0;
 
     if (!command[0] || (!is_new && hand_ms_since(asked_at) < AGAIN_MS))
-        return ARCHIVE_NO_ANSWER;
+        return ARCHIVE_ERROR;
 
-    enum archive_found found = pg_archive_duplicate_fetch(h, command, file->name, FETCH_MS);
+    struct archive_source source = {.h = h, .command = command, .limit_ms = FETCH_MS};
+    enum archive_found found = pg_archive_get_compare(&source, file->name);
     memcpy(asked, file->name, sizeof asked);
     asked_at = fence_now();
 
-    if (found == ARCHIVE_HAS_ANOTHER && is_new && !is_placeholder)
+    if (found == ARCHIVE_DIFFERENT && is_new && !is_placeholder)
         log_event(LOG_LEVEL_WARNING, "archive_differs",
                   "archive_command fails for %s, because the archive has a different file of that name: if "
                   "the archived file is an incomplete copy, remove it from the archive",
@@ -322,7 +269,7 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
                                  .placeholder = file.history && wal_is_filler(wal->data_dir, file.timeline)};
     e.accepts_others = deferred.is_retried && is_deferred(file.name) && !is_deferred(reader.last);
     if (e.accepts_others)
-        e.found = is_in_all_places(h, &reader, file.name) ? ARCHIVE_HAS_IT : ARCHIVE_NO_ANSWER;
+        e.found = is_in_all_places(h, &reader, file.name) ? ARCHIVE_PRESENT : ARCHIVE_ERROR;
     else if (pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) != WAL_STATUS_DONE)
         e.found = ask_archive(h, reader.command, &file, e.placeholder);
     bool is_archived = pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) == WAL_STATUS_DONE;
@@ -337,7 +284,7 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
         return;
     }
 
-    if (e.found != ARCHIVE_HAS_IT || reader.accepts_duplicates)
+    if (e.found != ARCHIVE_PRESENT || reader.accepts_duplicates)
         return;
     if (is_inherited(h, &file))
         defer_file(h, wal, &file, &reader);

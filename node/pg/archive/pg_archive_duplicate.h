@@ -10,11 +10,13 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 
-#include "node/pg/archive/pg_archive_rule.h"
+#include "node/pg/archive/pg_archive_get.h"
 
 struct hand;
 struct hand_member;
 struct pg_result;
+struct pgbackrest;
+struct text;
 
 /* Runs a short query on the member `m`, or on our server if that is NULL.  The caller clears the result. */
 struct pg_result *pg_archive_ask(struct hand *h, const struct hand_member *m, const char *sql);
@@ -43,14 +45,8 @@ struct archive_reader {
 /* Asks our server how to read the archive.  Only the archive thread calls this. */
 bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out);
 
-/* Fetches a file with `command`, which is a restore_command, and compares it with ours.  The exit status cannot tell an
- * absent file from a broken archive, so the result is never ARCHIVE_LACKS_IT.  Only the archive thread calls this. */
-enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *command, const char *name,
-                                              int limit_ms);
-
-/* Tells whether `command` fetches a file of this name and size.  Only the archive thread calls this. */
-bool pg_archive_duplicate_has_whole(struct hand *h, const char *command, const char *name, uint32_t bytes,
-                                    int limit_ms);
+/* Builds a restore_command for the repositories of `tool`.  Returns false if those are unknown. */
+bool pg_archive_duplicate_put_get(struct text *t, const struct pgbackrest *tool);
 
 /* These functions save and restore the "done" marks around a rewind, which replaces pg_wal with that of the source
  * server.  Otherwise this server would forget what it has archived.  Only the worker thread calls them. */

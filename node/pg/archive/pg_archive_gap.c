@@ -138,8 +138,8 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
         g = NULL;
     if (g) {
         uint64_t end = wal_place_of(wal_number(g->to, segment_bytes) - 1, segment_bytes);
-        snprintf(first, sizeof first, "%08X%016" PRIX64, (unsigned)g->timeline, g->from);
-        snprintf(last, sizeof last, "%08X%016" PRIX64, (unsigned)g->timeline, end);
+        strcpy(first, wal_file_segment(g->timeline, g->from).name);
+        strcpy(last, wal_file_segment(g->timeline, end).name);
     }
 
     hand_edit(h);
@@ -221,19 +221,16 @@ struct inquiry {
 
 static bool is_in_archive(struct inquiry *q, uint64_t number)
 {
-    char name[WAL_SEGMENT_NAME_SIZE];
     uint32_t bytes = q->history->segment_bytes;
-    instant asked = fence_now();
+    struct archive_source source = {
+        .h = q->h, .command = q->archive.command, .limit_ms = ANSWER_MS, .segment_bytes = bytes};
 
     if (q->has_hung || hand_ms_since(q->began) >= LOOK_MS)
         return false;
 
-    /* Of a segment with a fork, a restore needs the later timeline's file. */
-    wal_reader_name_segment(q->history, name, wal_reader_find_timeline(q->history, (number + 1) * bytes),
-                            number * bytes);
-    bool is_found = pg_archive_duplicate_has_whole(q->h, q->archive.command, name, bytes, ANSWER_MS);
-
-    q->has_hung = !is_found && hand_ms_since(asked) >= ANSWER_MS;
+    bool is_found = pg_archive_get_check(&source, wal_reader_find_file(q->history, number * bytes).name,
+                                         NULL) == ARCHIVE_PRESENT;
+    q->has_hung = source.has_hung;
     return is_found;
 }
 

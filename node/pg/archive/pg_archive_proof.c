@@ -41,13 +41,13 @@ static instant plan_retry(instant began)
 /* ---- on every server ---- */
 
 /* Names the last segment that is archived, and returns false unless we have it too. */
-static bool name_segment(struct hand *h, const struct pg_sample *s, char name[static WAL_SEGMENT_NAME_SIZE])
+static bool name_segment(struct hand *h, const struct pg_sample *s, struct wal_file *file)
 {
     struct wal_reader *r = wal_reader_open(h->config->data_dir, s->timeline);
     bool is_here = r && wal_reader_has_segment(r, s->archived_lsn - 1);
 
     if (is_here)
-        wal_reader_name_segment(r, name, wal_reader_find_timeline(r, s->archived_lsn), s->archived_lsn - 1);
+        *file = wal_reader_find_file(r, s->archived_lsn - 1);
     wal_reader_close(r);
     return is_here;
 }
@@ -82,7 +82,7 @@ void pg_archive_proof_recall(struct hand *h)
 
 static void prove_reading(struct hand *h)
 {
-    char name[WAL_SEGMENT_NAME_SIZE];
+    struct wal_file file;
 
     /* A primary is the next standby.  But while its commits depend on the log, this thread must be free to trim it. */
     pthread_mutex_lock(&h->lock);
@@ -94,7 +94,7 @@ static void prove_reading(struct hand *h)
     pthread_mutex_unlock(&h->lock);
 
     if (!is_wanted || s.archived_lsn == 0 || !instant_due_any(fence_now(), reading_due) ||
-        !name_segment(h, &s, name))
+        !name_segment(h, &s, &file))
         return;
 
     /* A standby's answer counts only while it streams, because a seal clears the setting. */
@@ -104,7 +104,8 @@ static void prove_reading(struct hand *h)
                        "SELECT current_setting('restore_command') AS command"
                        " WHERE current_setting('primary_conninfo') <> '' OR NOT pg_is_in_recovery()");
     const char *command = pg_restore_filter_skip(pg_conn_text(r, 0, "command"));
-    bool reads = command[0] && pg_archive_duplicate_fetch(h, command, name, FETCH_MS) == ARCHIVE_HAS_IT;
+    struct archive_source source = {.h = h, .command = command, .limit_ms = FETCH_MS};
+    bool reads = pg_archive_get_compare(&source, file.name) == ARCHIVE_PRESENT;
 
     if (PQntuples(r) == 1 && !hand_ends(h))
         publish_result(h, reads);
@@ -115,32 +116,26 @@ static void prove_reading(struct hand *h)
 
 /* ---- on the primary ---- */
 
-/* Names the file that a restore needs for `lsn`, and returns where it ends. */
-static lsn_t name_needed(struct wal_reader *r, lsn_t lsn, char name[static WAL_SEGMENT_NAME_SIZE])
+static lsn_t find_segment_end(const struct wal_reader *r, lsn_t lsn)
 {
-    lsn_t end = lsn - lsn % r->segment_bytes + r->segment_bytes;
-
-    wal_reader_name_segment(r, name, wal_reader_find_timeline(r, end), lsn);
-    return end;
+    return lsn - lsn % r->segment_bytes + r->segment_bytes;
 }
 
-/* Fetches the segment that contains `lsn`, and names it.  ARCHIVE_LACKS_IT only means that the command has failed by itself. */
-static enum archive_found fetch_segment(struct hand *h, struct wal_reader *r, const char *command, lsn_t lsn,
-                                        char name[static WAL_SEGMENT_NAME_SIZE])
+/* Asks for the segment that contains `lsn`.  One that a working archive cannot deliver is as lost as a missing one. */
+static enum archive_found fetch_segment(struct hand *h, const struct wal_reader *r, const char *command,
+                                        lsn_t lsn, const char *known)
 {
-    const instant began = fence_now();
+    struct archive_source source = {
+        .h = h, .command = command, .limit_ms = FETCH_MS, .segment_bytes = r->segment_bytes};
+    enum archive_found found = pg_archive_get_check(&source, wal_reader_find_file(r, lsn).name, known);
 
-    name_needed(r, lsn, name);
-    if (pg_archive_duplicate_has_whole(h, command, name, r->segment_bytes, FETCH_MS))
-        return ARCHIVE_HAS_IT;
-    return hand_ms_since(began) >= FETCH_MS || hand_ends(h) ? ARCHIVE_NO_ANSWER : ARCHIVE_LACKS_IT;
+    return found == ARCHIVE_ERROR && source.is_working ? ARCHIVE_ABSENT : found;
 }
 
 /* Advances fetched.to toward the archive's end, but leaves the thread time for its other work.  Returns false if a
  * segment could not be fetched. */
 static bool fetch_back(struct hand *h, const struct pg_sample *s, const char *command)
 {
-    char name[WAL_SEGMENT_NAME_SIZE];
     const instant began = fence_now();
     struct wal_reader *r = wal_reader_open(h->config->data_dir, s->timeline);
     if (r == NULL)
@@ -148,44 +143,39 @@ static bool fetch_back(struct hand *h, const struct pg_sample *s, const char *co
 
     bool is_found = true;
     while (is_found && fetched.to < s->archived_lsn && hand_ms_since(began) < UNPROVEN_MS) {
-        is_found = fetch_segment(h, r, command, fetched.to, name) == ARCHIVE_HAS_IT;
+        is_found = fetch_segment(h, r, command, fetched.to, NULL) == ARCHIVE_PRESENT;
         if (is_found)
-            fetched.to += r->segment_bytes - fetched.to % r->segment_bytes;
+            fetched.to = find_segment_end(r, fetched.to);
     }
-    wal_reader_close(r);
 
     if (!is_found && fetched.missed != fetched.to && !hand_ends(h)) {
         fetched.missed = fetched.to;
         log_event(
             LOG_LEVEL_WARNING, "archive_unreadable",
             "could not fetch segment %s back from the archive, so the witness log keeps it and can fill",
-            name);
+            wal_reader_find_file(r, fetched.to).name);
     }
+    wal_reader_close(r);
     return is_found;
 }
 
-/* Asks the archive for the segment of `needed`, if that ends by `limit`.  A failure counts only if the newest one can be fetched
- * in between, because an archive that is down fails in the same way. */
+/* Asks the archive for the segment of `needed`, if that ends by `limit`.  The newest one shows that the archive works. */
 static enum archive_found find_needed(struct hand *h, const struct pg_sample *s, lsn_t needed, lsn_t limit)
 {
     static struct archive_reader archive;
-    char name[WAL_SEGMENT_NAME_SIZE];
 
     struct wal_reader *r = wal_reader_open(h->config->data_dir, s->timeline);
     if (r == NULL)
-        return ARCHIVE_NO_ANSWER;
+        return ARCHIVE_ERROR;
 
-    lsn_t end = name_needed(r, needed, name);
+    lsn_t end = find_segment_end(r, needed);
     bool can_ask = end <= limit && end < s->archived_lsn && pg_archive_duplicate_find_reader(h, &archive) &&
                    archive.command[0];
 
-    enum archive_found found =
-        can_ask ? fetch_segment(h, r, archive.command, needed, name) : ARCHIVE_NO_ANSWER;
-    if (found == ARCHIVE_LACKS_IT) {
-        bool is_up = fetch_segment(h, r, archive.command, s->archived_lsn - 1, name) == ARCHIVE_HAS_IT;
-
-        found = is_up ? fetch_segment(h, r, archive.command, needed, name) : ARCHIVE_NO_ANSWER;
-    }
+    enum archive_found found = ARCHIVE_ERROR;
+    if (can_ask)
+        found =
+            fetch_segment(h, r, archive.command, needed, wal_reader_find_file(r, s->archived_lsn - 1).name);
     wal_reader_close(r);
     return found;
 }
@@ -209,17 +199,15 @@ static void raise_doubt(lsn_t lsn)
 /* Withdraws the backups that need the segment at `lsn`, so that they are repeated, and are no base for the log. */
 static void report_loss(struct hand *h, const struct pg_sample *s, lsn_t lsn)
 {
-    char name[WAL_SEGMENT_NAME_SIZE];
     struct wal_reader *r = wal_reader_open(h->config->data_dir, s->timeline);
     if (r == NULL)
         return;
 
-    lsn_t end = name_needed(r, lsn, name);
-    wal_reader_close(r);
-    pg_archive_gap_set_lost(h, end);
+    pg_archive_gap_set_lost(h, find_segment_end(r, lsn));
     log_event(LOG_LEVEL_WARNING, "archive_gap",
               "%s is missing in the archive, which has later WAL: older backups cannot be restored past it",
-              name);
+              wal_reader_find_file(r, lsn).name);
+    wal_reader_close(r);
 
     if (lsn == fetched.to) {
         fetched.missing = lsn;
@@ -238,11 +226,11 @@ static void settle_doubt(struct hand *h)
     const struct pg_sample s = hand_sample(h);
     enum archive_found found = find_needed(h, &s, doubt.lsn, s.archived_lsn);
 
-    if (found == ARCHIVE_HAS_IT)
+    if (found == ARCHIVE_PRESENT)
         doubt.lsn = 0;
-    else if (found == ARCHIVE_LACKS_IT && doubt.is_missed)
+    else if (found == ARCHIVE_ABSENT && doubt.is_missed)
         report_loss(h, &s, doubt.lsn);
-    doubt.is_missed = found == ARCHIVE_LACKS_IT;
+    doubt.is_missed = found == ARCHIVE_ABSENT;
     doubt.due = plan_retry(began);
 }
 
@@ -287,16 +275,15 @@ static void prove_retention(struct hand *h)
     /* A standby's last heartbeat can be behind its WAL, so only a segment that the log has left behind counts. */
     const instant began = fence_now();
     enum archive_found found = find_needed(h, &s, needed, base);
-    retention_due =
-        found == ARCHIVE_NO_ANSWER ? plan_retry(began) : instant_add(fence_now(), span_ms(PROVEN_MS));
-    if (found == ARCHIVE_NO_ANSWER)
+    retention_due = found == ARCHIVE_ERROR ? plan_retry(began) : instant_add(fence_now(), span_ms(PROVEN_MS));
+    if (found == ARCHIVE_ERROR)
         return;
 
-    if (found == ARCHIVE_LACKS_IT && s.expired_lsn != needed)
+    if (found == ARCHIVE_ABSENT && s.expired_lsn != needed)
         raise_doubt(needed);
 
     hand_edit(h);
-    h->sample.expired_lsn = found == ARCHIVE_LACKS_IT ? needed : 0;
+    h->sample.expired_lsn = found == ARCHIVE_ABSENT ? needed : 0;
     hand_post(h);
 }
 

@@ -50,10 +50,10 @@ static bool is_in_answer(const struct wal_file *f, enum wal_status now, const st
 static bool is_archived(const struct wal_file *f, enum wal_status now, const struct archive_evidence *e)
 {
     /* Any file of that name serves a placeholder's purpose. */
-    if (e->found == ARCHIVE_HAS_ANOTHER && (e->placeholder || BROKEN(SAME)))
+    if (e->found == ARCHIVE_DIFFERENT && (e->placeholder || BROKEN(SAME)))
         return true;
     /* A file that is ready has been refused, perhaps by another destination than the one that has it. */
-    if (e->found == ARCHIVE_HAS_IT && (now != WAL_STATUS_READY || e->accepts_others || BROKEN(ONE_COPY)))
+    if (e->found == ARCHIVE_PRESENT && (now != WAL_STATUS_READY || e->accepts_others || BROKEN(ONE_COPY)))
         return true;
     /* The former primary is a standby now, and marks the files of later timelines as done when it receives them. */
     if (e->former && (f->timeline <= e->former_timeline || BROKEN(FORMER_TIMELINE)) &&
@@ -79,7 +79,7 @@ enum wal_status pg_archive_rule_mark(const struct wal_file *f, enum wal_status n
         return now;
     /* Some tools overwrite a history file, so a placeholder is sent only if there is known to be none. */
     if (e->placeholder)
-        return e->found == ARCHIVE_LACKS_IT || BROKEN(NO_ANSWER) ? WAL_STATUS_READY : now;
+        return e->found == ARCHIVE_ABSENT || BROKEN(NO_ANSWER) ? WAL_STATUS_READY : now;
     return e->former || (e->waited && !BROKEN(TAKE_OVER)) ? WAL_STATUS_READY : now;
 }
 

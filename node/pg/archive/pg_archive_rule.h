@@ -22,7 +22,8 @@ struct archive_answer {
         [ARCHIVE_HISTORIES_SIZE]; /* the marker of its gap, if any, and its unarchived history files */
 };
 
-enum archive_found { ARCHIVE_NO_ANSWER, ARCHIVE_LACKS_IT, ARCHIVE_HAS_IT, ARCHIVE_HAS_ANOTHER };
+/* What the archive has under a name (pg_archive_get.h).  An error proves nothing. */
+enum archive_found { ARCHIVE_ERROR, ARCHIVE_ABSENT, ARCHIVE_PRESENT, ARCHIVE_DIFFERENT };
 
 /* What a server knows about a file.  A member that is zero proves nothing. */
 struct archive_evidence {

@@ -25,13 +25,12 @@ enum {
  * at the first missing history file. */
 static uint32_t find_newest(struct hand *h, const char *command, uint32_t own)
 {
-    char name[32];
+    struct archive_source source = {.h = h, .command = command, .limit_ms = FETCH_MS};
     uint32_t newest = own;
-    for (; newest - own < TIMELINES_MAX; newest++) {
-        snprintf(name, sizeof name, "%08X.history", newest + 1);
-        if (pg_archive_duplicate_fetch(h, command, name, FETCH_MS) == ARCHIVE_NO_ANSWER)
-            break;
-    }
+
+    while (newest - own < TIMELINES_MAX &&
+           pg_archive_get_check(&source, wal_file_history(newest + 1).name, NULL) == ARCHIVE_PRESENT)
+        newest++;
     return newest;
 }
 
@@ -55,24 +54,19 @@ void pg_archive_timeline_look(struct hand *h, bool primary)
             newest);
 }
 
-/* A command fails in the same way for an absent file and for an archive that it cannot reach.  So a file is absent only
- * if the command fails both before and after it has fetched another file that we have archived. */
+/* A placeholder could overwrite a real file, so its absence must be proven with one that we have archived. */
 static enum archive_found ask_archive(struct hand *h, const char *name, uint32_t own)
 {
-    char known[WAL_NAME_SIZE];
     struct archive_reader r;
-    snprintf(known, sizeof known, "%08X.history", own);
+    struct archive_source source = {.h = h, .command = r.command, .limit_ms = FETCH_MS};
+
     if (!pg_archive_duplicate_find_reader(h, &r))
-        return ARCHIVE_NO_ANSWER;
-    enum archive_found found = pg_archive_duplicate_fetch(h, r.command, name, FETCH_MS);
-    if (found != ARCHIVE_NO_ANSWER ||
-        (pg_archive_duplicate_fetch(h, r.command, known, FETCH_MS) != ARCHIVE_HAS_IT &&
-         (!r.last[0] || pg_archive_duplicate_fetch(h, r.command, r.last, FETCH_MS) == ARCHIVE_NO_ANSWER)))
-        return found;
-    instant began = fence_now();
-    found = pg_archive_duplicate_fetch(h, r.command, name, FETCH_MS);
-    bool ended = hand_ms_since(began) < FETCH_MS && !hand_ends(h);
-    return found == ARCHIVE_NO_ANSWER && ended ? ARCHIVE_LACKS_IT : found;
+        return ARCHIVE_ERROR;
+
+    enum archive_found found = pg_archive_get_check(&source, name, wal_file_history(own).name);
+    if (found == ARCHIVE_ERROR && !source.has_hung && r.last[0])
+        found = pg_archive_get_check(&source, name, r.last);
+    return found;
 }
 
 /* Returns false if the archive may still lack a history file for `timeline`.  If `owed`, that matters even though we
@@ -80,11 +74,11 @@ static enum archive_found ask_archive(struct hand *h, const char *name, uint32_t
 static bool fill_timeline(struct hand *h, const struct wal_folder *wal, uint32_t timeline, uint32_t own,
                           bool owed)
 {
-    char name[WAL_NAME_SIZE], path[FILE_PATH_SIZE];
-    struct wal_file f;
+    const struct wal_file f = wal_file_history(timeline);
+    const char *name = f.name;
+    char path[FILE_PATH_SIZE];
 
-    snprintf(name, sizeof name, "%08X.history", timeline);
-    if (!wal_file_parse(&f, name) || !hand_path(path, wal->data_dir, "pg_wal/%s", name))
+    if (!hand_path(path, wal->data_dir, "pg_wal/%s", name))
         return false;
 
     /* Only a placeholder needs our help: one that is owed, or one that has no archive status yet. */
@@ -113,12 +107,11 @@ uint32_t pg_archive_timeline_fill(struct hand *h, const struct wal_folder *wal, 
 {
     bool begun = false; /* After a major upgrade, our history does not begin with timeline 1. */
     for (uint32_t timeline = 1; timeline < own; timeline++) {
-        char name[WAL_NAME_SIZE];
-        snprintf(name, sizeof name, "%08X.history", timeline);
         bool skipped = wal_reader_is_abandoned(wal->data_dir, own, timeline, 0);
         begun = begun || !skipped;
         if (timeline >= from &&
-            !fill_timeline(h, wal, timeline, own, (begun && skipped) || strstr(unarchived, name)))
+            !fill_timeline(h, wal, timeline, own,
+                           (begun && skipped) || strstr(unarchived, wal_file_history(timeline).name)))
             return timeline;
     }
     return own;
@@ -137,8 +130,8 @@ void pg_archive_timeline_set_aside(struct hand *h)
 
     unsigned timeline = (unsigned)strtoul(cause + strlen(begin), NULL, 10);
     if (timeline > h->goal.timeline &&
-        hand_path(path, h->config->data_dir, "pg_wal/%08X.history", timeline) &&
-        hand_path(aside, h->config->data_dir, "pg_wal/%08X.history.foreign", timeline) &&
+        hand_path(path, h->config->data_dir, "pg_wal/%s", wal_file_history(timeline).name) &&
+        hand_path(aside, h->config->data_dir, "pg_wal/%s.foreign", wal_file_history(timeline).name) &&
         rename(path, aside) == 0) {
         if (timeline > atomic_load(&h->archive_timeline))
             atomic_store(&h->archive_timeline, timeline);

@@ -29,6 +29,7 @@ struct listed_wal {
     uint32_t timeline;
     bool is_history;
     uint64_t first, last;
+    char directory[16]; /* of a history file, such as "15-1" */
 };
 
 struct pg_listing {

@@ -228,11 +228,16 @@ static bool parse_wal(const struct reading *r, const char *path, struct listed_w
     if (rest == NULL || dash == NULL)
         return false;
 
-    *wal = (struct listed_wal){r->repository, find_system(r, (int)strtol(dash + 1, NULL, 10)),
-                               file.timeline, file.history,
-                               file.place,    file.place};
-    if (file.history)
+    *wal = (struct listed_wal){.repository = r->repository,
+                               .system_id = find_system(r, (int)strtol(dash + 1, NULL, 10)),
+                               .timeline = file.timeline,
+                               .is_history = file.history,
+                               .first = file.place,
+                               .last = file.place};
+    if (file.history) {
+        snprintf(wal->directory, sizeof wal->directory, "%.*s", (int)(directory - path), path);
         return name == directory && *rest == '\0';
+    }
 
     return name == directory + 1 + PREFIX_DIGITS && strncmp(directory + 1, name + 1, PREFIX_DIGITS) == 0 &&
            *rest == '-' && strspn(rest + 1, "0123456789abcdef") == CHECKSUM_DIGITS &&
@@ -361,6 +366,23 @@ bool pg_listing_take(struct pg_listing *listing, const struct listing_order *ord
         problem_fact(err, "the backups kept changing while they were listed");
     json_decref(r.stanza);
     return listing->is_complete;
+}
+
+char *pg_listing_read_history(const struct pg_listing *listing, const struct listing_order *order,
+                              uint64_t system_id, uint32_t timeline, struct problem *err)
+{
+    const struct reading r = {.order = order, .err = err};
+    char path[64], *text = NULL;
+
+    for (int i = 0; text == NULL && i < listing->n_wal; i++) {
+        const struct listed_wal *wal = &listing->wal[i];
+
+        if (!wal->is_history || wal->system_id != system_id || wal->timeline != timeline)
+            continue;
+        snprintf(path, sizeof path, "<REPO:ARCHIVE>/%s/%s", wal->directory, wal_file_history(timeline).name);
+        text = run_tool(&r, wal->repository, "repo-get \"$3\"", path);
+    }
+    return text;
 }
 
 void pg_listing_free(struct pg_listing *listing)

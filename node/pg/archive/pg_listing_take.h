@@ -21,6 +21,9 @@ struct listing_order {
 /* Returns listing->is_complete.  If that is false, the listing has the repositories that could be read, and *err says what
  * is wrong with the first other one.  The caller frees the listing in either case. */
 bool pg_listing_take(struct pg_listing *listing, const struct listing_order *order, struct problem *err);
+/* Returns a history file in a malloc'd string.  Returns NULL if it is not listed, or with *err if it cannot be read. */
+char *pg_listing_read_history(const struct pg_listing *listing, const struct listing_order *order,
+                              uint64_t system_id, uint32_t timeline, struct problem *err);
 void pg_listing_free(struct pg_listing *listing);
 
 #endif

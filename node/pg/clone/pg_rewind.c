@@ -201,7 +201,7 @@ struct held_wal {
     int n;
     struct {
         int fd;
-        char name[WAL_SEGMENT_NAME_SIZE];
+        struct wal_file file;
     } segments[HELD_MAX];
 };
 
@@ -215,9 +215,9 @@ static void hold_wal(struct hand *h, const struct pg_control *control, const str
         return;
     for (lsn_t end = control->redo - control->redo % r->segment_bytes + r->segment_bytes;
          end <= fork->at && held->n < HELD_MAX && held->n < spare; end += r->segment_bytes) {
-        char *name = held->segments[held->n].name;
-        wal_reader_name_segment(r, name, wal_reader_find_timeline(r, end), end - 1);
-        int fd = openat(r->dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+        struct wal_file *file = &held->segments[held->n].file;
+        *file = wal_reader_find_file(r, end - 1);
+        int fd = openat(r->dir, file->name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
         if (fd >= 0)
             held->segments[held->n++].fd = fd;
     }
@@ -242,7 +242,7 @@ static void release_wal(struct hand *h, const struct held_wal *held, bool rewoun
 {
     for (int i = 0; i < held->n; i++) {
         if (rewound)
-            put_back_segment(h, held->segments[i].fd, held->segments[i].name);
+            put_back_segment(h, held->segments[i].fd, held->segments[i].file.name);
         close(held->segments[i].fd);
     }
 }

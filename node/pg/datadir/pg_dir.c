@@ -21,6 +21,7 @@
 #include "node/pg/datadir/pg_owner.h"
 #include "node/pg/datadir/pg_remove.h"
 #include "node/pg/datadir/pg_stamp.h"
+#include "policy/wal_name.h"
 
 enum { KEPT_MAX = 999, NAMES_MAX = 9 };
 #define PLACE      "/pgmesh-" /* followed by a directory id */
@@ -237,8 +238,9 @@ static bool is_wal(const char *name)
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         if (strncmp(name, others[i], strlen(others[i])) == 0)
             return true;
-    return strspn(name, "0123456789ABCDEF") == 24 ||
-           (strspn(name, "0123456789ABCDEF") == 8 && name[8] == '.');
+
+    struct wal_file file;
+    return wal_file_parse_start(&file, name) != NULL;
 }
 
 bool pg_dir_is_servers_entry(const char *name, const char *version)

@@ -13,11 +13,12 @@
 #include "mesh/io/util/listing.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_remove.h"
+#include "policy/wal_name.h"
 
 #define STAMP "pg_wal/" PG_STAMP_FILE
 #define NOTE  "hand.stamp"
 
-enum { FIELDS = 4, FIELD_SIZE = 17, TEXT_BYTES = FIELDS * FIELD_SIZE, SEGMENT_NAME = 24 };
+enum { FIELDS = 4, FIELD_SIZE = 17, TEXT_BYTES = FIELDS * FIELD_SIZE };
 
 /* The content of pg_wal/pgmesh.stamp and of its copy in state_dir.  It has a fixed size, so that an update is one
  * write to one sector and needs no free space. */
@@ -60,9 +61,10 @@ static bool has_data(const struct hand *h)
         return false;
     /* An empty pg_wal may be the mount point of a missing volume, but a restored backup has no WAL either. */
     bool found = hand_path(path, h->config->data_dir, "backup_label") && access(path, F_OK) == 0;
+    struct wal_file file;
     struct listing wal = listing_open(h->config->data_dir, "pg_wal");
     for (const char *name; !found && (name = listing_next(&wal));)
-        found = strspn(name, "0123456789ABCDEF") == SEGMENT_NAME;
+        found = wal_file_parse_start(&file, name) && !file.history;
     return listing_close(&wal) && found;
 }
 

@@ -34,7 +34,7 @@ enum {
 
 static bool history_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32_t id)
 {
-    return hand_path(out, h->config->data_dir, "pg_wal/%08X.history", id);
+    return hand_path(out, h->config->data_dir, "pg_wal/%s", wal_file_history(id).name);
 }
 
 void pg_promote_clean_history(struct hand *h)
@@ -44,7 +44,7 @@ void pg_promote_clean_history(struct hand *h)
         if (!history_path(h, path, top) || !wal_is_filler(h->config->data_dir, top) || unlink(path) < 0)
             return;
         /* A later placeholder of that name must not inherit the mark. */
-        if (hand_path(path, h->config->data_dir, "pg_wal/archive_status/%08X.history.done", top))
+        if (hand_path(path, h->config->data_dir, "pg_wal/archive_status/%s.done", wal_file_history(top).name))
             unlink(path);
     }
 }

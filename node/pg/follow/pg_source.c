@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/text.h"
@@ -12,6 +13,7 @@
 #include "node/pg/clone/pg_clone_check.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
+#include "policy/wal_name.h"
 
 enum {
     ANSWER_MS = 3000,
@@ -269,13 +271,8 @@ bool pg_source_has_diverged(struct hand *h, struct source *s, uint32_t timeline,
     snprintf(command, sizeof command, "TIMELINE_HISTORY %u", s->timeline);
     PGresult *r = s->link ? pg_link_query(s->link, command, make_deadline(h)) : NULL;
     bool diverged = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1 && PQnfields(r) == 2;
-    for (const char *line = diverged ? PQgetvalue(r, 0, 1) : ""; *line;
-         line += strcspn(line, "\n"), line += *line == '\n') {
-        char *rest;
-        lsn_t fork = 0;
-        if (strtoul(line, &rest, 10) == timeline && lsn_parse(rest + strspn(rest, "\t"), &fork))
-            diverged = fork < lsn;
-    }
+    if (diverged) /* A timeline that is not in the history has its fork at 0. */
+        diverged = wal_history_find_fork(PQgetvalue(r, 0, 1), timeline) < MAX(lsn, 1);
     if (!r)
         pg_source_disconnect(s);
     PQclear(r);

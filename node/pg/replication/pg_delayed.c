@@ -60,7 +60,7 @@ enum { PAGE_BYTES = 8192, PAGE_HEADER = 24, SEGMENT_HEADER = 40 };
 
 static bool segment_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32_t timeline, uint64_t place)
 {
-    return hand_path(out, h->config->data_dir, "pg_wal/%08" PRIX32 "%016" PRIX64, timeline, place);
+    return hand_path(out, h->config->data_dir, "pg_wal/%s", wal_file_segment(timeline, place).name);
 }
 
 /* Tells whether a record may begin at `at`, judging by its length field.  This can be wrong, because a

@@ -14,6 +14,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_sessions.h"
 #include "node/pg/state/hand_state.h"
+#include "policy/wal_name.h"
 
 enum {
     /* How long replay may stand still before we look for the cause.  A primary writes WAL several times a second. */
@@ -81,15 +82,15 @@ static enum primary_answer ask_primary(struct hand *h, lsn_t at)
     if (!up || segment_bytes == 0)
         return PRIMARY_SILENT;
 
+    const struct wal_file file = wal_file_at(hand_sample(h).timeline, at, segment_bytes);
     snprintf(
         sql, sizeof sql,
         "WITH files AS (SELECT f COLLATE \"C\" FROM pg_ls_dir('pg_wal', true, false) f"
-        "  WHERE substr(f, 9, 16) = '%08X%08X')"
+        "  WHERE substr(f, 9, 16) = substr('%s', 9))"
         " SELECT pg_current_wal_lsn() > '%X/%X' AS ahead, NOT EXISTS (SELECT FROM files WHERE length(f) = 24)"
-        " OR EXISTS (SELECT FROM files WHERE f LIKE '%%.partial' AND left(f, 8) > '%08X'"
+        " OR EXISTS (SELECT FROM files WHERE f LIKE '%%.partial' AND left(f, 8) > '%.8s'"
         "  AND left(f, 24) NOT IN (TABLE files)) AS gone",
-        (unsigned)(at >> 32), (unsigned)((uint32_t)at / segment_bytes), LSN_ARGS(at),
-        (unsigned)hand_sample(h).timeline);
+        file.name, LSN_ARGS(at), file.name);
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, NULL, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
 

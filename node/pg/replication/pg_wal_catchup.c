@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/io/system/log.h"
@@ -79,24 +80,22 @@ static uint8_t *fetch_file(struct catchup *c, PGconn *source, const char *name, 
 /* Returns the number of timelines that lead to the target, or 0 after a failure. */
 static int fetch_history(struct catchup *c, PGconn *source, struct wal_timeline out[static WAL_TIMELINES_MAX])
 {
-    char name[WAL_SEGMENT_NAME_SIZE];
+    const struct wal_file file = wal_file_history(c->wal.target.timeline);
     size_t size = PIECE_BYTES;
     int n = 0;
 
-    if (c->wal.target.timeline == c->wal.start.timeline)
-        return wal_reader_parse_history(NULL, c->wal.target.timeline, out);
+    if (file.timeline == c->wal.start.timeline)
+        return wal_history_parse(NULL, file.timeline, out);
 
-    snprintf(name, sizeof name, "%08X.history", c->wal.target.timeline);
-    uint8_t *text = fetch_file(c, source, name, 0, &size);
-    FILE *file = size > 0 ? fmemopen(text, size, "r") : NULL;
+    uint8_t *bytes = fetch_file(c, source, file.name, 0, &size);
+    char *text = size > 0 ? strndup((const char *)bytes, size) : NULL;
 
-    if (file) {
-        n = wal_reader_parse_history(file, c->wal.target.timeline, out);
-        fclose(file);
-    } else {
-        problem_fact(&c->why, "could not read file %s on that server", name);
-    }
-    PQfreemem(text);
+    if (text)
+        n = wal_history_parse(text, file.timeline, out);
+    else
+        problem_fact(&c->why, "could not read file %s on that server", file.name);
+    free(text);
+    PQfreemem(bytes);
     return n;
 }
 
@@ -105,17 +104,16 @@ static bool fetch_piece(struct catchup *c, PGconn *source, const struct wal_time
                         int n_timelines, struct wal_bytes wal)
 {
     const uint32_t segment_bytes = c->wal.reader->segment_bytes;
-    char name[WAL_SEGMENT_NAME_SIZE];
     size_t n = wal.to - wal.from;
 
     uint32_t timeline = wal_history_choose_file(history, n_timelines, wal.from, segment_bytes);
-    wal_reader_name_segment(c->wal.reader, name, timeline, wal.from);
+    const struct wal_file file = wal_file_at(timeline, wal.from, segment_bytes);
 
-    uint8_t *bytes = fetch_file(c, source, name, (uint32_t)(wal.from % segment_bytes), &n);
+    uint8_t *bytes = fetch_file(c, source, file.name, (uint32_t)(wal.from % segment_bytes), &n);
     wal.bytes = bytes;
     bool is_added = n == wal.to - wal.from
                         ? add_wal(c, wal)
-                        : problem_fact(&c->why, "could not read segment %s on that server", name);
+                        : problem_fact(&c->why, "could not read segment %s on that server", file.name);
     PQfreemem(bytes);
     return is_added;
 }

@@ -7,15 +7,15 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/restore/pg_restore_choice.h"
 #include "node/pg/restore/pg_restore_files.h"
 #include "node/pg/restore/pg_restore_saved.h"
-#include "node/pg/restore/pg_restore_timeline.h"
+#include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_record.h"
-#include "node/pg/wal/pg_wal_reader.h"
 
 enum { KILL_WAIT_MS = 5000 };
 
@@ -40,13 +40,27 @@ static bool learn_max_prepared(struct pg_restore_job *r)
     return true;
 }
 
+/* Fetches the best backup whose files are intact.  If there is none, r->why tells of the last one's damage. */
+static bool fetch_chosen(struct pg_restore_job *r)
+{
+    struct problem why = {0};
+
+    if (!pg_restore_backup_make_room(r, r->h->goal.dir) || !pg_restore_saved_check_file(r))
+        return false;
+
+    while (pg_restore_choice_amend(r, r->h->config->restore_from, &why)) {
+        if (pg_restore_backup_fetch(r))
+            return true;
+        if (!pg_restore_choice_reject(r) || !pg_restore_backup_start_over(r))
+            return false;
+    }
+
+    return r->choice.n_rejected == 0 && pg_restore_fail(r, "%s", why.fact);
+}
+
 static bool make_data(struct pg_restore_job *r, struct pg_control *control)
 {
-    r->followed = (struct pg_restore_target){0};
-    r->restores.n = 0;
-    r->is_off_history = false;
-    if (!pg_restore_backup_make_room(r, r->h->goal.dir) || !pg_restore_saved_check_file(r) ||
-        !pg_restore_backup_fetch(r))
+    if (!fetch_chosen(r))
         return false;
 
     learn_max_prepared(r);
@@ -70,29 +84,6 @@ static bool raise_max_prepared(struct pg_restore_job *r)
     return true;
 }
 
-/* pgBackRest takes its newest backup, even if that is of data that a restore has discarded. */
-static bool switch_backup(struct pg_restore_job *r)
-{
-    static struct pg_run run;
-    struct pg_control backup;
-
-    if (!pg_restore_backup_is_discarded(r) ||
-        !pg_restore_timeline_copy_history(r, r->followed.timeline, &run) ||
-        !pg_process_control_of(r->h, r->copy.fresh, &backup, NULL))
-        return false;
-
-    /* For a backup on a sibling timeline, PostgreSQL says only that WAL is missing. */
-    if (!(r->is_off_history ||
-          wal_reader_is_abandoned(r->copy.fresh, r->followed.timeline, backup.timeline, backup.lsn)) ||
-        !pg_restore_choose_ancestor(r, r->followed.timeline))
-        return false;
-
-    hand_progress(r->h, PG_GOAL_RUNNING,
-                  "starting again with an earlier backup, because a restore has discarded the newest");
-    pg_restore_backup_discard(r);
-    return true;
-}
-
 /* The next restore must be able to find the commits that earlier ones have left behind.  This one leaves some too, unless it
  * has followed the newest timeline to its end. */
 static bool record_restore(struct pg_restore_job *r, const struct pg_control *made)
@@ -108,10 +99,8 @@ static bool record_restore(struct pg_restore_job *r, const struct pg_control *ma
     bool is_written = pg_restores_add_known(&r->restores, fresh, made->timeline) &&
                       (r->restores.n == 0 || pg_restores_write(&r->restores, fresh, made->timeline, id, ""));
     hand_files_as_postgres(r->h, false);
-    if (!is_written)
-        snprintf(r->why, sizeof r->why, "could not record the restore in \"%.160s\": %s", fresh,
-                 strerror(errno));
-    return is_written;
+    return is_written ||
+           pg_restore_fail(r, "could not record the restore in \"%.160s\": %s", fresh, strerror(errno));
 }
 
 static bool run_restore(struct pg_restore_job *r)
@@ -119,12 +108,16 @@ static bool run_restore(struct pg_restore_job *r)
     struct pg_control control;
 
     while (!make_data(r, &control))
-        if (!raise_max_prepared(r) && !switch_backup(r))
+        if (!raise_max_prepared(r))
             return false;
 
     if (!record_restore(r, &control) || !pg_restore_backup_install(r, true))
         return false;
     pg_restore_backup_log_end(r, control.timeline);
+    if (r->choice.has_bad_pages)
+        log_event(LOG_LEVEL_WARNING, "restored",
+                  "the base backup %s has damaged pages, which the restored data may contain",
+                  r->choice.label);
     return true;
 }
 

@@ -8,11 +8,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/procfs.h"
 #include "mesh/io/util/lsn.h"
-#include "mesh/io/util/text.h"
 #include "node/pg/restore/pg_restore_files.h"
 #include "node/pg/restore/pg_restore_unlogged.h"
 #include "node/pg/wal/pg_wal_reader.h"
@@ -26,7 +24,6 @@
 #include "node/pg/upgrade/pg_upgrade_survey.h"
 
 enum {
-    COMMAND_SIZE = 4 * FILE_PATH_SIZE,
     ENVIRONMENT_SIZE = 65536,
     /* This is more than a checkpoint record with a page header. */
     CHECKPOINT_BYTES = 256
@@ -103,41 +100,6 @@ static void inherit_environment(pid_t server)
             putenv(entry);
 }
 
-/* Builds a "pgbackrest restore" command from archive_command.  Its options override any in pgbackrest.conf
- * that could make it write into a directory that is in use. */
-bool pg_restore_derive_command(struct pg_restore_job *r, char out[static PG_RESTORE_COMMAND_SIZE],
-                               const char *archive_command, struct problem *err)
-{
-    static struct pgbackrest found;
-    static char tool[COMMAND_SIZE];
-    char choice[PG_RESTORE_CHOICE_SIZE];
-    struct text t = {out, COMMAND_SIZE, 0};
-
-    if (!pgbackrest_inspect(&found, archive_command, (const char *const *)environ) ||
-        !pgbackrest_put_command(&(struct text){tool, sizeof tool, 0}, &found)) {
-        problem_fact(err, "could not tell where the backups are, because archive_command %s",
-                     found.program[0] ? "does not show how pgBackRest is configured"
-                                      : "does not run pgBackRest");
-        return problem_hint(err, "Specify the base backup with %s. See docs/runbooks/restore.md.",
-                            r->runner.scratch ? "--test-from" : "--from");
-    }
-
-    if (!pg_restore_choose_backup(r, tool, choice, err))
-        return false;
-
-    /* The command is expanded later, so the percent signs in the tool's own options are doubled. */
-    for (const char *p = tool; *p; p++)
-        text_put(&t, *p == '%' ? "%%%%" : "%c", *p);
-    text_put(&t, "'--pg1-path=%%d' --no-delta --no-link-all --log-level-console=detail --target-timeline=%u ",
-             r->timeline);
-    text_put(&t, "%s%s", choice, r->is_copy ? "'--tablespace-map-all=%d" PG_RESTORE_SPACES "' " : "");
-    if (r->to[0])
-        text_put(&t, "--type=%s '--target=%%t' ", r->by_position ? "lsn" : "time");
-    text_put(&t, "restore");
-    r->is_derived = true;
-    return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
-}
-
 static bool names_new_directory(const char *command)
 {
     for (const char *p = strchr(command, '%'); p && p[1] != '\0'; p = strchr(p + 2, '%'))
@@ -189,22 +151,24 @@ static bool fetch(const struct pg_control *present, struct problem *err)
     return problem_hint(err, "Specify another backup with --from.");
 }
 
-/* Fetches the best backup of pgBackRest whose files are intact.  If there is none, `err` tells of the last one's damage. */
-static bool fetch_chosen(const struct pg_upgrade_archive *archive, const struct pg_control *present,
+static bool choose_command(const char *from, const char *archive_command, struct problem *err)
+{
+    return from[0] ? pg_restore_choice_amend(&job, from, err)
+                   : pg_restore_choice_derive(&job, archive_command, err);
+}
+
+/* Fetches the best backup whose files are intact.  If there is none, `err` tells of the last one's damage. */
+static bool fetch_chosen(const char *from, const char *archive_command, const struct pg_control *present,
                          struct problem *err)
 {
-    static char command[COMMAND_SIZE];
     struct problem damage = {0};
 
-    job.from = command;
-    job.choice.may_go_back = job.to[0] || job.timeline == archive->timeline;
-    if (!pg_restore_derive_command(&job, command, archive->command, err))
+    if (!choose_command(from, archive_command, err))
         return false;
 
     while (!fetch(present, &damage)) {
-        if (!job.is_damaged || !pg_restore_choice_reject(&job.choice) ||
-            !pg_restore_backup_start_over(&job) ||
-            !pg_restore_derive_command(&job, command, archive->command, NULL)) {
+        if (!pg_restore_choice_reject(&job) || !pg_restore_backup_start_over(&job) ||
+            !choose_command(from, archive_command, NULL)) {
             *err = damage;
             return false;
         }
@@ -213,23 +177,12 @@ static bool fetch_chosen(const struct pg_upgrade_archive *archive, const struct 
     return true;
 }
 
-static void report_flawed(json_t *found)
+static void report_bad_pages(json_t *found)
 {
     pg_upgrade_survey_add(
         found, true,
         "Run \"pgbackrest info --set=LABEL\" for the affected files, and check them with pg_amcheck.",
         "the base backup %s has damaged pages, which the restored data may contain", job.choice.label);
-}
-
-/* Adds to the error of a replay that may have failed only because its backup is an earlier one. */
-static bool offer_avoided(struct problem *err)
-{
-    if (!job.choice.avoided[0] || err->hint[0])
-        return false;
-    return problem_hint(err,
-                        "To use the later backup in spite of its damaged pages, add --from \"pgbackrest "
-                        "--stanza=NAME --pg1-path=%%d --set=%s restore\".",
-                        job.choice.avoided);
 }
 
 static bool check_position(const struct pg_upgrade_archive *archive, struct problem *err)
@@ -283,14 +236,11 @@ static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *f
         job.timeline = archive.timeline;
     json_object_set_new(found, "timeline", json_integer(job.timeline));
 
-    job.from = wish->from;
-    if (!check_position(&archive, err) ||
-        !(wish->from[0] ? fetch(&present, err) : fetch_chosen(&archive, &present, err)))
+    if (!check_position(&archive, err) || !fetch_chosen(wish->from, archive.command, &present, err) ||
+        !reach_target(err))
         return false;
-    if (!reach_target(err))
-        return offer_avoided(err);
-    if (job.choice.is_flawed)
-        report_flawed(found);
+    if (job.choice.has_bad_pages)
+        report_bad_pages(found);
 
     if (!rehearse) {
         if (job.to[0] && job.commit[0])
@@ -325,18 +275,16 @@ bool pg_restore_make(struct hand *h, const struct pg_dir_copy *c, const char *to
                      const struct pg_control *stopped, struct problem *err)
 {
     struct pg_control made = {0};
-    char last[WAL_SEGMENT_NAME_SIZE];
     timeline = timeline ? timeline : stopped->timeline;
     bool current = timeline == stopped->timeline;
     /* The shutdown checkpoint is the last record, and may end in the next segment. */
-    lsn_t end = stopped->lsn + CHECKPOINT_BYTES;
-    snprintf(last, sizeof last, "%08X%08X%08X", timeline, (unsigned)(end >> 32),
-             (uint32_t)end / stopped->segment_bytes);
+    const struct wal_file last =
+        wal_file_at(timeline, stopped->lsn + CHECKPOINT_BYTES, stopped->segment_bytes);
     if (!begin_job(h, c, to, timeline, err))
         return false;
 
     job.checks_end = !current && !job.to[0];
-    if ((current && !copy_unarchived(last, true, err)) || !replay(h->goal.timeline, &made, err) ||
+    if ((current && !copy_unarchived(last.name, true, err)) || !replay(h->goal.timeline, &made, err) ||
         (current && !job.to[0] && !check_end(stopped->lsn + 1, "the archive", err)))
         return false;
     pg_restore_backup_log_end(&job, made.timeline);

@@ -18,10 +18,6 @@ struct pg_restore_wish {
     bool beside;       /* Start the result of a dry run next to the cluster (pg_restore_beside.h). */
 };
 
-enum { PG_RESTORE_COMMAND_SIZE = 4 * FILE_PATH_SIZE };
-/* Builds the pgBackRest command that fetches the backup for the target of `r`, in the form of r->from. */
-bool pg_restore_derive_command(struct pg_restore_job *r, char out[static PG_RESTORE_COMMAND_SIZE],
-                               const char *archive_command, struct problem *err);
 /* Checks a wish's `from`.  Whatever is not a directory is run by the shell, and a backup tool that is given no
  * directory may restore over the present data. */
 bool pg_restore_check_source(const char *from, struct problem *err);

@@ -1,34 +1,33 @@
 #include "node/pg/restore/pg_restore_archive.h"
 
-#include <inttypes.h>
-#include <limits.h>
+#include <fcntl.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "mesh/io/config/pgbackrest.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
 #include "mesh/io/util/lsn.h"
-#include "node/pg/restore/pg_restore_damage.h"
 #include "node/pg/restore/pg_restore_segment.h"
+#include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/wal/pg_wal_reader.h"
+
+enum { FETCH_MS = 120000, COMMAND_SIZE = 4 * FILE_PATH_SIZE };
 
 /* A process runs one restore at a time, in one thread. */
 static struct archive {
     struct pg_restore_job *job;
     struct pg_control backup;
-    struct pg_run run;
-    char command[PG_RESTORE_FETCH_COMMAND];
+    char command[COMMAND_SIZE];
     struct wal_timeline history[WAL_TIMELINES_MAX];
     int n_timelines;
-    uint32_t target; /* the last of them */
-    bool is_noisy;   /* The command speaks of an outage even when it succeeds, or a file is merely missing. */
-    bool has_failed; /* It has failed for another reason than a missing file, and is not run again. */
-    bool is_alarmist;             /* It speaks of damage even when a file is merely missing. */
-    bool has_damage;              /* The last file that it was asked for exists, but could not be unpacked. */
-    char failure[PG_DETAIL_SIZE]; /* what it said about the last file that it did not deliver */
+    bool has_failed; /* The command has reported an outage, and is not run again. */
 
     /* The replay must reach `end`, which lies in the segment `last`.  0 means that nothing is known. */
     lsn_t end;
@@ -37,110 +36,146 @@ static struct archive {
     bool is_from_old_data;
 } archive;
 
-static bool fail(const char *why)
-{
-    snprintf(archive.job->why, sizeof archive.job->why, "%s", why);
-    return false;
-}
-
 /* ---- asking the archive ---- */
 
-/* Returns false if there is no archive to ask. */
-static bool open_archive(struct pg_restore_job *r)
+/* A command must meet here whatever it would meet in the replay. */
+static int run_behind_wall(void *job, struct pg_run *run)
 {
-    /* With one of these, the operator says that there is no archive. */
-    static const char *const none[] = {"false", "/bin/false", "/usr/bin/false",
-                                       "true",  "/bin/true",  "exit 1"};
+    struct pg_restore_job *r = job;
 
-    archive = (struct archive){.job = r, .n_timelines = 1};
-    if (!pg_process_control_of(r->h, r->copy.fresh, &archive.backup, NULL) ||
-        !pg_restore_timeline_ask_command(r, archive.command, &archive.run)) {
-        archive.has_failed = !pg_run_ends_empty(&archive.run) || archive.backup.system_id == 0;
-        snprintf(archive.failure, sizeof archive.failure, "could not read restore_command: %.200s",
-                 pg_run_first_error(&archive.run));
-        return false;
-    }
-    archive.history[0].id = archive.backup.timeline;
-
-    for (size_t i = 0; i < sizeof none / sizeof *none; i++)
-        if (strcmp(archive.command, none[i]) == 0)
-            return false;
-    return true;
+    pg_restore_step_set_up(r, run);
+    return pg_restore_run(r, run);
 }
 
-static bool fetch_file(const char *name)
+bool pg_restore_archive_open(struct pg_restore_job *r)
 {
-    /* PostgreSQL itself gives up at a higher exit status. */
-    enum { STATUS_MAX = 125 };
+    static struct pg_run run;
+    struct problem why = {0};
 
-    archive.has_damage = false;
-    if (archive.has_failed)
-        return false;
+    archive = (struct archive){.job = r, .n_timelines = 1};
+    r->archive = (struct archive_source){.h = r->h,
+                                         .command = archive.command,
+                                         .limit_ms = FETCH_MS,
+                                         .data_dir = r->copy.fresh,
+                                         .launch = run_behind_wall,
+                                         .launch_arg = r};
+    if (!pg_process_control_of(r->h, r->copy.fresh, &archive.backup, &why))
+        return pg_restore_fail(r, "%s", why.fact);
+    archive.history[0].id = archive.backup.timeline;
 
-    int status = pg_restore_timeline_fetch(archive.job, archive.command, name, &archive.run);
-    bool shows_outage = pg_restore_damage_is_outage(archive.run.output);
-    if (status == 0) {
-        archive.is_noisy = archive.is_noisy || shows_outage;
+    if (pg_restore_step_ask_setting(r, "restore_command", &run) &&
+        snprintf(archive.command, COMMAND_SIZE, "%s", run.output) < COMMAND_SIZE)
         return true;
-    }
+    return pg_restore_fail(r, "could not read restore_command: %.200s", pg_run_first_error(&run));
+}
 
-    archive.has_damage = pg_restore_damage_in_wal_file(archive.run.output) && !archive.is_alarmist;
-    archive.has_failed = status < 0 || status > STATUS_MAX || (shows_outage && !archive.is_noisy);
-    snprintf(archive.failure, sizeof archive.failure, "restore_command could not fetch %s: %.190s", name,
-             archive.run.interrupted ? "it did not finish in time" : pg_run_first_error(&archive.run));
+/* With one of these commands, the operator says that there is no archive. */
+static bool has_no_archive(void)
+{
+    return !archive.command[0] ||
+           text_choice("false|/bin/false|/usr/bin/false|true|/bin/true|exit 1", archive.command) >= 0;
+}
+
+static struct wal_file name_segment(uint32_t timeline, uint64_t segment)
+{
+    return wal_file_segment(timeline, wal_place_of(segment, archive.backup.segment_bytes));
+}
+
+static uint64_t find_first_segment(void)
+{
+    return archive.backup.redo / archive.backup.segment_bytes;
+}
+
+/* Shows that the command works.  A backup that has its own WAL can be newer than all of the archive, which then ends with the
+ * segment before it. */
+static bool fetch_first_segment(struct archive_source *source)
+{
+    for (uint64_t segment = find_first_segment() - 1; segment <= find_first_segment(); segment++)
+        if (pg_archive_get(source, name_segment(archive.backup.timeline, segment).name, NULL) ==
+            ARCHIVE_PRESENT)
+            return true;
     return false;
 }
 
-static FILE *open_in_copy(const char *name)
+/* The errors of a command can be judged only after it has delivered something. */
+static enum archive_found fetch_file(const char *name)
 {
-    char path[PATH_MAX];
+    struct archive_source *source = &archive.job->archive;
+    enum archive_found found = pg_archive_get(source, name, NULL);
 
-    snprintf(path, sizeof path, "%s/%s", archive.job->copy.fresh, name);
-    hand_files_as_postgres(archive.job->h, true);
-    FILE *file = fopen(path, "re");
-    hand_files_as_postgres(archive.job->h, false);
-    return file;
+    if (found == ARCHIVE_ERROR && !source->has_hung && !source->delivered[0]) {
+        fetch_first_segment(source);
+        found = pg_archive_get(source, name, NULL);
+    }
+    return found;
 }
 
-/* Reads the history of `timeline` from pg_wal, or else from the archive.  Returns the number of entries. */
-static int read_history(uint32_t timeline, struct wal_timeline history[static WAL_TIMELINES_MAX])
+enum archive_found pg_restore_archive_check(struct pg_restore_job *r, const char *name)
 {
-    char path[32];
+    enum archive_found found = fetch_file(name);
 
-    snprintf(path, sizeof path, "pg_wal/%08X.history", timeline);
-    FILE *file = open_in_copy(path);
-    if (!file && timeline > 1 && fetch_file(path + strlen("pg_wal/")))
-        file = open_in_copy(PG_RESTORE_FETCHED);
+    pg_archive_get_drop(&r->archive);
+    return found;
+}
 
-    int n = wal_reader_parse_history(file, timeline, history);
-    if (file)
-        fclose(file);
+/* A history file may name a restore point in any encoding. */
+static char *read_in_copy(const char *directory, const char *name)
+{
+    char path[PG_DIR_PATH + 64];
+
+    snprintf(path, sizeof path, "%s/%s%s", archive.job->copy.fresh, directory, name);
+    hand_files_as_postgres(archive.job->h, true);
+    char *text = file_read(path, FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+    hand_files_as_postgres(archive.job->h, false);
+    return text;
+}
+
+enum archive_found pg_restore_archive_read_history(struct pg_restore_job *r, uint32_t timeline, char **text)
+{
+    const struct wal_file file = wal_file_history(timeline);
+    enum archive_found found = has_no_archive() ? ARCHIVE_ABSENT : fetch_file(file.name);
+
+    *text = found == ARCHIVE_PRESENT ? read_in_copy("", PG_ARCHIVE_GET_FILE) : NULL;
+    pg_archive_get_drop(&r->archive);
+    if (found != ARCHIVE_PRESENT || *text != NULL)
+        return found;
+
+    snprintf(r->archive.why, sizeof r->archive.why, "could not read the fetched file %s", file.name);
+    return ARCHIVE_ERROR;
+}
+
+/* Parses the history of `timeline` from pg_wal, or else from the archive.  Returns the number of entries, or 0 after an error. */
+static int load_history(uint32_t timeline, struct wal_timeline history[static WAL_TIMELINES_MAX])
+{
+    char *text = read_in_copy("pg_wal/", wal_file_history(timeline).name);
+
+    if (!text && timeline > 1 &&
+        pg_restore_archive_read_history(archive.job, timeline, &text) == ARCHIVE_ERROR)
+        return 0;
+
+    int n = wal_history_parse(text, timeline, history);
+    free(text);
     return n;
 }
 
-/* The segment in which a timeline begins is archived under that timeline. */
 static uint32_t find_timeline(uint64_t segment)
 {
-    int i = archive.n_timelines - 1;
+    uint32_t bytes = archive.backup.segment_bytes;
 
-    while (i > 0 && archive.history[i].begin / archive.backup.segment_bytes > segment)
-        i--;
-    return archive.history[i].id;
-}
-
-static const char *name_segment(char name[static WAL_NAME_SIZE], uint32_t timeline, uint64_t segment)
-{
-    snprintf(name, WAL_NAME_SIZE, "%08X%016" PRIX64, timeline,
-             wal_place_of(segment, archive.backup.segment_bytes));
-    return name;
+    return wal_history_choose_file(archive.history, archive.n_timelines, segment * bytes, bytes);
 }
 
 static bool fetch_segment(uint64_t segment)
 {
-    char name[WAL_NAME_SIZE];
+    if (archive.has_failed)
+        return false;
 
-    return fetch_file(name_segment(name, find_timeline(segment), segment));
+    enum archive_found found = fetch_file(name_segment(find_timeline(segment), segment).name);
+    archive.has_failed = found == ARCHIVE_ERROR && !archive.job->archive.is_damaged;
+    return found == ARCHIVE_PRESENT;
 }
+
+/* ---- searching for its end ---- */
 
 static void require_replay(uint32_t timeline, uint64_t segment, lsn_t end)
 {
@@ -152,14 +187,18 @@ static void require_replay(uint32_t timeline, uint64_t segment, lsn_t end)
 /* Sets *end to the position that the fetched file requires, and tells whether it has the segment's header. */
 static bool examine_fetched(uint64_t segment, lsn_t *end)
 {
+    char path[PG_DIR_PATH + 64];
     struct stat st;
-    FILE *file = open_in_copy(PG_RESTORE_FETCHED);
     void *bytes = MAP_FAILED;
 
-    if (file && fstat(fileno(file), &st) == 0)
-        bytes = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fileno(file), 0);
-    if (file)
-        fclose(file);
+    snprintf(path, sizeof path, "%s/" PG_ARCHIVE_GET_FILE, archive.job->copy.fresh);
+    hand_files_as_postgres(archive.job->h, true);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    hand_files_as_postgres(archive.job->h, false);
+
+    if (fd >= 0 && fstat(fd, &st) == 0)
+        bytes = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+    file_close(fd);
     if (bytes == MAP_FAILED)
         return false;
 
@@ -185,7 +224,7 @@ static bool probe_segment(uint64_t segment)
     /* A command that fails on a damaged file may have written its beginning. */
     bool is_genuine = !archive.has_failed && examine_fetched(segment, &end);
     if (!is_delivered)
-        end = is_genuine || archive.has_damage ? segment * archive.backup.segment_bytes + 1 : 0;
+        end = is_genuine || archive.job->archive.is_damaged ? segment * archive.backup.segment_bytes + 1 : 0;
 
     if (end > archive.end)
         require_replay(find_timeline(segment), segment, end);
@@ -216,21 +255,117 @@ uint64_t pg_restore_archive_search(uint64_t first, bool (*has)(uint64_t segment)
     return last;
 }
 
+/* ---- listing its repositories ---- */
+
+static int run_tool(void *job, struct pg_run *run)
+{
+    return pg_restore_run(job, run);
+}
+
+bool pg_restore_archive_find_repositories(struct pg_restore_job *r, const char *command, const char *word,
+                                          struct listing_order *order)
+{
+    static struct pgbackrest found;
+    static char tool[COMMAND_SIZE];
+    int n = 0;
+
+    /* pgbackrest_inspect() accepts only a command that archives. */
+    snprintf(tool, sizeof tool, "%s", command);
+    for (const char *at = strstr(command, word); at; at = strstr(at + 1, word))
+        if (at > command && at[-1] == ' ' && strchr(" ", at[strlen(word)]))
+            snprintf(tool, sizeof tool, "%.*sarchive-push%s", (int)(at - command), command,
+                     at + strlen(word));
+    if (!pgbackrest_inspect(&found, tool, (const char *const *)environ))
+        return false;
+
+    /* The listing sets --repo itself.  An option without "=" may have lost its value, and only archive_command has no
+     * alternative to trying it. */
+    *order = (struct listing_order){.pgbackrest = tool, .run = run_tool, .arg = r};
+    for (int i = 0; i < found.n_arguments; i++) {
+        const char *argument = found.arguments[i];
+
+        if (!strchr(argument, '=') && !strstr(argument, "--no-") && strcmp(word, "archive-push") != 0)
+            return false;
+        if (strncmp(argument, "--repo=", strlen("--repo=")) == 0)
+            order->repository = (int)strtol(argument + strlen("--repo="), NULL, 10);
+        else
+            memmove(found.arguments[n++], argument, FILE_PATH_SIZE);
+    }
+    found.n_arguments = n;
+    return pgbackrest_put_command(&(struct text){tool, sizeof tool, 0}, &found);
+}
+
+static bool refuse_lost_history(const char *present, uint32_t lost)
+{
+    return pg_restore_fail(archive.job, "the archive has %s, but lacks %s", present,
+                           wal_file_history(lost).name);
+}
+
+/* Raises *last to the last segment that the listing has for the replay.  Fails if it has a later timeline than `newest`. */
+static bool examine_listing(const struct pg_listing *listing, uint32_t newest, uint64_t *last)
+{
+    const struct pg_control *control = &archive.backup;
+    const struct listed_backup backup = {.system_id = control->system_id,
+                                         .timeline = archive.history[archive.n_timelines - 1].id,
+                                         .segment_bytes = control->segment_bytes,
+                                         .start = control->redo,
+                                         .end = UINT64_MAX,
+                                         .has_directory = true};
+    const struct listing_target target = {archive.history, archive.n_timelines, true};
+
+    for (int i = 0; i < listing->n_wal; i++) {
+        const struct listed_wal *wal = &listing->wal[i];
+        const struct wal_file file =
+            wal->is_history ? wal_file_history(wal->timeline) : wal_file_segment(wal->timeline, wal->first);
+
+        if (wal->system_id == control->system_id && wal->timeline > newest)
+            return refuse_lost_history(file.name, newest + 1);
+    }
+
+    uint64_t held = pg_listing_find_reach(listing, &backup, target).held / control->segment_bytes;
+    if (held > *last + 1) {
+        *last = held - 1;
+        require_replay(find_timeline(*last), *last, *last * control->segment_bytes + 1);
+    }
+    return true;
+}
+
+/* A search cannot see behind a long gap, but a listing can.  One of several repositories may be lost for good. */
+static bool consult_listing(uint32_t newest, uint64_t *last)
+{
+    struct listing_order order;
+    struct pg_listing listing;
+    struct problem why = {0};
+
+    if (!pg_restore_archive_find_repositories(archive.job, archive.command, "archive-get", &order))
+        return true;
+
+    order.segment_bytes = archive.backup.segment_bytes;
+    bool is_complete = pg_listing_take(&listing, &order, &why);
+    bool ok = is_complete || listing.n_wal > 0 || pg_restore_fail(archive.job, "%s", why.fact);
+
+    ok = ok && examine_listing(&listing, newest, last);
+    pg_listing_free(&listing);
+    if (ok && !is_complete)
+        log_event(LOG_LEVEL_WARNING, "archive_unreadable",
+                  "the restore ends where the other repositories end: %s", why.fact);
+    return ok;
+}
+
 /* ---- what the previous primary has archived ---- */
 
 /* Returns the last segment of its timeline that the server in the data directory has recorded as archived, or 0.  A damaged
  * directory must not prevent the restore that replaces it, so we take what can be read. */
 static uint64_t find_last_archived(const char *data_dir, uint32_t timeline)
 {
-    char name[WAL_NAME_SIZE];
     struct wal_file file;
     uint64_t last = 0;
 
     struct listing statuses = listing_open(data_dir, "pg_wal/archive_status");
     for (const char *entry; (entry = listing_next(&statuses));) {
-        snprintf(name, sizeof name, "%.*s", WAL_NAME_SIZE - 1, entry);
-        if (wal_file_parse(&file, name) && !file.history && file.timeline == timeline &&
-            strcmp(entry + strlen(name), ".done") == 0 &&
+        const char *suffix = wal_file_parse_start(&file, entry);
+
+        if (suffix && strcmp(suffix, ".done") == 0 && !file.history && file.timeline == timeline &&
             wal_number(file.place, archive.backup.segment_bytes) > last)
             last = wal_number(file.place, archive.backup.segment_bytes);
     }
@@ -271,64 +406,46 @@ static void consult_old_data(struct pg_restore_target target)
 
 /* ---- before and after a replay to the end ---- */
 
-/* Asks for a segment that cannot exist, to learn how the command reports a missing file.  If it is failing altogether, the
- * survey notices that it delivers nothing. */
-static void learn_wording(uint64_t segment)
+static bool find_last_segment(struct pg_restore_job *r)
 {
-    enum { UNUSED_TIMELINE = 0x7FFFFFFF };
-    char name[WAL_NAME_SIZE];
+    const uint32_t timeline = r->followed.timeline;
+    uint64_t last = find_first_segment();
 
-    pg_restore_timeline_fetch(archive.job, archive.command, name_segment(name, UNUSED_TIMELINE, segment),
-                              &archive.run);
-    archive.is_noisy = pg_restore_damage_is_outage(archive.run.output);
-    archive.is_alarmist = pg_restore_damage_in_wal_file(archive.run.output);
-}
-
-static bool find_last_segment(struct pg_restore_target target)
-{
-    char name[WAL_NAME_SIZE];
-    uint64_t first = archive.backup.redo / archive.backup.segment_bytes;
-
-    /* The first segment shows what the command prints when it works. */
-    learn_wording(first);
-    fetch_segment(first);
-    archive.target = target.timeline;
-    archive.n_timelines = read_history(target.timeline, archive.history);
-    snprintf(name, sizeof name, "%08X.history", target.timeline + 1);
-    bool seems_newest = target.is_latest && !fetch_file(name);
-    if (seems_newest && archive.has_damage)
+    /* The next history file exists if a major upgrade has begun that timeline.  Saved WAL brings its own history. */
+    bool seems_newest =
+        r->followed.is_latest && fetch_file(wal_file_history(timeline + 1).name) != ARCHIVE_PRESENT;
+    archive.n_timelines = load_history(timeline, archive.history);
+    if (archive.n_timelines == 0)
+        return pg_restore_fail(r, "%s", r->archive.why);
+    if (!consult_listing(seems_newest && !r->saved_wal ? timeline : UINT32_MAX, &last))
         return false;
 
-    probe_segment(first);
-    uint64_t last = pg_restore_archive_search(first, probe_segment);
+    bool is_delivered = probe_segment(last);
+    uint64_t found = pg_restore_archive_search(last, probe_segment);
 
     /* The next timeline would begin in the segment that this one has left incomplete. */
-    if (seems_newest && fetch_file(name_segment(name, target.timeline + 1, last + 1))) {
-        snprintf(archive.failure, sizeof archive.failure, "the archive has %s, but lacks %08X.history", name,
-                 target.timeline + 1);
-        return false;
-    }
+    const struct wal_file next = name_segment(timeline + 1, found + 1);
+    if (seems_newest && !archive.has_failed && fetch_file(next.name) == ARCHIVE_PRESENT)
+        return refuse_lost_history(next.name, timeline + 1);
 
-    /* The command must still work, or the search may have taken a silent failure for the end.  A backup that has its own
-     * WAL can be newer than all of the archive, which then ends with the segment before it. */
-    if (last > first)
-        return fetch_segment(last);
-    return fetch_segment(first - 1) || fetch_segment(first);
+    /* The command must still work, or the search may have taken a silent failure for the end. */
+    bool works = is_delivered || found > last ? fetch_segment(found)
+                                              : !archive.has_failed && fetch_first_segment(&r->archive);
+    return works || pg_restore_fail(r, "%s", r->archive.why);
 }
 
-bool pg_restore_archive_survey(struct pg_restore_job *r, struct pg_restore_target target)
+bool pg_restore_archive_survey(struct pg_restore_job *r)
 {
-    if (!open_archive(r))
-        return !archive.has_failed || fail(archive.failure);
+    if (!pg_restore_archive_open(r))
+        return false;
+    if (has_no_archive())
+        return true;
 
-    bool is_found = find_last_segment(target);
-    pg_restore_timeline_drop_fetched(r);
-    if (!is_found)
-        return fail(archive.failure);
-
-    if (r->timeline == 0)
-        consult_old_data(target);
-    return true;
+    bool is_found = find_last_segment(r);
+    pg_archive_get_drop(&r->archive);
+    if (is_found && r->timeline == 0)
+        consult_old_data(r->followed);
+    return is_found;
 }
 
 /* If PostgreSQL cannot get a segment, it takes that of an earlier timeline, and so replays WAL that was discarded. */
@@ -361,44 +478,40 @@ static const struct wal_timeline *find_missed_timeline(const struct wal_timeline
 bool pg_restore_archive_check_end(struct pg_restore_job *r, uint32_t timeline, const char *restored)
 {
     struct wal_timeline history[WAL_TIMELINES_MAX];
-    char name[WAL_NAME_SIZE];
     struct problem why = {0};
 
     if (archive.end == 0)
         return true;
 
-    int n = read_history(timeline, history);
+    int n = load_history(timeline, history);
     const struct wal_timeline *missed = find_missed_timeline(history, n, restored, r->end);
-    if (missed != NULL) {
-        problem_fact(
-            &why,
+    if (missed != NULL)
+        return pg_restore_fail(
+            r,
             "the replay went past %X/%X into discarded WAL, because the archive lacks %s: restore to a "
             "time before timeline %u began",
             LSN_ARGS(missed->begin),
-            name_segment(name, missed->id, missed->begin / archive.backup.segment_bytes),
-            (unsigned)missed->id);
-        return fail(why.fact);
-    }
+            wal_file_at(missed->id, missed->begin, archive.backup.segment_bytes).name, (unsigned)missed->id);
 
     /* The new timeline's parent is the one that the replay was to follow, even if it has ended before that began.  One
      * that the survey did not know of may have left the archive's earlier. */
     uint32_t parent = n > 1 ? history[n - 2].id : 0;
-    bool is_unsurveyed = parent > archive.target && parent > archive.last_timeline;
+    bool is_unsurveyed = parent > r->followed.timeline && parent > archive.last_timeline;
     if (is_unsurveyed || (parent >= archive.last_timeline && r->end >= archive.end && !has_strayed(restored)))
         return true;
 
     uint64_t segment = MIN(r->end / archive.backup.segment_bytes, archive.last);
     bool is_delivered = fetch_segment(segment) && (segment == archive.last || fetch_segment(segment + 1));
-    name_segment(name, archive.last_timeline, archive.last);
-    problem_fact(
-        &why, "the replay ended at %X/%X, but %s %s: %s", LSN_ARGS(r->end),
-        archive.is_from_old_data ? "the previous data directory has archived" : "the archive has", name,
-        is_delivered ? "the WAL is damaged, or restore_command has failed for a while" : archive.failure);
+    problem_fact(&why, "the replay ended at %X/%X, but %s %s: %s", LSN_ARGS(r->end),
+                 archive.is_from_old_data ? "the previous data directory has archived" : "the archive has",
+                 name_segment(archive.last_timeline, archive.last).name,
+                 is_delivered ? "the WAL is damaged, or restore_command has failed for a while"
+                              : r->archive.why);
 
     /* The time shows a target that can be reached, but must not crowd out the cause. */
     if (!r->commit[0] || snprintf(r->why, sizeof r->why, "%s; the last transaction was at %s", why.fact,
                                   r->commit) >= (int)sizeof r->why)
-        return fail(why.fact);
+        return pg_restore_fail(r, "%s", why.fact);
     return false;
 }
 
@@ -408,24 +521,24 @@ bool pg_restore_archive_blame_command(struct pg_restore_job *r, const char *rest
 {
     struct wal_file file;
 
-    if (!open_archive(r))
+    if (!pg_restore_archive_open(r) || has_no_archive())
         return false;
 
     bool has_delivered = wal_file_parse(&file, restored) && !file.history;
-    uint64_t next = archive.backup.redo / archive.backup.segment_bytes;
+    uint64_t next = find_first_segment();
     if (has_delivered) {
         archive.history[0].id = file.timeline;
         next = wal_number(file.place, archive.backup.segment_bytes) + 1;
     }
 
     bool is_fetched = fetch_segment(next);
-    pg_restore_timeline_drop_fetched(r);
+    pg_archive_get_drop(&r->archive);
 
     /* If a command that has delivered WAL merely lacks the next segment, the archive does end there. */
-    if (is_fetched || (has_delivered && !archive.has_failed && !archive.has_damage))
+    if (is_fetched || (has_delivered && !archive.has_failed && !r->archive.is_damaged))
         return false;
 
     r->is_damaged = r->is_damaged && !archive.has_failed;
-    fail(archive.failure);
+    pg_restore_fail(r, "%s", r->archive.why);
     return true;
 }

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,10 +24,11 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_config.h"
 #include "node/pg/restore/pg_restore_timeline.h"
-#include "node/pg/restore/pg_restore_damage.h"
+#include "node/pg/archive/pg_damage.h"
 #include "node/pg/restore/pg_restore_saved.h"
 #include "node/pg/restore/pg_restore_scan.h"
 #include "node/pg/restore/pg_restore_stage.h"
+#include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
@@ -41,17 +41,6 @@ enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, TELL_MS = 1000, PRINT_MS = 5000 };
 /* Only the worker thread uses these variables. */
 static struct pg_run run;
 static instant told;
-
-static bool fail_restore(struct pg_restore_job *r, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-static bool fail_restore(struct pg_restore_job *r, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    vsnprintf(r->why, sizeof r->why, format, args);
-    va_end(args);
-    return false;
-}
 
 /* A compound literal could be built on the stack, and would take much of the worker's. */
 void pg_restore_backup_reset(struct pg_restore_job *r, struct hand *h, const char *from)
@@ -74,15 +63,15 @@ static void tell(struct hand *h, bool first, const char *step, const char *detai
         hand_progress(h, PG_GOAL_RUNNING, "%s%s%.200s", step, first ? "" : ": ", detail);
 }
 
-/* Runs the long-running command in `run` as PostgreSQL's user, with the environment that archive_command has.
- * Returns its exit status.  `command` is as for pg_copy_run(). */
+void pg_restore_backup_tell(const struct pg_restore_job *r, const char *step)
+{
+    tell(r->h, true, step, "");
+}
+
+/* Runs the long-running command in `run`, and returns its exit status.  `command` is as for pg_copy_run(). */
 static int run_long(struct pg_restore_job *r, const char *command)
 {
-    static const char *const nothing_more[] = {NULL};
-    run.environment = nothing_more;
-    run.in_fence = true;
-    /* During "pgmesh restore" (GOAL_UPGRADE), a failover must be able to interrupt the command. */
-    run.lasting = r->h->goal.kind != GOAL_UPGRADE;
+    pg_restore_step_set_up(r, &run);
 
     int status = pg_copy_run(r->h, &r->runner, &r->copy, &run, command);
     r->is_interrupted = run.interrupted;
@@ -120,7 +109,7 @@ static bool fetch_backup(struct pg_restore_job *r)
     r->is_damaged = false;
     pg_restore_stage_open(r, target);
     if (!folder && !run_expand_command(command, sizeof command, from, "dt", values))
-        return fail_restore(r, "%s is too long", name_source(r));
+        return pg_restore_fail(r, "%s is too long", name_source(r));
 
     tell(r->h, true, "restoring the base backup", "");
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", command, NULL}, .progress = show_tool};
@@ -130,16 +119,16 @@ static bool fetch_backup(struct pg_restore_job *r)
     pg_restore_stage_note_mapped(r, folder ? "" : command);
 
     if (r->runner.verdict != PG_COPY_UNHINDERED)
-        return fail_restore(r, "%s", r->runner.why.fact);
-    r->is_damaged = status > 0 && pg_restore_damage_in_fetch(run.output);
+        return pg_restore_fail(r, "%s", r->runner.why.fact);
+    r->is_damaged = status > 0 && pg_damage_in_fetch(run.output);
     if (!pg_restore_stage_close(r, target) && status == 0)
-        return fail_restore(r, "%s did not put a base backup into %s: %s", name_source(r), target,
-                            strerror(errno));
+        return pg_restore_fail(r, "%s did not put a base backup into %s: %s", name_source(r), target,
+                               strerror(errno));
     if (!pg_dir_mark(&r->copy, r->copy.fresh) && status == 0) /* The command may have recreated it. */
-        return fail_restore(r, "could not record the directory that %s has made: %s", name_source(r),
-                            strerror(errno));
-    return status == 0 ||
-           fail_restore(r, "%s exited with status %d: %s", name_source(r), status, pg_run_first_error(&run));
+        return pg_restore_fail(r, "could not record the directory that %s has made: %s", name_source(r),
+                               strerror(errno));
+    return status == 0 || pg_restore_fail(r, "%s exited with status %d: %s", name_source(r), status,
+                                          pg_run_first_error(&run));
 }
 
 static bool has_tar_file(const struct pg_restore_job *r)
@@ -162,18 +151,19 @@ static bool check_backup(struct pg_restore_job *r)
     struct problem why = {0};
     int major = pg_install_version_of(r->copy.fresh);
     if (!major && has_tar_file(r))
-        return fail_restore(r, "the base backup is in tar format: use a command that unpacks it, such as "
-                               "\"tar -xf DIRECTORY/base.tar -C %%d\"");
+        return pg_restore_fail(r, "the base backup is in tar format: use a command that unpacks it, such as "
+                                  "\"tar -xf DIRECTORY/base.tar -C %%d\"");
     r->is_damaged = !pg_restore_stage_has_backup(r);
     if (!major || r->is_damaged)
-        return fail_restore(r, "%s did not put a base backup into %s", name_source(r), r->copy.fresh);
+        return pg_restore_fail(r, "%s did not put a base backup into %s", name_source(r), r->copy.fresh);
     if (!pg_version_fits_backup(r->h, r->copy.fresh, &why) ||
         !pg_process_control_of(r->h, r->copy.fresh, &control, &why))
-        return fail_restore(r, "%s", why.fact);
+        return pg_restore_fail(r, "%s", why.fact);
     if (r->to_us == 0 || control.checkpoint_s < r->to_us / 1000000)
         return true;
-    return fail_restore(r, "the base backup is newer than the recovery target %s: the backup started at %s",
-                        r->to, timestamp_print(began, control.checkpoint_s * 1000000));
+    return pg_restore_fail(r,
+                           "the base backup is newer than the recovery target %s: the backup started at %s",
+                           r->to, timestamp_print(began, control.checkpoint_s * 1000000));
 }
 
 /* ---- the archive --------------------------------------------------------------------------------------- */
@@ -198,7 +188,7 @@ static char *write_text(struct pg_restore_job *r)
                        h->setup.n_members))
         return text;
     free(text);
-    fail_restore(r, "the PostgreSQL configuration is too long");
+    pg_restore_fail(r, "the PostgreSQL configuration is too long");
     return NULL;
 }
 
@@ -230,12 +220,13 @@ static const char *last_named(char out[static 64], const char *before)
 /* Returns the last WAL segment that the server has fetched, or "".  History files may have followed it. */
 static const char *find_last_segment(char out[static 64])
 {
+    struct wal_file file;
+
     out[0] = '\0';
     for (const char *at = strstr(run.output, RESTORED_FILE); at; at = strstr(at, RESTORED_FILE)) {
         at += strlen(RESTORED_FILE);
-        int n = (int)strspn(at, "0123456789ABCDEF");
-        if (at[n] == '"')
-            snprintf(out, 64, "%.*s", n, at);
+        if (wal_file_parse_start(&file, at) && !file.history)
+            snprintf(out, 64, "%s", file.name);
     }
     return out;
 }
@@ -258,35 +249,35 @@ static int watch_replay(struct hand *h, const char *line)
     return 0;
 }
 
-bool pg_restore_backup_is_discarded(struct pg_restore_job *r)
+static bool is_discarded(struct pg_restore_job *r)
 {
     struct pg_control backup;
 
     return pg_process_control_of(r->h, r->copy.fresh, &backup, NULL) &&
-           backup.timeline <= r->followed.discarded && backup.checkpoint_s <= r->followed.discarded_s;
+           pg_restore_backup_is_discarded(r, backup.timeline, backup.checkpoint_s);
 }
 
 static bool explain_replay(struct pg_restore_job *r)
 {
     char file[64], commit[64];
-    r->is_damaged = pg_restore_damage_in_replay(run.output);
+    r->is_damaged = pg_damage_in_replay(run.output);
     if (strstr(run.output, "WAL file is from different database system"))
-        return fail_restore(r, "the WAL archive and the base backup belong to different database systems");
+        return pg_restore_fail(r, "the WAL archive and the base backup belong to different database systems");
     if (strstr(run.output, "must specify restore_command"))
-        return fail_restore(r, "no command is configured to fetch WAL from the archive: set "
-                               "pg.restore_command");
+        return pg_restore_fail(r, "no command is configured to fetch WAL from the archive: set "
+                                  "pg.restore_command");
     if (strstr(run.output, "before consistent recovery point"))
-        return fail_restore(r, "the base backup had not finished yet at the recovery target %s", r->to);
+        return pg_restore_fail(r, "the base backup had not finished yet at the recovery target %s", r->to);
 
-    r->is_off_history = strstr(run.output, "is not a child of this server's history") ||
-                        strstr(run.output, "does not contain minimum recovery point");
-    if (r->is_off_history && (r->timeline || pg_restore_backup_is_discarded(r)))
-        return fail_restore(
+    bool is_off_history = strstr(run.output, "is not a child of this server's history") ||
+                          strstr(run.output, "does not contain minimum recovery point");
+    if (is_off_history && (r->timeline || is_discarded(r)))
+        return pg_restore_fail(
             r, "the base backup is not in the history of timeline %u: specify an earlier one with %s",
             r->followed.timeline, r->timeline ? "--from" : "restore_from");
     if (r->timeline && strstr(run.output, "FATAL:  recovery target timeline"))
-        return fail_restore(r, "timeline %u is neither in the cluster's history nor in the archive",
-                            r->timeline);
+        return pg_restore_fail(r, "timeline %u is neither in the cluster's history nor in the archive",
+                               r->timeline);
 
     /* PostgreSQL says the same of a command that fails and of an archive that ends. */
     bool lacks_first = strstr(run.output, "could not locate required checkpoint record") != NULL;
@@ -298,11 +289,11 @@ static bool explain_replay(struct pg_restore_job *r)
         return false;
 
     if (lacks_first)
-        return fail_restore(r, "the archive lacks the first WAL segment of the base backup");
+        return pg_restore_fail(r, "the archive lacks the first WAL segment of the base backup");
     if (!ends_early)
-        return fail_restore(r, "WAL replay failed: %s", pg_run_first_error(&run));
+        return pg_restore_fail(r, "WAL replay failed: %s", pg_run_first_error(&run));
     last_named(commit, LAST_COMMIT);
-    return fail_restore(
+    return pg_restore_fail(
         r, "the archive does not reach the recovery target %s: the archived WAL ends too early%s%s%s%s",
         r->to[0] ? r->to : "latest", file[0] ? ", after " : "", file,
         commit[0] ? ", and its last transaction was at " : "", commit);
@@ -318,7 +309,7 @@ static bool has_largest_segments(struct pg_restore_job *r)
 static bool replay_wal(struct pg_restore_job *r, bool promote)
 {
     char data[PG_RUN_OPTION], conf[PG_DIR_PATH + 64], hba[PG_DIR_PATH + 64], to[MOMENT_TEXT_SIZE + 32],
-        named[48];
+        timeline[PG_RESTORE_TIMELINE_OPTION];
     pg_run_data_directory(data, r->copy.fresh);
     snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", r->copy.fresh);
     snprintf(hba, sizeof hba, "--hba_file=%s/pgmesh.restore.hba", r->copy.fresh);
@@ -326,11 +317,12 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
              r->stop[0] ? r->stop : r->to);
     if (strcmp(r->to, PG_RESTORE_IMMEDIATE) == 0)
         snprintf(to, sizeof to, "--recovery_target=immediate");
-    snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
+    snprintf(timeline, sizeof timeline, "--recovery_target_timeline=%u", r->timeline);
 
     r->followed = (struct pg_restore_target){.timeline = r->timeline};
-    const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r, &r->followed, &run);
-    if (promote && r->checks_end && !pg_restore_archive_survey(r, r->followed))
+    if (r->timeline == 0 && !pg_restore_timeline_choose(r, timeline))
+        return false;
+    if (promote && r->checks_end && !pg_restore_archive_survey(r))
         return false;
 
     const char *fetch = r->own_wal ? "--restore_command=false" : pg_restore_timeline_confine(r, &run);
@@ -353,7 +345,7 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
     else if (!promote) /* pg_restore_scan() reads the last of the WAL. */
         keep = "--wal_keep_size=1024";
 
-    const char *const optional[] = {timeline, fetch, keep,
+    const char *const optional[] = {timeline[0] ? timeline : NULL, fetch, keep,
                                     r->is_copy ? "--allow_in_place_tablespaces=on" : NULL};
     size_t n = 0;
     while (run.args[n])
@@ -387,9 +379,9 @@ static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
     struct problem why = {0};
 
     if (!pg_process_control_of(r->h, r->copy.fresh, control, &why))
-        return fail_restore(r, "%s", why.fact);
+        return pg_restore_fail(r, "%s", why.fact);
     if (!control->clean || control->standby)
-        return fail_restore(r, "the restored server was not shut down cleanly");
+        return pg_restore_fail(r, "the restored server was not shut down cleanly");
 
     r->end = wal_reader_find_fork(r->copy.fresh, control->timeline);
     if (!pg_restore_saved_check_end(r, control->timeline) ||
@@ -414,7 +406,8 @@ bool pg_restore_backup_install(struct pg_restore_job *r, bool keep)
 {
     return (pg_dir_sync(&r->copy) &&
             pg_data_install(r->h, &r->copy, keep ? ORIGIN_COPY : ORIGIN_LATER_COPY)) ||
-           fail_restore(r, "could not move the restored data to \"%s\": %s", r->copy.root, strerror(errno));
+           pg_restore_fail(r, "could not move the restored data to \"%s\": %s", r->copy.root,
+                           strerror(errno));
 }
 
 /* The targets of links that the restore tool has created are left alone, because they may be the backup itself. */
@@ -438,7 +431,7 @@ bool pg_restore_backup_make_room(struct pg_restore_job *r, dir_id id)
     pg_restore_backup_cut_links(r->h, &r->copy);
     errno = failure;
     return (found && pg_dir_prepare(r->h, &r->copy, NULL, 0, 0, id)) ||
-           fail_restore(r, "could not create \"%s\": %s", r->copy.fresh, strerror(errno));
+           pg_restore_fail(r, "could not create \"%s\": %s", r->copy.fresh, strerror(errno));
 }
 
 bool pg_restore_backup_start_over(struct pg_restore_job *r)
@@ -457,7 +450,7 @@ bool pg_restore_backup_fetch(struct pg_restore_job *r)
 
     /* A new cluster may fill a location that was emptied for it, and to which the old data still link. */
     r->runner.owns_links = r->timeline == 0;
-    return pg_restore_saved_add(r, &run);
+    return pg_restore_saved_add(r);
 }
 
 /* Replays up to the target without a promotion.  If the target cuts a DROP in two, this sets r->stop to an earlier
@@ -472,7 +465,7 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
     if (!pg_process_control_of(r->h, r->copy.fresh, &backup, &why) || !prepare_replay(r) ||
         !replay_wal(r, false) || !pg_process_control_of(r->h, r->copy.fresh, &reached, &why) ||
         (r->timeline != 0 && !prepare_replay(r))) /* The replay may have linked to a location in use. */
-        return why.fact[0] && fail_restore(r, "%s", why.fact);
+        return why.fact[0] && pg_restore_fail(r, "%s", why.fact);
     if (!lsn_parse(r->stop[0] ? r->stop : r->to, &to) && r->to_us == 0)
         return true;
 
@@ -481,7 +474,7 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
     bool read = pg_restore_scan(r->copy.fresh, timeline, backup.redo, reached.redo, to, r->to_us, &scan);
     hand_files_as_postgres(r->h, false);
     if (!read)
-        return fail_restore(r, "could not read the replayed WAL in \"%s\"", r->copy.fresh);
+        return pg_restore_fail(r, "could not read the replayed WAL in \"%s\"", r->copy.fresh);
     if (scan.commit)
         timestamp_print(r->commit, scan.commit_us);
 
@@ -489,7 +482,7 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
         return true;
     snprintf(r->stop, sizeof r->stop, "%X/%X", LSN_ARGS(scan.intact));
     if (scan.commit > scan.intact)
-        return fail_restore(
+        return pg_restore_fail(
             r,
             "%s was running at the recovery target, and what it drops would be unusable: choose an "
             "earlier target (it began after WAL position %s)",

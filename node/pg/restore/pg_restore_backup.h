@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "mesh/io/util/timestamp.h"
+#include "node/pg/archive/pg_archive_get.h"
+#include "node/pg/archive/pg_listing.h"
 #include "node/pg/clone/pg_copy_runner.h"
 #include "node/pg/plan/pg_step.h"
 #include "node/pg/state/pg_restores.h"
@@ -28,17 +30,20 @@ struct pg_restore_set {
         next_began; /* the start of the first backup that builds on it, and of the next full one */
 };
 
-/* What "pgmesh restore" has chosen among the backups of pgBackRest.  A flawed backup has pages with wrong checksums. */
-enum { PG_RESTORE_LABEL_SIZE = 64, PG_RESTORE_REJECTED_MAX = 8 };
+/* What a restore has chosen among the backups of pgBackRest. */
+enum { PG_RESTORE_REJECTED_MAX = 8 };
 struct pg_restore_choice {
-    bool may_go_back; /* An earlier backup may be used, because a gap in its WAL would fail the replay. */
-    char label[PG_RESTORE_LABEL_SIZE];
-    bool is_flawed;
-    char avoided[PG_RESTORE_LABEL_SIZE]; /* the newest backup, if it was passed over as flawed */
+    char label[PG_LISTING_LABEL_SIZE]; /* "": the command chooses */
+    bool has_bad_pages;
+    bool hides_timeline; /* We have added PG_RESTORE_UNVERIFIED to the command. */
     int n_rejected;
     char rejected[PG_RESTORE_REJECTED_MAX]
-                 [PG_RESTORE_LABEL_SIZE]; /* how the labels of damaged backups begin */
+                 [PG_LISTING_LABEL_SIZE]; /* how the labels of damaged backups begin */
 };
+
+/* From version 2.55 on, pgBackRest refuses a backup unless its own repository shows that it leads to the target timeline, by
+ * default the newest.  That one may be foreign, or not archived yet.  With this option, it leaves the matter to our replay. */
+#define PG_RESTORE_UNVERIFIED "--target-timeline=current"
 
 /* The timeline that a replay follows. */
 struct pg_restore_target {
@@ -74,14 +79,21 @@ struct pg_restore_job {
     struct pg_restore_target followed; /* by the last replay */
     struct pg_restores restores;       /* the earlier ones */
     uint32_t max_prepared;             /* for a new cluster, the old one's max_prepared_transactions */
-    bool is_off_history; /* That replay failed because its backup is not in the history of that timeline. */
-    bool is_interrupted; /* The last fetch or replay was killed. */
-    lsn_t end;           /* where the replay has ended */
-    char commit[64];     /* the time of the last replayed transaction, or "" if there was none */
+    struct archive_source archive;     /* as pg_restore_archive_open() has set it up */
+    bool is_interrupted;               /* The last fetch or replay was killed. */
+    lsn_t end;                         /* where the replay has ended */
+    char commit[64];          /* the time of the last replayed transaction, or "" if there was none */
     char why[PG_DETAIL_SIZE]; /* the error message, after a failure */
 };
 
 void pg_restore_backup_reset(struct pg_restore_job *r, struct hand *h, const char *from);
+
+/* Tells whether a later restore has left the timeline of a backup.  Otherwise the newer timeline may be a foreign one. */
+static inline bool pg_restore_backup_is_discarded(const struct pg_restore_job *r, uint32_t timeline,
+                                                  int64_t began_s)
+{
+    return timeline <= r->followed.discarded && began_s <= r->followed.discarded_s;
+}
 
 /* Runs one of our own programs on the copy, with pg_copy_run(). */
 static inline int pg_restore_run(struct pg_restore_job *r, struct pg_run *run)
@@ -129,8 +141,8 @@ void pg_restore_backup_discard(struct pg_restore_job *r);
 bool pg_restore_backup_start_over(struct pg_restore_job *r);
 /* Makes the new directory the data directory.  If `keep` is set, the old one is kept as DATA.old. */
 bool pg_restore_backup_install(struct pg_restore_job *r, bool keep);
-/* Tells whether a later restore has left the backup's timeline.  Otherwise the newer timeline may be a foreign one. */
-bool pg_restore_backup_is_discarded(struct pg_restore_job *r);
+/* Reports a step of the restore, to the status or to the user of "pgmesh restore". */
+void pg_restore_backup_tell(const struct pg_restore_job *r, const char *step);
 
 /* This file exists in a data directory for as long as the server follows a primary outside the cluster. */
 #define PG_RESTORE_STANDBY_MARK "pgmesh.follows"

@@ -1,237 +1,135 @@
 #include "node/pg/restore/pg_restore_choice.h"
 
-#include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 #include <time.h>
-#include <unistd.h>
 
-#include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/util/lsn.h"
+#include "mesh/io/util/text.h"
 #include "mesh/io/util/timestamp.h"
-#include "node/pg/restore/pg_restore_backup.h"
-#include "node/pg/wal/pg_wal_reader.h"
-#include "node/pg/server/pg_process.h"
-#include "node/pg/server/pg_run.h"
+#include "node/pg/restore/pg_restore_archive.h"
+#include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/state/hand_state.h"
 
-struct backup {
-    const char *label;
-    int repository; /* 0 if pgBackRest is too old to have several */
-    int64_t began_s, ended_us;
-    uint32_t timeline;
-    lsn_t start, end; /* 0 if pgBackRest is too old to report them */
-    json_int_t bytes;
-    int database;  /* This number is local to the repository, and changes with a major upgrade. */
-    int is_flawed; /* pgBackRest has seen a page with a wrong checksum. */
+/* The state of one choice. */
+struct chooser {
+    struct pg_restore_job *job;
+    struct listing_order order;
+    struct pg_listing listing;
+    struct wal_timeline history[WAL_TIMELINES_MAX]; /* of the target timeline */
+    int n_timelines;
+    struct problem *err;
 };
 
-/* In the arguments, $3 stands for `path`, and $4 for the present data directory. */
-static bool run_tool(struct pg_restore_job *job, const char *pgbackrest, const char *arguments,
-                     const char *path)
-{
-    static const char *const nothing_more[] = {NULL};
-    static struct pg_run run;
-
-    run = (struct pg_run){
-        .program = "/bin/sh",
-        .environment = nothing_more,
-        .lasting = true,
-        .args = {"-c", "eval \"$1 $2\"", "sh", pgbackrest, arguments, path, job->copy.root, NULL}};
-    return pg_restore_run(job, &run) == 0;
-}
-
-/* The list is longer than the output that pg_run() keeps, so it passes through the still empty new directory. */
-static json_t *list_backups(struct pg_restore_job *job, const char *pgbackrest)
-{
-    char path[PG_DIR_PATH + 32];
-
-    snprintf(path, sizeof path, "%s/pgmesh.restore.info", job->copy.fresh);
-    bool listed = run_tool(job, pgbackrest, "--log-level-console=off --output=json info >\"$3\"", path);
-    hand_files_as_postgres(job->h, true);
-    json_t *info = listed ? json_load_file(path, 0, NULL) : NULL;
-    unlink(path);
-    hand_files_as_postgres(job->h, false);
-    return info;
-}
-
-static bool read_backup(json_t *json, struct backup *b)
-{
-    const char *segment, *start = "", *end = "";
-    json_int_t began = 0, ended;
-    *b = (struct backup){0};
-    if (json_unpack(json, "{s:s,s:{s:I},s:{s:s}}", "label", &b->label, "timestamp", "stop", &ended, "archive",
-                    "stop", &segment) != 0)
-        return false;
-    json_unpack(json, "{s:{s:s,s:s}}", "lsn", "start", &start, "stop", &end);
-    if (!lsn_parse(start, &b->start) || !lsn_parse(end, &b->end))
-        b->start = b->end = 0;
-    b->ended_us = ended * 1000000;
-    json_unpack(json, "{s:{s:I}}", "timestamp", "start", &began);
-    b->began_s = began;
-    json_unpack(json, "{s:{s:i}}", "database", "repo-key", &b->repository);
-    json_unpack(json, "{s:{s:I}}", "info", "size", &b->bytes);
-    json_unpack(json, "{s:{s:i}}", "database", "id", &b->database);
-    json_unpack(json, "{s:b}", "error", &b->is_flawed);
-    size_t n = strspn(b->label, "0123456789-_FDI");
-    return b->label[n] == '\0' && n < PG_RESTORE_LABEL_SIZE && sscanf(segment, "%8x", &b->timeline) == 1;
-}
-
 /* Like pgBackRest, this accepts only a backup that ended in an earlier second than the target. */
-static bool precedes_target(const struct pg_restore_job *job, const struct backup *b)
+static bool precedes_target(const struct pg_restore_job *job, const struct listed_backup *b)
 {
     lsn_t target;
+
     if (job->by_position)
         return lsn_parse(job->to, &target) && b->end <= target;
-    return job->to_us == 0 || b->ended_us / 1000000 < job->to_us / 1000000;
+    return job->to_us == 0 || b->ended_s < job->to_us / 1000000;
 }
 
-static bool refuse_target(const struct pg_restore_job *job, const struct backup *oldest, struct problem *err)
+/* A backup from before the known history is not ruled out.  PostgreSQL refuses a wrong one. */
+static struct listing_reach find_reach(const struct chooser *c, const struct listed_backup *b)
 {
-    char ended[MOMENT_TEXT_SIZE];
-    if (oldest->label == NULL) {
-        problem_fact(err, "no base backup is in the history of timeline %u", job->timeline);
-        problem_detail(
-            err, "They were taken before a major upgrade, or of data that the cluster has since discarded.");
-        return problem_hint(err, "Take a new base backup. To use an existing one, name its timeline with "
-                                 "--timeline, or restore into a new cluster. See docs/runbooks/restore.md.");
-    }
-    problem_fact(err, "no base backup ended before the recovery target %s", job->to);
-    problem_detail(err, "The oldest usable backup, %s, ended at %s.", oldest->label,
-                   timestamp_print(ended, oldest->ended_us));
-    return problem_hint(err, "Choose a later target.");
+    const struct wal_timeline own = {b->timeline, 0};
+    bool is_unknown =
+        b->timeline < c->history[0].id && (c->n_timelines == 1 || c->n_timelines == WAL_TIMELINES_MAX);
+
+    if (is_unknown)
+        return pg_listing_find_reach(&c->listing, b, (struct listing_target){&own, 1, true});
+    return pg_listing_find_reach(&c->listing, b, (struct listing_target){c->history, c->n_timelines, true});
 }
 
-/* The present data say nothing about this, because the mistake may have dropped most of them. */
-static bool check_room(const struct pg_restore_job *job, const struct backup *b, struct problem *err)
+/* ---- the target timeline ---- */
+
+/* Sets *text to a history file, or to NULL if no repository has it. */
+static bool read_history(struct chooser *c, uint64_t system_id, uint32_t timeline, char **text)
 {
-    if ((uint64_t)b->bytes < pg_copy_measure_room(&job->runner, job->copy.fresh))
-        return true;
-    return problem_fact(err, "not enough disk space for the base backup %s, which takes %lld MB", b->label,
-                        (long long)b->bytes >> 20);
+    struct problem why = {0};
+
+    *text = pg_listing_read_history(&c->listing, &c->order, system_id, timeline, &why);
+    return *text || !why.fact[0] || problem_fact(c->err, "%s", why.fact);
 }
 
-/* A repository without the stanza does not count as read, because its file system may not be mounted. */
-static bool is_list_complete(const json_t *stanza)
+/* A new cluster follows the timeline that pg_restore_timeline_choose() would find for the newest backup. */
+static bool find_latest_timeline(struct chooser *c, const struct listed_backup *newest)
 {
-    enum { STATUS_OK = 0, STATUS_NO_BACKUP = 2 };
-    json_t *repositories = json_object_get(stanza, "repo");
+    struct pg_restore_job *job = c->job;
 
-    for (size_t i = 0; i < json_array_size(repositories); i++) {
-        int code = -1;
+    job->restores.n = 0;
+    job->followed = (struct pg_restore_target){.newest = newest->timeline};
+    for (;;) {
+        char *text;
 
-        json_unpack(json_array_get(repositories, i), "{s:{s:i}}", "status", "code", &code);
-        if (code != STATUS_OK && code != STATUS_NO_BACKUP)
+        if (!read_history(c, newest->system_id, job->followed.newest + 1, &text))
             return false;
+        if (!text)
+            break;
+        pg_restore_timeline_add(job, job->followed.newest + 1, text);
+        free(text);
     }
-    return json_array_size(repositories) > 0;
+
+    job->followed.timeline = pg_restore_timeline_find_target(job, newest->timeline);
+    return true;
 }
+
+/* If a restore has discarded the timeline, only the archive may have its file.  A new one may not be archived yet. */
+static bool load_history(struct chooser *c, const struct listed_backup *newest)
+{
+    struct pg_restore_job *job = c->job;
+    char path[FILE_PATH_SIZE], *text = NULL;
+    uint32_t timeline = job->timeline;
+
+    if (timeline == 0) {
+        if (!find_latest_timeline(c, newest))
+            return false;
+        timeline = job->followed.timeline;
+    } else if (hand_path(path, job->copy.root, "pg_wal/%s", wal_file_history(timeline).name)) {
+        text = file_read(path, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+    }
+    if (!text && !read_history(c, newest->system_id, timeline, &text))
+        return false;
+
+    c->n_timelines = wal_history_parse(text, timeline, c->history);
+    free(text);
+    return true;
+}
+
+/* ---- the backup ---- */
 
 /* Another backup must not stand in for the one that a test is to prove.  The slack allows for a slow clock on the
  * server that ran the backup. */
-static bool check_tested_backup(struct pg_restore_job *job, const json_t *stanza, struct problem *err)
+static bool check_tested_backup(const struct chooser *c)
 {
     enum { SLACK_US = 60000000 };
-    json_t *backups = json_object_get(stanza, "backup");
-    struct backup b;
+    struct pg_restore_job *job = c->job;
 
-    for (size_t i = 0; i < json_array_size(backups); i++) {
-        if (!read_backup(json_array_get(backups, i), &b) || b.ended_us < job->since_us)
+    for (int i = 0; i < c->listing.n_backups; i++) {
+        const struct listed_backup *b = &c->listing.backups[i];
+        int64_t ended_us = b->ended_s * 1000000;
+
+        if (ended_us < job->since_us)
             continue;
-        if (b.ended_us < job->to_us)
+        if (ended_us < job->to_us)
             return true;
 
-        if (b.ended_us <= job->to_us + SLACK_US && (job->tested_lsn == 0 || b.start <= job->tested_lsn)) {
-            job->to_us = b.ended_us + 1000000;
+        if (ended_us <= job->to_us + SLACK_US && (job->tested_lsn == 0 || b->start <= job->tested_lsn)) {
+            job->to_us = ended_us + 1000000;
             return true;
         }
     }
 
-    job->is_damaged = is_list_complete(stanza);
+    /* A repository without the stanza does not count as read, because its file system may not be mounted. */
+    job->is_damaged = c->listing.is_complete && !c->listing.lacks_stanza;
     if (job->is_damaged)
-        return problem_fact(err, "the backup is no longer in the repository");
-    return problem_fact(
-        err, "could not find the backup, because \"pgbackrest info\" could not read every repository");
-}
-
-/* The label of a backup begins with that of the full backup on which it builds.  A backup that ends after this listing may be
- * a new full one, so the set ends now at the latest. */
-static struct pg_restore_set find_set(const json_t *backups, const struct backup *chosen)
-{
-    size_t n = strcspn(chosen->label, "_");
-    struct pg_restore_set set = {.repository = chosen->repository,
-                                 .is_partial = chosen->label[n] != '\0',
-                                 .partial_began = INT64_MAX,
-                                 .next_began = (int64_t)time(NULL)};
-    struct backup b;
-
-    for (size_t i = 0; i < json_array_size(backups); i++) {
-        if (!read_backup(json_array_get(backups, i), &b) || b.repository != chosen->repository)
-            continue;
-
-        if (strncmp(b.label, chosen->label, n) != 0) {
-            if (b.began_s > chosen->began_s)
-                set.next_began = MIN(set.next_began, b.began_s);
-        } else if (b.label[n] != '\0') {
-            set.partial_began = MIN(set.partial_began, b.began_s);
-        } else {
-            set.full_began = b.began_s;
-            set.full_ended = b.ended_us / 1000000;
-        }
-    }
-    return set;
-}
-
-/* Returns a data directory with the history of the target timeline.  If a restore has discarded that timeline, only the
- * archive may have its file. */
-static const char *fetch_history(struct pg_restore_job *job, const char *pgbackrest)
-{
-    char path[PG_DIR_PATH + 32];
-
-    if (job->timeline <= 1 || wal_reader_find_fork(job->copy.root, job->timeline) != 0)
-        return job->copy.root;
-
-    snprintf(path, sizeof path, "%s/pg_wal", job->copy.fresh);
-    hand_files_as_postgres(job->h, true);
-    bool is_made = mkdir(path, 0700) == 0;
-    hand_files_as_postgres(job->h, false);
-    if (!is_made)
-        return job->copy.root;
-
-    /* If this fails, no backup is ruled out, and PostgreSQL refuses a wrong one. */
-    snprintf(path, sizeof path, "%s/pg_wal/%08X.history", job->copy.fresh, job->timeline);
-    run_tool(job, pgbackrest, "--pg1-path=\"$4\" archive-get \"${3##*/}\" \"$3\"", path);
-    return job->copy.fresh;
-}
-
-/* pgBackRest refuses to restore into a directory that is not empty. */
-static void drop_history(const struct pg_restore_job *job)
-{
-    char path[PG_DIR_PATH + 32];
-
-    snprintf(path, sizeof path, "%s/pg_wal", job->copy.fresh);
-    hand_files_as_postgres(job->h, true);
-    pg_process_remove_tree(path);
-    hand_files_as_postgres(job->h, false);
-}
-
-/* Returns the system identifier of the data in a backup, or 0. */
-static json_int_t find_system(const json_t *stanza, const struct backup *b)
-{
-    json_t *databases = json_object_get(stanza, "db");
-
-    for (size_t i = 0; i < json_array_size(databases); i++) {
-        int id = 0, repository = 0;
-        json_int_t system = 0;
-
-        json_unpack(json_array_get(databases, i), "{s:i,s?i,s:I}", "id", &id, "repo-key", &repository,
-                    "system-id", &system);
-        if (id == b->database && repository == b->repository)
-            return system;
-    }
-    return 0;
+        return problem_fact(c->err, "the backup is no longer in the repository");
+    return problem_fact(c->err,
+                        "could not find the backup, because pgBackRest could not read every repository");
 }
 
 static bool is_rejected(const struct pg_restore_choice *choice, const char *label)
@@ -242,154 +140,269 @@ static bool is_rejected(const struct pg_restore_choice *choice, const char *labe
     return false;
 }
 
-/* Among the backups in the history of a timeline, these are of interest.  A missing one has no label. */
-struct candidates {
-    bool is_listed; /* There is any backup at all. */
-    struct backup oldest;
-    struct backup newest; /* before the target, as are the next two */
-    struct backup unrejected, sound;
-};
-
-static void keep_newer(struct backup *kept, const struct backup *b)
+static void report_passed(const struct pg_restore_job *job, const char *label, const char *damage)
 {
-    if (b->ended_us >= kept->ended_us)
-        *kept = *b;
+    char step[PG_LISTING_LABEL_SIZE + 80];
+
+    snprintf(step, sizeof step, "passing over the backup %s, which has %s", label, damage);
+    pg_restore_backup_tell(job, step);
 }
 
-/* `history` is a data directory with the history file of `timeline`. */
-static struct candidates find_candidates(const struct pg_restore_job *job, const json_t *stanza,
-                                         const char *history, uint32_t timeline)
+/* Returns the newest backup in the history that precedes the target.  Except in a test, an earlier one replaces it if only
+ * that has its files, or if it has no bad pages and restores as far. */
+static const struct listed_backup *find_best(const struct chooser *c)
 {
-    json_t *backups = json_object_get(stanza, "backup");
-    struct candidates found = {0};
-    struct backup b;
+    const struct listed_backup *best = NULL;
+    struct listing_reach best_reach = {0};
+    uint64_t system_id = 0;
 
-    for (size_t i = 0; i < json_array_size(backups); i++) {
-        if (!read_backup(json_array_get(backups, i), &b))
+    for (int i = c->listing.n_backups - 1; i >= 0; i--) {
+        const struct listed_backup *b = &c->listing.backups[i];
+        const struct listing_reach reach = find_reach(c, b);
+
+        if (!precedes_target(c->job, b) || reach.verdict == LISTING_OFF_HISTORY)
             continue;
-        found.is_listed = true;
-        if (wal_reader_is_abandoned(history, timeline, b.timeline, b.end))
+        if (c->job->since_us != 0)
+            return b;
+
+        /* The history does not rule out a backup from before a major upgrade. */
+        if (system_id == 0)
+            system_id = b->system_id;
+        if (b->system_id != system_id || is_rejected(&c->job->choice, b->label))
             continue;
 
-        if (found.oldest.label == NULL || b.ended_us < found.oldest.ended_us)
-            found.oldest = b;
-        if (precedes_target(job, &b))
-            keep_newer(&found.newest, &b);
+        if (best && best_reach.verdict == LISTING_LACKS_FILES && reach.verdict != LISTING_LACKS_FILES)
+            report_passed(c->job, best->label, "missing files");
+        else if (best && best->has_bad_pages && !b->has_bad_pages && reach.verdict == LISTING_RESTORES &&
+                 reach.lsn >= best_reach.lsn)
+            report_passed(c->job, best->label, "damaged pages");
+        else if (best)
+            continue;
+        best = b;
+        best_reach = reach;
     }
-
-    /* The history does not rule out a backup from before a major upgrade. */
-    json_int_t system = find_system(stanza, &found.newest);
-    for (size_t i = 0; i < json_array_size(backups); i++) {
-        if (!read_backup(json_array_get(backups, i), &b) || !precedes_target(job, &b) ||
-            find_system(stanza, &b) != system || is_rejected(&job->choice, b.label) ||
-            wal_reader_is_abandoned(history, timeline, b.timeline, b.end))
-            continue;
-
-        keep_newer(&found.unrejected, &b);
-        if (!b.is_flawed)
-            keep_newer(&found.sound, &b);
-    }
-    return found;
+    return best;
 }
 
-/* A flawed backup is better than none.  "pgmesh restore" prints the lines that begin with #. */
-static struct backup choose_candidate(struct pg_restore_choice *choice, const struct candidates *found)
+static bool refuse_target(const struct chooser *c)
 {
-    const struct backup chosen = choice->may_go_back && found->sound.label ? found->sound : found->unrejected;
+    const struct pg_restore_job *job = c->job;
+    char ended[MOMENT_TEXT_SIZE];
 
-    snprintf(choice->label, sizeof choice->label, "%s", chosen.label ? chosen.label : "");
-    choice->is_flawed = chosen.is_flawed;
-    if (chosen.label == found->unrejected.label) {
-        choice->avoided[0] = '\0';
-    } else if (strcmp(choice->avoided, found->unrejected.label) != 0) {
-        snprintf(choice->avoided, sizeof choice->avoided, "%s", found->unrejected.label);
-        dprintf(STDOUT_FILENO, "#passing over the backup %s, which has damaged pages\n", choice->avoided);
+    if (job->choice.n_rejected > 0)
+        return problem_fact(c->err, "no other base backup leads to the recovery target");
+
+    for (int i = 0; i < c->listing.n_backups; i++) {
+        const struct listed_backup *oldest = &c->listing.backups[i];
+
+        if (find_reach(c, oldest).verdict == LISTING_OFF_HISTORY)
+            continue;
+        problem_fact(c->err, "no base backup ended before the recovery target %s", job->to);
+        problem_detail(c->err, "The oldest usable backup, %s, ended at %s.", oldest->label,
+                       timestamp_print(ended, oldest->ended_s * 1000000));
+        return problem_hint(c->err, "Choose a later target.");
     }
-    return chosen;
+
+    problem_fact(c->err, "no base backup is in the history of timeline %u",
+                 c->history[c->n_timelines - 1].id);
+    problem_detail(
+        c->err, "They were taken before a major upgrade, or of data that the cluster has since discarded.");
+    return problem_hint(c->err, "Take a new base backup. To use an existing one, name its timeline with "
+                                "--timeline, or restore into a new cluster. See docs/runbooks/restore.md.");
 }
 
-bool pg_restore_choice_reject(struct pg_restore_choice *choice)
+/* A new cluster has no history of its own by which to tell a foreign timeline, so it passes over only what a restore has
+ * discarded.  A gap would fail its replay to the end, but only after hours. */
+static bool check_rebuild(const struct chooser *c, const struct listed_backup *newest,
+                          const struct listed_backup *chosen)
 {
+    const struct pg_restore_job *job = c->job;
+    const struct listing_reach reach = find_reach(c, chosen);
+
+    if (find_reach(c, newest).verdict == LISTING_OFF_HISTORY &&
+        !pg_restore_backup_is_discarded(job, newest->timeline, newest->began_s))
+        return problem_fact(
+            c->err,
+            "the newest backup is not in the history of timeline %u, which may be foreign: add either "
+            "--target-timeline=%u or --set=%s to restore_from",
+            job->followed.timeline, newest->timeline, chosen->label);
+
+    if (!job->checks_end || job->saved_wal || !c->listing.is_complete || reach.verdict != LISTING_RESTORES ||
+        reach.missing.history || reach.held <= reach.lsn)
+        return true;
+
+    uint32_t last =
+        wal_history_choose_file(c->history, c->n_timelines, reach.held - 1, chosen->segment_bytes);
+    return problem_fact(
+        c->err, "the archive has %s, but lacks %s: put the missing WAL back, or restore to a time before it",
+        wal_file_at(last, reach.held - 1, chosen->segment_bytes).name, reach.missing.name);
+}
+
+/* The present data say nothing about this, because the mistake may have dropped most of them.  A user's command may restore
+ * only a part of the backup. */
+static bool check_room(const struct chooser *c, const struct listed_backup *b)
+{
+    if (!c->job->is_derived || (uint64_t)b->bytes < pg_copy_measure_room(&c->job->runner, c->job->copy.fresh))
+        return true;
+    return problem_fact(c->err, "not enough disk space for the base backup %s, which takes %lld MB", b->label,
+                        (long long)b->bytes >> 20);
+}
+
+/* The label of a backup begins with that of the full backup on which it builds.  A backup that ends after this listing may be
+ * a new full one, so the set ends now at the latest. */
+static struct pg_restore_set find_set(const struct pg_listing *listing, const struct listed_backup *chosen)
+{
+    size_t n = strcspn(chosen->label, "_");
+    struct pg_restore_set set = {.repository = chosen->repository,
+                                 .is_partial = chosen->label[n] != '\0',
+                                 .partial_began = INT64_MAX,
+                                 .next_began = (int64_t)time(NULL)};
+
+    for (int i = 0; i < listing->n_backups; i++) {
+        const struct listed_backup *b = &listing->backups[i];
+
+        if (b->repository != chosen->repository)
+            continue;
+
+        if (strncmp(b->label, chosen->label, n) != 0) {
+            if (b->began_s > chosen->began_s)
+                set.next_began = MIN(set.next_began, b->began_s);
+        } else if (b->label[n] != '\0') {
+            set.partial_began = MIN(set.partial_began, b->began_s);
+        } else {
+            set.full_began = b->began_s;
+            set.full_ended = b->ended_s;
+        }
+    }
+    return set;
+}
+
+static bool choose_listed(struct chooser *c)
+{
+    struct pg_restore_job *job = c->job;
+
+    if (job->since_us != 0 && !check_tested_backup(c))
+        return false;
+
+    /* Without a list, the restore command reports what is wrong with the repository. */
+    if (c->listing.n_backups == 0)
+        return job->choice.n_rejected == 0 || refuse_target(c);
+
+    const struct listed_backup *newest = &c->listing.backups[c->listing.n_backups - 1];
+    while (newest > c->listing.backups && !precedes_target(job, newest))
+        newest--;
+    if (!load_history(c, newest))
+        return false;
+
+    const struct listed_backup *chosen = find_best(c);
+    if (!chosen)
+        return refuse_target(c);
+
+    memcpy(job->choice.label, chosen->label, sizeof job->choice.label);
+    job->choice.has_bad_pages = chosen->has_bad_pages;
+    job->set = find_set(&c->listing, chosen);
+    return check_room(c, chosen) && (job->timeline != 0 || check_rebuild(c, newest, chosen));
+}
+
+static bool choose_backup(struct pg_restore_job *job, struct listing_order order, struct problem *err)
+{
+    struct chooser c = {.job = job, .order = order, .err = err};
+
+    job->choice.label[0] = '\0';
+    pg_restore_backup_tell(job, "asking the repository for its backups");
+    pg_listing_take(&c.listing, &order, NULL);
+
+    bool ok = choose_listed(&c);
+    pg_listing_free(&c.listing);
+    return ok;
+}
+
+/* ---- the command ---- */
+
+/* job->from points here.  A process runs one restore at a time. */
+static char command[4 * FILE_PATH_SIZE];
+
+/* These options override any in pgbackrest.conf that could make it write into a directory that is in use. */
+bool pg_restore_choice_derive(struct pg_restore_job *job, const char *archive_command, struct problem *err)
+{
+    struct text t = {command, sizeof command, 0};
+    struct listing_order order;
+
+    if (!pg_restore_archive_find_repositories(job, archive_command, "archive-push", &order)) {
+        problem_fact(err, "could not tell where the backups are, because archive_command %s",
+                     strstr(archive_command, "pgbackrest") ? "does not show how pgBackRest is configured"
+                                                           : "does not run pgBackRest");
+        return problem_hint(err, "Specify the base backup with %s. See docs/runbooks/restore.md.",
+                            job->runner.scratch ? "--test-from" : "--from");
+    }
+
+    job->from = command;
+    job->is_derived = job->choice.hides_timeline = true;
+    if (!choose_backup(job, order, err))
+        return false;
+
+    /* The command is expanded later, so the percent signs in the tool's own options are doubled. */
+    for (const char *p = order.pgbackrest; *p; p++)
+        text_put(&t, *p == '%' ? "%%%%" : "%c", *p);
+    text_put(&t, "'--pg1-path=%%d' --no-delta --no-link-all --log-level-console=detail " PG_RESTORE_UNVERIFIED
+                 " ");
+
+    /* pgBackRest copies --repo into restore_command.  A real restore takes its WAL from any repository that has it, but
+     * a test must show that the backup's own would do. */
+    if (job->since_us != 0)
+        text_put(&t, "--repo=%d --process-max=1 --buffer-size=65536 ", job->set.repository);
+    if (job->choice.label[0])
+        text_put(&t, "--set=%s ", job->choice.label);
+    if (job->is_copy)
+        text_put(&t, "'--tablespace-map-all=%%d" PG_RESTORE_SPACES "' ");
+    if (job->to[0])
+        text_put(&t, "--type=%s '--target=%%t' ", job->by_position ? "lsn" : "time");
+    text_put(&t, "restore");
+    return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
+}
+
+/* With these words, a command takes the recovery into its own hands. */
+static bool directs_recovery(const char *from)
+{
+    static const char *const words[] = {"timeline", "TIMELINE", "recovery-option", "immediate", "preserve",
+                                        "=none",    " none"};
+
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strstr(from, words[i]))
+            return true;
+    return false;
+}
+
+bool pg_restore_choice_amend(struct pg_restore_job *job, const char *from, struct problem *err)
+{
+    struct listing_order order;
+
+    job->from = from;
+    if (strlen(from) > sizeof command / 2 || strpbrk(from, ";&|#<>()\n") || directs_recovery(from) ||
+        !pg_restore_archive_find_repositories(job, from, "restore", &order))
+        return true;
+    if (!strstr(from, "--set") && !choose_backup(job, order, err))
+        return false;
+
+    snprintf(command, sizeof command, "%s " PG_RESTORE_UNVERIFIED "%s%s", from,
+             job->choice.label[0] ? " --set=" : "", job->choice.label);
+    job->from = command;
+    job->choice.hides_timeline = true;
+    return true;
+}
+
+bool pg_restore_choice_reject(struct pg_restore_job *job)
+{
+    struct pg_restore_choice *choice = &job->choice;
     size_t n = strcspn(choice->label, "_");
 
-    if (!choice->may_go_back || n == 0 || choice->n_rejected == PG_RESTORE_REJECTED_MAX)
+    if (!job->is_damaged || n == 0 || choice->n_rejected == PG_RESTORE_REJECTED_MAX)
         return false;
 
     /* The backups that build on one full backup share most of their files, so only that one is still worth a fetch. */
     n += choice->label[n] == '_';
-    snprintf(choice->rejected[choice->n_rejected++], PG_RESTORE_LABEL_SIZE, "%.*s", (int)n, choice->label);
-    dprintf(STDOUT_FILENO, "#passing over the backup %s, which has damaged or missing files\n",
-            choice->label);
+    memcpy(choice->rejected[choice->n_rejected], choice->label, n);
+    choice->rejected[choice->n_rejected++][n] = '\0';
+    report_passed(job, choice->label, "damaged or missing files");
     return true;
-}
-
-bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest,
-                              char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err)
-{
-    dprintf(STDOUT_FILENO, "#asking the repository for its backups\n");
-    json_t *info = list_backups(job, pgbackrest), *stanza = json_array_get(info, 0);
-    if (job->since_us != 0 && !check_tested_backup(job, stanza, err)) {
-        json_decref(info);
-        return false;
-    }
-
-    const char *history = fetch_history(job, pgbackrest);
-    const struct candidates found = find_candidates(job, stanza, history, job->timeline);
-    const struct backup chosen = choose_candidate(&job->choice, &found);
-    if (history == job->copy.fresh)
-        drop_history(job);
-
-    /* Without a list, the restore command reports what is wrong with the repository. */
-    bool ok = true;
-    if (chosen.label) {
-        ok = check_room(job, &chosen, err);
-        job->set = find_set(json_object_get(stanza, "backup"), &chosen);
-    } else if (job->choice.n_rejected > 0) {
-        ok = problem_fact(err, "no other base backup leads to the recovery target");
-    } else if (found.is_listed) {
-        ok = refuse_target(job, &found.oldest, err);
-    }
-
-    /* pgBackRest copies --repo into restore_command.  A real restore takes its WAL from any repository that has it, but
-     * a test must show that the backup's own would do. */
-    choice[0] = '\0';
-    if (chosen.label && job->since_us != 0 && chosen.repository != 0)
-        snprintf(choice, PG_RESTORE_CHOICE_SIZE, "--repo=%d --set=%s ", chosen.repository, chosen.label);
-    else if (chosen.label)
-        snprintf(choice, PG_RESTORE_CHOICE_SIZE, "--set=%s ", chosen.label);
-    json_decref(info);
-    return ok;
-}
-
-/* Writes the program and the options of job->from, if that only runs pgBackRest and leaves it the choice of the backup. */
-static bool find_tool(const struct pg_restore_job *job, struct text *tool)
-{
-    static struct pgbackrest found;
-    char push[CONFIG_TEXT_SIZE + 16];
-
-    if (strpbrk(job->from, ";&|#<>") || strstr(job->from, "--set"))
-        return false;
-
-    /* pgbackrest_inspect() accepts only a command that archives. */
-    snprintf(push, sizeof push, "%s archive-push", job->from);
-    return pgbackrest_inspect(&found, push, (const char *const *)environ) && !found.in_script &&
-           pgbackrest_put_command(tool, &found);
-}
-
-bool pg_restore_choose_ancestor(struct pg_restore_job *job, uint32_t timeline)
-{
-    static char command[4 * FILE_PATH_SIZE];
-
-    if (!find_tool(job, &(struct text){command, sizeof command, 0}))
-        return false;
-
-    json_t *info = list_backups(job, command);
-    const struct backup chosen =
-        find_candidates(job, json_array_get(info, 0), job->copy.fresh, timeline).newest;
-    if (chosen.label) {
-        snprintf(command, sizeof command, "%s --set=%s", job->from, chosen.label);
-        job->from = command;
-    }
-    json_decref(info);
-    return job->from == command;
 }

@@ -1,4 +1,4 @@
-/* pg_restore_choice.h: chooses the pgBackRest backup that a restore starts from.
+/* pg_restore_choice.h: chooses, from a listing of the repositories, the pgBackRest backup that a restore starts from.
  *
  * pgBackRest takes the newest backup before the target in the first repository that has one.  After an earlier restore or
  * a failover, that backup may contain WAL that the target timeline has left behind.
@@ -10,20 +10,15 @@
 
 #include "mesh/io/util/problem.h"
 
-struct pg_restore_choice;
 struct pg_restore_job;
 
-enum { PG_RESTORE_CHOICE_SIZE = 128 };
-
-/* Examines the output of `pgbackrest`, a command line to which "info" is added.  Sets `choice` to the options that name
- * the newest suitable backup of all repositories, or to "" if there is no list.  Returns false if no backup leads to the target. */
-bool pg_restore_choose_backup(struct pg_restore_job *job, const char *pgbackrest,
-                              char choice[static PG_RESTORE_CHOICE_SIZE], struct problem *err);
-/* Rules out the chosen backup, whose fetch has shown damage.  Returns false if no other one may be tried. */
-bool pg_restore_choice_reject(struct pg_restore_choice *choice);
-
-/* For a new cluster, makes job->from fetch the newest backup that leads to `timeline`, whose history file must be in the
- * new directory.  Returns false if there is none, or if that command cannot be changed. */
-bool pg_restore_choose_ancestor(struct pg_restore_job *job, uint32_t timeline);
+/* Sets job->from to a "pgbackrest restore" that fetches the best backup from the repositories of `archive_command`.  Returns
+ * false if no backup leads to the target. */
+bool pg_restore_choice_derive(struct pg_restore_job *job, const char *archive_command, struct problem *err);
+/* Sets job->from to the user's command `from`.  If that only runs pgBackRest, and names neither a backup nor a timeline, it gets
+ * such options. */
+bool pg_restore_choice_amend(struct pg_restore_job *job, const char *from, struct problem *err);
+/* Rules out the chosen backup after a failed fetch.  Returns false unless it is damaged, and another one may be tried. */
+bool pg_restore_choice_reject(struct pg_restore_job *job);
 
 #endif

@@ -47,13 +47,28 @@ static bool set_status(const char *name, enum wal_status status, struct problem 
 
 /* ---- before a replay ---- */
 
+/* Takes back PG_RESTORE_UNVERIFIED, which must not pass for the user's choice. */
+static bool follow_latest(struct problem *err)
+{
+    static const char current[] = "\nrecovery_target_timeline = 'current'",
+                      latest[] = "\nrecovery_target_timeline = 'latest' ";
+    char *text = file_read("postgresql.auto.conf", FILE_ANYBODYS, FILE_TEXT_MAX, NULL, err);
+    char *line = text ? strstr(text, current) : NULL;
+
+    if (line)
+        memcpy(line, latest, sizeof latest - 1);
+    bool ok = text && (!line || pg_restore_step_write("postgresql.auto.conf", text, err));
+    free(text);
+    return ok;
+}
+
 static bool prepare(const struct pg_restore_job *r, const void *conf, struct problem *err)
 {
     if (chmod(".", 0700) < 0)
         return pg_restore_step_fail(err, "set the permissions of", r->copy.fresh);
 
-    return pg_restore_links_check(r, err) && pg_restore_step_unlink("standby.signal", err) &&
-           pg_restore_step_unlink("postmaster.pid", err) &&
+    return pg_restore_links_check(r, err) && (!r->choice.hides_timeline || follow_latest(err)) &&
+           pg_restore_step_unlink("standby.signal", err) && pg_restore_step_unlink("postmaster.pid", err) &&
            pg_restore_step_write("recovery.signal", "", err) &&
            pg_restore_step_write(TEMPORARY "hba", "local all all reject\n", err) &&
            pg_restore_step_write(TEMPORARY "conf", conf, err);
@@ -105,7 +120,7 @@ static bool add_histories(const struct pg_restore_job *r, const void *lowest, st
         return pg_restore_step_fail(err, "list the WAL of", r->copy.root);
 
     for (uint32_t timeline = r->timeline + 1; ok && timeline < *(const uint32_t *)lowest; timeline++) {
-        snprintf(to, sizeof to, "pg_wal/%08X.history", timeline);
+        snprintf(to, sizeof to, "pg_wal/%s", wal_file_history(timeline).name);
         int fd = open(to, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
         ok = fd >= 0 || pg_restore_step_fail(err, "create", to);
@@ -230,15 +245,13 @@ static bool move_wal(const struct pg_restore_job *r, struct problem *err)
 
 static bool finish(const struct pg_restore_job *r, const void *timeline, struct problem *err)
 {
-    char history[WAL_NAME_SIZE];
-
     if (!remove_temporary(r, NULL, err) ||
         (r->timeline == 0 && !pg_restore_step_write(PG_RESTORE_MARK, "", err)))
         return false;
 
     /* Archiving was off during the replay, so PostgreSQL has not marked the new history file. */
-    snprintf(history, sizeof history, "%08X.history", *(const uint32_t *)timeline);
-    return set_status(history, WAL_STATUS_READY, err) && move_wal(r, err);
+    return set_status(wal_file_history(*(const uint32_t *)timeline).name, WAL_STATUS_READY, err) &&
+           move_wal(r, err);
 }
 
 bool pg_restore_files_finish(struct pg_restore_job *r, uint32_t timeline)

@@ -2,13 +2,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/wal_log/wal_saved.h"
-#include "node/pg/restore/pg_restore_timeline.h"
+#include "node/pg/restore/pg_restore_archive.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
@@ -64,13 +63,10 @@ static bool set_status(const struct pg_restore_job *r, const char *name, enum wa
 static bool write_histories(const struct pg_restore_job *r, const struct pg_control *backup,
                             struct problem *err)
 {
-    char name[WAL_NAME_SIZE];
-
     for (uint32_t i = 1; i < saved.n; i++) {
-        snprintf(name, sizeof name, "%08X.history", saved.timelines[i]);
         if (!wal_write_history(r->copy.fresh, saved.timelines[i], saved.timelines[i - 1], saved.begins[i],
                                err) ||
-            !set_status(r, name, WAL_STATUS_READY, err))
+            !set_status(r, wal_file_history(saved.timelines[i]).name, WAL_STATUS_READY, err))
             return false;
     }
     return wal_write_placeholders(r->copy.fresh, backup->timeline, saved.timelines[0], err);
@@ -79,16 +75,15 @@ static bool write_histories(const struct pg_restore_job *r, const struct pg_cont
 static bool write_segment(const struct pg_restore_job *r, const struct pg_control *backup,
                           struct wal_bytes wal, struct problem *err)
 {
-    char name[WAL_NAME_SIZE];
+    const struct wal_file file = wal_file_at(wal.timeline, wal.from, backup->segment_bytes);
     bool is_complete = wal.to - wal.from == backup->segment_bytes;
 
     if (memcmp(wal.bytes + SYSTEM_ID_OFFSET, &backup->system_id, sizeof backup->system_id) != 0)
         return problem_fact(err, "the WAL and the base backup belong to different database systems");
 
-    snprintf(name, sizeof name, "%08X%016" PRIX64, wal.timeline, wal_place(wal.from, backup->segment_bytes));
-    hand_progress(r->h, PG_GOAL_RUNNING, "adding the WAL of restore_wal: %s", name);
+    hand_progress(r->h, PG_GOAL_RUNNING, "adding the WAL of restore_wal: %s", file.name);
     return wal_write_segments(r->copy.fresh, backup->segment_bytes, wal, err) &&
-           set_status(r, name, is_complete ? WAL_STATUS_READY : WAL_STATUS_DONE, err);
+           set_status(r, file.name, is_complete ? WAL_STATUS_READY : WAL_STATUS_DONE, err);
 }
 
 /* A segment whose beginning is not in the file must come from the archive. */
@@ -122,7 +117,24 @@ static bool write_segments(const struct pg_restore_job *r, const struct pg_contr
     return is_written;
 }
 
-static bool add_file(struct pg_restore_job *r, int fd, struct pg_run *run, struct problem *err)
+static bool copy_history(struct pg_restore_job *r, uint32_t timeline)
+{
+    const struct wal_file file = wal_file_history(timeline);
+    char path[FILE_PATH_SIZE], *text;
+
+    if (!pg_restore_archive_open(r) || pg_restore_archive_read_history(r, timeline, &text) != ARCHIVE_PRESENT)
+        return false;
+
+    hand_files_as_postgres(r->h, true);
+    bool is_copied = hand_path(path, r->copy.fresh, "pg_wal/%s", file.name) &&
+                     file_replace(path, text, strlen(text), 0600, NULL) &&
+                     set_status(r, file.name, WAL_STATUS_DONE, NULL);
+    hand_files_as_postgres(r->h, false);
+    free(text);
+    return is_copied;
+}
+
+static bool add_file(struct pg_restore_job *r, int fd, struct problem *err)
 {
     struct pg_control backup;
     const uint32_t first = saved.timelines[0];
@@ -131,8 +143,8 @@ static bool add_file(struct pg_restore_job *r, int fd, struct pg_run *run, struc
         return false;
 
     /* Each history file repeats its parent's. */
-    if (first > 1 && !pg_restore_timeline_copy_history(r, first, run) && first > backup.timeline)
-        return problem_fact(err, "could not fetch %08X.history from the archive", first);
+    if (first > 1 && !copy_history(r, first) && first > backup.timeline)
+        return problem_fact(err, "could not fetch %s from the archive", wal_file_history(first).name);
 
     hand_files_as_postgres(r->h, true);
     bool is_added = write_segments(r, &backup, fd, err) && write_histories(r, &backup, err);
@@ -140,7 +152,7 @@ static bool add_file(struct pg_restore_job *r, int fd, struct pg_run *run, struc
     return is_added;
 }
 
-bool pg_restore_saved_add(struct pg_restore_job *r, struct pg_run *run)
+bool pg_restore_saved_add(struct pg_restore_job *r)
 {
     struct problem why = {0};
 
@@ -148,7 +160,7 @@ bool pg_restore_saved_add(struct pg_restore_job *r, struct pg_run *run)
         return true;
 
     int fd = open_file(r->saved_wal, &why);
-    bool is_added = fd >= 0 && add_file(r, fd, run, &why);
+    bool is_added = fd >= 0 && add_file(r, fd, &why);
 
     file_close(fd);
     r->keeps_wal = true;

@@ -7,11 +7,9 @@
 
 #include "node/pg/restore/pg_restore_backup.h"
 
-struct pg_run;
-
 /* Checks the file alone, so that a mistake does not cost the fetch of a backup. */
 bool pg_restore_saved_check_file(struct pg_restore_job *r);
-bool pg_restore_saved_add(struct pg_restore_job *r, struct pg_run *run);
+bool pg_restore_saved_add(struct pg_restore_job *r);
 /* Returns the timeline on which the added WAL ends, or 0. */
 uint32_t pg_restore_saved_find_timeline(const struct pg_restore_job *r);
 /* Checks that `timeline`, which the restore has begun, has all the saved WAL in its history.  Without a recovery target,

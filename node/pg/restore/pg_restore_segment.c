@@ -6,26 +6,16 @@
 
 enum { SHORT_HEADER = 24, MAGIC_HIGH = 0xD1, PAGE_MIN = 1024, PAGE_DEFAULT = 8192, ALIGNMENT = 8 };
 
-/* PostgreSQL's XLogLongPageHeaderData.  A short page header ends before `system_id`. */
-struct page_header {
-    uint16_t magic, flags;
-    uint32_t timeline;
-    lsn_t address;
-    uint32_t remaining, padding;
-    uint64_t system_id;
-    uint32_t segment_bytes, page_bytes;
-};
-
-static struct page_header read_header(const struct pg_restore_segment *s, size_t page)
+static struct wal_page_header read_header(const struct pg_restore_segment *s, size_t page)
 {
-    struct page_header header = {0};
+    struct wal_page_header header = {0};
 
     if (page + sizeof header <= s->size)
         memcpy(&header, s->bytes + page, sizeof header);
     return header;
 }
 
-static bool has_magic(const struct page_header *header)
+static bool has_magic(const struct wal_page_header *header)
 {
     return header->magic >> 8 == MAGIC_HIGH;
 }
@@ -78,14 +68,14 @@ static size_t follow_records(const struct pg_restore_segment *s, size_t at, size
 
 bool pg_restore_segment_is_genuine(const struct pg_restore_segment *s)
 {
-    const struct page_header first = read_header(s, 0);
+    const struct wal_page_header first = read_header(s, 0);
 
     return has_magic(&first) && first.address == s->start && first.system_id == s->system_id;
 }
 
 lsn_t pg_restore_segment_find_end(const struct pg_restore_segment *s)
 {
-    const struct page_header first = read_header(s, 0);
+    const struct wal_page_header first = read_header(s, 0);
     size_t page_bytes = first.page_bytes;
 
     if (s->size != s->segment_bytes)
@@ -98,7 +88,7 @@ lsn_t pg_restore_segment_find_end(const struct pg_restore_segment *s)
     /* Look for the last page on which a record begins or ends. */
     for (size_t page_end = s->size; page_end > 0; page_end -= page_bytes) {
         const size_t page = page_end - page_bytes;
-        const struct page_header header = read_header(s, page);
+        const struct wal_page_header header = read_header(s, page);
         const size_t data = page + (page == 0 ? sizeof header : SHORT_HEADER);
         bool is_old = has_magic(&header) && header.address < s->start + page;
 

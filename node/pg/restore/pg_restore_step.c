@@ -1,6 +1,7 @@
 #include "node/pg/restore/pg_restore_step.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <unistd.h>
 
 #include "node/pg/datadir/pg_remove.h"
@@ -11,6 +12,16 @@ struct call {
     pg_restore_step *step;
     const void *arg;
 };
+
+bool pg_restore_fail(struct pg_restore_job *r, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(r->why, sizeof r->why, format, args);
+    va_end(args);
+    return false;
+}
 
 static bool call_step(const void *arg, struct problem *err)
 {
@@ -33,10 +44,8 @@ static bool run_step(struct pg_restore_job *r, struct call call, bool is_steady)
 
     if ((is_steady ? pg_run(r->h, &run) : pg_restore_run(r, &run)) == 0)
         return true;
-
-    snprintf(r->why, sizeof r->why, "%s",
-             run.interrupted ? "the restore was interrupted" : pg_run_first_error(&run));
-    return false;
+    return pg_restore_fail(r, "%s",
+                           run.interrupted ? "the restore was interrupted" : pg_run_first_error(&run));
 }
 
 bool pg_restore_step_run(struct pg_restore_job *r, pg_restore_step *step, const void *arg)
@@ -47,6 +56,35 @@ bool pg_restore_step_run(struct pg_restore_job *r, pg_restore_step *step, const 
 bool pg_restore_step_run_steady(struct pg_restore_job *r, pg_restore_step *step, const void *arg)
 {
     return run_step(r, (struct call){r, step, arg}, true);
+}
+
+void pg_restore_step_set_up(const struct pg_restore_job *r, struct pg_run *run)
+{
+    static const char *const inherited[] = {NULL};
+    static const char *const of_test[] = {PG_ARCHIVE_GET_SYNCHRONOUS, NULL};
+
+    run->environment = r->runner.scratch ? of_test : inherited;
+    run->in_fence = true;
+
+    /* During "pgmesh restore" (GOAL_UPGRADE), a failover must be able to interrupt the command. */
+    run->lasting = r->h->goal.kind != GOAL_UPGRADE;
+}
+
+bool pg_restore_step_ask_setting(struct pg_restore_job *r, const char *name, struct pg_run *run)
+{
+    char data[PG_RUN_OPTION], conf[PG_DIR_PATH + 64];
+    const char *folder = r->copy.fresh;
+
+    pg_run_data_directory(data, folder);
+    snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", folder);
+    *run = (struct pg_run){.program = "postgres",
+                           .lasting = true,
+                           .args = {"-D", folder, data, conf, "--log_min_messages=fatal", "-C", name, NULL}};
+    if (pg_run(r->h, run) != 0)
+        return false;
+
+    run->output[pg_run_ends_empty(run) ? 0 : strcspn(run->output, "\n")] = '\0';
+    return true;
 }
 
 bool pg_restore_step_fail(struct problem *err, const char *verb, const char *path)

@@ -7,12 +7,20 @@
 
 #include "node/pg/restore/pg_restore_backup.h"
 
+/* Sets r->why, and returns false. */
+bool pg_restore_fail(struct pg_restore_job *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
 typedef bool pg_restore_step(const struct pg_restore_job *r, const void *arg, struct problem *err);
 
 /* Runs a step behind the wall (pg_copy_runner.h).  After a failure, r->why has the reason. */
 bool pg_restore_step_run(struct pg_restore_job *r, pg_restore_step *step, const void *arg);
 /* Runs a short step that must not be interrupted, without the wall.  The copy's links must have been checked. */
 bool pg_restore_step_run_steady(struct pg_restore_job *r, pg_restore_step *step, const void *arg);
+
+/* Sets `run` up as the backup tool and the replay need it, with the environment that archive_command has. */
+void pg_restore_step_set_up(const struct pg_restore_job *r, struct pg_run *run);
+/* Reads a setting of the copy with "postgres -C" into run->output.  It may be empty. */
+bool pg_restore_step_ask_setting(struct pg_restore_job *r, const char *name, struct pg_run *run);
 
 /* ---- for use within a step ---- */
 

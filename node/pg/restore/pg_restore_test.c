@@ -10,9 +10,8 @@
 #include "mesh/io/system/json.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/restore/pg_backup_runner.h"
-#include "node/pg/restore/pg_restore_damage.h"
+#include "node/pg/restore/pg_restore_archive.h"
 #include "node/pg/restore/pg_restore_files.h"
-#include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/restore/pg_restore_verify.h"
 #include "node/pg/restore/pg_throttle.h"
 #include "node/pg/datadir/pg_owner.h"
@@ -22,7 +21,7 @@
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/restore/pg_restore.h"
+#include "node/pg/restore/pg_restore_choice.h"
 #include "node/pg/wal/pg_wal_reader.h"
 
 enum {
@@ -40,7 +39,7 @@ struct restore_test {
     struct pg_restore_job job;
     struct pg_throttle throttle;
     struct pg_control present, backup;
-    char dir[FILE_PATH_SIZE + 32], mark[FILE_PATH_SIZE], command[PG_RESTORE_COMMAND_SIZE];
+    char dir[FILE_PATH_SIZE + 32], mark[FILE_PATH_SIZE];
     const json_t *order;
     lsn_t recent; /* the position that the replay must reach */
     struct backup_damage damage;
@@ -90,7 +89,7 @@ static bool create_dir(struct restore_test *t, struct problem *err)
 /* Returns the single value that `sql` selects on member `m`, or on this server if that is NULL.  A failure yields "". */
 static const char *ask_server(struct hand *h, const struct hand_member *m, const char *sql)
 {
-    static char value[PG_RESTORE_COMMAND_SIZE];
+    static char value[4 * FILE_PATH_SIZE];
     PGconn *c = pg_conn_open(h, m ? PG_CONN_REWIND : PG_CONN_SUPERUSER, m, ASK_MS, false, NULL, NULL, 0);
     int timeout_ms = m ? ASK_MS : MEASURE_MS;
     PGresult *r = c ? pg_conn_query(h, c, sql, timeout_ms, false) : NULL;
@@ -122,12 +121,9 @@ static bool choose_backup(struct restore_test *t, int64_t since_s, int64_t befor
     r->tested_lsn = (lsn_t)json_number(t->order, "lsn", 0);
     r->since_us = since_s * 1000000;
     r->to_us = before_s * 1000000;
-    if (!pg_restore_derive_command(r, t->command, archive, err))
+    if (!pg_restore_choice_derive(r, archive, err))
         return false;
 
-    size_t n = strlen(t->command);
-    snprintf(t->command + n, sizeof t->command - n, " --process-max=1 --buffer-size=65536");
-    r->from = t->command;
     r->to_us = 0; /* The time is no recovery target. */
     return true;
 }
@@ -190,18 +186,15 @@ static lsn_t ask_unarchived(struct restore_test *t)
     return ask_segment(t, sql);
 }
 
-static bool is_in_archive(struct restore_test *t, lsn_t segment)
+static enum archive_found ask_archive(struct restore_test *t, lsn_t segment)
 {
-    static struct pg_run run;
-    char name[32];
+    enum archive_found found = ARCHIVE_ABSENT;
 
-    for (uint32_t timeline = t->job.timeline; timeline > 0 && timeline >= t->backup.timeline; timeline--) {
-        snprintf(name, sizeof name, "%08X%08X%08X", timeline, (unsigned)(segment >> 32),
-                 (uint32_t)segment / t->present.segment_bytes);
-        if (pg_restore_timeline_has_file(&t->job, name, &run))
-            return true;
-    }
-    return false;
+    for (uint32_t timeline = t->job.timeline;
+         found == ARCHIVE_ABSENT && timeline > 0 && timeline >= t->backup.timeline; timeline--)
+        found =
+            pg_restore_archive_check(&t->job, wal_file_at(timeline, segment, t->present.segment_bytes).name);
+    return found;
 }
 
 /* Waits until a replay that ends before `segment` shows a gap, and not an archive that is merely late.  A streamed archive
@@ -212,12 +205,20 @@ static bool await_archive(struct restore_test *t, lsn_t segment, bool is_replaye
     bool has_marks =
         ask_server(h, NULL, "SELECT current_setting('archive_mode') <> 'off' AS value")[0] == 't';
     instant advanced = fence_now();
+    enum archive_found found = ARCHIVE_ABSENT;
     lsn_t reached = 0;
+
+    if (!pg_restore_archive_open(&t->job))
+        return pg_restore_backup_explain(&t->job, err);
 
     while (hand_ms_since(advanced) < ARCHIVE_WAIT_MS && !hand_ends(h)) {
         lsn_t unarchived = has_marks ? ask_unarchived(t) : 0;
 
-        if (has_marks && is_replayed ? unarchived > segment : is_in_archive(t, segment))
+        if (!has_marks || !is_replayed)
+            found = ask_archive(t, segment);
+        else if (unarchived > segment)
+            found = ARCHIVE_PRESENT;
+        if (found == ARCHIVE_PRESENT)
             return true;
 
         /* A busy primary's archive can be minutes behind, and still work. */
@@ -228,6 +229,8 @@ static bool await_archive(struct restore_test *t, lsn_t segment, bool is_replaye
         poll(&(struct pollfd){h->end, POLLIN, 0}, 1, ARCHIVE_LOOK_MS);
     }
 
+    if (found == ARCHIVE_ERROR)
+        return problem_fact(err, "%s", t->job.archive.why);
     problem_fact(err, "the archive has not reached the primary's last complete WAL segment, at %X/%X",
                  LSN_ARGS(segment));
     return problem_hint(err,
@@ -344,15 +347,17 @@ static void blame_wal(struct restore_test *t)
 /* The replay has had the standby's history files.  A restore with only the archive would end at the first that is missing. */
 static bool verify_histories(struct restore_test *t, struct problem *err)
 {
-    static struct pg_run run;
-    char name[WAL_NAME_SIZE] = "";
     struct pg_restore_job *r = &t->job;
     uint32_t timeline = t->backup.timeline + 1;
+    enum archive_found answer = ARCHIVE_ERROR;
+
+    if (timeline <= r->timeline && !pg_restore_archive_open(r))
+        return pg_restore_backup_explain(r, err);
 
     for (instant found = fence_now();
          timeline <= r->timeline && hand_ms_since(found) < ARCHIVE_WAIT_MS && !hand_ends(r->h);) {
-        snprintf(name, sizeof name, "%08X.history", timeline);
-        if (pg_restore_timeline_has_file(r, name, &run)) {
+        answer = pg_restore_archive_check(r, wal_file_history(timeline).name);
+        if (answer == ARCHIVE_PRESENT) {
             timeline++;
             found = fence_now();
         } else {
@@ -363,11 +368,13 @@ static bool verify_histories(struct restore_test *t, struct problem *err)
         return true;
 
     /* The archive is not merely late if it has delivered WAL of the present timeline. */
-    r->is_damaged = !run.interrupted && !pg_restore_damage_is_outage(run.output) &&
+    r->is_damaged = (answer == ARCHIVE_ABSENT || r->archive.is_damaged) &&
                     r->end > wal_reader_find_fork(r->copy.root, r->timeline);
     t->damage = (struct backup_damage){.repository = r->set.repository,
                                        .wal_end = wal_reader_find_fork(r->copy.root, timeline)};
-    problem_fact(err, "could not fetch %s from the archive", name);
+    if (answer == ARCHIVE_ERROR && !r->is_damaged)
+        return problem_fact(err, "%s", r->archive.why);
+    problem_fact(err, "could not fetch %s from the archive", wal_file_history(timeline).name);
     return problem_hint(err, "Archive that file from the primary's pg_wal by hand, or take a base backup.");
 }
 

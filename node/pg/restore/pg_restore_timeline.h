@@ -13,29 +13,18 @@ struct pg_run;
  * history files of all descendants.  Existing archives contain this text, so it must never change. */
 #define PG_RESTORE_UPGRADE_MARK "# the data of an upgrade begin here"
 
-/* Where pg_restore_timeline_fetch() puts a file.  Some tools keep their own files next to it, as they do for PostgreSQL. */
-#define PG_RESTORE_FETCHED      "pg_wal/pgmesh-fetched.tmp"
+enum { PG_RESTORE_TIMELINE_OPTION = 48 };
 
-enum { PG_RESTORE_FETCH_COMMAND = 4096 };
+/* For a new cluster, sets r->followed, and adds the restores that the archive tells of to r->restores.  Sets `option` to a
+ * --recovery_target_timeline that keeps the fetched backup off the timelines of a later upgrade, or of a restore after the
+ * target time.  It is "" if there are none, or if the user has chosen a timeline.  After a failure, r->why has the reason. */
+bool pg_restore_timeline_choose(struct pg_restore_job *r, char option[static PG_RESTORE_TIMELINE_OPTION]);
 
-/* Returns a --recovery_target_timeline option that keeps the recovery of the fetched backup off the timelines
- * of a later upgrade, or of a restore after the target time.
- * Returns NULL if there are none, or if the user has chosen a timeline.  Sets *target in either
- * case, and adds the restores that the archive tells of to r->restores.  Only the worker thread calls this. */
-const char *pg_restore_timeline_choose(struct pg_restore_job *r, struct pg_restore_target *target,
-                                       struct pg_run *run);
+/* These are the steps of that choice.  Add the history file of each timeline after `own`, which is the backup's and begins as
+ * r->followed.newest, and then ask for the timeline that was current at the target. */
+void pg_restore_timeline_add(struct pg_restore_job *r, uint32_t timeline, const char *history);
+uint32_t pg_restore_timeline_find_target(const struct pg_restore_job *r, uint32_t own);
 
-/* Reads the restore_command of a fetched backup.  Returns false on failure, or if it is not set. */
-bool pg_restore_timeline_ask_command(struct pg_restore_job *r, char command[static PG_RESTORE_FETCH_COMMAND],
-                                     struct pg_run *run);
-/* Runs that command behind the wall.  Returns its status as pg_run() does, but 0 only if it has delivered the file. */
-int pg_restore_timeline_fetch(struct pg_restore_job *r, const char *command, const char *name,
-                              struct pg_run *run);
-void pg_restore_timeline_drop_fetched(const struct pg_restore_job *r);
-/* Tells whether the restore_command of a fetched backup delivers the WAL file `name`. */
-bool pg_restore_timeline_has_file(struct pg_restore_job *r, const char *name, struct pg_run *run);
-/* Copies a history file from the archive into the pg_wal of a fetched backup. */
-bool pg_restore_timeline_copy_history(struct pg_restore_job *r, uint32_t timeline, struct pg_run *run);
 /* Confines the WAL of a copy.  Any other replay, and a dry run, fails on a segment that creates a tablespace where some server
  * has one.  This treats the WAL in pg_wal, and returns an option that treats the WAL that is fetched, or NULL with r->why. */
 const char *pg_restore_timeline_confine(struct pg_restore_job *r, struct pg_run *run);

@@ -16,7 +16,7 @@
 #include "node/pg/datadir/pg_page.h"
 #include "node/pg/datadir/pg_remove.h"
 #include "node/pg/plan/pg_pace.h"
-#include "node/pg/restore/pg_restore_damage.h"
+#include "node/pg/archive/pg_damage.h"
 #include "node/pg/state/hand_state.h"
 
 enum { CHUNK = 32, TAIL_SIZE = 4096, FILE_NAME_SIZE = 128 };
@@ -80,7 +80,7 @@ static bool judge_report(struct pg_restore_job *r, const char *path, struct prob
 
         line[strcspn(line, "\n")] = '\0';
         message = message ? message + strlen("error: ") : line;
-        r->is_damaged = pg_restore_damage_in_manifest(line);
+        r->is_damaged = pg_damage_in_manifest(line);
         if (r->is_damaged)
             ok = problem_fact(err, "the backup does not match its manifest: %s", message);
         else if (strstr(line, "could not ") || strstr(line, "out of memory"))

@@ -75,7 +75,7 @@ void pg_archive_mark_write(struct hand *h, uint32_t timeline)
     struct archived_until u = {.wal = &wal, .timeline = timeline, .first = UINT64_MAX};
     if (!wal_each(&wal, find_until, &u) || !u.any)
         return;
-    snprintf(name, sizeof name, WAL_ARCHIVED "%08X%016" PRIX64, (unsigned)timeline,
-             u.first == UINT64_MAX ? u.end : u.first);
+    snprintf(name, sizeof name, WAL_ARCHIVED "%s",
+             wal_file_segment(timeline, u.first == UINT64_MAX ? u.end : u.first).name);
     pg_archive_mark_replace(h, WAL_ARCHIVED, name);
 }

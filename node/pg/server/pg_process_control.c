@@ -76,6 +76,9 @@ bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_contr
     out->clean = strncmp(state, "shut down", 9) == 0;
     out->standby = strcmp(state, "in archive recovery") == 0 || strcmp(state, "shut down in recovery") == 0;
     out->redo = lsn_of(t, "Latest checkpoint's REDO location");
+    if (out->redo >
+        out->lsn) /* From version 2.51 on, pgBackRest invalidates the checkpoint location of a backup. */
+        out->lsn = out->redo;
     out->in_backup = lsn_of(t, "Backup start location") != 0;
     out->checksums = number_of(t, "Data page checksum version") > 0;
     out->rewindable = strcmp(value_of(t, "wal_log_hints setting"), "on") == 0 || out->checksums;

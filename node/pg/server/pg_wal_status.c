@@ -15,7 +15,7 @@
 bool wal_is_filler(const char *data_dir, uint32_t timeline)
 {
     char path[FILE_PATH_SIZE], text[sizeof WAL_FILLER_TEXT + 1] = "";
-    int length = snprintf(path, sizeof path, "%s/pg_wal/%08X.history", data_dir, timeline);
+    int length = snprintf(path, sizeof path, "%s/pg_wal/%s", data_dir, wal_file_history(timeline).name);
     ssize_t n = length > 0 && length < FILE_PATH_SIZE ? file_tree_read_start(path, text, sizeof text) : -1;
     return n == (ssize_t)strlen(WAL_FILLER_TEXT) && strcmp(text, WAL_FILLER_TEXT) == 0;
 }
@@ -41,11 +41,9 @@ enum wal_status wal_status(const struct wal_folder *w, const char *name)
 static bool is_before(const char *entries, const char *name)
 {
     struct wal_file file, first;
-    char text[WAL_NAME_SIZE];
     const char *at = strstr(entries, WAL_ARCHIVED);
-    snprintf(text, sizeof text, "%s", at ? at + strlen(WAL_ARCHIVED) : "");
-    return wal_file_parse(&file, name) && wal_file_parse(&first, text) && !file.history && !first.history &&
-           file.timeline == first.timeline && file.place < first.place;
+    return at && wal_file_parse(&file, name) && wal_file_parse_start(&first, at + strlen(WAL_ARCHIVED)) &&
+           !file.history && !first.history && file.timeline == first.timeline && file.place < first.place;
 }
 
 bool wal_is_done_in(const char *entries, const char *name)
@@ -93,14 +91,10 @@ static bool visit_files(const struct wal_folder *w, const char *suffix,
         return false;
 
     for (const char *entry; (entry = listing_next(&files));) {
-        int length = (int)strlen(entry) - (int)strlen(suffix);
-        if (length <= 0 || length >= WAL_NAME_SIZE || strcmp(entry + length, suffix) != 0)
-            continue;
-
-        char name[WAL_NAME_SIZE];
         struct wal_file file;
-        snprintf(name, sizeof name, "%.*s", length, entry);
-        if (wal_file_parse(&file, name))
+        const char *rest = wal_file_parse_start(&file, entry);
+
+        if (rest && strcmp(rest, suffix) == 0)
             visit(arg, &file);
     }
 
@@ -193,14 +187,9 @@ uint64_t wal_last_backup(const struct wal_folder *w)
     struct wal_file file;
     struct listing files = listing_open(w->data_dir, "pg_wal");
     for (const char *name; (name = listing_next(&files));) {
-        const char *dot = strchr(name, '.'); /* SEGMENT.OFFSET.backup */
-        if (!dot || dot - name != WAL_NAME_SIZE - 1 || !strstr(dot + 1, ".backup") ||
-            describes_clone(files.fd, name))
-            continue;
+        const char *rest = wal_file_parse_start(&file, name); /* SEGMENT.OFFSET.backup */
 
-        char segment[WAL_NAME_SIZE];
-        snprintf(segment, sizeof segment, "%.*s", WAL_NAME_SIZE - 1, name);
-        if (wal_file_parse(&file, segment) && file.place > last)
+        if (rest && strstr(rest, ".backup") && file.place > last && !describes_clone(files.fd, name))
             last = file.place;
     }
     listing_abandon(&files);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "mesh/io/config/pgconf.h"
+#include "policy/wal_name.h"
 
 #define FILTER_BEGIN   "case %f in "
 #define FILTER_END     "*.history) exit 1 ;; esac; "
@@ -15,15 +16,15 @@ static void put_fork(struct text *t, uint32_t parent, lsn_t fork, uint32_t segme
     if (segment_bytes == 0 || fork < segment_bytes)
         return;
 
-    text_put(t, "%08X[!.]*) [ %%f \"<\" %08X%08X%08X ] || exit 1 ;; ", parent, parent, (uint32_t)(fork >> 32),
-             (uint32_t)fork / segment_bytes);
+    const struct wal_file first = wal_file_at(parent, fork, segment_bytes);
+    text_put(t, "%.8s[!.]*) [ %%f \"<\" %s ] || exit 1 ;; ", first.name, first.name);
 }
 
 static void put_lineage(struct text *t, const struct pg_lineage *lineage, uint32_t segment_bytes)
 {
     text_put(t, "%s", SOFTEN_FAILURE FILTER_BEGIN);
     for (unsigned i = 0; i < lineage->n; i++)
-        text_put(t, "%s%08X.history", i ? "|" : "", lineage->timelines[i]);
+        text_put(t, "%s%s", i ? "|" : "", wal_file_history(lineage->timelines[i]).name);
     text_put(t, ") ;; ");
     for (unsigned i = 1; i < lineage->n; i++)
         put_fork(t, lineage->timelines[i - 1], lineage->forks[i], segment_bytes);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/io/util/file.h"
+#include "policy/wal_name.h"
 
 /* Archives contain this text, so it must never change. */
 #define MARK "# a restore at %lld ended timeline %u\n"
@@ -25,7 +26,7 @@ static char *read_file(const char *data_dir, const char *name)
 
 static const char *name_history(char name[static HISTORY_NAME_SIZE], uint32_t timeline)
 {
-    snprintf(name, HISTORY_NAME_SIZE, "pg_wal/%08X.history", timeline);
+    snprintf(name, HISTORY_NAME_SIZE, "pg_wal/%s", wal_file_history(timeline).name);
     return name;
 }
 

@@ -22,7 +22,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 
-enum { SOURCE_MS = 3000, SEGMENT_NAME = 24, HEAD_SIZE = 160, HISTORY_BYTES = 256 * 1024 };
+enum { SOURCE_MS = 3000, HEAD_SIZE = 160, HISTORY_BYTES = 256 * 1024 };
 
 static struct pg_run run; /* used only by the worker */
 
@@ -32,31 +32,14 @@ static struct pg_run run; /* used only by the worker */
  * it flushed anything of the new timeline. */
 static bool find_newest_timeline(struct hand *h, const struct pg_control *control, uint32_t *newest)
 {
-    char id[9] = "";
+    struct wal_file file;
     struct listing wal = listing_open(h->config->data_dir, "pg_wal");
 
     *newest = control->timeline;
-    for (const char *name; (name = listing_next(&wal));) {
-        if (strspn(name, "0123456789ABCDEF") < SEGMENT_NAME)
-            continue;
-        memcpy(id, name, 8);
-        uint32_t one = (uint32_t)strtoul(id, NULL, 16);
-        *newest = one > *newest ? one : *newest;
-    }
+    for (const char *name; (name = listing_next(&wal));)
+        if (wal_file_parse_start(&file, name) && !file.history && file.timeline > *newest)
+            *newest = file.timeline;
     return listing_close(&wal);
-}
-
-/* Returns where a timeline history left `timeline`, or 0 if it was never on it.  Each line of a history is
- * "PARENT<tab>LSN<tab>REASON". */
-static lsn_t left_at(const char *history, uint32_t timeline)
-{
-    lsn_t left = 0;
-    for (const char *line = history; *line; line += strcspn(line, "\n"), line += *line == '\n') {
-        char *rest;
-        if (strtoul(line, &rest, 10) == timeline && rest != line)
-            lsn_parse(rest, &left);
-    }
-    return left;
 }
 
 /* Finds the newest timeline that both servers were on, and the position at which the first of them left it.
@@ -66,8 +49,8 @@ static void find_fork(struct pg_fork *out, const char *our_history, uint32_t the
 {
     out->began = 0;
     for (uint32_t t = out->timeline; t > 0; t--) {
-        lsn_t we = t == out->timeline ? UINT64_MAX : left_at(our_history, t);
-        lsn_t they = t == theirs ? UINT64_MAX : left_at(their_history, t);
+        lsn_t we = t == out->timeline ? UINT64_MAX : wal_history_find_fork(our_history, t);
+        lsn_t they = t == theirs ? UINT64_MAX : wal_history_find_fork(their_history, t);
         if (we && we != UINT64_MAX && !out->began)
             out->began = we;
         if (!we || !they)
@@ -83,7 +66,7 @@ static bool compare_histories(struct hand *h, PGconn *source, uint32_t theirs, s
 {
     char sql[64], path[FILE_PATH_SIZE], *ours = calloc(1, HISTORY_BYTES + 1);
     /* A truncated history lacks the newest timelines and would mislead, so it is discarded. */
-    if (ours && hand_path(path, h->config->data_dir, "pg_wal/%08X.history", out->timeline) &&
+    if (ours && hand_path(path, h->config->data_dir, "pg_wal/%s", wal_file_history(out->timeline).name) &&
         file_tree_read_start(path, ours, HISTORY_BYTES + 1) == HISTORY_BYTES)
         ours[0] = '\0';
     snprintf(sql, sizeof sql, "TIMELINE_HISTORY %u", theirs);
@@ -257,16 +240,9 @@ static bool copy_file(const char *from, const char *to)
     return out >= 0 && close(out) == 0 && ok;
 }
 
-static void segment_name(char out[static SEGMENT_NAME + 1], uint32_t timeline, lsn_t at, uint32_t bytes)
-{
-    uint64_t segment = at / bytes, per_id = 0x100000000ULL / bytes;
-    snprintf(out, SEGMENT_NAME + 1, "%08X%08X%08X", timeline, (unsigned)(segment / per_id),
-             (unsigned)(segment % per_id));
-}
-
 /* Copies the segments from `first` to `last`, of the timeline of `first` and later ones, and the history files that
  * lead to them.  Returns the number of segments, or -1 if a file could not be copied. */
-static int copy_segments(struct hand *h, const char *to, const char *first, const char *last)
+static int copy_segments(struct hand *h, const char *to, struct wal_file first, struct wal_file last)
 {
     char wal[FILE_PATH_SIZE], from_path[FILE_PATH_SIZE + 64], to_path[FILE_PATH_SIZE + 128];
     int copied = 0;
@@ -275,10 +251,13 @@ static int copy_segments(struct hand *h, const char *to, const char *first, cons
 
     struct listing files = listing_open_at(AT_FDCWD, wal, 0);
     for (const char *name; copied >= 0 && (name = listing_next(&files));) {
-        bool wanted = strspn(name, "0123456789ABCDEF") >= SEGMENT_NAME && strncmp(name, first, 8) >= 0 &&
-                      strncmp(name + 8, first + 8, 16) >= 0 && strncmp(name + 8, last + 8, 16) <= 0;
-        bool is_history = strspn(name, "0123456789ABCDEF") == 8 && strcmp(name + 8, ".history") == 0 &&
-                          strncmp(name, first, 8) > 0 && strncmp(name, last, 8) <= 0;
+        struct wal_file file;
+        if (!wal_file_parse_start(&file, name) || file.timeline < first.timeline)
+            continue;
+
+        bool wanted = !file.history && file.place >= first.place && file.place <= last.place;
+        bool is_history = file.history && strcmp(name, file.name) == 0 && file.timeline > first.timeline &&
+                          file.timeline <= last.timeline;
         if (!wanted && !is_history)
             continue;
         snprintf(from_path, sizeof from_path, "%s/%.40s", wal, name);
@@ -356,7 +335,6 @@ static bool write_summary(const char *folder, const char *head, int segments)
 static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, uint32_t segment_bytes)
 {
     char folder[FILE_PATH_SIZE + 48] = "", base[FILE_PATH_SIZE + 16], head[HEAD_SIZE];
-    char first[SEGMENT_NAME + 1], last[SEGMENT_NAME + 1];
 
     snprintf(base, sizeof base, "%s.diverged", h->config->data_dir);
     snprintf(head, sizeof head, "timeline %u, left at %X/%X, ended at %X/%X: %" PRIu64 " bytes; ",
@@ -367,8 +345,8 @@ static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, ui
     /* The statistics are for the summary. */
     run_waldump(h, fork->timeline, fork->at > fork->began ? fork->at : fork->began, "--stats=record", false);
 
-    segment_name(first, fork->ancestor, fork->at, segment_bytes);
-    segment_name(last, fork->timeline, end, segment_bytes);
+    const struct wal_file first = wal_file_at(fork->ancestor, fork->at, segment_bytes);
+    const struct wal_file last = wal_file_at(fork->timeline, end, segment_bytes);
     int copied = make_folder(base, folder, sizeof folder) ? copy_segments(h, folder, first, last) : -1;
     bool is_incomplete = copied >= 0 && !holds_chain(folder, fork, end);
     if (copied < 0 || is_incomplete || !write_summary(folder, head, copied)) {

@@ -19,7 +19,6 @@ enum {
     PAGE_MIN = 1024,
     SEGMENT_MIN = 1 << 20,
     SEGMENT_MAX = 1 << 30,
-    SEGMENT_NAME_LENGTH = 24,
     MAGIC_HIGH = 0xD1, /* The low byte of XLOG_PAGE_MAGIC changes with the version. */
     PAGE_CONTINUES = 1,
     PAGE_LONG = 2,
@@ -32,35 +31,16 @@ enum {
     READ_FLAGS = O_RDONLY | O_CLOEXEC | O_NONBLOCK
 };
 
-/* PostgreSQL's XLogLongPageHeaderData.  A short page header ends after `remaining`. */
-struct page_header {
-    uint16_t magic, flags;
-    uint32_t timeline;
-    lsn_t address;
-    uint32_t remaining, padding;
-    uint64_t system_id;
-    uint32_t segment_bytes, page_bytes;
-};
-
-_Static_assert(sizeof(struct page_header) == LONG_HEADER, "the layout of a page header");
+_Static_assert(sizeof(struct wal_page_header) == LONG_HEADER, "the layout of a page header");
 _Static_assert(sizeof(struct wal_header) == WAL_RECORD_HEADER, "the layout of a record header");
 
 /* ---- pages ---- */
 
-void wal_reader_name_segment(const struct wal_reader *r, char out[static WAL_SEGMENT_NAME_SIZE],
-                             uint32_t timeline, lsn_t at)
-{
-    snprintf(out, WAL_SEGMENT_NAME_SIZE, "%08X%08X%08X", timeline, (unsigned)(at >> 32),
-             (uint32_t)at / r->segment_bytes);
-}
-
 static bool open_segment(struct wal_reader *r, uint32_t timeline, lsn_t at)
 {
-    char name[WAL_SEGMENT_NAME_SIZE];
     if (r->file >= 0 && r->file_timeline == timeline && r->file_segment == at / r->segment_bytes)
         return true;
-    wal_reader_name_segment(r, name, timeline, at);
-    int fd = openat(r->dir, name, READ_FLAGS);
+    int fd = openat(r->dir, wal_file_at(timeline, at, r->segment_bytes).name, READ_FLAGS);
     if (fd < 0) {
         r->failed = r->failed || errno != ENOENT;
         return false;
@@ -76,7 +56,7 @@ static bool open_segment(struct wal_reader *r, uint32_t timeline, lsn_t at)
  * carries that position.  If the segment file cannot be opened, `out` is left unchanged. */
 static bool read_page(struct wal_reader *r, uint32_t timeline, lsn_t page, uint8_t *out, size_t n)
 {
-    struct page_header header = {0};
+    struct wal_page_header header = {0};
     if (!open_segment(r, timeline, page))
         return false;
     memset(out, 0, n);
@@ -116,7 +96,7 @@ static const uint8_t *load_page(struct wal_reader *r, lsn_t at)
 
 bool wal_reader_is_current(struct wal_reader *r, lsn_t at)
 {
-    struct page_header header = {0};
+    struct wal_page_header header = {0};
     lsn_t page = at - at % r->page_bytes;
     fetch_page(r, page, (uint8_t *)&header, SHORT_HEADER);
     return header.address == page && page != 0;
@@ -197,7 +177,7 @@ lsn_t wal_reader_find_end(const struct wal_reader *r, lsn_t start, const struct 
 
 lsn_t wal_reader_find_first(struct wal_reader *r, lsn_t page)
 {
-    struct page_header header;
+    struct wal_page_header header;
     memcpy(&header, load_page(r, page), sizeof header);
     return (wal_reader_advance(r, page, header.remaining) + 7) / 8 * 8;
 }
@@ -259,7 +239,7 @@ bool wal_reader_is_linked(struct wal_reader *r, lsn_t start, lsn_t previous, lsn
     return previous >= known && !(fits && wal_reader_check_crc(r, previous, &before));
 }
 
-static bool load_valid_header(struct wal_reader *r, lsn_t at, struct page_header *header)
+static bool load_valid_header(struct wal_reader *r, lsn_t at, struct wal_page_header *header)
 {
     lsn_t page = at - at % r->page_bytes;
     memcpy(header, load_page(r, page), sizeof *header);
@@ -272,7 +252,7 @@ static bool load_valid_header(struct wal_reader *r, lsn_t at, struct page_header
  * page at which recovery goes on if the record was abandoned, and 0 if recovery would stop. */
 static lsn_t check_pages(struct wal_reader *r, lsn_t start, uint32_t length)
 {
-    struct page_header header;
+    struct wal_page_header header;
     lsn_t at = start;
     if (!load_valid_header(r, start, &header))
         return 0;
@@ -330,40 +310,16 @@ lsn_t wal_reader_walk_from_redo(struct wal_reader *r, lsn_t redo, lsn_t until)
 
 /* ---- timelines ---- */
 
-int wal_reader_parse_history(FILE *file, uint32_t timeline, struct wal_timeline out[static WAL_TIMELINES_MAX])
-{
-    char line[1024], *end;
-    int n = 0;
-    lsn_t begin = 0;
-    while (file && fgets(line, sizeof line, file)) {
-        uint32_t id = (uint32_t)strtoul(line, &end, 10);
-        lsn_t high = strtoul(end, &end, 16);
-        if (id == 0 || *end != '/')
-            continue;
-        if (n == WAL_TIMELINES_MAX - 1)
-            memmove(out, out + 1, (size_t)--n * sizeof *out);
-        out[n++] = (struct wal_timeline){.id = id, .begin = begin};
-        begin = high << 32 | strtoul(end + 1, NULL, 16);
-    }
-    out[n++] = (struct wal_timeline){.id = timeline, .begin = begin};
-
-    /* A restore that stops before its target timeline has begun still gets all lines of that timeline's history. */
-    for (int i = n - 1; i > 0; i--)
-        if (out[i - 1].begin > out[i].begin)
-            out[i - 1].begin = out[i].begin;
-    return n;
-}
-
 /* Sets *failed, if that is given, when the file exists but cannot be read. */
 static int read_history(int dir, uint32_t timeline, struct wal_timeline out[static WAL_TIMELINES_MAX],
                         bool *failed)
 {
-    char name[WAL_SEGMENT_NAME_SIZE];
-
-    snprintf(name, sizeof name, "%08X.history", timeline);
-    int fd = openat(dir, name, READ_FLAGS);
+    int fd = openat(dir, wal_file_history(timeline).name, READ_FLAGS);
     FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
-    int n = wal_reader_parse_history(file, timeline, out);
+    char *text = NULL;
+    size_t size = 0;
+    bool is_read = file && getdelim(&text, &size, '\0', file) > 0;
+    int n = wal_history_parse(is_read ? text : NULL, timeline, out);
 
     if (failed && (file ? ferror(file) : errno != ENOENT))
         *failed = true;
@@ -372,6 +328,7 @@ static int read_history(int dir, uint32_t timeline, struct wal_timeline out[stat
         fclose(file);
     else
         file_close(fd);
+    free(text);
     return n;
 }
 
@@ -389,6 +346,12 @@ uint32_t wal_reader_find_timeline(const struct wal_reader *r, lsn_t end)
     while (i > 0 && end <= r->timelines[i].begin)
         i--;
     return r->timelines[i].id;
+}
+
+struct wal_file wal_reader_find_file(const struct wal_reader *r, lsn_t at)
+{
+    return wal_file_at(wal_history_choose_file(r->timelines, r->n_timelines, at, r->segment_bytes), at,
+                       r->segment_bytes);
 }
 
 /* Does read_history() in the pg_wal of `data_dir`.  If that cannot be opened, the timeline has no ancestors. */
@@ -458,7 +421,7 @@ static bool is_power_of_two(uint64_t n, uint64_t least, uint64_t most)
  * Otherwise the file's size serves as a guess at the segment size. */
 static void read_sizes(struct wal_reader *r, const char *name)
 {
-    struct page_header header;
+    struct wal_page_header header;
     struct stat st;
     int fd = openat(r->dir, name, READ_FLAGS);
     if (fd < 0)
@@ -482,12 +445,10 @@ static bool list_segments(struct wal_reader *r, uint32_t *newest)
 {
     struct listing files = listing_open_at(r->dir, ".", 0);
     for (const char *name; (name = listing_next(&files));) {
-        char id[9];
-        if (strspn(name, "0123456789ABCDEF") != SEGMENT_NAME_LENGTH || name[SEGMENT_NAME_LENGTH])
+        struct wal_file file;
+        if (!wal_file_parse(&file, name) || file.history)
             continue;
-        snprintf(id, sizeof id, "%.8s", name);
-        uint32_t timeline = (uint32_t)strtoul(id, NULL, 16);
-        *newest = timeline > *newest ? timeline : *newest;
+        *newest = file.timeline > *newest ? file.timeline : *newest;
         if (!r->page_bytes)
             read_sizes(r, name);
     }

@@ -16,7 +16,6 @@
 enum {
     WAL_PAGE_MAX = 65536,
     WAL_RECORD_HEADER = 24,
-    WAL_SEGMENT_NAME_SIZE = 32,
     WAL_RM_XACT = 1 /* the resource manager of commit and prepare records */
 };
 
@@ -41,6 +40,16 @@ struct wal_reader {
     uint32_t crc_table[256];
 };
 
+/* PostgreSQL's XLogLongPageHeaderData.  A short page header ends before `system_id`. */
+struct wal_page_header {
+    uint16_t magic, flags;
+    uint32_t timeline;
+    lsn_t address;
+    uint32_t remaining, padding;
+    uint64_t system_id;
+    uint32_t segment_bytes, page_bytes;
+};
+
 /* PostgreSQL's XLogRecord. */
 struct wal_header {
     uint32_t length, xid;
@@ -59,18 +68,14 @@ void wal_reader_set_overlay(struct wal_reader *r, const uint8_t *bytes, lsn_t fr
 
 /* Makes the reader follow a further timeline, which need not have a history file yet. */
 void wal_reader_add_timeline(struct wal_reader *r, uint32_t timeline, lsn_t fork);
-/* Reads the history file of `timeline`, which may be NULL.  Fills `out` with its most recent ancestors followed by
- * `timeline` itself, and returns the number of entries. */
-int wal_reader_parse_history(FILE *file, uint32_t timeline,
-                             struct wal_timeline out[static WAL_TIMELINES_MAX]);
 /* Returns the timeline of the last byte before `end`. */
 uint32_t wal_reader_find_timeline(const struct wal_reader *r, lsn_t end);
+/* Returns the file from which a restore reads the segment that contains `at`. */
+struct wal_file wal_reader_find_file(const struct wal_reader *r, lsn_t at);
 /* Returns the position at which `timeline` forked from its parent, or 0 if its history file cannot be read. */
 lsn_t wal_reader_find_fork(const char *data_dir, uint32_t timeline);
 /* Tells whether WAL that reaches `lsn` on `timeline` is known not to be in the history of the timeline `target`. */
 bool wal_reader_is_abandoned(const char *data_dir, uint32_t target, uint32_t timeline, lsn_t lsn);
-void wal_reader_name_segment(const struct wal_reader *r, char out[static WAL_SEGMENT_NAME_SIZE],
-                             uint32_t timeline, lsn_t at);
 bool wal_reader_has_segment(struct wal_reader *r, lsn_t at);
 /* Tells whether the page that contains `at` was written for this position, rather than left over in a recycled
  * segment. */

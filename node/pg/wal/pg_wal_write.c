@@ -11,6 +11,7 @@
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/server/pg_wal_status.h"
+#include "policy/wal_name.h"
 
 enum { WRITE_FLAGS = O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK };
 
@@ -48,8 +49,8 @@ static bool write_segment(const char *data_dir, uint32_t segment_bytes, struct w
 {
     char path[PATH_MAX];
 
-    snprintf(path, sizeof path, "%s/pg_wal/%08X%08X%08X", data_dir, wal.timeline, (uint32_t)(wal.from >> 32),
-             (uint32_t)wal.from / segment_bytes);
+    snprintf(path, sizeof path, "%s/pg_wal/%s", data_dir,
+             wal_file_at(wal.timeline, wal.from, segment_bytes).name);
 
     int fd = open(path, WRITE_FLAGS);
     bool is_written = fd >= 0 ? write_at(fd, segment_bytes, wal)
@@ -79,7 +80,7 @@ bool wal_write_segments(const char *data_dir, uint32_t segment_bytes, struct wal
 
 static const char *name_history(char path[static PATH_MAX], const char *data_dir, uint32_t timeline)
 {
-    snprintf(path, PATH_MAX, "%s/pg_wal/%08X.history", data_dir, timeline);
+    snprintf(path, PATH_MAX, "%s/pg_wal/%s", data_dir, wal_file_history(timeline).name);
     return path;
 }
 

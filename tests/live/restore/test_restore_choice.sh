@@ -54,8 +54,8 @@ mv "$work/repository/kept" "$work/repository/backup/orders/$sound/pg_data/$file.
 
 segment=$(echo "$work"/repository/archive/orders/*/*/"$between"-*)
 mv "$segment" "$work/repository/kept"
-expect 'it is offered if the sound backup does not lead to the target' \
-    refuses "in spite of its damaged pages.*--set=$flawed" restore --to latest --dry-run
+expect '... or if the sound backup does not lead to the target' \
+    says "$flawed.* has damaged pages" restore --to latest --dry-run
 mv "$work/repository/kept" "$segment"
 
 first=$(pay 1) second=$(pay 2)

@@ -6,7 +6,6 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
-#include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
@@ -91,4 +90,4 @@ NEVER(PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct 
 NEVER(PGresult *pg_conn_query(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker))
 NEVER(const char *pg_conn_text(const PGresult *r, int row, const char *column))
 NEVER(struct pg_sample hand_sample(struct hand *h))
-NEVER(int pg_run(struct hand *h, struct pg_run *r))
+NEVER(enum archive_found pg_archive_get_compare(struct archive_source *s, const char *name))

@@ -276,12 +276,12 @@ static void ask_archive(struct world *w, int unused)
     (void)unused;
     struct server *p = &w->of[w->primary];
     for (int i = 0, refused = find_ready(w); i < FILES; i++) {
-        enum archive_found found = !w->archive[i]               ? ARCHIVE_LACKS_IT
-                                   : w->archive[i] == p->has[i] ? ARCHIVE_HAS_IT
-                                                                : ARCHIVE_HAS_ANOTHER;
+        enum archive_found found = !w->archive[i]               ? ARCHIVE_ABSENT
+                                   : w->archive[i] == p->has[i] ? ARCHIVE_PRESENT
+                                                                : ARCHIVE_DIFFERENT;
         struct archive_evidence e = {.role = ARCHIVE_AS_PRIMARY, .found = found, .accepts_others = true};
         if (w->archive[i] == IN_ONE_PLACE)
-            e = (struct archive_evidence){.role = ARCHIVE_AS_PRIMARY, .found = ARCHIVE_HAS_IT};
+            e = (struct archive_evidence){.role = ARCHIVE_AS_PRIMARY, .found = ARCHIVE_PRESENT};
         if (p->has[i] == PLACEHOLDER || i == refused)
             mark(w, p, i, e);
     }

@@ -1,4 +1,4 @@
-#include "node/pg/restore/pg_restore_damage.h"
+#include "node/pg/archive/pg_damage.h"
 
 #include <string.h>
 
@@ -14,11 +14,24 @@ static const char *const bad_contents[] = {"ERROR: [026]",
                                            "[CryptoError] cipher header",
                                            NULL};
 
-/* These show that a tool could not reach the backup or the archive, in either case of their first letter. */
-static const char *const outages[] = {
-    "ERROR: [",         "ssh: ",        "onnection ",        "ould not connect",  "Can't connect",
-    "timed out",        "dial tcp",     "Broken pipe",       "Stale file handle", "Input/output error",
-    "ermission denied", "AccessDenied", "command not found", ": not found",       NULL};
+/* These show that a tool could not reach the backup or the archive, in either case of their first letter.  pgBackRest only
+ * warns of a repository that it cannot read, as long as it can read another. */
+static const char *const outages[] = {"ERROR: [",
+                                      "WARN: repo",
+                                      "ssh: ",
+                                      "onnection ",
+                                      "ould not connect",
+                                      "Can't connect",
+                                      "timed out",
+                                      "dial tcp",
+                                      "Broken pipe",
+                                      "Stale file handle",
+                                      "Input/output error",
+                                      "ermission denied",
+                                      "AccessDenied",
+                                      "command not found",
+                                      ": not found",
+                                      NULL};
 
 static bool has_any(const char *text, const char *const *signs)
 {
@@ -28,7 +41,7 @@ static bool has_any(const char *text, const char *const *signs)
     return false;
 }
 
-bool pg_restore_damage_in_fetch(const char *output)
+bool pg_damage_in_fetch(const char *output)
 {
     static const char *const parts_of_backup[] = {"/pg_data/", "/pg_tblspc/", "/bundle/", "/backup.manifest",
                                                   NULL};
@@ -46,7 +59,7 @@ bool pg_restore_damage_in_fetch(const char *output)
            (has_any(output, sources) && strstr(output, "No such file or directory"));
 }
 
-bool pg_restore_damage_in_replay(const char *output)
+bool pg_damage_in_replay(const char *output)
 {
     static const char *const signs[] = {"recovery ended before configured recovery target",
                                         "WAL ends before",
@@ -67,7 +80,7 @@ bool pg_restore_damage_in_replay(const char *output)
     return has_any(output, signs);
 }
 
-bool pg_restore_damage_in_wal_file(const char *output)
+bool pg_damage_in_wal_file(const char *output)
 {
     /* These come from gzip, bzip2, xz, lz4 and zstd. */
     static const char *const of_unpackers[] = {
@@ -78,15 +91,16 @@ bool pg_restore_damage_in_wal_file(const char *output)
     return has_any(output, bad_contents) || has_any(output, of_unpackers);
 }
 
-bool pg_restore_damage_is_outage(const char *output)
+bool pg_damage_is_outage(const char *output)
 {
     /* rsync also reports a broken connection for a file that is merely missing. */
-    bool is_missing = strstr(output, "No such file or directory") && !strstr(output, "ERROR: [");
+    bool is_missing = strstr(output, "No such file or directory") && !strstr(output, "ERROR: [") &&
+                      !strstr(output, "WARN: repo");
 
     return has_any(output, outages) && !has_any(output, bad_contents) && !is_missing;
 }
 
-bool pg_restore_damage_in_manifest(const char *line)
+bool pg_damage_in_manifest(const char *line)
 {
     static const char *const of_manifest[] = {"could not parse backup manifest", "manifest checksum mismatch",
                                               "manifest system identifier", NULL};
