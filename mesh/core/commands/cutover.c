@@ -15,9 +15,9 @@ static const char STATUS_HINT[] = "Check \"pgmesh status\" and the log of the se
                                   "primary, then run the command again.";
 
 /* Looks for another server that still replicates from the source, or has received more of its WAL, and describes
- * that objection in `out`.  Our own server may merely be cut off from the source, and promoting it would then lose
+ * that problem in `out`.  Our own server may merely be cut off from the source, and promoting it would then lose
  * WAL or leave two primaries. */
-static bool find_objection(const struct core *c, const struct command *m, char *out, size_t size)
+static bool find_problem(const struct core *c, const struct command *m, char *out, size_t size)
 {
     for (int i = 0; i < c->n_members && !MUTANT(CUTOVER_UNSEEN); i++) {
         const struct heartbeat *h = &c->peers[i].beat;
@@ -38,7 +38,7 @@ static bool find_objection(const struct core *c, const struct command *m, char *
 
 void cutover_begin(struct core *c, const struct command *m, member_id from)
 {
-    char lsn[TEXT_SIZE], objection[TEXT_SIZE];
+    char lsn[TEXT_SIZE], problem[TEXT_SIZE];
     const struct pg_sample *s = &c->sample;
 
     /* The command names the WAL position that its client saw, and is valid only at that position. */
@@ -55,8 +55,8 @@ void cutover_begin(struct core *c, const struct command *m, member_id from)
         operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED,
                          "The source server sent more WAL after this command was issued.",
                          "Make sure that the source is stopped, and repeat the command.");
-    } else if (find_objection(c, m, objection, sizeof objection)) {
-        operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED, objection, STATUS_HINT);
+    } else if (find_problem(c, m, problem, sizeof problem)) {
+        operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED, problem, STATUS_HINT);
     } else {
         c->cutover.pending = true;
         c->cutover.orders++;

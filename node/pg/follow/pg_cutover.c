@@ -111,7 +111,7 @@ const char *pg_cutover_find_doubt(struct follower *f)
     return NULL;
 }
 
-const char *pg_cutover_find_obstacle(const struct follower *f)
+const char *pg_cutover_find_bar(const struct follower *f)
 {
     static char text[PG_DETAIL_SIZE];
     if (f->local.paused)
@@ -225,7 +225,7 @@ const char *pg_cutover_begin(struct follower *f)
     struct hand *h = f->h;
     if (!f->local.known)
         return "PostgreSQL is not accepting connections on this member";
-    const char *doubt = pg_cutover_find_doubt(f), *refusal = pg_cutover_find_obstacle(f);
+    const char *doubt = pg_cutover_find_doubt(f), *refusal = pg_cutover_find_bar(f);
     if (refusal)
         return refusal;
     if (doubt && (!h->goal.cutover_with_loss || f->source.verdict == SOURCE_PRIMARY))

@@ -19,7 +19,7 @@ void pg_cutover_watch(struct follower *f);
 /* Returns the reason why a cutover could lose data now, worded to fit into a message, or NULL if it is safe. */
 const char *pg_cutover_find_doubt(struct follower *f);
 /* Returns what the operator must change before any cutover, or NULL if there is nothing. */
-const char *pg_cutover_find_obstacle(const struct follower *f);
+const char *pg_cutover_find_bar(const struct follower *f);
 /* Begins the cutover that an operator has requested.  The caller must have just probed the source.  Returns NULL once
  * the promotion is requested, or else the reason for refusing it. */
 const char *pg_cutover_begin(struct follower *f);

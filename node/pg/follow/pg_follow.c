@@ -64,7 +64,7 @@ static void report_state(struct follower *f, enum follow_state state, const char
         log_event(LOG_LEVEL_INFO, "following", "%s%s%s", follow_state_name(state), *detail ? ": " : "",
                   detail);
     f->report.state = (uint8_t)state;
-    f->report.flags = (f->patroni ? FOLLOW_PATRONI : 0) | (pg_cutover_find_obstacle(f) ? FOLLOW_BARRED : 0);
+    f->report.flags = (f->patroni ? FOLLOW_PATRONI : 0) | (pg_cutover_find_bar(f) ? FOLLOW_BARRED : 0);
     snprintf(f->report.source, sizeof f->report.source, "%s", f->source.name);
 
     hand_edit(h);
@@ -99,7 +99,7 @@ static bool probe_source(struct follower *f, bool now)
 }
 
 /* Returns why we must not stream from the source that was found, or NULL if we may. */
-static const char *find_objection(const struct follower *f)
+static const char *find_problem(const struct follower *f)
 {
     if (f->source.counts_us)
         return "the source's synchronous_standby_names would make this server synchronous: change it to "
@@ -171,8 +171,8 @@ static bool may_copy(struct follower *f, bool from_backup)
                      "replaced: empty the directory");
     else if (!from_backup && f->source.verdict != SOURCE_PRIMARY)
         report_state(f, FOLLOW_WAITING, "%s", f->source.why);
-    else if (!from_backup && find_objection(f))
-        report_state(f, FOLLOW_WAITING, "not copying %s: %s", f->source.name, find_objection(f));
+    else if (!from_backup && find_problem(f))
+        report_state(f, FOLLOW_WAITING, "not copying %s: %s", f->source.name, find_problem(f));
     else if (!from_backup &&
              (f->source.major < INSTALLED_OLDEST || !pg_install_of(bin, h->config->bin_dir, f->source.major)))
         report_state(f, FOLLOW_WAITING, "the source runs PostgreSQL %d, which is not %s", f->source.major,
@@ -230,7 +230,7 @@ static void write_lines(struct follower *f, char *out, size_t size)
     char mode[CONFIG_PARAMETER_SIZE];
     struct pg_config_state s = {.nobody = true};
     struct text t = {out, size, 0};
-    bool streams = f->source.system_id != 0 && !find_objection(f);
+    bool streams = f->source.system_id != 0 && !find_problem(f);
     config_quote_put(&t, QUOTE_POSTGRESQL, "primary_conninfo", streams ? f->source.conninfo : "");
     text_put(&t, "wal_receiver_create_temp_slot = on\narchive_cleanup_command = ''\n");
     if (!f->h->config->follow_from[0])
@@ -365,7 +365,7 @@ static bool lacks_limits(struct follower *f)
 static void examine_stall(struct follower *f)
 {
     const struct follower_position *p = &f->local;
-    if (p->paused || p->streaming || f->source.verdict != SOURCE_PRIMARY || find_objection(f))
+    if (p->paused || p->streaming || f->source.verdict != SOURCE_PRIMARY || find_problem(f))
         return;
     const struct data_cutover note = pg_record_get(f->h->config->state_dir).stranded;
     if (note.is_set)
@@ -397,26 +397,26 @@ static const char *describe_loss(struct follower *f)
 
 static void report_position(struct follower *f)
 {
-    const char *obstacle = pg_cutover_find_obstacle(f), *doubt = pg_cutover_find_doubt(f);
+    const char *bar = pg_cutover_find_bar(f), *doubt = pg_cutover_find_doubt(f);
     const struct follower_position *p = &f->local;
 
     f->report.lag_bytes = f->source.flushed > p->replayed ? f->source.flushed - p->replayed : 0;
     bool follows_archive = !f->h->config->follow_from[0];
-    if (follows_archive && obstacle)
-        report_state(f, FOLLOW_ARCHIVE, "%s", obstacle);
+    if (follows_archive && bar)
+        report_state(f, FOLLOW_ARCHIVE, "%s", bar);
     else if (follows_archive)
         report_state(f, FOLLOW_ARCHIVE, "%s%s", *p->replayed_at ? "last transaction at " : "",
                      p->replayed_at);
     else if (!doubt)
-        report_state(f, FOLLOW_COMPLETE, "%s", obstacle ? obstacle : "");
+        report_state(f, FOLLOW_COMPLETE, "%s", bar ? bar : "");
     else if (f->source.verdict != SOURCE_PRIMARY)
-        report_state(f, FOLLOW_UNPROVEN, "%s", obstacle ? obstacle : doubt);
-    else if (find_objection(f))
-        report_state(f, FOLLOW_WAITING, "not streaming from %s: %s", f->source.name, find_objection(f));
+        report_state(f, FOLLOW_UNPROVEN, "%s", bar ? bar : doubt);
+    else if (find_problem(f))
+        report_state(f, FOLLOW_WAITING, "not streaming from %s: %s", f->source.name, find_problem(f));
     else if (p->streaming)
-        report_state(f, FOLLOW_STREAMING, "%s", obstacle ? obstacle : describe_loss(f));
+        report_state(f, FOLLOW_STREAMING, "%s", bar ? bar : describe_loss(f));
     else if (p->paused)
-        report_state(f, FOLLOW_WAITING, "%s", obstacle);
+        report_state(f, FOLLOW_WAITING, "%s", bar);
     else
         report_state(f, FOLLOW_WAITING, "not streaming from %s; see the PostgreSQL log if this persists",
                      f->source.name);

@@ -94,7 +94,7 @@ static void assert_doubt(const char *words)
 START_TEST(a_watched_shutdown_is_proof)
 {
     ck_assert_pstr_eq(pg_cutover_find_doubt(&follower), NULL);
-    ck_assert_pstr_eq(pg_cutover_find_obstacle(&follower), NULL);
+    ck_assert_pstr_eq(pg_cutover_find_bar(&follower), NULL);
 }
 END_TEST
 
@@ -167,9 +167,9 @@ START_TEST(what_would_prevent_the_proof_is_refused_while_the_source_runs)
 {
     probe(SOURCE_PRIMARY);
     snprintf(follower.others.doubt, sizeof follower.others.doubt, "old2 does not answer");
-    assert_says(pg_cutover_find_obstacle(&follower), "old2 does not answer");
+    assert_says(pg_cutover_find_bar(&follower), "old2 does not answer");
     follower.others.timeline = 2;
-    assert_says(pg_cutover_find_obstacle(&follower), "old2 is on a later timeline");
+    assert_says(pg_cutover_find_bar(&follower), "old2 is on a later timeline");
 }
 END_TEST
 
