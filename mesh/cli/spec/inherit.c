@@ -23,27 +23,6 @@ bool inherit_open(struct like *l, const char *folder, struct problem *err)
     return !l->has_settings || config_load(path, &l->settings, err);
 }
 
-/* What is true of each database of a cluster, and not of one host or one member. */
-static bool is_shared(const struct config_option *o)
-{
-    static const char *const own[] = {"pg_listen",   "pg_pass_file", "pg_hba_file",  "pg_ident_file",
-                                      "bootstrap",   "candidate",    "priority",     "observe_only",
-                                      "pg_tls_cert", "pg_tls_key",   "pg_conf_file", "follow_from"};
-    for (size_t i = 0; i < sizeof own / sizeof *own; i++)
-        if (strcmp(o->name, own[i]) == 0)
-            return false;
-    return o->group == config_find_option("data_dir")->group ||
-           o->group == config_find_option("lease")->group;
-}
-
-/* What a database server needs in order to take the other's place as the primary. */
-static bool is_for_failover(const struct config_option *o)
-{
-    return text_choice("virtual_address|virtual_address_device|watchdog|fence|hook|hook_user|hook_timeout|"
-                       "promote_program|promote_program_timeout|replica_lag_kb|hosts_delay|http_read",
-                       o->name) >= 0;
-}
-
 /* pg=HOST:PORT tells the port, too. */
 static bool is_said(const struct plan *p, const char *name)
 {
@@ -186,7 +165,7 @@ static bool take_settings(struct plan *p, const struct config *c, const struct c
     for (size_t i = 0; i < config_options_n; i++) {
         const struct config_option *o = &config_options[i];
         if (strcmp(o->name, "pg_tls_ca") == 0 || o->type == CONFIG_HBA || o->type == CONFIG_PARAMETERS ||
-            !is_shared(o))
+            o->heir != CONFIG_HEIR_ALL)
             continue;
         config_show(c, o, value);
         config_show(defaults, o, usual);
@@ -215,7 +194,8 @@ static bool take_failover_settings(struct plan *p, const struct config *c, const
 
     for (const struct config_option *o = config_options; good && o < config_options + config_options_n; o++) {
         /* "virtual_address = none" is an exception for one server. */
-        if (!is_for_failover(o) || strcmp(config_show(c, o, value), config_show(defaults, o, usual)) == 0 ||
+        if (o->heir != CONFIG_HEIR_DATABASE ||
+            strcmp(config_show(c, o, value), config_show(defaults, o, usual)) == 0 ||
             strcmp(value, "none") == 0)
             continue;
         good = o->type == CONFIG_PATH ? take_own_path(p, c, o->name, value, err)

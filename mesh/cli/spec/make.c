@@ -9,6 +9,7 @@
 
 #include "mesh/cli/common/node_check.h"
 #include "mesh/cli/common/output.h"
+#include "mesh/io/config/config_table.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/storage/foreign_data.h"
 
@@ -109,24 +110,17 @@ static bool concerns(const struct plan_member *m, const char *name)
            (group != config_find_option("data_dir")->group && group != config_find_option("cgroup")->group);
 }
 
-/* Options that a new cluster turns on.  Their defaults stay off, so that an upgrade changes no existing cluster. */
-static const struct {
-    const char *name, *value;
-    bool if_adopted; /* on an adopted server, TLS would change which of its pg_hba rules match */
-} on_when_new[] = {{"pg_tls_self_signed", "on", false}, {"hold_commits", "on", false},
-                   {"switchover_on_stop", "on", true}, {"scrub_every", "7d", true},
-                   {"archive_within", "60s", true}};
-enum { ON_WHEN_NEW = sizeof on_when_new / sizeof *on_when_new };
-
 static void node_conf_print(FILE *out, const struct plan *p, const struct plan_member *m, bool is_new)
 {
-    struct config_value set[1 + ON_WHEN_NEW + PLAN_COMMON_MAX + PLAN_VALUES_MAX];
+    struct config_value set[CONFIG_OPTIONS_MAX + PLAN_COMMON_MAX + PLAN_VALUES_MAX];
     size_t n = 0;
     set[n++] = (struct config_value){"member", m->name};
-    for (size_t i = 0; is_new && m->role == ROLE_DATABASE && i < ON_WHEN_NEW; i++)
-        if ((on_when_new[i].if_adopted || p->bootstrap != CONFIG_BOOTSTRAP_ADOPT) &&
-            plan_value(p, m, on_when_new[i].name) == NULL)
-            set[n++] = (struct config_value){on_when_new[i].name, on_when_new[i].value};
+    for (const struct config_option *o = config_options; o < config_options + config_options_n; o++) {
+        bool applies = is_new && m->role == ROLE_DATABASE && o->when_new != NULL &&
+                       (o->when_adopted || p->bootstrap != CONFIG_BOOTSTRAP_ADOPT);
+        if (applies && plan_value(p, m, o->name) == NULL)
+            set[n++] = (struct config_value){o->name, o->when_new};
+    }
     for (int i = 0; i < p->n_common; i++)
         if (!overridden(m, p->common[i].name) && concerns(m, p->common[i].name))
             set[n++] = (struct config_value){p->common[i].name, p->common[i].value};

@@ -268,7 +268,8 @@ static bool read_line(struct config *c, struct place *at, const char *p, const c
     const struct config_option *o = config_find_option(l.name);
     if (o == NULL)
         return unknown(at, l.name);
-    bool repeats = o->type == CONFIG_HBA || o->type == CONFIG_PARAMETERS;
+    /* Version 0.5 did not let a new server inherit the options for a failover, so scripts append them. */
+    bool repeats = o->type == CONFIG_HBA || o->type == CONFIG_PARAMETERS || o->heir == CONFIG_HEIR_DATABASE;
     if (seen[o - config_options] && !repeats) {
         problem_fact_at(at->err, at->path, at->line, "\"%s\" is set twice", l.name);
         return problem_detail(at->err, "It is already set on line %d.", seen[o - config_options]);

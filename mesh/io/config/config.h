@@ -155,6 +155,12 @@ enum config_type {
     CONFIG_HBA,
     CONFIG_PARAMETERS
 };
+/* Which new members take an option's value from the database server that they are modeled on. */
+enum config_heir {
+    CONFIG_HEIR_NONE,    /* It describes one host or member, or names a file that is copied apart. */
+    CONFIG_HEIR_ALL,     /* It is the same throughout the cluster. */
+    CONFIG_HEIR_DATABASE /* A database server needs it in order to take the other's place as the primary. */
+};
 struct config_option {
     const char *name;
     enum config_type type;
@@ -165,6 +171,10 @@ struct config_option {
         *choices; /* CHOICE: "auto|failover|restart", in the order of the enum; SIZE: its unit, kB or MB, "kB|any" */
     const char *group; /* heading in --help and in the sample */
     const char *help;  /* one line */
+    enum config_heir heir;
+    /* The value that a new cluster gets.  The fallback stays off, so that an upgrade changes no existing cluster. */
+    const char *when_new;
+    bool when_adopted; /* An adopted server gets it too.  TLS would change which of its pg_hba rules match. */
 };
 extern const struct config_option config_options[];
 extern const size_t config_options_n;

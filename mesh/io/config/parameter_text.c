@@ -1,6 +1,7 @@
 /* parameter_text.c: see parameter_text.h. */
 #include "mesh/io/config/parameter_text.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -59,15 +60,37 @@ static bool is_quantity(const char *word)
            (*unit == '\0' || text_choice("B|kB|MB|GB|TB|us|ms|s|min|h|d", unit) >= 0);
 }
 
-/* `value` is the first word of `line`.  If a # or semicolon adjoins a text, some scripts mean it as part of the value and
- * others do not. */
-static const char *check_cut(const char *value, const char *line)
+/* Tells whether a value of this parameter could contain the # or end with the semicolon.  The others take keywords,
+ * numbers and the names of such things as time zones and libraries. */
+static bool may_contain(const char *name, char sign)
+{
+    static const char modules[] =
+        "auto_explain|pg_stat_statements|pg_prewarm|pg_trgm|plpgsql|pgaudit|passwordcheck";
+    static const char labels[] = "application_name|bonjour_name|cluster_name|event_source|log_line_prefix|"
+                                 "recovery_target_name|syslog_ident";
+    static const char paths[] = "command|directory|directories|file|filename|keyfile|dir|path";
+
+    if (strncmp(name, "pg.", 3) == 0)
+        name += 3;
+    const char *dot = strchr(name, '.'), *last = strrchr(name, '_');
+    if (dot != NULL) {
+        char module[PGCONF_VALUE_SIZE];
+        snprintf(module, sizeof module, "%.*s", (int)(dot - name), name);
+        return text_choice(modules, module) < 0;
+    }
+    return text_choice(labels, name) >= 0 ||
+           (sign == '#' && last != NULL && text_choice(paths, last + 1) >= 0);
+}
+
+/* `value` is the first word of `line`.  If a # or semicolon adjoins a free text, some scripts mean it as part of the
+ * value and others do not. */
+static const char *check_cut(const char *name, const char *value, const char *line)
 {
     static char why[2 * PGCONF_VALUE_SIZE];
     struct text t = {why, sizeof why, 0};
     char next = line[strlen(value)];
 
-    if ((next != '#' && next != ';') || is_boolean(value) || is_quantity(value))
+    if ((next != '#' && next != ';') || is_boolean(value) || is_quantity(value) || !may_contain(name, next))
         return NULL;
 
     text_put(&t, "The \"%c\" could end the value, or be part of it. ", next);
@@ -119,7 +142,7 @@ static const char *read_typed(char value[static PGCONF_VALUE_SIZE], const char *
 
     value[word] = '\0';
     if (*text_skip_blanks(line + word) == '\0' || begins_as_number(value) || is_boolean(value))
-        return check_cut(value, line);
+        return check_cut(name, value, line);
 
     value[word] = line[word];
     return NULL;
@@ -144,7 +167,7 @@ static const char *read_pasted(char value[static PGCONF_VALUE_SIZE], const char 
         word = strcspn(line, "#");
     if (word > 0 && strcspn(line, "%'\"") >= word && is_line_end(line + word)) {
         value[word] = '\0';
-        return check_cut(value, line);
+        return check_cut(name, value, line);
     }
 
     const char *semicolon = strrchr(line, ';');

@@ -11,8 +11,8 @@ BEGIN = "# BEGIN settings from Ansible; the next play overwrites changes up to E
 END = "# END settings from Ansible"
 OVERRIDDEN = "# overridden by Ansible: "
 RECORDED = "# options from Ansible: "
-# "pgmesh init" turns these on unless it is given another value. Without any line they are off.
-PROTECTIONS = {"archive_within": "60s", "hold_commits": "on", "scrub_every": "7d", "switchover_on_stop": "on"}
+# "pgmesh init" turns these on, and without any line they are off. tests/cli/init.sh compares them with what it writes.
+PROTECTIONS = {"archive_within": "60s", "hold_commits": "on", "pg_tls_self_signed": "on", "scrub_every": "7d", "switchover_on_stop": "on"}
 BLOCK = re.compile("^%s\n.*?^%s\n" % (BEGIN, END), re.MULTILINE | re.DOTALL)
 
 

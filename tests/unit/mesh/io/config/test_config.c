@@ -390,6 +390,14 @@ START_TEST(a_file_is_read_with_its_folder)
 }
 END_TEST
 
+START_TEST(an_inherited_option_can_be_appended_again)
+{
+    ck_assert(parse("member = a\nhook = /a\nvirtual_address = 10.0.0.1\nhook = /b\nvirtual_address = none\n"));
+    ck_assert_str_eq(config.hook, "/b");
+    ck_assert_str_eq(config.virtual_address, "none");
+}
+END_TEST
+
 START_TEST(suspicious_files_are_refused)
 {
     static char huge[FILE_TEXT_MAX + 1];
@@ -488,6 +496,7 @@ int main(void)
     tcase_add_test(tcase, help_names_every_option);
     tcase_add_test(tcase, all_defaults_are_legal_values);
     tcase_add_test(tcase, a_file_is_read_with_its_folder);
+    tcase_add_test(tcase, an_inherited_option_can_be_appended_again);
     tcase_add_test(tcase, suspicious_files_are_refused);
     tcase_add_test(tcase, the_roster_is_asked);
     tcase_add_loop_test(tcase, options_of_initdb, 0, ROWS(initdb_rows));

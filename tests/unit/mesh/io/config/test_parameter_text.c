@@ -46,6 +46,20 @@ static const struct row {
     {"myapp.x", "7f3a;", NULL},
     {"myapp.x", "10.0.0.1; # ours", NULL},
     {"myapp.x", " inf#1", NULL},
+    {"Cluster_Name", " a;", NULL},
+    {"pg.application_name", " a#b", NULL},
+    {"log_directory", " /logs/a#1", NULL},
+    {"archive_command", " /opt/push#2", NULL},
+
+    /* No value of these parameters has the sign, so it ends the value, as in version 0.5. */
+    {"log_statement", " ddl;", "ddl"},
+    {"pg.log_statement", " ddl;", "ddl"},
+    {"wal_compression", " pglz# saves space", "pglz"},
+    {"TimeZone", " Europe/Paris;", "Europe/Paris"},
+    {"search_path", " public;", "public"},
+    {"shared_preload_libraries", " pg_stat_statements# for the dashboard", "pg_stat_statements"},
+    {"log_directory", " /logs;", "/logs"},
+    {"auto_explain.log_format", " json;", "json"},
 
     /* Only version 0.4 accepts these. */
     {"myapp.x", "'^\\d+$'", "^\\d+$"},
