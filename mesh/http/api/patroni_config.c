@@ -2,6 +2,7 @@
 
 #include "mesh/http/api/answer.h"
 #include "mesh/http/api/order.h"
+#include "mesh/io/config/parameter_secret.h"
 #include "mesh/io/client/agreement.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
@@ -20,18 +21,6 @@ enum {
 
 /* ---- shown ---------------------------------------------------------------------------------------------------------------- */
 
-/* Applications keep such things as their key for JSON Web Tokens in parameters of their own. */
-static bool may_be_secret(const char *name, const char *value)
-{
-    static const char *const words[] = {"secret", "pass", "token", "key", "conninfo", "://"};
-    bool is_custom = strchr(name, '.') != NULL;
-
-    for (size_t i = 0; is_custom && i < sizeof words / sizeof *words; i++)
-        if (strcasestr(name, words[i]) != NULL || strcasestr(value, words[i]) != NULL)
-            return true;
-    return false;
-}
-
 /* `told`: the member's answer to {"command":"parameters"}.  Commands that PostgreSQL runs may have passwords in them. */
 static json_t *settings_json(const struct view *v, const json_t *told, bool has_token)
 {
@@ -39,7 +28,8 @@ static json_t *settings_json(const struct view *v, const json_t *told, bool has_
     size_t i;
     json_array_foreach(FIELD(told, parameters), i, one) {
         const char *name = FIELD_TEXT(one, name);
-        if (!FIELD_FLAG(one, runs_program) && (has_token || !may_be_secret(name, FIELD_TEXT(one, value))))
+        if (!FIELD_FLAG(one, runs_program) &&
+            (has_token || !parameter_secret_is_likely(name, FIELD_TEXT(one, value))))
             json_object_set(parameters, name, FIELD(one, value));
     }
 
@@ -240,7 +230,7 @@ static bool read_parameters(struct change *c, const json_t *parameters, struct r
         const char *barred = parameter_barred(name);
         if (barred != NULL)
             return refuse_parameter(out, 400, name, "cannot be set for the whole cluster", barred, NULL);
-        if (parameter_takes_two(name) || strncasecmp(name, "pgmesh", strlen("pgmesh")) == 0)
+        if (parameter_takes_two(name) || strncasecmp(name, "pgmesh.", strlen("pgmesh.")) == 0)
             return refuse_parameter(out, 403, name, "cannot be set over HTTP",
                                     "This parameter can run a program or cause commits to be lost.",
                                     "Use \"pgmesh set\" instead.");
