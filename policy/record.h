@@ -46,6 +46,10 @@ struct history_row {
     uint64_t term;
 };
 
+/* A restart that has lowered a limit of the primary goes on to restart the standbys, perhaps for the second time.  That
+ * round is a work of its own, whose ID differs from the first in this bit. */
+#define WORK_SECOND_ROUND 0x80000000U
+
 /* What operators have ordered for a given time, or step by step; the primary carries it out (mesh/core/commands/schedule_run.h). */
 enum work_kind { WORK_SWITCHOVER = 1, WORK_RESTART, WORK_RESTART_PENDING };
 /* It waits for its time; it is being carried out; it was not done, or not to its end, and `why` says why not. */

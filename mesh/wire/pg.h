@@ -172,6 +172,7 @@ struct pg_goal {
     bool cutover_with_loss;    /* The order below holds without proof, too. */
     uint32_t cutover;          /* INIT: the number of an operator's order to end that following; 0: none is pending */
     uint32_t version_trial;    /* FOLLOW: the request of the primary, as in struct version_trial */
+    uint64_t agreed_passwords; /* a primary's, if its roles need repair: the passwords_digest that all databases have */
     uint8_t n_slots; /* members for which a physical slot is kept (primary) */
     member_id slots[DATABASES_MAX];
 };
@@ -315,6 +316,7 @@ struct pg_sample {
     enum virtual_address_state virtual_address;
     uint64_t shared_bytes;             /* shared_buffers */
     uint64_t buffer_allocations;       /* how often a shared buffer was given a new page */
+    uint64_t passwords_digest; /* of the passwords in pg.pass, keyed with a secret of the servers; 0: not known */
     bool restart_here; /* a primary's: one of them went down, which only a restart as the primary brings: standbys keep what it has */
     uint32_t parameters; /* which set of the whole cluster's parameters this host has looked at (digest); 0: none */
     char parameters_apart[PG_DETAIL_SIZE]; /* where it has others: "own NAME=VALUE; altered ...; primary ...; refused NAME: REASON" */

@@ -314,10 +314,11 @@ struct heartbeat {
     uint32_t warm; /* databases: a packed struct warm_report */
     struct log_news_list log; /* empty unless a witness keeps WAL */
     uint8_t has_virtual_address; /* databases: its node.conf names one */
-    uint8_t allows_log;          /* databases: it could use a log; witnesses: its node.conf does not say "keep_wal = 0" */
+    uint8_t allows_log;          /* databases: it could use a log; witnesses: keep_wal was neither set to 0 nor deleted */
     char idle_slot[PG_SLOT_SIZE]; /* the primary: as in struct pg_sample */
     uint8_t trial_cannot_keep; /* databases: as in struct version_trial */
     uint32_t replica_lag_kb;   /* databases, as configured; 0: not known */
+    uint64_t passwords_digest; /* standbys: as in struct pg_sample */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

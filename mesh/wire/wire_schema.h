@@ -195,7 +195,7 @@
     X(ROWS, log_news, log) \
     X(LATER, has_virtual_address) X(LATER, allows_log) \
     X(WORDS, idle_slot) X(LATER, trial_cannot_keep) \
-    X(LATER, replica_lag_kb) \
+    X(LATER, replica_lag_kb) X(LATER, passwords_digest) \
     X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

@@ -23,6 +23,7 @@
 #include "node/pg/server/pg_interlock.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/clone/pg_clone_old.h"
+#include "node/pg/bootstrap/pg_passwords.h"
 #include "node/pg/bootstrap/pg_roles_repair.h"
 #include "node/pg/bootstrap/pg_access.h"
 #include "node/pg/health/pg_contents.h"
@@ -233,6 +234,10 @@ static void review_directory(struct hand *h)
     hand_set_finding(h, PREFLIGHT_OLD_DATA_KEPT,
                      pg_old_data_has_unmarked(h, hand_has_finding(h, PREFLIGHT_OLD_DATA_KEPT)));
     hand_set_finding(h, PREFLIGHT_RESTORED_COPY, !pg_restore_beside_check(h, NULL));
+
+    /* A server whose passwords the primary rejects may be unable to rewind, so this does not wait for a running server. */
+    if (h->goal.kind == GOAL_FOLLOW || h->goal.kind == GOAL_REWIND || (h->reached && commands_primary(h->goal.kind)))
+        pg_passwords_announce(h);
 }
 
 static void turn(struct hand *h)

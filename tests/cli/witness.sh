@@ -73,12 +73,17 @@ verdict 'none of that has lost a log' eval '! grep wal_log_lost keeps.log'
 kill -KILL "$wit"
 verdict 'the processes end with the witness' await has_no_logs_open
 
-# The size outlives the witness's node.conf, until that turns the option off.
-sed -i '/^keep_wal/d' c4/wit1/node.conf
+# The size outlives a witness's node.conf. Only a witness that had the option turns it off by deleting it.
+sed -i '/^keep_wal/d' c[45]/wit1/node.conf
+start deleted "$witness" --config c5/wit1/node.conf
+verdict 'deleting keep_wal turns the log off' await grep -qx 0 c5/wit1/state/keep_wal
+run status --config c5/wit1/node.conf
+verdict 'without a warning' eval 'grep -q wit1 <<<"$out" && ! grep -q "witness log is missing" <<<"$out"'
+rm c4/wit1/state/keep_wal.own
 start forgets "$witness" --config c4/wit1/node.conf
 wit=$!
 status_is() { "$pgmesh" status --config c4/wit1/node.conf --output json >log.json; jq -e "$1" log.json >/dev/null; } # condition
-verdict 'a log that has gone is remembered' await status_is '.witness_log == null and .keep_wal_bytes == 4194304'
+verdict 'a witness that never had the option remembers the log' await status_is '.witness_log == null and .keep_wal_bytes == 4194304'
 run status --config c4/wit1/node.conf
 verdict 'and is missed' grep -q 'witness log is missing' <<<"$out"
 echo 'keep_wal = 0' >>c4/wit1/node.conf
@@ -89,10 +94,10 @@ verdict 'for good' await grep -qx 0 c4/wit1/state/keep_wal
 two=(init --open-root-key --dry-run --cluster c7 --out c7 --member "db1,database,fra,$net.1" --member "db2,database,ams,$net.2")
 three=("${two[@]}" --member "wit1,witness,lux,$net.3")
 pods=(init --open-root-key --dry-run --kubernetes --cluster c7 --out c7 --member db1,database,z1 --member db2,database,z2)
-expect 'init refuses keep_wal without a witness' 2 'has no witness' "${two[@]}" --set keep_wal=8GB
+expect 'init warns of keep_wal without a witness' 0 'has no witness' "${two[@]}" --set keep_wal=8GB
 expect 'but not keep_wal = 0' 0 '' "${two[@]}" --set keep_wal=0MB
-expect 'it refuses a witness without a vote' 2 'without a vote' "${three[@]}" --set keep_wal=8GB --no-vote wit1
-expect 'async durability' 2 'async durability' "${three[@]}" --set keep_wal=8GB --durability async
-expect 'two synchronous standbys' 2 'only if "sync_standbys" is 1' "${three[@]}" --set keep_wal=8GB --set sync_standbys=2
+expect 'it warns of a witness without a vote' 0 'without a vote' "${three[@]}" --set keep_wal=8GB --no-vote wit1
+expect 'of async durability' 0 'async durability' "${three[@]}" --set keep_wal=8GB --durability async
+expect 'and of two synchronous standbys' 0 'only if "sync_standbys" is 1' "${three[@]}" --set keep_wal=8GB --set sync_standbys=2
 expect 'a witness in a pod can have a log' 0 '' "${pods[@]}" --member wit1,witness,z3 --set keep_wal=8GB
 expect 'a witness outside Kubernetes can have a log' 0 '' "${pods[@]}" --member "wit1,witness,z3,203.0.113.9" --set keep_wal=8GB

@@ -3,7 +3,7 @@
  * pieces it comes.
  *
  * Each answer is one line with one JSON object; when the client is gone nothing of it is left. */
-// LINK: tests/fuzz/support/witness.c mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_keep_wal.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c
+// LINK: tests/fuzz/support/witness.c mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c
 // LINK: mesh/cli/common/output.c
 #define _GNU_SOURCE
 #include "mesh/core/state/core_state.h"

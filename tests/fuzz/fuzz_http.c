@@ -2,7 +2,7 @@
  * speaks for.  The input is what a client sends over one connection; a byte 0xff stands for a token that may do everything.
  *
  * Whatever comes back is HTTP, and the server goes on. */
-// LINK: tests/fuzz/support/witness.c mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_keep_wal.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c
+// LINK: tests/fuzz/support/witness.c mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c
 // LINK: mesh/cli/common/output.c mesh/http/[!m]*.c mesh/http/*/*.c
 #define _GNU_SOURCE
 #include "mesh/http/model/dial.h"

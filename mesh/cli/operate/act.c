@@ -153,7 +153,9 @@ static int switchover_at(struct inspect *x, const char *to, const char *at)
         return code;
     const struct cluster_member *m = to == NULL ? NULL : order_target(&order, to, true, &code);
     snprintf(order.deed, sizeof order.deed, "schedule a switchover");
-    restart_notice_losses(x, &order.view, to == NULL ? NULL : view_find(&order.view, to));
+    const struct view_member *target = to == NULL ? NULL : view_find(&order.view, to);
+    restart_notice_losses(x, &order.view, target);
+    restart_notice_defects(x, &order.view, target, ~(uint64_t)PREFLIGHT_NO_VIRTUAL_ADDRESS);
     if (code != EXIT_OK)
         return code;
     return restart_plan(&order, COMMAND_SWITCHOVER_AT, m == NULL ? MEMBER_NONE : m->member.id, at);
@@ -218,10 +220,14 @@ int command_switchover(struct inspect *x)
         return output_fail(&x->out, EXIT_REFUSED, "the switchover was not confirmed, so nothing was changed",
                            NULL, NULL);
     member_id id = m->member.id;
+    bool is_named_without_address =
+        x->given[TO_TO] != NULL && target != NULL && (target->findings & PREFLIGHT_NO_VIRTUAL_ADDRESS);
     if ((code = warm_wait_for_target(&order, m->member.name, &warm_ms)) != EXIT_OK)
         return code;
     if (force)
         snprintf(order.command.why, sizeof order.command.why, SWITCHOVER_FORCED_WHY);
+    else if (is_named_without_address)
+        snprintf(order.command.why, sizeof order.command.why, SWITCHOVER_NAMED_WHY);
     return order_execute(&order, COMMAND_SWITCHOVER, "switch over to", id);
 }
 
@@ -374,7 +380,10 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
     if (seen != NULL && kind == COMMAND_READMIT && seen->state == MEMBER_SILENT && seen->votes)
         return output_fail(&x->out, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
                            text("Start the member first. %s", status_warnings_advise_loss(seen)));
-    if (seen != NULL && kind == COMMAND_READMIT && seen->votes)
+
+    /* The primary admits a new witness by itself, and may have been quicker than a script.  It then changes nothing. */
+    bool is_admitted_witness = seen != NULL && m->member.role == ROLE_WITNESS && FIELD_FLAG(seen->json, was_admitted);
+    if (seen != NULL && kind == COMMAND_READMIT && seen->votes && !is_admitted_witness)
         return output_fail(&x->out, EXIT_REFUSED, text("cannot readmit %s: it has not lost its vote", name),
                            "The member's vote file was intact when last reported. There is no need to "
                            "readmit it, and doing so would keep it from voting for several seconds.",

@@ -122,7 +122,8 @@ static void tell_turn(struct order *o, struct follow *f, const char *turn)
         output_tone(&o->x->out, TONE_PLAIN, 2, "%s is back", f->turn);
     if (*turn != '\0') {
         output_tone(&o->x->out, TONE_PLAIN, 2, "%s: restarting PostgreSQL", turn);
-        json_array_append_new(f->done, json_string(turn));
+        if (!view_is_listed(f->done, turn))
+            json_array_append_new(f->done, json_string(turn));
     }
     snprintf(f->turn, sizeof f->turn, "%s", turn);
     fflush(o->x->out.to);
@@ -216,7 +217,8 @@ static int await_restart(struct order *o)
         /* A quick restart can pass between two looks, and then shows only in the record's version. */
         heard = clock_ms();
         const json_t *planned = FIELD(answer, planned);
-        bool ours = json_is_object(planned) && FIELD_NUMBER(planned, id, 0) == f.id;
+        bool ours = json_is_object(planned) &&
+                    (FIELD_NUMBER(planned, id, 0) | WORK_SECOND_ROUND) == (f.id | WORK_SECOND_ROUND);
         f.seen = f.seen || ours || FIELD_NUMBER(answer, version, 0) > f.version + SHORTEST;
 
         if (ours && FIELD_IS(planned, state, WORD(planned, stopped)))

@@ -80,9 +80,6 @@ bool plan_set(struct plan *p, const char *assignment, struct problem *err);
 bool plan_check(struct plan *p, struct problem *err);
 /* The last part of it: what is legal and yet not what one would want (plan_warnings.c). */
 void plan_notices(struct plan *p);
-/* Tells whether the member is a witness with a log. */
-bool plan_keeps_wal(const struct plan *p, const struct plan_member *m);
-bool plan_check_keep_wal(const struct plan *p, struct problem *err);
 int plan_count_sites(const struct voters *v);
 /* The databases, as the rule "a commit on two sites" sees them; *primary is the first primary's place. */
 unsigned plan_places(const struct plan *p, struct spread_place places[static MEMBERS_MAX], unsigned *primary);

@@ -424,8 +424,7 @@ bool plan_check(struct plan *p, struct problem *err)
         return false;
     if (!check_names(p, err) || !check_reserved(p, err) || !check_databases(p, err) ||
         !check_addresses(p, err) || !check_loopback(p, err) || !check_pg_loopback(p, err) ||
-        !assign_votes(p, err) || !check_rule(p, err) || !check_commit_sites(p, err) ||
-        !plan_check_keep_wal(p, err))
+        !assign_votes(p, err) || !check_rule(p, err) || !check_commit_sites(p, err))
         return false;
     plan_notices(p);
     return true;

@@ -208,6 +208,48 @@ static void notice_unresolved(struct plan *p)
 }
 
 /* What is legal and yet not what one would want. */
+/* An invalid value counts, so that it is not dropped in silence. */
+static bool asks_for_log(const struct plan *p, const struct plan_member *m)
+{
+    const char *value = plan_value(p, m, "keep_wal");
+    char *unit = NULL;
+
+    return value != NULL && (strtod(value, &unit) != 0 || unit == value);
+}
+
+static void warn_of_idle_log(struct plan *p, const char *reason, const char *hint)
+{
+    add_warning(p, text("\"keep_wal\" has no effect yet: %s", reason), hint);
+}
+
+static void notice_witness_log(struct plan *p)
+{
+    bool has_witness = false, is_asked = false, has_log = false, has_voting_log = false;
+
+    for (const struct plan_member *m = p->members; m < p->members + p->n_members; m++) {
+        bool keeps_log = m->role == ROLE_WITNESS && asks_for_log(p, m);
+        has_witness |= m->role == ROLE_WITNESS;
+        is_asked |= asks_for_log(p, m);
+        has_log |= keeps_log;
+        has_voting_log |= keeps_log && m->votes;
+    }
+
+    if (is_asked && !has_witness)
+        warn_of_idle_log(p, "the cluster has no witness", "Add a witness, and set the option for it.");
+    if (!has_log)
+        return;
+
+    const char *standbys = plan_value(p, plan_find(p, p->primary), "sync_standbys");
+    if (!has_voting_log)
+        warn_of_idle_log(p, "a witness without a vote cannot stand in for a standby",
+                         "Let that witness vote.");
+    else if (p->durability == DURABILITY_ASYNC)
+        warn_of_idle_log(p, "with async durability, commits wait for no standby",
+                         "Use sync or strict durability.");
+    else if (standbys != NULL && strtol(standbys, NULL, 10) > 1)
+        warn_of_idle_log(p, "a witness stands in only if \"sync_standbys\" is 1", "Lower \"sync_standbys\".");
+}
+
 void plan_notices(struct plan *p)
 {
     struct voters v;
@@ -232,6 +274,7 @@ void plan_notices(struct plan *p)
     notice_confirmations(p, places, n_places, primary);
     notice_adopted_elsewhere(p);
     notice_unresolved(p);
+    notice_witness_log(p);
 
     if (v.n == 1)
         add_warning(p, "there is only one voter",

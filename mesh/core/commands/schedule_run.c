@@ -20,6 +20,8 @@ enum { SUCCESSOR_MS = 10000, TRIES = 2 };
 /* If the primary first sees an operation at most this many seconds after it is due, the operation counts as requested
  * for now, not scheduled in advance.  It then runs even while failover is paused. */
 enum { AT_ONCE_S = 2 };
+/* A standby that has replayed a lower limit reports a pending restart within this time, unless it has a value of its own. */
+enum { NOTICE_LIMIT_MS = 15000 };
 
 static const char *kind_name(const struct work *k)
 {
@@ -300,10 +302,56 @@ static void restart_primary(struct core *c, const struct work *k)
     struct command m =
         as_command(c, k, in_place ? COMMAND_RESTART : COMMAND_SWITCHOVER, in_place ? other_database(c) : to);
     c->tending.tries++;
+    c->tending.has_lowered |= c->sample.restart_here;
     if (in_place)
         switchover_restart(c, &m);
     else
         switchover_begin(c, &m, c->self);
+}
+
+/* Tells whether a standby may yet report that it can take the primary's lower limits. */
+static bool awaits_lower_limits(struct core *c)
+{
+    struct tending *t = &c->tending;
+    bool is_awaited = false, is_behind = false;
+
+    if (t->lowered_lsn == 0)
+        t->lowered_lsn = c->sample.lsn;
+    for (int i = 0; i < c->n_members; i++) {
+        const struct heartbeat *h = &c->peers[i].beat;
+        member_id id = c->members[i].id;
+        if (id == c->self || !record_is_database(decided(c), id) || record_rests(decided(c), id) ||
+            !peer_fresh(c, i, span_ms(c->set.lease_ms)) || h->delay_ms != 0 ||
+            (h->pg.preflight & PREFLIGHT_REPLAY_PAUSED))
+            continue;
+        is_awaited |= !(h->pg.preflight & PREFLIGHT_RESTART);
+        is_behind |= h->pg.phase == PG_RECOVERY && h->pg.replay_lsn < t->lowered_lsn;
+    }
+
+    if (is_behind || instant_is_never(t->replayed_at))
+        t->replayed_at = c->now;
+    bool is_in_time = span_to_ms(instant_elapsed_least(c->now, t->replayed_at)) < NOTICE_LIMIT_MS;
+    return is_awaited && is_in_time && !took_too_long(c);
+}
+
+/* Standbys can take a lower limit only after their primary, so they get a second round.  A restart of the primary alone
+ * waits for them too, so that a "restart --pending" after it finds them. */
+static void finish_restart(struct core *c, const struct work *k)
+{
+    if (c->tending.has_lowered && awaits_lower_limits(c))
+        return;
+
+    struct work next = *k;
+    next.id ^= WORK_SECOND_ROUND;
+    next.kind = WORK_RESTART_PENDING;
+    next.at = c->wall_s;
+    schedule_list_servers(c, &next);
+    schedule_drop_id(next.left, &next.n_left, c->self);
+
+    if (c->tending.has_lowered && k->target == MEMBER_NONE && next.n_left > 0)
+        propose_work(c, &next);
+    else
+        finish_work(c);
 }
 
 static void restart_on(struct core *c, const struct work *k)
@@ -311,7 +359,7 @@ static void restart_on(struct core *c, const struct work *k)
     char why[TEXT_SIZE + PG_DETAIL_SIZE];
     if (k->turn == MEMBER_NONE) {
         if (k->n_left == 0)
-            finish_work(c);
+            finish_restart(c, k);
         else if (is_overdue(c, k))
             stop_work(c, "the operation was interrupted, and its time window has passed");
         else if (!stop_if_unsafe(c, k))
@@ -344,6 +392,7 @@ static void track_step(struct core *c, const struct work *k)
                           .turn = k->turn,
                           .n_left = k->n_left,
                           .since = c->now,
+                          .has_lowered = t->id == k->id && t->has_lowered,
                           .ahead = c->wall_s < k->at || c->wall_s > k->at + AT_ONCE_S};
 }
 

@@ -87,13 +87,26 @@ static enum answer_code busy(const struct core *c, const char **detail)
     return ANSWER_NONE;
 }
 
+static bool is_scheduled_target(const struct core *c, member_id target)
+{
+    const struct care *care = &decided(c)->care;
+    return care->planned && care->work.kind == WORK_SWITCHOVER && care->work.state == WORK_WAITS &&
+           care->work.target == target && c->wall_s >= care->work.at;
+}
+
+/* Tells whether the operator has chosen the target, now or when the switchover was scheduled. */
+static bool is_named(const struct core *c, const struct command *m)
+{
+    return strncmp(m->why, SWITCHOVER_NAMED_WHY, sizeof m->why) == 0 || is_scheduled_target(c, m->target);
+}
+
 enum answer_code switchover_barred(const struct core *c, member_id target, char *detail, size_t size)
 {
     const char *moment;
     enum answer_code why = switchover_target_check(c, target, detail, size);
     if (why == ANSWER_NONE && (member_report(c, member_index(c, target)).preflight & PREFLIGHT_CHECKSUM))
         return ANSWER_TARGET_UNFIT; /* Only a person can accept damaged pages, and nobody is asked here. */
-    if (why == ANSWER_NONE && switchover_target_is_sick(c, target, detail, size))
+    if (why == ANSWER_NONE && switchover_target_is_sick(c, target, is_scheduled_target(c, target), detail, size))
         return ANSWER_TARGET_UNFIT;
     if (why == ANSWER_NONE && switchover_target_is_closed(c, target, detail, size))
         return ANSWER_TARGET_CLOSED;
@@ -131,7 +144,7 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
                          "another standby.");
         return;
     }
-    if (!switchover_is_forced(m) && switchover_target_is_sick(c, m->target, detail, sizeof detail)) {
+    if (!switchover_is_forced(m) && switchover_target_is_sick(c, m->target, is_named(c, m), detail, sizeof detail)) {
         operation_refuse(c, from, m, ANSWER_TARGET_UNFIT, detail,
                          "Repair that, choose another standby, or use --force.");
         return;
@@ -232,7 +245,7 @@ static void announce(struct core *c)
         return;
     enum answer_code why = switchover_target_check(c, o->command.target, detail, sizeof detail);
     bool is_forced = switchover_is_forced(&o->command);
-    if (!why && !is_forced && switchover_target_is_sick(c, o->command.target, detail, sizeof detail))
+    if (!why && !is_forced && switchover_target_is_sick(c, o->command.target, is_named(c, &o->command), detail, sizeof detail))
         why = ANSWER_TARGET_UNFIT;
     if (!why && is_for_ailment(c) && !member_fitness_assess(c, member_index(c, o->command.target), 0).is_caught_up)
         why = ANSWER_TARGET_BEHIND;

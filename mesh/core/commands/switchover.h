@@ -10,6 +10,8 @@
  * too slow.  Version 0.4 ignores it. */
 #define SWITCHOVER_FORCED_WHY STOP_RISK_ACCEPTED_WHY
 bool switchover_is_forced(const struct command *m);
+/* The `why` of one to a server without virtual_address that the operator has named. */
+#define SWITCHOVER_NAMED_WHY  "with --to"
 /* The `why` of one that the primary begins because it ails. */
 #define SWITCHOVER_AILING_WHY "the primary ails"
 

@@ -63,14 +63,17 @@ bool switchover_target_is_closed(const struct core *c, member_id target, char *d
     return true;
 }
 
-bool switchover_target_is_sick(const struct core *c, member_id target, char *detail, size_t size)
+bool switchover_target_is_sick(const struct core *c, member_id target, bool is_named, char *detail,
+                               size_t size)
 {
     int i = member_index(c, target);
     struct fitness fit = member_fitness_assess(c, i, 0);
     struct fitness own = member_fitness_assess(c, c->self_index, 0);
     uint64_t reasons = 0;
 
-    if (!fit.is_reachable && own.is_reachable)
+    /* An operator who names a server without the option may reach it otherwise.  An address that fails is a defect. */
+    bool needs_address = !is_named || member_has_virtual_address(c, i);
+    if (!fit.is_reachable && own.is_reachable && needs_address)
         reasons |= PREFLIGHT_NO_VIRTUAL_ADDRESS;
 
     /* If the primary is leaving anyway, a failover to the same sick disk would follow. */

@@ -11,6 +11,7 @@ enum answer_code switchover_target_check(const struct core *c, member_id target,
 /* Tells whether failed connection tests rule out the target. */
 bool switchover_target_is_closed(const struct core *c, member_id target, char *detail, size_t size);
 /* Tells whether the target lacks the virtual address or a sound disk, while the primary does not. */
-bool switchover_target_is_sick(const struct core *c, member_id target, char *detail, size_t size);
+bool switchover_target_is_sick(const struct core *c, member_id target, bool is_named, char *detail,
+                               size_t size);
 
 #endif

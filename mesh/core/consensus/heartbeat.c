@@ -220,6 +220,10 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     h->states_digest = s->states_digest;
     h->parameter_states = s->parameter_states;
 
+    /* Under other goals, the digest is not kept up to date. */
+    if (c->goal.kind == GOAL_FOLLOW || c->goal.kind == GOAL_REWIND)
+        h->passwords_digest = s->passwords_digest;
+
     h->restarted = c->directory.restarted;
     h->seal_replay = (uint8_t)(1 + (s->sealed ? s->replay : PG_REPLAY_DONE));
     h->sealed_digest = s->sealed ? s->sealed_digest : 0;

@@ -161,6 +161,22 @@ static bool is_replaceable(const struct core *c, const struct record *r)
     return r->durability == DURABILITY_STRICT && !(log_view_predict_seal(c, &log) && log.lsn <= c->hold.standbys);
 }
 
+/* Returns the digest of the passwords if every database server has the same, or 0.  A silent server may have newer ones. */
+static uint64_t find_agreed_passwords(const struct core *c, const struct record *r)
+{
+    if (!(c->sample.preflight & PREFLIGHT_ROLES))
+        return 0;
+
+    for (int i = 0; i < c->n_members; i++) {
+        const struct member *m = &c->members[i];
+        if (i == c->self_index || m->role != ROLE_DATABASE || (m->revoked && !record_is_database(r, m->id)))
+            continue;
+        if (!peer_fresh(c, i, span_ms(c->set.lease_ms)) || c->peers[i].beat.passwords_digest != c->sample.passwords_digest)
+            return 0;
+    }
+    return c->sample.passwords_digest;
+}
+
 static void goal_primary(struct core *c, const struct record *r, struct pg_goal *g)
 {
     bool allowed = lease_held(c) || (MUTANT(PROMOTE_UNDECIDED) && r != decided(c));
@@ -181,6 +197,7 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
     g->recorded = r->sync[r->joint && !c->upkeep.backwards];
     g->reported = c->hold.standbys;
     g->replaceable = is_replaceable(c, r);
+    g->agreed_passwords = find_agreed_passwords(c, r);
     g->distrust = c->hold.failing == CONTENT_PRIMARY_IS_SHORT && own;
     g->checkpoint = c->operation.phase == OPERATION_CHECKPOINT;
     g->successor = g->checkpoint ? operation_successor(c) : MEMBER_NONE;
@@ -395,7 +412,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
            a->may_follow == b->may_follow && a->cutover == b->cutover && a->reinit_order == b->reinit_order &&
            a->gently == b->gently && a->distrust == b->distrust && a->defer == b->defer && a->feeder == b->feeder && a->n_slots == b->n_slots &&
            a->version_trial == b->version_trial && a->fetch_timeline == b->fetch_timeline &&
-           a->log_witness == b->log_witness && a->is_last_term == b->is_last_term &&
+           a->log_witness == b->log_witness && a->is_last_term == b->is_last_term && a->agreed_passwords == b->agreed_passwords &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }
 

@@ -354,6 +354,9 @@ struct tending {
     uint8_t tries;       /* operations that were begun for it */
     bool ahead;          /* its time had not come when this primary first saw it, or was over: nobody may be there */
     char why[TEXT_SIZE]; /* what kept it from beginning */
+    bool has_lowered;    /* In this or an earlier step, the primary restarted to lower a limit such as max_connections. */
+    lsn_t lowered_lsn;   /* A standby that has replayed this far knows of that. */
+    instant replayed_at; /* when the last standby had done so, or never */
 };
 
 struct upkeep {
@@ -530,6 +533,7 @@ struct core {
     struct commit_hold commit_hold;
     struct operation operation;
     struct tending tending;
+    bool saw_switchover; /* This member has seen the present primary take over by a switchover. */
     struct departure departure;
     struct sealing sealing;
     struct log_keeping log_keeping;

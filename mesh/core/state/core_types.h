@@ -110,7 +110,7 @@ struct core_settings {
     bool observe_only; /* say what it would do; never start a takeover */
     enum on_crash on_crash;
     uint32_t replica_lag_kb; /* a standby whose replay is further behind is no replica for readers */
-    bool allows_log;         /* node.conf does not say "keep_wal = 0" */
+    bool allows_log;         /* keep_wal was neither set to 0 nor deleted from node.conf */
 };
 
 struct core_setup {

@@ -267,6 +267,9 @@ const char *nack_clause(enum nack_reason r)
 void notice_decided(struct core *c, const struct record *before)
 {
     const struct record *r = decided(c);
+    if (before->primary != r->primary)
+        c->saw_switchover = before->switchover_to == r->primary;
+
     int i = member_index(c, before->primary);
     if (i < 0 || before->primary == r->primary || r->n_history == 0)
         return;

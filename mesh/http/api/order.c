@@ -193,7 +193,7 @@ static bool take_restart(void *arg, json_t *answer, const char *why)
     if (*error != '\0')
         answer = NULL, why = error;
     const json_t *planned = FIELD(answer, planned);
-    bool ours = FIELD_NUMBER(planned, id, -1) == (uint32_t)o->command.id;
+    bool ours = (FIELD_NUMBER(planned, id, -1) | WORK_SECOND_ROUND) == ((uint32_t)o->command.id | WORK_SECOND_ROUND);
     bool done = answer != NULL && !ours, late = instant_due_any(clock_now(), o->late);
     o->seen = o->seen || ours || FIELD_NUMBER(answer, version, 0) > o->version + RESTART_CHANGES;
     o->state = RESTARTS;

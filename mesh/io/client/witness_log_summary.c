@@ -93,7 +93,8 @@ void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
         return;
 
     const char *name = log->witness->name;
-    if (FIELD(log->json, obstacle) != NULL && !notes)
+    bool is_unwanted = FIELD_IS(log->json, obstacle, WORD(obstacle, unwanted));
+    if (FIELD(log->json, obstacle) != NULL && notes == is_unwanted)
         json_array_append_new(list, describe_obstacle(log));
     if (FIELD_FLAG(log->json, damaged) && !notes)
         json_array_append_new(list, json_sprintf("the log of %s is damaged: check its disk", name));

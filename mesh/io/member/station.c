@@ -187,8 +187,9 @@ bool station_start(struct station *s, struct problem *err)
     s->more = true;
     s->search.to = MEMBER_NONE;
     station_start_backups(s);
+    bool good = store_open(&s->store, c->state_dir, err);
     station_start_keep_wal(s, number);
-    bool good = store_open(&s->store, c->state_dir, err) && journal_open(&s->journal, c->state_dir, err) &&
+    good = good && journal_open(&s->journal, c->state_dir, err) &&
                 steps_start(s, c->state_dir) && (s->control = control_open(c->control_socket, on_request, s, err)) != NULL &&
                 start_transport(s, err) && start_core(s, err);
     if (good) {

@@ -5,16 +5,34 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "mesh/core/state/log_view.h"
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/util/file.h"
 
-static const char NAME[] = "keep_wal";
+static const char NAME[] = "keep_wal", OWN_NAME[] = "keep_wal.own";
+
+/* A witness whose option was deleted has turned its log off.  One that never had it may be a replacement that was meant
+ * to have it.  If the note cannot be written, the deletion merely draws a warning. */
+static void note_own_option(struct config *c)
+{
+    char path[FILE_PATH_SIZE];
+    if (!file_path(path, c->state_dir, OWN_NAME))
+        return;
+
+    bool had_option = access(path, F_OK) == 0;
+    if (c->keep_wal_mb > 0 && !had_option)
+        file_replace(path, "", 0, 0600, NULL);
+    if (c->keep_wal_mb == 0 && had_option)
+        c->core.allows_log = false;
+}
 
 void station_start_keep_wal(struct station *s, int mark)
 {
     char path[FILE_PATH_SIZE], *text = NULL;
+
+    note_own_option(&s->folder->config);
 
     if (file_path(path, s->folder->config.state_dir, NAME))
         text = file_read(path, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);

@@ -17,7 +17,7 @@ struct station_keep_wal {
     uint32_t stored_mb; /* what the file has, or `write` is putting there */
 };
 
-/* Reads the file.  `mark` is that of the station's jobs. */
+/* Reads the files, and must precede the start of the core.  `mark` is that of the station's jobs. */
 void station_start_keep_wal(struct station *s, int mark);
 void station_tend_keep_wal(struct station *s);
 

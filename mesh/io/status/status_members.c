@@ -337,6 +337,8 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
 
     FIELD_SET(out, region, json_string(regions_find(&v->cluster->regions, m->member.site)));
     FIELD_SET(out, hears, status_hears(v, m->member.id));
+    const struct voter *voter = record_voter(decided(c), m->member.id);
+    FIELD_SET(out, was_admitted, json_boolean(voter != NULL && voter->epoch > 0));
     FIELD_SET(out, flush_us, json_integer(s.beat.flush_us));
     FIELD_SET(out, disk_ms, json_integer(s.beat.disk_ms));
     FIELD_SET(out, maintenance, json_boolean(record_rests(decided(c), m->member.id)));
@@ -391,6 +393,17 @@ json_t *status_members(const struct status_view *v)
     return members;
 }
 
+/* A primary without the option virtual_address only draws a warning if an operator has chosen it.  After a failover, the
+ * applications are probably still using the address. */
+static uint64_t find_unhealthy_findings(const struct core *c, const struct heartbeat *primary)
+{
+    uint64_t findings = primary->pg.preflight & PREFLIGHT_UNHEALTHY;
+
+    if (!primary->has_virtual_address && (decided(c)->term == 1 || c->saw_switchover))
+        findings &= ~(uint64_t)PREFLIGHT_NO_VIRTUAL_ADDRESS;
+    return findings;
+}
+
 /* The primary serves, every voter votes, every other database streams; a delayed one does again once it has applied what it has. */
 bool healthy(const struct status_view *v)
 {
@@ -398,7 +411,7 @@ bool healthy(const struct status_view *v)
     const struct record *r = decided(c);
     struct sight p = see(c, r->primary, v->now);
     bool good = r->primary != MEMBER_NONE && p.presence == MEMBER_UP && p.beat.pg.ready &&
-                !c->vouching.twin && !(p.beat.pg.preflight & PREFLIGHT_UNHEALTHY) &&
+                !c->vouching.twin && find_unhealthy_findings(c, &p.beat) == 0 &&
                 !(p.beat.drift & (DRIFT_SYNC_NAMES | DRIFT_FSYNC));
 
     for (int i = 0; i < r->voters.n; i++) {

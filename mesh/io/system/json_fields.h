@@ -55,7 +55,7 @@ struct json_keys {
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, roster_differs, runs, runs_program, sealable, set, store_lost, streaming,
         missed, none_good, physical, scrub_overdue, allows_failover, base_is_backup, damaged, has_backup, has_virtual_address, stands_in, wal_expired,
-        kept_up,
+        kept_up, was_admitted,
         backup_is_last_base, lacks_commits,
         acknowledged_kept, ailing, busy, frozen, listed, supports_parameter_list, supports_restore,
         two_persons, undecided, unset, valid, verified, vote, voter;

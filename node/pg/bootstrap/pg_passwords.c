@@ -160,19 +160,27 @@ static bool is_outdated(const char *history, const char *digest)
     return false;
 }
 
+/* Whatever else the comment says is the owner's, and follows the history.  The empty line between them keeps
+ * find_digest() from taking that text for a digest. */
 static void put_history(struct text *sql, const char *role, const char *history, const char *newest)
 {
     const char *earlier;
     int kept = 1;
 
-    text_put(sql, "COMMENT ON ROLE %s IS '" HISTORY_HEADING " %s", role, newest);
+    text_put(sql,
+             "DO $$ BEGIN EXECUTE format('COMMENT ON ROLE %s IS %%L', concat_ws(E'\\n\\n', '" HISTORY_HEADING
+             " %s",
+             role, newest);
     for (size_t i = 0; kept < DIGESTS_MAX && (earlier = find_digest(history, i)) != NULL; i++) {
         if (strncmp(earlier, newest, DIGEST_DIGITS) == 0)
             continue;
         text_put(sql, " %.*s", DIGEST_DIGITS, earlier);
         kept++;
     }
-    text_put(sql, "';\n");
+    text_put(sql,
+             "', nullif(regexp_replace(shobj_description('%s'::regrole, 'pg_authid'),"
+             " '^" HISTORY_HEADING "( [0-9a-f]{%d})*[[:space:]]*', ''), ''))); END $$;\n",
+             role, DIGEST_DIGITS);
 }
 
 bool pg_passwords_has_outdated(struct hand *h, PGconn *c)
@@ -187,6 +195,11 @@ bool pg_passwords_has_outdated(struct hand *h, PGconn *c)
 
     PGresult *r = pg_conn_repeat(h, c, HISTORY_SQL("pg_roles"), CHECK_MS, true);
     bool is_known = PQntuples(r) == ROLES;
+
+    h->roles.lacks_history = false;
+    for (int i = 0; is_known && i < ROLES; i++)
+        h->roles.lacks_history |= find_digest(pg_conn_text(r, i, "history"), 0) == NULL;
+
     for (int i = 0; is_known && outdated == NULL && i < ROLES; i++) {
         if (!pg_passwords_read(h, roles[i], password, NULL))
             continue;
@@ -200,7 +213,8 @@ bool pg_passwords_has_outdated(struct hand *h, PGconn *c)
     if (outdated != NULL && !h->roles.has_outdated) {
         problem_fact(&why, "password file \"%s\" has a password for role %s that was replaced earlier",
                      h->config->pg_pass_file, outdated);
-        problem_detail(&why, "pgmesh does not set it again, so logins with this file fail.");
+        problem_detail(&why,
+                       "Logins with this file fail, unless all database servers have the same passwords.");
         problem_hint(
             &why, "Copy the current passwords from another database server, or set new ones on all servers "
                   "(docs/runbooks/stolen-key.md).");
@@ -210,6 +224,40 @@ bool pg_passwords_has_outdated(struct hand *h, PGconn *c)
     if (is_known)
         h->roles.has_outdated = outdated != NULL;
     return h->roles.has_outdated;
+}
+
+/* ---- agreement between the servers --------------------------------------------------------------------- */
+
+/* Returns 0, which agrees with nothing, if the passwords or the secret cannot be read.  A pod returns 0 too, because a
+ * rollback of its chart changes the file on all servers without anybody's asking for the old passwords. */
+static uint64_t compute_file_digest(struct hand *h)
+{
+    char password[PG_PASSWORD_SIZE], digests[ROLES][DIGEST_DIGITS + 1];
+    uint8_t hash[HASH_SIZE];
+    uint64_t digest = 0;
+
+    const char *secret = getenv("PGMESH_POD") == NULL ? read_secret(h, NULL) : NULL;
+    int n = 0;
+    for (; secret != NULL && n < ROLES && pg_passwords_read(h, roles[n], password, NULL); n++)
+        compute_digest(digests[n], h, secret, n, password);
+    explicit_bzero(password, sizeof password);
+    if (n < ROLES)
+        return 0;
+
+    sign_hash(hash, digests, sizeof digests);
+    for (int i = 0; i < DIGEST_DIGITS / 2; i++)
+        digest = digest << 8 | hash[i];
+    return digest;
+}
+
+uint64_t pg_passwords_announce(struct hand *h)
+{
+    uint64_t digest = compute_file_digest(h);
+
+    hand_edit(h);
+    h->sample.passwords_digest = digest;
+    pthread_mutex_unlock(&h->lock);
+    return digest;
 }
 
 /* ---- setting passwords --------------------------------------------------------------------------------- */
@@ -231,6 +279,17 @@ static bool put_password(struct text *sql, PGconn *c, const char *role, const ch
     return true;
 }
 
+static void warn_of_return(const char *role)
+{
+    struct problem why = {0};
+
+    problem_fact(&why, "setting a password for role %s that was replaced earlier", role);
+    problem_detail(&why, "The password files of all database servers have it again.");
+    problem_hint(
+        &why, "If that password may have leaked, set new ones on all servers (docs/runbooks/stolen-key.md).");
+    log_problem(LOG_LEVEL_WARNING, "password_returned", &why);
+}
+
 bool pg_passwords_put_sql(struct hand *h, PGconn *c, struct text *sql, struct problem *err)
 {
     char password[PG_PASSWORD_SIZE], digest[DIGEST_DIGITS + 1], why[200] = "timed out waiting for a response";
@@ -238,6 +297,10 @@ bool pg_passwords_put_sql(struct hand *h, PGconn *c, struct text *sql, struct pr
     const char *secret = read_secret(h, err);
     if (secret == NULL)
         return false;
+
+    /* The other servers must know of a new password before it is set, or they could agree on the old one. */
+    uint64_t file_digest = pg_passwords_announce(h);
+    bool is_agreed = file_digest != 0 && file_digest == h->goal.agreed_passwords;
 
     PGresult *r = pg_conn_query(h, c, HISTORY_SQL("pg_authid"), ASK_MS, true);
     bool ok = pg_conn_result(h, r, why, sizeof why) == PG_CONN_OK ||
@@ -253,9 +316,12 @@ bool pg_passwords_put_sql(struct hand *h, PGconn *c, struct text *sql, struct pr
 
         /* An earlier password may be in force again, because a primary of version 0.5 keeps no history. */
         bool is_edited = h->roles.edited & (1U << i);
-        if (is_outdated(history, digest) && !is_edited &&
-            !pg_scram_matches(pg_conn_text(r, i, "verifier"), password))
+        bool returns = is_outdated(history, digest) && !is_edited &&
+                       !pg_scram_matches(pg_conn_text(r, i, "verifier"), password);
+        if (returns && !is_agreed)
             continue;
+        if (returns)
+            warn_of_return(roles[i]);
 
         ok = put_password(sql, c, roles[i], password, err);
         put_history(sql, roles[i], history, digest);

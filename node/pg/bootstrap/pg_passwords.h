@@ -23,10 +23,14 @@ bool pg_passwords_has_all(struct hand *h);
 /* Returns a bit for each role whose password differs between two versions of pg.pass. */
 unsigned pg_passwords_compare(const char *old_text, const char *new_text);
 
+/* Puts a digest of pg.pass into the sample, for comparison with the other servers', and returns it. */
+uint64_t pg_passwords_announce(struct hand *h);
+
 /* Appends the statements that set the passwords.  An outdated one is left out, unless the operator has just put it into
- * this primary's file (hand.roles.edited).  `c` is a session of the superuser. */
+ * this primary's file (hand.roles.edited), or all servers have it (pg_goal.agreed_passwords).  `c` is a session of the superuser. */
 bool pg_passwords_put_sql(struct hand *h, PGconn *c, struct text *sql, struct problem *err);
-/* Tells whether pg.pass has an outdated password, and logs that once.  If `c` does not answer, the last result stands. */
+/* Tells whether pg.pass has an outdated password, and logs that once.  If `c` does not answer, the last result stands.
+ * It also notes whether a role has lost its history. */
 bool pg_passwords_has_outdated(struct hand *h, PGconn *c);
 
 #endif

@@ -134,7 +134,10 @@ void pg_roles_repair(struct hand *h)
     if (!suspected && !instant_due_any(fence_now(), h->roles.check_at))
         return;
     h->roles.check_at = instant_add(fence_now(), span_ms(CHECK_EVERY_MS));
-    bool needed = new_term || is_locked_out(h);
+
+    /* A lost history is begun again, so that it protects the next change.  An outdated file must not begin it. */
+    bool passwords_due = h->roles.has_outdated ? h->goal.agreed_passwords != 0 : h->roles.lacks_history;
+    bool needed = new_term || passwords_due || is_locked_out(h);
     if (!needed)
         report_roles(h, false);
     if (!needed && !suspected)

@@ -156,6 +156,7 @@ struct pg_roles_state {
     unsigned standbys; /* how many streamed at the last check */
     unsigned edited;   /* the roles whose password in pg.pass has changed, and is yet to be set (pg_passwords.h) */
     bool is_locked_out; /* A role could not log in at the last check that was answered. */
+    bool lacks_history; /* Somebody has replaced the comment on a role. */
     bool has_outdated; /* pg.pass has a password that was replaced earlier. */
 };
 

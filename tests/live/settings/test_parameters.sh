@@ -105,11 +105,7 @@ must 'the primary sees it stream' await 60 whole 2
 must 'what waits is restarted' exits 0 pgmesh_as wit1 restart --pending
 expect 'the primary has the lower value' has "$old" max_connections 90
 expect 'it is still the primary' await 30 primary_is "$old"
-must 'the standbys can follow now' await 30 state_is wit1 max_connections "$third" restart
-must 'the other one, too' await 30 state_is wit1 max_connections "$standby" restart
-must 'the cluster is whole before that' await 60 whole 2
-must 'they are restarted' exits 0 pgmesh_as wit1 restart --pending
-expect 'all have the lower value' await 20 all_have max_connections 90
+expect 'and so have the standbys, when the command returns' all_have max_connections 90
 
 # One that is off gets it when it is back.
 stop "$third"

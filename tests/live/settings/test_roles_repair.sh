@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A clean-up of accounts alters or drops pgmesh's roles. They are put back, the log says so, and a failover that comes
 # first still ends in commits. A server that has missed a change of the passwords does not undo it.
-# LIMIT: 200
+# LIMIT: 260
 . "$(dirname "$0")/../lib.sh"
 live_begin roles_repair
 member db1 database fra
@@ -44,6 +44,11 @@ logs_in() { # server, password file
     in_net db1 "$PG_BIN/psql" -XAtwc 'SELECT 1' "host=${ADDRESS[$1]} dbname=postgres user=pgmesh_rewind passfile=$work/$2" >/dev/null 2>&1
 }
 is_outdated() { says 'db2: [^:]*pg.pass has a password that was replaced' pgmesh_as wit1 status; }
+has_comment() { # server
+    [[ $(sql "$1" "SELECT shobj_description('pgmesh_observer'::regrole, 'pg_authid')") == "Written by pgmesh"*[0-9a-f]$'\n\n'"0123456789ab, it's 100% ours" ]]
+}
+sql db1 "COMMENT ON ROLE pgmesh_observer IS '0123456789ab, it''s 100% ours'"
+must "the history returns ahead of the owner's comment" await 20 has_comment db1
 install -m 600 "$work/mesh/db1/pg.pass" "$work/old.pass"
 sed '/:pgmesh/s/$/new/' "$work/old.pass" | install -m 600 /dev/stdin "$work/new.pass"
 cat "$work/new.pass" >"$work/mesh/db1/pg.pass"
@@ -58,4 +63,18 @@ expect 'until the file is corrected' await 20 answers_without wit1 pg.pass statu
 for name in db1 db2; do cat "$work/old.pass" >"$work/mesh/$name/pg.pass"; done
 expect "an edit of the primary's file can return to the old passwords" await 20 logs_in db2 old.pass
 expect 'without a lasting warning' await 20 answers_without wit1 pg.pass status
+expect "the owner's comment has survived all that" has_comment db2
+
+# Configuration management puts back the former files while the cluster is stopped. Here those are in new.pass.
+must 'all have settled' await 40 settled 1
+stop db1
+stop db2
+for name in db1 db2; do cat "$work/new.pass" >"$work/mesh/$name/pg.pass"; done
+start db2
+must 'the primary notices its file' await 60 eval '[ "$(field db2 ".members[1].preflight | any(. == \"roles\")")" = true ]'
+expect 'a silent server does not agree to a replaced password' never 7 logs_in db2 new.pass
+start db1
+expect 'it returns when every server has it' await 60 logs_in db2 new.pass
+expect 'with a warning' grep -q 'warning.*password_returned' "$work/log/db2.log"
+must 'and commits return' await 60 acks_after "${WRITER_LOGS[0]}" "$(clock)"
 prove

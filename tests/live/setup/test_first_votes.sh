@@ -25,6 +25,8 @@ expect 'no member has logged an error' not grep -a ' error: ' "$work"/log/{db1,d
 expect 'or an event that triggers a webhook for a lost vote file' not has_logged wit1 store-lost
 
 must 'the cluster is at rest' await 30 settled 1
+expect 'a script that readmits the witness anyway succeeds' says 'No change was needed' pgmesh_as db1 readmit wit1
+expect 'a member that has always voted is not readmitted' refuses 'has not lost its vote' pgmesh_as db1 readmit db2
 crash wit1
 find "$work/mesh/wit1/state/" -mindepth 1 -delete
 start wit1

@@ -203,7 +203,7 @@ END_TEST
 
 /* The accepted statements are the last field of a certificate; after the members heard of a heartbeat come AFTER_HEARD bytes,
  * as its later values are 0 or empty here. So their counts can be bent without touching anything else. */
-enum { AFTER_HEARD = 80 };
+enum { AFTER_HEARD = 81 };
 
 START_TEST(list_counts)
 {

@@ -1,6 +1,6 @@
 /* What becomes of a server's configuration that is adopted, wherever its files are. */
 // LINK: mesh/cli/init/adopt.c mesh/cli/init/adopt_tls.c mesh/cli/init/adopt_find.c mesh/cli/init/adopt_dirs.c mesh/cli/pgconf/hba.c
-// LINK: mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_keep_wal.c mesh/cli/spec/plan_warnings.c mesh/cli/common/output.c
+// LINK: mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/common/output.c
 // LINK: mesh/cli/init/adopt_patroni.c
 // LINK: mesh/cli/init/adopt_report.c mesh/cli/init/adopt_reading.c mesh/cli/init/adopt_compare.c
 #define _GNU_SOURCE

@@ -1,5 +1,5 @@
 /* pgmesh init: what is refused and how it is told; what is made can be started from. */
-// LINK: mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_keep_wal.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/address_check.c mesh/cli/spec/make_write.c
+// LINK: mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/address_check.c mesh/cli/spec/make_write.c
 // LINK: mesh/cli/common/output.c
 #define _GNU_SOURCE
 #include "mesh/cli/spec/make.h"

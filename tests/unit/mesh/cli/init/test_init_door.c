@@ -1,7 +1,7 @@
 /* The folders that `init --start` hands to other hosts: to whom, how often, and what is left. */
 // LINK: mesh/cli/join/join_client.c
 // LINK: mesh/cli/join/join_server.c mesh/cli/join/parcel.c mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c
-// LINK: mesh/cli/spec/plan_check.c mesh/cli/spec/plan_keep_wal.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c mesh/cli/common/output.c
+// LINK: mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c mesh/cli/common/output.c
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <sys/socket.h>

@@ -170,6 +170,63 @@ START_TEST(what_went_down_moves_no_primary)
 }
 END_TEST
 
+static const struct lowered_row {
+    const char *name;
+    member_id target;
+    bool is_lowered, is_behind, becomes_pending, waits, has_second_round;
+} lowered_rows[] = {
+    {"the standbys follow", MEMBER_NONE, true, .becomes_pending = true, .waits = true,
+     .has_second_round = true},
+    {"also after a slow replay", MEMBER_NONE, true, true, true, .waits = true, .has_second_round = true},
+    {"they have values of their own", MEMBER_NONE, true, .waits = true},
+    {"only the primary was named", DB1, true, .becomes_pending = true, .waits = true},
+    {"nothing was lowered", DB1, false, .waits = false},
+};
+
+START_TEST(standbys_take_a_lower_limit_after_the_primary)
+{
+    const struct lowered_row *row = &lowered_rows[_i];
+    struct rig *r = running();
+    r->pg.restart_here = row->is_lowered;
+    r->pg.preflight |= PREFLIGHT_RESTART;
+    rig_sample(r);
+
+    order(r, row->target == MEMBER_NONE ? COMMAND_RESTART_PENDING : COMMAND_RESTART, row->target, 0);
+    uint32_t id = work(r)->id;
+    run(r, PG_PRIMARY);
+    rig_wait(r, 200);
+    run(r, PG_DOWN);
+    rig_run(r, 100);
+    r->pg.restart_here = false;
+    r->pg.preflight &= ~(uint64_t)PREFLIGHT_RESTART;
+    r->beat[DB2].pg.replay_lsn = r->pg.lsn;
+    r->beat[DB3].pg.replay_lsn = r->pg.lsn - row->is_behind;
+    run(r, PG_PRIMARY);
+    for (int s = 0; s < (row->is_behind ? 20 : 2); s++) {
+        rig_clear(r);
+        wait(r, 1000);
+    }
+    EXPECT_INT(decided(r->core)->care.planned, row->waits, row);
+
+    r->beat[DB3].pg.replay_lsn = r->pg.lsn;
+    r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = row->becomes_pending ? PREFLIGHT_RESTART : 0;
+    for (int s = 0; s < (row->becomes_pending ? 1 : 15); s++) {
+        rig_clear(r);
+        wait(r, 1000);
+    }
+    EXPECT_INT(decided(r->core)->care.planned, row->has_second_round, row);
+    if (!row->has_second_round)
+        return;
+
+    ck_assert_uint_eq(work(r)->id, id ^ WORK_SECOND_ROUND);
+    back(r, DB2);
+    wait(r, 2000);
+    back(r, DB3);
+    wait(r, 2000);
+    ck_assert(!decided(r->core)->care.planned);
+}
+END_TEST
+
 START_TEST(nobody_is_next_before_the_former_confirms)
 {
     struct rig *r = order(running(), COMMAND_RESTART, MEMBER_NONE, 0);
@@ -719,6 +776,7 @@ static Suite *suite(void)
     tcase_add_loop_test(turn, a_restart_waits_for_a_cold_successor_but_not_for_ever, 0, 5);
     tcase_add_test(turn, the_primary_alone_restarts_in_its_term);
     tcase_add_loop_test(turn, what_went_down_moves_no_primary, 0, 4);
+    tcase_add_loop_test(turn, standbys_take_a_lower_limit_after_the_primary, 0, ROWS(lowered_rows));
     tcase_add_test(turn, nobody_is_next_before_the_former_confirms);
     tcase_add_test(turn, one_that_is_not_heard_is_not_waited_for);
     tcase_add_test(turn, strict_commits_would_wait_and_so_nobody_restarts);

@@ -11,7 +11,7 @@ static const struct force_row {
     uint64_t target_has;
     uint32_t target_disk_ms;
     uint64_t primary_has;
-    bool is_forced, is_async, begins, kills;
+    bool is_forced, is_async, begins, kills, is_named, has_option;
 } force_rows[] = {
     {"not forced", .begins = true},
     {"forced", .is_forced = true, .begins = true, .kills = true},
@@ -19,6 +19,10 @@ static const struct force_row {
     {"a full log disk", PREFLIGHT_LOG_UNWRITABLE, .begins = true},
     {"a stalled log disk", PREFLIGHT_LOG_DISK, .begins = false},
     {"no virtual address", PREFLIGHT_NO_VIRTUAL_ADDRESS, .begins = false},
+    {"no virtual address, but named", PREFLIGHT_NO_VIRTUAL_ADDRESS, .is_named = true, .begins = true},
+    {"named, but its virtual address fails", PREFLIGHT_NO_VIRTUAL_ADDRESS, .is_named = true,
+     .has_option = true},
+    {"named, but its log disk is stalled", PREFLIGHT_LOG_DISK, .is_named = true},
     {"no virtual address, forced", PREFLIGHT_NO_VIRTUAL_ADDRESS, .is_forced = true, .begins = true,
      .kills = true},
     {"neither has the virtual address", PREFLIGHT_NO_VIRTUAL_ADDRESS,
@@ -38,12 +42,15 @@ START_TEST(only_force_ends_an_endless_checkpoint_with_a_kill)
     }
     r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = row->target_has;
     r->beat[DB2].disk_ms = r->beat[DB3].disk_ms = row->target_disk_ms;
+    r->beat[DB2].has_virtual_address = row->has_option;
     r->pg.preflight = row->primary_has;
     r->pg.progress = PG_GOAL_RUNNING;
     rig_wait(r, 100);
 
     struct command m = rig_command(r, COMMAND_SWITCHOVER, DB2);
     snprintf(m.why, sizeof m.why, "%s", row->is_forced ? SWITCHOVER_FORCED_WHY : "");
+    if (row->is_named)
+        snprintf(m.why, sizeof m.why, SWITCHOVER_NAMED_WHY);
     rig_submit(r, &m);
     EXPECT_INT(r->core->operation.phase == OPERATION_CHECKPOINT, row->begins, row);
 

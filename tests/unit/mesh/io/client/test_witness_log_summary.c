@@ -152,7 +152,10 @@ START_TEST(warns_if_the_option_has_no_effect)
     json_auto_t *status = build_status(&row);
 
     view_read(&v, status);
-    ck_assert(has_warning(&v, "because of async"));
+    ck_assert(!has_warning(&v, ""));
+    json_auto_t *notes = json_array();
+    witness_log_summary_add(notes, &v, true);
+    ck_assert_ptr_nonnull(strstr(json_string_value(json_array_get(notes, 0)), "because of async"));
 
     json_object_del(status, KEY(witness_log));
     view_read(&v, status);
