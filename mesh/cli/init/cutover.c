@@ -287,7 +287,12 @@ static void report_unreplicated(struct cutover *c)
     struct output *out = &c->order.x->out;
     const char *losses = follow_summary_is(c->first, FOLLOW_STREAMING) ? c->first->trouble : "";
 
-    c->has_unlogged = strstr(losses, "unlogged tables") != NULL;
+    /* The server's text names them only while it streams, and a server of version 0.6 has no finding for them. */
+    bool names_unlogged = strstr(losses, "unlogged tables") != NULL;
+    c->has_unlogged = names_unlogged || (c->first->findings & PREFLIGHT_UNLOGGED);
+    if (c->has_unlogged && !names_unlogged)
+        output_notice(out, "the source has unlogged tables, which a cutover empties",
+                      "See docs/start/move.md for how to keep them.");
     if (*losses != '\0')
         output_notice(out, losses, "See docs/start/move.md for how to keep them.");
     for (const struct view_member *m = c->order.view.members; m < c->order.view.members + c->order.view.n;

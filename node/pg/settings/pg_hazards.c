@@ -137,7 +137,9 @@ void pg_hazards_watch(struct hand *h, struct pg_hazards *w)
     w->knows_guard = true;
     hand_set_finding(h, PREFLIGHT_PROGRAM_REPLACED, postmaster != 0 && is_program_replaced(h, postmaster));
     hand_set_finding(h, PREFLIGHT_UNTESTED, pg_install_version_of(h->config->data_dir) > INSTALLED_TESTED);
-    if (hand_phase_now(h) == PG_PRIMARY) {
+
+    /* A cutover empties the source's unlogged tables, as a change of primary does ours. */
+    if (hand_phase_now(h) == PG_PRIMARY || hand_sample(h).following.state != FOLLOW_NONE) {
         hand_set_finding(h, PREFLIGHT_UNLOGGED, pg_hazards_find_unlogged(h, w));
     } else {
         hand_set_finding(h, PREFLIGHT_UNLOGGED, false);

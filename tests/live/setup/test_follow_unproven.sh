@@ -13,6 +13,7 @@ as_postgres touch "$work/old2/data/standby.signal"
 must 'it has a standby, which receives nothing' source_start old2
 live_init --bootstrap follow --from "$(conninfo_of old2 old1)"
 start_all
+sql old1 'CREATE UNLOGGED TABLE cart ()'
 add_rows old1 10
 must 'the primary among the hosts is followed' await 90 eval 'has_rows db1 10 && all_are streaming'
 
@@ -54,6 +55,7 @@ must 'silence proves nothing' await 60 all_are unproven
 expect 'the cutover is refused once more' is_refused 'could not verify that all' --timeout 1s
 crash old2
 must 'the operator can accept a loss' cutover_says 0 'may be lost' --allow-data-loss
+expect 'the command warns of unlogged tables, although nothing streams' grep -q 'source has unlogged tables' "$work/log/cutover.txt"
 expect 'the new primary has what it received' eval 'primary_is db1 && has_rows db1 6'
 expect 'the journal says that it is unproven' await 5 grep -q '+cutover-unproven' "$work/mesh/db1/state/journal"
 expect 'why has no failover to call proven' eval '{ pgmesh_as db1 why 2>&1 || :; } | grep -F "no record of a failover" >/dev/null'
