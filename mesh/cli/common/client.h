@@ -55,6 +55,8 @@ int client_roster(struct client *c, struct roster *roster, struct cluster *clust
 int client_roster_add(struct client *c, const char *lines);
 /* Waits up to ten seconds until all reachable members have the same roster.  *answer is the last reply to "roster". */
 int client_roster_await(struct client *c, json_t **answer);
+/* The same for a change that is stored anyway, so that the next command finds it on whichever member it asks. */
+void client_roster_spread(struct client *c);
 
 /* pgmesh control: the far end of a control_command. */
 int command_control(struct inspect *x);

@@ -51,3 +51,13 @@ int client_roster_await(struct client *c, json_t **answer)
     }
     return EXIT_OK;
 }
+
+void client_roster_spread(struct client *c)
+{
+    json_auto_t *answer = NULL;
+    bool was_quiet = c->x->out.quiet;
+
+    c->x->out.quiet = true;
+    client_roster_await(c, &answer);
+    c->x->out.quiet = was_quiet;
+}

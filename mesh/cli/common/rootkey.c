@@ -93,7 +93,10 @@ static int tell_endorsed(struct order *o, const char *line, const struct key *ro
 
 int rootkey_tell_of_person(struct order *o, const char *line, const struct key *root)
 {
-    return tell_endorsed(o, line, root, false);
+    int code = tell_endorsed(o, line, root, false);
+    if (code == EXIT_OK)
+        client_roster_spread(&o->client);
+    return code;
 }
 
 int rootkey_check_line(struct order *o, const char *line)

@@ -5,8 +5,10 @@
 #include "mesh/cli/members/revocation.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "mesh/cli/common/order.h"
+#include "mesh/cli/operate/restart.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/cluster/roster_claim.h"
 #include "mesh/io/cluster/roster_site_keys.h"
@@ -153,14 +155,25 @@ static int check_new_site(const struct key_command *k, const struct hosts_asked 
              a->site));
 }
 
+/* The hosts may all have the older key, as when this command is repeated because the newer one was not delivered.  Which
+ * key they use is not known, so a person is asked, and a script is only told. */
+static bool confirm_third_key(const struct key_command *k)
+{
+    struct inspect *x = k->o->x;
+
+    output_notice(&x->out, text("this revokes the older of the two join tokens of site %s", k->site_key.site),
+                  "Hosts that still have it cannot follow a failover until they get the new one.");
+    return x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?");
+}
+
 /* Makes what is asked for, or is missing; *changed: members must hear of it. */
 static int update_site_key(struct key_command *k, const struct hosts_asked *a, bool *changed)
 {
     struct output *out = &k->o->x->out;
     *changed = a->new_key || k->site_key.n_keys == 0 || (a->revoke_former && k->site_key.n_keys > 1);
-    if (a->new_key && !a->revoke_former && k->site_key.n_keys > 1)
-        output_notice(out, text("this revokes the older of the two join tokens of site %s", a->site),
-                      "Hosts that still have it cannot follow a failover until they get the new one.");
+    if (a->new_key && !a->revoke_former && k->site_key.n_keys > 1 && !confirm_third_key(k))
+        return output_fail(out, EXIT_REFUSED, "nothing was changed", NULL,
+                           "Without --new, this command prints the newer token again.");
     if (a->new_key || k->site_key.n_keys == 0) {
         make_key(k, !a->revoke_former);
         return EXIT_OK;
@@ -213,6 +226,8 @@ static int print_key(struct order *o, const struct hosts_asked *a)
     int code = update_site_key(&k, a, &changed);
     if (code == EXIT_OK && changed)
         code = tell_members(&k);
+    if (code == EXIT_OK && changed)
+        client_roster_spread(&o->client);
     if (code == EXIT_OK)
         code = a->revoke_former && !a->new_key ? tell_revoked(&k) : print_line(&k, relays, n);
     keys_wipe(&k, sizeof k);

@@ -97,6 +97,8 @@ int member_address_change(struct order *o, struct inspect *x, const char *name, 
                           &(struct text){line, sizeof line, 0});
     if (code == EXIT_OK)
         code = client_roster_add(&o->client, line);
+    if (code == EXIT_OK)
+        client_roster_spread(&o->client);
     return code == EXIT_OK ? report_address(o, name) : code;
 }
 

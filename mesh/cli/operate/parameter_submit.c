@@ -141,7 +141,11 @@ static int run_agreement(struct order *o, const char *lines, bool is_undo)
 int parameter_agree(struct order *o, const char *lines)
 {
     int code = run_agreement(o, lines, false);
-    return code == EXIT_OK && *lines != '\0' ? refresh_roster(o) : code;
+    if (code != EXIT_OK || *lines == '\0')
+        return code;
+
+    client_roster_spread(&o->client);
+    return refresh_roster(o);
 }
 
 static int submit_lines(struct order *o, char *lines, bool is_undo, json_t **answer)
