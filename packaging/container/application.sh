@@ -43,18 +43,27 @@ run_with_digest() { # statement about :'digest'
     run_psql <<END
 CREATE SCHEMA IF NOT EXISTS pgmesh_chart;
 CREATE TABLE IF NOT EXISTS pgmesh_chart.passwords (owner name PRIMARY KEY, digest text);
+CREATE TABLE IF NOT EXISTS pgmesh_chart.former_passwords (digest text PRIMARY KEY);
 SELECT sha256(convert_to(format('%s %s $(printf '%s' "$password" | sha256sum)', oid, pg_read_file('pgmesh.restores', 0, 65536, true)), 'UTF8')) AS digest
     FROM pg_roles WHERE rolname = :'owner' \\gset
 $1;
 END
 }
 
+# For the same reason, "helm rollback" does not bring back a password that the Secret had before.
 apply_password() {
-    found=$(run_with_digest "SELECT 'is applied' FROM pgmesh_chart.passwords WHERE digest = :'digest'") || { echo "$found" && return 1; }
-    case $found in *'is applied') return 0 ;; esac
+    found=$(run_with_digest "SELECT coalesce((SELECT 'is applied' FROM pgmesh_chart.passwords WHERE digest = :'digest'),
+        (SELECT 'was replaced' FROM pgmesh_chart.former_passwords WHERE digest = :'digest'))") || { echo "$found" && return 1; }
+    case $found in
+        *'is applied') return 0 ;;
+        *'was replaced')
+            say "role \"$owner\" keeps its password, because that of the application's Secret was replaced earlier; set a new one there"
+            return 0 ;;
+    esac
 
     set_password &&
-        run_with_digest "INSERT INTO pgmesh_chart.passwords VALUES (:'owner', :'digest') ON CONFLICT (owner) DO UPDATE SET digest = :'digest'" &&
+        run_with_digest "INSERT INTO pgmesh_chart.former_passwords SELECT digest FROM pgmesh_chart.passwords WHERE owner = :'owner' ON CONFLICT DO NOTHING;
+            INSERT INTO pgmesh_chart.passwords VALUES (:'owner', :'digest') ON CONFLICT (owner) DO UPDATE SET digest = :'digest'" &&
         say "role \"$owner\" has the password of the application's Secret"
 }
 

@@ -227,6 +227,16 @@ verdict 'but not one of two' job_replaces '' old-ready old-running old-running
 verdict 'the log has the reason' grep -q 'live-db2-0: db2 is not voting' upgrade.log
 echo '{"/health": [200, {}], "/primary": [200, {}]}' >api.member
 verdict 'nor does the primary go first' job_replaces '' old-running old-ready old-ready
+starts_with() { # system identifier, failures
+    jq -n --argjson system_id "$1" --argjson goal_failures "$2" \
+        '{"/status": [200, {cluster: "live", self: "db2", primary: "db2", $system_id, server: {$goal_failures}}]}' >api.member
+}
+starts_with null 2
+verdict 'a first primary whose restore keeps failing is replaced' job_replaces live-db2-0 old-running old-running old-running
+starts_with null 0
+verdict 'but not one that is still restoring' job_replaces '' old-running old-running old-running
+starts_with '"7"' 2
+verdict 'nor a primary that has had data' job_replaces '' old-running old-running old-running
 
 # The Jobs above were ended before their pods had started.
 job_succeeds() { # the pods as for write_pods

@@ -27,6 +27,12 @@ for place in settings database.settings members.db2.settings; do
 done
 expect 'the log must be on the volume' refuses 'not on its volume' render --set witness.settings.keep_wal=64MB,witness.settings.wal_dir=/tmp
 expect 'a witness cannot change its ports' refuses 'cannot be set' render --set witness.settings.listen=0.0.0.0:1
+for setting in 'pg_listen=*' 'pg_listen=0.0.0.0\,::' socket_dir=/var/run/postgresql socket_dir=/run/postgresql; do
+    expect "$setting is harmless" quietly render --set "database.settings.$setting"
+done
+for setting in pg_listen=localhost pg_listen=10.0.0.0 socket_dir=/tmp; do
+    expect "$setting would cut the pod off" refuses 'cannot be set' render --set "database.settings.$setting"
+done
 expect 'the values of an older chart lack witness.settings' quietly render --set witness.settings=null
 expect 'one of three pods may be evicted' says 'minAvailable: 2' render
 expect 'Kubernetes 1.30 gets no field that it lacks' eval 'says podAntiAffinity render --kube-version 1.30.0 && ! said pod-index'

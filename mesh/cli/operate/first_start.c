@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/cli/common/order.h"
+#include "mesh/cli/kubernetes/route_reset.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"
 
@@ -193,5 +194,7 @@ int command_start(struct inspect *x)
         code = order_unlock(&order);
     if (code != EXIT_OK)
         return code;
+
+    route_reset_run(&order);
     return start_all(&order, x->given[START_ADOPT]);
 }

@@ -102,6 +102,15 @@ is_only_obstacle() { # the words of all pods that are not ready
     [ $# = 4 ] && [ "$1" = outdated-unready ] && is_known_not_primary "$4" && call_member "$4" /health --fail --output /dev/null
 }
 
+# No pod becomes ready while the first primary fails to get its data, as from a backup, and the new revision may be the remedy.
+# The cluster has nothing to lose yet.
+select_failing_start() {
+    select_members outdated-unready | while read -r state pod uid address; do
+        call_member "$address" /status | jq -es --arg pod "$pod" '.[0] | "\(.cluster)-\(.self)-0" == $pod and .self == .primary
+            and .system_id == null and .server.goal_failures > 0' >/dev/null 2>&1 && echo "$state $pod $uid"
+    done | grep .
+}
+
 choose_next() {
     outdated=$(select_members outdated-ready)
     if [ "$(printf '%s\n' "$outdated" | wc -l)" = 1 ]; then
@@ -207,6 +216,8 @@ while :; do
         delete_pod $(select_members outdated-stopped)
     elif [ "$replaced" = no ] && [ -z "$(select_members 'outdated-.*')" ] && has_no_failed_pod; then
         break
+    elif failing=$(select_failing_start); then
+        delete_pod $failing
     elif unready=$(select_members 'off|absent|.*-unready|.*-stopped'); then
         if is_only_obstacle $unready; then evict_pod $unready; else wait_for_pods; fi
     elif [ -z "$(select_members outdated-ready)" ]; then

@@ -35,9 +35,15 @@
 {{- $all = append $all ($member.settings | default dict) }}
 {{- end }}
 {{- range $settings := $all }}
-{{- range list "member" "listen" "relay_listen" "http_listen" "http_tls_cert" "pg_port" "pg_listen" "socket_dir" "data_dir" "state_dir" "control_socket" "cluster_file" "key_file" "user" "local_port" "local_port_replicas" "local_port_listen" }}
+{{- range list "member" "listen" "relay_listen" "http_listen" "http_tls_cert" "pg_port" "data_dir" "state_dir" "control_socket" "cluster_file" "key_file" "user" "local_port" "local_port_replicas" "local_port_listen" }}
 {{- if hasKey $settings . }}
 {{- include "pgmesh.refuse" (list (printf "option %q cannot be set in this chart" .) "The chart's Services, probes and volumes depend on it." "Remove it from the values.") }}
+{{- end }}
+{{- end }}
+{{- /* PostgreSQL must listen on the pod's address, and have its socket where the chart's scripts look for it. */}}
+{{- range $option, $pattern := dict "pg_listen" `(^|,) *(\*|0\.0\.0\.0) *(,|$)` "socket_dir" `^(/var)?/run/postgresql/?$` }}
+{{- if and (hasKey $settings $option) (not (kindIs "invalid" (get $settings $option))) (not (regexMatch $pattern (toString (get $settings $option)))) }}
+{{- include "pgmesh.refuse" (list (printf "option %q cannot be set to %q in this chart" $option (toString (get $settings $option))) "The chart's Services, probes and volumes depend on it." "Remove it from the values.") }}
 {{- end }}
 {{- end }}
 {{- end }}
