@@ -21,7 +21,7 @@
 #include "node/pg/server/pg_log.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/settings/pg_commit_library.h"
-#include "node/pg/settings/pg_hazards.h"
+#include "node/pg/settings/pg_file_findings.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/state/hand_state.h"
@@ -382,13 +382,13 @@ static void examine_stall(struct follower *f)
 
 static const char *describe_loss(struct follower *f)
 {
-    static struct pg_hazards hazards;
+    static struct pg_file_findings files;
     static char loss[PG_DETAIL_SIZE];
     struct text t = {loss, sizeof loss, 0};
     const char *names = pg_source_settings_compare(f->h, f->source.link, f->session);
 
     loss[0] = '\0';
-    if (pg_hazards_find_unlogged(f->h, &hazards))
+    if (pg_file_findings_find_unlogged(f->h, &files))
         text_put(&t, "the source has unlogged tables, which a cutover empties%s", *names ? "; " : "");
     if (*names)
         text_put(&t, "these settings differ from the source's: %s", names);

@@ -8,7 +8,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/listing.h"
-#include "node/pg/settings/pg_hazards.h"
+#include "node/pg/settings/pg_file_findings.h"
 #include "node/pg/settings/pg_hba_reload.h"
 #include "node/pg/settings/pg_in_force.h"
 #include "node/pg/state/hand_state.h"
@@ -122,16 +122,16 @@ static void watch_promote_program(struct hand *h)
 
 /* Sleeps for TURN_MS, even if woken, so that a file which is being written has time to become complete.  The
  * wait ends early only at shutdown, or if cluster-wide parameters are due for a dry run. */
-static void await_next_turn(struct hand *h, struct pg_hazards *hazards, struct pg_in_force *in_force)
+static void await_next_turn(struct hand *h, struct pg_file_findings *files, struct pg_in_force *in_force)
 {
     instant began = fence_now();
     struct pollfd p = {.fd = h->nudge[HAND_NUDGE_WATCH], .events = POLLIN};
     eventfd_t count;
     for (int64_t ms = 0; ms < TURN_MS && !atomic_load(&h->closing) && !pg_parameters_due(h);
          ms = hand_ms_since(began)) {
-        /* Check for hazards at every wakeup.  A change of the server's phase wakes us, so a restarted agent has these
+        /* Check the files at every wakeup.  A change of the server's phase wakes us, so a restarted agent has these
          * warnings before an operator can request a switchover. */
-        pg_hazards_watch(h, hazards);
+        pg_file_findings_watch(h, files);
         pg_in_force_watch(h, in_force);
         if (poll(&p, 1, (int)(TURN_MS - ms)) > 0)
             eventfd_read(p.fd, &count);
@@ -147,7 +147,7 @@ void *pg_config_watch_thread(void *hand)
     uint64_t judged = 0, before = 0, settings = 0, judged_settings = 0;
     int64_t reloaded_us = 0;
     instant again_at = instant_never();
-    struct pg_hazards hazards = {0};
+    struct pg_file_findings files = {0};
     struct pg_in_force in_force = {0};
 
     while (!atomic_load(&h->closing)) {
@@ -187,7 +187,7 @@ void *pg_config_watch_thread(void *hand)
             pg_hba_reload_follow_edits(h, &reloaded_us);
 
         before = now;
-        await_next_turn(h, &hazards, &in_force);
+        await_next_turn(h, &files, &in_force);
     }
     return NULL;
 }

@@ -6,7 +6,7 @@
 #include "node/pg/replication/pg_slots.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
-#include "node/pg/settings/pg_hazards.h"
+#include "node/pg/settings/pg_file_findings.h"
 #include "node/pg/settings/pg_requirements.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/upgrade/pg_upgrade_end.h"
@@ -124,7 +124,7 @@ END_TEST
 START_TEST(unlogged_tables_are_assumed)
 {
     (_i == 0 ? make_directory : make_unreadable)("data/base");
-    pg_hazards_watch(&hand, &(struct pg_hazards){.knows_guard = true});
+    pg_file_findings_watch(&hand, &(struct pg_file_findings){.knows_guard = true});
     ck_assert_int_eq(hand_has_finding(&hand, PREFLIGHT_UNLOGGED), _i);
 }
 END_TEST

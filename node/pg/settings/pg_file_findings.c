@@ -1,5 +1,5 @@
-/* pg_hazards.c: see pg_hazards.h. */
-#include "node/pg/settings/pg_hazards.h"
+/* pg_file_findings.c: see pg_file_findings.h. */
+#include "node/pg/settings/pg_file_findings.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -89,7 +89,7 @@ static uint64_t sum_directories(const struct hand *h, const char *pattern)
 
 /* This searches for initialization forks.  Querying the
  * catalogs would take a session in each database. */
-bool pg_hazards_find_unlogged(struct hand *h, struct pg_hazards *w)
+bool pg_file_findings_find_unlogged(struct hand *h, struct pg_file_findings *w)
 {
     instant began = fence_now();
     if (!instant_due_any(began, w->search_at))
@@ -129,7 +129,7 @@ static void find_old_guard(struct hand *h)
     pthread_mutex_unlock(&h->lock);
 }
 
-void pg_hazards_watch(struct hand *h, struct pg_hazards *w)
+void pg_file_findings_watch(struct hand *h, struct pg_file_findings *w)
 {
     pid_t postmaster = h->postmaster;
     if (!w->knows_guard)
@@ -140,7 +140,7 @@ void pg_hazards_watch(struct hand *h, struct pg_hazards *w)
 
     /* A cutover empties the source's unlogged tables, as a change of primary does ours. */
     if (hand_phase_now(h) == PG_PRIMARY || hand_sample(h).following.state != FOLLOW_NONE) {
-        hand_set_finding(h, PREFLIGHT_UNLOGGED, pg_hazards_find_unlogged(h, w));
+        hand_set_finding(h, PREFLIGHT_UNLOGGED, pg_file_findings_find_unlogged(h, w));
     } else {
         hand_set_finding(h, PREFLIGHT_UNLOGGED, false);
         w->search_at = instant_never();

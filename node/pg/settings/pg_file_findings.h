@@ -1,12 +1,12 @@
-/* pg_hazards.h: checks the server's files for problems that would otherwise show only in a failover. */
-#ifndef PGMESH_NODE_PG_SETTINGS_PG_HAZARDS_H
-#define PGMESH_NODE_PG_SETTINGS_PG_HAZARDS_H
+/* pg_file_findings.h: checks the server's files for problems that would otherwise show only in a failover. */
+#ifndef PGMESH_NODE_PG_SETTINGS_PG_FILE_FINDINGS_H
+#define PGMESH_NODE_PG_SETTINGS_PG_FILE_FINDINGS_H
 
 #include "policy/instant.h"
 
 struct hand;
 
-struct pg_hazards {
+struct pg_file_findings {
     instant search_at;    /* The data directory is not searched for unlogged tables before this time. */
     uint64_t directories; /* identifies the state of the databases' directories at the last search */
     bool has_unlogged;
@@ -15,9 +15,9 @@ struct pg_hazards {
 
 /* Raises or clears the warnings PREFLIGHT_PROGRAM_REPLACED and PREFLIGHT_UNLOGGED.  This may block on the
  * disk, so the probe threads must not call it. */
-void pg_hazards_watch(struct hand *h, struct pg_hazards *w);
+void pg_file_findings_watch(struct hand *h, struct pg_file_findings *w);
 
 /* Tells whether the data directory has unlogged relations.  The answer may be up to a minute old. */
-bool pg_hazards_find_unlogged(struct hand *h, struct pg_hazards *w);
+bool pg_file_findings_find_unlogged(struct hand *h, struct pg_file_findings *w);
 
 #endif
