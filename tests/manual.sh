@@ -2,7 +2,8 @@
 # Does the manual fit the tree?  Every source file that a page names exists, every link from one page to another arrives, the
 # JSON reference has every field of the recorded replies, and the generated sections of docs/reference are what
 # "make docs" writes now.  The messages that the Ansible role looks for exist too, and a README's table of
-# directories is complete.  No comment names a page or a function that does not exist (tests/static/references.py).
+# directories is complete.  No comment names a page or a function that does not exist (tests/static/references.py),
+# and names use the architecture's words for what is wrong (tests/static/words.py).
 #
 #   tests/manual.sh               checks this tree
 #   tests/manual.sh --self-test   breaks each of these in a copy, and demands that it is reported
@@ -100,6 +101,7 @@ pgmesh=${MANUAL_PGMESH:-$(realpath -m "${BUILDDIR:-build}/default/pgmesh")}
 
 stale_sections() { packaging/docs/generate.py --check "$pgmesh" 2>&1 || echo "exit status $?"; }
 stale_references() { tests/static/references.py 2>&1 || echo "exit status $?"; }
+undefined_words() { tests/static/words.py 2>&1 || echo "exit status $?"; }
 
 # A row without a complaint must pass, which keeps a check from refusing everything.
 self_test() {
@@ -150,6 +152,11 @@ stale_references|sed -i 's/verdict_[j]udge/verdict_find/' $(grep -rl 'verdict_[j
 stale_references|echo '/* See quorum_reached() and docs/README.md, "The manual". */' >policy/new.c|
 stale_references|echo 'char *text = "/* docs/gone.md */";' >policy/new.c|
 stale_references|echo '/* See docs/gone.md. */' >policy/new.c; sed -i '1i policy/new.c' tests/lint-exempt.txt|
+undefined_words|echo 'int find_flaw(void);' >policy/new.h|policy/new.h has the name find_flaw
+undefined_words|touch node/pg_snags.c|node/pg_snags.c has the name pg_snags
+undefined_words|echo 'int cutover_obstacle;' >policy/new.c|policy/new.c has the name cutover_obstacle
+undefined_words|echo 'char *by_default = "flaw"; /* a flaw */' >policy/new.c|
+undefined_words|echo 'int flaw;' >policy/new.c; sed -i '1i policy/new.c' tests/lint-exempt.txt|
 ROWS
 }
 
@@ -165,4 +172,5 @@ verdict 'the messages that the Ansible role looks for exist' reworded_messages
 verdict 'each directory has its row in a README' unlisted_directories
 verdict 'the generated reference is current' stale_sections
 verdict 'pages and functions that comments name exist' stale_references
+verdict "names use the architecture's words" undefined_words
 exit "$status"
