@@ -197,6 +197,12 @@ static bool is_held(const struct port *p, const struct connection *c)
     return !c->encrypted || p->now < c->paused_until;
 }
 
+static void end_session(struct port *p, struct connection *c)
+{
+    ping_note_end(c);
+    connection_close(p, c);
+}
+
 void forward_bytes(struct port *p, struct connection *c)
 {
     bool intact = true;
@@ -207,5 +213,5 @@ void forward_bytes(struct port *p, struct connection *c)
     if (!intact || !move_bytes(p, c, &c->upstream, &c->client) || (c->client.broken && c->client.finished))
         connection_reset(p, c);
     else if (c->upstream.finished && !c->upstream.unsent)
-        connection_close(p, c);
+        end_session(p, c);
 }

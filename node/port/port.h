@@ -55,6 +55,7 @@ struct server {
     int error;         /* of the last attempt to connect; 0: it succeeded */
     unsigned timeouts; /* since the last TCP handshake that ended in time */
     bool is_slow;      /* the last TCP handshake took long, or all addresses have timed out */
+    bool may_be_dying; /* it has broken off an encrypted session, and has not passed a ping since */
     port_time retry_at;
 };
 /* In place of an errno: PostgreSQL answered "the database system is starting up", or the like. */
@@ -69,6 +70,8 @@ enum phase {
     PHASE_CLOSED
 };
 
+enum ping { PING_NONE, PING_SENT, PING_PASSED };
+
 enum refusal { REFUSAL_NONE, REFUSAL_UNAVAILABLE, REFUSAL_UNCONFIRMED, REFUSAL_FULL };
 
 struct connection {
@@ -76,6 +79,7 @@ struct connection {
     TAILQ_ENTRY(connection) link;
     struct server *server;
     enum phase phase;
+    enum ping ping;
     enum refusal refusal; /* the error that the client gets as soon as it can understand one */
     bool for_replicas;
     bool is_remote;        /* the client is not on this host's loopback interface or Unix socket */
@@ -248,6 +252,14 @@ bool standby_refuses_readers(const struct port *p);
 struct server *standby_choose(struct port *p, struct connection *c);
 void standby_advance_probe(struct port *p, struct server *s, uint32_t events);
 void standby_run_timers(struct port *p);
+
+/* ping.c */
+/* Call this when the server has closed an open connection. */
+void ping_note_end(struct connection *c);
+/* Returns the packet to send to the connection's server, which is either a ping or the client's own. */
+const void *ping_choose_packet(struct connection *c, size_t *size);
+/* The server has not refused the ping, so the client's packet follows on a new connection. */
+void ping_pass(struct port *p, struct connection *c);
 
 /* refusal.c */
 void refusal_send(struct port *p, struct connection *c);

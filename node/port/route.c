@@ -121,6 +121,7 @@ void route_apply(struct port *p, const struct port_route *route)
         if (primary->error != 0) /* failures from before it was ready say nothing about its addresses */
             primary->address = 0;
         primary->error = 0;
+        primary->may_be_dying = false;
     }
 
     p->primary = primary;

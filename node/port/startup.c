@@ -103,6 +103,8 @@ static void read_answer(struct port *p, struct connection *c)
         handle_close(p, c, n == 0 ? ECONNRESET : errno);
     } else if (answer[0] == 'E' && memmem(answer, (size_t)n, cannot_connect_now, sizeof cannot_connect_now)) {
         fail_attempt(p, c, SERVER_NOT_ACCEPTING);
+    } else if (c->ping == PING_SENT) {
+        ping_pass(p, c);
     } else if (answer[0] == 'N' && c->kind == PACKET_ENCRYPTION_REQUEST) {
         recv(c->upstream.watch.fd, answer, 1, 0);
         decline_encryption(p, c);
@@ -113,8 +115,10 @@ static void read_answer(struct port *p, struct connection *c)
 
 static void send_packet(struct port *p, struct connection *c)
 {
-    ssize_t n = send(c->upstream.watch.fd, c->packet, c->packet_size, MSG_NOSIGNAL);
-    if (n == c->packet_size) {
+    size_t size;
+    const void *packet = ping_choose_packet(c, &size);
+    ssize_t n = send(c->upstream.watch.fd, packet, size, MSG_NOSIGNAL);
+    if (n == (ssize_t)size) {
         c->phase = PHASE_SENT;
         confirm_begin(p, c);
     } else if (n >= 0 || errno != EAGAIN) {
