@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what is missing from Debian's own packages (12 or later), and nothing else.
 #
-#   packaging/install-deps.sh [build|demo|live|test|package|repo|release|arm64|control|play|ansible|container|pgbackrest|appliance|peers|bench|fuzz|format|lint|all]      (default: build)
+#   packaging/install-deps.sh [build|demo|live|test|package|repo|release|arm64|control|play|ansible|container|pgbackrest|appliance|peers|drivers|bench|fuzz|format|lint|all]      (default: build)
 #
 # Each group holds the one before it where that makes sense: build < demo < live < test. When every package is
 # there already, nothing is asked of apt and no privilege is needed, so it may stand before every target.
@@ -77,13 +77,14 @@ case $group in
     pgbackrest) wanted=("${pgbackrest[@]}") ;;
     appliance) wanted=("${build[@]}" "${demo[@]}" "${appliance[@]}") ;;
     peers)  wanted=("${build[@]}" "${demo[@]}" "${peers[@]}") ;;
+    drivers) wanted=(mmdebstrap 'npm|nodejs') ;; # The table of drivers installs them in roots of their own.
     bench)  wanted=("${build[@]}" "${demo[@]}" "${server[@]}" "${peers[@]}" "${routes[@]}" "${drivers[@]}" util-linux-extra) ;;
     fuzz)   wanted=("${build[@]}" "${fuzz[@]}") ;;
     format) wanted=("${format[@]}") ;;
     lint)   wanted=("${lint[@]}") ;;
     all)    wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${packaging[@]}" "${repository[@]}" "${arm64[@]}" "${ansible[@]}" "${container[@]}" "${pgbackrest[@]}" "${appliance[@]}" "${peers[@]}" "${drivers[@]}" "${fuzz[@]}" "${lint[@]}") ;;
     -h | --help) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0"; exit 0 ;;
-    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, release, arm64, control, play, ansible, container, pgbackrest, appliance, peers, bench, fuzz, format, lint and all." \
+    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, release, arm64, control, play, ansible, container, pgbackrest, appliance, peers, drivers, bench, fuzz, format, lint and all." \
             "Try: packaging/install-deps.sh test" ;;
 esac
 

@@ -136,6 +136,7 @@ stale_sections|sed -i 's/VOTERS_MAX = 9/VOTERS_MAX = 7/' policy/base.h|section "
 stale_sections|sed -i 's/"pgmesh_term"/"pgmesh_terms"/' mesh/http/api/metrics.c|section "metrics" of docs/reference/metrics.md is stale
 stale_sections|sed -i 's/"+ready"/"+up"/' mesh/core/state/event_table.h|section "events" of docs/reference/events.md is stale
 stale_sections|sed -i 's/^pgmesh_wait: 600/pgmesh_wait: 60/' packaging/ansible/roles/pgmesh/defaults/main.yml|section "role-variables" of docs/reference/ansible-variables.md is stale
+stale_sections|sed -i 's/\tloses\t/\tfails\t/' packaging/pgbouncer/drivers.tsv|section "drivers" of docs/guides/applications.md is stale
 stale_sections|sed -i '/^### lease$/d' docs/reference/configuration.md|section "options" of docs/reference/configuration.md is stale
 stale_sections|sed -i '/generated: alerts/d' docs/reference/alerts.md|no page of docs/reference has the section "alerts"
 stale_sections|sed -i 's/VOTERS_MAX/VOTES_MAX/' policy/base.h|found no VOTERS_MAX in policy/base.h

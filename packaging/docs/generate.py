@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Fills the generated sections of docs/reference from the tables in the code.
+"""Fills the generated sections of the manual from the tables in the code.
 
     packaging/docs/generate.py PGMESH            rewrites the sections; PGMESH is the built program
     packaging/docs/generate.py --check PGMESH    changes nothing, and names each section that is stale
@@ -518,11 +518,28 @@ def write_role_variables(_: str) -> str:
     return "\n".join(parts)
 
 
+# ---- Drivers ----
+
+
+def describe_driver_result(result: str, remedy: str = "-") -> str:
+    advice = "the local port" if remedy == "-" else f"`{remedy}`"
+    return {"works": "Works", "fails": f"Use {advice}", "loses": f"**Loses commits.** Use {advice}"}[result]
+
+
+def write_drivers(_: str) -> str:
+    lines = read_source("packaging/pgbouncer/drivers.tsv").splitlines()
+    heads, *rows = (line.split("\t") for line in lines if not line.startswith("#"))
+    return format_table([heads[0], heads[2], *heads[3::2]], (
+        [f"{name} {versions}", describe_driver_result(port), *map(describe_driver_result, pooled[::2], pooled[1::2])]
+        for name, versions, port, *pooled in rows))
+
+
 SECTIONS: dict[str, Callable[[str], str]] = {
     "alerts": write_alerts,
     "commands": write_commands,
     "common-options": write_common_options,
     "differences": write_differences,
+    "drivers": write_drivers,
     "event-fields": write_event_fields,
     "events": write_events,
     "exit-codes": write_exit_codes,
@@ -543,7 +560,7 @@ def update_pages(pgmesh: str, check: bool) -> list[str]:
     texts = {name: f"\n{write(pgmesh)}\n" for name, write in SECTIONS.items()}
     unused = set(texts)
     complaints = []
-    for page in sorted(Path("docs/reference").glob("*.md")):
+    for page in [*sorted(Path("docs/reference").glob("*.md")), Path("docs/guides/applications.md")]:
         old = page.read_text(encoding="utf-8")
         for section in SECTION.finditer(old):
             if section[2] not in texts:

@@ -74,6 +74,16 @@ pooled_writes_flow() { acks_after "$work/log/pooled${POOLER_AT:+-$POOLER_AT}.ack
 run_pooler_command() { # host.conf, options...
     PATH=$LIVE_BIN:$PATH in_net "${POOLER_AT:-app}" "$LIVE_ROOT/packaging/pgmesh-pgbouncer" --out "$(pooler_folder)" --config "$@"
 }
+# Makes the PgBouncer of another Debian release run on this one, for any user, as DIRECTORY/pgbouncer.
+borrow_pgbouncer() { # root, directory
+    local file loader
+    mkdir -p "$2/lib"
+    for file in /usr/sbin/pgbouncer $(chroot "$1" ldd /usr/sbin/pgbouncer | grep -o '/[^ ]*'); do
+        chroot "$1" cat "$file" | install /dev/stdin "$2/lib/${file##*/}" || return 1
+    done
+    loader=$(echo "$2"/lib/ld-*)
+    printf '#!/bin/sh\nexec "%s" --library-path "%s" "%s" "$@"\n' "$loader" "$2/lib" "$2/lib/pgbouncer" | install /dev/stdin "$2/pgbouncer"
+}
 # All servers share this certificate, which is its own authority.
 make_localhost_certificate() {
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost \

@@ -27,7 +27,8 @@ def insert(i):
     return fails(writers[i], f"INSERT INTO notes VALUES ({first + i})", 0.05 + i * 0.02)
 
 
-pool = [psycopg.connect("host=127.0.0.1 port=6432 user=app password=app dbname=app", autocommit=True) for _ in range(31)]
+# Nobody else uses this database, so PgBouncer's pool for it changes only with the steps below.
+pool = [psycopg.connect("host=127.0.0.1 port=6432 user=app password=app dbname=notes", autocommit=True) for _ in range(31)]
 writers, idlers, holder = pool[:15], pool[15:30], pool[30]
 
 with ThreadPoolExecutor(16) as threads:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# PgBouncer in front of the local ports of an application host and of an observer: a switchover fails nothing, and a lost host
-# only the open transaction.
+# PgBouncer in front of the local ports of an application host and of an observer: a switchover fails nothing, and a crashed
+# backend or a lost host only the open transaction.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../pooler.sh"
 live_begin pgbouncer_port
@@ -19,7 +19,8 @@ pooler_password
 start_all
 begin_with_db1 1
 must 'the application makes its table' make_ledger db1
-must 'and another' sql db1 'SET ROLE app; CREATE TABLE notes (id bigint)' app
+must 'and another database' sql db1 'CREATE DATABASE notes OWNER app'
+must 'with a table' sql db1 'SET ROLE app; CREATE TABLE notes (id bigint)' notes
 
 start_host() { # host, options of pgmesh-hosts...
     on_host "$1" "$LIVE_BIN/pgmesh-hosts" "${@:2}" </dev/null >>"$work/log/hosts-$1.log" 2>&1 &
@@ -37,6 +38,16 @@ expect 'a malformed list is refused' refuses 'Line 2 does not have the form' set
 expect 'and nothing is written' [ ! -e "$work/pooler-web" ]
 expect "somebody else's PgBouncer is left alone" refuses 'already configured' set_up --out "$work/pooler" --users - <<<app:app
 must 'one command sets PgBouncer up' logged setup.txt set_up --users - <<<app:app
+warns_of_drivers() {
+    local driver versions old old_remedy new new_remedy
+    while IFS=$'\t' read -r driver versions _ old old_remedy new new_remedy; do
+        [[ "$old $new" != *loses* ]] || log_matches setup.txt "LOSE COMMITS SILENTLY.* $driver $versions: use" || return 1
+        ! log_matches setup.txt 'does not support prepared statements' || new=$old new_remedy=$old_remedy
+        [ "$new" != fails ] || log_matches setup.txt " $driver $versions: use ${new_remedy/#-/port}" || return 1
+    done <"$LIVE_ROOT/packaging/pgbouncer/drivers.tsv"
+    log_matches setup.txt 'LOSE COMMITS SILENTLY.* PDO'
+}
+expect 'it gives the advice of the table of drivers' warns_of_drivers
 must 'a role is added and removed' eval 'logged users.txt set_up --users - <<<"app:app
 gone:secret" && logged users.txt set_up --users - <<<app:app'
 expect 'it keeps a password that nobody knows' grep -qxE '"gone" "removed-[0-9a-f]{48}"' "$work"/pooler-*/userlist.txt
@@ -49,7 +60,7 @@ agent=$!
 must "the observer's PgBouncer serves" logged pooler.txt pooler_start
 POOLER_AT=web must "and the host's" logged pooler.txt pooler_start
 expect 'sessions are encrypted' [ "$(pooled app 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()')" = t ]
-PGOPTIONS='-c default_transaction_read_only=on' expect 'a client that asks to be read-only does not write' not pooled app 'INSERT INTO notes VALUES (0)'
+PGOPTIONS='-c default_transaction_read_only=on' expect 'a client that asks to be read-only does not write' not pooled app 'INSERT INTO ledger VALUES (0)'
 
 reload_often() { for _ in $(seq 20); do kill -HUP "$agent" && sleep 0.01 || return 1; done; }
 must 'the agent survives reloads that overlap' reload_often
@@ -96,13 +107,30 @@ for log in app.log hosts-web.log; do
     expect "$log: PgBouncer was resumed each time" [ "$(grep -c pooler_resumed "$work/log/$log")" = 2 ]
 done
 
-in_net web timeout 100 /usr/bin/python3 "$(dirname "$0")/pooled_clients.py" 100 ip -n "$prefix-net" link set h-db1 down \
-    >"$work/log/counts.txt" 2>"$work/log/clients.txt" || :
-say "failed of 1 open transaction, 15 later inserts and 15 idle clients: $(<"$work/log/counts.txt")"
-expect 'a lost host fails only the open transaction' [ "$(<"$work/log/counts.txt")" = '1 0 0' ]
-expect 'each later insert is stored once' [ "$(sql db2 'SELECT count(*), count(DISTINCT id) FROM notes' app)" = '15|15' ]
+fails_only_open_transaction() { # first id, command that breaks the primary...
+    in_net web timeout 100 /usr/bin/python3 "$(dirname "$0")/pooled_clients.py" "$@" >"$work/log/counts.txt" 2>>"$work/log/clients.txt" || :
+    say "failed of 1 open transaction, 15 later inserts and 15 idle clients: $(<"$work/log/counts.txt")"
+    [ "$(<"$work/log/counts.txt")" = '1 0 0' ]
+}
+
+# After a crash, PostgreSQL refuses logins until all its processes have exited. One that is stopped makes that last.
+find_sleepers() {
+    mapfile -t sleepers < <(sql db1 "SELECT pid FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(600)'")
+    [ "${#sleepers[@]}" = 2 ]
+}
+for _ in 1 2; do sql db1 'SELECT pg_sleep(600)' >/dev/null 2>&1 & done
+must 'two backends sleep' await 20 find_sleepers
+expect 'a crashed backend fails only the open transaction' fails_only_open_transaction 100 timeout 30 sh -ec \
+    'kill -STOP "$1"; kill -KILL "$2"; while "$0/pg_isready" -qh "$3"; do :; done' "$PG_BIN" "${sleepers[@]}" "$work/db1"
+must 'the cluster recovers' await 60 settled 1
+
+lost=$(primary)
+survivor=$(other_than "$lost")
+for log in "${WRITER_LOGS[@]}"; do must 'writes go on' await 20 acks_after "$log" "$(clock)"; done
+expect 'a lost host fails only the open transaction' fails_only_open_transaction 200 ip -n "$prefix-net" link set "h-$lost" down
+expect 'each later insert is stored once' [ "$(sql "$survivor" 'SELECT count(*), count(DISTINCT id) FROM notes' notes)" = '30|30' ]
 writers_stop || not_ok 'the writers end'
-expect 'every acknowledged row is there' nothing_lost db2
+expect 'every acknowledged row is there' nothing_lost "$survivor"
 
 must 'another host joins' logged join.txt "$LIVE_BIN/pgmesh" hosts join "$token" --set member=late --local-port 5432 --out "$work/late"
 start_host app --config "$work/late/host.conf"
