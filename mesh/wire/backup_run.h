@@ -4,7 +4,7 @@
 
 #include "policy/base.h"
 
-enum { BACKUP_SCHEDULES_MAX = 4 };
+enum { BACKUP_SCHEDULES_MAX = 4, BACKUP_NEVER_GOOD_MAX = 2 };
 
 /* Backups and test restores are scheduled alike, and each kind has a ledger of its own. */
 enum backup_kind { BACKUP_TAKE, BACKUP_TEST, BACKUP_KINDS };
@@ -61,10 +61,10 @@ struct backup_listed {
     uint64_t backup_at;    /* These three tell where that backup ended. */
     uint32_t timeline;
     lsn_t lsn;
-    uint64_t newest_at;     /* when the newest good backup ended, whoever took it; 0: there is none */
-    uint8_t is_missing;     /* The schedule's backup is not there, or not all that it builds on. */
-    uint8_t was_never_good; /* The first listing after that backup has spoken against it already. */
-    uint8_t has_failed;     /* A later listing has failed. */
+    uint64_t newest_at; /* when the newest good backup ended, whoever took it; 0: there is none */
+    uint8_t is_missing; /* The schedule's backup is not there, or not all that it builds on. */
+    uint8_t never_good; /* So many backups in a row were not good even in their first listing. */
+    uint8_t has_failed; /* A later listing has failed. */
 
     /* The listing vouches for no backup whose full one began before this time, or that ends before this position. */
     uint64_t distrusted_until;

@@ -107,6 +107,10 @@ struct backup_tool backup_command_inspect(const char *command)
         }
     }
 
+    /* A variable can select the repository too. */
+    if (strstr(command, "PGBACKREST_REPO="))
+        repository = 0;
+
     return (struct backup_tool){.can_keep = backups > 0 && !expires,
                                 .repository = backups == 1 ? repository : 0};
 }

@@ -317,12 +317,11 @@ bool backup_ledger_is_affected(const struct backup_schedule *s, const struct bac
 }
 
 /* There is one attempt in each term, with its usual retries, and none if the replacement for an unrestorable backup has
- * never passed a test either.  Nor is there one if a repetition has never been good by the repository's listing. */
+ * never passed a test either.  Nor is there one if the repository's listings keep refuting every new backup. */
 static bool needs_repeat(const struct backup_run *run, const struct backup_run *test, uint64_t term)
 {
     bool is_repeated = run->tested != 0 && test->success.finished_at < run->success.finished_at;
-    bool is_futile =
-        run->is_repeat && run->listed.success == run->success.serial && run->listed.was_never_good;
+    bool is_futile = run->is_repeat && run->listed.never_good >= BACKUP_NEVER_GOOD_MAX;
     bool is_curable =
         (run->verdict == BACKUP_GAP && !is_futile) || (run->verdict == BACKUP_UNRESTORABLE && !is_repeated);
 
@@ -468,7 +467,7 @@ void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backu
                                               l->lsn,
                                               l->newest_at,
                                               l->is_missing,
-                                              l->was_never_good,
+                                              l->never_good,
                                               l->has_failed,
                                               l->distrusted_until,
                                               l->lost_end};
@@ -532,8 +531,8 @@ void backup_ledger_parse(struct backup_runs *runs, const char *text)
 
     for (int i = 0; i < runs->n && read_row(&text, row, LISTED_COLUMNS); i++) {
         runs->of[i].listed = (struct backup_listed){
-            row[0], row[1], row[2],      row[3],       (uint8_t)row[4], row[5],  (uint32_t)row[6],
-            row[7], row[8], row[9] != 0, row[10] != 0, row[11] != 0,    row[12], row[13]};
+            row[0], row[1], row[2],      row[3],           (uint8_t)row[4], row[5],  (uint32_t)row[6],
+            row[7], row[8], row[9] != 0, (uint8_t)row[10], row[11] != 0,    row[12], row[13]};
         if (!is_plausible(&runs->of[i]))
             runs->of[i].listed = (struct backup_listed){0};
     }

@@ -144,8 +144,10 @@ bool backup_listed_take(struct backup_run *run, enum backup_verdict observed, co
     listed->success = run->success.serial;
     listed->newest_at = exam->newest.is_good ? exam->newest.ended_s : 0;
     listed->is_missing = observed != BACKUP_NONE && !inquiry->own.has_files;
-    if (is_first)
-        listed->was_never_good = !inquiry->own.is_good;
+    if (inquiry->own.is_good)
+        listed->never_good = 0;
+    else if (is_first && observed == BACKUP_GOOD && listed->never_good < BACKUP_NEVER_GOOD_MAX)
+        listed->never_good++;
     if (inquiry->own.ended_s != 0)
         run->nature = BACKUP_PHYSICAL;
 

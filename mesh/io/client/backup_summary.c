@@ -105,11 +105,7 @@ static const char *describe_problem(const json_t *schedule)
         return text("backup \"%s\" was interrupted on %s", name, member);
     if (*FIELD_TEXT(schedule, withdrawn) != '\0')
         return text("backup \"%s\" no longer counts: %s", name, FIELD_TEXT(schedule, withdrawn));
-    if (FIELD_FLAG(schedule, overdue))
-        return text("backup \"%s\" is overdue", name);
-    if (FIELD_FLAG(FIELD(schedule, repository), fails))
-        return text("the repository of backup \"%s\" cannot be listed: see the primary's log", name);
-    return NULL;
+    return FIELD_FLAG(schedule, overdue) ? text("backup \"%s\" is overdue", name) : NULL;
 }
 
 static const char *describe_test_problem(const json_t *schedule)
@@ -146,11 +142,17 @@ void backup_summary_list_warnings(const struct view *v, summary_line *line, void
     const json_t *backup = FIELD(v->json, backup);
     const json_t *schedules = FIELD(backup, schedules), *unsupported = FIELD(backup, unsupported);
     for (size_t i = 0; i < json_array_size(schedules); i++) {
-        const char *problem = describe_problem(json_array_get(schedules, i));
+        const json_t *schedule = json_array_get(schedules, i);
+        const char *problem = describe_problem(schedule);
         if (problem != NULL)
             line(arg, TONE_WARN, problem);
 
-        const char *test_problem = describe_test_problem(json_array_get(schedules, i));
+        if (FIELD_FLAG(FIELD(schedule, repository), fails))
+            line(arg, TONE_WARN,
+                 text("the repository of backup \"%s\" cannot be listed: see the primary's log",
+                      FIELD_TEXT(schedule, name)));
+
+        const char *test_problem = describe_test_problem(schedule);
         if (test_problem != NULL)
             line(arg, TONE_WARN, test_problem);
     }

@@ -614,7 +614,7 @@ static void run_turn(struct archive *a)
         a->unfilled = 2;
         pg_archive_age_forget(a->h, &a->age);
         a->audit = (struct archive_audit){0};
-        pg_archive_gap_set_lost(a->h, 0);
+        pg_archive_gap_review_lost(a->h);
         pg_archive_keep_forget();
         pg_archive_proof_forget(a->h);
         report_unfilled(a, false);

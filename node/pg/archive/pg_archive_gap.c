@@ -115,14 +115,21 @@ static lsn_t gap_end;
 
 void pg_archive_gap_set_lost(struct hand *h, lsn_t end)
 {
-    static uint64_t lost_in; /* the data in whose WAL that position is */
+    pg_archive_gap_review_lost(h);
+    hand_edit(h);
+    h->sample.archive_lost_end = MAX(end, h->sample.archive_lost_end);
+    pthread_mutex_unlock(&h->lock);
+}
+
+void pg_archive_gap_review_lost(struct hand *h)
+{
+    static uint64_t data_id; /* used only by the archive thread */
 
     hand_edit(h);
-    if (lost_in != h->goal.system_id && h->goal.system_id != 0) {
-        lost_in = h->goal.system_id;
+    if (h->goal.system_id != 0 && h->goal.system_id != data_id) {
         h->sample.archive_lost_end = 0;
+        data_id = h->goal.system_id;
     }
-    h->sample.archive_lost_end = MAX(end, h->sample.archive_lost_end);
     pthread_mutex_unlock(&h->lock);
 }
 

@@ -28,8 +28,10 @@ bool pg_archive_gap_is_open(struct hand *h);
 void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t segment_bytes,
                           const struct hand_member *former);
 
-/* Reports that the archive has lost WAL that ends at `end`, which counts against every earlier backup.  That stays known until
- * the data are replaced, and a call with 0 only looks whether they have been.  Only the archive thread calls this. */
+/* Reports that the archive has lost WAL that ends at `end`, which counts against every earlier backup. */
 void pg_archive_gap_set_lost(struct hand *h, uint64_t end);
+/* Forgets that if the data have been replaced, because their positions are then used for other WAL.  The archive thread
+ * calls this whenever the server changes its phase. */
+void pg_archive_gap_review_lost(struct hand *h);
 
 #endif

@@ -21,7 +21,8 @@ enum {
     HOST_MS = 5 * 60000, /* A repository host may itself use an object store. */
     STORE_MS = 60 * 60000,
     POSTPONE_MS = 2000,
-    COMMAND_MS = 10 * 60000
+    COMMAND_MS = 10 * 60000,
+    HOST_SKEW_S = 60
 };
 
 struct examiner {
@@ -172,7 +173,9 @@ static const struct listed_backup *find_own(const struct examiner *e, const stru
 
         if (b->timeline == run->success_timeline && b->end == run->success_lsn)
             return b;
-        if (b->ended_s >= began_s && b->began_s <= ended_s &&
+
+        int skew_s = e->tool.storage[b->repository] == PGBACKREST_HOST ? HOST_SKEW_S : 0;
+        if (b->ended_s + skew_s >= began_s && b->began_s - skew_s <= ended_s &&
             (run->success_lsn == 0 || b->start <= run->success_lsn))
             own = b;
     }

@@ -159,7 +159,8 @@ static bool parse_backup(const struct reading *r, json_t *json, struct listed_ba
     }
 
     /* The label becomes part of a shell command. */
-    return label[strspn(b->label, "0123456789-_FDI")] == '\0';
+    return label[strspn(b->label, "0123456789-_FDI")] == '\0' && b->repository > 0 &&
+           b->repository <= PGBACKREST_REPOSITORIES_MAX;
 }
 
 static bool has_line(const char *text, const char *line)

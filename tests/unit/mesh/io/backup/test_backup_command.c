@@ -40,6 +40,7 @@ static const struct {
      {true, 0},
      "pgbackrest --no-expire-auto --type=full backup && pgbackrest --no-expire-auto --repo=2 --type=full backup",
      NULL},
+    {"PGBACKREST_REPO=2 pgbackrest --type=full --no-expire-auto backup", {true, 0}, NULL, NULL},
     {"barman backup orders", {false, 0}, NULL, NULL},
     {"ssh pgbackrest /usr/local/bin/run backup", {false, 0}, NULL, NULL},
     {"my-pgbackrest --type=diff backup # pgbackrest", {false, 0}, NULL, NULL},

@@ -281,15 +281,23 @@ START_TEST(a_primary_of_version_0_6_ends_the_verdict)
 }
 END_TEST
 
-START_TEST(a_repetition_that_is_never_good_is_not_repeated)
+/* Somebody may have emptied the repository just after one backup, but not after each. */
+START_TEST(backups_that_are_never_good_are_not_repeated_forever)
 {
+    list(OWN, OWN);
     list(0, 0);
     schedules.of[0].is_owed = true;
-    back_up(LATE);
-    if (_i == 1)
-        list(LATE, LATE);
+    for (int i = 1; i <= BACKUP_NEVER_GOOD_MAX; i++) {
+        ck_assert(is_owed());
+        back_up(LATE + (uint64_t)i);
+        list(0, 0);
+    }
+    ck_assert(!is_owed());
+
+    back_up(NOW);
+    list(NOW, NOW);
     list(0, 0);
-    ck_assert_int_eq(is_owed(), _i);
+    ck_assert(is_owed());
 }
 END_TEST
 
@@ -319,7 +327,7 @@ int main(void)
     tcase_add_loop_test(all, a_successor_remembers_damage_that_no_listing_shows, 0, 2);
     tcase_add_test(all, a_repository_that_is_put_back_is_good_again);
     tcase_add_test(all, a_primary_of_version_0_6_ends_the_verdict);
-    tcase_add_loop_test(all, a_repetition_that_is_never_good_is_not_repeated, 0, 2);
+    tcase_add_test(all, backups_that_are_never_good_are_not_repeated_forever);
     tcase_add_loop_test(all, a_script_is_judged_by_listings_once_its_backup_has_been_found, 0, 2);
     return suite_run(suite);
 }
