@@ -11,7 +11,7 @@
  * for one that cannot begin, and for one that runs. */
 enum { AWAIT_START_MS = 15000, AWAIT_END_MS = 120000 };
 
-static void examine_repository(void *arg)
+static void call_examiner(void *arg)
 {
     struct station_listing *l = arg;
 
@@ -67,7 +67,7 @@ static void submit_listing(struct station *s, struct station_listing *l, int lis
     l->is_outdated = false;
     l->station = s;
     l->job.mark = s->write.mark;
-    workers_submit(s->loop->chores, &l->job, examine_repository, l);
+    workers_submit(s->loop->chores, &l->job, call_examiner, l);
 }
 
 static void take_listing(struct station *s, struct station_listing *l, instant now)

@@ -217,7 +217,7 @@ static void examine_backups(struct examiner *e)
     }
 }
 
-static enum backup_exam_outcome examine_repository(struct examiner *e)
+static enum backup_exam_outcome run_examination(struct examiner *e)
 {
     struct backup_examination *exam = e->exam;
     enum backup_exam_outcome outcome = find_tool(e);
@@ -252,7 +252,7 @@ void pg_listing_examine(struct hand *h, struct backup_examination *exam)
     e->h = h;
     e->exam = exam;
     pthread_rwlock_rdlock(&in_use);
-    exam->outcome = examine_repository(e);
+    exam->outcome = run_examination(e);
     pthread_rwlock_unlock(&in_use);
 
     if (exam->outcome == BACKUP_EXAM_POSTPONED)
