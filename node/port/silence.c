@@ -16,7 +16,7 @@ enum {
     IDLE_PROBE_S = 5,    /* Keepalives keep firewalls open, and draw a reset from a host that has rebooted. */
     PROBES_MAX = 127,    /* This is the most that Linux allows, and makes it wait for ten minutes. */
     CHECK_MS = 1000,     /* between two looks at a session that waits, and between its keepalives */
-    PROBED_MS = 12000,   /* ten seconds, and one for each keepalive that encloses them */
+    PROBED_MS = 13000,   /* ten seconds, the keepalives that enclose them, and a second for ARP */
     REPEATED_MS = 20000, /* Within this time, TCP repeats a packet after any outage of ten seconds. */
     LOST_PACKETS = 3,
     VANISHED_MS = 60000, /* for a remote client: half of it idle, and half spent on keepalives */

@@ -122,7 +122,7 @@ began=$(wall_ms) before=$(term)
 for seconds in 1.5 8; do
     for name in db1 db2 wit1 app web; do unplug "$name"; done
     sleep "$seconds"
-    heal db1 db2 wit1 app web
+    for name in db1 db2 wit1 app web; do plug "$name"; done
     must "psycopg writes again after a blackout of $seconds s" await 30 driver_writes_since psycopg "$(wall_ms)"
     must 'all have settled after it' await 30 settled 1
 done

@@ -51,8 +51,8 @@ static const struct row {
 } rows[] = {
     {"a slow statement", 0, 0, 900, 3600000, 3600000, false},
     {"a server that does not read", 0, 0, 110000, 600000, 600000, false},
-    {"keepalives lost for ten seconds", 11, 0, 11900, 60000, 60000, false},
-    {"keepalives lost for longer", 12, 0, 12100, 60000, 60000, true},
+    {"keepalives lost for ten seconds", 12, 0, 12900, 60000, 60000, false},
+    {"keepalives lost for longer", 13, 0, 13100, 60000, 60000, true},
     {"quick probes of a dead interface", 19, 0, 14000, 14000, 9500, false},
     {"a short outage after a long download", 0, 5, 600000, 7000, 7000, false},
 };
