@@ -78,6 +78,7 @@ plans_durability() { [ "$(init db1 --dry-run --output json "${@:2}" 2>/dev/null 
 as_owner db1 sh -c "echo '{\"synchronous_mode\": true, \"synchronous_mode_strict\": true}' >$data/patroni.dynamic.json"
 expect "Patroni's strict mode is kept" plans_durability strict
 expect '... unless another is chosen' plans_durability sync --durability sync
+expect 'the plan lists what depends on Patroni' says 'load balancer .* vip-manager' init db1 --dry-run
 as_owner db1 sed -i s/true/false/ "$data/patroni.dynamic.json"
 expect '... or it had no effect' plans_durability sync
 as_owner db1 rm "$data/patroni.dynamic.json"

@@ -70,6 +70,7 @@ checks=(
     'primary~option httpchk|http-check send meth OPTIONS uri /read-write'
     'standbys~option httpchk OPTIONS /replica'
     'standbys~option httpchk HEAD /replica?lag=100MB'
+    'standbys~option httpchk GET /replica|default-server inter 100ms fall 1 rise 1'
     'all~option httpchk GET /read-only'
     'all~option httpchk OPTIONS /health'
 )
@@ -125,7 +126,6 @@ migrate_adopt
 expect "with Patroni's example, HAProxy loses the primary at most for the restart and its rise" of_writer 1 outage_below 15000 "$began"
 expect 'with the quickest check, only for the restart' of_writer 2 outage_below 9000 "$began"
 expect "HAProxy's checks find their servers under pgmesh" await 30 checks_agree "$was"
-sed 's/^/# /' "$work/log/haproxy.log" | grep 'check[17]/' | cut -c1-150
 
 # ---- a failover, and back ------------------------------------------------------------------------------------------
 
