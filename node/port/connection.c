@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -33,11 +32,20 @@ void endpoint_rearm(struct port *p, struct endpoint *e)
     epoll_ctl(p->epoll, EPOLL_CTL_MOD, e->watch.fd, &event);
 }
 
-static void configure_tcp(int fd)
+void watch_set_keepalives(const struct watch *w, int idle_s, int interval_s, int count)
+{
+    setsockopt(w->fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
+    setsockopt(w->fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
+    setsockopt(w->fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+}
+
+static void configure_tcp(const struct watch *w)
 {
     int on = 1;
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    silence_configure(fd);
+
+    setsockopt(w->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    watch_set_keepalives(w, IDLE_PROBE_S, IDLE_PROBE_S, PROBES_MAX);
+    setsockopt(w->fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
 struct connection *connection_create(struct port *p, int fd, bool is_unix)
@@ -53,20 +61,10 @@ struct connection *connection_create(struct port *p, int fd, bool is_unix)
         return NULL;
     }
     if (!is_unix)
-        configure_tcp(fd);
+        configure_tcp(&c->client.watch);
     TAILQ_INSERT_TAIL(&p->starting, c, link);
     p->n_connections++;
     return c;
-}
-
-void connection_watch_remote(struct port *p, struct connection *c, const union port_address *peer)
-{
-    c->is_remote = true;
-    if (peer->any.sa_family == AF_INET6)
-        c->origin = peer->v6.sin6_addr;
-    else
-        memcpy(&c->origin, &peer->v4.sin_addr, sizeof peer->v4.sin_addr);
-    silence_watch_client(p, c);
 }
 
 bool server_can_try(const struct port *p, const struct server *s, const struct connection *c)
@@ -103,7 +101,7 @@ bool connection_dial(struct port *p, struct connection *c, struct server *s)
         watch_close(&c->upstream.watch);
         return false;
     }
-    configure_tcp(c->upstream.watch.fd);
+    configure_tcp(&c->upstream.watch);
     c->server = s;
     s->connections++;
     c->phase = PHASE_DIALING;

@@ -131,6 +131,10 @@ struct confirm {
     unsigned silent_rounds; /* questions before that, not counting those in quick succession */
 };
 
+/* Keepalives keep firewalls open, and draw a reset from a host that has rebooted.  They give up only after ten minutes,
+ * the most that Linux allows at this rate, because a network fault alone is no reason to end an idle connection. */
+enum { IDLE_PROBE_S = 5, PROBES_MAX = 127 };
+
 enum { SERVER_SLOTS = 2 * PORT_SERVERS_MAX, BATCHED_MAX = 16 };
 
 struct port {
@@ -182,6 +186,7 @@ static inline void port_schedule(struct port *p, port_time at)
 /* connection.c */
 bool watch_add(struct port *p, struct watch *w, uint32_t events);
 void watch_close(struct watch *w);
+void watch_set_keepalives(const struct watch *w, int idle_s, int interval_s, int count);
 void endpoint_rearm(struct port *p, struct endpoint *e);
 struct connection *connection_create(struct port *p, int fd, bool is_unix);
 bool server_can_try(const struct port *p, const struct server *s, const struct connection *c);
@@ -195,14 +200,12 @@ void connection_close(struct port *p, struct connection *c);
 void connection_reset(struct port *p, struct connection *c);
 /* Resets the open connections to a server; those it has not answered will go to another one. */
 void connections_evict(struct port *p, const struct server *s, bool for_replicas);
-/* Records the address of a client on another host, and ends the connection if that host vanishes. */
-void connection_watch_remote(struct port *p, struct connection *c, const union port_address *peer);
 void connections_free_closed(struct port *p);
 
 /* silence.c */
 struct tcp_info;
-void silence_configure(int fd);
-void silence_watch_client(struct port *p, const struct connection *c);
+/* Records the address of a client on another host, and ends the connection if that host vanishes. */
+void silence_watch_client(struct port *p, struct connection *c, const union port_address *peer);
 /* Call this whenever the session has moved bytes. */
 void silence_watch_server(struct port *p, struct connection *c);
 /* Decides for a session that waits for its server, and moved its last bytes `waited_ms` ago. */

@@ -10,11 +10,10 @@
 #include "node/port/port.h"
 
 #include <netinet/tcp.h>
+#include <string.h>
 #include <sys/socket.h>
 
 enum {
-    IDLE_PROBE_S = 5,    /* Keepalives keep firewalls open, and draw a reset from a host that has rebooted. */
-    PROBES_MAX = 127,    /* This is the most that Linux allows, and makes it wait for ten minutes. */
     CHECK_MS = 1000,     /* between two looks at a session that waits, and between its keepalives */
     PROBED_MS = 13000,   /* ten seconds, the keepalives that enclose them, and a second for ARP */
     REPEATED_MS = 20000, /* Within this time, TCP repeats a packet after any outage of ten seconds. */
@@ -22,21 +21,6 @@ enum {
     VANISHED_MS = 60000, /* for a remote client: half of it idle, and half spent on keepalives */
     SWEEP_MS = 10000
 };
-
-static void set_keepalives(int fd, int idle_s, int interval_s, int count)
-{
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
-}
-
-void silence_configure(int fd)
-{
-    int on = 1;
-
-    set_keepalives(fd, IDLE_PROBE_S, IDLE_PROBE_S, PROBES_MAX);
-    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-}
 
 static bool read_info(const struct endpoint *peer, struct tcp_info *info)
 {
@@ -92,7 +76,7 @@ static void probe_server(struct connection *c, bool often)
     int seconds = often ? CHECK_MS / 1000 : IDLE_PROBE_S;
 
     if (c->is_probed != often)
-        set_keepalives(c->upstream.watch.fd, seconds, seconds, PROBES_MAX);
+        watch_set_keepalives(&c->upstream.watch, seconds, seconds, PROBES_MAX);
     c->is_probed = often;
 }
 
@@ -117,9 +101,16 @@ static void check_server(struct port *p, struct connection *c)
 /* ---- clients ---- */
 
 /* The server's own keepalives end at this host, so they cannot free the locks of a client that has vanished. */
-void silence_watch_client(struct port *p, const struct connection *c)
+void silence_watch_client(struct port *p, struct connection *c, const union port_address *peer)
 {
-    set_keepalives(c->client.watch.fd, VANISHED_MS / 2000, VANISHED_MS / 2000 / LOST_PACKETS, LOST_PACKETS);
+    c->is_remote = true;
+    if (peer->any.sa_family == AF_INET6)
+        c->origin = peer->v6.sin6_addr;
+    else
+        memcpy(&c->origin, &peer->v4.sin_addr, sizeof peer->v4.sin_addr);
+
+    watch_set_keepalives(&c->client.watch, VANISHED_MS / 2000, VANISHED_MS / 2000 / LOST_PACKETS,
+                         LOST_PACKETS);
     schedule_once(p, &p->sweep_at, SWEEP_MS);
 }
 

@@ -270,7 +270,7 @@ void startup_accept(struct port *p, const struct listener *l)
         p->report.accepted++;
         c->for_replicas = l->for_replicas;
         if (!is_unix && !port_address_is_loopback(&peer))
-            connection_watch_remote(p, c, &peer);
+            silence_watch_client(p, c, &peer);
         c->refusal = full ? REFUSAL_FULL : REFUSAL_NONE;
         port_schedule(p, p->now + SLOW_TICK_MS);
     }
