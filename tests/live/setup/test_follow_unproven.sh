@@ -8,12 +8,12 @@ member db1 database fra
 member wit1 witness lux
 follow_network old1 old2
 must 'a plain server runs' source_create old1
+sql old1 'CREATE UNLOGGED TABLE cart ()'
 as_postgres "$PG_BIN/pg_basebackup" -N -c fast -h "$work/old1" -D "$work/old2/data"
 as_postgres touch "$work/old2/data/standby.signal"
 must 'it has a standby, which receives nothing' source_start old2
 live_init --bootstrap follow --from "$(conninfo_of old2 old1)"
 start_all
-sql old1 'CREATE UNLOGGED TABLE cart ()'
 add_rows old1 10
 must 'the primary among the hosts is followed' await 90 eval 'has_rows db1 10 && all_are streaming'
 
