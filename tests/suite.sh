@@ -69,7 +69,7 @@ release_suite() { # [command...]
 
     [ "$suite" = trixie ] && [ "$short" = 0 ] || return 0
     step 'Barman and OpenSSH are installed' env DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --no-install-recommends barman barman-cli openssh-server &&
-        { inside tests/live/run.sh test_restore_listed.sh test_restore_recipes.sh || failed=1; }
+        { inside tests/live/run.sh test_restore_{listed,recipes}.sh test_copy_pgbackrest.sh || failed=1; }
     step "Debian 12's PostgreSQL 15 is upgraded to 17" tests/live/upgrade/from_debian_12.sh || :
     mapfile -t packages < <(find "$builddir/packages/deb" -name 'pgmesh*.deb' ! -name '*-dbgsym_*' -printf './%p\n' 2>/dev/null)
     if [ "${#packages[@]}" -eq 0 ] || [ -n "$(find policy mesh node witness -name '*.[ch]' -newer "${packages[0]}" -print -quit)" ]; then

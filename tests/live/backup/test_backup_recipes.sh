@@ -2,7 +2,7 @@
 # Types the recipes of docs/guides/backup.md for a standby and for a repository host, with real pgBackRest and OpenSSH. Each recipe
 # must give a backup at the first attempt, also right after a failover.
 # LONG
-# LIMIT: 300
+# LIMIT: 360
 # DISK: pgmesh takes a folder below /dev for one of the system.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../migrate.sh"
@@ -41,6 +41,11 @@ newest_backup() { at "$1" cat "$2/backup/orders/backup.info" | sed -n 's/^[0-9-]
 was_from_standby() { [ "$(newest_backup "$1" /srv/backup/pgbackrest '."option-backup-standby"')" = true ]; }
 is_serving() { mesh_status wit1 | jq -e --arg name "$1" 'any(.members[]; .name == $name and .ready)' >/dev/null; }
 dirty_buffers() { sql "$1" 'INSERT INTO filler SELECT generate_series(1, 60000)'; }
+restores_last_row() { # primary
+    sql "$1" "INSERT INTO filler VALUES (-1)" && on "$1" "pgmesh restore --to latest --beside
+        runuser -u postgres -- psql -XAt -h /var/lib/postgresql/15/orders.beside -p 5432 -c 'SELECT min(n) FROM filler' | grep -x -- -1
+        pgmesh restore --beside --remove" && sql "$1" 'DELETE FROM filler WHERE n < 0'
+}
 
 ssh-keygen -q -t ed25519 -N '' -f "$work/host-key"
 ssh-keygen -q -t ed25519 -N '' -f "$work/user-key"
@@ -79,11 +84,13 @@ must 'the former primary starts again' eval 'start_sshd "$first" && on "$first" 
 must 'and follows' await 90 mesh_whole wit1 1
 must 'it takes the next backup' backs_up "$first"
 expect 'of its own files' was_from_standby "$first"
+expect 'which restores to the last row' restores_last_row "$second"
 
 step repository-servers db1 db2
 step repository-host repo
 step repository-schedule wit1
 must 'the repository host takes a backup' backs_up "$second"
+expect 'which restores to the last row' restores_last_row "$second"
 dirty_buffers "$second"
 must 'the cluster is still whole' await 60 mesh_whole wit1 1
 unplug "$second"
