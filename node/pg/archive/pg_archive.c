@@ -1,7 +1,5 @@
 #include "node/pg/archive/pg_archive.h"
 
-#include <errno.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +7,6 @@
 #include <time.h>
 
 #include "mesh/io/system/log.h"
-#include "mesh/io/util/file_tree.h"
 #include "node/pg/archive/pg_archive_age.h"
 #include "node/pg/archive/pg_archive_audit.h"
 #include "node/pg/archive/pg_archive_check.h"
@@ -20,9 +17,7 @@
 #include "node/pg/archive/pg_archive_gap.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/server/pg_archive_mark.h"
-#include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_conn.h"
-#include "node/pg/server/pg_process.h"
 #include "node/pg/archive/pg_sandbox.h"
 #include "node/pg/archive/pg_wal_fetch.h"
 #include "node/pg/server/pg_wal_status.h"
@@ -43,15 +38,6 @@ enum {
     KEPT_MARGIN = 2, /* segments by which fetch_older() stays below the slot's limit, as WAL keeps arriving */
 };
 
-/* The primary's last answer to ask_primary(), which tells how far it has archived.  The archive thread writes it,
- * and the worker thread reads it before a promotion, both under answer_lock. */
-struct archived {
-    member_id of; /* the primary that answered, or MEMBER_NONE */
-    struct archive_answer said;
-};
-static pthread_mutex_t answer_lock = PTHREAD_MUTEX_INITIALIZER;
-static struct archived last_answer;
-
 /* The state of the archive thread, which no other thread touches. */
 struct archive {
     struct hand *h;
@@ -70,7 +56,7 @@ struct archive {
     bool holds;       /* our slot retains WAL */
     uint64_t held_to; /* the slot is dropped when the primary has archived up to here */
     bool unsaved;     /* the last answer could not be written to state_dir */
-    bool tenured;     /* since our promotion, begin_tenure() has succeeded */
+    bool tenured;     /* since our promotion, our tenure has been noted */
     bool settled;     /* since our promotion, every complete WAL file has been marked .ready or .done */
     member_id former; /* our most recent primary, whether or not it has answered */
     uint32_t former_timeline;
@@ -81,114 +67,6 @@ struct archive {
     struct archive_age age;
     struct archive_audit audit;
 };
-
-/* ---- the primary's last answer ------------------------------------------------------------------------- */
-
-/* Saves the primary's answer in memory, and in a file that survives a restart of the agent.  The file is not
- * flushed, because an older answer only means that more files are checked again after a promotion. */
-static void save_archived(struct archive *a, const struct archived *now)
-{
-    char path[FILE_PATH_SIZE], text[ARCHIVE_HISTORIES_SIZE + 64];
-    pthread_mutex_lock(&answer_lock);
-    bool news = last_answer.of != now->of || last_answer.said.timeline != now->said.timeline ||
-                last_answer.said.open != now->said.open ||
-                strcmp(last_answer.said.histories, now->said.histories) != 0;
-    last_answer = *now;
-    pthread_mutex_unlock(&answer_lock);
-    int n = snprintf(text, sizeof text, "%u %u %016" PRIX64 " %s\n", (unsigned)now->of,
-                     (unsigned)now->said.timeline, now->said.open, now->said.histories);
-    if ((news || a->unsaved) && hand_path(path, a->h->config->state_dir, "hand.archived"))
-        a->unsaved = !(file_replace_at_once(path, text, (size_t)n, 0600, NULL) || pg_archive_mark_fail(path));
-}
-
-/* An answer that cannot be read counts as none, which puts every file in doubt and is reported at a promotion. */
-static struct archived load_archived(struct hand *h)
-{
-    char text[ARCHIVE_HISTORIES_SIZE + 64];
-    unsigned of, timeline;
-    int at = 0;
-    pthread_mutex_lock(&answer_lock);
-    struct archived a = last_answer;
-    pthread_mutex_unlock(&answer_lock);
-    if (a.of != MEMBER_NONE || !pg_process_noted(h, "archived", text, sizeof text) || !strchr(text, '\n') ||
-        sscanf(text, "%u %u %" SCNx64 "%n", &of, &timeline, &a.said.open, &at) != 3)
-        return a;
-    a.of = (member_id)of;
-    a.said.timeline = timeline;
-    text[strcspn(text, "\n")] = '\0';
-    snprintf(a.said.histories, sizeof a.said.histories, "%s", text + at + (text[at] == ' '));
-    return a;
-}
-
-/* The note "tenure" ends with the timeline of which this server is the primary.  Its first number is for earlier
- * releases, which then trust no predecessor.  Without a readable note, we do not trust our own marks. */
-static uint32_t read_tenure(struct hand *h)
-{
-    char text[32];
-    const char *last = pg_process_noted(h, "tenure", text, sizeof text) ? strchr(text, ' ') : NULL;
-    return last ? (uint32_t)strtoul(last, NULL, 10) : 0;
-}
-
-/* The marker tells a returning server which WAL it need not save.  Without it, that server merely saves more. */
-static bool begin_tenure(struct archive *a, uint32_t timeline, lsn_t lsn)
-{
-    char text[64];
-
-    if (!pg_archive_mark_replace(a->h, WAL_ARCHIVED_NONE, NULL))
-        return false;
-    if (read_tenure(a->h) == timeline)
-        return true;
-
-    uint64_t first = wal_find_first(&a->wal, wal_place(lsn, a->segment_bytes), a->segment_bytes);
-    snprintf(text, sizeof text, PG_ARCHIVE_SINCE "%s", wal_file_segment(timeline, first).name);
-    pg_archive_mark_replace(a->h, PG_ARCHIVE_SINCE, text);
-
-    snprintf(text, sizeof text, "1 %u\n", (unsigned)timeline);
-    return pg_process_note(a->h, "tenure", text) || pg_archive_mark_fail("hand.tenure");
-}
-
-static bool end_tenure(struct hand *h)
-{
-    char text[32];
-    bool absent = !pg_process_noted(h, "tenure", text, sizeof text) && errno == ENOENT;
-    return absent || pg_process_note(h, "tenure", NULL) || pg_archive_mark_fail("hand.tenure");
-}
-
-bool pg_archive_forget(struct hand *h)
-{
-    pg_archive_age_set_reach(h, 0);
-    pthread_mutex_lock(&answer_lock);
-    last_answer = (struct archived){.of = MEMBER_NONE};
-    pthread_mutex_unlock(&answer_lock);
-    return pg_archive_mark_replace(h, WAL_ARCHIVED, WAL_ARCHIVED_NONE) && end_tenure(h) &&
-           (pg_process_note(h, "archived", NULL) || pg_archive_mark_fail("hand.archived"));
-}
-
-struct marking {
-    const struct wal_folder *wal;
-    struct archive_evidence e;
-    bool dry; /* only count the changes */
-    bool failed;
-    int changed[WAL_STATUS_DONE + 1]; /* the number of files that got each status */
-};
-
-static void mark_file(void *arg, const struct wal_file *f)
-{
-    struct marking *m = arg;
-    m->e.placeholder = f->history && wal_is_filler(m->wal->data_dir, f->timeline);
-    enum wal_status now = wal_status(m->wal, f->name), next = pg_archive_rule_mark(f, now, &m->e);
-    m->changed[next] += next != now;
-    if (next != now && !m->dry && !wal_status_set(m->wal, f->name, next))
-        m->failed = !pg_archive_mark_fail(f->name);
-}
-
-static bool mark_files(struct marking *m)
-{
-    /* A parked segment must not come back with an outdated status. */
-    if (m->e.role == ARCHIVE_AS_STANDBY)
-        wal_each_parked(m->wal, mark_file, m);
-    return (wal_each(m->wal, mark_file, m) || pg_archive_mark_fail("pg_wal")) && !m->failed;
-}
 
 #define SLOT "pgmesh_archive"
 static const char OWN_SQL[] =
@@ -272,7 +150,7 @@ static void fetch_older(struct archive *a, const struct hand_member *up, uint64_
 static void follow_archiver(struct archive *a)
 {
     struct hand *h = a->h;
-    struct archived before = load_archived(h), now;
+    struct archived before = pg_archive_doubt_load(h), now;
 
     pthread_mutex_lock(&h->lock);
     /* If we stream from another standby (the feeder), ask the primary, because the feeder does not archive. */
@@ -286,7 +164,7 @@ static void follow_archiver(struct archive *a)
 
     /* A former primary relies on its own marks a little longer, because its successor may be lost before it answers. */
     if (up && hand_ms_since(a->since) >= DOUBT_MS)
-        end_tenure(h); /* If this fails, the next turn repeats it. */
+        pg_archive_doubt_end_tenure(h); /* If this fails, the next turn repeats it. */
 
     /* The same primary is asked again only while something is outstanding. */
     bool all_archived = !late && !before.said.histories[0] && !a->holds && !a->unsaved;
@@ -304,24 +182,17 @@ static void follow_archiver(struct archive *a)
     if (!told || hand_phase_now(h) != PG_RECOVERY)
         return;
 
-    end_tenure(h);
+    pg_archive_doubt_end_tenure(h);
     if (has_advanced)
         a->moved = fence_now();
     a->former = now.of;
     a->former_timeline = now.said.timeline;
 
     hold_for_archive(a, now.said.open, wal_place(lsn, a->segment_bytes));
-    save_archived(a, &now);
-    mark_files(&(struct marking){.wal = &a->wal, .e = {.role = ARCHIVE_AS_STANDBY, .answer = &now.said}});
+    pg_archive_doubt_save(h, &a->unsaved, &now);
+    pg_archive_doubt_mark(
+        &(struct archive_marking){.wal = &a->wal, .e = {.role = ARCHIVE_AS_STANDBY, .answer = &now.said}});
     fetch_older(a, up, now.said.open, wal_place(lsn, a->segment_bytes));
-}
-
-/* Our own marks are reliable from a promotion on, and stay so until another primary has told us of the archive. */
-static lsn_t find_reach(struct hand *h, const struct wal_folder *wal, struct archive_answer answer)
-{
-    const struct pg_sample s = hand_sample(h);
-    uint32_t own = s.phase == PG_PRIMARY ? s.timeline : read_tenure(h);
-    return pg_archive_age_find_reach(h, wal, &s, own, &answer);
 }
 
 /* The last result stays true while the server is down, and cannot advance while it is in the current segment. */
@@ -331,93 +202,8 @@ static void watch_reach(struct archive *a)
     if (!a->archives)
         pg_archive_age_set_reach(a->h, 0);
     else if (s.replay_lsn != 0 && s.timeline != 0 && s.replay_lsn - s.archived_lsn > a->segment_bytes)
-        pg_archive_age_set_reach(a->h, find_reach(a->h, &a->wal, load_archived(a->h).said));
-}
-
-/* ---- before a promotion -------------------------------------------------------------------------------- */
-
-/* Returns the WAL segment size if this server will archive once it is promoted, and otherwise 0. */
-static uint32_t find_archived_bytes(struct hand *h)
-{
-    struct pg_config_state s = {.nobody = true};
-    struct pg_control control;
-    PGresult *r =
-        h->seal.sessionless ? NULL : pg_conn_query(h, pg_conn_cache_control(h), OWN_SQL, ASK_MS, true);
-    bool known = PQresultStatus(r) == PGRES_TUPLES_OK;
-    uint32_t bytes = pg_conn_bool(r, 0, "archives") ? (uint32_t)pg_conn_number(r, 0, "bytes") : 0;
-    PQclear(r);
-    if (known)
-        return bytes;
-    pg_config_read_own(h, &s);
-    bool archives = pg_config_archives(h->config, &s);
-    pg_config_forget_own(&s);
-    return archives && pg_process_control(h, &control, NULL) ? control.segment_bytes : 0;
-}
-
-/* A standby that was away has an old answer or none, and may have replayed and removed the WAL that was archived since.
- * The witness has heard more.  Its word closes that apparent gap, but never marks one of our files as archived. */
-static struct archive_answer update_from_witness(const struct hand *h, struct archive_answer answer,
-                                                 uint32_t timeline, uint32_t segment_bytes)
-{
-    uint64_t open = wal_place(h->goal.archived, segment_bytes);
-
-    if (h->goal.archived == 0 || h->goal.archived_timeline != timeline)
-        return answer;
-
-    if (answer.timeline != timeline || answer.open < open)
-        answer.open = open;
-    answer.timeline = timeline;
-    return answer;
-}
-
-bool pg_archive_doubt(struct hand *h)
-{
-    char path[FILE_PATH_SIZE];
-    struct wal_folder wal = pg_archive_wal_folder(h);
-    struct archived last = load_archived(h);
-    uint32_t bytes = find_archived_bytes(h), timeline = hand_sample(h).timeline;
-
-    if (!wal_unpark_all(&wal))
-        pg_archive_mark_fail("pg_wal");
-    if (!bytes)
-        return true;
-
-    struct marking m = {.wal = &wal,
-                        .e = {.role = ARCHIVE_AT_PROMOTION,
-                              .timeline = timeline,
-                              .end = wal_place(hand_sample(h).lsn, bytes),
-                              .reelected = timeline != 0 && read_tenure(h) == timeline,
-                              .answer = &last.said}};
-
-    const struct archive_answer known = update_from_witness(h, last.said, timeline, bytes);
-    lsn_t reach = find_reach(h, &wal, known);
-    hand_edit(h);
-    h->sample.archived_lsn = reach;
-    h->sample.archive_unverified = reach == 0 && !m.e.reelected && known.timeline != timeline;
-    pthread_mutex_unlock(&h->lock);
-
-    /* The directory is flushed, or a power failure would bring the false marks back. */
-    if (!mark_files(&m) || !hand_path(path, wal.data_dir, "pg_wal/archive_status") ||
-        (m.changed[WAL_STATUS_NONE] > 0 && !file_tree_sync_directory(path)))
-        return false;
-    if (m.e.reelected)
-        return true;
-
-    uint64_t first = wal_find_first(&wal, m.e.end, bytes);
-    struct wal_gap gap = {.from = first, .to = first, .is_unverified = wal_number(first, bytes) > 1};
-    if (known.timeline == timeline)
-        gap = pg_archive_rule_find_gap(&known, first);
-    else
-        log_event(LOG_LEVEL_WARNING, "archive_unverified",
-                  "the previous primary did not report how far it had archived: if its archiving was behind, "
-                  "WAL that this server lacks is missing in the archive, so take a base backup");
-
-    /* We may be the server that has kept the WAL of the former primary's own gap. */
-    struct wal_gap older = pg_archive_rule_find_gap(&known, known.open);
-    if (gap.inherited && wal_find_first(&wal, older.to, bytes) <= older.from)
-        gap = (struct wal_gap){.from = known.open, .to = first};
-    pg_archive_gap_note(h, timeline, gap);
-    return true;
+        pg_archive_age_set_reach(
+            a->h, pg_archive_doubt_find_reach(a->h, &a->wal, pg_archive_doubt_load(a->h).said));
 }
 
 /* ---- the new primary ----------------------------------------------------------------------------------- */
@@ -427,25 +213,25 @@ static void settle_doubts(struct archive *a, uint32_t timeline, lsn_t lsn)
 {
     struct hand *h = a->h;
     const struct hand_member *former = hand_member(h, a->former);
-    struct marking m = {.wal = &a->wal,
-                        .e = {.role = ARCHIVE_AS_PRIMARY,
-                              .timeline = timeline,
-                              .end = wal_place(lsn, a->segment_bytes),
-                              .former_timeline = a->former_timeline,
-                              .waited = hand_ms_since(a->since) >= DOUBT_MS}};
+    struct archive_marking m = {.wal = &a->wal,
+                                .e = {.role = ARCHIVE_AS_PRIMARY,
+                                      .timeline = timeline,
+                                      .end = wal_place(lsn, a->segment_bytes),
+                                      .former_timeline = a->former_timeline,
+                                      .waited = hand_ms_since(a->since) >= DOUBT_MS}};
     m.e.fork = wal_place(wal_reader_find_fork(a->wal.data_dir, timeline), a->segment_bytes);
 
     /* A dry run shows whether any file is in doubt, before we connect to the former primary. */
-    struct marking doubts = m;
+    struct archive_marking doubts = m;
     doubts.dry = doubts.e.waited = true;
-    a->settled =
-        mark_files(&doubts) && doubts.changed[WAL_STATUS_READY] + doubts.changed[WAL_STATUS_DONE] == 0;
+    a->settled = pg_archive_doubt_mark(&doubts) &&
+                 doubts.changed[WAL_STATUS_READY] + doubts.changed[WAL_STATUS_DONE] == 0;
     if (a->settled)
         return;
 
     char *done = pg_archive_done_by(h, former);
     m.e.former = done;
-    a->settled = mark_files(&m) && (done || m.e.waited);
+    a->settled = pg_archive_doubt_mark(&m) && (done || m.e.waited);
     int here = m.changed[WAL_STATUS_READY];
     bool answered = done != NULL;
     free(done);
@@ -485,7 +271,10 @@ static void lead_archiver(struct archive *a)
     if (lsn == 0 || timeline == 0) /* The agent has just started, and has not queried PostgreSQL yet. */
         return;
 
-    a->tenured = a->tenured || (timeline == elected && begin_tenure(a, timeline, lsn));
+    a->tenured =
+        a->tenured || (timeline == elected &&
+                       pg_archive_doubt_begin_tenure(h, &a->wal, timeline, wal_place(lsn, a->segment_bytes),
+                                                     a->segment_bytes));
 
     /* A promoted server needs a moment to get its restore_command back. */
     if (hand_ms_since(a->since) < TURN_MS)
@@ -496,7 +285,7 @@ static void lead_archiver(struct archive *a)
         settle_doubts(a, timeline, lsn);
 
     if (a->unfilled < timeline && hand_ms_since(a->filled) >= (a->told_unfilled ? TIMELINES_MS : 0)) {
-        struct archived last = load_archived(h);
+        struct archived last = pg_archive_doubt_load(h);
         a->unfilled = pg_archive_timeline_fill(h, &a->wal, a->unfilled, timeline, last.said.histories);
         a->filled = fence_now();
         report_unfilled(a, a->unfilled < timeline && hand_ms_since(a->since) >= DOUBT_MS);
@@ -642,7 +431,8 @@ static void run_turn(struct archive *a)
         hold_wal(a, false);
     if (phase == PG_RECOVERY)
         pg_archive_keep_ask(a->h, a->segment_bytes,
-                            a->archives && strstr(load_archived(a->h).said.histories, PG_ARCHIVE_LACKS));
+                            a->archives &&
+                                strstr(pg_archive_doubt_load(a->h).said.histories, PG_ARCHIVE_LACKS));
     pg_archive_proof_watch(a->h);
 
     if (phase == PG_RECOVERY && a->archives)
@@ -654,7 +444,7 @@ static void run_turn(struct archive *a)
 void *pg_archive_thread(void *hand)
 {
     struct hand *h = hand;
-    struct archived last = load_archived(h);
+    struct archived last = pg_archive_doubt_load(h);
     struct archive a = {.h = h,
                         .wal = pg_archive_wal_folder(h),
                         .phase = PG_NONE,

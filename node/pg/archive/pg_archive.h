@@ -23,19 +23,11 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_H
 
+#include "node/pg/archive/pg_archive_doubt.h"
 #include "node/pg/archive/pg_archive_keep.h"
-
-struct hand;
 
 /* The main function of the archive thread, whose argument is the struct hand.  This work has its own thread so that an
  * archive or a former primary that hangs cannot delay a failover. */
 void *pg_archive_thread(void *hand);
-
-/* Removes the "done" mark from files that the old primary may not have archived, and records any gap
- * (pg_archive_gap.h).  The worker calls this before a promotion, which must not go on if it returns false. */
-bool pg_archive_doubt(struct hand *h);
-/* Forgets how far the primary had archived when it was last asked.  The worker thread calls this after it has
- * replaced the data directory, because that answer does not describe the new WAL.  Logs a failure. */
-bool pg_archive_forget(struct hand *h);
 
 #endif
