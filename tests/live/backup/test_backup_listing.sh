@@ -55,7 +55,7 @@ must '... which stands in' await 90 shows '(.none_good | not) and .schedules[0].
 touch "$work/hang"
 must 'a listing hangs' await 90 test -e "$work/repository/hung"
 listed_at=$(field db1 '.backup.schedules[0].repository.listed_at')
-expect 'commits go on' switch_wal db1
+expect 'commits go on' sql db1 'INSERT INTO ledger VALUES (1)' app
 touch "$work/cut"
 rm "$work/repository/hung"
 must 'so does a switchover' await 30 logged switchover.txt pgmesh_as db1 switchover --to db2
