@@ -17,7 +17,7 @@ KEPT='
 parameter pgmesh\.backup_          | A schedule holds the times at which it was set and last requested.
 parameter primary_(conninfo|slot_) | They name the present primary.
 parameter (in_hot_standby|transaction_read_only|wal_receiver_timeout) | They tell a standby from a primary.
-parameter synchronous_standby_names | It names the standbys that stream now. The fact "commits wait" stands for it.
+parameter synchron(ous_standby_names|ized_standby_slots) | They name the standbys that stream now. The fact "commits wait" stands for them.
 option bin_dir                     | A major upgrade sets it. The parameter server_version stands for it.
 option (bootstrap|restore_(from|to|wal)|follow_from) | They only say where the first data came from.
 '
