@@ -33,6 +33,7 @@ struct listed_wal {
 };
 
 struct pg_listing {
+    char stanza[128];
     bool is_complete; /* Every repository for which we have asked was read. */
     bool
         lacks_stanza; /* One of them was read, but has no such stanza.  It may be a file system that is not mounted. */

@@ -82,6 +82,7 @@ static char *list_directory(const struct reading *r, const char *kind, const cha
     const char *stanza = "";
 
     json_unpack(r->stanza, "{s:s}", "name", &stanza);
+    snprintf(r->listing->stanza, sizeof r->listing->stanza, "%s", stanza);
     snprintf(path, sizeof path, "%s/%s", kind, stanza);
     snprintf(last, sizeof last, "%s.info", kind);
 
@@ -373,14 +374,15 @@ char *pg_listing_read_history(const struct pg_listing *listing, const struct lis
                               uint64_t system_id, uint32_t timeline, struct problem *err)
 {
     const struct reading r = {.order = order, .err = err};
-    char path[64], *text = NULL;
+    char path[sizeof listing->stanza + 64], *text = NULL;
 
     for (int i = 0; text == NULL && i < listing->n_wal; i++) {
         const struct listed_wal *wal = &listing->wal[i];
 
         if (!wal->is_history || wal->system_id != system_id || wal->timeline != timeline)
             continue;
-        snprintf(path, sizeof path, "<REPO:ARCHIVE>/%s/%s", wal->directory, wal_file_history(timeline).name);
+        snprintf(path, sizeof path, "archive/%s/%s/%s", listing->stanza, wal->directory,
+                 wal_file_history(timeline).name);
         text = run_tool(&r, wal->repository, "repo-get \"$3\"", path);
     }
     return text;

@@ -7,7 +7,7 @@ live_begin restore_listed
 say "$(pgbackrest version)"
 member db1 database fra
 pgbackrest_configure db1
-sed -i 's/^start-fast=y$/&\ncompress-type=lz4\nrepo1-bundle=y/' "$work/db1/pgbackrest.conf"
+sed -i 's/^start-fast=y$/&\ncompress-type=lz4\nrepo1-bundle=y\nrepo1-cipher-type=aes-256-cbc\nrepo1-cipher-pass=test/' "$work/db1/pgbackrest.conf"
 options=("${with_pgbackrest[@]}" --durability async --set lease=3s)
 live_cluster "${options[@]}" --set initdb_options=--wal-segsize=1
 
