@@ -80,6 +80,11 @@ verdict 'neither takes room' [ "$(grep -c ' door ' orders/wit1/state/roster)" = 
 expect 'key: a site of hosts alone' 0 '' hosts key --site paris --new "${admin[@]}"
 for site in s{3..8}; do run hosts key --site "$site" --new "${admin[@]}"; done
 run hosts key --site s3 --new "${admin[@]}"
+third_key=$(printf '%q ' "$pgmesh" hosts key --site s3 --new "${admin[@]}")
+if command -v script >/dev/null; then
+    script -qec "$third_key" asked.txt <<<n >/dev/null
+    verdict 'key: at a terminal, a third one needs a confirmation' grep -q 'nothing was changed' asked.txt
+fi
 expect 'key: a third one revokes the first, and says so' 0 'revokes the older' hosts key --site s3 --new "${admin[@]}"
 expect 'key: of a ninth site' 1 'cannot create join tokens for more than' hosts key --site s9 --new "${admin[@]}"
 expect 'key: takes an admin' 5 '' hosts key --site fra "${socket[@]}"

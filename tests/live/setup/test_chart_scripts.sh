@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What the Helm chart does with a real member, without Kubernetes: a second first start resets the routing, and the
-# application's role does not get a former password back. The kubectl here only runs "exec", and records the rest.
+# What the Helm chart does with a real member, without Kubernetes: a second first start resets the routing, and a
+# rollback brings back no former password. The kubectl here only runs "exec", and records the rest.
 # DEEP
 . "$(dirname "$0")/../lib.sh"
 live_begin chart_scripts
@@ -46,4 +46,22 @@ expect 'a rollback of the Secret is reported' await 30 grep -q 'was replaced ear
 expect 'and does not bring the password back' eval 'logs_in second && ! logs_in leaked'
 put_secret third
 expect 'a new password is still set' await 30 logs_in third
+
+# A rollback of the chart puts the former pg.pass on every server, which is no agreement of the operator's.
+pass=$work/mesh/db1/pg.pass
+has_logged() { grep -q "$1" "$work/log/db1.log"; }
+cp "$pass" "$work/old.pass"
+sed -i '/:pgmesh/s/$/new/' "$pass"
+must "pgmesh's passwords are changed" await 30 has_logged 'role_repaired.*pgmesh_rewind'
+sql db1 CHECKPOINT
+crash db1
+cat "$work/old.pass" >"$pass"
+HOST_ENV[db1]=PGMESH_POD=live-db1-0
+start db1
+must 'a pod notices its former passwords' await 60 has_logged 'was replaced earlier'
+expect 'and does not set them' never 12 has_logged password_returned
+stop db1
+HOST_ENV[db1]=''
+start db1
+expect 'the same server on a host does' await 60 has_logged password_returned
 exit "$failed"
