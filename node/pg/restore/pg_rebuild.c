@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
@@ -103,6 +104,21 @@ static bool record_restore(struct pg_restore_job *r, const struct pg_control *ma
            pg_restore_fail(r, "could not record the restore in \"%.160s\": %s", fresh, strerror(errno));
 }
 
+/* pgBackRest's archive-mode=off may be all that keeps a rehearsal out of the real repository, so it is not overridden. */
+static void report_archiving_off(const struct hand *h)
+{
+    char path[FILE_PATH_SIZE], *text = NULL;
+
+    if (hand_path(path, h->config->data_dir, "postgresql.auto.conf"))
+        text = file_read(path, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+    if (text && strstr(text, "\narchive_mode = 'off'"))
+        log_event(
+            LOG_LEVEL_WARNING, "restored",
+            "archive_mode is off in the restored postgresql.auto.conf, so this cluster archives nothing: unless it is "
+            "a rehearsal, run ALTER SYSTEM RESET archive_mode on every server, and restart");
+    free(text);
+}
+
 static bool run_restore(struct pg_restore_job *r)
 {
     struct pg_control control;
@@ -114,6 +130,7 @@ static bool run_restore(struct pg_restore_job *r)
     if (!record_restore(r, &control) || !pg_restore_backup_install(r, true))
         return false;
     pg_restore_backup_log_end(r, control.timeline);
+    report_archiving_off(r->h);
     if (r->choice.has_bad_pages)
         log_event(LOG_LEVEL_WARNING, "restored",
                   "the base backup %s has damaged pages, which the restored data may contain",

@@ -69,10 +69,12 @@ install -d -m 0 "$work/lost"
 rebuild latest "$to_end"
 expect 'a rebuild passes over the discarded backup, and has the last row' await 60 has_paid 1 5
 expect '... with a warning about the other repository' grep -qa 'archive_unreadable.*repository 2' "$work/log/db1.log"
+expect '... but none about archiving' not grep -qa 'this cluster archives nothing' "$work/log/db1.log"
 expect '... and leaves no timeline for later restores' not grep -q "^recovery_target_timeline = 'current'" "$work/db1/data/postgresql.auto.conf"
 crash db1
 sed -i '/^repo2-path=/d' "$work/db1/pgbackrest.conf"
 
-rebuild "$discarded" "$by_time"
+rebuild "$discarded" "$by_time --archive-mode=off"
 expect 'a rebuild to a discarded time uses that backup' await 60 has_paid 1 2 3
+expect '... and warns if pgBackRest has turned archiving off' grep -qa 'this cluster archives nothing' "$work/log/db1.log"
 exit "$failed"
