@@ -19,7 +19,7 @@ struct listed_backup {
     lsn_t start, end;
     int64_t bytes;
     bool has_bad_pages; /* pgBackRest has seen a page with a wrong checksum. */
-    bool has_directory; /* pgBackRest goes on naming a backup whose directory somebody has removed. */
+    bool has_directory; /* with a manifest; pgBackRest goes on naming a backup that somebody has removed */
 };
 
 /* Either a history file, or the segments of one timeline from one place to another, inclusive. */

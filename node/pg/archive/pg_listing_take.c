@@ -174,22 +174,40 @@ static bool has_line(const char *text, const char *line)
     return false;
 }
 
+/* A cleanup by age removes a backup's files and leaves its directory.  Listing every file would take too long, so the
+ * manifest stands for them.  Returns false if the directory could not be listed. */
+static bool check_manifest(const struct reading *r, struct listed_backup *b)
+{
+    char path[PGBACKREST_STANZA_SIZE + PG_LISTING_LABEL_SIZE + 16];
+    const char *stanza = "";
+
+    json_unpack(r->stanza, "{s:s}", "name", &stanza);
+    snprintf(path, sizeof path, "backup/%s/%s", stanza, b->label);
+    char *names = run_tool(r, r->repository, "repo-ls \"$3\"", path);
+    if (names == NULL)
+        return false;
+
+    b->has_directory = has_line(names, "backup.manifest") || has_line(names, "backup.manifest.copy");
+    free(names);
+    return true;
+}
+
 /* A backup without WAL, which pgBackRest takes of a stopped server, is left out. */
 static bool read_backups(const struct reading *r)
 {
     json_t *backups = json_object_get(r->stanza, "backup");
     char *directories = list_directory(r, "backup", "repo-ls \"$3\"");
+    bool is_read = directories != NULL;
 
-    for (size_t i = 0; directories != NULL && i < json_array_size(backups); i++) {
+    for (size_t i = 0; is_read && i < json_array_size(backups); i++) {
         struct listed_backup b = {0};
 
         if (!parse_backup(r, json_array_get(backups, i), &b) || b.repository != r->repository)
             continue;
-        b.has_directory = has_line(directories, b.label);
+        is_read = !has_line(directories, b.label) || check_manifest(r, &b);
         r->listing->backups[r->listing->n_backups++] = b;
     }
 
-    bool is_read = directories != NULL;
     free(directories);
     return is_read;
 }

@@ -36,7 +36,7 @@ must 'it becomes the primary' await 30 logged switchover.txt pgmesh_as db2 switc
 must 'and lists the repository' await 60 shows db2 '.schedules[0].repository.newest_backup_at != null'
 for name in db1 db2 wit1; do expect "the backup is good for $name" is_good "$name"; done
 
-rm -r "$work"/repository/backup/orders/2*F
+find "$work"/repository/backup/orders/2*F -type f -delete
 must 'without its files, it is not' await 90 shows db2 '.none_good'
 for name in db1 wit1; do expect "... nor for $name" await 20 shows "$name" '.none_good'; done
 exit "$failed"

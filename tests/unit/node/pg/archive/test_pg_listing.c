@@ -158,9 +158,19 @@ static void print_archive(FILE *out, int r)
 static int run_pgbackrest(void *arg, struct pg_run *run)
 {
     const char *options = run->args[4];
-    int r = strstr(options, "--repo=2") != NULL, call = calls++;
+    int r = strstr(options, "--repo=2") != NULL, call;
 
+    /* Of the backups without files, the odd ones have left their directories. */
     (void)arg;
+    if (strstr(options, "repo-ls") &&
+        strncmp(run->args[5], "backup/orders/", strlen("backup/orders/")) == 0) {
+        bool has_files = w.backups[run->args[5][strlen("backup/orders/")] - '0'].has_directory;
+
+        fprintf(run->copy, "%spg_data\n", has_files ? "backup.manifest\n" : "");
+        return 0;
+    }
+
+    call = calls++;
     if (call == expiring_call)
         w.backups[0].is_named = false;
 
@@ -170,7 +180,7 @@ static int run_pgbackrest(void *arg, struct pg_run *run)
         print_archive(run->copy, r);
     } else {
         for (int i = 0; i < BACKUPS; i++)
-            fprintf(run->copy, "%dF%s\n", i, w.backups[i].has_directory ? "" : "_1I");
+            fprintf(run->copy, "%dF%s\n", i, w.backups[i].has_directory || i % 2 == 1 ? "" : "_1I");
         fprintf(run->copy, "backup.info\n");
     }
 
