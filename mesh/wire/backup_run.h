@@ -69,6 +69,9 @@ struct backup_listed {
     /* The listing vouches for no backup whose full one began before this time, or that ends before this position. */
     uint64_t distrusted_until;
     lsn_t lost_end;
+
+    uint32_t
+        command; /* the hash of the last command whose backup was found, and which therefore runs pgBackRest */
 };
 
 /* The latest run of one schedule, and its latest success. */

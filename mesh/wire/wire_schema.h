@@ -137,7 +137,7 @@
     X(LATER, listed.term) X(LATER, listed.serial) X(LATER, listed.at) X(LATER, listed.success) X(LATER, listed.standing) \
     X(LATER, listed.backup_at) X(LATER, listed.timeline) X(LATER, listed.lsn) X(LATER, listed.newest_at) \
     X(LATER, listed.is_missing) X(LATER, listed.never_good) X(LATER, listed.has_failed) \
-    X(LATER, listed.distrusted_until) X(LATER, listed.lost_end) X(REST, )
+    X(LATER, listed.distrusted_until) X(LATER, listed.lost_end) X(LATER, listed.command) X(REST, )
 /* This list is flat, because older versions skip values only down to REST_DEPTH. */
 #define LOG_NEWS(X) \
     X(NUM, witness) X(NUM, dir) X(NUM, report.state.id) \

@@ -14,7 +14,7 @@ enum {
     RETRY_FIRST_S = 60,
     RETRY_FACTOR = 5,
     COLUMNS = 13,
-    LISTED_COLUMNS = 14
+    LISTED_COLUMNS = 15
 };
 
 void backup_ledger_align(struct backup_runs *runs, const struct backup_schedules *schedules)
@@ -98,7 +98,8 @@ static struct backup_listed merge_listed(struct backup_listed own, const struct 
     return (struct backup_listed){.term = own.term,
                                   .serial = own.serial + 1,
                                   .distrusted_until = own.distrusted_until,
-                                  .lost_end = own.lost_end};
+                                  .lost_end = own.lost_end,
+                                  .command = own.command};
 }
 
 void backup_ledger_merge(struct backup_runs *runs, const struct backup_runs *heard, bool from_primary,
@@ -470,7 +471,8 @@ void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backu
                                               l->never_good,
                                               l->has_failed,
                                               l->distrusted_until,
-                                              l->lost_end};
+                                              l->lost_end,
+                                              l->command};
         print_row(&t, row, LISTED_COLUMNS);
     }
 }
@@ -530,9 +532,10 @@ void backup_ledger_parse(struct backup_runs *runs, const char *text)
     }
 
     for (int i = 0; i < runs->n && read_row(&text, row, LISTED_COLUMNS); i++) {
-        runs->of[i].listed = (struct backup_listed){
-            row[0], row[1], row[2],      row[3],           (uint8_t)row[4], row[5],  (uint32_t)row[6],
-            row[7], row[8], row[9] != 0, (uint8_t)row[10], row[11] != 0,    row[12], row[13]};
+        runs->of[i].listed =
+            (struct backup_listed){row[0],           row[1],           row[2],  row[3],  (uint8_t)row[4],
+                                   row[5],           (uint32_t)row[6], row[7],  row[8],  row[9] != 0,
+                                   (uint8_t)row[10], row[11] != 0,     row[12], row[13], (uint32_t)row[14]};
         if (!is_plausible(&runs->of[i]))
             runs->of[i].listed = (struct backup_listed){0};
     }

@@ -91,6 +91,18 @@ void backup_listed_review(struct backup_runs *runs, const struct backup_runs *te
     listed->lost_end = lost_end;
 }
 
+/* A script can succeed although its pgBackRest has failed, so it counts as pgBackRest once a backup of it has been found. */
+struct backup_inquiry backup_listed_ask(const struct backup_schedule *s, const struct backup_run *run)
+{
+    uint32_t command = backup_schedule_hash(s->command);
+
+    return (struct backup_inquiry){.is_asked = true,
+                                   .runs_pgbackrest = s->tool.can_keep || s->tool.repository != 0 ||
+                                                      run->listed.command == command,
+                                   .command = command,
+                                   .run = *run};
+}
+
 static bool is_trusted(const struct backup_listed *listed, const struct backup_found *found)
 {
     return found->is_good && found->full_began_s > listed->distrusted_until && found->lsn >= listed->lost_end;
@@ -123,7 +135,7 @@ bool backup_listed_take(struct backup_run *run, enum backup_verdict observed, co
     struct backup_listed *listed = &run->listed;
     bool is_first = listed->at == 0 || listed->success != run->success.serial;
 
-    /* A script counts as pgBackRest once its backup has been found. */
+    /* A backup that has been found stays listable, even if the command has changed since. */
     bool is_listable = inquiry->runs_pgbackrest || inquiry->own.ended_s != 0 || !is_first;
 
     if (exam->outcome == BACKUP_EXAM_POSTPONED || (!is_listable && listed->at == 0 && !listed->has_failed))
@@ -150,6 +162,8 @@ bool backup_listed_take(struct backup_run *run, enum backup_verdict observed, co
         listed->never_good++;
     if (inquiry->own.ended_s != 0)
         run->nature = BACKUP_PHYSICAL;
+    if (inquiry->own.ended_s != 0 && is_first)
+        listed->command = inquiry->command;
 
     if (inquiry->own.is_good && (observed == BACKUP_GOOD || is_trusted(listed, &inquiry->own)))
         set_standing(listed, BACKUP_OWN, &inquiry->own);

@@ -28,6 +28,8 @@ struct backup_knowledge {
 void backup_listed_review(struct backup_runs *runs, const struct backup_runs *tests,
                           const struct backup_schedules *schedules, int index,
                           const struct backup_knowledge *known);
+/* Returns the question about a schedule for the next listing. */
+struct backup_inquiry backup_listed_ask(const struct backup_schedule *s, const struct backup_run *run);
 /* Stores the result of a listing.  `observed` is that of backup_ledger_judge().  Returns true if the listing shows that
  * the schedule's last backup does not lead to the present data. */
 bool backup_listed_take(struct backup_run *run, enum backup_verdict observed, const struct record *record,

@@ -44,9 +44,10 @@ struct backup_found {
     char missing[WAL_NAME_SIZE]; /* the WAL file for lack of which it does not, or "" */
 };
 
-/* The part of an examination that concerns one schedule.  The first three fields are the question. */
+/* The part of an examination that concerns one schedule.  The first four fields are the question. */
 struct backup_inquiry {
     bool is_asked, runs_pgbackrest;
+    uint32_t command; /* its hash */
     struct backup_run run;
     struct backup_found own;
     bool lacks_later_wal; /* Another tool took the backup, and the repository lacks WAL that it needs. */

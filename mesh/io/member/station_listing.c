@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "mesh/core/state/members.h"
+#include "mesh/io/backup/backup_listed.h"
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/member/station_verdict.h"
 #include "mesh/io/system/log.h"
@@ -56,13 +57,9 @@ static void submit_listing(struct station *s, struct station_listing *l, int lis
 
     l->exam = (struct backup_examination){.repository = l->occasion.repository,
                                           .timeline = decided(s->core)->timeline};
-    for (int i = 0; i < b->runs.n; i++) {
-        const struct backup_tool tool = b->schedules.of[i].tool;
-
-        l->exam.of[i] = (struct backup_inquiry){.is_asked = find_lister(&b->schedules, i) == lister,
-                                                .runs_pgbackrest = tool.can_keep || tool.repository != 0,
-                                                .run = b->runs.of[i]};
-    }
+    for (int i = 0; i < b->runs.n; i++)
+        if (find_lister(&b->schedules, i) == lister)
+            l->exam.of[i] = backup_listed_ask(&b->schedules.of[i], &b->runs.of[i]);
 
     l->is_outdated = false;
     l->station = s;

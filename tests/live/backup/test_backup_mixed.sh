@@ -39,4 +39,13 @@ for name in db1 db2 wit1; do expect "the backup is good for $name" is_good "$nam
 find "$work"/repository/backup/orders/2*F -type f -delete
 must 'without its files, it is not' await 90 shows db2 '.none_good'
 for name in db1 wit1; do expect "... nor for $name" await 20 shows "$name" '.none_good'; done
+
+# ---- a script that hides the failure of pgBackRest
+
+echo "test -e $work/refuse || pgbackrest --stanza=orders --type=full backup" >"$work/backup" && chmod a+r "$work/backup"
+must 'a script takes over' logged schedule.txt pgmesh_as db2 backup schedule full --cron '0 2 29 2 *' --now --command "sh $work/backup"
+must 'its backup is listed' await 90 shows db2 '.last_success.member != null and .schedules[0].repository.newest_backup_at != null'
+touch "$work/refuse"
+must 'it runs again, and takes none' logged schedule.txt pgmesh_as db2 backup run full
+expect 'that run does not count' await 30 shows db2 '.schedules[0].withdrawn != null and .last_success.member == null'
 exit "$failed"

@@ -58,12 +58,12 @@ static void review(void)
 
 static void examine(enum backup_exam_outcome outcome, uint64_t own, uint64_t newest)
 {
-    const struct backup_examination exam = {
-        .of = {{.runs_pgbackrest = schedules.of[0].tool.can_keep, .own = make_found(own)}},
-        .outcome = outcome,
-        .at = NOW,
-        .newest = make_found(newest)};
+    struct backup_examination exam = {.of = {backup_listed_ask(&schedules.of[0], run)},
+                                      .outcome = outcome,
+                                      .at = NOW,
+                                      .newest = make_found(newest)};
 
+    exam.of[0].own = make_found(own);
     review();
     if (backup_listed_take(run, observe(), &record, &exam, 0) && observe() == BACKUP_GOOD)
         run->verdict = BACKUP_GAP;
@@ -316,6 +316,25 @@ START_TEST(a_script_is_judged_by_listings_once_its_backup_has_been_found)
 }
 END_TEST
 
+/* In the second case, the schedule has changed to another tool. */
+START_TEST(a_script_that_succeeds_without_its_backup_is_noticed)
+{
+    char text[BACKUP_LEDGER_TEXT];
+
+    schedules.of[0].tool = (struct backup_tool){0};
+    list(OWN, OWN);
+    backup_ledger_print(text, &runs);
+    backup_ledger_parse(&runs, text);
+
+    if (_i == 1)
+        snprintf(schedules.of[0].command, sizeof schedules.of[0].command, "pg_dump");
+    list(OWN, OWN);
+    back_up(LATE);
+    list(0, 0);
+    ck_assert_int_eq(is_good(), _i);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("backup_listed");
@@ -329,5 +348,6 @@ int main(void)
     tcase_add_test(all, a_primary_of_version_0_6_ends_the_verdict);
     tcase_add_test(all, backups_that_are_never_good_are_not_repeated_forever);
     tcase_add_loop_test(all, a_script_is_judged_by_listings_once_its_backup_has_been_found, 0, 2);
+    tcase_add_loop_test(all, a_script_that_succeeds_without_its_backup_is_noticed, 0, 2);
     return suite_run(suite);
 }
