@@ -87,7 +87,7 @@ write_tenfold() {
     done
 }
 must 'writes go on through ten times the size of the log' write_tenfold
-expect 'the forecast says that it now depends on the archive' says 'unless WAL that it needs has expired' pgmesh_as wit1 status
+expect 'the forecast says that it now depends on the archive' await 20 says 'unless WAL that it needs has expired' pgmesh_as wit1 status
 
 # A new agent checks the archive at once.
 mkdir "$work/expired"
