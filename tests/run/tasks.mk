@@ -47,9 +47,9 @@ lint: ## clang-format, clang-tidy and shellcheck on files that the released vers
 	$(Q)packaging/install-deps.sh lint
 	$(Q)LINT_CFLAGS='$(call cflags_of,$(NEEDED) check) $(LINT_SERVER)' tests/static/lint.sh $(FILES)
 
-format: ## clang-format over all C sources
+format: ## clang-format over the C sources that lint checks
 	$(Q)packaging/install-deps.sh format
-	$(Q)find policy mesh node witness tests -name '*.[ch]' | xargs -r clang-format -i
+	$(Q)find policy mesh node witness tests -name '*.[ch]' | grep -vxFf tests/lint-exempt.txt | xargs -r clang-format -i
 
 model: ## model checker (spin): the protocol in a small scope, exhaustively; and each rule left out
 	$(Q)tests/model/run.sh
