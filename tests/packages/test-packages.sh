@@ -41,11 +41,11 @@ contents() {
 shared() {
     local file dir=$unpacked/usr/share/pgmesh
     for file in prometheus/pgmesh.rules.yml prometheus/pgmesh.rules.test.yml grafana/pgmesh-{replication,failover,mesh}.json haproxy/haproxy.cfg \
-        pgbouncer/pgbouncer.ini pgbouncer/local-port.ini; do
+        pgbouncer/pgbouncer.ini pgbouncer/local-port.ini pgbouncer/drivers.tsv; do
         cmp "packaging/$file" "$dir/$file" || return 1
     done
     cmp packaging/leave.sh "$dir/leave.sh" || return 1
-    [ "$(find "$dir" -type f | wc -l)" = 9 ] || return 1
+    [ "$(find "$dir" -type f | wc -l)" = 10 ] || return 1
     jq -es 'length == 3 and all(.title)' "$dir"/grafana/*.json >/dev/null || return 1
     ! command -v promtool >/dev/null || promtool check rules "$dir/prometheus/pgmesh.rules.yml" >/dev/null
 }

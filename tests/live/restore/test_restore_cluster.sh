@@ -128,7 +128,7 @@ expect 'the parameter is still set' [ "$(sql db1 'SHOW work_mem')" = 7MB ]
 expect 'no recovery setting is left' not grep -q 'recovery_target\|restore_command' "$work/db2/data/postgresql.auto.conf"
 insert 5
 expect 'a backup of the discarded rows is refused before writes stop' refuses_restore 'It was taken at' --to latest \
-    --from 'pgbackrest --stanza=orders --pg1-path=%d restore'
+    --from "pgbackrest --stanza=orders --pg1-path=%d --set=$(cd "$work/repository/backup/orders" && echo 2*D) restore"
 expect 'pgmesh itself passes over that backup' restores --to "$(now)" --dry-run
 agent=$(agent_of db2)
 kill_agent db2
