@@ -14,7 +14,7 @@ ln -s "$PG_BIN"/* "$work/slow/" && rm "$work/slow/postgres"
 printf '#!/bin/sh\nLD_PRELOAD=%s SLOW_FLUSH=%s exec %s "$@"\n' "$work/slow/slow_flush.so" "$work/flush-ms" \
     "$PG_BIN/postgres" >"$work/slow/postgres"
 chmod 755 "$work/slow/postgres"
-live_cluster --set answer_timeout=9s
+live_cluster --set answer_timeout=11s
 writer_start
 begin_with_db1 1
 is_logged() { grep -q -e "$1" "$work/log/db1.log"; } # pattern
@@ -23,7 +23,7 @@ find_tester() {
     [[ $tester =~ ^[0-9]+$ ]]
 }
 
-# A write can wait for the flush before it, so it takes 3.2 to 6.4 s. After 3 s the agent repeats its test.
+# A write can wait for a commit's flush and the WAL writer's, so it takes 3.2 to 9.6 s. After 3 s the agent repeats its test.
 echo 3200 >"$work/flush-ms"
 must 'the write test is late' await 15 is_logged 'postgres_silent.*write test'
 expect 'slow flushes: the primary stays' never 15 is_logged primary-failing
@@ -45,7 +45,7 @@ must 'all have settled once logins are accepted' await 60 settled 1
 
 must 'the session of the write test is found' await 10 find_tester
 kill -STOP "$tester"
-expect 'only that session is suspended: the primary stays' never 11 is_logged primary-failing
+expect 'only that session is suspended: the primary stays' never 13 is_logged primary-failing
 kill -CONT "$tester"
 
 echo 20000 >"$work/flush-ms"

@@ -21,11 +21,15 @@ archived() { [ "$(sql "$(primary)" "SELECT last_archived_wal >= '$1' FROM pg_sta
 eval "live_cluster $with_archive"
 expect 'the archive is written' await 30 eval '[ -n "$(ls -A "$archive")" ]'
 must 'a base backup is made' as_postgres "$PG_BIN/pg_basebackup" -h "$work/db1" -U postgres -D "$work/db1/backup" -c fast -X stream
+backed_up=$EPOCHSECONDS
 insert() { sql "$(primary)" "INSERT INTO ledger SELECT g, 'before', '' FROM generate_series($1, $2) g" app; }
 insert 1 1000
 moved() { primary_is "$1" || pgmesh_as app switchover --to "$1"; } # a disk that stalls may undo one
 must 'the primary moves after the backup' await 30 moved db2
 insert 1001 2000
+# A backup tells its time in whole seconds.
+is_later() { [ "$EPOCHSECONDS" -gt "$backed_up" ]; }
+await 5 is_later
 moment=$(sql db2 'SELECT clock_timestamp()')
 sql db2 'DROP TABLE ledger' app
 sql db2 'CREATE TABLE ledger (id bigint); INSERT INTO ledger VALUES (-1)' app

@@ -27,13 +27,15 @@ must 'writes go on' writes_go_on
 say "the application waited for $(outage "$since" "$(clock)" | cut -d' ' -f1) ms"
 must 'the witness alone acknowledges them' await 20 witness_is_alone "$leader"
 
+# The growth is measured from the witness's first report.
+read_metric() { in_net app curl -s http://127.0.0.1:8008/metrics | series "$1"; } # name
+must 'the log has begun' await 10 agrees 0 'echo 1 20000000' 'read_metric pgmesh_witness_log_used_bytes'
 sql "$leader" "CREATE TABLE secrets AS SELECT 'for-your-eyes-only' FROM generate_series(1, 100);
     SELECT pg_switch_wal(), pg_logical_emit_message(true, 'test', repeat('x', 1000000))" >/dev/null
 expect "the primary's WAL shows the rows" grep -rqa for-your-eyes-only "$work/$leader/data/pg_wal"
 expect "the witness's disk does not" not grep -rqa for-your-eyes-only "$work/wit1"
 
 # The log has that megabyte and at most a segment more. It has grown for at least a second, and at most since the cable was pulled.
-read_metric() { in_net app curl -s http://127.0.0.1:8008/metrics | series "$1"; } # name
 bound_time_left() { echo 2 $((68 * ($(clock) - since) / 1000000)); }
 expect 'a metric says how long the log will last' await 10 agrees 0 bound_time_left 'read_metric pgmesh_witness_log_left_seconds'
 expect '... how much it holds' await 10 agrees 0 'echo 1000000 20000000' 'read_metric pgmesh_witness_log_used_bytes'
