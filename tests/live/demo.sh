@@ -182,7 +182,7 @@ scene_pool() {
         '31 clients are connected to PgBouncer, in front of the local port. None of them retries.'
     sql "$was" 'SET ROLE app; CREATE TABLE notes (id bigint)' app
     began_us=$(clock)
-    read -r open later idle < <(in_net app timeout 60 /usr/bin/python3 "$LIVE_ROOT/tests/live/routing/pooled_clients.py" 1 \
+    read -r open later idle < <(in_net app timeout 60 /usr/bin/python3 "$LIVE_ROOT/tests/live/routing/pooled_clients.py" app 1 \
         ip -n "$prefix-net" link set "h-$was" down 2>"$work/log/clients.txt") || :
 
     line "Errors for the client with a transaction open on $was:   $open"

@@ -1,7 +1,7 @@
 """Of 31 clients of PgBouncer, one has a transaction open when a command breaks the primary, 15 insert just afterwards, and 15
 are idle. Prints how many of each kind failed.
 
-    pooled_clients.py FIRST_ID COMMAND...
+    pooled_clients.py DATABASE FIRST_ID COMMAND...
 """
 import subprocess
 import sys
@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import psycopg
 
-first, fault = int(sys.argv[1]), sys.argv[2:]
+database, first, fault = sys.argv[1], int(sys.argv[2]), sys.argv[3:]
 
 
 def fails(client, statement, delay=0.0):
@@ -27,8 +27,7 @@ def insert(i):
     return fails(writers[i], f"INSERT INTO notes VALUES ({first + i})", 0.05 + i * 0.02)
 
 
-# Nobody else uses this database, so PgBouncer's pool for it changes only with the steps below.
-pool = [psycopg.connect("host=127.0.0.1 port=6432 user=app password=app dbname=notes", autocommit=True) for _ in range(31)]
+pool = [psycopg.connect("host=127.0.0.1 port=6432 user=app password=app", dbname=database, autocommit=True) for _ in range(31)]
 writers, idlers, holder = pool[:15], pool[15:30], pool[30]
 
 with ThreadPoolExecutor(16) as threads:

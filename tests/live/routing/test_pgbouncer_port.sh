@@ -107,8 +107,9 @@ for log in app.log hosts-web.log; do
     expect "$log: PgBouncer was resumed each time" [ "$(grep -c pooler_resumed "$work/log/$log")" = 2 ]
 done
 
+# Nobody else uses that database, so PgBouncer's pool for it changes only with these clients.
 fails_only_open_transaction() { # first id, command that breaks the primary...
-    in_net web timeout 100 /usr/bin/python3 "$(dirname "$0")/pooled_clients.py" "$@" >"$work/log/counts.txt" 2>>"$work/log/clients.txt" || :
+    in_net web timeout 100 /usr/bin/python3 "$(dirname "$0")/pooled_clients.py" notes "$@" >"$work/log/counts.txt" 2>>"$work/log/clients.txt" || :
     say "failed of 1 open transaction, 15 later inserts and 15 idle clients: $(<"$work/log/counts.txt")"
     [ "$(<"$work/log/counts.txt")" = '1 0 0' ]
 }
