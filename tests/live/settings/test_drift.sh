@@ -38,13 +38,16 @@ must 'a standby is given no primary_conninfo' alter db2 primary_conninfo ''
 expect 'that is removed' await 3 has_logged db2 'setting_removed.*primary_conninfo'
 expect 'the standby follows again' await 3 shows db2 primary_conninfo "$conninfo"
 
+# Each of these steps writes pgmesh.conf, which would undo the edit below unnoticed.
+expect 'the sync set is withdrawn after such a change' await 5 has_logged db1 +sync-withdrawn
+must 'and built again' await 30 whole 1
+
 echo "synchronous_standby_names = ''" >>"$work/db1/data/pgmesh.conf"
 sql db1 'SELECT pg_reload_conf()' >/dev/null
 expect 'an edited pgmesh.conf is written again' await 3 has_logged db1 'setting_removed.*pgmesh.conf'
 expect 'and applied' await 3 shows db1 synchronous_standby_names "$names"
 
-expect 'the sync set is withdrawn after such a change' await 5 has_logged db1 +sync-withdrawn
-must 'and built again' await 30 whole 1
+must 'the sync set is built once more' await 30 whole 1
 
 # The repair fails: a directory stands where the new postgresql.auto.conf is written.
 db2_is() { status db1 | jq -e ".members[] | select(.name == \"db2\") | $1" >/dev/null; }
