@@ -11,12 +11,17 @@ live_cluster --durability async --set lease=2s
 has_row() { [ "$(sql "$1" "SELECT count(*) FROM ledger WHERE id = $2" app 2>/dev/null)" = 1 ]; } # name, id
 add_row() { sql "$1" "INSERT INTO ledger VALUES ($2)" app; }                                     # name, id
 stop_wal() { in_net "$1" iptables -A INPUT -s "${ADDRESS[$2]}" -p tcp --sport 5432 -j DROP; }    # standby, source
+is_kept_up() { [ "$(field db1 ".members[] | select(.name == \"db3\") | .kept_up == $1")" = true ]; } # true or false
+# A standby falls behind only while the primary writes.
+falls_behind() { sql db1 "SELECT pg_logical_emit_message(true, 'test', '')" >/dev/null && is_kept_up false; }
 
 must 'db1 is the primary' primary_is db1
+must 'the only candidate keeps up' await 30 is_kept_up true
 stop_wal db2 db1
 stop_wal db3 db1
 add_row db1 1
-must 'the only candidate falls behind' never 6 has_row db3 1
+must 'it falls behind' await 30 falls_behind
+must '... and lacks the commit' not has_row db3 1
 kill_postmaster db1
 expect 'a crashed primary restarts in place' await 30 grep -q '+restart' "$work/log/db1.log"
 must '... with its row' await 30 eval 'primary_is db1 && has_row db1 1'
