@@ -65,10 +65,12 @@ ORDER BY 1"
 
 # Only PostgreSQL's own answer to a login counts, and any other error is no answer.
 show_passwords() { # address, file
-    local role password said
+    local role password said login
     while IFS=: read -r _ _ _ role password; do
         [[ $role == pgmesh?(_replication|_rewind|_observer) ]] || continue
-        if said=$(PGPASSWORD=$password run_psql -h "$1" -U "$role" -d postgres -c '' 2>&1); then
+        login=(-d postgres -c '')
+        [ "$role" != pgmesh_replication ] || login=(-d replication=true -c IDENTIFY_SYSTEM)
+        if said=$(PGPASSWORD=$password run_psql -h "$1" -U "$role" "${login[@]}" 2>&1); then
             echo "password ${2##*/} $role accepted"
         elif [[ $said == *'password authentication failed'* ]]; then
             echo "password ${2##*/} $role refused"
