@@ -138,15 +138,13 @@ static bool sum_oids(const char *data_dir, uint64_t *sum)
 static void name_tablespace(struct hand *h, const char *oid, char name[static SPACE_NAME_SIZE])
 {
     char sql[128];
-    PGconn *c =
-        is_beside_server(h) ? pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, false, NULL, NULL, 0) : NULL;
 
     snprintf(sql, sizeof sql, "SELECT spcname FROM pg_tablespace WHERE oid = %lu", strtoul(oid, NULL, 10));
-    PGresult *result = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
+    PGresult *result =
+        is_beside_server(h) ? pg_conn_ask(h, PG_CONN_SUPERUSER, NULL, sql, ASK_MS, false) : NULL;
     snprintf(name, SPACE_NAME_SIZE, "%.63s", PQntuples(result) == 1 ? PQgetvalue(result, 0, 0) : oid);
 
     PQclear(result);
-    PQfinish(c);
 }
 
 /* ---- the user's command ---- */

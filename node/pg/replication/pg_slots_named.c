@@ -80,10 +80,8 @@ static void create_slot(struct hand *h, const char *name, bool anew)
 static void advance_slot(struct hand *h, const char *name, lsn_t to)
 {
     char sql[NAME_BYTES + 96];
-    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, NULL, NULL, 0);
     snprintf(sql, sizeof sql, "SELECT pg_replication_slot_advance('%s', '%X/%X')", name, LSN_ARGS(to));
-    pg_conn_command(h, c, sql, ASK_MS, true);
-    PQfinish(c);
+    PQclear(pg_conn_ask(h, PG_CONN_SUPERUSER, NULL, sql, ASK_MS, true));
 }
 
 static void keep_physical(struct hand *h, const PGresult *ours, const PGresult *theirs)
@@ -109,9 +107,7 @@ static void keep_physical(struct hand *h, const PGresult *ours, const PGresult *
 PGresult *pg_slots_named_ask(struct hand *h)
 {
     const struct hand_member *up = hand_member(h, h->goal.upstream);
-    PGconn *c = up ? pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, NULL, NULL, 0) : NULL;
-    PGresult *r = c ? pg_conn_query(h, c, SLOTS_SQL, ASK_MS, true) : NULL;
-    PQfinish(c);
+    PGresult *r = up ? pg_conn_ask(h, PG_CONN_REWIND, up, SLOTS_SQL, ASK_MS, true) : NULL;
     if (PQresultStatus(r) == PGRES_TUPLES_OK)
         return r;
     PQclear(r);

@@ -91,14 +91,12 @@ static enum primary_answer ask_primary(struct hand *h, lsn_t at)
         " OR EXISTS (SELECT FROM files WHERE f LIKE '%%.partial' AND left(f, 8) > '%.8s'"
         "  AND left(f, 24) NOT IN (TABLE files)) AS gone",
         file.name, LSN_ARGS(at), file.name);
-    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
+    PGresult *r = pg_conn_ask(h, PG_CONN_REWIND, up, sql, ASK_MS, true);
 
     enum primary_answer answer = PQntuples(r) == 1 ? PRIMARY_NOT_AHEAD : PRIMARY_SILENT;
     if (pg_conn_bool(r, 0, "ahead"))
         answer = pg_conn_bool(r, 0, "gone") ? PRIMARY_LACKS_WAL : PRIMARY_HAS_WAL;
     PQclear(r);
-    PQfinish(c);
     return answer;
 }
 

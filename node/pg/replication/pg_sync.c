@@ -45,11 +45,9 @@ static bool set_names(struct change *c, bool nobody, const struct sync_set *set)
 
 static bool fresh_session_shows(struct change *c, const char *names)
 {
-    PGconn *fresh = pg_conn_open(c->h, PG_CONN_DUTY, NULL, ASK_MS, true, NULL, NULL, 0);
-    PGresult *r = pg_conn_query(c->h, fresh, "SHOW synchronous_standby_names", ASK_MS, true);
+    PGresult *r = pg_conn_ask(c->h, PG_CONN_DUTY, NULL, "SHOW synchronous_standby_names", ASK_MS, true);
     bool seen = r && strcmp(pg_conn_text(r, 0, "synchronous_standby_names"), names) == 0;
     PQclear(r);
-    PQfinish(fresh);
     return seen;
 }
 

@@ -482,6 +482,15 @@ PGresult *pg_conn_query(struct hand *h, PGconn *c, const char *sql, int timeout_
     return pg_link_query(c, sql, within(h, timeout_ms, worker));
 }
 
+PGresult *pg_conn_ask(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to, const char *sql,
+                      int timeout_ms, bool worker)
+{
+    PGconn *c = pg_conn_open(h, kind, to, timeout_ms, worker, NULL, NULL, 0);
+    PGresult *r = pg_conn_query(h, c, sql, timeout_ms, worker);
+    PQfinish(c);
+    return r;
+}
+
 PGresult *pg_conn_repeat(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker)
 {
     return pg_prepared_query(c, sql, within(h, timeout_ms, worker));

@@ -70,6 +70,9 @@ enum pg_conn_knock { PG_KNOCK_ANSWERED, PG_KNOCK_SILENT, PG_KNOCK_UNSURE };
 enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms);
 /* The last result of the command (to be PQclear'ed), or NULL: time is up, interrupted, or the connection broke. */
 PGresult *pg_conn_query(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker);
+/* The same in a session of its own.  The login and the query each get `timeout_ms`. */
+PGresult *pg_conn_ask(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to, const char *sql,
+                      int timeout_ms, bool worker);
 /* As pg_conn_query(), for a constant query that a lasting session repeats.  It is planned only once (pg_prepared.h). */
 PGresult *pg_conn_repeat(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker);
 /* Waits longer for the answer to a query whose time was up. */
