@@ -134,9 +134,8 @@ static enum pg_outcome prepare_promotion(struct hand *h)
     struct pg_config_state s = {.sealed = true, .sync = h->goal.sync, .dir = h->goal.dir};
 
     /* The synchronous standbys must be set before the server can accept its first commit. */
-    if (!pg_config_write(h, &s, &why))
+    if (!pg_process_reconfigure(h, &s, &why))
         return hand_fail(h, "%s", why.fact);
-    pg_process_reload(h);
     pg_admission_close(h); /* Reject applications now; pg_promote_signal() ends any that slip in. */
 
     enum pg_outcome o = pg_seal_prove(h, false, &proof);
@@ -307,8 +306,7 @@ enum pg_outcome pg_promote_finish(struct hand *h)
     if (h->conf_known && h->conf.sealed) { /* Enable the user's restore_command again. */
         struct pg_config_state s = h->conf;
         s.sealed = false;
-        if (pg_config_write(h, &s, NULL))
-            pg_process_reload(h);
+        pg_process_reconfigure(h, &s, NULL);
     }
     return OUTCOME_REACHED;
 }

@@ -66,9 +66,8 @@ enum pg_outcome pg_switch_follow(struct hand *h)
     hand_edit(h);
     h->sample.sealed = false;
     hand_post(h);
-    if (!pg_config_write(h, &s, &why))
+    if (!pg_process_reconfigure(h, &s, &why))
         return hand_fail_on_host(h, why.fact);
-    pg_process_reload(h);
     h->sealed_at = fence_now();
     if (s.delay_ms)
         pg_delayed_cut(h, s.upstream);
@@ -125,9 +124,8 @@ enum pg_outcome pg_switch_primary(struct hand *h)
         return OUTCOME_FAILED;
     if (!h->conf_known) { /* taken over from an earlier agent: the record's names are in the goal */
         struct pg_config_state s = {.sync = h->goal.sync, .dir = h->goal.dir};
-        if (!pg_config_write(h, &s, &why))
+        if (!pg_process_reconfigure(h, &s, &why))
             return hand_fail(h, "%s", why.fact);
-        pg_process_reload(h);
     }
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, 1000))
         return hand_fail(h, "the guard process, which a primary requires for fencing, does not answer");

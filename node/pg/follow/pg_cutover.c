@@ -180,9 +180,8 @@ static const char *prepare_promotion(struct follower *f, bool proven)
     struct pg_config_state s = {.sealed = proven, .sync = h->goal.sync, .dir = h->goal.dir};
 
     f->lines_written = false;
-    if (!pg_config_write(h, &s, &why))
+    if (!pg_process_reconfigure(h, &s, &why))
         return why.fact;
-    pg_process_reload(h);
     if (!await_settings(f, &s))
         return "PostgreSQL did not apply the configuration for the promotion in time; see the PostgreSQL log";
 

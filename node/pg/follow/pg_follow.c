@@ -495,8 +495,8 @@ static bool finish_following(struct follower *f, bool promoted)
         struct pg_config_state s = h->conf;
         s.sealed = s.plain = false;
         s.last_lines = NULL;
-        if (h->postmaster && pg_config_write(h, &s, NULL))
-            pg_process_reload(h);
+        if (h->postmaster)
+            pg_process_reconfigure(h, &s, NULL);
     }
 
     h->started_primary = promoted && h->postmaster;
@@ -526,8 +526,8 @@ static void join_cluster(struct follower *f)
     uint32_t first = h->goal.lineage.timelines[0];
     if (instant_is_never(f->joining_since))
         f->joining_since = fence_now();
-    if (s.upstream && (!h->conf_known || h->conf.upstream != s.upstream) && pg_config_write(h, &s, NULL))
-        pg_process_reload(h);
+    if (s.upstream && (!h->conf_known || h->conf.upstream != s.upstream))
+        pg_process_reconfigure(h, &s, NULL);
     report_state(f, FOLLOW_JOINING, "%s", "");
     lsn_t fork = wal_reader_find_fork(h->config->data_dir, first);
     bool arrived = f->local.known && f->local.timeline >= first;

@@ -37,10 +37,7 @@ static bool set_names(struct change *c, bool nobody, const struct sync_set *set)
     s.sync = *set;
     s.sealed = false;
     s.upstream = NULL;
-    if (!pg_config_write(c->h, &s, &c->why))
-        return false;
-    pg_process_reload(c->h);
-    return true;
+    return pg_process_reconfigure(c->h, &s, &c->why);
 }
 
 static bool fresh_session_shows(struct change *c, const char *names)

@@ -103,11 +103,10 @@ static void watch_networks(struct hand *h)
     h->upstream.way_at = instant_add(fence_now(), span_ms(WAY_EVERY_MS));
     if (s.way == h->conf.way || atomic_load(&h->interrupt))
         return;
-    if (!pg_config_write(h, &s, &why)) {
+    if (!pg_process_reconfigure(h, &s, &why)) {
         log_problem(LOG_LEVEL_WARNING, "network_kept", &why);
         return;
     }
-    pg_process_reload(h);
     log_event(LOG_LEVEL_WARNING, "network_changed",
               "%s does not answer at %s: streaming WAL from its other address, %s, instead", s.upstream->name,
               hand_member_at(s.upstream, !s.way)->host, hand_member_at(s.upstream, s.way)->host);

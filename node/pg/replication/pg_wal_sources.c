@@ -35,22 +35,12 @@ static bool has_restore_command(struct hand *h)
     return restores;
 }
 
-/* After a failure, h->conf is unchanged, so the next call tries again. */
-static bool apply_config(struct hand *h, const struct pg_config_state *s)
-{
-    if (!pg_config_write(h, s, NULL))
-        return false;
-
-    pg_process_reload(h);
-    return true;
-}
-
 static void enter_archive(struct hand *h, lsn_t at)
 {
     struct pg_config_state s = h->conf;
 
     s.reads_archive = true;
-    if (!h->conf.reads_archive && apply_config(h, &s))
+    if (!h->conf.reads_archive && pg_process_reconfigure(h, &s, NULL))
         log_event(LOG_LEVEL_INFO, "archive_reading",
                   "the primary no longer has the WAL at %X/%X: fetching it with restore_command",
                   LSN_ARGS(at));
@@ -62,7 +52,7 @@ void pg_wal_sources_leave_archive(struct hand *h)
 
     s.reads_archive = false;
     if (h->conf.reads_archive)
-        apply_config(h, &s);
+        pg_process_reconfigure(h, &s, NULL);
 }
 
 /* ---- following ---- */
@@ -188,7 +178,7 @@ static void finish_command(struct hand *h)
     const struct pg_config_state s = {.sealed = true, .nobody = true, .dir = h->goal.dir};
     const instant began = fence_now();
 
-    if (!apply_config(h, &s))
+    if (!pg_process_reconfigure(h, &s, NULL))
         return;
     while (pg_consistency_find_command(h) != 0 && hand_ms_since(began) < IDLE_MS)
         if (!hand_wait(h, -1, 0, POLL_MS))
@@ -215,7 +205,7 @@ bool pg_wal_sources_reach_log(struct hand *h, struct wal_point end)
               LSN_ARGS(log.begin.lsn), LSN_ARGS(end.lsn));
 
     lsn_t until = log.begin.lsn < h->goal.fetch_to ? log.begin.lsn : h->goal.fetch_to;
-    lsn_t replayed = apply_config(h, &s) ? await_replay(h, end.lsn, until) : 0;
+    lsn_t replayed = pg_process_reconfigure(h, &s, NULL) ? await_replay(h, end.lsn, until) : 0;
 
     if ((replayed <= end.lsn || has_fetched_all(h, end.lsn, until)) && !atomic_load(&h->interrupt))
         h->seal.archive_at = instant_add(fence_now(), span_ms(AGAIN_MS));

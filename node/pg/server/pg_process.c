@@ -468,6 +468,14 @@ void pg_process_reload(struct hand *h)
         kill(h->postmaster, SIGHUP);
 }
 
+bool pg_process_reconfigure(struct hand *h, const struct pg_config_state *s, struct problem *err)
+{
+    if (!pg_config_write(h, s, err))
+        return false;
+    pg_process_reload(h);
+    return true;
+}
+
 /* ---- end -------------------------------------------------------------------------------------------------------- */
 
 /* Nothing of it is left: only now may the guard look away. */

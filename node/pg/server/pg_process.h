@@ -10,6 +10,7 @@
 #include "node/pg/plan/pg_sight.h"
 
 struct hand;
+struct pg_config_state;
 
 enum { PG_CONTROL_NONCE_SIZE = 65 };
 
@@ -68,6 +69,8 @@ bool pg_process_has_signal_file(struct hand *h);
 bool pg_process_has_file(const struct hand *h, const char *name);
 /* Re-read the configuration. */
 void pg_process_reload(struct hand *h);
+/* The same after pgmesh.conf has been written from `s`.  If that fails, h->conf is unchanged. */
+bool pg_process_reconfigure(struct hand *h, const struct pg_config_state *s, struct problem *err);
 
 /* Has the postmaster ended?  If so: kills what it left, reaps, disarms the guard; the phase is DOWN. */
 bool pg_process_ended(struct hand *h);
