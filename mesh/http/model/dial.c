@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include "mesh/io/system/port_owner.h"
+#include "mesh/io/util/file_tree.h"
 #include <unistd.h>
 
 /* ---- the privileged half -------------------------------------------------------------------------------------------- */
@@ -40,8 +41,7 @@ bool dial_serve(int channel, const char *socket_path, const volatile int *stop)
         /* Never waits: a member whose queue is full is one that does not answer. */
         int fd = port_owner_connect(socket_path, SOCK_STREAM);
         bool sent = hand_over(channel, fd, fd >= 0 ? 0 : (unsigned char)errno);
-        if (fd >= 0)
-            close(fd);
+        file_close(fd);
         if (!sent)
             return true;
     }

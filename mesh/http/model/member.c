@@ -2,6 +2,7 @@
 
 #include "mesh/http/model/dial.h"
 #include "mesh/io/client/control_client.h"
+#include "mesh/io/util/file_tree.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -127,8 +128,7 @@ static void take_connections(struct member_line *line)
         struct talk *t = line->abandoned > 0 ? NULL : first_dialling(line);
         if (t == NULL) {
             line->abandoned -= line->abandoned > 0;
-            if (fd >= 0)
-                close(fd);
+            file_close(fd);
         } else if (fd < 0) {
             refused(line, t, error);
         } else {

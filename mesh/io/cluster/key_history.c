@@ -23,10 +23,8 @@ static const uint8_t *get_key(const struct member *m, int i)
 
 static char *read_file(char path[static FILE_PATH_SIZE], const char *state_dir, struct problem *err)
 {
-    if (!file_path(path, state_dir, "roster" KEY_HISTORY_SUFFIX)) {
-        problem_fact(err, "the path of the state directory is too long");
+    if (!file_state_path(path, state_dir, "roster" KEY_HISTORY_SUFFIX, err))
         return NULL;
-    }
     if (access(path, F_OK) != 0 && errno == ENOENT)
         return strdup("");
     return file_read(path, FILE_TEXT | FILE_ITSELF | FILE_SERVICES, KEY_HISTORY_MAX, NULL, err);

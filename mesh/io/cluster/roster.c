@@ -532,12 +532,6 @@ size_t roster_text(const struct roster *r, char out[static ROSTER_MAX])
     return n;
 }
 
-static bool path_of(char path[static FILE_PATH_SIZE], const char *state_dir, struct problem *err)
-{
-    return file_path(path, state_dir, "roster") ||
-           problem_fact(err, "the path of the state directory is too long");
-}
-
 void roster_clear(struct roster *r)
 {
     r->n = r->n_roots = 0; /* the rest is not looked at, and stays untouched memory */
@@ -551,7 +545,7 @@ bool roster_load(struct roster *r, struct cluster *c, const char *state_dir, str
     size_t n;
     int news;
     roster_clear(r);
-    if (!path_of(path, state_dir, err))
+    if (!file_state_path(path, state_dir, "roster", err))
         return false;
     if (access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR))
         return true;
@@ -567,7 +561,7 @@ bool roster_save(const struct roster *r, const char *state_dir, struct problem *
     char path[FILE_PATH_SIZE], *text = malloc(ROSTER_MAX);
     if (text == NULL)
         return problem_fact(err, "out of memory");
-    bool good = path_of(path, state_dir, err);
+    bool good = file_state_path(path, state_dir, "roster", err);
     if (good && r->n == 0) /* an empty file would not load */
         good = unlink(path) == 0 || errno == ENOENT ||
                problem_fact(err, "could not remove \"%s\": %s", path, strerror(errno));

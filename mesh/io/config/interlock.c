@@ -23,19 +23,9 @@ enum { LINES_SIZE = 5 * FILE_PATH_SIZE, CONF_MAX = 16 << 20 };
 
 /* ---- files ---- */
 
-/* Returns the contents of a regular file, to be freed.  Reading a pipe could block the agent. */
-static char *read_regular(const char *path, size_t *n)
-{
-    struct stat st;
-
-    if (stat(path, &st) != 0 || !S_ISREG(st.st_mode))
-        return NULL;
-    return file_read(path, FILE_ANYBODYS, CONF_MAX, n, NULL);
-}
-
 static bool has_contents(const char *path, const char *wanted)
 {
-    char *text = read_regular(path, NULL);
+    char *text = file_read_regular(path, FILE_ANYBODYS, CONF_MAX, NULL);
     bool is_same = text != NULL && strcmp(text, wanted) == 0;
 
     free(text);
@@ -97,8 +87,7 @@ static bool append_lines(const char *conf, const char *text, size_t n, const cha
         problem_fact(err, "could not write \"%s\": %s", conf, strerror(errno));
     if (!good && before >= 0 && ftruncate(fd, before) != 0)
         problem_hint(err, "Check the last line of that file.");
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     return good;
 }
 
@@ -115,7 +104,7 @@ static bool provide_lines(const char *conf, const char *inner, const char *neigh
         config_quote_put(&t, QUOTE_POSTGRESQL, "include_if_exists", neighbor);
 
     size_t n = 0;
-    char *text = read_regular(conf, &n);
+    char *text = file_read_regular(conf, FILE_ANYBODYS, CONF_MAX, &n);
     if (text == NULL)
         return problem_fact(err, "could not read \"%s\"", conf);
 
@@ -140,7 +129,9 @@ static bool remove_lines(const char *conf, struct problem *err)
     char real[PATH_MAX];
     struct stat st;
     size_t n = 0, kept = 0;
-    char *text = realpath(conf, real) != NULL && stat(real, &st) == 0 ? read_regular(real, &n) : NULL;
+    char *text = realpath(conf, real) != NULL && stat(real, &st) == 0
+                     ? file_read_regular(real, FILE_ANYBODYS, CONF_MAX, &n)
+                     : NULL;
 
     for (size_t at = 0, length; text != NULL && at < n; at += length) {
         const char *end = memchr(text + at, '\n', n - at);
@@ -163,9 +154,7 @@ bool interlock_write_setting(const char *state_dir, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
 
-    if (!file_path(path, state_dir, PGCONF_INTERLOCK))
-        return problem_fact(err, "the path of the state directory is too long");
-    return provide_file(path, SETTING, err);
+    return file_state_path(path, state_dir, PGCONF_INTERLOCK, err) && provide_file(path, SETTING, err);
 }
 
 /* PostgreSQL skips a file that it may not read, as in the state directory of an agent that runs as root.  The setting

@@ -5,10 +5,7 @@
 
 bool objection_check_none(const char *state_dir, struct problem *why)
 {
-    char path[FILE_PATH_SIZE];
-    char *objection = file_path(path, state_dir, "reload.objection")
-                          ? file_read(path, FILE_PUBLIC, FILE_TEXT_MAX, NULL, NULL)
-                          : NULL;
+    char *objection = file_read_in(state_dir, "reload.objection", FILE_PUBLIC, FILE_TEXT_MAX, NULL);
     bool good = objection == NULL || problem_fact(why, "%s", objection);
     free(objection);
     return good;

@@ -167,18 +167,13 @@ static bool read_command(struct options *o, const char *at, struct pgbackrest *o
     return archives;
 }
 
-static char *read_regular_file(const char *path, size_t max, size_t *n)
-{
-    struct stat st;
-    return stat(path, &st) == 0 && S_ISREG(st.st_mode) ? file_read(path, FILE_ANYBODYS, max, n, NULL) : NULL;
-}
-
 static bool read_script(struct options *o, const char *command, struct pgbackrest *out)
 {
     char path[FILE_PATH_SIZE];
     size_t n = 0;
-    char *script =
-        read_word(&command, path) && path[0] == '/' ? read_regular_file(path, SCRIPT_MAX, &n) : NULL;
+    char *script = read_word(&command, path) && path[0] == '/'
+                       ? file_read_regular(path, FILE_ANYBODYS, SCRIPT_MAX, &n)
+                       : NULL;
     bool found = false;
     if (script == NULL)
         return false;
@@ -205,7 +200,7 @@ static bool rank_section(const char *line, const char *stanza, const char *endin
 static bool read_config(struct options *o, const char *path, const char *stanza)
 {
     size_t n = 0;
-    char *text = read_regular_file(path, FILE_TEXT_MAX, &n);
+    char *text = file_read_regular(path, FILE_ANYBODYS, FILE_TEXT_MAX, &n);
     enum source source = GLOBAL;
     bool applies = false;
     if (text == NULL)

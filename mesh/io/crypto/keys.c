@@ -95,20 +95,13 @@ bool keys_write(const char *path, const uint8_t seed[static 32], struct problem 
     return good;
 }
 
-enum later { LATER_IN_USE, LATER_NEXT };
-
-static bool later_path(char path[static FILE_PATH_SIZE], const char *state_dir, enum later which,
-                       struct problem *err)
-{
-    return file_path(path, state_dir, which == LATER_NEXT ? "member.key.next" : "member.key") ||
-           problem_fact(err, "the path of the state directory is too long");
-}
+static const char LATER_IN_USE[] = "member.key", LATER_NEXT[] = "member.key.next";
 
 bool keys_next(const char *state_dir, bool make, struct key *k, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
     uint8_t seed[SEED_SIZE];
-    if (!later_path(path, state_dir, LATER_NEXT, err))
+    if (!file_state_path(path, state_dir, LATER_NEXT, err))
         return false;
     if (!make || access(path, F_OK) == 0)
         return keys_read(path, k, err);
@@ -121,15 +114,15 @@ bool keys_next(const char *state_dir, bool make, struct key *k, struct problem *
 bool keys_use_next(const char *state_dir, struct problem *err)
 {
     char from[FILE_PATH_SIZE], to[FILE_PATH_SIZE];
-    return later_path(from, state_dir, LATER_NEXT, err) && later_path(to, state_dir, LATER_IN_USE, err) &&
-           file_rename(from, to, err);
+    return file_state_path(from, state_dir, LATER_NEXT, err) &&
+           file_state_path(to, state_dir, LATER_IN_USE, err) && file_rename(from, to, err);
 }
 
 bool keys_read_later(const char *state_dir, struct key *k, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
-    return later_path(path, state_dir, LATER_IN_USE, err) && (access(path, F_OK) == 0 || errno != ENOENT) &&
-           keys_read(path, k, err);
+    return file_state_path(path, state_dir, LATER_IN_USE, err) &&
+           (access(path, F_OK) == 0 || errno != ENOENT) && keys_read(path, k, err);
 }
 
 bool keys_curve_public(uint8_t curve[static KEY_SIZE], const uint8_t public[static KEY_SIZE])

@@ -15,21 +15,19 @@
 enum { SPARE_LISTS = 8 };
 
 static const char PREFIX[] = "roster.hba.";
+enum { LIST_NAME_SIZE = sizeof PREFIX + 2 * (size_t)HASH_SIZE };
 
-static bool find_path(char path[static FILE_PATH_SIZE], const char *state_dir,
-                      const uint8_t hash[static HASH_SIZE])
+static const char *name_file(char name[static LIST_NAME_SIZE], const uint8_t hash[static HASH_SIZE])
 {
-    char hex[2 * HASH_SIZE + 1];
-    hex_put(hex, hash, HASH_SIZE);
-    return snprintf(path, FILE_PATH_SIZE, "%s/%s%s", state_dir, PREFIX, hex) < FILE_PATH_SIZE;
+    hex_put(stpcpy(name, PREFIX), hash, HASH_SIZE);
+    return name;
 }
 
 char *list_store_read(const char *state_dir, const uint8_t hash[static HASH_SIZE])
 {
-    char path[FILE_PATH_SIZE];
-    char *rules = find_path(path, state_dir, hash)
-                      ? file_read(path, FILE_ITSELF | FILE_SERVICES, HBA_LIST_SIZE - 1, NULL, NULL)
-                      : NULL;
+    char name[LIST_NAME_SIZE];
+    char *rules =
+        file_read_in(state_dir, name_file(name, hash), FILE_ITSELF | FILE_SERVICES, HBA_LIST_SIZE - 1, NULL);
     if (rules != NULL && roster_hba_has_hash(rules, hash))
         return rules;
     free(rules);
@@ -59,10 +57,7 @@ bool list_store_expand(const char *state_dir, struct parameters *p)
 
 bool list_store_load(const char *state_dir, const char *file, struct parameters *p)
 {
-    char path[FILE_PATH_SIZE];
-    char *kept = file_path(path, state_dir, file)
-                     ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, NULL, NULL)
-                     : NULL;
+    char *kept = file_read_in(state_dir, file, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, NULL);
     p->n = 0;
     if (kept == NULL)
         return false;
@@ -97,7 +92,7 @@ static bool is_older(struct timespec a, struct timespec b)
 /* Makes room for one more list.  A file's modification time says when it was last seen to be in use. */
 static void remove_oldest_spare(const char *state_dir, const struct roster *r)
 {
-    char oldest[sizeof PREFIX + 2 * (size_t)HASH_SIZE];
+    char oldest[LIST_NAME_SIZE];
     struct timespec oldest_time = {0};
     int spares = 0;
     uint8_t accepted[HASH_SIZE];
@@ -126,11 +121,11 @@ static void remove_oldest_spare(const char *state_dir, const struct roster *r)
 
 bool list_store_save(const char *state_dir, const struct roster *r, const char *rules, struct problem *err)
 {
-    char path[FILE_PATH_SIZE];
+    char path[FILE_PATH_SIZE], name[LIST_NAME_SIZE];
     uint8_t hash[HASH_SIZE];
     sign_hash(hash, rules, strlen(rules));
-    if (!find_path(path, state_dir, hash))
-        return problem_fact(err, "the path of the state directory is too long");
+    if (!file_state_path(path, state_dir, name_file(name, hash), err))
+        return false;
     remove_oldest_spare(state_dir, r);
     return file_replace(path, rules, strlen(rules), 0600, err);
 }

@@ -161,10 +161,8 @@ void loop_close(struct loop **at)
         return; /* A worker hangs on the disk, and needs the memory and the lock until the process ends. */
     workers_close(&l->writers);
     workers_close(&l->chores);
-    if (l->wake_fd >= 0)
-        close(l->wake_fd);
-    if (l->epoll >= 0)
-        close(l->epoll);
+    file_close(l->wake_fd);
+    file_close(l->epoll);
     pthread_mutex_destroy(&l->lock);
     timer_heap_close(&l->agenda);
     free(l->called);

@@ -30,12 +30,10 @@ static void note_own_option(struct config *c)
 
 void station_start_keep_wal(struct station *s, int mark)
 {
-    char path[FILE_PATH_SIZE], *text = NULL;
-
     note_own_option(&s->folder->config);
 
-    if (file_path(path, s->folder->config.state_dir, NAME))
-        text = file_read(path, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+    char *text =
+        file_read_in(s->folder->config.state_dir, NAME, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL);
     uint32_t mb = text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 0;
     free(text);
 

@@ -11,14 +11,11 @@
 /* In every version of PostgreSQL, the control file begins with the system identifier. */
 uint64_t foreign_data_read_id(const char *data_dir)
 {
-    char path[FILE_PATH_SIZE];
     uint64_t id = 0;
     size_t n = 0;
 
-    if (!file_path(path, data_dir, "global/pg_control"))
-        return 0;
-
-    char *control = file_read(path, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, &n, NULL);
+    char *control =
+        file_read_in(data_dir, "global/pg_control", FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, &n);
     if (control != NULL && n >= sizeof id)
         memcpy(&id, control, sizeof id);
     free(control);
@@ -34,16 +31,12 @@ static bool has_file(const char *data_dir, const char *name)
 
 static bool read_vote_file(const char *state_dir, struct durable *durable)
 {
-    char path[FILE_PATH_SIZE];
     const uint8_t *payload = NULL;
     const char *why = NULL;
     size_t size = 0, n = 0;
     uint64_t generation = 0;
 
-    if (!file_path(path, state_dir, "store"))
-        return false;
-
-    uint8_t *file = (uint8_t *)file_read(path, FILE_ANYBODYS, FILE_TEXT_MAX, &size, NULL);
+    uint8_t *file = (uint8_t *)file_read_in(state_dir, "store", FILE_ANYBODYS, FILE_TEXT_MAX, &size);
     bool is_valid = file != NULL && store_check(file, size, &payload, &n, &generation, &why) == STORE_GOOD &&
                     wire_get_durable(durable, payload, n);
     free(file);

@@ -51,8 +51,7 @@ bool journal_open(struct journal *j, const char *state_dir, struct problem *err)
 
 void journal_close(struct journal *j)
 {
-    if (j->fd >= 0)
-        close(j->fd);
+    file_close(j->fd);
     j->fd = -1;
 }
 
@@ -429,8 +428,7 @@ bool journal_reading_go(struct journal_reading *r, int kinds, journal_visit *vis
 void journal_reading_close(struct journal_reading *r)
 {
     for (int i = 0; i < JOURNAL_FILES; i++)
-        if (r->fd[i] >= 0)
-            close(r->fd[i]);
+        file_close(r->fd[i]);
     free(r->piece);
     *r = (struct journal_reading){.fd = {-1, -1, -1}};
 }

@@ -1,5 +1,6 @@
 /* store_reserve.c: see store_reserve.h. */
 #include "mesh/io/storage/store_reserve.h"
+#include "mesh/io/util/file_tree.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -47,8 +48,7 @@ bool store_reserve_release(int state_fd)
     /* A journaling file system reuses the blocks only after the truncation is on disk. */
     bool released =
         size > 0 && ftruncate(fd, size > RELEASE_BYTES ? size - RELEASE_BYTES : 0) == 0 && fsync(fd) == 0;
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     errno = cause;
     return released;
 }

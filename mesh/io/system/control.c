@@ -1,4 +1,5 @@
 #include "mesh/io/system/control.h"
+#include "mesh/io/util/file_tree.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -135,8 +136,7 @@ struct control *control_open(const char *path, control_handler *handler, void *a
 
 static void drop(struct client *k)
 {
-    if (k->fd >= 0)
-        close(k->fd);
+    file_close(k->fd);
     free(k->in);
     free(k->out);
     *k = (struct client){.state = FREE, .fd = -1};
@@ -149,10 +149,8 @@ void control_close(struct control **at)
         return;
     for (int i = 0; i < CONTROL_CLIENTS_MAX; i++)
         drop(&c->clients[i]);
-    if (c->fd >= 0)
-        close(c->fd);
-    if (c->epoll >= 0)
-        close(c->epoll);
+    file_close(c->fd);
+    file_close(c->epoll);
     if (c->path[0])
         unlink(c->path);
     free(c);

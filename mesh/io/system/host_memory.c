@@ -12,14 +12,11 @@ static void apply_limit(int64_t *bytes, const char *cgroup, const char *name)
 {
     char path[2 * FILE_PATH_SIZE], text[32];
     snprintf(path, sizeof path, "/sys/fs/cgroup%s/%s", cgroup, name);
-    FILE *file = fopen(path, "re");
-    if (!file)
-        return;
+    file_tree_read_start(path, text, sizeof text);
 
-    int64_t limit = fgets(text, sizeof text, file) ? strtoll(text, NULL, 10) : 0;
+    int64_t limit = strtoll(text, NULL, 10);
     if (limit > 0 && limit < *bytes)
         *bytes = limit;
-    fclose(file);
 }
 
 int64_t host_memory_find_bytes(void)

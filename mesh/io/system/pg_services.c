@@ -89,9 +89,7 @@ static void read_word(struct reading *r, const char *previous, const char *word)
 
 static void read_file_words(struct reading *r, const char *path)
 {
-    struct stat st;
-    bool is_file = stat(path, &st) == 0 && S_ISREG(st.st_mode);
-    char *text = is_file ? file_read(path, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL) : NULL;
+    char *text = file_read_regular(path, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, NULL);
     char *lines = text;
 
     for (char *line; (line = strsep(&lines, "\n")) != NULL;) {

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/mutex.h"
+#include "mesh/io/util/file_tree.h"
 
 /* An election needs several writes in a row, so a spare thread stays for a moment. */
 enum { STACK_BYTES = 1024 * 1024, SPARE_S = 3 };
@@ -172,8 +173,7 @@ void workers_close(struct workers **pool)
     }
     pthread_mutex_unlock(&w->lock);
 
-    if (w->fd >= 0)
-        close(w->fd);
+    file_close(w->fd);
     sem_destroy(&w->submitted);
     pthread_mutex_destroy(&w->lock);
     free(w);

@@ -1,6 +1,7 @@
 /* transport.c: sockets, links, and who may connect. */
 #include "mesh/io/transport/transport.h"
 
+#include "mesh/io/util/file_tree.h"
 #include "mesh/wire/frame.h"
 #include "mesh/io/transport/transport_state.h"
 
@@ -312,8 +313,7 @@ void transport_close(struct transport **at)
     if (t->router)
         zmq_close(t->router);
     t->hub->clusters[t->number] = NULL;
-    if (t->identity.poll >= 0)
-        close(t->identity.poll);
+    file_close(t->identity.poll);
     keys_wipe(&t->identity, sizeof t->identity);
     free(t);
     *at = NULL;

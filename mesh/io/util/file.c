@@ -166,10 +166,20 @@ char *file_read(const char *path, int rules, size_t max, size_t *n, struct probl
     }
     size_t unused;
     char *text = read_open(fd, path, rules, max, n ? n : &unused, err);
-    int why = errno;
-    close(fd);
-    errno = why;
+    file_close(fd);
     return text;
+}
+
+char *file_read_in(const char *directory, const char *name, int rules, size_t max, size_t *n)
+{
+    char path[FILE_PATH_SIZE];
+    return file_path(path, directory, name) ? file_read(path, rules, max, n, NULL) : NULL;
+}
+
+char *file_read_regular(const char *path, int rules, size_t max, size_t *n)
+{
+    struct stat st;
+    return stat(path, &st) == 0 && S_ISREG(st.st_mode) ? file_read(path, rules, max, n, NULL) : NULL;
 }
 
 bool file_path(char out[static FILE_PATH_SIZE], const char *folder, const char *path)
@@ -179,35 +189,10 @@ bool file_path(char out[static FILE_PATH_SIZE], const char *folder, const char *
     return n < FILE_PATH_SIZE;
 }
 
-bool file_write_all(int fd, const void *bytes, size_t n)
+bool file_state_path(char out[static FILE_PATH_SIZE], const char *state_dir, const char *name,
+                     struct problem *err)
 {
-    const uint8_t *at = bytes;
-    while (n > 0) {
-        ssize_t done = write(fd, at, n);
-        if (done < 0 && errno == EINTR)
-            continue;
-        if (done <= 0)
-            return false;
-        at += done;
-        n -= (size_t)done;
-    }
-    return true;
-}
-
-static bool sync_folder_of(const char *path)
-{
-    char folder[FILE_PATH_SIZE];
-    snprintf(folder, sizeof folder, "%s", path);
-    char *slash = strrchr(folder, '/');
-    if (slash == folder)
-        slash++;
-    if (slash)
-        *slash = '\0';
-    int fd = open(slash ? folder : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool good = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0)
-        close(fd);
-    return good;
+    return file_path(out, state_dir, name) || problem_fact(err, "the path of the state directory is too long");
 }
 
 static bool replace(const char *path, const void *bytes, size_t n, mode_t mode, bool sync,
@@ -227,7 +212,7 @@ static bool replace(const char *path, const void *bytes, size_t n, mode_t mode, 
         unlink(temporary);
         return problem_fact(err, "could not write \"%s\": %s", path, strerror(why));
     }
-    if (sync && !sync_folder_of(path))
+    if (sync && !file_tree_sync_parent(path))
         return problem_fact(err, "could not sync the directory of \"%s\": %s", path, strerror(errno));
     return true;
 }
@@ -246,6 +231,6 @@ bool file_rename(const char *from, const char *to, struct problem *err)
 {
     if (rename(from, to) != 0)
         return problem_fact(err, "could not rename \"%s\" to \"%s\": %s", from, to, strerror(errno));
-    return sync_folder_of(to) ||
+    return file_tree_sync_parent(to) ||
            problem_fact(err, "could not sync the directory of \"%s\": %s", to, strerror(errno));
 }

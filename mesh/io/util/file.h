@@ -2,6 +2,7 @@
 #ifndef PGMESH_MESH_IO_UTIL_FILE_H
 #define PGMESH_MESH_IO_UTIL_FILE_H
 
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/problem.h"
 
 #include <stddef.h>
@@ -25,12 +26,12 @@ enum file_rule {
 /* The file's n bytes and a NUL after them, to be freed by the caller; NULL and a problem when the file breaks a rule,
  * or is longer than max; errno is 0 when it is not the system that refused.  `n` may be NULL. */
 char *file_read(const char *path, int rules, size_t max, size_t *n, struct problem *err);
+/* These two report no problem.  The second opens only a regular file, so it never waits for a pipe or a device. */
+char *file_read_in(const char *directory, const char *name, int rules, size_t max, size_t *n);
+char *file_read_regular(const char *path, int rules, size_t max, size_t *n);
 
 /* How many bytes the byte-order mark takes with which Windows' programs begin a text in UTF-8; 0: there is none. */
 size_t file_mark(const char *text, size_t n);
-
-/* All of it, whatever signals come; false: errno tells why. */
-bool file_write_all(int fd, const void *bytes, size_t n);
 
 /* Writes PATH.tmp, syncs it, renames it over PATH, syncs the directory.  On failure PATH is as it was. */
 bool file_replace(const char *path, const void *bytes, size_t n, mode_t mode, struct problem *err);
@@ -43,5 +44,7 @@ bool file_rename(const char *from, const char *to, struct problem *err);
 
 /* folder + "/" + path, or path alone when it is absolute; false when it does not fit FILE_PATH_SIZE. */
 bool file_path(char out[static FILE_PATH_SIZE], const char *folder, const char *path);
+bool file_state_path(char out[static FILE_PATH_SIZE], const char *state_dir, const char *name,
+                     struct problem *err);
 
 #endif

@@ -4,12 +4,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/util/file.h"
 #include "mesh/io/util/listing.h"
 
 void file_close(int fd)
@@ -18,6 +18,21 @@ void file_close(int fd)
     if (fd >= 0)
         close(fd);
     errno = error;
+}
+
+bool file_write_all(int fd, const void *bytes, size_t n)
+{
+    const uint8_t *at = bytes;
+    while (n > 0) {
+        ssize_t done = write(fd, at, n);
+        if (done < 0 && errno == EINTR)
+            continue;
+        if (done <= 0)
+            return false;
+        at += done;
+        n -= (size_t)done;
+    }
+    return true;
 }
 
 bool file_tree_copy_file(int from, int to)

@@ -11,6 +11,8 @@
 
 /* Accepts -1, and leaves errno unchanged, so that it can be called after a failure. */
 void file_close(int fd);
+/* Writes all of it, whatever signals come.  Returns false with errno on failure. */
+bool file_write_all(int fd, const void *bytes, size_t n);
 
 /* Copies the rest of the file `from` to `to`, without flushing it.  Returns false with errno on failure. */
 bool file_tree_copy_file(int from, int to);

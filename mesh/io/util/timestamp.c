@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "mesh/io/util/clock.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/text.h"
 
 enum { WORD_SIZE = 64, DAY_S = 86400 };
@@ -138,13 +139,10 @@ static int find_offset_at(time_t when)
  * library takes an unknown name for UTC, so we look for the zone's file first. */
 static int find_offsets(int out[static 2], const char *zone, time_t shown)
 {
-    char path[256], magic[4] = "";
+    char path[256], magic[sizeof "TZif"];
     snprintf(path, sizeof path, "/usr/share/zoneinfo/%s", zone);
-    FILE *f = fopen(path, "re");
-    bool known = f && fread(magic, sizeof magic, 1, f) == 1 && memcmp(magic, "TZif", sizeof magic) == 0;
-    if (f)
-        fclose(f);
-    if (!known)
+    file_tree_read_start(path, magic, sizeof magic);
+    if (strcmp(magic, "TZif") != 0)
         return -1;
 
     int n = 0;
