@@ -3,6 +3,7 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/event_fields.h"
 #include "mesh/io/system/json_fields.h"
+#include "mesh/io/util/text.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -156,20 +157,17 @@ bool note_event(const json_t *event, const char *cluster, const char *member, st
         "+primary-failing", "+operator-needed", "+sync-empty", "+store-lost",  "+foreign-directory",
         "-switchover",      "+split-found",     "fatal",       "invite-reused"};
     const char *name = FIELD_TEXT(event, name);
-    for (size_t i = 0; i < sizeof worth / sizeof worth[0]; i++) {
-        if (strcmp(name, worth[i]) != 0)
-            continue;
-        *out = (struct note){.kind = NOTE_EVENT,
-                             .severity =
-                                 strcmp(name, "+split-found") == 0 ? "critical" : kinds[NOTE_EVENT].severity,
-                             .at_us = FIELD_NUMBER(event, at_us, 0),
-                             .term = (uint64_t)FIELD_NUMBER(event, term, 0)};
-        snprintf(out->key, sizeof out->key, "pgmesh/%s/%s/%s/%llu", cluster, member, name,
-                 (unsigned long long)out->term);
-        snprintf(out->text, sizeof out->text, "%s: %.300s", name, json_message(event));
-        return true;
-    }
-    return false;
+    if (text_find(name, worth, sizeof worth / sizeof *worth) < 0)
+        return false;
+
+    *out = (struct note){.kind = NOTE_EVENT,
+                         .severity = strcmp(name, "+split-found") == 0 ? "critical" : kinds[NOTE_EVENT].severity,
+                         .at_us = FIELD_NUMBER(event, at_us, 0),
+                         .term = (uint64_t)FIELD_NUMBER(event, term, 0)};
+    snprintf(out->key, sizeof out->key, "pgmesh/%s/%s/%s/%llu", cluster, member, name,
+             (unsigned long long)out->term);
+    snprintf(out->text, sizeof out->text, "%s: %.300s", name, json_message(event));
+    return true;
 }
 
 static const char sync_empty[] = "+sync-empty: ";

@@ -2,6 +2,7 @@
 
 #include <sys/param.h>
 
+#include "mesh/io/util/text.h"
 #include "policy/lineage.h"
 
 /* The record does not show what came before its first timeline, but the listing has. */
@@ -94,7 +95,7 @@ void backup_listed_review(struct backup_runs *runs, const struct backup_runs *te
 /* A script can succeed although its pgBackRest has failed, so it counts as pgBackRest once a backup of it has been found. */
 struct backup_inquiry backup_listed_ask(const struct backup_schedule *s, const struct backup_run *run)
 {
-    uint32_t command = backup_schedule_hash(s->command);
+    uint32_t command = text_hash(TEXT_HASH_START, s->command);
 
     return (struct backup_inquiry){.is_asked = true,
                                    .runs_pgbackrest = s->tool.can_keep || s->tool.repository != 0 ||

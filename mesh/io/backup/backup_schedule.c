@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/io/util/text.h"
 #include "mesh/io/util/units.h"
 #include "mesh/wire/wire_text.h"
 
@@ -13,16 +14,6 @@
 
 enum { EVERY_MAX_DAYS = 366, TEST_RATE_MB = 16, TEST_RATE_MAX_MB = 10240 };
 
-/* This is the FNV-1a hash. */
-uint32_t backup_schedule_hash(const char *text)
-{
-    uint32_t hash = 2166136261u;
-
-    for (; *text != '\0'; text++)
-        hash = (hash ^ (uint8_t)*text) * 16777619u;
-    return hash;
-}
-
 bool backup_schedule_set_name(struct backup_schedule *s, const char *name, struct problem *err)
 {
     size_t n = strlen(name);
@@ -32,7 +23,7 @@ bool backup_schedule_set_name(struct backup_schedule *s, const char *name, struc
                               NAME_SIZE - 1);
     }
     memcpy(s->name, name, n + 1);
-    s->id = backup_schedule_hash(name);
+    s->id = text_hash(TEXT_HASH_START, name);
     return true;
 }
 

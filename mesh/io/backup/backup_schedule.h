@@ -40,9 +40,6 @@ struct backup_schedules {
     struct backup_schedule of[BACKUP_SCHEDULES_MAX];
 };
 
-/* The ledger identifies names and commands by this. */
-uint32_t backup_schedule_hash(const char *text);
-
 bool backup_schedule_set_name(struct backup_schedule *s, const char *name, struct problem *err);
 /* `when` is a time span if `every`, and otherwise a cron expression. */
 bool backup_schedule_set_times(struct backup_schedule *s, bool every, const char *when, struct problem *err);

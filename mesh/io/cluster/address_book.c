@@ -204,11 +204,8 @@ static void read_line(struct address_book *b, char *line)
 {
     enum { MEMBER, NAME, STATED, REACHED, FOUND, WORDS };
     char *word[WORDS], *rest = NULL, *end;
-    for (int i = 0; i < WORDS; i++) {
-        word[i] = strtok_r(i == 0 ? line : NULL, " ", &rest);
-        if (word[i] == NULL)
-            return;
-    }
+    if (text_split(line, " ", word, WORDS) < WORDS)
+        return;
 
     unsigned long member = strtoul(word[MEMBER], &end, 10);
     struct address_entry *e =

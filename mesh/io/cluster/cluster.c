@@ -16,28 +16,21 @@ static const char certificate_prefix[23] = "pgmesh certificate v1";
 
 /* ---- roles ------------------------------------------------------------------------------------------------------ */
 
-static const struct {
-    enum role role;
-    const char *name;
-} roles[] = {{ROLE_DATABASE, "database"}, {ROLE_OBSERVER, "observer"}, {ROLE_WITNESS, "witness"},
-             {ROLE_OPERATOR, "operator"}, {ROLE_VIEWER, "viewer"},     {ROLE_ADMIN, "admin"}};
+static const char *const roles[] = {
+    [ROLE_DATABASE] = "database", [ROLE_OBSERVER] = "observer", [ROLE_WITNESS] = "witness",
+    [ROLE_OPERATOR] = "operator", [ROLE_VIEWER] = "viewer",     [ROLE_ADMIN] = "admin"};
 
 const char *cluster_role_name(enum role r)
 {
-    for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
-        if (roles[i].role == r)
-            return roles[i].name;
-    return "?";
+    return r >= ROLE_DATABASE && r <= ROLE_ADMIN ? roles[r] : "?";
 }
 
 bool cluster_role_parse(enum role *r, const char *text)
 {
-    for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
-        if (strcmp(roles[i].name, text) == 0) {
-            *r = roles[i].role;
-            return true;
-        }
-    return false;
+    int found = text_find(text, &roles[ROLE_DATABASE], ROLE_ADMIN - ROLE_DATABASE + 1);
+    if (found >= 0)
+        *r = (enum role)(ROLE_DATABASE + found);
+    return found >= 0;
 }
 
 static const char *const two_persons[] = {
@@ -50,12 +43,10 @@ const char *cluster_two_persons_name(enum two_persons when)
 
 bool cluster_two_persons_parse(enum two_persons *when, const char *text)
 {
-    for (int i = TWO_PERSONS_AUTO; i <= TWO_PERSONS_OFF; i++)
-        if (strcmp(two_persons[i], text) == 0) {
-            *when = (enum two_persons)i;
-            return true;
-        }
-    return false;
+    int found = text_find(text, two_persons, sizeof two_persons / sizeof *two_persons);
+    if (found >= 0)
+        *when = (enum two_persons)found;
+    return found >= 0;
 }
 
 const struct cluster_member *cluster_find(const struct cluster *c, const char *name)
@@ -230,15 +221,6 @@ static bool read_record(struct reading *r)
     return true;
 }
 
-static bool read_seconds(const char *text, int64_t *seconds)
-{
-    char *end;
-    if (!isdigit((unsigned char)text[0]) || strlen(text) > 12)
-        return false;
-    *seconds = strtoll(text, &end, 10);
-    return *end == '\0';
-}
-
 /* KEY:ROUND, newest first. */
 static bool read_former(struct member *m, char *list)
 {
@@ -355,11 +337,11 @@ static bool read_member(struct reading *r)
     if (!r->record)
         return bad(r, "\"member\" lines must come after the \"record\" line", NULL);
     struct cluster_member read = {0}, *m = &read;
-    if (r->n < 9 || !read_seconds(r->word[1], &id) || id < 1 || id > UINT16_MAX ||
+    if (r->n < 9 || !text_read_decimal(r->word[1], &id) || id < 1 || id > UINT16_MAX ||
         !cluster_name_valid(r->word[2]) || !cluster_role_parse(&m->member.role, r->word[3]) ||
         !cluster_name_valid(r->word[4]) ||
         !hex_get(m->member.key, KEY_SIZE, r->word[5], strlen(r->word[5])) ||
-        !read_seconds(r->word[6], &m->from) || !read_seconds(r->word[7], &m->until) ||
+        !text_read_decimal(r->word[6], &m->from) || !text_read_decimal(r->word[7], &m->until) ||
         !hex_get(m->signature, SIGNATURE_SIZE, r->word[8], strlen(r->word[8])))
         return bad(r, "malformed member",
                    "The format is: member ID NAME ROLE SITE KEY FROM UNTIL SIGNATURE [mesh=...] [pg=...] "
@@ -407,13 +389,9 @@ static bool read_words(struct reading *r)
 
 static bool read_line(struct reading *r, char *line)
 {
-    char *rest = NULL;
-    r->n = 0;
-    for (char *word = strtok_r(line, " \t\r", &rest); word; word = strtok_r(NULL, " \t\r", &rest)) {
-        if (r->n == WORDS_MAX)
-            return bad(r, "too many fields", NULL);
-        r->word[r->n++] = word;
-    }
+    r->n = text_split(line, " \t\r", r->word, WORDS_MAX);
+    if (r->n > WORDS_MAX)
+        return bad(r, "too many fields", NULL);
     return r->n == 0 || r->word[0][0] == '#' || read_words(r);
 }
 

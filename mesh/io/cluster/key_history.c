@@ -137,21 +137,11 @@ void key_history_free(struct cluster *c)
     c->n_past = 0;
 }
 
-static bool next_line(const char **text, char line[static ROSTER_LINE_SIZE])
-{
-    if (*text == NULL || **text == '\0')
-        return false;
-    size_t n = strcspn(*text, "\n");
-    snprintf(line, ROSTER_LINE_SIZE, "%.*s", (int)n, *text);
-    *text += n + ((*text)[n] == '\n');
-    return true;
-}
-
 void key_history_load_names(struct cluster *c, const char *state_dir)
 {
     char line[ROSTER_LINE_SIZE], *text = key_history_read(state_dir), *end;
     key_history_free(c);
-    for (const char *at = text; next_line(&at, line);) {
+    for (const char *at = text; at != NULL && text_take_line(line, sizeof line, &at);) {
         const char *words = strstr(line, "member ");
         if (words == NULL)
             continue;
@@ -200,7 +190,7 @@ void key_history_load(struct cluster *c, const struct cluster *file, const struc
     for (int i = 0; i < file->n; i++)
         add_entry(c, &file->members[i]);
 
-    for (const char *at = text; next_line(&at, line);) {
+    for (const char *at = text; at != NULL && text_take_line(line, sizeof line, &at);) {
         if (!verify_line(scratch, c, r, line))
             continue;
         /* Ignore the line if the roster does not list the member and its snapshot did not drop it.  Such a member

@@ -1,6 +1,7 @@
 /* roster_compat.c: finds which roster features a change needs, since earlier versions cannot read all kinds
  * of lines. */
 #include "mesh/io/cluster/roster.h"
+#include "mesh/io/util/text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -71,10 +72,7 @@ uint8_t roster_reads_of(const struct cluster *c, const char *lines)
 {
     char line[ROSTER_LINE_SIZE];
     uint8_t reads = 0;
-    for (size_t n; *lines; lines += n + (lines[n] == '\n')) {
-        n = strcspn(lines, "\n");
-        snprintf(line, sizeof line, "%.*s", (int)n, lines);
-
+    while (text_take_line(line, sizeof line, &lines)) {
         const char *words = roster_find_words(line);
         uint8_t own = find_basic_reads(c, line, words);
         if (own < ROSTER_READS_HOST_NAMES && brings_first_name(c, words))

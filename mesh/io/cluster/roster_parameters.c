@@ -14,14 +14,6 @@
 
 /* ---- names ----------------------------------------------------------------------------------------------------- */
 
-static bool is_one_of(const char *name, const char *const *list)
-{
-    for (; *list; list++)
-        if (strcasecmp(*list, name) == 0)
-            return true;
-    return false;
-}
-
 const char *parameter_barred(const char *name)
 {
     static const char *const directives[] = {"include", "include_if_exists", "include_dir", NULL};
@@ -29,7 +21,7 @@ const char *parameter_barred(const char *name)
     if (n == 0 || n >= CONFIG_PARAMETER_NAME_SIZE ||
         strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.") != n)
         return "it is not a valid parameter name";
-    if (is_one_of(name, directives))
+    if (text_is_listed(name, directives))
         return "it refers to a file on a single host";
     return config_owns(name) || strcasecmp(name, PARAMETER_CLAIM) == 0 ? "it is managed by pgmesh" : NULL;
 }
@@ -43,16 +35,16 @@ bool parameter_runs_program(const char *name)
     static const char *const others[] = {"extension_destdir", "jit_provider", "external_pid_file",
                                          "log_filename", NULL};
     const char *end = strrchr(name, '_');
-    if (end != NULL && is_one_of(end, ends))
+    if (end != NULL && text_is_listed(end, ends))
         return strcasecmp(name, "search_path") != 0;
-    return strncasecmp(name, "pljava.", 7) == 0 || is_one_of(name, others);
+    return strncasecmp(name, "pljava.", 7) == 0 || text_is_listed(name, others);
 }
 
 bool parameter_takes_two(const char *name)
 {
     static const char *const risk_commits[] = {"synchronous_commit", "zero_damaged_pages",
                                                "ignore_invalid_pages", NULL};
-    return parameter_runs_program(name) || is_one_of(name, risk_commits);
+    return parameter_runs_program(name) || text_is_listed(name, risk_commits);
 }
 
 bool parameter_is_listable(const char *name)
@@ -78,14 +70,10 @@ void parameters_copy(struct parameters *to, const struct parameters *from)
 
 uint32_t parameters_digest(const struct parameters *p)
 {
-    uint32_t sum = 2166136261u;
+    uint32_t sum = TEXT_HASH_START;
     for (unsigned i = 0; i < p->n; i++) {
-        const char *const texts[] = {p->of[i].name, p->of[i].value};
-        for (unsigned k = 0; k < 2; k++) {
-            for (const char *at = texts[k]; *at; at++)
-                sum = (sum ^ (uint8_t)*at) * 16777619u;
-            sum = (sum ^ '\n') * 16777619u;
-        }
+        sum = text_hash(text_hash(sum, p->of[i].name), "\n");
+        sum = text_hash(text_hash(sum, p->of[i].value), "\n");
     }
 
     /* 0 is reserved for the empty set. */

@@ -81,11 +81,7 @@ static bool in_range(const struct config_option *o, int64_t value)
 
 static bool read_integer(const struct config_option *o, const char *text, int64_t *value)
 {
-    char *end;
-    if (!isdigit((unsigned char)text[0]) || strlen(text) > 12)
-        return false;
-    *value = strtoll(text, &end, 10);
-    return *end == '\0' && in_range(o, *value);
+    return text_read_decimal(text, value) && in_range(o, *value);
 }
 
 /* A size is kept in the option's unit: a part of one cannot be.  "any", where it may stand, is more than any size. */

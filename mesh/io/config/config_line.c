@@ -8,17 +8,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-static const char *skip_blanks(const char *p, const char *end)
-{
-    while (p < end && isspace((unsigned char)*p))
-        p++;
-    return p;
-}
-
 /* Nothing follows but a comment. */
 static bool is_line_end(const char *p, const char *end)
 {
-    p = skip_blanks(p, end);
+    p = text_skip_spaces(p, end);
     return p == end || *p == '#';
 }
 
@@ -92,7 +85,7 @@ enum config_line_kind config_line_read(struct config_line *l, const char *p, con
 {
     l->name[0] = l->value[0] = l->former[0] = '\0';
     l->why = NULL;
-    p = skip_blanks(p, end);
+    p = text_skip_spaces(p, end);
     if (p == end || *p == '#')
         return CONFIG_LINE_EMPTY;
 
@@ -100,13 +93,13 @@ enum config_line_kind config_line_read(struct config_line *l, const char *p, con
     while (p < end && !isspace((unsigned char)*p) && *p != '=')
         p++;
     size_t n = (size_t)(p - word), kept = n < sizeof l->name ? n : sizeof l->name - 1;
-    p = skip_blanks(p, end);
+    p = text_skip_spaces(p, end);
     if (p == end || *p != '=' || n == 0)
         return CONFIG_LINE_OTHER;
 
     memcpy(l->name, word, kept);
     l->name[kept] = '\0';
-    l->why = kept < n ? "the name is too long" : read_value(l, skip_blanks(p + 1, end), end, rule);
+    l->why = kept < n ? "the name is too long" : read_value(l, text_skip_spaces(p + 1, end), end, rule);
     return l->why ? CONFIG_LINE_WRONG : CONFIG_LINE_SET;
 }
 

@@ -77,10 +77,7 @@ static const char *const OWNED[] = {"config_file",
 
 bool config_owns(const char *parameter)
 {
-    for (const char *const *p = OWNED; *p; p++)
-        if (strcasecmp(*p, parameter) == 0)
-            return true;
-    return false;
+    return text_is_listed(parameter, OWNED);
 }
 
 const char *config_instead(const char *parameter)
@@ -110,11 +107,8 @@ bool config_is_common(const char *parameter)
         "max_worker_processes", "min_wal_size", "password_encryption", "random_page_cost", "restore_command",
         "shared_buffers", "shared_preload_libraries", "ssl", "ssl_ca_file", "ssl_cert_file", "ssl_key_file",
         "statement_timeout", "synchronous_commit", "temp_buffers", "timezone", "wal_buffers", "wal_compression",
-        "wal_keep_size", "wal_level", "work_mem"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (strcasecmp(names[i], parameter) == 0)
-            return true;
-    return false;
+        "wal_keep_size", "wal_level", "work_mem", NULL};
+    return text_is_listed(parameter, names);
 }
 
 bool config_check_parameters(const struct config *c, struct problem *err)

@@ -173,12 +173,9 @@ uint32_t hba_rules_digest(const char *text, uint32_t *count)
 {
     char rule[HBA_RULE_SIZE];
     struct text_lines lines = {.next = text, .end = text + strlen(text)};
-    uint32_t sum = 2166136261u;
-    for (*count = 0; hba_rule_next(&lines, rule); ++*count) {
-        for (const char *p = rule; *p != '\0'; p++)
-            sum = (sum ^ (uint8_t)*p) * 16777619u;
-        sum = (sum ^ '\n') * 16777619u;
-    }
+    uint32_t sum = TEXT_HASH_START;
+    for (*count = 0; hba_rule_next(&lines, rule); ++*count)
+        sum = text_hash(text_hash(sum, rule), "\n");
     return sum != 0 ? sum : 1;
 }
 

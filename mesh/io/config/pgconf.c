@@ -42,16 +42,10 @@ const char *pgconf_value(const struct pgconf *c, const char *name, const char *o
 
 bool pgconf_is_same_value(const char *a, const char *b)
 {
-    static const char *const words[2][4] = {{"on", "true", "yes", "1"}, {"off", "false", "no", "0"}};
-    for (int w = 0; w < 2; w++) {
-        bool has_a = false, has_b = false;
-        for (int i = 0; i < 4; i++) {
-            has_a = has_a || strcasecmp(a, words[w][i]) == 0;
-            has_b = has_b || strcasecmp(b, words[w][i]) == 0;
-        }
-        if (has_a && has_b)
-            return true;
-    }
+    bool a_is_on, b_is_on;
+
+    if (text_on_off(&a_is_on, a) && text_on_off(&b_is_on, b))
+        return a_is_on == b_is_on;
     return strcasecmp(a, b) == 0;
 }
 
@@ -69,13 +63,6 @@ void pgconf_close(struct pgconf *c)
 }
 
 /* ---- one line ----------------------------------------------------------------------------------------------------- */
-
-static const char *skip_blanks(const char *p, const char *end)
-{
-    while (p < end && isspace((unsigned char)*p))
-        p++;
-    return p;
-}
 
 /* \b, \f, \n, \r, \t and up to three octal digits; any other character behind a backslash is itself. */
 static int read_escape(const char **p, const char *end)
@@ -128,7 +115,7 @@ static bool read_line(const char *p, const char *end, char name[static PGCONF_NA
 {
     size_t n = 0;
     name[0] = '\0';
-    p = skip_blanks(p, end);
+    p = text_skip_spaces(p, end);
     if (p == end || *p == '#')
         return true;
 
@@ -140,14 +127,14 @@ static bool read_line(const char *p, const char *end, char name[static PGCONF_NA
     name[n] = '\0';
 
     const char *behind = p;
-    p = skip_blanks(p, end);
+    p = text_skip_spaces(p, end);
     if (p < end && *p == '=')
-        p = skip_blanks(p + 1, end);
+        p = text_skip_spaces(p + 1, end);
     else if (p == behind && !(p < end && *p == '\''))
         return false;
 
     p = n > 0 ? read_value(value, p, end) : NULL;
-    p = p != NULL ? skip_blanks(p, end) : NULL;
+    p = p != NULL ? text_skip_spaces(p, end) : NULL;
     return p != NULL && (p == end || *p == '#');
 }
 

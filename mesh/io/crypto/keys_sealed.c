@@ -32,18 +32,13 @@ struct sealed {
 
 static bool parse(struct sealed *s, char *line)
 {
-    char *rest = NULL, *word[5], *end = NULL;
-    int n = 0;
-    for (char *w = strtok_r(line + strlen(heading), " \t\r\n", &rest); w; w = strtok_r(NULL, " \t\r\n", &rest)) {
-        if (n == 5)
-            return false;
-        word[n++] = w;
-    }
+    char *word[5];
+    int n = text_split(line + strlen(heading), " \t\r\n", word, 5);
     if (n != 5 || strspn(word[0], "0123456789") != strlen(word[0]) ||
         strspn(word[1], "0123456789") != strlen(word[1]))
         return false;
-    s->operations = strtoull(word[0], &end, 10);
-    s->memory = strtoull(word[1], &end, 10);
+    s->operations = strtoull(word[0], NULL, 10);
+    s->memory = strtoull(word[1], NULL, 10);
     return s->operations >= crypto_pwhash_OPSLIMIT_MIN && s->operations <= OPERATIONS_MAX &&
            s->memory >= crypto_pwhash_MEMLIMIT_MIN && s->memory <= memory_most &&
            hex_get(s->salt, SALT_SIZE, word[2], strlen(word[2])) &&

@@ -3,6 +3,7 @@
 
 #include "mesh/io/cluster/cluster.h"
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,42 +34,27 @@ static bool take_relay(struct host_site_key *d, char *const word[static WORDS_MA
     return true;
 }
 
-/* NULL: there is none left. */
-static char *next_word(char **rest)
-{
-    char *word = strsep(rest, " \t");
-    while (word != NULL && *word == '\0')
-        word = strsep(rest, " \t");
-    return word;
-}
-
 /* Words that a kind of line does not have are "". */
 static bool take_line(struct host_site_key *d, char *line, unsigned *seen)
 {
     static const char *const kinds[] = {"cluster", "root", "site", "secret", "relay"};
-    char *word[WORDS_MAX], *rest = line, none[] = "";
-    unsigned kind = 0;
+    char none[] = "", *word[WORDS_MAX] = {none, none, none, none};
 
-    for (int i = 0; i < WORDS_MAX; i++) {
-        word[i] = next_word(&rest);
-        word[i] = word[i] ? word[i] : none;
-    }
+    if (text_split(line, " \t", word, WORDS_MAX) > WORDS_MAX)
+        return false;
 
     /* Only "relay" may be repeated. */
-    while (kind < sizeof kinds / sizeof *kinds && strcmp(kinds[kind], word[0]) != 0)
-        kind++;
-    bool again = kind < 4 && *seen & 1u << kind;
-    *seen |= 1u << kind;
-    if (next_word(&rest) || again)
+    int kind = text_find(word[0], kinds, sizeof kinds / sizeof *kinds);
+    if (kind < 0 || (kind < 4 && *seen & 1u << kind))
         return false;
+    *seen |= 1u << kind;
 
     switch (kind) {
     case 0: return take_hex(d->cluster.b, CLUSTER_ID_SIZE, word[1]) && take_name(d->name, word[2]);
     case 1: return take_hex(d->root, KEY_SIZE, word[1]);
     case 2: return take_name(d->site, word[1]);
     case 3: return take_hex(d->secret, KEY_SIZE, word[1]);
-    case 4: return take_relay(d, word);
-    default: return false;
+    default: return take_relay(d, word);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/json.h"
+#include "mesh/io/util/text.h"
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -39,16 +40,12 @@ static struct invite *find(struct invites *v, const uint8_t id[static HASH_SIZE]
 static bool parse(struct invite *i, const json_t *json)
 {
     struct invite_ticket *t = &i->ticket;
-    const char *state = json_text(json, "state"), *name = json_text(json, "name");
-    bool known = false;
+    const char *name = json_text(json, "name");
+    int state = text_find(json_text(json, "state"), state_names, sizeof state_names / sizeof *state_names);
     memset(i, 0, sizeof *i);
-    for (size_t s = 0; s < sizeof state_names / sizeof state_names[0]; s++)
-        if (strcmp(state, state_names[s]) == 0) {
-            i->state = (enum invite_state)s;
-            known = true;
-        }
-    if (!known || json_number(json, "format", 0) != 1 || !cluster_name_valid(name))
+    if (state < 0 || json_number(json, "format", 0) != 1 || !cluster_name_valid(name))
         return false;
+    i->state = (enum invite_state)state;
     snprintf(t->name, sizeof t->name, "%s", name);
     snprintf(i->from, sizeof i->from, "%s", json_text(json, "from"));
     t->member = (member_id)json_number(json, "member", 0);

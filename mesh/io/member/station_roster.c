@@ -11,6 +11,7 @@
 #include "mesh/io/system/status_text.h"
 #include "mesh/core/state/members.h"
 #include "mesh/io/cluster/roster_snapshot.h"
+#include "mesh/io/util/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -234,9 +235,7 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
     char line[ROSTER_LINE_SIZE];
     struct parameter_line p;
     struct site_key_line door;
-    for (size_t n; *lines; lines += n + (lines[n] == '\n')) {
-        n = strcspn(lines, "\n");
-        snprintf(line, sizeof line, "%.*s", (int)n, lines);
+    while (text_take_line(line, sizeof line, &lines)) {
         char kind[16] = "";
         sscanf(line, "%*s %*s %15s", kind);
         bool takes_effect = strcmp(kind, "parameter") == 0;

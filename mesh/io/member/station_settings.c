@@ -82,11 +82,9 @@ bool station_settings_check_quorum(const struct core *c, const char *lines, stru
 static bool find_uncovered(struct config_parameter *out, const char *lines, const struct parameters *listed)
 {
     bool found = false;
-    struct text_lines each = {.next = lines, .end = lines + strlen(lines)};
-    while (text_lines_next(&each)) {
-        char text[ROSTER_LINE_SIZE];
+    char text[ROSTER_LINE_SIZE];
+    while (text_take_line(text, sizeof text, &lines)) {
         struct parameter_line p;
-        snprintf(text, sizeof text, "%.*s", (int)(each.line_end - each.line), each.line);
         if (!parameter_line_read(&p, text) || strcmp(p.is.name, PARAMETER_LIST) == 0)
             return false;
 

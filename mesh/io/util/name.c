@@ -1,18 +1,12 @@
 #include "mesh/io/util/name.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "policy/base.h"
 
 bool cluster_name_valid(const char *name)
 {
-    size_t n = strlen(name);
-    if (n == 0 || n >= NAME_SIZE || !islower((unsigned char)name[0]))
-        return false;
-    for (size_t i = 1; i < n; i++)
-        if (!islower((unsigned char)name[i]) && !isdigit((unsigned char)name[i]) && name[i] != '_' &&
-            name[i] != '-')
-            return false;
-    return true;
+    size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_-");
+
+    return name[0] >= 'a' && name[0] <= 'z' && name[n] == '\0' && n < NAME_SIZE;
 }

@@ -1,7 +1,9 @@
 #include "mesh/io/util/text.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -31,12 +33,75 @@ bool text_lines_next(struct text_lines *l)
     return true;
 }
 
+bool text_take_line(char *out, size_t size, const char **from)
+{
+    const char *line = *from;
+    size_t n = strcspn(line, "\n");
+    if (*line == '\0')
+        return false;
+    *from = line + n + (line[n] == '\n');
+    snprintf(out, size, "%.*s", (int)(n < size ? n : size - 1), line);
+    return true;
+}
+
+int text_split(char *line, const char *separators, char **words, int max)
+{
+    char *rest = NULL;
+    int n = 0;
+    for (char *word = strtok_r(line, separators, &rest); word; word = strtok_r(NULL, separators, &rest)) {
+        if (n == max)
+            return max + 1;
+        words[n++] = word;
+    }
+    return n;
+}
+
+const char *text_skip_spaces(const char *p, const char *end)
+{
+    while (p < end && isspace((unsigned char)*p))
+        p++;
+    return p;
+}
+
+bool text_read_decimal(const char *text, int64_t *value)
+{
+    char *end;
+    if (!isdigit((unsigned char)text[0]) || strlen(text) > 12)
+        return false;
+    *value = strtoll(text, &end, 10);
+    return *end == '\0';
+}
+
+uint32_t text_hash(uint32_t hash, const char *text)
+{
+    for (; *text != '\0'; text++)
+        hash = (hash ^ (uint8_t)*text) * 16777619u;
+    return hash;
+}
+
+int text_find(const char *word, const char *const *words, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(words[i], word) == 0)
+            return (int)i;
+    return -1;
+}
+
+bool text_is_listed(const char *word, const char *const *list)
+{
+    for (; *list != NULL; list++)
+        if (strcasecmp(*list, word) == 0)
+            return true;
+    return false;
+}
+
 static bool is_blank(char c)
 {
     return c == ' ' || c == '\t' || c == '\r';
 }
 
-size_t text_without_comment(const char *line, size_t n)
+/* How much of a line is left without a comment, which begins with # behind a blank, and without the blanks at its end. */
+static size_t text_without_comment(const char *line, size_t n)
 {
     size_t end = 0;
     while (end < n && !(line[end] == '#' && (end == 0 || is_blank(line[end - 1]))))
@@ -171,12 +236,8 @@ bool text_typeset_quotes(const char **text, size_t *n)
 
 bool text_next_line(char *out, size_t size, const char **from)
 {
-    const char *line = *from;
-    size_t n = strcspn(line, "\n");
-    if (*line == '\0')
+    if (!text_take_line(out, size, from))
         return false;
-    *from = line + n + (line[n] == '\n');
-    snprintf(out, size, "%.*s", (int)(n < size ? n : size - 1), line);
     text_plain_blanks(out);
     out[text_without_comment(out, strlen(out))] = '\0';
     return true;

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct text {
     char *at;          /* always ends with a NUL */
@@ -22,8 +23,22 @@ struct text_lines {
     int number;                  /* from 1 */
 };
 bool text_lines_next(struct text_lines *l);
-/* How much of a line of n characters is left without a comment, which begins with # behind a blank, and without the blanks at its end. */
-size_t text_without_comment(const char *line, size_t n);
+/* Copies the line at *from without its line feed, cut to fit, and moves past it.  Returns false at the end. */
+bool text_take_line(char *out, size_t size, const char **from);
+/* Cuts `line` into words at the separators.  Returns their number, or max + 1 if there are more. */
+int text_split(char *line, const char *separators, char **words, int max);
+const char *text_skip_spaces(const char *p, const char *end);
+/* Accepts one to twelve digits and nothing else. */
+bool text_read_decimal(const char *text, int64_t *value);
+
+/* Continues an FNV-1a hash. */
+#define TEXT_HASH_START 2166136261u
+uint32_t text_hash(uint32_t hash, const char *text);
+
+/* Returns the position of the word among n others, or -1. */
+int text_find(const char *word, const char *const *words, size_t n);
+/* The list ends with NULL, and case does not matter. */
+bool text_is_listed(const char *word, const char *const *list);
 
 /* Which of "a|b|c" the word is, capital letters or not: 0, 1, ...; -1: none of them. */
 int text_choice(const char *choices, const char *word);
