@@ -399,31 +399,23 @@ static void accept_from(struct server *s, int listening)
 
 int server_listen(const struct address *a, struct problem *err)
 {
-    char port[8], text[ADDRESS_TEXT_SIZE];
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_PASSIVE},
-                    *found = NULL;
-    int on = 1, fd = -1;
-    snprintf(port, sizeof port, "%u", a->port);
-    if (getaddrinfo(a->host, port, &hints, &found) == 0) {
-        fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-        /* At boot, DHCP may not have assigned the address yet. */
-        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
-        if (found->ai_family == AF_INET6)
-            setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
-        if (fd >= 0 && (bind(fd, found->ai_addr, found->ai_addrlen) != 0 || listen(fd, 1024) != 0)) {
-            int error = errno;
-            close(fd);
-            fd = -1;
-            errno = error;
-        }
-        freeaddrinfo(found);
-    }
-    if (fd < 0) {
-        problem_fact(err, "could not listen on %s: %s", address_print(text, a), strerror(errno));
-        problem_hint(err, "Check the addresses in http_listen, and whether another program uses the port.");
-    }
-    return fd;
+    char text[ADDRESS_TEXT_SIZE];
+    struct sockaddr_storage address;
+    socklen_t size = address_to_socket(&address, a->host, a->port);
+    int on = 1, fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    /* At boot, DHCP may not have assigned the address yet. */
+    setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
+    if (address.ss_family == AF_INET6)
+        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+    if (fd >= 0 && bind(fd, (struct sockaddr *)&address, size) == 0 && listen(fd, 1024) == 0)
+        return fd;
+
+    file_close(fd);
+    problem_fact(err, "could not listen on %s: %s", address_print(text, a), strerror(errno));
+    problem_hint(err, "Check the addresses in http_listen, and whether another program uses the port.");
+    return -1;
 }
 
 /* ---- the loop ------------------------------------------------------------------------------------------------------------ */

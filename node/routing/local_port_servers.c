@@ -24,7 +24,7 @@ struct known_server *port_servers_find(struct port_servers *all, member_id id)
 static bool make_address(union port_address *out, const char *ip, uint16_t port)
 {
     struct sockaddr_storage address;
-    bool good = host_query_address(&address, ip, port) != 0;
+    bool good = address_to_socket(&address, ip, port) != 0;
     memcpy(out, &address, sizeof *out);
     return good;
 }

@@ -61,18 +61,3 @@ bool host_query_open(struct host_query *q, uint8_t *bytes, size_t n, const struc
     q->size = n - AT_MESSAGE;
     return true;
 }
-
-socklen_t host_query_address(struct sockaddr_storage *out, const char *ip, uint16_t port)
-{
-    struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
-    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
-    memset(out, 0, sizeof *out);
-    if (inet_pton(AF_INET, ip, &v4.sin_addr) == 1) {
-        memcpy(out, &v4, sizeof v4);
-        return sizeof v4;
-    }
-    if (inet_pton(AF_INET6, ip, &v6.sin6_addr) != 1)
-        return 0;
-    memcpy(out, &v6, sizeof v6);
-    return sizeof v6;
-}

@@ -47,7 +47,4 @@ size_t host_query_seal(uint8_t out[static HOST_QUERY_MAX], const struct host_que
 /* Decrypts in place, and q->message then points into `bytes`.  A datagram for another key is left as it is. */
 bool host_query_open(struct host_query *q, uint8_t *bytes, size_t n, const struct host_query_key *key);
 
-/* The socket address of an IP address.  Returns its size, or 0 for anything else. */
-socklen_t host_query_address(struct sockaddr_storage *out, const char *ip, uint16_t port);
-
 #endif

@@ -193,7 +193,7 @@ static int open_socket(const struct address *at)
 {
     static const int on = 1, off = 0;
     struct sockaddr_storage address;
-    socklen_t size = host_query_address(&address, at->host, at->port);
+    socklen_t size = address_to_socket(&address, at->host, at->port);
     int fd = socket(address.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -1;
@@ -209,14 +209,6 @@ static int open_socket(const struct address *at)
     return -1;
 }
 
-static bool has_both_families(const struct address *all, int n, uint16_t port)
-{
-    for (int i = 0; i < n; i++)
-        if (all[i].port == port && strcmp(all[i].host, "::") == 0)
-            return true;
-    return false;
-}
-
 int station_open_queries(struct station *s, int sockets[static ADDRESSES_MAX])
 {
     char text[ADDRESS_TEXT_SIZE];
@@ -228,7 +220,7 @@ int station_open_queries(struct station *s, int sockets[static ADDRESSES_MAX])
 
     int n = listen_check_list(s->folder, at);
     for (int i = 0; i < n; i++) {
-        if (strcmp(at[i].host, "0.0.0.0") == 0 && has_both_families(at, n, at[i].port))
+        if (strcmp(at[i].host, "0.0.0.0") == 0 && address_has_dual_stack(at, n, at[i].port))
             continue;
         int fd = open_socket(&at[i]);
         if (fd >= 0)

@@ -2,6 +2,7 @@
 
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/system/procfs.h"
+#include "mesh/io/util/address.h"
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
 
@@ -54,14 +55,15 @@ pid_t port_owner_at(const char *path)
 
 /* ---- TCP ports ------------------------------------------------------------------------------------------------------ */
 
-union address {
+union endpoint {
     struct sockaddr any;
+    struct sockaddr_storage storage;
     struct sockaddr_in v4;
     struct sockaddr_in6 v6;
 };
 
 /* As /proc/net/tcp and tcp6 write it. */
-static void write_hex(const union address *a, char hex[static 33])
+static void write_hex(const union endpoint *a, char hex[static 33])
 {
     if (a->any.sa_family == AF_INET)
         snprintf(hex, 33, "%08X", (unsigned)a->v4.sin_addr.s_addr);
@@ -70,34 +72,32 @@ static void write_hex(const union address *a, char hex[static 33])
 }
 
 /* Would a server that is started now find the address taken? */
-static bool is_taken(const union address *a, char hex[static 33])
+static bool is_taken(const char *ip, uint16_t port, char hex[static 33])
 {
-    socklen_t size = a->any.sa_family == AF_INET ? sizeof a->v4 : sizeof a->v6;
-    int fd = socket(a->any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
+    union endpoint a;
+    socklen_t size = address_to_socket(&a.storage, ip, port);
+    int fd = size > 0 ? socket(a.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0) : -1, on = 1;
+
     if (fd < 0)
         return false;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on); /* as PostgreSQL does */
-    if (a->any.sa_family == AF_INET6)
+    if (a.any.sa_family == AF_INET6)
         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
-    bool taken = bind(fd, &a->any, size) < 0 && errno == EADDRINUSE;
+
+    bool taken = bind(fd, &a.any, size) < 0 && errno == EADDRINUSE;
     close(fd);
-    write_hex(a, hex);
+    write_hex(&a, hex);
     return taken;
 }
 
 /* One word of listen_addresses.  Names of hosts are left to PostgreSQL: asking for them may take long. */
 static bool word_is_taken(const char *word, uint16_t port, char hex[static 33])
 {
-    union address v4 = {.v4 = {.sin_family = AF_INET, .sin_port = htons(port)}};
-    union address v6 = {.v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)}};
-    bool both = strcmp(word, "*") == 0;
-    if (strcmp(word, "localhost") == 0) {
-        v4.v4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-        v6.v6.sin6_addr = in6addr_loopback;
-        both = true;
-    }
-    return ((both || inet_pton(AF_INET, word, &v4.v4.sin_addr) == 1) && is_taken(&v4, hex)) ||
-           ((both || inet_pton(AF_INET6, word, &v6.v6.sin6_addr) == 1) && is_taken(&v6, hex));
+    if (strcmp(word, "*") == 0)
+        return is_taken("0.0.0.0", port, hex) || is_taken("::", port, hex);
+    if (strcmp(word, "localhost") == 0)
+        return is_taken("127.0.0.1", port, hex) || is_taken("::1", port, hex);
+    return is_taken(word, port, hex);
 }
 
 /* Address and port of a line are in the way of a server at `hex`: the same address, or one of them is all. */
@@ -130,15 +130,15 @@ static unsigned long long socket_of_port(const char *hex, uint16_t port)
     return found;
 }
 
-static bool holds_socket(const char *pid, const char *socket)
+static bool holds_socket(pid_t pid, const char *socket)
 {
-    char folder[300], path[600], target[64];
-    snprintf(folder, sizeof folder, "/proc/%s/fd", pid);
-    struct listing descriptors = listing_open(folder, "");
+    char folder[32], target[64];
     bool found = false;
+
+    snprintf(folder, sizeof folder, "/proc/%d/fd", (int)pid);
+    struct listing descriptors = listing_open(folder, "");
     for (const char *name; !found && (name = listing_next(&descriptors));) {
-        snprintf(path, sizeof path, "%s/%s", folder, name);
-        ssize_t n = readlink(path, target, sizeof target - 1);
+        ssize_t n = readlinkat(descriptors.fd, name, target, sizeof target - 1);
         target[n < 0 ? 0 : n] = '\0';
         found = strcmp(target, socket) == 0;
     }
@@ -148,28 +148,22 @@ static bool holds_socket(const char *pid, const char *socket)
 
 bool port_owner_is(pid_t pid, const char *address, uint16_t port)
 {
-    union address a = {.v4 = {.sin_family = AF_INET}};
-    char hex[33], name[16], socket[64];
-    if (inet_pton(AF_INET, address, &a.v4.sin_addr) != 1) {
-        a = (union address){.v6 = {.sin6_family = AF_INET6}};
-        if (inet_pton(AF_INET6, address, &a.v6.sin6_addr) != 1)
-            return false;
-    }
+    union endpoint a;
+    char hex[33], socket[64];
+    if (address_to_socket(&a.storage, address, port) == 0)
+        return false;
     write_hex(&a, hex);
-    snprintf(name, sizeof name, "%d", (int)pid);
     snprintf(socket, sizeof socket, "socket:[%llu]", socket_of_port(hex, port));
-    return holds_socket(name, socket);
+    return holds_socket(pid, socket);
 }
 
 /* A session that has just begun still has its server's socket, and the lower number once the numbers have begun anew. */
 static pid_t first_holder(pid_t pid, const char *socket)
 {
-    char name[16];
-    for (struct procfs_stat s; procfs_read_stat(pid, &s) && s.parent > 0; pid = s.parent) {
-        snprintf(name, sizeof name, "%d", (int)s.parent);
-        if (!holds_socket(name, socket))
-            break;
-    }
+    struct procfs_stat s;
+
+    while (procfs_read_stat(pid, &s) && s.parent > 0 && holds_socket(s.parent, socket))
+        pid = s.parent;
     return pid;
 }
 
@@ -184,7 +178,7 @@ static pid_t holder_of_port(const char *hex, uint16_t port)
     snprintf(socket, sizeof socket, "socket:[%llu]", inode);
     struct listing processes = listing_open("/proc", "");
     for (const char *pid; !found && (pid = listing_next(&processes));)
-        if (isdigit((unsigned char)pid[0]) && holds_socket(pid, socket))
+        if (isdigit((unsigned char)pid[0]) && holds_socket((pid_t)atoi(pid), socket))
             found = (pid_t)atoi(pid);
     listing_abandon(&processes);
     return found ? first_holder(found, socket) : LISTENER_HIDDEN;

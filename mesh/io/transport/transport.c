@@ -206,10 +206,8 @@ static bool router_options(const struct transport *t, struct problem *err)
 /* ZeroMQ's socket on [::] takes IPv4 as well, so one on 0.0.0.0 beside it would find the port in use. */
 static bool is_served_by_another(const struct transport_options *o, const struct address *a)
 {
-    bool served = false;
-    for (int i = 0; i < o->n_listen; i++)
-        served = served || (strcmp(o->listen[i].host, "::") == 0 && o->listen[i].port == a->port);
-    return served && a->port != 0 && strcmp(a->host, "0.0.0.0") == 0;
+    return a->port != 0 && strcmp(a->host, "0.0.0.0") == 0 &&
+           address_has_dual_stack(o->listen, o->n_listen, a->port);
 }
 
 static bool router_bind(struct transport *t, const struct transport_options *o, struct problem *err)

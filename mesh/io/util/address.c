@@ -126,3 +126,26 @@ bool address_equal(const struct address *a, const struct address *b)
 {
     return a->port == b->port && strcmp(a->host, b->host) == 0;
 }
+
+bool address_has_dual_stack(const struct address *a, int n, uint16_t port)
+{
+    for (int i = 0; i < n; i++)
+        if (a[i].port == port && strcmp(a[i].host, "::") == 0)
+            return true;
+    return false;
+}
+
+socklen_t address_to_socket(struct sockaddr_storage *out, const char *ip, uint16_t port)
+{
+    struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
+    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    memset(out, 0, sizeof *out);
+    if (inet_pton(AF_INET, ip, &v4.sin_addr) == 1) {
+        memcpy(out, &v4, sizeof v4);
+        return sizeof v4;
+    }
+    if (inet_pton(AF_INET6, ip, &v6.sin6_addr) != 1)
+        return 0;
+    memcpy(out, &v6, sizeof v6);
+    return sizeof v6;
+}

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/socket.h>
 
 enum {
     ADDRESS_HOST_SIZE = 128,
@@ -33,6 +34,10 @@ bool address_any_name(const struct address *a, int n);
 bool address_is_any(const struct address *a);
 bool address_is_loopback(const struct address *a);
 bool address_equal(const struct address *a, const struct address *b);
+/* Tells whether one of them is [::] with this port.  A socket there accepts IPv4 too. */
+bool address_has_dual_stack(const struct address *a, int n, uint16_t port);
+/* Returns the size of the socket address, or 0 if `ip` is not an IP address. */
+socklen_t address_to_socket(struct sockaddr_storage *out, const char *ip, uint16_t port);
 /* Why nobody can be led to these n addresses, as the end of a sentence that begins with the address *bad; NULL: they are good. */
 const char *address_unusable(const struct address *a, int n, int *bad);
 /* HOST:PORT, an IPv6 host in brackets.  Returns out. */

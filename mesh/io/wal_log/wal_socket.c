@@ -35,33 +35,26 @@ static void set_options(int fd)
         setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof options[i].value);
 }
 
-static bool start_socket(int fd, const struct addrinfo *address, bool listens)
-{
-    set_options(fd);
-    if (listens)
-        return bind(fd, address->ai_addr, address->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0;
-    return connect(fd, address->ai_addr, address->ai_addrlen) == 0 || errno == EINPROGRESS;
-}
-
 static int open_socket(const char *ip, uint16_t port, bool listens)
 {
-    struct addrinfo wanted = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV},
-                    *found;
-    char service[8];
+    struct sockaddr_storage address;
+    const struct sockaddr *at = (const struct sockaddr *)&address;
+    socklen_t size = address_to_socket(&address, ip, port);
 
-    snprintf(service, sizeof service, "%u", port);
-    if (getaddrinfo(ip, service, &wanted, &found) != 0) {
+    if (size == 0) {
         errno = EADDRNOTAVAIL;
         return -1;
     }
+    int fd = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return -1;
 
-    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && !start_socket(fd, found, listens)) {
-        file_close(fd);
-        fd = -1;
-    }
-    freeaddrinfo(found);
-    return fd;
+    set_options(fd);
+    if (listens ? bind(fd, at, size) == 0 && listen(fd, BACKLOG) == 0
+                : connect(fd, at, size) == 0 || errno == EINPROGRESS)
+        return fd;
+    file_close(fd);
+    return -1;
 }
 
 int wal_socket_listen(const struct address *address)

@@ -122,14 +122,14 @@ static socklen_t choose_address(const struct members *m, const struct asked_memb
     const char *ips[2 + LOOKUP_IPS_MAX];
     unsigned n = 0;
     if (!named)
-        return host_query_address(out, at->host, at->port);
+        return address_to_socket(out, at->host, at->port);
     if (a->rumor[0])
         ips[n++] = a->rumor;
     else if (named->stated[0])
         ips[n++] = named->stated;
     for (int i = 0; i < named->found.n; i++)
         ips[n++] = named->found.of[i];
-    return n > 0 ? host_query_address(out, ips[a->turn / c->n_mesh % n], at->port) : 0;
+    return n > 0 ? address_to_socket(out, ips[a->turn / c->n_mesh % n], at->port) : 0;
 }
 
 static bool derive_key(const struct members *m, struct asked_member *a, const struct cluster_member *c)
