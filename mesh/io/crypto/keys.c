@@ -148,39 +148,12 @@ bool keys_curve_shared(uint8_t shared[static KEY_SIZE], const uint8_t secret[sta
 
 char *hex_put(char *out, const void *bytes, size_t n)
 {
-    static const char digits[] = "0123456789abcdef";
-    const uint8_t *b = bytes;
-    for (size_t i = 0; i < n; i++) {
-        *out++ = digits[b[i] >> 4];
-        *out++ = digits[b[i] & 15];
-    }
-    *out = '\0';
-    return out;
-}
-
-static int digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
+    return sodium_bin2hex(out, 2 * n + 1, bytes, n) + 2 * n;
 }
 
 bool hex_get(void *bytes, size_t n, const char *text, size_t len)
 {
-    uint8_t *b = bytes;
-    if (len != 2 * n)
-        return false;
-    for (size_t i = 0; i < n; i++) {
-        int high = digit(text[2 * i]), low = digit(text[2 * i + 1]);
-        if (high < 0 || low < 0)
-            return false;
-        b[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
+    return len == 2 * n && (n == 0 || sodium_hex2bin(bytes, n, text, len, NULL, NULL, NULL) == 0);
 }
 
 void keys_sha256(uint8_t hash[static HASH_SIZE], const void *bytes, size_t n)

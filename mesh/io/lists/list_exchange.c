@@ -137,11 +137,9 @@ static void answer_question(const struct list_member *m, const struct list_task 
 
 static uint32_t find_voter_bit(const struct core *c, member_id id)
 {
-    const struct voters *voters = &c->disk.decided.proposal.record.voters;
-    for (int i = 0; i < voters->n; i++)
-        if (voters->v[i].id == id)
-            return 1U << i;
-    return 0;
+    int i = record_voter_index(&c->disk.decided.proposal.record, id);
+
+    return i >= 0 ? 1U << i : 0;
 }
 
 bool list_exchange_is_packet(const struct packet *p)

@@ -75,11 +75,8 @@ static bool begin(struct loop *l, int i, struct problem *err)
 
 static void notify(struct loop *l, instant now)
 {
-    if (l->notify_ms == 0 || (!instant_is_never(l->notified) &&
-                              instant_elapsed_least(now, l->notified).ns < span_ms(l->notify_ms).ns))
-        return;
-    l->notified = now;
-    process_notify("WATCHDOG=1");
+    if (l->notify_ms != 0 && station_is_due(&l->notified, l->notify_ms, now))
+        process_notify("WATCHDOG=1");
 }
 
 /* The other clusters are served meanwhile. */
@@ -173,17 +170,11 @@ void loop_close(struct loop **at)
 
 /* ---- from other threads ----------------------------------------------------------------------------------------------- */
 
-static void wake(struct loop *l)
-{
-    uint64_t one = 1;
-    int kept = errno;
-    if (write(l->wake_fd, &one, sizeof one) < 0)
-        errno = kept; /* full: it is awake already */
-}
-
 void loop_wake(struct loop *l)
 {
-    wake(l);
+    int kept = errno;
+    eventfd_write(l->wake_fd, 1); /* If it is full, the loop is awake already. */
+    errno = kept;
 }
 
 void loop_post_sample(struct loop *l, int cluster, const struct pg_sample *sample)
@@ -192,13 +183,13 @@ void loop_post_sample(struct loop *l, int cluster, const struct pg_sample *sampl
     l->stations[cluster].sample = *sample;
     l->stations[cluster].posted = true;
     pthread_mutex_unlock(&l->lock);
-    wake(l);
+    loop_wake(l);
 }
 
 bool loop_depart(struct loop *l)
 {
     atomic_store(&l->departing, true);
-    wake(l);
+    loop_wake(l);
     return atomic_load(&l->may_depart);
 }
 
@@ -210,7 +201,7 @@ void loop_note_refused_reload(struct loop *l)
 void loop_stop(struct loop *l)
 {
     atomic_store(&l->stop, true);
-    wake(l);
+    loop_wake(l);
 }
 
 void loop_stop_for_reload(struct loop *l)
@@ -425,7 +416,7 @@ enum loop_end loop_run(struct loop *l)
         run_turn(l);
     /* The lease is still renewed while the last writes finish, because a reload must not cost it. */
     instant until = instant_add(clock_now(), span_ms(STOP_SERVE_MS));
-    wake(l);
+    loop_wake(l);
     while (l->left > 0 && is_busy(l) && !instant_due_any(clock_now(), until))
         run_turn(l);
     close_links(l);

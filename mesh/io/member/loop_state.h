@@ -199,7 +199,7 @@ void station_take_event(struct station *s, struct event *e);
 struct relay_line;
 bool station_read_relay(const struct station *s, struct relay_line *out);
 /* True once in so many milliseconds, and then *last is `now`. */
-bool station_is_due(instant *last, int every_ms, instant now);
+bool station_is_due(instant *last, int64_t every_ms, instant now);
 /* Writes an event to the log and to the journal. */
 void station_report(struct station *s, enum log_level level, uint64_t term, const char *name, const char *format, ...)
     __attribute__((format(printf, 5, 6)));

@@ -11,7 +11,7 @@
 
 enum { TELL_AGAIN_MS = 60000 };
 
-bool station_is_due(instant *last, int every_ms, instant now)
+bool station_is_due(instant *last, int64_t every_ms, instant now)
 {
     if (!instant_is_never(*last) && instant_elapsed_least(now, *last).ns < span_ms(every_ms).ns)
         return false;

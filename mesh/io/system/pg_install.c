@@ -32,11 +32,7 @@ static bool find_version(char out[static FILE_PATH_SIZE], int major)
                                          "/usr/lib/postgresql/%d/bin"};
     bool found = false;
     for (size_t i = 0; i < sizeof places / sizeof *places && !found; i++) {
-        char number[16], *at;
-        snprintf(number, sizeof number, "%d", major);
-        snprintf(out, FILE_PATH_SIZE, "%s", places[i]);
-        at = strstr(out, "%d");
-        snprintf(at, (size_t)(FILE_PATH_SIZE - (at - out)), "%s%s", number, strstr(places[i], "%d") + 2);
+        snprintf(out, FILE_PATH_SIZE, places[i], major);
         found = has_server(out);
     }
     return found;
