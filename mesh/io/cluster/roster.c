@@ -21,11 +21,11 @@ enum { PARAMETERS_AHEAD_MAX = 1000000 };
 
 /* ---- the set of lines ----------------------------------------------------------------------------------------------- */
 
-static uint64_t digest_of(const char *line)
+uint64_t roster_digest_line(const char *line, size_t n)
 {
     uint8_t hash[HASH_SIZE];
     uint64_t part;
-    sign_hash(hash, line, strlen(line));
+    sign_hash(hash, line, n);
     memcpy(&part, hash, sizeof part);
     return part;
 }
@@ -42,7 +42,7 @@ static bool same_subject(const struct roster_line *a, const struct roster_line *
 
 static void drop(struct roster *r, int i)
 {
-    r->digest ^= digest_of(r->line[i].text);
+    r->digest ^= roster_digest_line(r->line[i].text, strlen(r->line[i].text));
     memmove(&r->line[i], &r->line[i + 1], (size_t)(--r->n - i) * sizeof r->line[0]);
 }
 
@@ -72,7 +72,7 @@ static bool keep(struct roster *r, const struct roster_line *new)
         if (replaces(new, &r->line[i]))
             drop(r, i);
     r->line[r->n++] = *new;
-    r->digest ^= digest_of(new->text);
+    r->digest ^= roster_digest_line(new->text, strlen(new->text));
     if (new->version > r->version && !roster_is_by_admin(new->kind) && new->kind != ROSTER_RELAY)
         r->version = new->version;
     return true;

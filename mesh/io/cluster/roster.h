@@ -110,6 +110,8 @@ bool roster_save(const struct roster *r, const char *state_dir, struct problem *
 /* The root key that the cluster file names, with which every chain of root keys begins; `c`: as this roster has made it. */
 const uint8_t *roster_first_root(const struct roster *r, const struct cluster *c);
 
+/* A roster's digest is the exclusive or of this for all its lines. */
+uint64_t roster_digest_line(const char *line, size_t n);
 /* Tells whether the roster has exactly the line that these n characters form. */
 bool roster_has_line(const struct roster *r, const char *line, size_t n);
 /* The version of that kind of line about the member; 0 without one. */

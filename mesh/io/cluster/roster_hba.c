@@ -36,21 +36,12 @@ static const char *find_part(const struct parameters *p, unsigned part)
     return found ? found->value : NULL;
 }
 
-/* Returns the length of the rule, which ends at the next "#" outside double quotes or at the end of the string. */
-static size_t measure_rule(const char *rule)
-{
-    size_t n = 0;
-    for (bool quoted = false; rule[n] != '\0' && (quoted || rule[n] != '#'); n++)
-        quoted = quoted != (rule[n] == '"');
-    return n;
-}
-
 static bool append_part(struct text *t, const char *value)
 {
     if (value == NULL || strlen(value) < HEADER_LENGTH)
         return false;
     for (const char *p = value + HEADER_LENGTH; *p == '#';) {
-        size_t n = measure_rule(++p);
+        size_t n = hba_rule_measure(++p, "#");
         text_put(t, "%.*s\n", (int)n, p);
         p += n;
     }
@@ -120,7 +111,7 @@ bool roster_hba_shrink(struct parameters *parts, const struct parameters *stored
         /* Only the first part's DIGEST/PARTS header is ever checked, so the other parts keep their old headers. */
         memcpy(t.at, parts->n == 1 ? header : old, HEADER_LENGTH);
         for (const char *p = old + HEADER_LENGTH; *p == '#';) {
-            size_t n = measure_rule(++p);
+            size_t n = hba_rule_measure(++p, "#");
             if (strncmp(next, p, n) == 0 && next[n] == '\n') {
                 text_put(&t, "#%.*s", (int)n, p);
                 next += n + 1;

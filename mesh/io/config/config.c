@@ -20,56 +20,47 @@ struct place {
     struct problem *err;
 };
 
-static const char *option_hint(const struct config_option *o, char *text, size_t size)
+static bool hint_values(struct problem *err, const struct config_option *o)
 {
+    char min[24], max[24];
+
     switch (o->type) {
     case CONFIG_NAME:
-        snprintf(text, size, "Use a name that starts with a lower-case letter, followed by letters, digits, "
-                             "- and _.");
-        break;
-    case CONFIG_TEXT: snprintf(text, size, "Use fewer than %zu characters.", o->size); break;
-    case CONFIG_PATH: snprintf(text, size, "Use a path of fewer than %d characters.", FILE_PATH_SIZE); break;
+        return problem_hint(err, "Use a name that starts with a lower-case letter, followed by letters, digits, "
+                                 "- and _.");
+    case CONFIG_TEXT: return problem_hint(err, "Use fewer than %zu characters.", o->size);
+    case CONFIG_PATH: return problem_hint(err, "Use a path of fewer than %d characters.", FILE_PATH_SIZE);
     case CONFIG_INTEGER:
-        snprintf(text, size, "Use a number from %lld to %lld.", (long long)o->min, (long long)o->max);
-        break;
+        return problem_hint(err, "Use a number from %lld to %lld.", (long long)o->min, (long long)o->max);
     case CONFIG_SIZE:
-        snprintf(text, size, "Use a whole number of %.2s, from %lld to %lld%.2s%s.", o->choices,
-                 (long long)o->min, (long long)o->max, o->choices, config_takes_any(o) ? ", or any" : "");
-        break;
-    case CONFIG_TIME: {
-        char min[24], max[24];
-        snprintf(text, size, "Use a time with a unit (ms, s, min, h, d) from %s to %s.",
-                 config_print_time(min, o->min), config_print_time(max, o->max));
-        break;
-    }
-    case CONFIG_BOOL: snprintf(text, size, "Use on or off."); break;
-    case CONFIG_CHOICE: snprintf(text, size, "Use one of: %s.", o->choices); break;
+        return problem_hint(err, "Use a whole number of %.2s, from %lld to %lld%.2s%s.", o->choices,
+                            (long long)o->min, (long long)o->max, o->choices,
+                            config_takes_any(o) ? ", or any" : "");
+    case CONFIG_TIME:
+        return problem_hint(err, "Use a time with a unit (ms, s, min, h, d) from %s to %s.",
+                            config_print_time(min, o->min), config_print_time(max, o->max));
+    case CONFIG_BOOL: return problem_hint(err, "Use on or off.");
+    case CONFIG_CHOICE: return problem_hint(err, "Use one of: %s.", o->choices);
     case CONFIG_ADDRESSES:
-        snprintf(text, size, "Use up to %d numeric ADDRESS:PORT values, separated by commas.",
-                 ADDRESSES_MAX);
-        break;
+        return problem_hint(err, "Use up to %d numeric ADDRESS:PORT values, separated by commas.", ADDRESSES_MAX);
     case CONFIG_HBA:
-        snprintf(
-            text, size,
-            "At most %d lines are allowed, each shorter than %d characters. For more, use pg_hba_file.",
+        return problem_hint(
+            err, "At most %d lines are allowed, each shorter than %d characters. For more, use pg_hba_file.",
             CONFIG_HBA_MAX, CONFIG_HBA_SIZE);
-        break;
     case CONFIG_PARAMETERS:
-        snprintf(text, size,
-                 "At most %d parameters are allowed, each shorter than %d characters. Put a longer command "
-                 "in a script.",
-                 CONFIG_PARAMETERS_MAX, CONFIG_PARAMETER_SIZE);
-        break;
+        return problem_hint(err,
+                            "At most %d parameters are allowed, each shorter than %d characters. Put a longer "
+                            "command in a script.",
+                            CONFIG_PARAMETERS_MAX, CONFIG_PARAMETER_SIZE);
     }
-    return text;
+    return false;
 }
 
 static bool refuse(const struct place *at, const struct config_option *o, const char *name, const char *value)
 {
-    char hint[256];
     problem_fact_at(at->err, at->path, at->line, "\"%s\" cannot be \"%.100s\"", name, value);
     problem_detail(at->err, "%s: %s", name, o->help);
-    return problem_hint(at->err, "%s", option_hint(o, hint, sizeof hint));
+    return hint_values(at->err, o);
 }
 
 /* ---- one value of each type ---------------------------------------------------------------------------------- */

@@ -54,8 +54,7 @@ bool hba_rule_next(struct text_lines *lines, char rule[static HBA_RULE_SIZE])
     return r.n > 0;
 }
 
-/* Returns the length of the field or list item at p. */
-static size_t measure_word(const char *p, const char *ends)
+size_t hba_rule_measure(const char *p, const char *ends)
 {
     size_t n = 0;
     for (bool quoted = false; p[n] != '\0' && (quoted || strchr(ends, p[n]) == NULL); n++)
@@ -68,7 +67,7 @@ static int split_fields(const char *rule, const char *fields[static FIELDS_READ]
     int n = 0;
     for (const char *p = rule; *p != '\0' && n < FIELDS_READ; p += *p == ' ') {
         fields[n++] = p;
-        p += measure_word(p, " ");
+        p += hba_rule_measure(p, " ");
     }
     return n;
 }
@@ -77,7 +76,7 @@ static int split_fields(const char *rule, const char *fields[static FIELDS_READ]
 static bool lists_any(const char *field, const char *const *words)
 {
     for (const char *p = field;; p++) {
-        size_t n = measure_word(p, " ,"), quotes = n >= 2 && *p == '"';
+        size_t n = hba_rule_measure(p, " ,"), quotes = n >= 2 && *p == '"';
         for (const char *const *w = words; *w != NULL; w++)
             if (strlen(*w) == n - 2 * quotes && memcmp(*w, p + quotes, strlen(*w)) == 0)
                 return true;
@@ -123,7 +122,7 @@ static bool names_file(const char *rule)
     for (const char *p = rule; *p != '\0'; p += *p != '\0') {
         if (*p == '@')
             return true;
-        p += measure_word(p, " ,");
+        p += hba_rule_measure(p, " ,");
     }
     return false;
 }
@@ -184,7 +183,7 @@ uint32_t hba_rules_digest(const char *text, uint32_t *count)
 /* Copies the word at p without its quotes.  A word that does not fit is copied as "". */
 static void copy_word(char out[static HBA_MAP_SIZE], const char *p)
 {
-    size_t length = measure_word(p, " "), n = 0;
+    size_t length = hba_rule_measure(p, " "), n = 0;
     for (size_t i = 0; i < length && length < HBA_MAP_SIZE; i++)
         if (p[i] != '"')
             out[n++] = p[i];
@@ -195,7 +194,7 @@ static void copy_word(char out[static HBA_MAP_SIZE], const char *p)
 static bool lists_all(const char *field)
 {
     for (const char *p = field;; p++) {
-        size_t n = measure_word(p, " ,");
+        size_t n = hba_rule_measure(p, " ,");
         if (n == 3 && memcmp(p, "all", n) == 0)
             return true;
         p += n;
@@ -222,7 +221,8 @@ bool hba_rule_next_login(struct text_lines *lines, const char *role, char rule[s
 
         const char *users = fields[FIELD_USER];
         bool named = lists_all(users) || lists_any(users, roles);
-        bool may_be_meant = strcspn(users, "+@/") < measure_word(users, " "); /* a group, file or pattern */
+        bool may_be_meant =
+            strcspn(users, "+@/") < hba_rule_measure(users, " "); /* a group, file or pattern */
         bool physical = strncmp(fields[FIELD_DATABASE], "replication ", strlen("replication ")) == 0;
         if (physical || (!named && !may_be_meant))
             continue;
@@ -246,6 +246,6 @@ void hba_rule_copy_map(struct text *t, const char *ident, const char *from, cons
     while (hba_rule_next(&lines, entry)) {
         copy_word(map, entry);
         if (strcmp(map, from) == 0)
-            text_put(t, "%s%s\n", to, entry + measure_word(entry, " "));
+            text_put(t, "%s%s\n", to, entry + hba_rule_measure(entry, " "));
     }
 }

@@ -43,4 +43,7 @@ bool hba_rule_next_login(struct text_lines *lines, const char *role, char rule[s
 /* Writes the entries of the user name map `from`, in a text like pg_ident.conf, as entries of the map `to`. */
 void hba_rule_copy_map(struct text *t, const char *ident, const char *from, const char *to);
 
+/* Returns the length of the text at p up to the first of `ends` that is outside double quotes. */
+size_t hba_rule_measure(const char *p, const char *ends);
+
 #endif

@@ -46,27 +46,13 @@ void log_as(const char *cluster, const char *member)
     snprintf(whose_member, sizeof whose_member, "%s", member ? member : "");
 }
 
-static const char *level_name(enum log_level level)
-{
-    switch (level) {
-    case LOG_LEVEL_DEBUG: return "debug";
-    case LOG_LEVEL_INFO: return "info";
-    case LOG_LEVEL_WARNING: return "warning";
-    case LOG_LEVEL_ERROR: return "error";
-    }
-    return "?";
-}
-
-static int syslog_priority(enum log_level level)
-{
-    switch (level) {
-    case LOG_LEVEL_DEBUG: return 7;
-    case LOG_LEVEL_INFO: return 6;
-    case LOG_LEVEL_WARNING: return 4;
-    case LOG_LEVEL_ERROR: return 3;
-    }
-    return 6;
-}
+static const struct {
+    const char *name;
+    int syslog_priority;
+} levels[] = {[LOG_LEVEL_DEBUG] = {"debug", 7},
+              [LOG_LEVEL_INFO] = {"info", 6},
+              [LOG_LEVEL_WARNING] = {"warning", 4},
+              [LOG_LEVEL_ERROR] = {"error", 3}};
 
 /* ---- a line under construction --------------------------------------------------------------------------------- */
 
@@ -251,7 +237,7 @@ static void line_json(struct line *l, enum log_level level, const char *name, co
     put(l, "{");
     put_field(l, "@timestamp", clock_print(when, clock_wall_us()));
     put_field(l, "ecs.version", "8.11");
-    put_field(l, "log.level", level_name(level));
+    put_field(l, "log.level", levels[level].name);
     put_field(l, "event.action", name);
     put_field(l, "message", message);
     put_event_fields(l, fields);
@@ -270,7 +256,7 @@ static void line_text(struct line *l, enum log_level level, const char *name, co
 {
     char head[160], when[CLOCK_TEXT_SIZE];
     if (settings.journal)
-        snprintf(head, sizeof head, "<%d>", syslog_priority(level));
+        snprintf(head, sizeof head, "<%d>", levels[level].syslog_priority);
     else
         snprintf(head, sizeof head, "%s ", clock_print(when, clock_wall_us()));
     put(l, head);
@@ -279,7 +265,7 @@ static void line_text(struct line *l, enum log_level level, const char *name, co
         put(l, head);
     }
     if (level != LOG_LEVEL_INFO) {
-        put(l, level_name(level));
+        put(l, levels[level].name);
         put(l, ": ");
     }
     put_escaped(l, name, false);

@@ -36,21 +36,12 @@ static bool needs_more(const struct roster *own, const struct roster_part *part)
     return false;
 }
 
-static uint64_t digest_line(const char *line, size_t n)
-{
-    uint8_t hash[HASH_SIZE];
-    uint64_t part;
-    sign_hash(hash, line, n);
-    memcpy(&part, hash, sizeof part);
-    return part;
-}
-
 /* The same sum as struct roster has. */
 static uint64_t sum_lines(const char *text, size_t len)
 {
     uint64_t sum = 0;
     for (struct text_lines lines = open_lines(text, len); text_lines_next(&lines);)
-        sum ^= digest_line(lines.line, line_length(&lines));
+        sum ^= roster_digest_line(lines.line, line_length(&lines));
     return sum;
 }
 
