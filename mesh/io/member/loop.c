@@ -336,7 +336,7 @@ static void serve(struct loop *l, int i)
     if (s->running)
         station_tick(s, clock_now());
     if (s->running && control)
-        station_control(s, now);
+        s->control_wake = control_serve(s->control, now);
     if (s->running)
         station_answer_queries(s, now);
     station_tend_files(s, clock_now());

@@ -4,11 +4,11 @@
 
 #include "mesh/io/cluster/roster_agreed.h"
 #include "mesh/io/lists/list_exchange.h"
+#include "mesh/io/system/disk_health.h"
+#include "mesh/io/system/disk_tester.h"
 #include "mesh/io/transport/roster_parts.h"
 #include "mesh/io/member/station_backup.h"
-#include "mesh/io/member/station_disks.h"
 #include "mesh/io/member/station_history.h"
-#include "mesh/io/member/station_keep_wal.h"
 #include "mesh/io/util/timer_heap.h"
 #include "mesh/io/system/control.h"
 #include "mesh/io/system/log.h"
@@ -63,6 +63,24 @@ struct follower {
     struct ballot ballot;  /* of the newest record that it has */
     bool has_roster;
     uint64_t roster; /* digest of the one that it has */
+};
+
+struct station_disk {
+    /* The clusters of a witness whose directories share a device all use the tester of the first. */
+    struct disk_tester tester;
+    struct station_disk *asker; /* whose test that tester ran last */
+    dev_t device;
+
+    int error;              /* of our last test */
+    uint64_t stores_before; /* the number of the vote file's last write before the tests began to fail */
+    instant requested;      /* never: there has been no test */
+    struct disk_health health;
+};
+
+struct station_keep_wal {
+    struct job write;
+    uint32_t wanted_mb; /* 0: no log is wanted */
+    uint32_t stored_mb; /* what the file has, or `write` is putting there */
 };
 
 /* One cluster's member at work.
@@ -190,7 +208,6 @@ bool station_is_busy(const struct station *s);
 void station_drain(struct station *s);
 /* Deadlines: the core's, the links'. */
 void station_tick(struct station *s, instant now);
-void station_control(struct station *s, instant now);
 /* The next instant at which something is due. */
 instant station_wake(const struct station *s);
 /* One event into the core, and its effects.  Follow-up work waits for the next step. */
@@ -258,9 +275,6 @@ void station_store_change(struct errand *e);
 bool station_adopt_change(struct errand *e);
 
 /* ---- station_hosts.c ---- */
-struct roster_line;
-/* A line that is new, for the log and the history; other kinds are not told here. */
-void station_tell_hosts(struct station *s, const struct roster_line *line);
 /* Sums that the relay has not told for a while are forgotten. */
 void station_tend_hosts(struct station *s, instant now);
 /* The answers to {"command":"relay"} and {"command":"hosts"}.  The first is NULL if an errand answers. */
@@ -303,5 +317,32 @@ void station_invites_start(struct station *s);
 void station_tend_invites(struct station *s, instant now);
 /* The answer to {"command":"invite"}, or NULL if an errand answers. */
 struct json_t *station_invite_answer(struct station *s, control_client client, const struct json_t *request);
+
+/* ---- station_disks.c ---- */
+/* Forgets the results of an earlier start.  The state directory must be open. */
+void station_start_disks(struct station *s);
+/* Collects the tests that have ended.  If the station runs, starts those that are due, and informs the core. */
+void station_tend_disks(struct station *s, instant now);
+
+/* ---- station_keep_wal.c ---- */
+/* Reads the files, and must precede the start of the core.  `mark` is that of the station's jobs. */
+void station_start_keep_wal(struct station *s, int mark);
+void station_tend_keep_wal(struct station *s);
+
+/* ---- station_settings.c ---- */
+/* Returns the object "settings" of the answer to "roster":
+ *
+ *   version    the parameters_version() of this member's roster
+ *   next       the version that a command would claim here
+ *   reachable  whether this member hears a quorum of the voters
+ *   current    whether such a quorum has shown exactly this roster, within the request's "within_ms"
+ *   overruled  added by the caller if the request's lines were left out, because its "if_version" was out of date or the quorum was lost */
+struct json_t *station_settings_describe(const struct core *c, const struct folder *f, const struct json_t *request);
+bool station_settings_is_outdated(const struct core *c, const struct roster *r, const struct json_t *request);
+/* Refuses a change of settings without a quorum, which an older command would not notice. */
+bool station_settings_check_quorum(const struct core *c, const char *lines, struct problem *err);
+/* Refuses to unset a line that hides an older value in the list of parameters.  This reads that list from the disk. */
+bool station_settings_check_unset(const struct roster *r, const char *state_dir, const char *lines,
+                                  struct problem *err);
 
 #endif

@@ -411,11 +411,6 @@ void station_tick(struct station *s, instant now)
     }
 }
 
-void station_control(struct station *s, instant now)
-{
-    s->control_wake = control_serve(s->control, now);
-}
-
 instant station_wake(const struct station *s)
 {
     instant due = instant_sooner(instant_sooner(core_deadline(s->core), s->tend), s->control_wake);

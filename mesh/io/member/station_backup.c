@@ -7,8 +7,6 @@
 #include "mesh/core/state/log_view.h"
 #include "mesh/core/state/members.h"
 #include "mesh/io/member/loop_state.h"
-#include "mesh/io/member/station_listing.h"
-#include "mesh/io/member/station_verdict.h"
 #include "mesh/io/status/status_backup.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/clock.h"

@@ -9,6 +9,7 @@
 #include "mesh/io/util/file.h"
 #include "policy/instant.h"
 
+struct core;
 struct station;
 struct json_t;
 struct pg_sample;
@@ -34,7 +35,7 @@ struct listing_occasion {
     uint64_t successes[BACKUP_SCHEDULES_MAX];
 };
 
-/* The listings of one repository (station_listing.h). */
+/* The listings of one repository (station_listing.c). */
 struct station_listing {
     const struct station *station;
     struct job job;
@@ -89,5 +90,25 @@ void station_save_backups(struct station *s);
 bool station_backups_are_busy(const struct station *s);
 /* The field "backup" of the status. */
 struct json_t *station_describe_backups(struct station *s);
+
+/* ---- station_listing.c ---- */
+/* Takes the results of the listings that have ended, and starts those that are due. */
+void station_tend_listings(struct station *s, instant now);
+
+/* ---- station_verdict.c ---- */
+/* Stores the verdicts, and marks the schedules that are owed or held.  `is_archive_known` tells that `lacks_archive` has
+ * been steady for long enough to act on it. */
+void station_judge_backups(struct station *s, bool is_archive_known);
+
+bool station_is_leading(const struct core *c);
+/* Stores what a listing has shown of one schedule. */
+void station_take_examination(struct station *s, const struct backup_examination *exam, int index);
+/* Damage does not depend on the record, so the member that has found it stores the verdicts.  That of the tested backup
+ * follows from the test's own run. */
+void station_withdraw_affected(struct station *s, int tested, struct backup_damage damage);
+/* Returns the index of a good backup that nobody has watched, and that we have not examined yet, or -1. */
+int station_find_unexamined(const struct core *c, const struct station_backups *b);
+/* Takes what the call that has just ended has found out about earlier backups. */
+void station_take_findings(struct station_backups *b);
 
 #endif

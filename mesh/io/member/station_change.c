@@ -7,7 +7,6 @@
 #include "mesh/io/cluster/roster_change.h"
 #include "mesh/io/cluster/roster_snapshot.h"
 #include "mesh/io/member/loop_state.h"
-#include "mesh/io/member/station_settings.h"
 #include "mesh/io/status/recover.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"

@@ -1,5 +1,7 @@
-/* station_disks.c: see station_disks.h. */
-#include "mesh/io/member/station_disks.h"
+/* station_disks.c: tests the disks of the state directory and of PostgreSQL's log.
+ *
+ * A member at rest writes nothing, so without a test a dead disk would show only in the next election.  The vote file is
+ * not used for this, because a member stops when it cannot write that. */
 
 #include <errno.h>
 #include <fcntl.h>

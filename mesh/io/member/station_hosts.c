@@ -13,6 +13,15 @@ enum { SILENT_MS = 4000, OLD_SILENT_MS = 15000 };
 
 /* ---- our own relay ------------------------------------------------------------------------------------------------------- */
 
+bool station_read_relay(const struct station *s, struct relay_line *out)
+{
+    const struct folder *f = s->folder;
+    for (int i = 0; i < f->roster.n; i++)
+        if (f->roster.line[i].kind == ROSTER_RELAY && f->roster.line[i].id == f->self->member.id)
+            return relay_line_read(out, f->roster.line[i].text);
+    return false;
+}
+
 /* `named`: the member has a host name itself, so that everybody who reads the roster understands one. */
 static bool read_request(const json_t *request, bool named, bool *listens, struct address *at,
                          uint8_t key[static KEY_SIZE], struct problem *err)

@@ -1,5 +1,7 @@
-/* station_keep_wal.c: see station_keep_wal.h. */
-#include "mesh/io/member/station_keep_wal.h"
+/* station_keep_wal.c: remembers that the cluster is meant to have a witness log, and how large.
+ *
+ * The option is in the witness's node.conf, which is lost with its host.  Every member therefore keeps the size in its
+ * state directory, until the witnesses say that the option is off. */
 
 #include <inttypes.h>
 #include <stdio.h>

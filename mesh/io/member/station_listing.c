@@ -1,11 +1,12 @@
-#include "mesh/io/member/station_listing.h"
+/* station_listing.c: has the primary list each repository after a backup, in each new term, and regularly.
+ *
+ * Each repository has a job of its own, so one that hangs delays neither another nor anything else. */
 
 #include <string.h>
 
 #include "mesh/core/state/members.h"
 #include "mesh/io/backup/backup_listed.h"
 #include "mesh/io/member/loop_state.h"
-#include "mesh/io/member/station_verdict.h"
 #include "mesh/io/system/log.h"
 
 /* After a backup or in a new term, no backup is repeated until the listing has told whether that is needed.  We wait so long

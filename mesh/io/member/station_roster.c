@@ -5,7 +5,6 @@
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop_state.h"
-#include "mesh/io/member/station_settings.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/cluster/roster_space.h"
 #include "mesh/io/system/status_text.h"
@@ -98,6 +97,39 @@ static void tell_transport(struct station *s)
     }
 }
 
+static void tell_relay(struct station *s, const struct roster_line *line)
+{
+    struct relay_line relay;
+    char at[ADDRESS_TEXT_SIZE];
+    if (!relay_line_read(&relay, line->text))
+        return;
+    const char *name = cluster_member_name(&s->folder->cluster, relay.member);
+    if (relay.listens)
+        station_report(s, LOG_LEVEL_INFO, 0, "+relay", "application hosts can connect to %s at %s", name,
+                       address_print(at, &relay.at));
+    else
+        station_report(s, LOG_LEVEL_INFO, 0, "-relay", "%s no longer has a relay for application hosts",
+                       name);
+}
+
+static void tell_site_key(struct station *s, const struct roster_line *line)
+{
+    struct site_key_line site_key;
+    if (!site_key_line_read(&site_key, line->text))
+        return;
+
+    const char *valid = "the new key and the previous one are both valid";
+    if (site_key.n_keys == 0)
+        valid = "no key is valid now";
+    else if (site_key.n_keys == 1)
+        valid = "only the current key is valid";
+
+    const char *who =
+        site_key.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, site_key.who);
+    station_report(s, LOG_LEVEL_INFO, 0, "+door", "%s changed the key for the application hosts of %s: %s",
+                   who, site_key.site, valid);
+}
+
 /* Who has set what, for the log and the history.  Values are not told: there may be a password in a command. */
 static void tell_lines(struct station *s, const struct roster *before)
 {
@@ -105,11 +137,11 @@ static void tell_lines(struct station *s, const struct roster *before)
     for (int i = 0; i < f->roster.n; i++) {
         const struct roster_line *l = &f->roster.line[i];
         struct parameter_line p;
-        bool known = false;
-        for (int k = 0; k < before->n && !known; k++)
-            known = strcmp(before->line[k].text, l->text) == 0;
-        if (!known)
-            station_tell_hosts(s, l);
+        bool known = roster_has_line(before, l->text, strlen(l->text));
+        if (!known && l->kind == ROSTER_RELAY)
+            tell_relay(s, l);
+        if (!known && l->kind == ROSTER_DOOR)
+            tell_site_key(s, l);
         if (known || !roster_is_parameter(l->kind) || parameter_line_is_claim(l) || !parameter_line_read(&p, l->text))
             continue;
         const char *who = p.who == MEMBER_NONE ? "the root key" : cluster_member_name(&f->cluster, p.who);

@@ -1,5 +1,6 @@
-/* station_settings.c: see station_settings.h. */
-#include "mesh/io/member/station_settings.h"
+/* station_settings.c: a member's part in the agreement on a change of settings (mesh/io/client/agreement.h). */
+
+#include "mesh/io/member/loop_state.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +9,7 @@
 #include "mesh/core/state/members.h"
 #include "mesh/io/cluster/roster_claim.h"
 #include "mesh/io/lists/list_store.h"
+#include "mesh/io/system/json.h"
 #include "mesh/io/util/text.h"
 
 enum { REACHABLE_MS = 2000 };

@@ -1,4 +1,4 @@
-#include "mesh/io/member/station_verdict.h"
+/* station_verdict.c: decides for station_backup.c which backups are good, which are physical, and which one is repeated. */
 
 #include <sys/param.h>
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "mesh/core/state/core_state.h"
-#include "mesh/io/member/station_settings.h"
+#include "mesh/io/member/loop_state.h"
 #include "tests/unit/support/cluster_base.h"
 #include "tests/unit/support/draw.h"
 #include "tests/unit/support/suite.h"
