@@ -1,4 +1,5 @@
-#include "mesh/http/api/failover.h"
+/* failover.c: the documents that an application's failover manager reads: state, databases, counts, history. */
+#include "mesh/http/api/answer.h"
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json_fields.h"

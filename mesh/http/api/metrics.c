@@ -1,6 +1,6 @@
-#include "mesh/http/api/metrics.h"
+/* metrics.c: the text that Prometheus reads (text exposition format 0.0.4). */
+#include "mesh/http/api/answer.h"
 
-#include "mesh/http/api/failover.h"
 #include "mesh/http/api/patroni.h"
 #include "mesh/io/client/backup_summary.h"
 #include "mesh/io/util/clock.h"

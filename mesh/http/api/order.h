@@ -5,7 +5,7 @@
  *   PAUSING   the record changed under it (command_sign.h): it is made again at `again`
  *   LOOKING   asks the member for the new record, or how far a restart is
  *   RESTARTS  the members restart a PostgreSQL; the member is asked about it at `again`
- *   CLAIMED   a change that takes more than one question is under way (patroni_config.h)
+ *   CLAIMED   a change that takes more than one question is under way (patroni_config.c)
  *   RESTING   that change goes on at `again`
  *
  * One at a time, within ORDER_TIMEOUT_MS each.  Every order is logged when it comes and when it is done, with who gave it

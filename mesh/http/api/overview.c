@@ -1,4 +1,5 @@
-#include "mesh/http/api/overview.h"
+/* overview.c: what the page at "/" shows of this cluster, in the words of "pgmesh status" and "pgmesh history" (mesh/io/client/status_summary.h). */
+#include "mesh/http/api/answer.h"
 
 #include "mesh/http/model/last_hour.h"
 #include "mesh/io/client/archive_summary.h"

@@ -1,6 +1,10 @@
-#include "mesh/http/api/patroni_config.h"
-
+/* patroni_config.c: what Patroni calls the dynamic configuration: PostgreSQL's parameters of the whole cluster (mesh/io/cluster/roster_parameters.h), and
+ * whether automatic failover is paused.
+ *
+ * A change is signed here with the operator's key, as "pgmesh set" does, and the members take it if that is an admin's.  What lets
+ * PostgreSQL run a program, or may lose commits, is not set over HTTP. */
 #include "mesh/http/api/answer.h"
+
 #include "mesh/http/api/order.h"
 #include "mesh/io/config/parameter_secret.h"
 #include "mesh/io/client/agreement.h"

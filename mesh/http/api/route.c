@@ -1,14 +1,10 @@
 #include "mesh/http/api/route.h"
 
 #include "mesh/http/api/answer.h"
-#include "mesh/http/api/failover.h"
 #include "mesh/http/api/join.h"
-#include "mesh/http/api/metrics.h"
 #include "mesh/http/api/peers.h"
 #include "mesh/http/api/order.h"
-#include "mesh/http/api/overview.h"
 #include "mesh/http/api/patroni.h"
-#include "mesh/http/api/patroni_config.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -54,7 +54,7 @@ struct reply {
 };
 
 typedef void route_answer(struct http *h, const struct request *r, struct reply *out);
-/* Begins what takes its time; the reply comes by order.h, patroni_config.h or join.h.  true: under way; false: `out` says why not. */
+/* Begins what takes its time; the reply comes by order.h, patroni_config.c or join.h.  true: under way; false: `out` says why not. */
 typedef bool route_order(struct http *h, const struct request *r, struct reply *out);
 
 struct route {

@@ -1,6 +1,6 @@
 /* What Prometheus reads, out of a member's status. */
 // LINK: mesh/http/api/metrics.c mesh/http/api/patroni.c mesh/http/api/failover.c mesh/http/model/health.c mesh/http/model/watch.c
-#include "mesh/http/api/metrics.h"
+#include "mesh/http/api/answer.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/support/suite.h"
 
