@@ -57,13 +57,12 @@ static bool refuse_token(struct exchange *x, const char *what)
                   : x->request.method == METHOD_DELETE ? "DELETE"
                                                        : "PATCH",
                   x->route->path, x->peer, what);
-    answer_error(&x->reply, 401, "unauthorized", what,
-                 x->server->http->client_certificates
-                     ? "The header \"Authorization: Bearer TOKEN\" or a client certificate is required."
-                     : "The header \"Authorization: Bearer TOKEN\" is required.",
-                 "Create a token with \"pgmesh-http --make-token NAME:ROLE\", and add it to the http_tokens "
-                 "file.");
-    return false;
+    return answer_error(&x->reply, 401, "unauthorized", what,
+                        x->server->http->client_certificates
+                            ? "The header \"Authorization: Bearer TOKEN\" or a client certificate is required."
+                            : "The header \"Authorization: Bearer TOKEN\" is required.",
+                        "Create a token with \"pgmesh-http --make-token NAME:ROLE\", and add it to the http_tokens "
+                        "file.");
 }
 
 /* A browser shows its certificate whatever page makes it ask; it always says that one did. */
@@ -76,8 +75,7 @@ static bool by_a_page(const struct exchange *x)
 static bool refuse_role(struct exchange *x, const char *fact, const char *detail, const char *hint)
 {
     x->server->http->counters.refused_role++;
-    answer_error(&x->reply, 403, "permission", fact, detail, hint);
-    return false;
+    return answer_error(&x->reply, 403, "permission", fact, detail, hint);
 }
 
 /* `why`: what is wrong with what was shown, or NULL. */
@@ -122,8 +120,7 @@ static bool may(struct exchange *x, const char *why)
 static bool bad_request(struct exchange *x, const char *fact, const char *detail, const char *hint)
 {
     x->server->http->counters.malformed++;
-    answer_error(&x->reply, 400, "usage", fact, detail, hint);
-    return false;
+    return answer_error(&x->reply, 400, "usage", fact, detail, hint);
 }
 
 static int replication_of(const char *value)
@@ -174,9 +171,8 @@ static bool read_body(struct exchange *x)
     size_t n = strspn(x->body, " \t\r\n");
     if (x->discarded > 0) {
         x->server->http->counters.too_large++;
-        answer_error(&x->reply, 413, "usage", "the request body is too long", NULL,
-                     "No request needs more than a few hundred bytes.");
-        return false;
+        return answer_error(&x->reply, 413, "usage", "the request body is too long", NULL,
+                            "No request needs more than a few hundred bytes.");
     }
     if (!(x->request.method & METHOD_CHANGE))
         return true;
@@ -193,15 +189,13 @@ bool exchange_judge(struct exchange *x)
     struct http *h = x->server->http;
     if (x->route == NULL) {
         h->counters.not_found++;
-        answer_error(&x->reply, 404, "not_found", "unknown path", NULL,
-                     "/openapi.json lists the available paths.");
-        return false;
+        return answer_error(&x->reply, 404, "not_found", "unknown path", NULL,
+                            "/openapi.json lists the available paths.");
     }
     if ((x->route->methods & x->request.method) == 0) {
         char allow[ROUTE_ALLOW_SIZE], hint[ROUTE_ALLOW_SIZE + 16];
         snprintf(hint, sizeof hint, "Allowed methods: %s.", route_allow(allow, x->route));
-        answer_error(&x->reply, 405, "usage", "this method is not allowed for this path", NULL, hint);
-        return false;
+        return answer_error(&x->reply, 405, "usage", "this method is not allowed for this path", NULL, hint);
     }
     const char *why = NULL;
     find_user(x, &why);

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void answer_error(struct reply *out, unsigned status, const char *code, const char *fact, const char *detail,
+bool answer_error(struct reply *out, unsigned status, const char *code, const char *fact, const char *detail,
                   const char *hint)
 {
     json_t *message = json_string(fact);
@@ -16,6 +16,7 @@ void answer_error(struct reply *out, unsigned status, const char *code, const ch
     out->json = json_pack("{s:{s:s, s:o, s:o, s:o}}", "error", "code", code, "message",
                           message != NULL ? message : json_string("invalid request"), "detail",
                           json_text_or_null(detail), "hint", json_text_or_null(hint));
+    return false;
 }
 
 void answer_stale(struct http *h, struct reply *out)

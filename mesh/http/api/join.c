@@ -111,15 +111,13 @@ bool join_ask(struct http *h, const struct request *r, struct reply *out)
     struct join *j = h->join;
     if (!is_hex(r->body, "claim") || !is_hex(r->body, "taker")) {
         h->counters.malformed++;
-        answer_error(out, 400, "usage", "\"claim\" and \"taker\" must each be 64 hex digits", NULL,
-                     "Use \"pgmesh join\" to send this request.");
-        return false;
+        return answer_error(out, 400, "usage", "\"claim\" and \"taker\" must each be 64 hex digits", NULL,
+                            "Use \"pgmesh join\" to send this request.");
     }
     if (!gate_admit(&j->gate, r->peer, r->now)) {
         h->counters.joins_limited++;
-        answer_error(out, 429, "too_many", "too many requests from this address", NULL,
-                     "Try again in a few seconds.");
-        return false;
+        return answer_error(out, 429, "too_many", "too many requests from this address", NULL,
+                            "Try again in a few seconds.");
     }
     json_t *request =
         json_pack("{s:s, s:s, s:s, s:s}", "command", "invite", "claim", FIELD_TEXT(r->body, claim), "taker",
@@ -131,7 +129,6 @@ bool join_ask(struct http *h, const struct request *r, struct reply *out)
         snprintf(j->peer, sizeof j->peer, "%s", r->peer);
         return true;
     }
-    answer_error(out, 503, "no_contact", "the member is busy", "Another host is joining.",
-                 "Try again in a moment.");
-    return false;
+    return answer_error(out, 503, "no_contact", "the member is busy", "Another host is joining.",
+                        "Try again in a moment.");
 }

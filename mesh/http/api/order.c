@@ -244,14 +244,13 @@ static bool send_order(struct order *o, instant now)
 
 static bool refuse(struct reply *out, unsigned status, const char *fact, const char *detail, const char *hint)
 {
-    answer_error(out, status,
-                 status == 400 || status == 422 ? "usage"
-                 : status == 403 ? "permission"
-                 : status == 404 ? "not_found"
-                 : status == 503 ? "no_primary"
-                                 : "refused",
-                 fact, detail, hint);
-    return false;
+    return answer_error(out, status,
+                        status == 400 || status == 422 ? "usage"
+                        : status == 403 ? "permission"
+                        : status == 404 ? "not_found"
+                        : status == 503 ? "no_primary"
+                                        : "refused",
+                        fact, detail, hint);
 }
 
 /* Nothing but the fields named, each of its type: 's' text, 'b' flag, 'n' number, 'a' any; or null, which is as if it were missing. */
@@ -571,13 +570,11 @@ bool order_restart(struct http *h, const struct request *r, struct reply *out)
     if (self == NULL || !self->is_database)
         return refuse(out, 409, "this member is not a database server", NULL,
                       "Send the request to pgmesh-http on the database server's host.");
-    if (!restart_is_meant(h, r, self)) {
-        answer_error(out, 503, "refused", "the server was not restarted, because it does not meet the "
-                                          "conditions in the request", NULL,
-                     "To restart unconditionally, omit \"restart_pending\", \"role\" and "
-                     "\"postgres_version\".");
-        return false;
-    }
+    if (!restart_is_meant(h, r, self))
+        return answer_error(out, 503, "refused", "the server was not restarted, because it does not meet the "
+                                                 "conditions in the request", NULL,
+                            "To restart unconditionally, omit \"restart_pending\", \"role\" and "
+                            "\"postgres_version\".");
     return check_planned(h, out) && begin(h, r, out, &c, "restart");
 }
 

@@ -199,8 +199,7 @@ static bool refuse_parameter(struct reply *out, unsigned status, const char *nam
 {
     char fact[160];
     snprintf(fact, sizeof fact, "\"%.60s\" %s", name, what);
-    answer_error(out, status, status == 400 ? "usage" : "permission", fact, detail, hint);
-    return false;
+    return answer_error(out, status, status == 400 ? "usage" : "permission", fact, detail, hint);
 }
 
 /* Numbers and flags are as good as texts; null: it is not to be set any more. */
@@ -296,9 +295,8 @@ static bool check_keys(const json_t *body, struct reply *out)
         return true;
 
     snprintf(fact, sizeof fact, "the request contains unsupported settings: %s", room);
-    answer_error(out, 400, "usage", fact, "Nothing was changed.",
-                 "Send only postgresql.parameters, or only pause.");
-    return false;
+    return answer_error(out, 400, "usage", fact, "Nothing was changed.",
+                        "Send only postgresql.parameters, or only pause.");
 }
 
 bool settings_change(struct http *h, const struct request *r, struct reply *out)
@@ -316,12 +314,10 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
                                 "A pg_hba rule can grant superuser access.", "Use the command: pgmesh hba");
     if (!check_keys(r->body, out))
         return false;
-    if (json_object_size(parameters) == 0) {
-        answer_error(out, 400, "usage", "the request contains no supported setting", NULL,
-                     "Send {\"postgresql\": {\"parameters\": {\"work_mem\": \"64MB\"}}} to set a "
-                     "parameter, or {\"pause\": true} to pause failover.");
-        return false;
-    }
+    if (json_object_size(parameters) == 0)
+        return answer_error(out, 400, "usage", "the request contains no supported setting", NULL,
+                            "Send {\"postgresql\": {\"parameters\": {\"work_mem\": \"64MB\"}}} to set a "
+                            "parameter, or {\"pause\": true} to pause failover.");
 
     /* Both the client and the key that signs on its behalf need the role. */
     if (r->user->role != TOKEN_ADMIN)

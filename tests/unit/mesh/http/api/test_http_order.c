@@ -40,11 +40,12 @@ bool member_ask(struct member_line *line, json_t *request, int64_t timeout_ms, m
     return true;
 }
 
-void answer_error(struct reply *out, unsigned code, const char *name, const char *fact, const char *detail,
+bool answer_error(struct reply *out, unsigned code, const char *name, const char *fact, const char *detail,
                   const char *hint)
 {
     (void)name, (void)fact, (void)detail, (void)hint;
     out->status = code;
+    return false;
 }
 
 static void told(void *arg, struct reply *reply)
