@@ -1,4 +1,8 @@
-#include "mesh/http/counter_handoff.h"
+/* counter_handoff.c: what is counted here (watch.h) outlives us: the member keeps it for the next pgmesh-http that is started beside it.
+ *
+ * Asked for once, when the member first answers; given to it when something changed, at most once a second.  A member of an earlier
+ * version keeps nothing: then the counts begin at 0. */
+#include "mesh/http/server.h"
 
 #include "mesh/http/model/member.h"
 #include "mesh/io/util/clock.h"

@@ -9,13 +9,6 @@ bool guest_open(struct guests *g, int limit)
     return g->of != NULL;
 }
 
-void guest_close(struct guests *g)
-{
-    free(g->of);
-    g->of = NULL;
-    g->limit = g->n = 0;
-}
-
 struct guest *guest_enter(struct guests *g, int fd, instant now)
 {
     for (int i = 0; i < g->limit; i++) {

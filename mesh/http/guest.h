@@ -29,7 +29,6 @@ struct guests {
 };
 
 bool guest_open(struct guests *g, int limit);
-void guest_close(struct guests *g);
 
 /* A place, NULL: there is none. */
 struct guest *guest_enter(struct guests *g, int fd, instant now);

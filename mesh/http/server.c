@@ -3,7 +3,6 @@
 #include "mesh/http/api/answer.h"
 #include "mesh/http/exchange.h"
 #include "mesh/http/api/join.h"
-#include "mesh/http/counter_handoff.h"
 #include "mesh/http/api/order.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
@@ -483,7 +482,7 @@ static bool turn(struct server *s, const struct server_options *o, int epoll)
     fds[n++] = (struct pollfd){.fd = epoll, .events = POLLIN};
     for (int i = 0; i < o->n_listening; i++)
         fds[n++] = (struct pollfd){.fd = o->listening[i], .events = POLLIN};
-    n += member_poll(h->line, fds + n, MEMBER_TALKS + 1);
+    n += member_poll(h->line, fds + n);
     if (poll(fds, (nfds_t)n, wait_ms(s, wake)) < 0 && errno != EINTR)
         return false;
     for (int i = 0; i < o->n_listening; i++)
@@ -517,10 +516,5 @@ int server_run(const struct server_options *o)
     while (s->suspended != NULL)
         resume(s->suspended);
     MHD_stop_daemon(s->daemon);
-    order_close(h);
-    join_close(h);
-    snapshot_close(&h->snapshot);
-    member_close(&h->line);
-    guest_close(&s->guests);
     return 0;
 }

@@ -23,10 +23,14 @@ struct server_options {
     char *client_ca;          /* PEM; NULL: no client certificates */
 };
 
-/* Until the channel closes.  Returns an exit status. */
+/* Until the channel closes.  Returns an exit status, and frees nothing, because the process then ends. */
 int server_run(const struct server_options *options);
 
 /* Binds and listens; -1 and a problem. */
 int server_listen(const struct address *a, struct problem *err);
+
+/* ---- counter_handoff.c ---- */
+/* After each look. */
+void counter_handoff_run(struct http *h, instant now);
 
 #endif

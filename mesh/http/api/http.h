@@ -40,7 +40,7 @@ struct http_counters {
     uint64_t joins, joins_unknown, joins_used, joins_ended, joins_limited; /* join.h, by how they ended */
 };
 
-struct keep { /* counter_handoff.h */
+struct keep { /* counter_handoff.c */
     bool known, asking;
     bool short_of_room; /* an older member keeps the counts, and not the last hour */
     int looks;        /* since the member was last given the counts */

@@ -30,12 +30,6 @@ bool join_open(struct http *h, join_told *told, void *arg)
     return true;
 }
 
-void join_close(struct http *h)
-{
-    free(h->join);
-    h->join = NULL;
-}
-
 /* ---- the member's answer ---------------------------------------------------------------------------------------------- */
 
 static const struct refusal {

@@ -13,7 +13,6 @@ enum { JOIN_TIMEOUT_MS = 5000 };
 /* Called once for each question that was begun; owns the reply's json. */
 typedef void join_told(void *arg, struct reply *reply);
 bool join_open(struct http *h, join_told *told, void *arg);
-void join_close(struct http *h);
 route_order join_ask;
 
 #endif

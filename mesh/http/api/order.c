@@ -44,14 +44,6 @@ bool order_open(struct http *h, order_told *told, void *arg)
     return true;
 }
 
-void order_close(struct http *h)
-{
-    if (h->order != NULL)
-        json_decref(h->order->progress);
-    free(h->order);
-    h->order = NULL;
-}
-
 /* ---- its end -------------------------------------------------------------------------------------------------------- */
 
 static void finish(struct order *o, struct reply *reply, bool done, const char *text)
@@ -60,8 +52,7 @@ static void finish(struct order *o, struct reply *reply, bool done, const char *
     log_event(done ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, "http-order-done", "%s: %s: %s: %s", o->who, o->deed,
               done ? "done" : "refused", text);
     o->state = IDLE;
-    json_decref(o->progress);
-    o->progress = NULL;
+    json_decrefp(&o->progress);
     o->told(o->arg, reply);
 }
 
@@ -323,8 +314,7 @@ static bool claim(struct http *h, const struct request *r, struct reply *out, co
 static bool give_back(struct order *o, struct reply *out)
 {
     o->state = IDLE;
-    json_decref(o->progress);
-    o->progress = NULL;
+    json_decrefp(&o->progress);
     return refuse(out, 503, "could not send the command",
                   "The member is not accepting requests, or belongs to another cluster.", NULL);
 }

@@ -21,7 +21,6 @@ enum { ORDER_TRIES = 20, ORDER_PAUSE_MS = 100, ORDER_TIMEOUT_MS = 60000, ORDER_L
 typedef void order_told(void *arg, struct reply *reply);
 
 bool order_open(struct http *h, order_told *told, void *arg);
-void order_close(struct http *h);
 /* What is due; returns when it wants to be called again. */
 instant order_tend(struct http *h, instant now);
 

@@ -55,16 +55,6 @@ static void clear(struct talk *t)
     *t = (struct talk){.state = FREE, .link.fd = -1};
 }
 
-void member_close(struct member_line **at)
-{
-    if (*at == NULL)
-        return;
-    for (int i = 0; i < MEMBER_TALKS; i++)
-        clear(&(*at)->talks[i]);
-    free(*at);
-    *at = NULL;
-}
-
 /* The callee may begin another conversation: ours is cleared before it is told. */
 static void break_off(struct member_line *line, struct talk *t, const char *why)
 {
@@ -168,12 +158,11 @@ static void take_in(struct member_line *line, struct talk *t)
         break_off(line, t, why);
 }
 
-int member_poll(const struct member_line *line, struct pollfd *fds, int room)
+int member_poll(const struct member_line *line, struct pollfd *fds)
 {
     int n = 0;
-    if (room > 0)
-        fds[n++] = (struct pollfd){.fd = line->channel, .events = POLLIN};
-    for (int i = 0; i < MEMBER_TALKS && n < room; i++)
+    fds[n++] = (struct pollfd){.fd = line->channel, .events = POLLIN};
+    for (int i = 0; i < MEMBER_TALKS; i++)
         if (line->talks[i].link.fd >= 0)
             fds[n++] = (struct pollfd){.fd = line->talks[i].link.fd,
                                        .events = line->talks[i].state == ASKING ? POLLOUT : POLLIN};

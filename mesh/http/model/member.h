@@ -18,13 +18,12 @@ typedef bool member_take(void *arg, struct json_t *answer, const char *why);
 
 /* `channel`: to the half that dials (dial.h). */
 struct member_line *member_open(int channel);
-void member_close(struct member_line **line);
 
 /* Takes the reference to `request`.  false: too many conversations, or no memory; `take` is not called then. */
 bool member_ask(struct member_line *line, struct json_t *request, int64_t timeout_ms, member_take *take,
                 void *arg, instant now);
 /* Adds what must be polled, returns how many (at most MEMBER_TALKS + 1). */
-int member_poll(const struct member_line *line, struct pollfd *fds, int room);
+int member_poll(const struct member_line *line, struct pollfd *fds);
 /* Serves whatever is ready and ends what is late.  false: the half that dials is gone, nothing will ever come. */
 bool member_serve(struct member_line *line, instant now);
 /* When it wants to be called again at the latest. */

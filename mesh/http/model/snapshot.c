@@ -18,15 +18,6 @@ bool snapshot_open(struct snapshot *s, struct member_line *line, snapshot_told *
     return s->history != NULL && s->events != NULL;
 }
 
-void snapshot_close(struct snapshot *s)
-{
-    json_decref(s->status);
-    json_decref(s->history);
-    json_decref(s->events);
-    json_decref(s->parameters);
-    s->status = s->history = s->events = s->parameters = NULL;
-}
-
 /* ---- status -------------------------------------------------------------------------------------------------------- */
 
 static bool within(instant now, instant then, int64_t ms)
@@ -62,8 +53,7 @@ int64_t snapshot_lease_left_ms(const struct snapshot *s, instant now)
 
 static void forget(struct snapshot *s, const char *why, instant now)
 {
-    json_decref(s->status);
-    s->status = NULL;
+    json_decrefp(&s->status);
     memset(&s->view, 0, sizeof s->view);
     s->lease_end = instant_never();
     s->failed = now;

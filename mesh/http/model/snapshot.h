@@ -56,7 +56,6 @@ struct snapshot {
 };
 
 bool snapshot_open(struct snapshot *s, struct member_line *line, snapshot_told *told, void *arg);
-void snapshot_close(struct snapshot *s);
 
 enum snapshot_state { SNAPSHOT_OLD, SNAPSHOT_FRESH, SNAPSHOT_FAILED };
 /* FRESH: `status` may be answered from; FAILED: the member was asked a moment ago and did not answer. */

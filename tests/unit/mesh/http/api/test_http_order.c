@@ -115,7 +115,6 @@ START_TEST(a_restart_is_followed)
         answer(row->answers[i]);
     }
     EXPECT_INT(status, row->status, row);
-    order_close(&http);
     json_decref(http.snapshot.status);
 }
 END_TEST

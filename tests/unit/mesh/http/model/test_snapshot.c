@@ -43,7 +43,6 @@ START_TEST(many_readers_ask_the_member_ten_times_a_second)
     for (int ms = 0; ms < 1000; ms++)
         want(instant_add(now, span_ms(ms)));
     ck_assert_int_eq(questions, 10);
-    snapshot_close(&snapshot);
 }
 END_TEST
 
@@ -55,7 +54,6 @@ START_TEST(what_was_set_is_asked_for_anew)
     snapshot_outdate(&snapshot, set);
     want(set);
     ck_assert_int_eq(questions, 2);
-    snapshot_close(&snapshot);
 }
 END_TEST
 
