@@ -5,10 +5,10 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-#include "mesh/io/config/objection.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/system/process.h"
 #include "mesh/io/system/procfs.h"
+#include "mesh/io/system/reexec.h"
 #include "mesh/io/util/listing.h"
 #include "node/agent_check.h"
 #include "node/guard/guard_service.h"
@@ -57,7 +57,7 @@ static void *check_reload(void *arg)
     struct folder *f = folder_open(r->path, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER, &r->why);
 
     /* The other checks read the data directory, so they could wait for the same disk.  They can also take long. */
-    r->good = f && check_can_exit(&r->why) && objection_check_none(r->now->state_dir, &r->why) &&
+    r->good = f && check_can_exit(&r->why) && reexec_check_no_objection(r->now->state_dir, &r->why) &&
               agent_check_reload(r->now, &f->config, &r->why) && agent_check_whole(f, r->cut, &r->why) &&
               check_can_exit(&r->why);
     folder_close(&f);

@@ -1,6 +1,5 @@
 /* main.c: pgmesh-witness, a voter without a database: for one cluster, or for several in one process. */
 #include "mesh/io/system/log.h"
-#include "mesh/io/config/objection.h"
 #include "mesh/io/member/loop.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/cluster/service_user.h"
@@ -113,7 +112,7 @@ static bool check_files(void)
                         .output = {.at = good, .size = sizeof good}, /* a line for each file that is right */
                         .errors = {.at = errors, .size = sizeof errors, .newest = true}};
     struct problem problem = {0};
-    if (!objection_check_none(watched.state_dir, &problem))
+    if (!reexec_check_no_objection(watched.state_dir, &problem))
         snprintf(errors, sizeof errors, "%s", problem.fact);
     else if (reexec_find_program(self) && run_program(&check))
         return true;

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/output.h"
-#include "mesh/io/crypto/base64.h"
+#include "mesh/io/crypto/keys.h"
 #include "mesh/io/util/file.h"
 
 static const char heading[] = "pgmesh-parcel 1\n";

@@ -8,7 +8,7 @@
 #include "mesh/cli/kubernetes/chart_voters.h"
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/io/cluster/roster_site_keys.h"
-#include "mesh/io/crypto/base64.h"
+#include "mesh/io/crypto/keys.h"
 #include "mesh/io/join/host_token.h"
 #include "mesh/io/util/format.h"
 

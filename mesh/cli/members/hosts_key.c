@@ -9,8 +9,8 @@
 
 #include "mesh/cli/common/order.h"
 #include "mesh/cli/operate/restart.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/util/clock.h"
-#include "mesh/io/cluster/roster_claim.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/join/host_token.h"
 

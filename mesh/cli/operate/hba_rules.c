@@ -8,7 +8,7 @@
 #include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/cli/pgconf/server_check.h"
-#include "mesh/io/cluster/roster_claim.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/lists/list_store.h"
 #include "mesh/io/system/json_fields.h"
 

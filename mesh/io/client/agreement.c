@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "mesh/io/cluster/roster_change.h"
-#include "mesh/io/cluster/roster_claim.h"
 #include "mesh/io/cluster/roster_hba.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/text.h"
 

@@ -1,7 +1,7 @@
 /* agreement.h: makes a quorum of the voters store a change of settings, on top of the latest one.
  *
  * Settings are roster lines, of which the highest version wins.  A command takes the two phases of Paxos through one member,
- * with the version as its ballot.  It stores a claim (roster_claim.h), and waits until a quorum has exactly that member's roster,
+ * with the version as its ballot.  It stores a claim (PARAMETER_CLAIM), and waits until a quorum has exactly that member's roster,
  * with the claim as its newest line.  That roster contains every change that has succeeded.  The command then stores its
  * lines under the claimed version, and waits in the same way.  The protocol page has the reasons.
  *

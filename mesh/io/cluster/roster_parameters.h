@@ -80,7 +80,8 @@ void parameters_of_roster(struct parameters *out, const struct roster *r);
 void parameters_read_regions(struct regions *out, const struct roster *r);
 /* Returns the version for the next parameter line. */
 uint64_t parameters_version(const struct roster *r);
-/* A command reserves a version by unsetting this parameter (roster_claim.h). */
+/* A command reserves a version for its change with a claim, which unsets this parameter.  It is never set, so every release
+ * stores a claim and passes it on, and no server notices it.  mesh/io/client/agreement.h explains its use. */
 #define PARAMETER_CLAIM "pgmesh.claim"
 bool parameter_line_is_claim(const struct roster_line *line);
 /* Like parameters_version(), but ignores the claim, whose command may have failed on a member that is cut off. */
@@ -102,5 +103,14 @@ void parameter_number(char out[static PARAMETER_NUMBER_SIZE], const struct roste
  * removed.  Each line is preceded by a line feed.  The caller frees the result, which is NULL if out of
  * memory. */
 char *parameters_endorse(const struct roster *r, const struct cluster *c, const struct key *root);
+
+/* A revocation or compaction signs the settings and site keys again under the next version, even on a member that is cut
+ * off.  An admin's change skips these versions, so that such copies of old values lose against it. */
+enum { ROSTER_VERSIONS_FOR_COPIES = 3 };
+
+/* Returns a version above all known ones, which no member other than `self` chooses. */
+uint64_t roster_claim_choose_version(const struct roster *r, const struct cluster *c, member_id self);
+/* Tells whether the newest line is a claim whose change has not arrived. */
+bool roster_claim_is_open(const struct roster *r);
 
 #endif

@@ -171,6 +171,15 @@ void base64_put(char *out, size_t size, const void *bytes, size_t n)
     sodium_bin2base64(out, size, bytes, n, sodium_base64_VARIANT_ORIGINAL);
 }
 
+char *base64_encode(const void *bytes, size_t n)
+{
+    size_t size = sodium_base64_encoded_len(n, sodium_base64_VARIANT_ORIGINAL);
+    char *out = malloc(size);
+    if (out != NULL)
+        base64_put(out, size, bytes, n);
+    return out;
+}
+
 bool base64_get(uint8_t *bytes, size_t max, size_t *n, const char *text)
 {
     return sodium_base642bin(bytes, max, text, strlen(text), NULL, n, NULL, sodium_base64_VARIANT_ORIGINAL) ==

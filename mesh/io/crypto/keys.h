@@ -56,5 +56,7 @@ bool hex_get(void *bytes, size_t n, const char *text, size_t len);
 /* Base64, with its padding.  Reading: *n bytes into room for `max`; false: it is none, or longer. */
 void base64_put(char *out, size_t size, const void *bytes, size_t n);
 bool base64_get(uint8_t *bytes, size_t max, size_t *n, const char *text);
+/* A string that the caller frees; NULL when memory is short. */
+char *base64_encode(const void *bytes, size_t n);
 
 #endif

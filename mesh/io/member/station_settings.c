@@ -7,7 +7,7 @@
 
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
-#include "mesh/io/cluster/roster_claim.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/lists/list_store.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/util/text.h"

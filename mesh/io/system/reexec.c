@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <linux/close_range.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -30,6 +31,14 @@ bool reexec_find_sibling(char path[static FILE_PATH_SIZE], const char *name)
         return false;
     memcpy(slash + 1, name, strlen(name) + 1);
     return true;
+}
+
+bool reexec_check_no_objection(const char *state_dir, struct problem *why)
+{
+    char *objection = file_read_in(state_dir, "reload.objection", FILE_PUBLIC, FILE_TEXT_MAX, NULL);
+    bool good = objection == NULL || problem_fact(why, "%s", objection);
+    free(objection);
+    return good;
 }
 
 void reexec_reload(char *const *argv)
