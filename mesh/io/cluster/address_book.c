@@ -222,14 +222,13 @@ static void read_line(struct address_book *b, char *line)
 
 struct address_book *address_book_open(const char *state_dir)
 {
-    struct problem ignored;
     struct address_book *b = calloc(1, sizeof *b);
     if (b == NULL || asprintf(&b->path, "%s/addresses", state_dir) < 0) {
         free(b);
         return NULL;
     }
 
-    char *text = file_read(b->path, FILE_TEXT | FILE_ITSELF | FILE_SERVICES, FILE_TEXT_MAX, NULL, &ignored);
+    char *text = file_read(b->path, FILE_TEXT | FILE_ITSELF | FILE_SERVICES, FILE_TEXT_MAX, NULL, NULL);
     if (text && strncmp(text, heading, strlen(heading)) == 0) {
         char *line = text + strlen(heading);
         for (char *end = strchr(line, '\n'); end != NULL; end = strchr(line, '\n')) {

@@ -33,8 +33,7 @@ static char *read_file(char path[static FILE_PATH_SIZE], const char *state_dir, 
 char *key_history_read(const char *state_dir)
 {
     char path[FILE_PATH_SIZE];
-    struct problem ignored;
-    char *text = read_file(path, state_dir, &ignored);
+    char *text = read_file(path, state_dir, NULL);
     if (text != NULL && *text != '\0')
         return text;
     free(text);
@@ -160,7 +159,6 @@ void key_history_load_names(struct cluster *c, const char *state_dir)
 static bool verify_line(struct cluster *scratch, const struct cluster *c, const struct roster *r, char *line)
 {
     uint8_t bytes[ROSTER_SIGNED_MAX], signature[SIGNATURE_SIZE];
-    struct problem ignored;
     char *end;
     uint64_t version = strtoull(line, &end, 10);
     if (strlen(end) < SIGNATURE_DIGITS + 2 || !hex_get(signature, SIGNATURE_SIZE, end + 1, SIGNATURE_DIGITS))
@@ -173,7 +171,7 @@ static bool verify_line(struct cluster *scratch, const struct cluster *c, const 
         memcpy(scratch->root, i < r->n_roots ? r->roots[i] : c->root, KEY_SIZE);
     }
     scratch->n = 0;
-    return cluster_take_member(scratch, words, "the key history", 0, &ignored);
+    return cluster_take_member(scratch, words, "the key history", 0, NULL);
 }
 
 void key_history_load(struct cluster *c, const struct cluster *file, const struct roster *r, const char *text)

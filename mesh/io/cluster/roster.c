@@ -342,16 +342,16 @@ static const char *split(const char *line, uint64_t *version, uint8_t signature[
 }
 
 static bool admins_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
-                              const char **why, const char **detail)
+                              struct problem *why)
 {
-    return line->kind == ROSTER_DOOR ? site_key_line_holds(c, line, judges, why, detail)
-                                     : parameter_line_holds(c, line, judges, why, detail);
+    return line->kind == ROSTER_DOOR ? site_key_line_holds(c, line, judges, why)
+                                     : parameter_line_holds(c, line, judges, why);
 }
 
 /* By a person's word, unlike all others. */
 static bool read_admins_line(struct reading *in, const struct roster_line *line, int *news)
 {
-    const char *why, *detail;
+    struct problem why;
     bool door = line->kind == ROSTER_DOOR;
     if (in->r->judges &&
         line->version > (door ? site_keys_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
@@ -359,8 +359,8 @@ static bool read_admins_line(struct reading *in, const struct roster_line *line,
                        "version",
                    "The entry was rejected, because its version number would prevent later changes from "
                    "replacing it.");
-    if (!admins_line_holds(in->c, line, in->r->judges, &why, &detail))
-        return bad(in, why, detail);
+    if (!admins_line_holds(in->c, line, in->r->judges, &why))
+        return bad(in, why.fact, why.detail);
     bool good = take(in, line, NULL, NULL);
     *news += good;
     return good;
@@ -437,11 +437,10 @@ static void drop_unsigned(struct reading *in, bool all)
         const struct roster_line *l = &r->line[i];
         const char *words = split(l->text, &version, signature);
         struct cluster_member *m = member(in->c, l->id);
-        const char *why, *detail;
         if (!all && (l->kind == ROSTER_MEMBER || l->kind == ROSTER_REVOKE || l->kind == ROSTER_SNAPSHOT))
             continue;
         if (roster_is_by_admin(l->kind)) { /* those of persons stay */
-            if (!admins_line_holds(in->c, l, false, &why, &detail))
+            if (!admins_line_holds(in->c, l, false, NULL))
                 drop(r, i);
             continue;
         }

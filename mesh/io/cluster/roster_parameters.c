@@ -213,49 +213,44 @@ static bool signature_holds(const struct cluster *c, member_id who,
     return key && sign_holds(signature, key, bytes, roster_signed_bytes(bytes, c, version, words));
 }
 
-static bool refuse_line(const char **why, const char **detail, const char *fact, const char *more)
-{
-    *why = fact;
-    *detail = more;
-    return false;
-}
-
 bool parameter_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
-                          const char **why, const char **detail)
+                          struct problem *why)
 {
     struct parameter_line l;
     uint8_t signature[SIGNATURE_SIZE];
     char words[ROSTER_LINE_SIZE];
     bool waits = line->kind == ROSTER_WAITING;
     if (!parameter_line_read(&l, line->text) || (waits && l.second != MEMBER_NONE))
-        return refuse_line(why, detail, "malformed entry for a cluster-wide parameter", NULL);
+        return problem_fact(why, "malformed entry for a cluster-wide parameter");
 
     bool first_may = l.who == MEMBER_NONE || may_set(cluster_member(c, l.who), judges);
     bool second_may =
         l.second == MEMBER_NONE || (l.second != l.who && may_set(cluster_member(c, l.second), judges));
-    if (!first_may || !second_may)
-        return refuse_line(why, detail,
-                           "rejected a parameter change that was signed by an operator without "
-                           "permission",
-                           "The admin role is required. Ask an admin to make this change.");
+    if (!first_may || !second_may) {
+        problem_fact(why, "rejected a parameter change that was signed by an operator without "
+                          "permission");
+        return problem_detail(why, "The admin role is required. Ask an admin to make this change.");
+    }
 
     put_words(words, &l);
     if (!hex_get(signature, SIGNATURE_SIZE, strchr(line->text, ' ') + 1, SIGNATURE_DIGITS) ||
         !signature_holds(c, l.who, signature, line->version, words) ||
-        (l.second != MEMBER_NONE && !signature_holds(c, l.second, l.second_signature, line->version, words)))
-        return refuse_line(
-            why, detail, "rejected a parameter change because its signature is invalid",
-            "The roster entry was modified after it was signed, or belongs to another cluster.");
+        (l.second != MEMBER_NONE &&
+         !signature_holds(c, l.second, l.second_signature, line->version, words))) {
+        problem_fact(why, "rejected a parameter change because its signature is invalid");
+        return problem_detail(
+            why, "The roster entry was modified after it was signed, or belongs to another cluster.");
+    }
 
     /* Older pgmesh versions let a single admin unset any parameter, and all members must accept the same lines.
      * Unsetting therefore needs two admins only once a roster snapshot has invalidated the old lines. */
     bool compacted = c->attested.n_voters > 0;
     bool may_need_approval = l.has_value || compacted;
-    if (judges && !waits && may_need_approval && parameter_lacks_approval(c, &l))
-        return refuse_line(why, detail,
-                           "rejected a parameter change that requires two-person approval but was signed by "
-                           "only one admin",
-                           "Two admins must approve the change.");
+    if (judges && !waits && may_need_approval && parameter_lacks_approval(c, &l)) {
+        problem_fact(why, "rejected a parameter change that requires two-person approval but was signed by "
+                          "only one admin");
+        return problem_detail(why, "Two admins must approve the change.");
+    }
     return true;
 }
 

@@ -61,9 +61,9 @@ struct parameter_line {
 /* Parses a line of kind ROSTER_PARAMETER or ROSTER_WAITING.  Returns false if it is malformed. */
 bool parameter_line_read(struct parameter_line *out, const char *text);
 /* Verifies the signatures of a parameter line.  If `judges` is true, the signers must also have permission to make
- * the change now.  On failure, *why and *detail give the reason. */
+ * the change now.  On failure, *why gives the reason. */
 bool parameter_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
-                          const char **why, const char **detail);
+                          struct problem *why);
 /* Tells whether the line has one admin's signature although the parameter now needs two. */
 bool parameter_lacks_approval(const struct cluster *c, const struct parameter_line *l);
 /* Tells whether two lines are about the same parameter. */

@@ -133,32 +133,26 @@ bool site_key_line_same(const struct roster_line *a, const struct roster_line *b
     return site_key_line_read(&x, a->text) && site_key_line_read(&y, b->text) && strcmp(x.site, y.site) == 0;
 }
 
-static bool refuse_line(const char **why, const char **detail, const char *fact, const char *more)
-{
-    *why = fact;
-    *detail = more;
-    return false;
-}
-
 bool site_key_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
-                         const char **why, const char **detail)
+                         struct problem *why)
 {
     struct site_key_line site_key;
     if (!site_key_line_read(&site_key, line->text))
-        return refuse_line(why, detail, "malformed site key entry", NULL);
+        return problem_fact(why, "malformed site key entry");
     const struct cluster_member *m = cluster_member(c, site_key.who);
     bool is_admin = m && m->member.role == ROLE_ADMIN && !(judges && m->member.revoked);
-    if (site_key.who != MEMBER_NONE && !is_admin)
-        return refuse_line(
-            why, detail,
-            "rejected a change to a site's key for application hosts, because it was signed by "
-            "an operator without permission",
-            "The key is unchanged. Only an admin can run \"pgmesh hosts key\" to change it.");
-    return signature_holds(c, line, m ? m->member.key : c->root) ||
-           refuse_line(why, detail,
-                       "rejected a change to a site's key for application hosts, because its "
-                       "signature is invalid",
-                       "The roster entry was modified after it was signed, or belongs to another cluster.");
+    if (site_key.who != MEMBER_NONE && !is_admin) {
+        problem_fact(why, "rejected a change to a site's key for application hosts, because it was signed by "
+                          "an operator without permission");
+        return problem_detail(
+            why, "The key is unchanged. Only an admin can run \"pgmesh hosts key\" to change it.");
+    }
+    if (signature_holds(c, line, m ? m->member.key : c->root))
+        return true;
+    problem_fact(why, "rejected a change to a site's key for application hosts, because its "
+                      "signature is invalid");
+    return problem_detail(
+        why, "The roster entry was modified after it was signed, or belongs to another cluster.");
 }
 
 uint64_t site_keys_version(const struct roster *r)

@@ -59,9 +59,9 @@ bool site_key_line_read(struct site_key_line *out, const char *text);
 /* Tells whether two site key lines are about the same site. */
 bool site_key_line_same(const struct roster_line *a, const struct roster_line *b);
 /* Verifies the signature of a site key line.  If `judges` is true, the signer must also still be an admin.  On
- * failure, *why and *detail give the reason. */
+ * failure, *why gives the reason. */
 bool site_key_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
-                         const char **why, const char **detail);
+                         struct problem *why);
 /* Returns the version for the next site key line, whichever site it is about. */
 uint64_t site_keys_version(const struct roster *r);
 void site_key_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c,

@@ -315,13 +315,12 @@ bool pgconf_read(struct pgconf *c, const char *file, struct problem *err)
 
 char *pgconf_flatten(const char *file)
 {
-    struct problem ignored;
     char *text = NULL;
     size_t n;
     FILE *flat = access(file, F_OK) == 0 ? open_memstream(&text, &n) : NULL;
     if (flat == NULL)
         return NULL;
-    read_file(&(struct reading){.flat = flat, .tolerant = true, .err = &ignored}, file, 0);
+    read_file(&(struct reading){.flat = flat, .tolerant = true}, file, 0);
     fclose(flat);
     return text;
 }

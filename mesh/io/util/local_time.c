@@ -59,8 +59,7 @@ bool local_time_parse(uint64_t *at, const char *typed, uint64_t now, struct prob
             return refuse_time(err, typed, "is not a valid time");
         *at = (uint64_t)when;
     } else {
-        struct problem ignored = {0};
-        if (!timestamp_parse(&wall_us, typed, &ignored))
+        if (!timestamp_parse(&wall_us, typed, NULL))
             return refuse_time(err, typed, "is not a valid time");
         *at = (uint64_t)(wall_us / 1000000);
     }
