@@ -7,7 +7,6 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <jansson.h>
 #include <microhttpd.h>

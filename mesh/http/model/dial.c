@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/util/file_tree.h"
-#include <unistd.h>
 
 /* ---- the privileged half -------------------------------------------------------------------------------------------- */
 

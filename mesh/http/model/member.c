@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 /*   FREE      no conversation
  *   DIALLING  waits for its connection (they come in the order asked: `number`)

@@ -4,7 +4,6 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 enum { OPTIONS_MAX = 64, OPTION_SIZE = 32, SCRIPT_MAX = 64 * 1024 };
 

@@ -9,7 +9,6 @@
 
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/listing.h"
-#include "mesh/io/util/text.h"
 
 /* A change that a server rejects is undone, so the lists that were replaced last must still be there. */
 enum { SPARE_LISTS = 8 };

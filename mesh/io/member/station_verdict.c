@@ -3,7 +3,6 @@
 #include <sys/param.h>
 
 #include "mesh/core/state/log_view.h"
-#include "mesh/core/state/members.h"
 #include "mesh/io/backup/backup_listed.h"
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/system/log.h"

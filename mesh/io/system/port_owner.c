@@ -6,7 +6,6 @@
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
 
-#include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <netinet/in.h>

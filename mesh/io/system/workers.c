@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "mesh/io/system/mutex.h"
 #include "mesh/io/util/file_tree.h"

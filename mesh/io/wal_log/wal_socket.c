@@ -2,7 +2,6 @@
 #include "mesh/io/wal_log/wal_socket.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
