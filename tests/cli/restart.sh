@@ -43,6 +43,11 @@ while True:
     elif steps:
         status["planned"] = planned(steps.pop(0), number)
         status["version"] += 1
+        if not steps and os.path.exists("pending-after.txt"):
+            os.rename("pending-after.txt", "pending.txt")
+    for member in status["members"]:
+        is_pending = os.path.exists("pending.txt") and member["name"] in open("pending.txt").read()
+        member["preflight"] = ["restart"] if is_pending else []
     client.sendall(json.dumps(answer).encode() + b"\n")
     client.close()
 EOF
@@ -56,6 +61,11 @@ first='["goes", "db2", ["db2", "db1"], null]' last='["goes", "db1", ["db1"], nul
 restart 'all are restarted' 0 '' "[$first, $last, null]"
 holds 'and named in their order' '.done and .restarted == ["db2", "db1"]'
 restart 'one that somebody calls off has not been done' 1 'cancelled' "[$first, null]"
+echo db1 db2 >pending.txt && echo db1 >pending-after.txt
+restart 'nor has one that leaves a parameter pending' 1 'cancelled' "[$first, null]"
+echo db1 db2 >pending.txt && echo >pending-after.txt
+restart 'one whose last turn passes between two looks has been done' 0 '' "[$first, null]"
+holds 'and names both servers' '.done and .restarted == ["db2", "db1"]'
 restart 'one that was stopped says why' 1 'db2 has not come back' "[$first, [\"stopped\", \"db2\", [\"db2\", \"db1\"], \"db2 has not come back\"]]"
 expect 'it is called off although somebody is not heard' 0 '' restart --cancel --config orders/operator/pgmesh.conf --control member.sock
 touch primary-stopped

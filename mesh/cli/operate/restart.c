@@ -154,11 +154,30 @@ static bool is_as_ready_as(const struct view *v, const struct view *before)
     return v->serving && !v->joint && v->sync_k >= before->sync_k && (now.who != NULL || then.who == NULL);
 }
 
+static bool has_applied_pending(const struct order *o, const struct view_member *m)
+{
+    const struct view_member *was = view_find(&o->view, m->name);
+
+    return was != NULL && was->pending_restart && m->heard && !m->pending_restart;
+}
+
+/* The last server's turn ends with the work itself.  Over a slow connection, the turns before it can pass unseen too. */
+static bool was_cancelled(const struct order *o, const struct follow *f, const struct view *v)
+{
+    if (json_array_size(f->left) <= 1)
+        return false;
+
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (view_is_listed(f->left, m->name) && !has_applied_pending(o, m))
+            return true;
+    return false;
+}
+
 static bool has_settled(struct order *o, struct follow *f, const struct view *v)
 {
     if (f->ended_ms == 0)
         f->ended_ms = clock_ms();
-    if (json_array_size(f->left) > 1 || is_as_ready_as(v, &o->view))
+    if (was_cancelled(o, f, v) || is_as_ready_as(v, &o->view))
         return true;
     if (clock_ms() - f->ended_ms < READY_MS)
         return false;
@@ -170,17 +189,14 @@ static bool has_settled(struct order *o, struct follow *f, const struct view *v)
 /* Over a slow connection, a whole turn can pass between two looks. */
 static void add_unseen(const struct order *o, struct follow *f, const struct view *v)
 {
-    for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
-        const struct view_member *was = view_find(&o->view, m->name);
-        if (!view_is_listed(f->done, m->name) && was != NULL && was->pending_restart && m->heard &&
-            !m->pending_restart)
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (!view_is_listed(f->done, m->name) && has_applied_pending(o, m))
             json_array_append_new(f->done, json_string(m->name));
-    }
 }
 
 static int tell_end(struct order *o, struct follow *f, const struct view *v)
 {
-    if (json_array_size(f->left) > 1) /* the last one's turn ends with the work itself */
+    if (was_cancelled(o, f, v))
         return output_fail(&o->x->out, EXIT_REFUSED, "the restart was cancelled",
                            text("These servers had not been restarted yet: %s.", summary_names(f->left, "")),
                            NULL);
