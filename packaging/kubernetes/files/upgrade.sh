@@ -5,6 +5,7 @@
 #
 #     upgrade.sh NAMESPACE CLUSTER POD=SHA256...        the sum is that of the pod's settings.conf
 #     PORT_SETTINGS                                     the proxy pods' options, one OPTION=VALUE per line
+#     KEEP_PASSWORD                                     "on" if the chart has created the application's Secret
 #
 # Each round decides from the present state alone, so the Job can be interrupted and run again.
 set -u
@@ -207,6 +208,20 @@ END
     exit 3
 }
 
+# A rollback puts a former password into the application's Secret, and the server refuses that. The change is made in Helm's name,
+# or its next change of the password would be a conflict.
+keep_password() {
+    secret=/api/v1/namespaces/$namespace/secrets/$cluster.app
+    kept=$({ call_api "$secret" && call_api "$secret-latest"; } | jq -ces '.[1].data.password as $password | .[0]
+        | select($password != null and $password != .data.password) | .metadata |= {name, labels, annotations} | .data.password = $password
+        | .data.uri |= (@base64d | sub(":[^:@]*@"; ":\($password | @base64d | @uri)@") | @base64)') || return 0
+    (format=apply-patch+yaml && call_api "$secret?fieldManager=helm&force=true" --output /dev/null --request PATCH --data @/dev/fd/3) 3<<END || exit 1
+$kept
+END
+    echo "Secret $cluster.app keeps its latest password, because a replaced one is not set again"
+}
+
+[ "${KEEP_PASSWORD:-off}" = off ] || keep_password
 replaced=no strict_rounds=0 outcome='all members are up to date'
 # shellcheck disable=SC2046,SC2086 # A member's line is split into its words.
 while :; do

@@ -47,12 +47,20 @@ securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,
 {name: PGMESH_NAMESPACE, valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}}
 {{- end }}
 
-{{/* The application's database, owner and password as JSON, or an empty object if the chart is not to create them. */}}
+{{/* The application's database, owner and password as JSON, or an empty object if the chart is not to create them. After a
+rollback, the values have a password that the server refuses. So the Secret's stays until the one in the values changes. */}}
 {{- define "pgmesh.application" -}}
 {{- $given := .Values.application | default dict }}
 {{- $password := $given.password | default .Values.applicationPassword }}
 {{- if and (dig "enabled" true $given) (or $password .Values.existingSecrets) }}
-{{- dict "database" ($given.database | default "app") "owner" ($given.owner | default "app") "password" $password | toJson }}
+{{- $checksum := sha256sum ($password | default "") }}
+{{- $secret := dict }}
+{{- if not .Values.existingSecrets }}{{ $secret = lookup "v1" "Secret" .Release.Namespace (printf "%s.app" .Values.cluster) }}{{ end }}
+{{- if eq $checksum (dig "metadata" "annotations" "pgmesh/values-checksum" "" $secret) }}
+{{- $password = dig "data" "password" "" $secret | b64dec | default $password }}
+{{- end }}
+{{- dict "database" ($given.database | default "app") "owner" ($given.owner | default "app") "password" $password
+    "checksum" $checksum "secretUid" (dig "metadata" "uid" "" $secret) | toJson }}
 {{- else }}{}{{ end }}
 {{- end }}
 

@@ -4,7 +4,8 @@
 {{- range $name, $member := .Values.members }}
 {{- if not $member.external }}{{ $_ := set $secrets (printf "%s-%s" $cluster $name) $member.files }}{{ end }}
 {{- end }}
-{{- with include "pgmesh.application" . | fromJson }}
+{{- $application := include "pgmesh.application" . | fromJson }}
+{{- with $application }}
 {{- /* The host has no namespace, or the applications in a copy of the namespace would write to the original. */}}
 {{- $host := printf "%s%s" $cluster (ternary "" "-rw" $.Values.port.enabled) }}
 {{- $uri := printf "postgresql://%s:%s@%s:5432/%s" .owner (urlquery .password | replace "+" "%20") $host .database }}
@@ -24,6 +25,9 @@ metadata:
   labels: {{- include "pgmesh.labels" $ | nindent 4 }}
   {{- with get ($data | default dict) "pg.pass" }}
   annotations: {pgmesh/passwords-checksum: {{ sha256sum . | quote }}}
+  {{- end }}
+  {{- if eq $name (printf "%s.app" $cluster) }}
+  annotations: {pgmesh/values-checksum: {{ quote $application.checksum }}}
   {{- end }}
 data: {{ toJson $data }}
 {{- end }}

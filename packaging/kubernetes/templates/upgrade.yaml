@@ -1,6 +1,8 @@
 {{- if .Values.cluster }}
 {{- $name := printf "%s-upgrade" .Values.cluster }}
 {{- $pods := include "pgmesh.podNames" (list . "database" "witness") }}
+{{- $application := include "pgmesh.application" . | fromJson }}
+{{- $keepsPassword := and $application (not .Values.existingSecrets) }}
 {{- $portSettings := list }}
 {{- if .Values.port.enabled }}
 {{- range $option, $value := .Values.port.settings }}
@@ -24,6 +26,21 @@ rules:
   - {apiGroups: [""], resources: [pods], resourceNames: {{ $pods }}, verbs: [delete, patch]}
   - {apiGroups: [""], resources: [pods/log], resourceNames: {{ $pods }}, verbs: [get]}
   - {apiGroups: [""], resources: [pods/eviction], resourceNames: {{ $pods }}, verbs: [create]}
+  {{- if $keepsPassword }}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ .Values.cluster }}.app, {{ .Values.cluster }}.app-latest], verbs: [get, patch]}
+  {{- end }}
+{{- with $application.secretUid }}
+---
+# A rollback leaves this hook as it is. Its owner takes it along when the release is uninstalled.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $.Values.cluster }}.app-latest
+  labels: {{- include "pgmesh.labels" $ | nindent 4 }}
+  annotations: {helm.sh/hook: pre-upgrade}
+  ownerReferences: [{apiVersion: v1, kind: Secret, name: {{ $.Values.cluster }}.app, uid: {{ quote . }}}]
+data: {password: {{ b64enc $application.password | quote }}}
+{{- end }}
 ---
 {{ include "pgmesh.roleBinding" (list . $name) }}
 ---
@@ -70,8 +87,10 @@ spec:
             {{- end }}
             {{- end }}
           resources: {{ .Values.upgrade.resources | default (dict "requests" (dict "cpu" "10m" "memory" "32Mi")) | toJson }}
+          env:
+            - {name: KEEP_PASSWORD, value: {{ if $keepsPassword }}"on"{{ else }}"off"{{ end }}}
           {{- with $portSettings }}
-          env: [{name: PORT_SETTINGS, value: {{ join "\n" . | replace "$" "$$" | toJson }}}]
+            - {name: PORT_SETTINGS, value: {{ join "\n" . | replace "$" "$$" | toJson }}}
           volumeMounts:
             - {name: scratch, mountPath: /scratch}
             - {name: token, mountPath: /token, readOnly: true}
