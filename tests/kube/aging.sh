@@ -80,6 +80,37 @@ test_all_replaced() {
     uninstall_cluster
 }
 
+list_tokens() { pgmesh hosts key --site kubernetes --output json; }
+# The first command of the guide's block is typed twice, as when the second one has failed.
+refuse_third_token() {
+    local tokens
+    step token "s/orders/$cluster/g; /member apply/d"
+    tokens=$(list_tokens)
+    block "$guide" token | sed "s/orders/$cluster/g; /member apply/d" >"$admin/token.sh"
+    expect 'a third token needs a confirmation' refuses 'Continue.*nothing was changed' as_admin sh -c 'echo n | script -qec "bash token.sh" /dev/null'
+    expect 'the second one is still the newest' [ "$(list_tokens)" = "$tokens" ]
+    quietly kubectl delete pods -l "pgmesh/cluster=$cluster,pgmesh/role=port"
+    expect 'a new proxy pod connects with the first one' await 120 connects_by_secret
+}
+
+test_second_start() {
+    cluster=again
+    own_step install
+    must 'the cluster is healthy' await 120 healthy
+    must 'a switchover raises the term' make_primary db2
+    must 'the Service and the proxy pods follow' await 60 eval 'has_logged "$(pod_of db2)" "now points to db2" && connects_by_secret'
+    must 'all members stop' eval 'stop_member db1 && stop_member db2 && stop_member wit1'
+    must 'all volumes are lost' quietly kubectl delete pvc -l "pgmesh/cluster=$cluster"
+    quietly kubectl scale statefulset -l "pgmesh/cluster=$cluster" --replicas=1
+    own_step start
+    must 'the cluster is healthy again' await 120 healthy
+    expect 'the proxy pods lead to the new primary' await 120 connects_by_secret
+    expect 'so does the Service' await 60 eval '[ "$(kubectl exec "service/$cluster-rw" -- psql -XAtc "SELECT pg_is_in_recovery()")" = f ]'
+    expect 'a running cluster is not started again' refuses 'already been started' type_block start "s/orders/$cluster/g"
+    refuse_third_token
+    uninstall_cluster
+}
+
 # ---- the last release ----------------------------------------------------------------------------------------------
 
 load_release() {

@@ -76,7 +76,10 @@ test_restore_new() {
     segment=$(sql "$member" 'SELECT pg_walfile_name(pg_switch_wal())')
     must 'its WAL is archived' await 60 eval '[ -n "$(find "$work/backups" -name "$segment-*")" ]'
     cluster=copy
-    step restore-new "s/2026-11-21 18:04:00+00/$target/"
+    sed 's|/backups/orders|/backups/misspelled|' "$admin/backup.yaml" >"$admin/misspelled.yaml"
+    step restore-new "s/2026-11-21 18:04:00+00/$target/; s/backup.yaml --wait/misspelled.yaml/"
+    must 'the restore from a wrong path fails' await 180 has_logged "$(pod_of db1)" /backups/misspelled
+    must 'an upgrade corrects the path' change_values -f backup.yaml --timeout 10m
     must 'the new cluster is healthy' await 180 healthy
     expect "it has the table's rows" [ "$(ask_service copy 5432 'SELECT count(*) FROM copied')" = 3 ]
     expect 'it does not archive' eval 'shows db1 archive_mode off && shows db2 archive_mode off'

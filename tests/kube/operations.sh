@@ -166,6 +166,7 @@ test_rollback() {
     expect 'the upgrade fails' not wait "$upgrade"
     step rollback
     end_writing
+    expect_as_declared 'after the rollback of a failed upgrade'
 }
 
 uses_verified_tls() {

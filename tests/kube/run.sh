@@ -10,9 +10,10 @@
 . "$LIVE_ROOT/tests/kube/data.sh"
 . "$LIVE_ROOT/tests/kube/restricted.sh"
 . "$LIVE_ROOT/tests/kube/aging.sh"
+. "$LIVE_ROOT/tests/kube/declared.sh"
 
-scenarios=(refusals rendering services application settings refused_settings timed_out namespace_copy monitoring zone_dead
-    development gitops restricted released_chart pod_deleted pod_deleted_no_dns pod_forced pod_forced_no_dns pod_forced_no_switchover
+scenarios=(refusals rendering services application settings history refused_settings timed_out namespace_copy monitoring zone_dead
+    development application_password second_start gitops restricted released_chart pod_deleted pod_deleted_no_dns pod_forced pod_forced_no_dns pod_forced_no_switchover
     node_drained node_drained_no_dns node_drained_broken node_dead node_dead_no_api node_dead_lagging node_dead_one_relay
     node_cut node_cut_no_api witness_node_dead
     sidecar two_proxies hints new_pods hibernate upgrade rollback major_upgrade backup restore restore_new reinstall one_volume volume_and_node two_volumes
