@@ -57,7 +57,7 @@ static void *check_reload(void *arg)
     struct folder *f = folder_open(r->path, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER, &r->why);
 
     /* The other checks read the data directory, so they could wait for the same disk.  They can also take long. */
-    r->good = f && check_can_exit(&r->why) && reexec_check_no_objection(r->now->state_dir, &r->why) &&
+    r->good = f && check_can_exit(&r->why) && reexec_check_container(r->now->state_dir, &r->why) &&
               agent_check_reload(r->now, &f->config, &r->why) && agent_check_whole(f, r->cut, &r->why) &&
               check_can_exit(&r->why);
     folder_close(&f);

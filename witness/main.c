@@ -112,7 +112,7 @@ static bool check_files(void)
                         .output = {.at = good, .size = sizeof good}, /* a line for each file that is right */
                         .errors = {.at = errors, .size = sizeof errors, .newest = true}};
     struct problem problem = {0};
-    if (!reexec_check_no_objection(watched.state_dir, &problem))
+    if (!reexec_check_container(watched.state_dir, &problem))
         snprintf(errors, sizeof errors, "%s", problem.fact);
     else if (reexec_find_program(self) && run_program(&check))
         return true;

@@ -33,7 +33,7 @@ bool reexec_find_sibling(char path[static FILE_PATH_SIZE], const char *name)
     return true;
 }
 
-bool reexec_check_no_objection(const char *state_dir, struct problem *why)
+bool reexec_check_container(const char *state_dir, struct problem *why)
 {
     char *objection = file_read_in(state_dir, "reload.objection", FILE_PUBLIC, FILE_TEXT_MAX, NULL);
     bool good = objection == NULL || problem_fact(why, "%s", objection);

@@ -11,7 +11,7 @@ bool reexec_find_program(char path[static FILE_PATH_SIZE]);
 bool reexec_find_sibling(char path[static FILE_PATH_SIZE], const char *name);
 /* A container installs only valid files, so a member never sees invalid ones.  The container leaves its objection to them in
  * the state directory instead (packaging/container/pod.sh).  Returns false, with that as the problem, if there is one. */
-bool reexec_check_no_objection(const char *state_dir, struct problem *why);
+bool reexec_check_container(const char *state_dir, struct problem *why);
 /* Keeps only the standard descriptors open.  Returns, after logging why, only if it fails. */
 void reexec_reload(char *const *argv);
 
