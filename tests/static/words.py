@@ -18,7 +18,6 @@ KEPT = (
     r".*:(preflight|PREFLIGHT_\w*)",  # the JSON field, and the findings under their first names
     r".*:pg_evidence_find_objection",
     r".*:(\w*_)?(status_fault|STATUS_FAULT)\w*|mesh/io/client/status_fault\.c:fault",  # the JSON field "fault"
-    r".*:(objection_check_none|\w*_OBJECTION_H)|mesh/io/config/objection\.[ch]:objection",  # the file reload.objection
     r".*:(obstacle|log_obstacle|(log_view|witness_choice)_\w+_obstacle)",  # the JSON field of a witness log
     r".*/(log_view|standing_in|witness_log_summary)\.c:\w*obstacles?",
     r".*/pg_archive_get\.c:(complaints?|COMPLAINT_\w+)",  # what another program prints

@@ -35,9 +35,9 @@ bool reexec_find_sibling(char path[static FILE_PATH_SIZE], const char *name)
 
 bool reexec_check_container(const char *state_dir, struct problem *why)
 {
-    char *objection = file_read_in(state_dir, "reload.objection", FILE_PUBLIC, FILE_TEXT_MAX, NULL);
-    bool good = objection == NULL || problem_fact(why, "%s", objection);
-    free(objection);
+    char *reason = file_read_in(state_dir, "reload.objection", FILE_PUBLIC, FILE_TEXT_MAX, NULL);
+    bool good = reason == NULL || problem_fact(why, "%s", reason);
+    free(reason);
     return good;
 }
 
