@@ -13,9 +13,6 @@ expect 'the daemons would accept it' 0 '' config check orders/db1/node.conf orde
 verdict 'the operator finds a member where packages put it' grep -q '^control = .* /etc/pgmesh/db2/state/control.sock' orders/operator/pgmesh.conf
 verdict 'a new cluster bounds the age of its archive' grep -qx 'archive_within = 60s' orders/db1/node.conf
 verdict 'a new cluster scrubs' grep -qx 'scrub_every = 7d' orders/db1/node.conf
-protections=$(grep '^PROTECTIONS = ' "$here/../../packaging/ansible/roles/pgmesh/filter_plugins/pgmesh.py" | cut -d = -f 2 |
-    jq -r 'to_entries[] | "\(.key) = \(.value)"' | sort)
-verdict 'the Ansible role returns to the same values' [ "$(grep '^[a-z]' orders/db1/node.conf | grep -v '^\(member\|data_dir\) ' | sort)" = "$protections" ]
 verdict 'a planned stop of the primary is a switchover' [ "$(grep -lx 'switchover_on_stop = on' orders/*/node.conf | xargs)" = 'orders/db1/node.conf orders/db2/node.conf' ]
 before=$(find orders -type f -exec md5sum {} + | sort)
 expect 'a second init refuses' 1 'exists and is not empty' init --cluster orders --out orders "${three[@]}"

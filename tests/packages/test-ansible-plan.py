@@ -329,17 +329,20 @@ def check_settings():
     ]:
         check("settings: the dashboard of " + address, {"line": filters.format_http_listen(address)}, {"line": "http_listen=" + expected})
 
-    with_log = filters.apply_settings("", ["keep_wal=8GB"], "")
+    def apply(conf, settings):
+        return filters.apply_settings(conf, settings, "", "archive_within = 60s\nscrub_every = 7d")
+
+    with_log = apply("", ["keep_wal=8GB"])
     for name, conf, expected in [
         ("without its variable, the witness log is turned off", with_log, [("keep_wal", "0")]),
-        ("an overridden line returns", filters.apply_settings("archive_within = 60s", ["archive_within=30s"], ""), [("archive_within", "60s")]),
-        ("unless it came from the inventory", filters.apply_settings("lease = 3s", ["lease=3s"], ""), []),
-        ("but a protection stays on", filters.apply_settings("archive_within = 30s", ["archive_within=30s"], ""), [("archive_within", "60s")]),
-        ("a rule from the inventory goes", filters.apply_settings("pg_hba = 'local all all peer'", ["pg_hba=local all all peer"], ""), []),
-        ("a log that was turned off stays off", filters.apply_settings(with_log, [], ""), [("keep_wal", "0")]),
+        ("an overridden line returns", apply("archive_within = 60s", ["archive_within=30s"]), [("archive_within", "60s")]),
+        ("unless it came from the inventory", apply("lease = 3s", ["lease=3s"]), []),
+        ("but a protection stays on", apply("archive_within = 30s", ["archive_within=30s"]), [("archive_within", "60s")]),
+        ("a rule from the inventory goes", apply("pg_hba = 'local all all peer'", ["pg_hba=local all all peer"]), []),
+        ("a log that was turned off stays off", apply(with_log, []), [("keep_wal", "0")]),
         ("a log that was set by hand stays", "keep_wal = 1GB\n", [("keep_wal", "1GB")]),
     ]:
-        check("settings: " + name, {"lines": filters.read_settings(filters.apply_settings(conf, [], ""))}, {"lines": expected})
+        check("settings: " + name, {"lines": filters.read_settings(apply(conf, []))}, {"lines": expected})
 
     host = "local_port_listen = *\nlog_level = debug\n" + filters.format_record(["local_port_listen=*"])
     check("settings: a host loses only its deleted options", {"names": filters.list_deleted(host, [])}, {"names": ["local_port_listen"]})

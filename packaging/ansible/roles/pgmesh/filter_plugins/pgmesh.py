@@ -11,8 +11,6 @@ BEGIN = "# BEGIN settings from Ansible; the next play overwrites changes up to E
 END = "# END settings from Ansible"
 OVERRIDDEN = "# overridden by Ansible: "
 RECORDED = "# options from Ansible: "
-# "pgmesh init" turns these on, and without any line they are off. tests/cli/init.sh compares them with what it writes.
-PROTECTIONS = {"archive_within": "60s", "hold_commits": "on", "pg_tls_self_signed": "on", "scrub_every": "7d", "switchover_on_stop": "on"}
 BLOCK = re.compile("^%s\n.*?^%s\n" % (BEGIN, END), re.MULTILINE | re.DOTALL)
 
 
@@ -53,11 +51,13 @@ def override_lines(conf: str, settings: dict[str, str]) -> list[str]:
     return lines
 
 
-def apply_settings(conf: str, settings: list[str], member_options: str) -> str:
+def apply_settings(conf: str, settings: list[str], member_options: str, first_lines: str) -> str:
     """Returns node.conf with the settings in a block at its end. Of two settings of one option, the later one counts.
 
     An option can appear only once, so other lines that set it give way. The member's own options take precedence, as in
     "pgmesh init". pg_hba is the exception to both rules, because it can be repeated.
+
+    An option that loses its last line gets the one among first_lines, which "pgmesh init" writes for such a member.
     """
     own = {field.partition("=")[0].strip() for field in split_spec(member_options) if "=" in field}
     if "data" in own:
@@ -73,7 +73,7 @@ def apply_settings(conf: str, settings: list[str], member_options: str) -> str:
     # A rule that "pgmesh init" has taken from the inventory must not outlast its entry there.
     lines = [line for line in lines if not set(read_settings(line)) & set(wanted)]
     gone = dict(read_settings(conf)).keys() - single.keys() - dict(read_settings("\n".join(lines))).keys()
-    lines += ["%s = %s" % pair for pair in PROTECTIONS.items() if pair[0] in gone]
+    lines += ["%s = %s" % pair for pair in read_settings(first_lines) if pair[0] in gone]
     if wanted:
         lines += [BEGIN] + ["%s = '%s'" % (name, value.replace("'", "''")) for name, value in wanted] + [END]
     return "\n".join(lines) + "\n"

@@ -1,7 +1,7 @@
 ---
 - name: Change node.conf
   vars:
-    pgmesh_wanted: "{{ pgmesh_conf | pgmesh_apply_settings(pgmesh_implied + pgmesh_settings, pgmesh_member_options) }}"
+    pgmesh_wanted: "{{ pgmesh_conf | pgmesh_apply_settings(pgmesh_implied + pgmesh_settings, pgmesh_member_options, pgmesh_first_lines) }}"
   when: pgmesh_wanted != pgmesh_conf
   block:
     - name: Write the new node.conf beside the old one

@@ -31,7 +31,8 @@
 
     - name: Store them, without the settings that the inventory gives to that server
       ansible.builtin.copy:
-        content: "{{ item.content | b64decode | pgmesh_strip_settings }}"
+        content: "{{ item.content | b64decode | pgmesh_apply_settings([], '', pgmesh_new_server.stdout) | pgmesh_strip_settings
+          if item.item == 'node.conf' else item.content | b64decode }}"
         dest: "{{ pgmesh_like }}/{{ item.item }}"
         mode: "0600"
       loop: "{{ pgmesh_model_files.results }}"

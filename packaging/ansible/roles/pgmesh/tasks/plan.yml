@@ -38,7 +38,8 @@
     pgmesh_data_field: data=/var/lib/{{ 'pgsql' if pgmesh_is_el else 'postgresql' }}/{{ pgmesh_chosen.major }}/{{ pgmesh_cluster }}
     pgmesh_names_data: "{{ ([pgmesh_member_options] + pgmesh_settings + pgmesh_init_options) | join(',') is search('(^|[,= ])data(_dir)? *=') }}"
     pgmesh_conf: "{{ pgmesh_seen.conf if pgmesh_exists else '\n' }}"
-    pgmesh_differing: "{{ pgmesh_conf | pgmesh_name_changes(pgmesh_conf | pgmesh_apply_settings(pgmesh_implied + pgmesh_settings, pgmesh_member_options))
+    pgmesh_wanted: "{{ pgmesh_conf | pgmesh_apply_settings(pgmesh_implied + pgmesh_settings, pgmesh_member_options, pgmesh_first_lines) }}"
+    pgmesh_differing: "{{ pgmesh_conf | pgmesh_name_changes(pgmesh_wanted)
       if pgmesh_is_member else pgmesh_conf | pgmesh_name_missing(['local_port=' ~ pgmesh_local_port] + pgmesh_host_settings) }}"
     pgmesh_edits:
       - if: "{{ (pgmesh_has_tls or pgmesh_has_https) and (not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept

@@ -12,13 +12,11 @@
   become: false
   run_once: true
   block:
-    # A standby can lower a limit such as max_connections only after the primary has, which takes a second round.
     - name: Restart the servers that need it, one at a time
       pgmesh_command:
         arguments: [restart, --pending, --yes, --output=json]
         config: "{{ pgmesh_dir }}/pgmesh.conf"
         secret: "{{ pgmesh_operator_secret }}"
-      loop: [first round, second round]
       register: pgmesh_restarted
       changed_when: pgmesh_restarted.json.restarted | default([]) | length > 0
 
@@ -31,7 +29,7 @@
       until: pgmesh_returned.rc == 0
       retries: 10
       delay: 3
-      when: pgmesh_is_new and pgmesh_restarted.results[-1].json.primary | default(pgmesh_restarted.results[0].json.primary) != pgmesh_status.json.primary
+      when: pgmesh_is_new and pgmesh_restarted.json.primary | default(pgmesh_status.json.primary) != pgmesh_status.json.primary
 
 - name: Ask which server is the primary now
   ansible.builtin.import_tasks: status.yml

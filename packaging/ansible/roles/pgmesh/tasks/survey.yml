@@ -32,6 +32,21 @@
       check_mode: false
       changed_when: false
 
+    # A new server gets protections that are off without a line. They are what the files of two servers have in common.
+    - name: Ask pgmesh which options a new server gets
+      ansible.builtin.shell:
+        cmd: |
+          set -e
+          trial=$(mktemp -d)
+          trap 'rm -r "$trial"' EXIT
+          pgmesh init --open-root-key --cluster=trial --out="$trial/keys" --member=a,database,a,127.0.0.1,data=/a \
+              --member=b,database,b,127.0.0.2,data=/b --member=c,witness,c,127.0.0.3 >/dev/null
+          grep '^[a-z]' "$trial/keys/a/node.conf" >"$trial/lines"
+          grep -Fxf "$trial/lines" "$trial/keys/b/node.conf"
+      register: pgmesh_new_server
+      check_mode: false
+      changed_when: false
+
     - name: List the directory of the keys
       ansible.builtin.find:
         paths: "{{ pgmesh_dir }}"

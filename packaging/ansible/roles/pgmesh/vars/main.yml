@@ -59,4 +59,5 @@ pgmesh_implied: "{{ pgmesh_tls_files * (pgmesh_has_tls and pgmesh_role == 'datab
   + pgmesh_log_setting
   + ['http_tls_cert=' ~ pgmesh_https_file, 'http_tls_key=' ~ pgmesh_https_file] * pgmesh_has_https
   + [pgmesh_address | pgmesh_format_http_listen] * (pgmesh_dashboard | bool) }}"
+pgmesh_first_lines: "{{ pgmesh_new_server.stdout if pgmesh_has_keys and pgmesh_role == 'database' else '' }}"
 pgmesh_begins_tls: "{{ pgmesh_has_tls and pgmesh_is_member and pgmesh_exists and pgmesh_seen.conf is not search('(?m)^ *pg_tls *= *.?verify-full') }}"
