@@ -16,6 +16,7 @@
 #include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_hba_gate.h"
 #include "node/pg/state/pg_record.h"
 
 enum { KILL_WAIT_MS = 5000 };
@@ -104,6 +105,29 @@ static bool record_restore(struct pg_restore_job *r, const struct pg_control *ma
            pg_restore_fail(r, "could not record the restore in \"%.160s\": %s", fresh, strerror(errno));
 }
 
+/* A restored server reads the pg_hba.conf in its data directory.  If the backup shows that the lost one did not, that file
+ * would admit logins that nobody has declared.  An empty one takes its place, or a major upgrade would bring initdb's. */
+static bool drop_unused_rules(struct pg_restore_job *r)
+{
+    static const char NO_RULES[] = "# The former rules were not in use, and are in pg_hba.conf.unused.\n";
+    char generated[FILE_PATH_SIZE], rules[FILE_PATH_SIZE], unused[FILE_PATH_SIZE];
+    const char *fresh = r->copy.fresh;
+    struct problem why = {0};
+
+    if (!file_path(generated, fresh, "pgmesh_hba.conf") || !file_path(rules, fresh, "pg_hba.conf") ||
+        !file_path(unused, fresh, "pg_hba.conf.unused"))
+        return pg_restore_fail(r, "the path of the data directory is too long");
+
+    hand_files_as_postgres(r->h, true);
+    char *text = file_read(generated, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+    bool is_unused = text != NULL && strstr(text, PG_HBA_FILES_HEADING) == NULL && access(rules, F_OK) == 0;
+    bool ok = !is_unused || (file_rename(rules, unused, &why) &&
+                             file_replace(rules, NO_RULES, strlen(NO_RULES), 0600, &why));
+    hand_files_as_postgres(r->h, false);
+    free(text);
+    return ok || pg_restore_fail(r, "%s", why.fact);
+}
+
 /* pgBackRest's archive-mode=off may be all that keeps a rehearsal out of the real repository, so it is not overridden. */
 static void report_archiving_off(const struct hand *h)
 {
@@ -127,7 +151,7 @@ static bool run_restore(struct pg_restore_job *r)
         if (!raise_max_prepared(r))
             return false;
 
-    if (!record_restore(r, &control) || !pg_restore_backup_install(r, true))
+    if (!drop_unused_rules(r) || !record_restore(r, &control) || !pg_restore_backup_install(r, true))
         return false;
     pg_restore_backup_log_end(r, control.timeline);
     report_archiving_off(r->h);

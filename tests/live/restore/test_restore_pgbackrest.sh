@@ -29,6 +29,8 @@ moment=$(sql db2 'SELECT clock_timestamp()')
 sql db2 'DROP TABLE ledger' app
 last=$(sql db2 'SELECT pg_walfile_name(pg_switch_wal())')
 must 'all of it is archived' await 30 archived "$last"
+list_rules() { sql "$1" 'SELECT type, database, user_name, address, auth_method FROM pg_hba_file_rules ORDER BY 1, 2, 3, 4, 5'; }
+rules=$(list_rules db2)
 must 'everything is stopped' stop db1 db2 wit1
 
 mv "$work/mesh" "$work/mesh.before"
@@ -39,6 +41,7 @@ must 'it serves, and the other one follows' await 120 whole 1
 for name in db1 db2; do
     expect "$name has what was there, and nothing else" [ "$(sql "$name" 'SELECT count(*), min(id), max(id) FROM ledger' app)" = '2000|1|2000' ]
 done
+expect 'the restored server has the rules of the lost cluster' [ "$(list_rules db1)" = "$rules" ]
 last=$(segment db1)
 expect 'the same stanza is written on' await 30 archived "$last"
 expect 'the next backup is made' backrest backup
