@@ -144,6 +144,40 @@ find_keys_on_hosts() {
     done
 }
 
+# ---- history does not matter ----
+
+# The file former.pass has passwords that no server may accept.
+show_in_force() { # member
+    on "$1" bash -s show "/etc/pgmesh/$1/node.conf" "${ADDRESS[$1]}" "/etc/pgmesh/$1/pg.pass" /dev/fd/3 \
+        <tests/lib/in_force.sh 3<"$scratch/former.pass"
+}
+note_fresh_cluster() {
+    local name
+    cp "$laptop/inventory.yml" "$scratch/fresh.yml"
+    printf '*:*:*:%s:never set\n' pgmesh{,_replication,_rewind,_observer} >"$scratch/former.pass"
+    for name in "${members[@]}"; do
+        show_in_force "$name" >"$scratch/fresh-$name.txt" || return 1
+    done
+}
+compare_with_fresh() { # member
+    show_in_force "$1" >"$scratch/found-$1.txt" &&
+        tests/lib/in_force.sh compare "$scratch/fresh-$1.txt" "$scratch/found-$1.txt" >"$scratch/differences-$1.txt"
+}
+expect_fresh() { # member...
+    local name
+    for name; do
+        expect "$name equals that of a fresh cluster" await 30 compare_with_fresh "$name"
+        sed 's/^/# /' "$scratch/differences-$name.txt"
+    done
+}
+differs_in() { # member, start of a fact...
+    local fact
+    ! compare_with_fresh "$1" || return 1
+    for fact in "${@:2}"; do
+        says "differences-$1" "found: $fact" || { say "$1 does not differ in $fact"; return 1; }
+    done
+}
+
 # ---- a minor upgrade of PostgreSQL ----
 
 # The role will install the oldest minor version that apt offers. The hosts must have this machine's release of Debian.

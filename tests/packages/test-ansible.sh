@@ -2,7 +2,8 @@
 # `make ansible-test`: the role of packaging/ansible makes the cluster of the example's inventory, on four hosts that boot Debian 12's own
 # systemd, in namespaces, with backups on shared storage.
 # It is played with mistakes, again under writes as a collection, without its witness, and with too few connections. PostgreSQL gets
-# a minor upgrade. Then the role rebuilds the cluster after the loss of both servers.
+# a minor upgrade. Then the role rebuilds the cluster after the loss of both servers. After edits are taken back, and after the rebuild,
+# each member must equal the one that the first play made.
 # test-ansible-story.sh edits a running cluster.
 #
 #     tests/packages/test-ansible.sh [CHAPTER...] PACKAGES_BUILT=1: with the packages of the last run
@@ -85,6 +86,7 @@ made() {
     expect 'and there are two schedules' prints 'diff full' jq -r '[.backup.schedules[].name] | sort | join(" ")' <<<"$(status db1)"
     expect 'pgBackRest archives the WAL' quietly as_postgres db1 env -C / pgbackrest --stanza=orders check
     expect 'the laptop opens the dashboard' quietly on_laptop curl --noproxy '*' -fsS -H 'Accept: text/html' "http://${ADDRESS[wit1]}:8008/"
+    must 'each member tells what is in force' note_fresh_cluster
     must 'the application makes its table' make_ledger
 }
 
@@ -143,6 +145,27 @@ crowded() {
     must 'the cluster is ready' await 120 is_ready
 }
 
+edited() {
+    edit_inventory -e 's|^    pgmesh_hba: .|&hostssl all reporter 10.0.9.0/24 scram-sha-256, |' -e '/work_mem:/a\      lock_timeout: 1min'
+    add_variables 'pgmesh_durability: strict' 'pgmesh_settings:' '  - archive_within=30s' '  - scrub_every=7d' '  - standby_timeout=2s' \
+        '  - pg.log_min_duration_statement=9s' '  - pg_hba=host all auditor 10.0.9.0/24 reject'
+    must 'every kind of setting is edited' played edited -e app_password=another
+    expect 'the standby differs from a fresh one in each' await 30 differs_in db2 'parameter lock_timeout' 'parameter log_min_duration_statement' \
+        'option archive_within' 'option standby_timeout' 'durability durability:strict' 'rule'
+    expect 'the former password is refused' not ask 'SELECT 1' 2>/dev/null
+}
+
+# The role leaves a parameter and a durability that the inventory does not name, so these two are named.
+reverted() {
+    cp "$scratch/fresh.yml" "$laptop/inventory.yml"
+    edit_inventory '/work_mem:/a\      lock_timeout: null'
+    must 'all edits are taken back' played reverted -e pgmesh_durability=sync -e pgmesh_restart=true
+    expect_fresh "${members[@]}"
+    expect 'the first password is accepted again' prints 'app app' echo "$(ask 'SELECT current_user') $(ask_pooler 'SELECT current_user')"
+    serves db1 || must 'the primary returns' operate switchover --to db1 --yes
+    must 'the cluster is ready' await 120 is_ready
+}
+
 patched() { under_writes upgrade_postgresql; }
 
 stands_in() {
@@ -159,14 +182,17 @@ rebuilt() {
     local authority
     authority=$(cksum "$keys/ca.crt")
     must 'a last commit is acknowledged' ask 'CREATE TABLE last AS SELECT 42'
+    on db1 cat /etc/pgmesh/db1/pg.pass >"$scratch/former.pass"
     destroy db1
     destroy db2
+    must 'the new servers will get the same minor version as the first' hold_back_postgresql db1 db2
     expect 'the cluster is not rebuilt unasked' refuses lost '-e pgmesh_restore=latest'
     expect 'nor from an empty repository' refuses no-backup 'finds no backup' -e pgmesh_restore=latest -e '{"pgmesh_backup": {"repo1-path": "/srv/none"}}'
     expect 'so the witness still runs' on wit1 systemctl is-active --quiet pgmesh-witness@wit1
-    expect 'a target before the first backup fails' refuses too-early 'unable to find backup' -e pgmesh_restore=2001-01-01T00:00:00Z
+    expect 'a target before the first backup fails' refuses too-early 'no base backup ended before' -e pgmesh_restore=2001-01-01T00:00:00Z
     must 'the play is repeated with another' played rebuilt -e pgmesh_restore=latest
     expect 'the cluster is ready' is_ready
+    expect_fresh db1 db2
     expect 'the plan has listed only missing packages, and the backup' plans no-backup '"1. db1, db2: install[^"]*", "2. Check.*Take a first backup'
     expect 'the play shows the time that it has reached' grep -q '"msg": "restored the backup.*last transaction: 2' "$scratch/rebuilt.txt"
     expect 'and asks for a backup of the keys' says rebuilt 'Its root.key is new'
@@ -180,6 +206,9 @@ rebuilt() {
     expect 'a leftover pgmesh_restore is refused' refuses leftover 'omit the variable' -e pgmesh_restore=latest
     must 'the rebuilt cluster is played again' played settled
     expect 'which changes nothing' changes_nothing settled
+    edit_inventory /pgmesh_keep_wal/d
+    must 'the witness log leaves the inventory' played logless
+    expect_fresh "${members[@]}"
 }
 
 # The collection has pgmesh's release notes, and its version, which is below 1.0.
@@ -189,7 +218,7 @@ linted() {
 }
 
 set_up "${three_passphrases[@]}"
-[ $# -gt 0 ] || set -- linted described started previewed refused made installed repeated witnessless crowded patched stands_in rebuilt
+[ $# -gt 0 ] || set -- linted described started previewed refused made installed repeated witnessless crowded edited reverted patched stands_in rebuilt
 for chapter; do
     case $chapter in
         repeated | stands_in) under_writes "$chapter" ;;
