@@ -78,7 +78,7 @@ test_restore_new() {
     cluster=copy
     sed 's|/backups/orders|/backups/misspelled|' "$admin/backup.yaml" >"$admin/misspelled.yaml"
     step restore-new "s/2026-11-21 18:04:00+00/$target/; s/backup.yaml --wait/misspelled.yaml/"
-    must 'the restore from a wrong path fails' await 180 has_logged "$(pod_of db1)" /backups/misspelled
+    must 'the restore from a wrong path fails' await 180 has_logged "$(pod_of db1)" 'restore_from exited with status'
     must 'an upgrade corrects the path' change_values -f backup.yaml --timeout 10m
     must 'the new cluster is healthy' await 180 healthy
     expect "it has the table's rows" [ "$(ask_service copy 5432 'SELECT count(*) FROM copied')" = 3 ]

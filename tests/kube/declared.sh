@@ -61,14 +61,14 @@ test_history() {
 settings: {lease: 2s, log_level: debug}
 pgHba: ["host all guest 10.0.0.0/8 reject", "host all all 10.0.0.0/8 scram-sha-256"]
 database:
-  settings: {pg.max_connections: 150, pg.work_mem: 9MB, pg.history.mark: first, pg.wal_keep_size: 48MB, slots: barman, archive_within: 5min}
+  settings: {pg.max_connections: 150, pg.work_mem: 9MB, pg.history.mark: first, pg.wal_keep_size: 48MB, archive_within: 5min}
 witness: {settings: {keep_wal: 64MB}}
 members: {db2: {settings: {priority: 50, pg.statement_timeout: 1h}}}
 END
     cat >"$admin/second.yaml" <<END
 settings: {log_level: null}
 pgHba: ["host all all 10.0.0.0/8 scram-sha-256", "host all visitor 192.0.2.0/24 reject"]
-database: {settings: {pg.work_mem: null, pg.history.mark: second, pg.wal_keep_size: null, slots: null}}
+database: {settings: {pg.work_mem: null, pg.history.mark: second, pg.wal_keep_size: null}}
 witness: {settings: {keep_wal: null}}
 members: {db2: {settings: {priority: null}}}
 END
