@@ -96,7 +96,7 @@ static void look_at(const char *heard, size_t n)
 
 static void serve_requests(void)
 {
-    station_control(station, clock_now());
+    station->control_wake = control_serve(station->control, clock_now());
     while (station->errands.first != NULL) {
         workers_collect(witness->loop->chores);
         station_tend_files(station, clock_now());

@@ -54,13 +54,17 @@ static const char *const format_names[] = {
 static bool parse_line(struct hooks *hooks, char *line)
 {
     const char *fields[3] = {"", "", ""};
-    struct hook h = {0};
+    struct hook h = {.format = NOTE_JSON};
     int n = text_fields(line, fields, 3);
-    int format = text_choice("json|slack|pagerduty", fields[0]);
-    if (n < 2 || n > 3 || format < 0 || hooks->n == HOOKS_MAX || strlen(fields[1]) >= sizeof h.url - 1 ||
+    bool known = false;
+    for (int i = NOTE_JSON; i <= NOTE_PAGERDUTY; i++)
+        if (strcasecmp(fields[0], format_names[i]) == 0) {
+            h.format = (enum note_format)i;
+            known = true;
+        }
+    if (n < 2 || n > 3 || !known || hooks->n == HOOKS_MAX || strlen(fields[1]) >= sizeof h.url - 1 ||
         strlen(fields[2]) >= sizeof h.key)
         return false;
-    h.format = (enum note_format)format;
     strcpy(h.url, fields[1]);
     strcpy(h.key, fields[2]);
     if (strncasecmp(h.url, "https://", 8) != 0 && strncasecmp(h.url, "http://", 7) != 0)

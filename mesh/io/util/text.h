@@ -31,7 +31,7 @@ const char *text_skip_spaces(const char *p, const char *end);
 /* Accepts one to twelve digits and nothing else. */
 bool text_read_decimal(const char *text, int64_t *value);
 
-/* Continues an FNV-1a hash. */
+/* Continues an FNV-1a hash.  Its values are stored, and compared between releases, so it must never change. */
 #define TEXT_HASH_START 2166136261u
 uint32_t text_hash(uint32_t hash, const char *text);
 
