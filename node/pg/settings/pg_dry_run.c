@@ -284,49 +284,33 @@ static bool make_folders(const char *folder)
  * included files by relative paths. */
 static bool link_own_files(struct hand *h, const char *folder, struct problem *err)
 {
-    static const char *const left[] = {"postmaster.pid",
-                                       "postmaster.opts",
-                                       "standby.signal",
-                                       "recovery.signal",
-                                       "backup_label",
-                                       "tablespace_map",
-                                       NULL};
+    static const char left_out[] =
+        "postmaster.pid|postmaster.opts|standby.signal|recovery.signal|backup_label|tablespace_map";
 
     struct listing entries = listing_open(h->config->data_dir, "");
     for (const char *name; (name = listing_next(&entries));) {
         char from[FILE_PATH_SIZE], to[FILE_PATH_SIZE];
-        const char *const *l = left;
-        while (*l && strcmp(*l, name) != 0)
-            l++;
-        if (!*l && name[0] != '.' && hand_path(from, h->config->data_dir, "%s", name) &&
-            hand_path(to, folder, "%s", name))
+        if (text_choice(left_out, name) < 0 && name[0] != '.' &&
+            hand_path(from, h->config->data_dir, "%s", name) && hand_path(to, folder, "%s", name))
             (void)!symlink(from, to); /* This fails for the entries that the dry run has created itself. */
     }
     return listing_close(&entries) ||
            problem_fact(err, "could not read directory \"%s\": %s", h->config->data_dir, strerror(errno));
 }
 
-static bool write_word(const char *folder, const char *name, const char *word)
-{
-    char path[FILE_PATH_SIZE];
-    FILE *f = hand_path(path, folder, "%s", name) ? fopen(path, "we") : NULL;
-    bool ok = f && fputs(word, f) >= 0;
-    if (f)
-        ok = fclose(f) == 0 && ok;
-    return ok;
-}
-
 /* Creates the directories and files that pg_resetwal needs in order to write a new control file. */
-static bool make_skeleton(struct hand *h, const char *folder)
+static bool make_skeleton(struct hand *h, const char *folder, struct problem *err)
 {
     char version[16];
     snprintf(version, sizeof version, "%d\n", pg_version_of_programs(h));
+
     hand_files_as_postgres(h, true);
-    bool ok = make_folders(folder) && write_word(folder, "PG_VERSION", version) &&
-              write_word(folder, "global/pg_control", "");
-    int error = errno;
+    bool ok = make_folders(folder) &&
+              pg_config_file_write(h, folder, "PG_VERSION", version, strlen(version), NULL) &&
+              pg_config_file_write(h, folder, "global/pg_control", "", 0, NULL);
+    if (!ok)
+        problem_fact(err, "could not write to \"%s\": %s", folder, strerror(errno));
     hand_files_as_postgres(h, false);
-    errno = error;
     return ok;
 }
 
@@ -358,6 +342,32 @@ static bool write_configuration(struct hand *h, const char *folder, const struct
 
 /* ---- the dry run --------------------------------------------------------------------------------------- */
 
+/* Runs a server in `folder` until it exits, with those `options`, which end with NULL. */
+static void run_server(struct hand *h, const char *folder, const char *const *options, struct pg_run *run,
+                       struct text *warnings)
+{
+    char file[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
+    pg_run_data_directory(data, folder);
+    snprintf(file, sizeof file, "--config_file=%s/pgmesh.conf", folder);
+    *run = (struct pg_run){.program = "postgres",
+                           .args = {"-D", folder, data, file, "--listen_addresses=", "--shared_buffers=1MB",
+                                    "--huge_pages=try", "--logging_collector=off", "--log_destination=stderr",
+                                    "--log_line_prefix=", "--log_min_messages=warning",
+                                    "--log_error_verbosity=default", "--lc_messages=C",
+                                    "--external_pid_file=", NULL},
+                           .lasting = true,
+                           .limit_ms = PG_TRIAL_MS};
+
+    const char **arg = run->args;
+    while (*arg)
+        arg++;
+    while (*options)
+        *arg++ = *options++;
+
+    pg_run(h, run);
+    collect_warnings(warnings, run->output);
+}
+
 static bool start_server(struct hand *h, const char *folder, enum pg_trial_place where, struct pg_run *run,
                          struct text *warnings, struct problem *err)
 {
@@ -366,34 +376,16 @@ static bool start_server(struct hand *h, const char *folder, enum pg_trial_place
     if (!pg_requirements_check_trial(h, folder, run, elsewhere ? NULL : err))
         return elsewhere;
 
-    char file[FILE_PATH_SIZE + 32], hba[FILE_PATH_SIZE + 32], ident[FILE_PATH_SIZE + 32],
-        socket[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
-    pg_run_data_directory(data, folder);
-    snprintf(file, sizeof file, "--config_file=%s/pgmesh.conf", folder);
+    char hba[FILE_PATH_SIZE + 32], ident[FILE_PATH_SIZE + 32], socket[FILE_PATH_SIZE + 32];
     snprintf(hba, sizeof hba, "--hba_file=%s/pgmesh_hba.conf", folder);
     snprintf(ident, sizeof ident, "--ident_file=%s/pgmesh_ident.conf", folder);
     snprintf(socket, sizeof socket, "--unix_socket_directories=%s", folder);
-    *run = (struct pg_run){
-        .program = "postgres",
-        .args = {"-D", folder, data, file, hba, ident, socket, "--listen_addresses=", "--shared_buffers=1MB",
-                 "--huge_pages=try", "--logging_collector=off", "--log_destination=stderr",
-                 "--log_line_prefix=", "--log_min_messages=warning", "--log_error_verbosity=default",
-                 "--lc_messages=C", "--external_pid_file=", NULL},
-        .lasting = true,
-        .limit_ms = PG_TRIAL_MS};
 
     /* Libraries, groups and certificates may exist only on the host for which the configuration is meant. */
-    if (where == TRIAL_ELSEWHERE) {
-        static const char *const of_a_host[] = {
-            "--shared_preload_libraries=", "--unix_socket_group=", "--ssl=off"};
-        size_t n = 0;
-        while (run->args[n])
-            n++;
-        memcpy(&run->args[n], of_a_host, sizeof of_a_host); /* The remaining arguments are already NULL. */
-    }
-
-    pg_run(h, run);
-    collect_warnings(warnings, run->output);
+    const char *const here[] = {hba, ident, socket, NULL};
+    const char *const there[] = {
+        hba, ident, socket, "--shared_preload_libraries=", "--unix_socket_group=", "--ssl=off", NULL};
+    run_server(h, folder, elsewhere ? there : here, run, warnings);
     return pg_dry_run_judge(h->config, folder, run->output, err);
 }
 
@@ -416,24 +408,13 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
                                   const char *prefix, struct pg_run *run, struct text *warnings,
                                   struct problem *err)
 {
-    char list[LINE_SIZE * 2] = "", option[LINE_SIZE * 3], file[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
+    char list[LINE_SIZE * 2] = "", option[LINE_SIZE * 3];
     if (!pg_requirements_ask(h, folder, parameter, run) || pg_run_ends_empty(run))
         return true;
 
     list_libraries(list, sizeof list, pg_run_last_line(run), prefix);
-    pg_run_data_directory(data, folder);
     snprintf(option, sizeof option, "--shared_preload_libraries=%s", list);
-    snprintf(file, sizeof file, "--config_file=%s/pgmesh.conf", folder);
-    *run = (struct pg_run){
-        .program = "postgres",
-        .args = {"-D", folder, data, file, option, "--listen_addresses=", "--shared_buffers=1MB",
-                 "--huge_pages=try", "--logging_collector=off", "--log_destination=stderr",
-                 "--log_line_prefix=", "--log_min_messages=warning", "--log_error_verbosity=default",
-                 "--lc_messages=C", "--external_pid_file=", NULL},
-        .lasting = true,
-        .limit_ms = PG_TRIAL_MS};
-    pg_run(h, run);
-    collect_warnings(warnings, run->output);
+    run_server(h, folder, (const char *const[]){option, NULL}, run, warnings);
 
     const char *missing = first_of(run->output, "FATAL:  ");
     if (!missing || strncmp(missing, "could not access file", 21) != 0)
@@ -458,11 +439,7 @@ enum pg_trial_result pg_dry_run_with_warnings(struct hand *h, const struct pg_co
         return TRIAL_IMPOSSIBLE;
     }
 
-    bool is_prepared = make_skeleton(h, folder);
-    if (!is_prepared)
-        problem_fact(err, "could not write to \"%s\": %s", folder, strerror(errno));
-    is_prepared = is_prepared && make_control(h, folder, run, err);
-
+    bool is_prepared = make_skeleton(h, folder, err) && make_control(h, folder, run, err);
     bool ok =
         is_prepared && write_configuration(h, folder, s, err) &&
         (pg_requirements_ask(h, folder, "port", run) ||

@@ -247,15 +247,10 @@ bool pg_host_check_unflushed_wal(struct hand *h, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
     struct pg_control control;
-    if (!hand_path(path, h->config->data_dir, "pg_wal"))
+    if (!hand_path(path, h->config->data_dir, "pg_wal") || pg_host_check_may_write(h, path))
         return true;
 
-    hand_files_as_postgres(h, true);
-    int fd = open(path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-    int error = fd < 0 ? errno : 0;
-    hand_files_as_postgres(h, false);
-    file_close(fd);
-
+    int error = errno;
     if (!disk_health_is_failure(error) || !pg_process_control(h, &control, NULL) || control.standby ||
         control.clean)
         return true;
