@@ -36,12 +36,9 @@ bool pg_hba_reload_verify(struct hand *h, struct problem *err)
     static const char sql[] =
         "SELECT coalesce(error, 'invalid rule') AS error FROM pg_catalog.pg_hba_file_rules"
         " WHERE type IS NULL LIMIT 1";
-    char why[160];
-    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ANSWER_MS, true, NULL, why, sizeof why);
-    PGresult *r = c != NULL ? pg_conn_query(h, c, sql, ANSWER_MS, true) : NULL;
+    PGresult *r = pg_conn_ask(h, PG_CONN_SUPERUSER, NULL, sql, ANSWER_MS, true);
     bool good = PQntuples(r) == 0 || problem_fact(err, "%s", pg_conn_text(r, 0, "error"));
     PQclear(r);
-    PQfinish(c);
     return good;
 }
 
