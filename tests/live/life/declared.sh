@@ -19,6 +19,11 @@ note_declared_files() {
     cp "$to/db1.pass" "$work/revisions/0/passwords"
     : >"$work/revisions/0/lines"
 }
+# docs/guides/witness-wal.md: a new witness inherits the size of the log, even if the one that it replaces had none.
+declare_new_witness() { # name
+    local file=$work/declared/$1.conf
+    [ "$keep_wal" = off ] || grep -q '^keep_wal' "$file" || grep '^keep_wal' "$work/declared/wit1.conf" >>"$file"
+}
 
 # ---- configuration management ------------------------------------------------------------------------------------------
 

@@ -190,7 +190,7 @@ set_up_new_host() { # name
     find "$folder" -mindepth 1 ! -path "$folder/state" -delete # The state may be a mount point.
     cp -a "$work/new-host/arrived/." "$folder/"
     sed -i '/^switchover_on_stop = on$/d' "$folder/node.conf"
-    [ "${ROLE[$1]}" = database ] || return 0
+    [ "${ROLE[$1]}" = database ] || { declare_new_witness "$1"; return; }
     mv "$work/$1/data" "$work/$1/data.lost$line_number"
     configure_host_tls "$1"
     [ "$production" = on ] || return 0
