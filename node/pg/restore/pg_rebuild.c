@@ -16,7 +16,6 @@
 #include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/state/pg_hba_gate.h"
 #include "node/pg/state/pg_record.h"
 
 enum { KILL_WAIT_MS = 5000 };
@@ -110,6 +109,8 @@ static bool record_restore(struct pg_restore_job *r, const struct pg_control *ma
 static bool drop_unused_rules(struct pg_restore_job *r)
 {
     static const char NO_RULES[] = "# The former rules were not in use, and are in pg_hba.conf.unused.\n";
+    /* Every release has written these words above the rules that it took from that file. */
+    static const char IN_USE[] = "the adopted directory's pg_hba.conf\n";
     char generated[FILE_PATH_SIZE], rules[FILE_PATH_SIZE], unused[FILE_PATH_SIZE];
     const char *fresh = r->copy.fresh;
     struct problem why = {0};
@@ -120,7 +121,7 @@ static bool drop_unused_rules(struct pg_restore_job *r)
 
     hand_files_as_postgres(r->h, true);
     char *text = file_read(generated, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
-    bool is_unused = text != NULL && strstr(text, PG_HBA_FILES_HEADING) == NULL && access(rules, F_OK) == 0;
+    bool is_unused = text != NULL && strstr(text, IN_USE) == NULL && access(rules, F_OK) == 0;
     bool ok = !is_unused || (file_rename(rules, unused, &why) &&
                              file_replace(rules, NO_RULES, strlen(NO_RULES), 0600, &why));
     hand_files_as_postgres(r->h, false);
