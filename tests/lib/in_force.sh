@@ -13,6 +13,7 @@ set -euo pipefail
 export LC_ALL=C
 
 # What deliberately does not follow from the declaration: a pattern for the start of a fact, and the reason.
+# Replication slots are kept too, and are not shown: dropping one would discard WAL that its reader has not received.
 KEPT='
 parameter pgmesh\.backup_          | A schedule holds the times at which it was set and last requested.
 parameter primary_(conninfo|slot_) | They name the present primary.
