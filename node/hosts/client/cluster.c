@@ -85,7 +85,7 @@ static bool take_members(struct followed *f, const struct hosts_members *m, stru
         bool is_merged = roster_merge(&to->roster, &to->cluster, (const char *)m->roster_text,
                                       m->roster_text_len, "a relay's roster", &news, err);
         if (is_merged && news != 0)
-            state_files_save_roster(f->state_files, &to->roster);
+            state_files_save_roster(&f->state_files, &to->roster);
         return is_merged;
     }
 
@@ -228,7 +228,7 @@ bool followed_news(struct followed *f, int slot, const struct hosts_news *news, 
     update_port(f, now);
 
     if (out.decided || out.routed)
-        state_files_save_followed(f->state_files, &f->follow);
+        state_files_save_followed(&f->state_files, &f->follow);
 
     if (out.refusal != FOLLOW_REFUSAL_NONE && f->refused_told != (uint64_t)out.refusal)
         log_event(LOG_LEVEL_WARNING, "news_refused", "rejected an update from a %s: %s",
@@ -523,8 +523,7 @@ bool followed_start(struct followed *f, uint64_t seed, int bell, int epoll, inst
                   "replica_lag_kb has no effect on an application host; set it on the standbys");
 
     load_state(f);
-    f->state_files = state_files_open(&f->folder, err);
-    if (!f->state_files)
+    if (!state_files_open(&f->state_files, &f->folder, err))
         return false;
 
     f->folder.addresses = address_book_open(c->state_dir);

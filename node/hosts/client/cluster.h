@@ -26,7 +26,7 @@ struct followed {
     bool known;          /* the cluster's members are: without them nothing can be believed */
     bool damaged;        /* the files that tell of them could not be read */
     bool roster_renewed; /* a source has shown since the start that it has the same roster */
-    struct state_files *state_files;
+    struct state_files state_files;
     struct follow follow;
     struct choice choice;
     int n_relays;

@@ -215,7 +215,7 @@ static bool is_over(struct host *h)
     if (!signals_ends(check_files, h))
         return false;
     for (int i = 0; i < h->n; i++)
-        busy = busy || routes_busy(h->of[i]->routes) || state_files_are_busy(h->of[i]->state_files);
+        busy = busy || routes_busy(h->of[i]->routes) || state_files_are_busy(&h->of[i]->state_files);
     return !busy || !signals_goes_on();
 }
 

@@ -7,11 +7,22 @@
 
 #include "mesh/hosts/follow.h"
 #include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/file_writer.h"
 
-struct state_files;
-struct state_files *state_files_open(const struct folder *f, struct problem *err);
+struct state_file {
+    struct file_writer *writer;
+    char path[FILE_PATH_SIZE];
+    bool is_roster;
+    bool has_failed; /* This belongs to the writer's thread. */
+};
+
+struct state_files {
+    struct state_file followed, roster;
+};
+
+bool state_files_open(struct state_files *files, const struct folder *f, struct problem *err);
 /* Waits for the writes that have not been tried yet. */
-void state_files_close(struct state_files **files);
+void state_files_close(struct state_files *files);
 bool state_files_are_busy(const struct state_files *files);
 
 void state_files_save_followed(struct state_files *files, const struct follow *follow);
