@@ -276,7 +276,7 @@ LIMITS: list[tuple[str, str, str, Callable[[int], str]]] = [
     ("Clusters of one witness process", "mesh/io/transport/transport.h", "HUB_CLUSTERS_MAX", count),
     ("Site keys for application hosts", "policy/base.h", "HOST_SITES_MAX", count),
     ("Clusters of one application host or relay", "mesh/wire/wire_hosts.h", "HOST_CLUSTERS_MAX", count),
-    ("Relay connections of one application host", "node/hosts/client/host_state.h", "LINKS_MAX", count),
+    ("Relay connections of one application host", "node/hosts/client/host.h", "LINKS_MAX", count),
 ]
 
 

@@ -1,12 +1,11 @@
 /* host.c: see host.h.  A turn: wait; take all that has come; then judge what is due. */
 #include "node/hosts/client/host.h"
 
+#include "mesh/io/cluster/address_book.h"
 #include "mesh/io/config/config_port.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/process.h"
-#include "node/hosts/client/host_state.h"
-#include "node/hosts/client/names.h"
 #include "node/hosts/client/relays.h"
 #include "node/hosts/common/signals.h"
 
@@ -16,6 +15,44 @@
 
 /* Even an idle loop turns every IDLE_MS, because each turn answers systemd's watchdog. */
 enum { READY_PER_TURN = 64, IDLE_MS = 1000, MAP_FROM = 128 * 1024 };
+
+/* ---- host names ---- */
+
+/* `owner` is MEMBER_NONE for a relay, which must be found when the name server is down even if it has not been needed yet. */
+static void tend_name(struct address_book *book, member_id owner, const char *name, instant now)
+{
+    struct address_entry *e = address_book_use(book, owner, name);
+    if (e == NULL)
+        return;
+
+    int every_ms = e->found.n ? LOOKUP_SELDOM_MS : LOOKUP_SOON_MS;
+    if (address_entry_refresh(e, owner == MEMBER_NONE && e->reached[0] ? 0 : every_ms, now))
+        book->changed = true;
+}
+
+/* Resolves the cluster's names in the background, and stores what has changed. */
+static void tend_names(struct followed *f, instant now)
+{
+    struct address_book *book = f->folder.addresses;
+    const struct cluster *c = &f->folder.cluster;
+    if (book == NULL)
+        return;
+
+    for (int i = 0; i < f->n_relays; i++)
+        tend_name(book, MEMBER_NONE, f->relays[i].at.host, now);
+
+    /* The local port resolves names itself.  This answer only lets it start without a name server. */
+    for (const struct cluster_member *m = c->members; f->port && m < c->members + c->n; m++)
+        if (m->n_pg && !m->member.revoked)
+            tend_name(book, m->member.id, m->app.host, now);
+
+    /* Members are asked when relays are down, and the name server may be down with them. */
+    for (const struct cluster_member *m = c->members; m < c->members + c->n; m++)
+        for (int k = 0; k < m->n_mesh && !m->member.revoked && m->member.role != ROLE_OBSERVER; k++)
+            tend_name(book, m->member.id, m->mesh[k].host, now);
+
+    address_book_save(book, now);
+}
 
 /* ---- a turn ---------------------------------------------------------------------------------------------------------------- */
 
@@ -85,11 +122,7 @@ static void run_turn(struct host *h, bool *more)
     relays_choose(h, now);
 
     for (int i = 0; i < h->n; i++)
-        names_tend(h->of[i], now);
-    for (int i = 0; i < h->n_links; i++)
-        names_connect(h->of[h->links[i]->site_key], h->links[i]);
-
-    relays_settle_first(h);
+        tend_names(h->of[i], now);
     relays_drive_sessions(h, now);
 }
 

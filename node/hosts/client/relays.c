@@ -1,17 +1,54 @@
 /* relays.c: see relays.h. */
 #include "node/hosts/client/relays.h"
 
+#include "mesh/io/cluster/address_book.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/clock.h"
-#include "node/hosts/client/host_state.h"
-#include "node/hosts/client/names.h"
+#include "node/hosts/client/host.h"
 
 enum { MESSAGES_PER_TURN = 256 }; /* One busy relay must not hold up the others, or the timers. */
 
 static const char key_refused[] =
     "the relay rejected the key in door.key; run \"pgmesh hosts join\" again with the token from \"pgmesh "
     "hosts key\"";
+
+/* ---- the addresses of a relay's host name (address_book.h) ---- */
+
+static struct address_entry *find_name(const struct host *h, const struct link *l)
+{
+    return address_book_find(h->of[l->site_key]->folder.addresses, MEMBER_NONE, l->at.host);
+}
+
+/* Connects a link as soon as there is an address to try. */
+static void connect_by_name(const struct host *h, struct link *l)
+{
+    const struct address_entry *e = l->ip[0] || l->lost ? NULL : find_name(h, l);
+    const char *ip = e ? address_entry_choose(e, "") : NULL;
+    if (ip)
+        link_connect(l, ip);
+}
+
+/* The relay's key has answered, so its address is tried first from now on. */
+static void prefer_address(const struct host *h, const struct link *l)
+{
+    struct address_entry *e = find_name(h, l);
+    if (e == NULL)
+        return;
+    address_book_set(h->of[l->site_key]->folder.addresses, e->reached, l->ip);
+    e->turn = 0;
+}
+
+/* The link was given up, so the next one tries another address. */
+static void leave_address(const struct host *h, const struct link *l, instant now)
+{
+    struct address_entry *e = find_name(h, l);
+    if (e == NULL)
+        return;
+    e->turn++;
+    if (address_entry_refresh(e, LOOKUP_SOON_MS, now))
+        h->of[l->site_key]->folder.addresses->changed = true;
+}
 
 /* ---- links --------------------------------------------------------------------------------------------------------------- */
 
@@ -129,7 +166,7 @@ static void give_up(struct host *h, struct link *l, const char *why, instant now
 
     l->lost = true;
     h->why = why;
-    names_lost(h->of[l->site_key], l, now);
+    leave_address(h, l, now);
 
     for (int i = 0; i < h->n; i++) {
         int slot = slot_of(h->of[i], l);
@@ -282,7 +319,7 @@ static void on_message(struct host *h, struct link *l, const uint8_t *bytes, siz
     bool refused = true;
 
     /* Even a message that is rejected below shows that the relay is reachable. */
-    names_reached(h->of[l->site_key], l);
+    prefer_address(h, l);
     for (int i = 0; i < h->n; i++) {
         int slot = slot_of(h->of[i], l);
         if (slot != CHOICE_NONE)
@@ -337,7 +374,7 @@ static bool is_first(const struct followed *f, int slot)
 }
 
 /* Who is asked first changes with what links there are: both relays are told. */
-void relays_settle_first(struct host *h)
+static void settle_first(struct host *h)
 {
     for (int i = 0; i < h->n; i++) {
         struct followed *f = h->of[i];
@@ -394,6 +431,10 @@ static void send_ping(struct host *h, struct link *l)
 
 void relays_drive_sessions(struct host *h, instant now)
 {
+    for (int i = 0; i < h->n_links; i++)
+        connect_by_name(h, h->links[i]);
+    settle_first(h);
+
     for (int i = 0; i < h->n_links; i++) {
         struct link *l = h->links[i];
         if (session_hello_due(&l->session, now))

@@ -13,8 +13,7 @@ bool relays_take_messages(struct host *h);
 void relays_leave_silent(struct host *h, instant now);
 /* Lets each cluster choose its relays, opens the links that are missing, and closes those that are not needed. */
 void relays_choose(struct host *h, instant now);
-void relays_settle_first(struct host *h);
-/* Sends the greetings and pings that are due. */
+/* Connects the links that waited for an address, and sends the greetings and pings that are due. */
 void relays_drive_sessions(struct host *h, instant now);
 
 /* Starts finding out whether this host's applications reach their primaries. */
