@@ -59,7 +59,7 @@ static void tend_names(struct followed *f, instant now)
 static void take_reach(struct host *h)
 {
     uint8_t contacts[HOST_CLUSTERS_MAX];
-    int n = reachability_take(h->reach, contacts);
+    int n = reachability_take(&h->reach, contacts);
     for (int i = 0; i < n && i < h->n; i++) {
         h->of[i]->contact = contacts[i];
         h->of[i]->contacted = h->of[i]->follow.route.primary;
@@ -234,8 +234,8 @@ static bool open_all(struct host *h)
     log_as(NULL, NULL);
     h->n = n_started;
 
-    h->reach = reachability_open();
-    h->poller = zpoller_new(reachability_socket(h->reach), &h->epoll, signals_get_descriptor(), NULL);
+    reachability_open(&h->reach);
+    h->poller = zpoller_new(zactor_sock(h->reach.actor), &h->epoll, signals_get_descriptor(), NULL);
     relays_gather_evidence(h);
     return n_started > 0;
 }

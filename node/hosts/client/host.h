@@ -18,7 +18,7 @@ struct host {
     int n_links;
     struct link *links[LINKS_MAX];
     zpoller_t *poller;
-    struct reach *reach;
+    struct reach reach;
     const char *why; /* a relay was given up last */
     bool told_too_many;
     int epoll, bell; /* control sockets; a pooler's state has changed */

@@ -8,10 +8,6 @@
 /* Looks are seconds apart, because each makes the kernel walk its whole table of connections. */
 enum { LOOK_MS = 2000, NAMES_MS = 60000, PLACES_EACH = 4 };
 
-struct reach {
-    zactor_t *actor;
-    uint32_t number; /* of the last question: answers to earlier ones are dropped */
-};
 struct question {
     uint32_t number;
     int n;
@@ -125,29 +121,17 @@ static void run_checker(zsock_t *pipe, void *arg)
     free(k);
 }
 
-struct reach *reachability_open(void)
+void reachability_open(struct reach *r)
 {
-    struct reach *r = zmalloc(sizeof *r);
     r->actor = zactor_new(run_checker, NULL);
-    return r;
 }
 
-void reachability_close(struct reach **reach)
+void reachability_close(struct reach *r)
 {
-    struct reach *r = *reach;
     uint8_t contacts[HOST_CLUSTERS_MAX];
-    *reach = NULL;
-    if (!r)
-        return;
-    while (reachability_take(r, contacts) > 0) {
+    while (r->actor && reachability_take(r, contacts) > 0) {
     }
     zactor_destroy(&r->actor);
-    free(r);
-}
-
-zsock_t *reachability_socket(struct reach *r)
-{
-    return zactor_sock(r->actor);
 }
 
 void reachability_ask(struct reach *r, const struct address *primaries, int n)

@@ -8,11 +8,13 @@
 
 #include <czmq.h>
 
-struct reach;
-struct reach *reachability_open(void);
-void reachability_close(struct reach **reach);
-/* To be read from when reachability_take() has something. */
-zsock_t *reachability_socket(struct reach *r);
+struct reach {
+    zactor_t *actor; /* It can be read when reachability_take() has something. */
+    uint32_t number; /* of the last question: answers to earlier ones are dropped */
+};
+void reachability_open(struct reach *r);
+/* Accepts one that is all zeros. */
+void reachability_close(struct reach *r);
 
 /* Where the primary of each cluster is; host "": not known.  At most HOST_CLUSTERS_MAX; takes the place of all before. */
 void reachability_ask(struct reach *r, const struct address *primaries, int n);

@@ -229,12 +229,12 @@ static uint64_t own_digest(const struct host *h, const struct link *l)
     return digest;
 }
 
-void relays_gather_evidence(const struct host *h)
+void relays_gather_evidence(struct host *h)
 {
     struct address primaries[HOST_CLUSTERS_MAX];
     for (int i = 0; i < h->n; i++)
         primaries[i] = followed_primary(h->of[i]);
-    reachability_ask(h->reach, primaries, h->n);
+    reachability_ask(&h->reach, primaries, h->n);
 }
 
 static bool on_news(struct host *h, struct link *l, const uint8_t *bytes, size_t n, instant now)

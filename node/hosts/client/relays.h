@@ -17,7 +17,7 @@ void relays_choose(struct host *h, instant now);
 void relays_drive_sessions(struct host *h, instant now);
 
 /* Starts finding out whether this host's applications reach their primaries. */
-void relays_gather_evidence(const struct host *h);
+void relays_gather_evidence(struct host *h);
 /* Tells every session that the evidence for its next ping has changed. */
 void relays_report_evidence(struct host *h);
 

@@ -5,47 +5,16 @@
 
 enum { ASKED_PER_TURN = 64, PARTS_MAX = 16 };
 
-struct gate {
-    zsock_t *socket;
-    uint64_t refused;
-    bool complete;
-    int n;
-    struct gate_site_key *site_keys;
-};
-
-struct gate *relay_auth_open(void)
+bool relay_auth_open(struct gate *g)
 {
-    struct gate *g = zmalloc(sizeof *g);
     g->socket = zsock_new_rep("@inproc://zeromq.zap.01");
-    if (!g->socket)
-        relay_auth_close(&g);
-    return g;
+    return g->socket != NULL;
 }
 
-void relay_auth_close(struct gate **gate)
+void relay_auth_close(struct gate *g)
 {
-    struct gate *g = *gate;
-    *gate = NULL;
-    if (!g)
-        return;
     zsock_destroy(&g->socket);
     free(g->site_keys);
-    free(g);
-}
-
-zsock_t *relay_auth_socket(struct gate *g)
-{
-    return g->socket;
-}
-
-void relay_auth_complete(struct gate *g, bool complete)
-{
-    g->complete = complete;
-}
-
-uint64_t relay_auth_refused(const struct gate *g)
-{
-    return g->refused;
 }
 
 /* ---- the site keys --------------------------------------------------------------------------------------------------------- */

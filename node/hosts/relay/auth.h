@@ -19,21 +19,25 @@ struct gate_site_key {
         [HOSTS_PROOF_SIZE]; /* that a host has it, whatever key its connection shows (mesh/io/cluster/roster_site_keys.h) */
 };
 
-struct gate;
+/* It begins as all zeros. */
+struct gate {
+    zsock_t *socket;
+    uint64_t refused; /* connections so far */
+    /* The owner sets this once the site keys of all clusters are known.  Until then whoever has another key may be right: it is sent away
+     * without a word, and tries again soon. */
+    bool complete;
+    int n;
+    struct gate_site_key *site_keys;
+};
+
 /* Before the socket that it is for is bound; one in a process. */
-struct gate *relay_auth_open(void);
-void relay_auth_close(struct gate **gate);
-zsock_t *relay_auth_socket(struct gate *g);
+bool relay_auth_open(struct gate *g);
+void relay_auth_close(struct gate *g);
 
 /* Takes the place of all site keys of that cluster. */
 void relay_auth_set(struct gate *g, uint16_t cluster, const struct gate_site_key *site_keys, int n);
 /* Answers those who ask, a bounded number. */
 void relay_auth_serve(struct gate *g);
-/* Does it know the site keys of all clusters by now?  Until then whoever has another key may be right: it is sent away without a word, and
- * tries again soon. */
-void relay_auth_complete(struct gate *g, bool complete);
-/* Connections refused so far. */
-uint64_t relay_auth_refused(const struct gate *g);
 
 /* The entries of a key, by its name as ZeroMQ gives it back ("User-Id"); *n of them, one for each cluster.  NULL: it is not valid. */
 const struct gate_site_key *relay_auth_find(const struct gate *g, const char *name, int *n);

@@ -12,24 +12,6 @@
 /* The queue of events is long, because ZeroMQ stalls while it is full. */
 enum { EVENTS_ROOM = 100000 };
 
-struct conn_limit {
-    zsock_t *router, *events;
-    int n, listeners[ADDRESSES_MAX]; /* ZeroMQ's own descriptors */
-    int size, most;
-    bool full;
-    int n_fds;
-    uint64_t *connection_of; /* by descriptor; 0: none is known */
-};
-
-static bool listen_at_all(const struct conn_limit *c, const struct address *at, int n, struct problem *err)
-{
-    char text[ADDRESS_TEXT_SIZE];
-    for (int i = 0; i < n; i++)
-        if (zsock_bind(c->router, "tcp://%s", address_print(text, &at[i])) < 0)
-            return problem_fact(err, "could not listen on %s: %s", text, zmq_strerror(zmq_errno()));
-    return true;
-}
-
 /* Recent kernels let only privileged processes filter a TCP socket. Anybody may demand the highest time to live,
  * which no ordinary packet has. One of the two options fails, by the socket's address family. */
 static void demand_highest_ttl(int listener, bool demand)
@@ -51,40 +33,31 @@ static void block_listener(struct conn_limit *c, bool full)
     c->full = full;
 }
 
-struct conn_limit *conn_limit_open(zsock_t *router, const struct address *listen, int n, int most,
-                                   struct problem *err)
+bool conn_limit_open(struct conn_limit *c, zsock_t *router, const struct address *listen, int n, int most,
+                     struct problem *err)
 {
     static const char place[] = "inproc://relay-connections";
-    struct conn_limit *c = zmalloc(sizeof *c);
-    c->router = router;
-    c->most = most;
-    c->events = zsock_new(ZMQ_PAIR);
+    char text[ADDRESS_TEXT_SIZE];
+
+    *c = (struct conn_limit){.router = router, .events = zsock_new(ZMQ_PAIR), .most = most};
     zsock_set_rcvhwm(c->events, EVENTS_ROOM);
-    bool good = zmq_socket_monitor(zsock_resolve(router), place,
-                                   ZMQ_EVENT_LISTENING | ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED) == 0 &&
-                zsock_connect(c->events, "%s", place) == 0;
-    if (!good)
-        problem_fact(err, "could not watch the relay's socket: %s", zmq_strerror(zmq_errno()));
-    if (!good || !listen_at_all(c, listen, n, err))
-        conn_limit_close(&c);
-    return c;
+    if (zmq_socket_monitor(zsock_resolve(router), place,
+                           ZMQ_EVENT_LISTENING | ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED) != 0 ||
+        zsock_connect(c->events, "%s", place) != 0)
+        return problem_fact(err, "could not watch the relay's socket: %s", zmq_strerror(zmq_errno()));
+
+    for (int i = 0; i < n; i++)
+        if (zsock_bind(router, "tcp://%s", address_print(text, &listen[i])) < 0)
+            return problem_fact(err, "could not listen on %s: %s", text, zmq_strerror(zmq_errno()));
+    return true;
 }
 
-void conn_limit_close(struct conn_limit **limit)
+void conn_limit_close(struct conn_limit *c)
 {
-    struct conn_limit *c = *limit;
-    *limit = NULL;
-    if (!c)
-        return;
-    zmq_socket_monitor(zsock_resolve(c->router), NULL, 0);
+    if (c->router)
+        zmq_socket_monitor(zsock_resolve(c->router), NULL, 0);
     zsock_destroy(&c->events);
     free(c->connection_of);
-    free(c);
-}
-
-zsock_t *conn_limit_socket(struct conn_limit *c)
-{
-    return c->events;
 }
 
 bool conn_limit_knows(const struct conn_limit *c, int fd, uint64_t connection)

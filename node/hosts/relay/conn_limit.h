@@ -8,13 +8,20 @@
 
 #include <czmq.h>
 
-struct conn_limit;
+struct conn_limit {
+    zsock_t *router, *events;        /* `events` can be read when conn_limit_serve() has work. */
+    int n, listeners[ADDRESSES_MAX]; /* ZeroMQ's own descriptors */
+    int size, most;
+    bool full;
+    int n_fds;
+    uint64_t *connection_of; /* by descriptor; 0: none is known */
+};
+
 /* Binds the socket, which must outlive it. */
-struct conn_limit *conn_limit_open(zsock_t *router, const struct address *listen, int n, int most,
-                                   struct problem *err);
-void conn_limit_close(struct conn_limit **limit);
-/* To be read from when conn_limit_serve() has something to do. */
-zsock_t *conn_limit_socket(struct conn_limit *c);
+bool conn_limit_open(struct conn_limit *c, zsock_t *router, const struct address *listen, int n, int most,
+                     struct problem *err);
+/* Accepts one that has failed to open, or is all zeros. */
+void conn_limit_close(struct conn_limit *c);
 /* Calls `closed` for each connection that has ended, if conn_limit_note() was told of it. */
 void conn_limit_serve(struct conn_limit *c, void (*closed)(void *arg, uint64_t connection), void *arg);
 /* ZeroMQ names a connection by its routing id in messages, and by its descriptor when it ends. */

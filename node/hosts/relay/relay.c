@@ -35,8 +35,8 @@ struct serve {
     char advertised[ADDRESS_TEXT_SIZE];
     uint8_t public[KEY_SIZE], secret[KEY_SIZE];
     zsock_t *router;
-    struct conn_limit *count;
-    struct gate *gate;
+    struct conn_limit count;
+    struct gate gate;
     struct relay *relay;
     int epoll;
     instant refused_told;
@@ -176,10 +176,10 @@ static void on_closed(void *arg, uint64_t connection)
 static void note_connection(struct serve *s, uint64_t connection, const zmq_msg_t *message)
 {
     int fd = zmq_msg_get(message, ZMQ_SRCFD);
-    if (conn_limit_knows(s->count, fd, connection))
+    if (conn_limit_knows(&s->count, fd, connection))
         return;
-    conn_limit_serve(s->count, on_closed, s);
-    conn_limit_note(s->count, fd, connection);
+    conn_limit_serve(&s->count, on_closed, s);
+    conn_limit_note(&s->count, fd, connection);
 }
 
 static void on_message(struct serve *s, uint64_t connection, zmq_msg_t *message, instant now)
@@ -188,7 +188,7 @@ static void on_message(struct serve *s, uint64_t connection, zmq_msg_t *message,
     size_t n = zmq_msg_size(message);
     int n_site_keys;
     const struct gate_site_key *site_keys =
-        relay_auth_find(s->gate, zmq_msg_gets(message, "User-Id"), &n_site_keys);
+        relay_auth_find(&s->gate, zmq_msg_gets(message, "User-Id"), &n_site_keys);
     if (!site_keys) { /* its key was taken back: it hears no more, and gives us up */
         relay_host_lost(s->relay, connection, now);
         return;
@@ -244,7 +244,7 @@ static void on_member(struct serve *s, struct served *of, instant now)
     if (news == SERVED_SITE_KEYS) {
         for (int i = 0; i < of->n_site_keys; i++)
             site_key_proof(of->site_keys[i].proof, &of->id, s->secret, of->site_keys[i].key);
-        relay_auth_set(s->gate, (uint16_t)of->index, of->site_keys, of->n_site_keys);
+        relay_auth_set(&s->gate, (uint16_t)of->index, of->site_keys, of->n_site_keys);
         relay_cluster_close(s->relay, of->index, now);
     }
     if (news != SERVED_NOTHING)
@@ -293,12 +293,12 @@ static void drive_members(struct serve *s, instant now)
         else
             report_hosts(of, s->epoll, now);
     }
-    relay_auth_complete(s->gate, complete);
+    s->gate.complete = complete;
 }
 
 static void tell_refused(struct serve *s, instant now)
 {
-    uint64_t refused = relay_auth_refused(s->gate);
+    uint64_t refused = s->gate.refused;
     if (refused == s->refused || (!instant_is_never(s->refused_told) &&
                                   instant_elapsed_least(now, s->refused_told).ns < span_ms(REFUSED_MS).ns))
         return;
@@ -487,8 +487,8 @@ static bool open_router(struct serve *s, struct problem *err)
     zsock_set_tcp_keepalive_intvl(r, 5);
     zsock_set_tcp_maxrt(r, 20000);
 
-    s->count = conn_limit_open(r, s->first.relay_listen, s->first.n_relay_listen, s->first.relay_hosts, err);
-    return s->count != NULL;
+    return conn_limit_open(&s->count, r, s->first.relay_listen, s->first.n_relay_listen, s->first.relay_hosts,
+                           err);
 }
 
 static void on_question(void *arg, control_client client, struct json_t *request, instant now)
@@ -516,12 +516,12 @@ static void open_list(struct serve *s, struct served *of)
 static bool open_all(struct serve *s, struct problem *err)
 {
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
-    s->gate = relay_auth_open();
+    bool has_gate = relay_auth_open(&s->gate);
     /* Connections are bounded (conn_limit.h).  A host that has rebooted is here twice until its former connection has been silent for long enough:
      * where all do at once, none is refused for that. */
     uint32_t hosts = 2 * (uint32_t)s->first.relay_hosts;
     s->relay = calloc(1, relay_size(hosts));
-    if (!s->gate || !s->relay || s->epoll < 0)
+    if (!has_gate || !s->relay || s->epoll < 0)
         return problem_fact(err, "out of memory");
 
     relay_start(s->relay, hosts);
@@ -539,10 +539,10 @@ static bool open_all(struct serve *s, struct problem *err)
 
 static void run_relay(struct serve *s, struct files *f)
 {
-    zpoller_t *poller = zpoller_new(s->router, relay_auth_socket(s->gate), conn_limit_socket(s->count),
-                                    &s->epoll, signals_get_descriptor(), NULL);
-    zpoller_t *urgent = zpoller_new(relay_auth_socket(s->gate), conn_limit_socket(s->count), &s->epoll,
-                                    signals_get_descriptor(), NULL);
+    zpoller_t *poller =
+        zpoller_new(s->router, s->gate.socket, s->count.events, &s->epoll, signals_get_descriptor(), NULL);
+    zpoller_t *urgent =
+        zpoller_new(s->gate.socket, s->count.events, &s->epoll, signals_get_descriptor(), NULL);
     bool more = false;
 
     log_event(LOG_LEVEL_INFO, "relay", "application hosts can connect to %s", s->advertised);
@@ -552,8 +552,8 @@ static void run_relay(struct serve *s, struct files *f)
         if (!more && !zpoller_wait(urgent, GATHER_MS))
             zpoller_wait(poller, DRIVE_MS - GATHER_MS);
 
-        relay_auth_serve(s->gate);
-        conn_limit_serve(s->count, on_closed, s);
+        relay_auth_serve(&s->gate);
+        conn_limit_serve(&s->count, on_closed, s);
         take_members(s);
         more = take_messages(s);
 
