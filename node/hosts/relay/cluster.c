@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 
 enum {
     AGAIN_MS = 500,      /* before a member that failed to answer is asked again */
@@ -308,6 +309,73 @@ void report_hosts(struct served *of, int epoll, instant now)
     of->told = version;
     of->told_at = now;
     of->told_holding = all;
+}
+
+/* ---- the list of hosts ---- */
+
+enum { HOSTS_AT_ONCE = 20 };
+
+static const char *const contacts[CONTACT_END] = {"none", "connected", "connecting", "stalled"};
+
+/* CONTACT_END: any, or none of these words. */
+static enum host_contact contact_of(const char *word)
+{
+    int i = 0;
+    while (i < CONTACT_END && strcmp(contacts[i], word) != 0)
+        i++;
+    return (enum host_contact)i;
+}
+
+static json_t *host_json(const struct relay_host_seen *h)
+{
+    static const char *const poolers[] = {"none", "open", "held"};
+    return json_pack("{s:s, s:s, s:s, s:s, s:I}", "name", h->name, "site", h->site, "state",
+                     contacts[evidence_contact(h->evidence)], "pooler",
+                     poolers[evidence_pooler(h->evidence) % 3], "heard_ms", (json_int_t)h->silent_ms);
+}
+
+/* The hosts of a relay by name, for "pgmesh hosts", over relay.sock.
+ *
+ *   {"command":"hosts", "site":S, "state":W, "after":N}     "" and 0: any, from the first on
+ *   {"hosts":[{"name","site","state","pooler","heard_ms"}...], "next":N}     next 0: that was all */
+static json_t *list_hosts(const struct served *of, const json_t *request, instant now)
+{
+    struct relay_host_seen seen[HOSTS_AT_ONCE];
+    const char *state = json_text(request, "state");
+    long long after = json_number(request, "after", 0);
+    uint32_t at = (uint32_t)(after < 0 ? 0 : after);
+    if (strcmp(json_text(request, "command"), "hosts") != 0)
+        return json_pack("{s:s, s:s}", "error", "unknown command", "hint",
+                         "A relay supports only the request \"hosts\".");
+    if (state[0] && contact_of(state) == CONTACT_END)
+        return json_pack("{s:s}", "error", "invalid host state");
+    int n = relay_list(of->relay, of->index, json_text(request, "site"), contact_of(state), &at, seen,
+                       HOSTS_AT_ONCE, now);
+    json_t *hosts = json_array();
+    for (int i = 0; i < n; i++)
+        json_array_append_new(hosts, host_json(&seen[i]));
+    return json_pack("{s:o, s:I}", "hosts", hosts, "next", (json_int_t)at);
+}
+
+static void on_question(void *arg, control_client client, struct json_t *request, instant now)
+{
+    const struct served *of = arg;
+    control_answer(of->asked, client, list_hosts(of, request, now), true, now);
+}
+
+void served_open_list(struct served *of, int epoll)
+{
+    char path[FILE_PATH_SIZE + 16];
+    struct problem problem = {0};
+    const char *slash = strrchr(of->control, '/');
+    struct epoll_event e = {.events = EPOLLIN, .data.ptr = of};
+    snprintf(path, sizeof path, "%.*srelay.sock", slash ? (int)(slash - of->control) + 1 : 0, of->control);
+    of->asked = control_open(path, on_question, of, &problem);
+    if (!of->asked)
+        log_problem(LOG_LEVEL_WARNING, "start", &problem);
+    else
+        epoll_ctl(epoll, EPOLL_CTL_ADD, control_fd(of->asked), &e);
+    of->asked_wake = instant_never();
 }
 
 /* ---- for hosts --------------------------------------------------------------------------------------------------------- */

@@ -64,6 +64,8 @@ enum served_news served_read(struct served *s, instant now);
 /* Those of its steps that are above that ballot, at most NEWS_STEPS_MAX, and the service as it is. */
 void served_fill(const struct served *s, struct ballot above, struct hosts_news *news);
 struct ballot served_ballot(const struct served *s);
+/* Opens relay.sock.  Without it the relay serves all the same. */
+void served_open_list(struct served *of, int epoll);
 void served_close(struct served *s);
 
 /* Sends a report if one is due. */

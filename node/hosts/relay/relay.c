@@ -9,7 +9,6 @@
 #include "mesh/io/system/lookup.h"
 #include "node/hosts/relay/conn_limit.h"
 #include "node/hosts/relay/auth.h"
-#include "node/hosts/relay/list.h"
 #include "node/hosts/common/signals.h"
 #include "node/hosts/relay/cluster.h"
 
@@ -29,7 +28,8 @@ enum {
 };
 
 struct serve {
-    int n;
+    const char *const *files;
+    int n, n_files;
     struct served *of;
     struct config first; /* of the first member: where to listen, how many hosts */
     char advertised[ADDRESS_TEXT_SIZE];
@@ -312,11 +312,6 @@ static void tell_refused(struct serve *s, instant now)
 
 /* ---- life ---------------------------------------------------------------------------------------------------------------- */
 
-struct files {
-    const char *const *path;
-    int n;
-};
-
 static bool read_member(const char *path, struct config *c, struct served *of, struct cluster *cluster,
                         struct problem *err)
 {
@@ -376,29 +371,29 @@ static bool is_new(const struct serve *s, struct problem *err)
 }
 
 /* One member that is not right must not cost the hosts of other clusters their relay; a check fails by it. */
-static bool read_members(struct serve *s, const struct files *f, bool check, struct problem *err)
+static bool read_members(struct serve *s, bool check, struct problem *err)
 {
     static struct cluster cluster;
     struct config *c = zmalloc(sizeof *c);
     char good[FILE_PATH_SIZE + 2 * NAME_SIZE + 64];
     bool all = true;
 
-    for (int i = 0; i < f->n; i++) {
+    for (int i = 0; i < s->n_files; i++) {
         signals_alive();
-        bool is_good = read_member(f->path[i], c, &s->of[s->n], &cluster, err) && is_new(s, err) &&
+        bool is_good = read_member(s->files[i], c, &s->of[s->n], &cluster, err) && is_new(s, err) &&
                        (s->n > 0 || find_place(c, &cluster, s->advertised, err));
         if (!is_good) {
             all = false;
-            log_refusal(program_name, f->path[i], check, err);
+            log_refusal(program_name, s->files[i], check, err);
             continue;
         }
 
         if (s->n++ == 0)
             s->first = *c;
         if (check) {
-            snprintf(good, sizeof good, "%s: relay for member \"%s\" of cluster \"%s\": ok", f->path[i],
+            snprintf(good, sizeof good, "%s: relay for member \"%s\" of cluster \"%s\": ok", s->files[i],
                      c->member, cluster.name);
-            log_checked(program_name, f->path[i], good);
+            log_checked(program_name, s->files[i], good);
         }
     }
 
@@ -421,9 +416,11 @@ static void close_all(struct serve *s)
     free(s);
 }
 
-static struct serve *new_serve(int n)
+static struct serve *new_serve(const char *const *files, int n)
 {
     struct serve *s = zmalloc(sizeof *s);
+    s->files = files;
+    s->n_files = n;
     s->of = zmalloc((size_t)n * sizeof *s->of);
     s->epoll = -1;
     return s;
@@ -431,9 +428,9 @@ static struct serve *new_serve(int n)
 
 static bool check_files(void *arg, struct problem *err)
 {
-    const struct files *f = arg;
-    struct serve *s = new_serve(f->n);
-    bool good = read_members(s, f, true, err);
+    const struct serve *running = arg;
+    struct serve *s = new_serve(running->files, running->n_files);
+    bool good = read_members(s, true, err);
     close_all(s);
     return good;
 }
@@ -491,28 +488,6 @@ static bool open_router(struct serve *s, struct problem *err)
                            err);
 }
 
-static void on_question(void *arg, control_client client, struct json_t *request, instant now)
-{
-    const struct served *of = arg;
-    control_answer(of->asked, client, list_answer(of->relay, of->index, request, now), true, now);
-}
-
-/* Without it the relay serves all the same. */
-static void open_list(struct serve *s, struct served *of)
-{
-    char path[FILE_PATH_SIZE + 16];
-    struct problem problem = {0};
-    const char *slash = strrchr(of->control, '/');
-    struct epoll_event e = {.events = EPOLLIN, .data.ptr = of};
-    snprintf(path, sizeof path, "%.*srelay.sock", slash ? (int)(slash - of->control) + 1 : 0, of->control);
-    of->asked = control_open(path, on_question, of, &problem);
-    if (!of->asked)
-        log_problem(LOG_LEVEL_WARNING, "start", &problem);
-    else
-        epoll_ctl(s->epoll, EPOLL_CTL_ADD, control_fd(of->asked), &e);
-    of->asked_wake = instant_never();
-}
-
 static bool open_all(struct serve *s, struct problem *err)
 {
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -533,11 +508,11 @@ static bool open_all(struct serve *s, struct problem *err)
     if (!open_router(s, err)) /* another relay may run here, and has the sockets for questions */
         return false;
     for (int i = 0; i < s->n; i++)
-        open_list(s, &s->of[i]);
+        served_open_list(&s->of[i], s->epoll);
     return true;
 }
 
-static void run_relay(struct serve *s, struct files *f)
+static void run_relay(struct serve *s)
 {
     zpoller_t *poller =
         zpoller_new(s->router, s->gate.socket, s->count.events, &s->epoll, signals_get_descriptor(), NULL);
@@ -547,7 +522,7 @@ static void run_relay(struct serve *s, struct files *f)
 
     log_event(LOG_LEVEL_INFO, "relay", "application hosts can connect to %s", s->advertised);
     process_notify("READY=1");
-    while (!signals_ends(check_files, f)) {
+    while (!signals_ends(check_files, s)) {
         /* A turn for each PING would cost more than the PINGs: they gather for a moment.  News and newcomers do not wait. */
         if (!more && !zpoller_wait(urgent, GATHER_MS))
             zpoller_wait(poller, DRIVE_MS - GATHER_MS);
@@ -570,17 +545,16 @@ static void run_relay(struct serve *s, struct files *f)
 
 int serve_run(const char *const *paths, int n, bool check)
 {
-    struct files f = {paths, n};
     struct problem problem = {0};
-    struct serve *s = new_serve(n);
-    bool good = read_members(s, &f, check, &problem);
+    struct serve *s = new_serve(paths, n);
+    bool good = read_members(s, check, &problem);
     if (good && !check) {
         log_open(program_name, s->first.log_level, s->first.log_format);
         process_harden(false);
         setpriority(PRIO_PROCESS, 0, NICE);
         good = open_all(s, &problem);
         if (good)
-            run_relay(s, &f);
+            run_relay(s);
         else
             log_refusal(program_name, s->first.file, false, &problem);
     }
