@@ -6,6 +6,8 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/cluster/address_book.h"
 #include "node/hosts/client/control.h"
+#include "node/routing/route_hook.h"
+#include "node/routing/route_pgbouncer.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -166,7 +168,7 @@ static void update_port(const struct followed *f, instant now)
         to.routing.successor = MEMBER_NONE;
     }
 
-    routes_delay_drain(f->routes, &to.routing);
+    route_pgbouncer_delay_drain(routes_pgbouncer(f->routes), &to.routing);
     to.cannot_ask = !members_has_answered(f->members, to.routing.primary);
     local_port_set_route(f->port, &to);
 }
@@ -389,7 +391,7 @@ void followed_add_outage(const struct followed *f, uint16_t position, struct hos
     /* Requests that wait in PgBouncer never reach the port.  Its pause is the whole outage only if it then got through. */
     bool is_over =
         is_measured || (f->contact == CONTACT_CONNECTED && f->contacted == f->follow.route.primary);
-    uint64_t ms = is_over ? routes_find_pause(f->routes, term) : 0;
+    uint64_t ms = is_over ? route_pgbouncer_find_pause(routes_pgbouncer(f->routes), term) : 0;
     if (is_measured && report.outage_ms > ms)
         ms = report.outage_ms;
     if ((!is_measured && ms == 0) || ms > INT32_MAX)
@@ -476,7 +478,8 @@ struct followed *followed_read(const char *config_path, struct problem *err)
     bool good =
         config_load(config_path, c, err) &&
         (file_path(path, c->folder, "door.key") || problem_fact(err, "the directory path is too long")) &&
-        host_credentials_read(path, &f->site_key, err) && routes_check(c, err) && local_port_check(c, err) &&
+        host_credentials_read(path, &f->site_key, err) && route_hook_check(c, err) &&
+        route_pgbouncer_check(c, err) && local_port_check(c, err) &&
         control_path_check(c->control_socket, err) && read_members(f, err);
     if (!good) {
         followed_close(&f);

@@ -41,11 +41,6 @@ struct routes {
     unsigned written_list_version;
 };
 
-bool routes_check(const struct config *c, struct problem *err)
-{
-    return route_hook_check(c, err) && route_pgbouncer_check(c, err);
-}
-
 static void on_pooler(void *arg, enum pooler_state state)
 {
     struct routes *r = arg;
@@ -179,14 +174,9 @@ const struct routing *routes_now(const struct routes *r)
     return &r->now;
 }
 
-void routes_delay_drain(const struct routes *r, struct routing *for_port)
+struct route_pgbouncer *routes_pgbouncer(const struct routes *r)
 {
-    route_pgbouncer_delay_drain(r->pooler, for_port);
-}
-
-uint64_t routes_find_pause(const struct routes *r, uint64_t term)
-{
-    return route_pgbouncer_find_pause(r->pooler, term);
+    return r->pooler;
 }
 
 enum pooler_state routes_pooler(const struct routes *r)
@@ -224,23 +214,21 @@ uint32_t routes_delay_left_ms(const struct routes *r, instant now)
     return ms > 0 ? (uint32_t)ms : 0;
 }
 
-/* Of a database that has just been added the record may tell before the roster does: a hook is told once, and should hear where it is. */
-static void await_member(struct routes *r, instant now)
-{
-    if (instant_due_any(now, r->due) && !hand_member_find(r->members, r->n_members, r->next.primary))
-        r->due = instant_add(now, span_ms(UNKNOWN_MS));
-}
-
 instant routes_drive(struct routes *r, instant now)
 {
-    if (!instant_is_never(r->due))
-        await_member(r, now);
-    if (!instant_is_never(r->due) && instant_due_any(now, r->due)) {
-        r->due = instant_never();
-        r->now = r->next;
-        route_pgbouncer_route(r->pooler, &r->now); /* clients wait in it */
-        submit_files(r);
-        route_hook_route(r->hook, &r->now);
+    if (instant_is_never(r->due) || !instant_due_any(now, r->due))
+        return r->due;
+
+    /* Of a database that has just been added the record may tell before the roster does: a hook is told once, and should hear where it is. */
+    if (!hand_member_find(r->members, r->n_members, r->next.primary)) {
+        r->due = instant_add(now, span_ms(UNKNOWN_MS));
+        return r->due;
     }
+
+    r->due = instant_never();
+    r->now = r->next;
+    route_pgbouncer_route(r->pooler, &r->now); /* clients wait in it */
+    submit_files(r);
+    route_hook_route(r->hook, &r->now);
     return r->due;
 }

@@ -9,9 +9,6 @@
 #include "mesh/io/cluster/folder.h"
 #include "mesh/wire/pg.h"
 
-/* Are the options about it good? */
-bool routes_check(const struct config *c, struct problem *err);
-
 struct routes;
 /* The folder must outlive it.  `bell`: an eventfd that is written when routes_pooler() has changed. */
 struct routes *routes_open(const struct folder *f, int bell, struct problem *err);
@@ -31,9 +28,7 @@ bool routes_busy(const struct routes *r);
 /* As it is acted upon, term 0: there is none yet. */
 const struct routing *routes_now(const struct routes *r);
 enum pooler_state routes_pooler(const struct routes *r);
-/* See route_pgbouncer_delay_drain(). */
-void routes_delay_drain(const struct routes *r, struct routing *for_port);
-/* As route_pgbouncer_find_pause(). */
-uint64_t routes_find_pause(const struct routes *r, uint64_t term);
+/* NULL if none is configured.  routes_members() may replace it. */
+struct route_pgbouncer *routes_pgbouncer(const struct routes *r);
 
 #endif
