@@ -50,8 +50,10 @@ struct arguments {
     bool check, settings, hba, json, agent;
 };
 
-/* false: the exit status stands in *status. */
-static bool read_arguments(int argc, char **argv, struct arguments *a, int *status)
+enum { GO_ON = -1 };
+
+/* Returns the exit status, or GO_ON. */
+static int read_arguments(int argc, char **argv, struct arguments *a)
 {
     enum { CHECK = 256, UPGRADE, QUERY, OUTPUT, AGENT, SHOW, VERSION, HELP };
     static const struct option options[] = {
@@ -60,7 +62,6 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
         {"show", required_argument, NULL, SHOW},     {"version", no_argument, NULL, VERSION},
         {"help", no_argument, NULL, HELP},           {"upgrade", required_argument, NULL, UPGRADE},
         {"query", required_argument, NULL, QUERY},   {NULL, 0, NULL, 0}};
-    *status = 0;
     for (int option; (option = getopt_long(argc, argv, "c:", options, NULL)) != -1;) {
         switch (option) {
         case 'c': a->config = optarg; break;
@@ -68,32 +69,28 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
             a->check = true;
             a->settings = optarg != NULL;
             a->hba = optarg && strcmp(optarg, "hba") == 0; /* for pgmesh: the settings, and pg_hba_file */
-            if (optarg && !a->hba && strcmp(optarg, "settings") != 0) {
-                *status = problem_usage(program, "the only valid value for --check is \"settings\"");
-                return false;
-            }
+            if (optarg && !a->hba && strcmp(optarg, "settings") != 0)
+                return problem_usage(program, "the only valid value for --check is \"settings\"");
             break;
         case OUTPUT:
             a->json = strcmp(optarg, "json") == 0;
-            if (!a->json && strcmp(optarg, "text") != 0) {
-                *status = problem_usage(program, "--output must be text or json");
-                return false;
-            }
+            if (!a->json && strcmp(optarg, "text") != 0)
+                return problem_usage(program, "--output must be text or json");
             break;
         case AGENT: a->agent = true; break;
         case UPGRADE: a->upgrade = optarg; break;
         case QUERY: a->query = optarg; break;
         case SHOW: a->show = optarg; break;
-        case VERSION: printf("%s (pgmesh) %s\n", program, PGMESH_VERSION); return false;
-        case HELP: help(); return false;
-        default: *status = problem_usage(program, "invalid arguments"); return false;
+        case VERSION: printf("%s (pgmesh) %s\n", program, PGMESH_VERSION); return 0;
+        case HELP: help(); return 0;
+        default: return problem_usage(program, "invalid arguments");
         }
     }
     if (optind < argc && !a->query)
-        *status = problem_usage(program, "too many command-line arguments");
-    else if (!a->config && !a->query)
-        *status = problem_usage(program, "--config is required");
-    return *status == 0;
+        return problem_usage(program, "too many command-line arguments");
+    if (!a->config && !a->query)
+        return problem_usage(program, "--config is required");
+    return GO_ON;
 }
 
 /* libpq brings libldap, and that GnuTLS, whose constructor alone would be a tenth of the memory that an agent takes.
@@ -207,8 +204,8 @@ int main(int argc, char **argv)
     spare_libraries(argv);
     struct arguments a = {0};
     struct problem why = {0};
-    int status;
-    if (!read_arguments(argc, argv, &a, &status))
+    int status = read_arguments(argc, argv, &a);
+    if (status != GO_ON)
         return process_end(program, status);
     if (a.show || a.query) {
         if (a.query ? query_answer(a.query, argc - optind, argv + optind, &why)

@@ -67,8 +67,10 @@ static bool add_config(struct arguments *a, const char *path)
     return true;
 }
 
-/* false: the exit status is in *status. */
-static bool read_arguments(int argc, char **argv, struct arguments *a, int *status)
+enum { GO_ON = -1 };
+
+/* Returns the exit status, or GO_ON. */
+static int read_arguments(int argc, char **argv, struct arguments *a)
 {
     enum { RELAY = 256, CHECK, CHECK_PGBOUNCER, SHOW, VERSION, HELP };
     static const struct option options[] = {
@@ -76,46 +78,43 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
         {"check", no_argument, NULL, CHECK},      {"check-pgbouncer", no_argument, NULL, CHECK_PGBOUNCER},
         {"show", required_argument, NULL, SHOW},  {"version", no_argument, NULL, VERSION},
         {"help", no_argument, NULL, HELP},        {NULL, 0, NULL, 0}};
-    *status = 0;
 
     for (int option; (option = getopt_long(argc, argv, "c:", options, NULL)) != -1;) {
         switch (option) {
         case 'c':
-            if (a->n == HOST_CLUSTERS_MAX || !add_config(a, optarg)) {
-                *status = problem_usage(program_name, "too many clusters for one process");
-                return false;
-            }
+            if (a->n == HOST_CLUSTERS_MAX || !add_config(a, optarg))
+                return problem_usage(program_name, "too many clusters for one process");
             break;
         case RELAY: a->relay = true; break;
         case CHECK: a->check = true; break;
         case CHECK_PGBOUNCER: a->check_pgbouncer = true; break;
         case SHOW: a->show = optarg; break;
-        case VERSION: printf("%s (pgmesh) %s\n", program_name, PGMESH_VERSION); return false;
-        case HELP: print_help(); return false;
-        default: *status = problem_usage(program_name, "invalid arguments"); return false;
+        case VERSION: printf("%s (pgmesh) %s\n", program_name, PGMESH_VERSION); return 0;
+        case HELP: print_help(); return 0;
+        default: return problem_usage(program_name, "invalid arguments");
         }
     }
 
     if (optind < argc)
-        *status = problem_usage(program_name, "too many command-line arguments");
-    else if (a->n == 0)
-        *status = problem_usage(program_name,
-                                a->empty ? "the directory given with --config has no subdirectory that "
-                                           "contains a host.conf"
-                                         : "--config is required");
-    else if (a->check_pgbouncer && a->n > 1)
-        *status = problem_usage(program_name, "--check-pgbouncer takes only one configuration file");
-    return *status == 0;
+        return problem_usage(program_name, "too many command-line arguments");
+    if (a->n == 0)
+        return problem_usage(program_name, a->empty
+                                               ? "the directory given with --config has no subdirectory that "
+                                                 "contains a host.conf"
+                                               : "--config is required");
+    if (a->check_pgbouncer && a->n > 1)
+        return problem_usage(program_name, "--check-pgbouncer takes only one configuration file");
+    return GO_ON;
 }
 
 int main(int argc, char **argv)
 {
     static struct arguments a;
     struct problem problem = {0};
-    int status;
 
     process_begin();
-    if (!read_arguments(argc, argv, &a, &status))
+    int status = read_arguments(argc, argv, &a);
+    if (status != GO_ON)
         return process_end(program_name, status);
 
     if (a.show || a.check_pgbouncer) {
