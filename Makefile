@@ -71,8 +71,8 @@ WITNESS_SRC := $(wildcard witness/*.c)
 INSPECT_SRC := $(call below,mesh/cli)
 HTTP_SRC    := $(call below,mesh/http)
 # Application hosts route as observers do, by the same files.
-HOSTS_SRC   := $(call below,node/hosts) node/connect/databases.c node/connect/pg_link.c node/port/protocol.c \
-               $(filter-out %observer.c %/promote_program.c,$(call below,node/routing))
+HOSTS_SRC   := $(call below,node/hosts) node/connect/databases.c node/connect/pg_link.c node/connect/port_test.c \
+               node/port/protocol.c $(filter-out %observer.c %/promote_program.c,$(call below,node/routing))
 # The simulator runs the agent's and the guard's own decisions, and imitates only their actions.
 SIM_SRC     := $(wildcard tests/sim/*.c tests/sim/*/*.c node/pg/plan/*.c) node/guard/guard_judge.c
 SIM_CORE    := $(filter-out mesh/wire/sign.c mesh/wire/wire_hosts.c mesh/hosts/%,$(CORE_SRC))

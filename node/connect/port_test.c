@@ -11,6 +11,7 @@
 
 enum {
     TIMEOUT_MS = 2000, /* long enough for a lost SYN to be repeated */
+    PROBE_MS = 1200,   /* Likewise, but the caller waits for it. */
     EVERY_MS = 10000,
     RETRY_MS = 1000 /* Sooner after a failure, which is reported only when it repeats. */
 };
@@ -43,39 +44,76 @@ static void finish_test(struct port_test *test, int error)
     port_test_cancel(test);
 }
 
+static void begin_connect(struct port_test *test, const struct addrinfo *to)
+{
+    test->fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    test->is_pending = test->fd >= 0;
+    if (test->is_pending && connect(test->fd, to->ai_addr, to->ai_addrlen) < 0 && errno != EINPROGRESS)
+        finish_test(test, errno);
+}
+
+static int read_error(const struct port_test *test)
+{
+    int error = 0;
+    socklen_t size = sizeof error;
+
+    return getsockopt(test->fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno;
+}
+
+/* Returns NULL on failure. */
+static struct addrinfo *find_addresses(const char *host, uint16_t port, int flags)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = flags | AI_NUMERICSERV};
+    struct addrinfo *found;
+    char service[8];
+
+    snprintf(service, sizeof service, "%u", port);
+    return host != NULL && getaddrinfo(host, service, &hints, &found) == 0 ? found : NULL;
+}
+
 void port_test_begin(struct port_test *test, const struct hand_member *to, const struct address *at)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
-    const char *ip = hand_member_ip(to, at->host, 0);
-    struct addrinfo *found = NULL;
-    char port[8];
-
     *test = (struct port_test){.fd = -1, .began = clock_now()};
-    snprintf(port, sizeof port, "%u", at->port);
-    if (ip == NULL || getaddrinfo(ip, port, &hints, &found) != 0)
-        return;
 
-    test->fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    test->is_pending = test->fd >= 0;
-    if (test->is_pending && connect(test->fd, found->ai_addr, found->ai_addrlen) < 0 && errno != EINPROGRESS)
-        finish_test(test, errno);
+    struct addrinfo *found = find_addresses(hand_member_ip(to, at->host, 0), at->port, AI_NUMERICHOST);
+    if (found == NULL)
+        return;
+    begin_connect(test, found);
     freeaddrinfo(found);
 }
 
 bool port_test_poll(struct port_test *test, int wait_ms)
 {
     struct pollfd p = {.fd = test->fd, .events = POLLOUT};
-    int error = 0;
-    socklen_t size = sizeof error;
 
     if (!test->is_pending)
         return true;
 
     if (poll(&p, 1, wait_ms) > 0)
-        finish_test(test, getsockopt(test->fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno);
+        finish_test(test, read_error(test));
     else if (span_to_ms(instant_elapsed_least(clock_now(), test->began)) > TIMEOUT_MS)
         finish_test(test, ETIMEDOUT);
     return !test->is_pending;
+}
+
+bool port_test_is_unreachable(const struct address *at, int wake)
+{
+    struct addrinfo *found = find_addresses(at->host, at->port, 0);
+    if (found == NULL)
+        return false;
+
+    bool is_unreachable = true;
+    for (const struct addrinfo *a = found; a && is_unreachable; a = a->ai_next) {
+        struct port_test test = {0};
+
+        begin_connect(&test, a);
+        struct pollfd fds[] = {{.fd = test.fd, .events = POLLOUT}, {.fd = wake, .events = POLLIN}};
+        if (test.is_pending)
+            finish_test(&test, poll(fds, 2, PROBE_MS) == 0 ? ETIMEDOUT : read_error(&test));
+        is_unreachable = test.result == CONNECT_TIMED_OUT || test.result == CONNECT_NO_ROUTE;
+    }
+    freeaddrinfo(found);
+    return is_unreachable;
 }
 
 void port_test_record(struct port_test_series *series, struct connect_failures *list, member_id to,

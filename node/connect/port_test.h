@@ -1,4 +1,4 @@
-/* port_test.h: tests whether a database server's port accepts TCP connections, without waiting. */
+/* port_test.h: tests whether a database server's port accepts TCP connections, without logging in. */
 #ifndef PGMESH_NODE_CONNECT_PORT_TEST_H
 #define PGMESH_NODE_CONNECT_PORT_TEST_H
 
@@ -17,6 +17,10 @@ void port_test_begin(struct port_test *test, const struct hand_member *to, const
 /* Waits at most `wait_ms`, and returns true if the test is over.  It times out after about two seconds. */
 bool port_test_poll(struct port_test *test, int wait_ms);
 void port_test_cancel(struct port_test *test);
+
+/* Tells a lost host from an unfit one: true if none of its addresses accepts or refuses a connection, each within about a
+ * second.  False as well if that cannot be found out, or as soon as the descriptor `wake` becomes readable. */
+bool port_test_is_unreachable(const struct address *at, int wake);
 
 /* The repeated tests of one server. */
 struct port_test_series {

@@ -13,8 +13,8 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
+#include "node/connect/port_test.h"
 #include "node/routing/pg_pooler.h"
-#include "node/routing/tcp_probe.h"
 
 enum {
     GRACE_MS = 60,        /* for clients in flight to notice by themselves that their server is gone */
@@ -270,7 +270,7 @@ static void free_readers(struct route_pgbouncer *p, const struct routing *r)
         int left = id == r->primary || lists(r, id) ? 0 : pg_pooler_find_readers(&p->pooler, address_of(p, id), &p->held);
         if (left == 0)
             p->dropped[i] = p->dropped[--p->n_dropped];
-        if (left > 0 && tcp_probe_is_unreachable(address_of(p, id), p->wake)) {
+        if (left > 0 && port_test_is_unreachable(address_of(p, id), p->wake)) {
             kill_clients(p, left, "a lost standby");
             release(p, "clients now connect to another server");
         } else {

@@ -1,6 +1,6 @@
 /* A switchover as a real PgBouncer sees it while something on the application's host is broken: nobody stays paused, and
  * its databases lead to the new primary as soon as they can. */
-// LINK: node/routing/route_pgbouncer.c node/routing/tcp_probe.c
+// LINK: node/routing/route_pgbouncer.c node/connect/port_test.c
 // LINK: node/routing/pg_pooler.c
 // LINK: node/routing/pooler_databases.c
 // LINK: node/connect/pg_link.c

@@ -1,5 +1,5 @@
 /* The options that belong to PgBouncer, and the addresses that it shows. */
-// LINK: node/routing/route_pgbouncer.c node/routing/tcp_probe.c
+// LINK: node/routing/route_pgbouncer.c node/connect/port_test.c
 // LINK: node/routing/pg_pooler.c
 // LINK: node/routing/pooler_databases.c
 // LINK: node/connect/pg_link.c

@@ -1,5 +1,5 @@
 /* What an application host does about a route, and when: the first one at once, that of a new term after a delay of its own. */
-// LINK: node/hosts/client/routes.c node/connect/databases.c node/routing/hook_program.c node/connect/pg_link.c node/routing/pg_pooler.c node/routing/pooler_databases.c node/routing/route_*.c node/routing/tcp_probe.c
+// LINK: node/hosts/client/routes.c node/connect/databases.c node/routing/hook_program.c node/connect/pg_link.c node/routing/pg_pooler.c node/routing/pooler_databases.c node/routing/route_*.c node/connect/port_test.c
 #define _GNU_SOURCE
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
