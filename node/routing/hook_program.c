@@ -219,13 +219,10 @@ json_t *hook_program_member(const struct hook_names *names, member_id id)
 
 char *hook_program_line(json_t *event)
 {
-    char *text = json_dumps(event, JSON_COMPACT | JSON_ENSURE_ASCII);
-    size_t n = text ? strlen(text) : 0;
-    char *line = text ? realloc(text, n + 2) : NULL;
+    char *text = json_dumps(event, JSON_COMPACT | JSON_ENSURE_ASCII), *line;
+    bool is_made = text && asprintf(&line, "%s\n", text) >= 0;
+
     json_decref(event);
-    if (line)
-        memcpy(line + n, "\n", 2);
-    else
-        free(text);
-    return line;
+    free(text);
+    return is_made ? line : NULL;
 }

@@ -21,7 +21,7 @@ struct known_server *port_servers_find(struct port_servers *all, member_id id)
     return NULL;
 }
 
-static bool make_address(union port_address *out, const char *ip, uint16_t port)
+bool port_servers_make_address(union port_address *out, const char *ip, uint16_t port)
 {
     struct sockaddr_storage address;
     bool good = address_to_socket(&address, ip, port) != 0;
@@ -36,12 +36,12 @@ static void set_addresses(struct known_server *known)
 {
     struct port_server *out = &known->server;
     bool allow_loopback = strcmp(known->app.host, "localhost") == 0;
-    out->n_addresses =
-        make_address(&out->addresses[0], known->numeric ? known->app.host : known->stated, known->app.port);
+    out->n_addresses = port_servers_make_address(
+        &out->addresses[0], known->numeric ? known->app.host : known->stated, known->app.port);
     for (int i = 0; i < known->found.n && out->n_addresses < PORT_ADDRESSES_MAX; i++) {
         union port_address one;
         if (strcmp(known->found.of[i], known->stated) != 0 &&
-            make_address(&one, known->found.of[i], known->app.port) &&
+            port_servers_make_address(&one, known->found.of[i], known->app.port) &&
             (allow_loopback || !port_address_is_loopback(&one)))
             out->addresses[out->n_addresses++] = one;
     }
@@ -56,7 +56,7 @@ static union port_address find_member_address(const struct folder *f, const stru
             return (union port_address){.v4.sin_port = htons(m->mesh[i].port)};
     const struct address_entry *named = address_book_find(f->addresses, m->member.id, m->mesh[0].host);
     const char *ip = named ? address_entry_choose(named, "") : m->mesh[0].host;
-    return ip && make_address(&other, ip, m->mesh[0].port) ? other : out;
+    return ip && port_servers_make_address(&other, ip, m->mesh[0].port) ? other : out;
 }
 
 /* A new place, or that of a server which the roster has forgotten. */

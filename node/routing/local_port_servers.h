@@ -22,6 +22,7 @@ struct port_servers {
     struct known_server of[MEMBERS_MAX];
 };
 
+bool port_servers_make_address(union port_address *out, const char *ip, uint16_t port);
 struct known_server *port_servers_find(struct port_servers *all, member_id id);
 /* Takes the servers from the cluster file and the roster.  Returns true if there is a new name to resolve. */
 bool port_servers_update(struct port_servers *all, const struct folder *f);

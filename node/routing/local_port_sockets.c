@@ -5,6 +5,7 @@
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/util/file_tree.h"
+#include "node/routing/local_port_servers.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -53,13 +54,7 @@ static bool add_listener(struct port_listeners *l, const char *where, uint16_t p
     if (where[0] == '/') {
         if (!make_unix_address(&one.at.local, where, name))
             return problem_fact(err, "local_port_listen: directory \"%s\" is too long for a socket", where);
-    } else if (inet_pton(AF_INET, where, &one.at.inet.v4.sin_addr) == 1) {
-        one.at.inet.v4.sin_family = AF_INET;
-        one.at.inet.v4.sin_port = htons(port);
-    } else if (inet_pton(AF_INET6, where, &one.at.inet.v6.sin6_addr) == 1) {
-        one.at.inet.v6.sin6_family = AF_INET6;
-        one.at.inet.v6.sin6_port = htons(port);
-    } else {
+    } else if (!port_servers_make_address(&one.at.inet, where, port)) {
         return problem_fact(err, "local_port_listen: invalid address \"%s\"", where);
     }
 

@@ -23,10 +23,9 @@ struct promote_program {
     pthread_t thread;
     bool has_thread; /* to be joined */
     pthread_mutex_t lock;
-    bool runs; /* all below: under lock */
-    bool answered;
-    uint64_t term; /* asked about */
-    enum hand_permit answer;
+    bool runs;               /* all below: under lock */
+    uint64_t term;           /* asked about */
+    enum hand_permit answer; /* HAND_PERMIT_WAIT: there is none, as after a run that was cancelled */
     char why[WHY_SIZE];
     struct routing route;
     member_id followed;
@@ -179,8 +178,8 @@ static void *run_hook(void *arg)
     bool allowed = run_once(p, &names, why);
     pthread_mutex_lock(&p->lock);
     p->runs = false;
-    p->answered = allowed || why[0]; /* else it was cancelled */
-    p->answer = allowed ? HAND_PERMIT_GIVEN : HAND_PERMIT_REFUSED;
+    if (allowed || why[0])
+        p->answer = allowed ? HAND_PERMIT_GIVEN : HAND_PERMIT_REFUSED;
     memcpy(p->why, why, sizeof p->why);
     pthread_mutex_unlock(&p->lock);
     return NULL;
@@ -215,7 +214,7 @@ static bool begin_run(struct promote_program *p, uint64_t term)
     if (read(p->cancel, &count, sizeof count) < 0 && errno != EAGAIN) /* meant for the one before */
         return false;
     p->term = term;
-    p->answered = false;
+    p->answer = HAND_PERMIT_WAIT;
     p->runs = p->has_thread = workers_start_joinable(&p->thread, run_hook, p, STACK_BYTES);
     return p->runs;
 }
@@ -228,7 +227,7 @@ enum hand_permit promote_program_ask(struct promote_program *p, uint64_t term, c
     pthread_mutex_lock(&p->lock);
     if (p->runs && p->term != term) {
         eventfd_write(p->cancel, 1);
-    } else if (!p->runs && p->answered && p->term == term) {
+    } else if (!p->runs && p->answer != HAND_PERMIT_WAIT && p->term == term) {
         answer = p->answer;
         snprintf(why, size, "%s", p->why);
     } else if (!p->runs && !begin_run(p, term)) {

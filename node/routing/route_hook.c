@@ -37,21 +37,12 @@ struct route_hook {
     struct hook_names names;
 };
 
-static const char *event_name(enum route_hook_event e)
-{
-    switch (e) {
-    case HOOK_START: return "start";
-    case HOOK_PROMOTE: return "promote";
-    case HOOK_DEMOTE: return "demote";
-    case HOOK_PRIMARY: return "primary";
-    case HOOK_CONFIRMED: return "confirmed";
-    case HOOK_SWITCHOVER: return "switchover";
-    case HOOK_SWITCHOVER_UNDONE: return "switchover_undone";
-    case HOOK_PAUSED: return "paused";
-    case HOOK_RESUMED: return "resumed";
-    }
-    return "?";
-}
+static const char *const event_names[] = {
+    [HOOK_START] = "start",           [HOOK_PROMOTE] = "promote",
+    [HOOK_DEMOTE] = "demote",         [HOOK_PRIMARY] = "primary",
+    [HOOK_CONFIRMED] = "confirmed",   [HOOK_SWITCHOVER] = "switchover",
+    [HOOK_PAUSED] = "paused",         [HOOK_SWITCHOVER_UNDONE] = "switchover_undone",
+    [HOOK_RESUMED] = "resumed"};
 
 static bool gating(enum route_hook_event e)
 {
@@ -69,7 +60,7 @@ bool route_hook_check(const struct config *c, struct problem *err)
 static void run_one(struct route_hook *h, const struct queued *q)
 {
     struct problem why = {0};
-    const char *name = event_name(q->event), *args[] = {name, NULL};
+    const char *name = event_names[q->event], *args[] = {name, NULL};
     struct run r = {.program = h->folder->config.hook,
                     .args = args,
                     .input = q->json,
@@ -206,7 +197,7 @@ bool route_hook_busy(struct route_hook *h)
 /* Under the lock: an event that is not run. */
 static void drop(struct route_hook *h, enum route_hook_event e, const char *why)
 {
-    log_event(LOG_LEVEL_WARNING, "hook_failed", "%s: hook skipped (%u so far): %s", event_name(e),
+    log_event(LOG_LEVEL_WARNING, "hook_failed", "%s: hook skipped (%u so far): %s", event_names[e],
               ++h->dropped, why);
 }
 
@@ -251,7 +242,7 @@ void route_hook_self(struct route_hook *h, enum route_hook_event e, uint64_t ter
     if (!h->folder->config.hook[0])
         return;
     pthread_mutex_lock(&h->lock);
-    enqueue(h, e, hook_program_event(&h->names, event_name(e), term));
+    enqueue(h, e, hook_program_event(&h->names, event_names[e], term));
     pthread_mutex_unlock(&h->lock);
 }
 
@@ -259,7 +250,7 @@ void route_hook_self(struct route_hook *h, enum route_hook_event e, uint64_t ter
 static void say(struct route_hook *h, enum route_hook_event e, const struct routing *now, const char *key,
                 json_t *value)
 {
-    json_t *json = hook_program_event(&h->names, event_name(e), now->term);
+    json_t *json = hook_program_event(&h->names, event_names[e], now->term);
     json_object_set_new(json, "primary", hook_program_member(&h->names, now->primary));
     if (key)
         json_object_set_new(json, key, value);
