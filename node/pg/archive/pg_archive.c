@@ -10,7 +10,6 @@
 #include "node/pg/archive/pg_archive_age.h"
 #include "node/pg/archive/pg_archive_audit.h"
 #include "node/pg/archive/pg_archive_check.h"
-#include "node/pg/archive/pg_archive_late.h"
 #include "node/pg/archive/pg_archive_proof.h"
 #include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/state/hand_state.h"
@@ -35,6 +34,7 @@ enum {
     /* EARLY_S in pg_archive_age.c must match this interval. */
     WATCH_MS = 5000,
     FAILS_S = 3,     /* an archiving delay that counts as failure; PostgreSQL has tried three times by then */
+    LATE_S = 60,     /* PostgreSQL's archiver and Barman's cron job both try again once a minute. */
     KEPT_MARGIN = 2, /* segments by which fetch_older() stays below the slot's limit, as WAL keeps arriving */
 };
 
@@ -64,6 +64,8 @@ struct archive {
     instant filled;
     bool told_unfilled;
     instant watched;
+    char idle_slot[PG_SLOT_SIZE]; /* a slot of the option `slots` that has no reader, or "" */
+    instant idle_since;
     struct archive_age age;
     struct archive_audit audit;
 };
@@ -331,6 +333,67 @@ static void tell_far(struct hand *h, uint64_t waits, uint64_t kept)
               (unsigned long long)(waits >> 20), (unsigned long long)(kept >> 20));
 }
 
+/* A slot that was idle before comes first, so that its time goes on.  The names were checked with the configuration. */
+static void find_idle_slot(struct archive *a)
+{
+    char sql[CONFIG_TEXT_SIZE + PG_SLOT_SIZE + 400];
+
+    snprintf(
+        sql, sizeof sql,
+        "SELECT name FROM regexp_split_to_table('%s', '[^a-z0-9_]+') name WHERE name <> '' AND NOT EXISTS"
+        " (SELECT FROM pg_replication_slots JOIN pg_stat_replication ON pid = active_pid"
+        " WHERE slot_name = name AND state IN ('catchup', 'streaming')) ORDER BY name <> '%s', name LIMIT 1",
+        a->h->config->slots, a->idle_slot);
+    PGresult *r = pg_archive_ask(a->h, NULL, sql);
+    const char *name = pg_conn_text(r, 0, "name");
+
+    if (PQresultStatus(r) == PGRES_TUPLES_OK && strcmp(name, a->idle_slot) != 0) {
+        snprintf(a->idle_slot, sizeof a->idle_slot, "%s", name);
+        a->idle_since = fence_now();
+    }
+    PQclear(r);
+}
+
+/* Reports for how long the oldest of `n` files has waited, which is unknown unless they could be listed.  An archive that is
+ * only streamed leaves no marks in pg_wal, and is late if nobody reads its slot. */
+static void report_delay(struct archive *a, bool primary, uint32_t n, int64_t wait_s, bool is_listed)
+{
+    struct hand *h = a->h;
+    bool has_archiver = a->any && !a->audit.discards;
+
+    if (primary && !has_archiver && h->config->slots[0])
+        find_idle_slot(a);
+    else
+        a->idle_slot[0] = '\0';
+    if (a->idle_slot[0])
+        wait_s = hand_ms_since(a->idle_since) / 1000;
+
+    /* We do not know how far a streamed archive is behind while its slot is read. */
+    bool is_late = wait_s >= LATE_S;
+    bool is_known = primary && is_listed && (has_archiver || is_late);
+
+    hand_edit(h);
+    h->sample.archive_wait_s = is_known ? (uint32_t)wait_s : EVIDENCE_NEVER;
+    snprintf(h->sample.idle_slot, sizeof h->sample.idle_slot, "%s", is_late ? a->idle_slot : "");
+    pthread_mutex_unlock(&h->lock);
+
+    if (!is_listed || !hand_set_finding(h, PREFLIGHT_ARCHIVE_LATE, is_late))
+        return;
+    if (is_late && a->idle_slot[0])
+        log_event(
+            LOG_LEVEL_WARNING, "archive_late",
+            "nothing has read replication slot \"%s\" for %lld s, so WAL is not archived: check the program "
+            "that streams it",
+            a->idle_slot, (long long)wait_s);
+    else if (is_late)
+        log_event(LOG_LEVEL_WARNING, "archive_late",
+                  "%u WAL files are waiting to be archived, the oldest for %lld s: archive_command fails or "
+                  "hangs; see the PostgreSQL log",
+                  (unsigned)n, (long long)wait_s);
+    else if (primary)
+        log_event(LOG_LEVEL_INFO, "archive_current", "WAL archiving has caught up");
+}
+
 /* Reports how much WAL is waiting to be archived.  We count the files instead of reading pg_stat_archiver, because
  * PostgreSQL records no failure while archive_command hangs. */
 static void watch_backlog(struct archive *a, bool primary)
@@ -352,7 +415,7 @@ static void watch_backlog(struct archive *a, bool primary)
     h->sample.archive_kept_bytes = a->kept_bytes;
     pthread_mutex_unlock(&h->lock);
 
-    pg_archive_late_watch(h, (struct archive_backlog){primary, keeps, since >= 0, n, wait_s});
+    report_delay(a, primary, n, wait_s, since >= 0);
     if (primary && keeps)
         pg_archive_age_watch(h, &a->age, &a->wal);
     else if (a->audit.discards)
