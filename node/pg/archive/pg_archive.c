@@ -201,11 +201,16 @@ static void follow_archiver(struct archive *a)
 static void watch_reach(struct archive *a)
 {
     const struct pg_sample s = hand_sample(a->h);
-    if (!a->archives)
-        pg_archive_age_set_reach(a->h, 0);
-    else if (s.replay_lsn != 0 && s.timeline != 0 && s.replay_lsn - s.archived_lsn > a->segment_bytes)
-        pg_archive_age_set_reach(
-            a->h, pg_archive_doubt_find_reach(a->h, &a->wal, pg_archive_doubt_load(a->h).said));
+    if (a->archives &&
+        (s.replay_lsn == 0 || s.timeline == 0 || s.replay_lsn - s.archived_lsn <= a->segment_bytes))
+        return;
+
+    lsn_t reach = a->archives ? pg_archive_doubt_find_reach(a->h, &a->wal, hand_sample(a->h),
+                                                            pg_archive_doubt_load(a->h).said)
+                              : 0;
+    hand_edit(a->h);
+    a->h->sample.archived_lsn = reach;
+    pthread_mutex_unlock(&a->h->lock);
 }
 
 /* ---- the new primary ----------------------------------------------------------------------------------- */

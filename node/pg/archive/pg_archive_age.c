@@ -5,7 +5,6 @@
 
 #include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/archive/pg_archive_gap.h"
-#include "node/pg/archive/pg_archive_reach.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/wal/pg_wal_reader.h"
@@ -107,24 +106,6 @@ static void publish_age(struct hand *h, int64_t until_s, int64_t age_s)
     hand_edit(h);
     h->sample.archived_s = (uint64_t)until_s;
     h->sample.archive_age_s = (uint32_t)age_s;
-    pthread_mutex_unlock(&h->lock);
-}
-
-lsn_t pg_archive_age_find_reach(struct hand *h, const struct wal_folder *wal, const struct pg_sample *s,
-                                uint32_t own, const struct archive_answer *answer)
-{
-    if (own != 0 && pg_archive_gap_is_open(h))
-        return 0;
-
-    /* A promotion can remove the marks of archived files, but what we knew before it stays true. */
-    lsn_t reach = pg_archive_reach_find(wal, s->timeline, s->replay_lsn, own, answer);
-    return s->phase == PG_PRIMARY && s->archived_lsn > reach ? s->archived_lsn : reach;
-}
-
-void pg_archive_age_set_reach(struct hand *h, lsn_t reach)
-{
-    hand_edit(h);
-    h->sample.archived_lsn = reach;
     pthread_mutex_unlock(&h->lock);
 }
 

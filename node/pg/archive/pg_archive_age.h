@@ -9,9 +9,7 @@
 #include "node/pg/server/pg_wal_status.h"
 #include "policy/base.h"
 
-struct archive_answer;
 struct hand;
-struct pg_sample;
 
 enum { ARCHIVE_TEST_XIDS = 32 };
 
@@ -28,10 +26,5 @@ struct archive_age {
 /* The archive thread calls the first when our server changes its phase, and the second every few seconds on a primary. */
 void pg_archive_age_forget(struct hand *h, struct archive_age *age);
 void pg_archive_age_watch(struct hand *h, struct archive_age *age, const struct wal_folder *wal);
-
-/* These find and report how far the archive reaches as a WAL position (pg_archive_reach.h). */
-lsn_t pg_archive_age_find_reach(struct hand *h, const struct wal_folder *wal, const struct pg_sample *s,
-                                uint32_t own, const struct archive_answer *answer);
-void pg_archive_age_set_reach(struct hand *h, lsn_t reach);
 
 #endif

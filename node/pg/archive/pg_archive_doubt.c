@@ -7,8 +7,8 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/file_tree.h"
-#include "node/pg/archive/pg_archive_age.h"
 #include "node/pg/archive/pg_archive_gap.h"
+#include "node/pg/archive/pg_archive_reach.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
@@ -97,7 +97,10 @@ bool pg_archive_doubt_end_tenure(struct hand *h)
 
 bool pg_archive_forget(struct hand *h)
 {
-    pg_archive_age_set_reach(h, 0);
+    hand_edit(h);
+    h->sample.archived_lsn = 0;
+    pthread_mutex_unlock(&h->lock);
+
     pthread_mutex_lock(&answer_lock);
     last_answer = (struct archived){.of = MEMBER_NONE};
     pthread_mutex_unlock(&answer_lock);
@@ -126,11 +129,16 @@ bool pg_archive_doubt_mark(struct archive_marking *m)
 }
 
 /* Our own marks are reliable from a promotion on, and stay so until another primary has told us of the archive. */
-lsn_t pg_archive_doubt_find_reach(struct hand *h, const struct wal_folder *wal, struct archive_answer answer)
+lsn_t pg_archive_doubt_find_reach(struct hand *h, const struct wal_folder *wal, struct pg_sample s,
+                                  struct archive_answer answer)
 {
-    const struct pg_sample s = hand_sample(h);
     uint32_t own = s.phase == PG_PRIMARY ? s.timeline : read_tenure(h);
-    return pg_archive_age_find_reach(h, wal, &s, own, &answer);
+    if (own != 0 && pg_archive_gap_is_open(h))
+        return 0;
+
+    /* A promotion can remove the marks of archived files, but what we knew before it stays true. */
+    lsn_t reach = pg_archive_reach_find(wal, s.timeline, s.replay_lsn, own, &answer);
+    return s.phase == PG_PRIMARY && s.archived_lsn > reach ? s.archived_lsn : reach;
 }
 
 /* ---- before a promotion -------------------------------------------------------------------------------- */
@@ -190,7 +198,7 @@ bool pg_archive_doubt(struct hand *h)
                                       .answer = &last.said}};
 
     const struct archive_answer known = update_from_witness(h, last.said, timeline, bytes);
-    lsn_t reach = pg_archive_doubt_find_reach(h, &wal, known);
+    lsn_t reach = pg_archive_doubt_find_reach(h, &wal, hand_sample(h), known);
     hand_edit(h);
     h->sample.archived_lsn = reach;
     h->sample.archive_unverified = reach == 0 && !m.e.reelected && known.timeline != timeline;

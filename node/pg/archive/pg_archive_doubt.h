@@ -4,6 +4,7 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DOUBT_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DOUBT_H
 
+#include "mesh/wire/pg.h"
 #include "node/pg/archive/pg_archive_rule.h"
 
 struct hand;
@@ -29,8 +30,9 @@ struct archived pg_archive_doubt_load(struct hand *h);
 bool pg_archive_doubt_begin_tenure(struct hand *h, const struct wal_folder *wal, uint32_t timeline,
                                    uint64_t end, uint32_t segment_bytes);
 bool pg_archive_doubt_end_tenure(struct hand *h);
-/* Returns the position up to which the archive is known to be complete. */
-lsn_t pg_archive_doubt_find_reach(struct hand *h, const struct wal_folder *wal, struct archive_answer answer);
+/* Returns the position up to which the archive is known to be complete (pg_archive_reach.h). */
+lsn_t pg_archive_doubt_find_reach(struct hand *h, const struct wal_folder *wal, struct pg_sample s,
+                                  struct archive_answer answer);
 
 struct archive_marking {
     const struct wal_folder *wal;

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "mesh/io/config/pgbackrest.h"
-#include "node/pg/archive/pg_archive_age.h"
+#include "node/pg/archive/pg_archive_doubt.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/archive/pg_listing_take.h"
 #include "node/pg/server/pg_archive_mark.h"
@@ -85,7 +85,7 @@ static bool read_server(struct examiner *e)
             wal_status(&wal, wal_file_history(timeline).name) == WAL_STATUS_READY)
             return false;
 
-    e->archived = pg_archive_age_find_reach(e->h, &wal, &s, s.timeline, &(struct archive_answer){0});
+    e->archived = pg_archive_doubt_find_reach(e->h, &wal, s, (struct archive_answer){0});
     return e->archived != 0 && pg_process_control(e->h, &e->control, NULL);
 }
 
