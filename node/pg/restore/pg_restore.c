@@ -12,7 +12,6 @@
 #include "mesh/io/system/procfs.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/restore/pg_restore_files.h"
-#include "node/pg/restore/pg_restore_unlogged.h"
 #include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -306,7 +305,7 @@ bool pg_restore_undo(struct hand *h, const struct pg_dir_copy *c, uint32_t timel
 bool pg_restore_move_unlogged(struct hand *h, const struct pg_dir_copy *c, bool save, struct problem *err)
 {
     reset_job(h, c);
-    return pg_restore_unlogged_move(&job, save) ||
+    return pg_restore_files_move_unlogged(&job, save) ||
            problem_fact(err, "could not keep the unlogged tables: %s", job.why);
 }
 

@@ -30,4 +30,7 @@ bool pg_restore_files_make_standby(struct pg_restore_job *r);
 /* Only removes our temporary files. */
 bool pg_restore_files_remove_temporary(struct pg_restore_job *r);
 
+/* Saves the unlogged relations of a primary's cleanly stopped directory from recovery, or puts them back. */
+bool pg_restore_files_move_unlogged(struct pg_restore_job *r, bool saves);
+
 #endif

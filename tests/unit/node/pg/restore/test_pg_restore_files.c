@@ -4,7 +4,6 @@
 #include "node/pg/restore/pg_restore_files.h"
 
 #include "node/pg/restore/pg_restore_archive.h"
-#include "node/pg/restore/pg_restore_unlogged.h"
 #include "node/pg/state/hand_state.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
@@ -106,12 +105,12 @@ START_TEST(unlogged_relations_survive_recovery)
 {
     ck_assert(run_shell(COPY_LINK "mkdir -p s/" V15 "/5; for d in data.new/base/5 s/" V15 "/5; do "
                                   "for f in 1 10 10.1 10_vm 10_init; do echo $f >$d/$f; done; done"));
-    ck_assert(pg_restore_unlogged_move(&job, true));
+    ck_assert(pg_restore_files_move_unlogged(&job, true));
 
     /* The undo is interrupted after a recovery, and repeated. */
     ck_assert(
         run_shell("for d in data.new/base/5 s/" V15 "/5; do rm $d/10 $d/10.1 $d/10_vm; touch $d/10; done"));
-    ck_assert(pg_restore_unlogged_move(&job, true) && pg_restore_unlogged_move(&job, false));
+    ck_assert(pg_restore_files_move_unlogged(&job, true) && pg_restore_files_move_unlogged(&job, false));
     ck_assert(run_shell("for d in data.new/base/5 s/" V15 "/5; do [ $(ls $d | wc -l) = 5 ];"
                         "for f in 1 10 10.1 10_vm 10_init; do grep -qx $f $d/$f; done; done"));
 }
