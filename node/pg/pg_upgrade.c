@@ -9,6 +9,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
+#include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/datadir/pg_dir.h"
@@ -89,7 +90,7 @@ static bool remove_files(struct hand *h, const struct data_job *job)
     if (!give_control_back(h))
         return false;
     if (there && job->kind == JOB_RESTORE)
-        pg_restore_backup_cut_links(h, &c);
+        pg_restore_links_cut(h, &c);
 
     /* In a rollback, c.fresh holds the only copy of the old data, so move it back instead of removing it. */
     bool holds_kept = job->kind == JOB_BACK && pg_dir_is_begun(&c);

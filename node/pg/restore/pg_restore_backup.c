@@ -18,6 +18,8 @@
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/timestamp.h"
 #include "mesh/io/util/text.h"
+#include "node/pg/clone/pg_tool_command.h"
+#include "node/pg/datadir/pg_owner.h"
 #include "node/pg/restore/pg_restore_archive.h"
 #include "node/pg/restore/pg_restore_files.h"
 #include "node/pg/restore/pg_restore_links.h"
@@ -27,7 +29,6 @@
 #include "node/pg/archive/pg_damage.h"
 #include "node/pg/restore/pg_restore_saved.h"
 #include "node/pg/restore/pg_restore_scan.h"
-#include "node/pg/restore/pg_restore_stage.h"
 #include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
@@ -36,7 +37,7 @@
 #include "node/pg/datadir/pg_data.h"
 #include "node/pg/wal/pg_wal_reader.h"
 
-enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, TELL_MS = 1000, PRINT_MS = 5000 };
+enum { PATH_SIZE = PG_DIR_PATH + 32, COMMAND_SIZE = 4 * FILE_PATH_SIZE, TELL_MS = 1000, PRINT_MS = 5000 };
 
 /* Only the worker thread uses these variables. */
 static struct pg_run run;
@@ -97,9 +98,68 @@ static const char *name_source(const struct pg_restore_job *r)
     return r->timeline ? "the restore command" : "restore_from";
 }
 
+static const char *extend_path(char out[static PATH_SIZE], const struct pg_restore_job *r, const char *suffix)
+{
+    snprintf(out, PATH_SIZE, "%s%s", r->copy.fresh, suffix);
+    return out;
+}
+
+/* Behind the wall (node/pg/clone/pg_wall.h), nothing can be created or removed next to the data directory.  So a command
+ * that may replace its directory gets a "stage" inside the copy, whose entries are moved up afterwards. */
+static bool needs_stage(const struct pg_restore_job *r)
+{
+    /* A name such as %d.fast must stay outside the copy, which is renamed later. */
+    for (const char *at = strstr(r->from, "%d"); at; at = strstr(at + 1, "%d"))
+        if (!strchr("/ \t'\";&|)", at[2]))
+            return false;
+
+    return !r->runner.scratch && pg_tool_command_has(r->from, "rm|rmdir|mv");
+}
+
+/* Sets `target` to the directory that %d stands for.  The command itself reports a directory that could not be made. */
+static void open_target(const struct pg_restore_job *r, char target[static PATH_SIZE])
+{
+    if (strstr(r->from, PG_RESTORE_SPACES))
+        pg_owner_make_dir(r->h, extend_path(target, r, PG_RESTORE_SPACES));
+
+    if (needs_stage(r))
+        pg_owner_make_dir(r->h, extend_path(target, r, "/pgmesh.restore.data"));
+    else
+        extend_path(target, r, "");
+}
+
+/* A link takes the stage's place, because pgBackRest writes that path into restore_command. */
+static bool move_entries_up(const char *stage)
+{
+    char above[FILE_PATH_SIZE];
+    struct listing entries = listing_open_at(AT_FDCWD, stage, O_NOFOLLOW);
+    bool ok = true;
+
+    for (const char *name; ok && (name = listing_next(&entries));)
+        ok = file_path(above, "..", name) && renameat(entries.fd, name, entries.fd, above) == 0;
+    return listing_close(&entries) && ok && rmdir(stage) == 0 && symlink(".", stage) == 0;
+}
+
+/* Makes what the command has left in `target` the copy.  Returns false with errno on failure. */
+static bool close_target(const struct pg_restore_job *r, const char *target)
+{
+    bool ok = true;
+
+    hand_files_as_postgres(r->h, true);
+    if (unlink(target) == 0) {
+        /* The command has left a link, through which the replay would change the backup itself. */
+        errno = ENOTDIR;
+        ok = false;
+    } else if (needs_stage(r)) {
+        ok = move_entries_up(target);
+    }
+    hand_files_as_postgres(r->h, false);
+    return ok;
+}
+
 static bool fetch_backup(struct pg_restore_job *r)
 {
-    char target[PG_RESTORE_STAGE_PATH];
+    char target[PATH_SIZE];
     static char command[COMMAND_SIZE];
     const char *from = r->from;
     struct stat st;
@@ -107,7 +167,7 @@ static bool fetch_backup(struct pg_restore_job *r)
     const char *const values[] = {target, r->to};
 
     r->is_damaged = false;
-    pg_restore_stage_open(r, target);
+    open_target(r, target);
     if (!folder && !run_expand_command(command, sizeof command, from, "dt", values))
         return pg_restore_fail(r, "%s is too long", name_source(r));
 
@@ -116,12 +176,12 @@ static bool fetch_backup(struct pg_restore_job *r)
     if (folder)
         run = (struct pg_run){.program = "/bin/cp", .args = {"-aHT", "--", from, target, NULL}};
     int status = run_long(r, folder || r->is_derived ? NULL : command);
-    pg_restore_stage_note_mapped(r, folder ? "" : command);
+    pg_restore_links_note_mapped(r, folder ? "" : command);
 
     if (r->runner.verdict != PG_COPY_UNHINDERED)
         return pg_restore_fail(r, "%s", r->runner.why.fact);
     r->is_damaged = status > 0 && pg_damage_in_fetch(run.output);
-    if (!pg_restore_stage_close(r, target) && status == 0)
+    if (!close_target(r, target) && status == 0)
         return pg_restore_fail(r, "%s did not put a base backup into %s: %s", name_source(r), target,
                                strerror(errno));
     if (!pg_dir_mark(&r->copy, r->copy.fresh) && status == 0) /* The command may have recreated it. */
@@ -146,14 +206,15 @@ static bool has_tar_file(const struct pg_restore_job *r)
  * target time.  PostgreSQL itself would accept a later backup if nothing was committed while it was taken. */
 static bool check_backup(struct pg_restore_job *r)
 {
-    char began[MOMENT_TEXT_SIZE];
+    char began[MOMENT_TEXT_SIZE], path[PATH_SIZE];
     struct pg_control control;
     struct problem why = {0};
     int major = pg_install_version_of(r->copy.fresh);
     if (!major && has_tar_file(r))
         return pg_restore_fail(r, "the base backup is in tar format: use a command that unpacks it, such as "
                                   "\"tar -xf DIRECTORY/base.tar -C %%d\"");
-    r->is_damaged = !pg_restore_stage_has_backup(r);
+    r->is_damaged = access(extend_path(path, r, "/PG_VERSION"), F_OK) != 0 ||
+                    access(extend_path(path, r, "/global/pg_control"), F_OK) != 0;
     if (!major || r->is_damaged)
         return pg_restore_fail(r, "%s did not put a base backup into %s", name_source(r), r->copy.fresh);
     if (!pg_version_fits_backup(r->h, r->copy.fresh, &why) ||
@@ -194,11 +255,11 @@ static char *write_text(struct pg_restore_job *r)
 
 static bool prepare_replay(struct pg_restore_job *r)
 {
-    char *conf = write_text(r);
+    char spaces[PATH_SIZE], *conf = write_text(r);
     bool is_prepared = conf && pg_restore_files_prepare(r, conf);
 
     free(conf);
-    pg_restore_stage_tidy(r);
+    rmdir(extend_path(spaces, r, PG_RESTORE_SPACES)); /* Its tablespaces have been moved into the copy. */
     return is_prepared;
 }
 
@@ -410,17 +471,9 @@ bool pg_restore_backup_install(struct pg_restore_job *r, bool keep)
                            strerror(errno));
 }
 
-/* The targets of links that the restore tool has created are left alone, because they may be the backup itself. */
-void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
-{
-    pg_restore_links_remove_made(h, c);
-    pg_restore_stage_remove_mapped(h, c);
-    pg_restore_stage_remove_links(c);
-}
-
 void pg_restore_backup_discard(struct pg_restore_job *r)
 {
-    pg_restore_backup_cut_links(r->h, &r->copy);
+    pg_restore_links_cut(r->h, &r->copy);
     pg_dir_discard(&r->copy);
 }
 
@@ -428,7 +481,7 @@ bool pg_restore_backup_make_room(struct pg_restore_job *r, dir_id id)
 {
     bool found = pg_dir_prepare(r->h, &r->copy, NULL, 0, PG_DIR_AGAIN, id);
     int failure = errno;
-    pg_restore_backup_cut_links(r->h, &r->copy);
+    pg_restore_links_cut(r->h, &r->copy);
     errno = failure;
     return (found && pg_dir_prepare(r->h, &r->copy, NULL, 0, 0, id)) ||
            pg_restore_fail(r, "could not create \"%s\": %s", r->copy.fresh, strerror(errno));

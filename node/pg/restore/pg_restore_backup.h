@@ -130,9 +130,6 @@ bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *contr
 bool pg_restore_backup_reach(struct pg_restore_job *r);
 /* Logs where pg_restore_backup_replay() has ended.  `timeline` is the one that it has begun. */
 void pg_restore_backup_log_end(const struct pg_restore_job *r, uint32_t timeline);
-/* Removes the pg_wal and tablespace links of a restored directory.  Call this before the directory is removed, or
- * the files behind the links could be removed with it. */
-void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c);
 
 /* Creates an empty directory for the restore, after removing what an interrupted attempt has left there. */
 bool pg_restore_backup_make_room(struct pg_restore_job *r, dir_id id);

@@ -9,6 +9,7 @@
 #include "mesh/io/util/text.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_remove.h"
+#include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
@@ -158,7 +159,7 @@ bool pg_restore_beside_remove(struct hand *h, json_t *found, struct problem *err
     static struct pg_dir_copy copy;
     snprintf(copy.root, sizeof copy.root, "%s", h->config->data_dir);
     snprintf(copy.fresh, sizeof copy.fresh, "%s", path);
-    pg_restore_backup_cut_links(h, &copy);
+    pg_restore_links_cut(h, &copy);
     struct pg_used *used = pg_used_find(h->config->data_dir);
     bool ok = pg_remove_unused(used, path) ||
               problem_fact(err, "could not remove \"%s\": %s", path, strerror(errno));

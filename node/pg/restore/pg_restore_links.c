@@ -6,14 +6,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
 #include "mesh/io/util/text.h"
+#include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/datadir/pg_remove.h"
 #include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/state/hand_state.h"
 
 /* This file marks a restore within a running cluster, where a server may be using the current data directory. */
 #define WITHIN_CLUSTER "pgmesh.restore.beside"
+#define MAPPED         "/pgmesh.restore.mapped"
 
 enum { LIST_SIZE = 65536, LINK_SIZE = 2 * PATH_MAX };
 
@@ -313,8 +317,9 @@ static void remove_replayed(const struct pg_dir_copy *c, struct pg_used *used, c
     listing_abandon(&entries);
 }
 
-/* What stays behind makes the next replay fail with a message that names it. */
-void pg_restore_links_remove_made(const struct hand *h, const struct pg_dir_copy *c)
+/* Removes the tablespaces that a failed replay has created, because the next replay may stop earlier, and those that were
+ * fetched but not yet moved into the copy.  What stays behind makes the next replay fail with a message that names it. */
+static void remove_made(const struct hand *h, const struct pg_dir_copy *c)
 {
     char fetched[PATH_MAX];
     struct pg_used *used = pg_used_find_with_copies(c->root, c->fresh);
@@ -336,4 +341,114 @@ void pg_restore_links_remove_made(const struct hand *h, const struct pg_dir_copy
 
     free(list);
     pg_used_free(used);
+}
+
+void pg_restore_links_note_mapped(const struct pg_restore_job *r, const char *command)
+{
+    char name[FILE_PATH_SIZE], directory[FILE_PATH_SIZE], path[PATH_MAX], list[PATH_MAX] = "";
+    struct text t = {list, sizeof list, 0};
+
+    while (pg_tool_command_read_mapping(&command, name, directory))
+        text_put(&t, "%s\n", directory);
+    if (text_length(&t) <= 0)
+        return;
+
+    /* Without the note, the tablespaces are merely left to the operator. */
+    snprintf(path, sizeof path, "%s" MAPPED, r->copy.fresh);
+    hand_files_as_postgres(r->h, true);
+    file_replace_at_once(path, list, strlen(list), 0600, NULL);
+    hand_files_as_postgres(r->h, false);
+}
+
+/* Removes only what is newer than the copy, and not in use. */
+static void remove_tablespace(const struct pg_dir_copy *c, const char *location)
+{
+    char path[PATH_MAX + NAME_MAX + 1], version[24];
+    int64_t began = pg_remove_read_birth(c->fresh);
+
+    pg_remove_read_prefix(c->fresh, version);
+    if (began == 0 || version[0] == '\0')
+        return;
+
+    struct pg_used *used = pg_used_find_with_copies(c->root, c->fresh);
+    struct listing entries = listing_open(location, "");
+    for (const char *name; (name = listing_next(&entries));) {
+        snprintf(path, sizeof path, "%s/%s", location, name);
+        if (strncmp(name, version, strlen(version)) == 0 && pg_remove_read_birth(path) >= began)
+            pg_remove_unused(used, path);
+    }
+    listing_abandon(&entries);
+    pg_used_free(used);
+}
+
+static void remove_if_new_and_empty(const struct pg_dir_copy *c, const char *directory)
+{
+    int64_t began = pg_remove_read_birth(c->fresh);
+
+    if (began != 0 && pg_remove_read_birth(directory) >= began)
+        rmdir(directory);
+}
+
+static void remove_tablespaces_below(const struct pg_dir_copy *c, const char *mapped)
+{
+    char link[PATH_MAX], location[PATH_MAX];
+    size_t n = strlen(mapped);
+
+    struct listing links = listing_open(c->fresh, "pg_tblspc");
+    for (const char *oid; (oid = listing_next(&links));) {
+        snprintf(link, sizeof link, "%s/pg_tblspc/%s", c->fresh, oid);
+        if (!realpath(link, location) || strncmp(location, mapped, n) != 0 ||
+            (location[n] != '/' && location[n] != '\0'))
+            continue;
+
+        remove_tablespace(c, location);
+        remove_if_new_and_empty(c, location);
+    }
+    listing_abandon(&links);
+
+    remove_if_new_and_empty(c, mapped);
+}
+
+/* Removes the tablespaces that the command has mapped, so that the same command can run again. */
+static void remove_mapped(const struct hand *h, const struct pg_dir_copy *c)
+{
+    char path[PATH_MAX], list[PATH_MAX], directory[FILE_PATH_SIZE];
+
+    hand_files_as_postgres(h, true);
+    snprintf(path, sizeof path, "%s" MAPPED, c->fresh);
+    file_tree_read_start(path, list, sizeof list);
+    for (const char *at = list; pg_tool_command_read_word(&at, directory);)
+        if (directory[0] == '/' && realpath(directory, path))
+            remove_tablespaces_below(c, path);
+    hand_files_as_postgres(h, false);
+}
+
+static void remove_links(const struct pg_dir_copy *c)
+{
+    char path[PATH_MAX], aside[PATH_MAX];
+    struct stat st;
+
+    snprintf(path, sizeof path, "%s/pg_wal", c->fresh);
+    if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
+        unlink(path);
+    snprintf(path, sizeof path, "%s/pg_tblspc", c->fresh);
+    struct listing links = listing_open_at(AT_FDCWD, path, O_NOFOLLOW);
+    for (const char *oid; (oid = listing_next(&links));)
+        unlinkat(links.fd, oid, 0); /* This fails for a directory, which stays. */
+    if (listing_close(&links) || pg_used_is_out_of_reach(errno))
+        return;
+
+    /* A link that was missed must not be followed when the copy is discarded. */
+    snprintf(aside, sizeof aside, "%s/pgmesh.restore.links", c->fresh);
+    if (rename(path, aside) < 0)
+        log_event(LOG_LEVEL_WARNING, "old_data_kept", "could not remove the links in \"%s\": %s", path,
+                  strerror(errno));
+}
+
+/* The targets of links that the restore tool has created are left alone, because they may be the backup itself. */
+void pg_restore_links_cut(const struct hand *h, const struct pg_dir_copy *c)
+{
+    remove_made(h, c);
+    remove_mapped(h, c);
+    remove_links(c);
 }

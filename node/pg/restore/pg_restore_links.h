@@ -11,8 +11,11 @@
  * from which PostgreSQL recreates the links, or by replaying the creation of a tablespace that is in use.  This is part of
  * a step (pg_restore_step.h). */
 bool pg_restore_links_check(const struct pg_restore_job *r, struct problem *err);
-/* Removes the tablespaces that a failed replay has created, because the next replay may stop earlier, and those that were
- * fetched but not yet moved into the copy. */
-void pg_restore_links_remove_made(const struct hand *h, const struct pg_dir_copy *c);
+/* Records in the copy where `command` has put tablespaces by an option of its tool.  Unlike the target of any other
+ * link, that cannot be the backup itself. */
+void pg_restore_links_note_mapped(const struct pg_restore_job *r, const char *command);
+/* Removes the pg_wal and tablespace links of a restored directory.  Call this before the directory is removed, or
+ * the files behind the links could be removed with it. */
+void pg_restore_links_cut(const struct hand *h, const struct pg_dir_copy *c);
 
 #endif

@@ -12,6 +12,7 @@
 #include "node/pg/restore/pg_backup_runner.h"
 #include "node/pg/restore/pg_restore_archive.h"
 #include "node/pg/restore/pg_restore_files.h"
+#include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/restore/pg_restore_verify.h"
 #include "node/pg/restore/pg_throttle.h"
 #include "node/pg/datadir/pg_owner.h"
@@ -67,7 +68,7 @@ static bool remove_copy(struct restore_test *t, struct problem *err)
         return true;
     fence_attach(&copy, "", t->job.copy.fresh);
     fence_kill(&copy, KILL_WAIT_MS);
-    pg_restore_backup_cut_links(t->job.h, &t->job.copy);
+    pg_restore_links_cut(t->job.h, &t->job.copy);
     struct pg_used *used = pg_used_find(t->job.h->config->data_dir);
     bool ok = (access(t->dir, F_OK) < 0 || (pg_remove_unused(used, t->dir) && pg_dir_sync_parent(t->dir))) &&
               unlink(t->mark) == 0;

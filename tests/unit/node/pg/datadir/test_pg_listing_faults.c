@@ -90,7 +90,7 @@ static bool discard_copy(void)
 
 static bool discard_restore(void)
 {
-    pg_restore_backup_cut_links(&hand, &copy);
+    pg_restore_links_cut(&hand, &copy);
     return discard_copy() && exists("backup/" V15 "/1");
 }
 

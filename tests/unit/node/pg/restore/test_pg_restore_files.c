@@ -4,6 +4,7 @@
 #include "node/pg/restore/pg_restore_files.h"
 
 #include "node/pg/restore/pg_restore_archive.h"
+#include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/state/hand_state.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
@@ -96,7 +97,7 @@ START_TEST(only_replayed_tablespaces_are_removed)
 
     job.timeline = row->timeline;
     EXPECT(run_shell(row->before) && pg_restore_files_prepare(&job, "") && run_shell(row->after), row);
-    pg_restore_backup_cut_links(&hand, &job.copy);
+    pg_restore_links_cut(&hand, &job.copy);
     EXPECT_INT(access(scratch_path("s/" V15), F_OK) == 0, row->stays, row);
 }
 END_TEST
