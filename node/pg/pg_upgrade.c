@@ -9,9 +9,9 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
+#include "node/pg/restore/pg_restore_choice.h"
 #include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_host_only.h"
 #include "node/pg/server/pg_process.h"

@@ -50,7 +50,6 @@ static int run_behind_wall(void *job, struct pg_run *run)
 bool pg_restore_archive_open(struct pg_restore_job *r)
 {
     static struct pg_run run;
-    struct problem why = {0};
 
     archive = (struct archive){.job = r, .n_timelines = 1};
     r->archive = (struct archive_source){.h = r->h,
@@ -59,8 +58,8 @@ bool pg_restore_archive_open(struct pg_restore_job *r)
                                          .data_dir = r->copy.fresh,
                                          .launch = run_behind_wall,
                                          .launch_arg = r};
-    if (!pg_process_control_of(r->h, r->copy.fresh, &archive.backup, &why))
-        return pg_restore_fail(r, "%s", why.fact);
+    if (!pg_restore_read_control(r, &archive.backup))
+        return false;
     archive.history[0].id = archive.backup.timeline;
 
     if (pg_restore_step_ask_setting(r, "restore_command", &run) &&

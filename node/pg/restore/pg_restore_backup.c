@@ -21,11 +21,11 @@
 #include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/datadir/pg_owner.h"
 #include "node/pg/restore/pg_restore_archive.h"
+#include "node/pg/restore/pg_restore_choice.h"
 #include "node/pg/restore/pg_restore_files.h"
 #include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_config.h"
-#include "node/pg/restore/pg_restore_timeline.h"
 #include "node/pg/archive/pg_damage.h"
 #include "node/pg/restore/pg_restore_saved.h"
 #include "node/pg/restore/pg_restore_scan.h"
@@ -37,11 +37,10 @@
 #include "node/pg/datadir/pg_data.h"
 #include "node/pg/wal/pg_wal_reader.h"
 
-enum { PATH_SIZE = PG_DIR_PATH + 32, COMMAND_SIZE = 4 * FILE_PATH_SIZE, TELL_MS = 1000, PRINT_MS = 5000 };
+enum { PATH_SIZE = PG_DIR_PATH + 32, COMMAND_SIZE = 4 * FILE_PATH_SIZE };
 
-/* Only the worker thread uses these variables. */
+/* Only the worker thread uses this. */
 static struct pg_run run;
-static instant told;
 
 /* A compound literal could be built on the stack, and would take much of the worker's. */
 void pg_restore_backup_reset(struct pg_restore_job *r, struct hand *h, const char *from)
@@ -49,24 +48,6 @@ void pg_restore_backup_reset(struct pg_restore_job *r, struct hand *h, const cha
     memset(r, 0, sizeof *r);
     r->h = h;
     r->from = from;
-}
-
-/* Reports progress, at a limited rate unless `first` is set.  Outside an agent (h->wake < 0), the report goes to
- * standard output, where "pgmesh restore" reads and prints it. */
-static void tell(struct hand *h, bool first, const char *step, const char *detail)
-{
-    if (!first && hand_ms_since(told) < (h->wake < 0 ? PRINT_MS : TELL_MS))
-        return;
-    told = fence_now();
-    if (h->wake < 0)
-        dprintf(STDOUT_FILENO, "#%s%s%.200s\n", step, first ? "" : ": ", detail);
-    else
-        hand_progress(h, PG_GOAL_RUNNING, "%s%s%.200s", step, first ? "" : ": ", detail);
-}
-
-void pg_restore_backup_tell(const struct pg_restore_job *r, const char *step)
-{
-    tell(r->h, true, step, "");
 }
 
 /* Runs the long-running command in `run`, and returns its exit status.  `command` is as for pg_copy_run(). */
@@ -89,7 +70,7 @@ static int show_tool(struct hand *h, const char *line)
     const char *at = strstr(line, " restore file ") && strstr(line, "%)") ? strrchr(line, ',') : NULL;
     if (at)
         snprintf(percent, sizeof percent, "%ld %%", strtol(at + 1, NULL, 10));
-    tell(h, false, "restoring the base backup", at ? percent : line);
+    pg_restore_tell(h, false, "restoring the base backup", at ? percent : line);
     return 0;
 }
 
@@ -171,7 +152,7 @@ static bool fetch_backup(struct pg_restore_job *r)
     if (!folder && !run_expand_command(command, sizeof command, from, "dt", values))
         return pg_restore_fail(r, "%s is too long", name_source(r));
 
-    tell(r->h, true, "restoring the base backup", "");
+    pg_restore_tell(r->h, true, "restoring the base backup", "");
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", command, NULL}, .progress = show_tool};
     if (folder)
         run = (struct pg_run){.program = "/bin/cp", .args = {"-aHT", "--", from, target, NULL}};
@@ -305,7 +286,7 @@ static int watch_replay(struct hand *h, const char *line)
         if (postmaster_pid_read(replays_in, &server) && server.pid > 1 && kill(server.pid, SIGINT) == 0)
             replays_in = NULL;
     } else if (last_named(file, RESTORED_FILE)[0]) {
-        tell(h, false, "replaying the WAL archive", file);
+        pg_restore_tell(h, false, "replaying the WAL archive", file);
     }
     return 0;
 }
@@ -381,12 +362,12 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
     snprintf(timeline, sizeof timeline, "--recovery_target_timeline=%u", r->timeline);
 
     r->followed = (struct pg_restore_target){.timeline = r->timeline};
-    if (r->timeline == 0 && !pg_restore_timeline_choose(r, timeline))
+    if (r->timeline == 0 && !pg_restore_choice_find_timeline(r, timeline))
         return false;
     if (promote && r->checks_end && !pg_restore_archive_survey(r))
         return false;
 
-    const char *fetch = r->own_wal ? "--restore_command=false" : pg_restore_timeline_confine(r, &run);
+    const char *fetch = r->own_wal ? "--restore_command=false" : pg_restore_files_confine(r, &run);
     if (!fetch)
         return false;
 
@@ -422,8 +403,9 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
     if (r->runner.scratch && has_largest_segments(r))
         run.args[n] = PG_RUN_MAX_WAL_SIZE;
 
-    tell(r->h, true, r->own_wal ? "preparing the data from before the restore" : "replaying the WAL archive",
-         "");
+    pg_restore_tell(r->h, true,
+                    r->own_wal ? "preparing the data from before the restore" : "replaying the WAL archive",
+                    "");
     replays_in = r->copy.fresh;
     int status = run_long(r, NULL);
     bool done =
@@ -437,10 +419,9 @@ static bool replay_wal(struct pg_restore_job *r, bool promote)
 static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
 {
     char end[64], restored[64];
-    struct problem why = {0};
 
-    if (!pg_process_control_of(r->h, r->copy.fresh, control, &why))
-        return pg_restore_fail(r, "%s", why.fact);
+    if (!pg_restore_read_control(r, control))
+        return false;
     if (!control->clean || control->standby)
         return pg_restore_fail(r, "the restored server was not shut down cleanly");
 
@@ -449,7 +430,7 @@ static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
         (r->checks_end && !pg_restore_archive_check_end(r, control->timeline, find_last_segment(restored))))
         return false;
     snprintf(end, sizeof end, "%X/%X", LSN_ARGS(r->end));
-    tell(r->h, true, "the replay ended at WAL position ", end);
+    pg_restore_tell(r->h, true, "the replay ended at WAL position ", end);
 
     /* The removal of a copy needs our files. */
     return r->is_copy || pg_restore_files_finish(r, control->timeline);
@@ -512,13 +493,12 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
 {
     struct pg_control backup, reached;
     struct pg_restore_scan scan;
-    struct problem why = {0};
     lsn_t to = 0;
 
-    if (!pg_process_control_of(r->h, r->copy.fresh, &backup, &why) || !prepare_replay(r) ||
-        !replay_wal(r, false) || !pg_process_control_of(r->h, r->copy.fresh, &reached, &why) ||
+    if (!pg_restore_read_control(r, &backup) || !prepare_replay(r) || !replay_wal(r, false) ||
+        !pg_restore_read_control(r, &reached) ||
         (r->timeline != 0 && !prepare_replay(r))) /* The replay may have linked to a location in use. */
-        return why.fact[0] && pg_restore_fail(r, "%s", why.fact);
+        return false;
     if (!lsn_parse(r->stop[0] ? r->stop : r->to, &to) && r->to_us == 0)
         return true;
 
@@ -541,7 +521,8 @@ bool pg_restore_backup_reach(struct pg_restore_job *r)
             "earlier target (it began after WAL position %s)",
             scan.statement, r->stop);
 
-    tell(r->h, true, "starting again, to stop before a DROP that had not committed at the target", "");
+    pg_restore_tell(r->h, true, "starting again, to stop before a DROP that had not committed at the target",
+                    "");
     return pg_restore_backup_start_over(r) && pg_restore_backup_fetch(r);
 }
 

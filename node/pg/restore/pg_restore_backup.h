@@ -138,8 +138,6 @@ void pg_restore_backup_discard(struct pg_restore_job *r);
 bool pg_restore_backup_start_over(struct pg_restore_job *r);
 /* Makes the new directory the data directory.  If `keep` is set, the old one is kept as DATA.old. */
 bool pg_restore_backup_install(struct pg_restore_job *r, bool keep);
-/* Reports a step of the restore, to the status or to the user of "pgmesh restore". */
-void pg_restore_backup_tell(const struct pg_restore_job *r, const char *step);
 
 /* This file exists in a data directory for as long as the server follows a primary outside the cluster. */
 #define PG_RESTORE_STANDBY_MARK "pgmesh.follows"

@@ -6,12 +6,17 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "mesh/io/system/log.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/text.h"
 #include "mesh/io/util/timestamp.h"
 #include "node/pg/restore/pg_restore_archive.h"
-#include "node/pg/restore/pg_restore_timeline.h"
+#include "node/pg/restore/pg_restore_step.h"
+#include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
+
+/* This ends the search even if restore_command returns a file for every name. */
+enum { TIMELINES_MAX = 10000 };
 
 /* The state of one choice. */
 struct chooser {
@@ -47,6 +52,95 @@ static struct listing_reach find_reach(const struct chooser *c, const struct lis
 
 /* ---- the target timeline ---- */
 
+/* Call this for each timeline after the backup's, which begins as r->followed.newest. */
+static void add_timeline(struct pg_restore_job *r, uint32_t timeline, const char *history)
+{
+    static struct pg_restores listed;
+    struct pg_restore_target *chosen = &r->followed;
+
+    listed.n = 0;
+    pg_restores_add_history(&listed, history);
+    for (int i = 0; i < listed.n; i++)
+        pg_restores_add(&r->restores, listed.of[i]);
+    chosen->newest = timeline;
+
+    /* Only the file's own restores count here, because a foreign timeline does not descend from the others. */
+    if (pg_restores_find_timeline(&r->restores, r->to_us != 0 ? r->to_us : INT64_MAX) == 0) {
+        chosen->discarded = listed.n > 0 ? listed.of[listed.n - 1].ended : 0;
+        chosen->discarded_s = listed.n > 0 ? listed.of[listed.n - 1].wall_s : 0;
+    }
+}
+
+/* Returns the added timeline that was current at the target.  `own` is the backup's. */
+static uint32_t find_target_timeline(const struct pg_restore_job *r, uint32_t own)
+{
+    uint32_t at_target = r->to_us != 0 ? pg_restores_find_timeline(&r->restores, r->to_us) : 0;
+
+    return at_target >= own && at_target < r->followed.newest ? at_target : r->followed.newest;
+}
+
+/* Adds the history files after the backup's timeline, up to `limit` or the first that is absent, except those that lie beyond
+ * a major upgrade.  Returns the last timeline that has such a file, or 0 after an error. */
+static uint32_t read_histories(struct pg_restore_job *r, uint32_t own, uint32_t limit)
+{
+    for (uint32_t last = own; last < limit; last++) {
+        char *text;
+        enum archive_found found = pg_restore_archive_read_history(r, last + 1, &text);
+
+        if (found != ARCHIVE_PRESENT)
+            return found == ARCHIVE_ABSENT ? last : 0;
+        if (!strstr(text, PG_RESTORE_UPGRADE_MARK) || wal_history_find_fork(text, own) != 0)
+            add_timeline(r, last + 1, text);
+        free(text);
+    }
+    return MAX(own, limit);
+}
+
+/* The first timeline after an upgrade has no parent.  By default PostgreSQL takes the highest timeline in the
+ * archive as its target, and then finds no WAL for a base backup from before the upgrade. */
+bool pg_restore_choice_find_timeline(struct pg_restore_job *r, char option[static PG_RESTORE_TIMELINE_OPTION])
+{
+    static struct pg_run run;
+    struct pg_restore_target *chosen = &r->followed;
+    struct pg_control backup;
+
+    if (!pg_restore_archive_open(r))
+        return false;
+    if (!pg_process_control_of(r->h, r->copy.fresh, &backup, NULL) ||
+        !pg_restore_step_ask_setting(r, "recovery_target_timeline", &run))
+        return pg_restore_fail(r, "could not read the timeline of the base backup");
+
+    uint32_t named = (uint32_t)strtoul(run.output, NULL, 0);
+    *chosen = (struct pg_restore_target){.timeline = named ? named : backup.timeline,
+                                         .is_latest = strcmp(run.output, "latest") == 0,
+                                         .newest = backup.timeline};
+
+    /* The timelines after one that the user has chosen may be foreign. */
+    uint32_t last = read_histories(r, backup.timeline,
+                                   chosen->is_latest ? backup.timeline + TIMELINES_MAX : chosen->timeline);
+    if (last == 0)
+        return pg_restore_fail(r, "%s", r->archive.why);
+
+    option[0] = '\0';
+    if (chosen->is_latest)
+        chosen->timeline = find_target_timeline(r, backup.timeline);
+    if (!chosen->is_latest || chosen->timeline == last)
+        return true;
+
+    if (chosen->timeline == chosen->newest)
+        log_event(LOG_LEVEL_WARNING, "restore_before_upgrade",
+                  "the base backup was taken before a major upgrade, so recovery stays on timeline %u and "
+                  "cannot go past the upgrade",
+                  chosen->timeline);
+
+    /* A timeline that is named by its number must have a history file in the archive. */
+    if (chosen->timeline == backup.timeline)
+        snprintf(option, PG_RESTORE_TIMELINE_OPTION, "--recovery_target_timeline=current");
+    else
+        snprintf(option, PG_RESTORE_TIMELINE_OPTION, "--recovery_target_timeline=%u", chosen->timeline);
+    return true;
+}
+
 /* Sets *text to a history file, or to NULL if no repository has it. */
 static bool read_history(struct chooser *c, uint64_t system_id, uint32_t timeline, char **text)
 {
@@ -56,7 +150,7 @@ static bool read_history(struct chooser *c, uint64_t system_id, uint32_t timelin
     return *text || !why.fact[0] || problem_fact(c->err, "%s", why.fact);
 }
 
-/* A new cluster follows the timeline that pg_restore_timeline_choose() would find for the newest backup. */
+/* A new cluster follows the timeline that pg_restore_choice_find_timeline() would find for the newest backup. */
 static bool find_latest_timeline(struct chooser *c, const struct listed_backup *newest)
 {
     struct pg_restore_job *job = c->job;
@@ -70,11 +164,11 @@ static bool find_latest_timeline(struct chooser *c, const struct listed_backup *
             return false;
         if (!text)
             break;
-        pg_restore_timeline_add(job, job->followed.newest + 1, text);
+        add_timeline(job, job->followed.newest + 1, text);
         free(text);
     }
 
-    job->followed.timeline = pg_restore_timeline_find_target(job, newest->timeline);
+    job->followed.timeline = find_target_timeline(job, newest->timeline);
     return true;
 }
 
@@ -145,7 +239,7 @@ static void report_passed(const struct pg_restore_job *job, const char *label, c
     char step[PG_LISTING_LABEL_SIZE + 80];
 
     snprintf(step, sizeof step, "passing over the backup %s, which has %s", label, damage);
-    pg_restore_backup_tell(job, step);
+    pg_restore_tell(job->h, true, step, "");
 }
 
 /* Returns the newest backup in the history that precedes the target.  Except in a test, an earlier one replaces it if only
@@ -309,7 +403,7 @@ static bool choose_backup(struct pg_restore_job *job, struct listing_order order
     struct chooser c = {.job = job, .order = order, .err = err};
 
     job->choice.label[0] = '\0';
-    pg_restore_backup_tell(job, "asking the repository for its backups");
+    pg_restore_tell(job->h, true, "asking the repository for its backups", "");
     pg_listing_take(&c.listing, &order, NULL);
 
     bool ok = choose_listed(&c);

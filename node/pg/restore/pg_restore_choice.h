@@ -1,4 +1,4 @@
-/* pg_restore_choice.h: chooses, from a listing of the repositories, the pgBackRest backup that a restore starts from.
+/* pg_restore_choice.h: chooses the timeline that a restore follows, and the pgBackRest backup that it starts from.
  *
  * pgBackRest takes the newest backup before the target in the first repository that has one.  After an earlier restore or
  * a failover, that backup may contain WAL that the target timeline has left behind.
@@ -20,5 +20,16 @@ bool pg_restore_choice_derive(struct pg_restore_job *job, const char *archive_co
 bool pg_restore_choice_amend(struct pg_restore_job *job, const char *from, struct problem *err);
 /* Rules out the chosen backup after a failed fetch.  Returns false unless it is damaged, and another one may be tried. */
 bool pg_restore_choice_reject(struct pg_restore_job *job);
+
+/* The first line in the history file of the first timeline after an upgrade.  PostgreSQL copies it into the
+ * history files of all descendants.  Existing archives contain this text, so it must never change. */
+#define PG_RESTORE_UPGRADE_MARK "# the data of an upgrade begin here"
+
+enum { PG_RESTORE_TIMELINE_OPTION = 48 };
+/* For a new cluster, sets r->followed, and adds the restores that the archive tells of to r->restores.  Sets `option` to a
+ * --recovery_target_timeline that keeps the fetched backup off the timelines of a later upgrade, or of a restore after the
+ * target time.  It is "" if there are none, or if the user has chosen a timeline.  After a failure, r->why has the reason. */
+bool pg_restore_choice_find_timeline(struct pg_restore_job *r,
+                                     char option[static PG_RESTORE_TIMELINE_OPTION]);
 
 #endif

@@ -2,7 +2,7 @@
  *
  * Replay creates a tablespace at its original location, which the running server may be using.  So each segment is rewritten
  * before PostgreSQL reads it: with an empty location, the tablespace becomes a directory in pg_tblspc.  Such WAL must never
- * reach the archive, so a restore that replaces the data only checks the locations (pg_restore_timeline.h). */
+ * reach the archive, so a restore that replaces the data only checks the locations (pg_restore_files.h). */
 #ifndef PGMESH_NODE_PG_RESTORE_PG_RESTORE_CONFINE_H
 #define PGMESH_NODE_PG_RESTORE_PG_RESTORE_CONFINE_H
 

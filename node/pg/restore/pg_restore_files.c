@@ -7,12 +7,15 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "mesh/io/system/reexec.h"
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
 #include "node/pg/datadir/pg_remove.h"
+#include "node/pg/restore/pg_restore_confine.h"
 #include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_wal_status.h"
+#include "node/pg/state/hand_state.h"
 
 #define TEMPORARY "pgmesh.restore."
 
@@ -187,6 +190,62 @@ static bool add_unarchived(const struct pg_restore_job *r, const void *last, str
 bool pg_restore_files_add_unarchived(struct pg_restore_job *r, const char *last)
 {
     return pg_restore_step_run(r, add_unarchived, last);
+}
+
+/* ---- the WAL on its way to the replay ---- */
+
+/* PostgreSQL's user may be unable to reach this program where it is, and then gets a copy. */
+static void lend_program(struct hand *h, const char *folder)
+{
+    char self[FILE_PATH_SIZE] = "", path[FILE_PATH_SIZE];
+    size_t n = 0;
+    reexec_find_sibling(self, "pgmesh-node");
+    char *program = file_read(self, FILE_ANYBODYS, 1 << 30, &n, NULL);
+    hand_files_as_postgres(h, true);
+    if (program && file_path(path, folder, TEMPORARY "node") &&
+        (symlink(self, path) < 0 || faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) < 0) && errno != EEXIST)
+        file_replace_at_once(path, program, n, 0700, NULL);
+    hand_files_as_postgres(h, false);
+    free(program);
+}
+
+/* A dry run must fail where the restore would. */
+static bool checks_locations(const struct pg_restore_job *r)
+{
+    return !r->is_copy || r->is_dry_run;
+}
+
+static bool confine_present_wal(const struct pg_restore_job *r, const void *unused, struct problem *err)
+{
+    char path[PATH_MAX];
+    struct wal_file file;
+    struct listing wal = listing_open(".", "pg_wal");
+    bool ok = true;
+
+    (void)unused;
+    for (const char *name; ok && (name = listing_next(&wal));) {
+        snprintf(path, sizeof path, "pg_wal/%s", name);
+        if (wal_file_parse(&file, name) && !file.history)
+            ok = pg_restore_confine(path, r->is_copy, checks_locations(r), err);
+    }
+    return (listing_close(&wal) || pg_restore_step_fail(err, "list the WAL of", r->copy.fresh)) && ok;
+}
+
+const char *pg_restore_files_confine(struct pg_restore_job *r, struct pg_run *run)
+{
+    static char option[PG_RUN_KEEP + 256];
+
+    /* PostgreSQL takes a lower exit status for the end of the archive. */
+    lend_program(r->h, r->copy.fresh);
+    if (pg_restore_step_ask_setting(r, "restore_command", run) && run->output[0])
+        snprintf(option, sizeof option,
+                 "--restore_command=(%s\n) && { [ ! -f %%p ] || ./" TEMPORARY
+                 "node --query confine %%p %d %d || exit 126; }",
+                 run->output, r->is_copy, checks_locations(r));
+    else
+        snprintf(option, sizeof option, "--restore_command=");
+
+    return pg_restore_step_run(r, confine_present_wal, NULL) ? option : NULL;
 }
 
 /* ---- after a replay ---- */

@@ -23,6 +23,10 @@ bool pg_restore_files_remove_empty_histories(struct pg_restore_job *r);
  * the archive lacks.  With r->keeps_wal, the restored data also take over the duty to archive them. */
 bool pg_restore_files_add_unarchived(struct pg_restore_job *r, const char *last);
 
+/* Confines the WAL of a copy.  Any other replay, and a dry run, fails on a segment that creates a tablespace where some server
+ * has one.  This treats the WAL in pg_wal, and returns an option that treats the WAL that is fetched, or NULL with r->why. */
+const char *pg_restore_files_confine(struct pg_restore_job *r, struct pg_run *run);
+
 /* Makes a data directory of a copy that has been promoted to `timeline`, or one for a standby of a copy that was not
  * replayed.  Both remove our temporary files, and move the WAL to r->copy.wal if that is set. */
 bool pg_restore_files_finish(struct pg_restore_job *r, uint32_t timeline);

@@ -5,7 +5,10 @@
 #include <unistd.h>
 
 #include "node/pg/datadir/pg_remove.h"
+#include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
+
+enum { TELL_MS = 1000, PRINT_MS = 5000 };
 
 struct call {
     const struct pg_restore_job *job;
@@ -21,6 +24,26 @@ bool pg_restore_fail(struct pg_restore_job *r, const char *format, ...)
     vsnprintf(r->why, sizeof r->why, format, args);
     va_end(args);
     return false;
+}
+
+void pg_restore_tell(struct hand *h, bool first, const char *step, const char *detail)
+{
+    static instant told; /* used only by the worker thread */
+
+    if (!first && hand_ms_since(told) < (h->wake < 0 ? PRINT_MS : TELL_MS))
+        return;
+    told = fence_now();
+    if (h->wake < 0)
+        dprintf(STDOUT_FILENO, "#%s%s%.200s\n", step, first ? "" : ": ", detail);
+    else
+        hand_progress(h, PG_GOAL_RUNNING, "%s%s%.200s", step, first ? "" : ": ", detail);
+}
+
+bool pg_restore_read_control(struct pg_restore_job *r, struct pg_control *control)
+{
+    struct problem why = {0};
+
+    return pg_process_control_of(r->h, r->copy.fresh, control, &why) || pg_restore_fail(r, "%s", why.fact);
 }
 
 static bool call_step(const void *arg, struct problem *err)

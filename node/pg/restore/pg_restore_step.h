@@ -9,6 +9,11 @@
 
 /* Sets r->why, and returns false. */
 bool pg_restore_fail(struct pg_restore_job *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Reports progress, at a limited rate unless `first` is set.  Outside an agent (h->wake < 0), the report goes to
+ * standard output, where "pgmesh restore" reads and prints it. */
+void pg_restore_tell(struct hand *h, bool first, const char *step, const char *detail);
+/* Reads the copy's pg_control, or sets r->why. */
+bool pg_restore_read_control(struct pg_restore_job *r, struct pg_control *control);
 
 typedef bool pg_restore_step(const struct pg_restore_job *r, const void *arg, struct problem *err);
 
