@@ -253,7 +253,7 @@ static bool on_is_physical(void *arg, const struct backup_success *unexamined)
     const struct agent *a = arg;
 
     pthread_mutex_lock(&backup_lock);
-    bool is_physical = pg_backup_watch_find_past(a->hand, unexamined);
+    bool is_physical = pg_backup_runner_find_past(a->hand, unexamined);
     pthread_mutex_unlock(&backup_lock);
 
     return is_physical;

@@ -10,14 +10,13 @@
  * A test restore (node/pg/restore/pg_restore_test.h) is run in the same way, with the files restore_test.*.
  *
  * The command is not fenced together with PostgreSQL, because a failover must never wait for it.  This module
- * waits for the disk, and only one thread at a time may use it. */
+ * waits for the disk and for PostgreSQL, and only one thread at a time may use it. */
 #ifndef PGMESH_NODE_PG_RESTORE_PG_BACKUP_RUNNER_H
 #define PGMESH_NODE_PG_RESTORE_PG_BACKUP_RUNNER_H
 
 #include <sys/types.h>
 
 #include "mesh/io/backup/backup_order.h"
-#include "node/pg/restore/pg_backup_watch.h"
 
 struct hand;
 
@@ -26,6 +25,16 @@ struct hand;
 #define PG_RESTORE_TEST_DAMAGE_KEY "affected backups: "
 #define PG_RESTORE_TEST_DAMAGE \
     PG_RESTORE_TEST_DAMAGE_KEY "repository %d, ended after %llu until %llu, or before WAL position %X/%X\n"
+
+/* What PostgreSQL has shown during one run. */
+struct pg_backup_watch {
+    struct pg_conn *session;
+    instant opened;
+    bool has_seen_backup;
+    bool has_seen_clone; /* of a copy_command, whose history file looks like that of a backup */
+    bool is_judged;
+    struct backup_evidence evidence;
+};
 
 /* The runner's state, which starts as all zeros apart from the first two fields. */
 struct pg_backup_runner {
@@ -45,5 +54,8 @@ struct pg_backup_runner {
  * command's state in *result.  If `order` is NULL, any running command is stopped. */
 void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const struct backup_order *order,
                             struct backup_result *result);
+
+/* Tells whether any server still has the history file of a backup that nobody has watched. */
+bool pg_backup_runner_find_past(struct hand *h, const struct backup_success *success);
 
 #endif
