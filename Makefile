@@ -187,7 +187,7 @@ $(PROGRAMS): $(B)/sources
 
 # Texts that become part of the program.
 $(B)/obj/mesh/http/api/answer.o: mesh/http/assets/page.html mesh/http/assets/page.css mesh/http/assets/page.js mesh/http/assets/openapi.json
-$(B)/obj/node/pg/upgrade/pg_upgrade_server.o: node/pg/upgrade/pg_upgrade_server.sh
+$(B)/obj/node/pg/upgrade/pg_upgrade_program.o: node/pg/upgrade/pg_upgrade_server.sh
 
 # An archive is made anew each time, so that a source that went away leaves nothing behind in it.
 $(LIBCORE) $(LIBIO): $(B)/sources

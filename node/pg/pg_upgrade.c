@@ -22,7 +22,6 @@
 #include "node/pg/upgrade/pg_upgrade_end.h"
 #include "node/pg/upgrade/pg_upgrade_logs.h"
 #include "node/pg/upgrade/pg_upgrade_program.h"
-#include "node/pg/upgrade/pg_upgrade_server.h"
 #include "node/pg/upgrade/pg_upgrade_settings.h"
 #include "node/pg/state/pg_record.h"
 #include "node/pg/wal/pg_wal_reader.h"
@@ -322,8 +321,7 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
         }
 
         ok = ok && begin_timeline(h, c, stopped, run, err) &&
-             pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
-             pg_upgrade_settings_carry(h, c->fresh, err);
+             pg_upgrade_renew_slots(h, t, c->fresh, run, err) && pg_upgrade_settings_carry(h, c->fresh, err);
 
         /* Save pg_upgrade's logs, which also removes them from the new data directory. */
         pg_upgrade_logs_keep(h, c->fresh, t->work, t->output);

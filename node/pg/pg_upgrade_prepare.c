@@ -20,7 +20,6 @@
 #include "node/pg/upgrade/pg_upgrade_end.h"
 #include "node/pg/upgrade/pg_upgrade_logs.h"
 #include "node/pg/upgrade/pg_upgrade_program.h"
-#include "node/pg/upgrade/pg_upgrade_server.h"
 #include "node/pg/upgrade/pg_upgrade_settings.h"
 #include "node/pg/upgrade/pg_upgrade_space.h"
 #include "node/pg/upgrade/pg_upgrade_survey.h"
@@ -86,7 +85,7 @@ static bool rehearse_schema(struct hand *h, const struct pg_upgrade_program *t, 
                                "stopped, and the old version is started again.";
     instant began = fence_now();
     enum pg_rehearsal result =
-        survey->may_dump ? pg_upgrade_server_rehearse(h, t, fresh, run, err) : PG_REHEARSAL_LOCKED;
+        survey->may_dump ? pg_upgrade_rehearse(h, t, fresh, run, err) : PG_REHEARSAL_LOCKED;
     if (result == PG_REHEARSAL_PASSED)
         json_object_set_new(found, "schema_ms", json_integer(hand_ms_since(began)));
     else if (result == PG_REHEARSAL_LOCKED)

@@ -20,7 +20,6 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/upgrade/pg_upgrade_program.h"
-#include "node/pg/upgrade/pg_upgrade_server.h"
 
 /* CHECKPOINTS_MS limits the total wait for the standbys' restartpoints, as the cluster accepts no writes meanwhile. */
 enum { CONNECT_MS = 2000, CHECKPOINTS_MS = 5000, ASK_MS = 1000, EXPIRY_S = 3600 };
@@ -91,7 +90,7 @@ struct bundle {
     const struct pg_bundle_relations *carried;
 };
 
-/* Reads the relations that pg_upgrade_server_prepare_standbys() has listed, and checks that none was changed. */
+/* Reads the relations that pg_upgrade_prepare_standbys() has listed, and checks that none was changed. */
 static bool read_carried(struct hand *h, struct pg_upgrade_program *t, const char *fresh,
                          struct pg_bundle_relations *carried, struct problem *why)
 {
@@ -253,7 +252,7 @@ bool pg_upgrade_bundle_make(struct hand *h, struct pg_upgrade_program *t, const 
     }
 
     /* This is needed without any standby too, because we restart as one if our first start fails. */
-    bool listed = pg_upgrade_server_prepare_standbys(h, t, fresh, stopped, slots, run, &why) && n > 0;
+    bool listed = pg_upgrade_prepare_standbys(h, t, fresh, stopped, slots, run, &why) && n > 0;
 
     if (atomic_load(&h->interrupt) || !pg_process_control_of(h, fresh, &made, err))
         return false;

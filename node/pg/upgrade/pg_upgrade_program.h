@@ -1,4 +1,4 @@
-/* pg_upgrade_program.h: finds PostgreSQL's pg_upgrade, builds the options for its two servers, and runs it. */
+/* pg_upgrade_program.h: runs PostgreSQL's programs for an upgrade: pg_upgrade, temporary servers like its own, and vacuumdb. */
 #ifndef PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_PROGRAM_H
 #define PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_PROGRAM_H
 
@@ -9,6 +9,7 @@
 #include "node/pg/server/pg_run.h"
 #include "node/pg/upgrade/pg_upgrade_writes.h"
 
+struct pg_control;
 struct pg_trial_folder;
 
 /* PG_UPGRADE_FIRST_WITH_ORIGINS is the first major version that has max_active_replication_origins. */
@@ -41,5 +42,26 @@ bool pg_upgrade_call(struct hand *h, struct pg_upgrade_program *t, const char *f
                      struct pg_run *run, struct problem *err);
 /* Runs vacuumdb to collect the planner statistics that pg_upgrade does not preserve. */
 bool pg_upgrade_analyze(struct hand *h, struct problem *err);
+
+/* The following tasks run a temporary server of the new version as pg_upgrade does: in binary upgrade mode, on a private
+ * socket, and without autovacuum, subscriptions or other workers. */
+enum pg_rehearsal { PG_REHEARSAL_PASSED, PG_REHEARSAL_LOCKED, PG_REHEARSAL_FAILED };
+
+/* Dumps the schema of the running server and restores it into a copy of the empty cluster `fresh`, because pg_upgrade
+ * --check does not test that step.  Returns PG_REHEARSAL_LOCKED if an application's lock has blocked the dump. */
+enum pg_rehearsal pg_upgrade_rehearse(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
+                                      struct pg_run *run, struct problem *err);
+/* Recreates the logical slots in the upgraded data directory `fresh`, because pg_resetwal has removed the WAL in which
+ * they began.  No change is skipped: pg_upgrade has verified that all were consumed, and nobody has written since. */
+bool pg_upgrade_renew_slots(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
+                            struct pg_run *run, struct problem *err);
+/* Starts and stops a server on the upgraded directory, because pg_resetwal has recorded wal_level = minimal, which a
+ * standby refuses.  While it runs, we create the physical slots named in `slots` (separated by spaces), so that they
+ * retain all later WAL.  We also list the relations whose files pg_upgrade has carried over, in the file
+ * PG_UPGRADE_CARRIED in t->work. */
+#define PG_UPGRADE_CARRIED "carried"
+bool pg_upgrade_prepare_standbys(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
+                                 const struct pg_control *stopped, const char *slots, struct pg_run *run,
+                                 struct problem *err);
 
 #endif

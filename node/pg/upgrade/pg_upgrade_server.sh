@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The work that a major upgrade does on a temporary server of the new version.  pg_upgrade_server.c embeds this file, and
+# The work that a major upgrade does on a temporary server of the new version.  pg_upgrade_program.c embeds this file, and
 # runs it with the name of a task as $0.  The server runs in its own session, so each task must stop it in an EXIT trap.
 bin=$1 work=$2 options=$3 fresh=$4 socket=$6 port=$7 carried=$8 limits=$9 slots=${10}
 export PGUSER="$5" PGHOST="$work" PGPORT=50432
