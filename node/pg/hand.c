@@ -41,7 +41,7 @@
 #include "node/pg/upgrade/pg_upgrade_program.h"
 #include "node/pg/server/pg_version.h"
 #include "node/pg/settings/pg_config_watch.h"
-#include "node/pg/upgrade/pg_version_trial.h"
+#include "node/pg/upgrade/pg_upgrade_settings.h"
 #include "node/pg/replication/pg_sender.h"
 #include "node/pg/warm/pg_warm.h"
 
@@ -318,7 +318,7 @@ bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_
     if (ok && w.how == PG_UPGRADE_BACK && !w.undo)
         w.major = (int)json_number(*found, "to", 0);
     if (ok && w.major > 0)
-        ok = pg_version_trial_request(h, w.major, *found, err);
+        ok = pg_upgrade_settings_request_trial(h, w.major, *found, err);
     json_decref(restore);
     pthread_mutex_destroy(&h->lock);
     free(h);

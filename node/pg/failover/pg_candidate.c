@@ -8,7 +8,7 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_network.h"
-#include "node/pg/upgrade/pg_version_trial.h"
+#include "node/pg/upgrade/pg_upgrade_settings.h"
 
 enum {
     TURN_MS = 1000,
@@ -142,7 +142,7 @@ void *pg_candidate_thread(void *hand)
     instant trial_asked = instant_never();
 
     do {
-        pg_version_trial_serve(h, &trial_asked);
+        pg_upgrade_settings_serve_trial(h, &trial_asked);
         for (unsigned i = 0; i < h->setup.n_members && !hand_ends(h); i++)
             visit_member(h, i, &tests[i]);
     } while (poll(&end, 1, TURN_MS) <= 0);

@@ -7,7 +7,7 @@ struct hand;
 /* Tests the target of a switchover, and puts the result into the sample.  For the worker. */
 void pg_candidate_try_successor(struct hand *h);
 
-/* Repeats the test for every other standby, and serves the requests of pg_version_trial.h. */
+/* Repeats the test for every other standby, and serves the requests of pg_upgrade_settings.h. */
 void *pg_candidate_thread(void *hand);
 
 #endif
