@@ -24,7 +24,6 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/clone/pg_clone_old.h"
 #include "node/pg/bootstrap/pg_passwords.h"
-#include "node/pg/bootstrap/pg_roles_repair.h"
 #include "node/pg/bootstrap/pg_access.h"
 #include "node/pg/health/pg_contents.h"
 #include "node/pg/replication/pg_retain_wal.h"
@@ -144,7 +143,7 @@ static void idle(struct hand *h, enum pg_state state)
         pg_admission_open(h);          /* an order may take a second */
         bool worked = pg_sync_work(h); /* first: commits may wait for it */
         pg_admission_open(h);
-        pg_roles_repair(h);            /* after a change that failed, too, which may rest on it */
+        pg_access_repair_roles(h);            /* after a change that failed, too, which may rest on it */
         if (worked)
             return;
         pg_checkpoint_request_first(h);
@@ -161,7 +160,7 @@ static void idle(struct hand *h, enum pg_state state)
         h->upkeep_at = instant_add(fence_now(), span_ms(UPKEEP_MS));
         pg_access_follow_passwords(h);
         if (state == STATE_RECOVERY)
-            pg_roles_watch_standby(h);
+            pg_access_watch_standby(h);
         if (h->parameters.unwritten)
             pg_parameters_write(h);
         pg_commit_library_find_installed(h);

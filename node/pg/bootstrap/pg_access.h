@@ -1,4 +1,4 @@
-/* pg_access.h: keeps the access of pgmesh's roles in step with the roster and with pg.pass, while the server runs.
+/* pg_access.h: keeps pgmesh's roles intact, and their access in step with the roster and pg.pass, while the server runs.
  *
  * Only the worker thread calls these functions. */
 #ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_ACCESS_H
@@ -14,5 +14,12 @@ bool pg_access_is_revoking(void);
 void pg_access_follow_roster(struct hand *h);
 /* If pg.pass has changed, gives it to the WAL receiver, and has a primary set its passwords. */
 void pg_access_follow_passwords(struct hand *h);
+
+/* The worker of a primary calls this repeatedly.  It repairs the roles once in each term, after a refused login, after
+ * a standby has disconnected, and when a role that a failover needs can no longer log in.  The repair needs only the
+ * superuser and the local socket.  It commits locally, because the standbys may be unable to connect until it is done. */
+void pg_access_repair_roles(struct hand *h);
+/* The worker of a standby calls this instead.  It reports an outdated pg.pass, which an open stream would hide. */
+void pg_access_watch_standby(struct hand *h);
 
 #endif

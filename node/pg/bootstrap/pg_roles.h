@@ -6,7 +6,7 @@
  *   pgmesh_observer     probes of the observers: connects, nothing else
  *
  * Their passwords are in pg.pass (pg_passwords.h).  Whatever a dump or a hand has made of the roles is put right by the superuser
- * (`user`, over the socket) in each term of a primary (pg_roles_repair.h). */
+ * (`user`, over the socket) in each term of a primary (pg_access.h). */
 #ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_ROLES_H
 #define PGMESH_NODE_PG_BOOTSTRAP_PG_ROLES_H
 

@@ -147,7 +147,7 @@ struct pg_version_cache {
     int64_t made; /* when the file was changed, in seconds */
 };
 
-/* The repair of pgmesh's roles (pg_roles_repair.h). */
+/* The repair of pgmesh's roles (pg_access.h). */
 struct pg_roles_state {
     uint64_t term;     /* in which they were last repaired */
     instant repair_at; /* A mere suspicion causes no repair before this time. */
