@@ -8,7 +8,7 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/cluster/service_user.h"
-#include "node/connect/pg_conninfo.h"
+#include "node/pg/follow/pg_source.h"
 #include "node/pg/replication/pg_slots_named.h"
 #include "node/routing/promote_program.h"
 #include "node/routing/local_port.h"
@@ -152,7 +152,7 @@ bool agent_check_whole(const struct folder *f, int cut, struct problem *err)
 
     if (f->self->member.role != ROLE_DATABASE)
         return true;
-    if (!agent_check_network(c, err) || !pg_conninfo_check_follow(c, err))
+    if (!agent_check_network(c, err) || !pg_source_check_conninfo(c, err))
         return false;
 
     /* A cluster whose roster has lines is not new, and its servers must be replaceable whatever version they run. */
@@ -190,7 +190,7 @@ enum agent_opinion agent_check_settings(const struct config *c, bool with_hba_fi
     char bin[FILE_PATH_SIZE];
     static struct config apart;
 
-    if (!pg_conninfo_check_follow(c, err))
+    if (!pg_source_check_conninfo(c, err))
         return AGENT_BAD;
     if (!pg_install_programs(bin, c->bin_dir, c->data_dir) && !pg_install_programs(bin, "auto", "")) {
         problem_fact(err, "could not validate the settings: PostgreSQL is not installed on this host");
@@ -209,28 +209,4 @@ enum agent_opinion agent_check_settings(const struct config *c, bool with_hba_fi
     drop_locales(&apart);
 
     return hand_check_settings(&apart, err) ? AGENT_GOOD : AGENT_BAD;
-}
-
-bool agent_check_reload(const struct config *now, const struct config *then, struct problem *err)
-{
-    const struct {
-        const char *option;
-        bool same;
-    } kept[] = {
-        {"data_dir", strcmp(now->data_dir, then->data_dir) == 0},
-        {"state_dir", strcmp(now->state_dir, then->state_dir) == 0},
-        {"socket_dir", strcmp(now->socket_dir, then->socket_dir) == 0},
-        {"pg_listen", strcmp(now->pg_listen, then->pg_listen) == 0},
-        {"pg_port", now->pg_port == then->pg_port},
-        {"user", strcmp(now->user, then->user) == 0},
-        {"virtual_address", strcmp(agent_address_list(now), agent_address_list(then)) == 0},
-        {"virtual_address_device", strcmp(now->virtual_address_device, then->virtual_address_device) == 0}};
-
-    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
-        if (!kept[i].same) {
-            problem_fact(err, "%s was changed, which requires a restart of PostgreSQL", kept[i].option);
-            return problem_hint(
-                err, "If this is the primary, switch over first. Then restart the member's service.");
-        }
-    return true;
 }

@@ -15,8 +15,6 @@ bool agent_check_whole(const struct folder *f, int cut, struct problem *err);
 /* What PostgreSQL thinks of pg.NAME and pg_hba, wherever the member is to run: nothing of this host counts. */
 enum agent_opinion { AGENT_GOOD, AGENT_BAD, AGENT_UNKNOWN /* no PostgreSQL is installed here */ };
 enum agent_opinion agent_check_settings(const struct config *c, bool with_hba_file, struct problem *err);
-/* Can a running member go over from one to the other without a restart of PostgreSQL? */
-bool agent_check_reload(const struct config *now, const struct config *then, struct problem *err);
 
 /* `pgmesh-node --upgrade WHAT`: on the primary's host (node/pg/hand.h). */
 struct json_t;

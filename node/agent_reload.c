@@ -10,6 +10,7 @@
 #include "mesh/io/system/procfs.h"
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/util/listing.h"
+#include "node/agent_address.h"
 #include "node/agent_check.h"
 #include "node/guard/guard_service.h"
 
@@ -51,6 +52,31 @@ static bool check_can_exit(struct problem *err)
     return problem_hint(err, "Repair the disk, and reload again.");
 }
 
+/* Can a running member go over from one to the other without a restart of PostgreSQL? */
+static bool check_unchanged(const struct config *now, const struct config *then, struct problem *err)
+{
+    const struct {
+        const char *option;
+        bool same;
+    } kept[] = {
+        {"data_dir", strcmp(now->data_dir, then->data_dir) == 0},
+        {"state_dir", strcmp(now->state_dir, then->state_dir) == 0},
+        {"socket_dir", strcmp(now->socket_dir, then->socket_dir) == 0},
+        {"pg_listen", strcmp(now->pg_listen, then->pg_listen) == 0},
+        {"pg_port", now->pg_port == then->pg_port},
+        {"user", strcmp(now->user, then->user) == 0},
+        {"virtual_address", strcmp(agent_address_list(now), agent_address_list(then)) == 0},
+        {"virtual_address_device", strcmp(now->virtual_address_device, then->virtual_address_device) == 0}};
+
+    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
+        if (!kept[i].same) {
+            problem_fact(err, "%s was changed, which requires a restart of PostgreSQL", kept[i].option);
+            return problem_hint(
+                err, "If this is the primary, switch over first. Then restart the member's service.");
+        }
+    return true;
+}
+
 static void *check_reload(void *arg)
 {
     struct agent_reload *r = arg;
@@ -58,7 +84,7 @@ static void *check_reload(void *arg)
 
     /* The other checks read the data directory, so they could wait for the same disk.  They can also take long. */
     r->good = f && check_can_exit(&r->why) && reexec_check_container(r->now->state_dir, &r->why) &&
-              agent_check_reload(r->now, &f->config, &r->why) && agent_check_whole(f, r->cut, &r->why) &&
+              check_unchanged(r->now, &f->config, &r->why) && agent_check_whole(f, r->cut, &r->why) &&
               check_can_exit(&r->why);
     folder_close(&f);
     eventfd_write(r->answered, 1);

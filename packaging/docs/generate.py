@@ -165,7 +165,7 @@ def format_values(values: str) -> str:
 
 
 def write_options(pgmesh: str) -> str:
-    refused = find_all(r"^bool agent_check_reload.*?^}", read_source("node/agent_check.c"), "agent_check_reload()")[0][0]
+    refused = find_all(r"^static bool check_unchanged.*?^}", read_source("node/agent_reload.c"), "check_unchanged()")[0][0]
     restart = GUARD_OPTIONS | {row[1] for row in find_all(r'\{"(\w+)", ', refused, "options that need a restart")}
     pattern = r"^# ---- ([^\n]*) ----$|^# ([^\n]*) \(([^()\n]*)\)\n#(\S+) = ([^\n]*)"
     parts = []

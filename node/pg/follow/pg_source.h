@@ -63,4 +63,8 @@ bool pg_source_has_diverged(struct hand *h, struct source *s, uint32_t timeline,
 bool pg_source_lacks_wal(struct hand *h, struct source *s, uint32_t timeline, lsn_t lsn);
 void pg_source_disconnect(struct source *s);
 
+/* Checks the syntax of follow_from, without connecting.  A server that may have data passes, because a cluster can have
+ * made its cutover with the mistake corrected on only one server. */
+bool pg_source_check_conninfo(const struct config *c, struct problem *err);
+
 #endif
