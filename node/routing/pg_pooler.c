@@ -51,9 +51,9 @@ void pooler_names_free(struct pooler_names *names)
 
 /* ---- the console ------------------------------------------------------------------------------------------------------------ */
 
-static struct pg_link_wait soon(void)
+static struct pg_link_wait within(int ms)
 {
-    return (struct pg_link_wait){.end = instant_add(clock_now(), span_ms(ANSWER_MS)), .wake = -1};
+    return (struct pg_link_wait){.end = instant_add(clock_now(), span_ms(ms)), .wake = -1};
 }
 
 static PGconn *dial(const struct pg_pooler *p, struct problem *err)
@@ -61,7 +61,7 @@ static PGconn *dial(const struct pg_pooler *p, struct problem *err)
     const char *keys[] = {"passfile", "application_name", "gssencmode", "sslmode", "dbname", NULL};
     const char *values[] = {p->pass_file, "pgmesh", "disable", "prefer", p->conninfo, NULL};
     char why[200];
-    PGconn *c = pg_link_open(keys, values, soon(), why, sizeof why);
+    PGconn *c = pg_link_open(keys, values, within(ANSWER_MS), why, sizeof why);
     if (c)
         return c;
     problem_fact(err, "could not connect to PgBouncer's admin console");
@@ -119,25 +119,23 @@ void pg_pooler_hang_up(struct pg_pooler *p)
     close_console(p);
 }
 
-/* A kept console may have been lost with PgBouncer's restart, so a failure counts only on a fresh one. */
-static PGresult *ask(struct pg_pooler *p, const char *command, struct problem *err)
+/* Returns false if PgBouncer cannot be reached.  With `may_time_out`, *r is NULL if the command is still running after `ms`.
+ * A kept console may have been lost with PgBouncer's restart, so a failure counts only on a fresh one. */
+static bool ask(struct pg_pooler *p, const char *command, int ms, bool may_time_out, PGresult **r, struct problem *err)
 {
-    for (;;) {
-        bool fresh = !p->console && !take_spare(p);
+    for (bool fresh = false; !fresh;) {
+        fresh = !p->console && !take_spare(p);
         if (fresh && !(p->console = dial(p, err)))
-            return NULL;
-        PGresult *r = pg_link_query(p->console, command, soon());
-        if (r && PQstatus(p->console) == CONNECTION_OK)
-            return r;
-        PQclear(r);
+            return false;
+        *r = pg_link_query(p->console, command, within(ms));
+        if ((*r || may_time_out) && PQstatus(p->console) == CONNECTION_OK)
+            return true;
+        PQclear(*r);
         if (PQstatus(p->console) == CONNECTION_OK) /* its time was up, and so it would be with the spares */
             pg_pooler_hang_up(p);
         close_console(p);
-        if (fresh) {
-            problem_fact(err, "PgBouncer did not respond to %s", command);
-            return NULL;
-        }
     }
+    return problem_fact(err, "PgBouncer did not respond to %s", command);
 }
 
 /* Answers for a database that is gone meanwhile, or has a name that no command of PgBouncer's can hold. */
@@ -161,8 +159,8 @@ static bool refuse(const PGresult *r, const char *command, struct problem *err)
 
 static bool command(struct pg_pooler *p, const char *text, bool (*forgive)(const char *), struct problem *err)
 {
-    PGresult *r = ask(p, text, err);
-    if (!r)
+    PGresult *r;
+    if (!ask(p, text, ANSWER_MS, false, &r, err))
         return false;
     bool good = PQresultStatus(r) == PGRES_COMMAND_OK || (forgive && forgive(PQresultErrorMessage(r))) ||
                 refuse(r, text, err);
@@ -214,23 +212,9 @@ bool pg_pooler_kill(struct pg_pooler *p, const struct pooler_names *names, struc
 static enum pg_pooler_pausing pause_one(struct pg_pooler *p, const char *name, struct problem *err)
 {
     char text[COMMAND_SIZE];
-    PGresult *r = NULL;
-    for (;;) {
-        bool fresh = !p->console && !take_spare(p);
-        if (fresh && !(p->console = dial(p, err)))
-            return POOLER_UNREACHED;
-        r = pg_link_query(
-            p->console, compose(text, "PAUSE", name),
-            (struct pg_link_wait){.end = instant_add(clock_now(), span_ms(BUSY_MS)), .wake = -1});
-        if (PQstatus(p->console) == CONNECTION_OK)
-            break;
-        PQclear(r);
-        close_console(p);
-        if (fresh) {
-            problem_fact(err, "PgBouncer did not respond to %s", text);
-            return POOLER_UNREACHED;
-        }
-    }
+    PGresult *r;
+    if (!ask(p, compose(text, "PAUSE", name), BUSY_MS, true, &r, err))
+        return POOLER_UNREACHED;
     enum pg_pooler_pausing how = r ? POOLER_PAUSED : POOLER_PAUSING;
     if (r && PQresultStatus(r) != PGRES_COMMAND_OK && !is_nowhere(PQresultErrorMessage(r))) {
         refuse(r, text, err);
@@ -280,11 +264,12 @@ static const char *field(const PGresult *r, int row, const char *column)
 /* A table of the console's; NULL: it cannot be had. */
 static PGresult *show(struct pg_pooler *p, const char *what, struct problem *err)
 {
-    PGresult *r = ask(p, what, err);
-    if (r && PQresultStatus(r) == PGRES_TUPLES_OK)
+    PGresult *r;
+    if (!ask(p, what, ANSWER_MS, false, &r, err))
+        return NULL;
+    if (PQresultStatus(r) == PGRES_TUPLES_OK)
         return r;
-    if (r)
-        refuse(r, what, err);
+    refuse(r, what, err);
     PQclear(r);
     return NULL;
 }
@@ -427,7 +412,7 @@ static bool check_certificate(const PGresult *config, const char *host, const st
 
     snprintf(port, sizeof port, "%u", server->port);
     if (resolve_host(ip, server->host))
-        PQfinish(pg_link_open(keys, values, soon(), why, sizeof why));
+        PQfinish(pg_link_open(keys, values, within(ANSWER_MS), why, sizeof why));
     else
         snprintf(why, sizeof why, "The host name could not be resolved");
 
