@@ -4,6 +4,7 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/failover/pg_by_hand.h"
+#include "node/pg/restore/pg_restore.h"
 #include "node/pg/settings/pg_admission.h"
 #include "node/pg/settings/pg_commit_library.h"
 #include "node/pg/state/hand_state.h"
@@ -31,7 +32,6 @@
 #include "node/pg/replication/pg_slots.h"
 #include "node/pg/replication/pg_slots_named.h"
 #include "node/pg/replication/pg_sync.h"
-#include "node/pg/restore/pg_restore_beside.h"
 #include "node/pg/upgrade/pg_upgrade_bundle.h"
 #include "node/pg/replication/pg_upstream.h"
 #include "node/pg/pg_data_goal.h"

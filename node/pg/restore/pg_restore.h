@@ -15,7 +15,7 @@ struct pg_restore_wish {
     const char *to;    /* a time, a WAL position or "latest" */
     const char *from;  /* the base backup, as in restore_from, or "" to derive it from archive_command */
     uint32_t timeline; /* the timeline to replay, or 0 for the one the cluster was on at the target */
-    bool beside;       /* Start the result of a dry run next to the cluster (pg_restore_beside.h). */
+    bool beside;       /* Start the result of a dry run next to the cluster, in DATA.beside. */
 };
 
 /* Checks a wish's `from`.  Whatever is not a directory is run by the shell, and a backup tool that is given no
@@ -44,5 +44,10 @@ bool pg_restore_move_unlogged(struct hand *h, const struct pg_dir_copy *c, bool 
  * file gives the restored data their own identifier, and records where the WAL of the replaced data ended. */
 bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct pg_control *stopped,
                        struct problem *err);
+
+/* Fails if there is a copy beside the cluster. */
+bool pg_restore_beside_check(struct hand *h, struct problem *err);
+/* Stops and removes that copy, and adds its path to `found`. */
+bool pg_restore_beside_remove(struct hand *h, struct json_t *found, struct problem *err);
 
 #endif
