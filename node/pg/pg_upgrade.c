@@ -316,8 +316,8 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
         /* The old data stay startable until the cluster commits to the upgrade. */
         ok = ok && (n->how != PG_UPGRADE_LINK || give_control_back(h));
         if (ok) { /* pg_upgrade resets the new WAL after it has transferred the files, and so do we next. */
-            pg_upgrade_writes_read(h, &t->writes, h->config->data_dir, stopped->lsn);
-            pg_upgrade_writes_read(h, &t->writes, c->fresh, 0);
+            pg_upgrade_bundle_read_writes(h, &t->writes, h->config->data_dir, stopped->lsn);
+            pg_upgrade_bundle_read_writes(h, &t->writes, c->fresh, 0);
         }
 
         ok = ok && begin_timeline(h, c, stopped, run, err) &&

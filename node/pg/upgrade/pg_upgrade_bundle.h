@@ -7,6 +7,7 @@
 #define PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_BUNDLE_H
 
 #include "mesh/io/util/problem.h"
+#include "policy/base.h"
 
 struct hand;
 struct pg_control;
@@ -27,5 +28,19 @@ bool pg_upgrade_bundle_make(struct hand *h, struct pg_upgrade_program *t, const 
 void pg_upgrade_bundle_offer_keeping(struct hand *h);
 /* Removes the bundle an hour after the upgrade.  A standby that has not fetched it by then is cloned instead. */
 void pg_upgrade_bundle_expire(struct hand *h);
+
+/* The relations that the temporary servers of an upgrade have changed.  No standby receives their WAL, so a standby must not
+ * keep its own files of such a relation.  Hint bits do not count, because they may differ between servers anyway. */
+enum { PG_UPGRADE_WRITES_MAX = 4096 };
+struct pg_upgrade_writes {
+    size_t n;
+    uint64_t keys[PG_UPGRADE_WRITES_MAX]; /* as from pg_bundle_parse_relation() */
+    struct problem doubt;                 /* If this is set, other relations may have been changed too. */
+};
+
+/* Adds the relations that the stopped server in `data_dir` has changed since the WAL record at `since`.  If that is 0,
+ * it reads all WAL since pg_resetwal last ran there. */
+void pg_upgrade_bundle_read_writes(struct hand *h, struct pg_upgrade_writes *w, const char *data_dir,
+                                   lsn_t since);
 
 #endif

@@ -7,7 +7,7 @@
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/problem.h"
 #include "node/pg/server/pg_run.h"
-#include "node/pg/upgrade/pg_upgrade_writes.h"
+#include "node/pg/upgrade/pg_upgrade_bundle.h"
 
 struct pg_control;
 struct pg_trial_folder;
