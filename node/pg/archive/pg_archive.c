@@ -18,7 +18,6 @@
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/archive/pg_sandbox.h"
-#include "node/pg/archive/pg_wal_fetch.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/wal/pg_wal_reader.h"
 
@@ -145,7 +144,7 @@ static void fetch_older(struct archive *a, const struct hand_member *up, uint64_
     if (a->kept_bytes && range.to - range.from + KEPT_MARGIN > kept)
         range.from = range.to + KEPT_MARGIN - (kept < range.to ? kept : range.to);
     if (range.from < range.to && wal_number(first, a->segment_bytes) > range.from)
-        pg_wal_fetch(a->h, &a->wal, up, true, &range);
+        pg_archive_gap_fetch(a->h, &a->wal, up, true, &range);
 }
 
 /* On a standby, learns how far the primary has archived, and retains and marks our own WAL accordingly. */

@@ -8,7 +8,7 @@
  *
  * - A standby asks the primary which files are still unarchived, whenever a segment has been completed since the
  *   last answer, and marks the older files as done.  While the primary's archiver is stuck or far behind, the
- *   standby retains the WAL with a slot, and fetches what predates its own base backup (pg_wal_fetch.h).
+ *   standby retains the WAL with a slot, and fetches what predates its own base backup (pg_archive_gap.h).
  * - Before a promotion, the standby removes the status of the files that the primary had not archived at its last
  *   answer.  These files are "in doubt".
  * - The new primary asks the former one about the files in doubt, as soon as that server runs as a standby.  It

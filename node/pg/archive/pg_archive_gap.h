@@ -10,6 +10,7 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_GAP_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_GAP_H
 
+#include "mesh/wire/pg.h"
 #include "node/pg/archive/pg_archive_rule.h"
 
 struct hand;
@@ -22,6 +23,19 @@ void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap);
 void pg_archive_gap_forget(struct hand *h);
 /* Tells whether WAL is missing and no backup has passed it, even if that has not been reported yet. */
 bool pg_archive_gap_is_open(struct hand *h);
+
+struct wal_range {
+    uint64_t from, to; /* segment numbers; `to` is the first after the range */
+    uint32_t segment_bytes;
+};
+/* Fetches the segments of the range that are missing here, the newest first, and marks them as ready to archive.
+ * `archived_it` means that `source` was the primary for this range, so segments that it has marked "done" are skipped.
+ * The fetch stops early if the disk fills, our server's phase changes (as in a promotion), or the agent stops.  It
+ * lowers range->to past the segments that are now complete, and returns why any others remain.  A clone calls this
+ * too, because unarchived WAL from before its base backup would be lost with the primary. */
+enum gap_cause pg_archive_gap_fetch(struct hand *h, const struct wal_folder *wal,
+                                    const struct hand_member *source, bool archived_it,
+                                    struct wal_range *range);
 
 /* Tries to fetch the missing WAL, and reports what remains.  The archive thread calls this repeatedly on a
  * primary.  `former` may be NULL. */
