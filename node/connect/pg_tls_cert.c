@@ -8,7 +8,6 @@
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 #include <string.h>
-#include "mesh/io/util/address.h"
 #include <time.h>
 
 /* Nobody is there to type a passphrase. */

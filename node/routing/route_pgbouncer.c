@@ -12,7 +12,6 @@
 #include "mesh/io/system/workers.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
-#include "mesh/io/util/text.h"
 #include "node/connect/port_test.h"
 #include "node/routing/pg_pooler.h"
 
@@ -432,15 +431,6 @@ static bool step(struct route_pgbouncer *p, const struct routing *r)
 
 /* ---- the thread ------------------------------------------------------------------------------------------------------------------- */
 
-static bool news(struct route_pgbouncer *p, struct routing *r)
-{
-    pthread_mutex_lock(&p->lock);
-    *r = p->latest;
-    bool closing = p->closing;
-    pthread_mutex_unlock(&p->lock);
-    return !closing;
-}
-
 /* Until the next step, if no news come.  It is never late for the end of a pause. */
 static int rest_ms(const struct route_pgbouncer *p, bool content)
 {
@@ -455,8 +445,14 @@ static int rest_ms(const struct route_pgbouncer *p, bool content)
 static void *run(void *arg)
 {
     struct route_pgbouncer *p = arg;
-    struct routing r;
-    while (news(p, &r)) {
+    for (;;) {
+        pthread_mutex_lock(&p->lock);
+        struct routing r = p->latest;
+        bool closing = p->closing;
+        pthread_mutex_unlock(&p->lock);
+        if (closing)
+            break;
+
         bool content = step(p, &r);
         struct pollfd f = {.fd = p->wake, .events = POLLIN};
         eventfd_t count;

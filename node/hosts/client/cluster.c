@@ -5,7 +5,6 @@
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/cluster/address_book.h"
-#include "node/hosts/client/control.h"
 #include "node/routing/route_hook.h"
 #include "node/routing/route_pgbouncer.h"
 

@@ -88,6 +88,8 @@ struct address followed_primary(const struct followed *f);
 uint8_t followed_evidence(const struct followed *f);
 /* Puts the outage before the current term into the PING, if the local port measured it or PgBouncer was paused. */
 void followed_add_outage(const struct followed *f, uint16_t position, struct hosts_ping *ping);
+/* Answers "pgmesh where" and "pgmesh status" as an observer would (control.c).  Returns a new reference. */
+struct json_t *control_answer_host(const struct followed *f, const struct json_t *request, instant now);
 /* Routes that are due; questions at the control socket. */
 void followed_drive(struct followed *f, instant now);
 /* Lets the local port begin to drain, if it was waiting for PgBouncer's pause. */

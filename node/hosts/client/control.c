@@ -1,5 +1,5 @@
-/* control.c: see control.h.  The fields are a member's (mesh/io/status/status.c), as far as a host knows them. */
-#include "node/hosts/client/control.h"
+/* control.c: the answers at the control socket.  The fields are a member's (mesh/io/status/status.c), as far as a host knows them. */
+#include "node/hosts/client/cluster.h"
 
 #include "mesh/io/system/json.h"
 
@@ -107,18 +107,16 @@ static json_t *describe_cluster(const struct followed *f, instant now)
                                   name_json(f, route->primary), "successor", name_json(f, route->successor),
                                   "replicas", replicas));
 
-    json_object_set_new(out, "host",
-                        json_pack("{s:s, s:s, s:s, s:b, s:o, s:o}", "site", f->site_key.site, "contact",
-                                  contacts[f->contact], "pooler", poolers[routes_pooler(f->routes)],
-                                  "key_refused", (int)f->key_refused, "relays", relays_json(f), "refused",
-                                  refused_json(f)));
-    json_object_set_new(json_object_get(out, "host"), "region",
+    json_t *host = json_pack("{s:s, s:s, s:s, s:b, s:o, s:o}", "site", f->site_key.site, "contact",
+                             contacts[f->contact], "pooler", poolers[routes_pooler(f->routes)], "key_refused",
+                             (int)f->key_refused, "relays", relays_json(f), "refused", refused_json(f));
+    json_object_set_new(host, "region",
                         json_string(regions_find(&f->folder.cluster.regions, f->site_key.site)));
-    json_object_set_new(json_object_get(out, "host"), "news_from",
-                        source ? json_string(source) : json_null());
-    json_object_set_new(json_object_get(out, "host"), "members_answering", answering_json(f, now));
+    json_object_set_new(host, "news_from", json_text_or_null(source));
+    json_object_set_new(host, "members_answering", answering_json(f, now));
+    json_object_set_new(host, "local_port", local_port_status(f->port));
+    json_object_set_new(out, "host", host);
     json_object_set_new(out, "near", json_boolean(f->folder.cluster.regions.near));
-    json_object_set_new(json_object_get(out, "host"), "local_port", local_port_status(f->port));
     return out;
 }
 

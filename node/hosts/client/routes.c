@@ -2,7 +2,6 @@
 #include "node/hosts/client/routes.h"
 
 #include "mesh/io/system/file_writer.h"
-#include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 #include "node/routing/route_file.h"
 #include "node/routing/route_hook.h"

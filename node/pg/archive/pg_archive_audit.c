@@ -1,16 +1,13 @@
 #include "node/pg/archive/pg_archive_audit.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <sys/param.h>
 
 #include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/system/log.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/archive/pg_archive_gap.h"
-#include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
-#include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/wal/pg_wal_reader.h"
 

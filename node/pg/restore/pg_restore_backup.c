@@ -16,8 +16,6 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/listing.h"
 #include "mesh/io/util/lsn.h"
-#include "mesh/io/util/timestamp.h"
-#include "mesh/io/util/text.h"
 #include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/datadir/pg_owner.h"
 #include "node/pg/restore/pg_restore_archive.h"

@@ -11,7 +11,6 @@
 #include "mesh/io/util/text.h"
 #include "node/pg/datadir/pg_slot_file.h"
 #include "node/pg/server/pg_process.h"
-#include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/settings/pg_requirements.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
