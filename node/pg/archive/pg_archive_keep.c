@@ -47,12 +47,10 @@ char *pg_archive_keep_list_primary(struct hand *h, const struct hand_member *pri
         "  WHERE current_setting('archive_mode') = 'on'"
         "  AND (f NOT LIKE '" PG_ARCHIVE_SINCE "%' OR f LIKE '" PG_ARCHIVE_SINCE "' || timeline || '%'))"
         " AS listing FROM now";
-    PGconn *c = primary ? pg_conn_open(h, PG_CONN_REWIND, primary, ASK_MS, is_worker, NULL, NULL, 0) : NULL;
-    PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, is_worker) : NULL;
+    PGresult *r = primary ? pg_conn_ask(h, PG_CONN_REWIND, primary, sql, ASK_MS, is_worker) : NULL;
     char *listing = PQresultStatus(r) == PGRES_TUPLES_OK ? strdup(pg_conn_text(r, 0, "listing")) : NULL;
 
     PQclear(r);
-    PQfinish(c);
     return listing;
 }
 

@@ -330,9 +330,7 @@ static struct backup_evidence ask_history(struct hand *h, member_id id, uint64_t
         " WHERE s.modification > to_timestamp(%" PRIu64 ") AND s.modification <= to_timestamp(%" PRIu64 ")"
         " AND t !~ 'LABEL: (" WAL_CLONE_LABEL "%s)' ORDER BY 1 DESC LIMIT 1",
         after_s, until_s, may_be_cloned ? "|pg_basebackup base backup" : "");
-    PGconn *c =
-        pg_conn_open(h, other ? PG_CONN_REWIND : PG_CONN_SUPERUSER, other, ASK_MS, false, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
+    PGresult *r = pg_conn_ask(h, other ? PG_CONN_REWIND : PG_CONN_SUPERUSER, other, sql, ASK_MS, false);
 
     if (PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 0)
         found.nature = BACKUP_UNSEEN;
@@ -341,7 +339,6 @@ static struct backup_evidence ask_history(struct hand *h, member_id id, uint64_t
                                          pg_conn_lsn(r, 0, "lsn")};
 
     PQclear(r);
-    PQfinish(c);
     return found;
 }
 
