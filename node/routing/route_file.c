@@ -10,10 +10,7 @@ static const char TERM_FILE[] = "route.term";
 
 uint64_t route_file_term(const struct config *c)
 {
-    char path[FILE_PATH_SIZE];
-    if (!file_path(path, c->state_dir, TERM_FILE))
-        return 0;
-    char *text = file_read(path, FILE_TEXT, 64, NULL, NULL);
+    char *text = file_read_in(c->state_dir, TERM_FILE, FILE_TEXT, 64, NULL);
     uint64_t term = text ? strtoull(text, NULL, 10) : 0;
     free(text);
     return term;

@@ -67,13 +67,6 @@ static void take_over(struct followed *f)
     f->known = true;
 }
 
-static bool path_of(const struct followed *f, const char *name, char path[static FILE_PATH_SIZE],
-                    struct problem *err)
-{
-    return file_path(path, f->folder.config.state_dir, name) ||
-           problem_fact(err, "the path of the state directory is too long");
-}
-
 /* The cluster file is for ever the same; lines of the roster are only added to, so nobody who shows us an old one brings back a revoked
  * member. */
 static bool take_members(struct followed *f, const struct hosts_members *m, struct problem *err)
@@ -100,7 +93,7 @@ static bool take_members(struct followed *f, const struct hosts_members *m, stru
     if (!host_credentials_opens(&f->site_key, &to->cluster, &to->roster))
         return problem_fact(err, "a relay sent the state of a cluster other than \"%s\"", f->site_key.name);
 
-    return path_of(f, "cluster", path, err) &&
+    return file_state_path(path, f->folder.config.state_dir, "cluster", err) &&
            file_replace(path, m->cluster_file, m->cluster_file_len, 0644, err) &&
            roster_save(&to->roster, to->config.state_dir, err);
 }
@@ -421,7 +414,7 @@ static bool read_members(struct followed *f, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
     struct folder *to = &f->folder;
-    if (!path_of(f, "cluster", path, err))
+    if (!file_state_path(path, f->folder.config.state_dir, "cluster", err))
         return false;
 
     bool there = access(path, F_OK) == 0 || errno != ENOENT;
@@ -454,7 +447,8 @@ static void load_state(struct followed *f)
             "could not read the file \"cluster\" or \"roster\" in \"%s\"; fetching them from a relay again",
             f->folder.config.state_dir);
 
-    if (!f->known || !path_of(f, "followed", path, &problem) || access(path, F_OK) != 0)
+    if (!f->known || !file_state_path(path, f->folder.config.state_dir, "followed", &problem) ||
+        access(path, F_OK) != 0)
         return;
     char *bytes = file_read(path, FILE_PUBLIC, FOLLOW_KEPT_MAX, &n, &problem);
     if (!bytes || !follow_recall(&f->follow, (const uint8_t *)bytes, n))

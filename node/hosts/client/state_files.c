@@ -17,8 +17,8 @@ static bool write_file(void *arg, const void *bytes, size_t size)
 
 static bool open_file(struct state_file *file, const struct folder *f, const char *name, struct problem *err)
 {
-    if (!file_path(file->path, f->config.state_dir, name))
-        return problem_fact(err, "the path of the state directory is too long");
+    if (!file_state_path(file->path, f->config.state_dir, name, err))
+        return false;
 
     file->writer = file_writer_open(write_file, file, f->cluster.name, f->config.member);
     return file->writer != NULL || problem_fact(err, "out of memory");

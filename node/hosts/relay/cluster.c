@@ -3,6 +3,7 @@
 
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/text.h"
 #include "policy/reform.h"
 
 #include <stdlib.h>
@@ -317,15 +318,6 @@ enum { HOSTS_AT_ONCE = 20 };
 
 static const char *const contacts[CONTACT_END] = {"none", "connected", "connecting", "stalled"};
 
-/* CONTACT_END: any, or none of these words. */
-static enum host_contact contact_of(const char *word)
-{
-    int i = 0;
-    while (i < CONTACT_END && strcmp(contacts[i], word) != 0)
-        i++;
-    return (enum host_contact)i;
-}
-
 static json_t *host_json(const struct relay_host_seen *h)
 {
     static const char *const poolers[] = {"none", "open", "held"};
@@ -342,15 +334,16 @@ static json_t *list_hosts(const struct served *of, const json_t *request, instan
 {
     struct relay_host_seen seen[HOSTS_AT_ONCE];
     const char *state = json_text(request, "state");
+    int contact = state[0] ? text_find(state, contacts, CONTACT_END) : CONTACT_END; /* CONTACT_END: any */
     long long after = json_number(request, "after", 0);
     uint32_t at = (uint32_t)(after < 0 ? 0 : after);
     if (strcmp(json_text(request, "command"), "hosts") != 0)
         return json_pack("{s:s, s:s}", "error", "unknown command", "hint",
                          "A relay supports only the request \"hosts\".");
-    if (state[0] && contact_of(state) == CONTACT_END)
+    if (contact < 0)
         return json_pack("{s:s}", "error", "invalid host state");
-    int n = relay_list(of->relay, of->index, json_text(request, "site"), contact_of(state), &at, seen,
-                       HOSTS_AT_ONCE, now);
+    int n = relay_list(of->relay, of->index, json_text(request, "site"), (enum host_contact)contact, &at,
+                       seen, HOSTS_AT_ONCE, now);
     json_t *hosts = json_array();
     for (int i = 0; i < n; i++)
         json_array_append_new(hosts, host_json(&seen[i]));

@@ -441,8 +441,8 @@ static bool read_key(struct serve *s, struct problem *err)
     char path[FILE_PATH_SIZE];
     struct key k;
     uint8_t seed[32];
-    if (!file_path(path, s->first.state_dir, "relay.key"))
-        return problem_fact(err, "the path of the state directory is too long");
+    if (!file_state_path(path, s->first.state_dir, "relay.key", err))
+        return false;
     if (access(path, F_OK) != 0 && errno == ENOENT) {
         keys_generate(&k, seed);
         bool kept = keys_write(path, seed, err);

@@ -132,10 +132,9 @@ static bool drop_unused_rules(struct pg_restore_job *r)
 /* pgBackRest's archive-mode=off may be all that keeps a rehearsal out of the real repository, so it is not overridden. */
 static void report_archiving_off(const struct hand *h)
 {
-    char path[FILE_PATH_SIZE], *text = NULL;
+    char *text = file_read_in(h->config->data_dir, "postgresql.auto.conf", FILE_ITSELF | FILE_ANYBODYS,
+                              FILE_TEXT_MAX, NULL);
 
-    if (hand_path(path, h->config->data_dir, "postgresql.auto.conf"))
-        text = file_read(path, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
     if (text && strstr(text, "\narchive_mode = 'off'"))
         log_event(
             LOG_LEVEL_WARNING, "restored",
