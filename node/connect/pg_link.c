@@ -102,12 +102,35 @@ PGconn *pg_link_open(const char *const *keys, const char *const *values, struct 
     return c;
 }
 
+/* Waits for more input, and takes it in. */
+static bool receive(PGconn *c, const struct pg_link_wait *wait)
+{
+    return pg_link_await(PQsocket(c), POLLIN, wait) && PQconsumeInput(c);
+}
+
+PGresult *pg_link_next_result(PGconn *c, struct pg_link_wait wait)
+{
+    while (PQisBusy(c))
+        if (!receive(c, &wait))
+            return NULL;
+    return PQgetResult(c);
+}
+
+int pg_link_read_copy(PGconn *c, char **data, struct pg_link_wait wait)
+{
+    int n;
+    while ((n = PQgetCopyData(c, data, true)) == 0)
+        if (!receive(c, &wait))
+            return -2;
+    return n;
+}
+
 PGresult *pg_link_answer(PGconn *c, struct pg_link_wait wait)
 {
     PGresult *last = NULL;
     for (;;) {
         while (PQisBusy(c))
-            if (!pg_link_await(PQsocket(c), POLLIN, &wait) || !PQconsumeInput(c)) {
+            if (!receive(c, &wait)) {
                 PQclear(last);
                 return NULL;
             }

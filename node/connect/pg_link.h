@@ -41,5 +41,8 @@ PGresult *pg_link_query(PGconn *c, const char *sql, struct pg_link_wait wait);
 PGresult *pg_link_query_bytes(PGconn *c, const char *sql, struct pg_link_wait wait);
 /* Waits on for the answer to a statement whose time was up. */
 PGresult *pg_link_answer(PGconn *c, struct pg_link_wait wait);
+/* For a stream, which has no last result: like PQgetResult() and PQgetCopyData().  A timeout counts as an error. */
+PGresult *pg_link_next_result(PGconn *c, struct pg_link_wait wait);
+int pg_link_read_copy(PGconn *c, char **data, struct pg_link_wait wait);
 
 #endif

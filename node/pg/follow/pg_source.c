@@ -282,32 +282,17 @@ bool pg_source_has_diverged(struct hand *h, struct source *s, uint32_t timeline,
     return diverged;
 }
 
-static bool receive_more(PGconn *c, const struct pg_link_wait *wait)
-{
-    return pg_link_await(PQsocket(c), POLLIN, wait) && PQconsumeInput(c);
-}
-
-static PGresult *await_result(PGconn *c, const struct pg_link_wait *wait)
-{
-    while (PQisBusy(c))
-        if (!receive_more(c, wait))
-            return NULL;
-    return PQgetResult(c);
-}
-
 bool pg_source_lacks_wal(struct hand *h, struct source *s, uint32_t timeline, lsn_t lsn)
 {
     char command[80], *data = NULL;
     struct pg_link_wait wait = make_deadline(h);
     snprintf(command, sizeof command, "START_REPLICATION %X/%X TIMELINE %u", LSN_ARGS(lsn), timeline);
-    PGresult *r = s->link && PQsendQuery(s->link, command) ? await_result(s->link, &wait) : NULL;
+    PGresult *r = s->link && PQsendQuery(s->link, command) ? pg_link_next_result(s->link, wait) : NULL;
     if (PQresultStatus(r) == PGRES_COPY_BOTH) {
-        int n = PQgetCopyData(s->link, &data, true);
-        while (n == 0 && receive_more(s->link, &wait))
-            n = PQgetCopyData(s->link, &data, true);
+        int n = pg_link_read_copy(s->link, &data, wait);
         PQfreemem(data);
         PQclear(r);
-        r = n == -1 ? await_result(s->link, &wait) : NULL;
+        r = n == -1 ? pg_link_next_result(s->link, wait) : NULL;
     }
     const char *state = PQresultErrorField(r, PG_DIAG_SQLSTATE);
     bool lacks = state && strcmp(state, "58P01") == 0; /* undefined_file */
@@ -347,10 +332,10 @@ bool pg_source_describe(struct hand *h, struct source *s, struct pg_source *out)
     static const char command[] = "BASE_BACKUP (LABEL 'pgmesh', CHECKPOINT 'fast', PROGRESS, WAIT false)";
     struct pg_link_wait wait = {.end = instant_add(fence_now(), span_ms(CHECKPOINT_MS)), .wake = h->end};
     *out = (struct pg_source){.major = s->major, .has_our_slot = true, .free_slots = 1};
-    PGresult *r = s->link && PQsendQuery(s->link, command) ? await_result(s->link, &wait) : NULL;
+    PGresult *r = s->link && PQsendQuery(s->link, command) ? pg_link_next_result(s->link, wait) : NULL;
     if (PQresultStatus(r) == PGRES_TUPLES_OK) {
         PQclear(r);
-        r = await_result(s->link, &wait);
+        r = pg_link_next_result(s->link, wait);
     }
     const char *error = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
     snprintf(s->why, sizeof s->why, "%s", error ? error : "the connection was lost");

@@ -8,12 +8,6 @@
 
 enum { ASK_MS = 2000, REPLY_BYTES = 34, FEEDBACK_BYTES = 25 };
 
-/* Waits for more input from the server, until ASK_MS after `since`. */
-static bool wait_for(struct hand *h, PGconn *c, instant since)
-{
-    return hand_ms_since(since) < ASK_MS && hand_wait(h, PQsocket(c), POLLIN, ASK_MS) && PQconsumeInput(c);
-}
-
 /* Sends a standby status update, which moves the slot to `at`. The empty hot standby feedback message clears
  * the slot's xmin, which would hold VACUUM back while we do not stream through it. */
 static bool send_position(PGconn *c, lsn_t at)
@@ -27,20 +21,14 @@ static bool send_position(PGconn *c, lsn_t at)
 
 /* Waits until the server ends the stream.  It reads messages in order, so it has then applied our
  * position. */
-static bool end_stream(struct hand *h, PGconn *c, instant since)
+static bool end_stream(PGconn *c, struct pg_link_wait wait)
 {
     char *row;
+    int n;
 
-    for (;;) {
-        int n = PQgetCopyData(c, &row, 1);
-        if (n < 0)
-            return n == -1;
-
-        if (n > 0)
-            PQfreemem(row);
-        else if (!wait_for(h, c, since))
-            return false;
-    }
+    while ((n = pg_link_read_copy(c, &row, wait)) > 0)
+        PQfreemem(row);
+    return n == -1;
 }
 
 /* Streams through the slot just long enough to move it to `from`. The stream begins at the primary's current
@@ -48,18 +36,16 @@ static bool end_stream(struct hand *h, PGconn *c, instant since)
 static bool stream_once(struct hand *h, PGconn *c, const char *slot, lsn_t from)
 {
     char sql[160];
-    instant since = fence_now();
+    const struct pg_link_wait wait = pg_conn_within(h, ASK_MS, true);
     PGresult *id = pg_conn_query(h, c, "IDENTIFY_SYSTEM", ASK_MS, true);
     snprintf(sql, sizeof sql, "START_REPLICATION SLOT %s PHYSICAL %s TIMELINE %s", slot,
              pg_conn_text(id, 0, "xlogpos"), pg_conn_text(id, 0, "timeline"));
     bool asked = PQresultStatus(id) == PGRES_TUPLES_OK && PQsendQuery(c, sql);
     PQclear(id);
-    while (asked && PQisBusy(c))
-        asked = wait_for(h, c, since);
-    PGresult *r = asked ? PQgetResult(c) : NULL;
+    PGresult *r = asked ? pg_link_next_result(c, wait) : NULL;
     bool begun = PQresultStatus(r) == PGRES_COPY_BOTH;
     PQclear(r);
-    return begun && send_position(c, from) && end_stream(h, c, since);
+    return begun && send_position(c, from) && end_stream(c, wait);
 }
 
 static bool set_slot(struct hand *h, lsn_t from, bool again)

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "mesh/io/util/lsn.h"
 #include "node/pg/plan/pg_sender_start.h"
@@ -14,7 +15,6 @@
 
 enum {
     ASK_MS = 2000,
-    TICK_MS = 20,
     /* PostgreSQL releases commits only when a report arrives, also after it has begun to count us. */
     REPORT_AGAIN_MS = 40,
     DATA_HEADER = 25, /* of an XLogData message: its type, two LSNs and a timestamp */
@@ -45,11 +45,6 @@ struct sender_stream {
     instant reported_at;
 };
 
-static lsn_t find_lower(lsn_t a, lsn_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint32_t get_current_timeline(const struct sender_stream *s)
 {
     return s->wal.timelines[s->wal.n_timelines - 1].timeline;
@@ -71,18 +66,6 @@ static bool check_result(PGresult *r, ExecStatusType wanted, struct sender_failu
     return ok;
 }
 
-/* Returns the next result.  pg_conn_answer() waits for the last one, which a stream does not have. */
-static PGresult *await_result(struct sender_stream *s)
-{
-    struct pollfd input = {.fd = PQsocket(s->conn), .events = POLLIN};
-    for (instant since = fence_now(); PQisBusy(s->conn);) {
-        poll(&input, 1, TICK_MS);
-        if (hand_ms_since(since) > ASK_MS || atomic_load(&s->h->closing) || !PQconsumeInput(s->conn))
-            return NULL;
-    }
-    return PQgetResult(s->conn);
-}
-
 /* Requests the WAL from framing.at on. */
 static bool start_replication(struct sender_stream *s, struct sender_failure *failure)
 {
@@ -93,13 +76,16 @@ static bool start_replication(struct sender_stream *s, struct sender_failure *fa
     s->received = request.from;
     snprintf(command, sizeof command, "START_REPLICATION %s%s PHYSICAL %X/%X TIMELINE %u",
              s->slot[0] ? "SLOT " : "", s->slot, LSN_ARGS(request.from), request.timeline);
-    return check_result(PQsendQuery(s->conn, command) ? await_result(s) : NULL, PGRES_COPY_BOTH, failure);
+    PGresult *r = PQsendQuery(s->conn, command)
+                      ? pg_link_next_result(s->conn, pg_conn_within(s->h, ASK_MS, false))
+                      : NULL;
+    return check_result(r, PGRES_COPY_BOTH, failure);
 }
 
 /* PostgreSQL has ended the stream, which is right only in a segment that a later timeline's file has. */
 static bool start_next_timeline(struct sender_stream *s, struct sender_failure *failure)
 {
-    PGresult *r = await_result(s);
+    PGresult *r = pg_link_next_result(s->conn, pg_conn_within(s->h, ASK_MS, false));
     if (r == NULL || sender_start_make_request(&s->wal, s->framing.at).timeline == s->timeline)
         return check_result(r, PGRES_COPY_IN, failure) &&
                problem_fact(&failure->problem, "timeline %u ends at %X/%X, contrary to its history file",
@@ -330,12 +316,12 @@ static lsn_t find_end_of_part(const struct sender_stream *s)
 {
     lsn_t at = s->framing.at, end = at + s->length - s->taken;
     if (at < s->from.lsn - s->n_expected)
-        return find_lower(end, s->from.lsn - s->n_expected);
+        return MIN(end, s->from.lsn - s->n_expected);
     if (at < s->from.lsn)
-        return find_lower(end, s->from.lsn);
+        return MIN(end, s->from.lsn);
 
     lsn_t fork = sender_start_find_end(&s->wal, sender_start_locate(&s->wal, at).timeline);
-    return find_lower(find_lower(end, fork), at - at % WAL_PIECE_MAX + WAL_PIECE_MAX);
+    return MIN(MIN(end, fork), at - at % WAL_PIECE_MAX + WAL_PIECE_MAX);
 }
 
 static bool append_piece(struct sender_stream *s, lsn_t at, const uint8_t *bytes, struct problem *err)
@@ -401,7 +387,7 @@ static bool report_position(struct sender_stream *s, bool is_alone, struct probl
     struct wal_position flushed = wal_client_get_flushed(s->client);
     if (flushed.timeline != get_current_timeline(s) || flushed.lsn < s->from.lsn)
         return true;
-    lsn_t lsn = find_lower(flushed.lsn, s->framing.at);
+    lsn_t lsn = MIN(flushed.lsn, s->framing.at);
     if (lsn == s->reported && hand_ms_since(s->reported_at) < REPORT_AGAIN_MS)
         return true;
 
@@ -435,5 +421,5 @@ bool sender_stream_has_succeeded(const struct sender_stream *s)
 uint64_t sender_stream_count_backlog(const struct sender_stream *s)
 {
     lsn_t end = has_joined_log(s) ? wal_client_get_state(s->client)->end.lsn : s->from.lsn;
-    return s->wal.flushed - find_lower(end, s->wal.flushed);
+    return s->wal.flushed - MIN(end, s->wal.flushed);
 }

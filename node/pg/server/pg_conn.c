@@ -17,7 +17,6 @@
 #include "node/pg/server/pg_lock_wait.h"
 #include "node/pg/state/hand_state.h"
 #include "node/preload/commit_library.h"
-#include "node/connect/pg_link.h"
 #include "node/connect/pg_prepared.h"
 #include "node/connect/pg_sqlstate.h"
 #include "node/connect/pg_tls.h"
@@ -244,7 +243,7 @@ static bool rest_worker(void *hand, int fd, short events, int ms)
     return !atomic_load(&h->closing) && hand_wait(h, fd, events, ms > 200 ? 200 : ms);
 }
 
-static struct pg_link_wait within(struct hand *h, int timeout_ms, bool worker)
+struct pg_link_wait pg_conn_within(struct hand *h, int timeout_ms, bool worker)
 {
     return (struct pg_link_wait){.end = instant_add(fence_now(), span_ms(timeout_ms)),
                                  .wake = -1,
@@ -296,7 +295,7 @@ static PGconn *finish(struct hand *h, PGconn *begun, int timeout_ms, bool worker
         PQfinish(begun);
         return NULL;
     }
-    PGconn *c = pg_link_finish(begun, within(h, timeout_ms, worker), text, sizeof text);
+    PGconn *c = pg_link_finish(begun, pg_conn_within(h, timeout_ms, worker), text, sizeof text);
     a->trouble = c ? PG_CONN_OK : judge(h, text, a->sqlstate, a->why, sizeof a->why);
     return c;
 }
@@ -443,7 +442,7 @@ PGconn *pg_conn_open_former(struct hand *h, pid_t server, int timeout_ms, struct
         PQfinish(c);
         return NULL;
     }
-    c = pg_link_finish(c, within(h, timeout_ms, true), text, sizeof text);
+    c = pg_link_finish(c, pg_conn_within(h, timeout_ms, true), text, sizeof text);
     if (c)
         return c;
     pg_sqlstate_read(text, sqlstate, why, sizeof why);
@@ -460,7 +459,7 @@ PGconn *pg_conn_open_former(struct hand *h, pid_t server, int timeout_ms, struct
 enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms)
 {
     static const unsigned char request[] = {0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f};
-    struct pg_link_wait wait = within(h, timeout_ms, false);
+    struct pg_link_wait wait = pg_conn_within(h, timeout_ms, false);
     enum pg_conn_knock said = PG_KNOCK_UNSURE;
     char byte = 0, path[FILE_PATH_SIZE];
     bool fits = hand_path(path, h->config->socket_dir, ".s.PGSQL.%u", h->config->pg_port);
@@ -479,7 +478,7 @@ enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms)
 
 PGresult *pg_conn_query(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker)
 {
-    return pg_link_query(c, sql, within(h, timeout_ms, worker));
+    return pg_link_query(c, sql, pg_conn_within(h, timeout_ms, worker));
 }
 
 PGresult *pg_conn_ask(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to, const char *sql,
@@ -493,17 +492,17 @@ PGresult *pg_conn_ask(struct hand *h, enum pg_conn_kind kind, const struct hand_
 
 PGresult *pg_conn_repeat(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker)
 {
-    return pg_prepared_query(c, sql, within(h, timeout_ms, worker));
+    return pg_prepared_query(c, sql, pg_conn_within(h, timeout_ms, worker));
 }
 
 PGresult *pg_conn_answer(struct hand *h, PGconn *c, int timeout_ms)
 {
-    return pg_link_answer(c, within(h, timeout_ms, false));
+    return pg_link_answer(c, pg_conn_within(h, timeout_ms, false));
 }
 
 PGresult *pg_conn_query_bytes(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker)
 {
-    return pg_link_query_bytes(c, sql, within(h, timeout_ms, worker));
+    return pg_link_query_bytes(c, sql, pg_conn_within(h, timeout_ms, worker));
 }
 
 bool pg_conn_command(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker)

@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include "mesh/io/util/problem.h"
+#include "node/connect/pg_link.h"
 #include "policy/base.h"
 
 struct hand;
@@ -68,6 +69,8 @@ PGconn *pg_conn_open_former(struct hand *h, pid_t server, int timeout_ms, struct
  * the same question.  UNSURE: only a session can tell. */
 enum pg_conn_knock { PG_KNOCK_ANSWERED, PG_KNOCK_SILENT, PG_KNOCK_UNSURE };
 enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms);
+/* The way in which the functions below wait, for those of pg_link.h. */
+struct pg_link_wait pg_conn_within(struct hand *h, int timeout_ms, bool worker);
 /* The last result of the command (to be PQclear'ed), or NULL: time is up, interrupted, or the connection broke. */
 PGresult *pg_conn_query(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker);
 /* The same in a session of its own.  The login and the query each get `timeout_ms`. */

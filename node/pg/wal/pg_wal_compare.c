@@ -9,10 +9,7 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
 
-enum {
-    DATA_HEADER = 25, /* the size of an XLogData header: its type, two LSNs and a timestamp */
-    TICK_MS = 100
-};
+enum { DATA_HEADER = 25 }; /* the size of an XLogData header: its type, two LSNs and a timestamp */
 
 struct comparison {
     struct hand *h;
@@ -41,12 +38,6 @@ static bool compare_bytes(struct comparison *c, const char *theirs, size_t n)
     return true;
 }
 
-static bool await_input(struct comparison *c, instant since)
-{
-    return hand_ms_since(since) < c->timeout_ms && hand_wait(c->h, PQsocket(c->conn), POLLIN, TICK_MS) &&
-           PQconsumeInput(c->conn);
-}
-
 /* Classifies the result `r` of a stream that the primary has ended or refused.  A normal end, or an error that
  * leaves the session open, means that it lacks the WAL.  Anything else counts as no answer. */
 static enum wal_match judge_end(struct comparison *c, PGresult *r)
@@ -59,10 +50,7 @@ static enum wal_match judge_end(struct comparison *c, PGresult *r)
 
 static PGresult *await_result(struct comparison *c)
 {
-    for (instant since = fence_now(); PQisBusy(c->conn);)
-        if (!await_input(c, since))
-            return NULL;
-    return PQgetResult(c->conn);
+    return pg_link_next_result(c->conn, pg_conn_within(c->h, c->timeout_ms, true));
 }
 
 static enum wal_match compare_stream(struct comparison *c, uint32_t timeline)
@@ -75,12 +63,12 @@ static enum wal_match compare_stream(struct comparison *c, uint32_t timeline)
         return judge_end(c, r);
     PQclear(r);
 
-    for (instant since = fence_now(); c->at < c->to;) {
+    for (struct pg_link_wait wait = pg_conn_within(c->h, c->timeout_ms, true); c->at < c->to;) {
         char *message = NULL;
-        int n = PQgetCopyData(c->conn, &message, 1);
+        int n = pg_link_read_copy(c->conn, &message, wait);
         if (n == -1)
             return judge_end(c, await_result(c));
-        if (n < 0 || (n == 0 && !await_input(c, since)))
+        if (n < 0)
             return WAL_UNANSWERED;
 
         bool has_wal = n > DATA_HEADER && message[0] == 'w';
@@ -89,7 +77,7 @@ static enum wal_match compare_stream(struct comparison *c, uint32_t timeline)
         if (!same)
             return WAL_DIVERGED;
         if (has_wal)
-            since = fence_now();
+            wait = pg_conn_within(c->h, c->timeout_ms, true);
     }
     return WAL_PREFIX;
 }
