@@ -239,17 +239,28 @@ static bool start_thread(struct hand *h, void *(*body)(void *))
     return ok;
 }
 
-bool hand_check(const struct hand_setup *setup, int cut, struct problem *err)
+/* Returns a hand without threads, goals or descriptors. */
+static struct hand *create_hand(const struct hand_setup *setup, struct problem *err)
 {
     struct hand *h = calloc(1, sizeof *h);
-    struct pg_config_state s = {.nobody = true};
-    if (!h)
-        return problem_fact(err, "out of memory");
+    if (!h) {
+        problem_fact(err, "out of memory");
+        return NULL;
+    }
     h->setup = *setup;
     h->config = setup->config;
-    h->wake = -1;
+    h->wake = h->end = -1;
+    mutex_init_inheriting(&h->lock);
+    return h;
+}
+
+bool hand_check(const struct hand_setup *setup, int cut, struct problem *err)
+{
+    struct hand *h = create_hand(setup, err);
+    struct pg_config_state s = {.nobody = true};
+    if (!h)
+        return false;
     h->end = cut;
-    pthread_mutex_init(&h->lock, NULL);
     pg_parameters_open(h, NULL);
     bool ok = find_user(h, err) && pg_process_check(h, err) && pg_dry_run_start(h, &s, err) &&
               pg_roles_try(h, err) &&
@@ -291,16 +302,12 @@ bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_
 {
     char kept[PG_DIR_PATH];
     uint64_t unused;
-    struct hand *h = calloc(1, sizeof *h);
+    struct hand *h = create_hand(setup, err);
     if (!h)
-        return problem_fact(err, "out of memory");
+        return false;
     json_t *restore = json_loads(what, 0, NULL);
     struct pg_upgrade_wish w = read_wish(what, restore);
-    h->setup = *setup;
-    h->config = setup->config;
-    h->wake = -1;
     h->end = restore ? catch_interrupts() : -1;
-    pthread_mutex_init(&h->lock, NULL);
     pg_parameters_open(h, NULL);
     bool ok = find_user(h, err) && pg_process_check(h, err);
     if (ok && strcmp(what, "forget") == 0)
@@ -327,14 +334,11 @@ bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_
 
 bool hand_check_settings(const struct config *c, struct problem *err)
 {
-    struct hand *h = calloc(1, sizeof *h);
+    struct hand *h = create_hand(&(struct hand_setup){.config = c}, err);
     struct found_user u = {.exists = false};
     struct pg_config_state s = {.nobody = true};
     if (!h)
-        return problem_fact(err, "out of memory");
-    h->setup.config = h->config = c;
-    h->wake = h->end = -1;
-    pthread_mutex_init(&h->lock, NULL);
+        return false;
     h->drop = geteuid() == 0;
     if (h->drop && (!look_up_apart(&u, c->user) || !u.exists || u.uid == 0))
         look_up_apart(&u, "nobody"); /* PostgreSQL refuses to run as root */
@@ -347,17 +351,12 @@ bool hand_check_settings(const struct config *c, struct problem *err)
 
 struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
 {
-    struct hand *h = calloc(1, sizeof *h);
-    if (!h) {
-        problem_fact(err, "out of memory");
+    struct hand *h = create_hand(setup, err);
+    if (!h)
         return NULL;
-    }
-    h->setup = *setup;
     atomic_store(&h->members_news,
                  true); /* a PostgreSQL that runs already may have been started before they came */
-    h->config = setup->config;
     h->postmaster_fd = h->pid_file = -1;
-    mutex_init_inheriting(&h->lock);
     h->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     h->end = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     for (int i = 0; i < HAND_NUDGES; i++)
