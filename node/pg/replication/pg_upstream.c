@@ -121,11 +121,6 @@ static int clamp_ms(int64_t ms, int least, int most)
     return ms < most ? (int)ms : most;
 }
 
-static bool streams_from(struct hand *h, member_id source)
-{
-    return hand_sample(h).upstream == source;
-}
-
 static void report_divergence(struct hand *h, const struct hand_member *primary)
 {
     log_event(LOG_LEVEL_ERROR, "wal_differs",
@@ -185,14 +180,14 @@ bool pg_upstream_may_stream(struct hand *h)
     }
 
     /* The comparison is put off for as long as the stream lasts. */
-    if (c->may_stream && streams_from(h, source))
+    if (c->may_stream && hand_sample(h).upstream == source)
         c->due = instant_add(fence_now(), span_ms(GRACE_MS));
     else if (g->defer) {
         c->may_stream = false;
         c->due = fence_now();
     } else if (instant_due_any(fence_now(), c->due))
         c->may_stream = compare_wal(h, primary) ||
-                        (c->may_stream && !hand_sample(h).diverged_term && streams_from(h, source));
+                        (c->may_stream && !hand_sample(h).diverged_term && hand_sample(h).upstream == source);
     return c->may_stream;
 }
 

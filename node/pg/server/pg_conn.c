@@ -193,11 +193,8 @@ static PGconn *start(struct hand *h, enum pg_conn_kind kind, const struct hand_m
 
 bool pg_conn_is_disk_stalled(struct hand *h)
 {
-    pthread_mutex_lock(&h->lock);
-    bool runs = h->sample.phase == PG_PRIMARY || h->sample.phase == PG_RECOVERY;
-    bool stalled = runs && h->sample.disk_test_ms > h->config->core.answer_timeout_ms;
-    pthread_mutex_unlock(&h->lock);
-    return stalled;
+    const struct pg_sample s = hand_sample(h);
+    return (s.phase == PG_PRIMARY || s.phase == PG_RECOVERY) && s.disk_test_ms > h->config->core.answer_timeout_ms;
 }
 
 /* For the worker only.  A standby's periodic upkeep can wait for the end of a stall, which an election cannot. */

@@ -192,12 +192,7 @@ bool hand_set_finding(struct hand *h, uint64_t finding, bool found)
 
 bool hand_has_finding(struct hand *h, uint64_t finding)
 {
-    HAND_ASSERT_UNLOCKED(h);
-
-    pthread_mutex_lock(&h->lock);
-    bool found = (h->sample.preflight & finding) != 0;
-    pthread_mutex_unlock(&h->lock);
-    return found;
+    return (hand_sample(h).preflight & finding) != 0;
 }
 
 struct pg_sample hand_sample(struct hand *h)
@@ -212,12 +207,7 @@ struct pg_sample hand_sample(struct hand *h)
 
 enum pg_phase hand_phase_now(struct hand *h)
 {
-    HAND_ASSERT_UNLOCKED(h);
-
-    pthread_mutex_lock(&h->lock);
-    enum pg_phase p = h->sample.phase;
-    pthread_mutex_unlock(&h->lock);
-    return p;
+    return hand_sample(h).phase;
 }
 
 void hand_phase(struct hand *h, enum pg_phase phase)
