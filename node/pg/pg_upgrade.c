@@ -9,6 +9,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/restore/pg_restore_choice.h"
 #include "node/pg/restore/pg_restore_links.h"
 #include "node/pg/state/hand_state.h"
@@ -98,7 +99,7 @@ static bool remove_files(struct hand *h, const struct data_job *job)
                   "could not move the data from before the upgrade out of \"%s\": %s", c.fresh,
                   strerror(errno));
     if (holds_kept) /* Without its mark, pgmesh never removes the directory. */
-        return pg_dir_sync_parent(c.fresh) && pg_dir_mark(&c, NULL);
+        return file_tree_sync_parent(c.fresh) && pg_dir_mark(&c, NULL);
     if (there)
         pg_dir_discard(&c);
     return true;
@@ -259,7 +260,7 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
         return false;
 
     if ((rmdir(c->fresh) < 0 && errno != ENOENT) || !pg_dir_mark(c, n->kept) ||
-        rename(n->kept, c->fresh) < 0 || !pg_dir_sync_parent(c->fresh) ||
+        rename(n->kept, c->fresh) < 0 || !file_tree_sync_parent(c->fresh) ||
         !pg_process_control_of(h, c->fresh, &kept, err))
         return false;
     /* Unlike an upgrade, a restore keeps the system identifier. */
@@ -282,7 +283,7 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
         return false;
 
     /* Only the data go back.  The present rules and settings replace the host's files in the old directory. */
-    if (!pg_host_only_save_replaced(h->config->data_dir, c->fresh))
+    if (!pg_host_only_save_others(h->config->data_dir, c->fresh, h->config->data_dir))
         return problem_fact(err, "could not save your files in the previous data; free some disk space");
     return undo ? pg_restore_record(h, c, stopped, err) : pg_upgrade_settings_carry(h, c->fresh, err);
 }

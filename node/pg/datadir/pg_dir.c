@@ -102,11 +102,6 @@ void pg_dir_find_root(const struct hand *h, const char *data_dir, struct pg_dir_
         choose_name(c, ".new", MARK_NEW, c->fresh);
 }
 
-static void find_root(const struct hand *h, struct pg_dir_copy *c)
-{
-    pg_dir_find_root(h, h->config->data_dir, c);
-}
-
 void pg_dir_name_dropped(const struct pg_dir_copy *c, char out[static PG_DIR_PATH])
 {
     if (c->fixed)
@@ -183,7 +178,7 @@ bool pg_dir_is_empty_at(const char *path)
 bool pg_dir_find_foreign(struct hand *h, char out[static PG_DIR_PATH])
 {
     struct pg_dir_copy c = {.n_spaces = 0};
-    find_root(h, &c);
+    pg_dir_find_root(h, h->config->data_dir, &c);
     snprintf(out, PG_DIR_PATH, "%.*s.new", FILE_PATH_SIZE, c.root);
     return !is_ours(&c, MARK_NEW, out) && !is_vacant(out);
 }
@@ -213,7 +208,7 @@ bool pg_dir_is_begun(const struct pg_dir_copy *c)
 bool pg_dir_is_fixed(struct hand *h)
 {
     struct pg_dir_copy c = {.n_spaces = 0};
-    find_root(h, &c);
+    pg_dir_find_root(h, h->config->data_dir, &c);
     return c.fixed;
 }
 
@@ -336,7 +331,7 @@ static bool remove_marked(const struct pg_dir_copy *c, const char *mark, const c
         log_event(LOG_LEVEL_WARNING, "old_data_kept", "did not remove \"%s\": %s", path,
                   error == EBUSY ? "the data directory still uses it, or it contains a mount point"
                                  : strerror(error));
-    if (!c->fixed && pg_dir_sync_parent(path))
+    if (!c->fixed && file_tree_sync_parent(path))
         pg_remove_mark(c->state_dir, mark, NULL);
     errno = error;
     return ok;
@@ -358,7 +353,7 @@ void pg_dir_discard(const struct pg_dir_copy *c)
 void pg_dir_discard_unfinished(struct hand *h)
 {
     struct pg_dir_copy c = {.n_spaces = 0};
-    find_root(h, &c);
+    pg_dir_find_root(h, h->config->data_dir, &c);
     pg_dir_discard(&c);
 }
 
@@ -471,11 +466,11 @@ static bool find_wal(const char *path, char out[static PG_DIR_PATH])
 static bool make_fresh(struct hand *h, struct pg_dir_copy *c, unsigned how)
 {
     char foreign[PG_DIR_PATH];
-    find_root(h, c);
+    pg_dir_find_root(h, h->config->data_dir, c);
     if (!(how & PG_DIR_AGAIN)) {
         if (!remove_marked(c, MARK_NEW, c->fresh) && c->fixed)
             return false;
-        find_root(h, c);
+        pg_dir_find_root(h, h->config->data_dir, c);
     }
     if (!is_ours(c, MARK_NEW, c->fresh) && !is_vacant(c->fresh)) {
         errno = EEXIST;
@@ -576,11 +571,6 @@ bool pg_dir_sync(const struct pg_dir_copy *c)
     return ok;
 }
 
-bool pg_dir_sync_parent(const char *path)
-{
-    return file_tree_sync_parent(path);
-}
-
 /* ---- the old directory in a swap ----------------------------------------------------------------------- */
 
 bool pg_dir_name_old(const struct pg_dir_copy *c, bool keep, char out[static PG_DIR_PATH])
@@ -655,7 +645,7 @@ void pg_dir_tidy(struct hand *h)
     if (!c)
         return;
 
-    find_root(h, c);
+    pg_dir_find_root(h, h->config->data_dir, c);
     pg_dir_name_dropped(c, old);
     bool there = access(old, F_OK) == 0 && is_ours(c, MARK_OLD, old) &&
                  pg_remove_read_birth(old) != atomic_load(&refused);

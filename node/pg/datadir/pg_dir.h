@@ -85,8 +85,6 @@ bool pg_dir_sync_file_system(const char *path);
 bool pg_dir_sync(const struct pg_dir_copy *c);
 /* Flushes a data directory to disk, with its WAL and its tablespaces. */
 bool pg_dir_sync_server(const char *data_dir);
-/* Flushes the directory that contains `path`, so that a rename or removal of `path` survives a crash. */
-bool pg_dir_sync_parent(const char *path) __attribute__((warn_unused_result));
 /* Tells whether a swap of directories has begun but not finished.  PostgreSQL must not be started then. */
 bool pg_dir_is_between(struct hand *h);
 /* Makes the directory that a relink has replaced unable to start, because its server would write into the new one's

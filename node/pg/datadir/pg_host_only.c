@@ -340,7 +340,7 @@ bool pg_host_only_save_judged(const char *data_dir, uint64_t data_id, wal_judge 
     return save_logs_and_wal(data_dir, data_dir, data_id, judge, arg);
 }
 
-static bool save_others(const char *data_dir, const char *from, const char *carried)
+bool pg_host_only_save_others(const char *data_dir, const char *from, const char *carried)
 {
     static const char AUTO_CONF[] = "postgresql.auto.conf";
     char text[FILE_PATH_SIZE];
@@ -365,16 +365,6 @@ static bool save_others(const char *data_dir, const char *from, const char *carr
     free(names);
     file_close(other);
     return end_saving(&s, data, "other files of this host");
-}
-
-bool pg_host_only_save_others(const char *data_dir, const char *carried)
-{
-    return save_others(data_dir, data_dir, carried);
-}
-
-bool pg_host_only_save_replaced(const char *data_dir, const char *kept)
-{
-    return save_others(data_dir, kept, data_dir);
 }
 
 /* ---- afterwards ---- */

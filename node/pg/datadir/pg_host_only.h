@@ -25,10 +25,9 @@ bool pg_host_only_save(const char *data_dir, const char *from, bool moves_wal)
 /* Does the same for the data directory, with a decision for each file in pg_wal. */
 bool pg_host_only_save_judged(const char *data_dir, uint64_t data_id, wal_judge *judge, const void *arg)
     __attribute__((warn_unused_result));
-/* Does the same for every other file that is not PostgreSQL's, except those that the directory `carried` has too. */
-bool pg_host_only_save_others(const char *data_dir, const char *carried) __attribute__((warn_unused_result));
-/* Does the same for an old data directory that is about to get the files of the present one. */
-bool pg_host_only_save_replaced(const char *data_dir, const char *kept) __attribute__((warn_unused_result));
+/* Does the same for every other file of `from` that is not PostgreSQL's, except those that `carried` has too. */
+bool pg_host_only_save_others(const char *data_dir, const char *from, const char *carried)
+    __attribute__((warn_unused_result));
 /* Moves the files with WAL_FATE_RETURN back, unless an upgrade or a restore has given the data another ID.  PostgreSQL
  * must be stopped.  What does not fit stays for the next call. */
 void pg_host_only_return_wal(const struct wal_folder *wal, uint64_t data_id);

@@ -216,7 +216,7 @@ bool pg_local_files_save_rest(struct hand *h, const char *successor)
 {
     char aside[FILE_PATH_SIZE];
     return hand_path(aside, h->config->state_dir, "own") &&
-           pg_host_only_save_others(h->config->data_dir, successor ? successor : aside);
+           pg_host_only_save_others(h->config->data_dir, h->config->data_dir, successor ? successor : aside);
 }
 
 bool pg_local_files_restore(struct hand *h, const char *dir)

@@ -276,7 +276,7 @@ static struct pg_used *end_search(struct pg_used *used)
 }
 
 /* The copies are searched only if `own` is set. */
-static struct pg_used *find_used(const char *data_dir, const char *own)
+struct pg_used *pg_used_find_with_copies(const char *data_dir, const char *own)
 {
     char real[PATH_MAX];
     struct pg_used *used = calloc(1, sizeof *used);
@@ -297,12 +297,7 @@ static struct pg_used *find_used(const char *data_dir, const char *own)
 
 struct pg_used *pg_used_find(const char *data_dir)
 {
-    return find_used(data_dir, NULL);
-}
-
-struct pg_used *pg_used_find_with_copies(const char *data_dir, const char *own)
-{
-    return find_used(data_dir, own);
+    return pg_used_find_with_copies(data_dir, NULL);
 }
 
 void pg_used_forget(struct pg_used *used, const char *path)

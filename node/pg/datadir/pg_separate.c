@@ -71,8 +71,8 @@ static bool move_to_own_place(const struct location *l, char to[static PG_DIR_PA
     if (stat(l->path, &old) < 0 || mkdir(to, 0700) < 0 || chmod(to, 0700 | (old.st_mode & 0050)) < 0)
         return false;
 
-    return pg_dir_sync_parent(to) && move_entries(l, to) && unlink(l->link) == 0 &&
-           symlink(to, l->link) == 0 && pg_dir_sync_parent(l->link);
+    return file_tree_sync_parent(to) && move_entries(l, to) && unlink(l->link) == 0 &&
+           symlink(to, l->link) == 0 && file_tree_sync_parent(l->link);
 }
 
 static bool separate_location(struct hand *h, struct location *l, const struct pg_used *used,

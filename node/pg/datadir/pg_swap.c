@@ -108,7 +108,7 @@ static bool move_out(const struct hand *h, const struct pg_dir_copy *c, bool kee
 {
     char old[PG_DIR_PATH];
     if (!c->fixed && (rmdir(c->root) == 0 || errno == ENOENT))
-        return pg_dir_sync_parent(c->root);
+        return file_tree_sync_parent(c->root);
     if (!pg_dir_name_old(c, keep, old))
         return false;
     if (c->fixed) {
@@ -125,7 +125,7 @@ static bool move_out(const struct hand *h, const struct pg_dir_copy *c, bool kee
         log_event(LOG_LEVEL_WARNING, "old_data_kept",
                   "the previous data directory contains data that the cluster lacks, and is kept as %s", old);
     }
-    return pg_dir_sync_parent(c->root);
+    return file_tree_sync_parent(c->root);
 }
 
 bool pg_swap_move_out(const struct hand *h, const struct data_job *job)
@@ -146,11 +146,11 @@ bool pg_swap_move_in(const struct hand *h, const struct data_job *job)
     const struct pg_dir_copy *c = recall_paths(h, job);
     bool moved = access(c->fresh, F_OK) < 0 && errno == ENOENT;
     if (!c->fixed)
-        return (moved || rename(c->fresh, c->root) == 0) && pg_dir_sync_parent(c->root) &&
+        return (moved || rename(c->fresh, c->root) == 0) && file_tree_sync_parent(c->root) &&
                pg_dir_mark(c, NULL);
     moved = moved || (move_entries(c->fresh, c->root) && pg_dir_remove_unused(c, c->fresh));
     return moved && pg_owner_take_dir(h, c->data_dir) && pg_owner_set_mode(h, c->root) &&
-           pg_dir_sync_parent(c->fresh);
+           file_tree_sync_parent(c->fresh);
 }
 
 bool pg_dir_disable_old(struct hand *h)

@@ -100,11 +100,6 @@ static const struct disk_test TESTS[PG_WORK_DISKS] = {
 
 /* ---- in the agent ---------------------------------------------------------------------------------------- */
 
-void pg_disk_test_init(struct pg_disk_test *t, const char *data_dir)
-{
-    *t = (struct pg_disk_test){.data_dir = data_dir};
-}
-
 void pg_disk_test_close(struct pg_disk_test *t)
 {
     for (int i = 0; i < PG_WORK_DISKS; i++)

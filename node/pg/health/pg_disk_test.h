@@ -16,7 +16,7 @@
 enum { PG_DISK_TEST_FAILED_MS = 3600000 };
 
 struct pg_disk_test {
-    const char *data_dir;
+    const char *data_dir; /* The caller sets this, and zeroes the rest. */
     struct pg_tested_disk {
         struct disk_tester tester;
         bool is_released; /* The last order was to close the file. */
@@ -37,7 +37,6 @@ struct pg_disk_test {
  * that is unknown.  This may wait for the disk. */
 bool pg_disk_test_check_space(const char *data_dir, bool *is_full);
 
-void pg_disk_test_init(struct pg_disk_test *t, const char *data_dir);
 /* Lets the children exit. */
 void pg_disk_test_close(struct pg_disk_test *t);
 /* Takes in the results that have arrived. */

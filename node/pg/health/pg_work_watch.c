@@ -312,7 +312,7 @@ struct pg_work_watch *pg_work_watch_start(struct hand *h)
         return NULL;
     w->h = h;
     w->requested = w->tablespaces.requested = fence_now();
-    pg_disk_test_init(&w->test, h->config->data_dir);
+    w->test.data_dir = h->config->data_dir;
     if (workers_start_joinable(&w->watcher, watch_work, w, STACK_BYTES))
         return w;
     free(w);

@@ -272,7 +272,7 @@ static void hold_wal(struct hand *h)
         return;
     n.segment_bytes = control.segment_bytes;
     wal_each(&wal, look_at_segment, &n);
-    if (n.number && pg_retain_wal(h, n.number * n.segment_bytes))
+    if (n.number && pg_retain_wal(h, n.number * n.segment_bytes, false))
         h->delayed.held_term = h->goal.term;
 }
 

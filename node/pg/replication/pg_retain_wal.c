@@ -48,7 +48,7 @@ static bool stream_once(struct hand *h, PGconn *c, const char *slot, lsn_t from)
     return begun && send_position(c, from) && end_stream(c, wait);
 }
 
-static bool set_slot(struct hand *h, lsn_t from, bool again)
+bool pg_retain_wal(struct hand *h, lsn_t from, bool again)
 {
     char slot[PG_APPLICATION_SIZE], sql[PG_APPLICATION_SIZE + 32];
     const struct hand_member *up = hand_member(h, h->goal.upstream);
@@ -67,15 +67,10 @@ static bool set_slot(struct hand *h, lsn_t from, bool again)
     return held;
 }
 
-bool pg_retain_wal(struct hand *h, lsn_t from)
-{
-    return set_slot(h, from, false);
-}
-
 void pg_retain_wal_of_leaf(struct hand *h)
 {
     const struct pg_sample s = hand_sample(h);
     bool cascades = h->goal.feeder != MEMBER_NONE && s.upstream == h->goal.feeder;
     if (cascades)
-        set_slot(h, s.lsn, true);
+        pg_retain_wal(h, s.lsn, true);
 }

@@ -11,9 +11,9 @@
 
 struct hand;
 
-/* Makes our slot on the primary retain WAL starting at `from`, unless it already retains some.  Returns false if the
- * slot is missing or the primary does not answer.  Only the worker thread may call this. */
-bool pg_retain_wal(struct hand *h, lsn_t from);
+/* Makes our slot on the primary retain WAL starting at `from`.  One that already retains some is moved only with `again`.
+ * Returns false if the slot is missing or the primary does not answer.  Only the worker thread may call this. */
+bool pg_retain_wal(struct hand *h, lsn_t from, bool again);
 /* Advances our slot on the primary while we stream from another standby (cascading replication), so that we can
  * return to the primary if that standby fails. */
 void pg_retain_wal_of_leaf(struct hand *h);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/json.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/restore/pg_backup_runner.h"
 #include "node/pg/restore/pg_restore_archive.h"
@@ -70,8 +71,9 @@ static bool remove_copy(struct restore_test *t, struct problem *err)
     fence_kill(&copy, KILL_WAIT_MS);
     pg_restore_links_cut(t->job.h, &t->job.copy);
     struct pg_used *used = pg_used_find(t->job.h->config->data_dir);
-    bool ok = (access(t->dir, F_OK) < 0 || (pg_remove_unused(used, t->dir) && pg_dir_sync_parent(t->dir))) &&
-              unlink(t->mark) == 0;
+    bool ok =
+        (access(t->dir, F_OK) < 0 || (pg_remove_unused(used, t->dir) && file_tree_sync_parent(t->dir))) &&
+        unlink(t->mark) == 0;
     if (!ok)
         problem_fact(err, "could not remove \"%s\": %s", t->dir, strerror(errno));
     pg_used_free(used);

@@ -100,20 +100,12 @@ bool pg_restores_add_known(struct pg_restores *list, const char *data_dir, uint3
     return true;
 }
 
-int pg_restores_count_until(const struct pg_restores *list, int64_t wall_us)
-{
-    int n = 0;
-
-    while (n < list->n && list->of[n].wall_s <= wall_us / 1000000)
-        n++;
-    return n;
-}
-
 uint32_t pg_restores_find_timeline(const struct pg_restores *list, int64_t wall_us)
 {
-    int next = pg_restores_count_until(list, wall_us);
-
-    return next < list->n ? list->of[next].ended : 0;
+    for (int i = 0; i < list->n; i++)
+        if (list->of[i].wall_s > wall_us / 1000000)
+            return list->of[i].ended;
+    return 0;
 }
 
 static bool write_list(const struct pg_restores *list, const char *fresh, struct pg_data_id id,

@@ -47,8 +47,6 @@ void pg_restores_add(struct pg_restores *list, struct pg_restores_entry entry);
 void pg_restores_add_history(struct pg_restores *list, const char *text);
 bool pg_restores_add_known(struct pg_restores *list, const char *data_dir, uint32_t timeline);
 
-/* Returns the number of restores up to `wall_us`. */
-int pg_restores_count_until(const struct pg_restores *list, int64_t wall_us);
 /* Returns the timeline that was ended by the first restore after `wall_us`, or 0 if there was no such restore. */
 uint32_t pg_restores_find_timeline(const struct pg_restores *list, int64_t wall_us);
 

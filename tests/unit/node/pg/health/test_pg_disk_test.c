@@ -48,7 +48,7 @@ static void make_disk(void)
     ck_assert_ptr_nonnull(mkdtemp(data_dir));
     snprintf(wal_dir, sizeof wal_dir, "%s/pg_wal", data_dir);
     ck_assert_int_eq(mkdir(wal_dir, 0700), 0);
-    pg_disk_test_init(&test, data_dir);
+    test = (struct pg_disk_test){.data_dir = data_dir};
 }
 
 static void remove_disk(void)
@@ -128,7 +128,7 @@ static pid_t replace_agent(void)
 {
     pid_t previous = wal->tester.child;
     pg_disk_test_close(&test);
-    pg_disk_test_init(&test, data_dir);
+    test = (struct pg_disk_test){.data_dir = data_dir};
     pg_disk_test_request(&test, false);
     AWAIT(wal->tester.has_step);
     return previous;
