@@ -32,15 +32,6 @@ static bool save_note(struct hand *h, const struct pg_upgrade_note *n, struct pr
            problem_fact(err, "could not write to state_dir: %s", strerror(errno));
 }
 
-/* Returns the number that pg_controldata prints for the field `name`, or -1 on failure. */
-static long control_value(struct hand *h, const char *name, struct pg_run *run)
-{
-    *run = (struct pg_run){
-        .program = "pg_controldata", .args = {"-D", h->config->data_dir, NULL}, .steady = true};
-    const char *at = pg_run(h, run) == 0 ? strstr(run->output, name) : NULL;
-    return at ? strtol(at + strlen(name) + strspn(at + strlen(name), ": "), NULL, 10) : -1;
-}
-
 /* Creates the empty cluster of the new version.  pg_upgrade requires the old one's checksum setting and segment
  * size. */
 static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const struct pg_dir_copy *c,
@@ -48,13 +39,12 @@ static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const
 {
     char program[FILE_PATH_SIZE + 16], segment[32], version[FILE_PATH_SIZE];
     struct stat now;
-
-    long checksums = control_value(h, "Data page checksum version", run);
-    long bytes = control_value(h, "Bytes per WAL segment", run);
+    struct pg_control old;
     int n = 0;
 
+    pg_process_control(h, &old, NULL); /* pg_upgrade --check reports a control file that cannot be read. */
     snprintf(program, sizeof program, "%s/initdb", t->new_bin);
-    snprintf(segment, sizeof segment, "--wal-segsize=%ld", bytes > 0 ? bytes >> 20 : 16);
+    snprintf(segment, sizeof segment, "--wal-segsize=%u", old.segment_bytes ? old.segment_bytes >> 20 : 16);
     *run = (struct pg_run){.program = program,
                            .args = {"-D", c->fresh, "-U", h->config->user, "--auth-local=peer",
                                     "--auth-host=scram-sha-256", "--no-sync", "--encoding=UTF8", "--locale=C",
@@ -62,7 +52,7 @@ static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const
     while (run->args[n])
         n++;
 
-    if (checksums > 0)
+    if (old.checksums)
         run->args[n++] = "--data-checksums";
     else if (t->to >= CHECKSUMS_DEFAULT)
         run->args[n++] = "--no-data-checksums";

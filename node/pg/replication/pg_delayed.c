@@ -19,6 +19,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/pg_network.h"
+#include "node/pg/wal/pg_wal_reader.h"
 
 enum { ASK_MS = 2000, HALT_MS = 2000, KILL_WAIT_MS = 5000, POLL_MS = 5, WATCH_MS = 1000 };
 
@@ -48,14 +49,6 @@ void pg_delayed_cut(struct hand *h, const struct hand_member *right)
 
 /* ---- is there WAL past the fork? ---- */
 
-/* The header of a WAL page (XLogPageHeaderData in xlog_internal.h).  That of a segment's first page is 16
- * bytes longer. */
-struct page_header {
-    uint16_t magic, info;
-    uint32_t timeline;
-    uint64_t address; /* the page's WAL position, which is an older one in a recycled file */
-    uint32_t rest;
-};
 enum { PAGE_BYTES = 8192, PAGE_HEADER = 24, SEGMENT_HEADER = 40 };
 
 static bool segment_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32_t timeline, uint64_t place)
@@ -68,7 +61,7 @@ static bool segment_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32
 static bool may_have_record_at(struct hand *h, uint32_t timeline, lsn_t at, uint32_t segment_bytes)
 {
     char path[FILE_PATH_SIZE];
-    struct page_header page = {0};
+    struct wal_page_header page = {0};
     uint32_t length = 0, offset = (uint32_t)(at % segment_bytes), in_page = offset % PAGE_BYTES;
     uint32_t header = offset == in_page ? SEGMENT_HEADER : PAGE_HEADER;
     int fd = segment_path(h, path, timeline, wal_place(at, segment_bytes))
