@@ -203,8 +203,7 @@ static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const str
     hand_files_as_postgres(h, true);
     int fd = switches ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
     hand_files_as_postgres(h, false);
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
 
     snprintf(prepared, sizeof prepared, "--max_prepared_transactions=%u", control.max_prepared);
     *run = (struct pg_run){.program = "postgres",

@@ -9,6 +9,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_host_only.h"
@@ -58,8 +59,7 @@ bool pg_clone_lend_passwords(struct hand *h)
     int fd = text ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
     bool ok = fd >= 0 && write(fd, text, n) == (ssize_t)n &&
               (!h->drop || fchown(fd, h->uid, h->gid) == 0);
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     if (text)
         explicit_bzero(text, n);
     free(text);

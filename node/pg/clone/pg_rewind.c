@@ -493,9 +493,7 @@ static bool is_label_of_rewind(struct hand *h, const char *name)
  * wrote then shows it, which PostgreSQL renames once it has read the checkpoint. */
 bool pg_rewind_is_unproven(struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
-
-    if (hand_path(path, h->config->data_dir, "backup_label") && access(path, F_OK) == 0)
+    if (pg_process_has_file(h, "backup_label"))
         return is_label_of_rewind(h, "backup_label");
     return h->goal.kind == GOAL_REWIND ||
            (h->goal.kind == GOAL_CLONE && is_label_of_rewind(h, "backup_label.old"));

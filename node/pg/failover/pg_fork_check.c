@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
@@ -46,8 +47,7 @@ bool pg_fork_check_expect(struct hand *h, const struct pg_shortfall *expected)
         return false;
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     bool written = fd >= 0 && file_write_all(fd, text, strlen(text));
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     return written;
 }
 

@@ -105,18 +105,12 @@ static bool follow(struct hand *h, struct pg_cancel_log *log, struct pg_followed
  * every message, so the first line is enough. */
 static void find_collected(struct hand *h, char path[static FILE_PATH_SIZE])
 {
-    char line[FILE_PATH_SIZE];
-    int fd = hand_path(path, h->config->data_dir, "current_logfiles")
-                 ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
-                 : -1;
-    ssize_t n = fd >= 0 ? read(fd, line, sizeof line - 1) : -1;
-    file_close(fd);
-    line[n > 0 ? n : 0] = '\0';
+    char line[FILE_PATH_SIZE] = "";
+    if (hand_path(path, h->config->data_dir, "current_logfiles"))
+        file_tree_read_start_at(AT_FDCWD, path, line, sizeof line);
     line[strcspn(line, "\n")] = '\0';
     const char *name = strchr(line, ' ');
-    bool found = name && (name[1] == '/' ? hand_path(path, "", "%s", name + 2)
-                                         : hand_path(path, h->config->data_dir, "%s", name + 1));
-    if (!found)
+    if (!name || !file_path(path, h->config->data_dir, name + 1))
         path[0] = '\0';
 }
 
@@ -126,20 +120,15 @@ static void find_collected(struct hand *h, char path[static FILE_PATH_SIZE])
  * after a power failure, which errs on the safe side. */
 static void save_offsets(struct hand *h, struct pg_cancel_log *log)
 {
-    char path[FILE_PATH_SIZE], next[FILE_PATH_SIZE];
+    char path[FILE_PATH_SIZE], text[FILE_PATH_SIZE + 96];
+    int n = snprintf(text, sizeof text, "%" PRIu64 " %jd\n%" PRIu64 " %jd %s\n", log->own.inode,
+                     (intmax_t)log->own.offset, log->collected.inode, (intmax_t)log->collected.offset,
+                     log->collected.path);
+
     log->saved = fence_now();
     log->saved_count = log->count;
-    if (!hand_path(path, h->config->state_dir, OFFSETS) ||
-        !hand_path(next, h->config->state_dir, "%s.tmp", OFFSETS))
-        return;
-    int fd = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0)
-        return;
-    bool written =
-        dprintf(fd, "%" PRIu64 " %jd\n%" PRIu64 " %jd %s\n", log->own.inode, (intmax_t)log->own.offset,
-                log->collected.inode, (intmax_t)log->collected.offset, log->collected.path) > 0;
-    close(fd);
-    log->unsaved = !written || rename(next, path) < 0;
+    if (hand_path(path, h->config->state_dir, OFFSETS))
+        log->unsaved = !file_replace_at_once(path, text, (size_t)n, 0600, NULL);
 }
 
 /* Reads "INODE OFFSET" and returns what follows. */

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/wire/wire.h"
 #include "node/pg/health/pg_cancel_log.h"
 #include "node/pg/health/pg_defaults.h"
@@ -635,8 +636,7 @@ void *pg_probe_status(void *hand)
     }
     status_close(&s);
     pg_cancel_log_close(s.h, &s.cancels);
-    if (s.file_events >= 0)
-        close(s.file_events);
+    file_close(s.file_events);
     pg_work_watch_join(watch);
     return NULL;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/datadir/pg_page.h"
 #include "node/pg/plan/pg_pace.h"
 #include "node/pg/server/pg_process.h"
@@ -62,8 +63,7 @@ static int read_pages(struct scrub *s, const char *file, uint32_t block, uint32_
         n = fd < 0 ? -1 : pread(fd, out, count * PAGE, (off_t)block * PAGE);
         int error = errno;
         hand_files_as_postgres(s->h, false);
-        if (fd >= 0)
-            close(fd);
+        file_close(fd);
         errno = error;
     }
 

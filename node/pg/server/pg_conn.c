@@ -13,6 +13,7 @@
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/postmaster_pid.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/server/pg_lock_wait.h"
 #include "node/pg/state/hand_state.h"
@@ -468,8 +469,7 @@ enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms)
         else if (recv(fd, &byte, 1, 0) == 1 && (byte == 'N' || byte == 'S'))
             said = PG_KNOCK_ANSWERED;
     }
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     return said;
 }
 

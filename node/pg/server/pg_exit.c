@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/postmaster_pid.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 
 void pg_exit_watch(struct hand *h)
@@ -22,7 +23,6 @@ bool pg_exit_blames_child(const struct hand *h)
 
 void pg_exit_forget(struct hand *h)
 {
-    if (h->pid_file >= 0)
-        close(h->pid_file);
+    file_close(h->pid_file);
     h->pid_file = -1;
 }

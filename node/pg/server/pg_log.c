@@ -226,10 +226,8 @@ static bool find_collected(const struct hand *h, char path[static FILE_PATH_SIZE
         fclose(f);
     if (!found)
         return false;
-    const char *name = line + strlen(kind);
     line[strcspn(line, "\n")] = '\0';
-    return *name == '/' ? hand_path(path, "", "%s", name + 1)
-                        : hand_path(path, h->config->data_dir, "%s", name);
+    return file_path(path, h->config->data_dir, line + strlen(kind));
 }
 
 void pg_log_read_newest(struct hand *h, bool collected, char text[static PG_LOG_NEWEST])

@@ -6,6 +6,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/run.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_environment.h"
 
@@ -179,8 +180,7 @@ int pg_run(struct hand *h, struct pg_run *r)
     }
     as_postgres(&user, h);
     run_program(&x.run);
-    if (fence_fd >= 0)
-        close(fence_fd);
+    file_close(fence_fd);
     r->n_output = x.run.output.n;
     r->interrupted = x.run.stopped || x.run.timed_out;
     return x.run.stopped || x.run.status > 127 ? -1 : x.run.status;

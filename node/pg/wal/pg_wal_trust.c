@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/lsn.h"
 #include "node/pg/wal/pg_wal_end.h"
 #include "node/pg/server/pg_process.h"
@@ -43,8 +44,7 @@ static bool overwrite_note(struct hand *h, const char *text, bool must_flush)
     int fd = hand_path(path, h->config->state_dir, "hand." ROLE_NOTE) ? open(path, O_WRONLY | O_CLOEXEC) : -1;
     bool written = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text) &&
                    (!must_flush || fdatasync(fd) == 0);
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     return written;
 }
 

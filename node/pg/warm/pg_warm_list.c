@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/pg_install.h"
+#include "mesh/io/util/file_tree.h"
 #include "node/pg/plan/pg_pace.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"
@@ -171,8 +172,8 @@ FILE *pg_warm_list_open(struct hand *h)
 {
     int fd = open_file(h, LIST_FILE, O_RDONLY);
     FILE *list = fd < 0 ? NULL : fdopen(fd, "r");
-    if (!list && fd >= 0)
-        close(fd);
+    if (!list)
+        file_close(fd);
     return list;
 }
 
