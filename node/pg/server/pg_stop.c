@@ -42,6 +42,9 @@ enum {
 /* Set while the worker stops a server that pgmesh has not started, whose processes are outside our cgroup. */
 static const struct fence *foreign;
 
+/* The processes that were listed last; the worker's alone. */
+static pid_t pids[LEFT_MAX];
+
 static const struct fence *find_fence(const struct hand *h)
 {
     return foreign ? foreign : &h->setup.fence;
@@ -98,7 +101,6 @@ static bool look_at(pid_t pid, struct left *out)
 /* Wakes those that are stopped; the one that the stop waits for most likely. */
 static struct left press(struct hand *h)
 {
-    static pid_t pids[LEFT_MAX]; /* the worker's alone */
     struct left worst = {.rank = -2}, one;
     int n = fence_list(find_fence(h), pids, LEFT_MAX);
     for (int i = 0; i < n; i++) {
@@ -115,7 +117,6 @@ static struct left press(struct hand *h)
 /* How long the command has run that this process has begun; -1: there is none. */
 static int64_t command_ms(struct hand *h, pid_t parent)
 {
-    static pid_t pids[LEFT_MAX]; /* the worker's alone */
     int n = fence_list(find_fence(h), pids, LEFT_MAX);
     int64_t now_ms = fence_now().boot_ns / 1000000;
     for (int i = 0; i < n; i++) {
@@ -147,7 +148,6 @@ static void slow(struct hand *h, int64_t ms)
 
 int pg_stop_commands(struct hand *h, pid_t parent)
 {
-    static pid_t pids[LEFT_MAX]; /* the worker's alone */
     int killed = 0, n = fence_list(find_fence(h), pids, LEFT_MAX);
     for (int i = 0; i < n && parent > 1; i++) {
         struct procfs_stat s;
@@ -198,7 +198,6 @@ static void forget_stop(struct hand *h)
  * that is adopted has none that is needed, because it starts again with all its WAL. */
 static void note_senders_by_title(struct hand *h)
 {
-    static pid_t pids[LEFT_MAX]; /* the worker's alone */
     struct left one;
     int n = fence_list(find_fence(h), pids, LEFT_MAX);
 
@@ -279,7 +278,6 @@ static bool successor_has_all(const struct hand *h, int64_t ms)
 /* Returns the server's process with that title, or 0. */
 static pid_t find_process(struct hand *h, const char *name)
 {
-    static pid_t pids[LEFT_MAX]; /* the worker's alone */
     struct left one;
     int n = fence_list(find_fence(h), pids, LEFT_MAX);
     for (int i = 0; i < n; i++)
@@ -362,7 +360,6 @@ static void cut_short(struct hand *h)
 
 static bool is_postmaster_alone(struct hand *h)
 {
-    pid_t pids[3];
     struct left one;
     int others = 0, n = fence_list(find_fence(h), pids, 3);
     for (int i = 0; i < n; i++)
@@ -462,7 +459,6 @@ static uint64_t count_bytes(pid_t pid)
 
 bool pg_stop_sees_work(struct hand *h, uint64_t *bytes)
 {
-    static pid_t pids[LEFT_MAX]; /* the worker's alone */
     struct left one;
     uint64_t work = 0;
     bool is_busy = false;
