@@ -370,9 +370,9 @@ static bool may_ask_primary(struct hand *h, const struct hand_member *from, cons
     return hand_ms_since(unread) >= PG_PATIENCE_COPY_S * INT64_C(1000);
 }
 
-/* All that is asked of the primary, or of who takes its place, is here.  False with a text. */
+/* All that is asked of the primary, or of who takes its place, is here. */
 static bool make_copy(struct hand *h, const struct hand_member *from, const struct pg_source *s,
-                      const struct pg_dir_copy *c, enum pg_failure *what, char *why, size_t size)
+                      const struct pg_dir_copy *c, enum pg_failure *what, struct problem *why)
 {
     bool own = uses_command(h);
     hand_phase(h, PG_BUSY);
@@ -383,41 +383,29 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
         pg_clone_backoff_begin(&h->patience, h->goal.term, fence_now(), find_turn(h));
         tell_paid(h);
     }
-    if (!pg_clone_lend_passwords(h)) {
-        snprintf(why, size, "could not pass the passwords to the clone program: %s", strerror(errno));
-        return false;
-    }
+    if (!pg_clone_lend_passwords(h))
+        return problem_fact(why, "could not pass the passwords to the clone program: %s", strerror(errno));
     int status = (own ? run_command : run_basebackup)(h, from, s, c);
     pg_clone_take_back_passwords(h);
     *what = own || s->standby ? PG_FAILED_ASIDE : pg_clone_backoff_classify(tool.output);
-    if (own && !pg_dir_mark(c, c->fresh) && status == 0) { /* it may have made the directory anew */
-        snprintf(why, size, "could not record the directory that copy_command has made: %s", strerror(errno));
-        return false;
-    }
+    if (own && !pg_dir_mark(c, c->fresh) && status == 0) /* it may have made the directory anew */
+        return problem_fact(why, "could not record the directory that copy_command has made: %s", strerror(errno));
     if (own && runner.verdict == PG_COPY_DENIED && !pg_dir_is_empty(h)) {
         backup_outdated = true;
-        snprintf(why, size, "copy_command: the next attempt uses pg_basebackup: %.145s", runner.why.fact);
-        return false;
+        return problem_fact(why, "copy_command: the next attempt uses pg_basebackup: %.145s", runner.why.fact);
     }
-    if (status != 0) {
-        snprintf(why, size, "%s: %s", own ? "copy_command" : "pg_basebackup", pg_run_first_error(&tool));
-        return false;
-    }
+    if (status != 0)
+        return problem_fact(why, "%s: %s", own ? "copy_command" : "pg_basebackup", pg_run_first_error(&tool));
     int major = own ? pg_install_version_of(c->fresh) : 0;
     backup_outdated = major && s->major && major != s->major;
-    if (backup_outdated) {
-        snprintf(why, size,
-                 "copy_command: the backup is from PostgreSQL %d, so the next attempt uses pg_basebackup",
+    if (backup_outdated)
+        return problem_fact(why, "copy_command: the backup is from PostgreSQL %d, so the next attempt uses pg_basebackup",
                  major);
-        return false;
-    }
-    if (own && s->system_id && !is_of_cluster(h, c, s->system_id)) {
-        snprintf(why, size, "copy_command did not produce a data directory that belongs to this cluster");
-        return false;
-    }
+    if (own && s->system_id && !is_of_cluster(h, c, s->system_id))
+        return problem_fact(why, "copy_command did not produce a data directory that belongs to this cluster");
     backup_outdated = own && predates_restore(h, c, s->system_id);
     if (backup_outdated)
-        snprintf(why, size, "copy_command: the backup predates a restore, so the next attempt uses pg_basebackup");
+        problem_fact(why, "copy_command: the backup predates a restore, so the next attempt uses pg_basebackup");
     return !backup_outdated;
 }
 
@@ -478,11 +466,12 @@ enum data_result pg_clone_make_copy(struct hand *h, struct data_run *run)
     if ((!resumes && !source->standby && !may_ask_primary(h, attempt.from, source, why, sizeof why)) ||
         !pg_copy_prepare(h, &run->copy, source, how, h->goal.dir, why))
         return pg_data_fail(run, "%s", why);
-    if (!make_copy(h, attempt.from, source, &run->copy, &attempt.failure, why, sizeof why)) {
+    struct problem failure;
+    if (!make_copy(h, attempt.from, source, &run->copy, &attempt.failure, &failure)) {
         if (!resumes)
             pg_dir_discard(&run->copy);
         run->facts.may_resume = run->facts.may_resume && !source->standby; /* the primary is asked first */
-        return pg_data_fail(run, "%s", why);
+        return pg_data_fail(run, "%.*s", PG_SOURCE_WHY - 1, failure.fact);
     }
     attempt.failure = PG_FAILED_COPY;
     pg_host_only_drop_copied_logs(run->copy.fresh);

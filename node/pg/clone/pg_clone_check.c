@@ -176,7 +176,7 @@ static bool ask_walsender(struct hand *h, const struct hand_member *from, struct
     PGconn *c = pg_clone_check_has_spaces(h)
                     ? NULL
                     : pg_conn_open(h, PG_CONN_UPSTREAM, from, CONNECT_MS, true, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(h, c, "IDENTIFY_SYSTEM", ASK_MS, true) : NULL;
+    PGresult *r = pg_conn_query(h, c, "IDENTIFY_SYSTEM", ASK_MS, true);
     out->system_id = pg_conn_number(r, 0, "systemid");
     out->major = c ? PQserverVersion(c) / 10000 : 0;
     out->timeline = (uint32_t)pg_conn_number(r, 0, "timeline");
@@ -244,7 +244,7 @@ bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, bool i
              h->patience.copies > 0 ? "ALL" : "5000");
 
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, CONNECT_MS, true, NULL, NULL, 0);
-    PGresult *r = c ? pg_conn_query(h, c, sql, COUNT_MS, true) : NULL;
+    PGresult *r = pg_conn_query(h, c, sql, COUNT_MS, true);
     const char *where = PQresultErrorField(r, PG_DIAG_SOURCE_FUNCTION),
                *what = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
     /* Fail only if the server was denied access to a file.  If instead our role may not call the file functions, we
