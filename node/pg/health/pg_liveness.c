@@ -87,7 +87,7 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
 
     bool good = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || trouble == PG_CONN_LOCKED;
     hand_edit(h);
-    if (good && ok == &h->writer_ok)
+    if (good && writer)
         h->answered = fence_now();
     bool halted = h->sample.halted;
     if (good) { /* A server that answers cannot be suspended by a signal. */
@@ -97,7 +97,7 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
 
     /* A refused connection must not cancel an earlier failure of the write test, because a server that hangs also runs
      * out of connections. */
-    if (trouble == PG_CONN_REFUSED && ok == &h->writer_ok) {
+    if (trouble == PG_CONN_REFUSED && writer) {
         pthread_mutex_unlock(&h->lock);
         return;
     }
@@ -106,11 +106,10 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
     bool changed = h->sample.phase == asked && *ok != good;
     if (h->sample.phase == asked)
         *ok = good;
-    if (!changed && halted == h->sample.halted) {
-        pthread_mutex_unlock(&h->lock);
+    changed = changed || halted != h->sample.halted;
+    hand_post_if(h, changed);
+    if (!changed)
         return;
-    }
-    hand_post(h);
 
     if (good && writer) /* The connection test may have failed for the same reason. */
         eventfd_write(h->nudge[HAND_NUDGE_FRESH], 1);

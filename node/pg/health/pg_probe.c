@@ -165,15 +165,12 @@ static void settle(struct status *s, bool settled)
 /* Posts when something that is acted on changed, or when the last sample is old. */
 static void post_if_new(struct status *s, bool changed)
 {
-    struct hand *h = s->h;
     if (changed)
         s->turn = 0;
-    if (!changed && hand_ms_since(s->posted) < POST_EVERY_MS) {
-        pthread_mutex_unlock(&h->lock);
-        return;
-    }
-    s->posted = fence_now();
-    hand_post(h);
+    bool is_due = changed || hand_ms_since(s->posted) >= POST_EVERY_MS;
+    if (is_due)
+        s->posted = fence_now();
+    hand_post_if(s->h, is_due);
 }
 
 static void put_identity(struct pg_sample *s, const PGresult *id)
