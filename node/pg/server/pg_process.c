@@ -23,7 +23,6 @@
 #include "mesh/io/util/listing.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/server/pg_exit.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_drain.h"
@@ -482,8 +481,8 @@ bool pg_process_reconfigure(struct hand *h, const struct pg_config_state *s, str
 static void buried(struct hand *h)
 {
     file_close(h->postmaster_fd);
-    h->postmaster_fd = -1;
-    pg_exit_forget(h);
+    file_close(h->pid_file);
+    h->postmaster_fd = h->pid_file = -1;
     h->ended = h->ended || h->postmaster;
     h->barred = false;
     h->postmaster = 0;
@@ -496,6 +495,17 @@ static void buried(struct hand *h)
     pg_process_look(h);
 }
 
+/* Tells whether a primary exited because one of its processes crashed.  PostgreSQL's log would say so, but its language and
+ * destination are the user's.  We therefore keep postmaster.pid open while the primary runs.  A postmaster that is killed
+ * leaves the file behind, and one that is asked to stop writes that into the file before it removes it. */
+static bool has_child_crashed(const struct hand *h)
+{
+    struct stat file;
+    struct postmaster_pid last;
+    return postmaster_pid_read_from(h->pid_file, &last) && !last.stopping && fstat(h->pid_file, &file) == 0 &&
+           file.st_nlink == 0;
+}
+
 bool pg_process_ended(struct hand *h)
 {
     if (!h->postmaster)
@@ -503,10 +513,11 @@ bool pg_process_ended(struct hand *h)
     struct pollfd p = {.fd = h->postmaster_fd, .events = POLLIN};
     bool over = h->postmaster_fd >= 0 ? poll(&p, 1, 0) > 0 : kill(h->postmaster, 0) < 0;
     if (!over) {
-        pg_exit_watch(h);
+        if (h->pid_file < 0 && hand_phase_now(h) == PG_PRIMARY)
+            h->pid_file = postmaster_pid_open(h->config->data_dir);
         return false;
     }
-    bool by_child = pg_exit_blames_child(h);
+    bool by_child = has_child_crashed(h);
     hand_edit(h);
     h->sample.child_crashed = by_child;
     pthread_mutex_unlock(&h->lock);
