@@ -12,7 +12,7 @@
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/log.h"
 #include "node/pg/health/pg_cancel_count.h"
-#include "node/pg/health/pg_write_test.h"
+#include "node/pg/health/pg_liveness.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -119,5 +119,5 @@ void pg_defaults_read(struct hand *h, const PGconn *session, const PGresult *r, 
     hand_set_finding(h, PREFLIGHT_LOGICAL_AHEAD, is_primary && pg_conn_bool(r, 0, "logical_ahead"));
     bool read_only = pg_conn_bool(r, 0, "read_only");
     hand_set_finding(h, PREFLIGHT_READ_ONLY, read_only);
-    pg_write_test_observe_default(h, is_primary && read_only);
+    pg_liveness_observe_default(h, is_primary && read_only);
 }

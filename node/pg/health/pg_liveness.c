@@ -1,13 +1,14 @@
 #include "node/pg/health/pg_liveness.h"
 
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/eventfd.h>
 
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/health/pg_probe.h"
-#include "node/pg/health/pg_write_test.h"
 #include "node/pg/state/pg_record.h"
 
 enum {
@@ -23,6 +24,125 @@ enum {
     DEADLINE_MIN_MS = 250,
     STALLED_AGAIN_MS = 10000, /* how often a session that timed out is replaced while the disk is stalled */
 };
+
+/* ---- the test write ---- */
+
+/* If the test write is rejected, applications cannot write there either, so the cluster is not healthy.  A failover would not help,
+ * because a cause such as transaction ID wraparound is in the data, which the standbys share.
+ *
+ * A transaction ID between those of two test writes belongs to another session.  Following one of them to its commit shows
+ * that applications commit, however little WAL they write. */
+struct write_test {
+    uint64_t own, followed; /* the transaction of the last test, and one of another session; 0: none */
+    instant followed_since;
+    char sql[160];
+};
+
+static const char READ_ONLY[] = "default_transaction_read_only is on";
+
+enum source { BY_TEST = 1, BY_DEFAULT = 2 };
+/* One transaction that hangs must not hide the commits of the others for a whole answer_timeout. */
+enum { FOLLOW_MS = 1500 };
+
+/* Sets h->sample.write_error to `message`; "" clears it.  An existing error is replaced only if it came from one of
+ * `sources`.  Returns true if the finding PREFLIGHT_CANNOT_WRITE has changed. */
+static bool set_write_error(struct hand *h, unsigned sources, const char *message)
+{
+    hand_edit(h);
+    bool failed = h->sample.write_error[0] != '\0';
+    if (!failed || sources & (strcmp(h->sample.write_error, READ_ONLY) == 0 ? BY_DEFAULT : BY_TEST))
+        snprintf(h->sample.write_error, sizeof h->sample.write_error, "%s", message);
+    bool fails = h->sample.write_error[0] != '\0';
+    pthread_mutex_unlock(&h->lock);
+    hand_set_finding(h, PREFLIGHT_CANNOT_WRITE, fails);
+    return fails != failed;
+}
+
+static void report_write_error(struct hand *h, enum source source, const char *error)
+{
+    if (!set_write_error(h, source, error))
+        return;
+    if (error[0] != '\0')
+        log_event(LOG_LEVEL_ERROR, "writes_refused", "PostgreSQL refuses to write: %s", error);
+    else
+        log_event(LOG_LEVEL_INFO, "writes_accepted", "PostgreSQL accepts writes again");
+}
+
+/* Tells whether the test was prevented by a lock (class 55) or was canceled (57), which says nothing about writes. */
+static bool was_prevented(const char *sqlstate)
+{
+    return strncmp(sqlstate, "55", 2) == 0 || strncmp(sqlstate, "57", 2) == 0;
+}
+
+/* Returns the statement of the next test. */
+static const char *compose_write(struct write_test *t)
+{
+    snprintf(t->sql, sizeof t->sql,
+             "SELECT pg_logical_emit_message(true, 'pgmesh', ''), pg_current_xact_id() AS own,"
+             " pg_xact_status('%" PRIu64 "') AS followed",
+             t->followed);
+    return t->sql;
+}
+
+static void follow_other_sessions(struct hand *h, struct write_test *t, const PGresult *r)
+{
+    /* A test that was abandoned would pass for another session. */
+    if (PQresultStatus(r) != PGRES_TUPLES_OK) {
+        t->own = t->followed = 0;
+        return;
+    }
+
+    const char *status = pg_conn_text(r, 0, "followed");
+    if (strcmp(status, "in progress") != 0)
+        t->followed = 0;
+    if (strcmp(status, "committed") == 0) {
+        hand_edit(h);
+        h->sample.commits_seen++;
+        pthread_mutex_unlock(&h->lock);
+    }
+
+    uint64_t own = pg_conn_number(r, 0, "own");
+    bool is_free = t->followed == 0 || hand_ms_since(t->followed_since) > FOLLOW_MS;
+    if (is_free && t->own != 0 && own > t->own + 1) {
+        t->followed = own - 1;
+        t->followed_since = fence_now();
+    }
+    t->own = own;
+}
+
+/* Sets or clears the finding PREFLIGHT_CANNOT_WRITE according to `r`, the result of a test write, and counts the commit of
+ * another session.  If `r` is NULL because the server did not answer, the finding does not change. */
+static void judge_write(struct hand *h, struct write_test *t, const PGresult *r)
+{
+    follow_other_sessions(h, t, r);
+
+    const char *sqlstate = PQresultErrorField(r, PG_DIAG_SQLSTATE);
+    const char *message = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
+    if (PQresultStatus(r) == PGRES_TUPLES_OK)
+        report_write_error(h, BY_TEST, "");
+    if (sqlstate == NULL || message == NULL || was_prevented(sqlstate))
+        return;
+
+    /* A missing privilege (class 42) concerns only our role, which is not repaired while this finding stands. */
+    if (strncmp(sqlstate, "42", 2) == 0)
+        set_write_error(h, BY_TEST, "");
+    else
+        report_write_error(h, BY_TEST, message);
+}
+
+void pg_liveness_observe_default(struct hand *h, bool read_only)
+{
+    report_write_error(h, BY_DEFAULT, read_only ? READ_ONLY : "");
+}
+
+/* Clears PREFLIGHT_CANNOT_WRITE.  Call this when the server is no longer a primary. */
+static void forget_write(struct hand *h, struct write_test *t)
+{
+    t->own = t->followed = 0;
+    set_write_error(h, BY_TEST | BY_DEFAULT, "");
+}
+
+/* ---- the tests ---- */
 
 int pg_liveness_within_ms(const struct hand *h)
 {
@@ -81,7 +201,7 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
         return;
 
     bool writer = ok == &h->writer_ok;
-    bool refuses_us = trouble == PG_CONN_REFUSED && !(writer && pg_write_test_fails(h));
+    bool refuses_us = trouble == PG_CONN_REFUSED && !(writer && hand_sample(h).write_error[0] != '\0');
     if (trouble != PG_CONN_FAILED)
         refusal_tell(h, writer ? REFUSED_WRITER : REFUSED_FRESH, refuses_us, why);
 
@@ -141,7 +261,7 @@ struct test_session {
  * never be seen to answer, although each write ended well within answer_timeout. */
 struct test_sessions {
     struct test_session current, late;
-    struct pg_write_test write;
+    struct write_test write;
 };
 
 static void close_session(struct test_session *s)
@@ -221,7 +341,7 @@ static enum pg_conn_trouble ask_once(struct hand *h, struct test_sessions *t, co
         pthread_mutex_unlock(&h->lock);
     }
     if (hand_phase_now(h) == PG_PRIMARY)
-        pg_write_test_judge(h, &t->write, r);
+        judge_write(h, &t->write, r);
     if (PQstatus(t->current.conn) != CONNECTION_OK)
         close_session(&t->current);
     PQclear(r);
@@ -230,8 +350,7 @@ static enum pg_conn_trouble ask_once(struct hand *h, struct test_sessions *t, co
 
 static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase phase)
 {
-    const char *sql =
-        phase == PG_PRIMARY ? pg_write_test_compose(&t->write) : "SELECT pg_last_wal_replay_lsn()";
+    const char *sql = phase == PG_PRIMARY ? compose_write(&t->write) : "SELECT pg_last_wal_replay_lsn()";
     uint32_t epoch = hand_read_epoch(h);
     enum pg_conn_trouble trouble = PG_CONN_FAILED;
     char why[PG_DETAIL_SIZE] = "timed out waiting for a response";
@@ -267,7 +386,7 @@ void *pg_probe_writer(void *hand)
     while (!atomic_load(&h->closing)) {
         enum pg_phase phase = hand_phase_now(h);
         if (phase != PG_PRIMARY) {
-            pg_write_test_forget(h, &t.write);
+            forget_write(h, &t.write);
             close_session(&t.late);
         }
         if (phase == PG_PRIMARY || (phase == PG_RECOVERY && !t.current.conn))

@@ -26,5 +26,7 @@ void pg_liveness_check_overdue(struct hand *h);
  * PostgreSQL was frozen or paused meanwhile, because that makes a healthy server look unresponsive. */
 void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, uint32_t epoch,
                       enum pg_phase asked, const char *what, const char *why);
+/* Sets or clears PREFLIGHT_CANNOT_WRITE according to default_transaction_read_only, which the test write ignores. */
+void pg_liveness_observe_default(struct hand *h, bool read_only);
 
 #endif
