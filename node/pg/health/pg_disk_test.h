@@ -8,7 +8,9 @@
 #ifndef PGMESH_NODE_PG_HEALTH_PG_DISK_TEST_H
 #define PGMESH_NODE_PG_HEALTH_PG_DISK_TEST_H
 
+#include "mesh/io/system/disk_health.h"
 #include "mesh/io/system/disk_tester.h"
+#include "mesh/wire/pg.h"
 #include "node/pg/plan/pg_work.h"
 #include "policy/instant.h"
 
@@ -55,5 +57,26 @@ void pg_disk_test_discount(struct pg_disk_test *t, int64_t paused_ms, instant no
 uint32_t pg_disk_test_measure_ms(const struct pg_disk_test *t, instant now);
 /* Describes the tests of one disk in `out`, and returns its device, or 0 if that is not known. */
 dev_t pg_disk_test_describe(const struct pg_disk_test *t, int disk, instant now, struct pg_work_disk *out);
+
+/* This times a small write and flush on each file system that holds only tablespaces.
+ *
+ * The result is a finding, and is no input of the rule for giving up.  A tablespace may hold nothing but old or temporary
+ * data, so its sickness must neither cost the primary its sessions nor keep the last standby from taking over. */
+struct pg_tablespace_test {
+    struct disk_tester tester; /* It tests one file system after the other. */
+    instant requested;
+    int error;
+    bool has_run;
+    struct disk_health health;
+};
+
+/* Requests a test if one is due, and the data directory is complete in that phase. */
+void pg_tablespace_test_request(struct pg_tablespace_test *t, const char *data_dir, enum pg_phase phase,
+                                instant now);
+/* Takes in the results that have arrived. */
+void pg_tablespace_test_collect(struct pg_tablespace_test *t);
+/* Returns the finding, or 0. */
+uint64_t pg_tablespace_test_judge(struct pg_tablespace_test *t, int64_t patience_ms, bool is_cloning,
+                                  instant now);
 
 #endif

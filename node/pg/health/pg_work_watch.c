@@ -7,7 +7,6 @@
 #include "mesh/io/system/workers.h"
 #include "node/pg/health/pg_disk_test.h"
 #include "node/pg/health/pg_liveness.h"
-#include "node/pg/health/pg_tablespace_test.h"
 #include "node/pg/health/pg_work_meter.h"
 #include "node/pg/state/hand_lock.h"
 #include "node/pg/state/hand_state.h"
