@@ -14,7 +14,6 @@
 #include "mesh/io/util/listing.h"
 #include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/clone/pg_wall.h"
-#include "node/pg/clone/pg_wall_mounts.h"
 #include "node/pg/datadir/pg_remove.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/state/hand_state.h"

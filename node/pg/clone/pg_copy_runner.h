@@ -1,7 +1,7 @@
 /* pg_copy_runner.h: runs the programs that make a copy from a backup, so that they cannot harm this host's server.
  *
  * The kernel denies them writes to its data, WAL and tablespaces, to each DATA.old, to every other copy and to
- * state_dir (pg_wall.h, pg_wall_mounts.h).  Where it cannot, a user's command is refused if it could reach them.  Beside a
+ * state_dir (pg_wall.h).  Where it cannot, a user's command is refused if it could reach them.  Beside a
  * running server, the programs are also killed before they fill one of its disks. */
 #ifndef PGMESH_NODE_PG_CLONE_PG_COPY_RUNNER_H
 #define PGMESH_NODE_PG_CLONE_PG_COPY_RUNNER_H

@@ -25,4 +25,18 @@ bool pg_wall_allow(int ruleset, enum pg_wall_strength strength, const char *dire
 /* Restricts the calling process, for struct run.  Afterwards, sudo works only if the caller was root. */
 bool pg_wall_enter(const void *ruleset);
 
+/* The other kind of wall is a mount namespace in which the files that a server uses are read-only.
+ *
+ * Unlike Landlock, this lets a command create files next to them, and is complete on Linux 5.12.  But it needs
+ * root.  The directories and links on the paths to those files become mount points, which cannot be renamed or removed. */
+struct pg_wall_mounts;
+
+/* Plans the mounts, and tries them in a child process.  `writable` ends with NULL, and may name directories within `used`.
+ * Returns NULL if this process cannot have such a wall. */
+struct pg_wall_mounts *pg_wall_mounts_plan(const struct pg_used *used, const char *const *writable,
+                                           bool denies_ssh);
+/* Moves the calling process into a new namespace with those mounts, for struct run. */
+bool pg_wall_mounts_enter(const void *mounts);
+void pg_wall_mounts_free(struct pg_wall_mounts *mounts);
+
 #endif

@@ -1,9 +1,8 @@
 /* What a program can do behind the wall, with the rights of an old and of a new kernel, and behind mounts. */
-// LINK: node/pg/clone/pg_wall.c node/pg/clone/pg_wall_mounts.c node/pg/datadir/pg_remove.c
+// LINK: node/pg/clone/pg_wall.c node/pg/datadir/pg_remove.c
 #define _GNU_SOURCE
 #include "mesh/io/system/run.h"
 #include "node/pg/clone/pg_wall.h"
-#include "node/pg/clone/pg_wall_mounts.h"
 #include "node/pg/datadir/pg_remove.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
