@@ -6,7 +6,7 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/plan/pg_pace.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/warm/pg_warm_cache.h"
+#include "node/pg/warm/pg_warm_list.h"
 #include "policy/warm.h"
 
 enum {

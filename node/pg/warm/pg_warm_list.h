@@ -32,4 +32,14 @@ FILE *pg_warm_list_open(struct hand *h);
 /* Returns false at the end of the list, or at a malformed row. */
 bool pg_warm_list_read(FILE *list, struct pg_warm_chunk *chunk);
 
+/* The following examine and fill the kernel's cache of the listed pages.  That takes no lock in PostgreSQL, and cannot
+ * conflict with replay. */
+
+/* Returns those of the chunk's pages that exist on this server, and that the kernel does not show as cached. */
+uint32_t pg_warm_cache_find_missing(struct hand *h, const struct pg_warm_chunk *chunk);
+/* Reads from the first to the last of `pages` in one request.  Returns false if that fails. */
+bool pg_warm_cache_load(struct hand *h, const struct pg_warm_chunk *chunk, uint32_t pages);
+/* Returns the size of that request. */
+int64_t pg_warm_cache_count_bytes(uint32_t pages);
+
 #endif

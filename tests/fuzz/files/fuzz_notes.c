@@ -18,7 +18,7 @@
 #include "node/pg/upgrade/pg_upgrade_end.h"
 #include "node/pg/upgrade/pg_upgrade_note.h"
 #include "tests/fuzz/support/temporary.h"
-#include "node/pg/warm/pg_warm_cache.h"
+#include "node/pg/warm/pg_warm_list.h"
 
 #include <stdio.h>
 #include <stdlib.h>
