@@ -16,7 +16,6 @@
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_drift.h"
 #include "node/pg/state/pg_sigstop.h"
-#include "node/pg/state/pg_seal_state.h"
 #include "node/pg/plan/pg_sight.h"
 #include "node/pg/plan/pg_stall.h"
 #include "node/pg/plan/pg_step.h"
@@ -165,6 +164,26 @@ struct pg_upstream_state {
     instant knocked; /* when it last streamed, or the upstream was last asked why it does not */
     bool refuses;    /* The sample's detail says why it does not stream. */
     instant way_at;  /* when the upstream's networks may be tried again */
+};
+
+/* What the worker remembers between attempts to stop a standby from receiving WAL, and to find its end (pg_seal.h). */
+struct pg_seal_state {
+    /* These five describe the running server. */
+    bool started_sealed;  /* The server has had no primary_conninfo or restore_command since its start. */
+    bool sessionless;     /* The last attempt got no SQL session, and read the files instead. */
+    instant silent_since; /* when queries began to fail, or "never" if the last succeeded */
+    bool left_timeline;   /* Copied WAL has taken it off the timeline on which it last received WAL. */
+    lsn_t stuck_at;       /* the position that replay was found unable to pass, or 0 */
+
+    /* The remaining fields survive a restart of PostgreSQL, which forgets how much WAL it had received. */
+    bool restarted; /* The server was stopped in order to seal it, and has not followed a primary since. */
+    dir_id dir;
+    uint32_t timeline;
+    lsn_t received;
+
+    uint64_t fetched_for; /* the goal for which WAL was last fetched from another member */
+    instant fetched_at;
+    instant archive_at; /* when the archive may be tried again, after it has supplied nothing */
 };
 
 /* A delayed standby (pg_delayed.h). */
