@@ -27,7 +27,6 @@
 #include "node/pg/bootstrap/pg_passwords.h"
 #include "node/pg/bootstrap/pg_access.h"
 #include "node/pg/health/pg_contents.h"
-#include "node/pg/replication/pg_retain_wal.h"
 #include "node/pg/failover/pg_seal.h"
 #include "node/pg/replication/pg_slots.h"
 #include "node/pg/replication/pg_slots_named.h"
@@ -170,7 +169,7 @@ static void idle(struct hand *h, enum pg_state state)
         pg_standby_limits_watch(h);
         pg_slots_keep(h);
         pg_slots_named_keep(h);
-        pg_retain_wal_of_leaf(h);
+        pg_slots_retain_wal_of_leaf(h);
         pg_contents_check(h);
         pg_upgrade_bundle_expire(h);
         if (state == STATE_RECOVERY)

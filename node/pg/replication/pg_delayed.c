@@ -14,7 +14,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/wal/pg_diverged.h"
-#include "node/pg/replication/pg_retain_wal.h"
+#include "node/pg/replication/pg_slots.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_wal_status.h"
@@ -265,7 +265,7 @@ static void hold_wal(struct hand *h)
         return;
     n.segment_bytes = control.segment_bytes;
     wal_each(&wal, look_at_segment, &n);
-    if (n.number && pg_retain_wal(h, n.number * n.segment_bytes, false))
+    if (n.number && pg_slots_retain_wal(h, n.number * n.segment_bytes, false))
         h->delayed.held_term = h->goal.term;
 }
 

@@ -13,6 +13,8 @@
 
 #include <stdbool.h>
 
+#include "policy/base.h"
+
 struct hand;
 
 /* Maintains pgmesh's own slots.  A lost slot is recreated, and so is one that retains WAL on a standby.  A
@@ -22,5 +24,15 @@ void pg_slots_keep(struct hand *h);
 /* Drops the logical slots that would do harm once our server replicates from another primary.  The server may be
  * stopped or running.  Returns false if such a slot remains; the server must then not begin to replicate. */
 bool pg_slots_leave(struct hand *h);
+
+/* Our slot on a new primary retains nothing until we have streamed through it once.  A delayed standby does that only
+ * after it has replayed all its WAL, and then needs everything written since. */
+
+/* Makes our slot on the primary retain WAL starting at `from`.  One that already retains some is moved only with `again`.
+ * Returns false if the slot is missing or the primary does not answer.  Only the worker thread may call this. */
+bool pg_slots_retain_wal(struct hand *h, lsn_t from, bool again);
+/* Advances our slot on the primary while we stream from another standby (cascading replication), so that we can
+ * return to the primary if that standby fails. */
+void pg_slots_retain_wal_of_leaf(struct hand *h);
 
 #endif
