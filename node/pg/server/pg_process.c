@@ -3,8 +3,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -28,7 +30,6 @@
 #include "node/pg/server/pg_drain.h"
 #include "node/pg/server/pg_environment.h"
 #include "node/pg/server/pg_log.h"
-#include "node/pg/server/pg_origin.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_version.h"
 #include "node/pg/plan/data_plan.h"
@@ -36,7 +37,7 @@
 #include "node/pg/state/pg_record.h"
 #include "node/pg/state/pg_recall.h"
 
-enum { KILL_WAIT_MS = 5000 };
+enum { KILL_WAIT_MS = 5000, NOTE_SIZE = 64 };
 #define DAMAGED_TEXT PG_RECORD_FILE " in state_dir is damaged: see docs/runbooks/troubleshooting.md"
 
 /* ---- files ------------------------------------------------------------------------------------------------------ */
@@ -102,6 +103,56 @@ bool pg_process_timeline_max(struct hand *h, uint32_t *top)
 
 /* ---- who runs --------------------------------------------------------------------------------------------------- */
 
+/* Returns the text of hand.postmaster for that process.  Older releases recognize their postmaster by that file alone.
+ * The start time is included because a process ID can be used again. */
+static const char *format_note(char text[static NOTE_SIZE], pid_t pid)
+{
+    struct procfs_stat s;
+    uint64_t ticks = procfs_read_stat(pid, &s) ? s.start_ticks : 0;
+    snprintf(text, NOTE_SIZE, "%d %" PRIu64 "\n", (int)pid, ticks);
+    return text;
+}
+
+static bool is_under_guard(const struct fence *fence, pid_t pid)
+{
+    struct procfs_stat s;
+    if (fence->cgroup[0])
+        return fence_has(fence, pid);
+    /* A guard that is process 1 of a container also inherits a server that somebody started by hand. */
+    return getppid() != 1 && procfs_read_stat(pid, &s) && s.parent == getppid();
+}
+
+bool pg_process_has_our_settings(const struct hand *h, pid_t pid)
+{
+    char wanted[FENCE_PATH + 32], line[4096];
+    snprintf(wanted, sizeof wanted, "config_file=%s/pgmesh.conf", h->setup.fence.data_dir);
+    size_t n = procfs_read(pid, "cmdline", line, sizeof line);
+    for (size_t i = 0; i < n; i += strlen(line + i) + 1)
+        if (strcmp(line + i, wanted) == 0)
+            return true;
+    return false;
+}
+
+/* Tells whether an agent of this member started the postmaster.
+ * The command line rules out the temporary servers of an upgrade or a restore, which run under the guard too. */
+static bool is_started_by_agent(const struct hand *h, pid_t pid)
+{
+    return pg_process_has_our_settings(h, pid) && is_under_guard(&h->setup.fence, pid);
+}
+
+/* Tells whether this agent has started the process, directly or through other programs. */
+static bool is_descendant(pid_t pid)
+{
+    enum { GENERATIONS_MAX = 16 };
+    struct procfs_stat s = {.parent = pid};
+
+    for (int i = 0; i < GENERATIONS_MAX && s.parent > 1 && procfs_read_stat(s.parent, &s); i++) {
+        if (s.parent == getpid())
+            return true;
+    }
+    return false;
+}
+
 static bool works_here(struct hand *h, pid_t pid)
 {
     struct stat data;
@@ -142,9 +193,9 @@ static pthread_mutex_t forking = PTHREAD_MUTEX_INITIALIZER;
 
 static bool is_ours(struct hand *h, pid_t pid)
 {
-    char noted[PG_ORIGIN_NOTE_SIZE], text[PG_ORIGIN_NOTE_SIZE];
-    return pg_origin_is_agent(&h->setup.fence, pid) || (pg_process_noted(h, "postmaster", noted, sizeof noted) &&
-                                                        strcmp(noted, pg_origin_format_note(text, pid)) == 0);
+    char noted[NOTE_SIZE], text[NOTE_SIZE];
+    return is_started_by_agent(h, pid) || (pg_process_noted(h, "postmaster", noted, sizeof noted) &&
+                                                        strcmp(noted, format_note(text, pid)) == 0);
 }
 
 pid_t pg_process_foreign(struct hand *h)
@@ -152,7 +203,7 @@ pid_t pg_process_foreign(struct hand *h)
     struct postmaster_pid file;
     if (!postmaster_pid_read(h->config->data_dir, &file)) {
         pid_t single = file.single_user; /* pg_rewind starts one for us. */
-        return single && !pg_origin_is_descendant(single) && works_here(h, single) ? single : 0;
+        return single && !is_descendant(single) && works_here(h, single) ? single : 0;
     }
 
     pid_t pid = works_here(h, file.pid) ? file.pid : 0;
@@ -417,7 +468,7 @@ static void stale_socket(struct hand *h)
 
 bool pg_process_start(struct hand *h, bool primary, struct problem *err)
 {
-    char path[FILE_PATH_SIZE], text[PG_ORIGIN_NOTE_SIZE], other[LISTENER_NAME_SIZE];
+    char path[FILE_PATH_SIZE], text[NOTE_SIZE], other[LISTENER_NAME_SIZE];
     if (!pg_version_fits(h, err))
         return false;
     if (port_owner_bars(h->config->socket_dir, h->config->pg_listen, h->config->pg_port, other))
@@ -455,7 +506,7 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
         return problem_fact(err, "could not fork: %s", strerror(failure));
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     h->started_primary = primary;
-    if (!pg_process_note(h, "postmaster", pg_origin_format_note(text, pid)))
+    if (!pg_process_note(h, "postmaster", format_note(text, pid)))
         log_event(LOG_LEVEL_WARNING, "postgres", "could not write \"%s/hand.postmaster\"", h->config->state_dir);
     hand_phase(h, PG_STARTING);
     return true;
