@@ -135,12 +135,11 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
                       pg_run_first_error(run)));
 
     if (ok) {
-        char logs[FILE_PATH_SIZE];
-        hand_path(logs, h->config->state_dir, PG_UPGRADE_LOGS);
-        json_object_set_new(found, "logs", json_string(logs));
+        const struct hand_file logs = hand_state_file(h, PG_UPGRADE_LOGS);
+        json_object_set_new(found, "logs", json_string(logs.path));
         ok = (pg_upgrade_call(h, t, c.fresh, w->how == PG_UPGRADE_LINK, true, run, err) &&
               rehearse_schema(h, t, c.fresh, &survey, found, run, err)) ||
-             problem_hint(err, "The logs are in \"%s\".", logs);
+             problem_hint(err, "The logs are in \"%s\".", logs.path);
         if (!ok || !w->forget) /* After a successful dry run, keep the logs of an earlier failure. */
             pg_upgrade_logs_keep(h, c.fresh, t->work, t->output);
     }

@@ -120,13 +120,10 @@ static int stop_at_recent_file(const char *path, const struct stat *st, int kind
 
 bool pg_clone_old_is_being_restored(struct hand *h, const struct data_run *run)
 {
-    char root[FILE_PATH_SIZE];
-
     /* Backup tools write the control file last, and an interrupted rewind of our own may have none. */
     if (run->record.is_torn || pg_process_has_file(h, "global/pg_control"))
         return false;
-    return hand_path(root, h->config->data_dir, ".") &&
-           nftw(root, stop_at_recent_file, 8, FTW_PHYS | FTW_ACTIONRETVAL) == FTW_STOP;
+    return nftw(hand_data_file(h, ".").path, stop_at_recent_file, 8, FTW_PHYS | FTW_ACTIONRETVAL) == FTW_STOP;
 }
 
 struct wal_facts {

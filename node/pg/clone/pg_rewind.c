@@ -227,14 +227,12 @@ static void hold_wal(struct hand *h, const struct pg_control *control, const str
 /* Copies a segment that we kept open back into pg_wal.  If that fails, recovery has to use restore_command. */
 static void put_back_segment(struct hand *h, int from, const char *name)
 {
-    char path[FILE_PATH_SIZE];
-    if (!hand_path(path, h->config->data_dir, "pg_wal/%s", name))
-        return;
+    const struct hand_file file = hand_data_file(h, "pg_wal/%s", name);
     hand_files_as_postgres(h, true);
-    int to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    int to = open(file.path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool copied = to >= 0 && file_tree_copy_file(from, to);
     if (to >= 0 && (close(to) != 0 || !copied))
-        unlink(path);
+        unlink(file.path);
     hand_files_as_postgres(h, false);
 }
 
@@ -264,18 +262,17 @@ static int show_progress(struct hand *h, const char *line)
 
 static int run_rewind(struct hand *h, const struct hand_member *from)
 {
-    char source[3 * FILE_PATH_SIZE + 512], conf[FILE_PATH_SIZE], pid_file[FILE_PATH_SIZE];
+    char source[3 * FILE_PATH_SIZE + 512];
     struct text info = {source, sizeof source, 0};
     struct pg_tls to;
     const struct address *at = pg_network_address(h, from);
 
     /* Give pg_rewind our configuration file.  It begins with crash recovery, which under PostgreSQL's default
      * settings would remove WAL that the rewind needs. */
-    if (!hand_path(conf, h->config->data_dir, "pgmesh.conf"))
-        return -1;
+    const struct hand_file conf = hand_data_file(h, "pgmesh.conf");
     /* Crash recovery would refuse to run if another process now has the PID of the dead postmaster. */
-    if (!pg_process_server(h) && hand_path(pid_file, h->config->data_dir, "postmaster.pid"))
-        unlink(pid_file);
+    if (!pg_process_server(h))
+        unlink(hand_data_file(h, "postmaster.pid").path);
 
     text_put(&info, "port=%u user=pgmesh_rewind dbname=postgres application_name=pgmesh connect_timeout=5",
              at->port);
@@ -286,7 +283,7 @@ static int run_rewind(struct hand *h, const struct hand_member *from)
                               .in_fence = true,
                               .progress = show_progress,
                               .args = {"--target-pgdata", h->config->data_dir, "--source-server", source,
-                                       "--config-file", conf, "--no-sync", "--progress", NULL}};
+                                       "--config-file", conf.path, "--no-sync", "--progress", NULL}};
     int status = pg_run(h, &program);
     pg_clone_take_back_passwords(h);
     return status;

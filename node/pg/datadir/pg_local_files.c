@@ -203,28 +203,25 @@ static void make_plain(const struct copy *c, int at, const char *name, int depth
 
 bool pg_local_files_save(struct hand *h)
 {
-    char aside[FILE_PATH_SIZE], fresh[FILE_PATH_SIZE];
-    if (!hand_path(aside, h->config->state_dir, "own") || !hand_path(fresh, h->config->state_dir, "own.new"))
-        return false;
-    return pg_process_remove_tree(fresh) && mkdir(fresh, 0700) == 0 &&
-           (!h->drop || chown(fresh, h->uid, h->gid) == 0) && copy_own(h, h->config->data_dir, fresh) &&
-           pg_dir_sync_file_system(fresh) && pg_process_remove_tree(aside) && rename(fresh, aside) == 0 &&
+    const struct hand_file aside = hand_state_file(h, "own"), fresh = hand_state_file(h, "own.new");
+    return pg_process_remove_tree(fresh.path) && mkdir(fresh.path, 0700) == 0 &&
+           (!h->drop || chown(fresh.path, h->uid, h->gid) == 0) &&
+           copy_own(h, h->config->data_dir, fresh.path) && pg_dir_sync_file_system(fresh.path) &&
+           pg_process_remove_tree(aside.path) && rename(fresh.path, aside.path) == 0 &&
            file_tree_sync_directory(h->config->state_dir);
 }
 
 bool pg_local_files_save_rest(struct hand *h, const char *successor)
 {
-    char aside[FILE_PATH_SIZE];
-    return hand_path(aside, h->config->state_dir, "own") &&
-           pg_host_only_save_others(h->config->data_dir, h->config->data_dir, successor ? successor : aside);
+    const char *data = h->config->data_dir;
+    const struct hand_file aside = hand_state_file(h, "own");
+    return pg_host_only_save_others(data, data, successor ? successor : aside.path);
 }
 
 bool pg_local_files_restore(struct hand *h, const char *dir)
 {
-    char aside[FILE_PATH_SIZE];
-    if (!hand_path(aside, h->config->state_dir, "own"))
-        return false;
-    return access(aside, F_OK) < 0 ? errno == ENOENT : copy_own(h, aside, dir);
+    const struct hand_file aside = hand_state_file(h, "own");
+    return access(aside.path, F_OK) < 0 ? errno == ENOENT : copy_own(h, aside.path, dir);
 }
 
 void pg_local_files_make_plain(struct hand *h)
@@ -241,7 +238,5 @@ void pg_local_files_make_plain(struct hand *h)
 
 void pg_local_files_forget(struct hand *h)
 {
-    char aside[FILE_PATH_SIZE];
-    if (hand_path(aside, h->config->state_dir, "own"))
-        pg_process_remove_tree(aside);
+    pg_process_remove_tree(hand_state_file(h, "own").path);
 }

@@ -22,11 +22,8 @@ enum { KEPT_MAX = 999 };
 
 bool pg_old_data_mark(struct hand *h, uint64_t next)
 {
-    char path[FILE_PATH_SIZE];
-    if (!hand_path(path, h->config->data_dir, MARK))
-        return false;
     hand_files_as_postgres(h, true);
-    FILE *f = fopen(path, "we");
+    FILE *f = fopen(hand_data_file(h, MARK).path, "we");
     bool ok = f && fprintf(f, "%" PRIu64 "\n", next) > 0;
     ok = f && fclose(f) == 0 && ok;
     hand_files_as_postgres(h, false);
@@ -44,9 +41,7 @@ static bool was_replaced_by(const char *folder, uint64_t system_id)
 
 void pg_old_data_unmark(struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
-    if (hand_path(path, h->config->data_dir, MARK))
-        unlink(path);
+    unlink(hand_data_file(h, MARK).path);
 }
 
 /* Tells whether `name` is DATA.old or DATA.old.NUMBER, where `data` is the name of the data directory. */

@@ -56,11 +56,10 @@ static bool write_stamp(const char *path, const struct stamp *s)
 
 static bool has_data(const struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
-    if (!hand_path(path, h->config->data_dir, "global/pg_control") || access(path, F_OK) < 0)
+    if (access(hand_data_file(h, "global/pg_control").path, F_OK) < 0)
         return false;
     /* An empty pg_wal may be the mount point of a missing volume, but a restored backup has no WAL either. */
-    bool found = hand_path(path, h->config->data_dir, "backup_label") && access(path, F_OK) == 0;
+    bool found = access(hand_data_file(h, "backup_label").path, F_OK) == 0;
     struct wal_file file;
     struct listing wal = listing_open(h->config->data_dir, "pg_wal");
     for (const char *name; !found && (name = listing_next(&wal));)

@@ -16,7 +16,7 @@
 
 enum { NOTE_SIZE = 128, KILL_MS = 2000, FILLER_FORK = 1 };
 
-static const char NOTE[] = "promotion";
+#define NOTE "promotion"
 
 static void format_note(char out[static NOTE_SIZE], dir_id dir, const struct pg_shortfall *s)
 {
@@ -41,11 +41,10 @@ static bool read_note(struct hand *h, struct pg_shortfall *out)
  * If the new timeline begins too early, pg_fork_check_primary() writes the file again durably. */
 bool pg_fork_check_expect(struct hand *h, const struct pg_shortfall *expected)
 {
-    char path[FILE_PATH_SIZE], text[NOTE_SIZE];
+    char text[NOTE_SIZE];
     format_note(text, h->goal.dir, expected);
-    if (!hand_path(path, h->config->state_dir, "hand.%s", NOTE))
-        return false;
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd = open(hand_state_file(h, "hand." NOTE).path,
+                  O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     bool written = fd >= 0 && file_write_all(fd, text, strlen(text));
     file_close(fd);
     return written;
@@ -58,7 +57,7 @@ bool pg_fork_check_find(struct hand *h, struct pg_shortfall *out)
 
 bool pg_fork_check_primary(struct hand *h, uint32_t timeline)
 {
-    char text[NOTE_SIZE], path[FILE_PATH_SIZE];
+    char text[NOTE_SIZE];
     struct pg_shortfall s;
 
     if (!read_note(h, &s))
@@ -66,8 +65,7 @@ bool pg_fork_check_primary(struct hand *h, uint32_t timeline)
 
     /* The note has served its purpose if it is about another timeline, or the fork is late enough. */
     if (s.opened != timeline || s.fork >= s.required) {
-        if (hand_path(path, h->config->state_dir, "hand.%s", NOTE))
-            unlink(path);
+        unlink(hand_state_file(h, "hand." NOTE).path);
         return true;
     }
 

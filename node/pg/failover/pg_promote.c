@@ -32,20 +32,15 @@ enum {
 
 /* ---- timelines ---- */
 
-static bool history_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32_t id)
-{
-    return hand_path(out, h->config->data_dir, "pg_wal/%s", wal_file_history(id).name);
-}
-
 void pg_promote_clean_history(struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
     for (uint32_t top; pg_process_timeline_max(h, &top) && top > 0;) {
-        if (!history_path(h, path, top) || !wal_is_filler(h->config->data_dir, top) || unlink(path) < 0)
+        const struct wal_file history = wal_file_history(top);
+        if (!wal_is_filler(h->config->data_dir, top) ||
+            unlink(hand_data_file(h, "pg_wal/%s", history.name).path) < 0)
             return;
         /* A later placeholder of that name must not inherit the mark. */
-        if (hand_path(path, h->config->data_dir, "pg_wal/archive_status/%s.done", wal_file_history(top).name))
-            unlink(path);
+        unlink(hand_data_file(h, "pg_wal/archive_status/%s.done", history.name).path);
     }
 }
 
@@ -75,7 +70,8 @@ bool pg_promote_fill_history(struct hand *h, uint32_t from, uint32_t to, struct 
     if (!write_filler(h, one))
         return problem_fact(err, "could not write \"%s\": %s", one, strerror(errno));
     for (uint32_t id = from; id < to; id++)
-        if (!history_path(h, path, id) || (link(one, path) != 0 && errno != EEXIST))
+        if (!hand_path(path, h->config->data_dir, "pg_wal/%s", wal_file_history(id).name) ||
+            (link(one, path) != 0 && errno != EEXIST))
             return problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
     unlink(one);
     return (hand_path(path, h->config->data_dir, "pg_wal") && file_tree_sync_directory(path)) ||
@@ -168,11 +164,11 @@ static enum pg_outcome prepare_promotion(struct hand *h)
  * postmaster. */
 bool pg_promote_signal(struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
-    if (!pg_admission_close(h) || !hand_path(path, h->config->data_dir, "promote"))
+    if (!pg_admission_close(h))
         return false;
     hand_files_as_postgres(h, true);
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    int fd = open(hand_data_file(h, "promote").path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK,
+                  0600);
     hand_files_as_postgres(h, false);
     if (fd < 0)
         return false;

@@ -470,7 +470,6 @@ static void follow_source(struct follower *f)
 static bool finish_following(struct follower *f, bool promoted)
 {
     struct hand *h = f->h;
-    char mark[FILE_PATH_SIZE];
 
     struct data_record r = pg_record_get(h->config->state_dir);
     r.has_followed = true;
@@ -481,8 +480,7 @@ static bool finish_following(struct follower *f, bool promoted)
         return false;
     }
 
-    if (hand_path(mark, h->config->data_dir, PG_RESTORE_STANDBY_MARK))
-        unlink(mark);
+    unlink(hand_data_file(h, PG_RESTORE_STANDBY_MARK).path);
     f->report.cut_over = promoted && r.cutover.is_set;
     f->report.proven = f->report.cut_over && r.cutover.is_proven;
     report_state(f, FOLLOW_NONE, "%s", "");

@@ -122,18 +122,13 @@ static bool reads_rules_elsewhere(const char *configuration)
 
 void pg_source_settings_drop_unused_rules(struct hand *h)
 {
-    char path[FILE_PATH_SIZE], rules[FILE_PATH_SIZE], unused[FILE_PATH_SIZE];
-    const char *data = h->config->data_dir;
-
-    if (!file_path(path, data, "postgresql.conf") || !file_path(rules, data, "pg_hba.conf") ||
-        !file_path(unused, data, "pg_hba.conf.unused"))
-        return;
-
-    char *configuration = pgconf_flatten(path);
-    if (reads_rules_elsewhere(configuration) && file_rename(rules, unused, NULL))
+    const struct hand_file unused = hand_data_file(h, "pg_hba.conf.unused");
+    char *configuration = pgconf_flatten(hand_data_file(h, "postgresql.conf").path);
+    if (reads_rules_elsewhere(configuration) &&
+        file_rename(hand_data_file(h, "pg_hba.conf").path, unused.path, NULL))
         log_event(
             LOG_LEVEL_WARNING, "following",
             "the source is configured outside its data directory, so the copied pg_hba.conf is now \"%s\"",
-            unused);
+            unused.path);
     free(configuration);
 }

@@ -105,9 +105,8 @@ static bool follow(struct hand *h, struct pg_cancel_log *log, struct pg_followed
  * every message, so the first line is enough. */
 static void find_collected(struct hand *h, char path[static FILE_PATH_SIZE])
 {
-    char line[FILE_PATH_SIZE] = "";
-    if (hand_path(path, h->config->data_dir, "current_logfiles"))
-        file_tree_read_start_at(AT_FDCWD, path, line, sizeof line);
+    char line[FILE_PATH_SIZE];
+    file_tree_read_start_at(AT_FDCWD, hand_data_file(h, "current_logfiles").path, line, sizeof line);
     line[strcspn(line, "\n")] = '\0';
     const char *name = strchr(line, ' ');
     if (!name || !file_path(path, h->config->data_dir, name + 1))
@@ -120,15 +119,14 @@ static void find_collected(struct hand *h, char path[static FILE_PATH_SIZE])
  * after a power failure, which errs on the safe side. */
 static void save_offsets(struct hand *h, struct pg_cancel_log *log)
 {
-    char path[FILE_PATH_SIZE], text[FILE_PATH_SIZE + 96];
+    char text[FILE_PATH_SIZE + 96];
     int n = snprintf(text, sizeof text, "%" PRIu64 " %jd\n%" PRIu64 " %jd %s\n", log->own.inode,
                      (intmax_t)log->own.offset, log->collected.inode, (intmax_t)log->collected.offset,
                      log->collected.path);
 
     log->saved = fence_now();
     log->saved_count = log->count;
-    if (hand_path(path, h->config->state_dir, OFFSETS))
-        log->unsaved = !file_replace_at_once(path, text, (size_t)n, 0600, NULL);
+    log->unsaved = !file_replace_at_once(hand_state_file(h, OFFSETS).path, text, (size_t)n, 0600, NULL);
 }
 
 /* Reads "INODE OFFSET" and returns what follows. */
@@ -145,12 +143,10 @@ void pg_cancel_log_open(struct hand *h, struct pg_cancel_log *log)
     uint64_t inode;
     off_t offset;
     *log = (struct pg_cancel_log){.own.fd = -1, .collected.fd = -1};
-    if (hand_path(path, h->config->state_dir, "postgresql.log"))
-        open_file(h, &log->own, path, false);
+    open_file(h, &log->own, hand_state_file(h, "postgresql.log").path, false);
 
-    char *saved = hand_path(path, h->config->state_dir, OFFSETS)
-                      ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, NULL, NULL)
-                      : NULL;
+    char *saved =
+        file_read(hand_state_file(h, OFFSETS).path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, NULL, NULL);
     /* Without saved offsets, skip the existing log and count only what is written from now on. */
     if (!saved) {
         find_collected(h, path);
@@ -189,7 +185,7 @@ void pg_cancel_log_read(struct hand *h, struct pg_cancel_log *log)
 {
     char path[FILE_PATH_SIZE];
     save_if_due(h, log);
-    bool whole = hand_path(path, h->config->state_dir, "postgresql.log") && follow(h, log, &log->own, path);
+    bool whole = follow(h, log, &log->own, hand_state_file(h, "postgresql.log").path);
     find_collected(h, path);
     log->behind = !(follow(h, log, &log->collected, path) && whole);
     save_if_due(h, log);

@@ -29,13 +29,12 @@ static bool is_weak(const char *synchronous_commit)
  * unchanged, because PostgreSQL would not load them either. */
 static void read_server_default(struct hand *h, bool *weak)
 {
-    char own[FILE_PATH_SIZE], altered[FILE_PATH_SIZE];
+    const struct hand_file altered = hand_data_file(h, "postgresql.auto.conf");
     struct pgconf conf = {0};
     struct problem why = {0};
     hand_files_as_postgres(h, true);
-    if (hand_path(own, h->config->data_dir, "pgmesh.conf") &&
-        hand_path(altered, h->config->data_dir, "postgresql.auto.conf") && pgconf_read(&conf, own, &why) &&
-        (access(altered, F_OK) < 0 || pgconf_read(&conf, altered, &why)))
+    if (pgconf_read(&conf, hand_data_file(h, "pgmesh.conf").path, &why) &&
+        (access(altered.path, F_OK) < 0 || pgconf_read(&conf, altered.path, &why)))
         *weak = is_weak(pgconf_value(&conf, "synchronous_commit", "on"));
     hand_files_as_postgres(h, false);
     pgconf_close(&conf);

@@ -52,14 +52,12 @@ struct scrub {
 /* Returns the number of pages read, or -1.  Direct I/O tests the disk, and leaves the cache to PostgreSQL. */
 static int read_pages(struct scrub *s, const char *file, uint32_t block, uint32_t *out, size_t count)
 {
-    char path[FILE_PATH_SIZE];
     ssize_t n = -1;
     errno = EINVAL;
     for (int direct = 1; direct >= 0 && n < 0 && errno == EINVAL; direct--) {
-        if (!hand_path(path, s->h->config->data_dir, "%s", file))
-            return -1;
         hand_files_as_postgres(s->h, true);
-        int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | (direct ? O_DIRECT : 0));
+        int fd = open(hand_data_file(s->h, "%s", file).path,
+                      O_RDONLY | O_CLOEXEC | O_NONBLOCK | (direct ? O_DIRECT : 0));
         n = fd < 0 ? -1 : pread(fd, out, count * PAGE, (off_t)block * PAGE);
         int error = errno;
         hand_files_as_postgres(s->h, false);
@@ -94,14 +92,12 @@ static uint32_t sum_progress(struct progress p)
 
 static void save_progress(struct scrub *s)
 {
-    char path[FILE_PATH_SIZE];
     struct problem why = {0};
     s->now.checksum = sum_progress(s->now);
-    if (memcmp(&s->now, &s->saved, sizeof s->now) == 0 ||
-        !hand_path(path, s->h->config->state_dir, "hand.scrub"))
+    if (memcmp(&s->now, &s->saved, sizeof s->now) == 0)
         return;
     s->saved_at = fence_now();
-    if (file_replace_at_once(path, &s->now, sizeof s->now, 0600, &why))
+    if (file_replace_at_once(hand_state_file(s->h, "hand.scrub").path, &s->now, sizeof s->now, 0600, &why))
         s->saved = s->now;
     else
         log_problem(LOG_LEVEL_WARNING, "scrub_failed", &why);
@@ -229,9 +225,7 @@ static bool scrub_directory(struct scrub *s, const char *directory, int levels) 
     snprintf(version, sizeof version, "PG_%u_", hand_sample(s->h).version / 10000);
 
     hand_files_as_postgres(s->h, true);
-    int n = hand_path(path, s->h->config->data_dir, "%s", directory)
-                ? scandir(path, &entries, NULL, alphasort)
-                : -1;
+    int n = scandir(hand_data_file(s->h, "%s", directory).path, &entries, NULL, alphasort);
     hand_files_as_postgres(s->h, false);
     if (n < 0)
         return (errno == ENOENT && strchr(directory, '/')) || hold(s, directory);

@@ -51,22 +51,20 @@ void pg_delayed_cut(struct hand *h, const struct hand_member *right)
 
 enum { PAGE_BYTES = 8192, PAGE_HEADER = 24, SEGMENT_HEADER = 40 };
 
-static bool segment_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32_t timeline, uint64_t place)
+static struct hand_file name_segment(struct hand *h, uint32_t timeline, uint64_t place)
 {
-    return hand_path(out, h->config->data_dir, "pg_wal/%s", wal_file_segment(timeline, place).name);
+    return hand_data_file(h, "pg_wal/%s", wal_file_segment(timeline, place).name);
 }
 
 /* Tells whether a record may begin at `at`, judging by its length field.  This can be wrong, because a
  * recycled segment still has old data behind the last record that was received. */
 static bool may_have_record_at(struct hand *h, uint32_t timeline, lsn_t at, uint32_t segment_bytes)
 {
-    char path[FILE_PATH_SIZE];
     struct wal_page_header page = {0};
     uint32_t length = 0, offset = (uint32_t)(at % segment_bytes), in_page = offset % PAGE_BYTES;
     uint32_t header = offset == in_page ? SEGMENT_HEADER : PAGE_HEADER;
-    int fd = segment_path(h, path, timeline, wal_place(at, segment_bytes))
-                 ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
-                 : -1;
+    int fd =
+        open(name_segment(h, timeline, wal_place(at, segment_bytes)).path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
         return false;
     bool read_both =
@@ -151,7 +149,6 @@ static bool clear_from(const char *path, uint32_t offset, uint32_t segment_bytes
 
 static bool drop_past(struct hand *h, const struct pg_fork *fork, uint32_t segment_bytes)
 {
-    char path[FILE_PATH_SIZE];
     const struct wal_folder wal = {.data_dir = h->config->data_dir, .uid = (uid_t)-1, .gid = (gid_t)-1};
     uint64_t place = wal_place(fork->at, segment_bytes);
     struct drop d = {
@@ -161,9 +158,10 @@ static bool drop_past(struct hand *h, const struct pg_fork *fork, uint32_t segme
         return false;
 
     errno = d.error;
-    return d.error == 0 && segment_path(h, path, fork->ancestor, place) &&
-           clear_from(path, (uint32_t)(fork->at % segment_bytes), segment_bytes) &&
-           hand_path(path, h->config->data_dir, "pg_wal") && file_tree_sync_directory(path);
+    return d.error == 0 &&
+           clear_from(name_segment(h, fork->ancestor, place).path, (uint32_t)(fork->at % segment_bytes),
+                      segment_bytes) &&
+           file_tree_sync_directory(hand_data_file(h, "pg_wal").path);
 }
 
 /* Removes the WAL past the fork.  That WAL must have been saved, and PostgreSQL must be stopped. */

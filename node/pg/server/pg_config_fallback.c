@@ -86,10 +86,7 @@ static uint64_t digest_files(const struct pg_config_state *own)
 
 static char *read_accepted(struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
-    return hand_path(path, h->config->state_dir, ACCEPTED)
-               ? file_read(path, FILE_TEXT | FILE_ITSELF, SIZE_MAX, NULL, NULL)
-               : NULL;
+    return file_read(hand_state_file(h, ACCEPTED).path, FILE_TEXT | FILE_ITSELF, SIZE_MAX, NULL, NULL);
 }
 
 static void keep_accepted(struct hand *h, const char *text)

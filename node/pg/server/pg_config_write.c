@@ -190,9 +190,7 @@ bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struc
         pthread_mutex_unlock(&h->lock);
         return false;
     }
-    char path[FILE_PATH_SIZE];
-    if (hand_path(path, h->config->data_dir, "pgmesh.conf"))
-        stat(path, &h->drift.own_conf);
+    stat(hand_data_file(h, "pgmesh.conf").path, &h->drift.own_conf);
     if (s.sealed) /* it asks no archive; if this cannot be had, a seal is better than none */
         strip_auto(h, h->config->data_dir, NULL);
     s.cluster = NULL; /* a start's alone */

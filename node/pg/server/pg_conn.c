@@ -253,11 +253,10 @@ struct pg_link_wait pg_conn_within(struct hand *h, int timeout_ms, bool worker)
 static enum pg_conn_trouble judge(struct hand *h, const char *message, char sqlstate[static PG_SQLSTATE_SIZE],
                                   char *why, size_t why_size)
 {
-    char control[FILE_PATH_SIZE];
     pg_sqlstate_read(message, sqlstate, why, why_size);
     if (strcmp(sqlstate, LOCK_NOT_AVAILABLE) == 0)
         return PG_CONN_LOCKED;
-    bool data_there = hand_path(control, h->config->data_dir, "global/pg_control") && access(control, F_OK) == 0;
+    bool data_there = access(hand_data_file(h, "global/pg_control").path, F_OK) == 0;
     switch (pg_sqlstate_judge(sqlstate, data_there)) {
     case PG_REFUSAL_ANSWER: return PG_CONN_REFUSED;
     case PG_REFUSAL_STARTING: return PG_CONN_STARTING;

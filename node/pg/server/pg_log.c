@@ -20,10 +20,8 @@ enum { LOG_MAX_BYTES = 16 << 20, LINKED_MAX_BYTES = 256 << 20 };
  * it is not an absolute link, or if the agent runs as root, because the postgres user can replace the files there. */
 static bool read_link(const struct hand *h, char target[static FILE_PATH_SIZE])
 {
-    char link[FILE_PATH_SIZE];
-    ssize_t n = !h->drop && hand_path(link, h->config->state_dir, "postgresql.log")
-                    ? readlink(link, target, FILE_PATH_SIZE - 1)
-                    : -1;
+    ssize_t n =
+        h->drop ? -1 : readlink(hand_state_file(h, "postgresql.log").path, target, FILE_PATH_SIZE - 1);
     target[n > 0 ? n : 0] = '\0';
     return target[0] == '/';
 }
@@ -64,14 +62,14 @@ int pg_log_open(struct hand *h)
  * with O_APPEND, so it continues at the new end. */
 void pg_log_trim(struct hand *h)
 {
-    char path[FILE_PATH_SIZE], old[FILE_PATH_SIZE + 4];
+    char path[FILE_PATH_SIZE];
     struct stat st;
     off_t max = read_link(h, path) ? LINKED_MAX_BYTES : LOG_MAX_BYTES;
-    if (!find_log(h, path) || stat(path, &st) < 0 || st.st_size <= max ||
-        !hand_path(old, h->config->state_dir, "postgresql.log.1"))
+    if (!find_log(h, path) || stat(path, &st) < 0 || st.st_size <= max)
         return;
     int from = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-    int to = open(old, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int to = open(hand_state_file(h, "postgresql.log.1").path,
+                  O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     off_t at = st.st_size - LOG_MAX_BYTES; /* Only the newest part is kept. */
     while (from >= 0 && to >= 0 && sendfile(to, from, &at, LOG_MAX_BYTES) > 0)
         continue;

@@ -59,8 +59,7 @@ bool pg_process_noted(struct hand *h, const char *name, char *text, size_t size)
 
 bool pg_process_has_file(const struct hand *h, const char *name)
 {
-    char path[FILE_PATH_SIZE];
-    return hand_path(path, h->config->data_dir, "%s", name) && access(path, F_OK) == 0;
+    return access(hand_data_file(h, "%s", name).path, F_OK) == 0;
 }
 
 bool pg_process_has_signal_file(struct hand *h)
@@ -325,12 +324,11 @@ static void describe_foreign(struct hand *h, pid_t pid, bool is_spared)
 
 void pg_process_look(struct hand *h)
 {
-    char path[FILE_PATH_SIZE], stamp[128];
+    char stamp[128];
     struct problem why = {0};
     struct pg_control control;
-    bool named = hand_path(path, h->config->data_dir, "global/pg_control");
     /* one that we may not look into, or whose disk fails, is there: no copy may take its place */
-    bool present = named && (access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR));
+    bool present = pg_process_has_file(h, "global/pg_control") || (errno != ENOENT && errno != ENOTDIR);
     bool known = present && pg_process_control(h, &control, &why);
     pid_t foreign = pg_process_foreign(h);
     uint32_t top = hand_sample(h).timeline_max;
@@ -468,7 +466,7 @@ static void stale_socket(struct hand *h)
 
 bool pg_process_start(struct hand *h, bool primary, struct problem *err)
 {
-    char path[FILE_PATH_SIZE], text[NOTE_SIZE], other[LISTENER_NAME_SIZE];
+    char text[NOTE_SIZE], other[LISTENER_NAME_SIZE];
     if (!pg_version_fits(h, err))
         return false;
     if (port_owner_bars(h->config->socket_dir, h->config->pg_listen, h->config->pg_port, other))
@@ -477,8 +475,8 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     if (h->setup.fence.cgroup[0] && fence_fd < 0)
         return problem_fact(err, "could not enter cgroup \"%s\": %s", h->setup.fence.cgroup, strerror(errno));
     /* A pid file of a dead server whose number another process bears now would bar the start for ever. */
-    if (!pg_process_server(h) && hand_path(path, h->config->data_dir, "postmaster.pid"))
-        unlink(path);
+    if (!pg_process_server(h))
+        unlink(hand_data_file(h, "postmaster.pid").path);
     stale_socket(h);
     /* A primary has adopted its directory once its roles are made: until then a start that failed is repeated. */
     if (!primary && pg_process_adopts(h)) {

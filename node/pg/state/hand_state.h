@@ -7,7 +7,9 @@
 #define PGMESH_NODE_PG_STATE_HAND_STATE_H
 
 #include <pthread.h>
+#include <stdarg.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <sys/stat.h>
 
 #include "mesh/wire/parameter_result.h"
@@ -387,6 +389,29 @@ static inline void hand_post_if(struct hand *h, bool has_changed)
         hand_post(h);
     else
         pthread_mutex_unlock(&h->lock);
+}
+
+/* A path as a value.  It has room for any configured directory, followed by a name as long. */
+struct hand_file {
+    char path[2 * FILE_PATH_SIZE];
+};
+
+__attribute__((format(printf, 2, 3))) static inline struct hand_file hand_data_file(const struct hand *h, const char *fmt, ...)
+{
+    struct hand_file file;
+    int n = snprintf(file.path, sizeof file.path, "%s/", h->config->data_dir);
+    va_list args;
+    va_start(args, fmt);
+    vsnprintf(file.path + n, sizeof file.path - (size_t)n, fmt, args);
+    va_end(args);
+    return file;
+}
+
+static inline struct hand_file hand_state_file(const struct hand *h, const char *name)
+{
+    struct hand_file file;
+    snprintf(file.path, sizeof file.path, "%s/%s", h->config->state_dir, name);
+    return file;
 }
 
 /* The directory whose version PostgreSQL's programs have. */

@@ -37,11 +37,9 @@ bool pg_config_file_write(struct hand *h, const char *folder, const char *name, 
 
 char *pg_config_read_file(struct hand *h, const char *name, struct problem *err)
 {
-    char path[FILE_PATH_SIZE];
     hand_files_as_postgres(h, true);
-    char *text = hand_path(path, h->config->data_dir, "%s", name)
-                     ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, NULL, err)
-                     : NULL;
+    char *text =
+        file_read(hand_data_file(h, "%s", name).path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, NULL, err);
     hand_files_as_postgres(h, false);
     return text;
 }
@@ -124,11 +122,10 @@ void pg_config_read_own(struct hand *h, struct pg_config_state *s)
         parameters_copy(cluster, s->cluster ? s->cluster : &h->parameters.taken);
     pthread_mutex_unlock(&h->lock);
     s->cluster = cluster;
-    char path[FILE_PATH_SIZE];
     /* PostgreSQL's user controls the include directives, so the files must not be read as root. */
     hand_files_as_postgres(h, true);
     s->included = read_settings(h);
-    s->altered = hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pgconf_flatten(path) : NULL;
+    s->altered = pgconf_flatten(hand_data_file(h, "postgresql.auto.conf").path);
     hand_files_as_postgres(h, false);
 }
 

@@ -110,14 +110,13 @@ bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const st
 /* Runs pg_waldump from `start`, and returns its exit status.  Its output stays in `run`. */
 static int run_waldump(struct hand *h, uint32_t timeline, lsn_t start, const char *option, bool steady)
 {
-    char wal[FILE_PATH_SIZE], from[32], number[16];
-    if (!hand_path(wal, h->config->data_dir, "pg_wal"))
-        return -1;
+    char from[32], number[16];
+    const struct hand_file wal = hand_data_file(h, "pg_wal");
     snprintf(from, sizeof from, "%X/%X", LSN_ARGS(start));
     snprintf(number, sizeof number, "%u", timeline);
     run = (struct pg_run){.program = "pg_waldump",
                           .steady = steady,
-                          .args = {"-p", wal, "-t", number, "-s", from, option, NULL}};
+                          .args = {"-p", wal.path, "-t", number, "-s", from, option, NULL}};
     return pg_run(h, &run);
 }
 
@@ -244,12 +243,10 @@ static bool copy_file(const char *from, const char *to)
  * lead to them.  Returns the number of segments, or -1 if a file could not be copied. */
 static int copy_segments(struct hand *h, const char *to, struct wal_file first, struct wal_file last)
 {
-    char wal[FILE_PATH_SIZE], from_path[FILE_PATH_SIZE + 64], to_path[FILE_PATH_SIZE + 128];
+    char to_path[FILE_PATH_SIZE + 128];
     int copied = 0;
-    if (!hand_path(wal, h->config->data_dir, "pg_wal"))
-        return -1;
 
-    struct listing files = listing_open_at(AT_FDCWD, wal, 0);
+    struct listing files = listing_open_at(AT_FDCWD, hand_data_file(h, "pg_wal").path, 0);
     for (const char *name; copied >= 0 && (name = listing_next(&files));) {
         struct wal_file file;
         if (!wal_file_parse_start(&file, name) || file.timeline < first.timeline)
@@ -260,9 +257,8 @@ static int copy_segments(struct hand *h, const char *to, struct wal_file first, 
                           file.timeline <= last.timeline;
         if (!wanted && !is_history)
             continue;
-        snprintf(from_path, sizeof from_path, "%s/%.40s", wal, name);
         snprintf(to_path, sizeof to_path, "%s/%.40s", to, name);
-        copied = copy_file(from_path, to_path) ? copied + wanted : -1;
+        copied = copy_file(hand_data_file(h, "pg_wal/%.40s", name).path, to_path) ? copied + wanted : -1;
     }
     return listing_close(&files) ? copied : -1;
 }

@@ -40,8 +40,7 @@ static struct wal_role find_role(struct hand *h)
  * flush position changes, because an older position is still a valid lower bound. */
 static bool overwrite_note(struct hand *h, const char *text, bool must_flush)
 {
-    char path[FILE_PATH_SIZE];
-    int fd = hand_path(path, h->config->state_dir, "hand." ROLE_NOTE) ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+    int fd = open(hand_state_file(h, "hand." ROLE_NOTE).path, O_WRONLY | O_CLOEXEC);
     bool written = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text) &&
                    (!must_flush || fdatasync(fd) == 0);
     file_close(fd);

@@ -50,12 +50,8 @@ static const char CREATE_SQL[] =
 
 static int open_file(struct hand *h, const char *name, int flags)
 {
-    char path[FILE_PATH_SIZE];
-    if (!hand_path(path, h->config->data_dir, "%s", name))
-        return -1;
-
     hand_files_as_postgres(h, true);
-    int fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    int fd = open(hand_data_file(h, "%s", name).path, flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
     hand_files_as_postgres(h, false);
     return fd;
 }
