@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "mesh/io/system/log.h"
-#include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/pg_data_goal.h"
 #include "node/pg/pg_server_watch.h"
@@ -48,36 +47,30 @@ static bool begins_file_system(const char *path)
     return stat(path, &here) == 0 && stat(parent, &above) == 0 && here.st_dev != above.st_dev;
 }
 
-/* Reads hand.volume in state_dir, which has two lines: data_dir, and its mount point, which is empty for the root
- * file system. */
-static void read_volume(const char *state_dir, char path[static PATH_MAX], char text[static NOTE_SIZE])
+/* Records where the file system that holds the data is mounted.  hand.volume has two lines: data_dir, and its mount point,
+ * which is empty for the root file system. */
+static bool note_volume(struct hand *h)
 {
-    snprintf(path, PATH_MAX, "%s/hand.volume", state_dir);
-    file_tree_read_start(path, text, NOTE_SIZE);
-}
-
-/* Records in state_dir where the file system that holds the data is mounted. */
-static bool note_volume(const char *data_dir, const char *state_dir)
-{
-    char point[PATH_MAX], path[PATH_MAX], before[NOTE_SIZE], text[NOTE_SIZE];
+    const char *data_dir = h->config->data_dir;
+    char point[PATH_MAX], before[NOTE_SIZE] = "", text[NOTE_SIZE];
     if (!realpath(data_dir, point))
         return false;
     while (point[0] && !begins_file_system(point))
         *strrchr(point, '/') = '\0';
-    read_volume(state_dir, path, before);
+    pg_process_noted(h, "volume", before, sizeof before);
     return snprintf(text, sizeof text, "%s\n%s\n", data_dir, point) < NOTE_SIZE &&
-           (strcmp(text, before) == 0 || file_replace(path, text, strlen(text), 0600, NULL));
+           (strcmp(text, before) == 0 || pg_process_note(h, "volume", text));
 }
 
 /* Tells whether nothing is mounted at the recorded mount point now.  `point` receives its path.  A deleted directory is
  * cloned again, but without its volume a clone would fill the underlying file system, and be hidden by the mount. */
-static bool is_volume_missing(const char *data_dir, const char *state_dir, char point[static FILE_PATH_SIZE])
+static bool is_volume_missing(struct hand *h, char point[static FILE_PATH_SIZE])
 {
-    char path[PATH_MAX], text[NOTE_SIZE];
+    char text[NOTE_SIZE];
     struct stat st;
-    size_t n = strlen(data_dir);
-    read_volume(state_dir, path, text);
-    if (strncmp(text, data_dir, n) != 0 || text[n] != '\n')
+    size_t n = strlen(h->config->data_dir);
+    if (!pg_process_noted(h, "volume", text, sizeof text) || strncmp(text, h->config->data_dir, n) != 0 ||
+        text[n] != '\n')
         return false;
     snprintf(point, FILE_PATH_SIZE, "%.*s", (int)strcspn(text + n + 1, "\n"), text + n + 1);
     return point[0] && stat(point, &st) == 0 && !begins_file_system(point);
@@ -113,9 +106,7 @@ static bool is_stamp_unsaved; /* This is used with `stamping` held. */
 /* A failure does not stop the server, because a full disk must not cause an outage.  The write is repeated. */
 static void write_stamp(struct hand *h, dir_id id, bool running, bool notes_volume)
 {
-    bool is_saved =
-        pg_stamp_write(h, id, running) &&
-        (!(notes_volume || is_stamp_unsaved) || note_volume(h->config->data_dir, h->config->state_dir));
+    bool is_saved = pg_stamp_write(h, id, running) && (!(notes_volume || is_stamp_unsaved) || note_volume(h));
     if (!is_saved && !is_stamp_unsaved)
         log_event(LOG_LEVEL_WARNING, "state_not_saved", "could not write the stamp of the data directory: %s",
                   strerror(errno));
@@ -205,7 +196,7 @@ static void *write_stamps(void *hand)
 static void report_volume(struct hand *h, bool absent)
 {
     char point[FILE_PATH_SIZE] = "";
-    bool missing = absent && is_volume_missing(h->config->data_dir, h->config->state_dir, point);
+    bool missing = absent && is_volume_missing(h, point);
     if (missing && !hand_sample(h).unmounted)
         log_event(LOG_LEVEL_WARNING, "volume_missing",
                   "waiting for the data directory's volume to be mounted at \"%s\"", point);
