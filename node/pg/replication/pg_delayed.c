@@ -74,24 +74,24 @@ static bool may_have_record_at(struct hand *h, uint32_t timeline, lsn_t at, uint
     return read_both && page.magic != 0 && page.address == at - in_page && length != 0;
 }
 
-struct newest {
-    struct hand *h;
-    uint32_t segment_bytes, timeline;
-    uint64_t number; /* the newest segment's number, or 0 if none was found */
-};
-
-/* Notes the file if it is the newest segment so far.  Recycled files have the names of future segments, so
+/* Returns where the newest segment begins, or 0 if there is none.  Recycled files have the names of future segments, so
  * the contents are checked too. */
-static void look_at_segment(void *arg, const struct wal_file *file)
+static lsn_t find_newest_segment(struct hand *h, uint32_t segment_bytes)
 {
-    struct newest *n = arg;
-    uint64_t number = file->history ? 0 : wal_number(file->place, n->segment_bytes);
-    bool newer = file->timeline > n->timeline || (file->timeline == n->timeline && number > n->number);
-    if (number && newer &&
-        may_have_record_at(n->h, file->timeline, number * n->segment_bytes, n->segment_bytes)) {
-        n->timeline = file->timeline;
-        n->number = number;
+    lsn_t newest = 0;
+    uint32_t timeline = 0;
+    struct listing files = listing_open(h->config->data_dir, "pg_wal");
+
+    for (struct wal_file file; wal_next(&files, "", &file);) {
+        lsn_t start = file.history ? 0 : wal_number(file.place, segment_bytes) * segment_bytes;
+        bool newer = file.timeline > timeline || (file.timeline == timeline && start > newest);
+        if (start && newer && may_have_record_at(h, file.timeline, start, segment_bytes)) {
+            timeline = file.timeline;
+            newest = start;
+        }
     }
+    listing_abandon(&files);
+    return newest;
 }
 
 static bool has_diverged(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
@@ -115,25 +115,21 @@ static bool ask_upstream(struct hand *h, struct pg_control *control, struct pg_f
 
 /* ---- removing the WAL past the fork ---- */
 
-struct drop {
-    struct hand *h;
-    const struct pg_fork *fork;
-    uint64_t number; /* the number of the segment that contains the fork */
-    uint32_t segment_bytes;
-    int error;
-};
-
-/* Removes a file of an abandoned timeline, or a segment of the common timeline that lies past the fork. */
-static void drop_file(void *arg, const struct wal_file *file)
+/* Removes the files of abandoned timelines, and the segments of the common timeline after the one at `place`. */
+static bool drop_files(struct hand *h, const struct pg_fork *fork, uint64_t place, uint32_t segment_bytes)
 {
-    struct drop *d = arg;
-    char path[FILE_PATH_SIZE];
-    bool abandoned = file->timeline > d->fork->ancestor && file->timeline <= d->fork->timeline;
-    bool behind = !file->history && file->timeline == d->fork->ancestor &&
-                  wal_number(file->place, d->segment_bytes) > d->number;
-    if ((abandoned || behind) &&
-        (!hand_path(path, d->h->config->data_dir, "pg_wal/%s", file->name) || unlink(path) < 0))
-        d->error = errno;
+    int error = 0;
+    struct listing files = listing_open_at(AT_FDCWD, hand_data_file(h, "pg_wal").path, 0);
+
+    for (struct wal_file file; wal_next(&files, "", &file);) {
+        bool abandoned = file.timeline > fork->ancestor && file.timeline <= fork->timeline;
+        bool behind = !file.history && file.timeline == fork->ancestor &&
+                      wal_number(file.place, segment_bytes) > wal_number(place, segment_bytes);
+        if ((abandoned || behind) && unlinkat(files.fd, file.name, 0) < 0)
+            error = errno;
+    }
+    errno = error;
+    return listing_close(&files) && error == 0;
 }
 
 /* Zeroes a segment from `offset` on, so that replay finds the end of the WAL there. */
@@ -149,16 +145,8 @@ static bool clear_from(const char *path, uint32_t offset, uint32_t segment_bytes
 
 static bool drop_past(struct hand *h, const struct pg_fork *fork, uint32_t segment_bytes)
 {
-    const struct wal_folder wal = {.data_dir = h->config->data_dir, .uid = (uid_t)-1, .gid = (gid_t)-1};
     uint64_t place = wal_place(fork->at, segment_bytes);
-    struct drop d = {
-        .h = h, .fork = fork, .number = wal_number(place, segment_bytes), .segment_bytes = segment_bytes};
-
-    if (!wal_each(&wal, drop_file, &d))
-        return false;
-
-    errno = d.error;
-    return d.error == 0 &&
+    return drop_files(h, fork, place, segment_bytes) &&
            clear_from(name_segment(h, fork->ancestor, place).path, (uint32_t)(fork->at % segment_bytes),
                       segment_bytes) &&
            file_tree_sync_directory(hand_data_file(h, "pg_wal").path);
@@ -256,14 +244,11 @@ static void pause_again(struct hand *h)
  * all its local WAL, and the primary could remove the later WAL meanwhile. */
 static void hold_wal(struct hand *h)
 {
-    struct newest n = {.h = h};
     struct pg_control control;
-    const struct wal_folder wal = {.data_dir = h->config->data_dir, .uid = (uid_t)-1, .gid = (gid_t)-1};
     if (!pg_process_control(h, &control, NULL) || !control.segment_bytes)
         return;
-    n.segment_bytes = control.segment_bytes;
-    wal_each(&wal, look_at_segment, &n);
-    if (n.number && pg_slots_retain_wal(h, n.number * n.segment_bytes, false))
+    lsn_t from = find_newest_segment(h, control.segment_bytes);
+    if (from && pg_slots_retain_wal(h, from, false))
         h->delayed.held_term = h->goal.term;
 }
 

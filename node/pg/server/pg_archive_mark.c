@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -47,35 +48,27 @@ bool pg_archive_mark_replace(struct hand *h, const char *prefix, const char *nam
     return ok;
 }
 
-struct archived_until {
-    const struct wal_folder *wal;
-    uint32_t timeline;
-    uint64_t first, end; /* the first unarchived segment, and the one after the last archived segment */
-    bool any;
-};
-
-static void find_until(void *arg, const struct wal_file *f)
-{
-    struct archived_until *u = arg;
-    if (f->history || f->timeline != u->timeline)
-        return;
-    bool archived = wal_status(u->wal, f->name) == WAL_STATUS_DONE;
-    u->any = u->any || archived;
-    if (!archived && f->place < u->first)
-        u->first = f->place;
-    if (archived && f->place >= u->end)
-        u->end = f->place + 1;
-}
-
 /* A failure needs no repair, because without the marker a successor only archives some files again. */
 void pg_archive_mark_write(struct hand *h, uint32_t timeline)
 {
     char name[sizeof WAL_ARCHIVED + WAL_NAME_SIZE];
     struct wal_folder wal = pg_archive_wal_folder(h);
-    struct archived_until u = {.wal = &wal, .timeline = timeline, .first = UINT64_MAX};
-    if (!wal_each(&wal, find_until, &u) || !u.any)
+    uint64_t first = UINT64_MAX,
+             end = 0; /* the first unarchived segment, and the one after the last archived one */
+
+    struct listing files = listing_open(wal.data_dir, "pg_wal");
+    for (struct wal_file f; wal_next(&files, "", &f);) {
+        if (f.history || f.timeline != timeline)
+            continue;
+        if (wal_status(&wal, f.name) == WAL_STATUS_DONE)
+            end = MAX(end, f.place + 1);
+        else
+            first = MIN(first, f.place);
+    }
+    if (!listing_close(&files) || end == 0)
         return;
+
     snprintf(name, sizeof name, WAL_ARCHIVED "%s",
-             wal_file_segment(timeline, u.first == UINT64_MAX ? u.end : u.first).name);
+             wal_file_segment(timeline, first == UINT64_MAX ? end : first).name);
     pg_archive_mark_replace(h, WAL_ARCHIVED, name);
 }

@@ -10,7 +10,6 @@
 
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/file.h"
-#include "mesh/io/util/listing.h"
 
 bool wal_is_filler(const char *data_dir, uint32_t timeline)
 {
@@ -82,6 +81,17 @@ bool wal_status_set(const struct wal_folder *w, const char *name, enum wal_statu
 
 /* ---- searching pg_wal ---------------------------------------------------------------------------------- */
 
+bool wal_next(struct listing *files, const char *suffix, struct wal_file *file)
+{
+    for (const char *entry; (entry = listing_next(files));) {
+        const char *rest = wal_file_parse_start(file, entry);
+
+        if (rest && strcmp(rest, suffix) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Visits the WAL files that have `suffix` after their names. */
 static bool visit_files(const struct wal_folder *w, const char *suffix,
                         void (*visit)(void *arg, const struct wal_file *file), void *arg)
@@ -90,14 +100,8 @@ static bool visit_files(const struct wal_folder *w, const char *suffix,
     if (files.fd < 0)
         return false;
 
-    for (const char *entry; (entry = listing_next(&files));) {
-        struct wal_file file;
-        const char *rest = wal_file_parse_start(&file, entry);
-
-        if (rest && strcmp(rest, suffix) == 0)
-            visit(arg, &file);
-    }
-
+    for (struct wal_file file; wal_next(&files, suffix, &file);)
+        visit(arg, &file);
     return listing_close(&files);
 }
 
@@ -121,57 +125,40 @@ bool wal_set_parked(const struct wal_folder *w, const char *name, bool is_parked
     return (is_parked ? rename(plain, parked) : rename(parked, plain)) == 0;
 }
 
-struct unparking {
-    const struct wal_folder *folder;
-    int error;
-};
-
-static void unpark_file(void *arg, const struct wal_file *file)
-{
-    struct unparking *u = arg;
-
-    if (!wal_set_parked(u->folder, file->name, false) && errno != ENOENT)
-        u->error = errno;
-}
-
 bool wal_unpark_all(const struct wal_folder *w)
 {
-    struct unparking u = {.folder = w};
+    int error = 0;
+    struct wal_file file;
+    struct listing files = listing_open(w->data_dir, "pg_wal");
 
-    if (!wal_each_parked(w, unpark_file, &u))
+    while (wal_next(&files, WAL_PARKED, &file))
+        if (!wal_set_parked(w, file.name, false) && errno != ENOENT)
+            error = errno;
+    if (!listing_close(&files))
         return errno == ENOENT;
 
-    errno = u.error;
-    return u.error == 0;
+    errno = error;
+    return error == 0;
 }
 
 enum { SURVEY_MAX = 1 << 17 };
 
-/* The segments before number `end` that are in pg_wal, as one bit for each, the newest first. */
-struct survey {
-    uint64_t end;
-    uint32_t segment_bytes;
-    uint8_t present[SURVEY_MAX / 8];
-};
-
-static void survey_file(void *arg, const struct wal_file *f)
-{
-    struct survey *s = arg;
-    uint64_t back = s->end - 1 - wal_number(f->place, s->segment_bytes);
-
-    if (!f->history && back < SURVEY_MAX)
-        s->present[back / 8] |= (uint8_t)(1 << back % 8);
-}
-
 uint64_t wal_find_first(const struct wal_folder *wal, uint64_t end, uint32_t segment_bytes)
 {
-    struct survey s = {.end = wal_number(end, segment_bytes), .segment_bytes = segment_bytes};
-    uint64_t n = 0;
+    uint8_t present[SURVEY_MAX / 8] = {0}; /* a bit for each segment before `end`, the newest first */
+    uint64_t end_number = wal_number(end, segment_bytes), n = 0;
+    struct listing files = listing_open(wal->data_dir, "pg_wal");
 
-    wal_each(wal, survey_file, &s);
-    while (n < SURVEY_MAX && s.present[n / 8] >> n % 8 & 1)
+    for (struct wal_file file; wal_next(&files, "", &file);) {
+        uint64_t back = end_number - 1 - wal_number(file.place, segment_bytes);
+        if (!file.history && back < SURVEY_MAX)
+            present[back / 8] |= (uint8_t)(1 << back % 8);
+    }
+    listing_abandon(&files);
+
+    while (n < SURVEY_MAX && present[n / 8] >> n % 8 & 1)
         n++;
-    return wal_place_of(s.end - n, segment_bytes);
+    return wal_place_of(end_number - n, segment_bytes);
 }
 
 static bool describes_clone(int wal, const char *history_file)

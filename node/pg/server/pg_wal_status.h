@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "mesh/io/util/listing.h"
 #include "policy/wal_name.h"
 
 /* The contents of a placeholder ("filler") history file, which stands for a timeline that a promotion skipped. */
@@ -39,6 +40,8 @@ bool wal_is_done_in(const char *entries, const char *name);
 /* Sets or removes a file's archive status.  No status file is left for a file that PostgreSQL has removed
  * meanwhile. */
 bool wal_status_set(const struct wal_folder *w, const char *name, enum wal_status status);
+/* Reads the next segment or history file that has `suffix` after its name from a listing of pg_wal. */
+bool wal_next(struct listing *files, const char *suffix, struct wal_file *file);
 /* Calls `visit` for each segment and history file in pg_wal.  Returns false if pg_wal cannot be read. */
 bool wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file), void *arg);
 
