@@ -1,6 +1,5 @@
 #include "node/pg/pg_server_watch.h"
 
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>

@@ -25,7 +25,6 @@
 #include "node/pg/upgrade/pg_upgrade_program.h"
 #include "node/pg/upgrade/pg_upgrade_settings.h"
 #include "node/pg/state/pg_record.h"
-#include "node/pg/wal/pg_wal_reader.h"
 #include "node/pg/datadir/pg_local_files.h"
 #include "policy/wal_name.h"
 

@@ -1,4 +1,3 @@
-/* pg_disk_test.c: see pg_disk_test.h. */
 #include "node/pg/health/pg_disk_test.h"
 
 #include <errno.h>
@@ -11,7 +10,6 @@
 
 #include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/listing.h"
-#include "policy/finding.h"
 
 enum { WAL, DATA }; /* the indexes of the disks */
 enum { FREE_BYTES = 64 * 1024 * 1024 };

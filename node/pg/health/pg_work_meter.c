@@ -1,4 +1,3 @@
-/* pg_work_meter.c: see pg_work_meter.h. */
 #include "node/pg/health/pg_work_meter.h"
 
 #include <glob.h>

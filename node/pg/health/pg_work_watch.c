@@ -1,4 +1,3 @@
-/* pg_work_watch.c: see pg_work_watch.h. */
 #include "node/pg/health/pg_work_watch.h"
 
 #include <stdlib.h>

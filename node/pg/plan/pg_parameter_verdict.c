@@ -1,4 +1,3 @@
-/* pg_parameter_verdict.c: see pg_parameter_verdict.h. */
 #include "node/pg/plan/pg_parameter_verdict.h"
 
 #include <string.h>

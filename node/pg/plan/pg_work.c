@@ -1,4 +1,3 @@
-/* pg_work.c: see pg_work.h. */
 #include "node/pg/plan/pg_work.h"
 
 #include <string.h>

@@ -1,7 +1,6 @@
 #include "node/pg/replication/pg_sender_stream.h"
 
 #include <endian.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

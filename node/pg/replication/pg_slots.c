@@ -1,7 +1,6 @@
 #include "node/pg/replication/pg_slots.h"
 
 #include <dirent.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

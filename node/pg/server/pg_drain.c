@@ -1,4 +1,3 @@
-/* pg_drain.c: see pg_drain.h. */
 #include "node/pg/server/pg_drain.h"
 
 #include "mesh/io/system/log.h"

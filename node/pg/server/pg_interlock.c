@@ -1,4 +1,3 @@
-/* pg_interlock.c: see pg_interlock.h. */
 #include "node/pg/server/pg_interlock.h"
 
 #include <stdlib.h>

@@ -1,4 +1,3 @@
-/* pg_revoked.c: see pg_revoked.h. */
 #include "node/pg/state/pg_revoked.h"
 
 #include <arpa/inet.h>

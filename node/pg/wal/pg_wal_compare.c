@@ -1,6 +1,5 @@
 #include "node/pg/wal/pg_wal_compare.h"
 
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
