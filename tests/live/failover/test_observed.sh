@@ -25,10 +25,11 @@ expect 'no segment of its own timeline is left to be replayed after a failover' 
 expect 'the primary and its term have stayed' [ "$(primary) $(term)" = 'db1 1' ]
 
 # ---- a catalog is locked, as by VACUUM FULL --------------------------------------------------------------------------
-waiting() { # name: how many processes of its server wait for a lock
+# Some processes wait anyway: the logins that were under way, autovacuum, and for a moment each query of an open session.
+new_waiting() { # name, earlier processes: how many other local sessions of its server wait for a lock
     local pid n=0
-    for pid in $(pids_of "$1"); do
-        if { tr '\0' ' ' <"/proc/$pid/cmdline"; } 2>/dev/null | grep '^postgres.* waiting *$' >/dev/null; then n=$((n + 1)); fi
+    for pid in $(pids_of "$1" | grep -vxF "$2"); do
+        if { tr '\0' ' ' <"/proc/$pid/cmdline"; } 2>/dev/null | grep '^postgres.*\[local\].* waiting *$' >/dev/null; then n=$((n + 1)); fi
     done
     echo "$n"
 }
@@ -47,11 +48,18 @@ release_lock() {
 }
 survives_lock() { # what is locked
     expect "$1: every member is told that new sessions wait" await 20 has_finding db1 catalog_lock
+    expect "$1: the standby has replayed the lock" await 20 has_finding db2 catalog_lock
+    local earlier name
+    earlier=$(pids_of db1; pids_of db2)
     expect "$1: the primary stays ready" never 5 not primary_is db1
     expect "$1: open sessions go on writing" await 5 writes_flow 1000
-    expect "$1: no sessions pile up" [ "$(($(waiting db1) + $(waiting db2)))" -le 6 ]
+    # An agent learns separately that replication logins wait too, which takes one of them.
+    for name in db1 db2; do
+        expect "$1: no sessions pile up on $name" [ "$(new_waiting "$name" "$earlier")" -le 1 ]
+    done
     release_lock
     expect "$1: the end of the lock is noticed" await 10 not has_finding db1 catalog_lock
+    expect "$1: also on the standby" await 10 not has_finding db2 catalog_lock
 }
 must 'pg_class is locked' hold_lock postgres 'CLUSTER pg_class USING pg_class_oid_index'
 survives_lock pg_class
