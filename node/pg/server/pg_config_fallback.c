@@ -61,22 +61,20 @@ static struct check read_output(int status, const char *output)
  * a running server is unaffected. */
 static struct check check_text(struct hand *h, const char *text)
 {
-    char path[FILE_PATH_SIZE], file[PG_RUN_OPTION], data[PG_RUN_OPTION];
-    struct check c = {.verdict = FILES_UNCHECKED};
-    struct pg_run *run = malloc(sizeof *run);
-    if (run && hand_path(path, h->config->data_dir, CHECKED) && pg_config_put_file(h, CHECKED, text, NULL)) {
-        snprintf(file, sizeof file, "--config_file=%s", path);
-        pg_run_data_directory(data, h->config->data_dir);
-        *run = (struct pg_run){.program = "postgres",
-                               .args = {"-C", "port", "-D", h->config->data_dir, data, file, NULL},
-                               .steady = true,
-                               .limit_ms = CHECK_MS};
-        int status = pg_run(h, run);
-        c = read_output(run->interrupted ? -1 : status, run->output);
-        unlink(path);
-    }
-    free(run);
-    return c;
+    char file[PG_RUN_OPTION], data[PG_RUN_OPTION];
+    const struct hand_file checked = hand_data_file(h, "%s", CHECKED);
+    if (!pg_config_put_file(h, CHECKED, text, NULL))
+        return (struct check){.verdict = FILES_UNCHECKED};
+
+    snprintf(file, sizeof file, "--config_file=%s", checked.path);
+    pg_run_data_directory(data, h->config->data_dir);
+    struct pg_run run = {.program = "postgres",
+                         .args = {"-C", "port", "-D", h->config->data_dir, data, file, NULL},
+                         .steady = true,
+                         .limit_ms = CHECK_MS};
+    int status = pg_run(h, &run);
+    unlink(checked.path);
+    return read_output(run.interrupted ? -1 : status, run.output);
 }
 
 static uint64_t digest_files(const struct pg_config_state *own)

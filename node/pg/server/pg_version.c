@@ -28,12 +28,8 @@ int pg_version_of_programs(struct hand *h)
     pthread_mutex_unlock(&h->lock);
     if (known.major && st.st_ino == known.inode && st.st_mtime == known.made)
         return known.major;
-    struct pg_run *run = calloc(1, sizeof *run);
-    if (!run)
-        return 0;
-    *run = (struct pg_run){.program = "postgres", .args = {"--version", NULL}, .steady = true};
-    int major = pg_run(h, run) == 0 ? named_in(run->output) : 0;
-    free(run);
+    struct pg_run run = {.program = "postgres", .args = {"--version", NULL}, .steady = true};
+    int major = pg_run(h, &run) == 0 ? named_in(run.output) : 0;
     pthread_mutex_lock(&h->lock);
     h->version = (struct pg_version_cache){.major = major, .inode = st.st_ino, .made = st.st_mtime};
     pthread_mutex_unlock(&h->lock);
