@@ -48,7 +48,7 @@ static int load_key(struct order *o)
     bool typed = o->x->key_passphrase == NULL && secret_has_terminal(), sealed = true;
     /* Two commands that store the key at once can leave halves that do not belong together. */
     bool cached = typed && key_cache_find(path, &o->key) && command_sign_operator(&o->cluster, &o->key) != NULL;
-    if (!cached && !secret_key(path, o->x->key_passphrase, &o->key, &sealed, &problem)) {
+    if (!cached && !secret_key(path, o->x->key_passphrase, false, &o->key, &sealed, &problem)) {
         if (access(path, F_OK) < 0 && errno == ENOENT)
             problem_hint(&problem, "If the key is lost, see docs/runbooks/lost-key.md.");
         return output_problem(&o->x->out, EXIT_PERMISSION, &problem);

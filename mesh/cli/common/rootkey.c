@@ -8,12 +8,6 @@
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/cluster/roster_change.h"
 
-static bool ask(void *arg, struct passphrase *p, struct problem *err)
-{
-    const struct rootkey *r = arg;
-    return secret_line(text("Passphrase of %s: ", r->file), r->passphrase_file, p, err);
-}
-
 int rootkey_read(struct inspect *x, const struct rootkey *r, struct key *root, bool *sealed)
 {
     struct problem err = {0};
@@ -23,7 +17,7 @@ int rootkey_read(struct inspect *x, const struct rootkey *r, struct key *root, b
             "Membership changes are signed with the root key that \"pgmesh init\" created. Specify it with "
             "--root-key FILE.");
     keys_begin();
-    if (secret_open(r->file, root, sealed, ask, (void *)r, &err))
+    if (secret_key(r->file, r->passphrase_file, true, root, sealed, &err))
         return EXIT_OK;
     return output_problem(&x->out, EXIT_PERMISSION, &err);
 }

@@ -44,62 +44,50 @@ static void forget(void)
     keys_wipe(&known, sizeof known);
 }
 
-struct giving {
-    passphrase_ask *ask; /* NULL: the known one */
-    void *arg;
-    struct passphrase given;
-};
-
-static bool give(void *arg, struct passphrase *p, struct problem *err)
+static bool give_known(void *arg, struct passphrase *p, struct problem *err)
 {
-    struct giving *g = arg;
-    if (g->ask == NULL)
-        *p = known;
-    else if (!g->ask(g->arg, p, err))
-        return false;
-    g->given = *p;
+    (void)arg;
+    (void)err;
+    *p = known;
     return true;
-}
-
-bool secret_open(const char *path, struct key *k, bool *sealed, passphrase_ask *ask, void *arg,
-                 struct problem *err)
-{
-    struct giving g = {.ask = NULL};
-    struct problem other = {0};
-    if (known.text[0] != '\0' && keys_sealed_read(path, k, sealed, give, &g, &other))
-        return true;
-    g = (struct giving){.ask = ask, .arg = arg};
-    bool good = keys_sealed_read(path, k, sealed, give, &g, err);
-    if (good && g.given.text[0] != '\0') {
-        if (known.text[0] == '\0')
-            atexit(forget);
-        known = g.given;
-    }
-    keys_wipe(&g, sizeof g);
-    return good;
 }
 
 struct asking {
     const char *path, *file;
+    bool is_root;
+    struct passphrase given;
 };
 
 static bool ask(void *arg, struct passphrase *p, struct problem *err)
 {
-    const struct asking *a = arg;
-    if (a->file == NULL && !secret_has_terminal()) {
+    struct asking *a = arg;
+    if (!a->is_root && a->file == NULL && !secret_has_terminal()) {
         problem_fact(err, "key file \"%s\" requires a passphrase, but no terminal is available", a->path);
         return problem_hint(
             err, "Put the passphrase in a file with mode 0600, and use --key-passphrase-file FILE. Give a "
                  "service its own key: pgmesh operator add NAME --role operator --no-passphrase.");
     }
-    return a->file ? from_file(a->file, p, err)
-                   : passphrase_read_terminal(text("Passphrase of %s: ", a->path), false, p, err);
+    if (!secret_line(text("Passphrase of %s: ", a->path), a->file, p, err))
+        return false;
+    a->given = *p;
+    return true;
 }
 
-bool secret_key(const char *path, const char *passphrase_file, struct key *k, bool *sealed, struct problem *err)
+bool secret_key(const char *path, const char *passphrase_file, bool is_root, struct key *k, bool *sealed,
+                struct problem *err)
 {
-    struct asking a = {.path = path, .file = passphrase_file};
-    return secret_open(path, k, sealed, ask, &a, err);
+    struct asking a = {.path = path, .file = passphrase_file, .is_root = is_root};
+    struct problem other = {0};
+    if (known.text[0] != '\0' && keys_sealed_read(path, k, sealed, give_known, NULL, &other))
+        return true;
+    bool good = keys_sealed_read(path, k, sealed, ask, &a, err);
+    if (good && a.given.text[0] != '\0') {
+        if (known.text[0] == '\0')
+            atexit(forget);
+        known = a.given;
+    }
+    keys_wipe(&a, sizeof a);
+    return good;
 }
 
 bool secret_new(struct inspect *x, const char *path, const char *passphrase_file, struct passphrase *p,
@@ -121,6 +109,16 @@ bool secret_new(struct inspect *x, const char *path, const char *passphrase_file
                       "Keep the passphrase file, because you may not be able to type the same passphrase "
                       "at a terminal.");
     return true;
+}
+
+bool secret_write_key(struct inspect *x, const char *path, const struct key *k, bool plain,
+                      const char *passphrase_file, bool replaces, struct problem *err)
+{
+    struct passphrase p;
+    bool good = (plain || secret_new(x, path, passphrase_file, &p, err)) &&
+                keys_sealed_write(path, k, plain ? NULL : &p, replaces, err);
+    keys_wipe(&p, sizeof p);
+    return good;
 }
 
 bool secret_line(const char *prompt, const char *file, struct passphrase *p, struct problem *err)

@@ -8,15 +8,16 @@
 #include "mesh/cli/common/inspect.h"
 #include "mesh/io/crypto/keys_sealed.h"
 
-/* A key file, sealed or plain; its passphrase is in `passphrase_file`, NULL: asked for on the terminal. */
-bool secret_key(const char *path, const char *passphrase_file, struct key *k, bool *sealed, struct problem *err);
-/* Opens a key with a passphrase that was given before to this process, if it is the one; else by `ask`.  *sealed as in
- * keys_sealed_read(). */
-bool secret_open(const char *path, struct key *k, bool *sealed, passphrase_ask *ask, void *arg,
-                 struct problem *err);
+/* Opens an operator key or the root key, sealed or plain.  A passphrase that was given before to this process is tried first, and
+ * then the one in `passphrase_file`; NULL: it is asked for on the terminal.  *sealed as in keys_sealed_read(). */
+bool secret_key(const char *path, const char *passphrase_file, bool is_root, struct key *k, bool *sealed,
+                struct problem *err);
 /* A new key's passphrase: asked for twice on a terminal.  One that can hardly be typed again is taken with a notice. */
 bool secret_new(struct inspect *x, const char *path, const char *passphrase_file, struct passphrase *p,
                 struct problem *err);
+/* Writes a key file, under a passphrase from secret_new() unless it is to be plain. */
+bool secret_write_key(struct inspect *x, const char *path, const struct key *k, bool plain,
+                      const char *passphrase_file, bool replaces, struct problem *err);
 /* Another secret of one line: from the file, or asked for on the terminal. */
 bool secret_line(const char *prompt, const char *file, struct passphrase *p, struct problem *err);
 /* Is there a terminal to ask at? */

@@ -13,16 +13,12 @@
 bool person_make_key(struct inspect *x, const struct person *p, uint8_t public[static KEY_SIZE],
                      struct problem *err)
 {
-    struct passphrase passphrase = {.text = ""};
     struct key key;
     keys_begin();
-    if (!p->plain && !secret_new(x, p->out, x->key_passphrase, &passphrase, err))
-        return false;
     keys_generate(&key, NULL);
-    bool good = keys_sealed_write(p->out, &key, p->plain ? NULL : &passphrase, false, err);
+    bool good = secret_write_key(x, p->out, &key, p->plain, x->key_passphrase, false, err);
     memcpy(public, key.public, KEY_SIZE);
     keys_wipe(&key, sizeof key);
-    keys_wipe(&passphrase, sizeof passphrase);
     return good;
 }
 

@@ -74,17 +74,14 @@ static int make_key(struct inspect *x, const struct person *p)
 static int change_passphrase(struct inspect *x, const struct person *p)
 {
     struct problem err = {0};
-    struct passphrase passphrase = {.text = ""};
     struct key key;
     const char *path = secret_path(x, "");
     if (path == NULL)
         return usage(x, "no key file was specified", "Specify your key file with --key FILE.");
     keys_begin();
-    bool good = secret_key(path, x->key_passphrase, &key, NULL, &err) &&
-                (p->plain || secret_new(x, path, p->new_passphrase, &passphrase, &err)) &&
-                keys_sealed_write(path, &key, p->plain ? NULL : &passphrase, true, &err);
+    bool good = secret_key(path, x->key_passphrase, false, &key, NULL, &err) &&
+                secret_write_key(x, path, &key, p->plain, p->new_passphrase, true, &err);
     keys_wipe(&key, sizeof key);
-    keys_wipe(&passphrase, sizeof passphrase);
     if (!good)
         return output_problem(&x->out, EXIT_REFUSED, &err);
     output_json(&x->out, json_pack("{s:s,s:b}", "key", path, "passphrase", !p->plain));

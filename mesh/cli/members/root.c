@@ -35,14 +35,11 @@ static struct order order;
 
 /* ---- passphrases ---------------------------------------------------------------------------------------------------- */
 
-/* The new file; NULL passphrase: none. */
 static int write_key(const struct root *r, const char *path, const struct key *k, bool replace)
 {
-    struct passphrase p;
     struct problem err = {0};
-    bool good = r->no_passphrase || secret_new(r->x, path, r->x->given[ROOT_NEW_PASSPHRASE_FILE], &p, &err);
-    good = good && keys_sealed_write(path, k, r->no_passphrase ? NULL : &p, replace, &err);
-    keys_wipe(&p, sizeof p);
+    bool good =
+        secret_write_key(r->x, path, k, r->no_passphrase, r->x->given[ROOT_NEW_PASSPHRASE_FILE], replace, &err);
     return good ? EXIT_OK : output_problem(&r->x->out, EXIT_REFUSED, &err);
 }
 
