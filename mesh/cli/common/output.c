@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/io/crypto/keys.h"
+#include "mesh/io/crypto/tty_secret.h"
 #include "mesh/io/util/text.h"
 
 enum {
@@ -327,6 +328,24 @@ void output_notice(struct output *o, const char *fact, const char *hint)
 {
     put_complaint(o, "NOTICE: ", fact);
     put_complaint(o, "HINT: ", hint);
+}
+
+bool output_can_ask(const struct output *o)
+{
+    return isatty(STDIN_FILENO) && !o->json;
+}
+
+bool output_ask(const struct output *o, const char *question)
+{
+    char typed[16] = "";
+    if (!output_can_ask(o))
+        return false;
+    tty_show();
+    fprintf(stderr, "%s [y/N] ", question);
+    if (fgets(typed, sizeof typed, stdin) == NULL)
+        typed[0] = '\0';
+    typed[strcspn(typed, "\r\n")] = '\0';
+    return text_choice("y|yes", typed) >= 0;
 }
 
 /* ---- tables ------------------------------------------------------------------------------------------------- */

@@ -78,6 +78,11 @@ int output_problem(struct output *o, enum exit_code code, const struct problem *
 /* A NOTICE on standard error: worth knowing, stops nothing. */
 void output_notice(struct output *o, const char *fact, const char *hint);
 
+/* Tells whether a person is there to answer questions. */
+bool output_can_ask(const struct output *o);
+/* A question with yes for an answer; false if nobody can be asked. */
+bool output_ask(const struct output *o, const char *question);
+
 /* ---- tables ---- */
 
 struct column {

@@ -5,10 +5,8 @@
 #include "mesh/cli/members/revocation.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "mesh/cli/common/order.h"
-#include "mesh/cli/operate/restart.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/cluster/roster_site_keys.h"
@@ -163,7 +161,7 @@ static bool confirm_third_key(const struct key_command *k)
 
     output_notice(&x->out, text("this revokes the older of the two join tokens of site %s", k->site_key.site),
                   "Hosts that still have it cannot follow a failover until they get the new one.");
-    return x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?");
+    return !output_can_ask(&x->out) || output_ask(&x->out, "Continue?");
 }
 
 /* Makes what is asked for, or is missing; *changed: members must hear of it. */

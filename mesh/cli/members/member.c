@@ -15,7 +15,6 @@
 #include "mesh/cli/members/rekey.h"
 #include "mesh/cli/operate/region.h"
 #include "mesh/cli/members/replace.h"
-#include "mesh/cli/operate/restart.h"
 #include "mesh/io/client/fault_tolerance.h"
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/cli/common/show.h"
@@ -130,7 +129,7 @@ static int warn_of_cost(struct inspect *x, const char *name, bool leaves, bool y
     if (cost != NULL)
         output_notice(&x->out, text("this reduces fault tolerance: %s", cost),
                       status_warnings_advise_loss(m));
-    if (cost == NULL || yes || x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?"))
+    if (cost == NULL || yes || !output_can_ask(&x->out) || output_ask(&x->out, "Continue?"))
         return EXIT_OK;
     return output_fail(&x->out, EXIT_REFUSED, "nothing was changed", NULL, NULL);
 }

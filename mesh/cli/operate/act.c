@@ -1,7 +1,6 @@
 /* act.c: the commands that change something: each fills one order. */
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "mesh/cli/common/order.h"
 #include "mesh/cli/operate/region.h"
@@ -86,8 +85,8 @@ static bool accept_defects(struct order *o, const struct view_member *target, bo
         output_notice(&o->x->out, text("commits will be blocked once %s is the primary", target->name),
                       "Too few of the other servers can be synchronous standbys for strict mode. Start them, and "
                       "check their sites and their \"confirms\" option.");
-    bool asks = (has_defects || blocks) && !yes && isatty(STDIN_FILENO) && !o->x->out.json;
-    return !asks || restart_agreed(o->x, text("Switch over to %s anyway?", target->name));
+    bool asks = (has_defects || blocks) && !yes && output_can_ask(&o->x->out);
+    return !asks || output_ask(&o->x->out, text("Switch over to %s anyway?", target->name));
 }
 
 static void notice_long_transactions(struct order *o)
@@ -125,9 +124,9 @@ static const char *propose_target(struct order *o, bool yes, int *code)
     }
     snprintf(to, sizeof to, "%s", e.who->name);
     restart_notice_losses(o->x, &o->view, e.who);
-    if (yes || restart_agreed(o->x, text("Switch over from %s to %s?", o->view.primary, to)))
+    if (yes || output_ask(&o->x->out, text("Switch over from %s to %s?", o->view.primary, to)))
         return to;
-    *code = isatty(STDIN_FILENO) && !o->x->out.json
+    *code = output_can_ask(&o->x->out)
                 ? output_fail(&o->x->out, EXIT_REFUSED, "the switchover was not confirmed, so nothing was "
                                                         "changed", NULL,
                               "To switch over to a different standby, specify it with --to MEMBER.")
@@ -211,7 +210,7 @@ int command_switchover(struct inspect *x)
     if (!is_proposed)
         restart_notice_losses(x, &order.view, target);
     if (target != NULL && (target->findings & PREFLIGHT_CHECKSUM) && !accepts_damage &&
-        !restart_agreed(x, text("%s has damaged pages. Switch over to it anyway?", to)))
+        !output_ask(&x->out, text("%s has damaged pages. Switch over to it anyway?", to)))
         return output_fail(
             &x->out, EXIT_REFUSED, text("cannot switch over to %s", to),
             finding_first(PREFLIGHT_CHECKSUM)->refusal,
@@ -340,7 +339,7 @@ static bool confirm_reinit(struct inspect *x, const struct view_member *standby)
                   FIELD_IS(order.view.log.json, last_base, standby->name)
                       ? LOG_VIEW_BASE_HINT
                       : "To keep them going with fewer copies, run \"pgmesh durability sync\".");
-    return x->given[REINIT_YES] || x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?");
+    return x->given[REINIT_YES] || !output_can_ask(&x->out) || output_ask(&x->out, "Continue?");
 }
 
 static int check_standby(struct inspect *x, const char *name)

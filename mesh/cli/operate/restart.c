@@ -3,7 +3,6 @@
 
 #include <poll.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "mesh/cli/common/show.h"
 #include "mesh/cli/operate/stop_guard.h"
@@ -11,7 +10,6 @@
 #include "mesh/io/util/local_time.h"
 #include "mesh/io/client/follow_summary.h"
 #include "mesh/io/client/status_summary.h"
-#include "mesh/io/crypto/tty_secret.h"
 #include "mesh/io/system/json_fields.h"
 
 enum { RESTART_PENDING, RESTART_AT, RESTART_CANCEL, RESTART_YES, RESTART_FORCE };
@@ -33,19 +31,6 @@ enum {
 static struct order order;
 static const char STRICT_HINT[] =
     "In strict mode, a standby that commits depend on is not restarted; \"pgmesh durability sync\" allows it. ";
-
-bool restart_agreed(struct inspect *x, const char *question)
-{
-    char typed[16] = "";
-    if (!isatty(STDIN_FILENO) || x->out.json)
-        return false;
-    tty_show();
-    fprintf(stderr, "%s [y/N] ", question);
-    if (fgets(typed, sizeof typed, stdin) == NULL)
-        typed[0] = '\0';
-    typed[strcspn(typed, "\r\n")] = '\0';
-    return text_choice("y|yes", typed) >= 0;
-}
 
 /* ---- the order ---------------------------------------------------------------------------------------------------------- */
 
@@ -349,7 +334,7 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
         what = text("PostgreSQL on %s", name);
     else if (pending)
         what = "PostgreSQL wherever a changed parameter requires it";
-    if (!yes && isatty(STDIN_FILENO) && !x->out.json && !restart_agreed(x, text("Restart %s?", what)))
+    if (!yes && output_can_ask(&x->out) && !output_ask(&x->out, text("Restart %s?", what)))
         return output_fail(&x->out, EXIT_REFUSED, "the restart was not confirmed, so nothing was restarted",
                            NULL, NULL);
 

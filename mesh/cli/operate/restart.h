@@ -13,7 +13,5 @@ void restart_notice_losses(struct inspect *x, const struct view *v, const struct
 /* Warns of each defect that the successor has and the primary has not, except those already `noticed`.  True if it has any. */
 bool restart_notice_defects(struct inspect *x, const struct view *v, const struct view_member *successor,
                             uint64_t noticed);
-/* A question with yes for an answer; false without a terminal. */
-bool restart_agreed(struct inspect *x, const char *question);
 
 #endif
