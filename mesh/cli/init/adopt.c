@@ -135,17 +135,12 @@ static bool check_altered(const struct reading *r, struct problem *err)
 static bool put_value(struct plan_value *values, int *n, int max, const char *name, const char *value,
                       struct problem *err)
 {
-    for (int i = 0; i < *n; i++)
-        if (strcmp(values[i].name, name) == 0)
-            return true; /* what was typed counts more */
-    if (*n == max)
-        return problem_fact(err, "--adopt: more than %d options of node.conf are set", max);
-    if (strlen(value) >= sizeof values->value)
+    if (plan_find_value(values, *n, name) != NULL)
+        return true; /* what was typed counts more */
+    if (*n < max && strlen(value) >= sizeof values->value)
         return problem_fact(err, "--adopt: the value of %s is too long", name);
-    struct plan_value *v = &values[(*n)++];
-    snprintf(v->name, sizeof v->name, "%s", name);
-    snprintf(v->value, sizeof v->value, "%s", value);
-    return true;
+    return plan_append_value(values, n, max, name, value) ||
+           problem_fact(err, "--adopt: more than %d options of node.conf are set", max);
 }
 
 static bool put_common(struct reading *r, const char *name, const char *value, struct problem *err)
@@ -383,12 +378,10 @@ bool adopt_take_local_port(struct plan *p, struct problem *err)
         if (p->members[i].pg[0].port == 0 && plan_value(p, &p->members[i], "pg_port") == NULL &&
             find_local_server(&found, p, &p->members[i]) && found.port[0] != '\0' &&
             strcmp(found.port, "5432") != 0) {
-            struct plan_notice *notice = &p->notices[p->n_notices++];
-            snprintf(notice->fact, sizeof notice->fact,
-                     "assuming that the other servers use port %s, like the standby on this host",
-                     found.port);
-            snprintf(notice->hint, sizeof notice->hint,
-                     "Otherwise add pg_port=PORT to their --member options.");
+            plan_warn(p,
+                      text("assuming that the other servers use port %s, like the standby on this host",
+                           found.port),
+                      "Otherwise add pg_port=PORT to their --member options.");
             return take_port(p, found.port, err);
         }
     return true;

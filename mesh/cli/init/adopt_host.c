@@ -36,21 +36,13 @@ struct host {
 
 static const struct plan_value *find_value(const struct plan *p, const char *name)
 {
-    for (int i = 0; name != NULL && i < p->n_common; i++)
-        if (strcmp(p->common[i].name, name) == 0)
-            return &p->common[i];
-    return NULL;
+    return plan_find_value(p->common, p->n_common, name);
 }
 
 static bool add_value(struct plan *p, const char *name, const char *value, struct problem *err)
 {
-    if (p->n_common == PLAN_COMMON_MAX)
-        return problem_fact(err, "node.conf has more than %d options", PLAN_COMMON_MAX);
-
-    struct plan_value *v = &p->common[p->n_common++];
-    snprintf(v->name, sizeof v->name, "%.*s", (int)sizeof v->name - 1, name);
-    snprintf(v->value, sizeof v->value, "%.*s", (int)sizeof v->value - 1, value);
-    return true;
+    return plan_append_value(p->common, &p->n_common, PLAN_COMMON_MAX, name, value) ||
+           problem_fact(err, "node.conf has more than %d options", PLAN_COMMON_MAX);
 }
 
 static bool read_plan(struct plan *p, const struct host *h, struct problem *err)

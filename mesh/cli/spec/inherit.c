@@ -40,14 +40,10 @@ static bool put_setting(struct plan *p, const char *name, const char *value, str
         if (strcmp(v->name, name) == 0 && strcmp(v->value, value) == 0)
             return true;
     }
-    if (p->n_common == PLAN_COMMON_MAX) {
-        problem_fact(err, "--like: too many options");
-        return problem_detail(err, "The maximum is %d.", PLAN_COMMON_MAX);
-    }
-    struct plan_value *v = &p->common[p->n_common++];
-    snprintf(v->name, sizeof v->name, "%s", name);
-    snprintf(v->value, sizeof v->value, "%s", value);
-    return true;
+    if (plan_append_value(p->common, &p->n_common, PLAN_COMMON_MAX, name, value))
+        return true;
+    problem_fact(err, "--like: too many options");
+    return problem_detail(err, "The maximum is %d.", PLAN_COMMON_MAX);
 }
 
 /* With pg_tls = verify-full each server shows a certificate that is made for it: another host has no use for it. */

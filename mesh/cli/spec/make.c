@@ -94,10 +94,7 @@ static void members_make(struct made *made, const struct plan *p)
 
 static bool overridden(const struct plan_member *m, const char *name)
 {
-    for (int i = 0; i < m->n_values; i++)
-        if (strcmp(m->values[i].name, name) == 0)
-            return strcmp(name, "pg_hba") != 0;
-    return false;
+    return plan_find_value(m->values, m->n_values, name) != NULL && config_find_option(name)->type != CONFIG_HBA;
 }
 
 /* Options of PostgreSQL and its fence mean nothing to members without a database: --set is for whom it concerns. */

@@ -27,28 +27,35 @@ const struct plan_member *plan_find(const struct plan *p, const char *name)
     return NULL;
 }
 
-static const char *values_find(const struct plan_value *values, int n, const char *name)
+const struct plan_value *plan_find_value(const struct plan_value *values, int n, const char *name)
 {
-    for (int i = 0; i < n; i++)
+    for (int i = 0; name != NULL && i < n; i++)
         if (strcmp(values[i].name, name) == 0)
-            return values[i].value;
+            return &values[i];
     return NULL;
 }
 
 const char *plan_value(const struct plan *p, const struct plan_member *m, const char *name)
 {
-    const char *own = values_find(m->values, m->n_values, name);
-    return own != NULL ? own : values_find(p->common, p->n_common, name);
+    const struct plan_value *own = plan_find_value(m->values, m->n_values, name);
+    const struct plan_value *v = own != NULL ? own : plan_find_value(p->common, p->n_common, name);
+    return v != NULL ? v->value : NULL;
+}
+
+bool plan_append_value(struct plan_value *values, int *n, int max, const char *name, const char *value)
+{
+    if (*n == max)
+        return false;
+    struct plan_value *v = &values[(*n)++];
+    snprintf(v->name, sizeof v->name, "%s", name);
+    snprintf(v->value, sizeof v->value, "%s", value);
+    return true;
 }
 
 bool plan_put_value(struct plan_member *m, const char *name, const char *value, struct problem *err)
 {
-    if (m->n_values == PLAN_VALUES_MAX)
-        return problem_fact(err, "%s: too many options", m->where);
-    struct plan_value *v = &m->values[m->n_values++];
-    snprintf(v->name, sizeof v->name, "%s", name);
-    snprintf(v->value, sizeof v->value, "%s", value);
-    return true;
+    return plan_append_value(m->values, &m->n_values, PLAN_VALUES_MAX, name, value) ||
+           problem_fact(err, "%s: too many options", m->where);
 }
 
 bool plan_has_beside(const struct plan *p, const struct plan_member *m, enum beside_kind kind)
@@ -154,11 +161,6 @@ static const char *field_next(const struct row *r, const char *s, char *out, siz
     return *s == '#' ? s + strlen(s) : s;
 }
 
-static bool option_known(const char *name)
-{
-    return strcmp(name, "pg.") != 0 && config_find_option(name) != NULL;
-}
-
 static bool value_add(struct plan_value *values, int *n, const char *assignment, const char *where,
                       struct problem *err)
 {
@@ -174,7 +176,7 @@ static bool value_add(struct plan_value *values, int *n, const char *assignment,
     if (strcmp(v->name, "data") == 0)
         strcpy(v->name, "data_dir");
     snprintf(v->value, sizeof v->value, "%s", assignment + length + (assignment[length] == '='));
-    if (strcmp(v->name, "member") == 0 || !option_known(v->name)) {
+    if (strcmp(v->name, "member") == 0 || strcmp(v->name, "pg.") == 0 || config_find_option(v->name) == NULL) {
         const char *near = config_nearest(v->name);
         problem_fact(err, "%s: unknown option \"%s\"", where, v->name);
         if (near != NULL && strcmp(near, "member") != 0 && !config_is_common(v->name))
@@ -184,7 +186,7 @@ static bool value_add(struct plan_value *values, int *n, const char *assignment,
                             v->name);
     }
     bool repeats = strcmp(v->name, "pg_hba") == 0;
-    if (!repeats && values_find(values, *n, v->name) != NULL)
+    if (!repeats && plan_find_value(values, *n, v->name) != NULL)
         return problem_fact(err, "%s: option \"%s\" is given twice", where, v->name);
     ++*n;
     return true;

@@ -80,6 +80,7 @@ bool plan_set(struct plan *p, const char *assignment, struct problem *err);
 bool plan_check(struct plan *p, struct problem *err);
 /* The last part of it: what is legal and yet not what one would want (plan_warnings.c). */
 void plan_notices(struct plan *p);
+void plan_warn(struct plan *p, const char *fact, const char *hint);
 int plan_count_sites(const struct voters *v);
 /* The databases, as the rule "a commit on two sites" sees them; *primary is the first primary's place. */
 unsigned plan_places(const struct plan *p, struct spread_place places[static MEMBERS_MAX], unsigned *primary);
@@ -93,6 +94,10 @@ void plan_voters(const struct plan *p, struct voters *voters);
 /* Adds to a complaint about a name what a name is; false. */
 bool plan_name_rule(const char *name, struct problem *err);
 const struct plan_member *plan_find(const struct plan *p, const char *name);
+/* Returns the first option of that name, or NULL. */
+const struct plan_value *plan_find_value(const struct plan_value *values, int n, const char *name);
+/* Returns false if the list has `max` options already. */
+bool plan_append_value(struct plan_value *values, int *n, int max, const char *name, const char *value);
 /* The member's value of an option: its own, else the common one, else NULL. */
 const char *plan_value(const struct plan *p, const struct plan_member *m, const char *name);
 /* Gives the member a value of its own, unchecked. */

@@ -10,7 +10,7 @@
 #include "policy/quorum.h"
 #include "policy/two_sites.h"
 
-static void add_warning(struct plan *p, const char *fact, const char *hint)
+void plan_warn(struct plan *p, const char *fact, const char *hint)
 {
     if (p->n_notices == PLAN_NOTICES_MAX)
         return;
@@ -44,7 +44,7 @@ static bool survives_site(const struct voters *v, const char *site)
 static void notice_sites(struct plan *p, const struct voters *v)
 {
     if (plan_count_sites(v) == 1) {
-        add_warning(
+        plan_warn(
             p, text("all voters are in one site, \"%s\"", v->v[0].site),
             "If that site is lost, the cluster is lost. Put voters in other sites; a witness needs only 8 MB of "
             "memory.");
@@ -60,14 +60,14 @@ static void notice_sites(struct plan *p, const struct voters *v)
             there += strcmp(v->v[k].site, v->v[i].site) == 0;
 
         if (j == i && v->rule == RULE_SITES && there % 2 == 0)
-            add_warning(
+            plan_warn(
                 p,
                 text("site \"%s\" has an even number of voters (%d): it loses its majority if half of them "
                      "fail",
                      v->v[i].site, there),
                 "Add a voter in that site, or exclude one member from voting with --no-vote NAME.");
         if (j == i && !survives_site(v, v->v[i].site))
-            add_warning(
+            plan_warn(
                 p,
                 text("no quorum remains if site \"%s\" is lost: it has too many of the voters", v->v[i].site),
                 "Add a witness in a third site.");
@@ -121,9 +121,9 @@ static bool notice_heirs(struct plan *p)
     for (int i = 0; i < p->n_members; i++)
         if (strcmp(p->members[i].name, p->primary) != 0 && may_take_over(p, &p->members[i]))
             return true;
-    add_warning(p, text("no standby is allowed to take over from %s", p->primary),
-                "The options \"delay\", \"candidate = off\" and \"priority = 0\" prevent promotion. Add a "
-                "standby that has none of them.");
+    plan_warn(p, text("no standby is allowed to take over from %s", p->primary),
+              "The options \"delay\", \"candidate = off\" and \"priority = 0\" prevent promotion. Add a "
+              "standby that has none of them.");
     return false;
 }
 
@@ -140,19 +140,18 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
         return;
 
     if (p->durability == DURABILITY_STRICT)
-        add_warning(
-            p,
-            text("with strict durability, every commit would be blocked: sync_standbys is %ld, but %s",
-                 wanted, there),
-            "Add a standby that may be synchronous, lower sync_standbys, or use --durability sync.");
+        plan_warn(p,
+                  text("with strict durability, every commit would be blocked: sync_standbys is %ld, but %s",
+                       wanted, there),
+                  "Add a standby that may be synchronous, lower sync_standbys, or use --durability sync.");
     else if (n > 1 && may == 0)
-        add_warning(p, "no standby is allowed to be synchronous, so there is no automatic failover",
-                    "Every standby has the option \"confirms = off\" or \"delay\". Remove that option from "
-                    "at least one standby.");
+        plan_warn(p, "no standby is allowed to be synchronous, so there is no automatic failover",
+                  "Every standby has the option \"confirms = off\" or \"delay\". Remove that option from "
+                  "at least one standby.");
     else if (n > 1)
-        add_warning(p, text("sync_standbys is %ld, but %s", wanted, there),
-                    "Commits will wait for fewer standbys than requested. Add a standby, or lower "
-                    "sync_standbys.");
+        plan_warn(p, text("sync_standbys is %ld, but %s", wanted, there),
+                  "Commits will wait for fewer standbys than requested. Add a standby, or lower "
+                  "sync_standbys.");
 }
 
 static bool has_heir_outside(const struct plan *p, const char *site)
@@ -168,9 +167,9 @@ static void notice_heirs_elsewhere(struct plan *p)
 {
     const char *site = plan_find(p, p->primary)->site;
     if (p->commit_sites == 2 && !has_heir_outside(p, site))
-        add_warning(p, text("if site \"%s\" is lost, there is no automatic failover", site),
-                    "No server in another site can be promoted. Remove the option \"delay\", \"candidate = "
-                    "off\" or \"priority = 0\" from one of those servers.");
+        plan_warn(p, text("if site \"%s\" is lost, there is no automatic failover", site),
+                  "No server in another site can be promoted. Remove the option \"delay\", \"candidate = "
+                  "off\" or \"priority = 0\" from one of those servers.");
 }
 
 /* Only there it can be seen whether the server has a configuration outside of its data directory. */
@@ -178,7 +177,7 @@ static void notice_adopted_elsewhere(struct plan *p)
 {
     if (p->bootstrap == CONFIG_BOOTSTRAP_ADOPT &&
         !listen_check_is_assigned(plan_find(p, p->primary)->mesh[0].host))
-        add_warning(
+        plan_warn(
             p,
             text("%s is on another host, so only the configuration files in its data directory reach "
                  "new standbys",
@@ -201,13 +200,12 @@ static void notice_unresolved(struct plan *p)
             const char *error = address_is_name(host) ? lookup_wait(host, LOOKUP_MS, &found) : NULL;
             if (error == NULL)
                 continue;
-            add_warning(p, text("could not resolve host name \"%s\": %s", host, error),
-                        "Check the spelling. The other members must be able to resolve it.");
+            plan_warn(p, text("could not resolve host name \"%s\": %s", host, error),
+                      "Check the spelling. The other members must be able to resolve it.");
             return;
         }
 }
 
-/* What is legal and yet not what one would want. */
 /* An invalid value counts, so that it is not dropped in silence. */
 static bool asks_for_log(const struct plan *p, const struct plan_member *m)
 {
@@ -219,7 +217,7 @@ static bool asks_for_log(const struct plan *p, const struct plan_member *m)
 
 static void warn_of_idle_log(struct plan *p, const char *reason, const char *hint)
 {
-    add_warning(p, text("\"keep_wal\" has no effect yet: %s", reason), hint);
+    plan_warn(p, text("\"keep_wal\" has no effect yet: %s", reason), hint);
 }
 
 static void notice_witness_log(struct plan *p)
@@ -256,19 +254,17 @@ void plan_notices(struct plan *p)
     uint32_t databases = 0;
     struct spread_place places[MEMBERS_MAX];
     unsigned primary = 0, n_places = plan_places(p, places, &primary);
-    int n_databases = 0, n_voting = 0;
+    int n_voting = 0;
 
     plan_voters(p, &v);
-    for (int i = 0; i < p->n_members; i++)
-        n_databases += p->members[i].role == ROLE_DATABASE;
     for (int i = 0; i < v.n; i++)
         if (p->members[v.v[i].id - 1].role == ROLE_DATABASE) {
             databases |= 1u << i;
             n_voting++;
         }
 
-    if (n_databases == 1)
-        add_warning(p, "there is only one database server", "Failover is impossible without a standby.");
+    if (n_places == 1)
+        plan_warn(p, "there is only one database server", "Failover is impossible without a standby.");
     else if (notice_heirs(p))
         notice_heirs_elsewhere(p);
     notice_confirmations(p, places, n_places, primary);
@@ -277,10 +273,10 @@ void plan_notices(struct plan *p)
     notice_witness_log(p);
 
     if (v.n == 1)
-        add_warning(p, "there is only one voter",
-                    "If that voter is lost, the cluster stops. Three voters survive the loss of one.");
+        plan_warn(p, "there is only one voter",
+                  "If that voter is lost, the cluster stops. Three voters survive the loss of one.");
     else if (v.n % 2 == 0 && v.rule == RULE_MAJORITY)
-        add_warning(
+        plan_warn(
             p, text("an even number of voters (%d) tolerates no more failures than %d would", v.n, v.n - 1),
             v.n == 2 ? "Add a witness. Three voters survive the loss of one."
                      : "Add a witness, or exclude one member from voting with --no-vote NAME.");
@@ -289,10 +285,10 @@ void plan_notices(struct plan *p)
 
     if (p->commit_sites != 2 && p->durability != DURABILITY_ASYNC &&
         two_sites_would_help(places, n_places, primary))
-        add_warning(
+        plan_warn(
             p, "commits may be stored in one site only: if that site is lost, there is no automatic failover",
             "With --sites 2, each commit is also stored in another site, and waits for that round trip.");
     if (n_voting > 1 && v.n > n_voting && !quorum_reached(&v, databases))
-        add_warning(p, "the database servers alone are not a quorum: writes stop if all witnesses are lost",
-                    "To avoid this, make sure that more than half of the voters are database servers.");
+        plan_warn(p, "the database servers alone are not a quorum: writes stop if all witnesses are lost",
+                  "To avoid this, make sure that more than half of the voters are database servers.");
 }
