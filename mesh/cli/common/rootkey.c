@@ -93,12 +93,6 @@ int rootkey_tell_of_person(struct order *o, const char *line, const struct key *
     return code;
 }
 
-int rootkey_check_line(struct order *o, const char *line)
-{
-    struct problem err = {0};
-    return rootkey_would_be_taken(o, line, &err) ? EXIT_OK : output_problem(&o->x->out, EXIT_REFUSED, &err);
-}
-
 bool rootkey_was_refused(struct order *o, int code)
 {
     bool quiet = o->x->out.quiet;

@@ -22,8 +22,6 @@ int rootkey_of(struct order *o, const struct rootkey *r, struct key *root);
 int rootkey_tell_of_person(struct order *o, const char *line, const struct key *root);
 /* Tells whether the member would accept these lines, by the roster that the order has read. */
 bool rootkey_would_be_taken(struct order *o, const char *lines, struct problem *err);
-/* Checks that the roster has room for a line, before files are written for it. */
-int rootkey_check_line(struct order *o, const char *line);
 /* Whether the member answered with a refusal; o->cluster is then up to date.  After a timeout the change may have been made. */
 bool rootkey_was_refused(struct order *o, int code);
 /* Revokes a member's or a person's certificate, for good: every member refuses its key from now on. */

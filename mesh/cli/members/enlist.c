@@ -56,29 +56,6 @@ static int check_new(struct order *o, const struct plan_member *m, member_id rep
     return EXIT_OK;
 }
 
-static void member_fill(struct made *made, const struct plan_member *from, const uint8_t *made_elsewhere,
-                        int64_t valid_s, const struct key *root)
-{
-    struct cluster *c = &made->cluster;
-    struct cluster_member *m = &c->members[c->n];
-    struct key key;
-    memset(m, 0, sizeof *m);
-    if (made_elsewhere)
-        memcpy(key.public, made_elsewhere, KEY_SIZE);
-    else
-        keys_generate(&key, made->seeds[c->n]);
-    m->member.id = cluster_next_id(c);
-    snprintf(m->member.name, sizeof m->member.name, "%s", from->name);
-    snprintf(m->member.site, sizeof m->member.site, "%s", from->site);
-    m->member.role = from->role;
-    memcpy(m->member.key, key.public, KEY_SIZE);
-    keys_wipe(&key, sizeof key);
-    make_addresses(m, from);
-    m->until = valid_s > 0 ? rekey_until(valid_s) : 0;
-    cluster_certify(c, m, root);
-    c->n++;
-}
-
 /* The decided record with its proof, as the member has it: signed by a quorum, or by the root. */
 static int read_record(struct order *o, json_t *answer, struct certificate *cert)
 {
@@ -217,13 +194,11 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     static struct voter_chain chain;
     static char roster[ROSTER_MAX + 2 * ROSTER_LINE_SIZE + 32], line[2 * ROSTER_LINE_SIZE];
     struct plan_member *m = &e->plan.members[0];
-    struct newcomer from = {.decided = &decided, .roster_text = roster, .elsewhere = e->sign != NULL};
-    uint8_t key[KEY_SIZE];
+    struct newcomer from = {.made = made, .decided = &decided, .roster_text = roster, .elsewhere = e->sign != NULL};
     struct problem err = {0};
     json_auto_t *answer = NULL;
     char *pass = NULL, *cluster_text = NULL;
     made->cluster = o->cluster;
-    int at = made->cluster.n;
     int code = client_ask(&o->client, json_pack("{s:s,s:b}", "command", "roster", "record", 1), &answer);
     if (code == EXIT_OK)
         code = read_record(o, answer, &decided);
@@ -233,22 +208,25 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
         return code;
     from.chain = chain.steps;
     from.n_chain = chain.n;
-    if (e->sign && !rekey_read_join(e->sign, key, &err))
+    struct cluster_member *newcomer = make_member(made, m->name, m->role, m->site);
+    if (e->sign && !rekey_read_join(e->sign, newcomer->member.key, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
-    member_fill(made, m, e->sign ? key : NULL, e->valid_s, root);
-    sign_lines(line, o, &made->cluster.members[at], e->replaces, root);
-    if ((code = rootkey_check_line(o, line)) != EXIT_OK)
-        return code;
+    make_addresses(newcomer, m);
+    newcomer->until = e->valid_s > 0 ? rekey_until(e->valid_s) : 0;
+    cluster_certify(&made->cluster, newcomer, root);
+    sign_lines(line, o, newcomer, e->replaces, root);
+    if (!rootkey_would_be_taken(o, line, &err)) /* before files are written for it */
+        return output_problem(&o->x->out, EXIT_REFUSED, &err);
     from.roster_len = roster_text(&o->roster, roster);
     from.roster_len += (size_t)snprintf(roster + from.roster_len, 2 * ROSTER_LINE_SIZE + 32, "%s%s\n",
                                         from.roster_len ? "" : "pgmesh-roster 1\n", line);
     bool good = (m->role == ROLE_WITNESS || (pass = read_pass(e, m->role, &from.pass_len, &err)) != NULL) &&
                 (cluster_text =
                      file_read(o->client.cluster_file, FILE_TEXT, FILE_TEXT_MAX, &from.cluster_len, &err)) &&
-                make_node_conf(made, &e->plan, 0, &err);
+                make_node_conf(made, &e->plan, 0, false, &err);
     from.pass = pass;
     from.cluster_text = cluster_text;
-    good = good && make_write_one(made, &e->plan, at, &from, &err);
+    good = good && make_write_one(&from, &err);
     if (pass)
         keys_wipe(pass, from.pass_len);
     free(pass);
@@ -258,7 +236,6 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     inherit_report_needs(&o->x->out, &e->like, &e->plan);
     tell_certificate(&o->x->out, e);
     tell_secrets(&o->x->out, e);
-    const struct cluster_member *newcomer = &made->cluster.members[at];
     if (e->invitation.valid_s)
         code = invitation_leave(o, &e->invitation, e->plan.out, newcomer, root);
     if (code == EXIT_OK && (code = client_roster_add(&o->client, line)) == EXIT_OK &&

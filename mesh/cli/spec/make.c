@@ -54,17 +54,21 @@ static void first_record(struct record *r, const struct plan *p, const struct cl
     r->primary_dir = keys_random_u64();
 }
 
-static void member_make(struct made *made, int i, const char *name, enum role role, const char *site)
+struct cluster_member *make_member(struct made *made, const char *name, enum role role, const char *site)
 {
-    struct cluster_member *m = &made->cluster.members[i];
+    struct cluster *c = &made->cluster;
+    struct cluster_member *m = &c->members[c->n];
     struct key key;
-    keys_generate(&key, made->seeds[i]);
-    m->member.id = (member_id)(i + 1);
+    memset(m, 0, sizeof *m);
+    keys_generate(&key, made->seeds[c->n]);
+    m->member.id = cluster_next_id(c);
     snprintf(m->member.name, sizeof m->member.name, "%s", name);
     m->member.role = role;
     snprintf(m->member.site, sizeof m->member.site, "%s", site);
     memcpy(m->member.key, key.public, KEY_SIZE);
     keys_wipe(&key, sizeof key);
+    c->n++;
+    return m;
 }
 
 void make_addresses(struct cluster_member *m, const struct plan_member *from)
@@ -75,19 +79,6 @@ void make_addresses(struct cluster_member *m, const struct plan_member *from)
     memcpy(m->pg, from->pg, sizeof m->pg);
     m->has_app = from->has_app;
     m->app = from->has_app ? from->app : from->pg[0];
-}
-
-static void members_make(struct made *made, const struct plan *p)
-{
-    struct cluster *c = &made->cluster;
-    for (int i = 0; i < p->n_members; i++) {
-        const struct plan_member *from = &p->members[i];
-        struct cluster_member *m = &c->members[i];
-        member_make(made, i, from->name, from->role, from->site);
-        make_addresses(m, from);
-    }
-    member_make(made, p->n_members, p->operator_name, ROLE_ADMIN, plan_find(p, p->primary)->site);
-    c->n = (uint8_t)(p->n_members + 1);
 }
 
 /* ---- node.conf -------------------------------------------------------------------------------------------------- */
@@ -172,7 +163,7 @@ static bool node_conf_check(const struct made *made, const struct plan *p, int i
     return false;
 }
 
-static bool make_conf(struct made *made, const struct plan *p, int i, bool is_new, struct problem *err)
+bool make_node_conf(struct made *made, const struct plan *p, int i, bool is_new, struct problem *err)
 {
     made->plan = p;
     FILE *out = open_memstream(&made->node_conf[i], &made->node_conf_len[i]);
@@ -183,12 +174,6 @@ static bool make_conf(struct made *made, const struct plan *p, int i, bool is_ne
     return node_conf_check(made, p, i, err);
 }
 
-/* A member that joins later has the TLS settings of the one that it is made like. */
-bool make_node_conf(struct made *made, const struct plan *p, int i, struct problem *err)
-{
-    return make_conf(made, p, i, false, err);
-}
-
 bool make_all(struct made *made, const struct plan *p, struct problem *err)
 {
     const char *why;
@@ -197,7 +182,9 @@ bool make_all(struct made *made, const struct plan *p, struct problem *err)
     keys_begin();
     keys_generate(&made->root, NULL);
     snprintf(c->name, sizeof c->name, "%s", p->cluster);
-    members_make(made, p);
+    for (const struct plan_member *m = p->members; m < p->members + p->n_members; m++)
+        make_addresses(make_member(made, m->name, m->role, m->site), m);
+    make_member(made, p->operator_name, ROLE_ADMIN, plan_find(p, p->primary)->site);
     first_record(&c->first, p, c);
     if (!record_valid(&c->first, &why)) {
         problem_fact(err, "could not build the initial cluster state");
@@ -207,7 +194,7 @@ bool make_all(struct made *made, const struct plan *p, struct problem *err)
     for (int i = 0; i < c->n; i++)
         cluster_certify(c, &c->members[i], &made->root);
     for (int i = 0; i < p->n_members; i++)
-        if (!make_conf(made, p, i, true, err))
+        if (!make_node_conf(made, p, i, true, err))
             return false;
     return true;
 }

@@ -26,16 +26,20 @@ struct made {
 bool make_target_free(const char *out, struct problem *err);
 /* Keys, record, certificates and node.conf texts. */
 bool make_all(struct made *m, const struct plan *p, struct problem *err);
+/* Appends a member with the next id and a new key to m->cluster.  It is not certified yet. */
+struct cluster_member *make_member(struct made *m, const char *name, enum role role, const char *site);
 /* Those that the plan gives the member. */
 void make_addresses(struct cluster_member *m, const struct plan_member *from);
-/* The node.conf of the plan's member i alone, checked against made->cluster. */
-bool make_node_conf(struct made *m, const struct plan *p, int i, struct problem *err);
+/* The node.conf of the plan's member i alone, checked against made->cluster.  A member that joins later is not `is_new`:
+ * it has the TLS settings of the one that it is made like. */
+bool make_node_conf(struct made *m, const struct plan *p, int i, bool is_new, struct problem *err);
 /* Onto the disk; what closes the two keys that people keep stands in *m. */
 bool make_write(const struct made *m, const struct plan *p, struct problem *err);
-/* One more member's folder p->out: cluster file, node.conf and key of index `at`, what the mesh needs of PostgreSQL's passwords
+/* One more member's folder, the plan's `out`: cluster file, node.conf and key of the last member, what the mesh needs of PostgreSQL's passwords
  * (`pass`, NULL without), the roster, and a store that begins with the certificate.  `elsewhere`: the key was made on the new
  * host and is not here; the passwords are closed for it (pg.pass.sealed), so that nothing in the folder is a secret. */
 struct newcomer {
+    const struct made *made;
     const char *cluster_text, *roster_text, *pass;
     size_t cluster_len, roster_len, pass_len;
     const struct certificate *decided;
@@ -43,8 +47,7 @@ struct newcomer {
     int n_chain;
     bool elsewhere;
 };
-bool make_write_one(const struct made *m, const struct plan *p, int at, const struct newcomer *from,
-                    struct problem *err);
+bool make_write_one(const struct newcomer *from, struct problem *err);
 /* Lets `write` fill a folder beside OUT, which gets that name when all is in it; else nothing is left. */
 typedef bool make_files(const char *partial, const void *arg, struct problem *err);
 bool make_in_one_move(const char *out, make_files *write, const void *arg, struct problem *err);

@@ -43,24 +43,38 @@ static bool write_passwords(const char *folder, enum role role, const struct pas
     return good;
 }
 
-/* What the member remembers before it ever ran: the first record, decided by the root's signature. */
-static bool write_store(const char *folder, const struct made *made, const struct cluster_member *m,
-                        struct problem *err)
+/* What a member remembers before it ever ran: the record in force, of which it has promised nothing below. */
+static bool write_store(const char *state, const struct newcomer *from, uint64_t dir, struct problem *err)
 {
     static struct durable d;
     static uint8_t bytes[DURABLE_MAX];
-    const struct record *first = &made->cluster.first;
+    const struct certificate *decided = from->decided;
     memset(&d, 0, sizeof d);
-    d.lease_ms_max = first->lease_ms_max;
-    d.decided.proposal.record = *first;
-    d.dir = m->member.id == first->primary ? first->primary_dir : 0;
+    for (int i = 0; i < from->n_chain; i++)
+        d.chain[d.n_chain++] = from->chain[i];
+    d.decided = *decided;
+    d.promised = decided->proposal.ballot;
+    d.round = decided->proposal.ballot.round;
+    d.lease_ms_max = decided->proposal.record.lease_ms_max;
+    d.dir = dir;
+    return store_create(state, bytes, wire_put_durable(bytes, &d), err);
+}
+
+/* The first record is decided by the root's signature. */
+static bool write_first_state(const char *folder, const struct made *made, const struct cluster_member *m,
+                              struct problem *err)
+{
+    static struct certificate decided;
+    const struct record *first = &made->cluster.first;
     const char *state = text("%s/state", folder);
+    decided.proposal.record = *first;
     if (!folder_make(state, 0700, err))
         return false;
     if (made->plan->no_vote_file)
         return true;
+    uint64_t dir = m->member.id == first->primary ? first->primary_dir : 0;
     /* Containers of version 0.1 copied their vote files, so pgmesh-container takes only one that has this mark. */
-    return store_create(state, bytes, wire_put_durable(bytes, &d), err) &&
+    return write_store(state, &(struct newcomer){.decided = &decided}, dir, err) &&
            (getenv("PGMESH_CONTAINER") == NULL || file_replace(text("%s/unused", state), "", 0, 0600, err));
 }
 
@@ -89,7 +103,7 @@ static bool write_member(const char *out, const struct made *made, int i, const 
                         err) &&
            write_beside(folder, made->plan, &made->plan->members[i], true, err) &&
            (m->member.role == ROLE_WITNESS || write_passwords(folder, m->member.role, passwords, err)) &&
-           write_store(folder, made, m, err);
+           write_first_state(folder, made, m, err);
 }
 
 static bool write_operator_key(const char *folder, const struct made *made, struct problem *err)
@@ -149,22 +163,6 @@ static bool write_all(const char *out, const void *arg, struct problem *err)
            (made->complete == NULL || made->complete(out, made, err));
 }
 
-/* What a newcomer remembers before it ever ran: the record in force, of which it has promised nothing below. */
-static bool write_newcomer_store(const char *folder, const struct newcomer *from, struct problem *err)
-{
-    static struct durable d;
-    static uint8_t bytes[DURABLE_MAX];
-    const struct certificate *decided = from->decided;
-    memset(&d, 0, sizeof d);
-    for (int i = 0; i < from->n_chain; i++)
-        d.chain[d.n_chain++] = from->chain[i];
-    d.decided = *decided;
-    d.promised = decided->proposal.ballot;
-    d.round = decided->proposal.ballot.round;
-    d.lease_ms_max = decided->proposal.record.lease_ms_max;
-    return store_create(folder, bytes, wire_put_durable(bytes, &d), err);
-}
-
 static bool write_sealed_pass(const char *out, const uint8_t key[static KEY_SIZE],
                               const struct newcomer *from, struct problem *err)
 {
@@ -177,9 +175,10 @@ static bool write_sealed_pass(const char *out, const uint8_t key[static KEY_SIZE
     return file_replace(text("%s/pg.pass.sealed", out), hex, strlen(hex), 0644, err);
 }
 
-static bool write_secrets(const char *out, const struct made *made, int at, const struct newcomer *from,
-                          struct problem *err)
+static bool write_secrets(const char *out, const struct newcomer *from, struct problem *err)
 {
+    const struct made *made = from->made;
+    int at = made->cluster.n - 1;
     if (from->elsewhere) /* nothing in such a folder is a secret */
         return write_beside(out, made->plan, &made->plan->members[0], false, err) &&
                write_sealed_pass(out, made->cluster.members[at].member.key, from, err);
@@ -189,22 +188,15 @@ static bool write_secrets(const char *out, const struct made *made, int at, cons
             file_replace(text("%s/pg.pass", out), from->pass, from->pass_len, 0600, err));
 }
 
-struct one {
-    const struct made *made;
-    int at;
-    const struct newcomer *from;
-};
-
 static bool write_newcomer(const char *out, const void *arg, struct problem *err)
 {
-    const struct one *one = arg;
-    const struct made *made = one->made;
-    const struct newcomer *from = one->from;
+    const struct newcomer *from = arg;
+    const struct made *made = from->made;
     const char *state = text("%s/state", out);
     return file_replace(text("%s/cluster", out), from->cluster_text, from->cluster_len, 0644, err) &&
            file_replace(text("%s/node.conf", out), made->node_conf[0], made->node_conf_len[0], 0644, err) &&
-           write_secrets(out, made, one->at, from, err) && folder_make(state, 0700, err) &&
-           (made->plan->no_vote_file || write_newcomer_store(state, from, err)) &&
+           write_secrets(out, from, err) && folder_make(state, 0700, err) &&
+           (made->plan->no_vote_file || write_store(state, from, 0, err)) &&
            file_replace(text("%s/roster", state), from->roster_text, from->roster_len, 0644, err);
 }
 
@@ -240,8 +232,7 @@ bool make_write(const struct made *made, const struct plan *p, struct problem *e
     return make_in_one_move(p->out, write_all, made, err);
 }
 
-bool make_write_one(const struct made *made, const struct plan *p, int at, const struct newcomer *from,
-                    struct problem *err)
+bool make_write_one(const struct newcomer *from, struct problem *err)
 {
-    return make_in_one_move(p->out, write_newcomer, &(struct one){made, at, from}, err);
+    return make_in_one_move(from->made->plan->out, write_newcomer, from, err);
 }
