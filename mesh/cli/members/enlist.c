@@ -12,7 +12,6 @@
 #include "mesh/cli/join/join_server.h"
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/spec/make.h"
-#include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/next_steps.h"
 #include "mesh/cli/common/stand_in.h"
 #include "mesh/cli/members/rekey.h"
@@ -51,7 +50,7 @@ static int check_new(struct order *o, const struct plan_member *m, member_id rep
                                 : "Choose another name.");
     snprintf(at.member.name, sizeof at.member.name, "%s", m->name);
     make_addresses(&at, m);
-    if (!address_check_peers(&o->cluster, &at, &err))
+    if (!plan_check_peers(&o->cluster, &at, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     return EXIT_OK;
 }

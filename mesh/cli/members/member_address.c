@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "mesh/cli/spec/make.h"
-#include "mesh/cli/spec/address_check.h"
 #include "mesh/io/cluster/roster_change.h"
 #include "mesh/io/cluster/service_user.h"
 #include "mesh/io/storage/store.h"
@@ -56,7 +55,7 @@ static int readdress(struct order *o, const char *name, const char *addresses, s
     code = addresses_read(o->x, m, addresses);
     if (code != EXIT_OK)
         return code;
-    if (!address_check_peers(&o->cluster, m, &err))
+    if (!plan_check_peers(&o->cluster, m, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     o->cluster.members[known - o->cluster.members] = *m;
     return EXIT_OK;

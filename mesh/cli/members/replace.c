@@ -10,7 +10,6 @@
 #include "mesh/cli/common/stand_in.h"
 #include "mesh/cli/members/compaction.h"
 #include "mesh/cli/members/voter_steps.h"
-#include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/voters.h"
 #include "mesh/core/state/log_view.h"
@@ -236,8 +235,8 @@ static int plan_successor(struct order *o, struct enlist *e, const struct cluste
     if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&o->x->out, EXIT_USAGE, &err);
     make_addresses(&at, &e->plan.members[0]);
-    return address_check_peers(&o->cluster, &at, &err) ? EXIT_OK
-                                                       : output_problem(&o->x->out, EXIT_REFUSED, &err);
+    return plan_check_peers(&o->cluster, &at, &err) ? EXIT_OK
+                                                    : output_problem(&o->x->out, EXIT_REFUSED, &err);
 }
 
 /* ---- the record ----------------------------------------------------------------------------------------------------------- */
