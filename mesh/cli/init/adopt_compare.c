@@ -10,6 +10,7 @@
 
 #include "mesh/cli/init/adopt_reading.h"
 #include "mesh/cli/pgconf/hba.h"
+#include "mesh/io/client/view.h"
 #include "mesh/io/config/hba_rule.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/util/units.h"
@@ -280,14 +281,6 @@ static json_t *forecast_rules(struct forecast *f, enum beside_kind kind)
     return rules;
 }
 
-static bool has_rule(const json_t *rules, const json_t *rule)
-{
-    for (size_t i = 0; i < json_array_size(rules); i++)
-        if (json_equal(json_array_get(rules, i), rule))
-            return true;
-    return false;
-}
-
 /* Reports the `rules` that `others` lacks, and returns their number.  Their options may contain passwords. */
 static int note_rules(struct adoption *a, const char *file, const json_t *rules, const json_t *others,
                       const char *fate)
@@ -297,7 +290,7 @@ static int note_rules(struct adoption *a, const char *file, const json_t *rules,
     for (size_t i = 0; i < json_array_size(rules); i++) {
         const char *rule = json_string_value(json_array_get(rules, i));
         int shown = (int)strcspn(rule, "=");
-        if (!has_rule(others, json_array_get(rules, i)) && n++ < RULES_SHOWN)
+        if (!view_is_listed(others, rule) && n++ < RULES_SHOWN)
             adopt_add_note(a, "The %s line \"%.*s%s\" %s.", file, shown, rule,
                            rule[shown] != '\0' ? "=..." : "", fate);
     }
@@ -344,7 +337,7 @@ bool adopt_has_own_rules(const struct reading *r, enum beside_kind kind)
         add_rules(copied, r->p->beside.files[kind].bytes);
 
     for (size_t i = 0; i < json_array_size(own); i++)
-        if (!has_rule(copied, json_array_get(own, i))) {
+        if (!view_is_listed(copied, json_string_value(json_array_get(own, i)))) {
             note_rules(r->a, beside_rows[kind].file, copied, own,
                        "of the primary will not apply here, even after a failover");
             return true;

@@ -10,6 +10,7 @@
 
 #include "mesh/cli/init/adopt_patroni.h"
 #include "mesh/cli/init/adopt_reading.h"
+#include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/config/config_quote.h"
@@ -234,16 +235,6 @@ static const char *get_file(const struct plan *p, enum beside_kind kind)
     return p->beside.files[kind].bytes != NULL ? p->beside.files[kind].bytes : "";
 }
 
-static bool has_line(const char *lines, const char *line, size_t n)
-{
-    struct text_lines each = {.next = lines, .end = lines + strlen(lines)};
-
-    while (text_lines_next(&each))
-        if ((size_t)(each.line_end - each.line) == n && memcmp(each.line, line, n) == 0)
-            return true;
-    return false;
-}
-
 /* Makes the file what it was, followed by those of the `own` lines that it lacked. */
 static bool extend_file(struct host *h, enum beside_kind kind, const char *own, struct problem *err)
 {
@@ -260,7 +251,7 @@ static bool extend_file(struct host *h, enum beside_kind kind, const char *own, 
     while (text_lines_next(&each)) {
         int n = (int)(each.line_end - each.line);
         const char *name = text("%.*s", (int)strcspn(each.line, " =\n"), each.line);
-        if (has_line(given, each.line, (size_t)n))
+        if (hba_find_line(given, each.line) != 0)
             continue;
 
         text_put(&t, "%s%.*s\n", t.used > 0 && t.at[t.used - 1] != '\n' ? "\n" : "", n, each.line);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/cli/pgconf/hba.h"
 #include "mesh/cli/pgconf/parameter_word.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/config/hba_rule.h"
@@ -24,16 +25,6 @@ int init_settings_add_parameter(struct inspect *x, const char *word)
     return parameter_word_read(x, &given, word, true);
 }
 
-static bool has_rule(const char *rule)
-{
-    size_t n = strlen(rule);
-
-    for (const char *line = rules.at; *line != '\0'; line = strchr(line, '\n') + 1)
-        if (strncmp(line, rule, n) == 0 && line[n] == '\n')
-            return true;
-    return false;
-}
-
 int init_settings_add_rules(struct inspect *x, const char *source)
 {
     char rule[HBA_RULE_SIZE];
@@ -43,15 +34,12 @@ int init_settings_add_rules(struct inspect *x, const char *source)
     while (hba_rule_next(&source_lines, rule)) {
         if (!hba_rule_check_shared(rule, &problem))
             return output_problem(&x->out, EXIT_REFUSED, &problem);
-        if (has_rule(rule))
+        if (hba_find_line(rules.at, rule) != 0)
             continue;
 
         text_put(&rules, "%s\n", rule);
         if (++n_rules > HBA_LIST_RULES_MAX || rules.used + 1 >= rules.size)
-            return output_fail(
-                &x->out, EXIT_REFUSED, "there are too many cluster-wide rules",
-                text("The cluster can store %d rules in %d kB.", HBA_LIST_RULES_MAX, HBA_LIST_SIZE / 1024),
-                "Put the remaining rules into each server's pg_hba_file.");
+            return hba_refuse_too_many(&x->out);
     }
     return EXIT_OK;
 }

@@ -47,25 +47,6 @@ static int count_rules(const char *rules)
     return (int)count;
 }
 
-/* Returns the rule's number, or 0.  `rules` has one rule on each line, as hba_rule_next() writes them. */
-static int find_rule(const char *rules, const char *rule)
-{
-    size_t n = strlen(rule);
-    struct text_lines lines = {.next = rules, .end = rules + strlen(rules)};
-    while (text_lines_next(&lines))
-        if ((size_t)(lines.line_end - lines.line) == n && memcmp(lines.line, rule, n) == 0)
-            return lines.number;
-    return 0;
-}
-
-static int refuse_too_many(struct inspect *x)
-{
-    return output_fail(
-        &x->out, EXIT_REFUSED, "there are too many cluster-wide rules",
-        text("The cluster can store %d rules in %d kB.", HBA_LIST_RULES_MAX, HBA_LIST_SIZE / 1024),
-        "Put the remaining rules into each server's pg_hba_file.");
-}
-
 /* Returns the number in `word` if a rule has it, or 0. */
 static int read_number(const char *rules, const char *word)
 {
@@ -88,11 +69,11 @@ static int append_rules(struct inspect *x, struct text *list, const char *source
     struct text_lines lines = {.next = source, .end = source + strlen(source)};
     /* The search for duplicates takes quadratic time, so the rules are counted first. */
     if (count_rules(source) > HBA_LIST_RULES_MAX)
-        return refuse_too_many(x);
+        return hba_refuse_too_many(&x->out);
     while (hba_rule_next(&lines, rule)) {
         if (!hba_rule_check_shared(rule, &p))
             return output_problem(&x->out, EXIT_REFUSED, &p);
-        int number = find_rule(list->at, rule);
+        int number = hba_find_line(list->at, rule);
         if (number > 0)
             output_notice(&x->out, text("rule %d already exists: \"%s\"", number, rule), NULL);
         else
@@ -120,7 +101,7 @@ static int add_rules(struct inspect *x, const struct request *r, const char *old
 
     /* The first rule that matches decides, so one that stood further down has moved. */
     while (hba_rule_next(&lines, rule))
-        if (find_rule(list->at, rule) == 0)
+        if (hba_find_line(list->at, rule) == 0)
             text_put(list, "%s\n", rule);
     return code;
 }
@@ -136,7 +117,7 @@ static int remove_rules(struct inspect *x, const struct request *r, const char *
         hba_rule_next(&word, rule);
         numbers[i] = read_number(old, rule);
         if (numbers[i] == 0)
-            numbers[i] = find_rule(old, rule);
+            numbers[i] = hba_find_line(old, rule);
         if (numbers[i] == 0)
             return refuse_unknown(x, r->words[i]);
     }
@@ -179,7 +160,7 @@ static int build_list(struct inspect *x, const struct request *r, const char *ol
         code = load_rules(x, r->words[0], list);
 
     if (code == EXIT_OK && (list->used + 1 >= list->size || count_rules(list->at) > HBA_LIST_RULES_MAX))
-        return refuse_too_many(x);
+        return hba_refuse_too_many(&x->out);
     return code;
 }
 
@@ -220,7 +201,7 @@ static void print_difference(struct output *out, const char *rules, const char *
     char rule[HBA_RULE_SIZE];
     struct text_lines lines = {.next = rules, .end = rules + strlen(rules)};
     while (!out->json && hba_rule_next(&lines, rule))
-        if (find_rule(other, rule) == 0)
+        if (hba_find_line(other, rule) == 0)
             fprintf(out->to, "%c %s\n", sign, rule);
 }
 
@@ -230,7 +211,7 @@ static bool keeps_order(const char *old, const char *new)
     char rule[HBA_RULE_SIZE];
     struct text_lines lines = {.next = old, .end = old + strlen(old)};
     for (int kept = 0; hba_rule_next(&lines, rule);) {
-        int number = find_rule(new, rule);
+        int number = hba_find_line(new, rule);
         if (number != 0 && number != ++kept)
             return false;
     }
@@ -335,7 +316,7 @@ static bool only_removes(const char *old, const char *new)
     char rule[HBA_RULE_SIZE];
     struct text_lines lines = {.next = new, .end = new + strlen(new)};
     while (hba_rule_next(&lines, rule))
-        if (find_rule(old, rule) == 0)
+        if (hba_find_line(old, rule) == 0)
             return false;
     return keeps_order(old, new);
 }

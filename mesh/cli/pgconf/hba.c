@@ -7,12 +7,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/cluster/roster_hba.h"
+#include "mesh/io/config/pgconf.h"
 #include "mesh/io/util/text.h"
 
 enum { LONGEST = 8 * 1024 * 1024, DEPTH_MAX = 10 /* as in PostgreSQL */ };
 static const char BLANKS[] = " \t\r\n", ENDS[] = " \t\r\n,";
 
 static bool put_file(FILE *out, const char *path, int depth, struct problem *err);
+static bool put_names(FILE *out, const char *path, int depth, struct problem *err);
 
 static char *read_whole(const char *path, size_t *n, int depth, struct problem *err)
 {
@@ -25,17 +28,13 @@ static char *read_whole(const char *path, size_t *n, int depth, struct problem *
 /* Relative to the file that names it; without the quotes around it. */
 static bool complete_path(char out[static FILE_PATH_SIZE], const char *file, const char *name, size_t n)
 {
-    char folder[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
+    char path[FILE_PATH_SIZE];
     if (n > 1 && name[0] == '"' && name[n - 1] == '"') {
         name++;
         n -= 2;
     }
-    snprintf(folder, sizeof folder, "%s", file);
-    char *slash = strrchr(folder, '/');
-    if (slash != NULL)
-        *slash = '\0';
     return n < sizeof path && snprintf(path, sizeof path, "%.*s", (int)n, name) > 0 &&
-           file_path(out, slash != NULL ? folder : ".", path);
+           pgconf_complete_path(out, file, path);
 }
 
 /* ---- names in files ----------------------------------------------------------------------------------------------------- */
@@ -49,12 +48,26 @@ static const char *skip_word(const char *p, const char *end)
     return p;
 }
 
+/* Copies a word, or in the place of "@FILE" the names in that file. */
+static bool put_word(FILE *out, const char *p, const char *last, const char *path, int depth,
+                     struct problem *err)
+{
+    char named[FILE_PATH_SIZE];
+    if (*p != '@' || last - p <= 1) {
+        (void)fwrite(p, 1, (size_t)(last - p), out);
+        return true;
+    }
+    if (!complete_path(named, path, p + 1, (size_t)(last - p - 1)))
+        return problem_fact(err, "%s: the path of an included file is too long", path);
+    return put_names(out, named, depth + 1, err);
+}
+
 /* The words of a file, separated by commas. */
 static bool put_names(FILE *out, const char *path, int depth, struct problem *err)
 {
     size_t n;
     bool first = true, good = true;
-    char *text = read_whole(path, &n, depth, err), next[FILE_PATH_SIZE];
+    char *text = read_whole(path, &n, depth, err);
     if (text == NULL)
         return false;
 
@@ -68,12 +81,7 @@ static bool put_names(FILE *out, const char *path, int depth, struct problem *er
 
         (void)fputs(first ? "" : ",", out);
         first = false;
-        if (*p == '@' && last - p > 1)
-            good = (complete_path(next, path, p + 1, (size_t)(last - p - 1)) ||
-                    problem_fact(err, "%s: the path of an included file is too long", path)) &&
-                   put_names(out, next, depth + 1, err);
-        else
-            (void)fwrite(p, 1, (size_t)(last - p), out);
+        good = put_word(out, p, last, path, depth, err);
         p = last;
     }
 
@@ -84,17 +92,10 @@ static bool put_names(FILE *out, const char *path, int depth, struct problem *er
 static bool put_line(FILE *out, const char *p, const char *end, const char *path, int depth,
                      struct problem *err)
 {
-    char named[FILE_PATH_SIZE];
     while (p < end && *p != '#') {
         const char *last = skip_word(p, end);
-        if (*p == '@' && last - p > 1) {
-            if (!complete_path(named, path, p + 1, (size_t)(last - p - 1)))
-                return problem_fact(err, "%s: the path of an included file is too long", path);
-            if (!put_names(out, named, depth + 1, err))
-                return false;
-        } else {
-            (void)fwrite(p, 1, (size_t)(last - p), out);
-        }
+        if (!put_word(out, p, last, path, depth, err))
+            return false;
         for (p = last; p < end && strchr(ENDS, *p) != NULL; p++)
             (void)fputc(*p, out);
     }
@@ -186,4 +187,22 @@ char *hba_read(const char *path, size_t *n, struct problem *err)
         return whole;
     free(whole);
     return NULL;
+}
+
+int hba_find_line(const char *lines, const char *line)
+{
+    size_t n = strcspn(line, "\n");
+    struct text_lines each = {.next = lines, .end = lines + strlen(lines)};
+    while (text_lines_next(&each))
+        if ((size_t)(each.line_end - each.line) == n && memcmp(each.line, line, n) == 0)
+            return each.number;
+    return 0;
+}
+
+int hba_refuse_too_many(struct output *out)
+{
+    return output_fail(
+        out, EXIT_REFUSED, "there are too many cluster-wide rules",
+        text("The cluster can store %d rules in %d kB.", HBA_LIST_RULES_MAX, HBA_LIST_SIZE / 1024),
+        "Put the remaining rules into each server's pg_hba_file.");
 }

@@ -4,9 +4,14 @@
 #ifndef PGMESH_MESH_CLI_PGCONF_HBA_H
 #define PGMESH_MESH_CLI_PGCONF_HBA_H
 
+#include "mesh/cli/common/output.h"
 #include "mesh/io/util/file.h"
 
 /* Heap, n bytes and a NUL; NULL and a problem: a file cannot be read. */
 char *hba_read(const char *path, size_t *n, struct problem *err);
+/* Returns the number of the first of `lines` that equals `line` up to its line feed, or 0. */
+int hba_find_line(const char *lines, const char *line);
+/* Reports that the cluster cannot store so many rules, and returns the exit code. */
+int hba_refuse_too_many(struct output *out);
 
 #endif
