@@ -45,15 +45,12 @@ enum {
 };
 struct init {
     struct plan plan;
-    bool adopts, dry_run, start;
-    bool no_start, has_durability;
-    const char *kube_namespace;
+    const char *const *given; /* as in struct inspect */
+    bool dry_run, start;
     pid_t starter; /* waits for the pods, to start the cluster; 0: nothing does */
     struct door door;
     const char *adopted; /* as named; NULL: there is only one */
     struct adoption adoption;
-    const char *passphrase_file;
-    bool open_root_key, open_operator_key;
     bool sets_parameter, sets_rule; /* with --set, and so for each host by itself */
 };
 // clang-format off
@@ -180,12 +177,9 @@ static bool take(struct init *in, int option, const char *value, struct problem 
     case INIT_SITES: return take_choice(p, option, value, "1 and 2", err);
     case INIT_RULE: return take_choice(p, option, value, "auto, majority and sites", err);
     case INIT_BOOTSTRAP: return take_choice(p, option, value, "initdb, adopt, restore and follow", err);
-    case INIT_ADOPT: in->adopts = true; return true;
     case INIT_DRY_RUN: in->dry_run = true; return true;
     case INIT_START: in->start = true; return true;
     case INIT_KUBERNETES: p->has_pods = p->no_vote_file = true; return true;
-    case INIT_NAMESPACE: in->kube_namespace = value; return true;
-    case INIT_NO_START: in->no_start = true; return true;
     case INIT_FROM: p->restore_from = value; return true;
     case INIT_TO: p->restore_to = value; return true;
     case INIT_PRIMARY: p->primary = value; return true;
@@ -194,18 +188,14 @@ static bool take(struct init *in, int option, const char *value, struct problem 
     case INIT_NO_VOTE_FILE: p->no_vote_file = true; return true;
     case INIT_SET: return take_setting(in, value, err);
     case INIT_OPERATOR: p->operator_name = value; return true;
-    case INIT_PASSPHRASE_FILE: in->passphrase_file = value; return true;
-    case INIT_OPEN_ROOT_KEY: in->open_root_key = true; return true;
-    case INIT_OPEN_OPERATOR_KEY: in->open_operator_key = true; return true;
     }
-    return false;
+    return true;
 }
 
 static int take_option(struct inspect *x, struct init *in, int option, const char *value)
 {
     struct problem problem = {0};
 
-    in->has_durability |= option == INIT_DURABILITY;
     if (option == INIT_PARAMETER)
         return init_settings_add_parameter(x, value);
     if (option == INIT_HBA)
@@ -352,7 +342,7 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
 static int ask_passphrase(struct inspect *x, const struct init *in, struct passphrase *p)
 {
     struct problem problem = {0};
-    if (in->passphrase_file == NULL && !secret_has_terminal())
+    if (in->given[INIT_PASSPHRASE_FILE] == NULL && !secret_has_terminal())
         return output_fail(
             &x->out, EXIT_USAGE,
             "a passphrase for the root key is required, but no terminal is available",
@@ -360,8 +350,8 @@ static int ask_passphrase(struct inspect *x, const struct init *in, struct passp
             "Put the passphrase in a file with mode 0600, and use --passphrase-file FILE. If file "
             "permissions are protection enough, use --open-root-key.");
     return secret_new(x,
-                      text("%s/root.key%s", in->plan.out, in->open_operator_key ? "" : " and operator.key"),
-                      in->passphrase_file, p, &problem)
+                      text("%s/root.key%s", in->plan.out, in->given[INIT_OPEN_OPERATOR_KEY] ? "" : " and operator.key"),
+                      in->given[INIT_PASSPHRASE_FILE], p, &problem)
                ? EXIT_OK
                : output_problem(&x->out, EXIT_REFUSED, &problem);
 }
@@ -376,7 +366,7 @@ static int make(struct inspect *x, struct init *in)
         return output_problem(&x->out, EXIT_REFUSED, &problem);
     int code = make_all(&made, p, &problem) ? EXIT_OK : output_problem(&x->out, EXIT_USAGE, &problem);
     in->start = in->start && !in->dry_run;
-    bool starts_pods = p->has_pods && !in->no_start && !in->dry_run;
+    bool starts_pods = p->has_pods && !in->given[INIT_NO_START] && !in->dry_run;
     made.complete = p->has_pods ? chart_values_create : NULL;
     if (code == EXIT_OK && init_settings_are_given()) {
         made.complete = init_settings_write;
@@ -388,10 +378,10 @@ static int make(struct inspect *x, struct init *in)
         code = init_start_check_names(x, &made.cluster);
     if (code == EXIT_OK && in->start)
         code = init_start_prepare(x, &made.cluster, &in->door);
-    if (code == EXIT_OK && !in->open_root_key && !in->dry_run) {
+    if (code == EXIT_OK && !in->given[INIT_OPEN_ROOT_KEY] && !in->dry_run) {
         code = ask_passphrase(x, in, &passphrase);
         made.passphrase = &passphrase;
-        made.operator_passphrase = in->open_operator_key ? NULL : &passphrase;
+        made.operator_passphrase = in->given[INIT_OPEN_OPERATOR_KEY] ? NULL : &passphrase;
     }
     if (code == EXIT_OK && !in->dry_run && !make_write(&made, p, &problem))
         code = output_problem(&x->out, EXIT_REFUSED, &problem);
@@ -434,7 +424,7 @@ static int start_again(struct inspect *x, struct init *in, const struct cluster 
 
 static bool take_server(struct init *in, struct problem *err)
 {
-    if (!in->has_durability && adopt_patroni_is_strict(in->adoption.from.data)) {
+    if (!in->given[INIT_DURABILITY] && adopt_patroni_is_strict(in->adoption.from.data)) {
         in->plan.durability = DURABILITY_STRICT;
         adopt_add_note(&in->adoption, "Patroni has synchronous_mode_strict, so the durability is strict, and commits "
                                       "wait until a standby has joined. Use --durability to choose another.");
@@ -446,7 +436,7 @@ static bool take_server(struct init *in, struct problem *err)
 /* --bootstrap adopt with the data directory of a server on this host means the same as --adopt. */
 static bool adopt(struct init *in, struct problem *err)
 {
-    if (in->adopts)
+    if (in->given[INIT_ADOPT])
         return adopt_choose(&in->adoption, in->adopted, err) && take_server(in, err);
     if (in->plan.bootstrap != CONFIG_BOOTSTRAP_ADOPT)
         return true;
@@ -459,9 +449,9 @@ static bool plan_pods(struct init *in, struct problem *err)
 {
     struct plan *p = &in->plan;
     if (!p->has_pods)
-        return (in->kube_namespace == NULL && !in->no_start) ||
+        return (in->given[INIT_NAMESPACE] == NULL && !in->given[INIT_NO_START]) ||
                problem_fact(err, "--namespace and --no-start work only with --kubernetes");
-    if (in->start || in->adopts || p->bootstrap == CONFIG_BOOTSTRAP_ADOPT)
+    if (in->start || in->given[INIT_ADOPT] || p->bootstrap == CONFIG_BOOTSTRAP_ADOPT)
         return problem_fact(err, "--kubernetes cannot be used with --start, or to adopt a server");
     if (init_settings_are_given()) {
         problem_fact(err, "--kubernetes cannot be used with --parameter or --hba");
@@ -478,7 +468,7 @@ static bool plan_pods(struct init *in, struct problem *err)
         return problem_hint(err, "With two, set up backups and a witness log first, and then run \"pgmesh "
                                  "durability strict\" (docs/deploy/kubernetes.md#strict-mode).");
     }
-    return pods_plan(p, in->kube_namespace != NULL ? in->kube_namespace : "default", err);
+    return pods_plan(p, in->given[INIT_NAMESPACE] != NULL ? in->given[INIT_NAMESPACE] : "default", err);
 }
 
 int command_init(struct inspect *x)
@@ -490,10 +480,11 @@ int command_init(struct inspect *x)
     struct problem problem = {0};
     const char *value;
     int code = EXIT_OK, option;
+    in.given = x->given;
     plan_begin(plan);
     for (int i = x->at; i < x->argc; i++) /* it decides how the members before it are read */
         plan->has_pods = plan->has_pods || strcmp(x->argv[i], "--kubernetes") == 0;
-    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && in.adopts && !in.adopted))
+    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && in.given[INIT_ADOPT] && !in.adopted))
         if (option == ARGS_WORD)
             in.adopted = value;
         else if ((code = take_option(x, &in, option, value)) != EXIT_OK)
@@ -505,7 +496,7 @@ int command_init(struct inspect *x)
                      "Specify each member as --member NAME,ROLE,SITE,ADDRESS.");
     if (plan->out == NULL || *plan->out == '\0')
         return usage(x, "no output directory was specified", "Specify one with --out DIR.");
-    if (in.open_root_key && in.passphrase_file != NULL)
+    if (in.given[INIT_OPEN_ROOT_KEY] && in.given[INIT_PASSPHRASE_FILE] != NULL)
         return usage(x, "--open-root-key cannot be used with --passphrase-file", NULL);
     if (!plan_pods(&in, &problem))
         return output_problem(&x->out, EXIT_USAGE, &problem);

@@ -29,7 +29,7 @@ enum { WORDS_MAX = 128 };
 
 struct request {
     enum verb verb;
-    const char *words[WORDS_MAX];
+    char *const *words; /* those after the verb */
     int n_words;
 };
 
@@ -530,27 +530,18 @@ static int check_request(struct inspect *x, const struct request *r)
 
 int command_hba(struct inspect *x)
 {
-    struct request r = {.verb = VERB_SHOW, .words = {""}};
-    const char *value;
-    bool has_verb = false;
-    int code = EXIT_OK, option;
+    struct request r = {.verb = VERB_SHOW, .words = x->words + 1};
+    int code = EXIT_OK;
 
-    while (code == EXIT_OK && (option = args_next(x, &value, &code)) != ARGS_END) {
-        if (option == ARGS_STOP)
-            return code;
-        if (option != ARGS_WORD)
-            continue;
-        if (!has_verb)
-            code = read_verb(x, &r, value);
-        else if (r.n_words < WORDS_MAX)
-            r.words[r.n_words++] = value;
-        else
-            code = usage(x, "too many arguments", NULL);
-        has_verb = true;
-    }
+    if (!args_collect(x, 0, &code))
+        return code;
+    if (x->n_words > 0 && (code = read_verb(x, &r, x->words[0])) != EXIT_OK)
+        return code;
+    if (!args_collect(x, 1 + WORDS_MAX, &code))
+        return code;
 
-    if (code == EXIT_OK)
-        code = check_request(x, &r);
+    r.n_words = x->n_words > 0 ? x->n_words - 1 : 0;
+    code = r.n_words > WORDS_MAX ? usage(x, "too many arguments", NULL) : check_request(x, &r);
     if (code != EXIT_OK)
         return code;
 
