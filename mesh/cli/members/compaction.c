@@ -19,10 +19,10 @@ enum {
 
 /* ---- the record that the root key vouches for ---- */
 
-struct proof {
+static struct proof {
     struct step proven; /* the newest record that follows from the cluster file and the roster */
     struct step shown;  /* the newest one that the member has shown */
-};
+} proof;
 
 static bool is_proven(const struct cluster *c, const struct step *known, const struct step *next)
 {
@@ -76,8 +76,9 @@ static void list_voters(char list[static LIST_SIZE], const struct cluster *c, co
 }
 
 /* `vouched` stands in for changes of the voters that earlier versions left unverifiable. */
-static int find_record(struct order *o, struct proof *p, const char *vouched)
+static int find_record(struct order *o, const char *vouched)
 {
+    struct proof *p = &proof;
     char voters[LIST_SIZE];
     const char *why;
 
@@ -117,10 +118,14 @@ static int find_record(struct order *o, struct proof *p, const char *vouched)
 
 static struct compaction compaction;
 
-static int sign_snapshot(struct order *o, const struct key *root, const struct proof *p, member_id replaced)
+static int sign_snapshot(struct order *o, const struct key *root, const char *vouched, member_id replaced)
 {
-    compaction.ballot = p->shown.ballot;
-    compaction.record = &p->shown.record;
+    int code = find_record(o, vouched);
+    if (code != EXIT_OK)
+        return code;
+
+    compaction.ballot = proof.shown.ballot;
+    compaction.record = &proof.shown.record;
     compaction.replaced = replaced;
     if (roster_compact(&compaction, &o->roster, &o->cluster, root))
         return EXIT_OK;
@@ -139,6 +144,15 @@ static int submit_snapshot(struct order *o)
                       "compacting the roster has canceled parameter changes that were waiting for approval",
                       "Repeat \"pgmesh set\" for each change that \"pgmesh pending\" no longer lists.");
     return code == EXIT_OK ? client_roster(&o->client, &o->roster, &o->cluster) : code;
+}
+
+/* The roster is read again, because it may have changed while the passphrase was typed. */
+static int compact_roster(struct order *o, const struct key *root, const char *vouched)
+{
+    int code = client_roster(&o->client, &o->roster, &o->cluster);
+    if (code == EXIT_OK)
+        code = sign_snapshot(o, root, vouched, MEMBER_NONE);
+    return code == EXIT_OK ? submit_snapshot(o) : code;
 }
 
 /* Asks the member whether all members can read a snapshot.  If not, *problem says why. */
@@ -197,27 +211,17 @@ static void report_compaction(struct order *o)
 int compaction_run(struct inspect *x, const struct rootkey *file, const char *voters)
 {
     static struct order order;
-    static struct proof proof;
     struct key root = {0};
 
     int code = order_look(&order, x);
     if (code == EXIT_OK)
         code = require_versions(&order);
     if (code == EXIT_OK)
-        code = find_record(&order, &proof, voters);
+        code = find_record(&order, voters);
     if (code == EXIT_OK)
         code = rootkey_of(&order, file, &root);
-
-    /* The roster may have changed while the passphrase was typed. */
     if (code == EXIT_OK)
-        code = client_roster(&order.client, &order.roster, &order.cluster);
-    if (code == EXIT_OK)
-        code = find_record(&order, &proof, voters);
-
-    if (code == EXIT_OK)
-        code = sign_snapshot(&order, &root, &proof, MEMBER_NONE);
-    if (code == EXIT_OK)
-        code = submit_snapshot(&order);
+        code = compact_roster(&order, &root, voters);
     if (code == EXIT_OK)
         report_compaction(&order);
 
@@ -271,7 +275,6 @@ static bool is_short_of_space(const struct order *o, enum compaction_need need)
 
 int compaction_make_room(struct order *o, const struct key *root, enum compaction_need need)
 {
-    static struct proof proof;
     struct problem problem = {0};
     bool required = requires_snapshot(o, need), attests = need == COMPACTION_FOR_KEY;
     if (!required && !attests &&
@@ -286,13 +289,7 @@ int compaction_make_room(struct order *o, const struct key *root, enum compactio
     if (!required)
         compaction_warn_of_hosts(o, "a compacted roster");
 
-    code = client_roster(&o->client, &o->roster, &o->cluster);
-    if (code == EXIT_OK)
-        code = find_record(o, &proof, NULL);
-    if (code == EXIT_OK)
-        code = sign_snapshot(o, root, &proof, MEMBER_NONE);
-    if (code == EXIT_OK)
-        code = submit_snapshot(o);
+    code = compact_roster(o, root, NULL);
     if (code != EXIT_OK)
         return code;
 
@@ -321,11 +318,8 @@ int compaction_check_new_key(struct order *o, const char *name)
 int compaction_replace_operator(struct order *o, const struct key *root, member_id replaced,
                                 const struct cluster_member *successor)
 {
-    static struct proof proof;
     char line[ROSTER_LINE_SIZE];
-    int code = find_record(o, &proof, NULL);
-    if (code == EXIT_OK)
-        code = sign_snapshot(o, root, &proof, replaced);
+    int code = sign_snapshot(o, root, NULL, replaced);
     if (code != EXIT_OK)
         return code;
     struct text t = {compaction.lines, sizeof compaction.lines, strlen(compaction.lines)};
