@@ -18,6 +18,8 @@ struct key_command {
     bool known;  /* the site has a line in the roster */
     int n_sites; /* that have one */
     uint8_t secret[KEY_SIZE];
+    int n_relays;
+    struct relay_line relays[MEMBERS_MAX];
 };
 
 static void find_site_key(struct key_command *k, const char *site)
@@ -85,7 +87,7 @@ static void choose_relays(struct host_site_key *d, const struct order *o, const 
         }
 }
 
-static int print_line(struct key_command *k, const struct relay_line *relays, int n)
+static int print_line(struct key_command *k)
 {
     struct inspect *x = k->o->x;
     struct host_site_key d = {.cluster = k->o->cluster.id};
@@ -95,7 +97,7 @@ static int print_line(struct key_command *k, const struct relay_line *relays, in
     snprintf(d.site, sizeof d.site, "%s", k->site_key.site);
     memcpy(d.root, roster_first_root(&k->o->roster, &k->o->cluster), KEY_SIZE);
     memcpy(d.secret, k->secret, KEY_SIZE);
-    choose_relays(&d, k->o, relays, n);
+    choose_relays(&d, k->o, k->relays, k->n_relays);
     host_token_put(line, &d);
 
     if (x->out.json)
@@ -195,50 +197,42 @@ static int update_site_key(struct key_command *k, const struct hosts_asked *a, b
              k->site_key.site));
 }
 
-static int check_request(struct order *o, const struct hosts_asked *a)
+static int check_request(const struct key_command *k, const struct hosts_asked *a)
 {
-    struct key_command k = {.o = o};
-    struct relay_line relays[MEMBERS_MAX];
-    find_site_key(&k, a->site);
+    struct order *o = k->o;
     if (a->remove)
-        return k.known ? EXIT_OK
-                       : output_fail(&o->x->out, EXIT_UNKNOWN, text("site %s has no join token", a->site),
-                                     NULL, "Check the spelling of the site in \"pgmesh status\".");
-    if (relays_of_roster(relays, MEMBERS_MAX, &o->roster) == 0)
+        return k->known ? EXIT_OK
+                        : output_fail(&o->x->out, EXIT_UNKNOWN, text("site %s has no join token", a->site),
+                                      NULL, "Check the spelling of the site in \"pgmesh status\".");
+    if (k->n_relays == 0)
         return output_fail(
             &o->x->out, EXIT_REFUSED, "the cluster has no relay that application hosts could connect to",
             NULL,
             "On the host of a witness or an observer, install the package pgmesh-hosts and run \"systemctl enable --now "
             "pgmesh-relay@MEMBER\". If a relay is already running, it may serve a former cluster: run \"systemctl "
             "restart pgmesh-relay@MEMBER\", and see \"journalctl -u pgmesh-relay@MEMBER\".");
-    return k.known ? EXIT_OK : check_new_site(&k, a);
+    return k->known ? EXIT_OK : check_new_site(k, a);
 }
 
-static int print_key(struct order *o, const struct hosts_asked *a)
+static int print_key(struct key_command *k, const struct hosts_asked *a)
 {
-    struct key_command k = {.o = o};
-    struct relay_line relays[MEMBERS_MAX];
     bool changed;
-    int n = relays_of_roster(relays, MEMBERS_MAX, &o->roster);
-    find_site_key(&k, a->site);
-    int code = update_site_key(&k, a, &changed);
+    int code = update_site_key(k, a, &changed);
     if (code == EXIT_OK && changed)
-        code = tell_members(&k);
+        code = tell_members(k);
     if (code == EXIT_OK && changed)
-        client_roster_spread(&o->client);
-    if (code == EXIT_OK)
-        code = a->revoke_former && !a->new_key ? tell_revoked(&k) : print_line(&k, relays, n);
-    keys_wipe(&k, sizeof k);
-    return code;
+        client_roster_spread(&k->o->client);
+    if (code != EXIT_OK)
+        return code;
+    return a->revoke_former && !a->new_key ? tell_revoked(k) : print_line(k);
 }
 
-static int remove_site(struct order *o, const char *site)
+static int remove_site(struct key_command *k, const char *site)
 {
-    struct key_command k = {.o = o};
+    struct order *o = k->o;
     json_auto_t *pending = NULL;
-    find_site_key(&k, site);
-    k.site_key.n_keys = 0;
-    int code = tell_members(&k);
+    k->site_key.n_keys = 0;
+    int code = tell_members(k);
     if (code == EXIT_OK)
         code = revocation_confirm(o, text("site %s", site), &pending);
     if (code != EXIT_OK)
@@ -268,11 +262,16 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
     if (code != EXIT_OK)
         return code;
     cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
-    code = check_request(&order, a);
+
+    struct key_command k = {.o = &order};
+    find_site_key(&k, a->site);
+    k.n_relays = relays_of_roster(k.relays, MEMBERS_MAX, &order.roster);
+    code = check_request(&k, a);
     if (code == EXIT_OK)
         code = order_unlock_admin(&order, "Only an admin can manage the join tokens of application hosts.",
                                   "\"pgmesh operator list\" shows each operator's role.");
-    if (code != EXIT_OK)
-        return code;
-    return a->remove ? remove_site(&order, a->site) : print_key(&order, a);
+    if (code == EXIT_OK)
+        code = a->remove ? remove_site(&k, a->site) : print_key(&k, a);
+    keys_wipe(&k, sizeof k);
+    return code;
 }
