@@ -526,7 +526,7 @@ int command_control(struct inspect *x)
     return EXIT_OK;
 }
 
-static bool take_one(void *arg, json_t *answer)
+bool client_keep_answer(void *arg, json_t *answer)
 {
     *(json_t **)arg = json_incref(answer);
     return true;
@@ -565,7 +565,7 @@ static int check_context(const struct client *c, const json_t *answer)
 int client_ask_any(struct client *c, json_t *request, json_t **answer)
 {
     *answer = NULL;
-    int code = client_stream(c, request, false, 5000, take_one, answer);
+    int code = client_stream(c, request, false, 5000, client_keep_answer, answer);
     if (code == EXIT_OK && (code = check_context(c, *answer)) != EXIT_OK)
         json_decrefp(answer);
     return code;

@@ -37,6 +37,7 @@ int client_open(struct client *c, struct inspect *x);
 /* Sends the request (takes the reference) and hands each answer to `take` until that returns true.
  * `is_order`: the request is a signed command, whose outcome is unknown if no final answer comes. */
 typedef bool client_take(void *arg, json_t *answer);
+bool client_keep_answer(void *arg, json_t *answer); /* takes the first one into the json_t * at `arg` */
 int client_stream(struct client *c, json_t *request, bool is_order, unsigned timeout_ms, client_take *take,
                   void *arg);
 

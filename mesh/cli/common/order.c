@@ -83,6 +83,15 @@ int order_refresh(struct order *o)
     return code;
 }
 
+const struct view_member *order_find_member(struct order *o, const char *name)
+{
+    json_decrefp(&o->status);
+    if (client_ask_any(&o->client, json_pack("{s:s}", "command", "status"), &o->status) != EXIT_OK)
+        return NULL;
+    view_read(&o->view, o->status);
+    return view_find(&o->view, name);
+}
+
 static int look(struct order *o)
 {
     int code = order_refresh(o);

@@ -48,6 +48,8 @@ bool order_has_key(const struct order *o);
 void order_close(struct order *o);
 /* Asks for the status again, which replaces `status` and `view`. */
 int order_refresh(struct order *o);
+/* The same, but a refusal is not reported.  Returns that member, or NULL; `status` is NULL if no answer came. */
+const struct view_member *order_find_member(struct order *o, const char *name);
 /* The member of that name that can be meant; NULL: *code, complained.  `database`: no other will do. */
 const struct cluster_member *order_target(struct order *o, const char *name, bool database, int *code);
 /* Signs, sends, tells how it goes, and returns the exit code. */

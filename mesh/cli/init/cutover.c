@@ -397,10 +397,9 @@ static int run_cutover(struct cutover *c)
     if (code != EXIT_OK)
         return code;
 
-    o->command = (struct command){.kind = COMMAND_CUTOVER, .target = MEMBER_NONE, .allow_data_loss = !proven};
+    o->command = (struct command){.allow_data_loss = !proven};
     snprintf(o->command.why, sizeof o->command.why, "%016llx", (unsigned long long)c->first->lsn);
-    snprintf(o->deed, sizeof o->deed, "cut over");
-    code = order_give(o);
+    code = order_execute(o, COMMAND_CUTOVER, "cut over", MEMBER_NONE);
     if (code == EXIT_OK && c->has_unlogged)
         output_notice(&o->x->out, "the proof does not cover unlogged tables, which are empty now",
                       "Their rows are still in the source's data directory.");

@@ -241,16 +241,6 @@ static int plan_successor(struct order *o, struct enlist *e, const struct cluste
 
 /* ---- the record ----------------------------------------------------------------------------------------------------------- */
 
-static const struct view_member *look_up(struct order *o, const char *name)
-{
-    json_decref(o->status);
-    o->status = NULL;
-    if (client_ask_any(&o->client, json_pack("{s:s}", "command", "status"), &o->status) != EXIT_OK)
-        return NULL;
-    view_read(&o->view, o->status);
-    return view_find(&o->view, name);
-}
-
 static int await_successor(struct order *o, const char *name)
 {
     unsigned limit = o->x->timeout_ms != 0 ? o->x->timeout_ms : UP_MS;
@@ -258,7 +248,7 @@ static int await_successor(struct order *o, const char *name)
                 "Waiting until %s is up. If you interrupt this, repeat the command to continue.", name);
     fflush(o->x->out.to);
     for (unsigned waited = 0; waited < limit; waited += POLL_MS) {
-        const struct view_member *m = look_up(o, name);
+        const struct view_member *m = order_find_member(o, name);
         if (o->status == NULL)
             return EXIT_NO_CONTACT;
         if (m != NULL && m->heard)
@@ -294,7 +284,7 @@ static int change_record(struct order *o, enum command_kind kind, member_id targ
         int code = order_give(o);
         if (code == EXIT_OK || o->final == NULL)
             return code;
-        if (!is_temporary(answer_code_read(o->final)) || !is_running(look_up(o, name)))
+        if (!is_temporary(answer_code_read(o->final)) || !is_running(order_find_member(o, name)))
             return order_tell_refusal(o);
 
         if (kind == COMMAND_MEMBER_REMOVE && !told)

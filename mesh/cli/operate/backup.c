@@ -145,14 +145,9 @@ static bool read_options(struct backup_schedule *s, const char *const given[stat
 
 static uint64_t read_time(const struct order *o, const char *name, const char *part, const char *key)
 {
-    const json_t *schedules = FIELD(FIELD(o->status, backup), schedules);
-    for (size_t i = 0; i < json_array_size(schedules); i++) {
-        const json_t *one = json_array_get(schedules, i);
-        int64_t at_us = clock_parse(json_text(json_object_get(one, part), key));
-        if (strcmp(FIELD_TEXT(one, name), name) == 0 && at_us > 0)
-            return (uint64_t)(at_us / 1000000);
-    }
-    return 0;
+    const json_t *schedule = view_find_named(FIELD(FIELD(o->status, backup), schedules), name);
+    int64_t at_us = clock_parse(json_text(json_object_get(schedule, part), key));
+    return at_us > 0 ? (uint64_t)(at_us / 1000000) : 0;
 }
 
 /* A run counts as due only after the last one, which the primary has timed by its own clock. */
@@ -235,15 +230,15 @@ static int sign_change(struct order *o, const struct config_parameter *p, bool s
     const char *why = "Backup schedules are restricted because they run a program on the database servers.";
     struct roster_line line = {.kind = ROSTER_WAITING};
     char number[PARAMETER_NUMBER_SIZE];
-    if (o->who->member.role != ROLE_ADMIN)
-        return output_fail(&o->x->out, EXIT_PERMISSION,
-                           text("permission denied: %s is not an admin", o->who->member.name), why,
-                           "\"pgmesh operator list\" shows the roles.");
+    int code = order_unlock_admin(o, why, "\"pgmesh operator list\" shows the roles.");
+    if (code != EXIT_OK)
+        return code;
+
     cluster_judge_persons(&o->cluster, clock_wall_us() / 1000000);
     bool waits = parameters_take_two(&o->cluster);
     parameter_sign(line.text, &o->cluster, o->who->member.id, p->name, set ? p->value : NULL, waits,
                    parameters_version(&o->roster), &o->key);
-    int code = parameter_agree(o, line.text);
+    code = parameter_agree(o, line.text);
     if (code != EXIT_OK || !waits)
         return code;
 
@@ -286,9 +281,7 @@ static int submit_change(struct order *o, enum action action, struct backup_sche
         return code;
     }
 
-    code = order_unlock(o);
-    if (code == EXIT_OK)
-        code = sign_change(o, &parameter, action != ACTION_UNSCHEDULE);
+    code = sign_change(o, &parameter, action != ACTION_UNSCHEDULE);
     if (code == EXIT_OK && action == ACTION_RUN)
         output_text(&o->x->out, 0, "Backup \"%s\" was requested. \"pgmesh backup\" shows its result.",
                     s->name);

@@ -202,12 +202,9 @@ static int order_once(struct drill *d, const char *to, bool *given)
     if (!d->one_way)
         hold_signals();
     order.quiet = true;
-    order.command.kind = COMMAND_SWITCHOVER;
-    order.command.target = m->member.id;
-    snprintf(order.deed, sizeof order.deed, "switch over to %s", to);
     *given = true;
     d->x->out.quiet = true;
-    code = order_give(&order);
+    code = order_execute(&order, COMMAND_SWITCHOVER, "switch over to", m->member.id);
     d->x->out.quiet = false;
     return code;
 }

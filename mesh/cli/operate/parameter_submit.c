@@ -102,12 +102,6 @@ static struct parameter_signer signer_of(const struct order *o)
     return (struct parameter_signer){&o->cluster, o->who != NULL ? o->who->member.id : MEMBER_NONE, &o->key};
 }
 
-static bool keep_answer(void *arg, json_t *answer)
-{
-    *(json_t **)arg = json_incref(answer);
-    return true;
-}
-
 static int run_agreement(struct order *o, const char *lines, bool is_undo)
 {
     static const int codes[] = {[AGREEMENT_UNCERTAIN] = EXIT_NO_CONTACT,
@@ -125,7 +119,8 @@ static int run_agreement(struct order *o, const char *lines, bool is_undo)
         json_auto_t *answer = NULL;
         bool was_quiet = out->quiet;
         out->quiet = true;
-        int code = client_stream(&o->client, json_incref(a.request), false, ANSWER_MS, keep_answer, &answer);
+        int code =
+            client_stream(&o->client, json_incref(a.request), false, ANSWER_MS, client_keep_answer, &answer);
         out->quiet = was_quiet;
 
         enum agreement_result result = agreement_step(&a, answer, clock_ms());
@@ -215,9 +210,8 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
 static int ask_about_list(struct order *o, const uint8_t hash[static HASH_SIZE], json_t *more,
                           json_t **answer)
 {
-    char hex[2 * HASH_SIZE + 1];
-    hex_put(hex, hash, HASH_SIZE);
-    json_object_update_new(more, json_pack("{s:s, s:s}", "command", "rules", "hash", hex));
+    json_object_update_new(more,
+                           json_pack("{s:s, s:s}", "command", "rules", "hash", text_hex(hash, HASH_SIZE)));
     return client_ask(&o->client, more, answer);
 }
 

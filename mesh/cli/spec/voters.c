@@ -70,17 +70,6 @@ static void tell_price(struct output *out, const struct view *v, const struct vi
                    m->name));
 }
 
-/* As the member that is asked sees it; false: it does not answer, or does not hear that one. */
-static bool find_member(struct order *o, const char *name, const struct view_member **m)
-{
-    json_decrefp(&o->status);
-    if (client_ask_any(&o->client, json_pack("{s:s}", "command", "status"), &o->status) != EXIT_OK)
-        return false;
-    view_read(&o->view, o->status);
-    *m = view_find(&o->view, name);
-    return *m != NULL && (*m)->heard;
-}
-
 int voters_admit(struct order *o, member_id id, const char *name)
 {
     struct output *out = &o->x->out;
@@ -97,7 +86,10 @@ int voters_admit(struct order *o, member_id id, const char *name)
     for (; code != EXIT_OK && waited < most; waited += LOOK_MS) {
         if (waited > 0)
             poll(NULL, 0, LOOK_MS);
-        if (!find_member(o, name, &m))
+        const struct view_member *seen = order_find_member(o, name);
+        if (o->status != NULL)
+            m = seen;
+        if (seen == NULL || !seen->heard)
             continue;
 
         const char *price = m->voter ? NULL : voters_price(&o->view, bit_of(&o->view, m));

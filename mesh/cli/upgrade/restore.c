@@ -347,11 +347,9 @@ static int cancel_restore(struct upgrade *u)
     if (o->view.serving)
         return output_fail(out, EXIT_REFUSED, "no restore has stopped writes", NULL,
                            "To cancel a restore that is still being prepared, interrupt its command.");
-    o->command.kind = COMMAND_CANCEL;
     o->quiet = true;
     snprintf(o->command.why, sizeof o->command.why, RESTORE_CANCEL_WHY);
-    snprintf(o->deed, sizeof o->deed, "cancel the restore");
-    int code = order_give(o);
+    int code = order_execute(o, COMMAND_CANCEL, "cancel the restore", MEMBER_NONE);
     if (code != EXIT_OK)
         return code;
     output_json(out, json_pack("{s:s,s:s,s:b}", "cluster", o->cluster.name, "command", "restore", "done", 1));
