@@ -21,10 +21,7 @@
 
 static bool is_wanted(const struct adopt_found *f, const char *wanted)
 {
-    struct stat data, there;
-    return strcmp(f->name, wanted) == 0 ||
-           (wanted[0] == '/' && stat(f->data, &data) == 0 && stat(wanted, &there) == 0 &&
-            data.st_dev == there.st_dev && data.st_ino == there.st_ino);
+    return strcmp(f->name, wanted) == 0 || (wanted[0] == '/' && adopt_is_same_file(f->data, wanted));
 }
 
 static const char *list_names(const struct adopt_found *found, int n)
@@ -170,12 +167,8 @@ static bool take_certificate(struct reading *r, enum beside_kind kind, const cha
 
 static bool is_left_out(const char *name)
 {
-    static const char *const names[] = {"external_pid_file", "data_directory", "config_file",
-                                        "hba_file",          "ident_file",     NULL};
-    for (const char *const *n = names; *n; n++)
-        if (strcmp(*n, name) == 0)
-            return true;
-    return config_owns(name);
+    return text_choice("external_pid_file|data_directory|config_file|hba_file|ident_file", name) >= 0 ||
+           config_owns(name);
 }
 
 /* What is in the data directory is read there, and goes to the others with the data; a link does not. */

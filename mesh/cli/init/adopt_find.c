@@ -4,6 +4,7 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/postmaster_pid.h"
 #include "mesh/io/system/procfs.h"
+#include "mesh/io/util/format.h"
 #include "mesh/io/util/listing.h"
 
 #include <ctype.h>
@@ -15,6 +16,12 @@
 #include <unistd.h>
 
 enum { ARGUMENTS_SIZE = 4096 };
+
+bool adopt_is_same_file(const char *a, const char *b)
+{
+    struct stat one, two;
+    return stat(a, &one) == 0 && stat(b, &two) == 0 && one.st_dev == two.st_dev && one.st_ino == two.st_ino;
+}
 
 /* ---- Debian's ------------------------------------------------------------------------------------------------------- */
 
@@ -48,35 +55,33 @@ static int find_debian(struct adopt_found found[static ADOPT_FOUND_MAX])
 }
 
 /* Without a data_directory, Debian's tools follow the link "pgdata", or take the directory of the configuration itself. */
-static bool names_data(const char *folder, const struct stat *data)
+static bool names_data(const char *folder, const char *data)
 {
     char path[FILE_PATH_SIZE];
     struct pgconf settings = {0};
     struct problem ignored = {0};
-    struct stat named;
     if (!file_path(path, folder, "postgresql.conf") || access(path, F_OK) != 0)
         return false;
     pgconf_read(&settings, path, &ignored);
     const char *place = pgconf_value(&settings, "data_directory", "");
-    bool found = place[0] != '\0' ? stat(place, &named) == 0
-                                  : (file_path(path, folder, "pgdata") && stat(path, &named) == 0) ||
-                                        stat(folder, &named) == 0;
+    if (place[0] == '\0')
+        place = file_path(path, folder, "pgdata") && access(path, F_OK) == 0 ? path : folder;
+    bool found = adopt_is_same_file(place, data);
     pgconf_close(&settings);
-    return found && named.st_dev == data->st_dev && named.st_ino == data->st_ino;
+    return found;
 }
 
 bool adopt_find_debian_owner(const char *data, char name[static FILE_PATH_SIZE])
 {
     char pattern[FILE_PATH_SIZE];
     const char *set = getenv("PG_CLUSTER_CONF_ROOT"), *root = set != NULL ? set : "/etc/postgresql";
-    struct stat ours;
     glob_t g;
     name[0] = '\0';
     snprintf(pattern, sizeof pattern, "%s/*/*", root);
-    if (stat(data, &ours) != 0 || glob(pattern, 0, NULL, &g) != 0)
+    if (glob(pattern, 0, NULL, &g) != 0)
         return false;
     for (size_t i = 0; i < g.gl_pathc && name[0] == '\0'; i++)
-        if (names_data(g.gl_pathv[i], &ours))
+        if (names_data(g.gl_pathv[i], data))
             snprintf(name, FILE_PATH_SIZE, "%s", g.gl_pathv[i] + strlen(root) + 1);
     globfree(&g);
     return name[0] != '\0';
@@ -85,21 +90,24 @@ bool adopt_find_debian_owner(const char *data, char name[static FILE_PATH_SIZE])
 /* ---- PGDG's --------------------------------------------------------------------------------------------------------- */
 
 /* A directory with pgmesh.conf belongs to a member, even while that is stopped. */
-static int add_pgdg(struct adopt_found found[static ADOPT_FOUND_MAX], int n)
+static bool take_directory(struct adopt_found *f, const char *data)
 {
     char member[FILE_PATH_SIZE];
+    *f = (struct adopt_found){0};
+    snprintf(f->data, sizeof f->data, "%s", data);
+    snprintf(f->name, sizeof f->name, "%s", data);
+    return file_path(f->conf, data, "postgresql.conf") && file_path(member, data, "pgmesh.conf") &&
+           access(member, F_OK) != 0 && pg_install_version_of(data) != 0;
+}
+
+static int add_pgdg(struct adopt_found found[static ADOPT_FOUND_MAX], int n)
+{
     glob_t g;
     if (glob("/var/lib/pgsql/[0-9]*/data/postgresql.conf", 0, NULL, &g) != 0)
         return n;
     for (size_t i = 0; i < g.gl_pathc && n < ADOPT_FOUND_MAX; i++) {
-        struct adopt_found *f = &found[n];
-        *f = (struct adopt_found){0};
-        snprintf(f->conf, sizeof f->conf, "%s", g.gl_pathv[i]);
         *strrchr(g.gl_pathv[i], '/') = '\0';
-        snprintf(f->data, sizeof f->data, "%s", g.gl_pathv[i]);
-        snprintf(f->name, sizeof f->name, "%s", g.gl_pathv[i]);
-        n += file_path(member, f->data, "pgmesh.conf") && access(member, F_OK) != 0 &&
-             pg_install_version_of(f->data) != 0;
+        n += take_directory(&found[n], g.gl_pathv[i]);
     }
     globfree(&g);
     return n;
@@ -107,15 +115,10 @@ static int add_pgdg(struct adopt_found found[static ADOPT_FOUND_MAX], int n)
 
 /* ---- those that run ------------------------------------------------------------------------------------------------- */
 
-static bool read_link(char out[static FILE_PATH_SIZE], const char *pid, const char *name)
-{
-    return procfs_read_link((pid_t)strtol(pid, NULL, 10), name, out, FILE_PATH_SIZE);
-}
-
 /* Its arguments, each ended by a NUL, and one more NUL behind the last. */
-static void read_arguments(const char *pid, char out[static ARGUMENTS_SIZE])
+static void read_arguments(pid_t pid, char out[static ARGUMENTS_SIZE])
 {
-    out[procfs_read((pid_t)strtol(pid, NULL, 10), "cmdline", out, ARGUMENTS_SIZE - 1) + 1] = '\0';
+    out[procfs_read(pid, "cmdline", out, ARGUMENTS_SIZE - 1) + 1] = '\0';
 }
 
 /* A relative path on the command line starts where the server was started, which only its environment still tells. */
@@ -147,10 +150,10 @@ static void find_conf(struct adopt_found *f, const char *arguments)
 }
 
 /* Is it the postmaster of the directory in which it works?  Port and socket may have been given as arguments, or by PGPORT. */
-static bool is_postmaster(struct adopt_found *found, const char *pid)
+static bool is_postmaster(struct adopt_found *found)
 {
     struct postmaster_pid file;
-    if (!postmaster_pid_read(found->data, &file) || file.pid != atoi(pid))
+    if (!postmaster_pid_read(found->data, &file) || file.pid != found->pid)
         return false;
     if (file.port != 0)
         snprintf(found->port, sizeof found->port, "%u", file.port);
@@ -158,27 +161,20 @@ static bool is_postmaster(struct adopt_found *found, const char *pid)
     return true;
 }
 
-static bool sees_same_file(const char *pid, const char *path)
-{
-    char through[FILE_PATH_SIZE + 300];
-    struct stat ours, theirs;
-    snprintf(through, sizeof through, "/proc/%s/root%s", pid, path);
-    return stat(path, &ours) == 0 && stat(through, &theirs) == 0 && ours.st_dev == theirs.st_dev &&
-           ours.st_ino == theirs.st_ino;
-}
-
 /* The paths of a container would mean something else here.  Those of a service with mounts of its own do not. */
-static bool sees_our_files(const char *pid, const char *data)
+static bool sees_our_files(pid_t pid, const char *data)
 {
-    return sees_same_file(pid, "/etc") && sees_same_file(pid, data);
+    return adopt_is_same_file("/etc", text("/proc/%d/root/etc", (int)pid)) &&
+           adopt_is_same_file(data, text("/proc/%d/root%s", (int)pid, data));
 }
 
-static bool take_running(struct adopt_found *f, const char *pid)
+static bool take_running(struct adopt_found *f, pid_t pid)
 {
     char arguments[ARGUMENTS_SIZE];
-    *f = (struct adopt_found){.pid = (pid_t)atoi(pid)};
-    if (!read_link(f->programs, pid, "exe") || strstr(f->programs, "/postgres") == NULL ||
-        !read_link(f->data, pid, "cwd") || !sees_our_files(pid, f->data) || !is_postmaster(f, pid))
+    *f = (struct adopt_found){.pid = pid};
+    if (!procfs_read_link(pid, "exe", f->programs, sizeof f->programs) ||
+        strstr(f->programs, "/postgres") == NULL || !procfs_read_link(pid, "cwd", f->data, sizeof f->data) ||
+        !sees_our_files(pid, f->data) || !is_postmaster(f))
         return false;
     char *slash = strrchr(f->programs, '/');
     if (slash == NULL || strncmp(slash, "/postgres", 9) != 0) /* " (deleted)" may follow, after an upgrade */
@@ -233,13 +229,12 @@ bool adopt_read_arguments(const struct adopt_found *f, struct pgconf *c, struct 
                    {'S', "work_mem"},
                    {'h', "listen_addresses"},
                    {'k', "unix_socket_directories"}};
-    char arguments[ARGUMENTS_SIZE], pid[16], name[PGCONF_NAME_SIZE];
+    char arguments[ARGUMENTS_SIZE], name[PGCONF_NAME_SIZE];
     bool good = true;
     if (f->pid == 0)
         return true;
 
-    snprintf(pid, sizeof pid, "%d", (int)f->pid);
-    read_arguments(pid, arguments);
+    read_arguments(f->pid, arguments);
     for (const char *a = arguments + strlen(arguments) + 1; good && *a; a += strlen(a) + 1) {
         if (a[0] != '-' || a[1] == '\0')
             continue;
@@ -266,7 +261,7 @@ int adopt_find(struct adopt_found found[static ADOPT_FOUND_MAX])
     int n = add_pgdg(found, find_debian(found));
     struct listing processes = listing_open("/proc", "");
     for (const char *pid; (pid = listing_next(&processes));)
-        if (isdigit((unsigned char)pid[0]) && take_running(&f, pid))
+        if (isdigit((unsigned char)pid[0]) && take_running(&f, (pid_t)atoi(pid)))
             n = add_running(found, n, &f);
     listing_abandon(&processes);
     return n;
@@ -275,7 +270,6 @@ int adopt_find(struct adopt_found found[static ADOPT_FOUND_MAX])
 bool adopt_find_at(struct adopt_found *f, const char *data)
 {
     static struct adopt_found found[ADOPT_FOUND_MAX];
-    char member[FILE_PATH_SIZE];
 
     for (int i = adopt_find(found); i-- > 0;)
         if (is_same(found[i].data, data)) {
@@ -283,10 +277,5 @@ bool adopt_find_at(struct adopt_found *f, const char *data)
             return true;
         }
 
-    *f = (struct adopt_found){0};
-    snprintf(f->data, sizeof f->data, "%s", data);
-    snprintf(f->name, sizeof f->name, "%s", data);
-    return file_path(f->conf, data, "postgresql.conf") && access(f->conf, R_OK) == 0 &&
-           file_path(member, data, "pgmesh.conf") && access(member, F_OK) != 0 &&
-           pg_install_version_of(data) != 0;
+    return take_directory(f, data) && access(f->conf, R_OK) == 0;
 }

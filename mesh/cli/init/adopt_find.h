@@ -30,5 +30,7 @@ bool adopt_find_at(struct adopt_found *f, const char *data);
 bool adopt_find_debian_owner(const char *data, char name[static FILE_PATH_SIZE]);
 /* Adds what a server that runs was given on its command line, as by Debian's pg_ctl.conf. */
 bool adopt_read_arguments(const struct adopt_found *f, struct pgconf *c, struct problem *err);
+/* Tells whether both paths lead to one file or directory. */
+bool adopt_is_same_file(const char *a, const char *b);
 
 #endif

@@ -441,26 +441,24 @@ static bool read_server(struct host *h, struct problem *err)
     return keep_patroni_address(h, err);
 }
 
-static bool compare_server(struct host *h, struct problem *err)
-{
-    return adopt_compare(&h->reading, h->folder.config.folder, err);
-}
-
 /* The agent looks after a postgresql.conf in the data directory, and pgmesh-member after Debian's. */
-static bool prepare_interlock(struct host *h, struct problem *err)
+static void prepare_interlock(struct host *h)
 {
     const struct adopt_found *f = &h->adoption.from;
     struct problem why = {0};
-    struct stat used, inner;
 
-    (void)err;
-    bool is_inner = stat(f->conf, &used) == 0 && stat(text("%s/postgresql.conf", f->data), &inner) == 0 &&
-                    used.st_dev == inner.st_dev && used.st_ino == inner.st_ino;
-    if (f->debian || is_inner)
-        return true;
+    if (f->debian || adopt_is_same_file(f->conf, text("%s/postgresql.conf", f->data)))
+        return;
     if (!interlock_include(f->conf, h->folder.config.data_dir, &why))
         adopt_add_note(&h->adoption, "Remove %s after the adoption, or it can start a second primary (%s).",
                        f->conf, why.fact);
+}
+
+static bool finish_server(struct host *h, struct problem *err)
+{
+    if (!adopt_compare(&h->reading, h->folder.config.folder, err))
+        return false;
+    prepare_interlock(h);
     return true;
 }
 
@@ -474,7 +472,7 @@ static bool fit_directory(struct host *h, struct problem *err)
 
     adopt_ask_server(&h->reading);
     return run_as_owner(read_server, h, err) && write_directory(h, err) &&
-           run_as_owner(compare_server, h, err) && run_as_owner(prepare_interlock, h, err);
+           run_as_owner(finish_server, h, err);
 }
 
 int adopt_host(struct inspect *x)

@@ -8,6 +8,7 @@
 
 #include "mesh/io/system/lookup.h"
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/text.h"
 
 #define PADDING " \t\"'"
 
@@ -44,7 +45,8 @@ static const char *copy_value(const char *start)
     return value;
 }
 
-const char *adopt_patroni_find_value(const char *yaml, const char *key)
+/* Returns the value of the last key of that name, at any depth, or "".  It is valid until the next call. */
+static const char *find_value(const char *yaml, const char *key)
 {
     return copy_value(find_key(yaml, strchr(yaml, '\0'), key));
 }
@@ -82,17 +84,14 @@ const char *adopt_patroni_find_in(const char *yaml, const char *section, const c
 
 bool adopt_patroni_bars(const char *yaml, const char *tag, const char *priority_tag)
 {
-    const char *priority = adopt_patroni_find_value(yaml, priority_tag);
+    const char *priority = find_value(yaml, priority_tag);
 
     return strcmp(priority, "0") == 0 || priority[0] == '-' || adopt_patroni_is_on(yaml, tag);
 }
 
 bool adopt_patroni_is_on(const char *yaml, const char *key)
 {
-    const char *value = adopt_patroni_find_value(yaml, key);
-
-    return strcasecmp(value, "true") == 0 || strcasecmp(value, "yes") == 0 || strcasecmp(value, "on") == 0 ||
-           strcmp(value, "1") == 0;
+    return text_choice("true|yes|on|1", find_value(yaml, key)) >= 0;
 }
 
 /* Patroni binds one address of a name, and prefers IPv4. */
@@ -115,8 +114,7 @@ bool adopt_patroni_find_address(const char *yaml, char out[static ADOPT_PATRONI_
 
     /* For all of these, Patroni accepts both IPv4 and IPv6 if the host has both. */
     snprintf(host, sizeof host, "%.*s", (int)(port - listen), listen);
-    bool is_any =
-        host[0] == '\0' || strcmp(host, "*") == 0 || strcmp(host, "[::]") == 0 || strcmp(host, "::") == 0;
+    bool is_any = host[0] == '\0' || text_choice("*|[::]|::", host) >= 0;
     snprintf(printed, sizeof printed, "0.0.0.0%.8s", port);
     if (is_any)
         listen = printed;
@@ -139,7 +137,7 @@ static bool names_directory(const char *yaml, const char *data_dir)
 {
     struct stat named, ours;
 
-    return stat(adopt_patroni_find_value(yaml, "data_dir"), &named) == 0 && stat(data_dir, &ours) == 0 &&
+    return stat(find_value(yaml, "data_dir"), &named) == 0 && stat(data_dir, &ours) == 0 &&
            named.st_dev == ours.st_dev && named.st_ino == ours.st_ino;
 }
 
@@ -170,7 +168,7 @@ char *adopt_patroni_read_config(const char *data_dir)
 bool adopt_patroni_has_strict_mode(const char *settings)
 {
     bool is_synchronous = adopt_patroni_is_on(settings, "synchronous_mode") ||
-                          strcmp(adopt_patroni_find_value(settings, "synchronous_mode"), "quorum") == 0;
+                          strcmp(find_value(settings, "synchronous_mode"), "quorum") == 0;
 
     return is_synchronous && adopt_patroni_is_on(settings, "synchronous_mode_strict");
 }
@@ -218,10 +216,9 @@ static const struct dependent {
 
 static bool is_set(const char *yaml, const char *key)
 {
-    const char *value = adopt_patroni_find_value(yaml, key);
+    const char *value = find_value(yaml, key);
 
-    return value[0] != '\0' && strcasecmp(value, "false") != 0 && strcasecmp(value, "no") != 0 &&
-           strcasecmp(value, "off") != 0 && strcmp(value, "null") != 0;
+    return value[0] != '\0' && text_choice("false|no|off", value) < 0 && strcmp(value, "null") != 0;
 }
 
 int adopt_patroni_list_dependents(const char *yaml, const char *settings,

@@ -13,9 +13,7 @@ enum { ADOPT_PATRONI_ADDRESS_SIZE = 2 * ADDRESS_TEXT_SIZE, ADOPT_PATRONI_NOTES_M
 char *adopt_patroni_read_config(const char *data_dir);
 /* Returns the copy of the dynamic configuration, which the caller frees, or NULL if Patroni has never run this server. */
 char *adopt_patroni_read_settings(const char *data_dir);
-/* Returns the value of the last key of that name, at any depth, or "".  It is valid until the next call. */
-const char *adopt_patroni_find_value(const char *yaml, const char *key);
-/* The same, but only within that section. */
+/* Returns the value of the last key of that name within the section, or "".  It is valid until the next call. */
 const char *adopt_patroni_find_in(const char *yaml, const char *section, const char *key);
 bool adopt_patroni_is_on(const char *yaml, const char *key);
 /* Tells whether a tag such as nosync is on, or the priority that belongs to it has the same effect. */
