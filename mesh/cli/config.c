@@ -1,7 +1,7 @@
 /* config.c: pgmesh config: chooses the subcommand. */
 #include <string.h>
 
-#include "mesh/cli/init/adopt_host.h"
+#include "mesh/cli/init/adopt.h"
 #include "mesh/cli/pgconf/configcheck.h"
 #include "mesh/io/util/text.h"
 

@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/cli/init/adopt_reading.h"
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/storage/foreign_data.h"
 #include "mesh/io/system/pg_install.h"

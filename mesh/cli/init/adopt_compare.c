@@ -8,7 +8,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "mesh/cli/init/adopt_reading.h"
+#include "mesh/cli/init/adopt.h"
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/client/view.h"
 #include "mesh/io/config/hba_rule.h"

@@ -1,4 +1,7 @@
-#include "mesh/cli/init/adopt_host.h"
+/* adopt_host.c: pgmesh config adopt: fits a member directory to the server that its host already has.
+ *
+ * "pgmesh init" sees only one server.  On the others, each server's own settings replace those that were copied from that one,
+ * but not those that the operator has typed or edited.  Every remaining difference is printed. */
 
 #include <errno.h>
 #include <grp.h>
@@ -9,7 +12,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/init/adopt_patroni.h"
-#include "mesh/cli/init/adopt_reading.h"
+#include "mesh/cli/init/adopt.h"
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/config/config_line.h"

@@ -1,4 +1,5 @@
-#include "mesh/cli/init/adopt_reading.h"
+/* adopt_reading.c: reads what an existing server has in effect (adopt.h). */
+#include "mesh/cli/init/adopt.h"
 
 #include <stdlib.h>
 #include <string.h>
