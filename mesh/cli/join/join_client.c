@@ -63,15 +63,6 @@ static int connect_to(const struct address *at, long long until, const char **wh
     return fd;
 }
 
-static bool send_line(int fd, const json_t *request)
-{
-    char *line = json_dumps(request, JSON_COMPACT);
-    bool good = line != NULL && send(fd, line, strlen(line), MSG_NOSIGNAL) == (ssize_t)strlen(line) &&
-                send(fd, "\n", 1, MSG_NOSIGNAL) == 1;
-    free(line);
-    return good;
-}
-
 /* Up to the end of the line. */
 static json_t *read_answer(int fd)
 {
@@ -110,7 +101,7 @@ json_t *join_client_call(const struct address *at, const json_t *request, unsign
         return NULL;
     }
 
-    json_t *answer = send_line(fd, request) ? read_answer(fd) : NULL;
+    json_t *answer = join_server_send_line(fd, request) ? read_answer(fd) : NULL;
     close(fd);
     if (answer == NULL) {
         problem_fact(err, "the server at %s did not answer the join request", address_print(shown, at));

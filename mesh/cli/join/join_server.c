@@ -209,9 +209,9 @@ static json_t *read_request(int fd)
     return NULL;
 }
 
-static void send_answer(int fd, const json_t *answer)
+bool join_server_send_line(int fd, const json_t *message)
 {
-    char *line = json_dumps(answer, JSON_COMPACT);
+    char *line = json_dumps(message, JSON_COMPACT);
     size_t n = line != NULL ? strlen(line) : 0, sent = 0;
     if (line != NULL)
         line[n++] = '\n'; /* in the place of its NUL */
@@ -222,6 +222,7 @@ static void send_answer(int fd, const json_t *answer)
         sent += (size_t)more;
     }
     free(line);
+    return n > 0 && sent == n;
 }
 
 /* One after the other: each has a few seconds. */
@@ -239,7 +240,7 @@ static void serve_one(struct door *d, struct output *out)
     json_auto_t *request = read_request(fd);
     if (request != NULL) {
         json_auto_t *answer = join_server_answer(d, request, from, out);
-        send_answer(fd, answer);
+        join_server_send_line(fd, answer);
     }
     close(fd);
 }

@@ -49,5 +49,7 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
 /* Until every guest is gone (true), or somebody types Ctrl-C. */
 bool join_server_serve(struct door *d, struct output *out);
 void join_server_close(struct door *d);
+/* Both sides send their lines with this. */
+bool join_server_send_line(int fd, const json_t *message);
 
 #endif

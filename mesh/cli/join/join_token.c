@@ -5,11 +5,11 @@
 #include "mesh/cli/join/join.h"
 
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/cli/join/join_client.h"
-#include "mesh/cli/join/fetch.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/join/parcel.h"
 #include "mesh/cli/common/secret.h"
@@ -18,9 +18,11 @@
 #include "mesh/io/storage/foreign_data.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/system/run.h"
 #include "mesh/io/util/text.h"
 
-enum { TRIES_MS = 30000, PAUSE_MS = 1000, ANSWER_S = 15, URL_MAX = 1000, ROLES_ALL = -1 };
+enum { TRIES_MS = 30000, PAUSE_MS = 1000, ANSWER_S = 15, URL_MAX = 1000, ARGUMENTS_MAX = 24, ROLES_ALL = -1 };
+enum { FETCH_MAX = 1024 * 1024, FETCH_BODY_MAX = 4096, FETCH_IMPOSSIBLE = -1, NOT_FOUND = 127 };
 
 struct joining {
     struct inspect *x;
@@ -51,6 +53,76 @@ static int get_token(struct joining *g)
 
 /* ---- asked for -------------------------------------------------------------------------------------------------------- */
 
+/* The answer's body, then a line with its status. */
+static int judge_reply(const struct run *r, const char *url, struct problem *err)
+{
+    char *last = strrchr(r->output.at, '\n');
+    int code = last != NULL ? atoi(last + 1) : 0;
+    if (r->status == NOT_FOUND) {
+        problem_fact(err, "the program curl is not installed");
+        problem_hint(
+            err,
+            "Install it (apt-get install curl), or create this host's member directory with \"pgmesh member "
+            "add\" and copy it to this host.");
+        return FETCH_IMPOSSIBLE;
+    }
+    if (r->status != 0 || r->output.lost > 0 || code < 100) {
+        problem_fact(err, "could not connect to %s", url);
+        if (r->errors.n > 0)
+            problem_detail(err, "%.*s", (int)strcspn(r->errors.at, "\n"), r->errors.at);
+        problem_hint(
+            err,
+            "pgmesh-http must be running on the host of the member that stores the invitation, and "
+            "must listen on an address that this host can reach (http_listen).");
+        return 0;
+    }
+    *last = '\0';
+    return code;
+}
+
+/* Posts `body` by the program curl: TLS is its business, and the command pgmesh stays without an HTTP library.  The body is secret, and
+ * goes in by a pipe.  Returns the HTTP status, and sets *answer.  0 and a problem: there was no answer; FETCH_IMPOSSIBLE and a
+ * problem: another try is of no use.
+ *
+ * curl's own configuration is not read (-q), redirections are not followed, and nothing but HTTP is spoken.  A member is a host of
+ * the same cluster: a company's proxy in root's environment does not lead to it, and must not see the claim. */
+static int fetch_post(const char *url, const char *ca_file, const char *body, const char **answer,
+                      struct problem *err)
+{
+    static char reply[FETCH_MAX];
+    char said[FETCH_BODY_MAX];
+    const char *args[ARGUMENTS_MAX] = {"-q",
+                                       "-sS",
+                                       "-g",
+                                       "--proto",
+                                       "=http,https",
+                                       "--noproxy",
+                                       "*",
+                                       "-H",
+                                       "Content-Type: application/json",
+                                       "--data-binary",
+                                       "@-",
+                                       "-w",
+                                       "\n%{http_code}",
+                                       "--max-time",
+                                       text("%d", ANSWER_S)};
+    int n = 15;
+    if (ca_file != NULL) {
+        args[n++] = "--cacert";
+        args[n++] = ca_file;
+    }
+    args[n++] = "--";
+    args[n++] = url;
+    struct run r = {.program = "curl",
+                    .args = args,
+                    .input = body,
+                    .output = {.at = reply, .size = sizeof reply},
+                    .errors = {.at = said, .size = sizeof said}};
+    run_program(&r);
+    *answer = reply;
+    return judge_reply(&r, url, err);
+}
+
 /* The same number each time: who asks again after a broken connection is known to be the same. */
 static void request_print(char body[static FETCH_BODY_MAX], const struct invite_token *t)
 {
@@ -67,19 +139,16 @@ static void request_print(char body[static FETCH_BODY_MAX], const struct invite_
 }
 
 /* Until somebody has answered for good. */
-static int ask(const struct joining *g, char **answer, struct problem *err)
+static int ask(const struct joining *g, const char **answer, struct problem *err)
 {
     char body[FETCH_BODY_MAX], url[URL_MAX + 8];
     size_t n = strlen(g->j->from);
     snprintf(url, sizeof url, "%s%sjoin", g->j->from, g->j->from[n - 1] == '/' ? "" : "/");
-    struct fetch f = {.url = url, .ca_file = g->j->ca_file, .timeout_s = ANSWER_S};
     unsigned most = g->x->timeout_ms != 0 ? g->x->timeout_ms : TRIES_MS;
     int status = 0;
     request_print(body, &g->token);
     for (unsigned waited = 0;; waited += PAUSE_MS) {
-        free(*answer);
-        *answer = NULL;
-        status = fetch_post(&f, body, answer, err);
+        status = fetch_post(url, g->j->ca_file, body, answer, err);
         if ((status != 0 && status != 429 && status != 503) || waited + PAUSE_MS > most)
             break;
         poll(NULL, 0, PAUSE_MS);
@@ -124,14 +193,12 @@ static int open_answer(struct joining *g, const json_t *answer)
 static int fetch_folder(struct joining *g)
 {
     struct problem err = {0};
-    char *text_of = NULL;
+    const char *text_of = NULL;
     int status = ask(g, &text_of, &err);
     if (status <= 0)
         return output_problem(&g->x->out, EXIT_NO_CONTACT, &err);
     json_auto_t *answer = json_loads(text_of, JSON_REJECT_DUPLICATES, NULL);
-    int code = status == 200 ? open_answer(g, answer) : refused(g, status, answer);
-    free(text_of);
-    return code;
+    return status == 200 ? open_answer(g, answer) : refused(g, status, answer);
 }
 
 /* ---- written ---------------------------------------------------------------------------------------------------------- */
@@ -200,6 +267,14 @@ static int start(struct joining *g)
     return code;
 }
 
+static void forget_secrets(struct joining *g)
+{
+    if (g->parcel != NULL)
+        keys_wipe(g->parcel, g->n);
+    free(g->parcel);
+    keys_wipe(&g->token, sizeof g->token);
+}
+
 int join_by_token(struct inspect *x, const struct join *j)
 {
     static struct joining g;
@@ -223,10 +298,7 @@ int join_by_token(struct inspect *x, const struct join *j)
         tell(&g);
     if (code == EXIT_OK && j->start)
         code = start(&g);
-    if (g.parcel != NULL)
-        keys_wipe(g.parcel, g.n);
-    free(g.parcel);
-    keys_wipe(&g.token, sizeof g.token);
+    forget_secrets(&g);
     return code;
 }
 
@@ -348,9 +420,6 @@ int join_by_word(struct inspect *x, const struct join *j, char *word)
     int code = good ? start_check(x) : output_problem(&x->out, EXIT_PERMISSION, &err);
     if (code == EXIT_OK)
         code = join_at_door(&g, &at);
-    if (g.parcel != NULL)
-        keys_wipe(g.parcel, g.n);
-    free(g.parcel);
-    keys_wipe(&g.token, sizeof g.token);
+    forget_secrets(&g);
     return code;
 }
