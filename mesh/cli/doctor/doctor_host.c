@@ -15,7 +15,7 @@
 
 #include "mesh/cli/common/node_check.h"
 #include "mesh/cli/doctor/doctor.h"
-#include "mesh/cli/pgconf/passfile.h"
+#include "mesh/cli/pgconf/extra_files.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/port_owner.h"
@@ -78,7 +78,7 @@ static void odd_paths(struct doctor *d)
 void doctor_files(struct doctor *d)
 {
     struct problem p = {0};
-    if (passfile_is_misread(d->config.pg_pass_file, &p))
+    if (extra_files_is_pass_misread(d->config.pg_pass_file, &p))
         doctor_say(d, "files", FINDING_WARN, p.fact, p.hint);
     odd_paths(d);
     bool database = *d->config.data_dir != '\0';

@@ -9,8 +9,8 @@
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/pgconf/configcheck.h"
 #include "mesh/cli/pgconf/lint.h"
-#include "mesh/cli/pgconf/parse_check.h"
-#include "mesh/cli/pgconf/passfile.h"
+#include "mesh/cli/pgconf/server_check.h"
+#include "mesh/cli/pgconf/extra_files.h"
 #include "mesh/io/cluster/service_user.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/cluster/cluster.h"
@@ -62,7 +62,7 @@ static void notice_cuts(json_t *list, const char *file)
 static void notice_passwords(json_t *list, const struct config *c)
 {
     struct problem p = {0};
-    if (passfile_is_misread(c->pg_pass_file, &p))
+    if (extra_files_is_pass_misread(c->pg_pass_file, &p))
         json_array_append_new(list, json_pack("{s:o,s:s,s:o,s:s,s:b}", "line", json_null(), "name", "pg_pass_file",
                                               "message", output_string(p.fact), "hint", p.hint, "fatal", 0));
 }
@@ -131,10 +131,10 @@ static json_t *result_json(const char *file, const struct folder *f, const struc
 static bool check_foreign(struct inspect *x, const char *file, json_t *results)
 {
     struct problem problem = {0};
-    json_auto_t *notices = parse_check_is_hba(file) ? json_array() : lint_file(file, &problem);
+    json_auto_t *notices = server_check_is_hba(file) ? json_array() : lint_file(file, &problem);
     enum node_answer answer = notices == NULL          ? NODE_BAD
                               : any_objection(notices) ? NODE_GOOD
-                                                       : parse_check_file(file, &problem);
+                                                       : server_check_file(file, &problem);
     if (answer == NODE_UNKNOWN)
         output_notice(&x->out, text("%s: not validated by PostgreSQL: %s", file, problem.fact), NULL);
     if (answer == NODE_BAD) {
@@ -212,7 +212,7 @@ static bool check_start(struct inspect *x, const char *file, const struct folder
 static bool check_one(struct inspect *x, const char *file, json_t *results)
 {
     struct problem problem = {0};
-    if (lint_foreign(file) || parse_check_is_hba(file))
+    if (lint_foreign(file) || server_check_is_hba(file))
         return check_foreign(x, file, results);
     struct folder *f =
         service_user_open_folder(file, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER | 1u << ROLE_WITNESS, &problem);

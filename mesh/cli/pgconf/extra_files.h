@@ -48,4 +48,8 @@ bool extra_files_write(const struct beside *b, enum beside_kind kind, const char
                        struct problem *err);
 void extra_files_close(struct beside *b);
 
+/* Tells whether libpq will not read a password file as it was meant.  Then *p says what and where, without any password.  A file
+ * that cannot be opened is another matter: false. */
+bool extra_files_is_pass_misread(const char *path, struct problem *p);
+
 #endif

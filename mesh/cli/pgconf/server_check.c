@@ -1,15 +1,19 @@
 /* server_check.c: see server_check.h. */
 #include "mesh/cli/pgconf/server_check.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "mesh/cli/common/output.h"
+#include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/config/config_quote.h"
+#include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/pg_install.h"
 
 struct trial {
@@ -126,15 +130,120 @@ static enum node_answer check_part(const struct pgconf *all, int *next, struct p
     return is;
 }
 
-enum node_answer server_check_settings(const struct pgconf *all, const struct pgconf_setting **bad,
-                                       struct problem *p)
+/* ---- whole files ---- */
+
+bool server_check_is_hba(const char *file)
 {
+    return fnmatch("*_hba*.conf", basename(file), 0) == 0;
+}
+
+static bool is_settings(const char *file)
+{
+    const char *name = basename(file);
+    return fnmatch("postgresql*.conf", name, 0) == 0 ||
+           (fnmatch("*conf.d/*.conf", file, 0) == 0 && strcmp(name, "pg_ident.conf") != 0);
+}
+
+/* Keeps the detail and the hint. */
+static void add_place(struct problem *p, const char *file, int line)
+{
+    struct problem bare = *p;
+    problem_fact_at(p, file, line, "%s", bare.fact);
+    memcpy(p->detail, bare.detail, sizeof p->detail);
+    memcpy(p->hint, bare.hint, sizeof p->hint);
+}
+
+/* Returns 0 for a rule that comes from an included file. */
+static int find_line(const char *file, const char *wanted)
+{
+    char rule[HBA_RULE_SIZE];
+    size_t n = 0;
+    int number = 0;
+    char *bytes = file_read(file, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, &n, NULL);
+    if (bytes == NULL)
+        return 0;
+    struct text_lines lines = {.next = bytes, .end = bytes + n};
+    while (number == 0 && hba_rule_next(&lines, rule))
+        number = strcmp(rule, wanted) == 0 ? lines.number : 0;
+    free(bytes);
+    return number;
+}
+
+static enum node_answer check_hba(const char *file, struct problem *p)
+{
+    char rule[HBA_RULE_SIZE];
+    size_t n;
+    char *bytes = hba_read(file, &n, p);
+    if (bytes == NULL)
+        return NODE_BAD;
+    struct text_lines lines = {.next = bytes, .end = bytes + n};
     enum node_answer is = NODE_GOOD;
-    for (int next = 0; is == NODE_GOOD && next < all->n;)
-        is = check_part(all, &next, p);
-    *bad = NULL;
-    for (int i = 0; is == NODE_BAD && i < all->n; i++)
-        if (strstr(p->detail, text(" pg.%s = ", all->settings[i].name)) != NULL)
-            *bad = &all->settings[i];
+    while (is == NODE_GOOD && hba_rule_next(&lines, rule))
+        is = hba_rule_check(rule, p) ? NODE_GOOD : NODE_BAD;
+    if (is == NODE_GOOD)
+        is = server_check_rules(bytes, 0, rule, p);
+    if (is == NODE_BAD)
+        add_place(p, file, find_line(file, rule));
+    free(bytes);
     return is;
+}
+
+/* Without quotes, PostgreSQL takes only a word or a number. */
+static bool needs_quotes(const char *line)
+{
+    const char *name = line + strspn(line, " \t"), *value = name + strcspn(name, " \t='#\n");
+    value += strspn(value, " \t=");
+    size_t n = *value == '\'' ? 0 : strcspn(value, " \t\r\n#");
+    for (size_t i = 0; i < n; i++) {
+        unsigned char c = (unsigned char)value[i];
+        if (!isalnum(c) && c < 0x80 && strchr(i == 0 ? "_.+-" : "_.+-:/", c) == NULL)
+            return true;
+    }
+    return false;
+}
+
+/* The values reach PostgreSQL in quotes, so it would not notice that the file lacks them. */
+static bool check_quotes(const char *file, struct problem *p)
+{
+    size_t n = 0;
+    char *bytes = file_read(file, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, &n, p);
+    if (bytes == NULL)
+        return false;
+    struct text_lines lines = {.next = bytes, .end = bytes + n};
+    bool good = true;
+    while (good && text_lines_next(&lines))
+        good = !needs_quotes(lines.line);
+    free(bytes);
+    if (good)
+        return true;
+    problem_fact_at(p, file, lines.number, "syntax error in the value");
+    return problem_hint(p, "Put the value in single quotes.");
+}
+
+/* Checks the settings that pgmesh would pass on. */
+static enum node_answer check_settings(const char *file, struct problem *p)
+{
+    struct pgconf all = {.is_copy = true};
+    bool is_parsed = pgconf_read(&all, file, p) && check_quotes(file, p);
+    enum node_answer is = is_parsed ? NODE_GOOD : NODE_BAD;
+    for (int next = 0; is == NODE_GOOD && next < all.n;)
+        is = check_part(&all, &next, p);
+
+    if (is_parsed && is == NODE_BAD) {
+        const struct pgconf_setting *bad = NULL;
+        for (int i = 0; i < all.n; i++)
+            if (strstr(p->detail, text(" pg.%s = ", all.settings[i].name)) != NULL)
+                bad = &all.settings[i];
+        p->detail[0] = '\0'; /* it names the temporary node.conf */
+        add_place(p, bad != NULL ? bad->file : file, bad != NULL ? bad->line : 0);
+    }
+    pgconf_close(&all);
+    return is;
+}
+
+enum node_answer server_check_file(const char *file, struct problem *p)
+{
+    if (server_check_is_hba(file))
+        return check_hba(file, p);
+    return is_settings(file) ? check_settings(file, p) : NODE_GOOD;
 }

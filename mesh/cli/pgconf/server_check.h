@@ -7,13 +7,14 @@
 
 #include "mesh/cli/common/node_check.h"
 #include "mesh/io/config/hba_rule.h"
-#include "mesh/io/config/pgconf.h"
 
 /* `rules` is like a pg_hba.conf without includes.  `bad_rule` gets the one that PostgreSQL names, or "". */
 enum node_answer server_check_rules(const char *rules, int major, char bad_rule[static HBA_RULE_SIZE],
                                     struct problem *p);
-/* Checks the settings that pgmesh would pass on.  *bad is the one that PostgreSQL names, or NULL. */
-enum node_answer server_check_settings(const struct pgconf *all, const struct pgconf_setting **bad,
-                                       struct problem *p);
+
+/* Tells by its name whether the file is a pg_hba.conf. */
+bool server_check_is_hba(const char *file);
+/* Checks a postgresql.conf or pg_hba.conf.  NODE_BAD comes with "FILE:LINE: message".  A file of any other kind is good. */
+enum node_answer server_check_file(const char *file, struct problem *p);
 
 #endif
