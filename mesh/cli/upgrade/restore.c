@@ -7,7 +7,6 @@
 #include <time.h>
 
 #include "mesh/cli/operate/stop_guard.h"
-#include "mesh/cli/upgrade/restore_save.h"
 #include "mesh/cli/upgrade/upgrade.h"
 #include "mesh/core/state/restore.h"
 #include "mesh/io/cluster/roster_parameters.h"

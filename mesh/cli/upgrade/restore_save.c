@@ -1,4 +1,6 @@
-#include "mesh/cli/upgrade/restore_save.h"
+/* restore_save.c: pgmesh restore --save-wal decrypts a witness log into a file (mesh/io/wal_log/wal_saved.h).  It needs
+ * no quorum and no member but the witness, and changes nothing there. */
+#include "mesh/cli/upgrade/upgrade.h"
 
 #include <errno.h>
 #include <fcntl.h>

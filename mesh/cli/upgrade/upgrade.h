@@ -40,6 +40,9 @@ const char *upgrade_find_kept(struct upgrade *u);
 /* Calls `run` with the cluster's status in u->order, and releases everything afterwards. */
 int upgrade_execute(struct upgrade *u, int (*run)(struct upgrade *u));
 
+/* pgmesh restore --save-wal.  `node` is a member's node.conf, or NULL.  Without the root key, it must be a database's. */
+int restore_save_wal(struct inspect *x, const char *path, const char *node, const struct rootkey *root);
+
 int command_restore(struct inspect *x);
 extern const struct option_row options_restore[];
 
