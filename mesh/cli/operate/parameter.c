@@ -433,11 +433,3 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
         *code = finish_change(o, answer, p.has_value);
     return true;
 }
-
-json_t *parameter_waiting(struct client *c)
-{
-    json_auto_t *answer = NULL;
-    if (client_ask_any(c, json_pack("{s:s}", "command", "parameters"), &answer) != EXIT_OK)
-        return json_array();
-    return FIELD(answer, waiting) ? json_incref(FIELD(answer, waiting)) : json_array();
-}

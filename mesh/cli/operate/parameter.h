@@ -21,7 +21,5 @@ json_t *parameter_named(const json_t *list, const char *name);
 /* The order of that number waits for a second person, who signs it now.  The whole number: its beginning may be that of another order.
  * false: it is about no parameter. */
 bool parameter_approve_number(struct order *o, const char *number, int *code);
-/* Those that wait, for "pgmesh pending"; a new reference, empty where the member is older. */
-json_t *parameter_waiting(struct client *c);
 
 #endif
