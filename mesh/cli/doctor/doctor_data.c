@@ -1,7 +1,8 @@
-/* doctor_data.c: what pgmesh keeps beside the data directory. */
+/* doctor_data.c: what pgmesh keeps beside the data directory and in pg_wal, and what else could start or delete it. */
 #include <errno.h>
 #include <fnmatch.h>
 #include <ftw.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -159,4 +160,37 @@ void doctor_kept(struct doctor *d)
         doctor_say(d, "disk", FINDING_NOTE,
                    text("could not look for old copies of the data in %s: %s", parent, strerror(errno)),
                    "Run this command as a user who can read that directory.");
+}
+
+void doctor_list_kept_wal(struct doctor *d)
+{
+    char wal[FILE_PATH_SIZE], path[FILE_PATH_SIZE], first[NAME_MAX + 1] = "", last[NAME_MAX + 1] = "";
+    long long files = 0, bytes = 0;
+    struct stat st;
+
+    if (*d->config.data_dir == '\0' || !file_path(wal, d->config.data_dir, "pg_wal"))
+        return;
+
+    struct listing entries = listing_open(wal, "");
+    for (const char *name; (name = listing_next(&entries)) != NULL;) {
+        if (fnmatch("*.kept", name, 0) != 0 || !file_path(path, wal, name) || stat(path, &st) != 0)
+            continue;
+        if (files++ == 0 || strcmp(name, first) < 0)
+            snprintf(first, sizeof first, "%s", name);
+        if (strcmp(name, last) > 0)
+            snprintf(last, sizeof last, "%s", name);
+        bytes += st.st_size;
+    }
+
+    if (!listing_close(&entries))
+        doctor_say(d, "disk", FINDING_NOTE,
+                   text("could not look for kept WAL in %s: %s", wal, strerror(errno)),
+                   "Run this command as a user who can read that directory.");
+    else if (files > 0)
+        doctor_say(
+            d, "disk", FINDING_NOTE,
+            text("%s has %s of WAL that is missing in the archive: %s%s%s", wal, text_bytes(bytes), first,
+                 files > 1 ? " to " : "", files > 1 ? last : ""),
+            "Do not delete these files, which may be the only copies. pgmesh removes them when the gap in the "
+            "archive has ended.");
 }
