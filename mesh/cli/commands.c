@@ -609,10 +609,10 @@ const struct command_row *commands_find(const char *name)
     return NULL;
 }
 
-const char *commands_find_nearest(const char *name)
+const char *commands_suggest(const char *name)
 {
     const char *names[sizeof commands / sizeof *commands];
     for (int i = 0; i < commands_count; i++)
         names[i] = commands[i].name;
-    return text_nearest(name, names, commands_count);
+    return text_suggest(name, names, commands_count);
 }

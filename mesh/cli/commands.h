@@ -9,8 +9,8 @@ extern const int commands_count;
 
 /* Returns the command with this name, or NULL. */
 const struct command_row *commands_find(const char *name);
-/* Returns the name of the command that was probably meant, or NULL. */
-const char *commands_find_nearest(const char *name);
+/* Returns a sentence with the command that was probably meant, or NULL. */
+const char *commands_suggest(const char *name);
 /* The commands are listed by task. Returns the heading of the group that this command opens, or NULL. */
 const char *commands_find_heading(const char *command);
 

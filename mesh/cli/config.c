@@ -23,7 +23,5 @@ int command_config(struct inspect *x)
         return configcheck_sample(x);
     if (strcmp(verb, "adopt") == 0)
         return adopt_host(x);
-    const char *near = text_nearest(verb, verbs, 3);
-    return usage(x, text("unknown subcommand \"%s\"", verb),
-                 near == NULL ? NULL : text("Perhaps \"%s\" was meant.", near));
+    return usage(x, text("unknown subcommand \"%s\"", verb), text_suggest(verb, verbs, 3));
 }

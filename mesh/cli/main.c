@@ -43,10 +43,7 @@ static int unknown_command(struct inspect *x, const char *name)
 {
     const char *next = x->at + 1 < x->argc && x->argv[x->at + 1][0] != '-' ? x->argv[x->at + 1] : NULL;
     const char *near = aliases_hint(name, next);
-    const char *nearest = commands_find_nearest(name);
-    if (near == NULL && nearest != NULL)
-        near = text("Perhaps \"%s\" was meant.", nearest);
-    return usage(x, text("unknown command \"%s\"", name), near);
+    return usage(x, text("unknown command \"%s\"", name), near != NULL ? near : commands_suggest(name));
 }
 
 /* A complaint about the first argument already comes in the form that the last one asks for. */

@@ -443,6 +443,21 @@ void table_print(struct output *o, struct table *t)
 
 /* ---- words ------------------------------------------------------------------------------------------------- */
 
+bool text_lists(const char *list, const char *name)
+{
+    size_t n = strlen(name);
+    for (const char *at = list; (at = strstr(at, name)) != NULL; at += n)
+        if ((at == list || strchr(", \t", at[-1]) != NULL) && strchr(", \t", at[n]) != NULL)
+            return true;
+    return false;
+}
+
+const char *text_suggest(const char *word, const char *const *words, size_t n)
+{
+    const char *near = text_nearest(word, words, n);
+    return near == NULL ? NULL : text("Perhaps \"%s\" was meant.", near);
+}
+
 const char *text_meant(const char *word, const char *const *words, size_t n)
 {
     char list[512] = "";
@@ -460,6 +475,5 @@ const char *text_meant(const char *word, const char *const *words, size_t n)
         }
     if (matches > 1)
         return text("The name is ambiguous: it could be %s.", list);
-    const char *near = text_nearest(word, words, n);
-    return near == NULL ? NULL : text("Perhaps \"%s\" was meant.", near);
+    return text_suggest(word, words, n);
 }

@@ -107,6 +107,10 @@ void table_cell(struct table *t, enum tone tone, const char *format, ...)
 /* Prints the table, except in JSON mode, and closes it. */
 void table_print(struct output *o, struct table *t);
 
+/* Is the name in a list like "max_connections, port"? */
+bool text_lists(const char *list, const char *name);
+/* "Perhaps \"db1\" was meant." when one of the words is near, else NULL. */
+const char *text_suggest(const char *word, const char *const *words, size_t n);
 /* What to say of a word that is none of them: "It could be db1 or db2." when it begins several, "Perhaps \"db1\" was
  * meant." when one is near, else NULL. */
 const char *text_meant(const char *word, const char *const *words, size_t n);

@@ -26,7 +26,6 @@ enum { CONNECT_MS = 2000, TARGETS_MAX = 128 };
 struct target {
     const char *member, *what, *address; /* "mesh" or "PostgreSQL" */
     int fd, error;                       /* error -1: no answer yet */
-    long long ms;
     const char *unresolved; /* why its name could not be resolved; NULL: it could */
 };
 
@@ -53,16 +52,6 @@ static void target_dial(struct target *t)
     freeaddrinfo(found);
 }
 
-static void target_look(struct target *t, short revents, long long since)
-{
-    socklen_t n = sizeof t->error;
-    if (t->error != -1 || revents == 0)
-        return;
-    if (getsockopt(t->fd, SOL_SOCKET, SO_ERROR, &t->error, &n) != 0)
-        t->error = errno;
-    t->ms = clock_ms() - since;
-}
-
 static void targets_wait(struct target *targets, int n)
 {
     struct pollfd fds[TARGETS_MAX];
@@ -74,7 +63,9 @@ static void targets_wait(struct target *targets, int n)
             break;
         open = 0;
         for (int i = 0; i < n; i++) {
-            target_look(&targets[i], fds[i].fd < 0 ? 0 : fds[i].revents, since);
+            socklen_t size = sizeof targets[i].error;
+            if (fds[i].revents != 0 && getsockopt(fds[i].fd, SOL_SOCKET, SO_ERROR, &targets[i].error, &size) != 0)
+                targets[i].error = errno;
             open += targets[i].error == -1;
         }
     }

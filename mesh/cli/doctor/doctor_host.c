@@ -422,15 +422,6 @@ static void settings_data(struct doctor *d, const json_t *a)
     archive(d, a);
 }
 
-static bool is_named(const struct config *c, const char *name)
-{
-    size_t n = strlen(name);
-    for (const char *at = c->slots; (at = strstr(at, name)) != NULL; at += n)
-        if ((at == c->slots || strchr(", \t", at[-1]) != NULL) && strchr(", \t", at[n]) != NULL)
-            return true;
-    return false;
-}
-
 /* What becomes of a reader of changes when the primary changes. */
 static void settings_logical_slot(struct doctor *d, const json_t *a, const char *name, bool follows)
 {
@@ -467,7 +458,7 @@ static void settings_slots(struct doctor *d, const json_t *a)
         if (logical && !standby)
             settings_logical_slot(d, a, name, FIELD_FLAG(one, follows));
         if (FIELD_FLAG(one, active) || FIELD_FLAG(one, copy) || (logical && !standby) ||
-            is_named(&d->config, name))
+            text_lists(d->config.slots, name))
             continue;
         if (standby)
             say(d, FINDING_WARN,

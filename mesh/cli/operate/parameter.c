@@ -187,8 +187,7 @@ static const char *suggest_parameter(const char *name)
         line[strcspn(line, "\t")] = '\0';
         known[n++] = line;
     }
-    const char *found = n ? text_nearest(name, known, n) : NULL;
-    return found ? text("Perhaps \"%s\" was meant.", found) : NULL;
+    return text_suggest(name, known, n);
 }
 
 static void put_lines(FILE *f, const struct parameters *p, const struct parameters *except)

@@ -28,16 +28,6 @@ int parameter_server_version(const json_t *status)
     return major;
 }
 
-/* Is the name in a list like "max_connections, port"? */
-static bool lists_name(const char *list, const char *name)
-{
-    size_t n = strlen(name);
-    for (const char *at = strstr(list, name); at != NULL; at = strstr(at + n, name))
-        if ((at == list || strchr(", ", at[-1])) && strchr(", ", at[n]))
-            return true;
-    return false;
-}
-
 static const char *restart_for(const json_t *status, const char *host)
 {
     const json_t *member = parameter_named(FIELD(status, members), host);
@@ -64,7 +54,7 @@ static json_t *host_state(const json_t *status, const json_t *host, const json_t
         state = FIELD_TEXT(result, how);
     else if (FIELD(host, unconfirmed) != NULL)
         state = WORD_IN_FORCE;
-    else if (lists_name(FIELD_TEXT(host, restart_for), name))
+    else if (text_lists(FIELD_TEXT(host, restart_for), name))
         state = WORD(parameter, restart);
     else
         reason = "that server or this member runs pgmesh 0.4 or older, or lacks the list of parameters";
@@ -181,7 +171,7 @@ static const char *find_kept_state(const json_t *host, const char *name)
         return WORD(parameter, looking);
     if (result != NULL)
         return FIELD_TEXT(result, how);
-    return lists_name(FIELD_TEXT(host, restart_for), name) ? WORD(parameter, restart) : "";
+    return text_lists(FIELD_TEXT(host, restart_for), name) ? WORD(parameter, restart) : "";
 }
 
 bool parameter_tell_kept(struct inspect *x, const json_t *answer, const char *name)

@@ -370,9 +370,8 @@ static bool field_take(struct plan_member *m, int number, const char *field, str
         if (text_choice("primary|standby|replica|master|leader|node", field) >= 0)
             return problem_hint(err, "Use the role database for every PostgreSQL server, because any of "
                                      "them can become the primary.");
-        return text_nearest(field, names, 3) == NULL
-                   ? false
-                   : problem_hint(err, "Perhaps \"%s\" was meant.", text_nearest(field, names, 3));
+        const char *meant = text_suggest(field, names, 3);
+        return meant != NULL && problem_hint(err, "%s", meant);
     case 2:
         snprintf(m->site, sizeof m->site, "%.*s", NAME_SIZE - 1, field);
         if (cluster_name_valid(field))
