@@ -9,7 +9,6 @@
 #include "mesh/cli/kubernetes/chart_values.h"
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/spec/make.h"
-#include "mesh/cli/spec/next_steps.h"
 #include "mesh/cli/spec/start_service.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/io/system/json_fields.h"
@@ -261,7 +260,7 @@ static void tell_next(struct output *out, const struct plan *p)
         folders[n] = (struct next_folder){paths[n], &p->members[member].mesh[0]};
         n++;
     }
-    next_steps_tell(out, folders, n);
+    start_tell_steps(out, folders, n);
 }
 
 /* What node.conf sets, without its comments. */
@@ -418,7 +417,7 @@ static int start_again(struct inspect *x, struct init *in, const struct cluster 
             text("directory \"%s\" already contains cluster %s, with different members", p->out, c->name),
             NULL,
             text("To start that cluster, run pgmesh init --start --out %s. To discard it, see " START_OVER ".",
-                 next_steps_quote(p->out)));
+                 start_quote_word(p->out)));
     return init_start_again(x, c, p->out, &in->door);
 }
 

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/kubernetes/pods.h"
-#include "mesh/cli/spec/next_steps.h"
+#include "mesh/cli/spec/start_service.h"
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
 #include "mesh/io/util/file_tree.h"
@@ -88,7 +88,7 @@ void init_kubernetes_tell(struct output *out, const struct made *made, pid_t sta
     output_blank(out);
     fprintf(out->to,
             "    helm install %s CHART --namespace %s --create-namespace --values %s --set image=IMAGE%s\n",
-            c->name, kube_namespace, next_steps_quote(text("%s/values.yaml", folder)),
+            c->name, kube_namespace, start_quote_word(text("%s/values.yaml", folder)),
             made->plan->n_members == 1 ? ",development=true" : ",port.everyNode=true");
     output_blank(out);
 
@@ -111,6 +111,6 @@ void init_kubernetes_tell(struct output *out, const struct made *made, pid_t sta
     output_text(out, 2, "To run pgmesh commands from this machine:");
     output_blank(out);
     fprintf(out->to, "    export PGMESH_CONFIG=%s\n",
-            next_steps_quote(text("%s/operator/pgmesh.conf", folder)));
+            start_quote_word(text("%s/operator/pgmesh.conf", folder)));
     output_blank(out);
 }

@@ -3,7 +3,6 @@
 
 #include <unistd.h>
 
-#include "mesh/cli/spec/next_steps.h"
 #include "mesh/cli/spec/start_service.h"
 #include "mesh/io/cluster/listen_check.h"
 
@@ -92,10 +91,10 @@ static void tell_rest(struct output *out, const struct cluster *c, const char *f
     output_text(out, 0,
                 "To resume waiting for the other hosts with a new join token, run: pgmesh init --start "
                 "--out %s",
-                next_steps_quote(folder));
+                start_quote_word(folder));
     output_text(out, 0, "Or install the remaining members by hand:");
     output_blank(out);
-    next_steps_tell(out, rest, n);
+    start_tell_steps(out, rest, n);
 }
 
 int init_start(struct inspect *x, const struct cluster *c, const char *out, struct door *d)
@@ -107,7 +106,7 @@ int init_start(struct inspect *x, const struct cluster *c, const char *out, stru
         output_text(
             &x->out, 0,
             "If this terminal is closed, run pgmesh init --start --out %s to resume with a new token.",
-            next_steps_quote(out));
+            start_quote_word(out));
         output_blank(&x->out);
     }
 

@@ -12,7 +12,7 @@
 #include "mesh/cli/join/join_server.h"
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/spec/make.h"
-#include "mesh/cli/spec/next_steps.h"
+#include "mesh/cli/spec/start_service.h"
 #include "mesh/cli/common/stand_in.h"
 #include "mesh/cli/members/rekey.h"
 #include "mesh/cli/members/revocation.h"
@@ -86,7 +86,7 @@ static void tell_next(struct order *o, const struct enlist *e, bool elsewhere)
             "there: pgmesh join --key FILE --folder DIR, then pgmesh-member add DIR --start",
             p->out);
     else
-        next_steps_tell(out, &(struct next_folder){p->out, &m->mesh[0]}, 1);
+        start_tell_steps(out, &(struct next_folder){p->out, &m->mesh[0]}, 1);
     if (e->replaces != MEMBER_NONE)
         output_text(out, 2,
                     "When \"pgmesh status\" shows the member as up, run \"pgmesh member replace %s\" again.",

@@ -6,7 +6,9 @@
 #include <unistd.h>
 
 #include "mesh/cli/spec/make.h"
+#include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/system/run.h"
+#include "mesh/io/util/text.h"
 
 int start_check(struct inspect *x)
 {
@@ -72,4 +74,54 @@ int start_member(struct inspect *x, const char *folder, const char *name, bool t
     }
     make_remove(folder);
     return EXIT_OK;
+}
+
+/* ---- by hand ---- */
+
+const char *start_quote_word(const char *s)
+{
+    const char *plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./";
+    if (s[strspn(s, plain)] == '\0')
+        return s;
+    char room[1024];
+    struct text quoted = {.at = room, .size = sizeof room};
+    text_put(&quoted, "'");
+    for (; *s != '\0'; s++)
+        if (*s == '\'')
+            text_put(&quoted, "'\\''");
+        else
+            text_put(&quoted, "%c", *s);
+    text_put(&quoted, "'");
+    return text("%s", room);
+}
+
+static void tell_one(struct output *out, const struct next_folder *f)
+{
+    const char *slash = strrchr(f->path, '/'), *name = slash == NULL ? f->path : slash + 1;
+    const char *host = f->address->host;
+    bool six = strchr(host, ':') != NULL;
+    if (listen_check_is_assigned(host)) {
+        fprintf(out->to, "    pgmesh-member add %s --start\n", start_quote_word(f->path));
+        return;
+    }
+    fprintf(out->to, "    scp -pr %s root@%s%s%s:\n", start_quote_word(f->path), six ? "[" : "", host,
+            six ? "]" : "");
+    fprintf(out->to, "    ssh root@%s %s\n", host,
+            start_quote_word(text("pgmesh-member add %s --start && rm -r %s", start_quote_word(name),
+                                  start_quote_word(name))));
+}
+
+void start_tell_steps(struct output *out, const struct next_folder *folders, int n)
+{
+    output_text(out, 0,
+                "Next, run these commands as root. They install and start each member, and delete the "
+                "spare copies of its key.");
+    output_blank(out);
+    for (int i = 0; i < n; i++)
+        tell_one(out, &folders[i]);
+    fprintf(out->to, "    rm -r");
+    for (int i = 0; i < n; i++)
+        fprintf(out->to, " %s", start_quote_word(folders[i].path));
+    fprintf(out->to, "\n");
+    output_blank(out);
 }
