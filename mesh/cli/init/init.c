@@ -3,9 +3,7 @@
 
 #include "mesh/cli/init/adopt.h"
 #include "mesh/cli/init/adopt_patroni.h"
-#include "mesh/cli/init/init_kubernetes.h"
-#include "mesh/cli/init/init_settings.h"
-#include "mesh/cli/init/init_start.h"
+#include "mesh/cli/init/init.h"
 #include "mesh/cli/kubernetes/chart_values.h"
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/spec/make.h"

@@ -1,5 +1,8 @@
-/* init_kubernetes.c: see init_kubernetes.h. */
-#include "mesh/cli/init/init_kubernetes.h"
+/* init_kubernetes.c: the end of "pgmesh init --kubernetes": the first start, and what to run next.
+ *
+ * Whatever Kubernetes keeps, it can run again: a Job, a hook, a Secret.  So the first start does not come from there.  It
+ * comes from one process on the operator's machine, which waits for the pods, signs it once, and exits. */
+#include "mesh/cli/init/init.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,7 @@
-/* init_settings.c: see init_settings.h. */
-#include "mesh/cli/init/init_settings.h"
+/* init_settings.c: the cluster-wide parameters and pg_hba rules with which a new cluster starts.
+ *
+ * They are stored as if the first operator had run "pgmesh set" and "pgmesh hba", so those commands can change them. */
+#include "mesh/cli/init/init.h"
 
 #include <stdlib.h>
 #include <string.h>

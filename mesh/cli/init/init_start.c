@@ -1,5 +1,8 @@
-/* init_start.c: see init_start.h. */
-#include "mesh/cli/init/init_start.h"
+/* init_start.c: init --start: the members of this host are started, and the other hosts join by one command.
+ *
+ * What is left to do shows in the folder that init has made: a member whose folder is there has not joined, or is not started.  So
+ * whoever has lost the terminal gives the same command again; the other hosts then get a new line. */
+#include "mesh/cli/init/init.h"
 
 #include <unistd.h>
 

@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "mesh/cli/join/join_server.h"
@@ -211,7 +212,7 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     if (e->sign && !rekey_read_join(e->sign, newcomer->member.key, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     make_addresses(newcomer, m);
-    newcomer->until = e->valid_s > 0 ? rekey_until(e->valid_s) : 0;
+    newcomer->until = e->valid_s > 0 ? time(NULL) + e->valid_s : 0;
     cluster_certify(&made->cluster, newcomer, root);
     sign_lines(line, o, newcomer, e->replaces, root);
     if (!rootkey_would_be_taken(o, line, &err)) /* before files are written for it */

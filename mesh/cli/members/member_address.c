@@ -1,4 +1,5 @@
-#include "mesh/cli/members/member_address.h"
+/* member_address.c: pgmesh member address: a member is reached elsewhere from now on. */
+#include "mesh/cli/members/rekey.h"
 
 #include <string.h>
 

@@ -81,7 +81,7 @@ static int person_read_options(struct order *o, const struct person *p, struct c
         if (valid_s <= 0 || valid_s > REKEY_VALID_MAX_S)
             return usage(o->x, text("--valid: invalid value \"%s\"", p->valid),
                          "Specify a number of days, or a time with a unit, such as 12h.");
-        m->until = rekey_until(valid_s);
+        m->until = time(NULL) + valid_s;
     }
     if (p->public != NULL && !hex_get(m->member.key, KEY_SIZE, p->public, strlen(p->public)))
         return usage(o->x, "--public: invalid public key",

@@ -1,5 +1,9 @@
-/* replace.c: see replace.h. */
-#include "mesh/cli/members/replace.h"
+/* replace.c: pgmesh member replace: a new, empty host takes the name and the place of a member that is lost.
+ *
+ * The new host is a new member, with its own number and key, and the old one is revoked.  It thus inherits no promise, lease or
+ * acknowledged commit, and the voters change by two ordinary steps.  The old member stays in the record until the new one is
+ * up, so a repeated command finds there what is left to do. */
+#include "mesh/cli/members/enlist.h"
 
 #include <poll.h>
 #include <stdlib.h>

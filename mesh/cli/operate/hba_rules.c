@@ -1,5 +1,4 @@
-/* hba_rules.c: see hba_rules.h. */
-#include "mesh/cli/operate/hba_rules.h"
+/* hba_rules.c: pgmesh hba changes the pg_hba rules of the whole cluster. */
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/node_check.h"
-#include "mesh/cli/operate/hba_rules.h"
 #include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/parameter_word.h"
 #include "mesh/io/config/config_quote.h"
