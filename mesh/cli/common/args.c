@@ -61,26 +61,17 @@ static void help_options(struct output *o, const char *title, const struct optio
 static void help_paragraphs(struct output *o, const char *line)
 {
     char paragraph[2048] = "";
-    for (;; line++) {
+    while (*line != '\0') {
         size_t n = strcspn(line, "\n"), used = strlen(paragraph);
         bool flows = n > 0 && line[0] != ' ';
-        if (!flows && used > 0) {
-            output_text(o, 0, "%s", paragraph);
-            paragraph[0] = '\0';
-        }
         if (flows)
             snprintf(paragraph + used, sizeof paragraph - used, "%s%.*s", used == 0 ? "" : " ", (int)n, line);
-        else if (n > 0)
+        else
             fprintf(o->to, "%.*s\n", (int)n, line);
-        else if (*line != '\0')
-            output_blank(o);
-        if (*line == '\0')
-            return;
-        line += n;
-        if (*line == '\0') {
-            if (flows)
-                output_text(o, 0, "%s", paragraph);
-            return;
+        line += n + (line[n] == '\n');
+        if (flows && strchr("\n ", *line) != NULL) { /* or the end of the text */
+            output_text(o, 0, "%s", paragraph);
+            paragraph[0] = '\0';
         }
     }
 }

@@ -7,6 +7,7 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/text.h"
 #include "mesh/io/system/json_fields.h"
 
@@ -63,10 +64,8 @@ static bool setting(struct client *c, const char *file, bool node, const char *n
         path_beside(c->key_file, file, value);
     else if (strcmp(name, "cluster_file") == 0)
         path_beside(c->cluster_file, file, value);
-    else if (strcmp(name, "operator") == 0)
-        snprintf(c->operator_name, sizeof c->operator_name, "%s", value);
     else
-        return false;
+        return strcmp(name, "operator") == 0; /* It is not used: the operator is found by the key. */
     return true;
 }
 
@@ -80,28 +79,6 @@ static int config_cannot(struct client *c, const char *file)
         "Specify a member's socket with --control, or a configuration file with --config or $PGMESH_CONFIG.");
 }
 
-struct config_reading {
-    struct client *c;
-    const char *file;
-    enum config_line_rule rule;
-    int unknown_at; /* the first line that is no setting; 0: there is none */
-    struct config_line unknown;
-    enum config_line_kind unknown_kind;
-};
-
-static void config_take(struct config_reading *r, const struct text_lines *at)
-{
-    struct config_line l;
-    enum config_line_kind kind = config_line_read(&l, at->line, at->line_end, r->rule);
-    bool good =
-        kind == CONFIG_LINE_EMPTY || (kind == CONFIG_LINE_SET && setting(r->c, r->file, r->rule == CONFIG_LINE_NODE, l.name, l.value));
-    if (good || r->unknown_at != 0)
-        return;
-    r->unknown_at = at->number;
-    r->unknown = l;
-    r->unknown_kind = kind;
-}
-
 /* A member's own configuration: its other options are none of our business. */
 static bool names_member(const char *text, const char *end)
 {
@@ -112,27 +89,23 @@ static bool names_member(const char *text, const char *end)
     return strcmp(l.name, "member") == 0;
 }
 
-static int config_unknown(const struct config_reading *r)
+static int config_unknown(struct output *out, const char *file, int number, const struct config_line *l,
+                          enum config_line_kind kind)
 {
     static const char *const known[] = {"control", "key", "cluster_file", "operator", "control_command"};
-    struct output *out = &r->c->x->out;
-    const char *name = r->unknown.name;
-    switch (r->unknown_kind) {
+    switch (kind) {
     case CONFIG_LINE_EMPTY:
     case CONFIG_LINE_SET: break;
     case CONFIG_LINE_WRONG:
-        return output_fail(out, EXIT_USAGE,
-                           text("%s:%d: \"%s\": %s", r->file, r->unknown_at, name, r->unknown.why), NULL,
-                           NULL);
+        return output_fail(out, EXIT_USAGE, text("%s:%d: \"%s\": %s", file, number, l->name, l->why), NULL, NULL);
     case CONFIG_LINE_OTHER:
-        return output_fail(out, EXIT_USAGE, text("%s:%d: syntax error", r->file, r->unknown_at),
+        return output_fail(out, EXIT_USAGE, text("%s:%d: syntax error", file, number),
                            "The line is not shown, because it could contain a key or a password.",
                            "Each line must be \"key = value\" or start with #.");
     }
-    const char *near = text_nearest(name, known, 5);
-    return output_fail(out, EXIT_USAGE, text("%s:%d: unknown option \"%s\"", r->file, r->unknown_at, name),
-                       near == NULL ? "The options are control, control_command, key, cluster_file and operator."
-                                    : text("Perhaps \"%s\" was meant.", near),
+    const char *meant = text_suggest(l->name, known, 5);
+    return output_fail(out, EXIT_USAGE, text("%s:%d: unknown option \"%s\"", file, number, l->name),
+                       meant ? meant : "The options are control, control_command, key, cluster_file and operator.",
                        NULL);
 }
 
@@ -160,16 +133,26 @@ static int config_read(struct client *c, const char *file)
         return errno != 0 ? config_cannot(c, file) : output_problem(&c->x->out, EXIT_USAGE, &problem);
     const char *end = bytes + n;
     bool node = names_member(bytes, end);
-    struct config_reading r = {.c = c, .file = file, .rule = node ? CONFIG_LINE_NODE : CONFIG_LINE_OPERATOR};
+    struct config_line l, unknown;
+    enum config_line_kind unknown_kind = CONFIG_LINE_EMPTY;
+    int unknown_at = 0; /* the first line that is no setting; 0: there is none */
     struct text_lines lines = {.next = bytes, .end = end};
-    while (text_lines_next(&lines))
-        config_take(&r, &lines);
+    while (text_lines_next(&lines)) {
+        enum config_line_kind kind =
+            config_line_read(&l, lines.line, lines.line_end, node ? CONFIG_LINE_NODE : CONFIG_LINE_OPERATOR);
+        bool good = kind == CONFIG_LINE_EMPTY || (kind == CONFIG_LINE_SET && setting(c, file, node, l.name, l.value));
+        if (good || unknown_at != 0)
+            continue;
+        unknown_at = lines.number;
+        unknown = l;
+        unknown_kind = kind;
+    }
     int code = c->commands.n > 0 ? check_commands(c, file, bytes) : EXIT_OK;
     free(bytes);
     if (code != EXIT_OK)
         return code;
-    if (!node && r.unknown_at > 0)
-        return config_unknown(&r);
+    if (!node && unknown_at > 0)
+        return config_unknown(&c->x->out, file, unknown_at, &unknown, unknown_kind);
     if (*c->cluster_file == '\0')
         path_beside(c->cluster_file, file, "cluster");
     if (c->n_sockets == 0 && node)
@@ -311,12 +294,10 @@ static int dial(const char *path)
         free(parent);
         snprintf(address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d/%s", folder, slash + 1);
     }
-    int result = connect(fd, (struct sockaddr *)&address, sizeof address), error = errno;
-    if (folder >= 0)
-        close(folder);
+    int result = connect(fd, (struct sockaddr *)&address, sizeof address);
+    file_close(folder);
     if (result != 0)
-        close(fd);
-    errno = error;
+        file_close(fd);
     return result == 0 ? fd : -1;
 }
 

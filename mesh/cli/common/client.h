@@ -26,7 +26,6 @@ struct client {
     char sockets[CLIENT_SOCKETS][CLIENT_PATH];
     int answering;                                         /* the socket in use, -1 none yet */
     char key_file[CLIENT_PATH], cluster_file[CLIENT_PATH]; /* "" unknown */
-    char operator_name[64];                                /* "" : found by the key */
     struct control_commands commands;                      /* if there are any, no socket is used */
     json_t *recorded;                                      /* --from: the document, else NULL */
 };

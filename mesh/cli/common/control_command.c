@@ -13,6 +13,7 @@
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/file_tree.h"
 
 enum {
     NEXT_MS = 1500, /* The next command then starts too, so that one dead host does not use up DIAL_MS. */
@@ -56,16 +57,14 @@ static bool begin_attempt(struct attempt *a, struct control_commands *c, int com
         _exit(127);
     }
 
-    if (pid < 0)
-        snprintf(c->why, sizeof c->why, "could not run a command: %s", strerror(errno));
-    if (open)
-        close(ends[1]);
-    if (open && pid < 0)
-        close(ends[0]);
-    if (a->errors >= 0 && pid < 0)
-        close(a->errors);
+    file_close(ends[1]);
     a->pid = pid < 0 ? 0 : pid;
     a->fd = pid < 0 ? -1 : ends[0];
+    if (pid < 0) {
+        snprintf(c->why, sizeof c->why, "could not run a command: %s", strerror(errno));
+        file_close(ends[0]);
+        file_close(a->errors);
+    }
     return pid > 0;
 }
 

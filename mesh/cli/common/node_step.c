@@ -11,6 +11,7 @@
 #include "mesh/cli/common/node_check.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/run.h"
+#include "mesh/io/util/file_tree.h"
 
 /* A step can be silent for hours, so the far end sends a NUL byte now and then, to show that the connection is alive. */
 enum { LINE_SIZE = 65536, KEEPALIVE_MS = 1000, SILENCE_MS = 60000 };
@@ -128,8 +129,7 @@ static void run_remotely(const struct node_step *s, const char *what, struct hea
             hear_output(h, bytes, (size_t)n);
     }
 
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     control_command_end(commands);
     if (h->answer != NULL)
         return;
@@ -153,10 +153,8 @@ bool node_step_run(const struct node_step *s, const char *what, json_t **found, 
     if (*found == NULL || FIELD_FLAG(*found, ok))
         return *found != NULL;
     problem_fact(p, "%s", FIELD_TEXT(*found, message));
-    if (*FIELD_TEXT(*found, detail))
-        problem_detail(p, "%s", FIELD_TEXT(*found, detail));
-    if (*FIELD_TEXT(*found, hint))
-        problem_hint(p, "%s", FIELD_TEXT(*found, hint));
+    problem_detail(p, "%s", FIELD_TEXT(*found, detail));
+    problem_hint(p, "%s", FIELD_TEXT(*found, hint));
     return false;
 }
 

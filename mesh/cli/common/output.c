@@ -115,23 +115,13 @@ static size_t harmless(const struct output *o, const char *s, char to[static 8])
     return n;
 }
 
-static const char *tone_code(enum tone tone)
-{
-    switch (tone) {
-    case TONE_PLAIN: return "";
-    case TONE_STRONG: return "\033[1m";
-    case TONE_FAINT: return "\033[2m";
-    case TONE_GOOD: return "\033[32m";
-    case TONE_WARN: return "\033[33m";
-    case TONE_BAD: return "\033[31m";
-    }
-    return "";
-}
+static const char *const tone_codes[] = {[TONE_STRONG] = "\033[1m", [TONE_FAINT] = "\033[2m", [TONE_GOOD] = "\033[32m",
+                                         [TONE_WARN] = "\033[33m", [TONE_BAD] = "\033[31m"};
 
 static void tone_on(const struct output *o, FILE *to, enum tone tone)
 {
     if (o->colour && tone != TONE_PLAIN)
-        fputs(tone_code(tone), to);
+        fputs(tone_codes[tone], to);
 }
 
 static void tone_off(const struct output *o, FILE *to, enum tone tone)

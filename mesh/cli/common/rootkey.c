@@ -75,9 +75,8 @@ static int tell_endorsed(struct order *o, const char *line, const struct key *ro
 {
     struct problem err = {0};
     char *endorsed = parameters_endorse(&o->roster, &o->cluster, root), *lines = NULL;
-    size_t n = strlen(line) + (endorsed ? strlen(endorsed) : 0) + 1;
-    if (endorsed && (lines = malloc(n)) != NULL)
-        snprintf(lines, n, "%s%s", line, endorsed);
+    if (endorsed && asprintf(&lines, "%s%s", line, endorsed) < 0)
+        lines = NULL;
     int code = lines ? client_roster_add(&o->client, urgent && !rootkey_would_be_taken(o, lines, &err) ? line : lines)
                      : output_fail(&o->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
     free(endorsed);

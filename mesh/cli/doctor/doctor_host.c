@@ -22,6 +22,7 @@
 #include "mesh/io/system/postmaster_pid.h"
 #include "mesh/io/system/run.h"
 #include "mesh/io/system/json_fields.h"
+#include "mesh/io/util/file_tree.h"
 
 enum { WHY_SIZE = 400, PROBES = 9, PROBE_BYTES = 8192, ARCHIVE_LATE_S = 60, FIRST_WITH_LOGIN_TRIGGERS = 17 };
 
@@ -148,8 +149,7 @@ static void flushes(struct doctor *d, const char *what, const char *folder)
         ms[n] = now() - since;
     }
     int error = errno;
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     if (n < PROBES) {
         doctor_say(d, "disk", error == EOPNOTSUPP || error == EACCES ? FINDING_NOTE : FINDING_BAD,
                    text("could not write a test file in %s \"%s\": %s", what, folder, strerror(error)), NULL);

@@ -12,6 +12,7 @@
 #include "mesh/cli/join/join_server.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/lookup.h"
+#include "mesh/io/util/file_tree.h"
 
 enum { TRY_MS = 5000, ANSWER_S = 15, PAUSE_MS = 500 };
 
@@ -41,8 +42,7 @@ static int connect_to_ip(const struct address *at, const char *ip, long long unt
     freeaddrinfo(found);
     if (good)
         return fd;
-    if (fd >= 0)
-        close(fd);
+    file_close(fd);
     errno = error;
     return -1;
 }

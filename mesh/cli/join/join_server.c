@@ -15,6 +15,7 @@
 #include "mesh/cli/join/parcel.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/lookup.h"
+#include "mesh/io/util/file_tree.h"
 
 /* Hosts are served one at a time, so a slow one may hold up the others only for seconds. */
 enum { BACKLOG = 16, REQUEST_S = 3, ANSWER_S = 10 };
@@ -62,8 +63,7 @@ bool join_server_open(struct door *d, const struct address *at, struct problem *
 
 void join_server_close(struct door *d)
 {
-    if (d->fd >= 0)
-        close(d->fd);
+    file_close(d->fd);
     d->fd = -1;
     keys_wipe(&d->token, sizeof d->token);
 }

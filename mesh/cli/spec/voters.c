@@ -18,7 +18,8 @@ bool voters_survive(const struct view *v, uint32_t lost)
     return s.quorum;
 }
 
-const char *voters_price(const struct view *v, uint32_t newcomers)
+/* Whose loss stops the cluster only when these members vote as well, as a clause ("the loss of site ams"); NULL: nobody's. */
+static const char *voters_price(const struct view *v, uint32_t newcomers)
 {
     static struct view with;
     with = *v;

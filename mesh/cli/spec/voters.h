@@ -6,8 +6,6 @@
 
 /* Could the others decide without those members?  As if all were up and voted. */
 bool voters_survive(const struct view *v, uint32_t lost);
-/* Whose loss stops the cluster only when these members vote as well, as a clause ("the loss of site ams"); NULL: nobody's. */
-const char *voters_price(const struct view *v, uint32_t newcomers);
 /* Waits until the member is up, and gives it its vote, unless that has a price: then it tells which, and how to do it all the same. */
 int voters_admit(struct order *o, member_id id, const char *name);
 
