@@ -295,9 +295,9 @@ static bool take_data(struct reading *r, struct problem *err)
                             "first.",
                             INSTALLED_OLDEST);
     }
-    const char *untested = plan_value(r->p, r->self, "pg_allow_untested");
+    const char *untested = plan_value_or_default(r->p, r->self, "pg_allow_untested");
     bool allowed = false;
-    if (!(untested != NULL && text_on_off(&allowed, untested) && allowed) &&
+    if (!(text_on_off(&allowed, untested) && allowed) &&
         !pg_install_check_tested(version, "add --set pg_allow_untested=on", err))
         return false;
 
@@ -356,7 +356,7 @@ static bool take_port(struct plan *p, const char *now, struct problem *err)
     for (int i = 0; i < p->n_members; i++) {
         struct plan_member *m = &p->members[i];
         bool typed = plan_value(p, m, "pg_port") != NULL || m->pg[0].port != 0;
-        if (m->role == ROLE_DATABASE && !typed && strcmp(now, "5432") != 0 &&
+        if (m->role == ROLE_DATABASE && !typed && strcmp(now, config_find_option("pg_port")->fallback) != 0 &&
             !put_own(m, "pg_port", now, err))
             return false;
     }
@@ -369,7 +369,7 @@ bool adopt_take_local_port(struct plan *p, struct problem *err)
     for (int i = 0; i < p->n_members; i++)
         if (p->members[i].pg[0].port == 0 && plan_value(p, &p->members[i], "pg_port") == NULL &&
             find_local_server(&found, p, &p->members[i]) && found.port[0] != '\0' &&
-            strcmp(found.port, "5432") != 0) {
+            strcmp(found.port, config_find_option("pg_port")->fallback) != 0) {
             plan_warn(p,
                       text("assuming that the other servers use port %s, like the standby on this host",
                            found.port),
@@ -386,7 +386,7 @@ static bool take_server(struct reading *r, struct problem *err)
     char programs[FILE_PATH_SIZE];
     struct stat st;
     const struct passwd *owner = stat(f->data, &st) == 0 ? getpwuid(st.st_uid) : NULL;
-    if (owner != NULL && strcmp(owner->pw_name, "postgres") != 0 &&
+    if (owner != NULL && strcmp(owner->pw_name, config_find_option("user")->fallback) != 0 &&
         !put_common(r, "user", owner->pw_name, err))
         return false;
     if (f->pid != 0 && !pg_install_programs(programs, "auto", f->data) &&

@@ -47,6 +47,11 @@ static const char *find_option(const struct forecast *f, const char *name, const
     return value != NULL ? value : otherwise;
 }
 
+static const char *get_option(const struct forecast *f, const char *name)
+{
+    return plan_value_or_default(f->r->p, f->r->self, name);
+}
+
 /* Returns the text that the plan has for one of the member's files.  Otherwise `path` names the file, or is empty. */
 static const char *find_file(const struct forecast *f, enum beside_kind kind,
                              char path[static FILE_PATH_SIZE])
@@ -110,14 +115,14 @@ static void add_altered(struct forecast *f)
 
 static void add_tls_defaults(struct forecast *f)
 {
-    bool verifies = strcmp(find_option(f, "pg_tls", ""), "verify-full") == 0;
+    bool verifies = strcmp(get_option(f, "pg_tls"), "verify-full") == 0;
 
-    if (verifies || pgconf_is_same_value(find_option(f, "pg_tls_self_signed", "off"), "on"))
+    if (verifies || pgconf_is_same_value(get_option(f, "pg_tls_self_signed"), "on"))
         set_default(f, "ssl", "on");
-    if (verifies && find_option(f, "pg_tls_cert", "")[0] != '\0') {
-        set_default(f, "ssl_cert_file", find_option(f, "pg_tls_cert", ""));
-        set_default(f, "ssl_key_file", find_option(f, "pg_tls_key", ""));
-        set_default(f, "ssl_ca_file", find_option(f, "pg_tls_ca", ""));
+    if (verifies && get_option(f, "pg_tls_cert")[0] != '\0') {
+        set_default(f, "ssl_cert_file", get_option(f, "pg_tls_cert"));
+        set_default(f, "ssl_key_file", get_option(f, "pg_tls_key"));
+        set_default(f, "ssl_ca_file", get_option(f, "pg_tls_ca"));
     }
 }
 
@@ -149,9 +154,9 @@ static void add_managed(struct forecast *f)
 
     if (f->r->self->pg[0].port != 0)
         set_value(f, "port", find_option(f, "pg_port", text("%u", (unsigned)f->r->self->pg[0].port)));
-    if (units_ms(find_option(f, "delay", "0"), 1) > 0)
+    if (units_ms(get_option(f, "delay"), 1) > 0)
         set_value(f, "hot_standby_feedback", "off");
-    if (pgconf_is_same_value(find_option(f, "hold_commits", "off"), "on"))
+    if (pgconf_is_same_value(get_option(f, "hold_commits"), "on"))
         set_value(f, "shared_preload_libraries", "(with pgmesh_commit)");
 }
 
@@ -320,7 +325,7 @@ static void compare_rules(struct forecast *f, enum beside_kind kind)
     if (differences == 0 && !json_equal(before, after))
         adopt_add_note(a, "The rules of %s will apply in another order.", path);
     adopt_add_note(a, "The pg_hba rules for pgmesh's own roles will come before yours.");
-    adopt_note_logins(a, path, find_option(f, "user", NULL));
+    adopt_note_logins(a, path, get_option(f, "user"));
 }
 
 bool adopt_has_own_rules(const struct reading *r, enum beside_kind kind)

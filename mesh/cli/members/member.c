@@ -291,7 +291,7 @@ static bool plan_pod(struct order *o, struct enlist *e, struct problem *err)
         snprintf(like, sizeof like, "%s/%s", e->kubernetes, m->member.name);
         if (!inherit_open(&e->like, like, err))
             return false;
-        inherit_drop_role(&e->like);
+        e->like.drops_role = true;
     }
     e->plan.cluster = o->cluster.name;
     return inherit_take_settings(&e->like, &e->plan, err) && pods_plan(&e->plan, kube_namespace, err) &&

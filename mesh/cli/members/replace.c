@@ -234,8 +234,7 @@ static int plan_successor(struct order *o, struct enlist *e, const struct cluste
         !open_local_settings(o, e, old->member.role, &err))
         return output_problem(&o->x->out, EXIT_USAGE, &err);
 
-    if (strcmp(e->like.settings.member, old->member.name) != 0)
-        inherit_drop_role(&e->like);
+    e->like.drops_role = strcmp(e->like.settings.member, old->member.name) != 0;
     if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&o->x->out, EXIT_USAGE, &err);
     make_addresses(&at, &e->plan.members[0]);

@@ -147,9 +147,10 @@ static bool take_file(struct plan *p, enum beside_kind kind, const char *value, 
     return put_setting(p, option, value, err);
 }
 
-static bool take_settings(struct plan *p, const struct config *c, const struct config *defaults,
+static bool take_settings(struct plan *p, const struct like *l, const struct config *defaults,
                           struct problem *err)
 {
+    const struct config *c = &l->settings;
     char value[CONFIG_SHOWN_SIZE], usual[CONFIG_SHOWN_SIZE];
     if (!take_file(p, BESIDE_TLS_CA, c->pg_tls_ca, err) || !take_file(p, BESIDE_CONF, c->pg_conf_file, err))
         return false;
@@ -160,8 +161,9 @@ static bool take_settings(struct plan *p, const struct config *c, const struct c
     /* Only values that differ from the profile's defaults are copied, so the profile itself always is. */
     for (size_t i = 0; i < config_options_n; i++) {
         const struct config_option *o = &config_options[i];
-        if (strcmp(o->name, "pg_tls_ca") == 0 || o->type == CONFIG_HBA || o->type == CONFIG_PARAMETERS ||
-            o->heir != CONFIG_HEIR_ALL)
+        bool is_inherited = o->heir == CONFIG_HEIR_ALL || (o->heir == CONFIG_HEIR_ROLE && !l->drops_role);
+        if (!is_inherited || strcmp(o->name, "pg_tls_ca") == 0 || o->type == CONFIG_HBA ||
+            o->type == CONFIG_PARAMETERS)
             continue;
         config_show(c, o, value);
         config_show(defaults, o, usual);
@@ -200,12 +202,6 @@ static bool take_failover_settings(struct plan *p, const struct config *c, const
     return good;
 }
 
-void inherit_drop_role(struct like *l)
-{
-    l->settings.core.delay_ms = 0;
-    l->settings.core.confirms = l->settings.core.readers = true;
-}
-
 /* Either difference could admit a client that the other servers refuse. */
 static void report_access(struct output *out, const struct config *c, const struct plan *p)
 {
@@ -223,25 +219,16 @@ static void report_access(struct output *out, const struct config *c, const stru
 
 void inherit_report_needs(struct output *out, const struct like *l, const struct plan *p)
 {
-    static const struct {
-        const char *option, *hint;
-    } needs[] = {
-        {"hook", "Install that program on the new host first."},
-        {"promote_program", "Install that program on the new host first."},
-        {"watchdog", "Give the service on the new host access to that device first."},
-        {"virtual_address",
-         "Permit the service on the new host to add addresses first. See docs/guides/applications.md."},
-        {"pg_hba_file", NULL},
-        {"webhooks", NULL},
-        {"http_tokens", NULL}};
     const struct plan_member *m = &p->members[0];
     char other[CONFIG_SHOWN_SIZE];
 
-    for (size_t i = 0; l->has_settings && m->role == ROLE_DATABASE && i < sizeof needs / sizeof *needs; i++) {
-        const char *option = needs[i].option, *value = plan_value(p, m, option);
+    if (!l->has_settings || m->role != ROLE_DATABASE)
+        return;
 
-        if (*config_show(&l->settings, config_find_option(option), other) == '\0' ||
-            strcmp(other, "none") == 0)
+    for (const struct config_option *o = config_options; o < config_options + config_options_n; o++) {
+        const char *option = o->name, *value = plan_value(p, m, option);
+
+        if (o->needs == NULL || *config_show(&l->settings, o, other) == '\0' || strcmp(other, "none") == 0)
             continue;
         if (value == NULL)
             output_notice(out,
@@ -250,14 +237,13 @@ void inherit_report_needs(struct output *out, const struct like *l, const struct
                           text("Before you start the member, copy the file to the new host and set %s in its "
                                "node.conf.",
                                option));
-        else if (needs[i].hint != NULL && *value != '\0' && strcmp(value, "none") != 0)
+        else if (*o->needs != '\0' && *value != '\0' && strcmp(value, "none") != 0)
             output_notice(out,
                           text("%s has %s = %s, for which its host must be prepared", m->name, option, value),
-                          needs[i].hint);
+                          o->needs);
     }
 
-    if (l->has_settings && m->role == ROLE_DATABASE)
-        report_access(out, &l->settings, p);
+    report_access(out, &l->settings, p);
 }
 
 bool inherit_take_settings(const struct like *l, struct plan *p, struct problem *err)
@@ -269,7 +255,7 @@ bool inherit_take_settings(const struct like *l, struct plan *p, struct problem 
     const struct config *c = &l->settings;
     const char *same = text("member = %s\nprofile = %s\n", c->member,
                             config_show(c, config_find_option("profile"), profile));
-    return config_parse(same, strlen(same), c->file, &defaults, err) && take_settings(p, c, &defaults, err) &&
+    return config_parse(same, strlen(same), c->file, &defaults, err) && take_settings(p, l, &defaults, err) &&
            (p->members[0].role != ROLE_DATABASE || take_failover_settings(p, c, &defaults, err));
 }
 

@@ -10,14 +10,13 @@ struct output;
 struct like {
     const char *folder; /* as typed */
     bool has_settings;  /* there is a node.conf */
+    bool drops_role;    /* The other server's role as a standby, such as its delay, is not inherited. */
     struct config settings;
 };
 
 bool inherit_open(struct like *l, const char *folder, struct problem *err);
 /* Its settings of PostgreSQL and of decisions become p->common, where the plan does not say otherwise. */
 bool inherit_take_settings(const struct like *l, struct plan *p, struct problem *err);
-/* Keeps the other server's role as a standby, such as its delay, from being inherited. */
-void inherit_drop_role(struct like *l);
 /* Tells what the new host needs for the inherited settings, and which files were not inherited. */
 void inherit_report_needs(struct output *out, const struct like *l, const struct plan *p);
 /* Refuses a new database that would use this one's data directory on the same host. */

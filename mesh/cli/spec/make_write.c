@@ -81,12 +81,12 @@ static bool write_first_state(const char *folder, const struct made *made, const
 static bool write_beside(const char *folder, const struct plan *p, const struct plan_member *m, bool secrets,
                          struct problem *err)
 {
-    const char *user = plan_value(p, m, "user");
+    const char *user = plan_value_or_default(p, m, "user");
     bool good = true;
     for (int kind = 0; good && kind < BESIDE_COUNT; kind++)
         good = !plan_has_beside(p, m, (enum beside_kind)kind) ||
                (!secrets && extra_files_is_secret(&p->beside, (enum beside_kind)kind)) ||
-               extra_files_write(&p->beside, (enum beside_kind)kind, folder, user ? user : "postgres", err);
+               extra_files_write(&p->beside, (enum beside_kind)kind, folder, user, err);
     return good;
 }
 

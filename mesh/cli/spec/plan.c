@@ -42,6 +42,12 @@ const char *plan_value(const struct plan *p, const struct plan_member *m, const 
     return v != NULL ? v->value : NULL;
 }
 
+const char *plan_value_or_default(const struct plan *p, const struct plan_member *m, const char *name)
+{
+    const char *value = plan_value(p, m, name);
+    return value != NULL ? value : config_find_option(name)->fallback;
+}
+
 bool plan_append_value(struct plan_value *values, int *n, int max, const char *name, const char *value)
 {
     if (*n == max)

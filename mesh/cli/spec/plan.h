@@ -103,6 +103,8 @@ const struct plan_value *plan_find_value(const struct plan_value *values, int n,
 bool plan_append_value(struct plan_value *values, int *n, int max, const char *name, const char *value);
 /* The member's value of an option: its own, else the common one, else NULL. */
 const char *plan_value(const struct plan *p, const struct plan_member *m, const char *name);
+/* The same with the default in the place of NULL, for an option that no profile changes. */
+const char *plan_value_or_default(const struct plan *p, const struct plan_member *m, const char *name);
 /* Gives the member a value of its own, unchecked. */
 bool plan_put_value(struct plan_member *m, const char *name, const char *value, struct problem *err);
 /* Has the member's folder such a file beside node.conf? */

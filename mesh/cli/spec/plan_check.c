@@ -220,7 +220,6 @@ static bool complete_addresses(struct plan_member *m, int port, struct problem *
 /* What follows from the rest: of a database its addresses and port. */
 static bool complete(struct plan *p, struct plan_member *m, struct problem *err)
 {
-    const char *port = plan_value(p, m, "pg_port");
     if (m->role != ROLE_DATABASE && (m->n_pg > 0 || m->has_app)) {
         problem_fact(err, "%s: \"%s\" has a PostgreSQL address, but is not a database server", m->where,
                      m->name);
@@ -228,11 +227,11 @@ static bool complete(struct plan *p, struct plan_member *m, struct problem *err)
     }
     if (m->role != ROLE_DATABASE)
         return true;
-    int typed = m->pg[0].port;
-    if (port == NULL && typed != 0 && typed != 5432 && !plan_put_value(m, "pg_port", text("%d", typed), err))
+    int typed = m->pg[0].port, port = atoi(plan_value_or_default(p, m, "pg_port"));
+    bool sets_port = plan_value(p, m, "pg_port") == NULL && typed != 0 && typed != port;
+    if (sets_port && !plan_put_value(m, "pg_port", text("%d", typed), err))
         return false;
-    return complete_addresses(m, port != NULL ? atoi(port) : typed != 0 ? typed : 5432, err) &&
-           put_bootstrap(p, m, err);
+    return complete_addresses(m, sets_port ? typed : port, err) && put_bootstrap(p, m, err);
 }
 
 static bool check_folders(const struct plan *p, struct problem *err)

@@ -74,29 +74,22 @@ static void notice_sites(struct plan *p, const struct voters *v)
     }
 }
 
-static bool is_zero(const char *value)
+static bool is_zero(const struct plan *p, const struct plan_member *m, const char *option)
 {
-    return value != NULL && strtod(value, NULL) == 0;
-}
-
-static bool is_delayed(const struct plan *p, const struct plan_member *m)
-{
-    const char *delay = plan_value(p, m, "delay");
-    return delay != NULL && !is_zero(delay);
+    return strtod(plan_value_or_default(p, m, option), NULL) == 0;
 }
 
 static bool is_off(const struct plan *p, const struct plan_member *m, const char *option)
 {
-    const char *value = plan_value(p, m, option);
     bool on = true;
-    return value != NULL && text_on_off(&on, value) && !on;
+    return text_on_off(&on, plan_value_or_default(p, m, option)) && !on;
 }
 
 /* By its settings, as typed. */
 static bool may_take_over(const struct plan *p, const struct plan_member *m)
 {
-    return m->role == ROLE_DATABASE && !is_off(p, m, "candidate") && !is_delayed(p, m) &&
-           !is_zero(plan_value(p, m, "priority"));
+    return m->role == ROLE_DATABASE && !is_off(p, m, "candidate") && is_zero(p, m, "delay") &&
+           !is_zero(p, m, "priority");
 }
 
 unsigned plan_places(const struct plan *p, struct spread_place places[static MEMBERS_MAX], unsigned *primary)
@@ -109,7 +102,7 @@ unsigned plan_places(const struct plan *p, struct spread_place places[static MEM
         if (strcmp(m->name, p->primary) == 0)
             *primary = n;
         places[n++] = (struct spread_place){.site = m->site,
-                                            .confirms = !is_off(p, m, "confirms") && !is_delayed(p, m),
+                                            .confirms = !is_off(p, m, "confirms") && is_zero(p, m, "delay"),
                                             .leads = may_take_over(p, m)};
     }
     return n;
@@ -127,12 +120,16 @@ static bool notice_heirs(struct plan *p)
     return false;
 }
 
+static long read_sync_standbys(const struct plan *p)
+{
+    return strtol(plan_value_or_default(p, plan_find(p, p->primary), "sync_standbys"), NULL, 10);
+}
+
 /* What the sync set of the first primary can be at most (mesh/core/primary/syncset.c). */
 static void notice_confirmations(struct plan *p, const struct spread_place *places, unsigned n,
                                  unsigned primary)
 {
-    const char *set = plan_value(p, plan_find(p, p->primary), "sync_standbys");
-    long wanted = set != NULL ? strtol(set, NULL, 10) : 1, may = 0;
+    long wanted = read_sync_standbys(p), may = 0;
     for (unsigned i = 0; i < n; i++)
         may += i != primary && places[i].confirms;
     const char *there = text("%ld standby%s can be synchronous", may, may == 1 ? "" : "s");
@@ -237,14 +234,13 @@ static void notice_witness_log(struct plan *p)
     if (!has_log)
         return;
 
-    const char *standbys = plan_value(p, plan_find(p, p->primary), "sync_standbys");
     if (!has_voting_log)
         warn_of_idle_log(p, "a witness without a vote cannot stand in for a standby",
                          "Let that witness vote.");
     else if (p->durability == DURABILITY_ASYNC)
         warn_of_idle_log(p, "with async durability, commits wait for no standby",
                          "Use sync or strict durability.");
-    else if (standbys != NULL && strtol(standbys, NULL, 10) > 1)
+    else if (read_sync_standbys(p) > 1)
         warn_of_idle_log(p, "a witness stands in only if \"sync_standbys\" is 1", "Lower \"sync_standbys\".");
 }
 

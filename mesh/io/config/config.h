@@ -159,6 +159,7 @@ enum config_type {
 enum config_heir {
     CONFIG_HEIR_NONE,    /* It describes one host or member, or names a file that is copied apart. */
     CONFIG_HEIR_ALL,     /* It is the same throughout the cluster. */
+    CONFIG_HEIR_ROLE,    /* It is a standby's role, which only --like and that standby's replacement inherit. */
     CONFIG_HEIR_DATABASE /* A database server needs it in order to take the other's place as the primary. */
 };
 struct config_option {
@@ -172,6 +173,7 @@ struct config_option {
     const char *group; /* heading in --help and in the sample */
     const char *help;  /* one line */
     enum config_heir heir;
+    const char *needs; /* a hint for the host of a new database server; "": only that the file must get there */
     /* The value that a new cluster gets.  The fallback stays off, so that an upgrade changes no existing cluster. */
     const char *when_new;
     bool when_adopted; /* An adopted server gets it too.  TLS would change which of its pg_hba rules match. */
