@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/node_check.h"
-#include "mesh/cli/common/client.h"
 #include "mesh/cli/init/adopt.h"
 #include "mesh/cli/pgconf/lint.h"
 #include "mesh/cli/pgconf/server_check.h"

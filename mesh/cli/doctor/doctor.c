@@ -2,7 +2,6 @@
 #include "mesh/cli/doctor/doctor.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
 #include <stdlib.h>

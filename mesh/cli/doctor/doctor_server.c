@@ -1,16 +1,12 @@
 /* doctor_server.c: judges PostgreSQL's sessions, its memory, and for how long its replication slots keep WAL. */
 
-#include <errno.h>
 #include <fnmatch.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "mesh/cli/doctor/doctor.h"
 #include "mesh/io/system/host_memory.h"
 #include "mesh/io/system/json_fields.h"
-#include "mesh/io/util/listing.h"
 
 /* pgmesh's sessions need nothing of what a DBA may take away (docs/security/threat-model.md), but each way around costs
  * something. */

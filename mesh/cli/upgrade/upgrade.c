@@ -8,7 +8,6 @@
 
 #include "mesh/cli/operate/stop_guard.h"
 #include "mesh/io/client/answer_code.h"
-#include "mesh/io/cluster/folder.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/clock.h"
 
