@@ -7,7 +7,6 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/util/file.h"
-#include "mesh/io/util/file_tree.h"
 #include "mesh/io/util/text.h"
 #include "mesh/io/system/json_fields.h"
 

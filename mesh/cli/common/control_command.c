@@ -13,7 +13,6 @@
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/file.h"
-#include "mesh/io/util/file_tree.h"
 
 enum {
     NEXT_MS = 1500, /* The next command then starts too, so that one dead host does not use up DIAL_MS. */

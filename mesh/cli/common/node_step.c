@@ -11,7 +11,6 @@
 #include "mesh/cli/common/node_check.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/run.h"
-#include "mesh/io/util/file_tree.h"
 
 /* A step can be silent for hours, so the far end sends a NUL byte now and then, to show that the connection is alive. */
 enum { LINE_SIZE = 65536, KEEPALIVE_MS = 1000, SILENCE_MS = 60000 };

@@ -2,7 +2,6 @@
 #include "mesh/cli/doctor/doctor.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,25 +29,22 @@ struct target {
 
 static void target_dial(struct target *t)
 {
-    struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM}, *found;
-    char host[256];
-    const char *colon = strrchr(t->address, ':');
+    struct address at;
+    struct sockaddr_storage to;
     t->fd = -1;
     t->error = EINVAL;
-    if (colon == NULL)
+    if (!address_parse(&at, t->address, strlen(t->address), false))
         return;
-    bool brackets = t->address[0] == '[' && colon[-1] == ']';
-    snprintf(host, sizeof host, "%.*s", (int)(colon - t->address) - 2 * brackets, t->address + brackets);
     struct ip_list ips;
-    bool named = address_is_name(host);
-    t->unresolved = named ? lookup_wait(host, CONNECT_MS, &ips) : NULL;
-    if (t->unresolved || getaddrinfo(named ? ips.of[0] : host, colon + 1, &hints, &found) != 0)
+    bool named = address_is_name(at.host);
+    t->unresolved = named ? lookup_wait(at.host, CONNECT_MS, &ips) : NULL;
+    socklen_t size = t->unresolved ? 0 : address_to_socket(&to, named ? ips.of[0] : at.host, at.port);
+    if (size == 0)
         return;
-    t->fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    t->error = t->fd >= 0 && connect(t->fd, found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
+    t->fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    t->error = t->fd >= 0 && connect(t->fd, (struct sockaddr *)&to, size) == 0 ? 0 : errno;
     if (t->error == EINPROGRESS)
         t->error = -1;
-    freeaddrinfo(found);
 }
 
 static void targets_wait(struct target *targets, int n)

@@ -22,7 +22,6 @@
 #include "mesh/io/system/postmaster_pid.h"
 #include "mesh/io/system/run.h"
 #include "mesh/io/system/json_fields.h"
-#include "mesh/io/util/file_tree.h"
 
 enum { WHY_SIZE = 400, PROBES = 9, PROBE_BYTES = 8192, ARCHIVE_LATE_S = 60, FIRST_WITH_LOGIN_TRIGGERS = 17 };
 

@@ -1,6 +1,5 @@
 /* doctor_server.c: judges PostgreSQL's sessions, its memory, and for how long its replication slots keep WAL. */
 
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -175,11 +175,7 @@ bool adopt_patroni_has_strict_mode(const char *settings)
 
 char *adopt_patroni_read_settings(const char *data_dir)
 {
-    char path[FILE_PATH_SIZE];
-
-    if (!file_path(path, data_dir, "patroni.dynamic.json"))
-        return NULL;
-    return file_read(path, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+    return file_read_in(data_dir, "patroni.dynamic.json", FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, NULL);
 }
 
 bool adopt_patroni_is_strict(const char *data_dir)

@@ -2,7 +2,6 @@
 #include "mesh/cli/join/join_client.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,23 +22,20 @@ static int connect_to_ip(const struct address *at, const char *ip, long long unt
     if (try_ms < 1) /* A socket's timeout of 0 would mean no limit. */
         try_ms = 1;
 
-    char port[8];
-    struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM},
-                    *found = NULL;
+    struct sockaddr_storage to;
+    socklen_t size = address_to_socket(&to, ip, at->port);
     struct timeval limit = {.tv_sec = try_ms / 1000, .tv_usec = try_ms % 1000 * 1000},
                    answer = {.tv_sec = ANSWER_S};
 
-    snprintf(port, sizeof port, "%u", (unsigned)at->port);
-    if (getaddrinfo(ip, port, &hints, &found) != 0)
+    if (size == 0)
         return -1;
 
-    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int fd = socket(to.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
                 setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &answer, sizeof answer) == 0 &&
-                connect(fd, found->ai_addr, found->ai_addrlen) == 0;
+                connect(fd, (struct sockaddr *)&to, size) == 0;
     int error = errno == EINPROGRESS ? ETIMEDOUT : errno; /* the former is what SO_SNDTIMEO makes of it */
 
-    freeaddrinfo(found);
     if (good)
         return fd;
     file_close(fd);

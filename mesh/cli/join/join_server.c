@@ -30,25 +30,21 @@ static void on_interrupt(int signal)
 
 bool join_server_open(struct door *d, const struct address *at, struct problem *err)
 {
-    char port[8], shown[ADDRESS_TEXT_SIZE];
-    struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | AI_PASSIVE,
-                             .ai_socktype = SOCK_STREAM},
-                    *found = NULL;
-    snprintf(port, sizeof port, "%u", (unsigned)at->port);
+    char shown[ADDRESS_TEXT_SIZE];
+    struct sockaddr_storage own;
     int on = 1, fd = -1;
 
     /* On its own host, a name often resolves to a loopback address. */
     bool named = address_is_name(at->host);
-    if (getaddrinfo(named ? lookup_wildcard() : at->host, port, &hints, &found) == 0)
-        fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd >= 0 && named && found->ai_family == AF_INET6)
+    socklen_t size = address_to_socket(&own, named ? lookup_wildcard() : at->host, at->port);
+    if (size != 0)
+        fd = socket(own.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd >= 0 && named && own.ss_family == AF_INET6)
         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
     bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
-                bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0;
+                bind(fd, (struct sockaddr *)&own, size) == 0 && listen(fd, BACKLOG) == 0;
     int error = errno;
 
-    if (found != NULL)
-        freeaddrinfo(found);
     d->fd = fd;
     if (good)
         return true;

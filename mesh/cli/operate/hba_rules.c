@@ -506,15 +506,6 @@ int hba_approve(struct order *o, uint64_t version)
 
 /* ---- the command --------------------------------------------------------------------------------------------- */
 
-static int read_verb(struct inspect *x, struct request *r, const char *word)
-{
-    static const char *const verbs[VERBS] = {"show", "add", "remove", "set"};
-    for (r->verb = VERB_SHOW; r->verb < VERBS; r->verb++)
-        if (strcmp(word, verbs[r->verb]) == 0)
-            return EXIT_OK;
-    return usage(x, text("unknown subcommand \"%s\"", word), "Use show, add, remove or set.");
-}
-
 static int check_request(struct inspect *x, const struct request *r)
 {
     if (x->given[OPTION_BEFORE] && r->verb != VERB_ADD)
@@ -529,17 +520,18 @@ static int check_request(struct inspect *x, const struct request *r)
 
 int command_hba(struct inspect *x)
 {
-    struct request r = {.verb = VERB_SHOW, .words = x->words + 1};
+    static const char *const verbs[VERBS] = {"show", "add", "remove", "set"};
     int code = EXIT_OK;
 
     if (!args_collect(x, 0, &code))
         return code;
-    if (x->n_words > 0 && (code = read_verb(x, &r, x->words[0])) != EXIT_OK)
-        return code;
+    int verb = x->n_words > 0 ? text_find(x->words[0], verbs, VERBS) : VERB_SHOW;
+    if (verb < 0)
+        return usage(x, text("unknown subcommand \"%s\"", x->words[0]), "Use show, add, remove or set.");
     if (!args_collect(x, 1 + WORDS_MAX, &code))
         return code;
 
-    r.n_words = x->n_words > 0 ? x->n_words - 1 : 0;
+    const struct request r = {(enum verb)verb, x->words + 1, x->n_words > 0 ? x->n_words - 1 : 0};
     code = r.n_words > WORDS_MAX ? usage(x, "too many arguments", NULL) : check_request(x, &r);
     if (code != EXIT_OK)
         return code;

@@ -95,9 +95,8 @@ bool lint_foreign(const char *file)
     static const char *const names[] = {"postgresql.conf", "postgresql.auto.conf", "recovery.conf",
                                         "repmgr.conf"};
     const char *base = strrchr(file, '/') == NULL ? file : strrchr(file, '/') + 1, *dot = strrchr(base, '.');
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (strcmp(base, names[i]) == 0)
-            return true;
+    if (text_find(base, names, sizeof names / sizeof *names) >= 0)
+        return true;
     bool included = strstr(file, "conf.d/") != NULL || strstr(file, "postgresql/") != NULL;
     if (included && dot != NULL && strcmp(dot, ".conf") == 0 && strcmp(base, "node.conf") != 0)
         return true;
