@@ -75,6 +75,11 @@ static bool any_has(const json_t *notices, const char *flag, bool value)
     return false;
 }
 
+static bool any_fatal(const json_t *notices)
+{
+    return any_has(notices, KEY(fatal), true);
+}
+
 static void tell_notices(struct inspect *x, const char *file, const json_t *notices)
 {
     size_t i;
@@ -105,7 +110,7 @@ static void explain(const char *file, struct problem *p)
 static json_t *result_json(const char *file, const struct folder *f, const struct problem *p, json_t *notices)
 {
     if (f != NULL)
-        return json_pack("{s:o,s:b,s:s,s:s,s:s,s:o}", "file", output_string(file), "ok", !any_has(notices, KEY(fatal), true),
+        return json_pack("{s:o,s:b,s:s,s:s,s:s,s:o}", "file", output_string(file), "ok", !any_fatal(notices),
                          "cluster", f->cluster.name, "member", f->self->member.name, "role",
                          cluster_role_name(f->self->member.role), "notices", notices);
     return json_pack("{s:o,s:b,s:o,s:o,s:o}", "file", output_string(file), "ok", 0, "message",
@@ -206,11 +211,11 @@ static bool check_one(struct inspect *x, const char *file, json_t *results)
         notice_cuts(notices, file);
     if (f != NULL && f->self->member.role != ROLE_WITNESS)
         notice_passwords(notices, &f->config);
-    if (f != NULL && !any_has(notices, KEY(fatal), true) && !check_start(x, file, f, &problem)) {
+    if (f != NULL && !any_fatal(notices) && !check_start(x, file, f, &problem)) {
         folder_close(&f);
         json_decrefp(&notices);
     }
-    bool good = f != NULL && !any_has(notices, KEY(fatal), true);
+    bool good = f != NULL && !any_fatal(notices);
     if (f == NULL)
         explain(file, &problem);
     else

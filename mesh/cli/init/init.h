@@ -23,7 +23,7 @@ int init_start_again(struct inspect *x, const struct cluster *c, const char *out
 
 /* ---- --kubernetes ---- */
 
-/* Refuses before anything is written if that process could not reach Kubernetes. */
+/* Refuses before anything is written if the process that starts the cluster could not reach Kubernetes. */
 bool init_kubernetes_check(struct problem *err);
 /* Leaves "pgmesh start --wait" running in the background; its process id, or 0 after a notice. */
 pid_t init_kubernetes_start(struct inspect *x, const struct made *made);

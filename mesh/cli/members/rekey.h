@@ -18,7 +18,8 @@ struct rekey {
 int rekey_rotate(struct order *o, struct inspect *x, const struct rekey *r);
 int rekey_renew(struct order *o, struct inspect *x, const struct rekey *r);
 
-/* pgmesh member address (member_address.c).  `addresses`: as behind the site in a member's description.  Opens the order, complains, and returns the exit code. */
+/* pgmesh member address (member_address.c).  `addresses`: as behind the site in a member's description.
+ * Opens the order, complains, and returns the exit code. */
 int member_address_change(struct order *o, struct inspect *x, const char *name, const char *addresses,
                           const struct rootkey *root_key);
 /* Stores new addresses in the roster of the stopped member that --config names.  `words` has n pairs of a name and its addresses. */
