@@ -93,9 +93,9 @@ int voters_admit(struct order *o, member_id id, const char *name)
         if (seen == NULL || !seen->heard)
             continue;
 
-        const char *price = m->voter ? NULL : voters_price(&o->view, bit_of(&o->view, m));
+        const char *price = seen->voter ? NULL : voters_price(&o->view, bit_of(&o->view, seen));
         if (price != NULL) {
-            tell_price(out, &o->view, m, price);
+            tell_price(out, &o->view, seen, price);
             return EXIT_OK;
         }
 
