@@ -49,13 +49,19 @@ def reseal_key(module: Any, key: bytes, old: str, new: str) -> Optional[bytes]:
         copy.write(key)
         copy.flush()
 
-        reader, writer = os.pipe()
-        os.write(writer, new.encode() + b"\n")
-        os.close(writer)
+        # Writing to a command that has ended without reading its input would fail the task.
+        readers = []
+        for passphrase in (old, new):
+            reader, writer = os.pipe()
+            os.write(writer, passphrase.encode() + b"\n")
+            os.close(writer)
+            readers.append(reader)
+
         argv = [module.get_bin_path("pgmesh", required=True), "operator", "passphrase", "--key", copy.name]
-        argv += ["--key-passphrase-file=fd:0", "--new-passphrase-file=fd:%d" % reader]
-        rc, _, stderr = module.run_command(argv, data=old, pass_fds=[reader], environ_update={"COLUMNS": "1000"})
-        os.close(reader)
+        argv += ["--key-passphrase-file=fd:%d" % readers[0], "--new-passphrase-file=fd:%d" % readers[1]]
+        rc, _, stderr = module.run_command(argv, pass_fds=readers, environ_update={"COLUMNS": "1000"})
+        for reader in readers:
+            os.close(reader)
 
         if rc != 0 and "could not decrypt" not in stderr:
             reason = stderr.strip().replace(copy.name, module.params["path"])
