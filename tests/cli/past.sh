@@ -107,7 +107,15 @@ verdict 'begins with a plain sentence' grep -qxE "db1's lease expired at 15:11:5
 verdict 'what it cost' grep -q 'no primary for 0.78 s, as measured by app · no acknowledged commit was lost' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 verdict 'how long each phase took' grep -q 'collect seals 0.019 | vote 0.006 | promote 0.088 | first standby streaming 0.204' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 verdict 'why not the other' grep -q '^  skipped  db3 was not chosen' <<<"$out"
+verdict 'no criterion is made up for an earlier release' grep -q 'no less WAL than db2, and no member that could be asked has recorded why' <<<"$(tr -s ' \n' ' ' <<<"$out")"
+jq '.passed_over = {db3: "priority", db9: "defects"}' "$saved/why.json" >chosen.json
+run why --from chosen.json --cluster-file "$saved/cluster"
+verdict 'the recorded criterion is shown' grep -q 'db3 was not chosen: its priority was lower' <<<"$out"
+verdict 'also for a seal that the certificate lacks' grep -q 'db9 was not chosen: it had more known defects' <<<"$out"
+run why --from chosen.json --cluster-file "$saved/cluster" --output json
+holds 'and in JSON' '[.seals[].not_chosen_because] == ["priority", null] and .passed_over.db9 == "defects"'
 run "${why[@]}" --output json
+holds 'which has none without a record' '[.seals[].not_chosen_because] == [null, null]'
 holds 'measured' '.valid and .measured.outage_ms == 782 and .measured.nothing_lost_proven and .measured.phases.promote_ms == 88'
 jq 'del(.. | objects | select(.name == "+outage"))' "$saved/why.json" >unmeasured.json
 run why --from unmeasured.json --cluster-file "$saved/cluster"

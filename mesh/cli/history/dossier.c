@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "mesh/wire/given_up.h"
-#include "policy/candidate.h"
 #include "policy/quorum.h"
 
 static bool wrong(struct dossier *d, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -489,31 +488,4 @@ const char *dossier_kind_name(enum dossier_kind kind)
     case DOSSIER_RETURN: return "return";
     }
     return "";
-}
-
-static struct candidate candidate_of(const struct dossier *d, int i, const struct cluster *c)
-{
-    const struct proposal *p = &d->certificate.proposal;
-    const struct sealed_statement *s = &p->why.seals[i];
-    const struct cluster_member *m = cluster_member_ever(c, s->sealed.id),
-                                *former = cluster_member_ever(c, p->why.former);
-    return (struct candidate){.sealed = s->sealed,
-                              .eligible = true,
-                              .backlog_bytes = s->backlog_bytes,
-                              .named = p->why.has_command && p->why.command.target == s->sealed.id,
-                              .remote = m != NULL && former != NULL &&
-                                        regions_separate(&c->regions, m->member.site, former->member.site),
-                              .same_site = m != NULL && former != NULL &&
-                                           strcmp(m->member.site, former->member.site) == 0};
-}
-
-const char *dossier_because(const struct dossier *d, int i, const struct cluster *cluster)
-{
-    const char *step = "";
-    if (d->chosen < 0 || i == d->chosen)
-        return step;
-    struct candidate chosen = candidate_of(d, d->chosen, cluster), other = candidate_of(d, i, cluster);
-    if (chosen.remote) /* The regions may have been defined since. */
-        other.remote = true;
-    return candidate_cmp(&chosen, &other, &step) < 0 ? step : "named";
 }

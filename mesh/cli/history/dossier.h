@@ -82,8 +82,5 @@ bool dossier_order_signed(const struct cluster *c, const struct command *m, memb
                           const uint8_t signature[static SIGNATURE_SIZE]);
 
 const char *dossier_kind_name(enum dossier_kind kind);
-/* Why the chosen one and not the database of seal `i`: the deciding step of candidate_cmp ("wal", "backlog", "site",
- * "id"), or "named" when the seals alone would have chosen the other. */
-const char *dossier_because(const struct dossier *d, int i, const struct cluster *cluster);
 
 #endif

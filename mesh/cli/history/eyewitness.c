@@ -27,24 +27,35 @@ static void drop_member(struct client *c)
     c->answering = -1;
 }
 
+/* Takes the reference to `request`.  Returns NULL, without a complaint, if no member answers. */
+static json_t *ask_quietly(struct client *c, json_t *request)
+{
+    bool was_quiet = c->x->out.quiet;
+    json_auto_t *answer = NULL;
+
+    c->x->out.quiet = true;
+    int code = client_ask_any(c, request, &answer);
+    c->x->out.quiet = was_quiet;
+    return code == EXIT_OK ? json_incref(answer) : NULL;
+}
+
+/* Has the member ask the others for their newest terms up to `through`.  An older member refuses. */
+static json_t *inquire(struct client *c, long long through)
+{
+    return ask_quietly(c,
+                       json_pack("{s:s, s:I}", KEY(command), "inquire", KEY(through), (json_int_t)through));
+}
+
 /* Returns the answer of the next member of that cluster, or NULL if none is left. */
 static json_t *ask_next(struct client *c, const char *cluster, json_t *request)
 {
-    bool was_quiet = c->x->out.quiet;
-
     for (drop_member(c); has_members(c); drop_member(c)) {
-        json_t *answer = NULL;
-
-        c->x->out.quiet = true;
-        int code = client_ask_any(c, json_incref(request), &answer);
-        c->x->out.quiet = was_quiet;
-
-        if (code == EXIT_OK && FIELD_IS(answer, cluster, cluster))
-            return answer;
-        json_decref(answer);
+        json_auto_t *answer = ask_quietly(c, json_incref(request));
+        if (answer != NULL && FIELD_IS(answer, cluster, cluster))
+            return json_incref(answer);
 
         /* One attempt tries all remaining commands, and can take long. */
-        if (code != EXIT_OK && c->commands.why[0] != '\0')
+        if (answer == NULL && c->commands.why[0] != '\0')
             break;
     }
     return NULL;
@@ -87,6 +98,20 @@ void eyewitness_complete_why(const struct client *client, const char *cluster, j
             FIELD_SET(other, through, json_incref(FIELD(*answer, through)));
         json_decref(*answer);
         *answer = json_incref(other);
+    }
+}
+
+void eyewitness_complete_choice(struct client *client, json_t *answer)
+{
+    if (!has_members(client) || FIELD(answer, passed_over) != NULL ||
+        json_array_size(FIELD(answer, seals)) == 0)
+        return;
+
+    json_auto_t *others = inquire(client, read_term(answer));
+    for (size_t i = 0; i < json_array_size(FIELD(others, history)); i++) {
+        const json_t *row = json_array_get(FIELD(others, history), i);
+        if (read_term(row) == read_term(answer) && FIELD(row, passed_over) != NULL)
+            FIELD_SET(answer, passed_over, json_incref(FIELD(row, passed_over)));
     }
 }
 
@@ -154,26 +179,19 @@ static void merge_history(json_t *answer, const json_t *other)
     }
 }
 
-/* Has the member ask the others, newest terms first.  An older member refuses, which leaves the answer as it is. */
 static void inquire_through_member(struct client *c, json_t *answer)
 {
     enum { REQUESTS_MAX = 16 };
     long long through = find_missed_term(FIELD(answer, history), read_term(answer));
-    bool was_quiet = c->x->out.quiet;
 
-    c->x->out.quiet = true;
     for (int i = 0; i < REQUESTS_MAX && through > 0; i++) {
-        json_auto_t *others = NULL;
-        json_t *request = json_pack("{s:s, s:I}", KEY(command), "inquire", KEY(through), (json_int_t)through);
-        if (client_ask_any(c, request, &others) != EXIT_OK)
-            break;
+        json_auto_t *others = inquire(c, through);
 
         merge_history(answer, others);
         if (json_array_size(FIELD(others, history)) < INQUIRY_ROWS)
             break;
         through = find_missed_term(FIELD(answer, history), through - INQUIRY_ROWS);
     }
-    c->x->out.quiet = was_quiet;
 }
 
 void eyewitness_complete_history(const struct client *client, json_t *answer)

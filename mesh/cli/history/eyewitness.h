@@ -9,6 +9,8 @@
 /* Replaces an answer to "why" if another member of that cluster saw more. */
 void eyewitness_complete_why(const struct client *client, const char *cluster, json_t *request,
                              json_t **answer);
+/* Adds to an answer to "why" what the proposer has recorded of its choice, if the client's member can reach it. */
+void eyewitness_complete_choice(struct client *client, json_t *answer);
 
 /* Adds to an answer to "history" the terms whose beginning only other members saw.  The member that answered asks them first. */
 void eyewitness_complete_history(const struct client *client, json_t *answer);

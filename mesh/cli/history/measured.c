@@ -179,60 +179,45 @@ const char *why_kind(const struct why *w)
     return texts[why_classify(w)];
 }
 
-/* Returns the criterion that the proposer has recorded, or NULL if the journal is another member's, or from 0.6. */
-static const char *find_recorded_criterion(const struct why *w, int i)
-{
-    const struct proposal *p = &w->dossier.certificate.proposal;
-    const json_t *events = FIELD(w->answer, events);
-
-    for (size_t k = json_array_size(events); k-- > 0;) {
-        const json_t *event = json_array_get(events, k), *fields = FIELD(event, fields);
-        if (FIELD_IS(event, name, "+passed-over") && FIELD_NUMBER(fields, term, 0) == (long long)p->record.term &&
-            FIELD_IS(fields, primary, why_name(w, p->record.primary)) &&
-            FIELD_IS(fields, member, why_name(w, p->why.seals[i].sealed.id)))
-            return FIELD_TEXT(fields, reason);
-    }
-    return NULL;
-}
-
 const char *why_because(const struct why *w, int i)
 {
-    const char *recorded = find_recorded_criterion(w, i);
-    return recorded != NULL ? recorded : dossier_because(&w->dossier, i, &w->cluster);
+    const struct dossier *d = &w->dossier;
+    const struct sealed_statement *seals = d->certificate.proposal.why.seals;
+    const char *recorded = json_text(FIELD(w->answer, passed_over), why_name(w, seals[i].sealed.id));
+    if (d->chosen < 0 || i == d->chosen)
+        return "";
+    return *recorded == '\0' && sealed_cmp(&seals[i].sealed, &seals[d->chosen].sealed) < 0 ? "wal" : recorded;
+}
+
+const char *why_explain_step(const struct why *w, const char *name)
+{
+    static const char *const clauses[][2] = {{"eligible", "it could not be promoted at that moment"},
+                                             {"wal", "it had less WAL"},
+                                             {"named", "the new primary was requested"},
+                                             {"defects", "it had more known defects than the new primary"},
+                                             {"region", "it is not in the previous primary's region"},
+                                             {"backlog", "it had more WAL to replay"},
+                                             {"site", "it is not in the previous primary's site"},
+                                             {"priority", "its priority was lower"},
+                                             {"id", "it was as good, but the lower member ID wins a tie"},
+                                             {"", "no member that could be asked has recorded why"}};
+    const char *step = json_text(FIELD(w->answer, passed_over), name);
+    for (size_t i = 0; i < sizeof clauses / sizeof *clauses; i++)
+        if (strcmp(step, clauses[i][0]) == 0)
+            return clauses[i][1];
+    return text("the criterion \"%s\" decided", step);
 }
 
 const char *why_skipped(const struct why *w, int i)
 {
-    const struct dossier *d = &w->dossier;
-    const struct sealed_statement *seals = d->certificate.proposal.why.seals;
-    const char *step = why_because(w, i);
-    const char *chosen = why_name(w, d->certificate.proposal.record.primary);
-    lsn_t ahead = seals[d->chosen].sealed.lsn, behind = seals[i].sealed.lsn;
-    if (dir_is_log(seals[i].sealed.dir))
+    const struct sealed_statement *seals = w->dossier.certificate.proposal.why.seals;
+    const struct sealed *own = &seals[i].sealed, *best = &seals[w->dossier.chosen].sealed;
+    const char *chosen = why_name(w, best->id), *clause = why_explain_step(w, why_name(w, own->id));
+    if (dir_is_log(own->dir))
         return text("it is a witness; %s first copied any WAL that only its log had", chosen);
-    if (strcmp(step, "wal") == 0 && seals[i].sealed.wal_term == seals[d->chosen].sealed.wal_term &&
-        ahead >= behind)
-        return text("it was %s behind %s", text_bytes(ahead - behind), chosen);
-    if (strcmp(step, "wal") == 0)
+    if (own->wal_term < best->wal_term)
         return text("its WAL was from an older term than the WAL of %s", chosen);
-    if (strcmp(step, "backlog") == 0)
-        return text("it had more WAL to replay than %s (%s compared with %s)", chosen,
-                    text_bytes(seals[i].backlog_bytes), text_bytes(seals[d->chosen].backlog_bytes));
-    if (strcmp(step, "region") == 0)
-        return "it is not in the previous primary's region";
-    if (strcmp(step, "site") == 0)
-        return text("it is not in the previous primary's site%s",
-                    dossier_former_proven(d) ? "" : " (not proven)");
-    if (strcmp(step, "defects") == 0)
-        return text("it had more known defects than %s", chosen);
-    if (strcmp(step, "priority") == 0)
-        return "its priority was lower";
-    if (strcmp(step, "eligible") == 0)
-        return "it could not be promoted at that moment";
-    if (find_recorded_criterion(w, i) != NULL)
-        return strcmp(step, "named") == 0 ? text("%s was requested", chosen)
-                                          : "it was as good, but the lower member ID wins a tie";
-    if (strcmp(step, "named") == 0)
-        return text("%s had as much WAL, and was requested, had fewer known defects or has a higher priority", chosen);
-    return text("it had as much WAL, but %s had fewer known defects, a higher priority or a lower member ID", chosen);
+    if (sealed_cmp(own, best) < 0)
+        return text("it was %s behind %s", text_bytes(best->lsn - own->lsn), chosen);
+    return *why_because(w, i) == '\0' ? text("it had no less WAL than %s, and %s", chosen, clause) : clause;
 }

@@ -163,14 +163,23 @@ static void print_not(const struct why *w)
 {
     const struct dossier *d = &w->dossier;
     const struct justification *j = &d->certificate.proposal.why;
-    if (d->chosen >= 0 && j->n_seals == 1)
-        output_field(&w->x->out, "chosen",
-                     "%s was chosen as the only server whose WAL position is in the certificate",
+    json_auto_t *unsealed = json_copy(FIELD(w->answer, passed_over));
+    const char *name;
+    json_t *step;
+    if (d->chosen < 0)
+        return;
+    if (j->n_seals == 1 && json_object_size(unsealed) == 0)
+        output_field(&w->x->out, "chosen", "%s is the only server whose WAL position is in the certificate",
                      why_name(w, j->seals[0].sealed.id));
-    for (int i = 0; i < j->n_seals && d->chosen >= 0; i++)
+    for (int i = 0; i < j->n_seals; i++) {
+        name = why_name(w, j->seals[i].sealed.id);
+        json_object_del(unsealed, name);
         if (i != d->chosen)
-            output_field(&w->x->out, "skipped", "%s was not chosen: %s", why_name(w, j->seals[i].sealed.id),
-                         why_skipped(w, i));
+            output_field(&w->x->out, "skipped", "%s was not chosen: %s", name, why_skipped(w, i));
+    }
+    /* The certificate leaves out a seal that is ahead of the chosen one, or that the proof does not need. */
+    json_object_foreach(unsealed, name, step)
+        output_field(&w->x->out, "skipped", "%s was not chosen: %s", name, why_explain_step(w, name));
 }
 
 static void print_doubts(const struct why *w)
@@ -428,13 +437,13 @@ static int from_member(struct why *w)
     json_t *wanted = w->term == NULL ? json_null() : json_integer((json_int_t)term);
     json_auto_t *request = json_pack("{s:s,s:o}", "command", "why", "term", wanted);
     code = client_ask_any(&client, json_incref(request), &w->answer);
-    if (code == EXIT_OK)
-        eyewitness_complete_why(&client, w->cluster.name, request, &w->answer);
+    if (code != EXIT_OK)
+        return code;
+    eyewitness_complete_why(&client, w->cluster.name, request, &w->answer);
+    eyewitness_complete_choice(&client, w->answer);
     event_fields_complete(FIELD(w->answer, events));
     complete_cause(w->answer);
-    if (code == EXIT_OK)
-        code = load_roster(w, &client);
-    if (code != EXIT_OK)
+    if ((code = load_roster(w, &client)) != EXIT_OK)
         return code;
     const char *error = FIELD_TEXT(w->answer, error);
     if (*error != '\0')

@@ -46,8 +46,10 @@ enum why_class {
 enum why_class why_classify(const struct why *w);
 /* "failover", "handover", ... for people. */
 const char *why_kind(const struct why *w);
-/* The criterion by which the server of seal i was not chosen; "" for the chosen one. */
+/* The criterion by which the server of seal i was not chosen: the recorded one, else "wal" if that seal is behind, else "". */
 const char *why_because(const struct why *w, int i);
+/* What the proposer has recorded about that server, for people. */
+const char *why_explain_step(const struct why *w, const char *name);
 /* Why the server of seal i was not chosen, for people. Another server must have been chosen. */
 const char *why_skipped(const struct why *w, int i);
 

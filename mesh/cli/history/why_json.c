@@ -129,6 +129,7 @@ void why_json(const struct why *w)
     json_object_set_new(j, "voters", json_integer(p->record.voters.n));
     json_object_set_new(j, "promises", promises_json(w));
     json_object_set_new(j, "seals", seals_json(w));
+    json_object_set(j, "passed_over", FIELD(w->answer, passed_over)); /* absent if it is NULL */
     json_object_set_new(j, "seals_needed", json_integer(d->seals_needed[0] + d->seals_needed[1]));
     json_object_set_new(j, "seals_enough", json_boolean(d->seals_enough));
     json_object_set_new(j, "accepted", accepted_json(w));

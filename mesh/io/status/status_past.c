@@ -153,11 +153,33 @@ static void see_cause(json_t *causes, const struct journal_line *line)
     failover_cause_collect(causes, line->name, fields);
 }
 
+static void see_choice(json_t *choices, const struct journal_line *line)
+{
+    if (line->kind == JOURNAL_EVENT && strcmp(line->name, "+passed-over") == 0)
+        json_array_append_new(choices, journal_line_fields(line));
+}
+
+/* Only the member that built the proposal knows why it chose that primary.  Another may have recorded a choice that was
+ * never decided. */
+static void add_choice(json_t *entry, const struct status_view *v, const struct proposal *p, const json_t *choices)
+{
+    if (!p->why.takeover || p->why.built.member != v->core->self)
+        return;
+
+    FIELD_SET(entry, passed_over, json_object());
+    for (size_t i = 0; i < json_array_size(choices); i++) {
+        const json_t *one = json_array_get(choices, i);
+        if (FIELD_NUMBER(one, term, 0) == (long long)p->record.term && FIELD_IS(one, primary, FIELD_TEXT(entry, primary)))
+            json_object_set(FIELD(entry, passed_over), FIELD_TEXT(one, member), FIELD(one, reason));
+    }
+}
+
 struct telling {
     const struct status_view *v;
     struct status_phases phases;
     json_t *list, *last; /* last: the newest row */
     json_t *causes, *unordered; /* unordered: the rows of elections that no operator requested */
+    json_t *choices;            /* the fields of each "+passed-over" */
     uint64_t term;
     int64_t decided_us;
     struct released released;
@@ -211,6 +233,7 @@ static void tell_certificate(struct telling *t, const struct journal_line *line)
             json_array_append(t->unordered, t->last);
     }
     mark_missed(t->last, t->v, &t->cert, line->at_us - t->released.started_us);
+    add_choice(t->last, t->v, p, t->choices);
     json_array_append_new(t->list, t->last);
     status_phases_tell(&t->phases, &t->cert.proposal.why, line->at_us, t->last);
 }
@@ -256,6 +279,7 @@ static bool tell(void *arg, const struct journal_line *line)
     status_phases_see(&t->phases, line, t->term);
     see_released(&t->released, line);
     see_cause(t->causes, line);
+    see_choice(t->choices, line);
     if (line->kind == JOURNAL_DECIDED && line->term > t->term && read_certificate(&t->cert, t->bytes, line))
         tell_certificate(t, line);
     if (line->kind == JOURNAL_EVENT && line->term == t->term && t->last)
@@ -468,6 +492,7 @@ struct past *status_past_begin(const struct status_view *v, const json_t *reques
     if (p == NULL)
         return NULL;
     p->telling.causes = json_object();
+    p->telling.choices = json_array();
     if (strcmp(command, "history") == 0) {
         begin_history(p, v);
     } else if (strcmp(command, "why") == 0) {
@@ -492,6 +517,7 @@ void status_past_end(struct past **at)
         free(p->search.steps[i]);
     json_decref(p->telling.list);
     json_decref(p->telling.causes);
+    json_decref(p->telling.choices);
     json_decref(p->telling.unordered);
     json_decref(p->events.list);
     json_decref(p->names);
@@ -566,6 +592,7 @@ static bool gather_story(void *arg, const struct journal_line *line)
     if (line->kind == JOURNAL_EVENT && loss_report_takes(line->name))
         add_to_loss_report(p->found, line);
     see_cause(p->telling.causes, line);
+    see_choice(p->telling.choices, line);
     return gather(&p->events, line);
 }
 
@@ -582,6 +609,7 @@ json_t *status_past_go(struct past *p, const struct status_view *v)
         if (journal_reading_go(&p->reading, JOURNAL_EVENT, gather_story, p))
             return NULL;
         failover_cause_attach(p->found, p->telling.causes);
+        add_choice(p->found, v, &p->search.cert.proposal, p->telling.choices);
         json_object_set(p->found, "events", p->events.list);
         return json_incref(p->found);
     case PAST_EVENTS:

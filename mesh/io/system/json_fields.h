@@ -68,7 +68,7 @@ struct json_keys {
         refused_parameters, rejected, relays, replicas, replication_addresses, route, rules, schedules, seals,
         server, sessions, since, sites, slot, slots, steps, sync, unserved_s, unsupported, voters,
         restore_test, cause, connect_failures, version_trial, unconfirmed, votes_refused, within,
-        within_reach, witness_log, spares, repository;
+        within_reach, witness_log, spares, repository, passed_over;
     field_mixed candidate, command, from, id, lsn, member, pending_restart, postgres, settings, to, until, up,
         waiting;
 };

@@ -42,10 +42,11 @@ must 'a standby takes over' await 40 primary_is_not db1
 wal_differed() { pgmesh_as app why --output json | jq -e 'any(.seals[]; .not_chosen_because == "wal")' >/dev/null; }
 expect 'it is db3, unless db2 had more WAL' eval 'primary_is db3 || wal_differed'
 names_defect() {
-    for name in db2 db3; do pgmesh_as "$name" why; done >"$work/log/why.txt"
-    grep -q 'db2 was not chosen: it had more known defects' "$work/log/why.txt"
+    for name in db2 db3 app; do
+        says 'db2 was not chosen: it had more known defects' pgmesh_as "$name" why || return 1
+    done
 }
-expect '"why" names the criterion that decided' eval 'wal_differed || names_defect'
+expect '"why" names the criterion that decided, on every member' await 20 eval 'wal_differed || names_defect'
 if primary_is db3; then # Only db2 is left to succeed it.
     must '"ready" expects db2 to take over' await 30 ready_says 'db2 takes over'
     must 'a restart is scheduled' logged planned.txt pgmesh_as db3 restart --at "$(date -d '+2 days' '+%F %H:%M')"

@@ -12,7 +12,6 @@ START_TEST(a_good_one_holds)
     ck_assert_uint_eq(dossier.promised, 0xE);
     ck_assert_int_eq(dossier.chosen, 0);
     ck_assert(!dossier.former_sealed);
-    ck_assert_str_eq(dossier_because(&dossier, 1, &cluster), "wal");
 }
 END_TEST
 
@@ -294,31 +293,6 @@ START_TEST(no_byte_misleads)
 }
 END_TEST
 
-/* ---- why this one ---- */
-
-static const struct because_row {
-    const char *name;
-    lsn_t lsn;
-    uint64_t backlog;
-    const char *because;
-} becauses[] = {
-    {"behind", 5000, 0, "wal"},
-    {"equal, more to replay", 5040, 100, "backlog"},
-    {"equal, other site", 5040, 0, "site"},
-};
-
-START_TEST(because)
-{
-    const struct because_row *row = &becauses[_i];
-    made.proposal.why.seals[1].sealed.lsn = row->lsn;
-    made.proposal.why.seals[1].backlog_bytes = row->backlog;
-    seal(1);
-    verify();
-    EXPECT(dossier.valid, row);
-    EXPECT_TEXT(dossier_because(&dossier, 1, &cluster), row->because, row);
-}
-END_TEST
-
 START_TEST(released_is_a_handover)
 {
     for (int i = 0; i < 3; i++) {
@@ -347,7 +321,6 @@ int main(void)
     tcase_add_test(t, promises_and_seals_of_another_record);
     tcase_add_test(t, an_order_of_long_ago);
     tcase_add_test(t, a_change_is_one_after_another_of_its_term);
-    tcase_add_loop_test(t, because, 0, ROWS(becauses));
     tcase_add_test(t, released_is_a_handover);
     t = suite_case(suite, "bytes");
     tcase_add_checked_fixture(t, setup, NULL);
