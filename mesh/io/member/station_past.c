@@ -5,7 +5,6 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/status/status.h"
 #include "mesh/io/status/status_hba.h"
-#include "mesh/io/status/journal_rollup.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 
@@ -89,13 +88,12 @@ static void write_lines(void *arg)
 {
     struct station *s = arg;
     struct station_past *p = &s->past;
-    struct past *counting = NULL;
     journal_write_batch(&s->journal, &p->batch);
     if (p->counter == NULL)
         return;
     log_as(p->counter->cluster.name, cluster_member_name(&p->counter->cluster, p->counter->core.self));
     while (s->journal.leaving)
-        journal_rollup_count(&counting, &p->counter->view, &s->journal);
+        journal_rollup_count(&p->counter->view, &s->journal);
 }
 
 static void flush_lines(void *arg)
@@ -150,21 +148,11 @@ static void tend_flushing(struct station *s, instant now)
 
 /* ---- reading ----------------------------------------------------------------------------------------------------------- */
 
-static json_t *read_past(const struct status_view *view, const json_t *request)
-{
-    struct past *past = status_past_begin(view, request);
-    json_t *answer = NULL;
-    while (past != NULL && answer == NULL)
-        answer = status_past_go(past, view);
-    status_past_end(&past);
-    return answer;
-}
-
 static void read_answer(void *arg)
 {
     struct reader *r = arg;
     r->answer = r->roster ? status_hba_with_file(status_parameters(&r->view, r->roster, r->state_dir), r->data_dir)
-                          : read_past(&r->view, r->request);
+                          : status_past(&r->view, r->request);
 }
 
 static void send_answer(struct station *s, control_client client, json_t *answer, instant now)
@@ -239,7 +227,7 @@ void station_past_ask(struct station *s, control_client client, const json_t *re
     struct station_past *p = &s->past;
     if (is_in_memory(s, request)) {
         const struct status_view view = station_view(s, now);
-        send_answer(s, client, read_past(&view, request), now);
+        send_answer(s, client, status_past(&view, request), now);
         return;
     }
     for (int i = 0; i < CONTROL_CLIENTS_MAX; i++) {

@@ -32,19 +32,15 @@ struct json_t *status_hosts(const struct status_view *v);
 struct json_t *status_relays(const struct status_view *v);
 /* {"command":"status"}, members[].hears: of whom that member has heard how long ago; empty: it is not heard itself. */
 struct json_t *status_hears(const struct status_view *v, member_id id);
-/* What the journal holds, which may be 8 MB of it, read piece by piece:
+/* What the journal holds, which may be 8 MB of it; NULL: out of memory.
  *     {"command":"history"}     with the counts of the terms that have left the journal (takeover_counts.h)
  *     {"command":"why","term":T}          0, or none: the last failover
  *     {"command":"events","since":US,"names":[...]}     after that wall-clock time (microseconds), the newest 500; of those names, if
- *                                                       there are any, else from the newest 128 KB
- * One piece takes a millisecond or so. */
-struct past;
-/* NULL: out of memory. */
-struct past *status_past_begin(const struct status_view *v, const struct json_t *request);
-/* NULL: there is more to read. */
-struct json_t *status_past_go(struct past *p, const struct status_view *v);
-/* Of a whole history: the newest term that goes with journal.2; 0: none. */
-uint64_t status_past_leaving(const struct past *p);
-void status_past_end(struct past **p);
+ *                                                       there are any, else from the newest 128 KB */
+struct json_t *status_past(const struct status_view *v, const struct json_t *request);
+/* The history alone.  If `leaving` is not NULL and a term goes with journal.2, it gets the newest one. */
+struct json_t *status_history(const struct status_view *v, uint64_t *leaving);
+/* Counts the terms of journal.2 (takeover_counts.h), and then removes that file. */
+void journal_rollup_count(const struct status_view *v, struct journal *journal);
 
 #endif

@@ -25,13 +25,15 @@ static json_t *when_json(int64_t at_us)
     return json_string(clock_print(when, at_us));
 }
 
-static json_t *event_json(const struct journal_line *line)
+static json_t *event_json(const struct journal_line *line, const char *order)
 {
     json_t *event = json_pack("{s:o, s:I, s:I, s:s, s:o}", KEY(at), when_json(line->at_us), KEY(at_us),
                               (json_int_t)line->at_us, KEY(term), (json_int_t)line->term, KEY(name), line->name,
                               KEY(text), status_text_of(line->text, line->text_len));
     json_auto_t *notes = journal_line_notes(line);
     json_object_update_missing(event, notes);
+    if (*order != '\0' && (strcmp(line->name, "+order") == 0 || strcmp(line->name, "+pending") == 0))
+        json_object_set_new(event, KEY_SIGNED, json_string(order));
     return event;
 }
 
@@ -41,30 +43,9 @@ struct gathering {
     int64_t since_us;
     uint64_t term;       /* 0: any */
     const json_t *names; /* NULL: any */
-    bool orders;         /* with what people signed */
     char order[2 * STATEMENT_MAX + 1]; /* of the line before: the next event tells of it; "": none */
     json_t *list;
 };
-
-static json_t *event_with_order(const struct journal_line *line, const char *order)
-{
-    json_t *event = event_json(line);
-    if (*order != '\0' && (strcmp(line->name, "+order") == 0 || strcmp(line->name, "+pending") == 0))
-        json_object_set_new(event, KEY_SIGNED, json_string(order));
-    return event;
-}
-
-static void gather_event(struct gathering *g, const struct journal_line *line)
-{
-    /* A takeover begins under the term that it ends, so that term's last events belong to the story. */
-    if (line->at_us <= g->since_us || (g->term && line->term != g->term && line->term + 1 != g->term))
-        return;
-    if (json_is_array(g->names) && !view_is_listed(g->names, line->name))
-        return;
-    if (json_array_size(g->list) == EVENTS_MAX)
-        json_array_remove(g->list, 0);
-    json_array_append_new(g->list, event_with_order(line, g->order));
-}
 
 static bool gather(void *arg, const struct journal_line *line)
 {
@@ -74,7 +55,14 @@ static bool gather(void *arg, const struct journal_line *line)
         snprintf(g->order, sizeof g->order, "%.*s", fits ? (int)line->hex_len : 0, line->hex);
         return true;
     }
-    gather_event(g, line);
+
+    /* A takeover begins under the term that it ends, so that term's last events belong to the story. */
+    bool is_of_term = g->term == 0 || line->term == g->term || line->term + 1 == g->term;
+    if (line->at_us > g->since_us && is_of_term && (!json_is_array(g->names) || view_is_listed(g->names, line->name))) {
+        if (json_array_size(g->list) == EVENTS_MAX)
+            json_array_remove(g->list, 0);
+        json_array_append_new(g->list, event_json(line, g->order));
+    }
     g->order[0] = '\0';
     return true;
 }
@@ -440,90 +428,14 @@ static json_t *found_json(const struct status_view *v, const struct search *s)
     return out;
 }
 
-/* ---- piece by piece --------------------------------------------------------------------------------------------------- */
+/* ---- answers ---------------------------------------------------------------------------------------------------------- */
 
-struct past {
-    enum {
-        PAST_HISTORY,
-        PAST_WHY,
-        PAST_STORY,
-        PAST_EVENTS,
-        PAST_RECENT
-    } phase; /* PAST_STORY: the events of the term found */
+static void read_journal(const struct status_view *v, size_t most, int kinds, journal_visit *visit, void *arg)
+{
     struct journal_reading reading;
-    struct telling telling;
-    struct search search;
-    struct gathering events;
-    json_t *names, *found;
-    uint64_t leaving; /* PAST_HISTORY: the newest term that was decided in journal.2 */
-};
-
-static void begin_history(struct past *p, const struct status_view *v)
-{
-    const struct record *first = &v->cluster->first;
-    p->phase = PAST_HISTORY;
-    p->telling.list = json_array();
-    p->telling.unordered = json_array();
-    p->telling.term = first->term;
-    json_array_append_new(p->telling.list,
-                          json_pack("{s:I, s:s, s:i, s:n, s:n, s:s}", KEY(term), (json_int_t)first->term,
-                                    KEY(primary), cluster_member_name(v->cluster, first->primary), KEY(timeline),
-                                    (int)first->timeline, KEY(from), KEY(at), KEY(kind), WORD(takeover, first)));
-}
-
-static void begin_events(struct past *p, const struct status_view *v, const json_t *request)
-{
-    json_t *names = FIELD(request, names);
-    p->phase = PAST_EVENTS;
-    p->events.list = json_array();
-    p->events.since_us = json_integer_value(FIELD(request, since));
-    p->events.names = p->names = json_incref(names);
-    p->events.orders = json_is_true(json_object_get(request, KEY_SIGNED));
-    if (names == NULL && v->journal != NULL &&
-        journal_visit_recent(v->journal, p->events.since_us, gather, &p->events))
-        p->phase = PAST_RECENT;
-}
-
-struct past *status_past_begin(const struct status_view *v, const json_t *request)
-{
-    const char *command = json_string_value(FIELD(request, command));
-    struct past *p = calloc(1, sizeof *p);
-    size_t most = JOURNAL_ALL;
-    if (p == NULL)
-        return NULL;
-    p->telling.causes = json_object();
-    p->telling.choices = json_array();
-    if (strcmp(command, "history") == 0) {
-        begin_history(p, v);
-    } else if (strcmp(command, "why") == 0) {
-        p->phase = PAST_WHY;
-        p->search.term = (uint64_t)json_integer_value(FIELD(request, term));
-        p->search.voters = v->cluster->first.voters;
-    } else {
-        begin_events(p, v, request);
-        most = p->phase == PAST_RECENT ? 0 : p->names == NULL ? EVENTS_BYTES : JOURNAL_ALL;
-    }
-    journal_reading_open(&p->reading, v->state_dir, most);
-    return p;
-}
-
-void status_past_end(struct past **at)
-{
-    struct past *p = *at;
-    if (p == NULL)
-        return;
-    journal_reading_close(&p->reading);
-    for (int i = 0; i < STEPS_MAX; i++)
-        free(p->search.steps[i]);
-    json_decref(p->telling.list);
-    json_decref(p->telling.causes);
-    json_decref(p->telling.choices);
-    json_decref(p->telling.unordered);
-    json_decref(p->events.list);
-    json_decref(p->names);
-    json_decref(p->found);
-    free(p);
-    *at = NULL;
+    journal_reading_open(&reading, v->state_dir, most);
+    while (journal_reading_go(&reading, kinds, visit, arg)) {}
+    journal_reading_close(&reading);
 }
 
 static json_t *of_member(const struct status_view *v, const char *key, json_t *list)
@@ -532,9 +444,33 @@ static json_t *of_member(const struct status_view *v, const char *key, json_t *l
                      cluster_member_name(v->cluster, v->core->self), key, list);
 }
 
-/* With the term decided now: a journal that begins late or has a gap is told from a whole one. */
-static json_t *whole_history(const struct status_view *v, json_t *list)
+json_t *status_history(const struct status_view *v, uint64_t *leaving)
 {
+    const struct record *first = &v->cluster->first;
+    json_auto_t *causes = json_object(), *choices = json_array(), *unordered = json_array();
+    json_auto_t *list = json_pack("[{s:I, s:s, s:i, s:n, s:n, s:s}]", KEY(term), (json_int_t)first->term,
+                                  KEY(primary), cluster_member_name(v->cluster, first->primary), KEY(timeline),
+                                  (int)first->timeline, KEY(from), KEY(at), KEY(kind), WORD(takeover, first));
+    struct telling *t = malloc(sizeof *t);
+    if (t == NULL)
+        return NULL;
+    *t = (struct telling){
+        .v = v, .list = list, .causes = causes, .choices = choices, .unordered = unordered, .term = first->term};
+
+    struct journal_reading reading;
+    journal_reading_open(&reading, v->state_dir, JOURNAL_ALL);
+    for (bool more = true; more;) {
+        bool is_leaving = journal_reading_leaving(&reading);
+        more = journal_reading_go(&reading, JOURNAL_DECIDED | JOURNAL_EVENT, tell, t);
+        if (is_leaving && leaving != NULL)
+            *leaving = t->term;
+    }
+    journal_reading_close(&reading);
+    free(t);
+    for (size_t i = 0; i < json_array_size(unordered); i++)
+        failover_cause_explain(json_array_get(unordered, i), causes);
+
+    /* With the term decided now: a journal that begins late or has a gap is told from a whole one. */
     json_t *out = of_member(v, "history", list);
     struct takeover_counts counted = takeover_counts_load(v->state_dir);
     FIELD_SET(out, term, json_integer((json_int_t)decided(v->core)->term));
@@ -542,82 +478,72 @@ static json_t *whole_history(const struct status_view *v, json_t *list)
     return out;
 }
 
-static json_t *read_history(struct past *p, const struct status_view *v)
+static json_t *answer_events(const struct status_view *v, const json_t *request)
 {
-    bool leaving = journal_reading_leaving(&p->reading);
-    bool more = journal_reading_go(&p->reading, JOURNAL_DECIDED | JOURNAL_EVENT, tell, &p->telling);
-    if (leaving)
-        p->leaving = p->telling.term;
-    for (size_t i = 0; !more && i < json_array_size(p->telling.unordered); i++)
-        failover_cause_explain(json_array_get(p->telling.unordered, i), p->telling.causes);
-    return more ? NULL : whole_history(v, p->telling.list);
-}
+    json_auto_t *list = json_array();
+    struct gathering g = {.since_us = json_integer_value(FIELD(request, since)),
+                          .names = FIELD(request, names),
+                          .list = list};
+    bool orders = json_flag(request, KEY_SIGNED);
+    if (g.names != NULL || v->journal == NULL || !journal_visit_recent(v->journal, g.since_us, gather, &g))
+        read_journal(v, g.names == NULL ? EVENTS_BYTES : JOURNAL_ALL, JOURNAL_EVENT | (orders ? JOURNAL_ORDER : 0), gather, &g);
 
-uint64_t status_past_leaving(const struct past *p)
-{
-    return p->leaving;
-}
-
-/* Then its events, from the beginning of the journal. */
-static json_t *begin_story(struct past *p, const struct status_view *v)
-{
-    const struct search *s = &p->search;
-    if (!s->found)
-        return s->term
-                   ? json_pack("{s:s, s:I}", KEY(error), "this member's event journal has no record of that "
-                                                         "term",
-                               KEY(term), (json_int_t)s->term)
-                   : json_pack("{s:s}", KEY(error), "this member's event journal has no record of a failover");
-    p->phase = PAST_STORY;
-    p->found = found_json(v, s);
-    p->events.term = s->cert.proposal.record.term;
-    p->events.list = json_array();
-    journal_reading_close(&p->reading);
-    journal_reading_open(&p->reading, v->state_dir, JOURNAL_ALL);
-    return NULL;
-}
-
-/* What is signed names the cluster by its id: who wants to prove it later needs that. */
-static json_t *whole_events(const struct past *p, const struct status_view *v)
-{
-    json_t *out = of_member(v, "events", p->events.list);
-    if (p->events.orders)
+    /* What is signed names the cluster by its id: who wants to prove it later needs that. */
+    json_t *out = of_member(v, "events", list);
+    if (orders)
         FIELD_SET(out, cluster_id, json_hex_string(v->cluster->id.b, CLUSTER_ID_SIZE));
     return out;
 }
 
+struct story {
+    json_t *found, *causes, *choices;
+    struct gathering events;
+};
+
 static bool gather_story(void *arg, const struct journal_line *line)
 {
-    struct past *p = arg;
+    struct story *s = arg;
     if (line->kind == JOURNAL_EVENT && loss_report_takes(line->name))
-        add_to_loss_report(p->found, line);
-    see_cause(p->telling.causes, line);
-    see_choice(p->telling.choices, line);
-    return gather(&p->events, line);
+        add_to_loss_report(s->found, line);
+    see_cause(s->causes, line);
+    see_choice(s->choices, line);
+    return gather(&s->events, line);
 }
 
-json_t *status_past_go(struct past *p, const struct status_view *v)
+static json_t *answer_why(const struct status_view *v, struct search *s)
 {
-    p->telling.v = v;
-    switch (p->phase) {
-    case PAST_HISTORY: return read_history(p, v);
-    case PAST_WHY:
-        return journal_reading_go(&p->reading, JOURNAL_DECIDED | JOURNAL_EVENT, look, &p->search)
-                   ? NULL
-                   : begin_story(p, v);
-    case PAST_STORY:
-        if (journal_reading_go(&p->reading, JOURNAL_EVENT, gather_story, p))
-            return NULL;
-        failover_cause_attach(p->found, p->telling.causes);
-        add_choice(p->found, v, &p->search.cert.proposal, p->telling.choices);
-        json_object_set(p->found, "events", p->events.list);
-        return json_incref(p->found);
-    case PAST_EVENTS:
-        if (journal_reading_go(&p->reading, JOURNAL_EVENT | (p->events.orders ? JOURNAL_ORDER : 0), gather,
-                               &p->events))
-            return NULL;
-        break;
-    case PAST_RECENT: break;
-    }
-    return whole_events(p, v);
+    read_journal(v, JOURNAL_ALL, JOURNAL_DECIDED | JOURNAL_EVENT, look, s);
+    if (!s->found && s->term == 0)
+        return json_pack("{s:s}", KEY(error), "this member's event journal has no record of a failover");
+    if (!s->found)
+        return json_pack("{s:s, s:I}", KEY(error), "this member's event journal has no record of that term",
+                         KEY(term), (json_int_t)s->term);
+
+    /* Then its events, from the beginning of the journal. */
+    json_auto_t *causes = json_object(), *choices = json_array();
+    struct story story = {found_json(v, s), causes, choices, {.term = s->cert.proposal.record.term, .list = json_array()}};
+    read_journal(v, JOURNAL_ALL, JOURNAL_EVENT, gather_story, &story);
+    failover_cause_attach(story.found, causes);
+    add_choice(story.found, v, &s->cert.proposal, choices);
+    FIELD_SET(story.found, events, story.events.list);
+    return story.found;
+}
+
+json_t *status_past(const struct status_view *v, const json_t *request)
+{
+    if (FIELD_IS(request, command, "history"))
+        return status_history(v, NULL);
+    if (!FIELD_IS(request, command, "why"))
+        return answer_events(v, request);
+
+    struct search *s = calloc(1, sizeof *s);
+    if (s == NULL)
+        return NULL;
+    s->term = (uint64_t)json_integer_value(FIELD(request, term));
+    s->voters = v->cluster->first.voters;
+    json_t *answer = answer_why(v, s);
+    for (int i = 0; i < STEPS_MAX; i++)
+        free(s->steps[i]);
+    free(s);
+    return answer;
 }

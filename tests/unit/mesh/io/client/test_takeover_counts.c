@@ -3,7 +3,8 @@
 #define _GNU_SOURCE
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
-#include "mesh/io/status/journal_rollup.h"
+#include "mesh/io/status/status.h"
+#include "mesh/io/storage/journal.h"
 #include "mesh/io/client/takeover_counts.h"
 #include "tests/unit/support/rig.h"
 #include "tests/unit/support/scratch.h"
@@ -77,14 +78,11 @@ END_TEST
 static struct takeover_counts counts_now(const struct status_view *v)
 {
     json_t *request = json_pack("{s:s}", "command", "history"), *answer, *row;
-    struct past *p = status_past_begin(v, request);
     size_t i;
-    while ((answer = status_past_go(p, v)) == NULL)
-        ;
+    answer = status_past(v, request);
     struct takeover_counts c = takeover_counts_of(json_object_get(answer, "counted"));
     json_array_foreach(json_object_get(answer, "history"), i, row)
         takeover_counts_add(&c, row);
-    status_past_end(&p);
     json_decref(answer);
     json_decref(request);
     return c;
@@ -119,7 +117,6 @@ START_TEST(what_leaves_the_journal_stays_counted)
     static struct journal j;
     struct problem err;
     struct rig *r = rig_running(DB2);
-    struct past *counting = NULL;
     const struct status_view v = {
         .cluster = &cluster, .core = r->core, .now = r->core->now, .state_dir = scratch};
     uint64_t before = 0, turns = 0;
@@ -135,13 +132,12 @@ START_TEST(what_leaves_the_journal_stays_counted)
         ck_assert_uint_gt(c.failovers, before);
         before = c.failovers;
         turns += j.leaving;
-        if (term % 4 == 0) { /* the member stops in the midst of it */
+        if (term % 4 == 0) { /* the member stops before it has counted */
             journal_close(&j);
-            status_past_end(&counting);
             ck_assert(journal_open(&j, scratch, &err));
         }
         while (j.leaving)
-            journal_rollup_count(&counting, &v, &j);
+            journal_rollup_count(&v, &j);
         ck_assert_int_ne(access(scratch_path("journal.2"), F_OK), 0);
         ck_assert_uint_eq(counts_now(&v).failovers, before);
     }

@@ -133,10 +133,7 @@ enum { BYTES = 64 * 1024 };
 static json_t *why_of(const struct status_view *v, uint64_t term)
 {
     json_t *request = json_pack("{s:s, s:I}", "command", "why", "term", (json_int_t)term), *answer;
-    struct past *p = status_past_begin(v, request);
-    while ((answer = status_past_go(p, v)) == NULL)
-        ;
-    status_past_end(&p);
+    answer = status_past(v, request);
     json_decref(request);
     return answer;
 }
@@ -250,10 +247,7 @@ START_TEST(history_reads_what_release_1_wrote)
     journal_event(&j, 2, "+outage", "17 ms without a primary before term 2, as app3 saw it");
     journal_event(&j, 2, "+outage", "9999 ms without a primary before term 1, as app saw it");
     journal_close(&j);
-    struct past *p = status_past_begin(&v, request);
-    while ((answer = status_past_go(p, &v)) == NULL)
-        ;
-    status_past_end(&p);
+    answer = status_past(&v, request);
     const json_t *row = json_array_get(json_object_get(answer, "history"), 1);
     ck_assert_int_eq(json_integer_value(json_object_get(row, "gap_bytes")), 2128);
     ck_assert_int_eq(json_integer_value(json_object_get(row, "outage_ms")), 1112);
@@ -270,10 +264,7 @@ static json_t *orders_of(const struct status_view *v, bool with_signed)
     json_t *answer,
         *request = json_pack("{s:s, s:i, s:[s, s, s], s:b}", "command", "events", "since", 0, "names",
                              "+order", "+pending", "+command", "signed", (int)with_signed);
-    struct past *p = status_past_begin(v, request);
-    while ((answer = status_past_go(p, v)) == NULL)
-        ;
-    status_past_end(&p);
+    answer = status_past(v, request);
     json_decref(request);
     return answer;
 }
