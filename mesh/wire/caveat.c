@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "mesh/wire/given_up.h"
+#include "mesh/wire/justification.h"
 #include "mesh/wire/wire.h"
 #include "policy/mutant.h"
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/wire/given_up.h"
+#include "mesh/wire/justification.h"
 #include "policy/quorum.h"
 
 static bool wrong(struct dossier *d, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -39,10 +39,8 @@ static bool vouched(const struct cluster *c, member_id who, uint64_t round, cons
                     const uint8_t signature[static SIGNATURE_SIZE])
 {
     const struct cluster_member *m = cluster_member(c, who);
-    if (m == NULL)
-        return key_history_verify(c, who, round, bytes, n, signature);
-    bool holds = sign_holds(signature, m->member.key, bytes, n);
-    for (int i = 0; !holds && i < m->member.n_former; i++)
+    bool holds = m != NULL && sign_holds(signature, m->member.key, bytes, n);
+    for (int i = 0; !holds && m != NULL && i < m->member.n_former; i++)
         holds =
             round <= m->member.former[i].round && sign_holds(signature, m->member.former[i].key, bytes, n);
     return holds || key_history_verify(c, who, round, bytes, n, signature);
@@ -200,25 +198,21 @@ bool dossier_order_signed(const struct cluster *c, const struct command *m, memb
 }
 
 /* Signed by a person whose role reaches for it.  Whether it took two of them is for the voters of then. */
-static bool ordered(const struct cluster *c, const struct command *m, member_id id, const uint8_t *bytes,
-                    size_t n, const uint8_t *signature)
+static bool ordered(const struct cluster *c, const struct command *m, member_id id, const uint8_t *signature)
 {
     const struct cluster_member *who = cluster_member_ever(c, id);
-    return who != NULL && right_reaches(who->member.role, right_role(m)) &&
-           vouched(c, id, m->base.round, bytes, n, signature);
+    return who != NULL && right_reaches(who->member.role, right_role(m)) && dossier_order_signed(c, m, id, signature);
 }
 
 static void verify_command(struct dossier *d, const struct cluster *c)
 {
     const struct record *r = &d->certificate.proposal.record;
     const struct command *m = &d->certificate.proposal.why.command;
-    uint8_t bytes[STATEMENT_MAX];
-    size_t n = command_bytes(bytes, &c->id, m);
     if (!d->certificate.proposal.why.has_command)
         return;
-    d->command_holds = ordered(c, m, m->who, bytes, n, m->signature) &&
+    d->command_holds = ordered(c, m, m->who, m->signature) &&
                        (!m->approved || (m->approval.who != m->who &&
-                                         ordered(c, m, m->approval.who, bytes, n, m->approval.signature)));
+                                         ordered(c, m, m->approval.who, m->approval.signature)));
     if (!d->command_holds)
         wrong(d, "the operator's command is invalid");
     /* Any old order of that person would have a good signature. */
@@ -249,7 +243,6 @@ static void verify_reformed(struct dossier *d, const struct cluster *c)
 static enum dossier_kind kind_of(const struct proposal *p, const struct cluster *c)
 {
     uint8_t hash[HASH_SIZE], first[HASH_SIZE];
-    int released = 0;
     record_hash(hash, &p->record);
     record_hash(first, &c->first);
     if (memcmp(hash, first, HASH_SIZE) == 0)
@@ -262,22 +255,12 @@ static enum dossier_kind kind_of(const struct proposal *p, const struct cluster 
         return DOSSIER_RETURN;
     if (justification_reformed(&p->why))
         return DOSSIER_FAILOVER;
-    for (int i = 0; i < p->why.n_promises; i++)
-        released += p->why.promises[i].verdict == VERDICT_RELEASED;
-    return released > 0 ? DOSSIER_HANDOVER : DOSSIER_FAILOVER;
+    return justification_count_votes(&p->why, VERDICT_RELEASED) > 0 ? DOSSIER_HANDOVER : DOSSIER_FAILOVER;
 }
 
 bool dossier_takes_over(const struct dossier *d)
 {
-    switch (d->kind) {
-    case DOSSIER_FIRST:
-    case DOSSIER_REFORMED:
-    case DOSSIER_CHANGE: return false;
-    case DOSSIER_FAILOVER:
-    case DOSSIER_HANDOVER:
-    case DOSSIER_RETURN: break;
-    }
-    return true;
+    return d->kind == DOSSIER_FAILOVER || d->kind == DOSSIER_HANDOVER || d->kind == DOSSIER_RETURN;
 }
 
 bool dossier_voters_proven(const struct dossier *d)
@@ -479,13 +462,8 @@ bool dossier_read(struct dossier *d, const uint8_t *bytes, size_t n, const struc
 
 const char *dossier_kind_name(enum dossier_kind kind)
 {
-    switch (kind) {
-    case DOSSIER_FIRST: return "first";
-    case DOSSIER_REFORMED: return "re-formed";
-    case DOSSIER_CHANGE: return "change";
-    case DOSSIER_FAILOVER: return "failover";
-    case DOSSIER_HANDOVER: return "handover";
-    case DOSSIER_RETURN: return "return";
-    }
-    return "";
+    static const char *const names[] = {[DOSSIER_FIRST] = "first",       [DOSSIER_REFORMED] = "re-formed",
+                                        [DOSSIER_CHANGE] = "change",     [DOSSIER_FAILOVER] = "failover",
+                                        [DOSSIER_HANDOVER] = "handover", [DOSSIER_RETURN] = "return"};
+    return names[kind];
 }

@@ -8,6 +8,7 @@
 #include "mesh/cli/history/why.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/io/system/json_fields.h"
+#include "mesh/wire/justification.h"
 
 enum { STORY_BEFORE_US = 2000000, STORY_AFTER_US = 30000000 };
 
@@ -21,21 +22,11 @@ void line_add(struct line *l, const char *format, ...)
         l->n += (size_t)n;
 }
 
-static long long silence_ms(const struct why *w)
-{
-    const struct justification *j = &w->dossier.certificate.proposal.why;
-    long long longest = 0;
-    for (int i = 0; i < j->n_promises; i++)
-        if (j->promises[i].verdict != VERDICT_RELEASED && j->promises[i].silent_ms > longest)
-            longest = j->promises[i].silent_ms;
-    return longest;
-}
-
 bool why_story(const struct why *w, const json_t *event)
 {
     long long decided = FIELD_NUMBER(w->answer, at_us, -1), at = FIELD_NUMBER(event, at_us, -1);
-    return decided >= 0 && at >= decided - silence_ms(w) * 1000 - STORY_BEFORE_US &&
-           at <= decided + STORY_AFTER_US;
+    long long silence_us = justification_find_wait_ms(&w->dossier.certificate.proposal.why) * 1000;
+    return decided >= 0 && at >= decided - silence_us - STORY_BEFORE_US && at <= decided + STORY_AFTER_US;
 }
 
 static void before_decision(struct why_measured *m, const char *name, long long at)
@@ -149,34 +140,24 @@ const char *why_former(const struct why *w)
     return dossier_former_proven(&w->dossier) ? name : text("%s (not proven)", name);
 }
 
-enum why_class why_classify(const struct why *w)
+bool why_is_switchover(const struct why *w)
 {
-    const struct proposal *p = &w->dossier.certificate.proposal;
-    switch (w->dossier.kind) {
-    case DOSSIER_FIRST: break;
-    case DOSSIER_REFORMED: return WHY_REFORMED;
-    case DOSSIER_CHANGE: return WHY_CHANGE;
-    case DOSSIER_FAILOVER: return p->why.has_command ? WHY_ORDERED_FAILOVER : WHY_FAILOVER;
-    case DOSSIER_HANDOVER:
-        return FIELD_IS(w->answer, kind, WORD(takeover, switchover)) ? WHY_SWITCHOVER : WHY_HANDOVER;
-    case DOSSIER_RETURN: return WHY_RETURN;
-    }
-    return WHY_FIRST;
+    return w->dossier.kind == DOSSIER_HANDOVER && FIELD_IS(w->answer, kind, WORD(takeover, switchover));
 }
 
 const char *why_kind(const struct why *w)
 {
-    static const char *const texts[] = {[WHY_FIRST] = "the initial cluster state",
-                                        [WHY_REFORMED] = "quorum recovery",
-                                        [WHY_CHANGE] = "routine update of the cluster state",
-                                        [WHY_FAILOVER] = "failover",
-                                        [WHY_ORDERED_FAILOVER] = "manual failover",
-                                        [WHY_HANDOVER] = "handover",
-                                        [WHY_SWITCHOVER] = "planned switchover",
-                                        [WHY_RETURN] = "return of the same primary"};
-    if (why_classify(w) == WHY_CHANGE && w->dossier.doubt[DOUBT_KIND][0] != '\0')
+    switch (w->dossier.kind) {
+    case DOSSIER_FIRST: return "the initial cluster state";
+    case DOSSIER_REFORMED: return "quorum recovery";
+    case DOSSIER_FAILOVER: return w->dossier.certificate.proposal.why.has_command ? "manual failover" : "failover";
+    case DOSSIER_HANDOVER: return why_is_switchover(w) ? "planned switchover" : "handover";
+    case DOSSIER_RETURN: return "return of the same primary";
+    case DOSSIER_CHANGE: break;
+    }
+    if (w->dossier.doubt[DOUBT_KIND][0] != '\0')
         return "update of the cluster state, or an election that this member did not see";
-    return texts[why_classify(w)];
+    return "routine update of the cluster state";
 }
 
 const char *why_because(const struct why *w, int i)

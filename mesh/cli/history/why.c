@@ -14,6 +14,7 @@
 #include "mesh/io/system/event_fields.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/json_fields.h"
+#include "mesh/wire/justification.h"
 
 enum { WHY_CERTIFICATE, WHY_CLUSTER_FILE, WHY_ROSTER, WHY_REPORT };
 const struct option_row options_why[] = {
@@ -64,11 +65,7 @@ static void print_head(const struct why *w)
 static void print_why(const struct why *w)
 {
     const struct justification *j = &w->dossier.certificate.proposal.why;
-    unsigned longest = 0, released = 0;
-    for (int i = 0; i < j->n_promises; i++) {
-        longest = j->promises[i].silent_ms > longest ? j->promises[i].silent_ms : longest;
-        released += j->promises[i].verdict == VERDICT_RELEASED;
-    }
+    unsigned released = justification_count_votes(j, VERDICT_RELEASED);
     if (justification_reformed(j))
         output_field(&w->x->out, "why", "a new primary had to be elected after a quorum recovery");
     else if (released > 0)
@@ -77,7 +74,7 @@ static void print_why(const struct why *w)
     else
         output_field(&w->x->out, "why",
                      "the lease of %s expired, and the voters agreed to a failover within %s", why_former(w),
-                     text_duration(longest));
+                     text_duration(justification_find_wait_ms(j)));
     struct line pause;
     why_explain_pause(w, &pause);
     if (pause.n > 0)

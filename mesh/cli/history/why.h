@@ -33,17 +33,7 @@ struct why {
 const char *why_name(const struct why *w, member_id id);
 /* Who was the primary before, for people: "db1 (not proven)" where no signature says so; "" where there was no takeover. */
 const char *why_former(const struct why *w);
-enum why_class {
-    WHY_FIRST,
-    WHY_REFORMED,
-    WHY_CHANGE,
-    WHY_FAILOVER,
-    WHY_ORDERED_FAILOVER,
-    WHY_HANDOVER,
-    WHY_SWITCHOVER,
-    WHY_RETURN
-};
-enum why_class why_classify(const struct why *w);
+bool why_is_switchover(const struct why *w);
 /* "failover", "handover", ... for people. */
 const char *why_kind(const struct why *w);
 /* The criterion by which the server of seal i was not chosen: the recorded one, else "wal" if that seal is behind, else "". */

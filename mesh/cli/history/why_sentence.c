@@ -5,6 +5,7 @@
 #include "mesh/cli/history/why.h"
 #include "mesh/io/storage/failover_cause.h"
 #include "mesh/io/system/json_fields.h"
+#include "mesh/wire/justification.h"
 
 /* " at 22:04:15 UTC"; "" where the journal does not tell. */
 static const char *at_time(long long us)
@@ -19,23 +20,10 @@ static const char *at_time(long long us)
 /* Returns when the lease ended.  Applications lose a dead primary up to a lease earlier than that. */
 static long long find_lease_end_us(const struct justification *j, const struct why_measured *m)
 {
-    long long waited_ms = 0;
-
-    for (int i = 0; i < j->n_promises; i++)
-        if (j->promises[i].verdict != VERDICT_RELEASED && j->promises[i].silent_ms > waited_ms)
-            waited_ms = j->promises[i].silent_ms;
-
     /* Each vote says how long ago that was.  Only the candidate has recorded when it asked for the votes. */
-    long long end_us = (m->asked_us >= 0 ? m->asked_us : m->decided_us) - waited_ms * 1000;
+    long long end_us =
+        (m->asked_us >= 0 ? m->asked_us : m->decided_us) - justification_find_wait_ms(j) * 1000;
     return m->verdict_us >= 0 && m->verdict_us < end_us ? m->verdict_us : end_us;
-}
-
-static bool has_verdict(const struct justification *j, enum verdict verdict)
-{
-    for (int i = 0; i < j->n_promises; i++)
-        if (j->promises[i].verdict == verdict)
-            return true;
-    return false;
 }
 
 static bool has_former_voted(const struct certificate *c)
@@ -62,18 +50,18 @@ static void say_cause(const struct why *w, const struct why_measured *m, struct 
 
     if (justification_reformed(j))
         line_add(l, "a quorum recovery replaced the lost voters%s", when);
-    else if (why_classify(w) == WHY_SWITCHOVER)
+    else if (why_is_switchover(w))
         line_add(l, "%s stepped down for a planned switchover%s", former, when);
     else if (failover_cause_is_pause(cause))
         line_add(l, "%s was paused for %s and lost its lease%s", former,
                  text_duration(FIELD_NUMBER(cause, paused_ms, 0)), when);
     else if (reason != NULL)
         line_add(l, "%s gave up its lease%s (%s)", former, when, reason);
-    else if (has_verdict(j, VERDICT_RELEASED))
+    else if (justification_count_votes(j, VERDICT_RELEASED) > 0)
         line_add(l, "%s gave up its lease%s", former, when);
     else if (w->dossier.kind != DOSSIER_RETURN && has_former_voted(&w->dossier.certificate))
         line_add(l, "%s's lease expired%s, but it voted in the election", former, when);
-    else if (has_verdict(j, VERDICT_UNFENCED))
+    else if (justification_count_votes(j, VERDICT_UNFENCED) > 0)
         line_add(l, "%s's lease expired%s, but it still showed activity", former, when);
     else
         line_add(l, "%s's lease expired%s", former, when);

@@ -8,9 +8,9 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/storage/journal.h"
 #include "mesh/io/system/json_fields.h"
-#include "mesh/io/status/status_phases.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/io/client/takeover_counts.h"
+#include "mesh/wire/justification.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -78,10 +78,7 @@ static bool read_certificate(struct certificate *cert, uint8_t *bytes, const str
 
 static bool saw_release(const struct proposal *p)
 {
-    for (int i = 0; i < p->why.n_promises; i++)
-        if (p->why.promises[i].verdict == VERDICT_RELEASED)
-            return true;
-    return false;
+    return justification_count_votes(&p->why, VERDICT_RELEASED) > 0;
 }
 
 /* `planned`: the RELEASE of the term before said so; the record that was decided does not any more. */
@@ -164,12 +161,12 @@ static void add_choice(json_t *entry, const struct status_view *v, const struct 
 
 struct telling {
     const struct status_view *v;
-    struct status_phases phases;
     json_t *list, *last; /* last: the newest row */
     json_t *causes, *unordered; /* unordered: the rows of elections that no operator requested */
     json_t *choices;            /* the fields of each "+passed-over" */
     uint64_t term;
     int64_t decided_us;
+    int64_t judged_us, asked_us; /* when that term's primary was first judged lost, and when we asked for votes; 0: not yet */
     struct released released;
     struct certificate cert;
     uint8_t bytes[CERTIFICATE_MAX];
@@ -195,20 +192,41 @@ static json_t *begins_at(const struct proposal *p)
     return json_null();
 }
 
+/* "+verdict" tells of any verdict but "alive"; only some of them say that the primary is lost. */
+static bool says_lost(const struct journal_line *line)
+{
+    json_auto_t *fields = strcmp(line->name, "+verdict") == 0 ? journal_line_fields(line) : NULL;
+    return FIELD_IS(fields, verdict, verdict_name(VERDICT_GONE)) || FIELD_IS(fields, verdict, verdict_name(VERDICT_RELEASED)) ||
+           FIELD_IS(fields, verdict, verdict_name(VERDICT_UNFENCED));
+}
+
+static void see_phase(struct telling *t, const struct journal_line *line)
+{
+    if (t->judged_us == 0 && says_lost(line))
+        t->judged_us = line->at_us;
+    else if (strcmp(line->name, "+takeover") == 0 && t->asked_us == 0)
+        t->asked_us = line->at_us;
+    else if (strcmp(line->name, "-suspect") == 0)
+        t->judged_us = t->asked_us = 0;
+}
+
+/* What a row of the history and an answer to "why" have in common. */
+static json_t *term_json(const struct cluster *c, const struct proposal *p, int64_t at_us, bool planned)
+{
+    bool has_former = p->why.takeover && p->why.former != MEMBER_NONE;
+    return json_pack("{s:I, s:s, s:i, s:s?, s:o, s:I, s:s}", KEY(term), (json_int_t)p->record.term, KEY(primary),
+                     cluster_member_name(c, p->record.primary), KEY(timeline), (int)p->record.timeline, KEY(from),
+                     has_former ? cluster_member_name(c, p->why.former) : NULL, KEY(at), when_json(at_us), KEY(at_us),
+                     (json_int_t)at_us, KEY(kind), kind_of(p, planned));
+}
+
 static void tell_certificate(struct telling *t, const struct journal_line *line)
 {
     const struct proposal *p = &t->cert.proposal;
-    const struct record *r = &p->record;
-    member_id former = p->why.takeover ? p->why.former : MEMBER_NONE;
-    bool released = t->released.term + 1 == r->term;
     t->term = line->term;
     t->decided_us = line->at_us;
-    t->last =
-        json_pack("{s:I, s:o, s:i, s:o, s:o, s:I, s:s, s:i}", KEY(term), (json_int_t)r->term, KEY(primary),
-                  status_text(cluster_member_name(t->v->cluster, r->primary)), KEY(timeline), (int)r->timeline,
-                  KEY(from), former ? status_text(cluster_member_name(t->v->cluster, former)) : json_null(),
-                  KEY(at), when_json(line->at_us), KEY(at_us), (json_int_t)line->at_us, KEY(kind),
-                  kind_of(p, released && t->released.planned), KEY(voters_agreed), (int)t->cert.n_accepted);
+    t->last = term_json(t->v->cluster, p, line->at_us, t->released.planned && t->released.term + 1 == p->record.term);
+    FIELD_SET(t->last, voters_agreed, json_integer(t->cert.n_accepted));
     if (p->why.takeover) {
         FIELD_SET(t->last, nothing_lost_proven, json_boolean(seals_prove_no_loss(p)));
         FIELD_SET(t->last, lsn, begins_at(p));
@@ -223,7 +241,13 @@ static void tell_certificate(struct telling *t, const struct journal_line *line)
     mark_missed(t->last, t->v, &t->cert, line->at_us - t->released.started_us);
     add_choice(t->last, t->v, p, t->choices);
     json_array_append_new(t->list, t->last);
-    status_phases_tell(&t->phases, &t->cert.proposal.why, line->at_us, t->last);
+    if (p->why.takeover && justification_find_wait_ms(&p->why) > 0)
+        FIELD_SET(t->last, waited_ms, json_integer(justification_find_wait_ms(&p->why)));
+    if (p->why.takeover && t->judged_us > 0)
+        FIELD_SET(t->last, judged_ms, json_integer((line->at_us - t->judged_us) / 1000));
+    if (p->why.takeover && t->asked_us > 0)
+        FIELD_SET(t->last, asked_ms, json_integer((line->at_us - t->asked_us) / 1000));
+    t->judged_us = t->asked_us = 0;
 }
 
 /* Of several observers the one that waited longest. */
@@ -264,7 +288,8 @@ static void add_to_loss_report(json_t *failover, const struct journal_line *line
 static bool tell(void *arg, const struct journal_line *line)
 {
     struct telling *t = arg;
-    status_phases_see(&t->phases, line, t->term);
+    if (line->kind == JOURNAL_EVENT && line->term == t->term)
+        see_phase(t, line);
     see_released(&t->released, line);
     see_cause(t->causes, line);
     see_choice(t->choices, line);
@@ -399,13 +424,8 @@ static json_t *accepted_json(const struct cluster *c, const struct certificate *
 static json_t *found_json(const struct status_view *v, const struct search *s)
 {
     const struct proposal *p = &s->cert.proposal;
-    member_id former = p->why.takeover ? p->why.former : MEMBER_NONE;
-    json_t *out =
-        json_pack("{s:I, s:s, s:i, s:o, s:o, s:I, s:s, s:s}", KEY(term), (json_int_t)p->record.term, KEY(primary),
-                  cluster_member_name(v->cluster, p->record.primary), KEY(timeline), (int)p->record.timeline,
-                  KEY(from), former ? status_text(cluster_member_name(v->cluster, former)) : json_null(), KEY(at),
-                  when_json(s->at_us), KEY(at_us), (json_int_t)s->at_us, KEY(kind), kind_of(p, s->planned),
-                  KEY(certificate), s->hex);
+    json_t *out = term_json(v->cluster, p, s->at_us, s->planned);
+    FIELD_SET(out, certificate, json_string(s->hex));
     if (s->previous[0] != '\0')
         FIELD_SET(out, certificate_before, before_json(s));
     FIELD_SET(out, cluster, json_string(v->cluster->name));
