@@ -9,6 +9,7 @@ enum link_state {
     LINK_RELAYED, /* that link is silent; what the other says comes by way of others */
     LINK_SILENT   /* not at all */
 };
+static const char *const link_state_names[] = {"unknown", "direct", "relayed", "silent"};
 struct link {
     enum link_state state;
     bool one_way;     /* DIRECT, and the other does not hear it directly */
@@ -22,17 +23,6 @@ struct link {
 static bool link_counts(const struct view_member *m)
 {
     return m->role != ROLE_OPERATOR;
-}
-
-static const char *link_state_name(enum link_state state)
-{
-    switch (state) {
-    case LINK_UNKNOWN: return "unknown";
-    case LINK_DIRECT: return "direct";
-    case LINK_RELAYED: return "relayed";
-    case LINK_SILENT: return "silent";
-    }
-    return "?";
 }
 
 static struct link one_side(const struct view *v, const struct view_member *a, const struct view_member *b)
@@ -105,9 +95,9 @@ json_t *links_troubles(const struct view *v, bool all)
         if (!link_counts(a) || (!all && !missed(a)))
             continue;
         if (lost(v, a)) {
-            json_array_append_new(list, json_sprintf(a->heard_ms < 0 ? "%s has never been reachable from %s"
-                                                                     : "%s is not reachable from %s",
-                                                     a->name, v->self));
+            view_add_sentence(list, a->heard_ms < 0 ? "%s has never been reachable from %s"
+                              : "%s is not reachable from %s",
+                              a->name, v->self);
             continue;
         }
         for (int k = i + 1; k < v->n; k++) {
@@ -116,7 +106,7 @@ json_t *links_troubles(const struct view *v, bool all)
                 continue;
             const char *s = trouble(a, b, link_between(v, a, b), link_between(v, b, a));
             if (s != NULL)
-                json_array_append_new(list, json_string(s));
+                view_add_sentence(list, "%s", s);
         }
     }
     return list;
@@ -183,7 +173,7 @@ static json_t *links_json(const struct view *v)
             struct link l = link_between(v, a, b);
             json_array_append_new(list,
                                   json_pack("{s:s,s:s,s:s,s:b,s:o,s:o}", "member", a->name, "hears", b->name,
-                                            "state", link_state_name(l.state), "one_way", l.one_way, "age_ms",
+                                            "state", link_state_names[l.state], "one_way", l.one_way, "age_ms",
                                             json_number_or_null(l.age_ms), "rtt_us",
                                             json_number_or_null(l.rtt_us)));
         }

@@ -12,30 +12,15 @@
 
 enum { LAG_BYTES = 256 * 1024 * 1024 };
 
-static const char *readiness_name(enum readiness r)
-{
-    switch (r) {
-    case READY: return "ready";
-    case READY_DEGRADED: return "degraded";
-    case READY_NOT: return "not_ready";
-    }
-    return "?";
-}
-
-static void find(json_t *list, const char *sentence)
-{
-    json_array_append_new(list, json_string(sentence));
-}
-
 static void judge_voter(const struct view_member *m, json_t *list)
 {
     if (!m->voter || m->maintenance)
         return;
     if (!m->heard)
-        find(list, text("voter %s is not reachable", m->name));
+        view_add_sentence(list, "voter %s is not reachable", m->name);
     else if (!m->votes)
-        find(list, text("voter %s does not vote: its vote file was lost (run \"pgmesh readmit %s\")", m->name,
-                        m->name));
+        view_add_sentence(list, "voter %s does not vote: its vote file was lost (run \"pgmesh readmit %s\")", m->name,
+                          m->name);
 }
 
 static void judge_database(const struct view *v, const struct view_member *m, json_t *list)
@@ -45,14 +30,14 @@ static void judge_database(const struct view *v, const struct view_member *m, js
     const char *unfit = view_unfit(v, m, view_up(v));
     /* A standby with candidate = off is meant not to take over.  If no other can, the estimate says so. */
     if (unfit != NULL && !(m->heard && m->bar == BAR_NOT_CANDIDATE))
-        find(list, text("%s cannot take over: %s", m->name, unfit));
+        view_add_sentence(list, "%s cannot take over: %s", m->name, unfit);
     else if (!view_may_stream(m))
-        find(list, text("%s is not streaming", m->name));
+        view_add_sentence(list, "%s is not streaming", m->name);
     else if (m->lag_bytes > LAG_BYTES)
-        find(list, text("%s is %s behind", m->name, text_bytes(m->lag_bytes)));
+        view_add_sentence(list, "%s is %s behind", m->name, text_bytes(m->lag_bytes));
     if (view_backlog(m) > 0 && m->bar != BAR_NOT_CANDIDATE)
-        find(list, text("%s has %s of WAL to replay before it can be promoted", m->name,
-                        text_bytes(view_backlog(m))));
+        view_add_sentence(list, "%s has %s of WAL to replay before it can be promoted", m->name,
+                          text_bytes(view_backlog(m)));
 }
 
 /* Adds the successor's findings that "status" leaves out: either those that can wait, or the others. */
@@ -61,7 +46,7 @@ static void add_untold(const struct view *v, const struct view_member *m, bool n
     for (const struct finding_row *f = finding_rows; m != NULL && f->name != NULL; f++) {
         bool is_note = f->effects & FINDING_CAN_WAIT;
         if ((m->findings & f->bit) && is_note == notes && !status_warnings_tells(m, f))
-            find(list, text("%s: %s", m->name, status_warnings_describe(v, m, f)));
+            view_add_sentence(list, "%s: %s", m->name, status_warnings_describe(v, m, f));
     }
 }
 
@@ -75,18 +60,18 @@ static void add_defects(const struct view *v, const struct view_member *m, json_
         bool is_defect = (m->findings & f->bit) && (f->effects & FINDING_DEFECT);
 
         if (is_defect && strcmp(status_warnings_find_cause(m), f->text) != 0)
-            find(list, text("%s: %s", m->name, status_warnings_describe(v, m, f)));
+            view_add_sentence(list, "%s: %s", m->name, status_warnings_describe(v, m, f));
     }
 }
 
 static void judge_best(const struct view *v, const struct view_estimate *e, json_t *list)
 {
     if (e->stalled != NULL)
-        find(list, text("a failover would wait for the stalled disk of %s", e->stalled->name));
+        view_add_sentence(list, "a failover would wait for the stalled disk of %s", e->stalled->name);
     if (e->bytes_at_risk != 0)
-        find(list, e->bytes_at_risk < 0
-                       ? "the amount of WAL that a failover would lose is not known"
-                       : text("a failover could lose %s of WAL (async mode)", text_bytes(e->bytes_at_risk)));
+        view_add_sentence(list, "%s", e->bytes_at_risk < 0
+                          ? "the amount of WAL that a failover would lose is not known"
+                          : text("a failover could lose %s of WAL (async mode)", text_bytes(e->bytes_at_risk)));
     add_untold(v, e->who, false, list);
 }
 
@@ -95,22 +80,22 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
     json_t *list = *findings = json_array();
     long long wanted = FIELD_NUMBER(FIELD(v->json, settings), sync_standbys, v->sync_k);
     if (!e->known)
-        find(list, "the cluster has no primary");
+        view_add_sentence(list, "the cluster has no primary");
     else if (!v->serving)
-        find(list, text("primary %s is not accepting writes", v->primary));
+        view_add_sentence(list, "primary %s is not accepting writes", v->primary);
     else if (e->who == NULL)
-        find(list, e->blocked);
+        view_add_sentence(list, "%s", e->blocked);
     if (view_commits_wait(v) != NULL)
-        find(list, view_commits_wait(v));
+        view_add_sentence(list, "%s", view_commits_wait(v));
     if (view_writes_fail(v) != NULL)
-        find(list, text("%s: %s", v->primary,
-                        status_warnings_describe(v, view_find(v, v->primary), view_writes_fail(v))));
+        view_add_sentence(list, "%s: %s", v->primary,
+                          status_warnings_describe(v, view_find(v, v->primary), view_writes_fail(v)));
     bool serves = json_array_size(list) == 0;
     for (int i = 0; i < v->n; i++)
         if (v->members[i].heard && *status_warnings_find_cause(&v->members[i]) != '\0')
-            find(list, text("%s: %s", v->members[i].name, status_warnings_find_cause(&v->members[i])));
+            view_add_sentence(list, "%s: %s", v->members[i].name, status_warnings_find_cause(&v->members[i]));
     if (!serves && view_one_site(v) != NULL) /* else it stands among the concerns */
-        find(list, view_one_site(v));
+        view_add_sentence(list, "%s", view_one_site(v));
     if (!serves) {
         add_defects(v, e->who, list);
         witness_log_summary_add(list, v, false);
@@ -121,10 +106,9 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
         judge_database(v, &v->members[i], list);
     }
     if (v->durability != DURABILITY_ASYNC && v->sync_k < wanted)
-        find(list,
-             text("commits wait for only %lld of the %lld required synchronous standbys", v->sync_k, wanted));
+        view_add_sentence(list, "commits wait for only %lld of the %lld required synchronous standbys", v->sync_k, wanted);
     if (v->joint)
-        find(list, "the set of synchronous standbys is being changed");
+        view_add_sentence(list, "the set of synchronous standbys is being changed");
     json_auto_t *versions = versions_findings(v);
     json_array_extend(list, versions);
     judge_best(v, e, list);
@@ -195,6 +179,7 @@ static void ready_text(struct inspect *x, const struct view *v, const struct vie
 
 int command_ready(struct inspect *x)
 {
+    static const char *const names[] = {[READY] = "ready", [READY_DEGRADED] = "degraded", [READY_NOT] = "not_ready"};
     static struct view v;
     struct view_estimate e;
     json_auto_t *answer = NULL, *findings = NULL;
@@ -208,7 +193,7 @@ int command_ready(struct inspect *x)
     output_json(&x->out,
                 json_pack("{s:s,s:I,s:s?,s:s,s:i,s:o,s:O,s:O,s:o,s:b}", "cluster", v.cluster, "term",
                           (json_int_t)v.term, "primary", *v.primary == '\0' ? NULL : v.primary, "state",
-                          readiness_name(r), "exit", (int)r, "if_primary_died", view_estimate_json(&v, &e),
+                          names[r], "exit", (int)r, "if_primary_died", view_estimate_json(&v, &e),
                           "findings", findings, "notes", notes, "candidates", candidates_json(&v, &e),
                           "can_spare_member", (int)spare_is_possible(&v)));
     ready_text(x, &v, &e, r, findings, notes);

@@ -1,5 +1,4 @@
 /* simulate.c: pgmesh simulate: what each side would do, by the policy's own rules, from what one member sees now. */
-#include <stdarg.h>
 #include <string.h>
 
 #include "mesh/cli/common/show.h"
@@ -12,110 +11,70 @@ struct simulation {
     uint32_t meant;     /* members of the sites named, or the members named */
     json_t *targets;    /* as typed */
     json_t *sides;      /* answers */
-    const char *writes; /* "go_on", "interrupted", "stop" */
+    enum { WRITES_STOP, WRITES_INTERRUPTED, WRITES_GO_ON } writes;
     long long interruption_ms;
 };
 
-/* ---- words -------------------------------------------------------------------------------------------------------- */
-
-static json_t *names(const struct view *v, uint32_t mask)
-{
-    json_t *list = json_array();
-    for (int i = 0; i < v->n; i++)
-        if (mask >> i & 1)
-            json_array_append_new(list, json_string(v->members[i].name));
-    return list;
-}
-
-static const char *joined(const json_t *list)
-{
-    char all[600] = "";
-    size_t i, used = 0;
-    json_t *one;
-    json_array_foreach((json_t *)list, i, one)
-    {
-        int n =
-            snprintf(all + used, sizeof all - used, "%s%s", used == 0 ? "" : ", ", json_string_value(one));
-        used += n > 0 && used + (size_t)n < sizeof all ? (size_t)n : 0;
-    }
-    return text("%s", used == 0 ? "nobody" : all);
-}
-
-static void step(json_t *steps, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void step(json_t *steps, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    json_array_append_new(steps, json_vsprintf(format, args));
-    va_end(args);
-}
-
 /* ---- one side ------------------------------------------------------------------------------------------------------- */
 
-/* The rule "a commit on two sites", with that member as the primary, once who is not there has left the sync set. */
-static bool in_one_site(const struct simulation *m, const struct view_side *s, const struct view_member *primary)
+/* The rule "a commit on two sites", with that member as the primary, once who is not there has left the sync set.  Returns
+ * whether it blocks commits. */
+static bool tell_sites(const struct view *v, uint32_t there, const struct view_member *primary, json_t *steps)
 {
-    return m->view.sites_wanted == 2 && m->view.durability != DURABILITY_ASYNC && primary != NULL &&
-           !view_elsewhere(&m->view, s->there, primary);
-}
-
-static void tell_sites(const struct simulation *m, const struct view_side *s, const struct view_member *primary,
-                       json_t *steps)
-{
-    if (!in_one_site(m, s, primary))
-        return;
-    if (m->view.durability == DURABILITY_STRICT)
-        step(steps, "Commits are blocked: they must reach two sites, but this side has no database server "
-                    "outside site %s.",
-             primary->site);
+    if (v->sites_wanted != 2 || v->durability == DURABILITY_ASYNC || view_elsewhere(v, there, primary))
+        return false;
+    if (v->durability == DURABILITY_STRICT)
+        view_add_sentence(steps, "Commits are blocked: they must reach two sites, but this side has no database server "
+                          "outside site %s.", primary->site);
     else
-        step(steps, "Commits are stored in site %s only, until a standby in another site is back.",
-             primary->site);
+        view_add_sentence(steps, "Commits are stored in site %s only, until a standby in another site is back.",
+                          primary->site);
+    return v->durability == DURABILITY_STRICT;
 }
 
 /* The primary keeps its lease: what of commits? */
 static void stays(const struct simulation *m, const struct view_side *s, json_t *steps)
 {
     const struct view *v = &m->view;
-    step(steps, "%s remains the primary of term %llu, because it can still reach a quorum.", v->primary,
-         v->term);
+    view_add_sentence(steps, "%s remains the primary of term %llu, because it can still reach a quorum.", v->primary,
+                      v->term);
     bool strict = v->durability == DURABILITY_STRICT;
     int wanted = strict && s->wanted == 0 ? 1 : s->wanted;
     if (wanted == 0)
-        step(steps, "Commits do not wait for a standby (%s).",
-             v->durability == DURABILITY_ASYNC ? "async" : "there is no synchronous standby");
+        view_add_sentence(steps, "Commits do not wait for a standby (%s).",
+                          v->durability == DURABILITY_ASYNC ? "async" : "there is no synchronous standby");
     else if (view_could_stand_in(v, s->there, view_find(v, v->primary)) && s->confirming == v->log.witness->in_sync)
-        step(steps, "Commits continue after a short wait: %s stands in, until a standby returns or its log is full.",
-             v->log.witness->name);
+        view_add_sentence(steps, "Commits continue after a short wait: %s stands in, until a standby returns or its log is full.",
+                          v->log.witness->name);
     else if (s->confirming >= wanted)
-        step(steps,
-             "Commits continue: this side has %d of the synchronous standbys, and each commit needs %d.",
-             s->confirming, wanted);
+        view_add_sentence(steps,
+                          "Commits continue: this side has %d of the synchronous standbys, and each commit needs %d.",
+                          s->confirming, wanted);
     else if (view_would_wait(v, s->there, view_find(v, v->primary)))
-        step(steps,
-             "Commits are blocked: this side has %d of the synchronous standbys, and strict durability "
-             "requires %d.",
-             s->confirming, wanted);
+        view_add_sentence(steps,
+                          "Commits are blocked: this side has %d of the synchronous standbys, and strict durability "
+                          "requires %d.",
+                          s->confirming, wanted);
     else if (strict || (v->near && view_best(v, s->there) != NULL))
-        step(steps, "Commits wait for about a second, then %s become synchronous.",
-             v->near ? "standbys in other regions" : "other standbys");
+        view_add_sentence(steps, "Commits wait for about a second, then %s become synchronous.",
+                          v->near ? "standbys in other regions" : "other standbys");
     else
-        step(steps,
-             "Commits wait for about a second, and then continue with %d of the %d synchronous standbys "
-             "that are normally required%s.",
-             s->confirming, s->wanted,
-             s->confirming == 0 ? "; from then on, there is no automatic failover" : "");
+        view_add_sentence(steps,
+                          "Commits wait for about a second, and then continue with %d of the %d synchronous standbys "
+                          "that are normally required%s.",
+                          s->confirming, s->wanted,
+                          s->confirming == 0 ? "; from then on, there is no automatic failover" : "");
 }
 
 static void is_fenced(const struct simulation *m, json_t *steps)
 {
     const struct view *v = &m->view;
-    step(steps,
-         "%s cannot renew its lease: its guard stops PostgreSQL within %lld ms. No commit is "
-         "acknowledged after that.",
-         v->primary, v->lease_left_ms > 0 ? v->lease_left_ms : view_lease_ms(v));
-    step(steps, "When the old primary reaches the other members again, it becomes a standby, or resumes as "
-                "primary if there was no failover.");
+    view_add_sentence(steps,
+                      "%s cannot renew its lease: its guard stops PostgreSQL within %lld ms. No commit is "
+                      "acknowledged after that.",
+                      v->primary, v->lease_left_ms > 0 ? v->lease_left_ms : view_lease_ms(v));
+    view_add_sentence(steps, "When the old primary reaches the other members again, it becomes a standby, or resumes as "
+                      "primary if there was no failover.");
 }
 
 static void takes_over(struct simulation *m, struct view_side *s, json_t *steps)
@@ -124,28 +83,27 @@ static void takes_over(struct simulation *m, struct view_side *s, json_t *steps)
     struct view_estimate e;
     view_estimate_among(v, s->there, &e);
     const struct view_member *who = s->who = e.who;
-    step(steps, "The lease of %s expires within %lld ms; %d of %d voters then agree to a failover.",
-         v->primary, view_lease_ms(v), s->votes, s->voters);
+    view_add_sentence(steps, "The lease of %s expires within %lld ms; %d of %d voters then agree to a failover.",
+                      v->primary, view_lease_ms(v), s->votes, s->voters);
     if (s->who == NULL) {
-        step(steps, "There is no automatic failover: %s.", s->blocked);
+        view_add_sentence(steps, "There is no automatic failover: %s.", s->blocked);
         return;
     }
     if (e.quarantine_ms > view_lease_ms(v))
-        step(steps, "Members that were started recently take part only after %.1f s.", (double)e.quarantine_ms / 1000);
-    step(steps,
-         "The standbys on this side report where their WAL ends%s. %s is the best candidate, and becomes "
-         "the primary of term %llu.%s",
-         v->durability == DURABILITY_ASYNC ? "" : ", which proves that no acknowledged commit is missing",
-         who->name, v->term + 1, view_rivals_text(v, &e));
-    tell_sites(m, s, who, steps);
-    if (in_one_site(m, s, who) && v->durability == DURABILITY_STRICT)
+        view_add_sentence(steps, "Members that were started recently take part only after %.1f s.", (double)e.quarantine_ms / 1000);
+    view_add_sentence(steps,
+                      "The standbys on this side report where their WAL ends%s. %s is the best candidate, and becomes "
+                      "the primary of term %llu.%s",
+                      v->durability == DURABILITY_ASYNC ? "" : ", which proves that no acknowledged commit is missing",
+                      who->name, v->term + 1, view_rivals_text(v, &e));
+    if (tell_sites(v, s->there, who, steps))
         return;
     if (e.commits_wait) {
-        step(steps, "Commits are blocked: this side has too few synchronous standbys for strict durability.");
+        view_add_sentence(steps, "Commits are blocked: this side has too few synchronous standbys for strict durability.");
         return;
     }
-    step(steps, "Writes resume after about %.1f s.", (double)e.ms / 1000);
-    m->writes = "interrupted";
+    view_add_sentence(steps, "Writes resume after about %.1f s.", (double)e.ms / 1000);
+    m->writes = WRITES_INTERRUPTED;
     m->interruption_ms = e.ms;
 }
 
@@ -153,10 +111,10 @@ static void applications(const struct view *v, const struct view_side *s, bool w
 {
     for (int i = 0; i < v->n; i++)
         if (s->there >> i & 1 && v->members[i].role == ROLE_OBSERVER)
-            step(steps,
-                 writable ? "Applications that use observer %s reach the primary on this side."
-                          : "Applications that use observer %s cannot reach a primary.",
-                 v->members[i].name);
+            view_add_sentence(steps,
+                              writable ? "Applications that use observer %s reach the primary on this side."
+                              : "Applications that use observer %s cannot reach a primary.",
+                              v->members[i].name);
 }
 
 static void side(struct simulation *m, const char *title, uint32_t there)
@@ -164,24 +122,24 @@ static void side(struct simulation *m, const char *title, uint32_t there)
     struct view_side s;
     json_t *steps = json_array();
     view_side(&m->view, there, &s);
-    step(steps, "This side has %d of %d voters, which is %s (quorum rule: %s).", s.votes, s.voters,
-         s.quorum ? "a quorum" : "not a quorum", rule_words[m->view.rule]);
+    view_add_sentence(steps, "This side has %d of %d voters, which is %s (quorum rule: %s).", s.votes, s.voters,
+                      s.quorum ? "a quorum" : "not a quorum", rule_words[m->view.rule]);
     if (s.primary && s.quorum) {
         stays(m, &s, steps);
-        tell_sites(m, &s, view_find(&m->view, m->view.primary), steps);
-        m->writes = view_would_wait(&m->view, there, view_find(&m->view, m->view.primary)) ? "stop" : "go_on";
+        tell_sites(&m->view, there, view_find(&m->view, m->view.primary), steps);
+        m->writes = view_would_wait(&m->view, there, view_find(&m->view, m->view.primary)) ? WRITES_STOP : WRITES_GO_ON;
     } else if (s.primary) {
         is_fenced(m, steps);
     } else if (s.quorum && *m->view.primary != '\0') {
         takes_over(m, &s, steps);
     } else {
-        step(steps, "This side cannot elect a primary%s; standbys continue to serve reads.",
-             s.quorum ? ": the cluster has no primary" : "");
+        view_add_sentence(steps, "This side cannot elect a primary%s; standbys continue to serve reads.",
+                          s.quorum ? ": the cluster has no primary" : "");
     }
     applications(&m->view, &s, (s.primary && s.quorum) || s.who != NULL, steps);
     json_array_append_new(
         m->sides, json_pack("{s:s,s:o,s:i,s:i,s:b,s:b,s:s?,s:s?,s:o}", "side", title, "members",
-                            names(&m->view, there), "votes", s.votes, "voters", s.voters, "quorum", s.quorum,
+                            view_list_names(&m->view, there), "votes", s.votes, "voters", s.voters, "quorum", s.quorum,
                             "has_primary", s.primary, "takes_over", s.who == NULL ? NULL : s.who->name,
                             "blocked", s.blocked[0] == '\0' || s.primary ? NULL : s.blocked, "steps", steps));
 }
@@ -193,21 +151,11 @@ static void run(struct simulation *m)
     const struct view *v = &m->view;
     uint32_t up = view_up(v);
     m->sides = json_array();
-    m->writes = "stop";
     m->interruption_ms = -1;
     if (m->cut && (up & m->meant) != 0)
-        side(m, text("cut off: %s", joined(m->targets)), up & m->meant);
+        side(m, text("cut off: %s", summary_names(m->targets, "nobody")), up & m->meant);
     if ((up & ~m->meant) != 0)
         side(m, m->cut ? "the others" : "remaining members", up & ~m->meant);
-}
-
-static const char *verdict(const struct simulation *m)
-{
-    if (strcmp(m->writes, "go_on") == 0)
-        return "Writes continue.";
-    if (strcmp(m->writes, "interrupted") == 0)
-        return text("Writes stop for about %.1f s.", (double)m->interruption_ms / 1000);
-    return "Writes stop until the missing members return, or an operator intervenes.";
 }
 
 static void print(struct simulation *m)
@@ -216,32 +164,34 @@ static void print(struct simulation *m)
     size_t i, k;
     json_t *one, *sentence;
     output_tone(o, TONE_STRONG, 2, "if %s %s · cluster %s · term %llu · as %s sees it now",
-                joined(m->targets), m->cut ? "were cut off" : "were lost", m->view.cluster, m->view.term,
+                summary_names(m->targets, "nobody"), m->cut ? "were cut off" : "were lost", m->view.cluster, m->view.term,
                 m->view.self);
     json_array_foreach(m->sides, i, one)
     {
         output_blank(o);
         output_tone(o, TONE_STRONG, 2, "  %s · %s", FIELD_TEXT(one, side),
-                    joined(FIELD(one, members)));
+                    summary_names(FIELD(one, members), "nobody"));
         json_array_foreach(FIELD(one, steps), k, sentence)
             output_text(o, 7, "    %zu. %s", k + 1, json_string_value(sentence));
     }
     output_blank(o);
-    output_tone(o,
-                strcmp(m->writes, "go_on") == 0         ? TONE_GOOD
-                : strcmp(m->writes, "interrupted") == 0 ? TONE_WARN
-                                                        : TONE_BAD,
-                2, "%s", verdict(m));
+    if (m->writes == WRITES_GO_ON)
+        output_tone(o, TONE_GOOD, 2, "Writes continue.");
+    else if (m->writes == WRITES_INTERRUPTED)
+        output_tone(o, TONE_WARN, 2, "Writes stop for about %.1f s.", (double)m->interruption_ms / 1000);
+    else
+        output_tone(o, TONE_BAD, 2, "Writes stop until the missing members return, or an operator intervenes.");
 }
 
 static void print_json(struct simulation *m)
 {
+    static const char *const writes[] = {"stop", "interrupted", "go_on"};
     output_json(&m->x->out,
                 json_pack("{s:s,s:I,s:s?,s:s,s:s,s:O,s:O,s:s,s:o}", "cluster", m->view.cluster, "term",
                           (json_int_t)m->view.term, "primary",
                           *m->view.primary == '\0' ? NULL : m->view.primary, "self", m->view.self, "event",
                           m->cut ? "cut" : "lose", "targets", m->targets, "sides", m->sides, "writes",
-                          m->writes, "interruption_ms",
+                          writes[m->writes], "interruption_ms",
                           json_number_or_null(m->interruption_ms)));
 }
 

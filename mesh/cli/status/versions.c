@@ -28,9 +28,8 @@ static void judge_release(const struct view_member *m, const struct view_member 
         if (broken[i].behind_older &&
             (primary == NULL || primary->pg_version == 0 || primary->pg_version >= m->pg_version))
             continue;
-        json_array_append_new(
-            list, json_string(text("%s: PostgreSQL %d.%d %s; upgrade it to %d.%d or newer", m->name, major,
-                                   minor, broken[i].what, major, broken[i].last + 1)));
+        view_add_sentence(list, "%s: PostgreSQL %d.%d %s; upgrade it to %d.%d or newer", m->name, major,
+                          minor, broken[i].what, major, broken[i].last + 1);
     }
 }
 
@@ -56,8 +55,7 @@ json_t *versions_findings(const struct view *v)
         judge_release(m, view_find(v, v->primary), list);
         const char *sorts = versions_sort_differently(v, m);
         if (sorts != NULL)
-            json_array_append_new(
-                list, json_string(text("%s: REINDEX is required if this standby is promoted", sorts)));
+            view_add_sentence(list, "%s: REINDEX is required if this standby is promoted", sorts);
     }
     return list;
 }

@@ -50,7 +50,7 @@ enum tone summary_state_tone(enum telling_state state)
 
 const char *summary_names(const json_t *list, const char *empty)
 {
-    char joined[512] = "";
+    char joined[600] = "";
     size_t i, used = 0;
     json_t *one;
     json_array_foreach((json_t *)list, i, one) {
@@ -192,15 +192,12 @@ json_t *view_estimate_json(const struct view *v, const struct view_estimate *e)
     if (!e->known)
         return json_null();
 
-    json_t *rivals = json_array();
-    for (int i = 0; i < v->n; i++)
-        if (e->rivals >> i & 1)
-            json_array_append_new(rivals, json_string(v->members[i].name));
     return json_pack("{s:s?,s:o,s:o,s:b,s:s?,s:s?,s:o}", "takes_over", e->who == NULL ? NULL : e->who->name,
                      "estimated_ms", e->who == NULL ? json_null() : json_integer(e->ms), "bytes_at_risk",
                      e->who == NULL || e->bytes_at_risk < 0 ? json_null() : json_integer(e->bytes_at_risk),
                      "commits_wait", e->commits_wait, "blocked", e->blocked[0] == '\0' ? NULL : e->blocked,
-                     "stalled_disk", e->stalled == NULL ? NULL : e->stalled->name, "or_else", rivals);
+                     "stalled_disk", e->stalled == NULL ? NULL : e->stalled->name, "or_else",
+                     view_list_names(v, e->rivals));
 }
 
 const char *view_second(const struct view *v, const struct view_member *m, const struct view_member *best)

@@ -80,42 +80,6 @@ bool status_warnings_tells(const struct view_member *m, const struct finding_row
            f->effects & (m->is_primary ? FINDING_WARNS_PRIMARY : FINDING_WARNS_STANDBY);
 }
 
-static void add_drift(json_t *list, const struct view_member *m)
-{
-    const char *settings = FIELD_TEXT(m->json, unsafe_settings);
-    long long cancelled = FIELD_NUMBER(m->json, cancelled_waits, 0);
-    if (*settings != '\0')
-        json_array_append_new(
-            list, json_string(text("%s: PostgreSQL runs with an unsafe value of %s", m->name, settings)));
-    if (cancelled > 0)
-        json_array_append_new(
-            list,
-            json_string(text("%s: %lld commit%s may not have reached any standby, because the wait for a "
-                             "standby was cancelled",
-                             m->name, cancelled, cancelled == 1 ? "" : "s")));
-}
-
-static void add_roster_difference(json_t *list, const struct view *v, const struct view_member *m)
-{
-    if (FIELD_FLAG(m->json, roster_differs))
-        json_array_append_new(
-            list, json_sprintf("%s: its keys or cluster-wide settings differ from those on %s: see "
-                               "\"roster-refused\" in the logs of both",
-                               m->name, FIELD_TEXT(v->json, self)));
-}
-
-static void add_connect_failures(json_t *list, const struct view_member *m)
-{
-    json_t *failure;
-    size_t i;
-
-    json_array_foreach(FIELD(m->json, connect_failures), i, failure) {
-        json_array_append_new(list,
-                              json_sprintf("%s cannot connect to PostgreSQL on %s: %s",
-                                           FIELD_TEXT(failure, from), m->name, FIELD_TEXT(failure, reason)));
-    }
-}
-
 const char *status_warnings_find_cause(const struct view_member *m)
 {
     const char *cause = FIELD_TEXT(m->json, not_serving);
@@ -137,30 +101,24 @@ static void add_last_disk_report(json_t *list, const struct view_member *m)
         return;
 
     const char *report = sickness != NULL ? sickness->text : "one of its disks is slow or stalled";
-    json_array_append_new(list, json_string(text("%s: it last reported that %s", m->name, report)));
+    view_add_sentence(list, "%s: it last reported that %s", m->name, report);
 }
 
 static void add_membership(json_t *list, const struct view *v, bool notes)
 {
     const char *tolerance = notes ? fault_tolerance_note(v) : fault_tolerance_warning(v);
     if (tolerance != NULL)
-        json_array_append_new(list, json_string(tolerance));
+        view_add_sentence(list, "%s", tolerance);
     for (int i = 0; i < v->n_all && !notes; i++) {
         const char *name = v->members[i].name;
         int length = (int)strcspn(name, "~");
         if (name[length] != '\0')
-            json_array_append_new(list, json_string(text("a member replacement is not finished: unless it is "
-                                                         "still running, finish it by repeating \"pgmesh "
-                                                         "member replace %.*s\"",
-                                                         length, name)));
+            view_add_sentence(list,
+                              "a member replacement is not finished: unless it is "
+                              "still running, finish it by repeating \"pgmesh "
+                              "member replace %.*s\"",
+                              length, name);
     }
-}
-
-static const char *describe_lost(const json_t *relay)
-{
-    long long n = FIELD_NUMBER(relay, lost_hosts, 0);
-    return text("%lld application host%s vanished from the relay on %s: %s", n, n == 1 ? " has" : "s have",
-                FIELD_TEXT(relay, member), FIELD_TEXT(relay, lost_names));
 }
 
 const char *status_warnings_advise_loss(const struct view_member *m)
@@ -188,10 +146,12 @@ void status_relays_warn(json_t *list, const struct view *v, bool notes)
                 : text("start pgmesh-relay@%s, or run \"pgmesh hosts relay off\" on its host", member);
 
         if (!FIELD_FLAG(relay, up) && notes == any_up)
-            json_array_append_new(
-                list, json_string(text("the relay on %s is silent%s: %s", member, consequence, advice)));
-        if (FIELD_NUMBER(relay, lost_hosts, 0) > 0 && notes)
-            json_array_append_new(list, json_string(describe_lost(relay)));
+            view_add_sentence(list, "the relay on %s is silent%s: %s", member, consequence, advice);
+
+        long long lost = FIELD_NUMBER(relay, lost_hosts, 0);
+        if (lost > 0 && notes)
+            view_add_sentence(list, "%lld application host%s vanished from the relay on %s: %s", lost,
+                              lost == 1 ? " has" : "s have", member, FIELD_TEXT(relay, lost_names));
     }
 }
 
@@ -202,6 +162,32 @@ static bool is_current(const struct view_member *m, const struct finding_row *f)
     return m->heard && (m->findings & f->bit) && (runs || (f->effects & FINDING_ANY_ROLE));
 }
 
+static void add_member_warnings(json_t *list, const struct view *v, const struct view_member *m)
+{
+    const char *settings = FIELD_TEXT(m->json, unsafe_settings);
+    long long cancelled = FIELD_NUMBER(m->json, cancelled_waits, 0);
+    if (m->heard && *settings != '\0')
+        view_add_sentence(list, "%s: PostgreSQL runs with an unsafe value of %s", m->name, settings);
+    if (m->heard && cancelled > 0)
+        view_add_sentence(list,
+                          "%s: %lld commit%s may not have reached any standby, because the wait for a "
+                          "standby was cancelled",
+                          m->name, cancelled, cancelled == 1 ? "" : "s");
+    if (m->heard && FIELD_FLAG(m->json, roster_differs))
+        view_add_sentence(list,
+                          "%s: its keys or cluster-wide settings differ from those on %s: see "
+                          "\"roster-refused\" in the logs of both",
+                          m->name, v->self);
+    if (!m->heard)
+        add_last_disk_report(list, m);
+
+    json_t *failure;
+    size_t i;
+    json_array_foreach(FIELD(m->json, connect_failures), i, failure)
+        view_add_sentence(list, "%s cannot connect to PostgreSQL on %s: %s", FIELD_TEXT(failure, from),
+                          m->name, FIELD_TEXT(failure, reason));
+}
+
 json_t *status_warnings_list(const struct view *v, bool notes)
 {
     json_t *list = json_array();
@@ -210,39 +196,31 @@ json_t *status_warnings_list(const struct view *v, bool notes)
     status_relays_warn(list, v, notes);
     const char *readiness = notes ? pod_advice_explain_readiness(v) : NULL;
     if (readiness != NULL)
-        json_array_append_new(list, json_string(readiness));
+        view_add_sentence(list, "%s", readiness);
     if (!notes && FIELD_FLAG(FIELD(v->json, backup), none_good))
-        json_array_append_new(list, json_string("no scheduled backup is known to lead to the present data: "
-                                                "see \"pgmesh backup\""));
+        view_add_sentence(list, "no scheduled backup is known to lead to the present data: "
+                                "see \"pgmesh backup\"");
     if (!notes && view_one_site(v) != NULL)
-        json_array_append_new(list, json_string(view_one_site(v)));
+        view_add_sentence(list, "%s", view_one_site(v));
 
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
-        if (m->heard && !notes)
-            add_drift(list, m);
-        if (m->heard && !notes)
-            add_roster_difference(list, v, m);
-        if (!m->heard && !notes)
-            add_last_disk_report(list, m);
         if (!notes)
-            add_connect_failures(list, m);
+            add_member_warnings(list, v, m);
 
         for (const struct finding_row *f = finding_rows; f->name != NULL; f++) {
             bool is_note = f->effects & FINDING_CAN_WAIT;
             if (is_current(m, f) && is_note == notes && status_warnings_tells(m, f))
-                json_array_append_new(
-                    list, json_string(text("%s: %s", m->name, status_warnings_describe(v, m, f))));
+                view_add_sentence(list, "%s: %s", m->name, status_warnings_describe(v, m, f));
         }
     }
 
     for (int i = 0; i < v->n && !notes && v->durability == DURABILITY_STRICT && !v->joint; i++)
         if (v->members[i].in_sync && !v->members[i].confirms)
-            json_array_append_new(
-                list, json_string(
-                          text("%s is synchronous despite confirms = off, because too few other standbys are "
-                               "available for strict durability",
-                               v->members[i].name)));
+            view_add_sentence(list,
+                              "%s is synchronous despite confirms = off, because too few other standbys are "
+                              "available for strict durability",
+                              v->members[i].name);
     return list;
 }
 

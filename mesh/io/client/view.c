@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <stdarg.h>
 
 #include "mesh/io/cluster/cluster.h"
 #include "mesh/io/util/clock.h"
@@ -26,6 +27,23 @@ json_t *view_find_named(const json_t *list, const char *name)
         if (strcmp(FIELD_TEXT(json_array_get(list, i), name), name) == 0)
             return json_array_get(list, i);
     return NULL;
+}
+
+void view_add_sentence(json_t *list, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    json_array_append_new(list, json_vsprintf(format, args));
+    va_end(args);
+}
+
+json_t *view_list_names(const struct view *v, uint32_t mask)
+{
+    json_t *list = json_array();
+    for (int i = 0; i < v->n; i++)
+        if (mask >> i & 1)
+            json_array_append_new(list, json_string(v->members[i].name));
+    return list;
 }
 
 long long view_lsn(const char *text)

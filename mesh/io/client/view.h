@@ -79,6 +79,10 @@ const struct view_member *view_find(const struct view *v, const char *name);
 bool view_is_listed(const json_t *list, const char *name);
 /* Returns the first object in the list that has this "name", or NULL. */
 json_t *view_find_named(const json_t *list, const char *name);
+/* Appends a sentence to a list of them. */
+void view_add_sentence(json_t *list, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Returns a new list with the names of the members in the mask. */
+json_t *view_list_names(const struct view *v, uint32_t mask);
 /* What a standby is not for, or when, as its owner has it: "delayed 1h · no readers"; "": it is like any other. */
 enum { VIEW_PURPOSE_SIZE = 64 };
 void view_purpose(char out[static VIEW_PURPOSE_SIZE], const struct view_member *m);

@@ -38,31 +38,12 @@ static const char *describe_use(const json_t *log)
     return "no failover could use it now";
 }
 
-static json_t *describe_obstacle(const struct view_log *log)
-{
-    const char *error = FIELD_TEXT(log->json, error);
-
-    return json_sprintf("%s cannot stand in for a standby, because %s%s%s", log->witness->name,
-                        FIELD_TEXT(log->json, reason), *error != '\0' ? ": " : "", error);
-}
-
 static bool has_synchronous_standby(const struct view *v)
 {
     for (const struct view_member *m = v->members; m < v->members + v->n; m++)
         if (m->is_database && !m->is_primary && m->in_sync && m->heard && view_may_stream(m))
             return true;
     return false;
-}
-
-static void add_missing_log(json_t *list, const struct view *v)
-{
-    long long bytes = FIELD_NUMBER(v->json, keep_wal_bytes, 0);
-
-    if (bytes > 0)
-        json_array_append_new(list,
-                              json_sprintf("the cluster's witness log is missing: set keep_wal = %lldMB on a "
-                                           "witness, or keep_wal = 0 to do without it",
-                                           bytes >> 20));
 }
 
 /* Commits do not wait for a standby while the witness stands in, so nothing else keeps it from falling further behind. */
@@ -76,33 +57,36 @@ static void add_lagging_base(json_t *list, const struct view *v)
     const char *witness = v->log.witness->name;
     const char *loss =
         v->durability == DURABILITY_STRICT ? text("%s or %s", v->primary, witness) : v->primary;
-    json_array_append_new(
-        list,
-        json_sprintf("%s is %s behind while %s stands in: if %s is lost, writes stop until it has caught up "
-                     "(docs/runbooks/high-lag.md)",
-                     base->name, text_bytes(bytes), witness, loss));
+    view_add_sentence(list,
+                      "%s is %s behind while %s stands in: if %s is lost, writes stop until it has caught up "
+                      "(docs/runbooks/high-lag.md)",
+                      base->name, text_bytes(bytes), witness, loss);
 }
 
 void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
 {
     const struct view_log *log = &v->log;
 
-    if (log->witness == NULL && !notes)
-        add_missing_log(list, v);
+    if (log->witness == NULL && !notes && FIELD_NUMBER(v->json, keep_wal_bytes, 0) > 0)
+        view_add_sentence(list,
+                          "the cluster's witness log is missing: set keep_wal = %lldMB on a "
+                          "witness, or keep_wal = 0 to do without it",
+                          FIELD_NUMBER(v->json, keep_wal_bytes, 0) >> 20);
     if (log->witness == NULL)
         return;
 
-    const char *name = log->witness->name;
+    const char *name = log->witness->name, *error = FIELD_TEXT(log->json, error);
     bool is_unwanted = FIELD_IS(log->json, obstacle, WORD(obstacle, unwanted));
     if (FIELD(log->json, obstacle) != NULL && notes == is_unwanted)
-        json_array_append_new(list, describe_obstacle(log));
+        view_add_sentence(list, "%s cannot stand in for a standby, because %s%s%s", name,
+                          FIELD_TEXT(log->json, reason), *error != '\0' ? ": " : "", error);
     if (FIELD_FLAG(log->json, damaged) && !notes)
-        json_array_append_new(list, json_sprintf("the log of %s is damaged: check its disk", name));
+        view_add_sentence(list, "the log of %s is damaged: check its disk", name);
     if (FIELD_FLAG(log->json, wal_expired) && !notes)
-        json_array_append_new(
-            list, json_sprintf("WAL that %s needs has expired from the archive, so it cannot take over: "
-                               "start or replace it, and keep the latest backup",
-                               FIELD_TEXT(log->json, base)));
+        view_add_sentence(list,
+                          "WAL that %s needs has expired from the archive, so it cannot take over: "
+                          "start or replace it, and keep the latest backup",
+                          FIELD_TEXT(log->json, base));
 
     if (!notes) {
         add_lagging_base(list, v);
@@ -112,16 +96,15 @@ void witness_log_summary_add(json_t *list, const struct view *v, bool notes)
     /* The log is still in use for a while after the standby has returned, but nothing depends on it. */
     bool has_wal = log->witness->in_sync && FIELD_NUMBER(log->json, used_bytes, 0) > 0;
     if (has_wal && !log->stands_in && FIELD_FLAG(log->json, lacks_commits)) {
-        json_array_append_new(list, json_sprintf("%s has not received all earlier commits yet: %s", name,
-                                                 describe_space(log->json)));
+        view_add_sentence(list, "%s has not received all earlier commits yet: %s", name,
+                          describe_space(log->json));
     } else if (log->stands_in || (has_wal && !has_synchronous_standby(v))) {
         const char *state = log->stands_in ? "stands in, and has the second copy of each commit"
                                            : "has the second copy of recent commits";
-        json_array_append_new(list, json_sprintf("%s %s: %s; %s", name, state, describe_space(log->json),
-                                                 describe_use(log->json)));
+        view_add_sentence(list, "%s %s: %s; %s", name, state, describe_space(log->json),
+                          describe_use(log->json));
     } else if (log->is_usable) {
-        json_array_append_new(
-            list, json_sprintf("%s keeps up to %s of WAL whenever no standby can acknowledge commits", name,
-                               text_bytes(FIELD_NUMBER(log->json, size_bytes, 0))));
+        view_add_sentence(list, "%s keeps up to %s of WAL whenever no standby can acknowledge commits", name,
+                          text_bytes(FIELD_NUMBER(log->json, size_bytes, 0)));
     }
 }
