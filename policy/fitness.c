@@ -35,16 +35,6 @@ static bool can_acknowledge(const struct fitness_member *m)
     return m->confirms && can_store(m) && !is_stalled(m);
 }
 
-static void assess_findings(const struct fitness_member *m, struct fitness *out)
-{
-    uint64_t findings = m->findings & PREFLIGHT_HINDERS;
-    if (findings != 0)
-        out->disks = findings == PREFLIGHT_DISK_UNTESTED ? FITNESS_UNTESTED : FITNESS_SICK;
-
-    out->can_acknowledge = can_acknowledge(m);
-    out->is_reachable = !(m->findings & FITNESS_UNREACHABLE);
-}
-
 static bool has_quorum(const struct fitness_facts *f, uint32_t among)
 {
     uint32_t votes = 0;
@@ -167,9 +157,13 @@ static void assess_commits(const struct fitness_facts *f, int server, uint32_t a
 
 struct fitness fitness_assess(const struct fitness_facts *f, int server, uint32_t among)
 {
-    struct fitness out = {.disks = FITNESS_SOUND};
+    const struct fitness_member *m = &f->members[server];
+    struct fitness out = {.can_acknowledge = can_acknowledge(m),
+                          .is_reachable = !(m->findings & FITNESS_UNREACHABLE)};
 
-    assess_findings(&f->members[server], &out);
+    if (m->findings & PREFLIGHT_HINDERS)
+        out.disks =
+            (m->findings & PREFLIGHT_HINDERS) == PREFLIGHT_DISK_UNTESTED ? FITNESS_UNTESTED : FITNESS_SICK;
     assess_takeover(f, server, among, &out);
     assess_commits(f, server, among, &out);
     return out;

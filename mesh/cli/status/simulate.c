@@ -43,7 +43,7 @@ static void stays(const struct simulation *m, const struct view_side *s, json_t 
     if (wanted == 0)
         view_add_sentence(steps, "Commits do not wait for a standby (%s).",
                           v->durability == DURABILITY_ASYNC ? "async" : "there is no synchronous standby");
-    else if (view_could_stand_in(v, s->there, view_find(v, v->primary)) && s->confirming == v->log.witness->in_sync)
+    else if (view_assess(v, view_find(v, v->primary), s->there).has_log && s->confirming == v->log.witness->in_sync)
         view_add_sentence(steps, "Commits continue after a short wait: %s stands in, until a standby returns or its log is full.",
                           v->log.witness->name);
     else if (s->confirming >= wanted)

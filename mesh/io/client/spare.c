@@ -32,16 +32,17 @@ const char *spare_explain_member(const struct view *v, const struct view_member 
     return NULL;
 }
 
-static void remove_member(const struct view *v, const struct view_member *m, struct view_side *rest)
+static struct view_side remove_member(const struct view *v, const struct view_member *m)
 {
-    view_side(v, view_up(v) & ~(1U << (m - v->members)), rest);
+    struct view_side rest;
+    view_side(v, view_up(v) & ~(1U << (m - v->members)), &rest);
+    return rest;
 }
 
 /* Returns why some loss would leave the cluster without a primary. */
 static const char *explain_outage(const struct view *v)
 {
     struct view_estimate failover;
-    struct view_side rest;
 
     if (!v->serving)
         return "no primary is accepting writes";
@@ -57,19 +58,16 @@ static const char *explain_outage(const struct view *v)
         return text("%s, which would take over, has %s of WAL to replay", failover.who->name,
                     text_bytes(view_backlog(failover.who)));
 
-    for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
-        remove_member(v, m, &rest);
-        if (!rest.quorum)
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (!remove_member(v, m).quorum)
             return text("there would be no quorum without %s", m->name);
-    }
     return NULL;
 }
 
 static bool would_commits_wait(const struct view *v, const struct view_member *lost)
 {
-    struct view_side rest;
+    const struct view_side rest = remove_member(v, lost);
 
-    remove_member(v, lost, &rest);
     if (!lost->is_primary)
         return view_would_wait(v, rest.there, view_find(v, v->primary)) ||
                rest.confirming < (rest.wanted > 1 ? rest.wanted : 1);
@@ -123,11 +121,7 @@ bool spare_is_barred_by_strict(const struct view *v)
 
 bool spare_is_needed_for_writes(const struct view *v, const struct view_member *m)
 {
-    struct view_side rest;
-
     if (m == NULL || !v->serving || view_writes_fail(v) != NULL || view_commits_wait(v) != NULL)
         return false;
-
-    remove_member(v, m, &rest);
-    return !rest.quorum;
+    return !remove_member(v, m).quorum;
 }

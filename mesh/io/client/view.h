@@ -11,6 +11,7 @@
 #include "mesh/wire/planned_loss.h"
 #include "mesh/wire/promotion_bar.h"
 #include "policy/succession.h"
+#include "policy/fitness.h"
 
 #define PG_OTHER ((enum pg_phase)(PG_BROKEN + 1)) /* an observer's word, or one that only another version knows */
 #define VIEW_DAY_US (86400 * 1000000LL)
@@ -109,8 +110,7 @@ struct view_side {
 void view_side(const struct view *v, uint32_t there, struct view_side *s);
 /* Tells whether this member can be a synchronous standby. */
 bool view_may_acknowledge(const struct view *v, const struct view_member *m);
-/* Tells whether a witness in `there` would acknowledge the commits of `primary` in the place of a standby. */
-bool view_could_stand_in(const struct view *v, uint32_t there, const struct view_member *primary);
+struct fitness view_assess(const struct view *v, const struct view_member *m, uint32_t there);
 /* Tells whether strict mode would block commits on `primary`, for lack of standbys in `there`. */
 bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *primary);
 
@@ -119,6 +119,9 @@ const char *view_unfit(const struct view *v, const struct view_member *m, uint32
 /* Why `best` and not `m`, both fit: as in struct choice, or "late" if `m` would not answer in time. */
 const char *view_behind(const struct view *v, const struct view_member *m, const struct view_member *best);
 
+void view_read_record(const struct view *v, struct record *base);
+const struct view_member *view_find_starter(const struct view *v, uint32_t there);
+struct choice view_ask_policy(const struct view *v, enum occasion occasion, uint32_t there);
 /* Describes the members in `there` to the policy.  The description points to `base`. */
 void view_describe(const struct view *v, enum occasion occasion, uint32_t there, struct record *base,
                    struct succession *s);

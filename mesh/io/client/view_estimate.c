@@ -1,8 +1,9 @@
 /* view_estimate.c: predicts whether a failover would happen now, how long it would take, and what it would put at risk. */
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/io/client/view_policy.h"
+#include "mesh/io/client/view.h"
 #include "mesh/io/client/witness_log_summary.h"
 #include "mesh/io/system/json_fields.h"
 
@@ -12,6 +13,16 @@ enum { ROUND_TRIPS = 4, NEGLIGIBLE_MS = 10 };
 enum { DECIDE_AND_PROMOTE_MS = 120 };
 /* How fast a standby replays is not known here; the estimate assumes a modest rate. */
 enum { REPLAY_BYTES_PER_MS = 50000 };
+
+/* Says why nobody on that side takes over. */
+__attribute__((format(printf, 2, 3))) static void block(struct view_side *s, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(s->blocked, sizeof s->blocked, format, args);
+    va_end(args);
+    s->who = NULL;
+}
 
 /* Tells whether a listed witness is on that side, and would give its seal. */
 static bool has_log_seal(const struct view *v, uint32_t there)
@@ -63,22 +74,18 @@ static void explain_missing_seals(const struct view *v, struct view_side *s)
     }
 
     if (base.sync[0].n == 0 || (base.joint && base.sync[1].n == 0))
-        snprintf(s->blocked, sizeof s->blocked,
-                 "no standby is known to have every commit, so only %s can resume as primary", v->primary);
+        block(s, "no standby is known to have every commit, so only %s can resume as primary", v->primary);
     else if (!has_log_seal(v, s->there) && v->log.witness != NULL && v->log.witness->in_sync)
-        snprintf(s->blocked, sizeof s->blocked,
-                 "the log of %s may hold acknowledged commits, but is unreachable or was lost%s",
-                 v->log.witness->name,
-                 v->log.witness->heard ? " (if keep_wal was turned off there, turn it on again)" : "");
+        block(s, "the log of %s may hold acknowledged commits, but is unreachable or was lost%s",
+              v->log.witness->name,
+              v->log.witness->heard ? " (if keep_wal was turned off there, turn it on again)" : "");
     else if (unfit)
-        snprintf(
-            s->blocked, sizeof s->blocked,
-            "too few synchronous standbys are reachable to prove that no commit would be lost (%s is up, "
-            "but its data does not count; see its log)",
-            unfit);
+        block(s,
+              "too few synchronous standbys are reachable to prove that no commit would be lost (%s is up, "
+              "but its data does not count; see its log)",
+              unfit);
     else
-        snprintf(s->blocked, sizeof s->blocked,
-                 "too few synchronous standbys are reachable to prove that no commit would be lost");
+        block(s, "too few synchronous standbys are reachable to prove that no commit would be lost");
 }
 
 static void choose(const struct view *v, struct view_side *s)
@@ -92,10 +99,9 @@ static void choose(const struct view *v, struct view_side *s)
         if (s->there >> i & 1 && v->members[i].maintenance && v->members[i].postgres == PG_RECOVERY)
             rests = &v->members[i];
     if (s->who == NULL && rests != NULL)
-        snprintf(s->blocked, sizeof s->blocked,
-                 "%s is in maintenance mode, and no other standby is eligible for promotion", rests->name);
+        block(s, "%s is in maintenance mode, and no other standby is eligible for promotion", rests->name);
     else if (s->who == NULL)
-        snprintf(s->blocked, sizeof s->blocked, "no standby is eligible for promotion");
+        block(s, "no standby is eligible for promotion");
 }
 
 /* The standbys that are there would suffice, but one of them cannot store its seal, or has WAL that nobody can copy. */
@@ -113,15 +119,11 @@ static void require_seals(const struct view *v, struct view_side *s)
     }
 
     if (ahead != NULL)
-        snprintf(s->blocked, sizeof s->blocked,
-                 "%s has commits that %s lacks, but is not eligible for promotion", ahead->name,
-                 s->who->name);
+        block(s, "%s has commits that %s lacks, but is not eligible for promotion", ahead->name,
+              s->who->name);
     else if (unwritable != NULL)
-        snprintf(s->blocked, sizeof s->blocked, "%s is needed to prove that no commit would be lost, but %s",
-                 unwritable->name, finding_first(PREFLIGHT_STATE_UNWRITABLE)->text);
-    else
-        return;
-    s->who = NULL;
+        block(s, "%s is needed to prove that no commit would be lost, but %s", unwritable->name,
+              finding_first(PREFLIGHT_STATE_UNWRITABLE)->text);
 }
 
 static bool is_cut_off_from_log(const struct view *v, const struct view_member *m)
@@ -161,27 +163,21 @@ static void require_log_reach(const struct view *v, struct view_side *s)
         return;
 
     if (is_within_reach)
-        snprintf(s->blocked, sizeof s->blocked,
-                 "%s cannot connect to the log of %s, which has the latest commits", s->who->name,
-                 witness->name);
+        block(s, "%s cannot connect to the log of %s, which has the latest commits", s->who->name,
+              witness->name);
     else if (s->who != NULL)
-        snprintf(s->blocked, sizeof s->blocked, "%s cannot replay the commits that are in the log of %s",
-                 s->who->name, witness->name);
+        block(s, "%s cannot replay the commits that are in the log of %s", s->who->name, witness->name);
     else if (base != NULL && !(s->there >> (base - v->members) & 1) &&
              FIELD_FLAG(v->log.json, allows_failover))
-        snprintf(s->blocked, sizeof s->blocked,
-                 "%s must return first, and can then take over with the latest commits from %s%s", base->name,
-                 witness->name,
-                 may_need_archive(v, base) ? ", unless WAL that it needs has expired from the archive" : "");
+        block(s, "%s must return first, and can then take over with the latest commits from %s%s", base->name,
+              witness->name,
+              may_need_archive(v, base) ? ", unless WAL that it needs has expired from the archive" : "");
     else if (FIELD_FLAG(v->log.json, lacks_commits))
-        snprintf(s->blocked, sizeof s->blocked,
-                 "the log of %s has not received all earlier commits, so a restore from it would lose some",
-                 witness->name);
+        block(s, "the log of %s has not received all earlier commits, so a restore from it would lose some",
+              witness->name);
     else if (FIELD_FLAG(v->log.json, base_is_backup) || FIELD_FLAG(v->log.json, wal_expired))
-        snprintf(s->blocked, sizeof s->blocked,
-                 "only if %s never returns must the data be restored from a backup and the log of %s",
-                 v->primary, witness->name);
-    s->who = NULL;
+        block(s, "only if %s never returns must the data be restored from a backup and the log of %s",
+              v->primary, witness->name);
 }
 
 /* Tells whether the log and its base would have every commit.  While the sync set changes, it can still list a server
@@ -189,12 +185,8 @@ static void require_log_reach(const struct view *v, struct view_side *s)
 static bool is_log_sufficient(const struct view *v, const struct view_side *s)
 {
     const struct view_member *base = view_find(v, FIELD_TEXT(v->log.json, base));
-    struct view_side with_base = {.there = s->there};
-
-    if (base != NULL)
-        with_base.there |= 1U << (base - v->members);
-    assess_side(v, &with_base);
-    if (with_base.seals)
+    uint32_t with_base = s->there | (base != NULL ? 1U << (base - v->members) : 0);
+    if (v->n > 0 && view_assess(v, v->members, with_base).has_commits)
         return true;
 
     /* A successor that is still listed does not acknowledge its own commits. */
@@ -210,23 +202,21 @@ static bool is_log_sufficient(const struct view *v, const struct view_side *s)
 }
 
 /* Under async the best may lack more than max_loss of what the primary was last heard to have written. */
-static void bound_loss(const struct view *v, struct view_side *s, long long most_kb)
+static void bound_loss(const struct view *v, struct view_side *s)
 {
     if (s->who == NULL)
         return;
 
+    const struct view_member *starter = view_find_starter(v, s->there);
     struct fitness fit = view_assess(v, s->who, s->there);
-    if (!fit.exceeds_max_loss)
-        return;
-    if (fit.loss_bytes >= 0)
-        snprintf(s->blocked, sizeof s->blocked,
-                 "%s is missing %lld kB of the WAL that %s wrote, which "
-                 "exceeds max_loss (%lld kB)",
-                 s->who->name, ((long long)fit.loss_bytes + 1023) / 1024, v->primary, most_kb);
-    else
-        snprintf(s->blocked, sizeof s->blocked,
-                 "the amount of data at risk is unknown and could exceed max_loss (%lld kB)", most_kb);
-    s->who = NULL;
+    if (starter == NULL)
+        block(s, "observe_only is set on every eligible standby");
+    else if (fit.exceeds_max_loss && fit.loss_bytes >= 0)
+        block(s, "%s is missing %lld kB of the WAL that %s wrote, which exceeds max_loss (%lld kB)",
+              s->who->name, ((long long)fit.loss_bytes + 1023) / 1024, v->primary, starter->max_loss_kb);
+    else if (fit.exceeds_max_loss)
+        block(s, "the amount of data at risk is unknown and could exceed max_loss (%lld kB)",
+              starter->max_loss_kb);
 }
 
 void view_side(const struct view *v, uint32_t there, struct view_side *s)
@@ -241,37 +231,24 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
     if (s->primary)
         s->blocked[0] = '\0';
     else if (v->paused)
-        snprintf(s->blocked, sizeof s->blocked, "failover is paused");
+        block(s, "failover is paused");
     else if (!s->quorum) {
         const struct view_member *unwritable = find_unwritable(v, there);
         if (unwritable != NULL)
-            snprintf(s->blocked, sizeof s->blocked,
-                     "too few voters are left to form a quorum; %s cannot vote, because %s", unwritable->name,
-                     finding_first(PREFLIGHT_STATE_UNWRITABLE)->text);
+            block(s, "too few voters are left to form a quorum; %s cannot vote, because %s", unwritable->name,
+                  finding_first(PREFLIGHT_STATE_UNWRITABLE)->text);
         else
-            snprintf(s->blocked, sizeof s->blocked, "too few voters are left to form a quorum");
+            block(s, "too few voters are left to form a quorum");
         if (s->voters == 3 && is_log_sufficient(v, s)) /* The standby's return also restores the quorum. */
             require_log_reach(v, s);
     } else if (s->seals) {
         choose(v, s);
         require_seals(v, s);
         require_log_reach(v, s);
-
-        const struct view_member *starter = view_find_starter(v, there);
-        if (starter != NULL) {
-            bound_loss(v, s, starter->max_loss_kb);
-        } else if (s->who != NULL) {
-            snprintf(s->blocked, sizeof s->blocked, "observe_only is set on every eligible standby");
-            s->who = NULL;
-        }
+        bound_loss(v, s);
     } else if (is_log_sufficient(v, s)) {
         require_log_reach(v, s);
     }
-}
-
-bool view_could_stand_in(const struct view *v, uint32_t there, const struct view_member *primary)
-{
-    return primary != NULL && view_assess(v, primary, there).has_log;
 }
 
 bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *primary)
@@ -281,9 +258,7 @@ bool view_would_wait(const struct view *v, uint32_t there, const struct view_mem
 
 bool view_quorum(const struct view *v)
 {
-    struct view_side all;
-    view_side(v, view_up(v), &all);
-    return all.quorum;
+    return v->n > 0 && view_assess(v, v->members, view_up(v)).has_quorum;
 }
 
 static long long find_round_trip_ms(const struct view_member *from, const struct view_member *to)
@@ -362,9 +337,8 @@ void view_estimate_among(const struct view *v, uint32_t there, struct view_estim
 
     e->known = true;
     view_side(v, there & ~(1U << (primary - v->members)), &others);
-    e->who = others.who;
     snprintf(e->blocked, sizeof e->blocked, "%s", others.blocked);
-    if (e->who == NULL)
+    if (others.who == NULL)
         return;
 
     e->stalled = avoid_stalled_disks(v, &others);
@@ -378,13 +352,13 @@ void view_estimate_among(const struct view *v, uint32_t there, struct view_estim
     e->ms += measure_distance_ms(v, e->who, others.there);
     e->ms += e->stalled != NULL ? FIELD_NUMBER(e->stalled->json, disk_ms, 0) : 0;
 
-    e->commits_wait = view_would_wait(v, others.there, e->who);
-    e->is_unreachable = !view_assess(v, e->who, others.there).is_reachable;
-
     e->replay_bytes = view_backlog(e->who) + witness_log_summary_count_lag(v, e->who);
     e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
 
-    e->bytes_at_risk = view_assess(v, e->who, others.there).loss_bytes;
+    const struct fitness fit = view_assess(v, e->who, others.there);
+    e->commits_wait = !fit.can_commit;
+    e->is_unreachable = !fit.is_reachable;
+    e->bytes_at_risk = fit.loss_bytes;
     for (int i = 0; i < v->n; i++)
         if ((&v->members[i] == primary || v->members[i].in_sync) &&
             FIELD_FLAG(v->members[i].json, commits_at_risk))

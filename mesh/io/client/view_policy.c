@@ -1,5 +1,5 @@
 /* view_policy.c: describes the members of a status reply to the policy, and asks it. */
-#include "mesh/io/client/view_policy.h"
+#include "mesh/io/client/view.h"
 
 #include <stdio.h>
 #include <string.h>
