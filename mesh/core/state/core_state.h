@@ -19,8 +19,7 @@
  *   proposer.c   ballots of our own: changes by the primary, takeovers                   (proposer)
  *   seal_choice.c which seals a takeover shows, and whom it proposes                    (reads only)
  *   data_loss.c       how much a takeover under async would lose                              (written)
- *   takeover.c   when a database starts a takeover                                       (quorum_since)
- *   deafness.c   who heard nobody accuses nobody                                         (deafness)
+ *   takeover.c   when a database starts a takeover                                       (quorum_since, deafness)
  *   upgrade.c    other data in the place of the primary's: a major upgrade
  *   reform.c     the voters re-formed by the root's word                                 (reform)
  *   statement.c  is a statement signed by its speaker?                                   (reads only)
