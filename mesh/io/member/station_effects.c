@@ -1,7 +1,7 @@
 /* station_effects.c: does what a step of the core asks for, in order. */
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
-#include "mesh/io/status/event_json.h"
+#include "mesh/io/status/status.h"
 #include "mesh/io/storage/risk_file.h"
 #include "mesh/io/storage/store_reserve.h"
 #include "mesh/io/util/clock.h"

@@ -4,7 +4,6 @@
 #include "mesh/io/member/loop_state.h"
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/status/status.h"
-#include "mesh/io/status/status_hba.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 

@@ -177,12 +177,6 @@ static int grants_running(const struct core *c, instant now)
     return n;
 }
 
-static json_t *time_or_null(int64_t at_us)
-{
-    char when[CLOCK_TEXT_SIZE];
-    return at_us > 0 ? json_string(clock_print(when, at_us)) : json_null();
-}
-
 /* Which server that is, and since when. */
 static void add_identity(json_t *out, const struct pg_sample *p, bool runs)
 {
@@ -274,4 +268,23 @@ json_t *status_json(const struct status_view *v)
     FIELD_SET(out, counters, counters_json(v));
     FIELD_SET(out, healthy, json_boolean(healthy(v)));
     return out;
+}
+
+static json_t *field_value(const struct emitted_event *e, const struct event_field *f)
+{
+    switch (f->type) {
+    case EVENT_TYPE_NUMBER: return json_integer((json_int_t)f->value);
+    case EVENT_TYPE_ID: return json_sprintf("%llu", (unsigned long long)f->value);
+    case EVENT_TYPE_TEXT: return status_text(event_field_text(e, f));
+    case EVENT_TYPE_ANSWER: return json_string(answer_code_name((enum answer_code)f->value));
+    }
+    return NULL;
+}
+
+json_t *event_json_fields(const struct emitted_event *e)
+{
+    json_t *fields = json_object();
+    for (unsigned i = 0; i < e->n; i++)
+        json_object_set_new(fields, e->fields[i].name, field_value(e, &e->fields[i]));
+    return fields;
 }

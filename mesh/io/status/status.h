@@ -22,16 +22,18 @@ struct json_t *status_json(const struct status_view *v); /* {"command":"status"}
 void status_add_versions(struct json_t *status, const struct status_view *v); /* to its members */
 /* Adds nothing unless a witness keeps WAL. */
 void status_add_witness_log(struct json_t *status, const struct status_view *v);
+/* The fields of an emitted event, for the journal and the log. */
+struct json_t *event_json_fields(const struct emitted_event *e);
 /* {"command":"persons"}: who may order what, and the orders that wait for a second person. */
 struct json_t *status_persons(const struct status_view *v);
 /* {"command":"parameters"}: those of PostgreSQL that are set for the whole cluster. */
 struct roster;
 struct json_t *status_parameters(const struct status_view *v, const struct roster *r, const char *state_dir);
+/* Adds to that answer the name of the file that this member's server reads, and returns it. */
+struct json_t *status_hba_with_file(struct json_t *answer, const char *data_dir);
 /* {"command":"status"}, hosts: application hosts by site, as members with a relay tell. */
 struct json_t *status_hosts(const struct status_view *v);
 struct json_t *status_relays(const struct status_view *v);
-/* {"command":"status"}, members[].hears: of whom that member has heard how long ago; empty: it is not heard itself. */
-struct json_t *status_hears(const struct status_view *v, member_id id);
 /* What the journal holds, which may be 8 MB of it; NULL: out of memory.
  *     {"command":"history"}     with the counts of the terms that have left the journal (takeover_counts.h)
  *     {"command":"why","term":T}          0, or none: the last failover

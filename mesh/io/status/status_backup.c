@@ -3,12 +3,11 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/backup/backup_listed.h"
 #include "mesh/io/system/json_fields.h"
-#include "mesh/io/util/clock.h"
+#include "mesh/io/status/status_members.h"
 
 static json_t *describe_time(uint64_t at)
 {
-    char text[CLOCK_TEXT_SIZE];
-    return at == 0 ? json_null() : json_string(clock_print(text, (int64_t)at * 1000000));
+    return time_or_null((int64_t)at * 1000000);
 }
 
 static json_t *describe_member(const struct core *c, member_id id)

@@ -1,4 +1,4 @@
-#include "mesh/io/status/status_cause.h"
+#include "mesh/io/status/status_members.h"
 
 #include <stdio.h>
 

@@ -7,7 +7,6 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
-#include "mesh/io/status/status_cause.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/status_text.h"
@@ -15,6 +14,7 @@
 #include "mesh/wire/parameter_result.h"
 #include "mesh/wire/wire.h"
 #include "policy/warm.h"
+#include "mesh/core/state/notice.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -33,6 +33,7 @@ static json_t *describe_findings(uint64_t findings)
     return list;
 }
 
+/* Its name now stands for its successor. */
 static bool is_replaced(const struct cluster *cluster, member_id id)
 {
     const struct cluster_member *m = cluster_member(cluster, id);
@@ -46,6 +47,12 @@ json_t *name_json(const struct cluster *cluster, member_id id)
     if (id == MEMBER_NONE)
         return json_null();
     return is_replaced(cluster, id) ? json_sprintf("%s~%u", name, (unsigned)id) : json_string(name);
+}
+
+json_t *time_or_null(int64_t at_us)
+{
+    char when[CLOCK_TEXT_SIZE];
+    return at_us > 0 ? json_string(clock_print(when, at_us)) : json_null();
 }
 
 static bool is_listed(const struct status_view *v, const struct cluster_member *m)
@@ -62,6 +69,41 @@ static json_t *addresses_json(const struct cluster_member *m)
     json_t *list = json_array();
     for (int i = 0; i < m->n_mesh; i++)
         json_array_append_new(list, json_string(address_print(text, &m->mesh[i])));
+    return list;
+}
+
+/* ---- who hears whom ---------------------------------------------------------------------------------- */
+
+static json_t *heard_json(const struct status_view *v, member_id who, int64_t age_us, uint32_t rtt_us)
+{
+    return json_pack("{s:s, s:o, s:b, s:o}", KEY(name), cluster_member_name(v->cluster, who), KEY(age_ms),
+                     age_us < 0 ? json_null() : json_integer(age_us / 1000), KEY(direct), rtt_us != 0,
+                     KEY(rtt_us), rtt_us > 1 ? json_integer(rtt_us) : json_null());
+}
+
+/* At first hand for this member, and from their heartbeats for others, whose words are as old as the heartbeat. */
+static json_t *list_heard(const struct status_view *v, member_id id)
+{
+    const struct core *c = v->core;
+    int index = member_index(c, id);
+    json_t *list = json_array();
+
+    for (int i = 0; id == c->self && i < c->n_members; i++) {
+        const struct peer *p = &c->peers[i];
+        int64_t age = p->heard ? span_to_us(instant_elapsed_most(v->now, p->at)) : -1;
+        if (i != c->self_index && !role_is_person(c->members[i].role) &&
+            !is_replaced(v->cluster, c->members[i].id))
+            json_array_append_new(list, heard_json(v, c->members[i].id, age, notice_rtt_us(c, i)));
+    }
+    if (id == c->self || index < 0 || !c->peers[index].heard)
+        return list;
+
+    const struct peer *p = &c->peers[index];
+    int64_t age = span_to_us(instant_elapsed_most(v->now, p->at));
+    for (const struct heard *h = p->beat.heard; h < p->beat.heard + p->beat.n_heard; h++)
+        if (member_of(c, h->who) != NULL && !is_replaced(v->cluster, h->who))
+            json_array_append_new(list, heard_json(v, h->who, h->seq ? (int64_t)h->dwell_us + age : -1,
+                                                   h->seq ? h->rtt_us : 0));
     return list;
 }
 
@@ -275,11 +317,9 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
         FIELD_SET(out, idle_slot, status_text(h->idle_slot));
     static const char *const gap_causes[] = {"", WORD(gap, not_found), WORD(gap, unasked),
                                              WORD(gap, no_room)};
-    char archived[CLOCK_TEXT_SIZE] = "";
-    if (h->archived_s != 0 && h->archived_s <= UINT32_MAX)
-        clock_print(archived, (int64_t)h->archived_s * 1000000);
-    FIELD_SET(out, archived_until, json_text_or_null(archived));
-    FIELD_SET(out, archive_age_s, archived[0] ? json_integer(h->archive_age_s) : json_null());
+    bool is_archived = h->archived_s != 0 && h->archived_s <= UINT32_MAX;
+    FIELD_SET(out, archived_until, time_or_null(is_archived ? (int64_t)h->archived_s * 1000000 : 0));
+    FIELD_SET(out, archive_age_s, is_archived ? json_integer(h->archive_age_s) : json_null());
     FIELD_SET(out, archive_gap_cause,
               json_text_or_null(h->gap_cause <= GAP_NO_ROOM ? gap_causes[h->gap_cause] : ""));
 }
@@ -336,7 +376,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
                   addresses_json(m));
 
     FIELD_SET(out, region, json_string(regions_find(&v->cluster->regions, m->member.site)));
-    FIELD_SET(out, hears, status_hears(v, m->member.id));
+    FIELD_SET(out, hears, list_heard(v, m->member.id));
     const struct voter *voter = record_voter(decided(c), m->member.id);
     FIELD_SET(out, was_admitted, json_boolean(voter != NULL && voter->epoch > 0));
     FIELD_SET(out, flush_us, json_integer(s.beat.flush_us));

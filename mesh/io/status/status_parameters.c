@@ -4,15 +4,82 @@
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/cluster/roster_hba.h"
 #include "mesh/io/lists/list_store.h"
-#include "mesh/io/status/status_hba.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/core/state/members.h"
 #include "mesh/wire/parameter_result.h"
 #include "mesh/io/system/json_fields.h"
+#include "mesh/io/util/text.h"
 
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* {"rules": [...]}; the rules are null if their parts do not belong together, or their list is missing. */
+static json_t *status_hba_rules(const struct parameters *now, const char *state_dir)
+{
+    char *rules = list_store_read_rules(state_dir, now);
+    if (rules == NULL)
+        return json_pack("{s:n}", KEY(rules));
+    json_t *list = json_array();
+    struct text_lines lines = {.next = rules, .end = rules + strlen(rules)};
+    while (text_lines_next(&lines))
+        json_array_append_new(list, json_stringn(lines.line, (size_t)(lines.line_end - lines.line)));
+    free(rules);
+    return json_pack("{s:o}", KEY(rules), list);
+}
+
+/* "RULE; RULE" */
+static json_t *join_rules(const char *rules)
+{
+    size_t size = 2 * strlen(rules) + 1;
+    struct text t = {calloc(1, size), size, 0};
+    if (t.at == NULL)
+        return NULL;
+    struct text_lines lines = {.next = rules, .end = rules + strlen(rules)};
+    while (text_lines_next(&lines))
+        text_put(&t, "%s%.*s", t.used ? "; " : "", (int)(lines.line_end - lines.line), lines.line);
+    json_t *joined = json_string(t.at);
+    free(t.at);
+    return joined;
+}
+
+/* Adds the rules that wait for a second admin to that list, as one entry. */
+static void status_hba_add_waiting(json_t *waiting, const struct cluster *c, const struct roster *r,
+                                   const char *state_dir)
+{
+    char first[CONFIG_PARAMETER_NAME_SIZE], number[PARAMETER_NUMBER_SIZE];
+    struct parameter_line line;
+
+    roster_hba_name(first, 0);
+    for (int i = 0; i < r->n; i++) {
+        if (r->line[i].kind != ROSTER_WAITING || !parameter_line_read(&line, r->line[i].text) ||
+            strcmp(line.is.name, first) != 0)
+            continue;
+
+        struct parameters *parts = malloc(sizeof *parts);
+        if (parts == NULL)
+            return;
+        roster_hba_waiting(parts, r, r->line[i].version);
+        parameter_number(number, &r->line[i]);
+
+        char *rules = list_store_read_rules(state_dir, parts);
+        if (rules != NULL)
+            json_array_append_new(waiting,
+                                  json_pack("{s:s, s:o, s:b, s:s, s:s}", KEY(name), HBA_RESULT_NAME,
+                                            KEY(value), join_rules(rules), KEY(runs_program), 1, KEY(by),
+                                            cluster_member_name(c, line.who), KEY(number), number));
+        free(rules);
+        free(parts);
+    }
+}
+
+json_t *status_hba_with_file(json_t *answer, const char *data_dir)
+{
+    char path[FILE_PATH_SIZE];
+    if (data_dir[0] != '\0' && file_path(path, data_dir, "pgmesh_hba.conf"))
+        FIELD_SET(FIELD(answer, hba), file, status_text(path));
+    return answer;
+}
 
 static json_t *person_or_root(const struct cluster *c, member_id who)
 {
@@ -121,8 +188,11 @@ static json_t *host_json(const struct status_view *v, const struct cluster_membe
     add_results(out, now, has_states ? states : NULL,
                 self ? c->sample.parameters_apart : h->parameters_apart);
 
-    status_hba_add_own(out, self ? c->sample.hba_own : h->hba_own,
-                       self ? c->sample.hba_own_count : h->hba_own_count);
+    uint32_t own_rules = self ? c->sample.hba_own : h->hba_own;
+    if (own_rules != 0) {
+        FIELD_SET(out, own_hba_digest, json_sprintf("%08x", (unsigned)own_rules));
+        FIELD_SET(out, own_hba_rules, json_integer(self ? c->sample.hba_own_count : h->hba_own_count));
+    }
     return out;
 }
 

@@ -1,5 +1,5 @@
 /* status_witness_log.c: the part of the status reply that describes a witness log. */
-#include "mesh/core/consensus/heartbeat.h"
+#include "mesh/core/state/members.h"
 #include "mesh/core/state/log_view.h"
 #include "mesh/io/status/status.h"
 #include "mesh/io/status/status_members.h"
@@ -42,13 +42,8 @@ static json_t *list_within_reach(const struct status_view *v)
     json_t *names = json_array();
 
     for (int i = 0; i < c->n_members; i++) {
-        struct heartbeat own = {0};
-        const struct heartbeat *beat = &c->peers[i].beat;
-        if (i == c->self_index) {
-            heartbeat_describe_self(c, &own);
-            beat = &own;
-        }
-        if (record_is_database(decided(c), c->members[i].id) && log_view_is_within_reach(c, &beat->pg))
+        const struct pg_report report = member_report(c, i);
+        if (record_is_database(decided(c), c->members[i].id) && log_view_is_within_reach(c, &report))
             json_array_append_new(names, name_json(v->cluster, c->members[i].id));
     }
     return names;

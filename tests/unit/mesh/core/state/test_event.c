@@ -1,6 +1,6 @@
 /* The tables of events and answers: every row is consistent, and released programs still understand what they parse. */
 #define _GNU_SOURCE
-#include "mesh/io/status/event_json.h"
+#include "mesh/io/status/status.h"
 #include "mesh/io/system/event_fields.h"
 #include "mesh/io/storage/journal.h"
 #include "mesh/io/system/json.h"
