@@ -517,7 +517,7 @@ static int64_t allow_for_disks(struct core *c)
     struct proposer *p = &c->proposer;
     for (int i = 0; i < c->n_members; i++) {
         uint32_t ms = i == c->self_index ? vote_file_measure_write(c) : c->peers[i].beat.disk_ms;
-        if (ms > p->slowest_ms && (i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))))
+        if (ms > p->slowest_ms && member_is_present(c, i))
             p->slowest_ms = ms;
     }
     return WRITES * (int64_t)p->slowest_ms < MOST_MS ? WRITES * (int64_t)p->slowest_ms : MOST_MS;

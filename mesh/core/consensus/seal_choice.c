@@ -68,7 +68,7 @@ static bool seal_eligible(const struct core *c, const struct sealed_statement *s
     if (seal_is_unfinished(c, s) && !gives_up_rest(c, s) && !MUTANT(UNREPLAYED_CHOSEN))
         return false;
     int i = member_index(c, s->sealed.id);
-    return (i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))) && database_is_willing(c, i);
+    return member_is_present(c, i) && database_is_willing(c, i);
 }
 
 static bool seal_is_usable(const struct record *base, const struct sealed_statement *s)

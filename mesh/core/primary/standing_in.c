@@ -27,8 +27,7 @@ enum { ARCHIVE_WAIT_MS = 3000, RESENT_BYTES_MAX = 16 << 20 };
 
 static bool is_within(const struct core *c, instant since, uint32_t timeouts)
 {
-    return !instant_is_never(since) &&
-           count_ms_since(c, since) < timeouts * (uint64_t)c->set.standby_timeout_ms;
+    return core_is_recent(c, since, timeouts * (uint64_t)c->set.standby_timeout_ms);
 }
 
 static bool is_listed(const struct core *c)

@@ -506,10 +506,7 @@ bool syncset_precedes_promotion(const struct core *c)
         c->hold.failing || !may_go_alone(c) || r->joint || n_standbys != 1 || !directory_is_listed(c, r) ||
         standing_in_is_expected(c) || is_handover || ms_since(c, c->hold.began) > c->set.promote_timeout_ms / 4)
         return false;
-    for (int i = 0; i < c->n_members; i++)
-        if (i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.pg.phase == PG_RECOVERY)
-            return false;
-    return true;
+    return !members_have_standby(c);
 }
 
 void syncset_drive(struct core *c)

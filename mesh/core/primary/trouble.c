@@ -75,20 +75,6 @@ bool trouble_has_fit_successor(const struct core *c)
            member_fitness_find_successors(c, UINT32_MAX).fit != 0;
 }
 
-static bool is_standby(const struct core *c, int i)
-{
-    return i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) &&
-           c->peers[i].beat.pg.phase == PG_RECOVERY;
-}
-
-static bool has_standby(const struct core *c)
-{
-    for (int i = 0; i < c->n_members; i++)
-        if (is_standby(c, i))
-            return true;
-    return false;
-}
-
 /* Returns the longest current wait for one of this server's disks. */
 static uint32_t find_longest_wait(const struct core *c, const char **why)
 {
@@ -240,7 +226,7 @@ void trouble_observe(struct core *c, int64_t silent_ms)
     w->is_late = is_late;
 
     /* The voters' tests delay the votes on slow disks, which is not worth it if nobody could take over. */
-    bool is_ailing = is_late || (is_stalled && has_standby(c));
+    bool is_ailing = is_late || (is_stalled && members_have_standby(c));
     c->speech.beat_now |= is_ailing && !w->is_ailing;
     w->is_ailing = is_ailing;
 

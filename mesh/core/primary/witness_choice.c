@@ -15,11 +15,6 @@ enum { RETRY_MS = 10 * 60 * 1000 };
 enum fitness { UNFIT, FAILS_NOW, FAILED_BEFORE, ON_PROBATION, FIT };
 enum placement { WITH_PRIMARY, WITH_STANDBY, APART, PLACEMENTS };
 
-static bool is_recent(const struct core *c, instant then, uint64_t ms)
-{
-    return !instant_is_never(then) && count_ms_since(c, then) < ms;
-}
-
 /* ---- one witness ---- */
 
 static bool is_wanted(const struct core *c, member_id witness)
@@ -42,7 +37,7 @@ bool witness_choice_is_on_probation(const struct core *c, member_id witness)
     int i = member_index(c, witness);
 
     return i >= 0 &&
-           is_recent(c, c->witness_choice.unfit[i], PROBATION * (uint64_t)c->set.standby_timeout_ms);
+           core_is_recent(c, c->witness_choice.unfit[i], PROBATION * (uint64_t)c->set.standby_timeout_ms);
 }
 
 static bool is_in_other_site(const struct core *c, int i)
@@ -68,7 +63,7 @@ static bool fails_in_use(const struct core *c)
     /* The sender may have been waiting for the previous witness to answer. */
     uint64_t attempt_ms = (uint64_t)c->set.answer_timeout_ms + c->set.standby_timeout_ms;
     return s->obstacle == LOG_SENDER_FAILS && c->sample.sender.state == SENDER_FAILED &&
-           !is_recent(c, c->witness_choice.changed, attempt_ms);
+           !core_is_recent(c, c->witness_choice.changed, attempt_ms);
 }
 
 /* Troubles that often pass get as much time as a standby's. */
@@ -77,7 +72,7 @@ static bool has_grace(const struct core *c)
     const struct standing_in *s = &c->standing_in;
 
     return instant_is_never(s->fit) ||
-           (s->obstacle != LOG_UNWANTED && is_recent(c, s->fit, c->set.standby_timeout_ms));
+           (s->obstacle != LOG_UNWANTED && core_is_recent(c, s->fit, c->set.standby_timeout_ms));
 }
 
 static enum fitness judge_fitness(struct core *c, int i, member_id present)
@@ -103,7 +98,7 @@ static enum fitness judge_fitness(struct core *c, int i, member_id present)
         w->failed[i] = c->now;
         return FAILS_NOW;
     }
-    if (is_recent(c, w->failed[i], RETRY_MS))
+    if (core_is_recent(c, w->failed[i], RETRY_MS))
         return FAILED_BEFORE;
     return witness_choice_is_on_probation(c, id) ? ON_PROBATION : FIT;
 }

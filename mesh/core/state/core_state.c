@@ -53,6 +53,11 @@ uint32_t count_ms_since(const struct core *c, instant then)
     return ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
 }
 
+bool core_is_recent(const struct core *c, instant then, uint64_t ms)
+{
+    return !instant_is_never(then) && count_ms_since(c, then) < ms;
+}
+
 span beat_interval(const struct core *c)
 {
     return span_us((int64_t)c->set.lease_ms * 1000 / BEATS_PER_LEASE);

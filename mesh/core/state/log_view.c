@@ -52,8 +52,7 @@ lsn_t log_view_find_base_end(const struct core *c, const struct log_base *base)
 
 static bool is_reachable(const struct core *c, member_id id)
 {
-    int i = member_index(c, id);
-    return i == c->self_index || (i >= 0 && peer_fresh(c, i, span_ms(c->set.lease_ms)));
+    return member_is_present(c, member_index(c, id));
 }
 
 /* A server of version 0.5 shows that it can use a log only once it has heard of one, and tells nothing of its backups. */

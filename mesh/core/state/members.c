@@ -207,6 +207,19 @@ bool peer_fresh(const struct core *c, int i, span within)
     return p->heard && !c->members[i].revoked && instant_elapsed_most(c->now, p->at).ns <= within.ns;
 }
 
+bool member_is_present(const struct core *c, int i)
+{
+    return i == c->self_index || (i >= 0 && peer_fresh(c, i, span_ms(c->set.lease_ms)));
+}
+
+bool members_have_standby(const struct core *c)
+{
+    for (int i = 0; i < c->n_members; i++)
+        if (i != c->self_index && member_is_present(c, i) && c->peers[i].beat.pg.phase == PG_RECOVERY)
+            return true;
+    return false;
+}
+
 bool heard_directly(const struct heartbeat *h, member_id who)
 {
     const struct heard *e = heard_find(h, who);
@@ -385,7 +398,7 @@ static uint64_t find_bars(const struct core *c, int i) // NOLINT(misc-no-recursi
     for (int k = 0; k < c->n_members; k++) {
         struct pg_report other = member_report(c, k);
         if (!(other.preflight & PREFLIGHT_CHECKSUM) && other.lsn + (16 << 20) >= g.lsn &&
-            (k == c->self_index || peer_fresh(c, k, span_ms(c->set.lease_ms))) && database_bar(c, k) == BAR_NONE)
+            member_is_present(c, k) && database_bar(c, k) == BAR_NONE)
             return bars;
     }
     return 0;

@@ -17,6 +17,10 @@ bool members_form_quorum(const struct core *c, bool (*counts)(const struct core 
  * our vote file.  Until then we must not vote, because the file may have been rolled back. */
 void members_vouch(struct core *c);
 bool peer_fresh(const struct core *c, int index, span within);
+/* Tells whether the member is this one, or was heard within a lease. */
+bool member_is_present(const struct core *c, int index);
+/* Tells whether another server that is present runs as a standby. */
+bool members_have_standby(const struct core *c);
 /* Detects from another member's report `h` that our vote file is out of date, and then treats the file as lost.  That
  * is so if the member heard another process of ours whose vote file counter was at least the one we started with. */
 void members_heard_of_self(struct core *c, const struct heard *h);

@@ -26,13 +26,6 @@ static bool was_replica(const struct routing *r, member_id id)
     return false;
 }
 
-/* What is known of a member's PostgreSQL; false when it is not heard. */
-static bool report_of(const struct core *c, int i, struct pg_report *g)
-{
-    *g = member_report(c, i);
-    return i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms));
-}
-
 /* Each standby has its own limit.  An observer or a witness can set one for the clients that it routes, and if both
  * have changed the default, both limits hold.  A standby of version 0.5 does not report its limit. */
 static uint32_t find_lag_limit_kb(const struct core *c, int i)
@@ -52,16 +45,19 @@ static uint32_t find_lag_limit_kb(const struct core *c, int i)
 static void replicas(const struct core *c, struct routing *to, bool ready)
 {
     const struct record *r = decided(c);
-    struct pg_report primary = {0}, g;
     int at = member_index(c, r->primary);
+    struct pg_report primary = at >= 0 ? member_report(c, at) : (struct pg_report){0};
     to->n_replicas = 0;
     memset(to->replicas, 0, sizeof to->replicas);
-    if (at >= 0 && !report_of(c, at, &primary))
+    if (at >= 0 && !member_is_present(c, at))
         ready = false; /* it was, when it was heard last */
     for (int i = 0; i < c->n_members; i++) {
         member_id id = c->members[i].id;
         bool was = was_replica(&c->route, id);
-        if (id == r->primary || !record_is_database(r, id) || !report_of(c, i, &g) || g.phase != PG_RECOVERY)
+        if (id == r->primary || !record_is_database(r, id) || !member_is_present(c, i))
+            continue;
+        struct pg_report g = member_report(c, i);
+        if (g.phase != PG_RECOVERY)
             continue;
         if (!database_takes_readers(c, i) || database_delay_ms(c, i)) /* old data, however little was written since */
             continue;

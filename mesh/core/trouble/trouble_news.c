@@ -15,16 +15,11 @@ enum { PAUSE_TOLD_MS = 60000, LEASE_STEP_MS = 100 };
 const char TROUBLE_NO_ANSWER[] = "PostgreSQL does not answer";
 const char TROUBLE_OFTEN_LATE[] = "PostgreSQL has been too slow to write for most of the time";
 
-static bool is_within(const struct core *c, instant since, int64_t ms)
-{
-    return !instant_is_never(since) && instant_elapsed_least(c->now, since).ns < span_ms(ms).ns;
-}
-
 /* ---- terms that are given up ----------------------------------------------------------------------------------- */
 
 unsigned trouble_news_count_repeats(const struct core *c)
 {
-    return is_within(c, c->news.silent_at, GIVE_UP_DAMPED_MS) ? c->news.repeats : 0;
+    return core_is_recent(c, c->news.silent_at, GIVE_UP_DAMPED_MS) ? c->news.repeats : 0;
 }
 
 static void note_reason(struct core *c, uint64_t term, const char *reason)
@@ -46,7 +41,7 @@ void trouble_news_note_switchover(struct core *c, uint64_t term)
 
 bool trouble_news_has_switched_over(const struct core *c)
 {
-    return is_within(c, c->news.switched_at, GIVE_UP_DAMPED_MS);
+    return core_is_recent(c, c->news.switched_at, GIVE_UP_DAMPED_MS);
 }
 
 /* A primary that switches over of its own accord names itself in the place of an operator. */
@@ -131,7 +126,7 @@ void trouble_news_fill(const struct core *c, struct heartbeat *h)
         h->ailing = c->hold.watch.is_ailing && !c->hold.failing;
     if (is_primary(c) && c->hold.failing)
         snprintf(h->failing, sizeof h->failing, "%s", c->hold.failing);
-    if (is_within(c, c->pause.cost_term, PAUSE_TOLD_MS)) {
+    if (core_is_recent(c, c->pause.cost_term, PAUSE_TOLD_MS)) {
         h->paused_term = c->pause.term;
         h->paused_ms = c->pause.ms;
     }
