@@ -1,20 +1,22 @@
 /* fault_tolerance.c: see fault_tolerance.h. */
 #include "mesh/io/client/fault_tolerance.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "mesh/io/util/format.h"
 #include "policy/quorum.h"
 
-static struct voters read_voters(const struct view *v, const struct view_member *without)
+static void read_voters(struct voters *voters, const struct view *v, const struct view_member *without)
 {
-    struct record r;
-    view_read_record(v, &r);
-
-    int i = without != NULL ? record_voter_index(&r, without->id) : -1;
-    if (i >= 0)
-        memmove(&r.voters.v[i], &r.voters.v[i + 1], (size_t)(--r.voters.n - i) * sizeof r.voters.v[0]);
-    return r.voters;
+    *voters = (struct voters){.rule = v->rule};
+    for (int i = 0; i < v->n && voters->n < VOTERS_MAX; i++) {
+        const struct view_member *m = &v->members[i];
+        if (!m->voter || m == without)
+            continue;
+        voters->v[voters->n].id = m->id;
+        snprintf(voters->v[voters->n++].site, NAME_SIZE, "%s", m->site);
+    }
 }
 
 static bool survives(const struct voters *voters, uint32_t lost)
@@ -57,7 +59,8 @@ static int count_sites(const struct view *v)
 
 const char *fault_tolerance_warning(const struct view *v)
 {
-    const struct voters voters = read_voters(v, NULL);
+    struct voters voters;
+    read_voters(&voters, v, NULL);
     for (int i = 0, k = 0; i < v->n && k < voters.n; i++) {
         const struct view_member *m = &v->members[i];
         if (m->voter && !survives(&voters, 1u << k++) && !m->is_primary)
@@ -69,7 +72,8 @@ const char *fault_tolerance_warning(const struct view *v)
 
 const char *fault_tolerance_note(const struct view *v)
 {
-    const struct voters voters = read_voters(v, NULL);
+    struct voters voters;
+    read_voters(&voters, v, NULL);
     int losses = count_losses(&voters);
     if (losses < 1)
         return NULL;
@@ -95,7 +99,9 @@ static bool is_last_standby(const struct view *v, const struct view_member *m)
 
 const char *fault_tolerance_cost(const struct view *v, const struct view_member *m, bool leaves)
 {
-    const struct voters before = read_voters(v, NULL), after = read_voters(v, m);
+    struct voters before, after;
+    read_voters(&before, v, NULL);
+    read_voters(&after, v, m);
     if (m->is_primary || after.n == 0) /* The members refuse these. */
         return NULL;
     int losses = count_losses(&after);
