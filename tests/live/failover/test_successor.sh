@@ -42,10 +42,13 @@ must 'a standby takes over' await 40 primary_is_not db1
 wal_differed() { pgmesh_as app why --output json | jq -e 'any(.seals[]; .not_chosen_because == "wal")' >/dev/null; }
 expect 'it is db3, unless db2 had more WAL' eval 'primary_is db3 || wal_differed'
 names_defect() {
-    for name in db2 db3 app; do
-        says 'db2 was not chosen: it had more known defects' pgmesh_as "$name" why || return 1
+    local member
+    for member in db2 db3 app; do
+        says 'db2 was not chosen: it had more known defects' pgmesh_as "$member" why || return 1
     done
 }
+has_choice() { pgmesh_as "$1" why --output json | jq -e '.passed_over | length > 0' >/dev/null; } # member
+expect '"why" has the recorded choice on every member' await 20 eval 'has_choice db2 && has_choice db3 && has_choice app'
 expect '"why" names the criterion that decided, on every member' await 20 eval 'wal_differed || names_defect'
 if primary_is db3; then # Only db2 is left to succeed it.
     must '"ready" expects db2 to take over' await 30 ready_says 'db2 takes over'
