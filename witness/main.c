@@ -6,17 +6,12 @@
 #include "mesh/io/system/process.h"
 
 #include "mesh/io/system/reexec.h"
-#include "mesh/io/system/run.h"
-#include "mesh/io/system/workers.h"
-#include "mesh/io/util/file.h"
 #include "witness/keeper.h"
 #include "witness/seed.h"
+#include "witness/signals.h"
 
 #include <errno.h>
 #include <getopt.h>
-#include <pthread.h>
-#include <signal.h>
-#include <stdio.h>
 #include <string.h>
 
 static const char program[] = "pgmesh-witness";
@@ -82,89 +77,24 @@ static bool arguments(int argc, char **argv, const char **files, int *n, bool *c
     return *status == 0;
 }
 
-enum {
-    CHECK_MS = 60000,
-    ARGS_MAX = 2 * LOOP_CLUSTERS_MAX + 2 /* --check, "--config FILE" for each cluster, "--" */
-};
-
-/* SIGTERM and SIGINT stop a witness; SIGHUP makes it begin anew with its files as they are then, if it can.  A thread of its
- * own waits for them, since looking at the files takes longer than a heartbeat. */
-static struct {
-    struct loop *loop;
-    char *const *argv;
-    const char *state_dir; /* where a container leaves its objection */
-    sigset_t signals;
-    bool again;
-} watched;
-
-/* Could a witness start with the files as they are now?  What speaks against it is logged. */
-static bool check_files(void)
+static int serve(struct loop_options *options, char *const *argv, bool *again, struct problem *problem)
 {
-    char self[FILE_PATH_SIZE], good[1], errors[1024] = "";
-    const char *args[ARGS_MAX + 1] = {"--check"};
-    int n = 1;
-    for (char *const *a = watched.argv + 1; *a && n < ARGS_MAX; a++)
-        args[n++] = *a;
-
-    struct run check = {.program = self,
-                        .args = args,
-                        .timeout_ms = CHECK_MS,
-                        .output = {.at = good, .size = sizeof good}, /* a line for each file that is right */
-                        .errors = {.at = errors, .size = sizeof errors, .newest = true}};
-    struct problem problem = {0};
-    if (!reexec_check_container(watched.state_dir, &problem))
-        snprintf(errors, sizeof errors, "%s", problem.fact);
-    else if (reexec_find_program(self) && run_program(&check))
-        return true;
-
-    for (char *end = strchr(errors, '\n'); end; end = strchr(end, '\n'))
-        *end = ' ';
-    log_event(LOG_LEVEL_ERROR, "reload_refused", "reload failed: keeping the previous configuration: %s",
-              errors);
-    loop_note_refused_reload(watched.loop);
-    return false;
-}
-
-static void *watch_signals(void *arg)
-{
-    int number = 0;
-    (void)arg;
-    do {
-        while (sigwait(&watched.signals, &number) != 0) {
-        }
-    } while (number == SIGHUP && !check_files());
-    watched.again = number == SIGHUP;
-    if (number == SIGHUP) {
-        log_event(LOG_LEVEL_INFO, "reload", "restarting to reload the configuration");
-        loop_stop_for_reload(watched.loop);
-    } else {
-        loop_stop(watched.loop);
-    }
-    return NULL;
-}
-
-static int serve(struct loop_options *options, struct problem *problem)
-{
-    pthread_t watcher;
     const struct config *first = &options->folders[0]->config;
     log_open(program, first->log_level, first->log_format);
     process_harden(first->realtime);
     options->realtime = first->realtime;
-    watched.signals = process_block_signals(); /* before any thread starts, so that all inherit this */
+    signals_block();
     struct loop *loop = keeper_prepare_all(options, problem) ? loop_open(options, problem) : NULL;
     if (loop == NULL) {
         log_refusal(program, first->file, false, problem);
         return 1;
     }
-    watched.loop = loop;
-    watched.state_dir = first->state_dir;
-    if (!keeper_start_all(loop) || !workers_start_joinable(&watcher, watch_signals, NULL, 0)) {
+    if (!keeper_start_all(loop) || !signals_watch(loop, argv, first->state_dir)) {
         log_event(LOG_LEVEL_ERROR, "start", "could not start a thread: %s", strerror(errno));
         return 1;
     }
     enum loop_end end = loop_run(loop);
-    pthread_cancel(watcher);
-    pthread_join(watcher, NULL);
+    *again = signals_leave();
     keeper_detach_all();
     loop_close(&loop);
     return end == LOOP_STOPPED ? 0 : end == LOOP_FATAL ? 3 : 1;
@@ -200,7 +130,7 @@ int main(int argc, char **argv)
     const char *files[LOOP_CLUSTERS_MAX];
     struct problem problem = {.fact = ""};
     int n = 0, status = 0;
-    bool check = false;
+    bool check = false, again = false;
     const char *show = NULL;
 
     process_begin();
@@ -213,13 +143,12 @@ int main(int argc, char **argv)
     if (show)
         return process_end(program, folder_print_option(files[0], show, &problem) ? 0 : failed(&problem));
     keys_begin();
-    watched.argv = argv;
     status = open_all(&options, files, n, check);
     if (status == 0 && !check)
-        status = serve(&options, &problem);
+        status = serve(&options, argv, &again, &problem);
     for (int i = 0; i < options.n; i++)
         folder_close(&options.folders[i]);
-    if (watched.again) {
+    if (again) {
         reexec_reload(argv);
         return 1;
     }

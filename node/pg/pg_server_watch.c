@@ -8,6 +8,7 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/datadir/pg_stamp.h"
 #include "node/pg/failover/pg_by_hand.h"
+#include "node/pg/server/pg_origin.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_stop.h"
 #include "node/pg/state/hand_state.h"
@@ -45,7 +46,7 @@ static struct pg_sight observe_foreign(struct hand *h, pid_t pid, const struct p
     struct pg_sight s = {.goal = goal->kind, .is_foreign = true};
 
     pg_process_observe(h, pid, &s);
-    s.has_our_settings = pg_process_has_our_settings(h, pid);
+    s.has_our_settings = pg_origin_has_our_settings(&h->setup.fence, pid);
 
     bool has_changed = pid != w->pid || s.status != w->status || goal->seq != w->goal_seq;
     if (has_changed || hand_ms_since(w->read_at) >= CONTROL_EVERY_MS) {

@@ -7,12 +7,12 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "mesh/cli/join/join_server.h"
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/spec/make.h"
+#include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/start_service.h"
 #include "mesh/cli/common/stand_in.h"
 #include "mesh/cli/members/rekey.h"
@@ -51,7 +51,7 @@ static int check_new(struct order *o, const struct plan_member *m, member_id rep
                                 : "Choose another name.");
     snprintf(at.member.name, sizeof at.member.name, "%s", m->name);
     make_addresses(&at, m);
-    if (!plan_check_peers(&o->cluster, &at, &err))
+    if (!address_check_peers(&o->cluster, &at, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     return EXIT_OK;
 }
@@ -212,7 +212,7 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     if (e->sign && !rekey_read_join(e->sign, newcomer->member.key, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     make_addresses(newcomer, m);
-    newcomer->until = e->valid_s > 0 ? time(NULL) + e->valid_s : 0;
+    newcomer->until = e->valid_s > 0 ? rekey_until(e->valid_s) : 0;
     cluster_certify(&made->cluster, newcomer, root);
     sign_lines(line, o, newcomer, e->replaces, root);
     if (!rootkey_would_be_taken(o, line, &err)) /* before files are written for it */

@@ -29,7 +29,5 @@ int enlist_run(struct order *o, struct enlist *e);
 /* Both open the order, complain, and return the exit code. */
 int enlist_member(struct order *o, struct enlist *e);
 int enlist_revoke(struct order *o, struct inspect *x, const char *name, const struct rootkey *root_key);
-/* pgmesh member replace (replace.c).  Opens the order, and returns the exit code.  With `addresses` NULL, the new host has those of the old one. */
-int replace_member(struct order *o, struct enlist *e, const char *name, const char *addresses);
 
 #endif

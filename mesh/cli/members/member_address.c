@@ -1,9 +1,9 @@
-/* member_address.c: pgmesh member address: a member is reached elsewhere from now on. */
-#include "mesh/cli/members/rekey.h"
+#include "mesh/cli/members/member_address.h"
 
 #include <string.h>
 
 #include "mesh/cli/spec/make.h"
+#include "mesh/cli/spec/address_check.h"
 #include "mesh/io/cluster/roster_change.h"
 #include "mesh/io/cluster/service_user.h"
 #include "mesh/io/storage/store.h"
@@ -56,7 +56,7 @@ static int readdress(struct order *o, const char *name, const char *addresses, s
     code = addresses_read(o->x, m, addresses);
     if (code != EXIT_OK)
         return code;
-    if (!plan_check_peers(&o->cluster, m, &err))
+    if (!address_check_peers(&o->cluster, m, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     o->cluster.members[known - o->cluster.members] = *m;
     return EXIT_OK;

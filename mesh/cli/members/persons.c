@@ -1,4 +1,4 @@
-/* persons.c: pgmesh operator: who may order what.
+/* persons.c: pgmesh operator, pgmesh pending, pgmesh approve: who may order what, and the second person.
  *
  * A person is a member of the roster without a process (mesh/io/cluster/roster.h): name, role, key and validity under the root key's
  * signature.  Who is added or revoked is the root key's word alone; so no role, however high, makes itself another. */
@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/cli/members/rekey.h"
+#include "mesh/cli/operate/parameter.h"
 #include "mesh/cli/members/revocation.h"
 #include "mesh/cli/common/rootkey.h"
 #include "mesh/cli/common/secret.h"
@@ -15,16 +15,11 @@
 #include "mesh/io/util/text.h"
 #include "mesh/core/state/right.h"
 #include "mesh/cli/members/compaction.h"
+#include "mesh/cli/members/person_key.h"
 #include "mesh/io/system/json_fields.h"
 
 enum { WORDS_MAX = 3, LIST_SIZE = 2048 };
 static struct order order;
-
-struct person {
-    struct rootkey root;
-    const char *name, *role, *out, *public, *valid, *new_passphrase;
-    bool plain, no_two_persons;
-};
 
 enum {
     PERSON_ROLE,
@@ -59,50 +54,6 @@ const struct option_row options_operator[] = {
 };
 
 /* ---- keys ------------------------------------------------------------------------------------------------------------- */
-
-/* Creates the key file p->out. */
-static bool person_make_key(struct inspect *x, const struct person *p, uint8_t public[static KEY_SIZE],
-                            struct problem *err)
-{
-    struct key key;
-    keys_begin();
-    keys_generate(&key, NULL);
-    bool good = secret_write_key(x, p->out, &key, p->plain, x->key_passphrase, false, err);
-    memcpy(public, key.public, KEY_SIZE);
-    keys_wipe(&key, sizeof key);
-    return good;
-}
-
-/* Reads --valid and --public into *m.  Call it before the root key's passphrase is asked for. */
-static int person_read_options(struct order *o, const struct person *p, struct cluster_member *m)
-{
-    if (p->valid != NULL) {
-        int64_t valid_s = units_ms(p->valid, QUANTITY_D) / QUANTITY_S;
-        if (valid_s <= 0 || valid_s > REKEY_VALID_MAX_S)
-            return usage(o->x, text("--valid: invalid value \"%s\"", p->valid),
-                         "Specify a number of days, or a time with a unit, such as 12h.");
-        m->until = time(NULL) + valid_s;
-    }
-    if (p->public != NULL && !hex_get(m->member.key, KEY_SIZE, p->public, strlen(p->public)))
-        return usage(o->x, "--public: invalid public key",
-                     text("A public key has %d hex digits.", 2 * KEY_SIZE));
-    return EXIT_OK;
-}
-
-/* Gives *m the next number, its name, and the key that --out asks for. */
-static int person_fill(struct order *o, const struct person *p, struct cluster_member *m)
-{
-    struct problem err = {0};
-    snprintf(m->member.name, sizeof m->member.name, "%s", p->name);
-    snprintf(m->member.site, sizeof m->member.site, "%s", o->cluster.members[0].member.site);
-    if (p->out != NULL && !person_make_key(o->x, p, m->member.key, &err))
-        return output_problem(&o->x->out, EXIT_REFUSED, &err);
-
-    /* The prompt for the new key's passphrase may have taken long. */
-    int code = client_roster(&o->client, &o->roster, &o->cluster);
-    m->member.id = cluster_next_id(&o->cluster);
-    return code;
-}
 
 static int make_key(struct inspect *x, const struct person *p)
 {
@@ -386,95 +337,6 @@ static int set_two_persons(struct inspect *x, const struct person *p)
     return EXIT_OK;
 }
 
-/* ---- pgmesh operator renew ---- */
-
-static int check_renewal(struct order *o, const struct person *p, struct cluster_member *m)
-{
-    const struct cluster_member *known = cluster_find(&o->cluster, p->name);
-    if (known == NULL || !role_is_person(known->member.role))
-        return output_fail(&o->x->out, EXIT_UNKNOWN, text("operator \"%s\" does not exist", p->name), NULL,
-                           "\"pgmesh operator list\" lists the operators.");
-    if (known->member.revoked)
-        return output_fail(
-            &o->x->out, EXIT_REFUSED, text("the key of %s is revoked", p->name), NULL,
-            "Run \"pgmesh root compact\" to free the name, and add the operator with a new key.");
-
-    if (p->role != NULL || (p->out != NULL && p->public != NULL))
-        return usage(o->x,
-                     p->role ? "\"operator renew\" cannot change an operator's role"
-                             : "--out and --public cannot be used together",
-                     NULL);
-    if (p->valid == NULL && known->until != 0)
-        return usage(o->x, text("--valid is required, because the key of %s has an expiry date", p->name),
-                     "Specify --valid DAYS.");
-    if (p->valid == NULL && p->out == NULL && p->public == NULL)
-        return usage(o->x, "no new expiry or new key was specified",
-                     "Specify --valid DAYS, or a new key with --out or --public.");
-
-    *m = *known;
-    return person_read_options(o, p, m);
-}
-
-static int extend_key(struct order *o, struct cluster_member *m, const struct key *root)
-{
-    char line[ROSTER_LINE_SIZE];
-    int code = compaction_make_room(o, root, COMPACTION_FOR_LINE);
-    cluster_certify(&o->cluster, m, root);
-    roster_sign_member(line, &o->cluster, m, o->roster.version + 1, root);
-    return code == EXIT_OK ? rootkey_tell_of_person(o, line, root) : code;
-}
-
-/* The new key gets a new number, so that nothing signed with the old one can ever count for it. */
-static int replace_key(struct order *o, const struct person *p, struct cluster_member *m,
-                       const struct key *root)
-{
-    member_id replaced = m->member.id;
-    json_auto_t *pending = NULL;
-    int code = person_fill(o, p, m);
-    if (code != EXIT_OK)
-        return code;
-    cluster_certify(&o->cluster, m, root);
-    code = compaction_replace_operator(o, root, replaced, m);
-    if (code == EXIT_OK)
-        code = revocation_confirm(o, p->name, &pending);
-    else if (p->out != NULL && rootkey_was_refused(o, code) && cluster_member(&o->cluster, replaced))
-        unlink(p->out);
-    return code;
-}
-
-static int person_renew(struct inspect *x, const struct person *p)
-{
-    struct cluster_member m = {0};
-    struct key root = {0};
-    char until[CLOCK_TEXT_SIZE];
-    bool new_key = p->out != NULL || p->public != NULL;
-
-    int code = order_look(&order, x);
-    if (code != EXIT_OK)
-        return code;
-
-    code = check_renewal(&order, p, &m);
-    if (code == EXIT_OK && new_key)
-        code = compaction_check_new_key(&order, p->name);
-    if (code == EXIT_OK)
-        code = rootkey_of(&order, &p->root, &root);
-    if (code == EXIT_OK)
-        code = new_key ? replace_key(&order, p, &m, &root) : extend_key(&order, &m, &root);
-    keys_wipe(&root, sizeof root);
-    if (code != EXIT_OK)
-        return code;
-
-    output_json(&x->out,
-                json_pack("{s:s,s:s,s:s,s:I,s:b}", "cluster", order.cluster.name, "command", "operator",
-                          "name", p->name, "until", (json_int_t)m.until, "new_key", (int)new_key));
-    if (new_key)
-        output_text(&x->out, 2, "%s has a new key, and the previous one is revoked", p->name);
-    if (m.until != 0)
-        output_text(&x->out, 2, "the key of %s is valid until %.10s", p->name,
-                    clock_print(until, m.until * 1000000));
-    return EXIT_OK;
-}
-
 int command_operator(struct inspect *x)
 {
     int code = EXIT_OK;
@@ -509,4 +371,123 @@ int command_operator(struct inspect *x)
         x, x->n_words == 0 ? "a subcommand is required" : "invalid arguments",
         "Use \"operator list\", \"operator key\", \"operator passphrase\", \"operator add NAME\", "
         "\"operator renew NAME\", \"operator remove NAME\" or \"operator two-persons auto|on|off\".");
+}
+
+/* ---- what waits ------------------------------------------------------------------------------------------------------------ */
+
+int command_pending(struct inspect *x)
+{
+    static const struct column columns[] = {{"NUMBER", 0, false},
+                                            {"BY", 0, false},
+                                            {"COMMAND", 0, false},
+                                            {"EXPIRES IN", 1, true},
+                                            {"REASON", 2, false}};
+    json_t *answer, *one;
+    size_t i;
+    int code = EXIT_OK;
+    if (!args_none(x, &code) || (code = client_open(&order.client, x)) != EXIT_OK ||
+        (code = ask_persons(&order, &answer)) != EXIT_OK)
+        return code;
+    json_t *parameters = parameter_waiting(&order.client);
+    json_object_set_new(answer, "parameters", parameters);
+    if (json_array_size(FIELD(answer, pending)) + json_array_size(parameters) == 0)
+        output_text(&x->out, 0, "No command is waiting for approval.");
+    struct table t = table_open(columns, 5);
+    json_array_foreach(FIELD(answer, pending), i, one)
+    {
+        table_cell(&t, TONE_STRONG, "%s", FIELD_TEXT(one, number));
+        table_cell(&t, TONE_PLAIN, "%s", FIELD_TEXT(one, by));
+        table_cell(&t, TONE_PLAIN, "%s %s%s", FIELD_TEXT(one, command), FIELD_TEXT(one, target),
+                   FIELD_FLAG(one, allow_data_loss) ? ", data may be lost" : "");
+        table_cell(&t, TONE_PLAIN, "%lld s", FIELD_NUMBER(one, left_s, 0));
+        table_cell(&t, TONE_FAINT, "%s", FIELD_TEXT(one, why));
+    }
+    json_array_foreach(parameters, i, one)
+    {
+        table_cell(&t, TONE_STRONG, "%s", FIELD_TEXT(one, number));
+        table_cell(&t, TONE_PLAIN, "%s", FIELD_TEXT(one, by));
+        table_cell(&t, TONE_PLAIN, "%s",
+                   FIELD_FLAG(one, unset) ? text("unset %s", FIELD_TEXT(one, name))
+                                          : text("set %s=%s", FIELD_TEXT(one, name), FIELD_TEXT(one, value)));
+        table_cell(&t, TONE_PLAIN, "–");
+        table_cell(&t, TONE_FAINT, "%s", "");
+    }
+    if (t.n_cells > 0)
+        table_print(&x->out, &t);
+    output_json(&x->out, answer);
+    return EXIT_OK;
+}
+
+/* The order of that number, or of the one that begins so, as its first signature covers it. */
+static bool find_order(const json_t *answer, const char *number, struct command *m)
+{
+    uint8_t bytes[STATEMENT_MAX];
+    const char *hex = NULL;
+    size_t i;
+    json_t *one;
+    json_array_foreach(FIELD(answer, pending), i, one)
+    {
+        if (strncmp(FIELD_TEXT(one, number), number, strlen(number)) != 0)
+            continue;
+        if (hex != NULL)
+            return false;
+        hex = FIELD_TEXT(one, order);
+    }
+    size_t n = hex != NULL ? strlen(hex) / 2 : 0;
+    return n > 0 && n <= sizeof bytes && hex_get(bytes, n, hex, strlen(hex)) && wire_get_command(m, bytes, n);
+}
+
+/* What is signed is what stands in the bytes, whatever the member says of them. */
+static int check_order(struct order *o, const struct command *m)
+{
+    uint8_t bytes[STATEMENT_MAX];
+    const struct cluster_member *who = cluster_member(&o->cluster, m->who);
+    if (who == NULL || !right_reaches(who->member.role, right_role(m)) ||
+        !sign_holds(m->signature, who->member.key, bytes, command_bytes(bytes, &o->cluster.id, m)))
+        return output_fail(
+            &o->x->out, EXIT_REFUSED, "cannot approve the command: the signature of the operator who "
+                                      "submitted it is invalid",
+            "The command was not signed by an operator who may run this command in this cluster.", NULL);
+    if (m->who == o->who->member.id)
+        return output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
+                           "A different admin must approve it.",
+                           "\"pgmesh operator list\" shows each operator's role.");
+    if (!right_reaches(o->who->member.role, right_role(m)))
+        return output_fail(
+            &o->x->out, EXIT_PERMISSION,
+            text("permission denied: %s is %s", o->who->member.name, right_role_name(o->who->member.role)),
+            text("\"%s\" requires %s.", right_deed_of(m), right_role_name(right_role(m))),
+            "\"pgmesh operator list\" shows each operator's role.");
+    return EXIT_OK;
+}
+
+int command_approve(struct inspect *x)
+{
+    json_auto_t *answer = NULL;
+    int code = EXIT_OK;
+    if (!args_collect(x, 1, &code))
+        return code;
+    const char *number = x->words[0];
+    if (x->n_words != 1 || *number == '\0')
+        return usage(x,
+                     number == NULL ? "no command was specified"
+                                    : text("unexpected argument \"%s\"", x->words[x->n_words - 1]),
+                     "Specify the number of the command to approve, as shown by \"pgmesh pending\".");
+    if ((code = order_look(&order, x)) != EXIT_OK || parameter_approve_number(&order, number, &code))
+        return code;
+    struct command *m = &order.command;
+    if ((code = ask_persons(&order, &answer)) == EXIT_OK && !find_order(answer, number, m))
+        code = output_fail(&x->out, EXIT_UNKNOWN, text("no command \"%s\" is waiting for approval", number),
+                           "The command may have been executed already. A command also expires after ten "
+                           "minutes, or when the cluster state changes.",
+                           "\"pgmesh pending\" lists the commands that await approval. You may have to run"
+                           " the original command again.");
+    if (code != EXIT_OK || (code = order_unlock(&order)) != EXIT_OK ||
+        (code = check_order(&order, m)) != EXIT_OK)
+        return code;
+    const char *target = m->target == MEMBER_NONE ? "" : cluster_member_name(&order.cluster, m->target);
+    snprintf(order.deed, sizeof order.deed, "%s %s", right_deed_of(m), target);
+    output_tone(&x->out, TONE_FAINT, 2, "%s requests: %s %s%s", cluster_member_name(&order.cluster, m->who),
+                right_deed_of(m), target, m->allow_data_loss ? ", data may be lost" : "");
+    return order_approve(&order);
 }

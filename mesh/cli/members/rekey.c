@@ -22,6 +22,11 @@ struct request {
     uint8_t key[KEY_SIZE], proof[SIGNATURE_SIZE];
 };
 
+int64_t rekey_until(int64_t valid_s)
+{
+    return (int64_t)time(NULL) + valid_s;
+}
+
 /* ---- what the member asks for ------------------------------------------------------------------------------------- */
 
 static int ask_member(struct client *c, const char *name, struct request *q)
@@ -172,7 +177,7 @@ static void renewed(struct cluster_member *m, const struct order *o, const uint8
     struct member *b = &m->member;
     if (valid_s >= 0) {
         m->from = 0;
-        m->until = valid_s ? time(NULL) + valid_s : 0;
+        m->until = valid_s ? rekey_until(valid_s) : 0;
     }
     if (key) {
         memmove(&b->former[1], &b->former[0], sizeof b->former - sizeof b->former[0]);

@@ -18,14 +18,8 @@ struct rekey {
 int rekey_rotate(struct order *o, struct inspect *x, const struct rekey *r);
 int rekey_renew(struct order *o, struct inspect *x, const struct rekey *r);
 
-/* pgmesh member address (member_address.c).  `addresses`: as behind the site in a member's description.
- * Opens the order, complains, and returns the exit code. */
-int member_address_change(struct order *o, struct inspect *x, const char *name, const char *addresses,
-                          const struct rootkey *root_key);
-/* Stores new addresses in the roster of the stopped member that --config names.  `words` has n pairs of a name and its addresses. */
-int member_address_offline(struct order *o, struct inspect *x, const char *const *words, size_t n,
-                           const struct rootkey *root_key);
-
+/* The end of a certificate that is valid for so long from now on, in Unix seconds. */
+int64_t rekey_until(int64_t valid_s);
 /* The key that a new host asks to have certified, by the file that `pgmesh join` wrote there. */
 bool rekey_read_join(const char *path, uint8_t key[static KEY_SIZE], struct problem *err);
 bool rekey_write_join(const char *path, const struct key *key, struct problem *err);

@@ -1,9 +1,5 @@
-/* replace.c: pgmesh member replace: a new, empty host takes the name and the place of a member that is lost.
- *
- * The new host is a new member, with its own number and key, and the old one is revoked.  It thus inherits no promise, lease or
- * acknowledged commit, and the voters change by two ordinary steps.  The old member stays in the record until the new one is
- * up, so a repeated command finds there what is left to do. */
-#include "mesh/cli/members/enlist.h"
+/* replace.c: see replace.h. */
+#include "mesh/cli/members/replace.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -14,6 +10,7 @@
 #include "mesh/cli/common/stand_in.h"
 #include "mesh/cli/members/compaction.h"
 #include "mesh/cli/members/voter_steps.h"
+#include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/voters.h"
 #include "mesh/core/state/log_view.h"
@@ -238,8 +235,8 @@ static int plan_successor(struct order *o, struct enlist *e, const struct cluste
     if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&o->x->out, EXIT_USAGE, &err);
     make_addresses(&at, &e->plan.members[0]);
-    return plan_check_peers(&o->cluster, &at, &err) ? EXIT_OK
-                                                    : output_problem(&o->x->out, EXIT_REFUSED, &err);
+    return address_check_peers(&o->cluster, &at, &err) ? EXIT_OK
+                                                       : output_problem(&o->x->out, EXIT_REFUSED, &err);
 }
 
 /* ---- the record ----------------------------------------------------------------------------------------------------------- */

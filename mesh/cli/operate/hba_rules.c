@@ -1,4 +1,5 @@
-/* hba_rules.c: pgmesh hba changes the pg_hba rules of the whole cluster. */
+/* hba_rules.c: see hba_rules.h. */
+#include "mesh/cli/operate/hba_rules.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
-/* hba_show.c: shows the pg_hba rules of the whole cluster, with their state on each server. */
-#include "mesh/cli/operate/parameter.h"
+/* hba_show.c: see hba_rules.h. */
+#include "mesh/cli/operate/hba_rules.h"
 
 #include <stdlib.h>
 #include <string.h>

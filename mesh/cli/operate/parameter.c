@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/node_check.h"
+#include "mesh/cli/operate/hba_rules.h"
 #include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/parameter_word.h"
 #include "mesh/io/config/config_quote.h"
@@ -430,4 +431,12 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     if (*code == EXIT_OK)
         *code = finish_change(o, answer, p.has_value);
     return true;
+}
+
+json_t *parameter_waiting(struct client *c)
+{
+    json_auto_t *answer = NULL;
+    if (client_ask_any(c, json_pack("{s:s}", "command", "parameters"), &answer) != EXIT_OK)
+        return json_array();
+    return FIELD(answer, waiting) ? json_incref(FIELD(answer, waiting)) : json_array();
 }

@@ -21,15 +21,7 @@ json_t *parameter_named(const json_t *list, const char *name);
 /* The order of that number waits for a second person, who signs it now.  The whole number: its beginning may be that of another order.
  * false: it is about no parameter. */
 bool parameter_approve_number(struct order *o, const char *number, int *code);
-
-/* ---- the pg_hba rules of the whole cluster, which are stored as parameters ---- */
-
-/* In both, `answer` is a member's answer to {"command":"parameters"}. */
-void hba_show(struct inspect *x, const json_t *answer);
-/* Returns a running server that is too old to apply cluster-wide rules, or NULL. */
-const char *hba_find_older(const json_t *answer);
-
-/* Signs, as the second admin, the rules that wait under this version. */
-int hba_approve(struct order *o, uint64_t version);
+/* Those that wait, for "pgmesh pending"; a new reference, empty where the member is older. */
+json_t *parameter_waiting(struct client *c);
 
 #endif

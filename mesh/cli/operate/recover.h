@@ -66,6 +66,8 @@ int recover_judge(struct recovery *r);
 /* What the operator should know before confirming. */
 void recover_report(const struct recovery *r);
 json_t *recover_json(const struct recovery *r);
+/* Once there is a primary, gives the emptied voters their votes back.  A failure is only a notice. */
+void recover_readmit(struct recovery *r, const struct key *root);
 /* Who must be dead, "db1, wit1": everybody with a say in the last record who is not heard. */
 const char *recover_silent(const struct recovery *r);
 

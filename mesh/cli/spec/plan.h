@@ -7,7 +7,6 @@
 
 #include "mesh/core/state/core_types.h"
 #include "mesh/cli/pgconf/extra_files.h"
-#include "mesh/io/cluster/cluster.h"
 #include "mesh/io/util/address.h"
 #include "policy/two_sites.h"
 #include "mesh/io/config/config.h"
@@ -88,8 +87,6 @@ unsigned plan_places(const struct plan *p, struct spread_place places[static MEM
 /* One member by itself, to be added to a cluster: its name, and what a database needs but for the data directory, which has
  * the cluster's name. */
 bool plan_check_one(struct plan *p, struct problem *err);
-/* Do the addresses of `m`, which is new or has moved, go with those of the others?  What the cluster knows of `m` is not looked at. */
-bool plan_check_peers(const struct cluster *c, const struct cluster_member *m, struct problem *err);
 /* A database's data directory, where nothing else was said: p->cluster is known. */
 bool plan_place_data(struct plan *p, struct plan_member *m, struct problem *err);
 /* The voters as the record will have them, without keys. */

@@ -92,11 +92,11 @@ static bool check_addresses(const struct plan *p, struct problem *err)
     return true;
 }
 
-/* Can other hosts reach one of these addresses? */
-static bool is_outward(const struct address *a, int n)
+/* Do they reach it from another host? */
+static bool reachable(const struct plan_member *m)
 {
-    for (int i = 0; i < n; i++)
-        if (!address_is_loopback(&a[i]))
+    for (int i = 0; i < m->n_mesh; i++)
+        if (!address_is_loopback(&m->mesh[i]))
             return true;
     return false;
 }
@@ -116,7 +116,7 @@ static bool check_pg_loopback(const struct plan *p, struct problem *err)
     for (int i = 0; local != NULL && i < p->n_members; i++) {
         const struct plan_member *other = &p->members[i];
         if (other->role != ROLE_DATABASE || strcmp(other->mesh[0].host, local->mesh[0].host) == 0 ||
-            !is_outward(other->mesh, other->n_mesh))
+            !reachable(other))
             continue;
         problem_fact(err, "%s: PostgreSQL address %s is not reachable from other hosts", local->where,
                      address_print(printed, at));
@@ -130,7 +130,7 @@ static bool check_loopback(const struct plan *p, struct problem *err)
     char printed[ADDRESS_TEXT_SIZE];
     const struct plan_member *local = NULL, *other = NULL;
     for (int i = 0; i < p->n_members; i++)
-        if (is_outward(p->members[i].mesh, p->members[i].n_mesh))
+        if (reachable(&p->members[i]))
             other = &p->members[i];
         else
             local = &p->members[i];
@@ -427,74 +427,4 @@ bool plan_check(struct plan *p, struct problem *err)
         return false;
     plan_notices(p);
     return true;
-}
-
-/* ---- a member that joins or moves ---- */
-
-/* Address number i of the member's PostgreSQL; NULL past the end. */
-static const struct address *pg_at(const struct cluster_member *m, int i)
-{
-    if (i < m->n_pg)
-        return &m->pg[i];
-    return i == m->n_pg && m->n_pg > 0 ? &m->app : NULL;
-}
-
-static bool share_address(const struct cluster_member *m, const struct cluster_member *k)
-{
-    for (int a = 0; a < m->n_mesh; a++)
-        for (int b = 0; b < k->n_mesh; b++)
-            if (address_equal(&m->mesh[a], &k->mesh[b]))
-                return true;
-    for (int a = 0; pg_at(m, a) != NULL; a++)
-        for (int b = 0; pg_at(k, b) != NULL; b++)
-            if (address_equal(pg_at(m, a), pg_at(k, b)))
-                return true;
-    return false;
-}
-
-/* An address at which only programs of its own host find the member; NULL: none. */
-static const struct address *find_loopback(const struct cluster_member *m)
-{
-    if (!is_outward(m->mesh, m->n_mesh))
-        return &m->mesh[0];
-    for (int i = 0; pg_at(m, i) != NULL; i++)
-        if (address_is_loopback(pg_at(m, i)))
-            return pg_at(m, i);
-    return NULL;
-}
-
-/* Somebody on another host, who would not find that address; NULL: nobody, or some of the others are on this host alone as well. */
-static const struct cluster_member *find_misled(const struct cluster *c, const struct cluster_member *m)
-{
-    const struct cluster_member *misled = NULL;
-    for (int i = 0; i < c->n; i++) {
-        const struct cluster_member *k = &c->members[i];
-        if (k->member.revoked || k->n_mesh == 0 || strcmp(k->member.name, m->member.name) == 0)
-            continue;
-        if (!is_outward(k->mesh, k->n_mesh))
-            return NULL;
-        if (strcmp(m->mesh[0].host, k->mesh[0].host) != 0)
-            misled = k;
-    }
-    return misled;
-}
-
-bool plan_check_peers(const struct cluster *c, const struct cluster_member *m, struct problem *err)
-{
-    char printed[ADDRESS_TEXT_SIZE];
-    for (int i = 0; i < c->n; i++) {
-        const struct cluster_member *k = &c->members[i];
-        if (k->member.revoked || strcmp(k->member.name, m->member.name) == 0 || !share_address(m, k))
-            continue;
-        problem_fact(err, "member %s already uses that address", k->member.name);
-        return problem_hint(err, "Specify a different address or port. Members on one host need different "
-                                 "ports.");
-    }
-    const struct address *at = find_loopback(m);
-    const struct cluster_member *misled = at != NULL ? find_misled(c, m) : NULL;
-    if (misled == NULL)
-        return true;
-    problem_fact(err, "address %s is not reachable from other hosts", address_print(printed, at));
-    return problem_hint(err, "Specify the address at which %s reaches %s.", misled->member.name,
-                        m->member.name);
 }

@@ -103,6 +103,7 @@ static void test_candidate(struct hand *h, const struct hand_member *to, struct 
         port_test_record(&tests->series, &h->sample.connect_failures, to->id, result, began);
     pthread_mutex_unlock(&h->lock);
 
+    /* Each failed login costs the server a line in its log. */
     tests->failed_logins = result == CONNECT_NO_LOGIN ? tests->failed_logins + 1 : 0;
     if (tests->failed_logins > 0) {
         int ms = pg_backoff_double(LOGIN_RETRY_MS, tests->failed_logins - 1, LOGIN_RETRY_MAX_MS);

@@ -73,7 +73,7 @@ static bool check_extensions(struct hand *h, const char *database)
     return is_known;
 }
 
-/* Returns false if the database must be asked again. */
+/* Returns false if the database must be asked again.  One that never answers must not keep the others from their turn. */
 static bool visit_database(struct hand *h, const char *database)
 {
     static int failures; /* Only the worker thread uses these. */

@@ -2,10 +2,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -22,11 +22,13 @@
 #include "mesh/io/util/listing.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_exit.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_drain.h"
 #include "node/pg/server/pg_environment.h"
 #include "node/pg/server/pg_log.h"
+#include "node/pg/server/pg_origin.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_version.h"
 #include "node/pg/plan/data_plan.h"
@@ -34,7 +36,7 @@
 #include "node/pg/state/pg_record.h"
 #include "node/pg/state/pg_recall.h"
 
-enum { KILL_WAIT_MS = 5000, NOTE_SIZE = 64 };
+enum { KILL_WAIT_MS = 5000 };
 #define DAMAGED_TEXT PG_RECORD_FILE " in state_dir is damaged: see docs/runbooks/troubleshooting.md"
 
 /* ---- files ------------------------------------------------------------------------------------------------------ */
@@ -99,56 +101,6 @@ bool pg_process_timeline_max(struct hand *h, uint32_t *top)
 
 /* ---- who runs --------------------------------------------------------------------------------------------------- */
 
-/* Returns the text of hand.postmaster for that process.  Older releases recognize their postmaster by that file alone.
- * The start time is included because a process ID can be used again. */
-static const char *format_note(char text[static NOTE_SIZE], pid_t pid)
-{
-    struct procfs_stat s;
-    uint64_t ticks = procfs_read_stat(pid, &s) ? s.start_ticks : 0;
-    snprintf(text, NOTE_SIZE, "%d %" PRIu64 "\n", (int)pid, ticks);
-    return text;
-}
-
-static bool is_under_guard(const struct fence *fence, pid_t pid)
-{
-    struct procfs_stat s;
-    if (fence->cgroup[0])
-        return fence_has(fence, pid);
-    /* A guard that is process 1 of a container also inherits a server that somebody started by hand. */
-    return getppid() != 1 && procfs_read_stat(pid, &s) && s.parent == getppid();
-}
-
-bool pg_process_has_our_settings(const struct hand *h, pid_t pid)
-{
-    char wanted[FENCE_PATH + 32], line[4096];
-    snprintf(wanted, sizeof wanted, "config_file=%s/pgmesh.conf", h->setup.fence.data_dir);
-    size_t n = procfs_read(pid, "cmdline", line, sizeof line);
-    for (size_t i = 0; i < n; i += strlen(line + i) + 1)
-        if (strcmp(line + i, wanted) == 0)
-            return true;
-    return false;
-}
-
-/* Tells whether an agent of this member started the postmaster.
- * The command line rules out the temporary servers of an upgrade or a restore, which run under the guard too. */
-static bool is_started_by_agent(const struct hand *h, pid_t pid)
-{
-    return pg_process_has_our_settings(h, pid) && is_under_guard(&h->setup.fence, pid);
-}
-
-/* Tells whether this agent has started the process, directly or through other programs. */
-static bool is_descendant(pid_t pid)
-{
-    enum { GENERATIONS_MAX = 16 };
-    struct procfs_stat s = {.parent = pid};
-
-    for (int i = 0; i < GENERATIONS_MAX && s.parent > 1 && procfs_read_stat(s.parent, &s); i++) {
-        if (s.parent == getpid())
-            return true;
-    }
-    return false;
-}
-
 static bool works_here(struct hand *h, pid_t pid)
 {
     struct stat data;
@@ -189,9 +141,9 @@ static pthread_mutex_t forking = PTHREAD_MUTEX_INITIALIZER;
 
 static bool is_ours(struct hand *h, pid_t pid)
 {
-    char noted[NOTE_SIZE], text[NOTE_SIZE];
-    return is_started_by_agent(h, pid) || (pg_process_noted(h, "postmaster", noted, sizeof noted) &&
-                                                        strcmp(noted, format_note(text, pid)) == 0);
+    char noted[PG_ORIGIN_NOTE_SIZE], text[PG_ORIGIN_NOTE_SIZE];
+    return pg_origin_is_agent(&h->setup.fence, pid) || (pg_process_noted(h, "postmaster", noted, sizeof noted) &&
+                                                        strcmp(noted, pg_origin_format_note(text, pid)) == 0);
 }
 
 pid_t pg_process_foreign(struct hand *h)
@@ -199,7 +151,7 @@ pid_t pg_process_foreign(struct hand *h)
     struct postmaster_pid file;
     if (!postmaster_pid_read(h->config->data_dir, &file)) {
         pid_t single = file.single_user; /* pg_rewind starts one for us. */
-        return single && !is_descendant(single) && works_here(h, single) ? single : 0;
+        return single && !pg_origin_is_descendant(single) && works_here(h, single) ? single : 0;
     }
 
     pid_t pid = works_here(h, file.pid) ? file.pid : 0;
@@ -463,7 +415,7 @@ static void stale_socket(struct hand *h)
 
 bool pg_process_start(struct hand *h, bool primary, struct problem *err)
 {
-    char text[NOTE_SIZE], other[LISTENER_NAME_SIZE];
+    char text[PG_ORIGIN_NOTE_SIZE], other[LISTENER_NAME_SIZE];
     if (!pg_version_fits(h, err))
         return false;
     if (port_owner_bars(h->config->socket_dir, h->config->pg_listen, h->config->pg_port, other))
@@ -501,7 +453,7 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
         return problem_fact(err, "could not fork: %s", strerror(failure));
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     h->started_primary = primary;
-    if (!pg_process_note(h, "postmaster", format_note(text, pid)))
+    if (!pg_process_note(h, "postmaster", pg_origin_format_note(text, pid)))
         log_event(LOG_LEVEL_WARNING, "postgres", "could not write \"%s/hand.postmaster\"", h->config->state_dir);
     hand_phase(h, PG_STARTING);
     return true;
@@ -527,8 +479,8 @@ bool pg_process_reconfigure(struct hand *h, const struct pg_config_state *s, str
 static void buried(struct hand *h)
 {
     file_close(h->postmaster_fd);
-    file_close(h->pid_file);
-    h->postmaster_fd = h->pid_file = -1;
+    h->postmaster_fd = -1;
+    pg_exit_forget(h);
     h->ended = h->ended || h->postmaster;
     h->barred = false;
     h->postmaster = 0;
@@ -541,17 +493,6 @@ static void buried(struct hand *h)
     pg_process_look(h);
 }
 
-/* Tells whether a primary exited because one of its processes crashed.  PostgreSQL's log would say so, but its language and
- * destination are the user's.  We therefore keep postmaster.pid open while the primary runs.  A postmaster that is killed
- * leaves the file behind, and one that is asked to stop writes that into the file before it removes it. */
-static bool has_child_crashed(const struct hand *h)
-{
-    struct stat file;
-    struct postmaster_pid last;
-    return postmaster_pid_read_from(h->pid_file, &last) && !last.stopping && fstat(h->pid_file, &file) == 0 &&
-           file.st_nlink == 0;
-}
-
 bool pg_process_ended(struct hand *h)
 {
     if (!h->postmaster)
@@ -559,11 +500,10 @@ bool pg_process_ended(struct hand *h)
     struct pollfd p = {.fd = h->postmaster_fd, .events = POLLIN};
     bool over = h->postmaster_fd >= 0 ? poll(&p, 1, 0) > 0 : kill(h->postmaster, 0) < 0;
     if (!over) {
-        if (h->pid_file < 0 && hand_phase_now(h) == PG_PRIMARY)
-            h->pid_file = postmaster_pid_open(h->config->data_dir);
+        pg_exit_watch(h);
         return false;
     }
-    bool by_child = has_child_crashed(h);
+    bool by_child = pg_exit_blames_child(h);
     hand_edit(h);
     h->sample.child_crashed = by_child;
     pthread_mutex_unlock(&h->lock);

@@ -57,8 +57,6 @@ bool pg_process_is_ready(struct hand *h);
 void pg_process_observe(struct hand *h, pid_t postmaster, struct pg_sight *sight);
 /* The live postmaster or single-user server, if we did not start it.  Any thread may ask. */
 pid_t pg_process_foreign(struct hand *h);
-/* Tells whether the process has the command line that the agent gives a postmaster. */
-bool pg_process_has_our_settings(const struct hand *h, pid_t pid);
 /* May it be stopped?  Once in a member's life, when it is to adopt what it finds. */
 bool pg_process_adopts(struct hand *h);
 

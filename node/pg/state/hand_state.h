@@ -269,7 +269,7 @@ struct hand {
     /* ---- Only the worker uses these, apart from their atomic members. */
     int postmaster_fd;           /* pidfd */
     uint32_t segment_bytes;      /* of the data directory's WAL; 0: not known */
-    int pid_file;                /* A primary's postmaster.pid, or -1. */
+    int pid_file;                /* A primary's postmaster.pid, or -1 (pg_exit.h). */
     bool started_primary;        /* without standby.signal */
     char preload[640];         /* an option for the next start alone (pg_commit_library.h); "": none */
     void *control, *walsender; /* kept connections (PGconn): SQL, and the replication protocol */

@@ -26,6 +26,7 @@ enum {
     READ_MAX_MS = 300000, /* A longer pass makes way for a newer list. */
     READ_REST_MIN_MS = 3, /* about 300 requests a second */
     CHUNKS_PER_REST = 256,
+    /* A single failure is usual when the primary stops. */
     LASTING_FAILURES = 2
 };
 

@@ -1,8 +1,9 @@
 /* pgmesh init: what is refused and how it is told; what is made can be started from. */
-// LINK: mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c
+// LINK: mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/address_check.c mesh/cli/spec/make_write.c
 // LINK: mesh/cli/common/output.c
 #define _GNU_SOURCE
 #include "mesh/cli/spec/make.h"
+#include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/plan.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/storage/store.h"
@@ -311,7 +312,7 @@ START_TEST(neighbours)
     EXPECT(plan_member_add(&one, row->member, "", &problem) && plan_check_one(&one, &problem), row);
     snprintf(m.member.name, sizeof m.member.name, "%s", one.members[0].name);
     make_addresses(&m, &one.members[0]);
-    EXPECT(plan_check_peers(&made.cluster, &m, &problem) == (row->fact == NULL), row);
+    EXPECT(address_check_peers(&made.cluster, &m, &problem) == (row->fact == NULL), row);
     EXPECT(row->fact == NULL || (strcmp(problem.fact, row->fact) == 0 && *problem.hint != '\0'), row);
     make_close(&made);
 }
