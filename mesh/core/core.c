@@ -17,6 +17,7 @@
 #include "mesh/core/state/reachability.h"
 #include "mesh/core/commands/pending.h"
 #include "mesh/core/primary/primary.h"
+#include "mesh/core/primary/risks.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/reform.h"
 #include "mesh/core/consensus/roster.h"

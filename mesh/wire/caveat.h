@@ -36,7 +36,7 @@ struct past_caveats {
     dir_id own_dir;    /* from which we served */
 };
 
-/* What a member keeps across restarts (mesh/core/consensus/caveats.h). */
+/* What a member keeps across restarts (mesh/core/primary/risks.h). */
 struct stored_risks {
     uint64_t term; /* The next three fields are about this term; 0: about the current one. */
     member_id primary;

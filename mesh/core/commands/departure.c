@@ -1,6 +1,7 @@
 /* departure.c: see departure.h. */
 #include "mesh/core/commands/departure.h"
 
+#include "mesh/core/commands/successor.h"
 #include "mesh/core/commands/switchover.h"
 #include "mesh/core/primary/trouble.h"
 #include "mesh/core/trouble/trouble_news.h"

@@ -4,6 +4,7 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/takeover.h"
+#include "mesh/core/commands/successor.h"
 #include "mesh/core/commands/switchover.h"
 #include "mesh/core/commands/schedule.h"
 #include "policy/warm.h"

@@ -9,6 +9,7 @@
 
 #include "mesh/core/commands/stop_check.h"
 #include "mesh/core/commands/switchover_target.h"
+#include "mesh/core/commands/switchover_wait.h"
 #include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
@@ -16,7 +17,6 @@
 #include "mesh/core/primary/trouble.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/takeover.h"
-#include "mesh/core/consensus/seal_choice.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -113,27 +113,6 @@ enum answer_code switchover_barred(const struct core *c, member_id target, char 
     if (why == ANSWER_NONE && (why = busy(c, &moment)) != ANSWER_NONE)
         snprintf(detail, size, "%s", moment);
     return why;
-}
-
-member_id successor_choose_among(const struct core *c, uint32_t among)
-{
-    struct succession s;
-    char detail[TEXT_SIZE * 2];
-
-    candidates_describe(c, OCCASION_SWITCHOVER, decided(c), &s);
-    for (int i = 0; i < s.n; i++) {
-        s.of[i].eligible = (among >> i & 1) && c->members[i].role == ROLE_DATABASE &&
-                           switchover_barred(c, c->members[i].id, detail, sizeof detail) == ANSWER_NONE;
-        s.of[i].same_site = false; /* A switchover that nobody confirms follows the priority. */
-    }
-
-    int who = succession_choose(&s).who;
-    return who < 0 ? MEMBER_NONE : c->members[who].id;
-}
-
-member_id successor_choose(const struct core *c)
-{
-    return successor_choose_among(c, UINT32_MAX);
 }
 
 unsigned switchover_find_losses(const struct core *c, member_id target)

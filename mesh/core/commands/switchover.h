@@ -23,10 +23,6 @@ bool switchover_is_forced(const struct command *m);
 void switchover_begin(struct core *c, const struct command *m, member_id from);
 /* Returns why a switchover to `target` would be refused now, or ANSWER_NONE. */
 enum answer_code switchover_barred(const struct core *c, member_id target, char *detail, size_t size);
-/* Returns the best standby in the mask to switch over to, or MEMBER_NONE if none qualifies. */
-member_id successor_choose_among(const struct core *c, uint32_t among);
-/* Does the same for all standbys. */
-member_id successor_choose(const struct core *c);
 /* Returns what a switchover to `target`, which may be MEMBER_NONE, would destroy (enum planned_loss). */
 unsigned switchover_find_losses(const struct core *c, member_id target);
 /* Restarts the primary's PostgreSQL without changing the term.  The command's target is not promoted.  Unless it

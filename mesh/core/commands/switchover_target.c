@@ -5,8 +5,6 @@
 #include "mesh/core/state/member_fitness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/reachability.h"
-#include "mesh/core/primary/near.h"
-#include "mesh/core/primary/syncset.h"
 
 #include <stdio.h>
 
@@ -88,76 +86,4 @@ bool switchover_target_is_sick(const struct core *c, member_id target, bool is_n
 
     snprintf(detail, size, "%s", finding_first(reasons)->refusal);
     return true;
-}
-
-/* ---- waiting for the target -------------------------------------------------------------------------- */
-
-enum {
-    /* A backlog up to this size is accepted without timing its replay. */
-    SMALL_BYTES = 1 << 20,
-    /* How much unreplayed WAL the switchover's target may have if its replay is paused or blocked by a recovery
-     * conflict.  Waiting would not help, because such replay resumes only when the election stops its WAL receiver. */
-    HELD_BYTES = 16 << 20,
-    /* A switchover waits until the target replays newly received WAL within this time.  We see its progress only in
-     * heartbeats, so about half of the time that we measure is reporting delay. */
-    REPLAY_MS = 1000
-};
-
-static uint64_t count_backlog(const struct pg_report *g)
-{
-    return g->lsn > g->replay_lsn ? g->lsn - g->replay_lsn : 0;
-}
-
-/* Tells whether the target needs too long to replay its backlog.  A busy standby always has a backlog, whose
- * size says little, so this measures how long replay takes to pass a position that the standby has
- * received. */
-static bool replay_is_behind(struct core *c, const struct pg_report *g)
-{
-    struct operation *o = &c->operation;
-    bool held = (g->preflight & (PREFLIGHT_REPLAY_PAUSED | PREFLIGHT_CONFLICT)) != 0;
-    if (o->replay_is_near || count_backlog(g) <= (held ? HELD_BYTES : SMALL_BYTES))
-        return false;
-    if (g->replay_lsn < o->replay_mark)
-        return true;
-
-    /* Replay has passed the mark.  If that took too long, the next measurement begins here. */
-    o->replay_is_near =
-        o->replay_mark != 0 && instant_elapsed_most(c->now, o->replay_marked).ns <= span_ms(REPLAY_MS).ns;
-    o->replay_mark = g->lsn;
-    o->replay_marked = c->now;
-    return !o->replay_is_near;
-}
-
-static int find_rewinding(const struct core *c)
-{
-    for (int i = 0; i < c->n_members; i++)
-        if (i != c->self_index && c->peers[i].beat.rewinding && !record_rests(decided(c), c->members[i].id) &&
-            peer_fresh(c, i, span_ms(c->set.lease_ms)))
-            return i;
-    return -1;
-}
-
-enum switchover_wait switchover_wait_check(struct core *c)
-{
-    int target = member_index(c, c->operation.command.target);
-    if (target >= 0 && replay_is_behind(c, &c->peers[target].beat.pg))
-        return SWITCHOVER_REPLAY;
-    if (near_moves(c) && (!syncset_is_settled(c) || near_awaits_standby(c)))
-        return SWITCHOVER_REGION;
-    return find_rewinding(c) >= 0 ? SWITCHOVER_REWIND : SWITCHOVER_GOES;
-}
-
-void switchover_wait_describe(const struct core *c, enum switchover_wait wait, char *out, size_t size)
-{
-    int i = wait == SWITCHOVER_REWIND ? find_rewinding(c) : member_index(c, c->operation.command.target);
-    if (i < 0 || wait == SWITCHOVER_GOES)
-        snprintf(out, size, "%s", "");
-    else if (wait == SWITCHOVER_REGION)
-        snprintf(out, size, "waiting for the standbys in the region of %s to become synchronous",
-                 c->members[i].name);
-    else if (wait == SWITCHOVER_REWIND)
-        snprintf(out, size, "%s is being rewound from the primary", c->members[i].name);
-    else
-        snprintf(out, size, "%s has %llu MB of WAL to replay", c->members[i].name,
-                 (unsigned long long)(count_backlog(&c->peers[i].beat.pg) >> 20));
 }

@@ -4,16 +4,17 @@
  * At a failover, each member notes the risks that the former primary last reported: unsafe settings and canceled
  * waits for a standby.  The former primary later adds what it could not report in time, and how much of its WAL
  * was left behind.  Members pass caveats on and keep the worst that they hear, so that all journals agree in the
- * end.
- *
- * The risks are kept on disk, or a failover after a restart of the agent would be reported as free of loss.  They are the
- * primary's own (drift.h), those heard from it, and those of past failovers.  A new kind of risk is stored in the step that
- * finds it, before any heartbeat or status reports it. */
+ * end. */
 #ifndef PGMESH_MESH_CORE_CONSENSUS_CAVEATS_H
 #define PGMESH_MESH_CORE_CONSENSUS_CAVEATS_H
 
 #include "mesh/core/state/core_state.h"
 
+/* Notes the unsafe settings and canceled commit waits that the primary and its synchronous standbys now report. */
+void caveats_watch_term(struct core *c);
+/* Records that the failover that ended `term` may have lost commits.  `risk` gives the reasons (unsafe settings,
+ * canceled waits for a standby) that still applied when the term ended. */
+void caveats_add_ending(struct core *c, uint64_t term, struct commit_risk risk);
 /* After a failover, records whether it may have lost commits, given the unsafe settings and canceled commit waits that
  * were reported before it.  `before` is the cluster state of the term that has ended. */
 void caveats_note_failover(struct core *c, const struct record *before);
@@ -25,12 +26,5 @@ void caveats_measure(struct core *c);
 
 void caveats_hear(struct core *c, const struct heartbeat *h);
 void caveats_fill(const struct core *c, struct heartbeat *h);
-
-/* Restores the risks that an earlier run has stored.  The vote file must have been read. */
-void risks_restore(struct core *c, const struct stored_risks *stored);
-
-/* Stores the risks if they have changed.  The core calls this at the end of every step, before it sends a
- * heartbeat. */
-void risks_store(struct core *c);
 
 #endif

@@ -5,11 +5,7 @@
 #define PGMESH_MESH_CORE_CONSENSUS_SEAL_CHOICE_H
 
 #include "mesh/core/state/core_state.h"
-#include "policy/succession.h"
 
-/* Describes a takeover from the cluster state `base`, without any seals.  Positions are those of c->members. */
-void candidates_describe(const struct core *c, enum occasion occasion, const struct record *base,
-                         struct succession *s);
 /* Returns the server's seal for the current ballot, or NULL. */
 const struct sealed_statement *seal_find(const struct proposer *p, member_id id);
 /* Puts the seals for a takeover from the cluster state `base` into `use`, which has room for DATABASES_MAX, and

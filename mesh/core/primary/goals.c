@@ -12,6 +12,7 @@
 #include "mesh/core/primary/cascade.h"
 #include "mesh/core/primary/clone_turn.h"
 #include "mesh/core/primary/content.h"
+#include "mesh/core/primary/directory_id.h"
 #include "mesh/core/primary/drift.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
@@ -19,91 +20,12 @@
 #include "mesh/core/primary/syncset.h"
 #include "mesh/core/primary/sync_order.h"
 #include "mesh/core/state/log_view.h"
-#include "mesh/core/trouble/rollback.h"
-#include "policy/lineage.h"
 
 #include <string.h>
 
 enum { RETRY_MS = 2000 };
 /* Failures that are this far apart do not add up to a clone, if the standby has streamed in between. */
 enum { FORGIVEN_MS = 600000 };
-
-/* ---- the id of the data directory -------------------------------------------------------------------- */
-
-/* The cluster state lists each synchronous standby with the id of its data directory, and assumes that this
- * directory has all the WAL that was acknowledged under the id.  A new id is not listed, so the directory's WAL
- * position proves nothing in a failover until the primary has made it synchronous.  Drawing a new id is therefore
- * always safe, and an operator can still promote the server. */
-
-/* How many lease periods the primary must be gone before a standby abandons an unfinished clone or rewind.  An ordinary
- * failover takes less time, and so does not abort a clone. */
-enum { ORPHANED_LEASES = 4 };
-
-/* Clears the id of our data directory if its WAL is distrusted, or if it was replaced by an older copy. */
-static void directory_id_check(struct core *c)
-{
-    if (c->sample.distrusted != 0 && c->sample.distrusted == c->disk.dir) {
-        c->disk.dir = c->disk.dir_next = 0;
-        state_store(c);
-    }
-    dir_id stale = rollback_is_proven(c) ? c->disk.dir : c->sample.rolled_back;
-    if (stale == 0 || (stale != c->disk.dir && stale != c->disk.dir_next) || MUTANT(ROLLED_BACK_COUNTS))
-        return;
-    c->disk.dir = c->disk.dir_next = 0;
-    state_store(c);
-    event_emit(c, EV_ROLLED_BACK);
-}
-
-/* Tells whether a rewind was interrupted before it damaged anything, so that the directory need not be
- * cloned. */
-static bool directory_id_may_rewind_again(const struct core *c)
-{
-    const struct pg_sample *s = &c->sample;
-    if (c->directory.reclone || s->distrusted || s->system_id != decided(c)->system_id)
-        return false;
-    return c->directory.rewinding ||
-           (s->phase == PG_DOWN && lineage_join(decided(c), s->timeline, s->lsn) == JOIN_REWIND);
-}
-
-/* Tells whether the primary has been gone for ORPHANED_LEASES leases.  There is then no server to clone from, and
- * our old data directory may be the last copy of the data. */
-static bool is_orphaned(struct core *c)
-{
-    if (!verdict_promises(c->judged.verdict, decided(c)->durability)) {
-        c->directory.orphaned = instant_never();
-        return false;
-    }
-    if (instant_is_never(c->directory.orphaned))
-        c->directory.orphaned = c->now;
-    int64_t limit_ns = span_ms(ORPHANED_LEASES * (int64_t)c->set.lease_ms).ns;
-    return instant_elapsed_least(c->now, c->directory.orphaned).ns >= limit_ns;
-}
-
-/* Abandons an unfinished clone or rewind if the old data directory is intact and is needed.  Returns true in that
- * case, and the caller then adopts the directory under a new id. */
-static bool directory_id_abandon_rebuild(struct core *c)
-{
-    const struct pg_sample *s = &c->sample;
-    bool orphaned = is_orphaned(c);
-    bool intact = s->phase == PG_DOWN || s->phase == PG_STARTING || s->phase == PG_RECOVERY;
-    bool ended = c->goal.kind == GOAL_KEEP && s->goal_seq == c->goal.seq;
-
-    if (is_primary(c) && c->disk.dir == decided(c)->primary_dir)
-        c->directory.reclone = false;
-    if (c->disk.dir != 0)
-        c->directory.rewinding = false;
-
-    if (c->disk.dir != 0 || !intact || s->system_id != decided(c)->system_id)
-        return false;
-    if (!(orphaned && s->phase == PG_DOWN) && !(ended && directory_id_may_rewind_again(c)))
-        return false;
-
-    if (c->disk.dir_next != 0) {
-        c->disk.dir_next = 0;
-        state_store(c);
-    }
-    return true;
-}
 
 /* ---- samples ----------------------------------------------------------------------------------------------------------- */
 

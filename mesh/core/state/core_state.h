@@ -1,6 +1,6 @@
 /* core_state.h: the machine's whole state, for the core's own files, the status view and the simulator's invariants.
  *
- * One struct of fixed size.  What survives a restart is in `disk`, apart from what caveats.c keeps.
+ * One struct of fixed size.  What survives a restart is in `disk`, apart from what risks.c keeps.
  *
  *   file         what it does with the state
  *   core.c       the door: start, step, deadline, check; dispatch of packets; what a decision means for the others
@@ -19,7 +19,8 @@
  *   proposer.c   ballots of our own: changes by the primary, takeovers                   (proposer)
  *   seal_choice.c which seals a takeover shows, and whom it proposes                    (reads only)
  *   data_loss.c       how much a takeover under async would lose                              (written)
- *   takeover.c   when a database starts a takeover                                       (quorum_since, deafness)
+ *   takeover.c   when a database starts a takeover                                       (quorum_since)
+ *   deafness.c   who heard nobody accuses nobody                                         (deafness)
  *   upgrade.c    other data in the place of the primary's: a major upgrade
  *   reform.c     the voters re-formed by the root's word                                 (reform)
  *   statement.c  is a statement signed by its speaker?                                   (reads only)
@@ -32,6 +33,7 @@
  *   spread.c     commits on two sites: which standbys confirm                            (upkeep.one_site)
  *   drift.c      PostgreSQL did not wait for the sync set                                (drift)
  *   caveats.c    what is in doubt about the latest failovers                             (caveats)
+ *   risks.c      keeps both across restarts                                              (caveats.stored)
  *   syncset.c    upkeep of the sync set                                                  (upkeep)
  *   log_keeping.c a witness: who may write to its log                                    (log_keeping, log_news)
  *   log_base.c   the primary: what could replay that log                                 (log_bases)
@@ -489,7 +491,7 @@ struct core {
     int self_index;
     enum role role;
     struct secret_key secret;
-    int n_members; /* only a snapshot of the roster changes their positions (roster.c) */
+    int n_members; /* only a snapshot of the roster changes their positions (roster_forget.c) */
     struct member members[MEMBERS_MAX];
     struct roster_state roster;
     struct reform reform; /* the newest that the root has signed */

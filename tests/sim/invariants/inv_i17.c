@@ -1,7 +1,7 @@
 /* I17  If the cluster has settled and the primary is then lost, the forecast comes true.
  *
  * Every member is asked for its status reply, and the code of "pgmesh status" makes the forecast from it. */
-#include "mesh/core/consensus/seal_choice.h"
+#include "mesh/core/consensus/candidates.h"
 #include "mesh/io/client/view.h"
 #include "mesh/io/status/status.h"
 #include "tests/sim/sim.h"

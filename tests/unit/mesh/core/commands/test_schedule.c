@@ -2,7 +2,7 @@
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "tests/unit/support/rig_work.h"
 #include "tests/unit/support/suite.h"
-#include "mesh/core/commands/switchover.h"
+#include "mesh/core/commands/successor.h"
 #include "policy/warm.h"
 
 /* ---- in turn ---------------------------------------------------------------------------------------------------------------- */

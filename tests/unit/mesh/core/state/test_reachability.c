@@ -1,6 +1,6 @@
 /* Which failed connection tests count against a standby, and what follows from them. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
-#include "mesh/core/commands/switchover.h"
+#include "mesh/core/commands/successor.h"
 #include "mesh/core/state/members.h"
 #include "tests/unit/support/rig.h"
 #include "tests/unit/support/suite.h"
