@@ -115,7 +115,7 @@ verdict 'also for a seal that the certificate lacks' grep -q 'db9 was not chosen
 run why --from chosen.json --cluster-file "$saved/cluster" --output json
 holds 'and in JSON' '[.seals[].not_chosen_because] == ["priority", null] and .passed_over.db9 == "defects"'
 run "${why[@]}" --output json
-holds 'which has none without a record' '[.seals[].not_chosen_because] == [null, null]'
+holds 'where null still marks only the chosen one' '[.seals[].not_chosen_because] == ["unknown", null]'
 holds 'measured' '.valid and .measured.outage_ms == 782 and .measured.nothing_lost_proven and .measured.phases.promote_ms == 88'
 jq 'del(.. | objects | select(.name == "+outage"))' "$saved/why.json" >unmeasured.json
 run why --from unmeasured.json --cluster-file "$saved/cluster"

@@ -162,15 +162,22 @@ const char *why_kind(const struct why *w)
 
 const char *why_because(const struct why *w, int i)
 {
-    const struct dossier *d = &w->dossier;
-    const struct sealed_statement *seals = d->certificate.proposal.why.seals;
-    const char *recorded = json_text(FIELD(w->answer, passed_over), why_name(w, seals[i].sealed.id));
-    if (d->chosen < 0 || i == d->chosen)
+    const struct justification *j = &w->dossier.certificate.proposal.why;
+    int chosen = w->dossier.chosen;
+    if (chosen < 0 || i == chosen)
         return "";
-    return *recorded == '\0' && sealed_cmp(&seals[i].sealed, &seals[d->chosen].sealed) < 0 ? "wal" : recorded;
+
+    const char *recorded = json_text(FIELD(w->answer, passed_over), why_name(w, j->seals[i].sealed.id));
+    if (*recorded != '\0')
+        return recorded;
+
+    /* The first two criteria are signed parts of the certificate. */
+    if (sealed_cmp(&j->seals[i].sealed, &j->seals[chosen].sealed) < 0)
+        return "wal";
+    return j->has_command && j->command.target == j->seals[chosen].sealed.id ? "named" : "unknown";
 }
 
-const char *why_explain_step(const struct why *w, const char *name)
+const char *why_explain_step(const char *step)
 {
     static const char *const clauses[][2] = {{"eligible", "it could not be promoted at that moment"},
                                              {"wal", "it had less WAL"},
@@ -181,8 +188,7 @@ const char *why_explain_step(const struct why *w, const char *name)
                                              {"site", "it is not in the previous primary's site"},
                                              {"priority", "its priority was lower"},
                                              {"id", "it was as good, but the lower member ID wins a tie"},
-                                             {"", "no member that could be asked has recorded why"}};
-    const char *step = json_text(FIELD(w->answer, passed_over), name);
+                                             {"unknown", "no member that could be asked has recorded why"}};
     for (size_t i = 0; i < sizeof clauses / sizeof *clauses; i++)
         if (strcmp(step, clauses[i][0]) == 0)
             return clauses[i][1];
@@ -193,12 +199,14 @@ const char *why_skipped(const struct why *w, int i)
 {
     const struct sealed_statement *seals = w->dossier.certificate.proposal.why.seals;
     const struct sealed *own = &seals[i].sealed, *best = &seals[w->dossier.chosen].sealed;
-    const char *chosen = why_name(w, best->id), *clause = why_explain_step(w, why_name(w, own->id));
+    const char *chosen = why_name(w, best->id), *step = why_because(w, i);
     if (dir_is_log(own->dir))
         return text("it is a witness; %s first copied any WAL that only its log had", chosen);
+    if (strcmp(step, "unknown") == 0)
+        return text("it had no less WAL than %s, and %s", chosen, why_explain_step(step));
+    if (strcmp(step, "wal") != 0 || sealed_cmp(own, best) >= 0)
+        return why_explain_step(step);
     if (own->wal_term < best->wal_term)
         return text("its WAL was from an older term than the WAL of %s", chosen);
-    if (sealed_cmp(own, best) < 0)
-        return text("it was %s behind %s", text_bytes(best->lsn - own->lsn), chosen);
-    return *why_because(w, i) == '\0' ? text("it had no less WAL than %s, and %s", chosen, clause) : clause;
+    return text("it was %s behind %s", text_bytes(best->lsn - own->lsn), chosen);
 }

@@ -176,7 +176,8 @@ static void print_not(const struct why *w)
     }
     /* The certificate leaves out a seal that is ahead of the chosen one, or that the proof does not need. */
     json_object_foreach(unsealed, name, step)
-        output_field(&w->x->out, "skipped", "%s was not chosen: %s", name, why_explain_step(w, name));
+        output_field(&w->x->out, "skipped", "%s was not chosen: %s", name,
+                     why_explain_step(json_text(unsealed, name)));
 }
 
 static void print_doubts(const struct why *w)

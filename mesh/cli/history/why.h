@@ -36,10 +36,10 @@ const char *why_former(const struct why *w);
 bool why_is_switchover(const struct why *w);
 /* "failover", "handover", ... for people. */
 const char *why_kind(const struct why *w);
-/* The criterion by which the server of seal i was not chosen: the recorded one, else "wal" if that seal is behind, else "". */
+/* The criterion by which the server of seal i was not chosen, or "unknown".  It is "" unless another server was chosen. */
 const char *why_because(const struct why *w, int i);
-/* What the proposer has recorded about that server, for people. */
-const char *why_explain_step(const struct why *w, const char *name);
+/* A criterion, for people. */
+const char *why_explain_step(const char *step);
 /* Why the server of seal i was not chosen, for people. Another server must have been chosen. */
 const char *why_skipped(const struct why *w, int i);
 
