@@ -41,7 +41,8 @@ static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const
     struct pg_control old;
     int n = 0;
 
-    pg_process_control(h, &old, NULL); /* pg_upgrade --check reports a control file that cannot be read. */
+    if (!pg_process_control(h, &old, err))
+        return false;
     snprintf(program, sizeof program, "%s/initdb", t->new_bin);
     snprintf(segment, sizeof segment, "--wal-segsize=%u", old.segment_bytes ? old.segment_bytes >> 20 : 16);
     *run = (struct pg_run){.program = program,
