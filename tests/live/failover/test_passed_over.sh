@@ -38,7 +38,11 @@ kill_postmaster db2
 expect 'a crash of PostgreSQL is then no reason to promote it' await 30 grep -q +restart "$work/log/db2.log"
 must '... so the primary stays' await 60 eval 'primary_is db2 && lists db3'
 sql db2 'INSERT INTO ledger VALUES (3)' app
-must 'the port is found closed again' await 40 says 'db2 cannot connect to PostgreSQL on db3' pgmesh_as wit1 ready
+# The primary discards its earlier tests when it hears that the standby streams again.
+must 'the standby streams again' await 30 eval '[ "$(field db2 ".members[] | select(.name == \"db3\") | .streaming")" = true ]'
+for name in db2 db3; do
+    must "the port is found closed again, says $name" await 40 says 'db2 cannot connect to PostgreSQL on db3' pgmesh_as "$name" ready
+done
 kill -TERM "$(guard_of db2)"
 expect 'a primary that was shut down is waited for' await 20 grep -q '+primary-awaited' "$work/log/db3.log"
 expect '... unless an operator names the standby' logged said.txt pgmesh_as db3 failover --to db3
