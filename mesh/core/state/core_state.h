@@ -587,6 +587,7 @@ bool in_quarantine(const struct core *c);
 /* For how much longer, 0: it is over. */
 uint32_t quarantine_ms(const struct core *c);
 uint32_t count_ms_since(const struct core *c, instant then); /* from 0 to INT32_MAX */
+/* True if less than so much time is certain to have passed, and false for "never". */
 bool core_is_recent(const struct core *c, instant then, uint64_t ms);
 span beat_interval(const struct core *c);
 /* The decided term was given up by this member; it is never asked for again. */

@@ -31,7 +31,8 @@ bool pg_hba_has_rules(const char *text, const char *rules);
 #define PG_HBA_SUPERUSER_MAP "pgmesh_superuser"
 size_t pg_hba_map_superuser(char *text, size_t size, const char *user, char map[static HBA_MAP_SIZE]);
 
-/* The lines of the user's files follow this, up to the last line break of pgmesh_hba.conf. */
+/* The lines of the user's files follow this, up to the last line break of pgmesh_hba.conf.  A rebuild looks for
+ * its last words in a backup, so they must not change. */
 #define PG_HBA_FILES_HEADING "\n# from pg_hba_file, and the adopted directory's pg_hba.conf\n"
 
 #endif
