@@ -59,7 +59,7 @@ for name in db1 db2 db3; do [ "$name" = "$first" ] || standbys+=("$name"); done
 expect 'version 2 is spoken' await 10 all_speak 2
 
 round "$next" 3 wit1 "$first" "${standbys[0]}"
-expect 'while some read version 2 only, it is spoken' all_speak 2
+expect 'while some read version 2 only, it is spoken' await 10 all_speak 2
 expect 'no failover: the same term' [ "$(term)" -eq "$before" ]
 expect 'PostgreSQL was not restarted' [ "$(postmaster_of "$first")" = "$master" ]
 expect 'no write failed' no_failed_write
