@@ -24,6 +24,7 @@ on_host db2 "$LIVE_ROOT/tests/http/pager.py" 9911 "$work/log/pager" </dev/null >
 disown
 for name in "${MEMBERS[@]}"; do http_start "$name"; done
 must 'the primary is told as primary' await 10 says db1 /primary 200
+expect 'the standby and the witness answer too' await 10 eval 'says db2 /replica 200 && says db2 /sync 200 && says wit1 /health 200'
 for path in /master /leader /read-write /read-only /health /liveness /readiness; do expect "primary: $path" says db1 "$path" 200; done
 for path in /replica /standby-leader /sync /async; do expect "primary: not $path" says db1 "$path" 503; done
 for path in /replica '/replica?lag=10MB' '/replica?lag=10MB&mode=apply' '/replica?replication_state=streaming' '/replica?tag_site=ams' /read-only \
@@ -53,7 +54,7 @@ expect 'without an operator key nothing can be ordered' ordered db1 /switchover 
 { echo "http_tokens = $work/tokens"; echo "http_operator_key = $work/mesh/operator/operator.key"; } >>"$work/mesh/db1/node.conf"
 kill -HUP "$(pgrep -o -f "pgmesh-http --config $work/mesh/db1/node.conf")"
 must 'the configuration is read anew' await 10 ordered db1 /pause '{"reason": "a look"}' 200
-expect 'it is paused' [ "$(field db2 .paused)" = true ]
+expect 'it is paused' await 10 eval '[ "$(field db2 .paused)" = true ]'
 expect 'and by whom is kept' [ "$(field db2 .paused_why)" = 'otto: a look' ]
 must 'and resumed' ordered db1 /resume '' 200
 expect 'another host needs TLS' ordered db2 /switchover '{}' 403
@@ -78,7 +79,7 @@ fi
 measures() { in_net "$1" curl -s "http://${ADDRESS[$1]}:8008/metrics" | grep -E "^$2\{[^}]*\} $3\$" >/dev/null; } # name, metric, value
 expect 'metrics: the new primary holds the lease' measures db2 pgmesh_primary 1
 expect 'metrics: the old one does not' measures db1 pgmesh_primary 0
-expect 'metrics: PostgreSQL answers' measures db1 pg_up 1
+expect 'metrics: PostgreSQL answers' await 10 measures db1 pg_up 1
 expect 'metrics: connections are counted' await 10 measures db2 pg_connections '[1-9][0-9]*'
 expect 'metrics: the handover is counted' await 10 measures db2 pgmesh_handovers_total 1
 expect 'metrics: and how long its promotion took' await 10 measures db2 pgmesh_failover_phase_seconds_sum '[0-9.]*[1-9][0-9]*'

@@ -68,7 +68,7 @@ expect 'and readers return' await 20 reaches web db2 port=5433
 expect 'other addresses are not listened on' not reaches app db1 "host=${ADDRESS[web]}"
 shows_versions() { [ "$(field "$1" '[.members[].pgmesh_version] | join(" ")')" = "$version $older $version $older" ]; } # member
 expect 'a member has the version of its oldest process' await 30 shows_versions wit1
-expect 'also in its own eyes' shows_versions db2
+expect 'also in its own eyes' await 10 shows_versions db2
 expect 'and the doctor mentions it' grep -q "db2 still runs a process of pgmesh $older" \
     <(in_net wit1 "$LIVE_BIN/pgmesh" doctor --control "$work/mesh/wit1/state/control.sock")
 

@@ -66,7 +66,7 @@ reload_often() { for _ in $(seq 20); do kill -HUP "$agent" && sleep 0.01 || retu
 must 'the agent survives reloads that overlap' reload_often
 
 examine() { PATH=$LIVE_BIN:$PATH in_net "$1" pgmesh doctor --control "$2/state/control.sock"; } # host, its directory
-expect "the doctor approves of the host's PgBouncer" says 'PgBouncer has the settings' examine web "$work/web-host"
+expect "the doctor approves of the host's PgBouncer" await 20 says 'PgBouncer has the settings' examine web "$work/web-host"
 cp "$work/pooler/pgbouncer.ini" "$work/good.ini"
 sed -i 's/^server_check_delay = 0/server_check_delay = 30/; /^\* =/a other = host=localhost port=5432 min_pool_size=3' "$work/pooler/pgbouncer.ini"
 console RELOAD

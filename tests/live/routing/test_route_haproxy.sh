@@ -53,6 +53,7 @@ must 'all stand after it' await 60 settled 2
 # As in a power cut, the primary's host forgets a connection without a word, and stays the primary.
 was=$(primary)
 rm "$work/log/session.txt"
+must 'HAProxy leads to the primary again' await 20 leads_to "$was"
 must 'a session waits for the primary' open_proxied_session 'SELECT pg_sleep(601)'
 find_session() { port=$(sql "$was" "SELECT client_port FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(601)'") && [ -n "$port" ]; }
 is_acknowledged() { [ "$(in_net app ss -Htn sport = ":$port" dport = :5432 | awk '{ print $3 }')" = 0 ]; }

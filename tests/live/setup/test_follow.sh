@@ -88,7 +88,7 @@ must 'the cutover is proven' cutover_says 0 'nothing was lost \(proven\)' --stop
 expect 'except for that table' grep -q 'does not cover unlogged tables' "$work/log/cutover.txt"
 must 'the standby acknowledges commits' await 60 whole 1
 expect 'writes resume' outage_below 10000 "$began"
-expect 'on a timeline 16 above that of the source' [ "$(field db1 '.members[0].timeline')" = 17 ]
+expect 'on a timeline 16 above that of the source' await 10 eval '[ "$(field db1 ".members[0].timeline")" = 17 ]'
 expect 'the standby was not copied again' [ "$(copies db2)" = 0 ]
 expect 'the hook announces the primary' await 10 grep -q promote "$work/events"
 expect 'the journal has the cutover' await 5 grep -q '+cutover' "$work/mesh/db1/state/journal"

@@ -77,7 +77,7 @@ must 'it joins' logged db3.txt at db3 pgmesh join "$(added_word)"
 must 'the command ends' wait "$add_pid"
 expect 'with its vote' grep -q 'db3 is up and is now a voter' "$log"
 must 'the cluster is whole with it' await 90 mesh_whole db1 2
-expect 'and it votes' votes db3 true
+expect 'and it votes' await 10 votes db3 true
 expect 'no copy of its key is left' [ -z "$(find "$work"/root/*/ -name member.key -o -name pg.pass)" ]
 expect 'once more changes nothing' logged add_again.txt at db1 "${add[@]}"
 

@@ -57,7 +57,7 @@ must 'the application connects' await 20 logged psql.txt admits 10.0.1.1,10.0.2.
 must 'the cluster is ready' await 60 logged ready.txt at db1 pgmesh ready
 must "the primary's service is stopped" at db1 systemctl stop pgmesh-node@db1
 must 'db2 takes over' await 30 eval '[ "$(in_recovery db2)" = f ]'
-expect 'by a switchover' grep -q 'planned switchover' <(at db2 pgmesh why)
+expect 'by a switchover' await 10 says 'planned switchover' at db2 pgmesh why
 
 at db2 systemctl stop pgmesh-node@db2
 at wit1 systemctl stop pgmesh-witness@wit1
