@@ -53,6 +53,8 @@ expect 'the group may read the copy, too' [ "$(stat -c %a "$work/db2-space/data"
 expect 'the tablespace is where it was' test -d "$work/db2-space/data/inner"
 
 # The primary is cut off, and writes what nobody else has.
+is_in_set() { [ "$(field db1 '.joint == null and any(.sync.members[]; . == "db2")')" = true ]; }
+must 'the copy is a synchronous standby' await 60 is_in_set
 sql db1 CHECKPOINT
 unplug db1
 sql db1 "BEGIN; CREATE TABLE diverged AS SELECT repeat('x', 1000) FROM generate_series(1, 2000); SET LOCAL synchronous_commit = local; COMMIT" \

@@ -27,7 +27,8 @@ expect 'its data are in the mount point' mountpoint -q "$work/db1/data"
 reinit() { # name
     local before
     before=$(copies "$1")
-    pgmesh_as wit1 reinit "$1" >/dev/null && await 60 copied_since "$1" "$before"
+    # The order is refused until the witness has a link to a member that has just started.
+    await 20 logged reinit.txt pgmesh_as wit1 reinit "$1" && await 60 copied_since "$1" "$before"
 }
 tidy() { [ ! -e "$work/$1/data.old.drop" ] && [ ! -e "$work/$1/data/pgsql_tmp.pgmesh.old" ]; }
 rows() { [ "$(sql "$1" 'SELECT count(*) FROM far' 2>/dev/null)" = "$2" ]; }

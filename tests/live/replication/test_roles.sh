@@ -29,9 +29,10 @@ expect 'db3 is none' eval '[[ $(replicas) != *"${ADDRESS[db3]}"* ]]'
 expect 'status says what db3 is not for' shows db3 'standby · confirms=off · no readers'
 for name in db2 db3; do http_start "$name"; done
 must 'load balancers are sent to db2' await 20 answers db2 /replica 200
-must 'and not to db3' await 20 answers db3 /replica 503
+# Until pgmesh-http has heard from its member, it answers every check with 503.
+must 'db3 is a standby in order too' await 20 answers db3 /readiness 200
+must 'but they are not sent to db3' await 20 answers db3 /replica 503
 expect 'nor by any other question for readers' eval 'answers db3 /read-only 503 && answers db3 /async 503'
-expect 'which is a standby in order all the same' answers db3 /readiness 200
 expect 'Patroni has a tag for it' eval 'answers db3 /patroni 200 && jq -e ".tags.noloadbalance and .tags.nosync" "$work/log/answer" >/dev/null'
 
 must 'the application makes its table' make_ledger db1

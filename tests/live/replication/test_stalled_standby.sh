@@ -50,4 +50,4 @@ expect 'the restart does not need it' await 30 has_table second_filler
 expect 'db3 has said that its WAL is nowhere' await 20 grep -q 'neither its primary nor the archive has that WAL' "$work/log/db3.log"
 expect 'it is copied' await 90 copied_since db3 1
 expect 'the cluster is whole' await 30 whole 2
-expect 'and nothing is left to report' not says 'replay is stuck' pgmesh_as wit1 status
+expect 'and nothing is left to report' await 10 not says 'replay is stuck' pgmesh_as wit1 status

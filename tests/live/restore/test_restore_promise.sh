@@ -125,6 +125,7 @@ must 'the restore is canceled' logged cancel.txt pgmesh restore --cancel
 expect '... and its command fails' not wait "$asked"
 expect '... with that reason' said 'the restore was canceled'
 must '... and the data is served again' await 60 has_rows 1000 sessions
+must '... by a primary that is ready' await 60 primary_is db1
 rm "$archive/hangs"
 
 # ---- the latest commit, undone
