@@ -26,6 +26,7 @@ stay_on_db1
 
 firewall db2 -A app DROP
 expect 'a port that is closed only to applications is found' await 40 says 'app cannot connect to PostgreSQL on db2: connection timed out' pgmesh_as wit1 status
+expect 'the primary hears of it' await 20 says 'app cannot connect to PostgreSQL on db2' pgmesh_as db1 status
 expect 'and prevents a switchover' not switch_to db2
 expect 'unless it is forced' logged said.txt pgmesh_as wit1 switchover --to db2 --force
 firewall db2 -D app DROP

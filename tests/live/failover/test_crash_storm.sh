@@ -10,6 +10,7 @@ writer_start
 before=$(term)
 crashes() { cat "$work"/log/db?.log | grep -c postgres_ended; }
 has_primary() { now=$(primary) && [ -n "$now" ]; }
+is_writable_since() { acks_after "${WRITER_LOGS[0]}" "$1" && has_primary; } # microseconds
 kill_own_backend() { # name
     local seen
     seen=$(crashes || :)
@@ -22,7 +23,7 @@ must 'another one takes over' await 20 primary_is_not db1
 second=$(primary)
 for round in 1 2 3; do
     must "the statement crashes $second ($round)" kill_own_backend "$second"
-    must 'it is writable again' await 30 eval 'writes_flow && has_primary'
+    must 'it is writable again' await 30 is_writable_since "$(clock)"
 done
 expect 'there was one failover' [ "$(term) $(primary)" = "$((before + 1)) $second" ]
 expect 'the log says why there were no more' grep -q crash-repeats "$work/log/$second.log"

@@ -68,7 +68,7 @@ start db1
 expect 'that server is killed' await 10 grep -q "foreign_fenced.*(process $single)" "$work/log/db1.log"
 expect '... and gone' within 5 is_gone "$single"
 exec {statements}>&-
-must 'the member rejoins after that' await 60 whole 1
+must 'the member rejoins after that' await 60 eval 'is_standby db1 && whole 1'
 
 # ---- a standby that could acknowledge commits in the member's name
 

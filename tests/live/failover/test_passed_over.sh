@@ -36,7 +36,7 @@ http_start db2
 expect '... so no pod could be spared' await 20 says 'unable to connect to db3' in_net db2 curl -s 'http://127.0.0.1:8008/readiness?whole'
 kill_postmaster db2
 expect 'a crash of PostgreSQL is then no reason to promote it' await 30 grep -q +restart "$work/log/db2.log"
-must '... so the primary stays' await 60 eval 'primary_is db2 && lists db3'
+must '... so the primary stays' await 60 eval 'sql db2 "SELECT 1" >/dev/null 2>&1 && primary_is db2 && lists db3'
 sql db2 'INSERT INTO ledger VALUES (3)' app
 # The primary discards its earlier tests when it hears that the standby streams again.
 must 'the standby streams again' await 30 eval '[ "$(field db2 ".members[] | select(.name == \"db3\") | .streaming")" = true ]'

@@ -59,7 +59,7 @@ expect 'why does not call that proven' await 5 tells db2 why \
 expect 'nor does the history of a witness' await 5 prints wit1 history 'unknown (unsafe settings)'
 must 'db1 returns' bring_back db1
 expect 'then the loss is measured' await 10 tells wit1 history '.history[-1] | .lost_commits >= 3 and .lost_bytes > 0'
-expect 'and told by why' prints db2 why 'that the new one lacks'
+expect 'and told by why' await 10 prints db2 why 'that the new one lacks'
 sql db2 'ALTER ROLE app RESET synchronous_commit'
 expect 'with the default restored nothing is at risk again' await 30 prints wit1 status ', 0 bytes at risk'
 
